@@ -6,22 +6,22 @@ import (
 	"syscall"
 )
 
-// sender carries operations out in order, and returns the result of each, nil for done. It may end after one that was
-// forbidden. After an error of its own nobody knows which operations were carried out.
+// sender executes operations in order and returns the result of each, nil on success. It may stop after a permission error.
+// If err is not nil, it is unknown which operations were executed.
 type sender func([]Op) (results []error, err error)
 
-// applyAll carries operations out. A failure does not stop the others, with two exceptions:
+// applyAll executes operations. A failure does not stop the others, with two exceptions:
 //
-//   - If a service could not be added, its destinations are left out.
-//   - If the process may not write, or the kernel does not answer, it ends with an error for each service that has
+//   - If a service could not be added, its destinations are skipped.
+//   - If the process lacks permission, or the kernel does not respond, it returns an error for each service that has
 //     operations left.
 //
-// An object to add that is there already is edited, and one to delete that is gone already is no error.
+// Adding an existing object edits it, and deleting a missing one succeeds.
 func applyAll(ops []Op, send sender) (writes int, err error) {
 	var errs []error
 	missing := map[ServiceKey]bool{}
 	for len(ops) > 0 {
-		// Deletions are sent apart from additions and edits, which have to be done before.
+		// Send deletions in a separate batch, because additions and edits must complete first.
 		n := slices.IndexFunc(ops[1:], func(op Op) bool { return op.deletes() != ops[0].deletes() }) + 1
 		if n == 0 {
 			n = len(ops)
@@ -42,7 +42,7 @@ func applyAll(ops []Op, send sender) (writes int, err error) {
 				op := part[i]
 				switch {
 				case err == nil, op.alreadyGone(err), missing[op.Service]:
-				case op.alreadyThere(err):
+				case op.alreadyExists(err):
 					again = append(again, op.asEdit())
 				case errors.Is(err, syscall.EPERM):
 					return writes, errors.Join(append(errs, notSent(slices.Concat(part[i:], ops), missing, err)...)...)
@@ -70,12 +70,12 @@ func notSent(left []Op, reported map[ServiceKey]bool, err error) (errs []error) 
 
 func (o Op) deletes() bool { return o.Action == DeleteService || o.Action == DeleteDestination }
 
-// alreadyThere reports whether the error says that the object to add is there.
-func (o Op) alreadyThere(err error) bool {
+// alreadyExists reports whether err means that the object to add exists.
+func (o Op) alreadyExists(err error) bool {
 	return (o.Action == AddService || o.Action == AddDestination) && errors.Is(err, syscall.EEXIST)
 }
 
-// alreadyGone reports whether the error says that the object to delete is not there.
+// alreadyGone reports whether err means that the object to delete does not exist.
 func (o Op) alreadyGone(err error) bool {
 	noService, noDestination := errors.Is(err, syscall.ESRCH), errors.Is(err, syscall.ENOENT)
 	gone := o.Action == DeleteDestination || o.Action == LiftDestination

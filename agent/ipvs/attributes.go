@@ -67,7 +67,7 @@ func (e *encoder) key(k ServiceKey) {
 	e.port(servicePort, k.Address.Port())
 }
 
-// options encodes all that the kernel wants of a service, except its key.
+// options encodes all attributes of a service except its key.
 func (e *encoder) options(o Options, f Family) {
 	e.text(serviceScheduler, o.Scheduler)
 	flags := uint32(o.Flags)
@@ -92,8 +92,8 @@ func (e *encoder) server(server netip.AddrPort) {
 	e.uint16(destinationFamily, uint16(familyOf(server.Addr())))
 }
 
-// destination encodes all that the kernel wants of a destination, except its key. Kernels before 5.2 know no tunnel
-// attributes, so the default tunnel is encoded without them.
+// destination encodes all attributes of a destination except its key. Kernels before 5.2 have no tunnel attributes, so the
+// default tunnel is encoded without them.
 func (e *encoder) destination(d Destination) {
 	e.uint32(destinationForwarding, uint32(d.Forwarding))
 	e.uint32(destinationWeight, d.Weight)
@@ -106,8 +106,8 @@ func (e *encoder) destination(d Destination) {
 	}
 }
 
-// netmask encodes a prefix length as the kernel keeps it: an IPv4 mask in network order, an IPv6
-// prefix length in the machine's.
+// netmask encodes a prefix length as the kernel keeps it: an IPv4 mask in network order, an IPv6 prefix length in host
+// order.
 func netmask(p Persistence, f Family) uint32 {
 	switch {
 	case f == IPv4 && p == (Persistence{}):
@@ -129,7 +129,7 @@ func prefixLength(mask uint32, f Family) uint8 {
 	return uint8(bits.LeadingZeros32(^binary.BigEndian.Uint32(raw[:])))
 }
 
-// decodeService reads an answer to IPVS_CMD_GET_SERVICE.
+// decodeService decodes a reply to IPVS_CMD_GET_SERVICE.
 func decodeService(message []byte) (ServiceKey, Options, Traffic, error) {
 	body, err := inside(message, attrService)
 	if err != nil {
@@ -160,8 +160,8 @@ func decodeService(message []byte) (ServiceKey, Options, Traffic, error) {
 	return key, options, traffic, nil
 }
 
-// decodeDestination reads an answer to IPVS_CMD_GET_DEST. Kernels before 3.18 do not say a
-// destination's family: it is then its service's.
+// decodeDestination decodes a reply to IPVS_CMD_GET_DEST. Kernels before 3.18 omit a destination's family, which then
+// defaults to the service's.
 func decodeDestination(message []byte, service Family) (netip.AddrPort, Destination, DestinationStats, error) {
 	body, err := inside(message, attrDestination)
 	if err != nil {
@@ -199,8 +199,8 @@ func decodeDestination(message []byte, service Family) (netip.AddrPort, Destinat
 	return server, d, stats, nil
 }
 
-// traffic reads what is counted: from the attribute of 64 bits, IPVS_STATS_ATTR_*, or, on kernels
-// before 4.1, from the older one, in which only bytes have as many.
+// traffic decodes the counters (IPVS_STATS_ATTR_*) from the 64-bit attribute. On kernels before 4.1 it uses the older one,
+// in which only the byte counts have 64 bits.
 func (r *reader) traffic(kind, kind64 uint16) Traffic {
 	if r.has(kind64) {
 		counts := r.nested(kind64)
@@ -211,7 +211,7 @@ func (r *reader) traffic(kind, kind64 uint16) Traffic {
 	return r.counted(&counts, narrow, counts.uint64, narrow)
 }
 
-// counted reads the ten numbers of traffic by their widths.
+// counted decodes the ten traffic counters, with one reader function for each width.
 func (r *reader) counted(counts *reader, number, bytes, rate func(uint16) uint64) Traffic {
 	t := Traffic{
 		Total: Counts{
@@ -229,7 +229,7 @@ func (r *reader) counted(counts *reader, number, bytes, rate func(uint16) uint64
 	return t
 }
 
-// decodeInfo reads the version from an answer to IPVS_CMD_GET_INFO: 1.2.1.
+// decodeInfo reads the version from a reply to IPVS_CMD_GET_INFO, such as 1.2.1.
 func decodeInfo(message []byte) (version string, err error) {
 	if len(message) < headerLength {
 		return "", errShort

@@ -9,8 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// message returns what follows the netlink header of a message with these attributes, as the kernel
-// answers.
+// message returns what follows the netlink header of a message with these attributes, as in a kernel reply.
 func message(attributes func(*encoder)) []byte {
 	return generic(1, 1, attributes)(nil)
 }
@@ -71,8 +70,7 @@ func TestService_IsDecodedAsEncoded(t *testing.T) {
 	}
 }
 
-// Without persistence the kernel keeps a timeout and a mask all the same, whatever was last set, and it
-// has flags that say nothing to anybody.
+// The kernel keeps the last timeout and mask even without persistence, and has internal flags.
 func TestDecodeService_IgnoresFlagsThatCannotBeSet(t *testing.T) {
 	t.Parallel()
 	const hashed = 0x0002
@@ -87,7 +85,7 @@ func TestDecodeService_IgnoresFlagsThatCannotBeSet(t *testing.T) {
 	}
 }
 
-// Numbers of 64 bits are read where the kernel has them, and the old ones elsewhere.
+// The 64-bit counters are used if present, and the old ones otherwise.
 func TestTraffic_IsReadFrom64And32BitCounters(t *testing.T) {
 	t.Parallel()
 	wide := func(e *encoder) {
@@ -176,7 +174,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(destinationMessage(netip.MustParseAddrPort("192.0.2.21:80"), Destination{Forwarding: Tunnel, Tunnel: TunnelOptions{Type: GUE, Port: 1}}))
 	f.Add(serviceMessage(AddressKey(TCP, netip.MustParseAddrPort("[2001:db8::1]:80")), func(*encoder) {}))
 	f.Add(serviceMessage(MarkKey(5, IPv4), func(*encoder) {}))
-	f.Add(append(make([]byte, headerLength), 5, 0, 1, 0, 9)) // ends before its padding
+	f.Add(append(make([]byte, headerLength), 5, 0, 1, 0, 9)) // truncated before its padding
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if key, _, _, err := decodeService(data); err == nil && key.FirewallMark == 0 && !key.Address.Addr().IsValid() {
 			t.Errorf("service %+v has no address", key)

@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// Diff returns the operations that turn actual into desired, and no more than needed. They are in this order:
+// Diff returns the minimal operations that turn actual into desired. They are in this order:
 //
-//  1. Services and destinations that are added, and edits that keep a destination in service. Among them are those that
-//     are put in again, for their order: see Placement.
+//  1. Services and destinations that are added, and edits that keep a destination in service. This includes destinations
+//     that are re-added to fix their order: see Placement.
 //  2. Destinations that get weight 0.
 //  3. Deletions.
 //
-// So a service that has destinations before and after is never without one in between, and a service that moves to
-// another address is there before the old one is gone.
+// So a service that has destinations before and after is never without one in between, and a service that moves to another
+// address is added before the old one is deleted.
 func Diff(actual, desired Table) []Op {
 	missing := 0
 	for key, want := range desired {
@@ -64,11 +64,10 @@ func Diff(actual, desired Table) []Op {
 	return append(append(additions, quiesces...), deletions...)
 }
 
-// differing returns, in order, the destinations that are lifted, or that another service does not have or has otherwise.
-// They are few of many, as a rule.
+// differing returns the sorted destinations that are lifted, or are missing or different in other. There are usually few.
 func (s Service) differing(other Service, lifted map[netip.AddrPort]bool) (servers []netip.AddrPort) {
 	for server, is := range s.Destinations {
-		if was, there := other.Destinations[server]; !there || was != is || lifted[server] {
+		if was, present := other.Destinations[server]; !present || was != is || lifted[server] {
 			servers = append(servers, server)
 		}
 	}
@@ -79,7 +78,7 @@ func (s Service) differing(other Service, lifted map[netip.AddrPort]bool) (serve
 // missingIn returns, in order, the destinations that another service does not have.
 func (s Service) missingIn(other Service) (servers []netip.AddrPort) {
 	for server := range s.Destinations {
-		if _, there := other.Destinations[server]; !there {
+		if _, present := other.Destinations[server]; !present {
 			servers = append(servers, server)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-func TestDiff_IsWhatAnOperatorWouldType(t *testing.T) {
+func TestDiff_MatchesIpvsadmCommands(t *testing.T) {
 	t.Parallel()
 	const a, b, c = "192.0.2.21:80", "192.0.2.22:80", "192.0.2.23:80"
 	web, moved := key(ipvs.TCP, "192.0.2.100:80"), key(ipvs.TCP, "192.0.2.101:80")
@@ -98,7 +98,7 @@ func FuzzDiff(f *testing.F) {
 	f.Fuzz(checkDiff)
 }
 
-// checkDiff holds everything that is said of Diff against the pair of tables of a seed.
+// checkDiff checks all documented properties of Diff on the two tables of a seed.
 func checkDiff(t *testing.T, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	actual, desired := ipvstest.Table(r), ipvstest.Table(r)
@@ -125,8 +125,8 @@ func checkDiff(t *testing.T, seed uint64) {
 
 func equalOps(a, b ipvs.Op) bool { return a == b }
 
-// differences counts what cannot be the same with fewer operations: a service that comes or goes, its
-// options, each server of a service that stays or comes.
+// differences counts the minimum number of operations: added and deleted services, changed options, and the changed servers
+// of each remaining or new service.
 func differences(actual, desired ipvs.Table) (n int) {
 	for k := range actual {
 		if _, ok := desired[k]; !ok {
@@ -152,8 +152,8 @@ func differences(actual, desired ipvs.Table) (n int) {
 	return n
 }
 
-// checkNeverEmpty carries the operations out one at a time and looks after each for a service that
-// takes no connections, though it does so before and after.
+// checkNeverEmpty executes the operations one by one, and checks that a service which takes connections before and after
+// does so at every step.
 func checkNeverEmpty(t *testing.T, seed uint64, actual, desired ipvs.Table, ops []ipvs.Op) {
 	fake := fakeWith(actual)
 	for _, op := range ops {

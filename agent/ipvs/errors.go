@@ -5,22 +5,21 @@ import (
 	"syscall"
 )
 
-// ErrUnavailable is returned for everything on a kernel that has no IPVS. It may come with the module,
-// which is noticed at the next call.
+// ErrUnavailable is returned by every call if the kernel has no IPVS. The next call detects a module that has been loaded
+// since.
 var ErrUnavailable = errors.New("this kernel has no IPVS: load its module (modprobe ip_vs)")
 
-// Error is an operation that failed, with the kernel's error. That is a bare number, and the same one for different
-// causes.
+// Error is an operation that failed, with the kernel's error. That is only an errno, which can have several causes.
 type Error struct {
 	Op  Op
 	Err error
-	// Hint is the likely cause and its cure, or empty.
+	// Hint is the likely cause and its fix, or empty.
 	Hint string
 }
 
 func newError(op Op, err error) *Error { return &Error{Op: op, Err: err, Hint: hint(op, err)} }
 
-// Error says what was tried, what the kernel said, and the hint.
+// Error returns the operation, the kernel's error and the hint.
 func (e *Error) Error() string {
 	s := e.Op.description() + ": " + e.Err.Error()
 	if e.Hint != "" {
@@ -29,7 +28,7 @@ func (e *Error) Error() string {
 	return s
 }
 
-// Unwrap returns what the kernel said: usually a syscall.Errno.
+// Unwrap returns the kernel's error, usually a syscall.Errno.
 func (e *Error) Unwrap() error { return e.Err }
 
 // hint explains the error numbers of net/netfilter/ipvs/ip_vs_ctl.c.

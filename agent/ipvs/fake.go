@@ -10,8 +10,7 @@ import (
 	"syscall"
 )
 
-// Fake is a table in memory that behaves as Kernel does. Tests use it, and an agent that must not
-// touch its machine. It may be used by several goroutines.
+// Fake is an in-memory table that behaves like Kernel, for tests and the memory data plane. It is safe for concurrent use.
 type Fake struct {
 	mu      sync.Mutex
 	table   Table
@@ -19,7 +18,7 @@ type Fake struct {
 	writes  int
 	reads   int
 	broken  error
-	refuse  func(Op) error
+	reject  func(Op) error
 	omitted func(ServiceKey) bool
 	loaded  []string
 }
@@ -34,7 +33,7 @@ func (f *Fake) Info(context.Context) (string, error) {
 	return "memory", f.broken
 }
 
-// Load notes what was asked for, see Kernel.Load.
+// Load records its arguments. See Kernel.Load.
 func (f *Fake) Load(_ context.Context, scheduler, engine string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -42,7 +41,7 @@ func (f *Fake) Load(_ context.Context, scheduler, engine string) error {
 	return f.broken
 }
 
-// Loaded returns the schedulers and engines that Load was asked for.
+// Loaded returns the schedulers and engines that were passed to Load.
 func (f *Fake) Loaded() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -76,7 +75,7 @@ func (f *Fake) ReadServices(_ context.Context, keys ...ServiceKey) (Table, Stats
 	return part.Clone(), f.count(part), nil
 }
 
-// count returns what is counted for the services of a table.
+// count returns the statistics of the services of a table.
 func (f *Fake) count(t Table) Stats {
 	stats := make(Stats, len(t))
 	for key, service := range t {
@@ -90,7 +89,7 @@ func (f *Fake) count(t Table) Stats {
 	return stats
 }
 
-// Apply carries the operations out, see Kernel.Apply.
+// Apply executes the operations. See Kernel.Apply.
 func (f *Fake) Apply(_ context.Context, ops []Op) (writes int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -119,7 +118,7 @@ func (f *Fake) String() string {
 	return f.table.String()
 }
 
-// Writes returns how many operations were carried out or refused so far.
+// Writes returns the number of operations so far, including rejected ones.
 func (f *Fake) Writes() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -133,7 +132,7 @@ func (f *Fake) Reads() int {
 	return f.reads
 }
 
-// Edit changes the table as somebody else does with ipvsadm.
+// Edit simulates an external change, such as one made with ipvsadm.
 func (f *Fake) Edit(change func(Table)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -165,11 +164,11 @@ func (f *Fake) FailWith(err error) {
 	f.broken = err
 }
 
-// Refuse makes the operations fail for which refuse returns an error, until Refuse(nil).
-func (f *Fake) Refuse(refuse func(Op) error) {
+// Refuse fails each operation for which reject returns an error, until Refuse(nil).
+func (f *Fake) Refuse(reject func(Op) error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.refuse = refuse
+	f.reject = reject
 }
 
 // OmitFromList makes Read omit services for which omitted returns true, as the kernel's list may, until
@@ -181,15 +180,15 @@ func (f *Fake) OmitFromList(omitted func(ServiceKey) bool) {
 }
 
 func (f *Fake) do(op Op) error {
-	if f.refuse != nil {
-		if err := f.refuse(op); err != nil {
+	if f.reject != nil {
+		if err := f.reject(op); err != nil {
 			return err
 		}
 	}
 	return f.table.apply(op)
 }
 
-// apply does to a table what the kernel does to its own, with the kernel's errors (ip_vs_ctl.c).
+// apply executes an operation as the kernel would, with the kernel's errors (ip_vs_ctl.c).
 func (t Table) apply(op Op) error {
 	service, exists := t[op.Service]
 	_, holds := service.Destinations[op.Server]

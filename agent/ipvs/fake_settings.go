@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// FakeSettings is what the kernel has beside its table, in memory. It may be used by several goroutines.
+// FakeSettings simulates the kernel's sync daemons and timeouts. It is safe for concurrent use.
 type FakeSettings struct {
 	mu       sync.Mutex
 	settings Settings
@@ -18,13 +18,13 @@ type FakeSettings struct {
 	broken   error
 }
 
-// NewFakeSettings returns the settings of a kernel that nobody has touched.
+// NewFakeSettings returns the kernel's default settings.
 func NewFakeSettings() *FakeSettings {
 	timeouts := Timeouts{TCP: 15 * time.Minute, TCPFin: 2 * time.Minute, UDP: 5 * time.Minute}
 	return &FakeSettings{settings: Settings{Timeouts: timeouts}}
 }
 
-// Settings returns what there is.
+// Settings returns the current settings.
 func (f *FakeSettings) Settings(context.Context) (Settings, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -39,7 +39,7 @@ func (f *FakeSettings) StartDaemon(_ context.Context, d SyncDaemon) error {
 			return fmt.Errorf("start the %s sync daemon: %w", d.State, syscall.EEXIST)
 		}
 		if d.MaxLength == 0 {
-			const ethernet, headers = 1500, 20 + 8 // what the kernel makes of 0
+			const ethernet, headers = 1500, 20 + 8 // the kernel's default for 0
 			d.MaxLength = ethernet - headers
 		}
 		*slot = &d
@@ -79,7 +79,7 @@ func (f *FakeSettings) change(command string, do func(*Settings) error) error {
 	return do(&f.settings)
 }
 
-// Edit changes the settings as somebody else does.
+// Edit simulates an external change.
 func (f *FakeSettings) Edit(change func(*Settings)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -93,7 +93,7 @@ func (f *FakeSettings) FailWith(err error) {
 	f.broken = err
 }
 
-// String prints the commands that make a fresh kernel so.
+// String returns the commands that reproduce the settings on a fresh kernel.
 func (f *FakeSettings) String() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -106,7 +106,7 @@ func (f *FakeSettings) String() string {
 	return b.String() + f.settings.Timeouts.String() + "\n"
 }
 
-// Commands returns what was carried out so far, as an operator would have typed it.
+// Commands returns the changes so far as ipvsadm commands.
 func (f *FakeSettings) Commands() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -13,9 +13,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// A kernel is what it is: without IPVS every call says what to load, with it none does. What a kernel
-// with IPVS answers is in kerneltest.
-func TestErrUnavailable_SaysWhichModuleToLoad(t *testing.T) {
+// The result depends on the host: every call names the module to load if IPVS is missing, and none does otherwise.
+// kerneltest covers kernels with IPVS.
+func TestErrUnavailable_NamesTheModuleToLoad(t *testing.T) {
 	t.Parallel()
 	kernel := ipvs.NewKernel(ipvs.KernelConfig{})
 	_, infoErr := kernel.Info(t.Context())
@@ -39,7 +39,7 @@ func TestErrUnavailable_SaysWhichModuleToLoad(t *testing.T) {
 	}
 }
 
-func TestApply_OneRefusalDoesNotStopTheOthers(t *testing.T) {
+func TestApply_OneFailureDoesNotStopTheOthers(t *testing.T) {
 	t.Parallel()
 	fake := ipvs.NewFake()
 	bad, good := key(ipvs.TCP, "192.0.2.100:79"), key(ipvs.TCP, "192.0.2.100:80")
@@ -68,7 +68,7 @@ func TestApply_OneRefusalDoesNotStopTheOthers(t *testing.T) {
 	}
 }
 
-func TestApply_StopsAtOnceWithoutPermission(t *testing.T) {
+func TestApply_StopsImmediatelyWithoutPermission(t *testing.T) {
 	t.Parallel()
 	fake := ipvs.NewFake()
 	fake.Refuse(func(ipvs.Op) error { return syscall.EPERM })
@@ -82,7 +82,7 @@ func TestApply_StopsAtOnceWithoutPermission(t *testing.T) {
 	}
 }
 
-func TestError_SaysWhatWasTriedAndWhatHelps(t *testing.T) {
+func TestError_IncludesOperationAndHint(t *testing.T) {
 	t.Parallel()
 	web, server := key(ipvs.TCP, "192.0.2.100:80"), netip.MustParseAddrPort("192.0.2.21:80")
 	for _, test := range []struct {
@@ -123,7 +123,7 @@ func TestError_SaysWhatWasTriedAndWhatHelps(t *testing.T) {
 	}
 }
 
-func TestFake_CanBeUsedByManyGoroutines(t *testing.T) {
+func TestFake_IsSafeForConcurrentUse(t *testing.T) {
 	t.Parallel()
 	fake := ipvs.NewFake()
 	var all sync.WaitGroup
@@ -135,7 +135,7 @@ func TestFake_CanBeUsedByManyGoroutines(t *testing.T) {
 				if err != nil {
 					t.Error(err)
 				}
-				table[mine] = ipvs.Service{} // ours alone: a copy
+				table[mine] = ipvs.Service{} // a private copy
 				if _, err := fake.Apply(t.Context(), []ipvs.Op{{Action: ipvs.AddService, Service: mine}}); err != nil {
 					t.Error(err)
 				}

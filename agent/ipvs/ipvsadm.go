@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// How ipvsadm writes each thing on its command line, in the order in which ipvsadm -Sn prints it.
+// This file formats values as ipvsadm arguments, in the order of ipvsadm -Sn.
 
 // flag returns "-t 192.0.2.100:80" or "-f 5 -6".
 func (k ServiceKey) flag() string {
@@ -27,7 +27,7 @@ func (k ServiceKey) flag() string {
 	return "--sctp-service " + k.Address.String()
 }
 
-// flags returns " -s wrr" and what else is set.
+// flags returns " -s wrr" and any other options.
 func (o Options) flags(k ServiceKey) string {
 	s := " -s " + o.Scheduler
 	if o.Persistence != (Persistence{}) {
@@ -71,7 +71,7 @@ func (p Persistence) flags(f Family) string {
 	return s
 }
 
-// flags returns " -g -w 1" and what else is set.
+// flags returns " -g -w 1" and any other options.
 func (d Destination) flags() string {
 	s := map[Forwarding]string{NAT: " -m", Tunnel: " -i", DirectRouting: " -g"}[d.Forwarding]
 	s += fmt.Sprintf(" -w %d", d.Weight)
@@ -87,7 +87,7 @@ func (d Destination) flags() string {
 	return s
 }
 
-// flags returns " --tun-type ipip" and what else is set.
+// flags returns " --tun-type ipip" and any other options.
 func (t TunnelOptions) flags() string {
 	s := " --tun-type " + t.Type.String()
 	if t.Type == GUE {

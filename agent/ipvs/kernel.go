@@ -14,37 +14,33 @@ import (
 	"github.com/vishvananda/netns"
 )
 
-// KernelConfig says which table a Kernel is.
+// KernelConfig configures a Kernel.
 type KernelConfig struct {
-	// Namespace is the path of a network namespace, /run/netns/d1. Empty is that of the calling
-	// thread.
+	// Namespace is the path of a network namespace, such as /run/netns/d1. Defaults to that of the calling thread.
 	Namespace string
-	// Timeout is how long the kernel may take to answer one call, unless the context's deadline is
-	// nearer. 0 is 10 s.
+	// Timeout limits each call, unless the context's deadline is earlier. Defaults to 10 s.
 	Timeout time.Duration
 }
 
-// The kernel answers in microseconds, but may have to load a scheduler's module first.
+// The kernel responds in microseconds, but may have to load a scheduler's module first.
 const defaultTimeout = 10 * time.Second
 
-// Kernel is the table of the running kernel. It may be used by several goroutines; one call is under
-// way at a time.
+// Kernel is the table of the running kernel. It is safe for concurrent use, and serializes calls.
 type Kernel struct {
 	namespace string
 	timeout   time.Duration
 
 	mu     sync.Mutex
-	socket *socket // nil while there is none
+	socket *socket // nil while disconnected
 }
 
-// NewKernel returns the kernel's table. It opens nothing: each call does what is needed, so that a
-// module that is loaded later is noticed.
+// NewKernel returns the kernel's table. It connects lazily, so the IPVS module may be loaded later.
 func NewKernel(c KernelConfig) *Kernel {
 	c.Timeout = cmp.Or(c.Timeout, defaultTimeout)
 	return &Kernel{namespace: c.Namespace, timeout: c.Timeout}
 }
 
-// Close gives the socket back. A call after it opens it again.
+// Close closes the socket. A later call reopens it.
 func (k *Kernel) Close() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -55,11 +51,11 @@ func (k *Kernel) Close() error {
 // Info returns the version of the kernel's IPVS, such as 1.2.1, or ErrUnavailable.
 func (k *Kernel) Info(ctx context.Context) (version string, err error) {
 	err = k.read(ctx, func(ctx context.Context) error {
-		answer, err := k.socket.get(ctx, commandInfo, nil)
+		reply, err := k.socket.get(ctx, commandInfo, nil)
 		if err != nil {
 			return err
 		}
-		version, err = decodeInfo(answer)
+		version, err = decodeInfo(reply)
 		return err
 	})
 	if err != nil {
@@ -68,11 +64,11 @@ func (k *Kernel) Info(ctx context.Context) (version string, err error) {
 	return version, nil
 }
 
-// Read returns the whole table, services of others included, and the kernel's counters. The destinations of a service
-// may be shared with an earlier result: do not write to them.
+// Read returns the whole table, including foreign services, and the kernel's counters. The destinations of a service may be
+// shared with an earlier result: do not modify them.
 //
-// The kernel's list of services may lack some while others are deleted, in any network namespace. So Read asks for each
-// expected service by its key if the list lacks it. Only of these is it certain that the kernel does not have them.
+// The kernel's list of services may lack some while others are deleted, in any network namespace. So Read looks up each
+// expected service by its key if the list lacks it. Absence from the result is conclusive only for expected services.
 func (k *Kernel) Read(ctx context.Context, expected ...ServiceKey) (table Table, stats Stats, err error) {
 	err = k.read(ctx, func(ctx context.Context) error {
 		table, stats, err = k.socket.readTable(ctx, expected)
@@ -84,8 +80,8 @@ func (k *Kernel) Read(ctx context.Context, expected ...ServiceKey) (table Table,
 	return table, stats, nil
 }
 
-// ReadServices returns the part of the table that has these keys. A service that is not in the kernel's
-// table is not in the part, either. Destinations may be shared, as those of Read.
+// ReadServices returns the part of the table that has these keys. It omits services that do not exist. Destinations may be
+// shared, as with Read.
 func (k *Kernel) ReadServices(ctx context.Context, keys ...ServiceKey) (table Table, stats Stats, err error) {
 	err = k.read(ctx, func(ctx context.Context) error {
 		table, stats = Table{}, Stats{}
@@ -102,7 +98,7 @@ func (k *Kernel) ReadServices(ctx context.Context, keys ...ServiceKey) (table Ta
 	return table, stats, nil
 }
 
-// ReadTraffic returns the counters of those of these services that the table has. It does not read their real servers.
+// ReadTraffic returns the counters of the given services, omitting missing ones. It does not read their real servers.
 func (k *Kernel) ReadTraffic(ctx context.Context, keys ...ServiceKey) (stats Stats, err error) {
 	err = k.read(ctx, func(ctx context.Context) error {
 		stats = Stats{}
@@ -116,9 +112,9 @@ func (k *Kernel) ReadTraffic(ctx context.Context, keys ...ServiceKey) (stats Sta
 	return stats, err
 }
 
-// Apply carries the operations out, in order and many in one send. One that fails does not stop the others; the errors
-// are joined, each an *Error. An object to add that is there already is edited, and one to delete that is gone already
-// is no error. Writes is the number of messages sent that change something.
+// Apply executes the operations in order, in batches. It continues after a failure, and returns the joined errors, each an
+// *Error. Adding an existing object edits it, and deleting a missing one succeeds. writes is the number of write messages
+// sent.
 func (k *Kernel) Apply(ctx context.Context, ops []Op) (writes int, err error) {
 	if len(ops) == 0 {
 		return 0, nil
@@ -131,9 +127,9 @@ func (k *Kernel) Apply(ctx context.Context, ops []Op) (writes int, err error) {
 	return applyAll(ops, func(ops []Op) ([]error, error) { return k.send(ctx, ops) })
 }
 
-// Load has the kernel load the modules of a scheduler and of a persistence engine, which may be "". Then adding a service
-// takes no time, also where no module can be loaded any more. No service is added: the kernel refuses the prefix length,
-// at which it looks after it has found the modules.
+// Load preloads the modules of a scheduler and of a persistence engine, which may be "". Adding a service is then fast, and
+// works even if modules can no longer be loaded. Load adds no service: it sends an invalid prefix length, which the kernel
+// rejects only after loading the modules.
 func (k *Kernel) Load(ctx context.Context, scheduler, engine string) error {
 	const tooLong = 129
 	k.mu.Lock()
@@ -157,7 +153,7 @@ func (k *Kernel) Load(ctx context.Context, scheduler, engine string) error {
 	return fmt.Errorf("load the modules for a service: %w: %s", err, hint(op, err))
 }
 
-// batchBytes is how much is sent at once. The kernel takes all of a send in one piece of memory.
+// batchBytes is the size limit of a batch. The kernel allocates one buffer for each send.
 const batchBytes = 32 << 10
 
 // send is a sender.
@@ -178,8 +174,8 @@ func (k *Kernel) send(ctx context.Context, ops []Op) (results []error, err error
 	return results, nil
 }
 
-// read calls do, which must only read. If the kernel does not know the family any more, because its module was
-// unloaded, it looks for the family and calls do again.
+// read calls do, which must only read. If the kernel does not know the family anymore, because its module was unloaded, it
+// looks for the family and calls do again.
 func (k *Kernel) read(ctx context.Context, do func(context.Context) error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -191,14 +187,14 @@ func (k *Kernel) read(ctx context.Context, do func(context.Context) error) error
 	return err
 }
 
-// withSocket calls do with an open socket. A socket on which the kernel did not answer is closed: the answer may still
-// come, and would be taken for that to a later request.
+// withSocket calls do with an open socket. If the kernel does not reply, it closes the socket, because a late reply could
+// be mistaken for that of a later request.
 func (k *Kernel) withSocket(ctx context.Context, do func(context.Context) error) error {
 	if err := k.connect(ctx); err != nil {
 		return err
 	}
 	err := do(ctx)
-	if _, answered := errors.AsType[syscall.Errno](err); err != nil && !answered {
+	if _, replied := errors.AsType[syscall.Errno](err); err != nil && !replied {
 		k.disconnect()
 	}
 	return err
@@ -245,8 +241,8 @@ func (c *socket) write(ctx context.Context, ops []Op) (results []error, err erro
 	if err != nil || !slices.ContainsFunc(results, func(err error) bool { return errors.Is(err, syscall.ENOENT) }) {
 		return results, err
 	}
-	// Either the kernel lacks the object of a message, or it does not know the family any more, because its module was
-	// loaded anew. In the second case none of the operations was carried out.
+	// Either the kernel lacks the object of a message, or it does not know the family anymore, because its module was
+	// reloaded. In the second case none of the operations was executed.
 	family, err := c.findFamily(ctx)
 	if err == nil && family != c.family {
 		c.family = family

@@ -57,8 +57,8 @@ func familyOf(a netip.Addr) Family {
 	return IPv6
 }
 
-// ServiceKey is what tells one service from another: protocol, address and port; or a firewall mark
-// and a family. What belongs to the other kind is zero.
+// ServiceKey identifies a service, either by protocol, address and port, or by firewall mark and family. The unused fields
+// are zero.
 type ServiceKey struct {
 	Protocol Protocol
 	Address  netip.AddrPort
@@ -72,7 +72,7 @@ func AddressKey(p Protocol, address netip.AddrPort) ServiceKey {
 	return ServiceKey{Protocol: p, Address: address}
 }
 
-// MarkKey returns the key of a service that takes what the firewall has marked. The mark is above 0.
+// MarkKey returns the key of a firewall mark service. The mark must not be 0.
 func MarkKey(mark uint32, family Family) ServiceKey {
 	return ServiceKey{FirewallMark: mark, MarkFamily: family}
 }

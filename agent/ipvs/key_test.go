@@ -6,7 +6,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 )
 
-func TestServiceKey_ReadsWhatItWrites(t *testing.T) {
+func TestServiceKey_RoundTrips(t *testing.T) {
 	t.Parallel()
 	for want, k := range map[string]ipvs.ServiceKey{
 		"tcp/192.0.2.100:80":     key(ipvs.TCP, "192.0.2.100:80"),
@@ -26,7 +26,7 @@ func TestServiceKey_ReadsWhatItWrites(t *testing.T) {
 	}
 }
 
-func TestServiceKey_RefusesOtherSpellings(t *testing.T) {
+func TestServiceKey_RejectsOtherSpellings(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		"", "tcp", "tcp/", "tcp/192.0.2.100", "TCP/192.0.2.100:80", "icmp/192.0.2.100:80", "tcp/192.0.2.100:080",

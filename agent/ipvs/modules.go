@@ -14,22 +14,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Modules are the parts of IPVS that the kernel has or could load, without their ip_vs_: rr, pe_sip. It is nil
-// where that is not known.
+// Modules lists the built-in and loadable IPVS modules without their ip_vs_ prefix, such as rr and pe_sip. It is nil if
+// they are unknown.
 type Modules []string
 
-// Has reports whether the kernel has a part or could load it. It is true where that is not known.
+// Has reports whether a module is built in or loadable. It returns true if that is unknown.
 func (m Modules) Has(name string) bool { return m == nil || slices.Contains(m, name) }
 
-// LocalModules are those of the running kernel. They are read again when depmod(8) has written its lists anew. It may
-// be used by several goroutines.
+// LocalModules caches the modules of the running kernel until depmod(8) rewrites its lists. It is safe for concurrent use.
 type LocalModules struct {
 	mu     sync.Mutex
-	listed [2]time.Time // when each list was written that was read last
+	listed [2]time.Time // modification times of the cached lists
 	read   Modules
 }
 
-// Read returns them. It loads none.
+// Read returns the modules without loading any.
 func (m *LocalModules) Read() (Modules, error) {
 	var name unix.Utsname
 	if err := unix.Uname(&name); err != nil {
@@ -54,14 +53,14 @@ func (m *LocalModules) in(root fs.FS, release string) Modules {
 	return m.read
 }
 
-// lists are the files in which depmod(8) wrote down what is built into a release and what it could load.
+// lists returns the files that list the built-in and the loadable modules of a release.
 func lists(release string) [2]string {
 	of := path.Join("lib/modules", release)
 	return [2]string{path.Join(of, "modules.builtin"), path.Join(of, "modules.dep")}
 }
 
-// modulesIn reads what depmod(8) wrote down of a release. A kernel without that may well have everything built in,
-// and what it has loaded says nothing about what it could load.
+// modulesIn reads the module lists of a release. Without them the modules are unknown: the kernel may have everything built
+// in, and its loaded modules do not show which others it could load.
 func modulesIn(root fs.FS, release string) Modules {
 	all := Modules{} // not nil
 	for _, list := range lists(release) {
@@ -75,8 +74,8 @@ func modulesIn(root fs.FS, release string) Modules {
 	return slices.Compact(all)
 }
 
-// names returns the parts of IPVS in a list of modules, of which each line begins with a file:
-// kernel/net/netfilter/ipvs/ip_vs_rr.ko.xz: kernel/net/netfilter/ipvs/ip_vs.ko.xz.
+// names returns the IPVS modules in a list whose lines start with a file name: kernel/net/netfilter/ipvs/ip_vs_rr.ko.xz:
+// kernel/net/netfilter/ipvs/ip_vs.ko.xz.
 func names(root fs.FS, list string) ([]string, error) {
 	file, err := root.Open(list)
 	if err != nil {
@@ -85,7 +84,7 @@ func names(root fs.FS, list string) ([]string, error) {
 	defer func() { _ = file.Close() }() // it was only read
 	var found []string
 	lines := bufio.NewScanner(file)
-	lines.Buffer(nil, 1<<20) // some modules need a great many
+	lines.Buffer(nil, 1<<20) // some modules have very long dependency lists
 	for lines.Scan() {
 		module, _, _ := strings.Cut(lines.Text(), ":")
 		name, _, isModule := strings.Cut(path.Base(module), ".ko")

@@ -8,12 +8,12 @@ type Op struct {
 	Service ServiceKey
 	// Options, when a service is added or edited.
 	Options Options
-	// Server and Destination, when a destination is added or edited; Server alone when it is deleted.
+	// Server and Destination, when a destination is added or edited; only Server when it is deleted.
 	Server      netip.AddrPort
 	Destination Destination
 }
 
-// Action says what an Op does. Deleting a service deletes its destinations.
+// Action is the type of an Op. Deleting a service deletes its destinations.
 type Action int
 
 // The actions.
@@ -24,7 +24,7 @@ const (
 	AddDestination
 	EditDestination
 	DeleteDestination
-	// LiftDestination takes a destination out that the next operation puts in again. The kernel gets both at once.
+	// LiftDestination removes a destination that the next operation adds again. Both are sent in one batch.
 	LiftDestination
 )
 
@@ -49,7 +49,7 @@ func (o Op) String() string {
 	return "no operation"
 }
 
-// description says what an Op does, for errors.
+// description describes an Op for error messages.
 func (o Op) description() string {
 	service := o.Service.String()
 	switch o.Action {
@@ -87,7 +87,7 @@ func (o Op) command() uint8 {
 	case DeleteDestination, LiftDestination:
 		return commandDeleteDestination
 	}
-	return 0 // IPVS_CMD_UNSPEC, which the kernel refuses
+	return 0 // IPVS_CMD_UNSPEC, which the kernel rejects
 }
 
 // encode adds the attributes that the command takes.

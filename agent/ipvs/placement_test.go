@@ -58,7 +58,7 @@ func TestDiff_PutsServersOfAHashingSchedulerInOrder(t *testing.T) {
 	}
 }
 
-// A server that fails from the beginning has its place all the same.
+// A server that is unhealthy from the start still gets its hash slots.
 func TestDiff_GivesAServerItsPlaceBeforeWeight0(t *testing.T) {
 	t.Parallel()
 	const a = "192.0.2.21:80"

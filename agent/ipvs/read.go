@@ -14,12 +14,12 @@ import (
 // readTable dumps the services and, for each, its destinations: the kernel has no command for all. A service that is
 // deleted in between is read without destinations, and missing the next time.
 //
-// A dump of services in several pieces may lack some that are there (see dump). The kernel counts the services of all
-// network namespaces, so a deletion in any of them is enough. Each expected service that is missing is read by its key.
+// A multipart dump may omit existing services (see dump). The kernel counts the services of all network namespaces, so a
+// deletion in any of them is enough. Each expected service that is missing is read by its key.
 func (c *socket) readTable(ctx context.Context, expected []ServiceKey) (table Table, stats Stats, err error) {
 	size := len(c.read)
 	restart := func() { table, stats = make(Table, size), make(Stats, size) }
-	inPieces, err := c.dump(ctx, commandGetService, nil, restart, func(message []byte) error {
+	multipart, err := c.dump(ctx, commandGetService, nil, restart, func(message []byte) error {
 		return addService(message, table, stats)
 	})
 	if err != nil {
@@ -31,7 +31,7 @@ func (c *socket) readTable(ctx context.Context, expected []ServiceKey) (table Ta
 		}
 	}
 	for _, key := range expected {
-		if _, there := table[key]; there || !inPieces {
+		if _, present := table[key]; present || !multipart {
 			continue
 		}
 		if err := c.readService(ctx, key, table, stats); err != nil {
@@ -39,7 +39,7 @@ func (c *socket) readTable(ctx context.Context, expected []ServiceKey) (table Ta
 		}
 	}
 	for key := range c.read {
-		if _, there := table[key]; !there {
+		if _, present := table[key]; !present {
 			delete(c.read, key)
 		}
 	}
@@ -67,7 +67,7 @@ func (c *socket) readOptions(ctx context.Context, key ServiceKey, table Table, s
 	return true, addService(message, table, stats)
 }
 
-// addService puts an answer to IPVS_CMD_GET_SERVICE into the table.
+// addService decodes a reply to IPVS_CMD_GET_SERVICE into the table.
 func addService(message []byte, table Table, stats Stats) error {
 	key, options, traffic, err := decodeService(message)
 	if err != nil {
@@ -77,16 +77,16 @@ func addService(message []byte, table Table, stats Stats) error {
 	return nil
 }
 
-// readDestinations puts the destinations of a service into the table. The kernel cannot be asked for one of them by its
-// key. So a dump in several pieces (see dump) is followed by another until one has all that the one before it had.
+// readDestinations puts the destinations of a service into the table. The kernel has no lookup for a single destination, so
+// a multipart dump (see dump) is repeated until it contains every entry of the previous one.
 func (c *socket) readDestinations(ctx context.Context, key ServiceKey, table Table, stats Stats) error {
 	for range dumpAttempts {
-		inPieces, err := c.dumpDestinations(ctx, key)
+		multipart, err := c.dumpDestinations(ctx, key)
 		if err != nil {
 			return err
 		}
 		last, known := c.read[key]
-		whole := !inPieces || known && last.allIn(c.rows)
+		whole := !multipart || known && last.allIn(c.rows)
 		now := last.updated(c.rows)
 		c.read[key] = now
 		if whole {
@@ -100,8 +100,8 @@ func (c *socket) readDestinations(ctx context.Context, key ServiceKey, table Tab
 	return netlink.ErrDumpInterrupted
 }
 
-// dumpDestinations leaves what the kernel says of a service's destinations in c.rows.
-func (c *socket) dumpDestinations(ctx context.Context, key ServiceKey) (inPieces bool, err error) {
+// dumpDestinations dumps a service's destinations into c.rows.
+func (c *socket) dumpDestinations(ctx context.Context, key ServiceKey) (multipart bool, err error) {
 	restart := func() { c.rows = c.rows[:0] }
 	of := func(e *encoder) { e.nested(attrService, func() { e.key(key) }) }
 	return c.dump(ctx, commandGetDestination, of, restart, func(message []byte) error {
@@ -111,8 +111,8 @@ func (c *socket) dumpDestinations(ctx context.Context, key ServiceKey) (inPieces
 	})
 }
 
-// destinations are those of a service as they were read last. Usually they have not changed by the next reading, which
-// then returns the same maps: a table of thousands that is read every half minute would make much garbage otherwise.
+// destinations caches the last dump of a service's destinations. If they are unchanged, the next read returns the same
+// maps, which avoids garbage when a large table is read periodically.
 type destinations struct {
 	rows         []destinationRow
 	order        []netip.AddrPort // the kernel lists the last one first
@@ -120,7 +120,7 @@ type destinations struct {
 	stats        map[netip.AddrPort]DestinationStats
 }
 
-// destinationRow is an answer to IPVS_CMD_GET_DEST.
+// destinationRow is a reply to IPVS_CMD_GET_DEST.
 type destinationRow struct {
 	server      netip.AddrPort
 	destination Destination
@@ -132,11 +132,11 @@ func (d destinations) allIn(rows []destinationRow) bool {
 	if slices.EqualFunc(d.rows, rows, func(a, b destinationRow) bool { return a.server == b.server }) {
 		return true
 	}
-	there := make(map[netip.AddrPort]bool, len(rows))
+	present := make(map[netip.AddrPort]bool, len(rows))
 	for _, row := range rows {
-		there[row.server] = true
+		present[row.server] = true
 	}
-	return !slices.ContainsFunc(d.rows, func(row destinationRow) bool { return !there[row.server] })
+	return !slices.ContainsFunc(d.rows, func(row destinationRow) bool { return !present[row.server] })
 }
 
 // updated returns the destinations of the rows. The rows themselves are overwritten by the next reading.

@@ -13,19 +13,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// countingKernel answers as the kernel does: a dump goes on by counting what it has sent, over the services of all
-// network namespaces, and says nothing about what changed meanwhile.
+// countingKernel simulates the kernel's dumps: it resumes by position in the services of all network namespaces, and does
+// not flag concurrent changes.
 type countingKernel struct {
 	mu sync.Mutex // held while it builds a response
 
 	services     []ServiceKey // of this namespace and of others, in the order of the list
 	elsewhere    map[ServiceKey]bool
 	destinations []netip.AddrPort // of each service
-	// between happens once, after the first piece of a dump that has several.
+	// between runs once, after the first part of a multipart dump.
 	between func(*countingKernel)
 }
 
-// piece is how many entries the kernel goes through for one piece.
+// piece is the number of entries that the kernel visits for one part.
 const piece = 3
 
 // table returns a Kernel that speaks to it.
@@ -65,8 +65,8 @@ func (k *countingKernel) serve(t *testing.T, fd int) {
 		if n == 0 || err != nil {
 			return
 		}
-		for _, answer := range k.answer(b[:n]) {
-			if _, err := unix.Write(fd, answer); err != nil {
+		for _, reply := range k.reply(b[:n]) {
+			if _, err := unix.Write(fd, reply); err != nil {
 				t.Error(err)
 				return
 			}
@@ -74,13 +74,13 @@ func (k *countingKernel) serve(t *testing.T, fd int) {
 	}
 }
 
-// answer returns the pieces of the answer to a request.
-func (k *countingKernel) answer(request []byte) (pieces [][]byte) {
+// reply returns the parts of the reply to a request.
+func (k *countingKernel) reply(request []byte) (pieces [][]byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	flags, sequence := binary.NativeEndian.Uint16(request[6:]), binary.NativeEndian.Uint32(request[8:])
 	body := request[unix.NLMSG_HDRLEN:]
-	say := func(kind uint16, body []byte) []byte {
+	encode := func(kind uint16, body []byte) []byte {
 		b := binary.NativeEndian.AppendUint32(nil, uint32(unix.NLMSG_HDRLEN+len(body)))
 		b = binary.NativeEndian.AppendUint16(b, kind)
 		b = binary.NativeEndian.AppendUint16(b, 0)
@@ -94,25 +94,25 @@ func (k *countingKernel) answer(request []byte) (pieces [][]byte) {
 		key, _, _, _ := decodeService(body)
 		if !slices.Contains(k.services, key) || k.elsewhere[key] {
 			errno := -int32(syscall.ESRCH)
-			return [][]byte{say(unix.NLMSG_ERROR, binary.NativeEndian.AppendUint32(nil, uint32(errno)))}
+			return [][]byte{encode(unix.NLMSG_ERROR, binary.NativeEndian.AppendUint32(nil, uint32(errno)))}
 		}
-		return [][]byte{say(1, service(key))}
+		return [][]byte{encode(1, service(key))}
 	}
 	for sent := 0; ; sent += piece {
 		var list [][]byte
 		if body[0] == commandGetService {
 			for _, key := range k.services {
 				if list = append(list, nil); !k.elsewhere[key] {
-					list[len(list)-1] = say(1, service(key))
+					list[len(list)-1] = encode(1, service(key))
 				}
 			}
 		} else {
 			for _, server := range k.destinations {
-				list = append(list, say(1, destinationMessage(server, Destination{Weight: 1})))
+				list = append(list, encode(1, destinationMessage(server, Destination{Weight: 1})))
 			}
 		}
 		if sent >= len(list) {
-			return append(pieces, say(unix.NLMSG_DONE, make([]byte, 4)))
+			return append(pieces, encode(unix.NLMSG_DONE, make([]byte, 4)))
 		}
 		pieces = append(pieces, slices.Concat(list[sent:min(sent+piece, len(list))]...))
 		if between := k.between; between != nil && sent+piece < len(list) {
@@ -122,7 +122,7 @@ func (k *countingKernel) answer(request []byte) (pieces [][]byte) {
 	}
 }
 
-func TestRead_AsksForServicesThatTheListLacks(t *testing.T) {
+func TestRead_LooksUpServicesMissingFromTheDump(t *testing.T) {
 	t.Parallel()
 	var own []ServiceKey
 	for n := range uint32(10) {

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// Commands beside those of the table, IPVS_CMD_*.
+// Commands for sync daemons and timeouts, IPVS_CMD_*.
 const (
 	commandStartDaemon = 9
 	commandStopDaemon  = 10
@@ -16,14 +16,14 @@ const (
 	commandGetTimeouts = 13
 )
 
-// Settings is what the kernel's IPVS has beside its table, one for each network namespace.
+// Settings holds the IPVS sync daemons and timeouts of a network namespace.
 type Settings struct {
 	// Master and Backup are the sync daemons; nil while one does not run.
 	Master, Backup *SyncDaemon
 	Timeouts       Timeouts
 }
 
-// Settings reads what there is beside the table. Where the kernel may, it loads IPVS for that.
+// Settings reads the sync daemons and timeouts. The kernel loads the IPVS module if it can.
 func (k *Kernel) Settings(ctx context.Context) (s Settings, err error) {
 	err = k.read(ctx, func(ctx context.Context) error {
 		s, err = k.socket.readDaemons(ctx)
@@ -40,7 +40,7 @@ func (k *Kernel) Settings(ctx context.Context) (s Settings, err error) {
 
 func (c *socket) readDaemons(ctx context.Context) (Settings, error) {
 	var s Settings
-	// There are two at most, which come in one piece: one that is missing does not run.
+	// There are at most two daemons, so the dump has one part and is complete.
 	_, err := c.dump(ctx, commandGetDaemons, nil, func() { s.Master, s.Backup = nil, nil }, func(message []byte) error {
 		d, err := decodeSyncDaemon(message)
 		if err != nil {
@@ -55,7 +55,7 @@ func (c *socket) readDaemons(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-// slot returns where a daemon of that state is.
+// slot returns the field for a daemon of that state.
 func (s *Settings) slot(state SyncState) **SyncDaemon {
 	if state == SyncMaster {
 		return &s.Master
@@ -63,8 +63,8 @@ func (s *Settings) slot(state SyncState) **SyncDaemon {
 	return &s.Backup
 }
 
-// StartDaemon starts a sync daemon. One of that state that runs already is an error that wraps
-// syscall.EEXIST: the kernel has one of each.
+// StartDaemon starts a sync daemon. The kernel allows one for each state, so a second one fails with an error that wraps
+// syscall.EEXIST.
 func (k *Kernel) StartDaemon(ctx context.Context, d SyncDaemon) error {
 	err := k.change(ctx, commandStartDaemon, d.encode)
 	switch {
@@ -78,7 +78,7 @@ func (k *Kernel) StartDaemon(ctx context.Context, d SyncDaemon) error {
 	return nil
 }
 
-// StopDaemon stops a sync daemon as it was read. One that does not run any more is stopped.
+// StopDaemon stops a sync daemon as it was read. It succeeds if the daemon is no longer running.
 func (k *Kernel) StopDaemon(ctx context.Context, d SyncDaemon) error {
 	err := k.change(ctx, commandStopDaemon, d.encode)
 	if err != nil && !errors.Is(err, syscall.ESRCH) {
@@ -87,7 +87,7 @@ func (k *Kernel) StopDaemon(ctx context.Context, d SyncDaemon) error {
 	return nil
 }
 
-// change sends a command that is answered by an acknowledgement alone.
+// change sends a command whose only reply is an acknowledgment.
 func (k *Kernel) change(ctx context.Context, command uint8, attributes func(*encoder)) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

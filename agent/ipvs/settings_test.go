@@ -37,8 +37,8 @@ func TestTimeouts_AreDecodedAsEncoded(t *testing.T) {
 	}
 }
 
-// What the kernel would round to 0, and so take for "leave it as it is", is an error.
-func TestSetTimeouts_RefusesFractionsOfASecond(t *testing.T) {
+// A timeout that the kernel would round to 0, which means "unchanged", is an error.
+func TestSetTimeouts_RejectsFractionsOfASecond(t *testing.T) {
 	t.Parallel()
 	kernel := NewKernel(KernelConfig{Namespace: "/not/there"})
 	for _, bad := range []Timeouts{{TCP: 500 * time.Millisecond}, {UDP: 1500 * time.Millisecond}, {TCPFin: -time.Second}} {

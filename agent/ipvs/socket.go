@@ -36,8 +36,8 @@ const (
 // dumpAttempts limits the retries of an interrupted dump.
 const dumpAttempts = 5
 
-// socket is a connection to the kernel's IPVS. After an error of the socket itself, one that is not
-// the kernel's answer, it is of no use any more.
+// socket is a connection to the kernel's IPVS. It is unusable after a socket error, as opposed to an error reply from the
+// kernel.
 type socket struct {
 	*nlbatch.Conn
 	family uint16
@@ -46,8 +46,8 @@ type socket struct {
 	rows []destinationRow
 }
 
-// openSocket opens a socket and looks for the family, for which the kernel loads the module where it may. The error is
-// ErrUnavailable if there is none.
+// openSocket opens a socket and resolves the netlink family, which loads the module if possible. It returns ErrUnavailable
+// if the family does not exist.
 func openSocket(ctx context.Context, namespace netns.NsHandle, timeout time.Duration) (*socket, error) {
 	conn, err := nlbatch.Open(namespace, unix.NETLINK_GENERIC, timeout)
 	if err != nil {
@@ -61,7 +61,7 @@ func openSocket(ctx context.Context, namespace netns.NsHandle, timeout time.Dura
 	return c, nil
 }
 
-// findFamily asks for the family's number. It changes when the module is loaded again.
+// findFamily resolves the family's ID, which changes when the module is reloaded.
 func (c *socket) findFamily(ctx context.Context) (uint16, error) {
 	r := c.NewRequest()
 	r.Add(nl.GENL_ID_CTRL, 0, generic(nl.GENL_CTRL_CMD_GETFAMILY, nl.GENL_CTRL_VERSION, func(e *encoder) {
@@ -89,7 +89,7 @@ func (c *socket) findFamily(ctx context.Context) (uint16, error) {
 	return id, nil
 }
 
-// get sends a command that is answered by one message.
+// get sends a command that has a single reply.
 func (c *socket) get(ctx context.Context, command uint8, attributes func(*encoder)) (message []byte, err error) {
 	r := c.NewRequest()
 	r.Add(c.family, 0, generic(command, familyVersion, attributes))
@@ -100,18 +100,17 @@ func (c *socket) get(ctx context.Context, command uint8, attributes func(*encode
 	return message, err
 }
 
-// dump sends a command that is answered by any number of messages, and calls handle with each. Handle must not keep the
-// message. When the kernel says that the dump was interrupted, dump calls restart and asks again.
+// dump sends a dump request and calls handle with each reply. handle must not retain the message. If the kernel reports an
+// interrupted dump, dump calls restart and retries.
 //
-// An answer in one piece shows one moment. Between two pieces the kernel's lists may change, and the kernel goes on by
-// counting entries: when an entry was deleted that it had sent, it leaves out another one, and IPVS sets no flag for
-// that. So an entry that is missing in a dump that came in pieces may still be there.
+// A single-part dump is a consistent snapshot. A multipart dump may omit existing entries: the kernel resumes each part by
+// position, so it skips an entry whenever one that it already sent is deleted, and IPVS sets no flag for that.
 func (c *socket) dump(
 	ctx context.Context, command uint8, attributes func(*encoder), restart func(), handle func(message []byte) error,
-) (inPieces bool, err error) {
+) (multipart bool, err error) {
 	for range dumpAttempts {
 		restart()
-		inPieces = false
+		multipart = false
 		r := c.NewRequest()
 		r.Add(c.family, unix.NLM_F_DUMP, generic(command, familyVersion, attributes))
 		interrupted := false
@@ -120,12 +119,12 @@ func (c *socket) dump(
 			if a.Type == unix.NLMSG_DONE || a.Type == unix.NLMSG_ERROR {
 				return true, a.Err()
 			}
-			inPieces = a.Part > 0
+			multipart = a.Part > 0
 			return false, handle(a.Body)
 		})
 		if err != nil || !interrupted {
-			return inPieces, err
+			return multipart, err
 		}
 	}
-	return inPieces, netlink.ErrDumpInterrupted
+	return multipart, netlink.ErrDumpInterrupted
 }

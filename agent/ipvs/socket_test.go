@@ -25,14 +25,14 @@ func controlSocket(t *testing.T, timeout time.Duration) *socket {
 	return c
 }
 
-// unanswered is a message that the kernel does not answer.
+// unanswered returns a message that gets no reply.
 func unanswered(c *socket) *nlbatch.Request {
 	r := c.NewRequest()
 	r.Add(unix.NLMSG_NOOP, 0, generic(0, 0, nil))
 	return r
 }
 
-func TestKernel_ClosesASocketThatIsNotAnswered(t *testing.T) {
+func TestKernel_ClosesASocketWithoutAReply(t *testing.T) {
 	t.Parallel()
 	k := NewKernel(KernelConfig{})
 	k.socket = controlSocket(t, 50*time.Millisecond)

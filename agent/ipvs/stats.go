@@ -2,32 +2,32 @@ package ipvs
 
 import "net/netip"
 
-// Stats is what the kernel counts, by service.
+// Stats holds the kernel's statistics, by service.
 type Stats map[ServiceKey]ServiceStats
 
-// ServiceStats is what is counted for a service, and for each of its destinations. The service's own traffic includes
-// that of destinations that are gone.
+// ServiceStats holds the statistics of a service and of each of its destinations. The service's own traffic includes that
+// of deleted destinations.
 type ServiceStats struct {
 	Traffic      Traffic
 	Destinations map[netip.AddrPort]DestinationStats
 }
 
-// DestinationStats is what is counted for a destination.
+// DestinationStats holds the statistics of a destination.
 type DestinationStats struct {
 	Connections Connections
 	Traffic     Traffic
 }
 
-// Connections of a destination at one moment. Of UDP, which knows no connection's end, all are
-// inactive. Persistent are the clients that persistence keeps with it.
+// Connections holds the current connection counts of a destination. All UDP connections count as inactive. Persistent is
+// the number of persistence templates.
 type Connections struct{ Active, Inactive, Persistent uint32 }
 
-// Traffic is what flowed since the object was made or its counters were zeroed, and how much does in a
-// second: the kernel's estimate over the last ones.
+// Traffic holds the totals since the object was created or its counters were zeroed, and the kernel's estimate of the
+// current rates.
 type Traffic struct{ Total, PerSecond Counts }
 
-// Counts counts connections, and what came from clients and what went to them. What a real server sends
-// past the director, as under direct routing and tunnelling, is not counted.
+// Counts holds connection, packet and byte counts. Replies that bypass the director, as with direct routing and tunneling,
+// are not counted.
 type Counts struct {
 	Connections                      uint64
 	IncomingPackets, OutgoingPackets uint64

@@ -19,7 +19,7 @@ type SyncDaemon struct {
 	MaxLength uint16
 }
 
-// SyncState says what a sync daemon does. It has the kernel's numbers, IP_VS_STATE_*.
+// SyncState is the mode of a sync daemon. It has the kernel's values, IP_VS_STATE_*.
 type SyncState uint32
 
 // The states: a master sends connections, a backup receives them.
@@ -36,7 +36,7 @@ func (s SyncState) String() string {
 	return "backup"
 }
 
-// Satisfies reports whether a daemon that runs is the one that is wanted.
+// Satisfies reports whether a running daemon matches the desired one.
 func (d SyncDaemon) Satisfies(want SyncDaemon) bool {
 	want.MaxLength = cmp.Or(want.MaxLength, d.MaxLength)
 	return d == want
@@ -85,7 +85,7 @@ func (d SyncDaemon) encode(e *encoder) {
 	})
 }
 
-// decodeSyncDaemon reads an answer to IPVS_CMD_GET_DAEMON.
+// decodeSyncDaemon decodes a reply to IPVS_CMD_GET_DAEMON.
 func decodeSyncDaemon(message []byte) (SyncDaemon, error) {
 	body, err := inside(message, attrDaemon)
 	if err != nil {

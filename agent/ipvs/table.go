@@ -10,8 +10,7 @@ import (
 	"github.com/moby/ipvs"
 )
 
-// Table is the services of a network namespace and their destinations, as far as they can be set. What
-// the kernel counts is apart from it: see Stats.
+// Table holds the configurable state of a network namespace's services and destinations. The counters are in Stats.
 type Table map[ServiceKey]Service
 
 // Service is a virtual service.
@@ -19,22 +18,22 @@ type Service struct {
 	Options
 	// Destinations are the real servers by address and port.
 	Destinations map[netip.AddrPort]Destination
-	// Order has the destinations of an actual service in the order in which they were added, and Placement says of a
-	// desired one what to make of it. Equal ignores both.
+	// Order has the destinations of an actual service in the order in which they were added. Placement specifies the hash
+	// slots of a desired service. Equal ignores both.
 	Order     []netip.AddrPort `json:"-"`
 	Placement *Placement       `json:"-"`
 }
 
-// Options is all of a service that can be edited in place.
+// Options holds the attributes of a service that can be edited in place.
 type Options struct {
-	// Scheduler is the kernel's name of it: rr, wlc. A service without one has "none".
+	// Scheduler is the kernel's name for the scheduler, such as rr or wlc. A service without one has "none".
 	Scheduler   string
 	Flags       Flags
 	Persistence Persistence
 }
 
-// Flags are a service's flags, IP_VS_SVC_F_* of ip_vs.h. Two are left out: the persistent flag follows from
-// Persistence, and the hashed one is the kernel's own.
+// Flags are a service's flags, IP_VS_SVC_F_* of ip_vs.h. Two are omitted: the persistent flag follows from Persistence, and
+// the hashed one is internal to the kernel.
 type Flags uint32
 
 // The flags. What those of the scheduler mean depends on the scheduler.
@@ -60,12 +59,12 @@ type Persistence struct {
 // Destination is a real server of a service.
 type Destination struct {
 	Forwarding Forwarding
-	// Tunnel says how the tunnel is made, where Forwarding is Tunnel, and is zero elsewhere.
+	// Tunnel holds the encapsulation options. It is zero unless Forwarding is Tunnel.
 	Tunnel TunnelOptions
 	// Weight as the kernel keeps it, in 31 bits. 0 takes no new connections.
 	Weight uint32
-	// UpperThreshold is the number of connections from which on the kernel sends no new ones, and
-	// LowerThreshold that below which it does so again. 0 is none.
+	// UpperThreshold is the connection count at which the kernel stops sending new connections. It resumes below
+	// LowerThreshold. 0 means unset.
 	UpperThreshold, LowerThreshold uint32
 }
 
@@ -83,7 +82,7 @@ const (
 	forwardingMask Forwarding = ipvs.ConnFwdMask
 )
 
-// TunnelOptions say how packets are encapsulated on their way to a destination.
+// TunnelOptions specify how packets are encapsulated on their way to a destination.
 type TunnelOptions struct {
 	Type TunnelType
 	// Port is the UDP port of GUE, above 0 there and 0 elsewhere.
@@ -114,8 +113,7 @@ func (t TunnelType) String() string {
 	return strconv.Itoa(int(t))
 }
 
-// TunnelChecksum says what checksum the outer packet carries, IP_VS_TUNNEL_ENCAP_FLAG_* of ip_vs.h.
-// IPIP has none.
+// TunnelChecksum is the checksum mode of the outer packet, IP_VS_TUNNEL_ENCAP_FLAG_* of ip_vs.h. IPIP has none.
 type TunnelChecksum uint16
 
 // The checksums of a tunnel. RemoteChecksum, of GUE, leaves the inner one to the far end.
@@ -153,13 +151,13 @@ func (f Forwarding) String() string {
 	return "bypass"
 }
 
-// DestinationKey is what tells one destination from another across services.
+// DestinationKey identifies a destination across services.
 type DestinationKey struct {
 	Service ServiceKey
 	Address netip.AddrPort
 }
 
-// Clone returns a copy that shares nothing.
+// Clone returns a deep copy.
 func (t Table) Clone() Table {
 	c := make(Table, len(t))
 	for key, service := range t {
@@ -195,8 +193,8 @@ func (s Service) Addresses() []netip.AddrPort {
 	return slices.SortedFunc(maps.Keys(s.Destinations), netip.AddrPort.Compare)
 }
 
-// String prints the table as ipvsadm -Sn does, one line a service and a destination, each in order.
-// Thresholds, which ipvsadm forgets, are printed as it would take them.
+// String prints the table as ipvsadm -Sn does, with one sorted line per service and destination. It adds the thresholds,
+// which ipvsadm omits, in ipvsadm's syntax.
 func (t Table) String() string {
 	var b strings.Builder
 	for _, key := range t.Keys() {

@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs"
 )
 
-// Timeouts are how long connections without traffic are remembered, in whole seconds.
+// Timeouts are the idle timeouts of connections, in whole seconds.
 type Timeouts struct{ TCP, TCPFin, UDP time.Duration }
 
 // SetTimeouts sets the timeouts that are not 0. It rejects fractions of a second: the kernel would round 500ms down to

@@ -11,8 +11,8 @@ import (
 	"github.com/vishvananda/netlink/nl"
 )
 
-// How generic netlink writes messages and attributes: all in the machine's own byte order, save what
-// says otherwise, and each padded to four bytes (linux/netlink.h).
+// Generic netlink messages and attributes are in host byte order unless noted, and are padded to four bytes
+// (linux/netlink.h).
 
 const (
 	alignment       = 4
@@ -67,7 +67,7 @@ func (e *encoder) uint32(kind uint16, v uint32) {
 // port writes a port, in network order.
 func (e *encoder) port(kind, v uint16) { e.bytes(kind, byte(v>>8), byte(v)) }
 
-// text writes a string with the zero behind it.
+// text writes a NUL-terminated string.
 func (e *encoder) text(kind uint16, s string) { e.bytes(kind, append([]byte(s), 0)...) }
 
 func (e *encoder) address(kind uint16, a netip.Addr) {
@@ -88,7 +88,7 @@ func (e *encoder) nested(kind uint16, inside func()) {
 	binary.NativeEndian.PutUint16((*e)[start:], uint16(len(*e)-start))
 }
 
-// inside returns the content of the first attribute of that type behind the generic netlink header.
+// inside returns the content of the first attribute of that type after the generic netlink header.
 func inside(message []byte, kind uint16) ([]byte, error) {
 	if len(message) < headerLength {
 		return nil, errShort
@@ -101,7 +101,7 @@ func inside(message []byte, kind uint16) ([]byte, error) {
 	return nil, fmt.Errorf("attribute %d is missing", kind)
 }
 
-// attributes goes through the attributes in b by type. It ends at the first that does not fit.
+// attributes iterates over the types and values of the attributes in b. It stops at a truncated one.
 func attributes(b []byte) iter.Seq2[uint16, []byte] {
 	const typeMask = 0x3fff // NLA_TYPE_MASK
 	return func(yield func(uint16, []byte) bool) {
@@ -118,10 +118,10 @@ func attributes(b []byte) iter.Seq2[uint16, []byte] {
 	}
 }
 
-// reader reads values by attribute type. What is absent reads as zero, what is too short is an error.
+// reader reads values by attribute type. A missing attribute reads as zero, and a truncated one is an error.
 type reader struct {
-	values [16][]byte // more than any kind that is read here
-	zeros  [16]byte   // as many as any value that is read here has
+	values [16][]byte // larger than any attribute type in use
+	zeros  [16]byte   // the size of the longest value
 	err    error
 }
 
@@ -134,7 +134,7 @@ func newReader(b []byte) (r reader) {
 	return r
 }
 
-// has reports whether the attribute is there.
+// has reports whether the attribute is present.
 func (r *reader) has(kind uint16) bool { return r.values[kind] != nil }
 
 // bytes returns n bytes of an attribute, zeros if it is absent or too short.

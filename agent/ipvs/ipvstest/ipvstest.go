@@ -9,8 +9,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 )
 
-// Table returns a table of up to eight services. What it draws from is small, so that any two tables
-// have much in common and differ in much.
+// Table returns a table of up to eight services. It draws from a small set of values, so that two tables both overlap and
+// differ.
 func Table(r *rand.Rand) ipvs.Table {
 	t := ipvs.Table{}
 	for range r.IntN(9) {

@@ -94,8 +94,8 @@ func TestInfo_ReturnsTheKernelsVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if says := ipvsadm(t, director, "-Ln"); !strings.Contains(says, "version "+version+" ") {
-		t.Errorf("version is %q, ipvsadm says %q", version, says)
+	if output := ipvsadm(t, director, "-Ln"); !strings.Contains(output, "version "+version+" ") {
+		t.Errorf("version is %q, ipvsadm says %q", version, output)
 	}
 }
 
@@ -148,7 +148,7 @@ func sorted(s string) map[string]bool {
 	return lines
 }
 
-// The youngest scheduler, of Linux 5.13, which Debian does not build.
+// The newest scheduler, of Linux 5.13, which Debian does not build.
 const youngest = "twos"
 
 func TestApply_LoadsEverySchedulerByName(t *testing.T) {
@@ -233,8 +233,8 @@ func TestRead_WeightMayExceed16Bits(t *testing.T) {
 	}
 }
 
-// Somebody else adds or deletes between the reading and the writing.
-func TestApply_EditsWhatIsThereAndIgnoresWhatIsGone(t *testing.T) {
+// Another process adds or deletes entries between the read and the write.
+func TestApply_EditsExistingAndIgnoresMissingEntries(t *testing.T) {
 	director, kernel := newDirector(t)
 	web, server := key(ipvs.TCP, "192.0.2.100:80"), netip.MustParseAddrPort("192.0.2.21:80")
 	desired := ipvs.Table{web: service("wrr", map[string]ipvs.Destination{"192.0.2.21:80": {Forwarding: ipvs.DirectRouting, Weight: 5}})}
@@ -279,7 +279,7 @@ func TestApply_OneFailureIsExplainedAndDoesNotStopTheOthers(t *testing.T) {
 	}
 }
 
-// The errors of a batch come one by one, and none may be lost for want of room.
+// The errors of a batch come one by one, and none may be lost to a full buffer.
 func TestApply_ReportsEachFailure(t *testing.T) {
 	_, kernel := newDirector(t)
 	become(t, kernel, ipvs.Table{key(ipvs.TCP, "192.0.2.100:80"): service("wrr", nil)})
@@ -318,7 +318,7 @@ func TestReadServices_EqualsThatPartOfRead(t *testing.T) {
 	}
 }
 
-// Readings share what did not change between them, so what did must not show in the older one.
+// Reads share unchanged data, so a change must not appear in an earlier result.
 func TestRead_ResultStaysWhenTheTableChanges(t *testing.T) {
 	director, kernel := newDirector(t)
 	two := map[string]ipvs.Destination{"192.0.2.21:80": {Forwarding: ipvs.DirectRouting, Weight: 1}, "192.0.2.22:80": {Forwarding: ipvs.DirectRouting, Weight: 1}}
@@ -358,8 +358,8 @@ func TestRead_ResultStaysWhenTheTableChanges(t *testing.T) {
 	}
 }
 
-// The kernel has one list of services for all network namespaces, and sends it in pieces. Whether it changes between two of
-// them is chance here; agent/ipvs has the same with a kernel in which it always does.
+// The kernel has one list of services for all network namespaces, and sends it in pieces. Here the list changes during a
+// dump only by chance; agent/ipvs has a deterministic test.
 func TestRead_IsCompleteWhileAnotherNamespaceChanges(t *testing.T) {
 	_, kernel := newDirector(t)
 	_, other := newDirector(t)
@@ -396,7 +396,7 @@ func TestRead_IsCompleteWhileAnotherNamespaceChanges(t *testing.T) {
 	}
 }
 
-func TestApply_RefusesMixedFamiliesWithoutATunnel(t *testing.T) {
+func TestApply_RejectsMixedFamiliesWithoutATunnel(t *testing.T) {
 	_, kernel := newDirector(t)
 	web := key(ipvs.TCP, "192.0.2.100:80")
 	_, err := kernel.Apply(t.Context(), ipvs.Diff(ipvs.Table{}, ipvs.Table{web: service("wrr", map[string]ipvs.Destination{
@@ -410,8 +410,8 @@ func TestApply_RefusesMixedFamiliesWithoutATunnel(t *testing.T) {
 	}
 }
 
-// moby/ipvs alone hangs here: it takes the answers of others for its own and throws them away.
-func TestKernel_CanBeUsedByManyGoroutines(t *testing.T) {
+// Unguarded, moby/ipvs hangs here: it consumes and discards the replies for other goroutines.
+func TestKernel_IsSafeForConcurrentUse(t *testing.T) {
 	_, kernel := newDirector(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -467,7 +467,7 @@ func TestKernel_OpensAgainAfterClose(t *testing.T) {
 	become(t, kernel, ipvs.Table{})
 }
 
-// What is said of a kernel at plan is what it does at apply.
+// The schedulers reported at plan time are those that the kernel accepts at apply time.
 func TestModules_NameTheSchedulersThatTheKernelAccepts(t *testing.T) {
 	_, kernel := newDirector(t)
 	modules, err := new(ipvs.LocalModules).Read()
