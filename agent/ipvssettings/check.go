@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Check reports why this machine cannot have the settings.
+// Check reports the settings that this host cannot support.
 func (r *Reconciler) Check(ctx context.Context, v spec.IPVSSettings) spec.FieldErrors {
 	actual, err := r.read(ctx, &v)
 	if err != nil {
@@ -17,7 +17,7 @@ func (r *Reconciler) Check(ctx context.Context, v spec.IPVSSettings) spec.FieldE
 	}
 	var errs spec.FieldErrors
 	for _, f := range requested(&v).fields() {
-		if _, there := actual.numbers[f]; !there {
+		if _, present := actual.numbers[f]; !present {
 			errs = append(errs, spec.FieldError{Pointer: f.pointer(), Detail: f.missing()})
 		}
 	}
@@ -34,8 +34,8 @@ func (r *Reconciler) Check(ctx context.Context, v spec.IPVSSettings) spec.FieldE
 	return errs
 }
 
-// checkAdvertisedRoutes returns an error if the machine would lose its IPv6 default route by forwarding. Only an
-// accept_ra of 1 is left at that: with 0 the kernel does not read router advertisements, and somebody else does.
+// checkAdvertisedRoutes returns an error if enabling forwarding would remove the host's IPv6 default route. That happens
+// only with accept_ra = 1. With 0, another process handles router advertisements instead of the kernel.
 func (r *Reconciler) checkAdvertisedRoutes() error {
 	names, err := r.Machine.AdvertisedRoutes()
 	if err != nil {
@@ -50,13 +50,13 @@ func (r *Reconciler) checkAdvertisedRoutes() error {
 	return nil
 }
 
-// acceptRAKey returns the sysctl that says whether an interface heeds router advertisements.
+// acceptRAKey returns the sysctl that controls whether an interface accepts router advertisements.
 func acceptRAKey(name string) string {
 	return "net.ipv6.conf." + strings.ReplaceAll(name, ".", "/") + ".accept_ra"
 }
 
-// syncInterface returns the index of a daemon's interface, or why nobody would hear the daemon there: the kernel starts
-// it all the same, and says so in its log alone.
+// syncInterface returns the index of a daemon's interface, or an error if the daemon could not reach its peers there. The
+// kernel would start it anyway, and only log the problem.
 func (r *Reconciler) syncInterface(d ipvs.SyncDaemon) (index int, err error) {
 	i, err := r.Machine.Interface(d.Interface)
 	if err != nil {

@@ -7,21 +7,21 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Role is what a VRRP instance is to connection sync.
+// Role is the state of a VRRP instance for the purposes of connection sync.
 type Role int
 
-// The roles. RoleUnknown is that of an instance that has not begun yet, RoleInactive that of a backup or one in fault.
+// The roles. RoleUnknown is that of an instance that has not started yet, RoleInactive that of a backup or one in fault.
 const (
 	RoleUnknown Role = iota
 	RoleActive
 	RoleInactive
 )
 
-// settings are what there is on a machine, or what there should be.
+// settings holds the actual or desired settings of a host.
 type settings struct {
 	numbers numbers
 	daemons daemons
-	// noIPVS is why a machine has only the host-wide sysctls.
+	// noIPVS is why a host has only the host-wide sysctls.
 	noIPVS error
 }
 
@@ -31,14 +31,14 @@ type daemons struct{ master, backup *ipvs.SyncDaemon }
 // slots returns both in a fixed order, so that those of two states can be compared by index.
 func (d daemons) slots() [2]*ipvs.SyncDaemon { return [2]*ipvs.SyncDaemon{d.master, d.backup} }
 
-// desiredSettings returns the settings to have. A setting that is no longer asked for gets its original value. Daemons
-// that we did not start stay as they are while connection sync is not asked for.
-func desiredSettings(v *spec.IPVSSettings, o originals, role Role, asked numbers, actual settings) settings {
+// desiredSettings computes the desired settings. A setting that is no longer configured reverts to its original value.
+// Foreign daemons are preserved unless connection sync is configured.
+func desiredSettings(v *spec.IPVSSettings, o originals, role Role, configured numbers, actual settings) settings {
 	desired := settings{numbers: o.numbers(), daemons: actual.daemons}
 	if actual.noIPVS != nil { // the module was unloaded, and its settings with it
 		desired.numbers = desired.numbers.hostWide()
 	}
-	maps.Copy(desired.numbers, asked)
+	maps.Copy(desired.numbers, configured)
 	switch {
 	case v != nil && v.ConnectionSync != nil:
 		desired.daemons = syncDaemons(*v.ConnectionSync, role, actual.daemons)
@@ -48,8 +48,8 @@ func desiredSettings(v *spec.IPVSSettings, o originals, role Role, asked numbers
 	return desired
 }
 
-// syncDaemons returns the daemons of connection sync. While the role of the followed instance is unknown, the daemon
-// that runs goes on: an agent that restarts on an active director must not become a backup for a moment.
+// syncDaemons returns the daemons of connection sync. While the state of the followed instance is unknown, the running
+// daemon is kept: an agent that restarts on an active director must not become a backup for a moment.
 func syncDaemons(v spec.ConnectionSync, role Role, actual daemons) daemons {
 	daemon := func(state ipvs.SyncState) *ipvs.SyncDaemon {
 		return &ipvs.SyncDaemon{
@@ -68,8 +68,8 @@ func syncDaemons(v spec.ConnectionSync, role Role, actual daemons) daemons {
 	return both
 }
 
-// keepForeign returns the settings to write under the policy drift.Report. It is a three-way merge: what we want
-// changed since lastApplied is changed, and everything else stays as it actually is.
+// keepForeign returns the settings to write under the policy drift.Report. It is a three-way merge: it applies the desired
+// changes since lastApplied, and keeps the actual value of everything else.
 func keepForeign(lastApplied *settings, actual, desired settings) settings {
 	if lastApplied == nil {
 		return desired
@@ -92,8 +92,8 @@ func keepForeignDaemon(lastApplied, actual, desired *ipvs.SyncDaemon) *ipvs.Sync
 	return desired
 }
 
-// appliedPart returns what counts as last applied after a write that failed in part: the new value where the machine
-// has it, and otherwise the one that was applied before.
+// appliedPart returns the last applied state after a partial failure: the new value where the host has it, and otherwise
+// the one that was applied before.
 func appliedPart(before *settings, actual, desired settings) *settings {
 	if before == nil {
 		before = &settings{}
@@ -101,7 +101,7 @@ func appliedPart(before *settings, actual, desired settings) *settings {
 	applied := settings{numbers: numbers{}, daemons: before.daemons}
 	for f, value := range desired.numbers {
 		was, known := before.numbers[f]
-		if is, there := actual.numbers[f]; there && is == value {
+		if is, present := actual.numbers[f]; present && is == value {
 			was, known = value, true
 		}
 		if known {
@@ -121,7 +121,7 @@ func sameDaemon(a, b *ipvs.SyncDaemon) bool {
 	return a == nil && b == nil || a != nil && b != nil && *a == *b
 }
 
-// runsAs reports whether a daemon runs, or does not, as is wanted.
+// runsAs reports whether a daemon matches its desired state. nil means stopped.
 func runsAs(actual, desired *ipvs.SyncDaemon) bool {
 	if actual == nil || desired == nil {
 		return actual == nil && desired == nil

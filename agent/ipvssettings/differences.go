@@ -7,8 +7,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// differences names, in order, each setting that is not as wanted. A setting that the machine does not have cannot
-// differ.
+// differences lists, in order, the settings that differ from the desired state. It ignores those that the host does not
+// support.
 func differences(actual, desired settings) []spec.Drift {
 	found := []spec.Drift{}
 	add := func(field, actual, want string) {
@@ -36,7 +36,7 @@ func differences(actual, desired settings) []spec.Drift {
 		}
 	}
 	for _, f := range desired.numbers.fields() {
-		if value, there := actual.numbers[f]; there {
+		if value, present := actual.numbers[f]; present {
 			add(string(f), f.text(value), f.text(desired.numbers[f]))
 		}
 	}

@@ -10,8 +10,7 @@ import (
 	"sync"
 )
 
-// FakeMachine is a machine that has every interface, and sysctls that nobody has touched. It may be used by several
-// goroutines.
+// FakeMachine is a simulated host with default sysctls, on which every interface exists. It is safe for concurrent use.
 type FakeMachine struct {
 	mu       sync.Mutex
 	sysctls  map[string]int
@@ -20,7 +19,7 @@ type FakeMachine struct {
 	routes   []string
 }
 
-// NewFakeMachine returns a machine with the kernel's defaults.
+// NewFakeMachine returns a host with the kernel's defaults.
 func NewFakeMachine() *FakeMachine {
 	m := &FakeMachine{sysctls: map[string]int{}, absent: map[string]bool{}}
 	for _, f := range sysctls() {
@@ -42,7 +41,7 @@ func (m *FakeMachine) Sysctl(key string) (int, error) {
 	return value, nil
 }
 
-// SetSysctl changes a setting, as anybody may behind the agent's back.
+// SetSysctl changes a setting. Tests also use it to simulate external changes.
 func (m *FakeMachine) SetSysctl(key string, value int) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -63,14 +62,14 @@ func (m *FakeMachine) Interface(name string) (Interface, error) {
 	return Interface{Index: 2 + m.replaced, Addresses: []netip.Addr{netip.AddrFrom4([4]byte{192, 0, 2, 11})}}, nil
 }
 
-// AdvertisedRoutes returns the interfaces that AdvertiseRoute was told.
+// AdvertisedRoutes returns the interfaces set by AdvertiseRoute.
 func (m *FakeMachine) AdvertisedRoutes() ([]string, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.routes, nil
 }
 
-// AdvertiseRoute gives the machine an IPv6 default route from router advertisements, and sets accept_ra of the interface.
+// AdvertiseRoute gives the host an IPv6 default route from router advertisements, and sets accept_ra of the interface.
 func (m *FakeMachine) AdvertiseRoute(name string, acceptRA int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -88,7 +87,7 @@ func (m *FakeMachine) Remove(names ...string) {
 	}
 }
 
-// ReplaceInterfaces deletes all network interfaces and makes them anew.
+// ReplaceInterfaces deletes and recreates all network interfaces.
 func (m *FakeMachine) ReplaceInterfaces() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// field names a setting that is a number, as drift does: timeouts.tcp, in seconds, or sysctls.conntrack.
+// field names a numeric setting, as drift does: timeouts.tcp, in seconds, or sysctls.conntrack.
 type field string
 
 const (
@@ -32,8 +32,8 @@ const (
 	sysctlIPv6NonlocalBind        field = "sysctls.ipv6_nonlocal_bind"
 	sysctlAcceptLocal             field = "sysctls.accept_local"
 	sysctlBackupOnly              field = "sysctls.backup_only"
-	// sysctlSyncPeriod is the second number of net.ipv4.vs.sync_threshold: the kernel tells of a connection again after
-	// so many packets.
+	// sysctlSyncPeriod is the second number of net.ipv4.vs.sync_threshold: the kernel syncs a connection again after this
+	// many packets.
 	sysctlSyncPeriod  field = "sysctls.sync_period"
 	sysctlSyncRefresh field = "sysctls.sync_refresh_period"
 )
@@ -86,7 +86,7 @@ func (f field) key() string {
 // pointer returns the JSON pointer of the field in the specification.
 func (f field) pointer() string { return "/" + strings.ReplaceAll(string(f), ".", "/") }
 
-// text writes a value as the specification does.
+// text formats a value as the specification does.
 func (f field) text(value int) string {
 	switch {
 	case strings.HasPrefix(string(f), "timeouts."):
@@ -97,7 +97,7 @@ func (f field) text(value int) string {
 	return strconv.FormatBool(value == 1)
 }
 
-// missing says why a kernel may not have a sysctl.
+// missing explains why a kernel may not have a sysctl.
 func (f field) missing() string {
 	why := map[field]string{
 		sysctlConntrack:        "it was built without CONFIG_IP_VS_NFCT",
@@ -111,7 +111,7 @@ func (f field) missing() string {
 	return f.key() + " is not in this kernel: " + why + "; remove it"
 }
 
-// numbers are the values of fields. A field that the machine does not have, or that nobody asks for, is not among them.
+// numbers are the values of fields. Unsupported and unconfigured fields are omitted.
 type numbers map[field]int
 
 func (n numbers) fields() []field { return slices.Sorted(maps.Keys(n)) }
@@ -123,7 +123,7 @@ func (n numbers) hostWide() numbers {
 	return n
 }
 
-// requested returns the settings that a specification asks for.
+// requested returns the settings that a specification configures.
 func requested(v *spec.IPVSSettings) numbers {
 	n := numbers{}
 	if v == nil {
@@ -154,7 +154,7 @@ func requested(v *spec.IPVSSettings) numbers {
 	return n
 }
 
-// timeouts returns the timeouts among numbers; 0 is one that is not among them.
+// timeouts returns the timeouts among numbers, with 0 for a missing one.
 func (n numbers) timeouts() ipvs.Timeouts {
 	of := func(f field) time.Duration { return time.Duration(n[f]) * time.Second }
 	return ipvs.Timeouts{TCP: of(timeoutTCP), TCPFin: of(timeoutTCPFin), UDP: of(timeoutUDP)}

@@ -7,43 +7,43 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Followers is what virtual servers do that follow VRRP instances: they are in the kernel's table only while the
-// director is active.
+// Followers is the combined state of the virtual servers that follow VRRP instances. They are in the kernel's table only
+// while the director is active.
 type Followers int
 
-// What followers do.
+// The states of followers.
 const (
-	// NoFollowers: each virtual server is in the table always.
+	// NoFollowers means that every virtual server is always in the table.
 	NoFollowers Followers = iota
-	// FollowersServe: all are in the table, or may be.
+	// FollowersServe means that all followers are, or may be, in the table.
 	FollowersServe
-	// FollowersDiffer: some wait, and other virtual servers are in the table.
+	// FollowersDiffer means that some followers are on standby while other virtual servers are in the table.
 	FollowersDiffer
-	// FollowersWait: no virtual server is in the table.
+	// FollowersWait means that no virtual server is in the table.
 	FollowersWait
 )
 
-// defaultRefresh keeps quiet connections known. Left alone, the kernel reports only every 50th packet of a connection.
+// defaultRefresh keeps idle connections synced. By default, the kernel reports only every 50th packet of a connection.
 const defaultRefresh = time.Minute
 
-// needs is what services ask of the settings.
+// needs holds the requirements that services place on the settings.
 type needs struct {
 	followers Followers
 	anycast   bool
 	sourceNAT bool
 }
 
-// implied returns the sysctls that follow from the rest, as far as the machine has them. A director that is not active
-// gets packets from the active one, as a real server, and has to leave them to the server on this machine:
+// implied returns the sysctls that other configuration requires, if the host supports them. A director that is not active
+// gets packets from the active one, as a real server, and has to leave them to the local server:
 //
-//   - The kernel remembers the connections of a service that has left the table, and drops their packets. With
-//     expire_nodest_conn it forgets them.
-//   - A backup sync daemon tells the kernel of connections. With backup_only the kernel heeds none, and so need not
-//     forget any: they are known at the next takeover. It must be off where a service is in the table, because beside a
-//     backup daemon it ends all balancing.
+//   - The kernel keeps the connections of a service that has left the table, and drops their packets. With
+//     expire_nodest_conn it expires them.
+//   - A backup sync daemon adds connection entries. With backup_only the kernel ignores them, so they need not expire and
+//     are available at the next takeover. It must be off where a service is in the table, because together with a backup
+//     daemon it disables all balancing.
 //
-// Beside an anycast address, connections come that began at another director, and ICMP errors about them. Source NAT
-// works on conntrack entries, which IPVS otherwise discards.
+// With an anycast address, the director receives connections that began at another director, and ICMP errors about them.
+// Source NAT works on conntrack entries, which IPVS otherwise discards.
 func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
 	n, f := numbers{}, needed.followers
 	if needed.anycast {
@@ -68,14 +68,14 @@ func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
 		if v.ConnectionSync.Refresh != nil {
 			refresh = v.ConnectionSync.Refresh.Std()
 		}
-		// The kernel heeds the refresh period alone only where it does not count packets (ip_vs_sync_conn_needed).
+		// The refresh period is the only criterion only if the kernel does not count packets (ip_vs_sync_conn_needed).
 		n[sysctlSyncPeriod], n[sysctlSyncRefresh] = 0, int(refresh/time.Second)
 	}
-	asked := requested(v)
+	configured := requested(v)
 	maps.DeleteFunc(n, func(f field, _ int) bool {
-		_, said := asked[f]
-		_, there := actual[f]
-		return said || !there
+		_, explicit := configured[f]
+		_, present := actual[f]
+		return explicit || !present
 	})
 	return n
 }

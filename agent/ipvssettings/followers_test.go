@@ -16,7 +16,7 @@ const (
 func TestFollowers_SysctlsThatTheyNeed(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		asked              string // "" is no settings at all
+		configured         string // "" is no settings at all
 		followers          Followers
 		expire, backupOnly int
 	}{
@@ -28,8 +28,8 @@ func TestFollowers_SysctlsThatTheyNeed(t *testing.T) {
 		"in the table, sync follows, too": {following, FollowersServe, 0, 0},
 		"some wait, with sync":            {following, FollowersDiffer, 1, 0},
 		"they said otherwise":             {`{"sysctls":{"expire_nodest_conn":false}}`, FollowersWait, 0, 1},
-		// Both daemons run, so the kernel would balance nothing. Where the backup runs on backups alone, somebody who has
-		// set it means it.
+		// Both daemons run, so the kernel would balance nothing. If the backup daemon runs only on backup directors, the
+		// setting is assumed to be intentional.
 		"none, but both daemons":      {syncing, NoFollowers, 0, 0},
 		"none, and sync that follows": {following, NoFollowers, 0, 1},
 	} {
@@ -41,10 +41,10 @@ func TestFollowers_SysctlsThatTheyNeed(t *testing.T) {
 			}
 			before := b.machine.String()
 			b.Followers = func() Followers { return tt.followers }
-			if tt.asked == "" {
+			if tt.configured == "" {
 				b.remove()
 			} else {
-				b.put(tt.asked)
+				b.put(tt.configured)
 			}
 			b.wantSysctl(expire, tt.expire, name)
 			b.wantSysctl(backupOnly, tt.backupOnly, name)
@@ -61,7 +61,7 @@ func TestFollowers_SysctlsThatTheyNeed(t *testing.T) {
 	}
 }
 
-func TestFollowers_SysctlsGoWithTheRoleAndAreNoDrift(t *testing.T) {
+func TestFollowers_SysctlsFollowTheVRRPStateAndAreNotDrift(t *testing.T) {
 	t.Parallel()
 	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
 		t.Run(string(policy), func(t *testing.T) {
@@ -90,7 +90,7 @@ func TestFollowers_SysctlsGoWithTheRoleAndAreNoDrift(t *testing.T) {
 	}
 }
 
-func TestFollowers_KernelWithoutTheSysctlIsNoFailure(t *testing.T) {
+func TestFollowers_KernelWithoutTheSysctlIsNotAFailure(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	b.machine.Remove(backupOnly)

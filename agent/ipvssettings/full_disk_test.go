@@ -9,14 +9,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 )
 
-// fullDisk takes nothing that is written.
+// fullDisk fails all writes.
 type fullDisk struct{ Ledger }
 
 func (fullDisk) Record(...Original) error { return syscall.ENOSPC }
 func (fullDisk) Forget(...Original) error { return syscall.ENOSPC }
 
-// A setting of which nobody could say what it was before is left alone, and connections go on to be told of.
-func TestFullDisk_NewSettingsAreNotChangedAndSyncGoesOn(t *testing.T) {
+// A setting whose original value cannot be recorded is not changed, and connection sync continues.
+func TestFullDisk_NewSettingsAreNotChangedAndSyncContinues(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	b.roles.set(RoleInactive)
@@ -37,7 +37,7 @@ func TestFullDisk_NewSettingsAreNotChangedAndSyncGoesOn(t *testing.T) {
 	b.wantSysctl(conntrack, 1, "with room again")
 }
 
-func TestFullDisk_OriginalSettingsAreStillPutBack(t *testing.T) {
+func TestFullDisk_OriginalSettingsAreStillRestored(t *testing.T) {
 	t.Parallel()
 	for name, boot := range map[string]string{"in one life": "boot 1", "after a reboot": "boot 2"} {
 		b := newBench(t, drift.Repair)

@@ -11,9 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 )
 
-// Under the policy drift.Report a process that begins undoes what somebody changed while there was none. One that goes
-// on in another's place was always there.
-func TestTakeOver_ReportedDriftIsStillThere(t *testing.T) {
+// Under the policy drift.Report, a fresh start reverts external changes, but a handover preserves them.
+func TestTakeOver_ReportedDriftIsPreserved(t *testing.T) {
 	t.Parallel()
 	for _, tt := range foreignChanges {
 		t.Run(tt.name, func(t *testing.T) {
@@ -39,7 +38,7 @@ func TestTakeOver_ReportedDriftIsStillThere(t *testing.T) {
 	}
 }
 
-// Settings that the kernel has lost with its module are no change of somebody else's.
+// Settings that were lost with the kernel module are not drift.
 func TestTakeOver_LostSettingsAreWrittenAgain(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Report)

@@ -16,13 +16,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
-// Machine is what is set and read beside IPVS itself.
+// Machine provides access to the host's sysctls, interfaces and routes.
 type Machine interface {
-	// Sysctl returns a setting of the kernel by its name, net.ipv4.ip_forward; fs.ErrNotExist when it has
-	// none of that name. Of one that is several numbers it is the last.
+	// Sysctl returns a sysctl by name, such as net.ipv4.ip_forward, or fs.ErrNotExist. If the sysctl has several numbers,
+	// it returns the last.
 	Sysctl(key string) (int, error)
 	SetSysctl(key string, value int) error
-	// Interface finds a network interface by name. The error tells a person what there is instead.
+	// Interface finds a network interface by name. If it does not exist, the error lists those that do.
 	Interface(name string) (Interface, error)
 	// AdvertisedRoutes returns the interfaces whose IPv6 default route comes from router advertisements.
 	AdvertisedRoutes() ([]string, error)
@@ -30,15 +30,15 @@ type Machine interface {
 
 // Interface is a network interface at one moment.
 type Interface struct {
-	// Index changes when the interface is deleted and made anew under the same name.
+	// Index changes when the interface is deleted and recreated under the same name.
 	Index     int
 	Addresses []netip.Addr
 }
 
-// LocalMachine is the machine and the network namespace that the agent runs in.
+// LocalMachine is the host and the network namespace that the agent runs in.
 type LocalMachine struct{}
 
-// Sysctl reads the file of a setting. Of several numbers it is the last.
+// Sysctl reads a sysctl. If it has several numbers, Sysctl returns the last.
 func (LocalMachine) Sysctl(key string) (int, error) {
 	numbers, err := readSysctl(key)
 	if err != nil {
@@ -47,7 +47,7 @@ func (LocalMachine) Sysctl(key string) (int, error) {
 	return strconv.Atoi(numbers[len(numbers)-1])
 }
 
-// SetSysctl writes the file of a setting. Of several numbers it changes the last.
+// SetSysctl writes a sysctl. If it has several numbers, SetSysctl changes the last.
 func (LocalMachine) SetSysctl(key string, value int) error {
 	numbers, err := readSysctl(key)
 	if err != nil {
@@ -74,12 +74,12 @@ func readSysctl(key string) ([]string, error) {
 // change meanwhile.
 const addressAttempts = 5
 
-// Interface asks the kernel for the interface of that name. A list of all may lack it while others come and go.
+// Interface looks up an interface by name. A full dump could miss it while other interfaces are added or removed.
 func (LocalMachine) Interface(name string) (Interface, error) {
 	found, err := netlink.LinkByName(name)
 	if _, missing := errors.AsType[netlink.LinkNotFoundError](err); missing {
 		var names []string
-		all, _ := net.Interfaces() // only to help
+		all, _ := net.Interfaces() // only for the error message
 		for _, i := range all {
 			names = append(names, i.Name)
 		}
@@ -106,7 +106,7 @@ func (LocalMachine) Interface(name string) (Interface, error) {
 	return i, nil
 }
 
-// AdvertisedRoutes asks the kernel for default routes.
+// AdvertisedRoutes implements Machine with the kernel's routing table.
 func (LocalMachine) AdvertisedRoutes() ([]string, error) {
 	routes, err := netlink.RouteListFiltered(netlink.FAMILY_V6, &netlink.Route{Protocol: unix.RTPROT_RA},
 		netlink.RT_FILTER_PROTOCOL)

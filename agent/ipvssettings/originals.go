@@ -7,10 +7,10 @@ import (
 
 // Original is the value that a setting had before it was changed here for the first time.
 type Original struct {
-	// Machine is the boot and the network namespace that it was in, see Config.Identity.
+	// Machine identifies the boot and the network namespace. See Config.Identity.
 	Machine string `json:"machine"`
 	// Field is the setting's name: timeouts.tcp (in seconds), sysctls.conntrack, or connection_sync. The latter has no
-	// value: its daemons are stopped when they are no longer wanted.
+	// value: its daemons are stopped when they are no longer configured.
 	Field string `json:"field"`
 	Value int    `json:"value"`
 }
@@ -25,13 +25,13 @@ type Ledger interface {
 	Forget(...Original) error
 }
 
-// fieldSync is the field of an entry that says that the sync daemons are ours.
+// fieldSync is the field of an entry that records the agent's ownership of the sync daemons.
 const fieldSync field = "connection_sync"
 
 // originals are the entries of this boot, by field.
 type originals map[field]Original
 
-// readOriginals reads the ledger. Void are the entries of other boots.
+// readOriginals reads the ledger. void has the entries of other boots.
 func readOriginals(l Ledger, identity string) (own originals, void []Original, err error) {
 	entries, err := l.Entries()
 	if err != nil {
@@ -48,13 +48,13 @@ func readOriginals(l Ledger, identity string) (own originals, void []Original, e
 	return own, void, nil
 }
 
-// record writes down the present values of settings that are about to be changed for the first time. After an error
-// none of these may be changed: see recorded.
+// record stores the current values of settings that are about to be changed for the first time. After an error none of
+// these may be changed: see recorded.
 func (o originals) record(l Ledger, identity string, actual, requested numbers, sync bool) error {
 	var first []Original
 	for _, f := range requested.fields() {
-		value, there := actual[f]
-		if _, known := o[f]; there && !known {
+		value, present := actual[f]
+		if _, known := o[f]; present && !known {
 			first = append(first, Original{Machine: identity, Field: string(f), Value: value})
 		}
 	}
@@ -73,7 +73,7 @@ func (o originals) record(l Ledger, identity string, actual, requested numbers, 
 	return nil
 }
 
-// recordOriginals is record, except that the entries of the previous boot stand in for those that the disk does not take.
+// recordOriginals is record, except that the entries of the previous boot stand in for those that cannot be written.
 // Otherwise a director that boots with a full disk would neither forward nor sync connections.
 func (r *Reconciler) recordOriginals(o originals, previous []Original, actual, requested numbers, sync bool) error {
 	before := numbers{}
@@ -109,17 +109,17 @@ func (o originals) recorded(actual, goal settings) settings {
 	return part
 }
 
-// forgetRestored removes from the ledger the void entries, and those of settings that are no longer asked for and have
-// their original values again.
+// forgetRestored removes from the ledger the entries of other boots, and those of settings that are no longer configured
+// and have their original values again.
 func (o originals) forgetRestored(l Ledger, void []Original, actual settings, requested numbers, sync bool) error {
 	entries := void
 	for f, e := range o {
 		_, wanted := requested[f]
-		value, there := actual.numbers[f]
+		value, present := actual.numbers[f]
 		switch {
 		case f == fieldSync && !sync && actual.daemons == daemons{}:
 			entries = append(entries, e)
-		case f != fieldSync && !wanted && (!there || value == e.Value):
+		case f != fieldSync && !wanted && (!present || value == e.Value):
 			entries = append(entries, e)
 		}
 	}
@@ -132,7 +132,7 @@ func (o originals) forgetRestored(l Ledger, void []Original, actual settings, re
 	return nil
 }
 
-// numbers are the values to put back.
+// numbers returns the values to restore.
 func (o originals) numbers() numbers {
 	n := numbers{}
 	for f, e := range o {

@@ -16,16 +16,15 @@ import (
 type extent int
 
 const (
-	// allDifferences from what is wanted
+	// allDifferences writes every difference from the desired state.
 	allDifferences extent = iota
-	// ownChanges: what differs because we want something else than before
+	// ownChanges writes only changes of the desired state.
 	ownChanges
-	// ownSysctls: the same, without the daemons, which take a while
+	// ownSysctls is ownChanges without the daemons, which are slow to change.
 	ownSysctls
 )
 
-// reconcile makes the settings what is wanted, once. The context does not interrupt it half-way: the kernel has its own
-// deadlines.
+// reconcile runs one pass. The context does not interrupt it halfway: kernel calls have their own deadlines.
 func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 	r.pass.Lock()
 	defer r.pass.Unlock()
@@ -48,7 +47,7 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 	}
 	anycast := r.Anycast != nil && !releasing && r.Anycast()
 	sourceNAT := r.SourceNAT != nil && !releasing && r.SourceNAT()
-	err := r.makeSo(context.WithoutCancel(ctx), v, role, needs{followers, anycast, sourceNAT}, e)
+	err := r.converge(context.WithoutCancel(ctx), v, role, needs{followers, anycast, sourceNAT}, e)
 	if err != nil {
 		r.counters.Failed()
 		err = &spec.ObjectError{Kind: spec.KindIPVSSettings, Name: spec.IPVSSettingsKey, Err: err}
@@ -57,8 +56,8 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 	return err
 }
 
-// makeSo reads, decides, writes and reads back.
-func (r *Reconciler) makeSo(
+// converge reads, decides, writes and reads back.
+func (r *Reconciler) converge(
 	ctx context.Context, v *spec.IPVSSettings, role Role, needed needs, e extent,
 ) error {
 	originals, void, err := readOriginals(r.Ledger, r.Identity)
@@ -73,10 +72,10 @@ func (r *Reconciler) makeSo(
 		r.forgetModule()
 	}
 
-	// Decide what to have, and tell of what somebody else changed meanwhile.
-	asked := requested(v)
-	maps.Copy(asked, implied(v, needed, actual.numbers))
-	desired := desiredSettings(v, originals, role, asked, actual)
+	// Compute the desired state, and report external changes.
+	configured := requested(v)
+	maps.Copy(configured, implied(v, needed, actual.numbers))
+	desired := desiredSettings(v, originals, role, configured, actual)
 	if e == ownSysctls {
 		desired.daemons = actual.daemons
 	}
@@ -87,9 +86,9 @@ func (r *Reconciler) makeSo(
 		r.watch.Notice(differences(actual, *r.lastApplied), differences(actual, desired), r.DriftPolicy)
 	}
 
-	// Record the original values first: what cannot be recorded could never be put back, so it is not changed.
+	// Record the original values first: a setting that cannot be recorded could never be restored, so it is not changed.
 	sync := v != nil && v.ConnectionSync != nil
-	unrecorded := r.recordOriginals(originals, void, actual.numbers, asked, sync)
+	unrecorded := r.recordOriginals(originals, void, actual.numbers, configured, sync)
 	goal := desired
 	if r.DriftPolicy == drift.Report && e != allDifferences {
 		goal = keepForeign(r.lastApplied, actual, desired)
@@ -107,19 +106,19 @@ func (r *Reconciler) makeSo(
 		r.lastApplied = appliedPart(r.lastApplied, actual, desired)
 	}
 
-	// Tell how it went, and forget the originals that are back in place.
+	// Report the result, and drop the records of restored settings.
 	r.watch.Passed(always, differences(actual, desired), always)
 	r.observe(actual, desired, failure)
-	r.unforgotten.Set(originals.forgetRestored(r.Ledger, void, actual, asked, sync))
+	r.cleanupFailure.Set(originals.forgetRestored(r.Ledger, void, actual, configured, sync))
 	return failure
 }
 
-// always is for settings, which are all looked at in each pass, and do not become moot.
+// always matches all drift: every pass examines all settings, and none becomes obsolete.
 func always(spec.Drift) bool { return true }
 
-// appliedByPredecessor returns what the process before this one had last applied. It wanted the same, so what differs
-// is somebody else's change. The daemons are an exception if they follow a role: that may have changed during the
-// handover, which counts for more.
+// appliedByPredecessor returns the state that the previous process last applied. It had the same desired state, so any
+// difference is drift. Daemons that follow a VRRP instance are exempt, because its state may have changed during the
+// handover.
 func appliedByPredecessor(v *spec.IPVSSettings, actual, desired settings) *settings {
 	if v != nil && v.ConnectionSync != nil && v.ConnectionSync.Follow != "" {
 		desired.daemons = actual.daemons
@@ -155,7 +154,7 @@ func (r *Reconciler) read(ctx context.Context, v *spec.IPVSSettings) (settings, 
 	return actual, nil
 }
 
-// write makes the settings the goal and returns them as they are then. What fails does not stop the rest.
+// write applies the goal and returns the resulting settings. It continues after a failure.
 func (r *Reconciler) write(ctx context.Context, v *spec.IPVSSettings, actual, goal settings) (settings, error) {
 	writes := 0
 	err := errors.Join(
@@ -182,11 +181,11 @@ func (r *Reconciler) writeSysctls(actual, goal numbers, writes *int) error {
 	var errs []error
 	for _, f := range sysctls() {
 		value, wanted := goal[f]
-		is, there := actual[f]
+		is, present := actual[f]
 		switch {
-		case !wanted || there && is == value:
+		case !wanted || present && is == value:
 			continue
-		case !there:
+		case !present:
 			errs = append(errs, errors.New(f.missing()))
 			continue
 		}
@@ -232,8 +231,8 @@ func (r *Reconciler) writeDaemons(ctx context.Context, actual, goal daemons, wri
 	return errors.Join(errs...)
 }
 
-// ensureDaemon has a daemon run as wanted. It also restarts one whose interface was deleted and made anew under the
-// same name: the daemon's sockets are on the deleted one.
+// ensureDaemon makes a daemon run with the desired parameters. It also restarts one whose interface was deleted and
+// recreated under the same name: the daemon's sockets are on the deleted one.
 func (r *Reconciler) ensureDaemon(
 	ctx context.Context, slot int, is *ipvs.SyncDaemon, want ipvs.SyncDaemon, writes *int,
 ) error {
@@ -264,7 +263,8 @@ func (r *Reconciler) ensureDaemon(
 	return nil
 }
 
-// learn notes that the backup daemon begins to hear of connections. The others tell of each in every refresh period.
+// learn records that the backup daemon has started to receive connections. Other directors resend each one in every refresh
+// period.
 func (r *Reconciler) learn() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -14,9 +14,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// IPVS is what the kernel's IPVS has beside its table: see ipvs.Kernel and ipvs.FakeSettings.
+// IPVS provides access to the kernel's sync daemons and timeouts: see ipvs.Kernel and ipvs.FakeSettings.
 type IPVS interface {
-	// Settings reads it, and loads the module where it may.
+	// Settings reads the settings, and loads the module if possible.
 	Settings(context.Context) (ipvs.Settings, error)
 	StartDaemon(context.Context, ipvs.SyncDaemon) error
 	StopDaemon(context.Context, ipvs.SyncDaemon) error
@@ -24,17 +24,17 @@ type IPVS interface {
 	SetTimeouts(context.Context, ipvs.Timeouts) error
 }
 
-// Roles knows which VRRP instances are active here.
+// Roles reports which VRRP instances are active here.
 type Roles interface {
 	Role(instance string) Role
 }
 
-// Config is what a Reconciler needs.
+// Config configures a Reconciler.
 type Config struct {
 	IPVS    IPVS
 	Machine Machine
 	Roles   Roles
-	// Followers says what virtual servers do that follow VRRP instances. It may be nil if there are none.
+	// Followers returns the state of the virtual servers that follow VRRP instances. It may be nil if there are none.
 	Followers func() Followers
 	// Anycast reports whether connections come from other directors that serve the same address. It may be nil.
 	Anycast func() bool
@@ -42,9 +42,9 @@ type Config struct {
 	SourceNAT func() bool
 	Ledger    Ledger
 	Log       *slog.Logger
-	// Identity names the boot and the network namespace: what was recorded under another is void.
+	// Identity names the boot and the network namespace. Records with another identity are ignored.
 	Identity string
-	// Publish gets the events of drift. It may be nil, and must not block.
+	// Publish receives drift events. It may be nil, and must not block.
 	Publish func(...spec.Event)
 	// DriftPolicy is drift.Repair if empty.
 	DriftPolicy drift.Policy
@@ -52,45 +52,44 @@ type Config struct {
 	ResyncInterval time.Duration
 }
 
-// Reconciler keeps the settings as they are asked for. Its methods may be called by several goroutines, before and
-// after Run.
+// Reconciler keeps the settings in their desired state. It is safe for concurrent use, whether or not Run is running.
 type Reconciler struct {
 	Config
 	counters drift.Counters
-	// wake holds a token when Run has something to look at.
+	// wake signals pending work to Run.
 	wake chan struct{}
 
-	// pass is held for a pass. It guards what follows it.
+	// pass is held during a pass. It guards the fields below.
 	pass longlock.Mutex
 	// unsaved has the original values of settings that were changed before the disk could record them.
 	unsaved numbers
-	// lastApplied is what was last wanted and written, nil before that and when the kernel has lost it all.
+	// lastApplied is the last desired state that was written, or nil if there is none or the kernel has lost it.
 	lastApplied *settings
-	// suspended: nothing is written.
+	// suspended disables writes.
 	suspended bool
-	// tookOver: another process has made the settings what they are. It is false once the kernel has lost them.
+	// tookOver is set if a previous process applied the settings, until the kernel loses them.
 	tookOver bool
 	// syncInterfaces has the indexes of the interfaces that the daemons were started or found on, by slot.
 	syncInterfaces [2]int
 	watch          drift.Watch
-	// failure is why the last pass could not make the settings what is wanted. unforgotten is why it could not strike
-	// original values out of the ledger.
-	failure, unforgotten drift.Failure
+	// failure is the last pass's error in applying the settings, and cleanupFailure its error in removing original values from
+	// the ledger.
+	failure, cleanupFailure drift.Failure
 
 	mu sync.Mutex
-	// desired is nil when nothing is asked for, and known says whether that is known.
+	// desired is nil if no settings are configured. known is set by the first Set.
 	desired *spec.IPVSSettings
 	known   bool
-	// stopping: the agent ends, so that no instance is active here any more, whatever Roles says.
+	// stopping is set during shutdown. No instance then counts as active, regardless of Roles.
 	stopping bool
-	// releasing: everything gets its original value, whatever virtual servers need.
+	// releasing restores all original values, even those that virtual servers need changed.
 	releasing bool
 	observed  observation
-	// learned is when the backup daemon has heard of all connections that carry traffic.
+	// learned is when the backup daemon will have received all connections that carry traffic.
 	learned time.Time
 }
 
-// New returns a Reconciler that does nothing yet.
+// New returns a Reconciler without starting it.
 func New(c Config) *Reconciler {
 	c.DriftPolicy = cmp.Or(c.DriftPolicy, drift.Repair)
 	c.ResyncInterval = cmp.Or(c.ResyncInterval, drift.DefaultResyncInterval)
@@ -105,13 +104,13 @@ func New(c Config) *Reconciler {
 		Log: c.Log, Begins: "cannot update the IPVS settings; retrying",
 		Ends: "the IPVS settings match the desired state again",
 	}
-	r.unforgotten = drift.Failure{
+	r.cleanupFailure = drift.Failure{
 		Log: c.Log, Begins: "the IPVS settings are up to date, but their original values could not be deleted from the state file; retrying",
 	}
 	return r
 }
 
-// Set says what is asked for; nil is nothing. Before the first Set nothing is written.
+// Set sets the desired settings, or nil for none. Nothing is written before the first call.
 func (r *Reconciler) Set(v *spec.IPVSSettings) {
 	r.mu.Lock()
 	changed := !r.known || !spec.Equal(r.desired, v)
@@ -122,23 +121,23 @@ func (r *Reconciler) Set(v *spec.IPVSSettings) {
 	}
 }
 
-// SetDriftPolicy has passes from now on go by another policy.
+// SetDriftPolicy sets the drift policy of later passes.
 func (r *Reconciler) SetDriftPolicy(p drift.Policy) {
 	r.pass.Lock()
 	defer r.pass.Unlock()
 	r.DriftPolicy = p
 }
 
-// Metrics returns what was counted so far.
+// Metrics returns the current counts.
 func (r *Reconciler) Metrics() drift.Metrics { return r.counters.Metrics() }
 
-// Trigger says that a role may have changed. It does not wait.
+// Trigger signals that a VRRP state may have changed. It does not block.
 func (r *Reconciler) Trigger() {
 	goroutine.Wake(r.wake)
 }
 
-// Sync makes the settings what is asked for, drift that is only to be reported included, and returns after they were
-// read back. Run tries again what failed.
+// Sync applies the desired settings and reads them back. It reverts drift even under the policy drift.Report. Run retries
+// failures.
 func (r *Reconciler) Sync(ctx context.Context) error {
 	err := r.reconcile(ctx, allDifferences)
 	if err != nil {
@@ -147,16 +146,16 @@ func (r *Reconciler) Sync(ctx context.Context) error {
 	return err
 }
 
-// Resync compares the settings with what is asked for, as Run does from time to time, and returns after that.
+// Resync synchronously runs the comparison that Run makes periodically.
 func (r *Reconciler) Resync(ctx context.Context) error { return r.reconcile(ctx, ownChanges) }
 
-// SyncFollowers returns when the sysctls are what the virtual servers need, and leaves the rest to Run.
+// SyncFollowers applies the sysctls that the virtual servers need, and leaves the rest to Run.
 func (r *Reconciler) SyncFollowers(ctx context.Context) {
-	_ = r.reconcile(ctx, ownSysctls) // it has logged what failed
+	_ = r.reconcile(ctx, ownSysctls) // reconcile logs failures
 	r.Trigger()
 }
 
-// Run compares the settings when Trigger is called and from time to time, until the context ends.
+// Run compares the settings when Trigger is called and periodically, until the context is done.
 func (r *Reconciler) Run(ctx context.Context) error {
 	pass := func(ctx context.Context, _ drift.Cause) drift.Outcome {
 		return drift.Outcome{Passed: true, Failed: r.Resync(ctx) != nil}
@@ -164,8 +163,8 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	return drift.Loop{Interval: r.ResyncInterval, Wake: r.wake, Pass: pass}.Run(ctx)
 }
 
-// BecomeBackup is for an agent that stops and leaves the settings. No instance is active here any more, so a director
-// whose connection sync follows one only runs the backup daemon from now on.
+// BecomeBackup is for an agent that stops and leaves the settings. No instance is active here anymore, so a director whose
+// connection sync follows one only runs the backup daemon from now on.
 func (r *Reconciler) BecomeBackup(ctx context.Context) error {
 	r.mu.Lock()
 	r.stopping = true
@@ -177,7 +176,7 @@ func (r *Reconciler) BecomeBackup(ctx context.Context) error {
 	return r.reconcile(ctx, ownChanges)
 }
 
-// Release puts the original settings back, and stops the sync daemons if they are ours.
+// Release restores the original settings, and stops the sync daemons if they are ours.
 func (r *Reconciler) Release(ctx context.Context) error {
 	r.Set(nil)
 	r.mu.Lock()
@@ -186,28 +185,28 @@ func (r *Reconciler) Release(ctx context.Context) error {
 	return r.reconcile(ctx, allDifferences)
 }
 
-// Suspend has the reconciler write nothing until Continue. When it returns, nothing is under way.
+// Suspend disables writes until Continue. It waits for a pass in progress.
 func (r *Reconciler) Suspend() {
 	r.pass.Lock()
 	defer r.pass.Unlock()
 	r.suspended = true
 }
 
-// Continue ends a Suspend.
+// Continue undoes Suspend.
 func (r *Reconciler) Continue() {
 	r.pass.Lock()
 	r.suspended = false
 	r.pass.Unlock()
-	r.Trigger() // what was asked for meanwhile
+	r.Trigger() // apply changes that arrived while suspended
 }
 
-// Learning returns how long it takes until this director has heard of the connections of the others. Without a refresh
-// period nobody knows, and it is 0.
+// Learning returns the time until this director has received the other directors' connections. Without a refresh period
+// that is unknown, and it returns 0.
 func (r *Reconciler) Learning() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return max(0, time.Until(r.learned))
 }
 
-// TakeOver continues the work of another process, which has made the settings what they are. Call it before Run.
+// TakeOver continues the work of another process, which has already applied the settings. Call it before Run.
 func (r *Reconciler) TakeOver() { r.tookOver = true }

@@ -20,7 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// bench is a reconciler on a machine in memory, and what it keeps on disk.
+// bench is a reconciler on a simulated host, with its persistent state.
 type bench struct {
 	*Reconciler
 	t       *testing.T
@@ -42,7 +42,7 @@ func newBench(t *testing.T, policy drift.Policy) *bench {
 	return b
 }
 
-// restart is another process on the same machine.
+// restart simulates a new process on the same host.
 func (b *bench) restart(boot string) {
 	b.Reconciler = New(Config{
 		IPVS: b.kernel, Machine: b.machine, Roles: b.roles, Ledger: b.ledger, Log: slog.New(slog.DiscardHandler),
@@ -72,7 +72,7 @@ func (b *bench) remove() {
 	}
 }
 
-// resync is a look that nobody asked for.
+// resync runs a periodic comparison.
 func (b *bench) resync() {
 	b.t.Helper()
 	if err := b.reconcile(b.t.Context(), ownChanges); err != nil {
@@ -80,7 +80,7 @@ func (b *bench) resync() {
 	}
 }
 
-// did returns what was typed while do ran.
+// did returns the commands that were executed while do ran.
 func (b *bench) did(do func()) []string {
 	b.t.Helper()
 	before := len(b.kernel.Commands())
@@ -119,7 +119,7 @@ func (b *bench) wantSysctl(name string, want int, when string) {
 func (b *bench) drift() []spec.Drift {
 	b.t.Helper()
 	b.mu.Lock()
-	b.observed.at = time.Time{} // the observation is too old to be answered with
+	b.observed.at = time.Time{} // expire the cached observation
 	b.mu.Unlock()
 	_, drift := b.Status(b.t.Context())
 	return drift
@@ -137,22 +137,22 @@ func settingsOf(t *testing.T, document string) spec.IPVSSettings {
 	return v
 }
 
-// roles is what the test says.
+// roles returns the VRRP state that the test sets.
 type roles struct {
-	mu   sync.Mutex
-	says Role
+	mu      sync.Mutex
+	current Role
 }
 
 func (r *roles) Role(string) Role {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.says
+	return r.current
 }
 
-func (r *roles) set(says Role) {
+func (r *roles) set(current Role) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.says = says
+	r.current = current
 }
 
 const (
@@ -166,7 +166,7 @@ const (
 	asBackup  = "--start-daemon backup --mcast-interface eth0 --syncid 0"
 )
 
-func TestSync_SettingsAreWrittenAndOriginalsPutBack(t *testing.T) {
+func TestSync_SettingsAreWrittenAndOriginalsRestored(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	before := b.kernel.String() + b.machine.String()
@@ -209,7 +209,7 @@ func TestSync_NewDaemonParameterRestartsOnlyTheDaemons(t *testing.T) {
 	b.wantDid("no sync", []string{"--stop-daemon master", "--stop-daemon backup"}, func() { b.put(`{"timeouts":{"tcp":"1h"}}`) })
 }
 
-func TestSync_DaemonFollowsTheRoleOfItsInstance(t *testing.T) {
+func TestSync_DaemonFollowsTheStateOfItsInstance(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	b.roles.set(RoleInactive)
@@ -257,7 +257,7 @@ func TestBecomeBackup_OnlyTheBackupDaemonRuns(t *testing.T) {
 	})
 }
 
-func TestRelease_PutsBackWhatAnEarlierProcessChanged(t *testing.T) {
+func TestRelease_RestoresWhatAnEarlierProcessChanged(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	before := b.kernel.String() + b.machine.String()
@@ -275,7 +275,7 @@ func TestOriginals_OfAnotherBootAreIgnored(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	b.put(`{"sysctls":{"conn_reuse_mode":0}}`)
-	// The machine boots, and its own configuration sets another value before the agent is there.
+	// The host boots, and its own configuration sets another value before the agent starts.
 	if err := b.machine.SetSysctl(reuse, 3); err != nil {
 		t.Fatal(err)
 	}
@@ -312,7 +312,7 @@ func TestSync_DaemonIsRestartedWhenItsInterfaceIsReplaced(t *testing.T) {
 	b.wantDid("the same", nil, b.resync)
 }
 
-// foreignChanges are what somebody else may do.
+// foreignChanges lists external changes.
 var foreignChanges = []struct {
 	name  string
 	do    func(*bench)
@@ -338,7 +338,7 @@ var foreignChanges = []struct {
 
 const allSet = `{"timeouts":{"tcp":"1h"},"sysctls":{"conn_reuse_mode":0,"conntrack":true,"ip_forward":true},"connection_sync":{"interface":"eth0"}}`
 
-func TestDrift_IsNamedAndRepaired(t *testing.T) {
+func TestDrift_IsReportedAndRepaired(t *testing.T) {
 	t.Parallel()
 	for _, tt := range foreignChanges {
 		t.Run(tt.name, func(t *testing.T) {
@@ -405,7 +405,7 @@ func TestPolicyReport_OwnChangesAreStillWritten(t *testing.T) {
 	b := newBench(t, drift.Report)
 	b.roles.set(RoleInactive)
 	b.put(following)
-	if err := b.machine.SetSysctl(forward, 1); err != nil { // nobody's business
+	if err := b.machine.SetSysctl(forward, 1); err != nil { // not managed by the agent
 		t.Fatal(err)
 	}
 	b.roles.set(RoleActive)
@@ -413,7 +413,7 @@ func TestPolicyReport_OwnChangesAreStillWritten(t *testing.T) {
 	b.wantSysctl(forward, 1, "what nobody asked for")
 }
 
-func TestCheck_NamesWhatThisMachineLacks(t *testing.T) {
+func TestCheck_ReportsUnsupportedSettings(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	b.machine.Remove(conntrack, "eth9")
@@ -432,7 +432,7 @@ func TestCheck_NamesWhatThisMachineLacks(t *testing.T) {
 	}
 }
 
-// A machine that forwards ignores router advertisements, and so would lose its way to everybody.
+// A host that forwards ignores router advertisements, and so would lose its default route.
 func TestCheck_ForwardingKeepsTheAdvertisedRoute(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
@@ -470,8 +470,8 @@ func TestSync_OneFailedSettingDoesNotStopTheOthers(t *testing.T) {
 	}
 }
 
-// A setting that cannot be had takes nothing away from the others: their drift is noticed and treated by the policy.
-func TestDrift_IsNoticedAndTreatedByPolicyBesideASettingThatFails(t *testing.T) {
+// A failing setting does not affect the others: their drift is still handled by the policy.
+func TestDrift_IsHandledByPolicyDespiteAFailingSetting(t *testing.T) {
 	t.Parallel()
 	for policy, want := range map[drift.Policy]int{drift.Repair: 1, drift.Report: 0} {
 		for name, before := range map[string]bool{"from the start on": false, "later": true} {
@@ -484,17 +484,17 @@ func TestDrift_IsNoticedAndTreatedByPolicyBesideASettingThatFails(t *testing.T) 
 				}
 				v := settingsOf(t, `{"sysctls":{"ip_forward":true},"connection_sync":{"interface":"eth9"}}`)
 				b.Set(&v)
-				refused := func() {
+				rejected := func() {
 					if err := b.reconcile(t.Context(), ownChanges); err == nil {
 						t.Error("there is no interface, and no error")
 					}
 				}
-				refused()
+				rejected()
 				if err := b.machine.SetSysctl(forward, 0); err != nil {
 					t.Fatal(err)
 				}
 				for range 3 {
-					refused()
+					rejected()
 				}
 				b.wantSysctl(forward, want, "what somebody else changed")
 				if diff := cmp.Diff(map[string]uint64{"sysctls.ip_forward": 1}, b.Metrics().Drift); diff != "" {
@@ -505,7 +505,7 @@ func TestDrift_IsNoticedAndTreatedByPolicyBesideASettingThatFails(t *testing.T) 
 	}
 }
 
-func TestKernelWithoutIPVS_IsNoFailureWhileNothingIsAskedFor(t *testing.T) {
+func TestKernelWithoutIPVS_IsNotAFailureWhileNothingIsConfigured(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	b.put(`{"sysctls":{"conntrack":true}}`)

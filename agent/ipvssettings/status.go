@@ -8,15 +8,15 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// observation is what was last read and wanted.
+// observation holds the latest actual and desired settings.
 type observation struct {
 	readable        bool
 	actual, desired settings
-	reason          string // why the settings are not what is wanted, or empty
+	reason          string // why the desired state is not applied, or empty
 	at              time.Time
 }
 
-// maxAge is how old an observation may be to be answered with. Changes made here are seen at once.
+// maxAge is how long the status may use a cached observation. The agent's own changes appear immediately.
 const maxAge = time.Second
 
 func (r *Reconciler) observe(actual, desired settings, failure error) {
@@ -28,7 +28,7 @@ func (r *Reconciler) observe(actual, desired settings, failure error) {
 	}
 }
 
-// Status says how the settings are, and in what they are not what is wanted.
+// Status returns the state of the settings and their drift.
 func (r *Reconciler) Status(ctx context.Context) (spec.IPVSSettingsState, []spec.Drift) {
 	r.refresh(ctx)
 	r.mu.Lock()
@@ -50,7 +50,7 @@ func (r *Reconciler) Status(ctx context.Context) (spec.IPVSSettingsState, []spec
 		Reason:  o.reason,
 	}
 	for _, f := range sysctls() {
-		if value, there := o.actual.numbers[f]; there && f != sysctlSyncPeriod { // one of two numbers
+		if value, present := o.actual.numbers[f]; present && f != sysctlSyncPeriod { // one of two numbers
 			state.Sysctls[f.key()] = value
 		}
 	}

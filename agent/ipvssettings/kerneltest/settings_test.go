@@ -27,7 +27,7 @@ import (
 
 func TestMain(m *testing.M) { lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm) }
 
-// director is a host with a reconciler and what it keeps on disk.
+// director is a host with a reconciler and its persistent state.
 type director struct {
 	*ipvssettings.Reconciler
 	t    *testing.T
@@ -39,7 +39,7 @@ func newDirector(t *testing.T, n *lab.Network, name, address string) *director {
 	d := &director{t: t, host: n.Host(t, name, address)}
 	kernel := ipvs.NewKernel(ipvs.KernelConfig{Namespace: "/run/netns/" + d.host.Namespace()})
 	d.Reconciler = ipvssettings.New(ipvssettings.Config{
-		IPVS: kernel, Machine: machine{d.host}, Roles: nobody{}, Ledger: store.LedgerOf[ipvssettings.Original](store.InMemory(), "settings"),
+		IPVS: kernel, Machine: machine{d.host}, Roles: alwaysInactive{}, Ledger: store.LedgerOf[ipvssettings.Original](store.InMemory(), "settings"),
 		Log: slog.New(slog.DiscardHandler), ResyncInterval: 200 * time.Millisecond,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
@@ -59,7 +59,7 @@ func newDirector(t *testing.T, n *lab.Network, name, address string) *director {
 	return d
 }
 
-// machine is a host's.
+// machine implements ipvssettings.Machine for a lab host.
 type machine struct{ host *lab.Host }
 
 func (m machine) Sysctl(key string) (value int, err error) {
@@ -81,9 +81,9 @@ func (m machine) AdvertisedRoutes() (names []string, err error) {
 	return names, err
 }
 
-type nobody struct{}
+type alwaysInactive struct{}
 
-func (nobody) Role(string) ipvssettings.Role { return ipvssettings.RoleInactive }
+func (alwaysInactive) Role(string) ipvssettings.Role { return ipvssettings.RoleInactive }
 
 func (d *director) put(document string) {
 	d.t.Helper()
@@ -109,20 +109,20 @@ func (d *director) output(line string) string {
 	return output
 }
 
-// state is what the system's own tools say.
+// state returns the output of the system's own tools.
 func (d *director) state() string {
 	d.t.Helper()
 	state := d.output("ipvsadm -L --daemon") + d.output("ipvsadm -L --timeout")
 	keys := []string{"ipv4/vs/conn_reuse_mode", "ipv4/vs/conntrack", "ipv4/vs/expire_nodest_conn", "ipv4/vs/sloppy_tcp", "ipv4/vs/schedule_icmp",
 		"ipv4/vs/sync_threshold", "ipv4/vs/sync_refresh_period", "ipv4/ip_forward", "ipv6/conf/all/forwarding"}
 	values := strings.Split(d.output("cat /proc/sys/net/"+strings.Join(keys, " /proc/sys/net/")), "\n")
-	for i, key := range keys { // read by one program: to start one takes a guest longest
+	for i, key := range keys { // use one process, because starting one is slow in a guest
 		state += key + " = " + values[i] + "\n"
 	}
 	return state
 }
 
-// wants waits until the tools say so.
+// wants waits until the tools print the expected state.
 func (d *director) wants(when, want string) {
 	d.t.Helper()
 	got := d.state()
@@ -207,7 +207,7 @@ backup sync daemon (mcast=eth0, syncid=0, maxlen=1452, group=ff02::81, port=8848
 	}
 }
 
-func TestCheck_RefusesAnInterfaceWithoutAnIPv4Address(t *testing.T) {
+func TestCheck_RejectsAnInterfaceWithoutAnIPv4Address(t *testing.T) {
 	d := newDirector(t, lab.Start(t), "director", "2001:db8::11/64")
 	sync := spec.DefaultConnectionSync()
 	sync.Interface = "eth0"
@@ -218,8 +218,7 @@ func TestCheck_RefusesAnInterfaceWithoutAnIPv4Address(t *testing.T) {
 	}
 }
 
-// The kernel has no daemon beside destinations of another family, which spec refuses before; here is what it
-// says.
+// The kernel rejects a sync daemon if there are destinations of another family. Validation normally catches that first.
 func TestSync_ErrorExplainsDestinationsOfAnotherFamily(t *testing.T) {
 	d := newDirector(t, lab.Start(t), "director", "192.0.2.11/24")
 	kernel := ipvs.NewKernel(ipvs.KernelConfig{Namespace: "/run/netns/" + d.host.Namespace()})
@@ -293,7 +292,7 @@ func TestConnectionSync_EachDirectorKnowsTheOthersConnections(t *testing.T) {
 	}
 }
 
-// echo answers each connection with what it says.
+// echo echoes the data of each connection.
 func echo(l net.Listener) {
 	for {
 		connection, err := l.Accept()
