@@ -45,7 +45,7 @@ func checkedOverTLS(server string, how spec.TLSCheck) spec.Desired {
 	d := cluster(server)
 	check := d.VirtualServers["web"].HealthCheck
 	check.TCP, check.HTTP = nil, httpCheck(func(v *spec.HTTPCheck) { v.TLS = &how })
-	check.Timeout = spec.Duration(patience)
+	check.Timeout = spec.Duration(longTimeout)
 	return d
 }
 

@@ -25,7 +25,7 @@ func checksOf(c *Checker) map[string]string {
 	return all
 }
 
-// anyCheck makes up a health check, or none.
+// anyCheck returns a random health check, or none.
 func anyCheck(r *rand.Rand) *spec.HealthCheck {
 	if r.IntN(3) == 0 {
 		return nil
@@ -35,8 +35,8 @@ func anyCheck(r *rand.Rand) *spec.HealthCheck {
 	return &v
 }
 
-// A checker that is told which virtual servers differ checks what one does that looks at all.
-func TestSet_OfChangedVirtualServersChecksTheSame(t *testing.T) {
+// An incremental Set configures the same checks as a full one.
+func TestSet_IncrementalMatchesFull(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 3))

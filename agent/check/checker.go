@@ -23,17 +23,17 @@ type Config struct {
 	Files *Files
 	// Units are those that Prober queries. A change to one starts a round immediately. It may be nil.
 	Units *Units
-	// Log gets changes of health at level Info, and single results at Debug. It may be nil.
+	// Log receives health changes at level Info, and single results at Debug. It may be nil.
 	Log *slog.Logger
-	// Changed is called after results have changed the health of something. It gets the names of the virtual servers,
-	// or none for a script. It must not block, and may call the Checker. Set does not call it, although it may change
-	// the health of something, too. It may be nil.
+	// Changed is called when results change the health of a target. It receives the names of the affected virtual servers,
+	// or none for a script. It must not block, and may call the Checker. Set never calls it, even if it changes a target's
+	// health. It may be nil.
 	Changed func(virtualServers ...string)
-	// Publish gets changes of health of scripts. It must not block nor call the Checker. It may be nil.
+	// Publish receives the health changes of scripts. It must not block or call the Checker. It may be nil.
 	Publish func(...spec.Event)
-	// Presence knows which virtual addresses are inactive here. It may be nil.
+	// Presence reports which virtual addresses are inactive here. It may be nil.
 	Presence Presence
-	// Limit is the greatest number of concurrent rounds. Further ones wait. 0 derives it from the limit on descriptors.
+	// Limit is the maximum number of concurrent rounds. Further ones wait. 0 derives it from the limit on descriptors.
 	Limit int
 	// Jitter returns a number from 0 to below 1: the point of the interval at which the rounds of a check start. It is
 	// called once for each check. If it is nil, the points are random, so that the checks of one director, or of two,
@@ -41,7 +41,7 @@ type Config struct {
 	Jitter func() float64
 }
 
-// Checker checks what Set says, and knows the health of everything.
+// Checker runs the checks that Set configures, and tracks the health of each target.
 type Checker struct {
 	prober          Prober
 	files           *Files
@@ -59,18 +59,18 @@ type Checker struct {
 
 	mu      sync.Mutex
 	servers spec.Servers[*target]
-	// configured is what the targets of servers were last configured for, by virtual server.
+	// configured is the last configuration of the server targets, by virtual server.
 	configured map[string]configured
 	// scripts are the check scripts with rounds of their own.
 	scripts map[string]*target
 	series  map[probeKey]*series
 	// tried has the rounds that passed in recent trials.
 	tried map[probeKey]result
-	// inactiveAddresses are the virtual addresses that were not active here at the last update. presenceStale: they may
-	// have changed since.
+	// inactiveAddresses are the virtual addresses that were not active here at the last update. presenceStale is set if
+	// they may have changed since.
 	inactiveAddresses map[netip.Addr]bool
 	presenceStale     bool
-	// presenceMatters: there is a check that runs only while an address is active here, or there was.
+	// presenceMatters is set once any check has depended on an address being active here.
 	presenceMatters bool
 	// unscheduled are new series. first are those that wait for their first round, in the order in which they start.
 	// waiting are those between two rounds. running are those in a round, including series without targets whose last
@@ -79,7 +79,7 @@ type Checker struct {
 	waiting, running   timetable
 	stuck              int       // number of hanging rounds in running
 	nextWakeup         time.Time // when Run wakes up by itself
-	// firstOver is when there is room for firstAtOnce first rounds again, even if none of the current ones ends.
+	// firstOver is when there is room for firstBurst first rounds again, even if none of the current ones finishes.
 	firstOver time.Time
 	counts    checkCounts
 	handover  Handover // state from another process, until the first Set
@@ -128,35 +128,35 @@ func New(c Config) *Checker {
 	}
 }
 
-// Set replaces everything to check: the real servers of services with a health check, and the check scripts. An
-// unchanged check keeps its counters and times. A changed check keeps the health until its first result. Something new
-// is unknown until then. Set may be called at any time, even before Run, and returns at once.
+// Set replaces all targets: the real servers of services with a health check, and the check scripts. An unchanged check
+// keeps its counters and times. A changed check keeps the health until its first result. A new target is unknown until
+// then. Set may be called at any time, even before Run, and does not wait for results.
 //
-// changed are the only virtual servers that differ from the last call. Without any, everything may differ.
+// If changed is not empty, it lists every virtual server that differs from the last call.
 func (c *Checker) Set(d spec.Desired, changed ...string) {
-	c.notePresence(d, changed)
+	c.recordPresence(d, changed)
 	c.updatePresence()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := newPlanner(d)
 	if len(changed) > 0 {
 		for _, name := range changed {
-			c.followName(d, name)
+			c.applyRename(d, name)
 		}
 		for _, name := range changed {
 			c.setServers(d, p, name, c.configured[name])
 		}
 	} else {
 		for name := range d.VirtualServers {
-			c.followName(d, name)
+			c.applyRename(d, name)
 		}
 		c.setAll(d, p)
 	}
 	c.wake()
 }
 
-// followName moves what is known of the real servers of a virtual server that got another name.
-func (c *Checker) followName(d spec.Desired, name string) {
+// applyRename moves the targets of a renamed virtual server to its new name.
+func (c *Checker) applyRename(d spec.Desired, name string) {
 	former := d.RenamedFrom(spec.KindVirtualServer, name)
 	servers, known := c.servers[former]
 	if _, exists := d.VirtualServers[name]; !exists || !known || c.servers[name] != nil {
@@ -170,14 +170,14 @@ func (c *Checker) followName(d spec.Desired, name string) {
 	delete(c.configured, former)
 }
 
-// SetInstances is Set after a change of VRRP instances alone.
+// SetInstances is Set for a change that affects only VRRP instances.
 func (c *Checker) SetInstances(d spec.Desired) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.forgetScripts(d)
 }
 
-// forgetScripts ends the checks of deleted scripts, and forgets the results on which no instance depends.
+// forgetScripts stops the checks of deleted scripts, and discards the results on which no instance depends.
 func (c *Checker) forgetScripts(d spec.Desired) {
 	for name, t := range c.scripts {
 		if _, wanted := d.CheckScripts[name]; wanted {
@@ -204,7 +204,7 @@ func (c *Checker) setAll(d spec.Desired, p planner) {
 	c.handover = Handover{} // later targets are new
 }
 
-// configured is what the checks of a virtual server's real servers follow from, beside scripts.
+// configured holds the settings, other than scripts, that determine the checks of a virtual server's real servers.
 type configured struct {
 	check      *spec.HealthCheck
 	address    netip.Addr
@@ -215,8 +215,7 @@ type configured struct {
 	servers      map[netip.AddrPort]spec.RealServer
 }
 
-// setServers configures the checks of a virtual server's real servers. There may be thousands, so it leaves out those
-// that are as they were.
+// setServers configures the checks of a virtual server's real servers. There may be thousands, so it skips unchanged ones.
 func (c *Checker) setServers(d spec.Desired, p planner, name string, was configured) {
 	members := d.RealServers[name]
 	service, exists := d.VirtualServers[name]
@@ -242,7 +241,7 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 	}
 	for address, t := range targets {
 		if len(targets) == len(members) {
-			break // all are wanted
+			break // none is left to remove
 		}
 		if _, wanted := members[address]; !wanted {
 			c.stopChecks(t)
@@ -307,7 +306,7 @@ func (c *Checker) startChecks(t *target) {
 	}
 }
 
-// stopChecks removes the target from its series. A round without other targets is cancelled.
+// stopChecks removes the target from its series. A round without other targets is canceled.
 func (c *Checker) stopChecks(t *target) {
 	s := t.series
 	if s == nil || !s.leave(t) {
@@ -336,7 +335,7 @@ func (c *Checker) Server(key spec.ServerKey) (v spec.Health, reason string) {
 	return spec.HealthUnknown, notYet
 }
 
-// Facts returns what the API shows of a real server's health check. ok is false if it has none.
+// Facts returns the API's view of a real server's health check. ok is false if it has none.
 func (c *Checker) Facts(key spec.ServerKey) (_ spec.CheckFacts, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

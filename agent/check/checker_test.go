@@ -20,23 +20,23 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// fakeProber answers as configured and records when it was called.
+// fakeProber responds as configured and records when it was called.
 type fakeProber struct {
 	begin time.Time
 
-	mu      sync.Mutex
-	answer  map[string]error         // by target; others succeed
-	takes   map[string]time.Duration // how long the answer takes
-	deaf    map[string]bool          // ignores the context
-	asked   map[string][]time.Duration
-	now     map[string]context.Context // current probes
-	overlap []string                   // targets with two concurrent probes
+	mu           sync.Mutex
+	response     map[string]error         // by target; others succeed
+	takes        map[string]time.Duration // the response time
+	uncancelable map[string]bool          // ignores the context
+	calls        map[string][]time.Duration
+	now          map[string]context.Context // current probes
+	overlap      []string                   // targets with two concurrent probes
 }
 
 func newFakeProber() *fakeProber {
 	return &fakeProber{
-		begin: time.Now(), answer: map[string]error{}, takes: map[string]time.Duration{}, deaf: map[string]bool{},
-		asked: map[string][]time.Duration{}, now: map[string]context.Context{},
+		begin: time.Now(), response: map[string]error{}, takes: map[string]time.Duration{}, uncancelable: map[string]bool{},
+		calls: map[string][]time.Duration{}, now: map[string]context.Context{},
 	}
 }
 
@@ -50,15 +50,15 @@ func (f *fakeProber) Script(ctx context.Context, script spec.CheckScript) error 
 
 func (f *fakeProber) probe(ctx context.Context, target string) error {
 	f.mu.Lock()
-	f.asked[target] = append(f.asked[target], time.Since(f.begin))
+	f.calls[target] = append(f.calls[target], time.Since(f.begin))
 	if other := f.now[target]; other != nil && other.Err() == nil {
 		f.overlap = append(f.overlap, target)
 	}
 	f.now[target] = ctx
-	takes, deaf := f.takes[target], f.deaf[target]
+	takes, uncancelable := f.takes[target], f.uncancelable[target]
 	f.mu.Unlock()
 	var cut error
-	if deaf {
+	if uncancelable {
 		time.Sleep(takes)
 	} else {
 		select {
@@ -75,36 +75,36 @@ func (f *fakeProber) probe(ctx context.Context, target string) error {
 	if cut != nil {
 		return cut
 	}
-	return f.answer[target]
+	return f.response[target]
 }
 
-// set sets the answer of a target.
-func (f *fakeProber) set(target string, answer error) {
+// set sets the result of a target.
+func (f *fakeProber) set(target string, response error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.answer[target] = answer
+	f.response[target] = response
 }
 
-// slow sets how long a target takes to answer. It respects the timeout.
+// slow sets how long a target takes to respond. It respects the timeout.
 func (f *fakeProber) slow(target string, takes time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.takes[target], f.deaf[target] = takes, false
+	f.takes[target], f.uncancelable[target] = takes, false
 }
 
-// deafen sets how long a target takes to answer, ignoring the timeout.
-func (f *fakeProber) deafen(target string, takes time.Duration) {
+// ignoreTimeout sets how long a target takes to respond, ignoring the timeout.
+func (f *fakeProber) ignoreTimeout(target string, takes time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.takes[target], f.deaf[target] = takes, true
+	f.takes[target], f.uncancelable[target] = takes, true
 }
 
 // times returns when a target was probed since the last call, relative to the start of the test.
 func (f *fakeProber) times(target string) []time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	defer delete(f.asked, target)
-	return f.asked[target]
+	defer delete(f.calls, target)
+	return f.calls[target]
 }
 
 // bench is a running Checker with a fake prober and a fake clock.
@@ -344,7 +344,7 @@ func TestServerFollowsRiseAndFall(t *testing.T) {
 	})
 }
 
-// Whoever gets the events logs them.
+// The subscriber of the events logs them.
 func TestRoundsAreNotLogged(t *testing.T) {
 	t.Parallel()
 	onBench(t, scripted(cluster(one), "xyz"), func(b bench) {
@@ -385,7 +385,7 @@ func TestProbeThatIgnoresItsTimeoutFails(t *testing.T) {
 	t.Parallel()
 	onBench(t, cluster(one), func(b bench) {
 		b.pass(500 * time.Millisecond)
-		b.prober.deafen(ofOne, 20*time.Second)
+		b.prober.ignoreTimeout(ofOne, 20*time.Second)
 		b.pass(2500 * time.Millisecond) // started at 1 s, late at 3 s
 		b.wantServer(key(one), spec.Healthy, errStuck.Error())
 		b.pass(2 * time.Second)
@@ -407,9 +407,9 @@ func TestLateRoundCountsAsOneFailure(t *testing.T) {
 	onBench(t, d, func(b bench) {
 		b.pass(500 * time.Millisecond)
 		b.prober.set(ofOne, errRefused)
-		b.prober.deafen(ofOne, 2500*time.Millisecond)
+		b.prober.ignoreTimeout(ofOne, 2500*time.Millisecond)
 		b.pass(time.Second) // started at 1 s, late at 3 s, ended at 3.5 s
-		b.prober.deafen(ofOne, 0)
+		b.prober.ignoreTimeout(ofOne, 0)
 		b.pass(2200 * time.Millisecond)
 		b.wantServer(key(one), spec.Healthy, errStuck.Error())
 		b.prober.set(ofOne, nil)
@@ -418,7 +418,7 @@ func TestLateRoundCountsAsOneFailure(t *testing.T) {
 	})
 }
 
-func TestFirstRoundsStartAsFastAsServersAnswer(t *testing.T) {
+func TestFirstRoundsStartAsFastAsServersRespond(t *testing.T) {
 	t.Parallel()
 	const n = 2000
 	var servers []string
@@ -427,8 +427,8 @@ func TestFirstRoundsStartAsFastAsServersAnswer(t *testing.T) {
 	}
 	rarely := checked(cluster(servers...), func(v *spec.HealthCheck) { v.Interval = spec.Duration(time.Minute) })
 	for name, c := range map[string]struct {
-		answer, last time.Duration // how long each server takes, and when the last first round may start
-		silent       int           // every so many servers never answer
+		response, last time.Duration // how long each server takes, and when the last first round may start
+		silent         int           // every nth server never responds
 	}{
 		"at once":          {0, 0, 0},
 		"in 10 ms":         {10 * time.Millisecond, 250 * time.Millisecond, 0},
@@ -439,7 +439,7 @@ func TestFirstRoundsStartAsFastAsServersAnswer(t *testing.T) {
 			t.Parallel()
 			onBench(t, spec.Desired{}, func(b bench) {
 				for i, s := range servers {
-					b.prober.slow("web/"+s, c.answer)
+					b.prober.slow("web/"+s, c.response)
 					if c.silent > 0 && i%c.silent == 0 {
 						b.prober.slow("web/"+s, time.Hour)
 					}
@@ -451,9 +451,9 @@ func TestFirstRoundsStartAsFastAsServersAnswer(t *testing.T) {
 					first = append(first, b.prober.times("web/"+s)...)
 				}
 				slices.Sort(first)
-				if len(first) != n || first[firstAtOnce-1] != 0 || first[n-1] > c.last || first[n-1] < c.last*3/4 {
+				if len(first) != n || first[firstBurst-1] != 0 || first[n-1] > c.last || first[n-1] < c.last*3/4 {
 					b.t.Errorf("%d servers were probed, the first ones after %s and the last one after %s, which may be up to %s",
-						len(first), first[firstAtOnce-1], first[n-1], c.last)
+						len(first), first[firstBurst-1], first[n-1], c.last)
 				}
 			})
 		})
@@ -480,7 +480,7 @@ func TestEachServiceHasAServerBeforeAnyHasTwo(t *testing.T) {
 			}
 		}
 		b.Set(d)
-		b.pass((services - firstAtOnce) * firstStep)
+		b.pass((services - firstBurst) * firstStep)
 		all := 0
 		for name := range d.VirtualServers {
 			probed := 0
@@ -605,7 +605,7 @@ func TestChangedCheckKeepsTheHealthUntilItsFirstResults(t *testing.T) {
 	})
 }
 
-// The current round belongs to the old check. It is cancelled and does not count.
+// The current round belongs to the old check. It is canceled and does not count.
 func TestChangedCheckDiscardsTheCurrentRound(t *testing.T) {
 	t.Parallel()
 	onBench(t, spec.Desired{}, func(b bench) {
@@ -655,7 +655,7 @@ func TestServerWithoutHealthCheckPasses(t *testing.T) {
 		b.pass(2 * time.Second)
 		b.wantServer(key(one), spec.Unhealthy, "connection refused")
 
-		b.Set(bare) // without a check it is healthy at once
+		b.Set(bare) // without a check it is healthy immediately
 		b.wantServer(key(one), spec.Healthy, "")
 		b.pass(10 * time.Second)
 		b.wantServer(key(one), spec.Healthy, "")
@@ -799,7 +799,7 @@ func TestDeletedScriptKeepsItsResultWhileTracked(t *testing.T) {
 		b.pass(100 * time.Millisecond)
 		b.wantScript("gateway", false, true)
 
-		b.Set(spec.Desired{}) // no instance tracks it any more
+		b.Set(spec.Desired{}) // no instance tracks it anymore
 		b.wantScript("gateway", false, false)
 		if got := b.Scripts(); len(got) != 0 {
 			b.t.Errorf("scripts: %v", got)
@@ -846,7 +846,7 @@ func TestHealthCheckWithoutItsScriptStillRunsTheOtherProbes(t *testing.T) {
 
 func TestSetDuringRoundsIsSafe(t *testing.T) {
 	t.Parallel()
-	// Changed asks for the health while another goroutine calls Set. Neither may wait for the other.
+	// Changed queries the health while another goroutine calls Set. Neither may wait for the other.
 	synctest.Test(t, func(t *testing.T) {
 		prober := newFakeProber()
 		var c *Checker
@@ -874,11 +874,11 @@ func TestSetDuringRoundsIsSafe(t *testing.T) {
 	})
 }
 
-func TestRunEndsEvenIfAProbeHangs(t *testing.T) {
+func TestRunReturnsEvenIfAProbeHangs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		prober := newFakeProber()
-		prober.deafen(ofOne, time.Hour)
+		prober.ignoreTimeout(ofOne, time.Hour)
 		c := New(Config{Prober: prober})
 		c.Set(cluster(one))
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
@@ -1062,7 +1062,7 @@ func TestHangingRoundsDoNotCountTowardsTheLimit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		prober := newFakeProber()
-		prober.deafen(ofOne, time.Hour)
+		prober.ignoreTimeout(ofOne, time.Hour)
 		c := New(Config{Prober: prober, Limit: 1, Jitter: evenly})
 		c.Set(cluster(one, two))
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -1082,7 +1082,7 @@ func TestCheckMayTakeItsWholeInterval(t *testing.T) {
 	t.Parallel()
 	onBench(t, spec.Desired{}, func(b bench) {
 		b.prober.slow(ofOne, 1010*time.Millisecond)
-		b.prober.deafen(ofOne, 1010*time.Millisecond)
+		b.prober.ignoreTimeout(ofOne, 1010*time.Millisecond)
 		b.Set(cluster(one))
 		b.pass(9900 * time.Millisecond)
 		if n := len(b.prober.times(ofOne)); n != 10 {

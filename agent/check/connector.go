@@ -17,15 +17,15 @@ import (
 
 // Starter runs some checks without a goroutine for each of them. The Checker also sleeps in it.
 type Starter interface {
-	// Start starts a check and returns at once. ok is false if the Starter does not support the check.
+	// Start starts a check without blocking. ok is false if the Starter does not support the check.
 	//
-	// over is called once with the result, as a Prober returns it, by Wait or on another goroutine. The check has no
+	// onResult is called once with the result, as a Prober returns it, by Wait or on another goroutine. The check has no
 	// timeout: end cancels it with this cause as its result.
-	Start(check ServerCheck, over func(at time.Time, err error)) (end func(cause error), ok bool)
-	// Wait returns when checks have ended, after Wake, and after d. By then over was called for all that ended before Wait
-	// was called. It is called by one goroutine at a time.
+	Start(check ServerCheck, onResult func(at time.Time, err error)) (end func(cause error), ok bool)
+	// Wait returns when checks have finished, on Wake, or after d. By then it has delivered the results of all checks that
+	// finished before the call. Only one goroutine may call it at a time.
 	Wait(d time.Duration) error
-	// Wake ends the current or the next Wait. It does not block.
+	// Wake interrupts the current or the next Wait. It does not block.
 	Wake()
 }
 
@@ -108,12 +108,12 @@ func NewConnector() (*Connector, error) {
 func (c *Connector) Close() error { return errors.Join(c.wakeup.Close(), unix.Close(c.epoll)) }
 
 // Start implements Starter for checks that are only a TCP connection.
-func (c *Connector) Start(check ServerCheck, over func(at time.Time, err error)) (end func(cause error), ok bool) {
+func (c *Connector) Start(check ServerCheck, onResult func(at time.Time, err error)) (end func(cause error), ok bool) {
 	if !check.onlyConnects() {
 		return nil, false
 	}
 	to := probeAddress(check.Server.Address, check.TCP.Address, check.TCP.Port)
-	return c.connect(to, socket{source: check.Source, mark: check.FirewallMark}, over), true
+	return c.connect(to, socket{source: check.Source, mark: check.FirewallMark}, onResult), true
 }
 
 // Wake implements Starter.
@@ -154,7 +154,7 @@ func (c *Connector) idle() bool {
 	return len(c.attempts) == 0
 }
 
-// park waits for Wake alone, through Go's poller.
+// park waits only for Wake, through Go's poller.
 func (c *Connector) park(d time.Duration) error {
 	err := c.wakeup.SetReadDeadline(time.Now().Add(d))
 	if err == nil {
@@ -181,22 +181,22 @@ func (c *Connector) finish(event unix.EpollEvent, now time.Time) {
 		return
 	}
 	err := a.result(event.Events)
-	_ = unix.Close(a.fd) // how the connection ends says nothing about the server
+	_ = unix.Close(a.fd) // a close error does not affect the result
 	a.done(now, err)
 }
 
-// connect starts to connect. over is called once, by Wait or on another goroutine: with the result of the attempt, or
+// connect starts to connect. onResult is called once, by Wait or on another goroutine: with the result of the attempt, or
 // with the cause given to end.
-func (c *Connector) connect(to netip.AddrPort, how socket, over func(at time.Time, err error)) (end func(cause error)) {
+func (c *Connector) connect(to netip.AddrPort, how socket, onResult func(at time.Time, err error)) (end func(cause error)) {
 	fd, err := dial(to, how)
 	if err != nil {
-		go over(time.Now(), err)
+		go onResult(time.Now(), err)
 		return func(error) {}
 	}
 	c.mu.Lock()
 	c.last++
 	id := c.last
-	c.attempts[id] = attempt{fd, to, over}
+	c.attempts[id] = attempt{fd, to, onResult}
 	c.mu.Unlock()
 	end = func(cause error) {
 		if a, waiting := c.remove(id); waiting {
@@ -290,9 +290,8 @@ func (a attempt) result(events uint32) error {
 	return err
 }
 
-// checkSelfConnect reports a connection to itself as refused. If nobody listens on a port of this machine, the kernel
-// may choose that port as the source of the connection, which then connects to itself (simultaneous open, RFC 9293
-// §3.5).
+// checkSelfConnect reports a connection to itself as refused. If nothing listens on a local port, the kernel may choose
+// that port as the source of the connection, which then connects to itself (simultaneous open, RFC 9293 §3.5).
 func (a attempt) checkSelfConnect() error {
 	if a.to.Port() < firstEphemeral {
 		return nil

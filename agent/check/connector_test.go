@@ -62,7 +62,7 @@ func TestConnectorLeavesOtherChecksToTheProber(t *testing.T) {
 		"a script":     {TCP: &spec.TCPCheck{}, Script: &ServerScript{Name: "db"}},
 	} {
 		check.Server = key("192.0.2.21:80")
-		if got := connectServer(t, patience, check); got != "not begun" {
+		if got := connectServer(t, longTimeout, check); got != "not begun" {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
@@ -70,10 +70,10 @@ func TestConnectorLeavesOtherChecksToTheProber(t *testing.T) {
 
 func TestConnectorUsesTheAddressAndPortOfTheCheck(t *testing.T) {
 	t.Parallel()
-	there := netip.MustParseAddrPort(serve(t, hangUp))
-	port := int(there.Port())
-	check := ServerCheck{Server: key("[2001:db8::1]:0"), TCP: &spec.TCPCheck{Address: there.Addr(), Port: &port}}
-	if got := connectServer(t, patience, check); got != "passed" {
+	remote := netip.MustParseAddrPort(serve(t, hangUp))
+	port := int(remote.Port())
+	check := ServerCheck{Server: key("[2001:db8::1]:0"), TCP: &spec.TCPCheck{Address: remote.Addr(), Port: &port}}
+	if got := connectServer(t, longTimeout, check); got != "passed" {
 		t.Error(got)
 	}
 }
@@ -89,7 +89,7 @@ func TestConnectorClosesItsConnections(t *testing.T) {
 	if _, ok := c.Start(ServerCheck{Server: key(server), TCP: &spec.TCPCheck{}}, func(time.Time, error) {}); !ok {
 		t.Fatal("not begun")
 	}
-	if err := c.Wait(patience); err != nil {
+	if err := c.Wait(longTimeout); err != nil {
 		t.Fatal(err)
 	}
 	select {
@@ -97,7 +97,7 @@ func TestConnectorClosesItsConnections(t *testing.T) {
 		if err != nil {
 			t.Errorf("the server's end: %v", err) // such as a reset, which the server would log
 		}
-	case <-time.After(patience):
+	case <-time.After(longTimeout):
 		t.Error("the connection is still open")
 	}
 }
@@ -109,21 +109,21 @@ func TestConnectorReportsEachResultOnce(t *testing.T) {
 	c := newConnector(t)
 	const rounds = 200
 	results := make(chan error, 2*rounds)
-	var ends []func(error)
+	var cancels []func(error)
 	for range rounds {
 		end, _ := c.Start(
 			ServerCheck{Server: key(server), TCP: &spec.TCPCheck{}},
 			func(_ time.Time, err error) { results <- err },
 		)
-		ends = append(ends, end)
+		cancels = append(cancels, end)
 	}
 	go func() {
-		for _, end := range ends {
+		for _, end := range cancels {
 			end(errors.New("ended"))
 			end(errors.New("ended again"))
 		}
 	}()
-	for deadline := time.Now().Add(patience); !c.idle() && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(longTimeout); !c.idle() && time.Now().Before(deadline); {
 		if err := c.Wait(time.Millisecond); err != nil {
 			t.Fatal(err)
 		}
@@ -133,13 +133,13 @@ func TestConnectorReportsEachResultOnce(t *testing.T) {
 			t.Error(got)
 		}
 	}
-	time.Sleep(brief)
+	time.Sleep(shortTimeout)
 	if n := len(results); n != 0 {
 		t.Errorf("%d results too many", n)
 	}
 }
 
-func TestConnectorWakeEndsWait(t *testing.T) {
+func TestConnectorWakeInterruptsWait(t *testing.T) {
 	t.Parallel()
 	silent := ServerCheck{Server: key(blackhole(t)), TCP: &spec.TCPCheck{}}
 	for name, start := range map[string]bool{"with nothing to do": false, "while a server is silent": true} {
@@ -156,7 +156,7 @@ func TestConnectorWakeEndsWait(t *testing.T) {
 				if err := c.Wait(time.Hour); err != nil {
 					t.Error(err)
 				}
-				if took := time.Since(begin); took > patience {
+				if took := time.Since(begin); took > longTimeout {
 					t.Errorf("it woke up after %s", took)
 				}
 			}
@@ -172,7 +172,7 @@ func TestConnectorWaitsUntilTheTimeout(t *testing.T) {
 		if err := c.Wait(d); err != nil {
 			t.Error(err)
 		}
-		if took := time.Since(begin); took < d-time.Millisecond || took > d+patience {
+		if took := time.Since(begin); took < d-time.Millisecond || took > d+longTimeout {
 			t.Errorf("%s instead of %s", took, d)
 		}
 	}
@@ -199,7 +199,7 @@ func TestConnectorClosesAllDescriptors(t *testing.T) {
 			end(errors.New("over"))
 		}
 	}
-	for deadline := time.Now().Add(patience); descriptors() > before; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(longTimeout); descriptors() > before; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d descriptors before, %d after", before, descriptors())
 		}
@@ -224,7 +224,7 @@ func TestConnectorReportsWhyItCannotConnect(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			tt.check.TCP = &spec.TCPCheck{}
-			if diff := cmp.Diff(tt.want, connectServer(t, patience, tt.check)); diff != "" {
+			if diff := cmp.Diff(tt.want, connectServer(t, longTimeout, tt.check)); diff != "" {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}
 		})
@@ -251,7 +251,7 @@ func TestCheckerWithAConnector(t *testing.T) {
 		t.Helper()
 		var gotVerdict spec.Health
 		var gotReason string
-		for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+		for deadline := time.Now().Add(longTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 			if gotVerdict, gotReason = c.Server(key(server)); gotVerdict == v && gotReason == reason {
 				return
 			}
@@ -289,7 +289,7 @@ func (s *sleepyConnector) Wait(d time.Duration) error {
 	return s.Connector.Wait(d)
 }
 
-func TestAnswerThatWasNotReadInTimeCounts(t *testing.T) {
+func TestResponseThatWasNotReadInTimeCounts(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", lab.Loopback(t).String()+":0")
 	if err != nil {

@@ -63,13 +63,13 @@ func TestCounterOfAChangedCheck(t *testing.T) {
 	t.Parallel()
 	old := counter{rise: 3, fall: 3}.after(spec.Healthy).after(spec.Unhealthy).after(spec.Unhealthy)
 	for name, tt := range map[string]struct {
-		hasty     bool
+		decisive  bool
 		row, want string
 	}{
 		"its own counts decide":                      {false, "--+-----++++", "+++++++-----"},
 		"the first result decides where it is hasty": {true, "-+++++", "-----+"},
 	} {
-		c := old.redefined(5, 5, tt.hasty)
+		c := old.redefined(5, 5, tt.decisive)
 		if c.health != spec.Healthy {
 			t.Errorf("the verdict became %s before the new check's first result", c.health)
 		}

@@ -13,10 +13,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxDatagram is the greatest size of an answer in bytes. The rest is ignored.
+// maxDatagram is the maximum size of a response in bytes. The rest is ignored.
 const maxDatagram = 8 << 10
 
-// dnsProbe succeeds if the answer has the expected code and records.
+// dnsProbe succeeds if the response has the expected code and records.
 type dnsProbe struct {
 	dial  dialFunc
 	check spec.DNSCheck
@@ -31,46 +31,46 @@ func (p dnsProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	defer func() { _ = conn.Close() }() // the exchange is complete
 	defer endWithContext(ctx, conn)()
 	question := new(dns.Msg).SetQuestion(dns.Fqdn(p.check.Name), dns.StringToType[p.check.Type])
-	answer, err := ask(conn, question)
+	response, err := queryDNS(conn, question)
 	if notDNS, ok := errors.AsType[*dns.Error](err); ok {
 		return fmt.Errorf("the response is not DNS: %s", oneLine(strings.TrimPrefix(notDNS.Error(), "dns: ")))
 	}
 	if err != nil {
 		return networkReason(ctx, err)
 	}
-	if got := answer.Rcode; got != dns.StringToRcode[p.check.ExpectedRcode] {
+	if got := response.Rcode; got != dns.StringToRcode[p.check.ExpectedRcode] {
 		return fmt.Errorf("response code %s, want %s", rcode(got), p.check.ExpectedRcode)
 	}
-	return p.records(answer)
+	return p.records(response)
 }
 
-// ask sends a question and reads its answer. It ignores answers to other questions, which may be late or forged.
-func ask(conn net.Conn, question *dns.Msg) (*dns.Msg, error) {
+// queryDNS sends a query and reads its response. It ignores responses to other queries, which may be late or forged.
+func queryDNS(conn net.Conn, question *dns.Msg) (*dns.Msg, error) {
 	exchange := dns.Conn{Conn: conn, UDPSize: maxDatagram}
 	if err := exchange.WriteMsg(question); err != nil {
 		return nil, err
 	}
 	for {
-		answer, err := exchange.ReadMsg()
+		response, err := exchange.ReadMsg()
 		if err != nil {
 			return nil, err
 		}
-		if answer.Response && answer.Id == question.Id {
-			return answer, nil
+		if response.Response && response.Id == question.Id {
+			return response, nil
 		}
 	}
 }
 
-// records reports an expected record that is missing in the answer.
-func (p dnsProbe) records(answer *dns.Msg) error {
+// records reports an expected record that is missing from the response.
+func (p dnsProbe) records(response *dns.Msg) error {
 	for _, data := range p.check.ExpectedAnswers {
 		want, err := spec.ParseDNSAnswer(p.check.Type, data)
 		if err != nil {
 			return err
 		}
 		switch {
-		case hasRecord(answer.Answer, want):
-		case answer.Truncated:
+		case hasRecord(response.Answer, want):
+		case response.Truncated:
 			return errors.New("the response does not fit in a datagram: query over tcp")
 		default:
 			return fmt.Errorf("the response does not contain the expected %s", oneLine(data))

@@ -14,12 +14,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// nameServer answers questions about example.com over UDP and TCP on one port.
+// nameServer serves queries for example.com over UDP and TCP on one port.
 func nameServer(t *testing.T) string {
 	t.Helper()
 	zone := dns.NewServeMux()
 	zone.HandleFunc("example.com.", func(w dns.ResponseWriter, question *dns.Msg) {
-		answer := new(dns.Msg).SetReply(question)
+		response := new(dns.Msg).SetReply(question)
 		for _, text := range map[string][]string{
 			"www.example.com. A":      {"www.example.com. 60 IN CNAME web.example.com.", "web.example.com. 60 IN A 192.0.2.1", "web.example.com. 60 IN A 192.0.2.2"},
 			"example.com. MX":         {"example.com. 60 IN MX 10 Mail.Example.com."},
@@ -37,25 +37,25 @@ func nameServer(t *testing.T) string {
 			if err != nil {
 				t.Error(err)
 			}
-			answer.Answer = append(answer.Answer, record)
+			response.Answer = append(response.Answer, record)
 		}
 		switch label, _, _ := strings.Cut(question.Question[0].Name, "."); label {
 		case "refused":
-			answer.Rcode = dns.RcodeRefused
+			response.Rcode = dns.RcodeRefused
 		case "missing":
-			answer.Rcode = dns.RcodeNameError
+			response.Rcode = dns.RcodeNameError
 		case "servfail":
-			answer.Rcode = dns.RcodeServerFailure
+			response.Rcode = dns.RcodeServerFailure
 		case "late":
-			other := answer.Copy()
-			other.Id, other.Rcode = answer.Id+1, dns.RcodeServerFailure
-			_ = w.WriteMsg(other) // the answer to another question
+			other := response.Copy()
+			other.Id, other.Rcode = response.Id+1, dns.RcodeServerFailure
+			_ = w.WriteMsg(other) // the response to another query
 			_ = w.WriteMsg(question)
 		}
 		if _, overUDP := w.RemoteAddr().(*net.UDPAddr); overUDP {
-			answer.Truncate(dns.MinMsgSize)
+			response.Truncate(dns.MinMsgSize)
 		}
-		_ = w.WriteMsg(answer) // a failure shows in the test's result
+		_ = w.WriteMsg(response) // a failure shows in the test's result
 	})
 	stream, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -79,8 +79,8 @@ func manyAddresses(n int) (records []string) {
 	return records
 }
 
-// datagrams sends the given answers to each datagram, and returns the address.
-func datagrams(t *testing.T, answer func(question []byte) [][]byte) string {
+// datagrams sends the given responses to each datagram, and returns the address.
+func datagrams(t *testing.T, response func(question []byte) [][]byte) string {
 	t.Helper()
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -94,7 +94,7 @@ func datagrams(t *testing.T, answer func(question []byte) [][]byte) string {
 			if err != nil {
 				return
 			}
-			for _, datagram := range answer(question[:n]) {
+			for _, datagram := range response(question[:n]) {
 				_, _ = conn.WriteTo(datagram, from)
 			}
 		}
@@ -102,7 +102,7 @@ func datagrams(t *testing.T, answer func(question []byte) [][]byte) string {
 	return conn.LocalAddr().String()
 }
 
-// closedUDPPort returns an address where nobody listens.
+// closedUDPPort returns an address where nothing listens.
 func closedUDPPort(t *testing.T) string {
 	t.Helper()
 	return netip.AddrPortFrom(lab.Loopback(t), 53).String()
@@ -111,7 +111,7 @@ func closedUDPPort(t *testing.T) string {
 func TestDNS(t *testing.T) {
 	t.Parallel()
 	server := nameServer(t)
-	ask := func(name, kind string, change ...func(*spec.DNSCheck)) spec.DNSCheck {
+	query := func(name, kind string, change ...func(*spec.DNSCheck)) spec.DNSCheck {
 		v := spec.DefaultDNSCheck()
 		v.Name, v.Type = name, kind
 		for _, c := range change {
@@ -119,8 +119,8 @@ func TestDNS(t *testing.T) {
 		}
 		return v
 	}
-	expect := func(answers ...string) func(*spec.DNSCheck) {
-		return func(v *spec.DNSCheck) { v.ExpectedAnswers = answers }
+	expect := func(responses ...string) func(*spec.DNSCheck) {
+		return func(v *spec.DNSCheck) { v.ExpectedAnswers = responses }
 	}
 	code := func(rcode string) func(*spec.DNSCheck) {
 		return func(v *spec.DNSCheck) { v.ExpectedRcode = rcode }
@@ -130,29 +130,29 @@ func TestDNS(t *testing.T) {
 		check spec.DNSCheck
 		want  string
 	}{
-		"a name":                         {ask("www.example.com", "A"), "passed"},
-		"a name over TCP":                {ask("www.example.com", "A", overTCP), "passed"},
-		"a name with a dot":              {ask("www.example.com.", "A"), "passed"},
-		"the expected addresses":         {ask("www.example.com", "A", expect("192.0.2.2", "192.0.2.1")), "passed"},
-		"another address":                {ask("www.example.com", "A", expect("192.0.2.1", "192.0.2.9")), "the response does not contain the expected 192.0.2.9"},
-		"IPv6":                           {ask("example.com", "AAAA", expect("2001:DB8:0::1")), "passed"},
-		"a mail server":                  {ask("example.com", "MX", expect("10 mail.example.com")), "passed"},
-		"a mail server of another rank":  {ask("example.com", "MX", expect("20 mail.example.com")), "the response does not contain the expected 20 mail.example.com"},
-		"text":                           {ask("example.com", "TXT", expect(`"v=spf1 -all"`)), "passed"},
-		"nothing of the type":            {ask("nothing.example.com", "A"), "passed"},
-		"nothing of the type, of some":   {ask("nothing.example.com", "A", expect("192.0.2.1")), "the response does not contain the expected 192.0.2.1"},
-		"no such name":                   {ask("missing.example.com", "A"), "response code NXDOMAIN, want NOERROR"},
-		"no such name, as expected":      {ask("missing.example.com", "A", code("NXDOMAIN")), "passed"},
-		"refused":                        {ask("refused.example.com", "A"), "response code REFUSED, want NOERROR"},
-		"out of order":                   {ask("servfail.example.com", "A"), "response code SERVFAIL, want NOERROR"},
-		"too much for a datagram":        {ask("large.example.com", "A", expect("192.0.2.99")), "the response does not fit in a datagram: query over tcp"},
-		"too much, and nothing expected": {ask("large.example.com", "A"), "passed"},
-		"much over TCP":                  {ask("large.example.com", "A", overTCP, expect("192.0.2.99")), "passed"},
-		"after answers to others":        {ask("late.example.com", "A", expect("192.0.2.3")), "passed"},
+		"a name":                         {query("www.example.com", "A"), "passed"},
+		"a name over TCP":                {query("www.example.com", "A", overTCP), "passed"},
+		"a name with a dot":              {query("www.example.com.", "A"), "passed"},
+		"the expected addresses":         {query("www.example.com", "A", expect("192.0.2.2", "192.0.2.1")), "passed"},
+		"another address":                {query("www.example.com", "A", expect("192.0.2.1", "192.0.2.9")), "the response does not contain the expected 192.0.2.9"},
+		"IPv6":                           {query("example.com", "AAAA", expect("2001:DB8:0::1")), "passed"},
+		"a mail server":                  {query("example.com", "MX", expect("10 mail.example.com")), "passed"},
+		"a mail server of another rank":  {query("example.com", "MX", expect("20 mail.example.com")), "the response does not contain the expected 20 mail.example.com"},
+		"text":                           {query("example.com", "TXT", expect(`"v=spf1 -all"`)), "passed"},
+		"nothing of the type":            {query("nothing.example.com", "A"), "passed"},
+		"nothing of the type, of some":   {query("nothing.example.com", "A", expect("192.0.2.1")), "the response does not contain the expected 192.0.2.1"},
+		"no such name":                   {query("missing.example.com", "A"), "response code NXDOMAIN, want NOERROR"},
+		"no such name, as expected":      {query("missing.example.com", "A", code("NXDOMAIN")), "passed"},
+		"refused":                        {query("refused.example.com", "A"), "response code REFUSED, want NOERROR"},
+		"out of order":                   {query("servfail.example.com", "A"), "response code SERVFAIL, want NOERROR"},
+		"too much for a datagram":        {query("large.example.com", "A", expect("192.0.2.99")), "the response does not fit in a datagram: query over tcp"},
+		"too much, and nothing expected": {query("large.example.com", "A"), "passed"},
+		"much over TCP":                  {query("large.example.com", "A", overTCP, expect("192.0.2.99")), "passed"},
+		"after answers to others":        {query("late.example.com", "A", expect("192.0.2.3")), "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := probeServer(t, patience, ServerCheck{Server: key(server), DNS: &tt.check})
+			got := probeServer(t, longTimeout, ServerCheck{Server: key(server), DNS: &tt.check})
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}
@@ -167,10 +167,10 @@ func TestDNSFromServersThatMisbehave(t *testing.T) {
 	short := func([]byte) [][]byte { return [][]byte{{1, 2, 3}} }
 	silent := func([]byte) [][]byte { return nil }
 	for name, tt := range map[string]struct {
-		protocol spec.Protocol
-		address  string
-		brief    bool
-		want     string
+		protocol     spec.Protocol
+		address      string
+		shortTimeout bool
+		want         string
 	}{
 		"refuses datagrams":            {spec.UDP, closedUDPPort(t), false, "connection refused"},
 		"refuses connections":          {spec.TCP, closedPort(t), false, "connection refused"},
@@ -187,10 +187,10 @@ func TestDNSFromServersThatMisbehave(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			check, timeout := spec.DefaultDNSCheck(), patience
+			check, timeout := spec.DefaultDNSCheck(), longTimeout
 			check.Name, check.Protocol = "www.example.com", tt.protocol
-			if tt.brief {
-				timeout = brief
+			if tt.shortTimeout {
+				timeout = shortTimeout
 			}
 			got := probeServer(t, timeout, ServerCheck{Server: key(tt.address), DNS: &check})
 			if diff := cmp.Diff(tt.want, got); diff != "" {
@@ -202,13 +202,13 @@ func TestDNSFromServersThatMisbehave(t *testing.T) {
 
 func TestDNSUsesTheAddressAndPortOfTheCheck(t *testing.T) {
 	t.Parallel()
-	there := netip.MustParseAddrPort(nameServer(t))
-	port := int(there.Port())
+	remote := netip.MustParseAddrPort(nameServer(t))
+	port := int(remote.Port())
 	check := spec.DefaultDNSCheck()
-	check.Name, check.Address, check.Port = "www.example.com", there.Addr(), &port
+	check.Name, check.Address, check.Port = "www.example.com", remote.Addr(), &port
 	if reason := probeServer(
 		t,
-		patience,
+		longTimeout,
 		ServerCheck{Server: key("[2001:db8::1]:0"), DNS: &check},
 	); reason != "passed" {
 		t.Error(reason)

@@ -134,7 +134,7 @@ func TestChangeOfATrackedFileStartsARound(t *testing.T) {
 	await := func(want spec.Health, err error) {
 		t.Helper()
 		mustSucceed(t, err)
-		for deadline := time.After(patience); ; {
+		for deadline := time.After(longTimeout); ; {
 			passing, known := c.Script("out")
 			health, _ := c.Server(key(one))
 			if known && passing == (want == spec.Healthy) && health == want {

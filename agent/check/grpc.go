@@ -21,8 +21,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxGRPCAnswer is the greatest size of an answer in bytes. A valid one contains a single number.
-const maxGRPCAnswer = 4 << 10
+// maxGRPCResponse is the maximum size of a response in bytes. A valid one contains a single number.
+const maxGRPCResponse = 4 << 10
 
 // grpcProbe succeeds if the server's health service returns SERVING.
 type grpcProbe struct {
@@ -41,16 +41,16 @@ func (p grpcProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		}
 		secure = credentials.NewTLS(config)
 	}
-	asking, done := context.WithCancel(ctx)
+	requestCtx, done := context.WithCancel(ctx)
 	defer done()
-	dial := dialUntil(asking, p.dial)
+	dial := dialUntil(requestCtx, p.dial)
 	var connError firstError
 	// passthrough and a dialer prevent name lookups and proxies from the environment.
 	client, err := grpc.NewClient("passthrough:///"+server.String(),
 		grpc.WithUserAgent(userAgent),
 		grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(), grpc.WithDisableHealthCheck(),
 		grpc.WithMaxHeaderListSize(maxHeader),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxGRPCAnswer)),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxGRPCResponse)),
 		grpc.WithTransportCredentials(recordingCredentials{secure, &connError}),
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 			conn, err := dial(ctx, "tcp", address)
@@ -60,14 +60,14 @@ func (p grpcProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		return errors.New(oneLine(err.Error()))
 	}
 	defer func() { _ = client.Close() }() // the call is complete
-	answer, err := grpc_health_v1.NewHealthClient(client).Check(
+	response, err := grpc_health_v1.NewHealthClient(client).Check(
 		ctx,
 		&grpc_health_v1.HealthCheckRequest{Service: p.check.Service},
 	)
 	if err != nil {
 		return p.reason(ctx, connError.get(), err)
 	}
-	if s := answer.GetStatus(); s != grpc_health_v1.HealthCheckResponse_SERVING {
+	if s := response.GetStatus(); s != grpc_health_v1.HealthCheckResponse_SERVING {
 		return fmt.Errorf("status %s, want SERVING", s)
 	}
 	return nil
@@ -96,7 +96,7 @@ func (p grpcProbe) reason(ctx context.Context, connection, call error) error {
 	}
 }
 
-// transportReason does so for the end of a connection. grpc has no types for these errors, only texts.
+// transportReason is reason for a closed connection. grpc has no types for these errors, only texts.
 func transportReason(ctx context.Context, text string) error {
 	if _, why, ok := strings.Cut(text, "error reading server preface: "); ok {
 		text = strings.TrimSuffix(why, `"`)

@@ -62,7 +62,7 @@ func TestGRPC(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := probeServer(t, patience, ServerCheck{Server: key(tt.address), GRPC: &tt.check})
+			got := probeServer(t, longTimeout, ServerCheck{Server: key(tt.address), GRPC: &tt.check})
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}
@@ -80,9 +80,9 @@ func TestGRPCFromServersThatMisbehave(t *testing.T) {
 	headers := "\x00\x00\x01\x01\x00\x00\x00\x00\x01\x88"
 	more := "\x00\x00\x20\x09\x00\x00\x00\x00\x01" + strings.Repeat("\x88", 32)
 	for name, tt := range map[string]struct {
-		address string
-		brief   bool
-		want    string
+		address      string
+		shortTimeout bool
+		want         string
 	}{
 		"refuses":                     {closedPort(t), false, "connection refused"},
 		"does not accept":             {blackhole(t), true, "no response within 100ms"},
@@ -95,9 +95,9 @@ func TestGRPCFromServersThatMisbehave(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			timeout := patience
-			if tt.brief {
-				timeout = brief
+			timeout := longTimeout
+			if tt.shortTimeout {
+				timeout = shortTimeout
 			}
 			got := probeServer(t, timeout, ServerCheck{Server: key(tt.address), GRPC: &spec.GRPCCheck{}})
 			// grpc omits the cause if the protocol error closes the transport while the call is being set up.
@@ -111,12 +111,12 @@ func TestGRPCFromServersThatMisbehave(t *testing.T) {
 
 func TestGRPCUsesTheAddressAndPortOfTheCheck(t *testing.T) {
 	t.Parallel()
-	there := netip.MustParseAddrPort(rpcServer(t, withHealth))
-	port := int(there.Port())
-	check := spec.GRPCCheck{Address: there.Addr(), Port: &port}
+	remote := netip.MustParseAddrPort(rpcServer(t, withHealth))
+	port := int(remote.Port())
+	check := spec.GRPCCheck{Address: remote.Addr(), Port: &port}
 	if reason := probeServer(
 		t,
-		patience,
+		longTimeout,
 		ServerCheck{Server: key("[2001:db8::1]:0"), GRPC: &check},
 	); reason != "passed" {
 		t.Error(reason)

@@ -15,8 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The greatest size of an answer. A page for health checks is small. A greater one is the wrong page, or comes from a
-// broken server.
+// The maximum size of a response. A health check page is small, so a larger one indicates a wrong path or a broken server.
 const (
 	maxHeader = 64 << 10
 	maxBody   = 1 << 20
@@ -25,10 +24,10 @@ const (
 // userAgent identifies checks in the server's log.
 const userAgent = "lvs-agent"
 
-// maxRedirects is the greatest number of redirects in a row.
+// maxRedirects is the maximum number of consecutive redirects.
 const maxRedirects = 10
 
-// httpProbe succeeds if all requests get the expected answers in time.
+// httpProbe succeeds if all requests get the expected responses in time.
 type httpProbe struct {
 	dial  dialFunc
 	check spec.HTTPCheck
@@ -50,31 +49,31 @@ func (p httpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	return nil
 }
 
-// request sends a request and checks the answer.
+// request sends a request and checks the response.
 func (p httpProbe) request(ctx context.Context, server netip.AddrPort, of spec.HTTPRequest) error {
 	request, err := p.newRequest(ctx, server, of)
 	if err != nil {
 		return fmt.Errorf("the path %q cannot be requested", oneLine(of.Path))
 	}
-	asking, done := context.WithCancel(ctx)
+	requestCtx, done := context.WithCancel(ctx)
 	defer done()
-	transport, err := p.transport(asking, server, of)
+	transport, err := p.transport(requestCtx, server, of)
 	if err != nil {
 		return err
 	}
 	defer transport.CloseIdleConnections()
-	answer, err := p.send(transport, request)
+	response, err := p.send(transport, request)
 	if err != nil {
 		return httpReason(ctx, err)
 	}
-	defer func() { _ = answer.Body.Close() }() // it was only read
-	if p.check.Version == spec.HTTP2 && answer.ProtoMajor != 2 {
+	defer func() { _ = response.Body.Close() }() // it was only read
+	if p.check.Version == spec.HTTP2 && response.ProtoMajor != 2 {
 		return errNotHTTP2
 	}
-	if !expectedStatus(of, answer.StatusCode) {
-		return fmt.Errorf("status %d, want %s", answer.StatusCode, spec.Join(of.ExpectedStatus, ", "))
+	if !expectedStatus(of, response.StatusCode) {
+		return fmt.Errorf("status %d, want %s", response.StatusCode, spec.Join(of.ExpectedStatus, ", "))
 	}
-	return checkBody(ctx, of, responseBody(answer))
+	return checkBody(ctx, of, responseBody(response))
 }
 
 var errNotHTTP2 = errors.New("the server does not speak HTTP/2")
@@ -123,7 +122,7 @@ func (p httpProbe) transport(ctx context.Context, server netip.AddrPort, of spec
 	return transport, nil
 }
 
-// send sends the request. Unless redirects are followed, a redirect is the answer.
+// send sends the request. Unless redirects are followed, a redirect is the final response.
 func (p httpProbe) send(transport *http.Transport, request *http.Request) (*http.Response, error) {
 	if !p.check.FollowRedirects {
 		return transport.RoundTrip(request)
@@ -134,8 +133,8 @@ func (p httpProbe) send(transport *http.Transport, request *http.Request) (*http
 
 // checkRedirect returns why a redirect is not followed. Another scheme would need another port, which is unknown.
 //
-// The check's URL has the server's address, and a redirect usually the host's name. net/http takes these for two hosts
-// and leaves the credentials out, so they are put back.
+// The check's URL has the server's address, and a redirect usually the host's name. net/http treats these as different
+// hosts and drops the credentials, so checkRedirect restores them.
 func checkRedirect(next *http.Request, before []*http.Request) error {
 	if first := before[0]; strings.EqualFold(next.URL.Hostname(), (&url.URL{Host: first.Host}).Hostname()) {
 		for _, name := range []string{"Authorization", "Cookie"} {
@@ -176,8 +175,8 @@ func (p httpProbe) newRequest(ctx context.Context, server netip.AddrPort, of spe
 	}
 	request.Host = of.Host // "" uses the host of the URL
 	request.Header.Set("User-Agent", userAgent)
-	if who := p.check.BasicAuth; who != nil {
-		request.SetBasicAuth(who.Username, string(who.Password))
+	if auth := p.check.BasicAuth; auth != nil {
+		request.SetBasicAuth(auth.Username, string(auth.Password))
 	}
 	for name, value := range of.Headers {
 		request.Header.Set(name, value)

@@ -46,7 +46,7 @@ func TestHTTPDigestAndUnexpectedMatch(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			check := httpCheck(func(v *spec.HTTPCheck) { v.ExpectedDigest, v.UnexpectedMatch = tt.digest, tt.unexpected })
-			if got := probeServer(t, patience, ServerCheck{Server: key(serve(t, tt.server)), HTTP: check}); got != tt.want {
+			if got := probeServer(t, longTimeout, ServerCheck{Server: key(serve(t, tt.server)), HTTP: check}); got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})

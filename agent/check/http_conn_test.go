@@ -36,7 +36,7 @@ func TestServerThatRespondsWithoutReading(t *testing.T) {
 			})
 			check := httpCheck(func(v *spec.HTTPCheck) { v.Method, v.Body, v.TLS, v.ExpectedBody = "POST", tt.upload, tt.tls, "synced" })
 			for round := range 100 {
-				if got := probeServer(t, patience, ServerCheck{Server: key(server), HTTP: check}); (got == "passed") != tt.passes {
+				if got := probeServer(t, longTimeout, ServerCheck{Server: key(server), HTTP: check}); (got == "passed") != tt.passes {
 					t.Fatalf("round %d: %s", round, got)
 				}
 			}

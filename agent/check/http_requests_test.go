@@ -53,10 +53,10 @@ func TestHTTPVersion2(t *testing.T) {
 	headers := "\x00\x00\x01\x01\x00\x00\x00\x00\x01\x88"
 	more := "\x00\x00\x20\x09\x00\x00\x00\x00\x01" + strings.Repeat("\x88", 32)
 	for name, tt := range map[string]struct {
-		address string
-		brief   bool
-		tls     bool
-		want    string
+		address      string
+		shortTimeout bool
+		tls          bool
+		want         string
 	}{
 		"in clear":                 {open.Listener.Addr().String(), false, false, "passed"},
 		"over TLS":                 {secure.Listener.Addr().String(), false, true, "passed"},
@@ -73,12 +73,12 @@ func TestHTTPVersion2(t *testing.T) {
 			t.Parallel()
 			check, timeout := httpCheck(
 				func(v *spec.HTTPCheck) { v.Version, v.ExpectedBody = spec.HTTP2, "HTTP/2.0" },
-			), patience
+			), longTimeout
 			if tt.tls {
 				check.TLS = &spec.TLSCheck{}
 			}
-			if tt.brief {
-				timeout = brief
+			if tt.shortTimeout {
+				timeout = shortTimeout
 			}
 			got := probeServer(t, timeout, ServerCheck{Server: key(tt.address), HTTP: check})
 			if tt.want == closed && strings.HasPrefix(got, "the connection was closed ") {
@@ -100,17 +100,17 @@ func TestHTTPSendsCredentials(t *testing.T) {
 	}))
 	t.Cleanup(web.Close)
 	for name, tt := range map[string]struct {
-		who  *spec.BasicAuth
+		auth *spec.BasicAuth
 		want string
 	}{
 		"nobody":     {nil, "status 401, want 200-299"},
 		"a stranger": {&spec.BasicAuth{Username: "lvs", Password: "secret"}, "status 401, want 200-299"},
 		"the agent":  {&spec.BasicAuth{Username: "lvs", Password: "s3cret:ü"}, "passed"},
 	} {
-		check := httpCheck(func(v *spec.HTTPCheck) { v.BasicAuth = tt.who })
+		check := httpCheck(func(v *spec.HTTPCheck) { v.BasicAuth = tt.auth })
 		if diff := cmp.Diff(
 			tt.want,
-			probeServer(t, patience, ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check}),
+			probeServer(t, longTimeout, ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check}),
 		); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
@@ -119,9 +119,9 @@ func TestHTTPSendsCredentials(t *testing.T) {
 
 func TestHTTPFollowsRedirectsOnTheSameServer(t *testing.T) {
 	t.Parallel()
-	var asked atomic.Int32
+	var calls atomic.Int32
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked.Add(1)
+		calls.Add(1)
 		to := map[string]string{
 			"/relative": "/end", "/host": "http://www.example.com:8080/end", "/again": "/relative",
 			"/secure": "https://www.example.com/end", "/loop": "/loop", "/file": "file:///etc/passwd", "/broken": "http://[::1",
@@ -147,14 +147,14 @@ func TestHTTPFollowsRedirectsOnTheSameServer(t *testing.T) {
 		check := httpCheck(func(v *spec.HTTPCheck) { v.Path, v.FollowRedirects, v.ExpectedBody = path, true, tt.body })
 		if diff := cmp.Diff(
 			tt.want,
-			probeServer(t, patience, ServerCheck{Server: key(here), HTTP: check}),
+			probeServer(t, longTimeout, ServerCheck{Server: key(here), HTTP: check}),
 		); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", path, diff)
 		}
 	}
 }
 
-func TestHTTPSendsCredentialsToTheSameHostAlone(t *testing.T) {
+func TestHTTPSendsCredentialsOnlyToTheSameHost(t *testing.T) {
 	t.Parallel()
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/" {
@@ -173,7 +173,7 @@ func TestHTTPSendsCredentialsToTheSameHostAlone(t *testing.T) {
 			v.BasicAuth = &spec.BasicAuth{Username: "lvs", Password: "s3cret"}
 		})
 		to := ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check}
-		if got := probeServer(t, patience, to); got != "passed" {
+		if got := probeServer(t, longTimeout, to); got != "passed" {
 			t.Errorf("host %q: %s", host, got)
 		}
 	}
@@ -198,18 +198,18 @@ func TestHTTPSendsAllRequestsEachRound(t *testing.T) {
 		}
 		return r
 	}
-	ask := func(requests ...spec.AdditionalRequest) string {
+	query := func(requests ...spec.AdditionalRequest) string {
 		check := httpCheck(func(v *spec.HTTPCheck) { v.AdditionalRequests = requests })
-		return probeServer(t, patience, ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check})
+		return probeServer(t, longTimeout, ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check})
 	}
 	post := more(
 		"/b",
 		func(r *spec.HTTPRequest) { r.Method, r.ExpectedJSON = "POST", map[string]string{"/status": "up"} },
 	)
-	if diff := cmp.Diff("passed", ask(more("/a", nil), post)); diff != "" {
+	if diff := cmp.Diff("passed", query(more("/a", nil), post)); diff != "" {
 		t.Errorf("all pass (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff("/sick: status 503, want 200-299", ask(more("/sick", nil), post)); diff != "" {
+	if diff := cmp.Diff("/sick: status 503, want 200-299", query(more("/sick", nil), post)); diff != "" {
 		t.Errorf("the second fails (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff([]string{"GET /", "GET /a", "POST /b", "GET /", "GET /sick"}, log); diff != "" {
@@ -219,19 +219,19 @@ func TestHTTPSendsAllRequestsEachRound(t *testing.T) {
 
 func TestHTTPExpectsJSON(t *testing.T) {
 	t.Parallel()
-	for answer, want := range map[string]string{
+	for response, want := range map[string]string{
 		`{"status":"up"}`:   "passed",
 		`{"status":"down"}`: `the response has "down" at "/status", want "up"`,
 		"":                  `the response has nothing at "/status", want "up"`,
 		strings.Repeat(" ", maxBody+1) + `{"status":"up"}`: "the response is longer than 1024 KiB: check a path with a shorter response",
 	} {
-		address := serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+answer))
+		address := serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+response))
 		check := httpCheck(func(v *spec.HTTPCheck) { v.ExpectedJSON = map[string]string{"/status": "up"} })
 		if diff := cmp.Diff(
 			want,
-			probeServer(t, patience, ServerCheck{Server: key(address), HTTP: check}),
+			probeServer(t, longTimeout, ServerCheck{Server: key(address), HTTP: check}),
 		); diff != "" {
-			t.Errorf("%.20q (-want +got):\n%s", answer, diff)
+			t.Errorf("%.20q (-want +got):\n%s", response, diff)
 		}
 	}
 }
@@ -270,7 +270,7 @@ func TestHTTPSendsTheClientCertificate(t *testing.T) {
 		check := httpCheck(func(v *spec.HTTPCheck) { v.TLS = &how })
 		if diff := cmp.Diff(
 			tt.want,
-			probeServer(t, patience, ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check}),
+			probeServer(t, longTimeout, ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check}),
 		); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}

@@ -42,7 +42,7 @@ func TestHTTPSendsTheConfiguredRequest(t *testing.T) {
 	})
 	if reason := probeServer(
 		t,
-		patience,
+		longTimeout,
 		ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check},
 	); reason != "passed" {
 		t.Fatal(reason)
@@ -59,7 +59,7 @@ func TestHTTPUsesTheAddressAndPortOfTheCheck(t *testing.T) {
 	check := httpCheck(func(v *spec.HTTPCheck) { v.Address, v.Port = web.Addr(), &port })
 	if reason := probeServer(
 		t,
-		patience,
+		longTimeout,
 		ServerCheck{Server: key("[2001:db8::1]:0"), HTTP: check},
 	); reason != "passed" {
 		t.Error(reason)
@@ -70,7 +70,7 @@ func TestHTTPBody(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("b", maxBody-2) + "ok"
 	for name, tt := range map[string]struct {
-		answer, body, match, want string
+		response, body, match, want string
 	}{
 		"holds the text":              {"all is well", "is we", "", "passed"},
 		"does not hold it":            {"down", "is we", "", `the response does not contain the expected "is we"`},
@@ -84,9 +84,9 @@ func TestHTTPBody(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			address := serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+tt.answer))
+			address := serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+tt.response))
 			check := httpCheck(func(v *spec.HTTPCheck) { v.ExpectedBody, v.ExpectedMatch = tt.body, tt.match })
-			got := probeServer(t, patience, ServerCheck{Server: key(address), HTTP: check})
+			got := probeServer(t, longTimeout, ServerCheck{Server: key(address), HTTP: check})
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}
@@ -116,18 +116,18 @@ func TestHTTPOverTLS(t *testing.T) {
 		more    func(*spec.HTTPCheck)
 		want    string
 	}{
-		"for its address":     {https, patience, known, nil, "passed"},
-		"for its name":        {https, patience, func(v *spec.TLSCheck) { known(v); v.ServerName = "www.example.com" }, func(v *spec.HTTPCheck) { v.ExpectedBody = "asked for www.example.com" }, "passed"},
-		"for the host's name": {https, patience, known, func(v *spec.HTTPCheck) { v.Host, v.ExpectedBody = "a.example.com:8443", "asked for a.example.com" }, "passed"},
-		"for another name": {https, patience, func(v *spec.TLSCheck) { known(v); v.ServerName = "example.net" }, nil,
+		"for its address":     {https, longTimeout, known, nil, "passed"},
+		"for its name":        {https, longTimeout, func(v *spec.TLSCheck) { known(v); v.ServerName = "www.example.com" }, func(v *spec.HTTPCheck) { v.ExpectedBody = "asked for www.example.com" }, "passed"},
+		"for the host's name": {https, longTimeout, known, func(v *spec.HTTPCheck) { v.Host, v.ExpectedBody = "a.example.com:8443", "asked for a.example.com" }, "passed"},
+		"for another name": {https, longTimeout, func(v *spec.TLSCheck) { known(v); v.ServerName = "example.net" }, nil,
 			"the certificate is rejected: x509: certificate is valid for example.com, *.example.com, not example.net"},
-		"of an unknown authority": {https, patience, func(*spec.TLSCheck) {}, nil, "the certificate is rejected: x509: certificate signed by unknown authority"},
-		"not verified":            {https, patience, func(v *spec.TLSCheck) { v.Verify = false }, nil, "passed"},
-		"that is valid for long":  {https, patience, func(v *spec.TLSCheck) { known(v); v.MinValidity = spec.Duration(time.Hour) }, nil, "passed"},
-		"of too old a version":    {https, patience, func(v *spec.TLSCheck) { known(v); v.MinimumVersion = spec.TLS13 }, nil, "remote error: tls: protocol version not supported"},
-		"that is HTTP in clear":   {serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "HTTP/1.1 400 Bad Request\r\n\r\n"); <-over }), patience, func(*spec.TLSCheck) {}, nil, "the response is not TLS: first record does not look like a TLS handshake"},
-		"that closes at once":     {serve(t, func(c net.Conn) { _, _ = c.Read(make([]byte, 4096)) }), patience, func(*spec.TLSCheck) {}, nil, "the connection was closed without a response"},
-		"that does not answer":    {serve(t, func(net.Conn) { <-over }), brief, func(*spec.TLSCheck) {}, nil, "no response within 100ms"},
+		"of an unknown authority": {https, longTimeout, func(*spec.TLSCheck) {}, nil, "the certificate is rejected: x509: certificate signed by unknown authority"},
+		"not verified":            {https, longTimeout, func(v *spec.TLSCheck) { v.Verify = false }, nil, "passed"},
+		"that is valid for long":  {https, longTimeout, func(v *spec.TLSCheck) { known(v); v.MinValidity = spec.Duration(time.Hour) }, nil, "passed"},
+		"of too old a version":    {https, longTimeout, func(v *spec.TLSCheck) { known(v); v.MinimumVersion = spec.TLS13 }, nil, "remote error: tls: protocol version not supported"},
+		"that is HTTP in clear":   {serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "HTTP/1.1 400 Bad Request\r\n\r\n"); <-over }), longTimeout, func(*spec.TLSCheck) {}, nil, "the response is not TLS: first record does not look like a TLS handshake"},
+		"that closes at once":     {serve(t, func(c net.Conn) { _, _ = c.Read(make([]byte, 4096)) }), longTimeout, func(*spec.TLSCheck) {}, nil, "the connection was closed without a response"},
+		"that does not answer":    {serve(t, func(net.Conn) { <-over }), shortTimeout, func(*spec.TLSCheck) {}, nil, "no response within 100ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -155,7 +155,7 @@ func TestHTTPOverTLSChecksTheValidity(t *testing.T) {
 	check := httpCheck(func(v *spec.HTTPCheck) { v.TLS = &how })
 	if got := probeServer(
 		t,
-		patience,
+		longTimeout,
 		ServerCheck{Server: key(web.Listener.Addr().String()), HTTP: check},
 	); !strings.HasPrefix(
 		got,

@@ -12,13 +12,13 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// checkJSON reports a missing or wrong value. Expected values are by JSON pointer (RFC 6901). Strings are compared
-// without quotes, other values as written in the answer.
-func checkJSON(expected map[string]string, answer []byte) error {
+// checkJSON reports a missing or wrong value. Expected values are by JSON pointer (RFC 6901). Strings are compared without
+// quotes, other values as written in the response.
+func checkJSON(expected map[string]string, response []byte) error {
 	if len(expected) == 0 {
 		return nil
 	}
-	found, err := jsonValues(expected, answer)
+	found, err := jsonValues(expected, response)
 	if err != nil {
 		return err
 	}
@@ -33,10 +33,10 @@ func checkJSON(expected map[string]string, answer []byte) error {
 	return nil
 }
 
-// jsonValues returns the answer's values at the expected pointers.
-func jsonValues(expected map[string]string, answer []byte) (map[string]string, error) {
+// jsonValues returns the response's values at the expected pointers.
+func jsonValues(expected map[string]string, response []byte) (map[string]string, error) {
 	found := map[string]string{}
-	decoder := jsontext.NewDecoder(bytes.NewReader(answer), jsontext.AllowDuplicateNames(true))
+	decoder := jsontext.NewDecoder(bytes.NewReader(response), jsontext.AllowDuplicateNames(true))
 	for {
 		token, err := decoder.ReadToken()
 		switch {

@@ -9,24 +9,24 @@ import (
 
 func TestJSONValues(t *testing.T) {
 	t.Parallel()
-	const answer = `{"status":"up","ready":true,"load":0.50,"nothing":null,"a/b":{"~":"tilde","":"empty"},"list":[{"name":"db"},["x"]]}`
+	const response = `{"status":"up","ready":true,"load":0.50,"nothing":null,"a/b":{"~":"tilde","":"empty"},"list":[{"name":"db"},["x"]]}`
 	for name, tt := range map[string]struct {
-		answer, at, value, want string
+		response, at, value, want string
 	}{
-		"text":                    {answer, "/status", "up", "passed"},
-		"another text":            {answer, "/status", "down", `the response has "up" at "/status", want "down"`},
-		"truth":                   {answer, "/ready", "true", "passed"},
-		"a number":                {answer, "/load", "0.50", "passed"},
-		"a number in other words": {answer, "/load", "0.5", `the response has "0.50" at "/load", want "0.5"`},
-		"null":                    {answer, "/nothing", "null", "passed"},
-		"names with / and ~":      {answer, "/a~1b/~0", "tilde", "passed"},
-		"an empty name":           {answer, "/a~1b/", "empty", "passed"},
-		"in a list":               {answer, "/list/0/name", "db", "passed"},
-		"in a list in a list":     {answer, "/list/1/0", "x", "passed"},
-		"beyond a list":           {answer, "/list/2", "x", `the response has nothing at "/list/2", want "x"`},
-		"nowhere":                 {answer, "/state", "up", `the response has nothing at "/state", want "up"`},
-		"the name of a value":     {answer, "/list/0", "name", `the response has "an object" at "/list/0", want "name"`},
-		"a list":                  {answer, "/list", "db", `the response has "a list" at "/list", want "db"`},
+		"text":                    {response, "/status", "up", "passed"},
+		"another text":            {response, "/status", "down", `the response has "up" at "/status", want "down"`},
+		"truth":                   {response, "/ready", "true", "passed"},
+		"a number":                {response, "/load", "0.50", "passed"},
+		"a number in other words": {response, "/load", "0.5", `the response has "0.50" at "/load", want "0.5"`},
+		"null":                    {response, "/nothing", "null", "passed"},
+		"names with / and ~":      {response, "/a~1b/~0", "tilde", "passed"},
+		"an empty name":           {response, "/a~1b/", "empty", "passed"},
+		"in a list":               {response, "/list/0/name", "db", "passed"},
+		"in a list in a list":     {response, "/list/1/0", "x", "passed"},
+		"beyond a list":           {response, "/list/2", "x", `the response has nothing at "/list/2", want "x"`},
+		"nowhere":                 {response, "/state", "up", `the response has nothing at "/state", want "up"`},
+		"the name of a value":     {response, "/list/0", "name", `the response has "an object" at "/list/0", want "name"`},
+		"a list":                  {response, "/list", "db", `the response has "a list" at "/list", want "db"`},
 		"the whole":               {`"up"`, "", "up", "passed"},
 		"the last of two":         {`{"a":1,"a":2}`, "/a", "2", "passed"},
 		"nothing at all":          {"", "/a", "1", `the response has nothing at "/a", want "1"`},
@@ -37,7 +37,7 @@ func TestJSONValues(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := text(checkJSON(map[string]string{tt.at: tt.value}, []byte(tt.answer)))
+			got := text(checkJSON(map[string]string{tt.at: tt.value}, []byte(tt.response)))
 			if strings.HasPrefix(got, "the response is not JSON") {
 				got = got[:min(len(got), len(tt.want))] // the rest is the position
 			}

@@ -16,8 +16,8 @@ type localError struct{ error }
 
 var errNoFreePort = localError{errors.New("no free local port")}
 
-// isLocal reports whether a probe failed because the director ran out of ports, file descriptors, memory or processes.
-// Such a result says nothing about the server. Mistakes in the configuration, such as a wrong source address or a missing
+// isLocal reports whether a probe failed because the director ran out of ports, file descriptors, memory or processes. Such
+// a result does not reflect the server's health. Mistakes in the configuration, such as a wrong source address or a missing
 // script, are not local errors, and neither is a missing route.
 func isLocal(err error) bool {
 	if err == nil {
@@ -37,7 +37,7 @@ func isLocal(err error) bool {
 }
 
 // addressNotAvailable explains EADDRNOTAVAIL from a TCP connect. It means that no port is free or, with IPv6, that the
-// director has no source address for the destination. Connecting a UDP socket, which sends nothing, tells them apart.
+// director has no source address for the destination. Connecting a UDP socket, which sends nothing, distinguishes the two.
 func addressNotAvailable(ctx context.Context, dial dialFunc, to netip.AddrPort) error {
 	if to.Addr().Unmap().Is4() {
 		return errNoFreePort

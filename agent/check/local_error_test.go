@@ -38,7 +38,7 @@ func TestLocalError_EveryKindReportsMissingDescriptors(t *testing.T) {
 		"several": {TCP: &spec.TCPCheck{}, UDP: &spec.UDPCheck{}},
 	} {
 		check.Server = server
-		ctx, cancel := withTimeout(t.Context(), patience)
+		ctx, cancel := withTimeout(t.Context(), longTimeout)
 		setLimit(0)
 		err := network.Server(ctx, check)
 		setLimit(limit.Cur)

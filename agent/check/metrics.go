@@ -8,11 +8,11 @@ import (
 // Metrics are the totals of all checks since New.
 type Metrics struct {
 	Rounds  uint64 // completed rounds
-	Skipped uint64 // rounds that were left out because the last one took too long
+	Skipped uint64 // rounds skipped because the previous one took too long
 	Stuck   uint64 // rounds that did not end at their timeout
 	// LocalErrors counts the rounds that could not run for lack of a resource on the director.
 	LocalErrors uint64
-	// UnderWay is the number of current rounds, and Limit the greatest possible one.
+	// UnderWay is the number of rounds in progress, and Limit its maximum.
 	UnderWay, Limit int
 	// Series is the number of different checks.
 	Series int
@@ -28,8 +28,8 @@ type Lateness struct {
 	Buckets map[float64]uint64
 }
 
-// latenessBounds are the upper bounds of the buckets. If many rounds are later than a tenth of their interval, the
-// machine is too slow for its checks.
+// latenessBounds are the upper bounds of the buckets. If many rounds are later than a tenth of their interval, the host is
+// too slow for its checks.
 func latenessBounds() [numLatenessBounds]float64 {
 	return [...]float64{0.001, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1}
 }
@@ -68,6 +68,6 @@ func (c *Checker) Metrics() Metrics {
 	defer c.mu.Unlock()
 	return Metrics{
 		Rounds: c.counts.rounds, Skipped: c.counts.skipped, Stuck: c.counts.stuck, LocalErrors: c.counts.localErrors,
-		UnderWay: c.underWay(), Limit: c.limit, Series: len(c.series), Lateness: c.counts.lateness(),
+		UnderWay: c.inFlight(), Limit: c.limit, Series: len(c.series), Lateness: c.counts.lateness(),
 	}
 }

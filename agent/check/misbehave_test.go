@@ -14,31 +14,31 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// verbose is a health service whose answer has an additional megabyte.
+// verbose is a health service whose response has an additional megabyte.
 type verbose struct {
 	grpc_health_v1.UnimplementedHealthServer
 }
 
 func (verbose) Check(context.Context, *grpc_health_v1.HealthCheckRequest) (*grpc_health_v1.HealthCheckResponse, error) {
-	answer := &grpc_health_v1.HealthCheckResponse{Status: grpc_health_v1.HealthCheckResponse_SERVING}
+	response := &grpc_health_v1.HealthCheckResponse{Status: grpc_health_v1.HealthCheckResponse_SERVING}
 	// An unknown field.
-	answer.ProtoReflect().SetUnknown([]byte("\x7a\x80\x80\x40" + strings.Repeat("a", 1<<20)))
-	return answer, nil
+	response.ProtoReflect().SetUnknown([]byte("\x7a\x80\x80\x40" + strings.Repeat("a", 1<<20)))
+	return response, nil
 }
 
-func TestGRPCRejectsLongAnswers(t *testing.T) {
+func TestGRPCRejectsLongResponses(t *testing.T) {
 	t.Parallel()
 	server := rpcServer(t, func(s *grpc.Server) { grpc_health_v1.RegisterHealthServer(s, verbose{}) })
 	want := "the call failed: ResourceExhausted: grpc: received message larger than max (1048582 vs. 4096)"
 	if diff := cmp.Diff(
 		want,
-		probeServer(t, patience, ServerCheck{Server: key(server), GRPC: &spec.GRPCCheck{}}),
+		probeServer(t, longTimeout, ServerCheck{Server: key(server), GRPC: &spec.GRPCCheck{}}),
 	); diff != "" {
 		t.Errorf("reason (-want +got):\n%s", diff)
 	}
 }
 
-func TestSMTPRejectsLongAnswers(t *testing.T) {
+func TestSMTPRejectsLongResponses(t *testing.T) {
 	t.Parallel()
 	server := serve(t, func(c net.Conn) {
 		dialogue("220 hello\r\n")(c)
@@ -47,7 +47,7 @@ func TestSMTPRejectsLongAnswers(t *testing.T) {
 	check := spec.DefaultSMTPCheck()
 	if diff := cmp.Diff(
 		"the server sent more than 64 KiB",
-		probeServer(t, patience, ServerCheck{Server: key(server), SMTP: &check}),
+		probeServer(t, longTimeout, ServerCheck{Server: key(server), SMTP: &check}),
 	); diff != "" {
 		t.Errorf("reason (-want +got):\n%s", diff)
 	}
@@ -64,9 +64,9 @@ func TestTLSFromServersThatMisbehave(t *testing.T) {
 	// A record of a handshake that announces a message of 16 MB, and then more of them.
 	handshake := "\x16\x03\x03\x40\x00" + "\x02\xff\xff\xff" + strings.Repeat("a", 16380)
 	for name, tt := range map[string]struct {
-		address string
-		brief   bool
-		want    string
+		address      string
+		shortTimeout bool
+		want         string
 	}{
 		"refuses":                         {closedPort(t), false, "connection refused"},
 		"does not accept":                 {blackhole(t), true, "no response within 100ms"},
@@ -78,9 +78,9 @@ func TestTLSFromServersThatMisbehave(t *testing.T) {
 		for kind, check := range map[string]ServerCheck{"http": {HTTP: &web}, "smtp": {SMTP: &mail}, "grpc": {GRPC: &spec.GRPCCheck{TLS: &secure}}} {
 			t.Run(name+" over "+kind, func(t *testing.T) {
 				t.Parallel()
-				timeout := patience
-				if tt.brief {
-					timeout = brief
+				timeout := longTimeout
+				if tt.shortTimeout {
+					timeout = shortTimeout
 				}
 				check.Server = key(tt.address)
 				if diff := cmp.Diff(tt.want, probeServer(t, timeout, check)); diff != "" {
@@ -92,7 +92,7 @@ func TestTLSFromServersThatMisbehave(t *testing.T) {
 }
 
 // Not parallel, because it measures memory. The servers would send gigabytes before the timeout.
-func TestEndlessAnswersUseLittleMemory(t *testing.T) {
+func TestEndlessResponsesUseLittleMemory(t *testing.T) {
 	flood := serve(t, endlessly(strings.Repeat("a", 64<<10)))
 	header := serve(t, endless("HTTP/1.1 200 OK\r\nX-A: ", strings.Repeat("b", 64<<10)))
 	body := serve(t, endless("HTTP/1.1 200 OK\r\n\r\n", strings.Repeat("b", 64<<10)))
@@ -108,7 +108,7 @@ func TestEndlessAnswersUseLittleMemory(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		if got := probeServer(t, patience, check); got == "passed" || strings.HasPrefix(got, "no response") {
+		if got := probeServer(t, longTimeout, check); got == "passed" || strings.HasPrefix(got, "no response") {
 			t.Errorf("%s: %s", what, got)
 		}
 		runtime.ReadMemStats(&after)

@@ -25,10 +25,10 @@ func TestTCP(t *testing.T) {
 		timeout time.Duration
 		want    string
 	}{
-		"accepts":         {serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }), patience, "passed"},
-		"closes at once":  {serve(t, func(net.Conn) {}), patience, "passed"},
-		"refuses":         {closedPort(t), patience, "connection refused"},
-		"does not answer": {blackhole(t), brief, "no response within 100ms"},
+		"accepts":         {serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }), longTimeout, "passed"},
+		"closes at once":  {serve(t, func(net.Conn) {}), longTimeout, "passed"},
+		"refuses":         {closedPort(t), longTimeout, "connection refused"},
+		"does not answer": {blackhole(t), shortTimeout, "no response within 100ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -64,10 +64,10 @@ func TestTCPOverIPv6(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 	check := ServerCheck{Server: key(l.Addr().String()), TCP: &spec.TCPCheck{}}
-	if got := probeServer(t, patience, check); got != "passed" {
+	if got := probeServer(t, longTimeout, check); got != "passed" {
 		t.Error(got)
 	}
-	if got := connectServer(t, patience, check); got != "passed" {
+	if got := connectServer(t, longTimeout, check); got != "passed" {
 		t.Error("by the Connector:", got)
 	}
 }
@@ -115,7 +115,7 @@ func TestHTTPStatus(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := probeServer(t, patience, ServerCheck{
+			got := probeServer(t, longTimeout, ServerCheck{
 				Server: key(web.Listener.Addr().String()),
 				HTTP:   &spec.HTTPCheck{HTTPRequest: spec.HTTPRequest{Path: tt.path, ExpectedStatus: tt.expected}},
 			})
@@ -136,24 +136,24 @@ func TestHTTPFromServersThatMisbehave(t *testing.T) {
 		timeout time.Duration
 		want    string
 	}{
-		"refuses":                  {closedPort(t), patience, "connection refused"},
-		"does not accept":          {blackhole(t), brief, "no response within 100ms"},
-		"does not answer":          {serve(t, func(net.Conn) { <-over }), brief, "no response within 100ms"},
-		"closes without an answer": {serve(t, raw("")), patience, "the connection was closed without a response"},
-		"closes in the header":     {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: b\r\n")), patience, "the connection was closed in the middle of the response"},
-		"closes in the body":       {serve(t, raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")), patience, "the connection was closed in the middle of the response"},
+		"refuses":                  {closedPort(t), longTimeout, "connection refused"},
+		"does not accept":          {blackhole(t), shortTimeout, "no response within 100ms"},
+		"does not answer":          {serve(t, func(net.Conn) { <-over }), shortTimeout, "no response within 100ms"},
+		"closes without an answer": {serve(t, raw("")), longTimeout, "the connection was closed without a response"},
+		"closes in the header":     {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: b\r\n")), longTimeout, "the connection was closed in the middle of the response"},
+		"closes in the body":       {serve(t, raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")), longTimeout, "the connection was closed in the middle of the response"},
 		"stops in the body": {serve(t, func(c net.Conn) {
 			raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")(c)
 			<-over
-		}), brief, "no response within 100ms"},
-		"garbage":             {serve(t, raw("SSH-2.0-OpenSSH_9.2p1\r\n")), patience, `the response is not HTTP: malformed HTTP response "SSH-2.0-OpenSSH_9.2p1"`},
-		"garbage in a chunk":  {serve(t, raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n")), patience, "invalid byte in chunk length"},
-		"header without end":  {serve(t, endless("HTTP/1.1 200 OK\r\n", "X-A: b\r\n")), patience, "the response header is longer than 64 KiB"},
-		"interim answers":     {serve(t, endless("", "HTTP/1.1 100 Continue\r\n\r\n")), patience, "the response header is longer than 64 KiB"},
-		"long header":         {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: "+strings.Repeat("b", 100<<10)+"\r\nContent-Length: 0\r\n\r\n")), patience, "the response header is longer than 64 KiB"},
-		"line without end":    {serve(t, endless("HTTP/1.1 200 OK\r\nX-A: ", strings.Repeat("b", 1000))), patience, "the response header is longer than 64 KiB"},
-		"body without end":    {serve(t, endless("HTTP/1.1 200 OK\r\n\r\n", strings.Repeat("b", 1000))), patience, "the response is longer than 1024 KiB: check a path with a shorter response"},
-		"body as long as may": {serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+strings.Repeat("b", 1<<20))), patience, "passed"},
+		}), shortTimeout, "no response within 100ms"},
+		"garbage":             {serve(t, raw("SSH-2.0-OpenSSH_9.2p1\r\n")), longTimeout, `the response is not HTTP: malformed HTTP response "SSH-2.0-OpenSSH_9.2p1"`},
+		"garbage in a chunk":  {serve(t, raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n")), longTimeout, "invalid byte in chunk length"},
+		"header without end":  {serve(t, endless("HTTP/1.1 200 OK\r\n", "X-A: b\r\n")), longTimeout, "the response header is longer than 64 KiB"},
+		"interim answers":     {serve(t, endless("", "HTTP/1.1 100 Continue\r\n\r\n")), longTimeout, "the response header is longer than 64 KiB"},
+		"long header":         {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: "+strings.Repeat("b", 100<<10)+"\r\nContent-Length: 0\r\n\r\n")), longTimeout, "the response header is longer than 64 KiB"},
+		"line without end":    {serve(t, endless("HTTP/1.1 200 OK\r\nX-A: ", strings.Repeat("b", 1000))), longTimeout, "the response header is longer than 64 KiB"},
+		"body without end":    {serve(t, endless("HTTP/1.1 200 OK\r\n\r\n", strings.Repeat("b", 1000))), longTimeout, "the response is longer than 1024 KiB: check a path with a shorter response"},
+		"body as long as may": {serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+strings.Repeat("b", 1<<20))), longTimeout, "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -175,7 +175,7 @@ func TestHTTPIgnoresProxySettings(t *testing.T) {
 		dialed = address // not on loopback, for which proxies are never used
 		return (&net.Dialer{}).DialContext(ctx, network, web)
 	}}
-	ctx, cancel := withTimeout(t.Context(), patience)
+	ctx, cancel := withTimeout(t.Context(), longTimeout)
 	defer cancel()
 	check := spec.DefaultHTTPCheck()
 	if err := n.Server(ctx, ServerCheck{Server: key("192.0.2.21:80"), HTTP: &check}); err != nil {
@@ -208,7 +208,7 @@ func TestAllProbesOfACheckMustPass(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if diff := cmp.Diff(tt.want, probeServer(t, patience, tt.check)); diff != "" {
+			if diff := cmp.Diff(tt.want, probeServer(t, longTimeout, tt.check)); diff != "" {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}
 		})
@@ -230,7 +230,7 @@ func TestProbesOfACheckRunConcurrently(t *testing.T) {
 			return nil, ctx.Err()
 		}
 	}}
-	ctx, cancel := withTimeout(t.Context(), patience)
+	ctx, cancel := withTimeout(t.Context(), longTimeout)
 	defer cancel()
 	check := spec.DefaultHTTPCheck()
 	got := text(n.Server(ctx, ServerCheck{Server: key("192.0.2.21:80"), TCP: &spec.TCPCheck{}, HTTP: &check}))
@@ -239,7 +239,7 @@ func TestProbesOfACheckRunConcurrently(t *testing.T) {
 	}
 }
 
-// A cancelled probe must leave nothing behind. Otherwise a server that is down for a day would fill the memory. Not
+// A canceled probe must leave nothing behind. Otherwise a server that is down for a day would fill the memory. Not
 // parallel, because it counts goroutines.
 func TestProbesLeaveNoGoroutine(t *testing.T) {
 	over := make(chan struct{})
@@ -276,10 +276,10 @@ func TestProbesLeaveNoGoroutine(t *testing.T) {
 			10*time.Millisecond,
 			ServerCheck{Server: key(lost), UDP: &spec.UDPCheck{Expect: "a"}, DNS: &name},
 		)
-		_ = probeServer(t, patience, ServerCheck{Server: key(serving), GRPC: &spec.GRPCCheck{}})
+		_ = probeServer(t, longTimeout, ServerCheck{Server: key(serving), GRPC: &spec.GRPCCheck{}})
 	}
 	close(over)
-	for deadline := time.Now().Add(patience); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(longTimeout); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			stacks := make([]byte, 1<<20)
 			t.Fatalf(

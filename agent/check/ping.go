@@ -18,7 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// pingProbe succeeds if an echo request is answered (RFC 792, RFC 4443 §4).
+// pingProbe succeeds if an echo request gets a reply (RFC 792, RFC 4443 §4).
 type pingProbe struct {
 	dial  dialFunc
 	check spec.PingCheck
@@ -38,7 +38,7 @@ func (p pingProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if err != nil {
 		return networkReason(ctx, err)
 	}
-	defer func() { _ = conn.Close() }() // nothing waits in it
+	defer func() { _ = conn.Close() }() // nothing is buffered
 	defer endWithContext(ctx, conn)()
 	raw, ok := conn.(*net.IPConn)
 	if !ok {

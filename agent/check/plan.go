@@ -49,7 +49,7 @@ type method struct {
 	clientCertificate *x509.Certificate
 }
 
-// round is what to do in a round. Nothing that it points to is modified.
+// round describes one execution of a check. Nothing that it points to is modified.
 type round struct {
 	interval, timeout time.Duration
 	retryInterval     time.Duration    // 0 if failed rounds are repeated at the interval
@@ -216,7 +216,7 @@ func (p planner) server(key spec.ServerKey, service *spec.VirtualServer, server 
 	return &plan{key, m}
 }
 
-// method returns how a health check is done.
+// method returns the method of a health check.
 func (p planner) method(of checkOf) *method {
 	v := of.check
 	m := &method{rise: v.Rise, fall: v.Fall, damped: v.FlapDamping, clientCertificate: clientCertificate(v),

@@ -6,8 +6,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// There may be 100,000 real servers. Each has its address, and shares the rest with those beside it, however often Set is
-// called.
+// There may be 100,000 real servers. Each has its address, and shares the rest with the other servers of its service,
+// however often Set is called.
 func TestServersOfAVirtualServerShareTheirMethod(t *testing.T) {
 	t.Parallel()
 	d := spec.Desired{}.Clone()

@@ -9,13 +9,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Presence knows which virtual addresses are active here.
+// Presence reports which virtual addresses are active here.
 type Presence interface {
 	// Inactive returns the virtual addresses of this director that are not active here. It may call the Checker.
 	Inactive() map[netip.Addr]bool
 }
 
-// Trigger says that virtual addresses may have moved. It does not block.
+// Trigger signals that virtual addresses may have moved. It does not block.
 func (c *Checker) Trigger() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -23,9 +23,9 @@ func (c *Checker) Trigger() {
 	goroutine.Wake(c.presenceChanged)
 }
 
-// notePresence notes whether one of these virtual servers, or any if there are none, has a check that runs only while
-// an address is active here.
-func (c *Checker) notePresence(d spec.Desired, virtualServers []string) {
+// recordPresence records whether one of these virtual servers, or any if there are none, has a check that runs only while an
+// address is active here.
+func (c *Checker) recordPresence(d spec.Desired, virtualServers []string) {
 	if len(virtualServers) > 0 {
 		d = d.Of(virtualServers...)
 	}
@@ -41,8 +41,8 @@ func (c *Checker) notePresence(d spec.Desired, virtualServers []string) {
 	c.presenceMatters = c.presenceMatters || matters
 }
 
-// followPresence updates the checks when addresses move, until ctx ends. It has a goroutine of its own, because
-// Presence may be slow and checks must not wait for it.
+// followPresence updates the checks when addresses move, until ctx is done. It runs in its own goroutine, because Presence
+// may be slow and checks must not wait for it.
 func (c *Checker) followPresence(ctx context.Context) {
 	for {
 		c.updatePresence()
@@ -66,7 +66,7 @@ func (c *Checker) updatePresence() {
 	if !moved {
 		return
 	}
-	// Without the lock, because the call may wait for somebody who asks the Checker for something.
+	// Do not hold the lock: the call may wait for a goroutine that is calling the Checker.
 	inactive := c.presence.Inactive()
 	var changes healthChanges
 	c.mu.Lock()

@@ -14,15 +14,15 @@ import (
 type places struct {
 	mu        sync.Mutex
 	elsewhere map[netip.Addr]bool
-	takes     time.Duration // how long an answer takes
+	takes     time.Duration // the duration of a call
 }
 
 func (p *places) Inactive() map[netip.Addr]bool {
 	p.mu.Lock()
-	said, takes := maps.Clone(p.elsewhere), p.takes
+	inactive, takes := maps.Clone(p.elsewhere), p.takes
 	p.mu.Unlock()
 	time.Sleep(takes)
-	return said
+	return inactive
 }
 
 func (p *places) are(elsewhere map[netip.Addr]bool, takes time.Duration) {
@@ -81,7 +81,7 @@ func TestOnlyWhenActiveChecksOnTheActiveDirector(t *testing.T) {
 	})
 }
 
-// During an election the answer may take a while.
+// During an election Presence may be slow.
 func TestChecksDoNotWaitForPresence(t *testing.T) {
 	t.Parallel()
 	onBench(t, cluster(one), func(b bench) {
@@ -136,7 +136,7 @@ func TestChangedCheckStaysPausedOnABackup(t *testing.T) {
 	})
 }
 
-// The current round is cancelled and does not count.
+// The current round is canceled and does not count.
 func TestPausedCheckDiscardsTheCurrentRound(t *testing.T) {
 	t.Parallel()
 	onBench(t, spec.Desired{}, func(b bench) {

@@ -15,8 +15,8 @@ import (
 // Prober runs one round of a check. It returns nil, a Weight or a RunningProcesses for a success. Any other error is a
 // failure with a reason for the user, such as "connection refused".
 //
-// It returns when the context ends, whose deadline is the check's timeout. It is called concurrently, but only once at
-// a time for the same check.
+// It returns when the context is done. The context's deadline is the check's timeout. It is called concurrently, but only
+// once at a time for the same check.
 type Prober interface {
 	Server(ctx context.Context, check ServerCheck) error
 	Script(ctx context.Context, script spec.CheckScript) error

@@ -27,7 +27,7 @@ func (r RunningProcesses) Error() string {
 	return fmt.Sprintf("%d of its processes are running", len(r.processes))
 }
 
-// process identifies a process. Its start time distinguishes it from a later one with the same number.
+// process identifies a process. Its start time distinguishes it from a later one with the same PID.
 type process struct {
 	proc  procfs.Proc
 	start uint64 // in clock ticks after the boot
@@ -128,7 +128,7 @@ func (r RunningProcesses) stillRunning() bool {
 	return true
 }
 
-// wait returns true when one of the processes has ended, and false when the context has.
+// wait returns true when one of the processes exits, and false when the context is done.
 func (r RunningProcesses) wait(ctx context.Context) bool {
 	ended := make(chan struct{}, len(r.processes))
 	for _, p := range r.processes {
@@ -139,7 +139,7 @@ func (r RunningProcesses) wait(ctx context.Context) bool {
 		if err != nil {
 			continue // kernels before 5.3 have no pidfd: the next round finds out
 		}
-		defer func() { _ = file.Close() }() // also ends the goroutine below
+		defer func() { _ = file.Close() }() // also stops the goroutine below
 		go func() {
 			conn, err := file.SyscallConn()
 			if err == nil && conn.Read(hasEnded) == nil {
@@ -155,7 +155,7 @@ func (r RunningProcesses) wait(ctx context.Context) bool {
 	}
 }
 
-// open returns a descriptor that becomes readable when the process has ended.
+// open returns a descriptor that becomes readable when the process exits.
 func (p process) open() (*os.File, error) {
 	fd, err := unix.PidfdOpen(p.proc.PID, unix.O_NONBLOCK)
 	if errors.Is(err, unix.EINVAL) { // before Linux 5.10
@@ -179,7 +179,7 @@ func hasEnded(pidfd uintptr) bool {
 	return n > 0 && err == nil
 }
 
-// ProcessesVisible reports why the agent cannot see processes of other users on this machine.
+// ProcessesVisible reports why the agent cannot see processes of other users on this host.
 func ProcessesVisible() spec.FieldErrors {
 	if container.Inside() && os.Getpid() == 1 {
 		return spec.FieldErrors{{Pointer: "/process", Detail: "the agent's container cannot see the host's processes: " +

@@ -35,7 +35,7 @@ func program(t *testing.T, name string) string {
 	return path
 }
 
-// begin starts a program that ends with end or with the test.
+// begin starts a program that runs until end is called or the test finishes.
 func begin(t *testing.T, path string, arguments ...string) (end func()) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), path, arguments...)
@@ -114,7 +114,7 @@ func TestParseStat(t *testing.T) {
 }
 
 // The interval is much longer than the test, so the notification must have come from the kernel.
-func TestEndOfAProcessStartsARoundAtOnce(t *testing.T) {
+func TestProcessExitStartsARoundImmediately(t *testing.T) {
 	path := program(t, "lvs-proxy-end")
 	end := begin(t, path, "100")
 	changes := make(chan struct{}, 10)
@@ -140,7 +140,7 @@ func TestEndOfAProcessStartsARoundAtOnce(t *testing.T) {
 	go func() { ended <- c.Run(ctx) }()
 	await := func(passing bool) {
 		t.Helper()
-		for deadline := time.After(patience); ; {
+		for deadline := time.After(longTimeout); ; {
 			script, _ := c.Script("proxy")
 			of, _ := c.Server(server)
 			if script == passing && (of == spec.Healthy) == passing && of != spec.HealthUnknown {

@@ -58,7 +58,7 @@ func expired(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// oneLine turns text from outside into one line of limited length.
+// oneLine turns untrusted text into one line of limited length.
 func oneLine(text string) string { return spec.OneLine(text) }
 
 // joinErrors returns all errors in one line, or nil if there are none. The result is local only if all errors are: one

@@ -39,7 +39,7 @@ func withoutSecret(err error, secret string) error {
 	return err
 }
 
-// redisClient speaks the little of RESP2 that the check needs.
+// redisClient implements the subset of RESP2 that the check needs.
 type redisClient struct {
 	conn      net.Conn
 	responses *bufio.Reader

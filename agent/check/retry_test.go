@@ -53,7 +53,7 @@ func TestRetryIntervalAppliesUntilTheServerPassesOrIsUnhealthy(t *testing.T) {
 	})
 }
 
-func TestRetryIntervalStartsWhenTheFailedCheckEnds(t *testing.T) {
+func TestRetryIntervalStartsWhenTheFailedCheckFinishes(t *testing.T) {
 	t.Parallel()
 	onBench(t, retried(), func(b bench) {
 		b.pass(5 * time.Second)
@@ -83,7 +83,7 @@ func TestRetryIntervalAppliesToAStuckCheck(t *testing.T) {
 	t.Parallel()
 	onBench(t, retried(), func(b bench) {
 		b.pass(5 * time.Second)
-		b.prober.deafen(ofOne, 9*time.Second)
+		b.prober.ignoreTimeout(ofOne, 9*time.Second)
 		b.pass(10500 * time.Millisecond)
 		b.wantServer(key(one), spec.Unhealthy, errStuck.Error())
 		b.pass(4 * time.Second)

@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	// After Set, firstAtOnce first rounds of new checks start. Another one follows whenever one of them ends, and one more
-	// every firstStep, however many servers are silent. So a director soon knows its servers, and no machine starts more
-	// than it bears: healthy servers would run into their timeouts, and join after their second round. Later rounds are
-	// spread over the interval.
-	firstAtOnce = 32
-	firstStep   = 2 * time.Millisecond
+	// After Set, firstBurst first rounds of new checks start. Another one follows whenever one of them finishes, and one
+	// more every firstStep, however many servers do not respond. The director thus learns the servers' health quickly
+	// without overloading itself, which would make healthy servers time out and join only after their second round. Later
+	// rounds are spread over the interval.
+	firstBurst = 32
+	firstStep  = 2 * time.Millisecond
 	// earlyStart is how much earlier than due any round may start, and batchStart how much earlier to fill a batch of
 	// batchSize. A wakeup costs more than a TCP check. Both are limited to a sixteenth of the time between two rounds.
 	earlyStart = 5 * time.Millisecond
@@ -28,13 +28,13 @@ const (
 	batchSize  = 16
 	// roundsPerTurn is the number of rounds that start before the lock is released.
 	roundsPerTurn = 64
-	// stuckGrace is how long a round may take to end after its timeout, or after it was cancelled.
+	// stuckGrace is how long a round may take to end after its timeout, or after it was canceled.
 	stuckGrace = time.Second
 )
 
 var errStuck = errors.New("the check is still running after its timeout")
 
-// Run checks until ctx ends, and returns nil when the last round has ended. Call it once.
+// Run runs the checks until ctx is done, and returns nil after the last round has finished. Call it once.
 func (c *Checker) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	var following sync.WaitGroup
@@ -42,9 +42,9 @@ func (c *Checker) Run(ctx context.Context) error {
 	defer stop()
 	following.Go(func() { c.followPresence(ctx) })
 	defer context.AfterFunc(ctx, c.starter.Wake)()
-	for heard := time.Now(); ctx.Err() == nil; {
-		wait := c.startDueRounds(ctx, heard)
-		heard = time.Now()
+	for polledAt := time.Now(); ctx.Err() == nil; {
+		wait := c.startDueRounds(ctx, polledAt)
+		polledAt = time.Now()
 		if err := c.starter.Wait(wait); err != nil {
 			return err
 		}
@@ -70,7 +70,7 @@ func (c *Checker) stopRounds() {
 	}()
 	select {
 	case <-over:
-	case <-time.After(stuckGrace): // such a round goes on; nothing more can be done about it
+	case <-time.After(stuckGrace): // abandon a round that cannot be stopped
 	}
 }
 
@@ -80,20 +80,20 @@ func (c *Checker) wake() { c.starter.Wake() }
 // maxSleep is how long Run sleeps without any checks.
 const maxSleep = time.Hour
 
-// startDueRounds starts the rounds that are due, and returns the time until the next one. All answers until heard are
-// known. After a machine was held up, there may be many that came in time and are not.
-func (c *Checker) startDueRounds(ctx context.Context, heard time.Time) time.Duration {
+// startDueRounds starts the rounds that are due, and returns the time until the next one. All responses up to polledAt have
+// been read. After a stall, many later ones may have arrived in time and still be unread.
+func (c *Checker) startDueRounds(ctx context.Context, polledAt time.Time) time.Duration {
 	c.mu.Lock()
 	now := time.Now()
 
-	// Cancel the rounds whose time is up.
+	// Cancel the rounds that have timed out.
 	var changes healthChanges
-	for s := c.running.next(); s != nil && !s.due.After(heard); s = c.running.next() {
+	for s := c.running.next(); s != nil && !s.due.After(polledAt); s = c.running.next() {
 		c.handleTimeout(s, now, &changes)
 	}
 
 	// Start first rounds and those that are due, as far as the limit allows.
-	free := func() bool { return c.underWay() < c.limit }
+	free := func() bool { return c.inFlight() < c.limit }
 	c.queueFirstRounds()
 	for len(c.first) > 0 && !c.firstFrom().After(now) && free() {
 		c.startFirstRound(ctx, now)
@@ -112,7 +112,7 @@ func (c *Checker) startDueRounds(ctx context.Context, heard time.Time) time.Dura
 		begun++
 	}
 
-	// Find out what comes next.
+	// Compute the next wakeup.
 	c.nextWakeup = now.Add(maxSleep)
 	if s := c.running.next(); s != nil && s.due.Before(c.nextWakeup) {
 		c.nextWakeup = s.due
@@ -129,23 +129,23 @@ func (c *Checker) startDueRounds(ctx context.Context, heard time.Time) time.Dura
 	return wait
 }
 
-// underWay returns the number of current rounds, except for those that hang.
-func (c *Checker) underWay() int { return len(c.running) - c.stuck }
+// inFlight returns the number of current rounds, except for those that hang.
+func (c *Checker) inFlight() int { return len(c.running) - c.stuck }
 
-// queueFirstRounds puts new series where they belong among those that wait for their first round.
+// queueFirstRounds merges new series into the queue of first rounds.
 func (c *Checker) queueFirstRounds() {
 	if len(c.unscheduled) == 0 {
 		return
 	}
 	abandoned := func(s *series) bool { return len(s.targets) == 0 }
-	c.first = inTurns(slices.DeleteFunc(append(c.first, c.unscheduled...), abandoned))
+	c.first = interleave(slices.DeleteFunc(append(c.first, c.unscheduled...), abandoned))
 	c.unscheduled = nil
 }
 
 // firstFrom returns when the next first round may start.
-func (c *Checker) firstFrom() time.Time { return c.firstOver.Add(-(firstAtOnce - 1) * firstStep) }
+func (c *Checker) firstFrom() time.Time { return c.firstOver.Add(-(firstBurst - 1) * firstStep) }
 
-// startFirstRound starts the next first round, if somebody still needs it.
+// startFirstRound starts the next first round, unless its series has no targets left.
 func (c *Checker) startFirstRound(ctx context.Context, now time.Time) {
 	s := c.first[0]
 	c.first = c.first[1:]
@@ -160,9 +160,9 @@ func (c *Checker) startFirstRound(ctx context.Context, now time.Time) {
 	c.startRound(ctx, s, now)
 }
 
-// inTurns puts scripts first, and then one real server of each virtual server, another one of each, and so on. So every
-// virtual server soon has one that works, however many there are.
-func inTurns(all []*series) []*series {
+// interleave orders scripts first, then real servers round-robin across virtual servers, so that every virtual server gets a
+// healthy server early.
+func interleave(all []*series) []*series {
 	slices.SortFunc(all, func(a, b *series) int { return a.targets[0].id.compare(b.targets[0].id) })
 	turns, next := make(map[*series]int, len(all)), map[string]int{}
 	for _, s := range all {
@@ -222,9 +222,9 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	})
 }
 
-// handleTimeout cancels a round whose time is up. If it has been cancelled already and still hangs, it counts as a
-// failure in every interval, and no longer towards the limit. For example, the kernel cannot kill a script that waits
-// for a broken disk.
+// handleTimeout cancels a round that has timed out. If it has been canceled already and still hangs, it counts as a failure
+// in every interval, and no longer toward the limit. For example, the kernel cannot kill a script that waits for a broken
+// disk.
 func (c *Checker) handleTimeout(s *series, now time.Time, n *healthChanges) {
 	if s.needsTimeout {
 		s.needsTimeout = false
@@ -243,7 +243,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, n *healthChanges) {
 	c.running.put(s, now.Add(s.gap()))
 }
 
-// finishRound records the result of a round, unless the round was cancelled, and schedules the next one.
+// finishRound records the result of a round, unless the round was canceled, and schedules the next one.
 func (c *Checker) finishRound(s *series, r result, stopped bool) {
 	c.mu.Lock()
 	c.running.remove(s)
@@ -254,7 +254,7 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 		c.stuck--
 	}
 
-	// Record the result and schedule the next round, unless nobody needs it any more.
+	// Record the result and schedule the next round, unless the series has no targets left.
 	first := s.last.at.IsZero()
 	if first {
 		c.firstOver = c.firstOver.Add(-firstStep)
@@ -270,7 +270,7 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 	}
 
 	// Run sleeps until nextWakeup, and does not know of a free slot or an earlier round.
-	if c.underWay() == c.limit-1 || c.waiting.next() == s && s.due.Before(c.nextWakeup) ||
+	if c.inFlight() == c.limit-1 || c.waiting.next() == s && s.due.Before(c.nextWakeup) ||
 		len(c.first) > 0 && c.nextWakeup.After(r.at) {
 		c.nextWakeup = r.at
 		c.wake()
@@ -343,8 +343,8 @@ func (c *Checker) reportLocalError(s *series, r result) {
 	}
 }
 
-// reportHealth publishes a change of a script's health. For a server the balancer does, because health is not all that
-// decides about its state.
+// reportHealth publishes a change of a script's health. The balancer publishes those of servers, because their state
+// depends on more than health.
 func (c *Checker) reportHealth(t *target, before spec.Health) {
 	if t.id.script == "" {
 		return
@@ -369,7 +369,7 @@ func (c *Checker) logOf(t *target) *slog.Logger {
 	return c.log.With("virtual_server", t.id.server.VirtualServer, "real_server", t.id.server.Address.String())
 }
 
-// healthChanges collects what has changed its health.
+// healthChanges collects the targets whose health changed.
 type healthChanges struct {
 	script   bool
 	services []string
@@ -397,7 +397,7 @@ func (n *healthChanges) notify(c *Checker) {
 // series is the sequence of rounds of one check. Targets with equal checks share it, and each counts the results by its
 // own rise and fall. The Checker's lock protects it.
 type series struct {
-	*plan   // of one of its targets: what all of them have run
+	*plan   // the plan of one target; all targets run the same round
 	targets []*target
 
 	// due is when the next round starts. During a round it is when that should have ended.
@@ -407,16 +407,16 @@ type series struct {
 	lastDue time.Time
 	// end cancels the current round with this cause. It is nil between rounds.
 	end func(cause error)
-	// needsTimeout: Run has to cancel the current round at its timeout.
+	// needsTimeout is set if Run has to cancel the current round at its timeout.
 	needsTimeout bool
 	// offset is how much earlier the rounds still have to move to reach their random phase.
 	offset time.Duration
-	// stuck: the current round hangs, and no longer counts towards the limit.
+	// stuck is set if the current round hangs, and no longer counts toward the limit.
 	stuck bool
 	last  result
 	// changed is closed once the tracked file or unit has changed since the last round started. It is nil without one.
 	changed <-chan struct{}
-	// cancelWatch ends the wait for a change between two rounds. It is nil without such a wait.
+	// cancelWatch cancels the wait for a change between two rounds. It is nil without such a wait.
 	cancelWatch context.CancelFunc
 }
 
@@ -492,10 +492,10 @@ func (s *series) leave(t *target) (abandoned bool) {
 	return len(s.targets) == 0
 }
 
-// schedule sets the time of the next round after one that has ended now, and returns how many rounds are skipped
-// because their time has passed.
+// schedule sets the time of the next round after one that has ended now, and returns how many rounds are skipped because
+// their time has passed.
 //
-// Rounds keep their place in the interval. If the timeout is as long as the interval, a round that runs into it ends
+// Rounds keep their place in the interval. If the timeout is as long as the interval, a round that times out finishes
 // slightly too late for the next one. So the next one may start late by up to an eighth of the interval, and is only
 // skipped after that.
 func (s *series) schedule(now time.Time, gap time.Duration) (skipped int) {

@@ -15,7 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// scriptNetwork returns a Network with a shell script in its folder, and the script's path.
+// scriptNetwork returns a Network with a shell script in its directory, and the script's path.
 func scriptNetwork(t *testing.T, body string) (n Network, path string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -49,9 +49,9 @@ func TestScriptResults(t *testing.T) {
 		timeout time.Duration
 		want    string
 	}{
-		"passes": {"exit 0", patience, "passed"},
-		"fails":  {"echo no database; exit 3", patience, "exit status 3: no database"},
-		"hangs":  {"sleep 60", brief, "killed after the timeout of 100ms"},
+		"passes": {"exit 0", longTimeout, "passed"},
+		"fails":  {"echo no database; exit 3", longTimeout, "exit status 3: no database"},
+		"hangs":  {"sleep 60", shortTimeout, "killed after the timeout of 100ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, path := scriptNetwork(t, tt.body)
@@ -76,7 +76,7 @@ func TestScriptWithoutTheRightToSignalGetsAdvice(t *testing.T) {
 		"echo 'socket: Operation not permitted'; exit 1":                                         false,
 	} {
 		n, path := scriptNetwork(t, body)
-		ctx, cancel := withTimeout(t.Context(), patience)
+		ctx, cancel := withTimeout(t.Context(), longTimeout)
 		err := n.Script(ctx, spec.CheckScript{Command: []string{path}})
 		cancel()
 		if err == nil || strings.Contains(err.Error(), remedy) != want {
@@ -103,7 +103,7 @@ func TestScriptGetsTheServerInItsEnvironmentAndArguments(t *testing.T) {
 		"192.0.2.21:80":     "exit status 1: web 192.0.2.21 80 http://192.0.2.21:80/ ${path}",
 		"[2001:db8::1]:443": "exit status 1: web 2001:db8::1 443 http://2001:db8::1:443/ ${path}",
 	} {
-		ctx, cancel := withTimeout(t.Context(), patience)
+		ctx, cancel := withTimeout(t.Context(), longTimeout)
 		defer cancel()
 		got := text(
 			n.Server(
@@ -134,7 +134,7 @@ func TestScriptSetsTheWeight(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, path := scriptNetwork(t, fmt.Sprintf("exit %d", tt.status))
-			ctx, cancel := withTimeout(t.Context(), patience)
+			ctx, cancel := withTimeout(t.Context(), longTimeout)
 			defer cancel()
 			check := ServerCheck{
 				Server: key("192.0.2.21:80"),

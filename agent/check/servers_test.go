@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	// patience is the timeout of checks that should end before it.
-	patience = 20 * time.Second
-	// brief is the timeout of checks that should run into it.
-	brief = 100 * time.Millisecond
+	// longTimeout is the timeout of checks that should finish before it.
+	longTimeout = 20 * time.Second
+	// shortTimeout is the timeout of checks that should run into it.
+	shortTimeout = 100 * time.Millisecond
 )
 
 // probeServer runs one round of a check, and returns the text for the user.
@@ -71,17 +71,17 @@ func serve(t *testing.T, handle func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// raw answers a request with a text and closes the connection.
-func raw(answer string) func(net.Conn) {
+// raw responds to a request with a text and closes the connection.
+func raw(response string) func(net.Conn) {
 	return func(c net.Conn) {
 		if _, err := http.ReadRequest(bufio.NewReader(c)); err != nil {
 			return
 		}
-		_, _ = io.WriteString(c, answer)
+		_, _ = io.WriteString(c, response)
 	}
 }
 
-// endless answers a request with a beginning, and then repeats more without end.
+// endless responds to a request with beginning, and then repeats more forever.
 func endless(beginning, more string) func(net.Conn) {
 	return func(c net.Conn) {
 		raw(beginning)(c)
@@ -118,8 +118,7 @@ func closedPort(t *testing.T) string {
 	return address
 }
 
-// blackhole returns an address that does not answer: its queue of connections is full, so the kernel drops further
-// ones.
+// blackhole returns an address that does not respond: its queue of connections is full, so the kernel drops further ones.
 func blackhole(t *testing.T) string {
 	t.Helper()
 	fd, address := bound(t)
@@ -127,7 +126,7 @@ func blackhole(t *testing.T) string {
 		t.Fatal(err)
 	}
 	for range 16 {
-		conn, err := net.DialTimeout("tcp", address, brief)
+		conn, err := net.DialTimeout("tcp", address, shortTimeout)
 		if err != nil {
 			return address
 		}
@@ -158,7 +157,7 @@ func selfSigned(t *testing.T) (server *tls.Config, ca string) {
 		string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}))
 }
 
-// hangUp closes the connection without an answer. It reads first, to avoid a reset.
+// hangUp closes the connection without a response. It reads first, to avoid a reset.
 func hangUp(c net.Conn) {
 	_ = c.(*net.TCPConn).CloseWrite()
 	_, _ = io.Copy(io.Discard, c)

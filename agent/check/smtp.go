@@ -14,10 +14,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxSMTPAnswer is the greatest total size of a server's answers in bytes.
-const maxSMTPAnswer = 64 << 10
+// maxSMTPResponse is the maximum total size of a server's replies in bytes.
+const maxSMTPResponse = 64 << 10
 
-// smtpProbe succeeds if a mail server sends a greeting, answers EHLO, and starts TLS if configured.
+// smtpProbe succeeds if a mail server sends a greeting, replies to EHLO, and starts TLS if configured.
 type smtpProbe struct {
 	dial  dialFunc
 	check spec.SMTPCheck
@@ -30,9 +30,9 @@ func (p smtpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if err != nil {
 		return networkReason(ctx, err)
 	}
-	defer func() { _ = conn.Close() }() // how the connection ends says nothing about the server
+	defer func() { _ = conn.Close() }() // a close error does not affect the result
 	defer endWithContext(ctx, conn)()
-	conn = &limitedConn{Conn: conn, left: maxSMTPAnswer}
+	conn = &limitedConn{Conn: conn, left: maxSMTPResponse}
 	if p.check.TLS != nil {
 		config, err := tlsConfig(ctx, *p.check.TLS, "", server.Addr())
 		if err != nil {
@@ -72,11 +72,11 @@ func (p smtpProbe) converse(ctx context.Context, conn net.Conn, server netip.Add
 			return smtpError{"the response to STARTTLS", err}
 		}
 	}
-	_ = client.Quit() // only for a proper end: the server has shown that it works
+	_ = client.Quit() // a courtesy: the check has already passed
 	return nil
 }
 
-// smtpError says at which step an error occurred.
+// smtpError records at which step an error occurred.
 type smtpError struct {
 	at  string
 	err error
@@ -92,14 +92,14 @@ func smtpReason(ctx context.Context, err error) error {
 		return reason
 	}
 	if errors.Is(err, errTooMuch) {
-		return fmt.Errorf("the server sent more than %d KiB", maxSMTPAnswer>>10)
+		return fmt.Errorf("the server sent more than %d KiB", maxSMTPResponse>>10)
 	}
 	at := "the conversation"
 	if s, ok := errors.AsType[smtpError](err); ok {
 		at = s.at
 	}
-	if refused, ok := errors.AsType[*textproto.Error](err); ok {
-		return fmt.Errorf("%s is %d %s", at, refused.Code, oneLine(refused.Msg))
+	if rejected, ok := errors.AsType[*textproto.Error](err); ok {
+		return fmt.Errorf("%s is %d %s", at, rejected.Code, oneLine(rejected.Msg))
 	}
 	if garbage, ok := errors.AsType[textproto.ProtocolError](err); ok {
 		return fmt.Errorf("%s is not SMTP: %s", at, oneLine(strings.TrimPrefix(garbage.Error(), "malformed ")))

@@ -71,7 +71,7 @@ func TestSMTP(t *testing.T) {
 			t.Parallel()
 			check := spec.DefaultSMTPCheck()
 			tt.change(&check)
-			got := probeServer(t, patience, ServerCheck{Server: key(tt.address), SMTP: &check})
+			got := probeServer(t, longTimeout, ServerCheck{Server: key(tt.address), SMTP: &check})
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}
@@ -79,7 +79,7 @@ func TestSMTP(t *testing.T) {
 	}
 }
 
-// dialogue sends the first text at once, and then the next one after each line.
+// dialogue sends the first text immediately, and then the next one after each line.
 func dialogue(texts ...string) func(net.Conn) {
 	return func(c net.Conn) {
 		lines := bufio.NewReader(c)
@@ -97,9 +97,9 @@ func dialogue(texts ...string) func(net.Conn) {
 func TestSMTPFromServersThatMisbehave(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		address string
-		brief   bool
-		want    string
+		address      string
+		shortTimeout bool
+		want         string
 	}{
 		"refuses":                     {closedPort(t), false, "connection refused"},
 		"does not accept":             {blackhole(t), true, "no response within 100ms"},
@@ -116,9 +116,9 @@ func TestSMTPFromServersThatMisbehave(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			check, timeout := spec.DefaultSMTPCheck(), patience
-			if tt.brief {
-				timeout = brief
+			check, timeout := spec.DefaultSMTPCheck(), longTimeout
+			if tt.shortTimeout {
+				timeout = shortTimeout
 			}
 			got := probeServer(t, timeout, ServerCheck{Server: key(tt.address), SMTP: &check})
 			if diff := cmp.Diff(tt.want, got); diff != "" {
@@ -130,29 +130,29 @@ func TestSMTPFromServersThatMisbehave(t *testing.T) {
 
 func TestSMTPSendsEHLOAndQUIT(t *testing.T) {
 	t.Parallel()
-	said := make(chan []string, 1)
-	there := netip.MustParseAddrPort(serve(t, func(c net.Conn) {
+	commands := make(chan []string, 1)
+	remote := netip.MustParseAddrPort(serve(t, func(c net.Conn) {
 		var all []string
 		lines := bufio.NewScanner(c)
-		for _, answer := range []string{"220 hello", "250 hello", "221 bye"} {
-			_, _ = io.WriteString(c, answer+"\r\n")
+		for _, response := range []string{"220 hello", "250 hello", "221 bye"} {
+			_, _ = io.WriteString(c, response+"\r\n")
 			if lines.Scan() {
 				all = append(all, lines.Text())
 			}
 		}
-		said <- all
+		commands <- all
 	}))
-	port := int(there.Port())
+	port := int(remote.Port())
 	check := spec.DefaultSMTPCheck()
-	check.Address, check.Port, check.Hello = there.Addr(), &port, "d1.example.com"
+	check.Address, check.Port, check.Hello = remote.Addr(), &port, "d1.example.com"
 	if reason := probeServer(
 		t,
-		patience,
+		longTimeout,
 		ServerCheck{Server: key("[2001:db8::1]:0"), SMTP: &check},
 	); reason != "passed" {
 		t.Error(reason)
 	}
-	if diff := cmp.Diff([]string{"EHLO d1.example.com", "QUIT"}, <-said); diff != "" {
+	if diff := cmp.Diff([]string{"EHLO d1.example.com", "QUIT"}, <-commands); diff != "" {
 		t.Errorf("said (-want +got):\n%s", diff)
 	}
 }

@@ -95,7 +95,7 @@ func (s socket) prepare(fd int, network string) error {
 	return nil
 }
 
-// setupError is the error of a socket option. It is a problem of this machine, not of the server.
+// setupError is the error of a socket option. It is a problem on this host, not on the server.
 type setupError struct {
 	what string
 	err  error
@@ -116,8 +116,8 @@ func (e setupError) Error() string {
 	return fmt.Sprintf("%s cannot be used: %v", e.what, errno)
 }
 
-// dialUntil returns a dialer whose connections are closed when ctx ends, even those that are made later. A library may
-// complete a connection in the background after it was cancelled, and would keep it.
+// dialUntil returns a dialer whose connections are closed when ctx is done, even those that are made later. A library may
+// complete a connection in the background after it was canceled, and would keep it.
 func dialUntil(ctx context.Context, dial dialFunc) dialFunc {
 	return func(dialing context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(dialing, network, address)
@@ -128,7 +128,7 @@ func dialUntil(ctx context.Context, dial dialFunc) dialFunc {
 	}
 }
 
-// endWithContext makes reads and writes fail when ctx ends. undo cancels that.
+// endWithContext makes reads and writes fail when ctx is done. undo cancels that.
 func endWithContext(ctx context.Context, conn net.Conn) (undo func() bool) {
 	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 }

@@ -11,8 +11,8 @@ import (
 
 func TestConnectionMadeAfterTheTimeoutIsClosed(t *testing.T) {
 	t.Parallel()
-	here, there := net.Pipe()
-	defer func() { _ = there.Close() }()
+	here, remote := net.Pipe()
+	defer func() { _ = remote.Close() }()
 	ctx, done := context.WithCancel(t.Context())
 	dial := dialUntil(ctx, func(context.Context, string, string) (net.Conn, error) {
 		done()
@@ -22,7 +22,7 @@ func TestConnectionMadeAfterTheTimeoutIsClosed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(patience); !errors.Is(conn.SetDeadline(time.Time{}), io.ErrClosedPipe); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(longTimeout); !errors.Is(conn.SetDeadline(time.Time{}), io.ErrClosedPipe); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("it is still open")
 		}

@@ -7,11 +7,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// target is something to check, with its current health. The Checker's lock protects it.
+// target is a real server or a check script, with its current health. The Checker's lock protects it.
 type target struct {
 	id     targetID
 	want   *plan   // the configured check
-	run    *plan   // what to run of it, or nil
+	run    *plan   // the part of it that runs, or nil
 	series *series // the series that runs it, or nil
 
 	counter        counter
@@ -62,7 +62,7 @@ func (t *target) resume() {
 	t.counter = t.want.counter(t.counter)
 }
 
-// health returns the health that counts.
+// health returns the effective health.
 func (t *target) health() spec.Health {
 	if v := t.counter.health; !t.paused || v == spec.Healthy || v == spec.Unhealthy {
 		return v
@@ -100,8 +100,8 @@ func (t *target) record(r result) (changed bool) {
 	return true
 }
 
-// inconclusive reports whether a result is no verdict on the target. A local error does count against a fenced server,
-// which must be known to be healthy, and against a tracked script, which judges the director itself.
+// inconclusive reports whether a result must not affect the target's health. A local error does count against a fenced
+// server, which must be known to be healthy, and against a tracked script, which judges the director itself.
 func (t *target) inconclusive(r result) bool { return r.local && !t.fenced && t.id.script == "" }
 
 // failing reports whether the last round counted as a failure, but there have not been enough to make the target unhealthy.
@@ -130,7 +130,7 @@ func (t *target) passesNeeded(now time.Time) int {
 	return t.want.rise
 }
 
-// facts returns what the API shows of the check.
+// facts returns the API's view of the check.
 func (t *target) facts(now time.Time) spec.CheckFacts {
 	f := spec.CheckFacts{
 		At: t.last.at, Latency: spec.Duration(t.last.took), Passed: !t.last.at.IsZero() && t.last.err == nil,
@@ -178,11 +178,11 @@ const (
 
 // counter turns results into health.
 //
-// The first successful round decides at once, so that a director knows its servers soon after a start. Later it takes
+// The first successful round decides immediately, so that a director knows its servers soon after a start. Later it takes
 // rise successes or fall failures in a row to change the health.
 //
-// A first failure only makes a server suspected until there are fall failures in a row: one lost packet must not remove
-// a server that was in use before this director or agent started. With firstDecides it decides at once.
+// A first failure only makes a server suspected until there are fall failures in a row: one lost packet must not remove a
+// server that was in use before this director or agent started. With firstDecides a first failure is decisive too.
 type counter struct {
 	rise, fall    int  // in a row; 0 and 1 are the same
 	firstDecides  bool // the first result decides, even if it is a failure
@@ -192,8 +192,8 @@ type counter struct {
 }
 
 // redefined returns the counter for a changed check. The health stays until the new check has results.
-func (c counter) redefined(rise, fall int, hasty bool) counter {
-	return counter{rise: rise, fall: fall, firstDecides: hasty, health: c.health}
+func (c counter) redefined(rise, fall int, decisive bool) counter {
+	return counter{rise: rise, fall: fall, firstDecides: decisive, health: c.health}
 }
 
 // after returns the counter after one more result, which is spec.Healthy or spec.Unhealthy.
@@ -244,7 +244,7 @@ func healthAfter(result error) spec.Health {
 const (
 	// flapLifetime is how long a flap counts.
 	flapLifetime = time.Hour
-	// maxFlaps is the greatest number of flaps that count.
+	// maxFlaps is the maximum number of flaps that count.
 	maxFlaps = 100
 	// freeFlaps flaps in an hour have no effect. Each further one doubles the successes needed to become healthy,
 	// maxDoublings times at most.

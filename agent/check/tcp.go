@@ -12,8 +12,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxTCPAnswer is the number of bytes in which the expected text has to occur.
-const maxTCPAnswer = 64 << 10
+// maxTCPResponse is the number of bytes in which the expected text has to occur.
+const maxTCPResponse = 64 << 10
 
 // tcpProbe succeeds if the server accepts a connection and sends the expected text.
 type tcpProbe struct {
@@ -27,7 +27,7 @@ func (p tcpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if err != nil {
 		return networkReason(ctx, err)
 	}
-	defer func() { _ = conn.Close() }() // how the connection ends says nothing about the server
+	defer func() { _ = conn.Close() }() // a close error does not affect the result
 	defer endWithContext(ctx, conn)()
 	if p.check.Send != "" {
 		if _, err := io.WriteString(conn, p.check.Send); err != nil {
@@ -40,27 +40,27 @@ func (p tcpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	return p.readExpected(ctx, conn)
 }
 
-// readExpected reads until the expected text has come.
+// readExpected reads until the expected text arrives.
 func (p tcpProbe) readExpected(ctx context.Context, conn net.Conn) error {
-	var answer []byte
+	var response []byte
 	piece := make([]byte, 4<<10)
 	for {
 		n, err := conn.Read(piece)
-		answer = append(answer, piece[:n]...)
+		response = append(response, piece[:n]...)
 		switch {
-		case bytes.Contains(answer[:min(len(answer), maxTCPAnswer)], []byte(p.check.Expect)):
+		case bytes.Contains(response[:min(len(response), maxTCPResponse)], []byte(p.check.Expect)):
 			return nil
-		case len(answer) >= maxTCPAnswer:
+		case len(response) >= maxTCPResponse:
 			return fmt.Errorf(
 				"the first %d KiB do not contain the expected %q",
-				maxTCPAnswer>>10,
+				maxTCPResponse>>10,
 				oneLine(p.check.Expect),
 			)
-		case errors.Is(err, io.EOF) && len(answer) > 0:
+		case errors.Is(err, io.EOF) && len(response) > 0:
 			return fmt.Errorf(
 				"the response does not contain the expected %q: %s",
 				oneLine(p.check.Expect),
-				oneLine(string(answer)),
+				oneLine(string(response)),
 			)
 		case err != nil:
 			return networkReason(ctx, err)

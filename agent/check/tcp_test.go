@@ -49,18 +49,18 @@ func TestTCPSendsAndExpects(t *testing.T) {
 		check   spec.TCPCheck
 		want    string
 	}{
-		"answers":               {redis, patience, spec.TCPCheck{Send: "PING\r\n", Expect: "+PONG"}, "passed"},
-		"answers in pieces":     {pieces, patience, spec.TCPCheck{Expect: "+PONG\r\n"}, "passed"},
-		"greets":                {serve(t, greets("220 ready\r\n")), patience, spec.TCPCheck{Expect: "220 "}, "passed"},
-		"is sent to only":       {redis, patience, spec.TCPCheck{Send: "QUIT\r\n"}, "passed"},
-		"says something else":   {serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "-LOADING\x00\xff\r\n") }), patience, spec.TCPCheck{Expect: "+PONG"}, `the response does not contain the expected "+PONG": -LOADING ?`},
-		"goes on waiting":       {serve(t, greets("-LOADING")), brief, spec.TCPCheck{Expect: "+PONG"}, "no response within 100ms"},
-		"closes at once":        {serve(t, func(net.Conn) {}), patience, spec.TCPCheck{Expect: "+PONG"}, "the connection was closed without a response"},
-		"says nothing":          {serve(t, greets("")), brief, spec.TCPCheck{Send: "PING\r\n", Expect: "+PONG"}, "no response within 100ms"},
-		"says too much":         {serve(t, flood), patience, spec.TCPCheck{Expect: "+PONG"}, `the first 64 KiB do not contain the expected "+PONG"`},
-		"says it at the end":    {serve(t, greets(strings.Repeat("a", maxTCPAnswer-2)+"ok")), patience, spec.TCPCheck{Expect: "ok"}, "passed"},
-		"says it after the end": {serve(t, greets(strings.Repeat("a", maxTCPAnswer-1)+"ok")), patience, spec.TCPCheck{Expect: "ok"}, `the first 64 KiB do not contain the expected "ok"`},
-		"refuses":               {closedPort(t), patience, spec.TCPCheck{Expect: "+PONG"}, "connection refused"},
+		"answers":               {redis, longTimeout, spec.TCPCheck{Send: "PING\r\n", Expect: "+PONG"}, "passed"},
+		"answers in pieces":     {pieces, longTimeout, spec.TCPCheck{Expect: "+PONG\r\n"}, "passed"},
+		"greets":                {serve(t, greets("220 ready\r\n")), longTimeout, spec.TCPCheck{Expect: "220 "}, "passed"},
+		"is sent to only":       {redis, longTimeout, spec.TCPCheck{Send: "QUIT\r\n"}, "passed"},
+		"says something else":   {serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "-LOADING\x00\xff\r\n") }), longTimeout, spec.TCPCheck{Expect: "+PONG"}, `the response does not contain the expected "+PONG": -LOADING ?`},
+		"goes on waiting":       {serve(t, greets("-LOADING")), shortTimeout, spec.TCPCheck{Expect: "+PONG"}, "no response within 100ms"},
+		"closes at once":        {serve(t, func(net.Conn) {}), longTimeout, spec.TCPCheck{Expect: "+PONG"}, "the connection was closed without a response"},
+		"says nothing":          {serve(t, greets("")), shortTimeout, spec.TCPCheck{Send: "PING\r\n", Expect: "+PONG"}, "no response within 100ms"},
+		"says too much":         {serve(t, flood), longTimeout, spec.TCPCheck{Expect: "+PONG"}, `the first 64 KiB do not contain the expected "+PONG"`},
+		"says it at the end":    {serve(t, greets(strings.Repeat("a", maxTCPResponse-2)+"ok")), longTimeout, spec.TCPCheck{Expect: "ok"}, "passed"},
+		"says it after the end": {serve(t, greets(strings.Repeat("a", maxTCPResponse-1)+"ok")), longTimeout, spec.TCPCheck{Expect: "ok"}, `the first 64 KiB do not contain the expected "ok"`},
+		"refuses":               {closedPort(t), longTimeout, spec.TCPCheck{Expect: "+PONG"}, "connection refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -74,12 +74,12 @@ func TestTCPSendsAndExpects(t *testing.T) {
 
 func TestTCPUsesTheAddressAndPortOfTheCheck(t *testing.T) {
 	t.Parallel()
-	there := netip.MustParseAddrPort(serve(t, greets("hello")))
-	port := int(there.Port())
-	check := spec.TCPCheck{Address: there.Addr(), Port: &port, Expect: "hello"}
+	remote := netip.MustParseAddrPort(serve(t, greets("hello")))
+	port := int(remote.Port())
+	check := spec.TCPCheck{Address: remote.Addr(), Port: &port, Expect: "hello"}
 	if reason := probeServer(
 		t,
-		patience,
+		longTimeout,
 		ServerCheck{Server: key("[2001:db8::1]:0"), TCP: &check},
 	); reason != "passed" {
 		t.Error(reason)

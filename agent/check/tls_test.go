@@ -19,7 +19,7 @@ import (
 
 func probeHTTPS(t *testing.T, server string, how spec.TLSCheck) string {
 	t.Helper()
-	return probeServer(t, patience, ServerCheck{Server: key(server), HTTP: httpCheck(func(v *spec.HTTPCheck) { v.TLS = &how })})
+	return probeServer(t, longTimeout, ServerCheck{Server: key(server), HTTP: httpCheck(func(v *spec.HTTPCheck) { v.TLS = &how })})
 }
 
 // serveOpenSSL starts a TLS 1.2 web server with the cert.pem and key.pem of a directory, and returns its address.
@@ -89,7 +89,7 @@ func TestSMTPWithRSAKeyExchange(t *testing.T) {
 	server := serve(t, func(c net.Conn) { dialogue("220 hello\r\n", "250 ok\r\n", "221 bye\r\n")(tls.Server(c, config)) })
 	check := spec.DefaultSMTPCheck()
 	check.TLS = &spec.TLSCheck{}
-	if got := probeServer(t, patience, ServerCheck{Server: key(server), SMTP: &check}); got != "passed" {
+	if got := probeServer(t, longTimeout, ServerCheck{Server: key(server), SMTP: &check}); got != "passed" {
 		t.Error(got)
 	}
 }

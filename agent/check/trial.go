@@ -58,7 +58,7 @@ func (c *Checker) tryServers(ctx context.Context, d spec.Desired, name string, f
 
 // planTrial splits servers into those whose health is known and those that need a round.
 func (c *Checker) planTrial(d spec.Desired, name string, fresh bool) (known map[netip.AddrPort]spec.TrialResult, unknown []*plan) {
-	c.notePresence(d, []string{name})
+	c.recordPresence(d, []string{name})
 	c.updatePresence()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,7 +98,7 @@ func (c *Checker) tryPlans(ctx context.Context, plans []*plan) iter.Seq2[*plan, 
 		defer cancel()
 		results, step := make(chan finished, len(plans)), time.NewTicker(firstStep)
 		defer step.Stop()
-		for started, ended, room := 0, 0, firstAtOnce; ended < len(plans); {
+		for started, ended, room := 0, 0, firstBurst; ended < len(plans); {
 			for ; started < len(plans) && started-ended < room; started++ {
 				p := plans[started]
 				go func() { results <- finished{p, c.tryPlan(ctx, p)} }()

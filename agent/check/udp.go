@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// udpProbe succeeds if the server sends the expected answer. If none is expected, any answer is a success. So is
+// udpProbe succeeds if the server sends the expected response. If none is expected, any response is a success. So is
 // silence for most of the timeout, unless an ICMP error reports that the datagram did not arrive.
 type udpProbe struct {
 	dial  dialFunc
@@ -26,13 +26,13 @@ func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if err != nil {
 		return networkReason(ctx, err)
 	}
-	defer func() { _ = conn.Close() }() // nothing waits in it
+	defer func() { _ = conn.Close() }() // nothing is buffered
 	if err := receiveICMPErrors(conn); err != nil {
 		return networkReason(ctx, err)
 	}
 	if deadline, ok := ctx.Deadline(); ok {
 		// Only fails on a closed connection.
-		_ = conn.SetReadDeadline(time.Now().Add(p.answerTime(time.Until(deadline))))
+		_ = conn.SetReadDeadline(time.Now().Add(p.responseTimeout(time.Until(deadline))))
 	}
 	defer endWithContext(ctx, conn)()
 	if _, err := conn.Write(p.check.Payload()); err != nil {
@@ -56,15 +56,15 @@ func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	return nil
 }
 
-// answerTime returns how long to wait for an answer. If silence is a success, it has to end before the timeout.
-func (p udpProbe) answerTime(all time.Duration) time.Duration {
+// responseTimeout returns how long to wait for a response. If silence is a success, it has to end before the timeout.
+func (p udpProbe) responseTimeout(all time.Duration) time.Duration {
 	if len(p.check.Expected()) == 0 {
 		return all * 9 / 10
 	}
 	return all
 }
 
-// expected returns the expected answer in the notation of the configuration.
+// expected returns the expected response in the notation of the configuration.
 func (p udpProbe) expected() string {
 	if p.check.ExpectHex != "" {
 		return "bytes " + oneLine(p.check.ExpectHex)

@@ -32,12 +32,12 @@ func TestUDP(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			timeout := patience
+			timeout := longTimeout
 			switch {
 			case tt.address == silent && tt.want == "passed":
-				timeout = 20 * brief // silence has to pass a tenth of it before its end, also on a busy machine
+				timeout = 20 * shortTimeout // the check passes at 90% of the timeout, so a busy host needs a margin
 			case tt.address == silent:
-				timeout = brief
+				timeout = shortTimeout
 			}
 			got := probeServer(t, timeout, ServerCheck{Server: key(tt.address), UDP: &tt.check})
 			if tt.address == large {
@@ -52,12 +52,12 @@ func TestUDP(t *testing.T) {
 
 func TestUDPUsesTheAddressAndPortOfTheCheck(t *testing.T) {
 	t.Parallel()
-	there := netip.MustParseAddrPort(datagrams(t, func([]byte) [][]byte { return [][]byte{[]byte("hello")} }))
-	port := int(there.Port())
-	check := spec.UDPCheck{Address: there.Addr(), Port: &port, Expect: "hello"}
+	remote := netip.MustParseAddrPort(datagrams(t, func([]byte) [][]byte { return [][]byte{[]byte("hello")} }))
+	port := int(remote.Port())
+	check := spec.UDPCheck{Address: remote.Addr(), Port: &port, Expect: "hello"}
 	if reason := probeServer(
 		t,
-		patience,
+		longTimeout,
 		ServerCheck{Server: key("[2001:db8::1]:0"), UDP: &check},
 	); reason != "passed" {
 		t.Error(reason)

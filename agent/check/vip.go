@@ -14,7 +14,7 @@ import (
 
 // VIPProber probes the VIP on a real server.
 type VIPProber interface {
-	// Probe returns a spec.VIPError if the server refuses, or is silent until the context ends.
+	// Probe returns a spec.VIPError if the server rejects the probe, or does not respond before the context is done.
 	Probe(ctx context.Context, server netip.Addr, path spec.VIPPath) error
 }
 
@@ -31,7 +31,7 @@ func forwardingOf(v *spec.VirtualServer) forwarding {
 	return forwarding{v.ForwardingMethod, v.Tunnel, v.Protocol, v.Port, v.Follow}
 }
 
-// serverWithVIP probes the VIP alongside the kinds of a check. Their failure is the better reason, and ends the round.
+// serverWithVIP probes the VIP alongside the kinds of a check. Their failure is the better reason, and cancels the round.
 func (n Network) serverWithVIP(ctx context.Context, check ServerCheck) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

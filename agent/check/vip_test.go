@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// fakeVIPs returns its error. Like a real probe, it reports silence only when the context ends.
+// fakeVIPs returns its error. Like a real probe, it reports silence only when the context is done.
 type fakeVIPs struct{ err error }
 
 func (f fakeVIPs) Probe(ctx context.Context, _ netip.Addr, _ spec.VIPPath) error {

@@ -52,7 +52,7 @@ func (c *Checker) advanceAfter(s *series, delay time.Duration, wait func(context
 	})
 }
 
-// stopWatching ends the wait for a change, if there is one.
+// stopWatching cancels the wait for a change, if there is one.
 func (s *series) stopWatching() {
 	if s.cancelWatch != nil {
 		s.cancelWatch()

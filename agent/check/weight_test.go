@@ -13,15 +13,15 @@ func TestWeightIsThatOfTheLastPass(t *testing.T) {
 		v.TCP, v.Script = nil, &spec.ScriptCheck{Name: "db", DynamicWeight: true}
 	}), "db")
 	onBench(t, byWeight, func(b bench) {
-		told := 0
-		want := func(weight int, said bool, news int) {
+		notified := 0
+		want := func(weight int, hasWeight bool, news int) {
 			b.t.Helper()
 			b.pass(time.Second)
-			if got, ok := b.Weight(key(one)); got != weight || ok != said {
-				b.t.Errorf("weight %d, %t, want %d, %t", got, ok, weight, said)
+			if got, ok := b.Weight(key(one)); got != weight || ok != hasWeight {
+				b.t.Errorf("weight %d, %t, want %d, %t", got, ok, weight, hasWeight)
 			}
-			if told += news; *b.changes != told {
-				b.t.Errorf("told of %d changes, want %d", *b.changes, told)
+			if notified += news; *b.changes != notified {
+				b.t.Errorf("told of %d changes, want %d", *b.changes, notified)
 			}
 		}
 		b.pass(100 * time.Millisecond)
@@ -44,7 +44,7 @@ func TestWeightIsThatOfTheLastPass(t *testing.T) {
 		b.prober.set(ofOne, nil)
 		b.Set(cluster(one)) // without the script
 		b.pass(100 * time.Millisecond)
-		if _, said := b.Weight(key(one)); said {
+		if _, hasWeight := b.Weight(key(one)); hasWeight {
 			b.t.Error("the weight outlives its script")
 		}
 	})

@@ -18,7 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// nginxConfig expects a folder with www, users, and the certificates that ca.Issue has created for rs1.
+// nginxConfig expects a directory with www, users, and the certificates that ca.Issue has created for rs1.
 const nginxConfig = `
 daemon off;
 master_process off;
@@ -57,11 +57,11 @@ http {
 }
 `
 
-// startNginx runs nginx on a host until the test ends, and returns the folder with its certificates.
-func startNginx(t *testing.T, on *lab.Host) (folder string) {
+// startNginx runs nginx on a host until the test ends, and returns the directory with its certificates.
+func startNginx(t *testing.T, on *lab.Host) (dir string) {
 	t.Helper()
-	folder = t.TempDir()
-	ca, err := lab.NewCA(folder)
+	dir = t.TempDir()
+	ca, err := lab.NewCA(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,15 +70,15 @@ func startNginx(t *testing.T, on *lab.Host) (folder string) {
 			t.Fatal(err)
 		}
 	}
-	write(t, filepath.Join(folder, "nginx.conf"), strings.ReplaceAll(nginxConfig, "FOLDER", folder))
-	write(t, filepath.Join(folder, "users"), "lvs:{PLAIN}s3cret\n")
-	write(t, filepath.Join(folder, "www", "private", "page"), "welcome")
-	write(t, filepath.Join(folder, "www", "large"), strings.Repeat("a", 2<<20))
+	write(t, filepath.Join(dir, "nginx.conf"), strings.ReplaceAll(nginxConfig, "FOLDER", dir))
+	write(t, filepath.Join(dir, "users"), "lvs:{PLAIN}s3cret\n")
+	write(t, filepath.Join(dir, "www", "private", "page"), "welcome")
+	write(t, filepath.Join(dir, "www", "large"), strings.Repeat("a", 2<<20))
 
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
-	nginx := on.Command(ctx, "nginx", "-e", "stderr", "-p", folder, "-c", filepath.Join(folder, "nginx.conf"))
-	var said bytes.Buffer
-	nginx.Stderr = &said
+	nginx := on.Command(ctx, "nginx", "-e", "stderr", "-p", dir, "-c", filepath.Join(dir, "nginx.conf"))
+	var output bytes.Buffer
+	nginx.Stderr = &output
 	if err := nginx.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -86,14 +86,14 @@ func startNginx(t *testing.T, on *lab.Host) (folder string) {
 		stop()
 		_ = nginx.Wait() // it was killed
 		if t.Failed() {
-			t.Logf("nginx said:\n%s", said.String())
+			t.Logf("nginx said:\n%s", output.String())
 		}
 	})
-	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(longTimeout); ; time.Sleep(10 * time.Millisecond) {
 		conn, err := on.DialContext(t.Context(), "tcp", "192.0.2.21:443")
 		if err == nil {
 			_ = conn.Close()
-			return folder
+			return dir
 		}
 		if time.Now().After(deadline) {
 			t.Fatalf("nginx does not answer: %v", err)
@@ -123,14 +123,14 @@ func read(t *testing.T, file string) string {
 func TestHTTPOfNginx(t *testing.T) {
 	t.Parallel()
 	director, server := pair(t)
-	folder := startNginx(t, server)
+	dir := startNginx(t, server)
 	known := spec.DefaultTLSCheck()
-	known.CACertPEM = read(t, filepath.Join(folder, "ca.pem"))
+	known.CACertPEM = read(t, filepath.Join(dir, "ca.pem"))
 	unknown, mine, soon, other := spec.DefaultTLSCheck(), known, known, known
 	mine.ClientCertPEM, mine.ClientKeyPEM = read(
 		t,
-		filepath.Join(folder, "d1.pem"),
-	), spec.Secret(read(t, filepath.Join(folder, "d1-key.pem")))
+		filepath.Join(dir, "d1.pem"),
+	), spec.Secret(read(t, filepath.Join(dir, "d1-key.pem")))
 	soon.MinValidity = spec.Duration(48 * time.Hour)
 	other.ServerName = "www.example.com"
 	get := func(path string, change ...func(*spec.HTTPCheck)) spec.HTTPCheck {
@@ -193,7 +193,7 @@ func TestHTTPOfNginx(t *testing.T) {
 		"with no certificate":      {443, get("/mine", over(known)), "status 403, want 200-299"},
 		"with its own certificate": {443, get("/mine", over(mine), func(v *spec.HTTPCheck) { v.ExpectedBody = "CN=d1" }), "passed"},
 	} {
-		got := probe(t, director, patience, fmt.Sprintf("192.0.2.21:%d", tt.port), check.ServerCheck{HTTP: &tt.check})
+		got := probe(t, director, longTimeout, fmt.Sprintf("192.0.2.21:%d", tt.port), check.ServerCheck{HTTP: &tt.check})
 		if strings.HasSuffix(tt.want, " ") {
 			got = got[:min(len(got), len(tt.want))] // the rest differs each time
 		}

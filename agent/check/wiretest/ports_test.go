@@ -8,7 +8,7 @@ import (
 )
 
 // The kernel returns EADDRNOTAVAIL for three different problems, and only the lack of ports is a local error.
-func TestPortExhaustionIsToldFromAMissingSourceAddress(t *testing.T) {
+func TestPortExhaustionIsDistinguishedFromAMissingSourceAddress(t *testing.T) {
 	director, _ := pair(t)
 	shell := func(script string) {
 		t.Helper()
@@ -19,7 +19,7 @@ func TestPortExhaustionIsToldFromAMissingSourceAddress(t *testing.T) {
 	expect := func(to, source, want string) {
 		t.Helper()
 		c := check.ServerCheck{TCP: &spec.TCPCheck{}, Source: source}
-		if probed, connected := probe(t, director, patience, to, c), connect(t, director, to, c); probed != want || connected != want {
+		if probed, connected := probe(t, director, longTimeout, to, c), connect(t, director, to, c); probed != want || connected != want {
 			t.Errorf("to %s from %q: the prober reports %q and the connector %q, want %q", to, source, probed, connected, want)
 		}
 	}

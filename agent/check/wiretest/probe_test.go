@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	// patience is the timeout of checks that should end before it.
-	patience = 20 * time.Second
-	// brief is the timeout of checks that should run into it.
-	brief = 200 * time.Millisecond
+	// longTimeout is the timeout of checks that should finish before it.
+	longTimeout = 20 * time.Second
+	// shortTimeout is the timeout of checks that should run into it.
+	shortTimeout = 200 * time.Millisecond
 )
 
 // pair returns a director and a server on one network.
@@ -81,7 +81,7 @@ func connect(t *testing.T, from *lab.Host, to string, c check.ServerCheck) strin
 	}); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(longTimeout); time.Now().Before(deadline); {
 		if err := connector.Wait(10 * time.Millisecond); err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +127,7 @@ func TestPing(t *testing.T) {
 	} {
 		if diff := cmp.Diff(
 			tt.want,
-			probe(t, director, patience, tt.to, check.ServerCheck{Ping: &tt.check}),
+			probe(t, director, longTimeout, tt.to, check.ServerCheck{Ping: &tt.check}),
 		); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
@@ -138,7 +138,7 @@ func TestPing(t *testing.T) {
 	}
 	if diff := cmp.Diff(
 		"context deadline exceeded",
-		probe(t, director, brief, "192.0.2.21:0", check.ServerCheck{Ping: &spec.PingCheck{}}),
+		probe(t, director, shortTimeout, "192.0.2.21:0", check.ServerCheck{Ping: &spec.PingCheck{}}),
 	); diff != "" {
 		t.Errorf("to a machine that does not answer (-want +got):\n%s", diff)
 	}
@@ -151,7 +151,7 @@ func TestPingsAtTheSameTime(t *testing.T) {
 	results := make(chan string)
 	for range 50 {
 		go func() {
-			results <- probe(t, director, patience, "192.0.2.21:0", check.ServerCheck{Ping: &spec.PingCheck{}})
+			results <- probe(t, director, longTimeout, "192.0.2.21:0", check.ServerCheck{Ping: &spec.PingCheck{}})
 		}()
 	}
 	for range 50 {
@@ -176,14 +176,14 @@ func TestUDPFailsOnICMPErrors(t *testing.T) {
 	} {
 		if diff := cmp.Diff(
 			want,
-			probe(t, director, patience, to, check.ServerCheck{UDP: &spec.UDPCheck{}}),
+			probe(t, director, longTimeout, to, check.ServerCheck{UDP: &spec.UDPCheck{}}),
 		); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", to, diff)
 		}
 	}
 }
 
-// greeter tells each client on port 80, over TCP and UDP, which address it comes from. It also reports the TCP clients.
+// greeter sends each TCP and UDP client on port 80 its source address. It also reports the TCP clients.
 func greeter(t *testing.T, h *lab.Host) (seen <-chan string) {
 	t.Helper()
 	clients := make(chan string, 100)
@@ -246,7 +246,7 @@ func TestCheckUsesItsSource(t *testing.T) {
 			"ping": {Ping: &spec.PingCheck{}},
 		} {
 			c.Source = tt.source
-			if diff := cmp.Diff(tt.want, probe(t, director, patience, tt.to, c)); diff != "" {
+			if diff := cmp.Diff(tt.want, probe(t, director, longTimeout, tt.to, c)); diff != "" {
 				t.Errorf("%s over %s (-want +got):\n%s", name, kind, diff)
 			}
 			if kind == "tcp" && tt.want == "passed" {
@@ -279,7 +279,7 @@ func TestCheckUsesItsFirewallMark(t *testing.T) {
 	} {
 		for mark, want := range map[int64]string{0: "passed", 5: "passed", 4294967295: "network is unreachable"} {
 			c.FirewallMark = mark
-			if diff := cmp.Diff(want, probe(t, director, patience, "192.0.2.21:80", c)); diff != "" {
+			if diff := cmp.Diff(want, probe(t, director, longTimeout, "192.0.2.21:80", c)); diff != "" {
 				t.Errorf("%s with mark %d (-want +got):\n%s", kind, mark, diff)
 			}
 			if kind != "tcp" {
