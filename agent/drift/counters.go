@@ -5,17 +5,17 @@ import (
 	"sync"
 )
 
-// Metrics is what was counted since the start.
+// Metrics holds the counts since startup.
 type Metrics struct {
 	// Writes is the number of changes that were sent to the kernel.
 	Writes uint64
-	// Drift is the number of differences that somebody else made, by field.
+	// Drift is the number of external changes, by field.
 	Drift map[string]uint64
-	// Failures is the number of passes that could not make the kernel what is wanted.
+	// Failures is the number of passes that failed to apply the desired state.
 	Failures uint64
 }
 
-// Counters count. Their zero value has counted nothing. Their methods may be called by several goroutines.
+// Counters accumulates Metrics. The zero value is ready to use. It is safe for concurrent use.
 type Counters struct {
 	mu sync.Mutex
 	m  Metrics
@@ -45,7 +45,7 @@ func (c *Counters) Drifted(field string) {
 	c.m.Drift[field]++
 }
 
-// Metrics returns what was counted so far.
+// Metrics returns a copy of the current counts.
 func (c *Counters) Metrics() Metrics {
 	c.mu.Lock()
 	defer c.mu.Unlock()

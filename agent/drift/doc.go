@@ -13,14 +13,15 @@ package drift
 
 import "time"
 
-// Policy says what is done about changes that somebody else made.
+// Policy specifies how external changes are handled.
 type Policy string
 
-// The policies: undo them within a resync, or leave them and say so.
+// Repair reverts external changes within one resync interval. Report only reports them.
 const (
 	Repair Policy = "repair"
 	Report Policy = "report"
 )
 
-// DefaultResyncInterval is how often the kernel is compared with nobody asking, and so how long drift lasts.
+// DefaultResyncInterval is the interval between periodic comparisons with the kernel. It bounds how long drift goes
+// undetected.
 const DefaultResyncInterval = 30 * time.Second

@@ -2,10 +2,10 @@ package drift
 
 import "log/slog"
 
-// Failure is something that may go wrong in every pass. It is logged when it begins or changes, and when it is over.
+// Failure tracks an error that may recur in every pass. It logs when the error appears, changes or clears.
 type Failure struct {
 	Log *slog.Logger
-	// Begins is logged with the error, and Ends when there is none any more; empty for nothing.
+	// Begins is the message logged with the error. Ends, if not empty, is logged on recovery.
 	Begins, Ends string
 	// Summarize shortens the error for the log. It may be nil.
 	Summarize func(error) string
@@ -13,7 +13,7 @@ type Failure struct {
 	err error
 }
 
-// Set notes how the last pass went.
+// Set records the result of the last pass.
 func (f *Failure) Set(err error) {
 	switch {
 	case err == nil && f.err != nil && f.Ends != "":
@@ -28,5 +28,5 @@ func (f *Failure) Set(err error) {
 	f.err = err
 }
 
-// Err returns what went wrong in the last pass, or nil.
+// Err returns the error of the last pass, or nil.
 func (f *Failure) Err() error { return f.err }

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestFailure_IsLoggedWhenItBeginsChangesAndEnds(t *testing.T) {
+func TestFailure_IsLoggedWhenItAppearsChangesAndClears(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
 	withoutTime := func(_ []string, a slog.Attr) slog.Attr {

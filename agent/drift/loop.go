@@ -5,43 +5,42 @@ import (
 	"time"
 )
 
-// Cause is why the loop asks for a pass.
+// Cause is the reason for a pass.
 type Cause int
 
 const (
-	// Requested is for a loop that somebody woke.
+	// Requested is a pass triggered through Loop.Wake.
 	Requested Cause = iota
-	// Resync is due from time to time, and after a failure: everything is compared.
+	// Resync is a full comparison, which runs periodically and after a failure.
 	Resync
-	// StepDue is for the time that Outcome.NextStep says.
+	// StepDue is a pass scheduled by Outcome.NextStep.
 	StepDue
 )
 
-// Outcome is what a pass says of itself.
+// Outcome is the result of a pass.
 type Outcome struct {
 	// Passed is false when there was nothing to do.
 	Passed bool
-	// Failed asks for another pass soon.
+	// Failed schedules a retry.
 	Failed bool
-	// Pause is for how long requests are collected before they are served together.
+	// Pause is how long to coalesce requests before the next pass.
 	Pause time.Duration
-	// NextStep is when something is due that the pass left half done; zero for nothing.
+	// NextStep is when the next step of unfinished work is due, or zero if there is none.
 	NextStep time.Time
 }
 
-// FirstRetry is the time after which a failed pass is repeated. It doubles up to the resync interval.
+// FirstRetry is the initial delay before a failed pass is retried. It doubles up to the resync interval.
 const FirstRetry = time.Second
 
-// Loop calls Pass when somebody asks for it and at every Interval, and again after a failure, at longer and longer
-// intervals.
+// Loop calls Pass on request and at every Interval. It retries a failed pass with exponential backoff.
 type Loop struct {
 	Interval time.Duration
-	// Wake holds a token when somebody asks for a pass.
+	// Wake delivers requests for a pass.
 	Wake <-chan struct{}
 	Pass func(context.Context, Cause) Outcome
 }
 
-// Run returns nil when the context ends.
+// Run runs the loop until ctx is done, and returns nil.
 func (l Loop) Run(ctx context.Context) error {
 	resync := time.NewTicker(l.Interval)
 	defer resync.Stop()

@@ -16,7 +16,7 @@ type pass struct {
 	Cause Cause
 }
 
-// passes runs a loop for a while, with a request at its start and every hundred milliseconds if asked for.
+// passes runs a loop for a while, with a request at its start and every hundred milliseconds if requests is set.
 func passes(t *testing.T, howLong time.Duration, requests bool, outcome func(n int) Outcome) (got []pass) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

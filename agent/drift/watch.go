@@ -8,8 +8,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Watch tells of each change that somebody else made: once when it is noticed, and once when it is repaired. It counts,
-// logs and publishes. Its methods are called by one goroutine at a time.
+// Watch counts, logs and publishes external changes. It reports each one when it is detected and when it is repaired. It is
+// not safe for concurrent use.
 type Watch struct {
 	Counters *Counters
 	Log      *slog.Logger
@@ -17,12 +17,12 @@ type Watch struct {
 	Message string
 	Publish func(...spec.Event)
 
-	left []spec.Drift // what the last pass left as it is
-	open []spec.Drift // what was noticed and is not repaired yet
+	left []spec.Drift // drift that remained after the last pass
+	open []spec.Drift // drift that was reported and is not yet repaired
 }
 
-// Notice tells of new drift. Both arguments are differences of the kernel: to what was last applied, and to what is
-// wanted. A field that is in the second alone is our own change, which is still to be written.
+// Notice reports new drift. fromApplied and fromDesired are the kernel's differences from the last applied state and from
+// the desired state. A field that appears only in fromDesired is a pending write, not drift.
 func (w *Watch) Notice(fromApplied, fromDesired []spec.Drift, policy Policy) {
 	changed := make(map[spec.Drift]bool, len(fromApplied))
 	for _, d := range fromApplied {
@@ -41,10 +41,10 @@ func (w *Watch) Notice(fromApplied, fromDesired []spec.Drift, policy Policy) {
 	}
 }
 
-// Passed says what drift a pass left in all objects that it looked at. Of what is gone elsewhere, repaired tells
-// whether it was put right, by whomever, or has become moot.
-func (w *Watch) Passed(lookedAt func(spec.Drift) bool, left []spec.Drift, repaired func(spec.Drift) bool) {
-	w.left = append(slices.DeleteFunc(w.left, lookedAt), left...)
+// Passed records the drift that remains in the objects that a pass examined. For reported drift that has disappeared,
+// repaired distinguishes a repair, by any process, from drift that no longer applies.
+func (w *Watch) Passed(examined func(spec.Drift) bool, left []spec.Drift, repaired func(spec.Drift) bool) {
+	w.left = append(slices.DeleteFunc(w.left, examined), left...)
 	w.open = slices.DeleteFunc(w.open, func(d spec.Drift) bool {
 		gone := !slices.ContainsFunc(w.left, func(other spec.Drift) bool { return place(other) == place(d) })
 		if gone && repaired(d) {
@@ -54,7 +54,7 @@ func (w *Watch) Passed(lookedAt func(spec.Drift) bool, left []spec.Drift, repair
 	})
 }
 
-// place returns where a difference is, without what it is.
+// place returns the location of a difference, without its values.
 func place(d spec.Drift) spec.Drift {
 	d.Actual, d.Want = "", ""
 	return d
