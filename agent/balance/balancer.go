@@ -20,28 +20,28 @@ import (
 type Kernel interface {
 	// Info returns the version of IPVS.
 	Info(context.Context) (version string, err error)
-	// Read returns the whole table and its counters. A service that is not in it may still be in the kernel, unless its
-	// key is among the expected ones: these are asked for one by one when the list lacks them.
+	// Read returns the whole table and its counters. A service that is not in it may still be in the kernel, unless its key
+	// is among the expected ones: those are looked up individually if the dump omits them.
 	Read(_ context.Context, expected ...ipvs.ServiceKey) (ipvs.Table, ipvs.Stats, error)
 	// ReadServices returns the part of the table that has these keys.
 	ReadServices(context.Context, ...ipvs.ServiceKey) (ipvs.Table, ipvs.Stats, error)
-	// Load has the kernel load what services with a scheduler and a persistence engine need.
+	// Load preloads the kernel modules of a scheduler and a persistence engine.
 	Load(_ context.Context, scheduler, engine string) error
-	// Apply changes the table and says how many writes that took, also with an error.
+	// Apply changes the table and returns the number of writes, even on error.
 	Apply(context.Context, []ipvs.Op) (writes int, err error)
 }
 
 // Checks are the health checks of the real servers.
 type Checks interface {
-	// Server returns the health of a real server that has a check, and what the check last said.
+	// Server returns the health of a real server that has a check, and the reason from its last result.
 	Server(spec.ServerKey) (h spec.Health, reason string)
 }
 
-// Config is what a Balancer needs.
+// Config configures a Balancer.
 type Config struct {
 	Kernel Kernel
 	Checks Checks
-	// Weights returns the weight that its check script gives a server; ok is false while it says none. It may be nil.
+	// Weights returns the weight that a server's check script has set. ok is false if there is none. It may be nil.
 	Weights func(spec.ServerKey) (weight int, ok bool)
 	Ledger  Ledger
 	// Places may be nil.
@@ -52,19 +52,19 @@ type Config struct {
 	DriftPolicy drift.Policy
 	// ResyncInterval is drift.DefaultResyncInterval if 0.
 	ResyncInterval time.Duration
-	// Publish gets the events of services and servers. It may be nil, and must not block.
+	// Publish receives the events of services and servers. It may be nil, and must not block.
 	Publish func(...spec.Event)
-	// Modules says what the kernel's IPVS has; nil where nobody knows.
+	// Modules returns the available IPVS modules. nil means that they are unknown.
 	Modules func() (ipvs.Modules, error)
-	// EndsConnections reports whether the kernel ends the connections of a server at once that is taken out of the table
+	// EndsConnections reports whether the kernel immediately expires the connections of a removed server
 	// (net.ipv4.vs.expire_nodest_conn); nil means that it does not.
 	EndsConnections func() bool
 	// PrepareReset is called before the kernel removes fenced servers and expires their connections, and reset afterward.
 	// It may be nil.
 	PrepareReset func(removals []ipvs.Op) (reset func())
 
-	// Expiring calls remove so that the kernel ends the connections of the servers that it removes, whatever EndsConnections
-	// says. It may be nil.
+	// Expiring calls remove so that the kernel expires the connections of the servers that it removes, regardless of
+	// EndsConnections. It may be nil.
 	Expiring func(remove func())
 	// Barred returns why a virtual server must stay out of the table, or "". It may be nil.
 	Barred func(name string) string
@@ -74,8 +74,8 @@ type Config struct {
 	Health Checks
 }
 
-// Balancer keeps the kernel's table equal to what the desired services and their checks ask for. Its
-// methods may be called by several goroutines, before and after Run.
+// Balancer reconciles the kernel's table with the desired services and their health. It is safe for concurrent use, whether
+// or not Run is running.
 type Balancer struct {
 	kernel   Kernel
 	checks   Checks
@@ -87,58 +87,58 @@ type Balancer struct {
 	publish  func(...spec.Event)
 	modules  func() (ipvs.Modules, error)
 
-	endsConnections func() bool
-	prepareReset    func([]ipvs.Op) func()
-	expiring        func(remove func())
-	barred          func(name string) string
-	places          places
+	expiresConnections func() bool
+	prepareReset       func([]ipvs.Op) func()
+	expiring           func(remove func())
+	barred             func(name string) string
+	places             places
 
-	// passing holds a token while a pass goes on. Whoever put it there owns the fields that follow.
+	// passing is a semaphore that is held during a pass. It guards the fields below.
 	passing chan struct{}
 	policy  drift.Policy
-	// lastApplied is the table that was last wanted and written, nil before that and when the kernel has lost it all.
+	// lastApplied is the last desired table that was written, or nil if there is none or the kernel has lost it.
 	lastApplied ipvs.Table
-	// writesUnread: our own last changes were not read back, so what differs from lastApplied may be these.
+	// writesUnread is set if the last writes were not read back, so a difference from lastApplied need not be drift.
 	writesUnread bool
-	// loaded has the schedulers and engines that services on standby need, once the kernel was asked to load them.
+	// loaded has the schedulers and engines that were preloaded for services on standby.
 	loaded map[[2]string]bool
-	// tookOver: another process has made the table what it is. It is false once the kernel has lost it all.
+	// tookOver is set if a previous process programmed the table, until the kernel loses it.
 	tookOver  bool
 	ownership ownership
-	// adopted has the services that somebody else set up, with the time until which they keep the servers that nobody
-	// has asked for yet.
+	// adopted has the services that were created externally, with the time until which they keep their unconfigured
+	// servers.
 	adopted   map[ipvs.ServiceKey]time.Time
 	retiring  retiring
 	watch     drift.Watch
 	announced announced
-	// served is the last request that a pass has served, and failure is how that pass ended.
+	// served is the last request that a pass has served, and failure is the error of that pass.
 	served  uint64
 	failure drift.Failure
-	// unforgotten is why the last pass could not remove services and drains from the records on disk. The table is
-	// right all the same, so no request fails for it.
-	unforgotten drift.Failure
+	// cleanupFailure is why the last pass could not remove services and drains from the records on disk. The table is still
+	// correct, so no request fails for it.
+	cleanupFailure drift.Failure
 
-	// filling: the last pass gave a service its first real server, and others may wait for theirs.
+	// filling is set if the last pass gave a service its first real server, and others may wait for theirs.
 	filling bool
 
 	// requests counts the requests for a pass.
 	requests atomic.Uint64
-	// wake holds a token when Run has a request to serve.
+	// wake signals a pending request to Run.
 	wake chan struct{}
 
 	mu      sync.Mutex
 	desired *spec.Desired // nil until SetDesired
-	// followed has the VRRP instances that virtual servers follow, by virtual server. roles says in which instances this
-	// director is active; those that have not begun yet are missing. That map is replaced, and never written to.
+	// followed has the VRRP instances that virtual servers follow, by virtual server. roles records whether each instance
+	// is active here, and omits those that have not started. It is copy-on-write.
 	followed map[string]string
 	roles    map[string]bool
 	// pending is what was requested since the last pass began.
 	pending request
-	// observed is written to by passes alone, with the lock. So a pass reads it without.
+	// observed is written only by passes, with mu held, so a pass may read it without mu.
 	observed observation
 }
 
-// New returns a Balancer that does nothing yet.
+// New returns a Balancer without starting it.
 func New(c Config) *Balancer {
 	c.applyDeprecated()
 	c.DriftPolicy = cmp.Or(c.DriftPolicy, drift.Repair)
@@ -154,7 +154,7 @@ func New(c Config) *Balancer {
 	}
 	b := &Balancer{
 		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, drains: &boundedDrains{disk: c.Drains}, log: c.Log,
-		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, endsConnections: c.EndsConnections,
+		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, expiresConnections: c.EndsConnections,
 		places: places{disk: c.Places}, prepareReset: c.PrepareReset, expiring: c.Expiring, barred: c.Barred,
 
 		passing: make(chan struct{}, 1), policy: c.DriftPolicy,
@@ -163,7 +163,7 @@ func New(c Config) *Balancer {
 			Log: c.Log, Begins: "cannot update the IPVS table; retrying",
 			Ends: "the IPVS table matches the desired state again", Summarize: summary,
 		},
-		unforgotten: drift.Failure{
+		cleanupFailure: drift.Failure{
 			Log:    c.Log,
 			Begins: "the IPVS table is up to date, but removed services could not be deleted from the state file; retrying",
 			Ends:   "removed services are now deleted from the state file",
@@ -177,9 +177,9 @@ func New(c Config) *Balancer {
 	return b
 }
 
-// SetDesired says what is desired, and leaves the work to a Sync that follows. Changed are the virtual servers in which
-// d differs from the last desired state; without any it may differ anywhere. Before the first call nothing is written:
-// an agent that does not know yet what is desired must not remove its services.
+// SetDesired stores the desired state for a later Sync. If changed is not empty, it lists every virtual server that differs
+// from the previous desired state. Nothing is written before the first call, so an agent that has not loaded its state yet
+// does not remove its services.
 func (b *Balancer) SetDesired(d spec.Desired, changed ...string) {
 	if len(changed) == 0 || b.places.concern(d, changed) {
 		if err := b.places.update(d); err != nil {
@@ -192,7 +192,7 @@ func (b *Balancer) SetDesired(d spec.Desired, changed ...string) {
 		changed = nil
 	}
 	b.desired = &d
-	b.noteFollowed(d, changed)
+	b.recordFollowed(d, changed)
 	b.forgetRoles(d)
 	b.pending.add(request{changed: namedOrAll(changed)})
 }
@@ -203,16 +203,15 @@ func (b *Balancer) Set(d spec.Desired) {
 	b.Trigger()
 }
 
-// Trigger says that the health of servers of these virtual servers may have changed, without any of all servers. It
-// does not wait, and many calls are served at once.
+// Trigger signals that server health may have changed in these virtual servers, or in all if none is given. It does not
+// block, and calls are coalesced.
 func (b *Balancer) Trigger(virtualServers ...string) {
 	b.request(request{changed: namedOrAll(virtualServers)})
 	b.wakeRun()
 }
 
-// Sync makes the whole table what is wanted and returns after it was read back. It undoes foreign changes also under
-// the policy drift.Report. Calls that come while a pass goes on are served together by the next one. Run tries again
-// what failed.
+// Sync reconciles the whole table and reads it back. It reverts external changes even under the policy drift.Report. Calls
+// that arrive during a pass share the next one. Run retries failures.
 func (b *Balancer) Sync(ctx context.Context) error {
 	return b.sync(ctx, request{wholeTable: true, undo: scope{all: true}})
 }
@@ -223,12 +222,12 @@ func (b *Balancer) SyncServices(ctx context.Context, names ...string) error {
 	return b.sync(ctx, request{undo: named(names...)})
 }
 
-// Resync compares the whole table with what is wanted, as Run does from time to time, and returns after that.
+// Resync synchronously runs the full comparison that Run makes periodically.
 func (b *Balancer) Resync(ctx context.Context) error { return b.sync(ctx, request{wholeTable: true}) }
 
 func (b *Balancer) sync(ctx context.Context, r request) error {
 	number := b.request(r)
-	defer b.wakeRun() // for drains that begin here, for failures, and for a request that nobody waits for any more
+	defer b.wakeRun() // Run handles new drains, retries and abandoned requests
 	if err := b.beginPass(ctx); err != nil {
 		return err
 	}
@@ -239,7 +238,7 @@ func (b *Balancer) sync(ctx context.Context, r request) error {
 	return b.serve(ctx, request{})
 }
 
-// request adds to what the next pass is to do, and returns the request's number.
+// request queues work for the next pass, and returns the request's number.
 func (b *Balancer) request(r request) uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -247,13 +246,13 @@ func (b *Balancer) request(r request) uint64 {
 	return b.requests.Add(1)
 }
 
-// wakeRun has Run look whether there is work, or will be.
+// wakeRun makes Run check for pending and scheduled work.
 func (b *Balancer) wakeRun() {
 	goroutine.Wake(b.wake)
 }
 
-// Run serves requests and compares the whole table from time to time, until the context ends. In between it looks after
-// drains and slow starts.
+// Run serves requests and compares the whole table periodically, until the context is done. In between it advances drains
+// and slow starts.
 func (b *Balancer) Run(ctx context.Context) error {
 	return drift.Loop{Interval: b.interval, Wake: b.wake, Pass: b.runPass}.Run(ctx)
 }
@@ -266,24 +265,24 @@ func (b *Balancer) runPass(ctx context.Context, cause drift.Cause) (o drift.Outc
 	if cause != drift.Requested || b.served < b.requests.Load() {
 		began := time.Now()
 		b.filling = false
-		_ = b.serve(ctx, request{wholeTable: cause == drift.Resync}) // it has logged what failed
+		_ = b.serve(ctx, request{wholeTable: cause == drift.Resync}) // serve logs failures
 		if o.Passed = true; !b.filling {
 			o.Pause = pauseAfter(time.Since(began))
 		}
 	}
-	o.Failed = b.failure.Err() != nil || b.unforgotten.Err() != nil
+	o.Failed = b.failure.Err() != nil || b.cleanupFailure.Err() != nil
 	o.NextStep = b.nextStep(time.Now(), o.Failed)
 	return o
 }
 
-// maxPause bounds how long requests are collected.
+// maxPause bounds how long requests are coalesced.
 const maxPause = time.Second
 
-// pauseAfter returns how long requests are collected after a pass. The first results of the checks on a large service
-// come one by one: so they cost a quarter of one core's time and not all of it. Sync does not wait for the pause.
+// pauseAfter returns how long requests are coalesced after a pass. The first results of the checks on a large service
+// arrive one by one, and the pause limits their cost to a quarter of a core. Sync does not wait for the pause.
 func pauseAfter(pass time.Duration) time.Duration { return min(3*pass, maxPause) }
 
-// beginPass waits until no other pass goes on.
+// beginPass waits until no other pass is running.
 func (b *Balancer) beginPass(ctx context.Context) error {
 	select {
 	case b.passing <- struct{}{}:
@@ -295,7 +294,7 @@ func (b *Balancer) beginPass(ctx context.Context) error {
 
 func (b *Balancer) endPass() { <-b.passing }
 
-// SetDriftPolicy has passes from now on go by another policy.
+// SetDriftPolicy sets the drift policy of later passes.
 func (b *Balancer) SetDriftPolicy(ctx context.Context, p drift.Policy) error {
 	if err := b.beginPass(ctx); err != nil {
 		return err
@@ -305,11 +304,11 @@ func (b *Balancer) SetDriftPolicy(ctx context.Context, p drift.Policy) error {
 	return nil
 }
 
-// Metrics returns what was counted so far: writes are messages that change the kernel's table.
+// Metrics returns the current counts. Writes are messages that change the kernel's table.
 func (b *Balancer) Metrics() drift.Metrics { return b.counters.Metrics() }
 
-// Release removes all of our services from the kernel's table, for an agent that stops and leaves
-// nothing behind. It is called after Run has ended, which would put them back.
+// Release removes all of our services from the kernel's table, for an agent that stops and leaves nothing behind. Call it
+// after Run has returned, or Run would restore them.
 func (b *Balancer) Release(ctx context.Context) error {
 	if err := b.beginPass(ctx); err != nil {
 		return err

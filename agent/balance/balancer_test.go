@@ -24,7 +24,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// director is a Balancer with everything around it in memory, and its Run under way.
+// director is a running Balancer with in-memory dependencies.
 type director struct {
 	*Balancer
 	t      *testing.T
@@ -39,12 +39,12 @@ type director struct {
 	ended []string // the servers whose drains have ended
 }
 
-// onDirector runs a test with a director in a bubble of its own time.
+// onDirector runs a test with a director in a synctest bubble.
 func onDirector(t *testing.T, policy drift.Policy, test func(*testing.T, *director)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		d := &director{table: ipvs.NewFake(), checks: &fakeChecks{says: map[string]spec.Health{}}, ledger: &ledger{}}
+		d := &director{table: ipvs.NewFake(), checks: &fakeChecks{results: map[string]spec.Health{}}, ledger: &ledger{}}
 		d.start(t, policy)
 		defer func() { d.stop() }()
 		test(t, d)
@@ -70,7 +70,7 @@ func (d *director) start(t *testing.T, policy drift.Policy) {
 	}
 }
 
-// restart is what happens to an agent that is killed and started again.
+// restart simulates an agent that is killed and restarted.
 func (d *director) restart(policy drift.Policy) {
 	d.stop()
 	d.start(d.t, policy)
@@ -118,7 +118,7 @@ func (d *director) drift() []string {
 	return lines
 }
 
-// operator changes a weight behind the agent's back, between two passes.
+// operator changes a weight externally, between two passes.
 func (d *director) operator(service, server string, weight uint32) {
 	synctest.Wait()
 	d.table.Edit(func(t ipvs.Table) {
@@ -135,8 +135,8 @@ func tcp(address string) ipvs.ServiceKey {
 
 // fakeChecks are Checks by server address.
 type fakeChecks struct {
-	mu   sync.Mutex
-	says map[string]spec.Health
+	mu      sync.Mutex
+	results map[string]spec.Health
 	// weights are those that check scripts give.
 	weights map[string]int
 }
@@ -161,17 +161,17 @@ func (c *fakeChecks) weigh(server string, weight int) {
 func (c *fakeChecks) Server(key spec.ServerKey) (spec.Health, string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	health := c.says[key.Address.String()]
+	health := c.results[key.Address.String()]
 	return health, map[spec.Health]string{spec.Unhealthy: "connection refused"}[health]
 }
 
-func (c *fakeChecks) set(server string, says spec.Health) {
+func (c *fakeChecks) set(server string, results spec.Health) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.says[server] = says
+	c.results[server] = results
 }
 
-// ledger is a Ledger that keeps its entries as they would stand on disk.
+// ledger is a Ledger that keeps its entries in their stored form.
 type ledger struct {
 	mu     sync.Mutex
 	disk   []string
@@ -275,15 +275,15 @@ func TestServer_JoinsAfterItsFirstPassedCheckAndIsQuiescedWhenItFails(t *testing
 		d.Set(web(a, 3, b, 1))
 		d.wants("-A -t 192.0.2.100:80 -s wrr")
 		for _, step := range []struct {
-			says spec.Health
-			want []string
+			results spec.Health
+			want    []string
 		}{
-			{spec.Unhealthy, []string{"-A -t 192.0.2.100:80 -s wrr"}}, // never was in: does not join to be down
+			{spec.Unhealthy, []string{"-A -t 192.0.2.100:80 -s wrr"}}, // never healthy, so it is not added
 			{spec.Healthy, []string{"-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3"}},
 			{spec.Unhealthy, []string{"-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0"}},
 			{spec.Healthy, []string{"-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3"}},
 		} {
-			d.checks.set(a, step.says)
+			d.checks.set(a, step.results)
 			d.Trigger()
 			d.wants(step.want...)
 		}
@@ -318,7 +318,7 @@ func TestSync_OneChangeIsOneWrite(t *testing.T) {
 	})
 }
 
-// Nothing is lost between two lives of an agent, and nothing is written.
+// A restart loses nothing and writes nothing.
 func TestRestart_WritesNothing(t *testing.T) {
 	for name, test := range map[string]struct {
 		desired spec.Desired
@@ -351,7 +351,7 @@ func TestRestart_WritesNothing(t *testing.T) {
 					d.checks.set(a, spec.HealthUnknown)
 					d.checks.set(b, spec.HealthUnknown)
 					d.restart(drift.Repair)
-					time.Sleep(time.Minute) // before it knows what it wants
+					time.Sleep(time.Minute) // before it has a desired state
 					d.Set(test.desired)
 					d.sync()
 					time.Sleep(time.Minute)
@@ -426,8 +426,8 @@ func TestAdoptedService_IsEditedInPlace(t *testing.T) {
 	})
 }
 
-// What somebody else set up goes on while Terraform asks for the service, and then for its servers.
-func TestAdoptedService_KeepsItsServersUntilTheyAreAskedFor(t *testing.T) {
+// An externally created service keeps working while Terraform creates the virtual server and then its real servers.
+func TestAdoptedService_KeepsItsServersUntilTheyAreConfigured(t *testing.T) {
 	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
 		t.Run(string(policy), func(t *testing.T) {
 			onDirector(t, policy, func(t *testing.T, d *director) {
@@ -460,7 +460,7 @@ func TestAdoptedService_KeepsItsServersUntilTheyAreAskedFor(t *testing.T) {
 				time.Sleep(spec.DefaultDrainTimeout.Std() + drift.DefaultResyncInterval)
 				d.wants(service, first1)
 
-				d.Set(spec.Desired{}) // and the same again, given up while it is taken over
+				d.Set(spec.Desired{}) // again, but deleted during the adoption
 				d.sync()
 				for range 2 {
 					d.table.Edit(func(table ipvs.Table) {
@@ -526,7 +526,7 @@ func TestLedger_ServiceThatCannotBeRecordedIsNotAdded(t *testing.T) {
 	})
 }
 
-// What an earlier life made, and was told to delete while the agent was down.
+// The service was created by an earlier process, and deleted while the agent was down.
 func TestLedger_ServiceOfAnEarlierProcessIsRemoved(t *testing.T) {
 	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
 		t.Run(string(policy), func(t *testing.T) {
@@ -606,13 +606,13 @@ func TestDrift_IsRepairedWithinAResyncAndCounted(t *testing.T) {
 	})
 }
 
-func TestDrift_OwnChangesAreNone(t *testing.T) {
+func TestDrift_OwnChangesAreIgnored(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.Set(web(a, 1))
 		d.sync()
 		d.checks.set(a, spec.Unhealthy)
-		time.Sleep(drift.DefaultResyncInterval) // a verdict that nobody told of
+		time.Sleep(drift.DefaultResyncInterval) // a health change without a Trigger
 		d.Set(with(web(a, 7), func(v *spec.VirtualServer) { v.Scheduler = "rr" }))
 		d.sync()
 		d.table.Refuse(func(ipvs.Op) error { return syscall.EINVAL })
@@ -653,7 +653,7 @@ func TestPolicyReport_DriftStaysWhileOwnChangesAreWritten(t *testing.T) {
 	})
 }
 
-// A change that failed is tried again, also where nothing else is written.
+// A failed change is retried even without other writes.
 func TestPolicyReport_FailedWriteIsRepeated(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1))
@@ -688,7 +688,7 @@ func TestKernelThatFails_IsLoggedOnceAndTriedAgain(t *testing.T) {
 			t.Errorf("check says %v, want one error that names the module", errs)
 		}
 
-		d.table.FailWith(nil) // somebody loads the module
+		d.table.FailWith(nil) // an operator loads the module
 		time.Sleep(drift.DefaultResyncInterval)
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1")
 		_, status, _ = d.Status(t.Context())
@@ -702,7 +702,7 @@ func TestKernelThatFails_IsLoggedOnceAndTriedAgain(t *testing.T) {
 }
 
 // A director that only runs VRRP needs no IPVS.
-func TestKernelWithoutIPVS_IsNoErrorWithoutVirtualServers(t *testing.T) {
+func TestKernelWithoutIPVS_IsNotAnErrorWithoutVirtualServers(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.table.FailWith(ipvs.ErrUnavailable)
 		d.Set(spec.Desired{})
@@ -784,7 +784,7 @@ func TestStatus_HasStatesWeightsReasonsAndCounters(t *testing.T) {
 	})
 }
 
-// Many requests at once are served by few passes.
+// Concurrent requests share passes.
 func TestSync_CallsDuringAPassAreServedTogether(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		slow := &slowKernel{Fake: d.table}
@@ -806,7 +806,7 @@ func TestSync_CallsDuringAPassAreServedTogether(t *testing.T) {
 	})
 }
 
-// slowKernel takes its time to read.
+// slowKernel delays reads.
 type slowKernel struct {
 	*ipvs.Fake
 	reads int
@@ -818,7 +818,7 @@ func (s *slowKernel) Read(ctx context.Context, expected ...ipvs.ServiceKey) (ipv
 	return s.Fake.Read(ctx, expected...)
 }
 
-func TestSync_EndsWithItsContextWhileAnotherPassGoesOn(t *testing.T) {
+func TestSync_CanBeCanceledDuringAnotherPass(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.passing <- struct{}{}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -875,7 +875,7 @@ func TestSyncServices_ReadsOnlyTheChangedService(t *testing.T) {
 			d.Set(all)
 			d.syncServices("web7")
 		})
-		// Set has it written by itself; what asks for it by name looks once more.
+		// Set triggers the write, and a sync by name reads the service once more.
 		if n := d.table.Reads() - before; n > 4 {
 			t.Errorf("%d services were read, want one, before and after", n)
 		}
@@ -932,8 +932,8 @@ func TestSyncServices_ComparesTheWholeTableAfterAFailure(t *testing.T) {
 	})
 }
 
-// A service that somebody else made is taken over with what it holds, also when nothing else is read.
-func TestSyncServices_AdoptsAServiceThatIsThere(t *testing.T) {
+// An externally created service is adopted with its servers, even in a partial pass.
+func TestSyncServices_AdoptsAnExistingService(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
 		d.Set(spec.Desired{})
 		d.sync()
@@ -943,7 +943,7 @@ func TestSyncServices_AdoptsAServiceThatIsThere(t *testing.T) {
 			}}
 		})
 		d.writes(0, func() {
-			d.Set(web(a, 3)) // no verdict yet: what is there counts
+			d.Set(web(a, 3)) // no result yet, so the table decides
 			d.syncServices("web")
 		})
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3")

@@ -12,8 +12,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Check reports why this machine cannot have the service: its kernel has no IPVS, or lacks the scheduler or persistence
-// engine. It loads no module to find out.
+// Check reports why this host cannot support the service: its kernel has no IPVS, or lacks the scheduler or persistence
+// engine. It loads no module.
 func (b *Balancer) Check(ctx context.Context, v spec.VirtualServer) spec.FieldErrors {
 	if _, err := b.kernel.Info(ctx); err != nil {
 		if errors.Is(err, ipvs.ErrUnavailable) {
@@ -40,7 +40,7 @@ func (b *Balancer) Check(ctx context.Context, v spec.VirtualServer) spec.FieldEr
 	return errs
 }
 
-// Schedulers returns the schedulers that a service may ask for and the kernel has; nil where that is not known.
+// Schedulers returns the schedulers that are valid in a spec and available in the kernel, or nil if that is unknown.
 func Schedulers(modules ipvs.Modules) []string {
 	if modules == nil {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-func TestCheck_NamesTheFieldThatTheKernelCannotHave(t *testing.T) {
+func TestCheck_NamesTheUnsupportedField(t *testing.T) {
 	t.Parallel()
 	sip := &spec.Persistence{Engine: spec.EngineSIP}
 	for name, test := range map[string]struct {

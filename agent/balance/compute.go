@@ -14,11 +14,11 @@ import (
 //
 //   - A healthy server has its weight, or the part of it that its slow start has reached.
 //   - A server that is not checked yet is absent.
-//   - The service's FailureAction says what becomes of an unhealthy server.
+//   - The service's FailureAction determines what happens to an unhealthy server.
 //   - A server in maintenance or removal is quiesced.
 //   - A backup server counts as unhealthy until the primary servers are below quorum.
 //   - A server that fails open counts as healthy.
-//   - A service without its quorum sends new connections to its sorry server alone, if it has one.
+//   - A service without its quorum sends new connections only to its sorry server, if it has one.
 //
 // The desired state is valid, and each of its real servers belongs to one of its services.
 func Compute(desired spec.Desired, s states) ipvs.Table {
@@ -60,15 +60,15 @@ func addServers(
 		state := known[address]
 		health := state.tableHealth()
 		if state.health == spec.Unhealthy && v.KeepsPlaces() {
-			health = spec.Unhealthy // it has its place from the beginning
+			health = spec.Unhealthy // it gets its hash slots from the start
 		}
 		if pool.forces(server, state) {
 			health = spec.Healthy
 		}
 		_, drained := drains[address]
-		finishes := (drained || server.Weight == 0) && !v.Fences(server) // on request, whatever takes its place
+		finishes := (drained || server.Weight == 0) && !v.Fences(server) // requested explicitly, regardless of any fallback
 		if health == spec.Healthy && !finishes && pool.excludes(&v, server) {
-			health = spec.Unhealthy // its connections end as those of an unhealthy server
+			health = spec.Unhealthy // treat its connections like those of an unhealthy server
 		}
 		destination := destination(&v, server)
 		switch {
@@ -80,7 +80,7 @@ func addServers(
 			}
 			keepPlace(service, address, destination)
 			destination.Weight = 0
-		case drained, destination.Weight == 0: // check scripts may give weight 0 where a request for it is refused
+		case drained, destination.Weight == 0: // a check script can set weight 0 where validation would reject it
 			quiesce(table, v, address, destination)
 			continue
 		default:
@@ -92,9 +92,9 @@ func addServers(
 	}
 }
 
-// quiesce puts a server with weight 0 into its service: it gets no new connections and may finish its own. sh and mh
-// would go on sending it clients, so the service gets their fallback flag meanwhile. dh has none, so that the service
-// does without the server.
+// quiesce puts a server with weight 0 into its service: it gets no new connections and may finish existing ones. sh and mh
+// would keep sending it clients, so the service gets their fallback flag meanwhile. dh has no such flag, so the server is
+// omitted instead.
 func quiesce(table ipvs.Table, v spec.VirtualServer, address netip.AddrPort, d ipvs.Destination) {
 	if !v.CanDrain() {
 		return
@@ -107,8 +107,8 @@ func quiesce(table ipvs.Table, v spec.VirtualServer, address netip.AddrPort, d i
 	table[serviceKey(v)] = service
 }
 
-// placement returns how the servers of a service have their places, nil where it does not matter: mh hashes clients to
-// them, and directors with equal tables send a client to the same server.
+// placement returns the hash slot placement of an mh service, or nil for other schedulers. It makes directors with equal
+// tables send a client to the same server.
 func placement(v spec.VirtualServer) *ipvs.Placement {
 	if v.Scheduler != "mh" {
 		return nil
@@ -116,33 +116,33 @@ func placement(v spec.VirtualServer) *ipvs.Placement {
 	return &ipvs.Placement{Reorder: true, Weights: map[netip.AddrPort]uint32{}}
 }
 
-// keepPlace notes the weight by which a server has its place that is about to get weight 0.
+// keepPlace records the weight that determines a server's hash slots, before the server gets weight 0.
 func keepPlace(service ipvs.Service, address netip.AddrPort, d ipvs.Destination) {
 	if service.Placement != nil {
 		service.Placement.Weights[address] = d.Weight
 	}
 }
 
-// adopt adds to what is wanted the real servers of services that somebody else set up, and that virtual servers take
-// over. Terraform asks for the real servers after their service, and one by one. Until then those that are there stay,
-// so that nobody is cut off from a server that is wanted in a moment. When the drain timeout of the service is over,
-// the next comparison removes what nobody has asked for. A restart ends that time early: then the service is ours.
+// adopt keeps the existing real servers of an externally created service that a virtual server takes over. Terraform
+// creates real servers one by one after their service, so removing them would disconnect clients from servers that are
+// about to be configured. After the service's drain timeout, the next comparison removes those that are still unconfigured.
+// A restart cuts this period short, because the agent then owns the service.
 func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) {
 	for name, v := range desired.VirtualServers {
 		key := serviceKey(v)
 		if _, wanted := seen.desired[key]; !wanted {
 			continue // it is on standby
 		}
-		service, there := seen.table[key]
+		service, inTable := seen.table[key]
 		until, adopted := b.adopted[key]
-		if there && !adopted && !b.ownership.has(key) {
+		if inTable && !adopted && !b.ownership.has(key) {
 			until, adopted = now.Add(v.DrainTimeout.Std()), true
 			b.adopted[key] = until
 		}
 		if !adopted {
 			continue
 		}
-		if !there || !now.Before(until) {
+		if !inTable || !now.Before(until) {
 			delete(b.adopted, key)
 			continue
 		}
@@ -155,13 +155,13 @@ func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) 
 	}
 }
 
-// forgetAdopted forgets services that are no longer ours. If somebody sets one up again, it is adopted again.
+// forgetAdopted forgets services that are no longer ours. If one is recreated externally, it is adopted again.
 func (b *Balancer) forgetAdopted() {
 	maps.DeleteFunc(b.adopted, func(key ipvs.ServiceKey, _ time.Time) bool { return !b.ownership.has(key) })
 }
 
-// keepUndecided adds to what is wanted of a service the destinations that are there and that nobody has decided about.
-// While there are such, a sorry server stays in or out as it is: nobody knows yet whether it is needed.
+// keepUndecided copies the existing destinations for which decided is false into the desired service. While there are any,
+// the sorry server is neither added nor removed, because it is not yet known whether it is needed.
 func keepUndecided(desired, actual ipvs.Service, sorry *spec.SorryServer, decided func(netip.AddrPort) bool) {
 	before := len(desired.Destinations)
 	for address, destination := range actual.Destinations {
@@ -172,12 +172,12 @@ func keepUndecided(desired, actual ipvs.Service, sorry *spec.SorryServer, decide
 	if sorry == nil || len(desired.Destinations) == before {
 		return
 	}
-	if _, there := actual.Destinations[sorry.AddrPort()]; !there {
+	if _, inTable := actual.Destinations[sorry.AddrPort()]; !inTable {
 		delete(desired.Destinations, sorry.AddrPort())
 	}
 }
 
-// From here on the specification is translated into the kernel's terms. It is valid: see spec.Validate.
+// The functions below convert a valid spec (see spec.Validate) to the kernel's types.
 
 // serviceKey returns the kernel's key of a service.
 func serviceKey(v spec.VirtualServer) ipvs.ServiceKey {
@@ -201,7 +201,7 @@ func protocol(p spec.Protocol) ipvs.Protocol {
 	return ipvs.TCP
 }
 
-// options returns all of a service but its key and its destinations.
+// options returns the attributes of a service other than its key and its destinations.
 func options(v spec.VirtualServer) ipvs.Options {
 	o := ipvs.Options{Scheduler: v.Scheduler, Flags: schedulerFlags(v)}
 	if v.OnePacket {

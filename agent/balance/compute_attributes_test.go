@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// What is desired and what an operator would type for it.
+// Each case has a desired state and the equivalent ipvsadm commands.
 func TestCompute_TranslatesEveryAttribute(t *testing.T) {
 	t.Parallel()
 	type change func(*spec.VirtualServer, *spec.RealServer)

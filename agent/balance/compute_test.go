@@ -54,7 +54,7 @@ func TestCompute_FollowsServiceAndHealth(t *testing.T) {
 			t.Parallel()
 			var state states
 			for key := range test.desired.RealServers.All() {
-				// One that was up before, so that it is in the table to be down in it.
+				// The server was healthy before, so it has joined the table.
 				state.servers = map[string]map[netip.AddrPort]serverState{key.VirtualServer: {key.Address: {health: test.verdict, joined: test.verdict != spec.HealthUnknown}}}
 			}
 			got := Compute(test.desired, state)
@@ -65,7 +65,7 @@ func TestCompute_FollowsServiceAndHealth(t *testing.T) {
 	}
 }
 
-func TestKeepForeign_WithoutForeignChangesIsWhatIsWanted(t *testing.T) {
+func TestKeepForeign_WithoutForeignChangesIsTheDesiredTable(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(2000) {
 		r := rand.New(rand.NewPCG(seed, 2))
@@ -76,7 +76,7 @@ func TestKeepForeign_WithoutForeignChangesIsWhatIsWanted(t *testing.T) {
 	}
 }
 
-// Whatever others did to our services stays, as long as we want nothing new.
+// External changes are kept while the desired state is unchanged.
 func TestKeepForeign_LeavesEverythingWhileWeChangeNothing(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(2000) {
@@ -93,7 +93,7 @@ func TestKeepForeign_LeavesEverythingWhileWeChangeNothing(t *testing.T) {
 	}
 }
 
-func TestKeepForeign_KeepsForeignChangesBesideOurs(t *testing.T) {
+func TestKeepForeign_KeepsForeignChangesAlongsideOurs(t *testing.T) {
 	t.Parallel()
 	base := table("192.0.2.100:80 wrr", "192.0.2.21:80 1", "192.0.2.22:80 1", "192.0.2.23:80 1")
 	actual := table("192.0.2.100:80 lc", "192.0.2.21:80 9", "192.0.2.22:80 9", "192.0.2.99:80 1")
@@ -133,7 +133,7 @@ func TestDifferences_NameServiceServerAndField(t *testing.T) {
 	changed.Persistence = ipvs.Persistence{Timeout: 300, PrefixLength: 24, Engine: "sip"}
 	changed.Destinations[netip.MustParseAddrPort(b)] = ipvs.Destination{Forwarding: ipvs.NAT, Weight: 1, UpperThreshold: 9, LowerThreshold: 3}
 	actual[key] = changed
-	actual[tcp("192.0.2.200:80")] = ipvs.Service{} // somebody else's
+	actual[tcp("192.0.2.200:80")] = ipvs.Service{} // a foreign service
 
 	service := func(field, actual, want string) spec.Drift {
 		return spec.Drift{Kind: spec.KindVirtualServer, Name: "web", Field: field, Actual: actual, Want: want}
@@ -160,8 +160,8 @@ func TestDifferences_NameServiceServerAndField(t *testing.T) {
 	}
 }
 
-// What Diff would write and what differences names is there or not there together.
-func TestDifferences_AreThereWheneverSomethingIsToBeWritten(t *testing.T) {
+// differences reports drift exactly when Diff returns operations.
+func TestDifferences_AgreeWithDiff(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(2000) {
 		r := rand.New(rand.NewPCG(seed, 4))

@@ -36,7 +36,7 @@ type healthy struct{}
 
 func (healthy) Server(spec.ServerKey) (spec.Health, string) { return spec.Healthy, "" }
 
-// settled is a balancer whose table is what is desired.
+// settled is a balancer whose table matches the desired state.
 func settled(t testing.TB, k Kernel, d spec.Desired) *Balancer {
 	t.Helper()
 	b := New(Config{Kernel: k, Checks: healthy{}, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
@@ -62,7 +62,7 @@ func weigh(t testing.TB, b *Balancer, d spec.Desired, weight int) spec.Desired {
 }
 
 func TestCost_OneWeightReadsAndWritesItsServiceOnly(t *testing.T) {
-	// Not parallel: AllocsPerRun looks at the whole process.
+	// Not parallel: AllocsPerRun measures the whole process.
 	cost := func(services int) float64 {
 		d := checkedCrowd(services)
 		b, weight := settled(t, ipvs.NewFake(), d), 1
@@ -71,7 +71,7 @@ func TestCost_OneWeightReadsAndWritesItsServiceOnly(t *testing.T) {
 			d = weigh(t, b, d, weight)
 		})
 	}
-	// The list of services is copied, in a few pieces more when there are more of them.
+	// Copying a longer list of services takes a few more allocations.
 	if few, many := cost(10), cost(1000); many > few+50 {
 		t.Errorf("%.0f allocations among 1,000 services, %.0f among 10", many, few)
 	}
@@ -105,7 +105,7 @@ func TestCost_HealthOfOneServerReadsItsServiceOnly(t *testing.T) {
 	})
 }
 
-// running has a balancer run until what it returns is called.
+// running runs a balancer until the returned function is called.
 func running(t *testing.T, b *Balancer) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -118,7 +118,7 @@ func running(t *testing.T, b *Balancer) (stop func()) {
 	}
 }
 
-// slow is a table on which everything takes its time.
+// slow is a table with delayed operations.
 type slow struct {
 	*ipvs.Fake
 	passes atomic.Int64
@@ -142,7 +142,7 @@ func TestTrigger_ManyInARowAreServedTogether(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 		}
 		time.Sleep(maxPause)
-		// Ten seconds, in which a pass and its rest take 400 ms.
+		// Ten seconds, in which a pass and its pause take 400 ms.
 		if n := table.passes.Load() - before; n < 20 || n > 30 {
 			t.Errorf("%d passes, want about 25", n)
 		}
@@ -153,7 +153,7 @@ func TestTrigger_ManyInARowAreServedTogether(t *testing.T) {
 	})
 }
 
-func TestTrigger_FirstOneAfterAPauseIsServedAtOnce(t *testing.T) {
+func TestTrigger_FirstOneAfterAPauseIsServedImmediately(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		table := &slow{Fake: ipvs.NewFake()}
@@ -197,11 +197,11 @@ func TestTrigger_FirstServersOfAServiceDoNotWait(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 		}
 		time.Sleep(200 * time.Millisecond) // two passes
-		there, _, err := table.Read(t.Context())
+		actual, _, err := table.Read(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		for key, service := range there {
+		for key, service := range actual {
 			if len(service.Destinations) == 0 {
 				t.Errorf("%s has no server", key)
 			}

@@ -11,29 +11,29 @@ import (
 
 // Drains is the record, on disk, of the real servers that are being removed.
 type Drains interface {
-	// End removes the drains of servers that are gone. A drain that began anew since is another one, and stays.
+	// End removes the drains of servers that are gone. It keeps a drain that has been restarted since.
 	End(map[spec.ServerKey]spec.Drain) error
 }
 
 const (
 	// drainPoll is how often the connections of a draining server are counted.
 	drainPoll = time.Second
-	// drainLinger is how long a server is quiesced at least that has inactive connections alone: their last packets may
-	// be under way.
+	// drainLinger is the minimum time that a server with only inactive connections stays quiesced. Their last packets may
+	// still be in flight.
 	drainLinger = time.Second
 )
 
-// drainState is what is remembered of a real server that is being removed.
+// drainState tracks a real server that is being removed.
 type drainState struct {
-	since    time.Time // which drain it is
+	since    time.Time // identifies the drain
 	deadline time.Time // by the clock of this process
 	quiesced time.Time // when it was first seen at weight 0; zero before
 	ended    bool
 }
 
-// nextDrains returns how the removals are after one more look at the kernel's table. A drain ends with the last
-// connection or at its deadline. It ends at once for a server that is not in the table, after a reboot for example, and
-// for one that weight 0 would not keep clients away from. It also ends when such clients would go to a server that has failed.
+// nextDrains advances the drains with a new reading of the kernel's table. A drain completes when its last connection
+// closes, or at its deadline. It completes immediately if the server is not in the table, as after a reboot, or if weight 0
+// would not keep clients away from it. It also completes when such clients would go to a server that has failed.
 func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spec.Health, r reading) spec.Servers[drainState] {
 	next := spec.Servers[drainState]{}
 	for key, d := range desired.Drains.All() {
@@ -45,11 +45,11 @@ func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spe
 			drain = drainState{since: d.Since, deadline: deadline(d, r.at)}
 		}
 		v, served := desired.VirtualServers[key.VirtualServer]
-		destination, there := r.table[serviceKey(v)].Destinations[key.Address]
-		if there && destination.Weight == 0 && drain.quiesced.IsZero() {
+		destination, inTable := r.table[serviceKey(v)].Destinations[key.Address]
+		if inTable && destination.Weight == 0 && drain.quiesced.IsZero() {
 			drain.quiesced = r.at
 		}
-		if !served || !there || !v.CanDrain() || !r.at.Before(drain.deadline) || v.KeepsClientsOn(*d.Server) && health(key) == spec.Unhealthy {
+		if !served || !inTable || !v.CanDrain() || !r.at.Before(drain.deadline) || v.KeepsClientsOn(*d.Server) && health(key) == spec.Unhealthy {
 			drain.ended = true
 		} else if !drain.quiesced.IsZero() {
 			connections := r.stats[serviceKey(v)].Destinations[key.Address].Connections
@@ -61,14 +61,14 @@ func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spe
 	return next
 }
 
-// deadline returns when a drain is over at the latest, by the monotonic clock of this process. The record is of wall
-// time. That may have jumped back since an earlier process wrote it, and a drain must not take longer for it.
+// deadline converts a drain's deadline to this process's monotonic clock. The stored deadline is wall time, and a backward
+// clock step must not extend the drain.
 func deadline(d spec.Drain, now time.Time) time.Time {
 	return now.Add(min(d.Deadline().Sub(now), d.Timeout.Std()))
 }
 
-// connectionsLeft returns how many connections a drain waits for. The kernel counts all connections over UDP as
-// inactive, and does not say which protocols a firewall mark stands for.
+// connectionsLeft returns how many connections a drain waits for. The kernel counts all connections over UDP as inactive,
+// and does not report which protocols a firewall mark covers.
 func connectionsLeft(v spec.VirtualServer, c ipvs.Connections) uint64 {
 	left := uint64(c.Active)
 	if v.Protocol == spec.UDP || v.FirewallMark != 0 {
@@ -77,7 +77,7 @@ func connectionsLeft(v spec.VirtualServer, c ipvs.Connections) uint64 {
 	return left
 }
 
-// drainingServices returns the services of which real servers are being removed.
+// drainingServices returns the services with real servers that are being removed.
 func drainingServices(desired spec.Desired) []ipvs.ServiceKey {
 	var services []ipvs.ServiceKey
 	for name := range desired.Drains {
@@ -89,7 +89,7 @@ func drainingServices(desired spec.Desired) []ipvs.ServiceKey {
 	return services
 }
 
-// draining returns the virtual servers of which real servers are being removed, or were in the last pass.
+// draining returns the virtual servers with real servers that are being removed, or were in the last pass.
 func (b *Balancer) draining(desired spec.Desired) scope {
 	names := slices.Collect(maps.Keys(b.observed.states.drains))
 	for name := range desired.Drains {
@@ -100,7 +100,7 @@ func (b *Balancer) draining(desired spec.Desired) scope {
 	return named(names...)
 }
 
-// drainEnded reports whether a removal has nothing to wait for any more, by what was just read back.
+// drainEnded reports whether the table that was just read back completes a drain.
 func (b *Balancer) drainEnded(desired spec.Desired) bool {
 	before := b.observed.states
 	if len(before.drains) == 0 {
@@ -115,13 +115,12 @@ func (b *Balancer) drainEnded(desired spec.Desired) bool {
 	return false
 }
 
-// endDrains removes the drains that have ended, and whose server is gone from the table, from the record and from what
-// is desired.
+// endDrains removes completed drains whose server has left the table, both from disk and from the desired state.
 func (b *Balancer) endDrains(desired spec.Desired, table ipvs.Table) error {
 	ended := map[spec.ServerKey]spec.Drain{}
 	for key, drain := range b.observed.states.drains.All() {
 		v := desired.VirtualServers[key.VirtualServer]
-		if _, there := table[serviceKey(v)].Destinations[key.Address]; drain.ended && !there {
+		if _, inTable := table[serviceKey(v)].Destinations[key.Address]; drain.ended && !inTable {
 			ended[key], _ = desired.Drains.Get(key)
 		}
 	}
@@ -144,8 +143,8 @@ func (b *Balancer) endDrains(desired spec.Desired, table ipvs.Table) error {
 	return nil
 }
 
-// nextStep returns when a drain, a slow start or a former endpoint needs a pass; zero for nothing. After a failure it is
-// not sooner than drainPoll: a drain that is over may be what cannot be written.
+// nextStep returns when a drain, a slow start or a former endpoint needs a pass, or zero if none does. After a failure it
+// is not sooner than drainPoll, because the failing write may be that of a completed drain.
 func (b *Balancer) nextStep(now time.Time, failed bool) time.Time {
 	wait, waits := drainPoll, len(b.observed.states.slowStarts) > 0
 	if waits {

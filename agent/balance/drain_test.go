@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	service  = "-A -t 192.0.2.100:80 -s wrr"
-	first1   = "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1"
-	second0  = "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 0"
-	second1  = "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1"
-	patience = spec.Duration(30 * time.Second)
+	service          = "-A -t 192.0.2.100:80 -s wrr"
+	first1           = "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1"
+	second0          = "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 0"
+	second1          = "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1"
+	testDrainTimeout = spec.Duration(30 * time.Second)
 )
 
 // End makes the director its own Drains.
@@ -52,7 +52,7 @@ func (d *director) connectTo(service ipvs.ServiceKey, c ipvs.Connections) {
 	d.table.SetConnections(ipvs.DestinationKey{Service: service, Address: netip.MustParseAddrPort(b)}, c)
 }
 
-// removing returns the state after the removal of server b was asked for.
+// removing returns the state after the removal of server b was requested.
 func removing(t *testing.T, d spec.Desired, timeout spec.Duration) spec.Desired {
 	t.Helper()
 	after, err := d.With(d.RemoveServer(server(b), timeout, time.Now())...)
@@ -74,7 +74,7 @@ func TestRemoval_WaitsForTheLastConnection(t *testing.T) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 2, Inactive: 5})
-		d.Set(removing(t, plain(a, 1, b, 1), patience))
+		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
 		d.sync()
 		d.wants(service, first1, second0)
 		status, _, _ := d.Status(t.Context())
@@ -97,14 +97,14 @@ func TestRemoval_WaitsForTheLastConnection(t *testing.T) {
 	})
 }
 
-// A request does the work itself, so what it begins has to be handed to the one who goes on with it.
-func TestRemoval_BegunByARequestEndsWithTheLastConnection(t *testing.T) {
+// A request runs its own pass, so Run has to continue the drain that it starts.
+func TestRemoval_StartedByARequestCompletesWithTheLastConnection(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		time.Sleep(time.Millisecond) // Run has nothing left to do
 		d.connect(ipvs.Connections{Active: 2})
-		d.SetDesired(removing(t, plain(a, 1, b, 1), patience), "web")
+		d.SetDesired(removing(t, plain(a, 1, b, 1), testDrainTimeout), "web")
 		if err := d.SyncServices(t.Context(), "web"); err != nil {
 			t.Fatal(err)
 		}
@@ -115,16 +115,16 @@ func TestRemoval_BegunByARequestEndsWithTheLastConnection(t *testing.T) {
 	})
 }
 
-func TestRemoval_WithoutConnectionsIsDoneBeforeTheAnswer(t *testing.T) {
+func TestRemoval_WithoutConnectionsCompletesSynchronously(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		var seen []string
 		d.table.Refuse(func(op ipvs.Op) error { seen = append(seen, op.String()); return nil })
-		d.Set(removing(t, plain(a, 1, b, 1), patience))
+		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
 		d.sync()
 		d.wantsEnded(b)
-		// Weight 0 first, and then a look: somebody may have come meanwhile.
+		// Set weight 0 before counting connections, because a client may have just connected.
 		want := []string{"ipvsadm -e -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 0", "ipvsadm -d -t 192.0.2.100:80 -r 192.0.2.22:80"}
 		if diff := cmp.Diff(want, seen); diff != "" {
 			t.Errorf("operations (-want +got):\n%s", diff)
@@ -132,12 +132,12 @@ func TestRemoval_WithoutConnectionsIsDoneBeforeTheAnswer(t *testing.T) {
 	})
 }
 
-func TestRemoval_EndsAtItsDeadline(t *testing.T) {
+func TestRemoval_CompletesAtItsDeadline(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		d.Set(removing(t, plain(a, 1, b, 1), patience))
+		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
 		time.Sleep(29900 * time.Millisecond)
 		d.wants(service, first1, second0)
 		time.Sleep(200 * time.Millisecond)
@@ -146,13 +146,13 @@ func TestRemoval_EndsAtItsDeadline(t *testing.T) {
 	})
 }
 
-// The last packets of a connection may be under way when the kernel no longer counts it as active.
-func TestRemoval_LeavesAMomentToTheLastPackets(t *testing.T) {
+// The last packets of a connection may be in flight when the kernel no longer counts it as active.
+func TestRemoval_LingersForTheLastPackets(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		d.connect(ipvs.Connections{Inactive: 1})
-		d.Set(removing(t, plain(a, 1, b, 1), patience))
+		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
 		d.sync()
 		d.wants(service, first1, second0)
 		time.Sleep(2 * drainLinger)
@@ -167,7 +167,7 @@ func TestRemoval_OverUDPWaitsForInactiveConnectionsToo(t *testing.T) {
 		d.sync()
 		key := ipvs.AddressKey(ipvs.UDP, netip.MustParseAddrPort("192.0.2.100:80"))
 		d.connectTo(key, ipvs.Connections{Inactive: 3})
-		d.Set(removing(t, udp, patience))
+		d.Set(removing(t, udp, testDrainTimeout))
 		time.Sleep(10 * time.Second)
 		d.wantsEnded()
 		d.connectTo(key, ipvs.Connections{})
@@ -182,7 +182,7 @@ func TestRemoval_IsImmediateWhereWeight0DoesNotKeepClientsAway(t *testing.T) {
 		d.Set(hashed)
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		d.writes(1, func() { d.Set(removing(t, hashed, patience)) })
+		d.writes(1, func() { d.Set(removing(t, hashed, testDrainTimeout)) })
 		d.wantsEnded(b)
 		d.Set(inMaintenance(hashed))
 		d.wants("-A -t 192.0.2.100:80 -s dh", first1)
@@ -201,7 +201,7 @@ func TestRemoval_HashingSchedulerFallsBackMeanwhile(t *testing.T) {
 			d.wants(lent, first1, second0)
 			d.Set(hashed)
 			d.wants(strict, first1, second1)
-			d.Set(removing(t, hashed, patience))
+			d.Set(removing(t, hashed, testDrainTimeout))
 			d.wants(lent, first1, second0)
 			d.connect(ipvs.Connections{})
 			time.Sleep(drainPoll + drainLinger)
@@ -212,17 +212,17 @@ func TestRemoval_HashingSchedulerFallsBackMeanwhile(t *testing.T) {
 	})
 }
 
-func TestRemoval_ServerThatComesBackTakesConnectionsAtOnce(t *testing.T) {
+func TestRemoval_ServerThatComesBackTakesConnectionsImmediately(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
 		d.Set(web(a, 1, b, 1))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		d.Set(removing(t, web(a, 1, b, 1), patience))
+		d.Set(removing(t, web(a, 1, b, 1), testDrainTimeout))
 		time.Sleep(5 * time.Second)
 		d.wants(service, first1, second0)
-		d.checks.set(b, spec.HealthUnknown) // nobody has checked it meanwhile
+		d.checks.set(b, spec.HealthUnknown) // not checked since
 		d.Set(web(a, 1, b, 1))
 		d.wants(service, first1, second1)
 		time.Sleep(time.Minute)
@@ -237,7 +237,7 @@ func TestRemoval_ServerThatComesBackLaterIsCheckedFirst(t *testing.T) {
 		d.checks.set(b, spec.Healthy)
 		d.Set(web(a, 1, b, 1))
 		d.sync()
-		d.Set(removing(t, web(a, 1, b, 1), patience))
+		d.Set(removing(t, web(a, 1, b, 1), testDrainTimeout))
 		d.wants(service, first1)
 		d.checks.set(b, spec.HealthUnknown)
 		d.Set(web(a, 1, b, 1))
@@ -245,7 +245,7 @@ func TestRemoval_ServerThatComesBackLaterIsCheckedFirst(t *testing.T) {
 	})
 }
 
-// What a check says of a server that leaves changes nothing any more.
+// Check results do not affect a server that is being removed.
 func TestRemoval_IsNotChangedByHealthChecks(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		removed := with(web(a, 1, b, 1), func(v *spec.VirtualServer) { v.OnFailure = spec.Remove })
@@ -254,7 +254,7 @@ func TestRemoval_IsNotChangedByHealthChecks(t *testing.T) {
 		d.Set(removed)
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		d.Set(removing(t, removed, patience))
+		d.Set(removing(t, removed, testDrainTimeout))
 		d.sync()
 		d.writes(0, func() {
 			d.checks.set(b, spec.Unhealthy)
@@ -272,7 +272,7 @@ func TestRemoval_KeepsItsDeadlineThroughARestart(t *testing.T) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		leaving := removing(t, plain(a, 1, b, 1), patience)
+		leaving := removing(t, plain(a, 1, b, 1), testDrainTimeout)
 		d.Set(leaving)
 		d.sync()
 		time.Sleep(20 * time.Second)
@@ -287,13 +287,13 @@ func TestRemoval_KeepsItsDeadlineThroughARestart(t *testing.T) {
 }
 
 // on_stop = "release" takes the service away, and with it what a drain waits for. Maintenance is the operator's.
-func TestServerPutAgain_EndsItsRemovalButNotItsMaintenance(t *testing.T) {
+func TestServerPutAgain_CancelsItsRemovalButNotItsMaintenance(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		both := plain(a, 1, b, 1)
 		d.Set(both)
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		for what, desired := range map[string]spec.Desired{"a drain": removing(t, both, patience), "maintenance": inMaintenance(both)} {
+		for what, desired := range map[string]spec.Desired{"a drain": removing(t, both, testDrainTimeout), "maintenance": inMaintenance(both)} {
 			d.Set(desired)
 			d.sync()
 			d.wants(service, first1, second0)
@@ -323,7 +323,7 @@ func TestRemoval_IsNotLongerAfterTheClockJumpedBack(t *testing.T) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		leaving := removing(t, plain(a, 1, b, 1), patience)
+		leaving := removing(t, plain(a, 1, b, 1), testDrainTimeout)
 		drain, _ := leaving.Drains.Get(server(b))
 		drain.Since = drain.Since.Add(time.Hour)
 		leaving.Drains.Put(server(b), drain)
@@ -349,18 +349,18 @@ func TestDeadline_IsMonotonic(t *testing.T) {
 
 func TestRemoval_IsImmediateForAServerThatIsNotInTheTable(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(removing(t, plain(a, 1, b, 1), patience))
+		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
 		d.wants(service, first1)
 		d.wantsEnded(b)
 	})
 }
 
-func TestRemoval_EndsWithItsService(t *testing.T) {
+func TestRemoval_CompletesWithItsService(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		leaving := removing(t, plain(a, 1, b, 1), patience)
+		leaving := removing(t, plain(a, 1, b, 1), testDrainTimeout)
 		d.Set(leaving)
 		d.sync()
 		gone := leaving.Clone()
@@ -372,21 +372,21 @@ func TestRemoval_EndsWithItsService(t *testing.T) {
 	})
 }
 
-func TestRemoval_GoesOnUnderThePolicyReport(t *testing.T) {
+func TestRemoval_ContinuesUnderThePolicyReport(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		d.Set(removing(t, plain(a, 1, b, 1), patience))
+		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
 		d.wants(service, first1, second0)
-		d.operator("192.0.2.100:80", b, 5) // it is left, and found out
+		d.operator("192.0.2.100:80", b, 5) // it remains, and is reported
 		time.Sleep(31 * time.Second)
 		d.wants(service, first1)
 		d.wantsEnded(b)
 	})
 }
 
-func TestRemoval_EndsOnlyWhenTheServerIsGoneFromTheTable(t *testing.T) {
+func TestRemoval_CompletesOnlyWhenTheServerIsGoneFromTheTable(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
@@ -396,7 +396,7 @@ func TestRemoval_EndsOnlyWhenTheServerIsGoneFromTheTable(t *testing.T) {
 			}
 			return nil
 		})
-		d.Set(removing(t, plain(a, 1, b, 1), patience))
+		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
 		if err := d.Sync(t.Context()); !errors.Is(err, syscall.ENOMEM) {
 			t.Errorf("error is %v, want %v", err, syscall.ENOMEM)
 		}
@@ -445,8 +445,8 @@ func TestRemoval_SeveralEndIndependently(t *testing.T) {
 		d.Set(want)
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		want = removing(t, want, patience)
-		want, err := want.With(want.RemoveServer(server(a), patience, time.Now())...)
+		want = removing(t, want, testDrainTimeout)
+		want, err := want.With(want.RemoveServer(server(a), testDrainTimeout, time.Now())...)
 		if err != nil {
 			t.Fatal(err)
 		}

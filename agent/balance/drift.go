@@ -12,16 +12,16 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// fieldPresent is the field of drift in which a whole service or server is missing, or there although it is not wanted.
+// fieldPresent is the drift field for a whole service or server that is missing or unexpected.
 const fieldPresent = "present"
 
-// differences names, field by field and in order, where the actual table is not as wanted. Services that are not wanted
-// are left out: they are not ours. Names are those of the virtual servers. A service without one is named by its key.
+// differences lists, field by field and in order, how the actual table differs from the desired one. It ignores foreign
+// services. names maps services to virtual servers; a service without a name is identified by its key.
 func differences(actual, desired ipvs.Table, names map[ipvs.ServiceKey]string) []spec.Drift {
 	found := []spec.Drift{}
 	var differ []ipvs.ServiceKey
 	for key, ours := range desired {
-		if is, there := actual[key]; !there || !is.Equal(ours) {
+		if is, exists := actual[key]; !exists || !is.Equal(ours) {
 			differ = append(differ, key)
 		}
 	}
@@ -31,37 +31,37 @@ func differences(actual, desired ipvs.Table, names map[ipvs.ServiceKey]string) [
 		if d.drift.Name == "" {
 			d.drift.Name = key.String()
 		}
-		is, there := actual[key]
+		is, exists := actual[key]
 		ours := desired[key]
-		if !there {
-			d.present(there, true)
+		if !exists {
+			d.present(exists, true)
 			continue
 		}
 		d.options(is.Options, ours.Options)
 		d.drift.Kind = spec.KindRealServer
 		for _, server := range differing(is, ours) {
 			d.drift.Server = server.String()
-			isThere, there := is.Destinations[server]
+			actualServer, exists := is.Destinations[server]
 			our, wanted := ours.Destinations[server]
-			if there != wanted {
-				d.present(there, wanted)
+			if exists != wanted {
+				d.present(exists, wanted)
 				continue
 			}
-			d.destination(isThere, our)
+			d.destination(actualServer, our)
 		}
 	}
 	return found
 }
 
-// differing returns, in order, the addresses of the destinations that two services do not have alike.
+// differing returns, in order, the addresses of the destinations that differ between two services.
 func differing(a, b ipvs.Service) (servers []netip.AddrPort) {
 	for server, d := range a.Destinations {
-		if other, there := b.Destinations[server]; !there || other != d {
+		if other, exists := b.Destinations[server]; !exists || other != d {
 			servers = append(servers, server)
 		}
 	}
 	for server := range b.Destinations {
-		if _, there := a.Destinations[server]; !there {
+		if _, exists := a.Destinations[server]; !exists {
 			servers = append(servers, server)
 		}
 	}
@@ -140,20 +140,20 @@ func tunnelText(d ipvs.Destination) string {
 	return text
 }
 
-// keepForeign returns the table to write under the policy drift.Report. It is a three-way merge: what we want changed
-// since lastApplied is changed, and everything else stays as it actually is. All three tables hold our services only.
+// keepForeign returns the table to write under the policy drift.Report. It is a three-way merge: it applies the desired
+// changes since lastApplied, and keeps the actual value of everything else. All three tables hold our services only.
 func keepForeign(lastApplied, actual, desired ipvs.Table) ipvs.Table {
 	goal := make(ipvs.Table, len(desired))
 	for key, service := range desired {
 		was, known := lastApplied[key]
-		is, there := actual[key]
+		is, exists := actual[key]
 		switch {
 		case !known:
 			goal[key] = service
-		case there:
+		case exists:
 			goal[key] = keepForeignInService(was, is, service)
 		}
-		// Otherwise somebody deleted the service, so there is nothing to change in it.
+		// Otherwise the service was deleted externally, so there is nothing to change in it.
 	}
 	return goal
 }
@@ -171,9 +171,9 @@ func keepForeignInService(lastApplied, actual, desired ipvs.Service) ipvs.Servic
 	for server := range servers {
 		was, known := lastApplied.Destinations[server]
 		destination, wanted := desired.Destinations[server]
-		is, there := actual.Destinations[server]
+		is, exists := actual.Destinations[server]
 		switch unchanged := known == wanted && was == destination; {
-		case unchanged && there:
+		case unchanged && exists:
 			goal.Destinations[server] = is
 		case !unchanged && wanted:
 			goal.Destinations[server] = destination
@@ -182,8 +182,8 @@ func keepForeignInService(lastApplied, actual, desired ipvs.Service) ipvs.Servic
 	return goal
 }
 
-// appliedPart returns what counts as last applied of a service after a write that failed in part: what is wanted where
-// the kernel has it, and otherwise what was applied before.
+// appliedPart returns the last applied state of a service after a partial failure: the desired value where the kernel has
+// it, and otherwise the previous one.
 func appliedPart(before, actual, desired ipvs.Service) ipvs.Service {
 	applied := ipvs.Service{Options: before.Options, Destinations: map[netip.AddrPort]ipvs.Destination{}}
 	if actual.Options == desired.Options {
@@ -193,8 +193,8 @@ func appliedPart(before, actual, desired ipvs.Service) ipvs.Service {
 	maps.Copy(servers, desired.Destinations)
 	for server := range servers {
 		was, known := before.Destinations[server]
-		is, there := actual.Destinations[server]
-		if destination, wanted := desired.Destinations[server]; there == wanted && is == destination {
+		is, exists := actual.Destinations[server]
+		if destination, wanted := desired.Destinations[server]; exists == wanted && is == destination {
 			was, known = destination, wanted
 		}
 		if known {

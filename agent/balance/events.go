@@ -7,17 +7,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// announced is what events have said so far. Each pass tells what is different by then, so a state that changed and
-// changed back between two passes is not told.
+// announced is the state that events have reported so far. Each pass publishes the differences, so a state that changes and
+// reverts between two passes causes no event.
 type announced struct {
-	// services and servers are their states, nil before the first pass: an agent that starts tells no changes.
+	// services and servers hold the reported states. They are nil before the first pass, which publishes no changes.
 	services map[string]spec.VirtualServerState
 	servers  spec.Servers[string]
-	// drains are those that go on, nil before the first pass.
+	// drains holds the drains in progress. It is nil before the first pass.
 	drains spec.Servers[spec.Drain]
 }
 
-// publishStates tells which services and servers in the scope changed their states. Desired is the part of the desired
+// publishStates publishes the state changes of the services and servers in the scope. desired is the part of the desired
 // state that is in the scope.
 func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation) {
 	first := b.announced.services == nil
@@ -51,7 +51,8 @@ func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation
 		}
 		to := spec.ServerUnhealthy
 		from, _ := b.announced.servers.Get(key)
-		// Not what the checks say now: a first result that came since would make a healthy server unhealthy here.
+		// Use the state from this pass. A first check result that arrived since would make a healthy server appear
+		// unhealthy here.
 		state := seen.states.server(key)
 		switch {
 		case state.health == spec.Healthy:
@@ -89,7 +90,7 @@ func fallbackEvents(name string, from, to spec.VirtualServerState) (events []spe
 	return events
 }
 
-// forgetAnnounced forgets the services and servers in the scope that are no longer wanted.
+// forgetAnnounced forgets the services and servers in the scope that are no longer desired.
 func (b *Balancer) forgetAnnounced(s scope, desired spec.Desired) {
 	for name := range within(s, b.announced.services) {
 		if _, wanted := desired.VirtualServers[name]; !wanted {
@@ -105,7 +106,7 @@ func (b *Balancer) forgetAnnounced(s scope, desired spec.Desired) {
 	}
 }
 
-// publishDrains tells which drains in the scope have begun and ended.
+// publishDrains publishes the start and completion of the drains in the scope.
 func (b *Balancer) publishDrains(s scope) {
 	b.mu.Lock()
 	desired := *b.desired
@@ -115,7 +116,7 @@ func (b *Balancer) publishDrains(s scope) {
 		b.announced.drains = spec.Servers[spec.Drain]{}
 	}
 	var events []spec.Event
-	tell := func(t spec.EventType, key spec.ServerKey, d spec.Drain, reason string) {
+	addEvent := func(t spec.EventType, key spec.ServerKey, d spec.Drain, reason string) {
 		events = append(events, spec.Event{
 			Type: t, Kind: spec.KindRealServer, Name: key.VirtualServer, Server: key.Address.String(),
 			Reason: reason, Drain: d.State(),
@@ -124,18 +125,18 @@ func (b *Balancer) publishDrains(s scope) {
 	for name, drains := range within(s, b.announced.drains) {
 		for address, d := range drains {
 			key := spec.ServerKey{VirtualServer: name, Address: address}
-			now, goesOn := desired.Drains.Get(key)
-			if goesOn && now.Since.Equal(d.Since) {
+			now, ongoing := desired.Drains.Get(key)
+			if ongoing && now.Since.Equal(d.Since) {
 				continue
 			}
 			b.announced.drains.Delete(key)
 			reason := "removed"
 			if _, back := desired.RealServers.Get(key); back {
 				reason = "in service again"
-			} else if goesOn {
+			} else if ongoing {
 				reason = "is being removed"
 			}
-			tell(spec.EventDrainEnded, key, d, reason)
+			addEvent(spec.EventDrainEnded, key, d, reason)
 		}
 	}
 	for name, drains := range within(s, desired.Drains) {
@@ -146,7 +147,7 @@ func (b *Balancer) publishDrains(s scope) {
 			}
 			b.announced.drains.Put(key, d)
 			if !first {
-				tell(spec.EventDrainBegun, key, d, "")
+				addEvent(spec.EventDrainBegun, key, d, "")
 			}
 		}
 	}

@@ -47,7 +47,7 @@ func (d *director) happened(after uint64) (string, uint64) {
 	}
 }
 
-func TestEvents_TellStatesOfServersAndTheirService(t *testing.T) {
+func TestEvents_ReportStatesOfServersAndTheirService(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		var after uint64
 		for _, step := range []struct {
@@ -78,7 +78,7 @@ func TestEvents_TellStatesOfServersAndTheirService(t *testing.T) {
 	})
 }
 
-func TestEvents_FirstResultDuringAPassIsNotToldAsUnhealthy(t *testing.T) {
+func TestEvents_FirstResultDuringAPassIsNotReportedAsUnhealthy(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(spec.Desired{})
 		d.sync()
@@ -86,14 +86,14 @@ func TestEvents_FirstResultDuringAPassIsNotToldAsUnhealthy(t *testing.T) {
 		d.Set(web(a, 1))
 		_, after := d.happened(0)
 		d.Trigger("web")
-		told, _ := d.happened(0)
-		if want := "state_changed real server web 192.0.2.21:80:  -> healthy"; strings.Contains(told, "unhealthy") || !strings.Contains(told, want) {
-			t.Errorf("events are, the later ones from revision %d:\n%s\nwant %q and no other state", after, told, want)
+		published, _ := d.happened(0)
+		if want := "state_changed real server web 192.0.2.21:80:  -> healthy"; strings.Contains(published, "unhealthy") || !strings.Contains(published, want) {
+			t.Errorf("events are, the later ones from revision %d:\n%s\nwant %q and no other state", after, published, want)
 		}
 	})
 }
 
-func TestEvents_TellBeginAndEndOfDrains(t *testing.T) {
+func TestEvents_ReportStartAndEndOfDrains(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		both := plain(a, 1, b, 1)
 		const begun, ended = "drain_begun real server web 192.0.2.22:80", "drain_ended real server web 192.0.2.22:80"
@@ -107,9 +107,9 @@ func TestEvents_TellBeginAndEndOfDrains(t *testing.T) {
 			{"maintenance", func() { d.Set(inMaintenance(both)) }, begun + ": maintenance"},
 			{"nothing", func() {}, ""},
 			{"undone", func() { d.Set(both) }, ended + ": maintenance, in service again"},
-			{"removal", func() { d.connect(ipvs.Connections{Active: 1}); d.Set(removing(t, both, patience)) }, begun + ": removal"},
+			{"removal", func() { d.connect(ipvs.Connections{Active: 1}); d.Set(removing(t, both, testDrainTimeout)) }, begun + ": removal"},
 			{"put back", func() { d.Set(both) }, "state_changed real server web 192.0.2.22:80:  -> healthy\n" + ended + ": removal, in service again"},
-			{"removal of an idle one", func() { d.connect(ipvs.Connections{}); d.Set(removing(t, both, patience)) },
+			{"removal of an idle one", func() { d.connect(ipvs.Connections{}); d.Set(removing(t, both, testDrainTimeout)) },
 				begun + ": removal\n" + ended + ": removal, removed"},
 		} {
 			var got string
@@ -122,7 +122,7 @@ func TestEvents_TellBeginAndEndOfDrains(t *testing.T) {
 	})
 }
 
-func TestEvents_RestartTellsNoChangeOfState(t *testing.T) {
+func TestEvents_RestartReportsNoStateChange(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.Set(web(a, 1))
@@ -136,8 +136,8 @@ func TestEvents_RestartTellsNoChangeOfState(t *testing.T) {
 	})
 }
 
-// Drift of what is gone, or is wanted no more, is not repaired.
-func TestEvents_DriftOfDeletedObjectsIsNotToldAsRepaired(t *testing.T) {
+// Drift in a deleted or unconfigured object does not count as repaired.
+func TestEvents_DriftOfDeletedObjectsIsNotReportedAsRepaired(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
 		const at = "real server web 192.0.2.21:80: weight=9, want 1"
 		d.Set(plain(a, 1, b, 1))
@@ -165,7 +165,7 @@ func TestEvents_DriftOfDeletedObjectsIsNotToldAsRepaired(t *testing.T) {
 	})
 }
 
-func TestEvents_TellDriftWhenNoticedAndWhenRepaired(t *testing.T) {
+func TestEvents_ReportDriftWhenNoticedAndWhenRepaired(t *testing.T) {
 	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
 		t.Run(string(policy), func(t *testing.T) {
 			onDirector(t, policy, func(t *testing.T, d *director) {

@@ -19,8 +19,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// withRefused adds a service that the kernel does not take.
-func withRefused(d spec.Desired) spec.Desired {
+// withRejected adds a service that the kernel rejects.
+func withRejected(d spec.Desired) spec.Desired {
 	d = d.Clone()
 	bad := d.VirtualServers["web"]
 	bad.Port, bad.Scheduler = 79, "twos"
@@ -28,20 +28,20 @@ func withRefused(d spec.Desired) spec.Desired {
 	return d
 }
 
-// refuseTwos is a kernel without that scheduler.
-func refuseTwos(op ipvs.Op) error {
+// rejectTwos simulates a kernel without the twos scheduler.
+func rejectTwos(op ipvs.Op) error {
 	if op.Options.Scheduler == "twos" {
 		return syscall.ENOENT
 	}
 	return nil
 }
 
-// One service that cannot be had takes nothing away from the others: their drift is noticed and treated by the policy,
-// and what we change in them is none.
+// A failing service does not affect the others: their drift is handled by the policy, and the agent's changes are not
+// drift.
 func TestFailedService_LeavesDriftOfTheOthersToThePolicy(t *testing.T) {
 	for name, c := range map[string]struct {
 		policy drift.Policy
-		before bool // there is a time in which everything is well
+		before bool // start with a healthy period
 		want   uint32
 	}{
 		"repair, from the start on": {policy: drift.Repair, want: 1},
@@ -51,13 +51,13 @@ func TestFailedService_LeavesDriftOfTheOthersToThePolicy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onDirector(t, c.policy, func(t *testing.T, d *director) {
-				d.table.Refuse(refuseTwos)
+				d.table.Refuse(rejectTwos)
 				want := plain(a, 1, b, 1)
 				if c.before {
 					d.Set(want)
 					d.sync()
 				}
-				want = withRefused(want)
+				want = withRejected(want)
 				d.Set(want.Clone())
 				time.Sleep(drift.DefaultResyncInterval + time.Millisecond) // between two passes
 				d.operator("192.0.2.100:80", b, 9)
@@ -86,8 +86,8 @@ func TestFailedService_LeavesDriftOfTheOthersToThePolicy(t *testing.T) {
 	}
 }
 
-// What was written of a service before the rest of it was refused is ours.
-func TestFailedService_PartlyWrittenChangeIsNoDrift(t *testing.T) {
+// The successful part of a partially rejected write is not drift.
+func TestFailedService_PartlyWrittenChangeIsNotDrift(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()
@@ -112,8 +112,8 @@ func TestFailedService_PartlyWrittenChangeIsNoDrift(t *testing.T) {
 	})
 }
 
-// Without the capability, nothing is written of any service, and each has to say so.
-func TestKernelThatRefusesAllWrites_DegradesEachService(t *testing.T) {
+// Without the capability no service is written, and each must report that.
+func TestKernelThatRejectsAllWrites_DegradesEachService(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(crowd(3, a, 1))
 		d.sync()
@@ -161,7 +161,7 @@ func (m *meddled) ReadServices(ctx context.Context, keys ...ipvs.ServiceKey) (ip
 	return m.Fake.ReadServices(ctx, keys...)
 }
 
-func TestServiceThatAnotherProgramKeepsWriting_FailsAlone(t *testing.T) {
+func TestServiceThatAnotherProgramKeepsWriting_DoesNotFailOthers(t *testing.T) {
 	t.Parallel()
 	want := crowd(2, a, 1)
 	table := &meddled{Fake: ipvs.NewFake()}
@@ -196,7 +196,7 @@ func TestTrigger_DuringAPassIsNotLost(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				want := checkedCrowd(2)
-				checks := &fakeChecks{says: map[string]spec.Health{}}
+				checks := &fakeChecks{results: map[string]spec.Health{}}
 				for key := range want.RealServers.All() {
 					checks.set(key.Address.String(), spec.Healthy)
 				}
@@ -219,7 +219,7 @@ func TestTrigger_DuringAPassIsNotLost(t *testing.T) {
 				balancer.SetDesired(next, "web0")
 				balancer.Trigger("web1")
 				synctest.Wait()
-				balancer.Trigger("web0", "web1") // the checker tells of the verdict
+				balancer.Trigger("web0", "web1") // the checker reports the result
 				time.Sleep(maxPause)
 				synctest.Wait()
 				now, _, err := table.Read(t.Context())
@@ -236,7 +236,7 @@ func TestTrigger_DuringAPassIsNotLost(t *testing.T) {
 	}
 }
 
-// While one service fails, a change of another still costs what it costs, and the failed one.
+// While one service fails, a change to another costs only that service and the failed one.
 func TestFailedService_DoesNotMakeChangesReadAllServices(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -245,7 +245,7 @@ func TestFailedService_DoesNotMakeChangesReadAllServices(t *testing.T) {
 		bad := want.VirtualServers["web3"]
 		bad.Port, bad.Scheduler = 79, "twos"
 		want.VirtualServers["bad"] = bad
-		table.Refuse(refuseTwos)
+		table.Refuse(rejectTwos)
 		balancer := New(Config{Kernel: table, Checks: healthy{}, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
 		balancer.SetDesired(want)
 		if err := spec.Concerning(balancer.Sync(t.Context()), spec.KindVirtualServer, "web7"); err != nil {
@@ -274,7 +274,7 @@ func TestFailedService_DoesNotMakeChangesReadAllServices(t *testing.T) {
 	})
 }
 
-// Also where nothing else is wanted of it than before.
+// This also holds if its desired state is unchanged.
 func TestFailedService_StaysDegradedWhileItCannotBeRepaired(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(crowd(2, a, 1))
@@ -296,8 +296,8 @@ func TestFailedService_StaysDegradedWhileItCannotBeRepaired(t *testing.T) {
 	})
 }
 
-// What a client asked for that left is wanted all the same.
-func TestSync_GivenUpRequestIsServedByRun(t *testing.T) {
+// A request is applied even if its client has disconnected.
+func TestSync_AbandonedRequestIsServedByRun(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1))
 		time.Sleep(maxPause)

@@ -10,7 +10,7 @@ import (
 
 // applyOps writes to the kernel, and resets the connections that it expires with a fenced server.
 func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, names map[ipvs.ServiceKey]string) (writes int, err error) {
-	if fenced := b.fencedRemovals(ops, names); len(fenced) > 0 && b.prepareReset != nil && b.endsConnections() {
+	if fenced := b.fencedRemovals(ops, names); len(fenced) > 0 && b.prepareReset != nil && b.expiresConnections() {
 		reset := b.prepareReset(fenced)
 		defer reset()
 	}
@@ -35,7 +35,7 @@ func (b *Balancer) splitFinalRemovals(ops []ipvs.Op, names map[ipvs.ServiceKey]s
 		_, configured := desired.RealServers[names[op.Service]][op.Server]
 		return op.Action == ipvs.DeleteDestination && !configured
 	}
-	if b.expiring == nil || desired == nil || !slices.ContainsFunc(ops, isFinal) || b.endsConnections() || len(b.observed.foreign()) > 0 {
+	if b.expiring == nil || desired == nil || !slices.ContainsFunc(ops, isFinal) || b.expiresConnections() || len(b.observed.foreign()) > 0 {
 		return ops, nil
 	}
 	for _, op := range ops {

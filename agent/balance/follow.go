@@ -13,8 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// SetRoles says of VRRP instances whether clients are sent to this director for them. It returns the virtual servers
-// that enter or leave the kernel's table for it, and leaves the work to SyncRoles.
+// SetRoles records which VRRP instances are active on this director. It returns the virtual servers that must enter or
+// leave the kernel's table, which SyncRoles then applies.
 func (b *Balancer) SetRoles(active map[string]bool) (services []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -61,16 +61,16 @@ func vipTest(d *spec.Desired, instances map[string]bool) func(service string) bo
 	return func(service string) bool { return vips()[d.VirtualServers[service].Address] }
 }
 
-// SyncRoles returns when virtual servers that follow VRRP instances are in the kernel's table, or out of it, or when the
-// context ends. Run tries again what failed.
+// SyncRoles adds or removes virtual servers that follow VRRP instances, and waits until that is complete or ctx is done.
+// Run retries failures.
 func (b *Balancer) SyncRoles(ctx context.Context, services ...string) {
 	if len(services) > 0 {
-		_ = b.sync(ctx, request{changed: named(services...)}) // it has logged what failed
+		_ = b.sync(ctx, request{changed: named(services...)}) // the pass logs failures
 	}
 }
 
-// SetInstances is SetDesired after a change of these VRRP instances alone. It returns the virtual servers that follow
-// them.
+// SetInstances is SetDesired for a change that affects only these VRRP instances. It returns the virtual servers that
+// follow them.
 func (b *Balancer) SetInstances(d spec.Desired, instances ...string) (followers []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -103,7 +103,8 @@ func (b *Balancer) Followers() (following, waiting, all int) {
 	return len(b.followed), waiting, len(b.desired.VirtualServers)
 }
 
-// Role returns the role of this director in a VRRP instance that virtual servers follow. It is not known before SetRoles.
+// Role reports whether a VRRP instance is active here, and whether a virtual server follows it. known is false before
+// SetRoles.
 func (b *Balancer) Role(instance string) (active, known, followed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -114,8 +115,8 @@ func (b *Balancer) Role(instance string) (active, known, followed bool) {
 	return active, known, followed
 }
 
-// loadModules has the kernel load what virtual servers need that follow VRRP instances. A takeover must not wait for a
-// module, nor find that there is none: after an update of the kernel, those of the running one may be gone.
+// loadModules preloads the kernel modules of virtual servers that follow VRRP instances. A takeover must not wait for a
+// module, or fail because a kernel upgrade has removed the running kernel's modules.
 func (b *Balancer) loadModules(ctx context.Context, desired spec.Desired) {
 	b.mu.Lock()
 	followed := slices.Sorted(maps.Keys(b.followed))
@@ -144,9 +145,9 @@ func hasInstance(d *spec.Desired, name string) bool {
 	return exists
 }
 
-// noteFollowed notes which VRRP instances virtual servers follow. Changed are those that may have changed, or none if
-// all may. The caller holds mu.
-func (b *Balancer) noteFollowed(d spec.Desired, changed []string) {
+// recordFollowed records which VRRP instances virtual servers follow. changed lists those that may have changed, or is empty
+// if all may. The caller holds mu.
+func (b *Balancer) recordFollowed(d spec.Desired, changed []string) {
 	if len(changed) == 0 {
 		b.followed = map[string]string{}
 		for name, v := range d.VirtualServers {
@@ -165,8 +166,8 @@ func (b *Balancer) noteFollowed(d spec.Desired, changed []string) {
 	}
 }
 
-// forgetRoles forgets the roles in instances that are gone. One that comes back under the same name has to be told
-// anew, and one that got another name keeps its role. The caller holds mu.
+// forgetRoles drops the roles of deleted instances. A recreated instance needs a new SetRoles, and a renamed one keeps its
+// state. The caller holds mu.
 func (b *Balancer) forgetRoles(d spec.Desired) {
 	for name := range b.roles {
 		if _, exists := d.VRRPInstances[name]; exists {
@@ -183,8 +184,7 @@ func (b *Balancer) forgetRoles(d spec.Desired) {
 	}
 }
 
-// standby has the services that are not wanted in the table because of the VRRP instances that they follow, with the
-// reasons.
+// standby has the services that are kept out of the table because of the VRRP instances that they follow, with the reasons.
 type standby map[ipvs.ServiceKey]string
 
 // standingBy returns the services whose instance is not active here. While that is not known, after a start, a service
@@ -196,7 +196,7 @@ func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) 
 			continue
 		}
 		key := serviceKey(v)
-		_, there := actual[key]
+		_, inTable := actual[key]
 		_, exists := desired.VRRPInstances[v.Follow]
 		active, known := roles[v.Follow]
 		switch {
@@ -205,7 +205,7 @@ func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) 
 			s[key] = fmt.Sprintf("this director has no VRRP instance %q, which the service follows", v.Follow)
 		case known && !active:
 			s[key] = fmt.Sprintf("this director is not active in VRRP instance %q, which the service follows", v.Follow)
-		case !known && !there:
+		case !known && !inTable:
 			s[key] = fmt.Sprintf("VRRP instance %q, which the service follows, has not started yet", v.Follow)
 		}
 	}
@@ -224,19 +224,19 @@ func (s standby) addBarred(desired spec.Desired, barred func(name string) string
 	}
 }
 
-// strays returns those services on standby that are in the table all the same.
+// strays returns the services that are in the table although they are on standby.
 func (s standby) strays(table ipvs.Table) ipvs.Table {
 	found := ipvs.Table{}
 	for key := range s {
-		if service, there := table[key]; there {
+		if service, inTable := table[key]; inTable {
 			found[key] = service
 		}
 	}
 	return found
 }
 
-// toRecord returns the services that have to be ours: those that are wanted, and strays that are to be removed. Under
-// the policy drift.Report a stray that somebody else has set up stays.
+// toRecord returns the services that the agent must own: the desired ones, and strays that it will remove. Under the policy
+// drift.Report, an externally created stray is kept.
 func (b *Balancer) toRecord(seen observation, undo scope) ipvs.Table {
 	strays := seen.standby.strays(seen.table)
 	if b.policy == drift.Report {
@@ -246,8 +246,8 @@ func (b *Balancer) toRecord(seen observation, undo scope) ipvs.Table {
 	return strays
 }
 
-// strayDrift returns the drift of services that are in the table although they are on standby, and were not there
-// when the table was last written.
+// strayDrift returns the drift of services that are in the table although they are on standby, and were absent when the
+// table was last written.
 func strayDrift(strays, lastApplied ipvs.Table, names map[ipvs.ServiceKey]string) []spec.Drift {
 	found := []spec.Drift{}
 	for _, key := range slices.SortedFunc(maps.Keys(strays), ipvs.ServiceKey.Compare) {

@@ -42,7 +42,7 @@ func TestFollow_ServiceIsInTheTableWhileTheInstanceIsActive(t *testing.T) {
 				d.role(false)
 				d.Set(following(web(a, 1, b, 5)))
 				d.wants(nothing...)
-				// The table is complete when the role is taken: addresses wait for no more than that.
+				// The table must be complete when SyncRoles returns, because the VIPs are added next.
 				d.role(true)
 				if got := d.table.String(); got == "" {
 					t.Error("SyncRoles returned before the service was in the table")
@@ -54,7 +54,7 @@ func TestFollow_ServiceIsInTheTableWhileTheInstanceIsActive(t *testing.T) {
 				if len(d.ledger.disk) != 1 {
 					t.Errorf("the ledger has %v, want the service reserved for the next takeover", d.ledger.disk)
 				}
-				// What is checked meanwhile counts at once.
+				// Check results from the standby period apply immediately.
 				d.checks.set(a, spec.Unhealthy)
 				d.Trigger("web")
 				d.wants(nothing...)
@@ -68,7 +68,7 @@ func TestFollow_ServiceIsInTheTableWhileTheInstanceIsActive(t *testing.T) {
 	}
 }
 
-// A restart, and an upgrade, change nothing until the role is known.
+// A restart, and an upgrade, change nothing until the VRRP state is known.
 func TestFollow_UnknownRoleKeepsTheTableAsItIs(t *testing.T) {
 	want := following(web(a, 1, b, 5))
 	for name, next := range map[string]func(*director){
@@ -94,7 +94,7 @@ func TestFollow_UnknownRoleKeepsTheTableAsItIs(t *testing.T) {
 	}
 }
 
-func TestFollow_StatusSaysWhyTheServiceIsNotInTheTable(t *testing.T) {
+func TestFollow_StatusExplainsWhyTheServiceIsNotInTheTable(t *testing.T) {
 	const (
 		backup = `this director is not active in VRRP instance "outside", which the service follows`
 		absent = `this director has no VRRP instance "outside", which the service follows`
@@ -102,7 +102,7 @@ func TestFollow_StatusSaysWhyTheServiceIsNotInTheTable(t *testing.T) {
 	)
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
-		says := func(state, standby string) {
+		wantStatus := func(state, standby string) {
 			t.Helper()
 			synctest.Wait()
 			services, kernel, drift := d.Status(t.Context())
@@ -123,27 +123,27 @@ func TestFollow_StatusSaysWhyTheServiceIsNotInTheTable(t *testing.T) {
 		}
 		want := following(web(a, 1))
 		d.Set(want)
-		says(spec.ServiceUp, early)
+		wantStatus(spec.ServiceUp, early)
 		d.role(false)
-		says(spec.ServiceUp, backup)
+		wantStatus(spec.ServiceUp, backup)
 		d.role(true)
-		says(spec.ServiceUp, "")
+		wantStatus(spec.ServiceUp, "")
 		gone := want.Clone()
 		delete(gone.VRRPInstances, "outside")
 		d.Set(gone)
-		says(spec.ServiceUp, absent)
+		wantStatus(spec.ServiceUp, absent)
 		d.wants(nothing...)
-		// An instance that comes back under the same name begins as any other.
+		// A recreated instance starts like a new one.
 		d.Set(want)
-		says(spec.ServiceUp, early)
+		wantStatus(spec.ServiceUp, early)
 		if up, known := d.Service("web"); !up || !known {
 			t.Errorf("for those who track it, the service is up %t, known %t", up, known)
 		}
 	})
 }
 
-// Somebody, such as the program that balanced before, has the service in the table of a backup.
-func TestFollow_ServiceOfOthersOnABackup(t *testing.T) {
+// Another program, such as the previous load balancer, has created the service on a backup director.
+func TestFollow_ForeignServiceOnABackup(t *testing.T) {
 	add := func(d *director) {
 		d.table.Edit(func(t ipvs.Table) {
 			t[tcp("192.0.2.100:80")] = ipvs.Service{
@@ -199,8 +199,8 @@ func TestFollow_ServiceOfOthersOnABackup(t *testing.T) {
 	}))
 }
 
-// A takeover does not wait for a pass that takes long: the pass serves the role when it comes to it.
-func TestSyncRoles_ReturnsWhenTheContextEnds(t *testing.T) {
+// A takeover does not wait for a slow pass. The state change is applied afterward.
+func TestSyncRoles_ReturnsWhenTheContextIsDone(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(following(plain(a, 1)))
 		d.role(false)
@@ -220,7 +220,7 @@ func TestSyncRoles_ReturnsWhenTheContextEnds(t *testing.T) {
 	})
 }
 
-// A takeover waits for no module of the kernel's.
+// A takeover does not wait for a kernel module.
 func TestServiceOnStandbyHasItsModulesLoaded(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		v := following(plain(a, 1))

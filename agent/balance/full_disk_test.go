@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A service whose record of ownership does not fit on the disk keeps nothing else from being done.
+// A full disk that prevents recording one service does not block other changes.
 func TestFullDisk_OnlyNewServicesWait(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)

@@ -12,16 +12,16 @@ import (
 
 // Handover is what the next process can read neither from the kernel's table nor from the health checks.
 type Handover struct {
-	// SlowStarts are the servers whose weight grows, as ServerKey.String(), with the time at which they became healthy.
+	// SlowStarts are the servers in slow start, as ServerKey.String(), with the time at which they became healthy.
 	SlowStarts map[string]time.Time `json:"warming,omitempty"`
-	// Adopted is until when services that somebody else set up keep the servers that nobody has asked for yet.
+	// Adopted is the time until which each externally created service keeps its unconfigured servers.
 	Adopted map[ipvs.ServiceKey]time.Time `json:"inherited,omitempty"`
 	// LastApplied is only handed over under the policy drift.Report. Without it the next process would take a server
 	// that became unhealthy meanwhile for a foreign change, and leave it in the table.
 	LastApplied ipvs.Table `json:"wanted,omitempty"`
 }
 
-// Suspend has the balancer write nothing until Continue, and returns what the next process has to know.
+// Suspend disables writes until Continue, and returns the state for the next process.
 func (b *Balancer) Suspend(ctx context.Context) (Handover, error) {
 	if err := b.beginPass(ctx); err != nil {
 		return Handover{}, err
@@ -36,13 +36,13 @@ func (b *Balancer) Suspend(ctx context.Context) (Handover, error) {
 	return h, nil
 }
 
-// Continue ends a Suspend. The next process may have begun to change the table.
+// Continue undoes Suspend. The next process may have begun to change the table.
 func (b *Balancer) Continue() {
 	b.writesUnread = true
 	b.endPass()
 }
 
-// TakeOver continues the work of another process, which has made the table what it is. Call it before Run.
+// TakeOver continues the work of another process, which has already programmed the table. Call it before Run.
 func (b *Balancer) TakeOver(h Handover) {
 	b.tookOver, b.lastApplied = true, h.LastApplied
 	starts := spec.Servers[slowStart]{}

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// succeed is what happens to an agent in whose place another process goes on.
+// succeed simulates a handover to a new process.
 func (d *director) succeed(policy drift.Policy, want spec.Desired) {
 	d.t.Helper()
 	h, err := d.Suspend(d.t.Context())
@@ -35,7 +35,7 @@ func (d *director) succeed(policy drift.Policy, want spec.Desired) {
 	}
 }
 
-func TestTakeOver_SlowStartGoesOn(t *testing.T) {
+func TestTakeOver_SlowStartContinues(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		want := with(web(a, 100, b, 100), slowly)
 		d.Set(want)
@@ -62,9 +62,8 @@ func TestTakeOver_SlowStartGoesOn(t *testing.T) {
 	})
 }
 
-// Under the policy Report a process that begins undoes what somebody changed while there was none. One that goes on in
-// another's place was always there.
-func TestTakeOver_ReportedDriftIsStillThere(t *testing.T) {
+// Under the policy Report, a fresh start reverts external changes, but a handover preserves them.
+func TestTakeOver_ReportedDriftIsPreserved(t *testing.T) {
 	onDirector(t, drift.Report, func(_ *testing.T, d *director) {
 		want := web(a, 1)
 		d.checks.set(a, spec.Healthy)
@@ -80,7 +79,7 @@ func TestTakeOver_ReportedDriftIsStillThere(t *testing.T) {
 	})
 }
 
-// A table that the kernel has lost with its module is no change of somebody else's.
+// A table that was lost with the kernel module is not drift.
 func TestTakeOver_LostTableIsWrittenAgain(t *testing.T) {
 	onDirector(t, drift.Report, func(_ *testing.T, d *director) {
 		want := plain(a, 1)
@@ -97,8 +96,7 @@ func TestTakeOver_LostTableIsWrittenAgain(t *testing.T) {
 	})
 }
 
-// Between the last pass of one process and the first of the next a server may die: that is no change of somebody
-// else's.
+// A server that fails during a handover is not drift.
 func TestTakeOver_ServerThatFailedMeanwhileIsTakenOut(t *testing.T) {
 	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
 		t.Run(string(policy), func(t *testing.T) {
@@ -108,7 +106,7 @@ func TestTakeOver_ServerThatFailedMeanwhileIsTakenOut(t *testing.T) {
 				d.checks.set(b, spec.Healthy)
 				d.Set(want)
 				synctest.Wait()
-				d.checks.set(a, spec.Unhealthy) // and nobody has heard of it yet
+				d.checks.set(a, spec.Unhealthy) // without a Trigger
 				d.succeed(policy, want)
 				d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1")
 			})

@@ -11,9 +11,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// observation is what was last read and wanted of the kernel's table, or the part of it that is about some virtual
-// servers. A pass takes a part, decides, writes, and merges the part back: so it costs nothing for other virtual
-// servers. The entries of a service are never written to, only replaced.
+// observation holds the latest actual and desired table, or the part of them that concerns some virtual servers. A pass
+// extracts a part, decides, writes, and merges the part back, so other virtual servers add no cost. The entries of a
+// service are replaced, never modified.
 type observation struct {
 	version string // of IPVS; empty while the table could not be read
 	reason  string // why the last reading failed, or empty
@@ -22,23 +22,23 @@ type observation struct {
 	at      time.Time // when the whole table was read
 
 	desired ipvs.Table
-	// names are the virtual servers by the services of desired, and keys the services by virtual server.
+	// names maps the desired services to virtual servers, and keys is its inverse.
 	names map[ipvs.ServiceKey]string
 	keys  map[string]ipvs.ServiceKey
 	// standby has those that are not in desired because of their VRRP instance.
 	standby standby
 	states  states
-	// degraded says of virtual servers, by name, why they could not be made what is wanted.
+	// degraded has the reason that each failed virtual server could not be applied, by name.
 	degraded map[string]string
 
-	// scope has the virtual servers that a part is about. services are the services that they have now, and had before.
-	// Both are empty in an observation that is no part.
+	// scope has the virtual servers that a part covers. services are the services that they have now, and had before. Both
+	// are empty in a full observation.
 	scope    scope
 	services []ipvs.ServiceKey
 }
 
-// part returns the part of the observation that is about the virtual servers in the scope. Desired is the same part of
-// the desired state. For all virtual servers it is a copy of the observation.
+// part returns the part of the observation that covers the virtual servers in the scope. desired is the same part of the
+// desired state. For all virtual servers it is a copy of the observation.
 func (s *observation) part(of scope, desired spec.Desired) observation {
 	if of.all {
 		return s.clone()
@@ -63,7 +63,7 @@ func (s *observation) part(of scope, desired spec.Desired) observation {
 	return p
 }
 
-// merge puts a part back into the observation that it was taken from. An observation that is no part replaces it.
+// merge puts a part back into the observation that it was taken from. A full observation replaces it.
 func (s *observation) merge(p observation) {
 	if !p.isPart() {
 		*s = p
@@ -82,7 +82,7 @@ func (s *observation) merge(p observation) {
 
 func (s *observation) isPart() bool { return s.scope.names != nil }
 
-// of returns the part of a table that is about the same services as the observation.
+// of returns the part of a table that covers the same services as the observation.
 func (s *observation) of(table ipvs.Table) ipvs.Table {
 	if s.isPart() {
 		return pick(table, s.services)
@@ -99,7 +99,7 @@ func (s *observation) clone() observation {
 	return c
 }
 
-// unreadable notes that the table could not be read.
+// unreadable records that the table could not be read.
 func (s *observation) unreadable(err error) {
 	s.version, s.reason, s.at = "", err.Error(), time.Now()
 	s.table, s.stats = nil, nil
@@ -132,16 +132,16 @@ func (s *observation) drift() []spec.Drift {
 	return append(differences(s.table, s.desired, s.names), strayDrift(s.standby.strays(s.table), nil, s.names)...)
 }
 
-// repaired reports whether drift that is gone was repaired, and did not become moot because its service or real server
-// is gone or no longer wanted. Removing an unwanted real server counts as a repair.
+// repaired reports whether drift disappeared through a repair, rather than because its service or real server is gone or no
+// longer desired. Removing an unexpected real server counts as a repair.
 func (s *observation) repaired(d spec.Drift) bool {
 	key, known := s.keys[d.Name]
-	service, there := s.table[key]
+	service, inTable := s.table[key]
 	desired, wanted := s.desired[key]
 	if _, waits := s.standby[key]; known && waits {
-		return !there && d.Server == "" && d.Field == fieldPresent
+		return !inTable && d.Server == "" && d.Field == fieldPresent
 	}
-	if !known || !there || !wanted {
+	if !known || !inTable || !wanted {
 		return false
 	}
 	if d.Server == "" {
@@ -153,18 +153,19 @@ func (s *observation) repaired(d spec.Drift) bool {
 	return has == wants && (has || d.Field == fieldPresent)
 }
 
-// foreign returns the services of the table that nobody has asked for, in order. Those of ours are soon removed.
+// foreign returns the sorted services in the table that belong to no virtual server. Any that the agent owns are about to
+// be removed.
 func (s *observation) foreign() []string {
 	var foreign []string
 	for _, key := range s.table.Keys() {
-		if _, asked := s.names[key]; !asked {
+		if _, configured := s.names[key]; !configured {
 			foreign = append(foreign, key.String())
 		}
 	}
 	return foreign
 }
 
-// replace replaces the entries of a map under these keys by those of another map. Keys that the other one does not have
+// replace replaces the entries of a map under these keys with those of another map. Keys that the other one does not have
 // are deleted.
 func replace[M ~map[K]V, K comparable, V any](m, by M, keys []K) {
 	for _, key := range keys {
@@ -183,7 +184,7 @@ func pick[M ~map[K]V, K comparable, V any](m M, keys []K) M {
 	return part
 }
 
-// share has services that are as desired refer to the same destinations, of which there may be very many.
+// share makes actual services that match their desired state use the same destination maps, which may be large.
 func (s *observation) share() {
 	for key, service := range s.table {
 		if desired, wanted := s.desired[key]; wanted && desired.Equal(service) {
@@ -193,8 +194,7 @@ func (s *observation) share() {
 	}
 }
 
-// setObserved shows readers what a pass has seen. The caller has begun the pass, without which nobody writes the
-// observation.
+// setObserved publishes a pass's observation to readers. The caller must have called beginPass.
 func (b *Balancer) setObserved(s observation) {
 	s.share()
 	b.mu.Lock()
@@ -240,7 +240,7 @@ func (s *scope) add(other scope) {
 	maps.Copy(s.names, other.names)
 }
 
-// partOf returns the part of the desired state that is about the virtual servers in the scope.
+// partOf returns the part of the desired state that covers the virtual servers in the scope.
 func (s scope) partOf(d spec.Desired) spec.Desired {
 	if s.all {
 		return d
@@ -248,7 +248,7 @@ func (s scope) partOf(d spec.Desired) spec.Desired {
 	return d.Of(s.sorted()...)
 }
 
-// within goes over the entries of a map whose keys are names in the scope, in no order. Entries may be deleted
+// within iterates over the entries of a map whose keys are names in the scope, in no order. Entries may be deleted
 // meanwhile.
 func within[M ~map[string]V, V any](s scope, m M) iter.Seq2[string, V] {
 	if s.all {

@@ -21,7 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// twin is one of two balancers that are told the same: one where something changed, the other nothing.
+// twin is one of two balancers with the same input. Only one is notified of which services changed.
 type twin struct {
 	*Balancer
 	table  *ipvs.Fake
@@ -45,7 +45,7 @@ func newTwin(checks Checks) *twin {
 	return w
 }
 
-// story makes up what happens to a handful of services.
+// story generates random changes to a few services.
 type story struct {
 	*rand.Rand
 	t       *testing.T
@@ -63,7 +63,7 @@ func (s *story) change() string {
 	name := s.service()
 	key := spec.ServerKey{VirtualServer: name, Address: s.server()}
 	v, served := s.desired.VirtualServers[name]
-	_, there := s.desired.RealServers.Get(key)
+	_, inTable := s.desired.RealServers.Get(key)
 	d := s.desired.Clone()
 	switch kind := s.IntN(10); {
 	case !served, kind == 0:
@@ -89,9 +89,9 @@ func (s *story) change() string {
 		delete(d.VirtualServers, name)
 		delete(d.RealServers, name)
 		delete(d.Drains, name)
-	case kind == 2 && there:
+	case kind == 2 && inTable:
 		d.Drains.Put(key, spec.Drain{Since: time.Now()})
-	case kind <= 4 && there:
+	case kind <= 4 && inTable:
 		var err error
 		if d, err = d.With(d.RemoveServer(key, spec.Duration(time.Duration(s.IntN(4))*time.Second), time.Now())...); err != nil {
 			s.t.Fatal(err)
@@ -106,18 +106,18 @@ func (s *story) change() string {
 	return name
 }
 
-// Whoever is told where something changed ends where those end who look at everything.
-func TestSyncServices_EndsInTheSameStateAsSync(t *testing.T) {
+// Incremental and full passes reach the same state.
+func TestSyncServices_ReachesTheSameStateAsSync(t *testing.T) {
 	t.Parallel()
 	testmark.Seeds(t, 60, func(t *testing.T, seed uint64) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				s := &story{Rand: rand.New(rand.NewPCG(seed, 5)), t: t, desired: spec.Desired{}.Clone()}
-				checks := &fakeChecks{says: map[string]spec.Health{}}
+				checks := &fakeChecks{results: map[string]spec.Health{}}
 				one, all := newTwin(checks), newTwin(checks)
 				for step := range 60 {
-					tellBoth(s, checks, one, all)
+					changeBoth(s, checks, one, all)
 					compareTwins(t, step, one, all)
 					for key := range one.ended {
 						if d, _ := s.desired.Drains.Get(key); d.Removes() {
@@ -136,18 +136,18 @@ func TestSyncServices_EndsInTheSameStateAsSync(t *testing.T) {
 	})
 }
 
-// tellBoth lets something happen, and both balancers know.
-func tellBoth(s *story, checks *fakeChecks, one, all *twin) {
+// changeBoth applies a random change to both balancers.
+func changeBoth(s *story, checks *fakeChecks, one, all *twin) {
 	ctx := s.t.Context()
 	time.Sleep(time.Duration(s.IntN(3)) * 500 * time.Millisecond)
-	refused := tcp(fmt.Sprintf("192.0.2.100:%d", 80+s.IntN(6)))
-	busy := ipvs.DestinationKey{Service: refused, Address: s.server()}
+	rejected := tcp(fmt.Sprintf("192.0.2.100:%d", 80+s.IntN(6)))
+	busy := ipvs.DestinationKey{Service: rejected, Address: s.server()}
 	connections := ipvs.Connections{Active: uint32(s.IntN(2)), Inactive: uint32(s.IntN(2))}
-	refuses := s.IntN(8) == 0
+	rejects := s.IntN(8) == 0
 	for _, w := range []*twin{one, all} {
 		w.table.SetConnections(busy, connections)
 		w.table.Refuse(func(op ipvs.Op) error {
-			if refuses && op.Service == refused {
+			if rejects && op.Service == rejected {
 				return syscall.EINVAL
 			}
 			return nil
@@ -193,8 +193,8 @@ func compareTwins(t *testing.T, step int, one, all *twin) {
 	}
 }
 
-// There may be 100,000 real servers: what is in the kernel's table and what should be are one copy while they are equal.
-func TestTableThatIsAsDesiredIsKeptOnce(t *testing.T) {
+// There may be 100,000 real servers, so the actual and desired tables share memory while they are equal.
+func TestEqualTablesShareMemory(t *testing.T) {
 	t.Parallel()
 	b := newTwin(nil).Balancer
 	d := spec.Desired{}.Clone()

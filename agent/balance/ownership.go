@@ -8,8 +8,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 )
 
-// Ledger is the record, on disk, of which services in the kernel's table are ours. A service that is
-// neither in it nor desired is somebody else's, and is never touched.
+// Ledger durably records which services in the kernel's table the agent owns. A service that is neither recorded nor
+// desired is foreign, and is never modified.
 type Ledger interface {
 	// Entries returns the services that are recorded.
 	Entries() ([]ipvs.ServiceKey, error)
@@ -19,7 +19,7 @@ type Ledger interface {
 	Forget(...ipvs.ServiceKey) error
 }
 
-// ownership knows which services are ours. Nobody else writes to the ledger, so it is read once.
+// ownership tracks which services the agent owns. It is the ledger's only writer, so it reads the ledger once.
 type ownership struct {
 	ledger Ledger
 	// ours has the ledger's entries, and is nil until it is read. An entry is false while it only reserves a service on
@@ -27,7 +27,7 @@ type ownership struct {
 	ours map[ipvs.ServiceKey]bool
 }
 
-// load reads the ledger, unless that is done. Call it before all other methods.
+// load reads the ledger on the first call. Call it before all other methods.
 func (o *ownership) load() error {
 	if o.ours != nil {
 		return nil
@@ -101,13 +101,13 @@ func (o *ownership) keepReserved(services []ipvs.ServiceKey, waiting standby, ac
 	return rest
 }
 
-// forgetGone removes from the ledger those of these services that are no longer wanted and gone from the table.
+// forgetGone removes from the ledger those of these services that are no longer desired and gone from the table.
 func (o *ownership) forgetGone(services []ipvs.ServiceKey, desired, actual ipvs.Table) error {
 	var gone []ipvs.ServiceKey
 	for _, key := range services {
 		_, wanted := desired[key]
-		_, there := actual[key]
-		if ours, recorded := o.ours[key]; recorded && !wanted && (!there || !ours) {
+		_, inTable := actual[key]
+		if ours, recorded := o.ours[key]; recorded && !wanted && (!inTable || !ours) {
 			gone = append(gone, key)
 		}
 	}

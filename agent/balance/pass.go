@@ -12,14 +12,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// request is what a pass is asked for. The zero request only continues drains and slow starts.
+// request describes the work of a pass. The zero request only continues drains and slow starts.
 type request struct {
-	// wholeTable compares the whole table with what is wanted. Otherwise the pass reads only the services that may have
+	// wholeTable compares the whole table with the desired state. Otherwise the pass reads only the services that may have
 	// to be written: see toWrite.
 	wholeTable bool
 	// changed has the virtual servers whose specs or health may have changed since the last pass.
 	changed scope
-	// undo has those in which foreign changes are undone also under the policy drift.Report.
+	// undo has those in which external changes are reverted even under the policy drift.Report.
 	undo scope
 	// retry has those that failed in the last pass.
 	retry scope
@@ -32,9 +32,8 @@ func (r *request) add(other request) {
 	r.retry.add(other.retry)
 }
 
-// serve makes one pass for r and for all requests that wait. The caller has begun the pass (beginPass). The end of the
-// context does not interrupt it: half of a change is no better than none, and calls to the kernel have deadlines of
-// their own.
+// serve makes one pass for r and for all pending requests. The caller has begun the pass (beginPass). Canceling the context
+// does not interrupt it: half of a change is no better than none, and calls to the kernel have deadlines of their own.
 func (b *Balancer) serve(ctx context.Context, r request) error {
 	b.mu.Lock()
 	served, desired := b.requests.Load(), b.desired
@@ -47,8 +46,7 @@ func (b *Balancer) serve(ctx context.Context, r request) error {
 	ctx = context.WithoutCancel(ctx)
 	err := b.reconcile(ctx, *desired, r)
 	if err == nil && b.drainEnded(*desired) {
-		// A server without connections is removed at once, so that the request for its removal is complete when it is
-		// answered.
+		// A server without connections is removed immediately, so that the removal is complete when the request returns.
 		b.mu.Lock()
 		desired = b.desired
 		b.mu.Unlock()
@@ -72,9 +70,9 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 		return err
 	}
 
-	// Read the table and decide what should be in it, for the virtual servers that this pass is about.
+	// Read the table and decide what should be in it, for the virtual servers that this pass covers.
 	b.widen(&r, desired)
-	b.followNames(r.changed, desired)
+	b.applyRenames(r.changed, desired)
 	part := r.changed.partOf(desired)
 	seen, services, err := b.observe(ctx, part, r)
 	if err != nil {
@@ -82,10 +80,10 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	}
 	seen.version = version
 	if b.tookOver && b.lastApplied == nil && b.policy == drift.Report {
-		// The agent before this one had the same desired state, so what differs is a foreign change.
+		// The previous agent had the same desired state, so any difference is drift.
 		b.lastApplied = maps.Clone(seen.desired)
 	}
-	b.noticeDrift(seen, services)
+	b.reportDrift(seen, services)
 
 	// Record which services are ours before they are in the table. After a crash in between, the next agent still knows
 	// them as its own. Services that cannot be recorded are not written.
@@ -110,31 +108,31 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 			}
 		}
 	}
-	b.noteApplied(seen, services, left)
+	b.recordApplied(seen, services, left)
 
-	// Show the result to readers, and tell what has changed.
+	// Publish the observation and the events.
 	seen.degraded = failures(err)
 	b.setObserved(seen)
 	b.watch.Passed(func(d spec.Drift) bool { return r.changed.has(d.Name) }, seen.drift(), seen.repaired)
 	b.publishStates(r.changed, part, seen)
 
-	// Forget on disk what is gone from the table.
+	// Remove deleted services from the ledger.
 	gone := seen.services
 	if !seen.isPart() {
 		gone = b.ownership.services()
 	}
-	unforgotten := b.ownership.forgetGone(b.ownership.keepReserved(gone, seen.standby, seen.table), seen.desired, seen.table)
-	b.unforgotten.Set(errors.Join(unforgotten, b.endDrains(desired, seen.table)))
+	cleanupFailure := b.ownership.forgetGone(b.ownership.keepReserved(gone, seen.standby, seen.table), seen.desired, seen.table)
+	b.cleanupFailure.Set(errors.Join(cleanupFailure, b.endDrains(desired, seen.table)))
 	b.forgetAdopted()
 	b.publishDrains(r.changed)
 	b.loadModules(ctx, desired)
 	return err
 }
 
-// widen adds to a request what every pass looks at: services that failed, drains and slow starts. If the last pass
-// failed for another reason than single services, or a former endpoint has expired, the pass compares the whole table.
+// widen adds to a request what every pass examines: services that failed, drains and slow starts. If the last pass failed
+// for a reason other than individual services, or a former endpoint has expired, the pass compares the whole table.
 func (b *Balancer) widen(r *request, desired spec.Desired) {
-	failed := !isOfObjects(b.failure.Err()) || b.unforgotten.Err() != nil
+	failed := !onlyObjectErrors(b.failure.Err()) || b.cleanupFailure.Err() != nil
 	unknown := b.lastApplied == nil || b.writesUnread || b.observed.version == ""
 	expiry, retires := b.retiring.next()
 	if r.wholeTable || failed || unknown || retires && !time.Now().Before(expiry) {
@@ -144,11 +142,11 @@ func (b *Balancer) widen(r *request, desired spec.Desired) {
 	r.changed.add(r.retry)
 	r.changed.add(r.undo)
 	r.changed.add(b.draining(desired))
-	r.changed.add(b.startingSlowly())
+	r.changed.add(b.inSlowStart())
 }
 
-// observe reads the services of the request and decides what they should be. Desired is the part of the desired state
-// that the request is about. The returned services are those that were read: all, or those that may have to be written.
+// observe reads the services of the request and decides what they should be. desired is the part of the desired state that
+// the request covers. The returned services are those that were read: all, or those that may have to be written.
 func (b *Balancer) observe(
 	ctx context.Context, desired spec.Desired, r request,
 ) (seen observation, services []ipvs.ServiceKey, err error) {
@@ -179,8 +177,8 @@ func (b *Balancer) observe(
 		return seen, draining, nil
 	}
 
-	// Read the services that may have to be written. If they are not as they were, decide again: a service that was
-	// never seen before counts as what it is in the table.
+	// Read the services that may have to be written. If they have changed, decide again: a service that was never seen
+	// before takes its state from the table.
 	services = slices.Concat(services, draining)
 	slices.SortFunc(services, ipvs.ServiceKey.Compare)
 	services = slices.Compact(services)
@@ -194,8 +192,8 @@ func (b *Balancer) observe(
 	return b.decide(desired, last.withServices(services, read, stats)), services, nil
 }
 
-// toWrite returns the services that may have to be written: those that should be something else than what was last
-// applied, those in undo and retry, and those that are in the table although they are on standby.
+// toWrite returns the services that may have to be written: those whose desired state differs from lastApplied, those in
+// undo and retry, and those that are in the table although they are on standby.
 func (r request) toWrite(lastApplied ipvs.Table, seen observation) []ipvs.ServiceKey {
 	services := map[ipvs.ServiceKey]bool{}
 	for key, service := range seen.desired {
@@ -215,9 +213,9 @@ func (r request) toWrite(lastApplied ipvs.Table, seen observation) []ipvs.Servic
 	return slices.SortedFunc(maps.Keys(services), ipvs.ServiceKey.Compare)
 }
 
-// readTable reads the whole table. The kernel's list may lack services while others are added and deleted. A service
-// that was wrongly taken for deleted would be set up anew, without its servers. So the kernel is also asked by key for
-// services that are wanted, that are ours, or that were in the last table.
+// readTable reads the whole table. The kernel's list may lack services while others are added and deleted. A service that
+// was wrongly considered deleted would be recreated without its servers. So services that are desired, owned or in the last
+// table are also looked up by key.
 func (b *Balancer) readTable(ctx context.Context, last ipvs.Table) (ipvs.Table, ipvs.Stats, error) {
 	expected := maps.Clone(b.ownership.ours)
 	if expected == nil {
@@ -237,8 +235,8 @@ func (b *Balancer) readTable(ctx context.Context, last ipvs.Table) (ipvs.Table, 
 	return b.kernel.Read(ctx, slices.Collect(maps.Keys(expected))...)
 }
 
-// decide returns the last observation with the table that should be there now. Desired is the part of the desired state
-// that the observation is about.
+// decide returns the last observation with the new desired table. desired is the part of the desired state that the
+// observation covers.
 func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	now := time.Now()
 	desired = b.withScriptWeights(desired, last.table)
@@ -258,13 +256,13 @@ func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	return seen
 }
 
-// keepOrder leaves servers where they are in the table if the kernel would end connections of one that is put in again.
+// keepOrder disables reordering if the kernel would expire the connections of a re-added server.
 func (b *Balancer) keepOrder(table ipvs.Table) {
 	for _, service := range table {
 		if service.Placement == nil {
 			continue
 		}
-		if !b.endsConnections() {
+		if !b.expiresConnections() {
 			return
 		}
 		service.Placement.Reorder = false
@@ -277,8 +275,8 @@ func (b *Balancer) health(key spec.ServerKey) spec.Health {
 	return h
 }
 
-// noticeDrift logs, counts and publishes what somebody else has changed in these services since the last pass.
-func (b *Balancer) noticeDrift(seen observation, services []ipvs.ServiceKey) {
+// reportDrift logs, counts and publishes external changes to these services since the last pass.
+func (b *Balancer) reportDrift(seen observation, services []ipvs.ServiceKey) {
 	unread := b.writesUnread
 	b.writesUnread = false
 	if b.lastApplied == nil || unread {
@@ -303,9 +301,9 @@ func (b *Balancer) withForeignChanges(seen observation, services []ipvs.ServiceK
 	return goal
 }
 
-// noteApplied updates lastApplied for these services. Left are those in which something is left to write. The next pass
-// must take that for a change of ours, and not for drift.
-func (b *Balancer) noteApplied(seen observation, services []ipvs.ServiceKey, left map[ipvs.ServiceKey]bool) {
+// recordApplied updates lastApplied for these services. left has those with outstanding writes, which the next pass must not
+// report as drift.
+func (b *Balancer) recordApplied(seen observation, services []ipvs.ServiceKey, left map[ipvs.ServiceKey]bool) {
 	if !seen.isPart() {
 		before := b.lastApplied
 		b.lastApplied = make(ipvs.Table, len(seen.desired))

@@ -25,7 +25,7 @@ type Places interface {
 	Set(...Place) error
 }
 
-// places has the weights of the servers of mh services, with the last one above 0 in the place of a 0.
+// places has the weights of the servers of mh services, with the last nonzero weight instead of 0.
 type places struct {
 	disk Places // may be nil
 
@@ -41,7 +41,7 @@ func (p *places) concern(d spec.Desired, changed []string) bool {
 	return len(p.zero) > 0 || slices.ContainsFunc(changed, func(name string) bool { return placement(d.VirtualServers[name]) != nil })
 }
 
-// update takes a new desired state. It writes to the disk only if a server has got or lost weight 0.
+// update takes a new desired state. It writes to the disk only if a server has changed to or from weight 0.
 func (p *places) update(d spec.Desired) (err error) {
 	p.mu.Lock()
 	if p.weights == nil {

@@ -149,7 +149,7 @@ func (t *serverCount) add(weight int, state serverState) {
 	}
 }
 
-// failsOpen reports whether too few servers pass. While that depends on pending first checks, the answer stays what it was.
+// failsOpen reports whether too few servers pass. While that depends on pending first checks, the result is unchanged.
 func (t serverCount) failsOpen(f *spec.FailOpen, before bool) bool {
 	if before {
 		return f.Applies(t.passing, t.servers)
@@ -170,8 +170,8 @@ func (c quorumCount) add(weight int, h spec.Health) quorumCount {
 	return c
 }
 
-// health returns the health of a service by its quorum. Between the two thresholds, and while it depends on checks that
-// have not ended yet, the service stays what it was.
+// health returns the health of a service by its quorum. Between the two thresholds, and while it depends on pending checks,
+// the health is unchanged.
 func (c quorumCount) health(q spec.Quorum, before spec.Health) spec.Health {
 	needed := max(1, q.Weight+q.Hysteresis)
 	if before == spec.Healthy {

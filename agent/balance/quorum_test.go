@@ -58,10 +58,10 @@ func TestSorryServer_ReplacesAllServersWhileTheQuorumIsLost(t *testing.T) {
 		"-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w %d", "-a -t 192.0.2.100:80 -r 192.0.2.99:80 -g -w 1"
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(with(web(a, 2, b, 2), sorry(3, 1)))
-		d.wants(service) // nobody knows yet
+		d.wants(service) // no results yet
 		d.checks.set(a, spec.Healthy)
 		d.Trigger()
-		d.wants(service, fmt.Sprintf(rsA, 2)) // it takes b to tell
+		d.wants(service, fmt.Sprintf(rsA, 2)) // the quorum depends on b
 		d.checks.set(b, spec.Healthy)
 		d.Trigger()
 		d.wants(service, fmt.Sprintf(rsA, 2), fmt.Sprintf(rsB, 2))

@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// everything is a list of services in which none is.
+// everything omits every service from a dump.
 func everything(ipvs.ServiceKey) bool { return true }
 
 // The kernel's list of services may lack any of them while others change in another network namespace.
@@ -43,7 +43,7 @@ func TestIncompleteListing_DoesNotRemoveServices(t *testing.T) {
 	t.Run("at the start", func(t *testing.T) {
 		onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
 			up(d)
-			d.checks.set(a, spec.HealthUnknown) // its checks begin anew
+			d.checks.set(a, spec.HealthUnknown) // its checks restart
 			d.checks.set(b, spec.HealthUnknown)
 			d.restart(drift.Repair)
 			d.writes(0, func() { d.Set(web(a, 1, b, 1)) })
@@ -72,8 +72,8 @@ func TestIncompleteListing_DoesNotRemoveServices(t *testing.T) {
 	})
 }
 
-// What the agent has changed without knowing so is nobody else's doing.
-func TestDrift_OwnUnreadWritesAreNone(t *testing.T) {
+// The agent's own unconfirmed writes are not drift.
+func TestDrift_OwnUnreadWritesAreIgnored(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.Set(plain(a, 1, b, 1))
 		d.sync()

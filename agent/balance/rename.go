@@ -6,9 +6,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// followNames moves what is remembered of virtual servers in the scope that got another name. So their servers keep
-// health and slow starts, and no event tells of a change. The caller has begun the pass.
-func (b *Balancer) followNames(s scope, desired spec.Desired) {
+// applyRenames moves the state of renamed virtual servers in the scope to their new names, so that their servers keep their
+// health and slow starts, and no event is published. The caller has begun the pass.
+func (b *Balancer) applyRenames(s scope, desired spec.Desired) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for name := range within(s, desired.VirtualServers) {
@@ -28,8 +28,7 @@ func (b *Balancer) followNames(s scope, desired spec.Desired) {
 	}
 }
 
-// formerName returns the name under which the last pass knew a virtual server, if that is another one; otherwise "". The
-// caller holds mu.
+// formerName returns the name that a renamed virtual server had in the last pass, or "". The caller holds mu.
 func (b *Balancer) formerName(name string) string {
 	if _, known := b.observed.keys[name]; known || b.desired == nil {
 		return ""
@@ -41,7 +40,7 @@ func (b *Balancer) formerName(name string) string {
 	return former
 }
 
-// rename gives the states of a virtual server to another name.
+// rename moves the states of a virtual server to its new name.
 func (s states) rename(former, name string) {
 	moveKey(s.servers, former, name)
 	moveKey(s.services, former, name)

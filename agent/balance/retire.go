@@ -34,7 +34,7 @@ func (r retiring) update(before map[string]ipvs.ServiceKey, seen observation, de
 // keep adds the retiring endpoints among these services to a goal, unchanged.
 func (r retiring) keep(goal, table ipvs.Table, services []ipvs.ServiceKey, now time.Time) {
 	for _, key := range services {
-		if service, there := table[key]; there && now.Before(r[key]) {
+		if service, inTable := table[key]; inTable && now.Before(r[key]) {
 			goal[key] = service
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// byScript is a service whose check script says the weights of its servers.
+// byScript is a service whose check script sets the weights of its servers.
 func byScript(d spec.Desired) spec.Desired {
 	return with(d, func(v *spec.VirtualServer) {
 		check := spec.DefaultHealthCheck()
@@ -57,7 +57,7 @@ func TestScriptWeight_0KeepsClientsAway(t *testing.T) {
 	}
 }
 
-// An agent that starts does not know yet what the scripts will say.
+// A starting agent has no script results yet.
 func TestScriptWeight_StaysThroughARestartUntilTheScriptHasRun(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
 		d.Set(byScript(web(a, 3)))
@@ -66,7 +66,7 @@ func TestScriptWeight_StaysThroughARestartUntilTheScriptHasRun(t *testing.T) {
 		d.Trigger()
 		weight10 := []string{"-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 10"}
 		d.wants(weight10...)
-		*d.checks = fakeChecks{says: map[string]spec.Health{}}
+		*d.checks = fakeChecks{results: map[string]spec.Health{}}
 		d.restart(drift.Repair)
 		d.Set(byScript(web(a, 3)))
 		d.wants(weight10...)

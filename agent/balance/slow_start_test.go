@@ -89,7 +89,7 @@ func TestSlowStart_BeginsWhenAServerBecomesHealthy(t *testing.T) {
 	})
 }
 
-// What was restarted in the meantime is as cold as what has failed.
+// A server that was restarted meanwhile needs a slow start, like one that failed.
 func TestSlowStart_BeginsAfterMaintenance(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)

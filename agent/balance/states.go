@@ -10,33 +10,34 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// states is what is remembered of services and real servers from one pass to the next. The zero value remembers
-// nothing.
+// states holds the state of services and real servers between passes. The zero value is empty.
 type states struct {
 	servers spec.Servers[serverState]
 	// services has the health of each service, and which of its servers get traffic.
 	services map[string]poolState
-	// drains are the removals of real servers that go on.
+	// drains has the real server removals in progress.
 	drains spec.Servers[drainState]
-	// slowStarts are the servers whose weight grows.
+	// slowStarts are the servers in slow start.
 	slowStarts spec.Servers[slowStart]
 }
 
-// serverState is what is remembered of a real server.
+// serverState is the state of a real server between passes.
 type serverState struct {
 	// health is spec.Healthy or spec.Unhealthy by the last check that decided, or by what the kernel's table implied.
 	// It is spec.HealthUnknown before both.
 	health spec.Health
-	// checked: its check had said something when this state was decided.
+	// checked is set if the server's check had a result when this state was computed.
 	checked bool
-	// suspected: it has been checked and has never passed. It may still be healthy because it was found in the table,
-	// but fail open leaves failing servers there too.
+	// suspected is set if the server has been checked and has never passed. It may still be healthy because it was found in
+	// the table, but fail open leaves failing servers there too.
 	suspected bool
-	// newcomer: it was added to a working service and has not passed since, so its failure casts no doubt on the check.
+	// newcomer is set if the server was added to a working service and has not passed since, so its failure casts no doubt
+	// on the check.
 	newcomer bool
-	// joined: it was healthy or failed open once. Only then does it stay in the table when it becomes unhealthy.
+	// joined is set once the server has been healthy or has failed open. Only then does it stay in the table when it
+	// becomes unhealthy.
 	joined bool
-	// idle: it gets no new connections although it is healthy, by a drain or a weight of 0.
+	// idle is set if a drain or a weight of 0 keeps new connections from a healthy server.
 	idle bool
 }
 
@@ -47,9 +48,8 @@ type reading struct {
 	at    time.Time
 }
 
-// next returns the states after one more look at the health checks. A server that is seen for the first time, and is
-// not checked yet, counts as what it is in the kernel's table. So a restart changes nothing before the first checks
-// have ended, and neither does taking over what somebody else set up.
+// next returns the states for the current check results. A new server without a result takes its state from the kernel's
+// table, so neither a restart nor the adoption of a service changes anything before the first checks finish.
 func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Health, r reading) states {
 	next := states{
 		drains:     s.nextDrains(desired, health, r),
@@ -77,7 +77,7 @@ func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Heal
 	return next
 }
 
-// joinForced marks the servers that fail open as joined, so that their connections can finish when fail open ends.
+// joinForced marks the servers that fail open as joined, so that their connections can finish afterward.
 func (s states) joinForced(name string, servers map[netip.AddrPort]spec.RealServer) {
 	pool := s.services[name]
 	if !pool.failingOpen() {
@@ -101,17 +101,17 @@ func (s states) nextOf(
 	v := desired.VirtualServers[name]
 	before, starting, drains := s.servers[name], s.slowStarts[name], desired.Drains[name]
 	pool, serviceKnown := s.services[name]
-	service, there := r.table[serviceKey(v)]
+	service, inTable := r.table[serviceKey(v)]
 	working := pool.anyPasses || !serviceKnown && serviceHealthInTable(v, service) == spec.Healthy
 	for address, server := range servers {
 		key := spec.ServerKey{VirtualServer: name, Address: address}
 		checked := checkedHealth(&v, server, key, health)
 		state, known := before[address]
 		if !known {
-			state = firstState(v, server, service, there, address, serviceKnown)
+			state = firstState(v, server, service, inTable, address, serviceKnown)
 			state.newcomer = working && !hasServed(&v, service, address)
-			if there && !serviceKnown && state.health == spec.HealthUnknown && checked == spec.AssumedHealthy {
-				state.health = spec.Unhealthy // the process before this one had a reason to leave it out
+			if inTable && !serviceKnown && state.health == spec.HealthUnknown && checked == spec.AssumedHealthy {
+				state.health = spec.Unhealthy // the previous process had a reason to omit it
 			}
 		}
 
@@ -140,7 +140,7 @@ func (s states) nextOf(
 	return next, count
 }
 
-// after returns the state after a look at the server's check.
+// after returns the state after a check result.
 func (s serverState) after(checked spec.Health) serverState {
 	s.checked, s.suspected = checked != spec.HealthUnknown, checked == spec.SuspectedUnhealthy
 	s.newcomer = s.newcomer && checked != spec.Healthy && checked != spec.AssumedHealthy
@@ -148,7 +148,7 @@ func (s serverState) after(checked spec.Health) serverState {
 	case checked == spec.Healthy, checked == spec.Unhealthy:
 		s.health = checked
 	case checked == spec.SuspectedUnhealthy && s.health == spec.HealthUnknown:
-		s.health = spec.Unhealthy // otherwise it stays what it was
+		s.health = spec.Unhealthy // otherwise it is unchanged
 	case checked == spec.AssumedHealthy && s.health == spec.HealthUnknown:
 		s.health = spec.Healthy
 	}
@@ -156,8 +156,8 @@ func (s serverState) after(checked spec.Health) serverState {
 	return s
 }
 
-// tableHealth returns the health by which the table is made. A server that never was healthy does not join the table to
-// be unhealthy in it.
+// tableHealth returns the health from which the table is computed. A server that has never been healthy is not added as an
+// unhealthy one.
 func (s serverState) tableHealth() spec.Health {
 	if s.health == spec.Unhealthy && !s.joined {
 		return spec.HealthUnknown
@@ -165,7 +165,7 @@ func (s serverState) tableHealth() spec.Health {
 	return s.health
 }
 
-// checkedHealth returns what the check of a server says. A server without a check is healthy.
+// checkedHealth returns the result of a server's check. A server without a check is healthy.
 func checkedHealth(
 	v *spec.VirtualServer, server spec.RealServer, key spec.ServerKey, health func(spec.ServerKey) spec.Health,
 ) spec.Health {
@@ -175,17 +175,17 @@ func checkedHealth(
 	return health(key)
 }
 
-// firstState returns the state of a server that is seen for the first time, until its check has said something: what it
-// is in the kernel's table, or its initial state. When this process sees the service for the first time, too, a server
-// that is not in the table was taken out by the process before. It stays out, whatever its initial state.
+// firstState returns the state of a new server until its check has a result: its state in the kernel's table, or else its
+// initial state. If the service is also new to this process, a server that is missing from the table was removed by the
+// previous process, and stays out regardless of its initial state.
 func firstState(
-	v spec.VirtualServer, server spec.RealServer, service ipvs.Service, there bool, address netip.AddrPort,
+	v spec.VirtualServer, server spec.RealServer, service ipvs.Service, inTable bool, address netip.AddrPort,
 	serviceKnown bool,
 ) serverState {
 	if destination, in := service.Destinations[address]; in {
 		return stateInTable(v, server, destination)
 	}
-	if v.Resolve(server).InitialState == spec.InitialUp && (serviceKnown || !there) {
+	if v.Resolve(server).InitialState == spec.InitialUp && (serviceKnown || !inTable) {
 		return serverState{health: spec.Healthy, joined: true}
 	}
 	return serverState{}
@@ -199,8 +199,8 @@ func hasServed(v *spec.VirtualServer, service ipvs.Service, address netip.AddrPo
 
 // stateInTable returns what a destination in the kernel's table implies of its server.
 func stateInTable(v spec.VirtualServer, server spec.RealServer, destination ipvs.Destination) serverState {
-	// Weight 0 means unhealthy where unhealthy servers are quiesced. A weight of 0 that is asked for looks the same,
-	// but then it makes no difference.
+	// Weight 0 means unhealthy where unhealthy servers are quiesced. A configured weight of 0 looks the same, but then it
+	// makes no difference.
 	if action, _ := v.FailureAction(server); destination.Weight == 0 && action == spec.Quiesce {
 		return serverState{health: spec.Unhealthy, joined: true}
 	}
@@ -221,7 +221,7 @@ func (s states) part(names []string) states {
 	}
 }
 
-// merge replaces the states of these virtual servers by those of a part.
+// merge replaces the states of these virtual servers with those of a part.
 func (s states) merge(part states, names []string) {
 	replace(s.servers, part.servers, names)
 	replace(s.services, part.services, names)
@@ -237,17 +237,16 @@ func (s states) clone() states {
 	}
 }
 
-// slowStart is the start of a real server that has become healthy a short while ago, and whose weight grows.
+// slowStart tracks the weight ramp of a real server that recently became healthy.
 type slowStart struct {
 	since  time.Time
-	weight int // of now
+	weight int // the current weight
 }
 
-// slowStartStep is how often a weight that grows is written.
+// slowStartStep is the interval between weight updates in a slow start.
 const slowStartStep = time.Second
 
-// grow returns the slow start a while later. The weight grows in a straight line from 1 to the full weight. Starts is
-// false when the server has its full weight.
+// grow advances a slow start. The weight rises linearly from 1 to the full weight, at which point starts is false.
 func (s slowStart) grow(now time.Time, duration time.Duration, full int) (_ slowStart, starts bool) {
 	passed := now.Sub(s.since)
 	if full <= 1 || passed >= duration {
@@ -257,21 +256,20 @@ func (s slowStart) grow(now time.Time, duration time.Duration, full int) (_ slow
 	return s, true
 }
 
-// startingSlowly returns the virtual servers of which servers start slowly.
-func (b *Balancer) startingSlowly() scope {
+// inSlowStart returns the virtual servers that have servers in slow start.
+func (b *Balancer) inSlowStart() scope {
 	return named(slices.Collect(maps.Keys(b.observed.states.slowStarts))...)
 }
 
-// withScriptWeights returns the desired state with the weights that check scripts give to servers in the place of their
-// own. Until a script has said something, a server keeps the weight that it has in the table: so a restart changes
-// nothing.
+// withScriptWeights returns the desired state with the weights that check scripts have set. Until a script has a result,
+// its server keeps its weight in the table, so a restart changes nothing.
 func (b *Balancer) withScriptWeights(desired spec.Desired, table ipvs.Table) spec.Desired {
 	if b.weights == nil {
 		return desired
 	}
 	all, shared := desired.RealServers, true
 	for name, v := range desired.VirtualServers {
-		var servers map[netip.AddrPort]spec.RealServer // a copy once it differs
+		var servers map[netip.AddrPort]spec.RealServer // copied on the first change
 		for address, server := range desired.RealServers[name] {
 			weight := server.Weight
 			if hasScriptWeight(v, server) {
@@ -299,7 +297,7 @@ func (b *Balancer) withScriptWeights(desired spec.Desired, table ipvs.Table) spe
 }
 
 func (b *Balancer) scriptWeight(key spec.ServerKey, own int, actual ipvs.Destination) int {
-	healthy := b.health(key) == spec.Healthy // before the weight, for a first result brings both
+	healthy := b.health(key) == spec.Healthy // read before the weight, because a first result sets both
 	if weight, ok := b.weights(key); ok {
 		return weight
 	}
@@ -309,7 +307,7 @@ func (b *Balancer) scriptWeight(key spec.ServerKey, own int, actual ipvs.Destina
 	return own
 }
 
-// hasScriptWeight reports whether a server's check script says its weight.
+// hasScriptWeight reports whether a server's check script sets its weight.
 func hasScriptWeight(v spec.VirtualServer, server spec.RealServer) bool {
 	check := v.HealthCheck
 	if server.HealthCheck != nil {

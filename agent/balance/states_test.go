@@ -13,7 +13,7 @@ func initially(state spec.InitialState) func(*spec.VirtualServer) {
 	return func(v *spec.VirtualServer) { v.InitialState = state }
 }
 
-func TestSuspectedServer_StaysWhatItWas(t *testing.T) {
+func TestSuspectedServer_KeepsItsState(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
 		d.table.Edit(func(table ipvs.Table) {
 			table[tcp("192.0.2.100:80")] = ipvs.Service{
@@ -46,7 +46,7 @@ func TestInitialStateUp_ServerIsInTheTableUntilItFails(t *testing.T) {
 		d.Trigger()
 		d.wants(service, "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0", second)
 
-		// A restart brings nobody in who was out before.
+		// A restart does not add a server that was out of the table.
 		down := with(web(a, 1, b, 1), func(v *spec.VirtualServer) { v.InitialState, v.OnFailure = spec.InitialUp, spec.Remove })
 		d.Set(down)
 		d.wants(service, second)

@@ -12,12 +12,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxAge is how old an observation may be to be answered with. Changes made here are seen at once. Foreign changes and
-// the counters may be that much late.
+// maxAge is how long the status may use a cached observation. The agent's own changes appear immediately, but external
+// changes and counters may lag by this much.
 const maxAge = time.Second
 
-// Status says how the services are, by name, whether the kernel balances, and in what its table is not
-// what is wanted.
+// Status returns the status of each virtual server by name, the status of IPVS, and the table's drift.
 func (b *Balancer) Status(ctx context.Context) (map[string]spec.VirtualServerStatus, spec.IPVSStatus, []spec.Drift) {
 	b.Refresh(ctx)
 	desired, seen := b.current()
@@ -36,8 +35,8 @@ func (b *Balancer) Overview(ctx context.Context) (spec.IPVSStatus, []spec.Drift)
 	return seen.overview(desired != nil)
 }
 
-// overview says whether the kernel balances, and in what its table is not what is wanted. known: something is desired,
-// so that the services that are not can be told.
+// overview returns the status of IPVS and the table's drift. known means that the desired state is set, so foreign services
+// can be identified.
 func (s *observation) overview(known bool) (spec.IPVSStatus, []spec.Drift) {
 	kernel := spec.IPVSStatus{Available: s.version != "", Version: s.version, Reason: s.reason}
 	if known {
@@ -46,8 +45,8 @@ func (s *observation) overview(known bool) (spec.IPVSStatus, []spec.Drift) {
 	return kernel, s.drift()
 }
 
-// ServiceStatus says how one service is by the last pass. It does not read the kernel's table, so the counters may be
-// as old as the last comparison of the whole table.
+// ServiceStatus returns the status of one service as of the last pass. It does not read the kernel's table, so the counters
+// may be as old as the last comparison of the whole table.
 func (b *Balancer) ServiceStatus(name string) (_ spec.VirtualServerStatus, ok bool) {
 	desired, seen, ok := b.currentOf(name)
 	if !ok {
@@ -56,7 +55,7 @@ func (b *Balancer) ServiceStatus(name string) (_ spec.VirtualServerStatus, ok bo
 	return b.serviceStatuses(desired, seen)[name], true
 }
 
-// ServerStatus is the part of ServiceStatus that is about one real server. The service may have thousands.
+// ServerStatus is the part of ServiceStatus that covers one real server. The service may have thousands.
 func (b *Balancer) ServerStatus(key spec.ServerKey) (_ spec.VirtualServerStatus, ok bool) {
 	desired, seen, ok := b.currentOf(key.VirtualServer)
 	if !ok {
@@ -126,9 +125,9 @@ func (b *Balancer) currentPool(name string) poolState {
 	return seen.states.services[name].next(&v, count)
 }
 
-// Awaited returns the virtual servers on these addresses of which Service is not known yet, in order. Without addresses
-// these are all: hooks may move the address of any. Before anything is desired nobody knows which those are: then
-// awaited is true without any.
+// Awaited returns the sorted virtual servers on these addresses whose health is not known yet. Without addresses it
+// considers all virtual servers, because hooks may move any address. Before the desired state is set, it returns no names
+// and awaited is true.
 func (b *Balancer) Awaited(addresses []netip.Addr) (virtualServers []string, awaited bool) {
 	b.mu.Lock()
 	desired := b.desired
@@ -147,14 +146,14 @@ func (b *Balancer) Awaited(addresses []netip.Addr) (virtualServers []string, awa
 	return virtualServers, len(virtualServers) > 0
 }
 
-// current returns what is desired, nil before SetDesired, and a copy of the observation.
+// current returns the desired state, nil before SetDesired, and a copy of the observation.
 func (b *Balancer) current() (*spec.Desired, observation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.desired, b.observed.clone()
 }
 
-// currentOf is current for one virtual server; ok is false when there is none of that name.
+// currentOf is current for one virtual server; ok is false if it does not exist.
 func (b *Balancer) currentOf(name string) (of spec.Desired, seen observation, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -164,14 +163,14 @@ func (b *Balancer) currentOf(name string) (of spec.Desired, seen observation, ok
 	of = b.desired.Of(name)
 	_, ok = of.VirtualServers[name]
 	seen = b.observed.part(named(name), of)
-	if former := b.formerName(name); former != "" { // no pass has followed the new name yet
+	if former := b.formerName(name); former != "" { // no pass has processed the rename yet
 		seen.states = b.observed.states.part([]string{former})
 		seen.states.rename(former, name)
 	}
 	return of, seen, ok
 }
 
-// Refresh reads the table again if the observation is old, unless a pass goes on.
+// Refresh reads the table again if the observation is old, unless a pass is running.
 func (b *Balancer) Refresh(ctx context.Context) {
 	select {
 	case b.passing <- struct{}{}:
@@ -239,13 +238,13 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 	return services
 }
 
-// serviceState returns the state of a service by the last pass.
+// serviceState returns the state of a service as of the last pass.
 func serviceState(name string, v spec.VirtualServer, seen observation) spec.VirtualServerState {
 	pool := seen.states.services[name]
 	state := spec.VirtualServerState{State: spec.ServiceDown, FailingOpen: pool.failingOpen(), BackupsActive: pool.backupsActive}
-	service, there := seen.table[serviceKey(v)]
+	service, exists := seen.table[serviceKey(v)]
 	state.Standby = seen.standby[serviceKey(v)]
-	if (there || state.Standby != "") && pool.health == spec.Healthy {
+	if (exists || state.Standby != "") && pool.health == spec.Healthy {
 		state.State = spec.ServiceUp
 	}
 	if why := seen.degraded[name]; why != "" {
@@ -302,7 +301,7 @@ func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *obser
 	}
 }
 
-// Table returns what is in the kernel's table, services of others included. It fails where the kernel has none.
+// Table returns the kernel's table, including foreign services. It fails if IPVS is unavailable.
 func (b *Balancer) Table(ctx context.Context) (spec.IPVSTable, error) {
 	b.Refresh(ctx)
 	_, seen := b.current()

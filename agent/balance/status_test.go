@@ -34,12 +34,12 @@ func TestService_IsUpWhileAServerTakesConnections(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			checks := &fakeChecks{says: map[string]spec.Health{}}
+			checks := &fakeChecks{results: map[string]spec.Health{}}
 			d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{"web": test.service}, RealServers: spec.Servers[spec.RealServer]{}}
 			for i, weight := range test.weights {
 				address := netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(21 + i)}), 80)
 				d.RealServers.Put(spec.ServerKey{VirtualServer: "web", Address: address}, spec.RealServer{Weight: weight})
-				checks.says[address.String()] = test.verdicts[i]
+				checks.results[address.String()] = test.verdicts[i]
 			}
 			b := New(Config{Kernel: ipvs.NewFake(), Checks: checks, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
 			if up, known := b.Service("web"); up || known {
@@ -99,7 +99,7 @@ func TestRecovered_WaitsForEveryServerAndForTheKernel(t *testing.T) {
 
 func TestAwaited_AreServicesOnTheAddressesThatAreNotCheckedYet(t *testing.T) {
 	t.Parallel()
-	checks := &fakeChecks{says: map[string]spec.Health{}}
+	checks := &fakeChecks{results: map[string]spec.Health{}}
 	b := New(Config{Kernel: ipvs.NewFake(), Checks: checks, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
 	ours, other := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("192.0.2.101")
 	expectOn := func(when string, addresses []netip.Addr, want bool, names ...string) {
@@ -128,7 +128,7 @@ func TestAwaited_AreServicesOnTheAddressesThatAreNotCheckedYet(t *testing.T) {
 	expectOn("without verdict, for hooks that move addresses", nil, true, "mail", "web")
 	for _, verdict := range []spec.Health{spec.Healthy, spec.Unhealthy} {
 		checks.mu.Lock()
-		checks.says[server.String()] = verdict
+		checks.results[server.String()] = verdict
 		checks.mu.Unlock()
 		expect("with a verdict", ours, false)
 	}

@@ -16,9 +16,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// write makes these services the goal, as far as they are ours. It returns those in which something is left to write,
-// each of which has an error. When somebody else writes at the same time, the second attempt starts from what they made
-// of the table.
+// write applies the goal to the listed services that the agent owns. It returns those with outstanding writes, each of
+// which has an error. If another process writes concurrently, a second attempt starts from the resulting table.
 func (b *Balancer) write(
 	ctx context.Context, seen observation, services []ipvs.ServiceKey, goal ipvs.Table,
 ) (_ observation, left map[ipvs.ServiceKey]bool, failure error) {
@@ -55,7 +54,7 @@ func (b *Balancer) write(
 	return seen, servicesOf(ops), attribute(errors.Join(failure, unexplained(ops, failure)), seen.names)
 }
 
-// readBack reads services again: by themselves, or, when they are many, along with all others.
+// readBack rereads services individually, or the whole table if there are many.
 func (b *Balancer) readBack(ctx context.Context, seen observation, services []ipvs.ServiceKey) (observation, error) {
 	if !seen.isPart() && 2*len(services) > len(seen.table) {
 		table, stats, err := b.readTable(ctx, seen.table)
@@ -87,8 +86,8 @@ func servicesOf(ops []ipvs.Op) map[ipvs.ServiceKey]bool {
 	return services
 }
 
-// unavailable notes that the kernel cannot be read. A kernel without IPVS is no failure while no virtual server is
-// wanted.
+// unavailable records that the kernel cannot be read. A kernel without IPVS is not a failure while no virtual server is
+// configured.
 func (b *Balancer) unavailable(desired spec.Desired, err error) error {
 	b.mu.Lock()
 	b.observed.unreadable(err)
@@ -103,10 +102,10 @@ func (b *Balancer) unavailable(desired spec.Desired, err error) error {
 	return err
 }
 
-// errOverwritten is for a change that the kernel accepted, and that is not in the table all the same.
+// errOverwritten reports a change that the kernel accepted but that is missing from the table.
 var errOverwritten = errors.New("the kernel accepted the change, but its table differs: does another program write to it?")
 
-// unexplained returns an error for each service in which something is left to write although nothing failed.
+// unexplained returns an error for each service that has outstanding writes although nothing failed.
 func unexplained(left []ipvs.Op, failure error) error {
 	explained := map[ipvs.ServiceKey]bool{}
 	for err := range each(failure) {
@@ -136,7 +135,7 @@ func attribute(failure error, names map[ipvs.ServiceKey]string) error {
 	return errors.Join(errs...)
 }
 
-// failures returns why virtual servers could not be made what is wanted, by name.
+// failures returns why virtual servers could not be applied, by name.
 func failures(failure error) map[string]string {
 	failed := map[string]string{}
 	for err := range each(failure) {
@@ -148,8 +147,8 @@ func failures(failure error) map[string]string {
 	return failed
 }
 
-// isOfObjects reports whether each error concerns one object, so that all other objects are what is wanted.
-func isOfObjects(failure error) bool {
+// onlyObjectErrors reports whether each error concerns one object, so that all other objects were applied.
+func onlyObjectErrors(failure error) bool {
 	for err := range each(failure) {
 		if _, ok := errors.AsType[*spec.ObjectError](err); !ok {
 			return false
@@ -158,7 +157,7 @@ func isOfObjects(failure error) bool {
 	return true
 }
 
-// each goes over all errors that were joined, at any depth. A nil error has none.
+// each iterates over all errors that were joined, at any depth. A nil error has none.
 func each(failure error) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		switch joined, ok := failure.(interface{ Unwrap() []error }); {
@@ -177,7 +176,7 @@ func each(failure error) iter.Seq[error] {
 	}
 }
 
-// summary says what went wrong in one short line, however many services it concerns.
+// summary describes a failure in one short line, however many services it concerns.
 func summary(failure error) string {
 	const most = 5
 	all := slices.Collect(each(failure))

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm) }
 
-// director is a host with a balancer and what it keeps on disk.
+// director is a host with a balancer and its persistent state.
 type director struct {
 	*balance.Balancer
 	t      *testing.T
@@ -34,7 +34,7 @@ type director struct {
 	stop   func()
 }
 
-// resync is how often a director compares by itself.
+// resync is the interval between full comparisons.
 const resync = 200 * time.Millisecond
 
 func newDirector(t *testing.T) *director {
@@ -58,14 +58,14 @@ func startDirector(t *testing.T, host *lab.Host, policy drift.Policy) *director 
 	d := &director{
 		t: t, policy: policy, host: host,
 		ledger: store.LedgerOf[ipvs.ServiceKey](store.InMemory(), "services"),
-		checks: &fakeChecks{says: map[string]spec.Health{}},
+		checks: &fakeChecks{results: map[string]spec.Health{}},
 	}
 	d.start()
 	t.Cleanup(func() { d.stop() })
 	return d
 }
 
-// start starts an agent's balancer; kill ends it without a word to the kernel.
+// start starts an agent's balancer; kill stops it without changing the kernel.
 func (d *director) start() {
 	kernel := ipvs.NewKernel(ipvs.KernelConfig{Namespace: "/run/netns/" + d.host.Namespace()})
 	d.Balancer = balance.New(balance.Config{
@@ -118,20 +118,20 @@ func (d *director) wants(want string) {
 }
 
 type fakeChecks struct {
-	mu   sync.Mutex
-	says map[string]spec.Health
+	mu      sync.Mutex
+	results map[string]spec.Health
 }
 
 func (c *fakeChecks) Server(key spec.ServerKey) (spec.Health, string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.says[key.Address.String()], ""
+	return c.results[key.Address.String()], ""
 }
 
-func (c *fakeChecks) set(says map[string]spec.Health) {
+func (c *fakeChecks) set(results map[string]spec.Health) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.says = says
+	c.results = results
 }
 
 const (
@@ -154,7 +154,7 @@ func web() spec.Desired {
 // The whole life of a service, as ipvsadm sees it.
 func TestTable_FollowsServicesAndHealth(t *testing.T) {
 	d := newDirector(t)
-	d.ipvsadm("-A -t 192.0.2.200:80 -s lc") // somebody else's
+	d.ipvsadm("-A -t 192.0.2.200:80 -s lc") // a foreign service
 	const foreign = "-A -t 192.0.2.200:80 -s lc\n"
 	const service = "-A -t 192.0.2.100:80 -s wrr\n"
 
@@ -170,14 +170,14 @@ func TestTable_FollowsServicesAndHealth(t *testing.T) {
 	const oneDown = service + "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0\n-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 2\n" + foreign
 	d.wants(oneDown)
 
-	for _, behind := range []string{
+	for _, externalChanges := range []string{
 		"-E -t 192.0.2.100:80 -s rr -p 60",
 		"-e -t 192.0.2.100:80 -r 192.0.2.22:80 -m -w 70000 -x 5 -y 2",
 		"-d -t 192.0.2.100:80 -r 192.0.2.22:80",
 		"-a -t 192.0.2.100:80 -r 192.0.2.99:80 -g -w 1",
 		"-D -t 192.0.2.100:80",
 	} {
-		d.ipvsadm(behind)
+		d.ipvsadm(externalChanges)
 		d.wants(oneDown)
 	}
 	want := map[string]uint64{
@@ -218,7 +218,7 @@ func TestAdoptedService_SetUpWithIpvsadmIsEditedInPlace(t *testing.T) {
 	d := newDirector(t)
 	d.ipvsadm("-A -t 192.0.2.100:80 -s lc")
 	d.ipvsadm("-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 9")
-	d.sync(web()) // without a verdict yet, what takes connections goes on
+	d.sync(web()) // servers in service stay until their first result
 	d.wants("-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1\n")
 	if got := d.Metrics().Writes; got != 2 {
 		t.Errorf("adopting took %d writes, want 2: nothing is deleted and added again", got)

@@ -15,8 +15,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// everySort is a service of every sort, with what an operator may change behind the agent's back.
-func everySort() spec.Desired {
+// everyKind has a service of each kind, with the attributes that an operator can change externally.
+func everyKind() spec.Desired {
 	server := func(v spec.RealServer, edit func(*spec.RealServer)) spec.RealServer {
 		edit(&v)
 		return v
@@ -60,8 +60,8 @@ func everySort() spec.Desired {
 	}
 }
 
-// behind is what an operator may do behind the agent's back, and what it is to be called.
-var behind = map[string][]string{
+// externalChanges lists changes with ipvsadm, and the drift that each must cause.
+var externalChanges = map[string][]string{
 	// Another scheduler, persistence or flags.
 	"-E -t 192.0.2.100:80 -s rr":                            {"virtual_server web scheduler=rr, want wrr"},
 	"-E -t 192.0.2.100:80 -s wrr -p 60":                     {"virtual_server web persistence=60s/32, want none"},
@@ -120,12 +120,12 @@ func (d *director) drift() []string {
 	return lines
 }
 
-// Under the policy Report drift is named and stays, until somebody asks for what is wanted.
-func TestPolicyReport_ChangesWithIpvsadmAreNamedAndLeft(t *testing.T) {
+// Under the policy Report, drift is reported and kept until an explicit sync.
+func TestPolicyReport_ChangesWithIpvsadmAreReportedAndKept(t *testing.T) {
 	d := newDirectorWith(t, drift.Report)
-	d.sync(everySort())
+	d.sync(everyKind())
 	whole := d.ipvsadm("-Sn")
-	for command, want := range behind {
+	for command, want := range externalChanges {
 		t.Run(command, func(t *testing.T) {
 			if strings.EqualFold(command[:2], "-e") {
 				testmark.Long(t)
@@ -145,18 +145,18 @@ func TestPolicyReport_ChangesWithIpvsadmAreNamedAndLeft(t *testing.T) {
 			if diff := cmp.Diff(changed, d.ipvsadm("-Sn")); diff != "" {
 				t.Errorf("the agent wrote (-before +after):\n%s", diff)
 			}
-			d.sync(everySort())
+			d.sync(everyKind())
 			d.wants(whole)
 		})
 	}
 }
 
-// Under the policy Repair it is counted by what it is, and put right.
+// Under the policy Repair, drift is counted by field and reverted.
 func TestPolicyRepair_ChangesWithIpvsadmAreUndone(t *testing.T) {
 	d := newDirector(t)
-	d.sync(everySort())
+	d.sync(everyKind())
 	whole := d.ipvsadm("-Sn")
-	for command, want := range behind {
+	for command, want := range externalChanges {
 		t.Run(command, func(t *testing.T) {
 			if strings.EqualFold(command[:2], "-e") {
 				testmark.Long(t)
@@ -170,7 +170,7 @@ func TestPolicyRepair_ChangesWithIpvsadmAreUndone(t *testing.T) {
 			}
 			before := counted()
 			d.ipvsadm(command)
-			// ipvsadm -Sn does not print thresholds: what is counted tells that the change was seen.
+			// ipvsadm -Sn does not print thresholds, so the counter shows that the change was detected.
 			for deadline := time.Now().Add(20 * time.Second); counted() == before && time.Now().Before(deadline); {
 				time.Sleep(20 * time.Millisecond)
 			}

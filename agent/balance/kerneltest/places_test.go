@@ -15,8 +15,8 @@ import (
 )
 
 // hashing is a service of many servers to which mh hashes clients. All but one are healthy.
-func hashing(servers int) (desired spec.Desired, says map[string]spec.Health) {
-	desired, says = web(), map[string]spec.Health{}
+func hashing(servers int) (desired spec.Desired, results map[string]spec.Health) {
+	desired, results = web(), map[string]spec.Health{}
 	v := desired.VirtualServers["web"]
 	v.Scheduler, v.SchedulerFlags = "mh", []string{"mh-fallback", "mh-port"}
 	desired.VirtualServers["web"] = v
@@ -24,24 +24,24 @@ func hashing(servers int) (desired spec.Desired, says map[string]spec.Health) {
 	for i := range servers {
 		server := netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(150 + i)}), 80)
 		desired.RealServers["web"][server] = spec.RealServer{Weight: 1}
-		says[server.String()] = spec.Healthy
+		results[server.String()] = spec.Healthy
 	}
-	says["192.0.2.160:80"] = spec.Unhealthy
-	return desired, says
+	results["192.0.2.160:80"] = spec.Unhealthy
+	return desired, results
 }
 
-// Two directors with the same servers and the same verdicts send each client to the same server, whatever each of them
-// has been through.
-func TestMaglevHashing_DirectorsAgreeWhateverTheyHaveBeenThrough(t *testing.T) {
+// Two directors with the same servers and the same verdicts send each client to the same server, regardless of their
+// history.
+func TestMaglevHashing_DirectorsAgreeRegardlessOfHistory(t *testing.T) {
 	const clients, servers = 250, 64
 	n := lab.Start(t)
 	client := n.Host(t, "client", "192.0.2.1/24")
-	desired, says := hashing(servers)
+	desired, results := hashing(servers)
 
 	// One has had its servers in the wrong order, and the one that fails was healthy.
 	old := newDirectorAt(t, n, "old", "192.0.2.11/24")
 	before := map[string]spec.Health{}
-	for server := range says {
+	for server := range results {
 		if server > "192.0.2.180" {
 			before[server] = spec.Healthy
 		}
@@ -49,17 +49,17 @@ func TestMaglevHashing_DirectorsAgreeWhateverTheyHaveBeenThrough(t *testing.T) {
 	old.checks.set(before)
 	old.sync(desired)
 	before = map[string]spec.Health{}
-	for server := range says {
+	for server := range results {
 		before[server] = spec.Healthy
 	}
 	old.checks.set(before)
 	old.sync(desired)
-	old.checks.set(says)
+	old.checks.set(results)
 	old.sync(desired)
 
-	// The other one begins.
+	// The other one starts fresh.
 	fresh := newDirectorAt(t, n, "fresh", "192.0.2.12/24")
-	fresh.checks.set(says)
+	fresh.checks.set(results)
 	fresh.sync(desired)
 
 	chosen := func(d *director, via string) map[string]string {
@@ -91,7 +91,7 @@ func TestMaglevHashing_DirectorsAgreeWhateverTheyHaveBeenThrough(t *testing.T) {
 	}
 }
 
-// knock sends the first packet of a connection from a port, and waits for no answer.
+// knock sends the first packet of a connection from a port without waiting for a response.
 func knock(port int) error {
 	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

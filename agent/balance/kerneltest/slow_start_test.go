@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// The kernel's table is read all the while: what is asserted is which weights were there, and not when.
+// The test polls the kernel's table, and asserts which weights appeared but not when.
 func TestSlowStart_WeightGrowsInTheKernel(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
