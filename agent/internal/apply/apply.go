@@ -1,5 +1,5 @@
 // Package apply passes the stored state to the components. Every store commit marks its objects dirty, so a commit is
-// applied whether or not anybody waits for it. docs/decisions/applying-changes.md has the design.
+// applied whether or not a caller waits for it. docs/decisions/applying-changes.md has the design.
 package apply
 
 import (
@@ -100,7 +100,7 @@ func (a *Applier) Start(writeTable func() error) error {
 	return errors.Join(err, writeTable())
 }
 
-// Run applies the commits that no request applies, until the context ends.
+// Run applies the commits that no request applies, until the context is done.
 func (a *Applier) Run(ctx context.Context) error {
 	for {
 		select {

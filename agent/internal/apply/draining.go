@@ -7,8 +7,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// drainChecks has the health checks that draining servers had when they were deleted. The service's present check may be
-// meant for other servers. A restart forgets them, and such a drain then runs to its end.
+// drainChecks has the health checks that draining servers had when they were deleted. The service's current check may be
+// intended for other servers. A restart forgets them, and such a drain then runs to its end.
 type drainChecks spec.Servers[*spec.HealthCheck]
 
 // update follows a change of the running state.

@@ -76,7 +76,7 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 	}
 	a.setSources(d, changed...)
 	s.Gate.NoteServices(d, len(changed) > 0)
-	if len(changed) == 0 { // before anything asks whether the connections are learned
+	if len(changed) == 0 { // before any component checks whether the connections are learned
 		var sync *spec.ConnectionSync
 		if d.IPVSSettings != nil && s.Host.Forwards {
 			sync = d.IPVSSettings.ConnectionSync
