@@ -227,7 +227,7 @@ func (w *Write) noteRollback(evidence string) {
 	})
 }
 
-// End ends the write, whatever its result.
+// End finishes the write, regardless of its result.
 func (w *Write) End() {
 	w.writes.mu.Lock()
 	defer w.writes.mu.Unlock()

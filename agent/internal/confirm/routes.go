@@ -24,11 +24,12 @@ const (
 // Flow is traffic that this host sends. From is unset if the kernel chooses the source.
 type Flow struct {
 	From, To netip.Addr
-	// Server means that To is a real server. A route that rejects any other host is an access restriction, which stands.
+	// Server means that To is a real server. A route that rejects any other host is an access restriction, which is never
+	// rolled back.
 	Server bool
 }
 
-// Routes looks at the host's routes. It is the witness for remote clients, whose path another director does not share.
+// Routes inspects the host's routes. It is the witness for remote clients, whose path another director does not share.
 type Routes interface {
 	NextHop(from, to netip.Addr) (_ vipprobe.Hop, leaves bool)
 	Responds(context.Context, vipprobe.Hop) bool
