@@ -27,8 +27,8 @@ type cache struct {
 type slot struct {
 	record  record
 	expires time.Duration
-	// heard and replayed are the rounds in which the record last came from a kernel, and from a peer's cache.
-	heard, replayed uint32
+	// reported and replayed are the rounds in which the record last came from a kernel, and from a peer's cache.
+	reported, replayed uint32
 }
 
 func newCache(limit int) *cache { return &cache{limit: limit, index: map[key]uint32{}} }
@@ -48,7 +48,7 @@ func (c *cache) observe(r record, now time.Duration) {
 	}
 	switch {
 	case r.isOpen():
-		c.add(k, slot{record: r, expires: now + r.timeout(), heard: c.round}, now)
+		c.add(k, slot{record: r, expires: now + r.timeout(), reported: c.round}, now)
 	case c.closed != nil && len(c.closed) < c.limit:
 		c.closed[k] = struct{}{}
 	}
@@ -76,9 +76,9 @@ func (c *cache) replay(r record, now time.Duration) (news bool) {
 		return false
 	}
 	if i, known := c.index[k]; known {
-		// The peer wins only if it has heard of the connection while this director was cut off.
+		// The peer wins only if it has received an update for the connection while this director was cut off.
 		const skew = 3 * time.Second
-		if s := c.slots[i]; s.heard == c.round || s.replayed == c.round || now+r.timeout() < s.expires+skew {
+		if s := c.slots[i]; s.reported == c.round || s.replayed == c.round || now+r.timeout() < s.expires+skew {
 			return false
 		}
 		c.remove(k, i)

@@ -22,7 +22,7 @@ const (
 	hello kind = iota + 1
 	// helloBehind is the hello of a director that lacks connections.
 	helloBehind
-	// request asks for the records from slot first on.
+	// request fetches the records, starting at slot first.
 	request
 	// chunk has the records of the slots from first up to next. lastChunk is the last one for a request.
 	chunk

@@ -46,7 +46,7 @@ func (l *Learner) AwaitHandover(ctx context.Context) (done func()) {
 }
 
 // awaitPeers bridges a change of the settings: the old session first finishes a handover that it assists, and the new one
-// has to hear the peers again.
+// has to rediscover the peers.
 func (l *Learner) awaitPeers(ctx context.Context) {
 	l.mu.Lock()
 	deadline := l.leftPeers.Add(2 * Discovery)
@@ -54,8 +54,8 @@ func (l *Learner) awaitPeers(ctx context.Context) {
 	l.awaitHello(ctx, deadline)
 }
 
-// AwaitSuccessor returns when a peer is heard, or should have been. One whose link has just come up is ready before its first
-// hello, and may even appear during the failover, so the handover is prepared without it.
+// AwaitSuccessor returns when a peer is discovered, or should have been. One whose link has just come up is ready before
+// its first hello, and may even appear during the failover, so the handover is prepared without it.
 func (l *Learner) AwaitSuccessor(ctx context.Context) {
 	l.mu.Lock()
 	s := l.session
@@ -126,7 +126,7 @@ func (s *session) isAssisting() bool {
 	return time.Now().Before(s.handover.assistUntil)
 }
 
-// assist covers each planned handover, until the context ends.
+// assist covers each planned handover, until the context is done.
 func (s *session) assist(ctx context.Context) {
 	for {
 		select {

@@ -31,7 +31,7 @@ func (h *host) assists() (watches, silent bool) {
 	return watches, silent
 }
 
-func TestEveryDirectorAssistsAHandoverUntilItsLeaseEnds(t *testing.T) {
+func TestEveryDirectorAssistsAHandoverUntilItsLeaseExpires(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		active := serving(t, 0)

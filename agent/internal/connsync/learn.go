@@ -21,7 +21,7 @@ const (
 	requestAttempts = 20
 	// retryInterval is the pause after a failed transfer.
 	retryInterval = 30 * time.Second
-	// transferTimeout bounds a transfer that never ends.
+	// transferTimeout bounds a transfer that never completes.
 	transferTimeout = 5 * time.Minute
 )
 
@@ -46,7 +46,7 @@ func (s *session) seed(ctx context.Context) {
 	s.seeded = true
 }
 
-// learn fetches the connections of each peer that is due, until the context ends.
+// learn fetches the connections of each peer that is due, until the context is done.
 func (s *session) learn(ctx context.Context) {
 	s.awaitPrepared(ctx)
 	if err := s.feedEarly(ctx); err != nil && ctx.Err() == nil {

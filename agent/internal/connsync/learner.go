@@ -50,13 +50,13 @@ type Config struct {
 
 // State is how far a director has caught up. It is zero without connection sync.
 type State struct {
-	// Learning means that it is looking for peers, or fetching their connections. It ends by itself.
+	// Learning means that it is looking for peers, or fetching their connections. This state is temporary.
 	Learning bool
 	// Learned means that it has the connections of a peer.
 	Learned bool
-	// Alone means that it hears no peer. Older agents and keepalived are never heard.
+	// Alone means that it receives no hellos. Older agents and keepalived send none.
 	Alone bool
-	// PeersBehind means that every peer that it hears lacks connections.
+	// PeersBehind means that every known peer lacks connections.
 	PeersBehind bool
 	// BlockedIn and BlockedOut mean that this host's firewall drops sync messages.
 	BlockedIn, BlockedOut bool
@@ -126,7 +126,7 @@ func (l *Learner) State() State {
 	return State{Learning: !l.failed, Alone: true}
 }
 
-// Run works until the context ends.
+// Run works until the context is done.
 func (l *Learner) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		var reopen <-chan time.Time

@@ -28,7 +28,7 @@ func (s *session) refetch() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.peers {
-		if p.isHeard() && len(s.cache.index) > 0 {
+		if p.isAlive() && len(s.cache.index) > 0 {
 			s.noteGap(p)
 		}
 	}

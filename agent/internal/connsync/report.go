@@ -30,7 +30,7 @@ type sentReport struct {
 	at     time.Time
 }
 
-// reportOpenings reports new connections until the context ends, and returns after the last repeat.
+// reportOpenings reports new connections until the context is done, and returns after the last repeat.
 func (s *session) reportOpenings(ctx context.Context) {
 	r := &reporter{session: s}
 	watching, watched := context.WithCancel(context.WithoutCancel(ctx))

@@ -87,7 +87,7 @@ func TestRepeatsEndWithNewerState(t *testing.T) {
 	}
 }
 
-func TestQueuedPacketsAreReadAfterTheContextEnds(t *testing.T) {
+func TestQueuedPacketsAreReadAfterTheContextIsDone(t *testing.T) {
 	t.Parallel()
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Destination is what a sync record says about a real server. The kernel finds the service by the mark, if there is one.
+// Destination is the real server of a sync record. The kernel finds the service by the mark, if there is one.
 type Destination struct {
 	Server netip.AddrPort
 	Method spec.ForwardingMethod

@@ -14,7 +14,7 @@ import (
 
 const (
 	helloInterval = time.Second
-	// Discovery is how long it takes at most to hear from a peer that is there.
+	// Discovery is the maximum time to discover a running peer.
 	Discovery = 5 * helloInterval / 2
 	// blockedAfter is how long hellos have to be dropped before that is reported.
 	blockedAfter = 3 * helloInterval / 2
@@ -39,13 +39,13 @@ const (
 
 // Network is the sync group on one interface.
 type Network interface {
-	// Listen calls handle for each message, from several goroutines, until the context ends.
+	// Listen calls handle for each message, from several goroutines, until the context is done.
 	Listen(ctx context.Context, handle func([]byte, Arrival)) error
 	// Send sends a message to the other hosts. It returns errInterfaceGone if the network has to be opened again.
 	Send(message []byte) error
 	// Feed gives up to window messages to this host's backup daemon, and returns when that has read them.
 	Feed(ctx context.Context, messages [][]byte) error
-	// WatchOpenings reports each TCP connection that this host begins to forward before the context ends.
+	// WatchOpenings reports each TCP connection that this host begins to forward before the context is done.
 	WatchOpenings(ctx context.Context, servers Servers, report func(Opening)) error
 	// DropStrays makes this host drop, for some time, the packets to these services that IPVS does not know.
 	DropStrays(services []netip.AddrPort, lasts time.Duration) error
@@ -96,9 +96,9 @@ func (d *drops) persist() bool {
 }
 
 type peer struct {
-	heard    time.Time
-	sequence uint32
-	behind   bool
+	lastHello time.Time
+	sequence  uint32
+	behind    bool
 	// gaps counts the times that this director may have missed the peer's connections, and closed those it has made up for.
 	gaps, closed int
 	// retry is when to repeat a transfer that has failed, or zero.
@@ -118,7 +118,7 @@ func newSession(c Config, n Network, syncID uint8) *session {
 
 func (s *session) now() time.Duration { return time.Since(s.began) }
 
-// run returns when the context ends or the network fails.
+// run returns when the context is done or the network fails.
 func (s *session) run(ctx context.Context) error {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
@@ -156,7 +156,7 @@ func (s *session) tick() error {
 	defer s.mu.Unlock()
 	if s.sequence++; s.sequence%expireEvery == 0 {
 		s.cache.expire(s.now())
-		maps.DeleteFunc(s.peers, func(_ peerID, p *peer) bool { return !p.isHeard() && !p.isDue() })
+		maps.DeleteFunc(s.peers, func(_ peerID, p *peer) bool { return !p.isAlive() && !p.isDue() })
 	}
 	if !s.isLearning() {
 		s.cache.endLearning()
@@ -199,7 +199,7 @@ func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 	case how != Received:
 	case c.isHello():
 		s.incoming = drops{}
-		s.hear(c)
+		s.handleHello(c)
 	case c.kind == handover:
 		s.noteHandover()
 	case c.kind == translated:
@@ -216,8 +216,8 @@ func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 	}
 }
 
-// hear handles a hello. A new peer, or one whose hellos were lost, may have connections that this director lacks.
-func (s *session) hear(c control) {
+// handleHello handles a hello. A new peer, or one whose hellos were lost, may have connections that this director lacks.
+func (s *session) handleHello(c control) {
 	p := s.peers[c.from]
 	const tolerated = 2
 	gap := p == nil || c.first-p.sequence > tolerated || !p.retry.IsZero() && time.Now().After(p.retry)
@@ -228,7 +228,7 @@ func (s *session) hear(c control) {
 		p = &peer{}
 		s.peers[c.from] = p
 	}
-	p.heard, p.sequence, p.behind = time.Now(), c.first, c.kind == helloBehind
+	p.lastHello, p.sequence, p.behind = time.Now(), c.first, c.kind == helloBehind
 	if !gap {
 		return
 	}
@@ -265,13 +265,13 @@ func (s *session) respond(ctx context.Context, c control) {
 			s.translations.failure, s.translations.failed = err, time.Now()
 		}
 		if s.network.Send(response.encode(s.syncID)) != nil {
-			return // the peer asks again
+			return // the peer retries
 		}
 		c.first = response.next
 	}
 }
 
-func (p *peer) isHeard() bool { return time.Since(p.heard) < Discovery }
+func (p *peer) isAlive() bool { return time.Since(p.lastHello) < Discovery }
 
 func (p *peer) isDue() bool { return p.closed < p.gaps }
 
@@ -297,7 +297,7 @@ func (s *session) state() State {
 	}
 	caughtUp := false
 	for _, p := range s.peers {
-		state.Alone, caughtUp = state.Alone && !p.isHeard(), caughtUp || p.isHeard() && !p.behind
+		state.Alone, caughtUp = state.Alone && !p.isAlive(), caughtUp || p.isAlive() && !p.behind
 	}
 	state.PeersBehind = !state.Alone && !caughtUp
 	return state

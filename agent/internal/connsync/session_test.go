@@ -240,7 +240,8 @@ func TestReplayNeverReopensAConnection(t *testing.T) {
 		time.Sleep(time.Minute)
 		d1 := d2.lan.start(t, entry(5, "TIME_WAIT"))
 		d1.lan.locked(func() {
-			// One connection closes while its record is on the way to the kernel, and one before it is fetched. No peer hears that.
+			// One connection closes while its record is on the way to the kernel, and one before it is fetched. No peer is
+			// notified.
 			d1.beforeFeed = func() {
 				for _, m := range kernelMessages([]record{closed(0), closed(1999)}, testSyncID) {
 					d1.lan.locked(func() { d1.program(m) })

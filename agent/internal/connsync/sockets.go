@@ -137,7 +137,7 @@ func (s *sockets) Listen(ctx context.Context, handle func([]byte, Arrival)) erro
 	return readers.Wait()
 }
 
-// receive reads datagrams until the context ends.
+// receive reads datagrams until the context is done.
 func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)) error {
 	raw, err := f.SyscallConn()
 	if err != nil {
@@ -163,7 +163,7 @@ func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)
 	return cmp.Or(ctx.Err(), failure, err)
 }
 
-// receiveAll is like receive, and also reads the datagrams that are queued when the context ends.
+// receiveAll is like receive, and also reads the datagrams that are queued when the context is done.
 func receiveAll(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)) error {
 	return errors.Join(receive(ctx, f, handle), drain(f, handle))
 }

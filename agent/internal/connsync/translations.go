@@ -114,7 +114,7 @@ func (s *session) sourcePorts(ctx context.Context, records []byte) (ports []uint
 	return ports, nil
 }
 
-// copyTranslations works off the queue until the context ends, and once more after that.
+// copyTranslations works off the queue until the context is done, and once more after that.
 func (s *session) copyTranslations(ctx context.Context) {
 	for last := false; !last; {
 		select {
