@@ -20,8 +20,8 @@ var states = []string{
 	"SHUTDOWN_ACK_SENT", "REJECTED", "CLOSED", stateTemplate,
 }
 
-// Query returns the entries that match, with the names of their services. It stops early when the context ends. An error is
-// about the filter.
+// Query returns the entries that match, with the names of their services. It stops early when the context is done. An error
+// is about the filter.
 func Query(ctx context.Context, table iter.Seq[Entry], d spec.Desired, f spec.ConnectionFilter) (found spec.Connections, _ error) {
 	isClient, err := matcher("client", f.Client)
 	if err != nil {
