@@ -95,7 +95,7 @@ func later(a, b time.Time) time.Time {
 
 // generation identifies a state of the rules.
 type generation struct {
-	// probed means that the kernel has been asked for nftables, and nftables that it has them.
+	// probed means that the kernel has been queried for nftables, and nftables that it has them.
 	probed, nftables bool
 	id               uint32
 	// legacy means that iptables-legacy is in use, whose changes have no number.

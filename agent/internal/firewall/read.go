@@ -116,7 +116,7 @@ func listChains() (all []*nftables.Chain, agentUntracks bool, _ error) {
 	return all, agentUntracks, nil
 }
 
-// withoutDormant asks the kernel, because nft 1.0.6 prints garbage for a table's flags.
+// withoutDormant queries the kernel, because nft 1.0.6 prints garbage for a table's flags.
 func withoutDormant(tables []*table) ([]*table, error) {
 	if len(tables) == 0 {
 		return nil, nil

@@ -192,7 +192,7 @@ func (d *Director) partnerAPIs() (all []netip.AddrPort) {
 func (d *Director) apiFlows() (all []Flow) {
 	address, portText, _ := net.SplitHostPort(d.Listen) // a Unix socket has no port
 	number, err := strconv.Atoi(portText)
-	listen, _ := netip.ParseAddr(address) // none stands for every address
+	listen, _ := netip.ParseAddr(address) // the zero value matches every address
 	if err != nil || listen.IsLoopback() || address == "localhost" {
 		return nil
 	}
