@@ -11,12 +11,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 )
 
-// runtimeDir is where files are that must not outlive the boot, unless the service manager names another
-// folder (RuntimeDirectory= in systemd.exec).
+// runtimeDir holds the files that must not survive a reboot, unless the service manager names another directory
+// (RuntimeDirectory= in systemd.exec).
 const runtimeDir = "/run/lvs-agent"
 
-// openTimestamps opens the file of what must outlive a killed agent. Each state folder has its own, since several agents
-// can be on one machine, each in its network namespace.
+// openTimestamps opens the file of timestamps that must survive a killed agent. Each state directory has its own, because a
+// host can run several agents in separate network namespaces.
 func openTimestamps(c config.Config) (*vrrp.Timestamps, error) {
 	dir := cmp.Or(os.Getenv("RUNTIME_DIRECTORY"), runtimeDir)
 	state, err := filepath.Abs(c.StateDir)
