@@ -18,8 +18,8 @@ import (
 // listenRetry is the time between attempts to open a listener.
 const listenRetry = time.Second
 
-// listener serves on one of the agent's addresses as soon as it can. It stays closed while the address is not there,
-// the port is in use or a file is missing. VRRP and IPVS never wait for it.
+// listener serves on one of the agent's addresses as soon as it can. It stays closed while the address is not assigned, the
+// port is in use or a file is missing. VRRP and IPVS never wait for it.
 type listener struct {
 	// purpose is what it serves: api, metrics or local.
 	purpose string
@@ -94,7 +94,7 @@ func Explain(err error) error {
 	return err
 }
 
-// run serves until the context ends. While the listener cannot be opened, it tries again.
+// run serves until the context is done. While the listener cannot be opened, it tries again.
 func (l *listener) run(ctx context.Context) {
 	logged := ""
 	for {
@@ -174,7 +174,7 @@ func (l *listener) reload() error {
 	return err
 }
 
-// fileErrors returns what is wrong with the tokens and certificates of an open listener.
+// fileErrors returns the errors in the tokens and certificates of an open listener.
 func (l *listener) fileErrors() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

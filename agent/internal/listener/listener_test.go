@@ -17,13 +17,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// What keeps a listener closed is mended while the agent runs.
+// The listener opens once its problem is fixed, without a restart.
 func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		// spoil makes the listener one that cannot open, and returns what mends it.
-		spoil func(t *testing.T, l *listener) (mend func() error)
-		want  string
+		// sabotage keeps the listener from opening, and returns a function that fixes the problem.
+		sabotage func(t *testing.T, l *listener) (fix func() error)
+		want     string
 	}{
 		"no tokens": {func(t *testing.T, l *listener) func() error {
 			l.tokenFile = filepath.Join(t.TempDir(), "tokens")
@@ -82,7 +82,7 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 				purpose: "api", address: "127.0.0.1:0", sockets: &all, log: log, connections: func() int { return 0 },
 				handler: func(tokens *httpapi.Tokens) http.Handler { return httpapi.Authenticate(ok, tokens, nil, log) },
 			}
-			mend := tt.spoil(t, l)
+			fix := tt.sabotage(t, l)
 			if err := l.open(); err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Fatalf("it opens with %v, want %q", err, tt.want)
 			}
@@ -102,7 +102,7 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 			if l.addr() != nil || l.closed() == nil {
 				t.Errorf("it listens on %v, and is closed because of %v", l.addr(), l.closed())
 			}
-			if err := mend(); err != nil {
+			if err := fix(); err != nil {
 				t.Fatal(err)
 			}
 			for deadline := time.Now().Add(time.Minute); l.closed() != nil; time.Sleep(10 * time.Millisecond) {
@@ -121,13 +121,13 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 				if token != "" {
 					request.Header.Set("Authorization", "Bearer "+token)
 				}
-				answer, err := http.DefaultClient.Do(request)
+				response, err := http.DefaultClient.Do(request)
 				if err != nil {
 					t.Fatal(err)
 				}
-				_ = answer.Body.Close()
-				if answer.StatusCode != want {
-					t.Errorf("with the token %q: %d, want %d", token, answer.StatusCode, want)
+				_ = response.Body.Close()
+				if response.StatusCode != want {
+					t.Errorf("with the token %q: %d, want %d", token, response.StatusCode, want)
 				}
 			}
 		})

@@ -1,4 +1,4 @@
-// Package listener serves the API and the metrics on the agent's sockets, and reports what is wrong with their credentials.
+// Package listener serves the API and the metrics on the agent's sockets, and reports errors in their credentials.
 package listener
 
 import (
@@ -92,7 +92,7 @@ func (s *Set) Open(listen func(address string) (net.Listener, error)) error {
 	return nil
 }
 
-// Run serves until the context ends.
+// Run serves until the context is done.
 func (s *Set) Run(ctx context.Context) {
 	var serving sync.WaitGroup
 	for _, l := range s.all {

@@ -48,8 +48,8 @@ func (s *Sockets) List() []handover.Listener {
 	return slices.Clone(s.all)
 }
 
-// SetUnlinkOnClose says whether the files of unix sockets are removed when the agent stops. They stay when another
-// process listens there.
+// SetUnlinkOnClose sets whether the files of unix sockets are removed when the agent stops. They stay when another process
+// listens there.
 func (s *Sockets) SetUnlinkOnClose(unlink bool) {
 	for _, l := range s.List() {
 		if u, ok := l.Listener.(*net.UnixListener); ok {
