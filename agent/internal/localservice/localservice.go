@@ -1,5 +1,5 @@
 // Package localservice decides whether a director's own programs can serve the VIPs of a VRRP instance or an anycast
-// address. It is pure: internal/serving combines the answers of all directors.
+// address. It is pure: internal/serving combines the verdicts of all directors.
 package localservice
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Host is what the answers depend on. All fields are required.
+// Host holds the inputs of a verdict. All fields are required.
 type Host struct {
 	Desired spec.Desired
 	Script  func(name string) spec.CheckScriptState
@@ -105,7 +105,7 @@ func (h Host) trackersOf(v spec.VRRPInstance) (all []tracker) {
 	return all
 }
 
-// judge returns the worst answer of some trackers. excluded means that the director stays out of the election.
+// judge returns the worst verdict of some trackers. excluded means that the director stays out of the election.
 func judge(trackers []tracker, excluded bool) spec.Answer {
 	var answers []spec.Answer
 	add := func(verdict, reason, detail string) {
