@@ -22,7 +22,7 @@ func (p *Process) StartBFD(v spec.BGPPeer, _ bool, lost func()) error {
 	path := p.pathTo(v)
 	theirs := path.peering.BFD
 	if theirs == nil || !path.peering.accepts(path.source) || v.Multihop > 1 {
-		return nil // nobody responds
+		return nil // no router responds
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s, interval := &bfdSession{path: path, cancel: cancel}, max(v.BFD.Interval, theirs.Interval).Std()
@@ -44,7 +44,7 @@ func (p *Process) StartBFD(v spec.BGPPeer, _ bool, lost func()) error {
 	return nil
 }
 
-// promise tells the router to expect the next packet within some time, or none if that is 0.
+// promise makes the router expect the next packet within some time, or none if that is 0.
 func (s *bfdSession) promise(within time.Duration) {
 	if s.process.killed.Load() || !s.up.Load() || !s.sends() {
 		return

@@ -40,7 +40,7 @@ func (n *Network) find(address netip.Addr) (*Router, Peering) {
 	return nil, Peering{}
 }
 
-// Close ends all sessions and waits for the routers' goroutines. Stop the speakers first.
+// Close closes all sessions and waits for the routers' goroutines. Stop the speakers first.
 func (n *Network) Close() {
 	for _, r := range n.Routers {
 		r.Restart()
@@ -88,7 +88,7 @@ func (p *Process) SourceFor(router netip.Addr) netip.Addr {
 // path is the way between a process and a peer.
 type path struct {
 	process *Process
-	router  *Router // nil if nobody has the address
+	router  *Router // nil if no router has the address
 	peering Peering
 	endpoints
 }

@@ -135,7 +135,7 @@ func (s *session) run() error {
 	}
 }
 
-// repeat calls f now and at each interval, until ctx ends.
+// repeat calls f now and at each interval, until ctx is done.
 func repeat(ctx context.Context, interval time.Duration, f func()) {
 	for ticks := time.Tick(interval); ctx.Err() == nil; {
 		f()
