@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// The master daemon looks at its buffer every checkPeriod, and sends it once it is flushAge old.
+	// The master daemon checks its buffer every checkPeriod, and sends it once it is flushAge old.
 	checkPeriod, flushAge = time.Second, 2 * time.Second
 	// packetsPerReport applies without a refresh period.
 	packetsPerReport = 50

@@ -111,7 +111,7 @@ func TestLearnerCatchesUpAfterAPartition(t *testing.T) {
 	})
 }
 
-func TestLearnerReportsAtOnceDuringAHandover(t *testing.T) {
+func TestLearnerReportsImmediatelyDuringAHandover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &Network{}
 		d1, d2 := boot(n, "d1"), boot(n, "d2")

@@ -136,7 +136,7 @@ func (h *Host) Lookup(k Key) (_ Conn, found bool) {
 	return c, true
 }
 
-// Remove expires an entry at once. Other hosts are not told.
+// Remove expires an entry immediately. Other hosts are not notified.
 func (h *Host) Remove(k Key) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
