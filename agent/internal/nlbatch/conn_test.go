@@ -34,7 +34,7 @@ func addUnknown(r *Request) *Request {
 	return r
 }
 
-func TestExchange_EndsAtItsTimeout(t *testing.T) {
+func TestExchange_TimesOut(t *testing.T) {
 	t.Parallel()
 	const short = 50 * time.Millisecond
 	for timeout, deadline := range map[time.Duration]time.Duration{short: time.Hour, time.Hour: short} {
@@ -49,7 +49,7 @@ func TestExchange_EndsAtItsTimeout(t *testing.T) {
 	}
 }
 
-func TestExchange_IgnoresAnswersToEarlierRequests(t *testing.T) {
+func TestExchange_IgnoresRepliesToEarlierRequests(t *testing.T) {
 	t.Parallel()
 	c := open(t, time.Minute)
 	if _, err := unix.Write(c.FD(), addUnknown(c.NewRequest()).bytes); err != nil {
