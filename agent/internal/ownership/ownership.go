@@ -15,7 +15,7 @@ type Resource struct {
 	ID string
 	// Plan is the ID of the plan that a delete belongs to, or spec.AnyPlan.
 	Plan string
-	// Run and Workspace say where the apply runs. Older providers send neither.
+	// Run and Workspace identify where the apply runs. Older providers send neither.
 	Run, Workspace string
 	// Replan is the plan ID of the applying provider. Terraform plans each change again during the apply, and the
 	// notes of that partial plan do not count.
@@ -57,8 +57,8 @@ func (r Resource) Put(d spec.Desired, kind spec.Kind, key string, exists, create
 	return d.SetOwnerOn(kind, key, r.ID, r.Directors, exists)
 }
 
-// MayTakeOver reports whether the resource may create an object that exists. unchanged says that its spec stays the
-// same. Single servers become a group if each of them may be taken over.
+// MayTakeOver reports whether the resource may create an object that exists. unchanged means that its spec stays the same.
+// Single servers become a group if each of them may be taken over.
 func (r Resource) MayTakeOver(d spec.Desired, kind spec.Kind, key string, unchanged bool, now time.Time) bool {
 	if _, grouped := d.Groups[key]; kind == spec.KindRealServerGroup && !grouped {
 		return !slices.ContainsFunc(d.ServersOf(key), func(server spec.ServerKey) bool {
