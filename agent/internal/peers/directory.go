@@ -26,30 +26,30 @@ type Directory struct {
 	dial   client.DialFunc
 	log    *slog.Logger
 
-	told *store.Ledger[toldPartner]
-	// last is the content of told, so that no reader waits behind a write to a stalled disk.
-	last    atomic.Pointer[[]toldPartner]
+	configured *store.Ledger[configuredPartner]
+	// last is the content of configured, so that no reader waits behind a write to a stalled disk.
+	last    atomic.Pointer[[]configuredPartner]
 	telling longlock.Mutex
 
 	mu      sync.Mutex
 	clients map[string]kept
 }
 
-// toldPartner is another director as Terraform has named it.
-type toldPartner struct {
+// configuredPartner is another director as Terraform has named it.
+type configuredPartner struct {
 	Name     string `json:"name"`
 	Endpoint string `json:"endpoint"`
 }
 
 // NewDirectory returns a Directory. current returns the latest configuration. dial may be nil.
 func NewDirectory(s *store.Store, current func() *config.Config, dial client.DialFunc, log *slog.Logger) *Directory {
-	return &Directory{store: s, config: current, dial: dial, log: log, clients: map[string]kept{}, told: store.LedgerOf[toldPartner](s, "partners")}
+	return &Directory{store: s, config: current, dial: dial, log: log, clients: map[string]kept{}, configured: store.LedgerOf[configuredPartner](s, "partners")}
 }
 
 // Told returns the directors that Terraform has named. It is never nil.
 func (p *Directory) Told() spec.Partners {
 	if p.last.Load() == nil {
-		entries, err := p.told.Entries()
+		entries, err := p.configured.Entries()
 		if err != nil {
 			p.log.Error("cannot read the stored endpoints of the other directors", "error", err)
 		}
@@ -63,21 +63,21 @@ func (p *Directory) Told() spec.Partners {
 }
 
 // Tell replaces the directors that Terraform has named.
-func (p *Directory) Tell(told spec.Partners) error {
-	var entries []toldPartner
-	for name, endpoint := range told {
-		entries = append(entries, toldPartner{name, endpoint})
+func (p *Directory) Tell(configured spec.Partners) error {
+	var entries []configuredPartner
+	for name, endpoint := range configured {
+		entries = append(entries, configuredPartner{name, endpoint})
 	}
-	slices.SortFunc(entries, func(a, b toldPartner) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(entries, func(a, b configuredPartner) int { return cmp.Compare(a.Name, b.Name) })
 	p.telling.Lock()
 	defer p.telling.Unlock()
-	if err := p.told.Set(entries...); err != nil {
+	if err := p.configured.Set(entries...); err != nil {
 		return err
 	}
 	p.last.Store(&entries)
 	// A director that has left the cluster never catches up.
 	return p.Forget(slices.DeleteFunc(p.store.Desired().MissedChanges(), func(m spec.MissedChange) bool {
-		return told[m.Director] != ""
+		return configured[m.Director] != ""
 	}))
 }
 
@@ -142,7 +142,7 @@ func (k kept) discard() {
 	delete(k.directory.clients, k.Name())
 }
 
-// Witness asks another director to connect to endpoints that this one holds. The error is a reason for an operator.
+// Witness requests that another director connect to endpoints that this one holds. The error is a reason for an operator.
 func (p *Directory) Witness(ctx context.Context, name string, r spec.WitnessRequest) (spec.WitnessReport, error) {
 	d, err := p.Open(name, p.Known()[name])
 	if err != nil {

@@ -17,7 +17,7 @@ const lingering = 30 * time.Second
 func (c *Reader) Follow() (leave func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lookers++
+	c.subscribers++
 	if c.stop == nil {
 		var ctx context.Context
 		ctx, c.stop = context.WithCancel(context.Background())
@@ -26,7 +26,7 @@ func (c *Reader) Follow() (leave func()) {
 	return sync.OnceFunc(func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.lookers--
+		c.subscribers--
 		if c.linger != nil {
 			c.linger.Stop()
 		}
@@ -38,7 +38,7 @@ func (c *Reader) Follow() (leave func()) {
 func (c *Reader) endUnwatched() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.lookers == 0 {
+	if c.subscribers == 0 {
 		c.stopFollowing()
 	}
 }
@@ -59,8 +59,8 @@ func (c *Reader) expirePicture() {
 	c.changed = make(chan struct{})
 }
 
-// Picture returns what is known of the cluster, and a channel that is closed when there is more. It has no directors
-// until each has responded or failed once, because a part of the cluster could look well.
+// Picture returns the current view of the cluster, and a channel that is closed when it changes. It has no directors until
+// each has responded or failed once, because a partial view could look healthy.
 func (c *Reader) Picture() (picture spec.Cluster, changed <-chan struct{}) {
 	c.mu.Lock()
 	complete, changed := c.followers[""] != nil, c.changed
@@ -81,13 +81,13 @@ const partnersInterval = time.Second
 
 // follow follows this director and its current partners.
 func (c *Reader) follow(ctx context.Context) {
-	look := time.NewTicker(partnersInterval)
-	defer look.Stop()
-	ends := map[string]context.CancelFunc{}
+	ticker := time.NewTicker(partnersInterval)
+	defer ticker.Stop()
+	cancels := map[string]context.CancelFunc{}
 	endpoints := spec.Partners{}
 	begin := func(name, endpoint string) {
 		one, end := context.WithCancel(ctx)
-		ends[name], endpoints[name] = end, endpoint
+		cancels[name], endpoints[name] = end, endpoint
 		f := &follower{member: func() *member { return c.member(name, endpoint) }, woken: make(chan struct{}, 1)}
 		c.mu.Lock()
 		if ctx.Err() == nil {
@@ -99,33 +99,33 @@ func (c *Reader) follow(ctx context.Context) {
 	}
 	for {
 		partners := c.config.Partners()
-		for name, end := range ends {
+		for name, end := range cancels {
 			if endpoint, still := partners[name]; name != "" && (!still || endpoint != endpoints[name]) {
 				end()
-				delete(ends, name)
+				delete(cancels, name)
 				c.forget(name)
 			}
 		}
 		for name, endpoint := range partners {
-			if _, followed := ends[name]; !followed {
+			if _, followed := cancels[name]; !followed {
 				begin(name, endpoint)
 			}
 		}
-		if _, followed := ends[""]; !followed { // last, so that no picture lacks a partner
+		if _, followed := cancels[""]; !followed { // last, so that no picture lacks a partner
 			begin("", "")
 		}
 		select {
 		case <-ctx.Done():
-			for _, end := range ends {
+			for _, end := range cancels {
 				end()
 			}
 			return
-		case <-look.C:
+		case <-ticker.C:
 		}
 	}
 }
 
-// publish notes what a director does, unless it is followed no more.
+// publish records a director's status, unless it is no longer followed.
 func (c *Reader) publish(name string, f *follower, seen spec.ClusterDirector) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

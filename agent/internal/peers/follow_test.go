@@ -87,7 +87,7 @@ func texts(c spec.Cluster) (all []string) {
 	return all
 }
 
-func TestFollowersSeeWhatHappensAndWhoIsThere(t *testing.T) {
+func TestFollowersSeeEventsAndMembership(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d1, d2 := newFake("d1"), newFake("d2")

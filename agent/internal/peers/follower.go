@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// pollInterval is how often a director is asked whether its snapshot has changed. Events wake the follower earlier.
+	// pollInterval is how often a director is polled for a changed snapshot. Events wake the follower earlier.
 	pollInterval = time.Second
-	// shareOfTime has a slow director asked less often: it spends at most that share of its time on it.
+	// shareOfTime backs off from a slow director, so that it spends at most 1/shareOfTime of its time on polls.
 	shareOfTime = 10
 	// eventShare is the same for questions that an event causes.
 	eventShare = 3
@@ -39,7 +39,7 @@ type follower struct {
 	events []spec.Event
 }
 
-// run publishes what the director does until the context ends.
+// run publishes what the director does until the context is done.
 func (f *follower) run(ctx context.Context, publish func(spec.ClusterDirector)) {
 	for name := ""; ctx.Err() == nil; goroutine.Sleep(ctx, retryInterval) {
 		f.watch(ctx, func(seen spec.ClusterDirector) {
@@ -95,7 +95,7 @@ func carriesTraffic(before, now *spec.Status) bool {
 	return false
 }
 
-// await returns when it is time to ask again. A request takes cost.
+// await waits until the next poll is due. cost is the duration of a request.
 func (f *follower) await(ctx context.Context, begun time.Time, cost time.Duration) (woken bool) {
 	next := time.NewTimer(time.Until(begun.Add(max(pollInterval, shareOfTime*cost))))
 	defer next.Stop()
@@ -152,7 +152,7 @@ func (f *follower) add(e spec.Event) {
 	goroutine.Wake(f.woken)
 }
 
-// latest returns the latest events. They are not written to any more.
+// latest returns the latest events. The result is never modified.
 func (f *follower) latest() []spec.Event {
 	f.mu.Lock()
 	defer f.mu.Unlock()

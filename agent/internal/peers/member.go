@@ -103,7 +103,7 @@ func (m *member) read(ctx context.Context, shared *share.Value[spec.ClusterDirec
 	request func(context.Context, Director, *spec.ClusterDirector) error,
 ) spec.ClusterDirector {
 	result, err := shared.Get(ctx, func() spec.ClusterDirector {
-		ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
 		result := spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint}
 		d, err := m.open()
@@ -126,12 +126,12 @@ func (m *member) pending() spec.ClusterDirector {
 	return spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint, Error: "it has not responded yet"}
 }
 
-// reason says why a director cannot be queried, and how to fix that.
+// reason explains why a director cannot be queried, and how to fix that.
 func reason(err error) string {
 	if unreachable, is := errors.AsType[*client.UnreachableError](err); is {
 		return unreachable.Reason()
 	}
-	answer, is := errors.AsType[*client.Error](err)
+	apiErr, is := errors.AsType[*client.Error](err)
 	switch {
 	case !is:
 		return err.Error()
@@ -139,14 +139,14 @@ func reason(err error) string {
 		return "it does not accept this director's client certificate: upgrade lvs-agent there, and check that " +
 			"tls.client_ca_file in its agent.hcl names the CA that signed the certificate"
 	}
-	return answer.Reason()
+	return apiErr.Reason()
 }
 
 func isDenied(err error) bool {
 	return client.IsStatus(err, http.StatusUnauthorized) || client.IsStatus(err, http.StatusForbidden)
 }
 
-// release ends the use of a director that Config.Open has returned. After an error, its connection may be dead.
+// release releases a director that Config.Open has returned. After an error, its connection may be dead.
 func release(d Director, err error) {
 	switch d := d.(type) {
 	case kept:

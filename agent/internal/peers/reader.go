@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// askTimeout bounds the wait for the slowest director.
-	askTimeout = 4 * time.Second
+	// requestTimeout bounds the wait for the slowest director.
+	requestTimeout = 4 * time.Second
 	// retention is how long snapshots outlast their last use. It exceeds the usual scrape intervals.
 	retention = 2 * time.Minute
 )
@@ -24,7 +24,7 @@ const (
 // Director responds to queries. A *client.Client is one.
 type Director interface {
 	Status(ctx context.Context) (*spec.Status, error)
-	// Events returns what happens after a revision, until the context ends or an error comes.
+	// Events returns what happens after a revision, until the context is done or an error comes.
 	Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, error]
 }
 
@@ -35,7 +35,7 @@ type Config struct {
 	Self Director
 	// Partners returns the endpoints of the others, by name.
 	Partners func() spec.Partners
-	// Open returns the director at an endpoint. The error says why it cannot be queried.
+	// Open returns the director at an endpoint. The error explains why it cannot be queried.
 	Open func(name, endpoint string) (Director, error)
 }
 
@@ -53,10 +53,11 @@ type Reader struct {
 	verdict *spec.Serving
 
 	followers map[string]*follower
-	// lookers counts those who follow. stop ends the following, and linger calls it after the last one has left.
-	lookers int
-	stop    context.CancelFunc
-	linger  *time.Timer
+	// subscribers counts the callers that follow the cluster. stop cancels the followers, and linger calls it after the
+	// last subscriber has left.
+	subscribers int
+	stop        context.CancelFunc
+	linger      *time.Timer
 	// changed is closed with the next change of the picture.
 	changed chan struct{}
 
@@ -65,7 +66,7 @@ type Reader struct {
 	surveys          uint64
 }
 
-// NewReader returns a Reader that queries nobody yet.
+// NewReader returns a Reader without contacting any director.
 func NewReader(c Config) *Reader {
 	return &Reader{config: c, members: map[string]*member{}, followers: map[string]*follower{}, changed: make(chan struct{})}
 }
@@ -150,7 +151,7 @@ func (c *Reader) forgetSnapshots() {
 	c.members, c.judged, c.verdict = map[string]*member{}, nil, nil
 }
 
-// Close ends the following at once.
+// Close stops all followers immediately.
 func (c *Reader) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

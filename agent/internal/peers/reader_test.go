@@ -95,7 +95,7 @@ func TestProbesShareASurvey(t *testing.T) {
 }
 
 // Pages cache a picture until its channel is closed.
-func TestPictureExpiresWhenFollowingEnds(t *testing.T) {
+func TestPictureExpiresWhenFollowingStops(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := newPair(t)

@@ -11,9 +11,9 @@ import (
 const (
 	// Probes reuse a survey for shareOfTime times its own work, within these limits. That bounds the load of any number of them.
 	minReuse, maxReuse = 250 * time.Millisecond, 5 * time.Second
-	// probePatience is how long a probe waits for the partners. Monitors give up after a second or more.
-	probePatience = 500 * time.Millisecond
-	// maxStandIn is the age up to which the previous survey stands in for one that a slow partner delays.
+	// probeTimeout is how long a probe waits for the partners. Monitors give up after a second or more.
+	probeTimeout = 500 * time.Millisecond
+	// maxStandIn is the age up to which the previous survey replaces one that a slow partner delays.
 	maxStandIn = time.Minute
 )
 
@@ -100,7 +100,7 @@ func (c *Reader) conduct(s *survey, f Freshness) {
 		go func() { responses <- response{i, members[i].readSnapshot(ctx, f)} }()
 	}
 	all[0] = members[0].readSnapshot(ctx, f)
-	work, late := time.Since(begun), time.After(time.Until(begun.Add(probePatience)))
+	work, late := time.Since(begun), time.After(time.Until(begun.Add(probeTimeout)))
 	for pending := len(members) - 1; pending > 0; {
 		select {
 		case r := <-responses:
