@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	// maxUncertain bounds the wait when the director cannot tell whether its peer does better.
+	// maxUncertain bounds the wait when the director cannot determine whether its peer does better.
 	maxUncertain = time.Minute
 	// maxBusy bounds the wait for work that is making progress.
 	maxBusy = 10 * time.Minute
 	// fillPause is the silence after which an apply to an empty director counts as finished, if nothing shows otherwise.
 	fillPause = 3 * time.Second
-	// peerSearch is enough to hear a peer's agent, or to see that the firewall drops its messages.
+	// peerSearch is enough to discover a peer's agent, or to see that the firewall drops its messages.
 	peerSearch = connsync.Discovery + 700*time.Millisecond
 	// self is this director's key in a serving.Cluster. No director has an empty name.
 	self = ""
 )
 
-// facts are the input of one round of answers.
+// facts are the input of one evaluation.
 type facts struct {
 	// sinceFilled is the time since the last write of the first apply to this director.
 	sinceFilled time.Duration
@@ -54,15 +54,15 @@ type Sources struct {
 }
 
 func (s Sources) facts(ctx context.Context) facts {
-	asking, cancel := context.WithTimeout(ctx, askTimeout)
+	queryCtx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	others := s.Others(asking)
+	others := s.Others(queryCtx)
 	f := facts{others: others, own: s.Self(ctx), connections: s.Connections(), sinceFilled: maxBusy}
 	f.shortfall = f.cluster().Shortfalls()
 	return f
 }
 
-// silentPeer returns a director that shares a VIP and the sync group with this one, if no agent is heard there.
+// silentPeer returns a director that shares a VIP and the sync group with this one, if no agent sends hellos on that group.
 func (f facts) silentPeer() string {
 	if !f.connections.Alone || f.own.IPVSSettings == nil || f.own.IPVSSettings.Spec.ConnectionSync == nil {
 		return ""

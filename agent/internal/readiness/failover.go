@@ -18,8 +18,8 @@ import (
 // successorWait is how long a planned failover waits for a director that is still getting ready.
 const successorWait = 15 * time.Second
 
-// AwaitSuccessor returns why a planned failover of an instance would cost traffic, or "". What the director cannot find out
-// is no obstacle.
+// AwaitSuccessor returns why a planned failover of an instance would cost traffic, or "". Missing information does not
+// block a failover.
 func (g *Gate) AwaitSuccessor(ctx context.Context, instance string) string {
 	for deadline := time.Now().Add(successorWait); ; {
 		reason, mayPass := g.facts(ctx).withoutSuccessor(instance)
@@ -46,7 +46,7 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 	case slices.Contains(slices.Collect(maps.Values(f.others)), nil):
 		return "", false
 	}
-	for _, s := range backups { // without any, the election shows that nobody takes over
+	for _, s := range backups { // without any, the election shows that no router takes over
 		obstacle := r.obstacleTo(s)
 		switch obstacle.Director = s.name; {
 		case obstacle.Verdict == "":

@@ -14,15 +14,15 @@ import (
 const (
 	// A waiting candidate is judged again after a tenth of its wait so far, within these limits.
 	minPoll, maxPoll = 250 * time.Millisecond, 5 * time.Second
-	// askTimeout is less than a backup waits with the default advertisement interval.
-	askTimeout = 2 * time.Second
+	// queryTimeout is less than a backup waits with the default advertisement interval.
+	queryTimeout = 2 * time.Second
 )
 
 // Candidates are the VRRP instances that want to preempt, or the anycast addresses that want their first announcement.
 type Candidates struct {
 	// Waiting returns them, with the time that each has waited.
 	Waiting func() map[string]time.Duration
-	// SetReadiness gives one the reason why it has to go on waiting, or "".
+	// SetReadiness sets the reason that a candidate must keep waiting, or "".
 	SetReadiness func(name, reason string)
 }
 
@@ -51,7 +51,7 @@ type Gate struct {
 // New returns a Gate that does nothing before Run.
 func New(c Config) *Gate { return &Gate{Config: c, wake: make(chan struct{}, 1)} }
 
-// Trigger says that an answer may have changed. It does not block.
+// Trigger signals that a verdict may have changed. It does not block.
 func (g *Gate) Trigger() {
 	goroutine.Wake(g.wake)
 }
@@ -76,7 +76,7 @@ func (g *Gate) sinceFilled() time.Duration {
 	return time.Since(g.filled)
 }
 
-// Run works until the context ends.
+// Run works until the context is done.
 func (g *Gate) Run(ctx context.Context) error {
 	for {
 		var poll <-chan time.Time
@@ -92,7 +92,7 @@ func (g *Gate) Run(ctx context.Context) error {
 	}
 }
 
-// judge answers all candidates, and returns when to do so again, or 0.
+// judge evaluates all candidates, and returns when to do so again, or 0.
 func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 	g.streaks.nextRound()
 	instances, addresses := g.Instances.Waiting(), g.Addresses.Waiting()
@@ -126,7 +126,7 @@ func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 			reason = g.holdDowns.reason(object)
 		}
 		g.Addresses.SetReadiness(name, reason)
-		again = min(again, max(minPoll, waited/60)) // no protocol tells it that the other directors have failed
+		again = min(again, max(minPoll, waited/60)) // no protocol notifies it that the other directors have failed
 	}
 	return again
 }

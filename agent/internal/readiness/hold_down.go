@@ -14,7 +14,7 @@ const (
 	calmFactor               = 4
 )
 
-// holdDowns damps VIPs that this director has yielded. Until a hold-down ends, the director does not yield them again.
+// holdDowns damps VIPs that this director has yielded. Until a hold-down expires, the director does not yield them again.
 // If it could not serve, it does not take them back from a working holder either. The zero value is ready to use.
 type holdDowns struct {
 	mu  sync.Mutex

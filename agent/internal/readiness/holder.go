@@ -42,7 +42,7 @@ type Holder struct {
 	Prepare func(context.Context, spec.Subject) (done func())
 	// Yield hands an instance or an anycast address over.
 	Yield func(ctx context.Context, object spec.Subject, reason string)
-	// StandIn says whether an anycast address that was left to the others has to be announced.
+	// StandIn sets whether an anycast address that was left to the others has to be announced.
 	StandIn func(address string, needed bool)
 
 	wake     chan struct{}
@@ -60,18 +60,18 @@ func (h *Holder) woken() chan struct{} {
 	return h.wake
 }
 
-// Trigger says that a role or the state of a service has changed. It does not block.
+// Trigger signals that a role or the state of a service has changed. It does not block.
 func (h *Holder) Trigger() {
 	goroutine.Wake(h.woken())
 }
 
-// Doubt says that this director may have missed something, for example because another one has come back.
+// Doubt signals that this director may have missed something, for example because another one has come back.
 func (h *Holder) Doubt() {
 	h.doubted.Store(time.Now().UnixNano())
 	h.Trigger()
 }
 
-// Run works until the context ends.
+// Run works until the context is done.
 func (h *Holder) Run(ctx context.Context) error {
 	for {
 		var next <-chan time.Time

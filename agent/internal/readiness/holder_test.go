@@ -204,7 +204,7 @@ func TestHolderStaysIfAnApplyReachesItDuringTheHandover(t *testing.T) {
 	}
 }
 
-func TestHealthyHolderReadsNobody(t *testing.T) {
+func TestHealthyHolderQueriesNoPartner(t *testing.T) {
 	t.Parallel()
 	if run := runHolder(t, director(spec.InstanceActive, 150, 0, healthy), time.Hour, always(backupDirector(100, healthy))); run.reads > 0 {
 		t.Errorf("it read its partner %d times", run.reads)

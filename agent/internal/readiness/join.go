@@ -110,9 +110,9 @@ func (f facts) filling(waited time.Duration) string {
 	return ""
 }
 
-// recovering returns a service whose checks have not had the time to pass since the active router was first heard. They
-// fail as long as the link is down, and the active router may be serving. It also returns a service that a slow first apply
-// has not given a server yet.
+// recovering returns a service whose checks have not had the time to pass since the active router's first advert. They fail
+// as long as the link is down, and the active router may be serving. It also returns a service that a slow first apply has
+// not given a server yet.
 func (f facts) recovering(instance string, waited time.Duration) string {
 	own := f.own
 	vips := own.VRRPInstances[instance].Spec.VIPs()

@@ -14,7 +14,7 @@ type member struct {
 	spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]
 }
 
-// memberOf returns a director's instance of the same virtual router as v. It may have another name there.
+// memberOf returns a director's instance of the same virtual router as v. It may have a different name there.
 func memberOf(s *spec.Snapshot, v spec.VRRPInstance) (_ member, found bool) {
 	if s == nil {
 		return member{}, false

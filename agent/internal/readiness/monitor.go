@@ -13,14 +13,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The monitor asks again after a tenth of the time that a question has been open, within these limits.
+// The monitor repeats a survey after a tenth of the time that a question has been open, within these limits.
 const minSurvey, maxSurvey = 3 * time.Second, time.Minute
 
 // holdLasts reaches the end of the next survey.
-const holdLasts = minSurvey + askTimeout + time.Second
+const holdLasts = minSurvey + queryTimeout + time.Second
 
-// Monitor finds out what only the other directors can tell: that this one has missed changes, or does not get their
-// connection sync. It asks them only while it has an open question.
+// Monitor detects what only a comparison with the other directors can show: that this one has missed changes, or does not
+// get their connection sync. It queries them only while it has an open question.
 type Monitor struct {
 	Sources
 	// Partners returns the other directors.
@@ -44,12 +44,12 @@ type Monitor struct {
 	held []string
 	// fenced has the real servers that are withheld.
 	fenced []string
-	// unasked has the partners that have not responded since the agent started.
-	unasked spec.Partners
+	// unqueried has the partners that have not responded since the agent started.
+	unqueried spec.Partners
 
 	mu     sync.Mutex
 	missed []spec.MissedChange
-	// silent is a director that is not heard on the sync group, and confirmed says that two surveys have found that.
+	// silent is a director that sends no hellos on the sync group, and confirmed means that two surveys have found that.
 	silent    string
 	confirmed bool
 	// unheard has the instances that wait for an advert, with the number that they had received before.
@@ -57,8 +57,8 @@ type Monitor struct {
 	alert   chan struct{}
 }
 
-// ExpectAdverts says that a change may have separated a backup from the active director, for example through a firewall. If
-// it accepts no advert in time, it is held back for as long as another director is active.
+// ExpectAdverts signals that a change may have separated a backup from the active director, for example through a firewall.
+// If it accepts no advert in time, it is held back for as long as another director is active.
 func (m *Monitor) ExpectAdverts(instance string, within time.Duration) {
 	before := m.Received(instance)
 	time.AfterFunc(within, func() {
@@ -117,22 +117,22 @@ func (m *Monitor) Silent() string {
 	return m.silent
 }
 
-// Run works until the context ends.
+// Run works until the context is done.
 func (m *Monitor) Run(ctx context.Context) error {
-	m.unasked = maps.Clone(m.Partners())
-	var asked time.Time
+	m.unqueried = maps.Clone(m.Partners())
+	var lastSurvey time.Time
 	for open, last := time.Now(), [5]bool{}; ; {
-		questions := [5]bool{len(m.unasked) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0}
+		questions := [5]bool{len(m.unqueried) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0}
 		if questions != last || len(m.held) > 0 || len(m.fenced) > 0 {
 			open, last = time.Now(), questions
 		}
-		asking := (questions != [5]bool{} || len(m.held) > 0) && len(m.Partners()) > 0
-		if asking && time.Since(asked) >= min(time.Since(open)/10, maxSurvey) {
-			asked = time.Now()
+		needsSurvey := (questions != [5]bool{} || len(m.held) > 0) && len(m.Partners()) > 0
+		if needsSurvey && time.Since(lastSurvey) >= min(time.Since(open)/10, maxSurvey) {
+			lastSurvey = time.Now()
 			m.survey(ctx)
 		}
 		next := housekeeping.Next(housekeeping.Interval)
-		if asking {
+		if needsSurvey {
 			next = time.After(minSurvey)
 		}
 		select {
@@ -155,8 +155,8 @@ func (m *Monitor) unauthenticated() []string {
 
 func (m *Monitor) survey(ctx context.Context) {
 	f := m.facts(ctx)
-	unasked := len(m.unasked)
-	maps.DeleteFunc(m.unasked, func(name, _ string) bool {
+	unqueried := len(m.unqueried)
+	maps.DeleteFunc(m.unqueried, func(name, _ string) bool {
 		s, known := f.others[name]
 		return s != nil || !known
 	})
@@ -166,7 +166,7 @@ func (m *Monitor) survey(ctx context.Context) {
 		m.Forget(settled)
 	}
 	missed, silent := f.cluster().Missed(self), f.silentPeer()
-	m.holdDeafInstances(f, missed)
+	m.holdIsolatedInstances(f, missed)
 	conclusive := missed != nil || !slices.Contains(slices.Collect(maps.Values(f.others)), nil) // an unreachable director may still remember
 	if conclusive {
 		m.fenced = f.cluster().Fenced(self)
@@ -176,7 +176,7 @@ func (m *Monitor) survey(ctx context.Context) {
 	if m.Withhold != nil {
 		m.Withhold(slices.Clone(m.fenced))
 	}
-	if (missed != nil || len(m.unasked) < unasked) && m.Doubt != nil {
+	if (missed != nil || len(m.unqueried) < unqueried) && m.Doubt != nil {
 		m.Doubt()
 	}
 	m.mu.Lock()
@@ -187,32 +187,32 @@ func (m *Monitor) survey(ctx context.Context) {
 	m.silent, m.confirmed = silent, silent != "" && silent == m.silent
 }
 
-// holdDeafInstances holds back the instances that would become active alongside another director. A write ends the
-// staleness of an instance, but not necessarily its deafness, so one that is held is examined again.
-func (m *Monitor) holdDeafInstances(f facts, missed []spec.MissedChange) {
+// holdIsolatedInstances holds back the instances that would become active alongside another director. After a write an instance
+// is no longer stale, but may still receive no adverts, so one that is held is examined again.
+func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
 	suspects := m.held
 	for _, c := range missed {
 		if c.Kind == spec.KindVRRPInstance {
 			suspects = append(suspects, c.Key)
 		}
 	}
-	deaf := slices.DeleteFunc(suspects, func(instance string) bool { return !f.isDeaf(instance) })
-	// The API tells a director with a wrong clock from a replay, and blocked adverts from a failure.
+	isolated := slices.DeleteFunc(suspects, func(instance string) bool { return !f.isIsolated(instance) })
+	// The API distinguishes a director with a wrong clock from a replay, and blocked adverts from a failure.
 	for _, instance := range append(m.unauthenticated(), m.stillUnheard(f.own)...) {
 		if len(f.activeElsewhere(instance)) > 0 {
-			deaf = append(deaf, instance)
+			isolated = append(isolated, instance)
 		}
 	}
-	slices.Sort(deaf)
-	m.held = slices.Compact(deaf)
+	slices.Sort(isolated)
+	m.held = slices.Compact(isolated)
 	for _, instance := range m.held {
 		m.Hold(instance, holdLasts)
 	}
 }
 
-// isDeaf reports whether an instance accepts no advert of its claimants. It would take the silence for a failure, and cause a
+// isIsolated reports whether an instance accepts no advert of its claimants. It would take the silence for a failure, and cause a
 // split brain.
-func (f facts) isDeaf(instance string) bool {
+func (f facts) isIsolated(instance string) bool {
 	own, others := f.own.VRRPInstances[instance], f.claimants(instance)
 	return len(others) > 0 && !slices.ContainsFunc(others, func(other member) bool {
 		// Interfaces on one network may have different names.

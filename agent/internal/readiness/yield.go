@@ -27,7 +27,7 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 	if !own.holds || own.Spec.Priority == spec.OwnerPriority {
 		return move{}
 	}
-	// The time during which the others cannot be read counts, so that the winner of a split brain hands over at once.
+	// The time during which the others cannot be read counts, so that the winner of a split brain hands over immediately.
 	var failing time.Duration
 	if len(own.Services) > 0 || slices.Contains(slices.Collect(maps.Values(f.others)), nil) && slices.ContainsFunc(r.vips, serving.Troubled(f.own)) {
 		failing = f.lasted(condition{candidate: object})
@@ -51,8 +51,8 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 	return m
 }
 
-// outage returns what a successor would restore without losing anything, and how long that has to be true. A tracker
-// moves a VIP only by its weight, and a service that an apply has not added here yet is no outage.
+// outage returns what a successor would restore without losing anything, and how long that has to be true. A tracker moves
+// a VIP only by its weight, and a service that an apply has not added here yet is not an outage.
 func (r ranking) outage(own, successor standing) (reason string, settle time.Duration) {
 	if serving.Lost(own.director, successor.director, r.vips) != "" {
 		return "", 0
