@@ -1,4 +1,4 @@
-// Package report assembles what a director says about itself: its status, warnings and metrics. It changes nothing.
+// Package report assembles a director's status, warnings and metrics. It changes nothing.
 package report
 
 import (

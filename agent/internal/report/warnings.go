@@ -17,8 +17,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// authorityKey is the name of the CA's key, which lvs-agent init writes beside the CA's certificate.
-const authorityKey = "ca-key.pem"
+// caKeyFile is the name of the CA's key, which lvs-agent init writes next to the CA's certificate.
+const caKeyFile = "ca-key.pem"
 
 // warningInterval is how often the agent looks for warnings to log, and warningRepeat when it logs one again.
 const (
@@ -93,7 +93,7 @@ func (r *Reporter) caKeyWarnings() spec.Warnings {
 	if files.ClientCA == "" {
 		return nil
 	}
-	key := filepath.Join(filepath.Dir(files.ClientCA), authorityKey)
+	key := filepath.Join(filepath.Dir(files.ClientCA), caKeyFile)
 	if unix.Access(key, unix.R_OK) != nil {
 		return nil
 	}
