@@ -17,7 +17,7 @@ import (
 const TableName = "lvs-services"
 
 const (
-	// exchangeTimeout ends the wait for acknowledgments, which a kernel without nftables does not send.
+	// exchangeTimeout limits the wait for acknowledgments, which a kernel without nftables does not send.
 	exchangeTimeout = 10 * time.Second
 	// socketBuffer has room for a table of 100,000 elements, which is one transaction.
 	socketBuffer = 16 << 20
@@ -195,7 +195,7 @@ func queue(f family, elements []element, operation func(*nftables.Set, []nftable
 // probe reports whether the kernel can have a list. The table exists only within its transaction and has no rules.
 func (k *kernel) probe(f family, l list) error {
 	return k.do(func(c *nftables.Conn) error {
-		if _, err := c.ListTablesOfFamily(f.table); err != nil { // fails at once where a transaction would time out
+		if _, err := c.ListTablesOfFamily(f.table); err != nil { // fails immediately where a transaction would time out
 			return err
 		}
 		table := c.AddTable(&nftables.Table{Name: TableName + "-probe", Family: f.table})

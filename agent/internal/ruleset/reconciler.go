@@ -51,7 +51,7 @@ type Reconciler struct {
 	Config
 	counters drift.Counters
 	wake     chan struct{}
-	// translates and report let readers answer without waiting for the kernel.
+	// translates and report let readers return without waiting for the kernel.
 	translates atomic.Bool
 	report     atomic.Pointer[report]
 	unfiltered atomic.Pointer[map[string]string]
@@ -124,7 +124,7 @@ func (r *Reconciler) Set(d spec.Desired, changed ...string) error {
 	return errors.Join(errs...)
 }
 
-// Run repairs what others change, and repeats failed writes, until the context ends.
+// Run repairs what others change, and repeats failed writes, until the context is done.
 func (r *Reconciler) Run(ctx context.Context) error {
 	return drift.Loop{
 		Interval: cmp.Or(r.ResyncInterval, drift.DefaultResyncInterval), Wake: r.wake,
@@ -248,7 +248,7 @@ func (r *Reconciler) checkMarks(v spec.VirtualServer) spec.FieldErrors {
 // Translates reports whether a service has source NAT.
 func (r *Reconciler) Translates() bool { return r.translates.Load() }
 
-// Problem says why a service lacks rules that it cannot work without, or returns "".
+// Problem explains why a service lacks rules that it cannot work without, or returns "".
 func (r *Reconciler) Problem(service string) string {
 	return cmp.Or(r.Unfiltered(service), r.report.Load().problems[service])
 }

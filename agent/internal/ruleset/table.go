@@ -34,7 +34,7 @@ func (l layout) isRequired() bool {
 	return slices.ContainsFunc(l.lists, list.isRequired) || l.translating && len(l.lists) > 0
 }
 
-// update writes the pending changes. Drift that was left in place ends with them, or with repair.
+// update writes the pending changes. Any write, or repair, also reverts drift that was left in place.
 func (t *table) update(l layout, repair bool) {
 	var removed, added []element
 	for e, adds := range t.contents.pending {
