@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// patience is how long a read in progress delays the next one, so that a stuck read does not block later callers.
-	patience = time.Second
+	// maxWait is how long a read in progress delays the next one, so that a stuck read does not block later callers.
+	maxWait = time.Second
 	// retention is how long a result stays for requests that arrived before it and are still queued.
 	retention = 5 * time.Second
 )
@@ -39,7 +39,7 @@ type read[T any] struct {
 }
 
 // Get returns the result of a read that started after the request arrived, or else after this call. Callers must not modify
-// it. The read continues if the context ends, so it has to bound its own time.
+// it. The read continues if the context is done, so it has to bound its own time.
 func (v *Value[T]) Get(ctx context.Context, get func() T) (value T, err error) {
 	arrival, marked := ctx.Value(arrivalKey{}).(uint64)
 	if !marked {
@@ -80,7 +80,7 @@ func (v *Value[T]) join(arrival uint64, get func() T) *read[T] {
 	v.last = r
 	go func() {
 		supersede := sync.OnceFunc(func() { close(r.superseded) })
-		late := time.AfterFunc(patience, supersede)
+		late := time.AfterFunc(maxWait, supersede)
 		r.value = get()
 		late.Stop()
 		supersede()

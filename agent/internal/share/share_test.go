@@ -20,7 +20,7 @@ func counter(takes time.Duration) func() int64 {
 }
 
 func TestCallersShareOnlyReadsThatStartAfterThem(t *testing.T) {
-	for takes, wantEnd := range map[time.Duration]time.Duration{patience / 2: patience, time.Minute: patience + time.Minute} {
+	for takes, wantEnd := range map[time.Duration]time.Duration{maxWait / 2: maxWait, time.Minute: maxWait + time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
 			var v Value[int64]
 			var callers sync.WaitGroup
@@ -61,7 +61,7 @@ func TestQueuedRequestUsesAReadThatEndedMeanwhile(t *testing.T) {
 	})
 }
 
-func TestCallerLeavesWhenItsContextEnds(t *testing.T) {
+func TestCallerLeavesWhenItsContextIsDone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
