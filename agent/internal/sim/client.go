@@ -128,7 +128,7 @@ func (h *host) receive(to netip.AddrPort, kind segment) error {
 	case kind != syn && h.kernel.connections.DropsStrays(to):
 		return dropped(d.name + " drops unknown connections")
 	case h.world.layout.Topology == edit.Proxy:
-		return d.askProxy("/healthz")
+		return d.requestProxy("/healthz")
 	case kind == syn:
 		return fmt.Errorf("%s has no service %s: %w", d.name, to, syscall.ECONNREFUSED)
 	default:
@@ -136,8 +136,8 @@ func (h *host) receive(to netip.AddrPort, kind segment) error {
 	}
 }
 
-// askProxy requests a path from the director's own web server.
-func (d *director) askProxy(path string) error {
+// requestProxy requests a path from the director's own web server.
+func (d *director) requestProxy(path string) error {
 	switch {
 	case d.has(edit.ProxyDies):
 		return fmt.Errorf("the proxy on %s is down: %w", d.name, syscall.ECONNREFUSED)

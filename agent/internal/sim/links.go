@@ -81,7 +81,7 @@ func (l *links) drops(vip netip.Addr) bool {
 	return slices.Contains(l.dropped, vip)
 }
 
-// Carrier replaces link.Memory's failures, with which an interface would also refuse addresses.
+// Carrier replaces link.Memory's failures, with which an interface would also reject addresses.
 func (l *links) Carrier(iface string) (int, error) {
 	index, err := l.Memory.Carrier(iface)
 	if iface == "down0" || l.host.director.has(edit.Unplug) {
@@ -203,7 +203,7 @@ func (c *arpCache) peek(vip netip.Addr, directors []*director) *director {
 	return nil
 }
 
-// resolve returns the cached director. After the timeout it asks that one, and then all. It may return nil.
+// resolve returns the cached director. After the timeout it queries that one, and then all. It may return nil.
 func (c *arpCache) resolve(vip netip.Addr, directors []*director) *director {
 	c.mu.Lock()
 	cached := c.entries[vip]

@@ -75,7 +75,7 @@ func memoryDisk() string {
 	return "/dev/shm"
 }
 
-// watchClock ends the process if a bubble stops using CPU. That happens when a goroutine waits for a sync.Mutex whose
+// watchClock terminates the process if a bubble stops using CPU. That happens when a goroutine waits for a sync.Mutex whose
 // holder waits for simulated time.
 func watchClock(subject string) (stop func()) {
 	done := make(chan struct{})

@@ -55,14 +55,14 @@ func (h *host) Server(ctx context.Context, c check.ServerCheck) error {
 }
 
 func (h *host) reaches(server netip.Addr) bool {
-	return h.world.answers(h.address()) && h.world.answers(server)
+	return h.world.isReachable(h.address()) && h.world.isReachable(server)
 }
 
 // Script knows the programs, processes and files of the site.
 func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
 	line := strings.TrimPrefix(strings.Join(s.Command, " "), "/run/scripts/")
 	if path, fetches := strings.CutPrefix(line, "wget -qO- http://127.0.0.1"); fetches {
-		return cmp.Or(pause(ctx, 10*time.Millisecond), h.director.askProxy(path))
+		return cmp.Or(pause(ctx, 10*time.Millisecond), h.director.requestProxy(path))
 	}
 	switch {
 	case s.Ping != nil && !h.reaches(s.Ping.Address):
@@ -151,7 +151,7 @@ func (h *host) AddressConflict(ctx context.Context, d spec.Desired) error {
 	if pause(ctx, packetTimeout) == nil && h.director.online() {
 		for _, v := range d.VRRPInstances {
 			for _, vip := range v.VIPs() {
-				if vip == model.HostAddress(1) || h.world.answers(vip) || slices.ContainsFunc(h.world.directors, func(d *director) bool {
+				if vip == model.HostAddress(1) || h.world.isReachable(vip) || slices.ContainsFunc(h.world.directors, func(d *director) bool {
 					other := d.reach()
 					return other != nil && other != h && other.links.holds(vip) && !d.advertises(ctx, v)
 				}) {

@@ -81,7 +81,7 @@ func (h *host) reachServer(p path) error {
 		port = p.Server.Port()
 	}
 	switch {
-	case w.servers[p.Server.Addr()] == nil || !w.answers(p.Server.Addr()):
+	case w.servers[p.Server.Addr()] == nil || !w.isReachable(p.Server.Addr()):
 		return dropped(h.director.name + " forwards to " + p.Server.String() + ", which is down")
 	case h.director.has(edit.CutOff):
 		return dropped(h.director.name + " does not reach " + p.Server.String())

@@ -157,12 +157,12 @@ func (w *world) connect() {
 			(destination.IsMulticast() || lastByte(destination)%100 == receiver.number)
 	})
 	w.streams.Route = func(from, to netip.Addr) (time.Duration, bool) {
-		return lanDelay + w.jitter([]byte{lastByte(from), lastByte(to)}, 3*time.Millisecond), w.answers(from) && w.answers(to)
+		return lanDelay + w.jitter([]byte{lastByte(from), lastByte(to)}, 3*time.Millisecond), w.isReachable(from) && w.isReachable(to)
 	}
 }
 
-// answers reports whether a host has an address and is on the network.
-func (w *world) answers(a netip.Addr) bool {
+// isReachable reports whether a host has an address and is on the network.
+func (w *world) isReachable(a netip.Addr) bool {
 	for _, d := range w.directors {
 		switch a {
 		case d.api().Addr():
