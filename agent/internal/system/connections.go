@@ -8,7 +8,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 )
 
-// PreparedForOthers says why a connection that began at another director would not go on here yet, and when to ask again.
+// PreparedForOthers returns why a connection that began at another director would not survive here yet, and when to check
+// again.
 func (s *System) PreparedForOthers() (reason string, again time.Duration) {
 	for _, key := range []string{"net.ipv4.vs.sloppy_tcp", "net.ipv4.vs.schedule_icmp"} {
 		if value, err := s.Host.Settings.Machine.Sysctl(key); err == nil && value == 0 { // old kernels lack the second one

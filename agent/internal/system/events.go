@@ -18,7 +18,7 @@ func (s *System) Publish(events ...spec.Event) {
 		}
 		message, level, details := transition(e)
 		if message == "" {
-			continue // whoever published it logs more, or less often
+			continue // the publisher logs it, in more detail or less often
 		}
 		attrs := append(spec.LogAttrs(e.Kind, e.Name, e.Server), details...)
 		if e.Reason != "" {
@@ -73,7 +73,7 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 	return "", level, nil
 }
 
-// outOfService reports whether somebody should look at what is in a state.
+// outOfService reports whether a state needs an operator's attention.
 func outOfService(state string) bool {
 	return slices.Contains([]string{string(spec.InstanceFault), spec.ServiceDown, spec.ServiceDegraded, spec.ServerUnhealthy,
 		spec.Unhealthy.String(), string(spec.AnycastNoPeer), string(spec.AnycastLastResort)}, state)

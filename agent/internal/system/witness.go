@@ -16,7 +16,7 @@ type Observed struct {
 	host.Network
 	// Invalidate reports a change of the snapshot that causes no event.
 	Invalidate func()
-	// LocalService returns what the trackers say of a VRRP instance.
+	// LocalService returns the trackers' verdict on a VRRP instance.
 	LocalService func(instance string) spec.Answer
 }
 
