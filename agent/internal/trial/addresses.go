@@ -23,7 +23,8 @@ func (v *Verifier) tryAddresses(ctx context.Context, w Write, before, after spec
 	if err := v.tryGateways(w.Key, running, after); err != nil {
 		return err
 	}
-	// Only the active director can tell a stranger from the rightful holder. It is asked in the dry run, before any write.
+	// Only the active director can distinguish a foreign host from the rightful holder. It is queried in the dry run,
+	// before any write.
 	added := after.VRRPInstances[w.Key]
 	added.VirtualAddresses = slices.DeleteFunc(slices.Clone(added.VirtualAddresses), func(p netip.Prefix) bool { return isOld(p.Addr()) })
 	added.ExcludedAddresses = slices.DeleteFunc(slices.Clone(added.ExcludedAddresses), func(x spec.ExcludedAddress) bool { return isOld(x.Address.Addr()) })

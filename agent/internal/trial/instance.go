@@ -38,8 +38,8 @@ func (v *Verifier) serves(d spec.Desired, instance string) bool {
 	return false
 }
 
-// takesPart reports whether a VRRP instance is running and not in fault.
-func (v *Verifier) takesPart(instance string) bool {
+// participates reports whether a VRRP instance is running and not in fault.
+func (v *Verifier) participates(instance string) bool {
 	status, running := v.Instances.InstanceStatus(instance)
 	return running && status.State != spec.InstanceFault
 }
@@ -58,7 +58,7 @@ func (v *Verifier) tryInstance(ctx context.Context, w Write, before, after spec.
 	}
 	slices.Sort(joined)
 	victim := name
-	if !v.takesPart(name) {
+	if !v.participates(name) {
 		// An instance that is new or in fault can only hurt the group that it joins, if that already carries traffic.
 		i := slices.IndexFunc(joined, func(other string) bool { return v.serves(before, other) })
 		if i < 0 {
@@ -73,7 +73,7 @@ func (v *Verifier) tryInstance(ctx context.Context, w Write, before, after spec.
 			fault.TripsTracker = victim == name
 		}
 	}
-	if i := slices.IndexFunc(joined, func(other string) bool { return !v.takesPart(other) }); fault == nil && i >= 0 {
+	if i := slices.IndexFunc(joined, func(other string) bool { return !v.participates(other) }); fault == nil && i >= 0 {
 		fault = &spec.Regression{Reason: fmt.Sprintf("%q in sync group %q is in fault", joined[i], is.SyncGroup)}
 	}
 	if fault == nil || ctx.Err() != nil {
@@ -160,7 +160,7 @@ func upOrDown(up bool) string {
 	return "down"
 }
 
-// await returns the result of an object once it is known, or when the context ends.
+// await returns the result of an object once it is known, or when the context is done.
 func await(ctx context.Context, name string, result func(string) (passing, known bool)) bool {
 	for {
 		if passing, known := result(name); known || !goroutine.Sleep(ctx, resultPoll) {

@@ -31,7 +31,7 @@ type serviceWrite struct {
 	Write
 	// stored is what the write itself changes.
 	stored change
-	// whole leads from the running form to the one that the plan ends in, as far as it has arrived.
+	// whole leads from the running form to the one that the plan results in, as far as it has arrived.
 	whole  change
 	plan   staging.Plan
 	staged bool

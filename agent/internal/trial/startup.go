@@ -54,7 +54,7 @@ type startup struct {
 	expires time.Time
 }
 
-// record notes the result of an admission that began at a time.
+// record stores the result of an admission that began at a time.
 func (s *startupWaits) record(service string, w Write, began time.Time, result error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
