@@ -54,5 +54,5 @@ func (s *packetSocket) handshake(ctx context.Context, via route, r request) (res
 		return response{}, err
 	}
 	defer out.close()
-	return s.ask(ctx, out, r, routedHops, true)
+	return s.roundTrip(ctx, out, r, routedHops, true)
 }

@@ -33,7 +33,7 @@ func NextHop(from, to netip.Addr) (_ Hop, leaves bool) {
 	return Hop{Link: found[0].LinkIndex, Neighbor: nextHopOf(found[0], to)}, found[0].Type == unix.RTN_UNICAST
 }
 
-// Responds reports whether the neighbor has a link-layer address before the context ends.
+// Responds reports whether the neighbor has a link-layer address before the context is done.
 func (h Hop) Responds(ctx context.Context) bool {
 	if !h.Neighbor.IsValid() {
 		return false

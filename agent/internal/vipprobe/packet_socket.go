@@ -49,7 +49,7 @@ func (s *packetSocket) expect(req *request) (responses <-chan response, done fun
 		}
 	}
 	for taken := true; taken; _, taken = s.waiting[req.ticket()] {
-		req.token = uint32(s.tag)<<16 | rand.Uint32N(1<<16) // #nosec G404 -- it only tells probes apart
+		req.token = uint32(s.tag)<<16 | rand.Uint32N(1<<16) // #nosec G404 -- it only distinguishes probes
 	}
 	key, result := req.ticket(), make(chan response, 1)
 	s.waiting[key] = result

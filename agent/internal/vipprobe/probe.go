@@ -48,9 +48,9 @@ type Result struct {
 	route route
 }
 
-// Probe returns nil if the server responds on the VIP, and a spec.VIPError if it refuses or is silent until the context
-// ends. It also returns nil if the server is this host, which gets the VIP with the active role, or if there is no route
-// to it, which the agent reports separately. Any other error is a problem of this host.
+// Probe returns nil if the server responds on the VIP, and a spec.VIPError if it rejects the probe or does not respond
+// before the context is done. It also returns nil if the server is this host, which gets the VIP with the active role, or
+// if there is no route to it, which the agent reports separately. Any other error is a problem of this host.
 func (p *Prober) Probe(ctx context.Context, server netip.Addr, path spec.VIPPath) error {
 	result, err := p.Send(ctx, Request{Server: server, To: netip.AddrPortFrom(path.VIP, path.Port), Tunnel: path.Tunnel})
 	switch {
@@ -62,7 +62,7 @@ func (p *Prober) Probe(ctx context.Context, server netip.Addr, path spec.VIPPath
 	return err
 }
 
-// Send repeats a request until the server responds or the context ends. Silence is not an error.
+// Send repeats a request until the server responds or the context is done. Silence is not an error.
 func (p *Prober) Send(ctx context.Context, req Request) (result Result, err error) {
 	if result.route, err = routeTo(req); err != nil {
 		return result, err
@@ -90,7 +90,7 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 	if req.Client.IsValid() {
 		hops = routedHops
 	}
-	got, err := socket.ask(ctx, out, r, hops, false)
+	got, err := socket.roundTrip(ctx, out, r, hops, false)
 	result.Answered, result.Refused, result.SegmentSize = got.to.to == r.to, got.refused && got.to.to == r.to, got.segmentSize
 	return result, err
 }
@@ -102,8 +102,9 @@ func (p *Prober) socketFor(a netip.Addr) *packetSocket {
 	return &p.ipv4
 }
 
-// ask makes one request, and resets it if it is a handshake. balanced means that it may pass through another host's IPVS.
-func (s *packetSocket) ask(ctx context.Context, out sender, r request, hops byte, balanced bool) (got response, _ error) {
+// roundTrip makes one request, and resets it if it is a handshake. balanced means that it may pass through another host's
+// IPVS.
+func (s *packetSocket) roundTrip(ctx context.Context, out sender, r request, hops byte, balanced bool) (got response, _ error) {
 	responses, done, err := s.expect(&r)
 	if err != nil {
 		return response{}, err
@@ -122,7 +123,7 @@ func (s *packetSocket) ask(ctx context.Context, out sender, r request, hops byte
 	return exchange(ctx, out, r.packet(hops), responses)
 }
 
-// exchange repeats a packet until it gets a response. It returns the zero value if the context ends first.
+// exchange repeats a packet until it gets a response. It returns the zero value if the context is done first.
 func exchange(ctx context.Context, out sender, packet []byte, responses <-chan response) (response, error) {
 	interval := maxResendInterval
 	if deadline, ok := ctx.Deadline(); ok {
