@@ -90,7 +90,7 @@ func (f *fakeDirector) Ask(_ context.Context, partner string, r spec.WitnessRequ
 	}
 	f.Unlock()
 	if !reachable {
-		time.Sleep(askTimeout)
+		time.Sleep(requestTimeout)
 		return spec.WitnessReport{}, errors.New("it cannot be reached")
 	}
 	if result.Outcome == spec.HandshakeSilent {

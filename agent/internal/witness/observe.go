@@ -12,15 +12,16 @@ import (
 )
 
 const (
-	// askTimeout covers a series of handshakes whose last one fails, and a busy host.
-	askTimeout = 2*spec.HandshakeTimeout + time.Second
+	// requestTimeout covers a series of handshakes whose last one fails, and a busy host.
+	requestTimeout = 2*spec.HandshakeTimeout + time.Second
 	// tableSample is how many entries of the connection table are searched for a witness's handshakes.
 	tableSample = 1024
-	// maxStalls is how many answered rounds may leave a service's counter unchanged. The kernel updates it every two seconds.
+	// maxStalls is how many rounds with a response may leave a service's counter unchanged. The kernel updates it every two
+	// seconds.
 	maxStalls = 2
 )
 
-// observe asks the other directors about some targets, until one of them has evidence. With hurry, it omits those whose
+// observe queries the other directors about some targets, until one of them has evidence. With hurry, it omits those whose
 // last request failed.
 func (w *Witness) observe(ctx context.Context, targets []target, handshakes int, hurry bool) map[netip.AddrPort]observation {
 	d, results, servers := w.director.Running(), map[netip.AddrPort]observation{}, 0
@@ -40,7 +41,7 @@ func (w *Witness) observe(ctx context.Context, targets []target, handshakes int,
 		if len(open) == 0 {
 			break
 		}
-		report := w.ask(ctx, partner, spec.WitnessRequest{Endpoints: open, Handshakes: handshakes}, hurry)
+		report := w.query(ctx, partner, spec.WitnessRequest{Endpoints: open, Handshakes: handshakes}, hurry)
 		w.mu.Lock()
 		open = slices.DeleteFunc(open, func(endpoint netip.AddrPort) bool {
 			seen := observation{Handshakes: report(endpoint), witness: partner}
@@ -64,8 +65,8 @@ func (w *Witness) partners() []string {
 	return names
 }
 
-// ask sends one request, and returns the lookup of its results.
-func (w *Witness) ask(ctx context.Context, partner string, r spec.WitnessRequest, hurry bool) func(netip.AddrPort) spec.Handshakes {
+// query sends one request, and returns the lookup of its results.
+func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessRequest, hurry bool) func(netip.AddrPort) spec.Handshakes {
 	w.mu.Lock()
 	absent := w.absent[partner]
 	w.mu.Unlock()
@@ -113,8 +114,8 @@ func (w *Witness) audit(ctx context.Context, targets []target) map[string]uint64
 	return counters
 }
 
-// findInterceptions marks the answered handshakes that IPVS did not schedule. A small connection table shows that at once.
-// With a large one, the service's counter has to stand still.
+// findInterceptions marks the answered handshakes that IPVS did not schedule. A small connection table shows that
+// immediately. With a large one, the service's counter has to stay unchanged.
 func (w *Witness) findInterceptions(targets []target, results map[netip.AddrPort]observation, counters map[string]uint64) {
 	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return !t.isService() || !results[t.endpoint].succeeded() })
 	if len(targets) == 0 {

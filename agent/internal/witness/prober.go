@@ -79,16 +79,16 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	return report
 }
 
-// await waits until the rate allows some handshakes, and returns false if the context ends first.
+// await waits until the rate allows some handshakes, and returns false if the context is done first.
 func (p *Prober) await(ctx context.Context, handshakes int) bool {
 	p.mu.Lock()
 	if earliest := time.Now().Add(-time.Second); p.free.Before(earliest) {
 		p.free = earliest
 	}
 	wait := time.Until(p.free)
-	if wait < askTimeout {
+	if wait < requestTimeout {
 		p.free = p.free.Add(time.Duration(handshakes) * time.Second / handshakeRate)
 	}
 	p.mu.Unlock()
-	return wait <= 0 || wait < askTimeout && goroutine.Sleep(ctx, wait)
+	return wait <= 0 || wait < requestTimeout && goroutine.Sleep(ctx, wait)
 }

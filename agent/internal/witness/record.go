@@ -65,7 +65,8 @@ type record struct {
 	// failures counts the failed rounds in a row, since a time. answered is when one of them last had a response too.
 	failures        int
 	since, answered time.Time
-	// scheduled is the service's connection counter in the last round, and stalls counts the answered rounds without a change.
+	// scheduled is the service's connection counter in the last round, and stalls counts the rounds with a response but no
+	// change.
 	scheduled uint64
 	stalls    int
 }

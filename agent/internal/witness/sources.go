@@ -37,7 +37,7 @@ func (w *Witness) askAdmitted(ctx context.Context, partner string, r spec.Witnes
 }
 
 func (w *Witness) askOnce(ctx context.Context, partner string, r spec.WitnessRequest) (spec.WitnessReport, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return w.director.Ask(ctx, partner, r)
 }

@@ -1,5 +1,5 @@
-// Package witness finds out whether clients reach the VIPs that this director holds, by asking another director to
-// connect as a client would. It informs the status and verified writes, and never moves a VIP or removes a server.
+// Package witness finds out whether clients reach the VIPs that this director holds, by having another director connect as
+// a client would. It informs the status and verified writes, and never moves a VIP or removes a server.
 // docs/decisions/witness.md has the design.
 package witness
 
@@ -41,7 +41,7 @@ type Director interface {
 	Table() iter.Seq[conntable.Entry]
 	// LeavesQuiesced reports whether persistent clients leave a server with weight 0.
 	LeavesQuiesced() bool
-	// Suspect asks the components to look for the cause of a failure.
+	// Suspect makes the components look for the cause of a failure.
 	Suspect(spec.Subject)
 	// PathChanged reports a new result of Path.
 	PathChanged(object spec.Subject, from, to spec.Answer)
@@ -89,12 +89,12 @@ func (w *Witness) Path(object spec.Subject) spec.Answer {
 // Probes returns how many handshakes other directors have made on request of this one.
 func (w *Witness) Probes() uint64 { return w.probes.Load() }
 
-// Trigger says that a role or the configuration has changed. It does not block.
+// Trigger signals that a role or the configuration has changed. It does not block.
 func (w *Witness) Trigger() {
 	goroutine.Wake(w.wake)
 }
 
-// Run works until the context ends. It sleeps while this director holds nothing.
+// Run works until the context is done. It sleeps while this director holds nothing.
 func (w *Witness) Run(ctx context.Context) error {
 	for {
 		began, targets := time.Now(), w.targets(w.director.Running())
@@ -110,7 +110,7 @@ func (w *Witness) Run(ctx context.Context) error {
 	}
 }
 
-// awaitRound returns when the next round is due, or false if the context ends. Meanwhile it keeps Path current.
+// awaitRound returns when the next round is due, or false if the context is done. Meanwhile it keeps Path current.
 func (w *Witness) awaitRound(ctx context.Context, busy bool) bool {
 	var due <-chan time.Time
 	if busy {

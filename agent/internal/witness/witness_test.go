@@ -67,7 +67,7 @@ func TestPathAfterAChangeOfTheNetwork(t *testing.T) {
 	}
 }
 
-func TestShortFailureRaisesNoAlarmAndALongOneEnds(t *testing.T) {
+func TestShortFailureRaisesNoAlarmAndALongOneClears(t *testing.T) {
 	f := newDirector(st.State())
 	run(t, f, func(t *testing.T, w *Witness) {
 		for lasts, alarm := range map[time.Duration]bool{alarmDelay - time.Millisecond: false, deadline: true} {
