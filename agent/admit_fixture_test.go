@@ -235,7 +235,7 @@ func (a *servingAgent) accepts(writes ...write) {
 	}
 }
 
-// plan announces an edit. TAG stands for the hash of the virtual server, and @ for the network of the servers.
+// plan announces an edit. TAG is a placeholder for the hash of the virtual server, and @ for the network of the servers.
 func (a *servingAgent) plan(id, edit string) {
 	a.t.Helper()
 	service := a.sys.Store.Desired().VirtualServers["web"]

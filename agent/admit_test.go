@@ -145,7 +145,7 @@ func TestExplicitRequestsTakeEffect(t *testing.T) {
 	}
 }
 
-func TestFailureThatTheOldCheckSeesTooIsNoRegression(t *testing.T) {
+func TestFailureThatTheOldCheckSeesTooIsNotARegression(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)

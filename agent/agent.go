@@ -32,10 +32,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
 )
 
-// stateFile is the store's file in the state folder.
+// stateFile is the store's file in the state directory.
 const stateFile = "state.db"
 
-// Agent is a director's daemon. New opens what it needs, Run does the work.
+// Agent is a director's daemon. New opens its resources, and Run runs it.
 type Agent struct {
 	sys       *system.System
 	applier   *apply.Applier
@@ -56,16 +56,16 @@ type Agent struct {
 	// that agent's instances.
 	from     *handover.Predecessor
 	awaiting <-chan struct{}
-	// program takes this process's place when an upgrade is asked for.
-	program    *handover.Program
-	tellOfNext func(pid int)
-	upgrades   chan upgrade
-	handedOver atomic.Bool
+	// program replaces this process in an upgrade.
+	program            *handover.Program
+	onSuccessorStarted func(pid int)
+	upgrades           chan upgrade
+	handedOver         atomic.Bool
 
-	started chan struct{} // closed when it is at work
+	started chan struct{} // closed once the agent is serving
 }
 
-// New opens the state, so that it fails before anything starts, and the listeners that can be opened already. An Agent
+// New opens the state and any listeners that are already available, so that errors surface before anything starts. An Agent
 // that is not run must be closed.
 func New(c config.Config, version string, log *slog.Logger) (*Agent, error) {
 	a := newAgent(c, version, log, nil)
@@ -131,10 +131,10 @@ func (a *Agent) openHost() (*host.Host, error) {
 // Started is closed when Run has applied the state and serves, or is degraded and serves.
 func (a *Agent) Started() <-chan struct{} { return a.started }
 
-// Address returns where the API listens, nil while it cannot.
+// Address returns the API's listen address, or nil while it is not listening.
 func (a *Agent) Address() net.Addr { return a.sys.Listeners.Address() }
 
-// Close closes what New opened. Run calls it when it ends.
+// Close closes what New opened. Run calls it before it returns.
 func (a *Agent) Close() error {
 	s := a.sys
 	if a.peers != nil {

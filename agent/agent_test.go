@@ -41,14 +41,14 @@ func memoryConfig(t testing.TB) config.Config {
 	return c
 }
 
-// withTable returns an agent on the memory data plane with a table of the test's own.
+// withTable returns an agent on the memory data plane with the given table.
 func withTable(t testing.TB, table *ipvs.Fake) *Agent {
 	t.Helper()
 	return withDataplane(t, store.InMemory(), func(p *host.Host) { p.Table = table })
 }
 
-// withDataplane returns an agent with that store, on the memory data plane with parts of the test's own. Its API is in
-// memory too, so it can run under testing/synctest.
+// withDataplane returns an agent with that store, on the memory data plane with components that the test supplies. Its API
+// is in memory too, so it can run under testing/synctest.
 func withDataplane(t testing.TB, s *store.Store, change func(*host.Host)) *Agent {
 	t.Helper()
 	return assembled(t, memoryConfig(t), s, func(p *host.Host) {
@@ -80,7 +80,7 @@ func assembled(t testing.TB, c config.Config, s *store.Store, change func(*host.
 	return a
 }
 
-// running is an agent at work, and a client of its API.
+// running is a running agent and a client of its API.
 type running struct {
 	*Agent
 	base string
@@ -129,29 +129,29 @@ func (r *running) call(t testing.TB, method, path, body string) (int, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := r.http.Do(request)
+	reply, err := r.http.Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = answer.Body.Close() }()
-	data, err := io.ReadAll(answer.Body)
+	defer func() { _ = reply.Body.Close() }()
+	data, err := io.ReadAll(reply.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if wrong := apiDocument.Load().Judge(request, answer.StatusCode, answer.Header, data); wrong != "" {
+	if wrong := apiDocument.Load().Judge(request, reply.StatusCode, reply.Header, data); wrong != "" {
 		t.Error(wrong)
 	}
-	return answer.StatusCode, string(data)
+	return reply.StatusCode, string(data)
 }
 
 func (r *running) put(t testing.TB, path, body string) {
 	t.Helper()
-	if status, answer := r.call(t, http.MethodPut, path, body); status != http.StatusCreated {
-		t.Fatalf("PUT %s answered %d: %s", path, status, answer)
+	if status, reply := r.call(t, http.MethodPut, path, body); status != http.StatusCreated {
+		t.Fatalf("PUT %s answered %d: %s", path, status, reply)
 	}
 }
 
-// eventually waits until the status has the words.
+// eventually waits until the status contains the text.
 func (r *running) eventually(t *testing.T, words ...string) {
 	t.Helper()
 	var status string
@@ -182,12 +182,12 @@ func runServing(t *testing.T) *running {
 	return r
 }
 
-func TestMemoryDataPlane_DoesTheWholeJob(t *testing.T) {
+func TestMemoryDataPlane_WorksEndToEnd(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := runServing(t)
-		if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
-			t.Errorf("DELETE answered %d: %s", status, answer)
+		if status, reply := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
+			t.Errorf("DELETE answered %d: %s", status, reply)
 		}
 		_, metrics := r.call(t, http.MethodGet, "/metrics", "")
 		if !strings.Contains(metrics, "lvs_ipvs_writes_total 3") {
@@ -199,9 +199,9 @@ func TestMemoryDataPlane_DoesTheWholeJob(t *testing.T) {
 	})
 }
 
-// A director whose instance may not become active has its servers in the table all the same.
-// Every answer that a test here gets is compared with the document (see run).
-func TestDryRun_OfANewObjectIsAnsweredAsDocumented(t *testing.T) {
+// A director whose instance may not become active has its servers in the table anyway. Every response in these tests is
+// validated against the API document (see run).
+func TestDryRun_NewObjectResponseIsAsDocumented(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := run(t, withTable(t, ipvs.NewFake()))
@@ -213,8 +213,8 @@ func TestDryRun_OfANewObjectIsAnsweredAsDocumented(t *testing.T) {
 			"/v1/check-scripts/gateway":                          script,
 			"/v1/ipvs-settings":                                  `{"timeouts":{"tcp":"1h"}}`,
 		} {
-			if status, answer := r.call(t, http.MethodPut, path+"?dry_run=true", body); status != http.StatusOK {
-				t.Errorf("%s answered %d: %s", path, status, answer)
+			if status, reply := r.call(t, http.MethodPut, path+"?dry_run=true", body); status != http.StatusOK {
+				t.Errorf("%s answered %d: %s", path, status, reply)
 			}
 		}
 	})
@@ -228,16 +228,15 @@ func TestOnlyWhenActive_ChecksPauseWhileTheAddressIsElsewhere(t *testing.T) {
 		r.put(t, "/v1/virtual-servers/web", strings.Replace(service, `"health_check":{`, `"health_check":{"only_when_active":true,"flap_damping":true,`, 1))
 		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`)
 		r.eventually(t, `"192.0.2.21:8080":{"healthy":true,"weight":7,"reason":"not checked while its service's address is not active here`)
-		if status, answer := r.call(t, http.MethodDelete, "/v1/vrrp-instances/web", ""); status != http.StatusNoContent {
-			t.Fatalf("DELETE answered %d: %s", status, answer)
+		if status, reply := r.call(t, http.MethodDelete, "/v1/vrrp-instances/web", ""); status != http.StatusNoContent {
+			t.Fatalf("DELETE answered %d: %s", status, reply)
 		}
 		r.eventually(t, `"192.0.2.21:8080":{"healthy":true,"weight":7,"check_phase":"running","check":{"passed":true`)
 	})
 }
 
-// The master of connection sync follows the instance, other settings are there at once, and all of it is
-// undone.
-func TestIPVSSettings_AreAppliedFollowTheRoleAndAreUndone(t *testing.T) {
+// The sync master follows the instance, other settings apply immediately, and all of them are reverted.
+func TestIPVSSettings_AreAppliedFollowVRRPAndAreReverted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := run(t, withTable(t, ipvs.NewFake()))
@@ -249,14 +248,14 @@ func TestIPVSSettings_AreAppliedFollowTheRoleAndAreUndone(t *testing.T) {
 		if !strings.Contains(metrics, `lvs_ipvs_sync_daemon_running{state="master"} 1`) || !strings.Contains(metrics, `lvs_ipvs_sync_daemon_running{state="backup"} 0`) {
 			t.Errorf("want a master and no backup in\n%s", metrics)
 		}
-		if status, answer := r.call(t, http.MethodDelete, "/v1/ipvs-settings", ""); status != http.StatusNoContent {
-			t.Errorf("DELETE answered %d: %s", status, answer)
+		if status, reply := r.call(t, http.MethodDelete, "/v1/ipvs-settings", ""); status != http.StatusNoContent {
+			t.Errorf("DELETE answered %d: %s", status, reply)
 		}
 		r.eventually(t, `"ipvs_settings":{"timeouts":{"tcp":"15m0s"`, `"net.ipv4.vs.conntrack":0`)
 	})
 }
 
-func TestInlineScript_IsRefusedUnlessTheConfigurationAllowsIt(t *testing.T) {
+func TestInlineScript_IsRejectedUnlessTheConfigurationAllowsIt(t *testing.T) {
 	t.Parallel()
 	for _, allowed := range []bool{false, true} {
 		t.Run(fmt.Sprint(allowed), func(t *testing.T) {
@@ -269,14 +268,14 @@ func TestInlineScript_IsRefusedUnlessTheConfigurationAllowsIt(t *testing.T) {
 			}
 			r := run(t, a)
 			for _, query := range []string{"?dry_run=true", ""} {
-				status, answer := r.call(t, http.MethodPut, "/v1/check-scripts/gateway"+query, `{"content":"#!/bin/sh\nexit 0\n"}`)
-				if allowed != (status < 300) || !allowed && !strings.Contains(answer, `{"pointer":"/content","detail":"this agent does not allow inline scripts: set scripts { allow_inline = true }`) {
-					t.Errorf("%s answered %d: %s", query, status, answer)
+				status, reply := r.call(t, http.MethodPut, "/v1/check-scripts/gateway"+query, `{"content":"#!/bin/sh\nexit 0\n"}`)
+				if allowed != (status < 300) || !allowed && !strings.Contains(reply, `{"pointer":"/content","detail":"this agent does not allow inline scripts: set scripts { allow_inline = true }`) {
+					t.Errorf("%s answered %d: %s", query, status, reply)
 				}
 			}
-			status, answer := r.call(t, http.MethodGet, "/v1/check-scripts/gateway", "")
-			if allowed != strings.Contains(answer, `"content":"#!/bin/sh\nexit 0\n"`) {
-				t.Errorf("GET answered %d: %s", status, answer)
+			status, reply := r.call(t, http.MethodGet, "/v1/check-scripts/gateway", "")
+			if allowed != strings.Contains(reply, `"content":"#!/bin/sh\nexit 0\n"`) {
+				t.Errorf("GET answered %d: %s", status, reply)
 			}
 		})
 	}
@@ -287,24 +286,24 @@ func TestFailover_WithoutAnotherRouterIsAConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := run(t, withTable(t, ipvs.NewFake()))
 		const path = "/v1/vrrp-instances/web/failover"
-		if status, answer := r.call(t, http.MethodPost, path, ""); status != http.StatusNotFound {
-			t.Errorf("of no instance: %d %s", status, answer)
+		if status, reply := r.call(t, http.MethodPost, path, ""); status != http.StatusNotFound {
+			t.Errorf("of no instance: %d %s", status, reply)
 		}
 		r.put(t, "/v1/check-scripts/gateway", script)
 		r.put(t, "/v1/vrrp-instances/web", instance)
 		r.eventually(t, `"state":"active"`)
-		status, answer := r.call(t, http.MethodPost, path, "")
-		if status != http.StatusConflict || !strings.Contains(answer, `no director took over VRRP instance \"web\"`) {
-			t.Errorf("answered %d %s, want 409 and that nobody took over", status, answer)
+		status, reply := r.call(t, http.MethodPost, path, "")
+		if status != http.StatusConflict || !strings.Contains(reply, `no director took over VRRP instance \"web\"`) {
+			t.Errorf("answered %d %s, want 409 and that nobody took over", status, reply)
 		}
 		r.eventually(t, `"state":"active"`)
-		if status, answer := r.call(t, http.MethodDelete, path, ""); status != http.StatusNoContent {
-			t.Errorf("DELETE answered %d %s", status, answer)
+		if status, reply := r.call(t, http.MethodDelete, path, ""); status != http.StatusNoContent {
+			t.Errorf("DELETE answered %d %s", status, reply)
 		}
 	})
 }
 
-func TestWithoutIPVS_VRRPRunsAndVirtualServersAreRefused(t *testing.T) {
+func TestWithoutIPVS_VRRPRunsAndVirtualServersAreRejected(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		table := ipvs.NewFake()
@@ -313,14 +312,14 @@ func TestWithoutIPVS_VRRPRunsAndVirtualServersAreRefused(t *testing.T) {
 		r.put(t, "/v1/check-scripts/gateway", script)
 		r.put(t, "/v1/vrrp-instances/web", instance)
 		r.eventually(t, `"state":"active"`, `"ipvs":{"available":false`)
-		status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web", service)
-		if status != http.StatusUnprocessableEntity || !strings.Contains(answer, "modprobe ip_vs") {
-			t.Errorf("answered %d %s, want 422 and the module to load", status, answer)
+		status, reply := r.call(t, http.MethodPut, "/v1/virtual-servers/web", service)
+		if status != http.StatusUnprocessableEntity || !strings.Contains(reply, "modprobe ip_vs") {
+			t.Errorf("answered %d %s, want 422 and the module to load", status, reply)
 		}
 	})
 }
 
-func TestApply_OneRefusedServiceDoesNotFailTheOthers(t *testing.T) {
+func TestApply_OneRejectedServiceDoesNotFailTheOthers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		table := ipvs.NewFake()
@@ -331,9 +330,9 @@ func TestApply_OneRefusedServiceDoesNotFailTheOthers(t *testing.T) {
 			return nil
 		})
 		r := run(t, withTable(t, table))
-		refused := strings.Replace(service, `"port":80`, `"port":81,"scheduler":"twos"`, 1)
-		if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/bad", refused); status != http.StatusInternalServerError || !strings.Contains(answer, "modprobe ip_vs_twos") {
-			t.Errorf("answered %d %s, want 500 and the module to load", status, answer)
+		rejected := strings.Replace(service, `"port":80`, `"port":81,"scheduler":"twos"`, 1)
+		if status, reply := r.call(t, http.MethodPut, "/v1/virtual-servers/bad", rejected); status != http.StatusInternalServerError || !strings.Contains(reply, "modprobe ip_vs_twos") {
+			t.Errorf("answered %d %s, want 500 and the module to load", status, reply)
 		}
 		r.put(t, "/v1/virtual-servers/web", service)
 		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{}`)
@@ -354,8 +353,8 @@ func TestUnixSocket_NeedsNoTokenAndIsClosedToOtherUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := run(t, a)
-	if status, answer := r.call(t, http.MethodGet, "/v1/status", ""); status != http.StatusOK {
-		t.Errorf("answered %d: %s", status, answer)
+	if status, reply := r.call(t, http.MethodGet, "/v1/status", ""); status != http.StatusOK {
+		t.Errorf("answered %d: %s", status, reply)
 	}
 	info, err := os.Stat(path)
 	if err != nil {
@@ -378,12 +377,12 @@ func TestMetricsListener_ServesOnlyMetrics(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(t, a)
-	answer, err := http.Get(fmt.Sprintf("http://%s/metrics", a.sys.Listeners.Sockets.List()[1].Addr()))
+	reply, err := http.Get(fmt.Sprintf("http://%s/metrics", a.sys.Listeners.Sockets.List()[1].Addr()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = answer.Body.Close() }()
-	data, err := io.ReadAll(answer.Body)
+	defer func() { _ = reply.Body.Close() }()
+	data, err := io.ReadAll(reply.Body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 )
 
-// Terraform waits for the state that is read of a single address.
+// Terraform waits for the status of a single address.
 func TestAnycastAddress_IsReadWithItsState(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -22,8 +22,8 @@ func TestAnycastAddress_IsReadWithItsState(t *testing.T) {
 		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{}`)
 		r.eventually(t, `"state":"advertised"`)
 		for path, want := range map[string]string{"/v1/anycast-addresses/web": `"state":"advertised"`, "/v1/bgp-peers/router": `"state":"established"`} {
-			if _, answer := r.call(t, http.MethodGet, path, ""); !strings.Contains(answer, want) {
-				t.Errorf("%s answers %s, want %s", path, answer, want)
+			if _, reply := r.call(t, http.MethodGet, path, ""); !strings.Contains(reply, want) {
+				t.Errorf("%s answers %s, want %s", path, reply, want)
 			}
 		}
 	})

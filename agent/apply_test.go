@@ -17,12 +17,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// slowTable is a kernel's that takes its time for the first write after slow was set.
+// slowTable delays the first write after slow is set.
 type slowTable struct {
 	*ipvs.Fake
 	slow    atomic.Bool
 	begun   chan struct{}
-	goOn    chan struct{}
+	proceed chan struct{}
 	written atomic.Int64
 }
 
@@ -30,7 +30,7 @@ func (s *slowTable) Apply(ctx context.Context, ops []ipvs.Op) (int, error) {
 	s.written.Add(1)
 	if s.slow.CompareAndSwap(true, false) {
 		close(s.begun)
-		<-s.goOn
+		<-s.proceed
 	}
 	return s.Fake.Apply(ctx, ops)
 }
@@ -38,7 +38,7 @@ func (s *slowTable) Apply(ctx context.Context, ops []ipvs.Op) (int, error) {
 func TestApply_ConcurrentWritesAreAppliedTogether(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		table := &slowTable{Fake: ipvs.NewFake(), begun: make(chan struct{}), goOn: make(chan struct{})}
+		table := &slowTable{Fake: ipvs.NewFake(), begun: make(chan struct{}), proceed: make(chan struct{})}
 		s := store.InMemory()
 		r := run(t, withDataplane(t, s, func(p *host.Host) { p.Table = table }))
 		const others = 10
@@ -47,8 +47,8 @@ func TestApply_ConcurrentWritesAreAppliedTogether(t *testing.T) {
 		}
 		put := func(n int) {
 			path := fmt.Sprintf("/v1/virtual-servers/web%d/real-servers/192.0.2.21:80", n)
-			if status, answer := r.call(t, http.MethodPut, path, `{"weight":1}`); status != http.StatusCreated {
-				t.Errorf("PUT %s answered %d: %s", path, status, answer)
+			if status, reply := r.call(t, http.MethodPut, path, `{"weight":1}`); status != http.StatusCreated {
+				t.Errorf("PUT %s answered %d: %s", path, status, reply)
 			}
 		}
 		table.slow.Store(true)
@@ -62,7 +62,7 @@ func TestApply_ConcurrentWritesAreAppliedTogether(t *testing.T) {
 		if synctest.Wait(); s.Desired().Revision != revision+others {
 			t.Errorf("%d of %d writes were stored", s.Desired().Revision-revision, others)
 		}
-		close(table.goOn)
+		close(table.proceed)
 		puts.Wait()
 		if n := table.written.Load() - before; n > others/2 {
 			t.Errorf("%d writes that came together took %d turns", others, n)
@@ -70,8 +70,8 @@ func TestApply_ConcurrentWritesAreAppliedTogether(t *testing.T) {
 	})
 }
 
-// The engine looks by itself only every few seconds.
-func TestApply_ChangesATrackingPriorityAtOnce(t *testing.T) {
+// The engine polls only every few seconds.
+func TestApply_ChangesATrackingPriorityImmediately(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := run(t, withTable(t, ipvs.NewFake()))
@@ -81,8 +81,8 @@ func TestApply_ChangesATrackingPriorityAtOnce(t *testing.T) {
 		began := time.Now()
 		for n := range 20 {
 			weight, want := 2-n%2, []string{`"effective_priority":100`, `"effective_priority":40`}[n%2]
-			if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", fmt.Sprintf(`{"weight":%d}`, weight)); status != http.StatusOK {
-				t.Fatal(status, answer)
+			if status, reply := r.call(t, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", fmt.Sprintf(`{"weight":%d}`, weight)); status != http.StatusOK {
+				t.Fatal(status, reply)
 			}
 			r.eventually(t, want)
 		}
@@ -92,7 +92,7 @@ func TestApply_ChangesATrackingPriorityAtOnce(t *testing.T) {
 	})
 }
 
-func TestApply_EndsChecksUnderAFormerName(t *testing.T) {
+func TestApply_StopsChecksUnderAFormerName(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := store.InMemory()
@@ -113,8 +113,8 @@ func TestApply_EndsChecksUnderAFormerName(t *testing.T) {
 		if n := r.sys.Checker.Metrics().Series; n != 1 {
 			t.Errorf("%d checks of one server", n)
 		}
-		if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/www/real-servers/192.0.2.21:80?drain=0s", ""); status != http.StatusNoContent {
-			t.Fatal(status, answer)
+		if status, reply := r.call(t, http.MethodDelete, "/v1/virtual-servers/www/real-servers/192.0.2.21:80?drain=0s", ""); status != http.StatusNoContent {
+			t.Fatal(status, reply)
 		}
 		if n := r.sys.Checker.Metrics().Series; n != 0 {
 			t.Errorf("%d checks of a server that is gone", n)
@@ -122,7 +122,7 @@ func TestApply_EndsChecksUnderAFormerName(t *testing.T) {
 	})
 }
 
-func TestCommitIsAppliedAlthoughNobodyAsks(t *testing.T) {
+func TestCommitIsAppliedWithoutAWaiter(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := runServing(t)

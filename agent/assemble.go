@@ -44,7 +44,7 @@ const (
 	ledgerPlaces   = "places"
 )
 
-// assemble constructs the components. Nothing runs yet.
+// assemble constructs the components without starting them.
 func (a *Agent) assemble() {
 	s, c, h := a.sys, a.sys.Config, a.sys.Host
 	revision, err := s.Store.ReserveEventRevisions()
@@ -101,7 +101,7 @@ func (a *Agent) assemble() {
 			return len(found) > 0 || err != nil && !errors.Is(err, ipvs.ErrUnavailable)
 		},
 		Tracking: func() bool {
-			_, err := sysctl.Named("net.netfilter.nf_conntrack_max").Int() // it comes with the module
+			_, err := sysctl.Named("net.netfilter.nf_conntrack_max").Int() // exists only while the module is loaded
 			return err == nil
 		},
 	})
@@ -174,7 +174,7 @@ func (a *Agent) assembleCluster() {
 	s.Monitor = &readiness.Monitor{
 		Sources: sources, Partners: s.Partners.Known, Withhold: a.applier.Withhold, Doubt: s.Holder.Doubt,
 		Remembers:       func() bool { return len(s.Store.Desired().Missed) > 0 },
-		Hold:            func(name string, atMost time.Duration) { _ = s.Engine.PreventSplitBrain(name, atMost) }, // an active instance keeps its role
+		Hold:            func(name string, atMost time.Duration) { _ = s.Engine.PreventSplitBrain(name, atMost) }, // an active instance stays active
 		Unauthenticated: s.Engine.Unauthenticated, Wake: s.Engine.UnauthenticatedHints(),
 		Received: func(instance string) uint64 {
 			status, _ := s.Engine.InstanceStatus(instance)
@@ -188,7 +188,7 @@ func (a *Agent) assembleCluster() {
 	}
 }
 
-// witnesses reports whether this director sends probes to other directors' VIPs, and asks for them.
+// witnesses reports whether this director sends probes to other directors' VIPs, and requests probes of its own.
 func (a *Agent) witnesses() bool { return a.sys.Host.Forwards && !a.sys.Reloaded.Load().NoWitness }
 
 func (a *Agent) newProber() *witness.Prober {
@@ -201,7 +201,7 @@ func (a *Agent) newProber() *witness.Prober {
 			return err
 		},
 		Addresses: func() []netip.Addr {
-			interfaces, _ := s.Host.Interfaces() // without them, it takes itself for no real server
+			interfaces, _ := s.Host.Interfaces() // on error, assume that this host is not a real server
 			return s.Running().OwnAddresses(interfaces)
 		},
 	}
@@ -234,9 +234,9 @@ type partners struct {
 	witness *witness.Witness
 }
 
-func (p partners) Tell(told spec.Partners) error {
+func (p partners) Tell(configured spec.Partners) error {
 	defer p.witness.Trigger()
-	return p.Directory.Tell(told)
+	return p.Directory.Tell(configured)
 }
 
 func (p partners) Cluster(ctx context.Context) spec.Cluster { return p.reader.Ask(ctx) }

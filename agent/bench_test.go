@@ -37,7 +37,7 @@ func manyServices() (changes []spec.Change) {
 	return changes
 }
 
-// BenchmarkOneWeightAmongManyServers is one PUT, from the request to the answer, with a store on disk and without the
+// BenchmarkOneWeightAmongManyServers is one PUT, from the request to the response, with a store on disk and without the
 // kernel.
 func BenchmarkOneWeightAmongManyServers(b *testing.B) {
 	table := ipvs.NewFake()
@@ -52,8 +52,8 @@ func BenchmarkOneWeightAmongManyServers(b *testing.B) {
 	for b.Loop() {
 		weight = 3 - weight
 		began := time.Now()
-		if status, answer := r.call(b, http.MethodPut, "/v1/virtual-servers/service500/real-servers/198.51.100.1:501", fmt.Sprintf(`{"weight":%d}`, weight)); status != http.StatusOK {
-			b.Fatalf("%d: %s", status, answer)
+		if status, reply := r.call(b, http.MethodPut, "/v1/virtual-servers/service500/real-servers/198.51.100.1:501", fmt.Sprintf(`{"weight":%d}`, weight)); status != http.StatusOK {
+			b.Fatalf("%d: %s", status, reply)
 		}
 		took = append(took, time.Since(began))
 	}
@@ -62,7 +62,7 @@ func BenchmarkOneWeightAmongManyServers(b *testing.B) {
 	b.ReportMetric(float64((processorTime(b)-before).Microseconds())/float64(b.N), "cpu-µs/op")
 }
 
-// filled returns an agent with that in its store.
+// filled returns an agent with a populated store.
 func filled(b *testing.B, a *Agent, changes []spec.Change) *Agent {
 	b.Helper()
 	if _, err := a.sys.Store.Update(func(spec.Desired) ([]spec.Change, error) { return changes, nil }); err != nil {
@@ -71,16 +71,16 @@ func filled(b *testing.B, a *Agent, changes []spec.Change) *Agent {
 	return a
 }
 
-// awaitServers waits until so many real servers are in the table.
+// awaitServers waits until the given number of real servers are in the table.
 func awaitServers(b *testing.B, table *ipvs.Fake, want int) {
 	b.Helper()
 	for servers := 0; servers != want; time.Sleep(50 * time.Millisecond) {
-		there, _, err := table.Read(b.Context())
+		actual, _, err := table.Read(b.Context())
 		if err != nil {
 			b.Fatal(err)
 		}
 		servers = 0
-		for _, service := range there {
+		for _, service := range actual {
 			servers += len(service.Destinations)
 		}
 	}
@@ -108,7 +108,7 @@ func BenchmarkJoin(b *testing.B) {
 	b.ReportMetric(float64(spent.Milliseconds())/float64(b.N), "cpu-ms/op")
 }
 
-// pool is one service of so many servers at addresses of this machine, each checked by TCP, as changes.
+// pool returns the changes that create one service with TCP-checked servers on local addresses.
 func pool(servers int, port uint16) []spec.Change {
 	tcp := spec.DefaultHealthCheck()
 	tcp.TCP, tcp.Interval = &spec.TCPCheck{}, spec.Duration(30*time.Second)
@@ -123,7 +123,7 @@ func pool(servers int, port uint16) []spec.Change {
 	return changes
 }
 
-// openPort takes connections on a port of all of this machine's addresses, those in 127.0.0.0/8 among them.
+// openPort accepts connections on one port of all local addresses, including 127.0.0.0/8.
 func openPort(b *testing.B) (port uint16) {
 	b.Helper()
 	l, err := net.Listen("tcp4", ":0")
@@ -143,7 +143,7 @@ func openPort(b *testing.B) (port uint16) {
 	return netip.MustParseAddrPort(l.Addr().String()).Port()
 }
 
-// processorTime returns what this process has used, which other work of the machine does not lengthen.
+// processorTime returns the CPU time of this process, which does not depend on other load.
 func processorTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

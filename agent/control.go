@@ -16,12 +16,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
-// controlFile is the socket in the state folder on which a running agent takes commands. Only root and the agent's user
-// can open the folder.
+// controlFile is the socket in the state directory on which a running agent accepts commands. Only root and the agent's
+// user can open the directory.
 const controlFile = "control.sock"
 
-// askToUpgrade is the only request.
-const askToUpgrade = "upgrade\n"
+// upgradeCommand is the only request.
+const upgradeCommand = "upgrade\n"
 
 // controlTimeout bounds the wait for the request on a connection.
 const controlTimeout = 5 * time.Second
@@ -31,10 +31,10 @@ type Upgraded struct {
 	// PID is that of the new agent, or 0 if that is not known.
 	PID     int    `json:"pid,omitempty"`
 	Version string `json:"version,omitempty"`
-	// Final says that the new process stays. Agents of the first release leave it out: the process that takes over from
+	// Final means that no further handover follows. Agents of the first release omit it: the process that takes over from
 	// one hands over once more (handOverAgain).
 	Final bool `json:"final,omitempty"`
-	// Error is why the upgrade failed; the old agent goes on.
+	// Error is why the upgrade failed; the old agent keeps running.
 	Error string `json:"error,omitempty"`
 }
 
@@ -51,15 +51,15 @@ func (a *Agent) openControl() {
 	a.control = l.(*net.UnixListener)
 }
 
-// listenForCommands answers on the socket until the context ends.
+// listenForCommands serves the control socket until the context is done.
 func (a *Agent) listenForCommands(ctx context.Context) {
 	if a.control == nil {
 		return
 	}
 	stop := context.AfterFunc(ctx, func() { _ = a.control.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	var answering sync.WaitGroup
-	defer answering.Wait()
+	var handlers sync.WaitGroup
+	defer handlers.Wait()
 	for {
 		conn, err := a.control.Accept()
 		if ctx.Err() != nil {
@@ -69,22 +69,22 @@ func (a *Agent) listenForCommands(ctx context.Context) {
 			a.sys.Log.Warn("the control socket no longer accepts commands", "error", err)
 			return
 		}
-		answering.Go(func() {
+		handlers.Go(func() {
 			defer func() { _ = conn.Close() }()
 			_ = conn.SetReadDeadline(time.Now().Add(controlTimeout))
-			if asked, err := bufio.NewReader(conn).ReadString('\n'); err != nil || asked != askToUpgrade {
+			if command, err := bufio.NewReader(conn).ReadString('\n'); err != nil || command != upgradeCommand {
 				return
 			}
-			came, err := a.Upgrade(ctx)
+			result, err := a.Upgrade(ctx)
 			if err != nil {
-				came = Upgraded{Error: err.Error()}
+				result = Upgraded{Error: err.Error()}
 			}
-			_ = json.NewEncoder(conn).Encode(came) // who asked may be gone
+			_ = json.NewEncoder(conn).Encode(result) // the client may have disconnected
 		})
 	}
 }
 
-// AskToUpgrade has the agent that runs with a configuration upgraded, and returns the result.
+// AskToUpgrade requests an upgrade of the running agent with this configuration, and returns the result.
 func AskToUpgrade(ctx context.Context, c config.Config) (Upgraded, error) {
 	if c.Dataplane == config.DataplaneMemory {
 		return Upgraded{}, errNothingToHandOver
@@ -98,37 +98,37 @@ func AskToUpgrade(ctx context.Context, c config.Config) (Upgraded, error) {
 	defer func() { _ = conn.Close() }()
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	var came Upgraded
-	_, err = conn.Write([]byte(askToUpgrade))
+	var result Upgraded
+	_, err = conn.Write([]byte(upgradeCommand))
 	if err == nil {
-		err = json.NewDecoder(conn).Decode(&came)
+		err = json.NewDecoder(conn).Decode(&result)
 	}
 	switch {
 	case ctx.Err() != nil:
-		return came, context.Cause(ctx)
+		return result, context.Cause(ctx)
 	case err != nil:
-		return came, fmt.Errorf("the running agent closed the connection without a response (%w): see its log", err)
-	case came.Error != "":
-		return came, errors.New(came.Error)
-	case !came.Final:
-		return came, awaitFinal(ctx, &came)
+		return result, fmt.Errorf("the running agent closed the connection without a response (%w): see its log", err)
+	case result.Error != "":
+		return result, errors.New(result.Error)
+	case !result.Final:
+		return result, awaitFinal(ctx, &result)
 	}
-	return came, nil
+	return result, nil
 }
 
 // finalTimeout is longer than all attempts of handOverAgain take.
 const finalTimeout = time.Minute
 
 // awaitFinal returns when the process that took over has handed over once more. The PID of the last one is not known.
-func awaitFinal(ctx context.Context, came *Upgraded) error {
-	for deadline := time.Now().Add(finalTimeout); !errors.Is(syscall.Kill(came.PID, 0), syscall.ESRCH); {
+func awaitFinal(ctx context.Context, result *Upgraded) error {
+	for deadline := time.Now().Add(finalTimeout); !errors.Is(syscall.Kill(result.PID, 0), syscall.ESRCH); {
 		if time.Now().After(deadline) {
-			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its addresses behind: run lvs-agent upgrade again", came.Version, came.PID)
+			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its addresses behind: run lvs-agent upgrade again", result.Version, result.PID)
 		}
 		if !goroutine.Sleep(ctx, 50*time.Millisecond) {
 			return context.Cause(ctx)
 		}
 	}
-	came.PID = 0
+	result.PID = 0
 	return nil
 }

@@ -19,11 +19,11 @@ import (
 // ErrRestored is returned by Run when the state of a degraded agent was restored. Call New again.
 var ErrRestored = errors.New("the state was restored")
 
-// lookForState is how often a degraded agent looks whether its state was restored.
-const lookForState = time.Second
+// statePollInterval is how often a degraded agent checks whether its state was restored.
+const statePollInterval = time.Second
 
-// openState opens the state. If the file is damaged, it is set aside and the agent is degraded: it answers requests,
-// and leaves the kernel as it is. Starting with an empty state would remove all services.
+// openState opens the state. If the file is damaged, it is set aside and the agent is degraded: it serves requests, and
+// leaves the kernel unchanged. Starting with an empty state would remove all services.
 func openState(c config.Config, log *slog.Logger) (*store.Store, error) {
 	if c.Dataplane == config.DataplaneMemory {
 		return store.InMemory(), nil
@@ -48,15 +48,16 @@ func openState(c config.Config, log *slog.Logger) (*store.Store, error) {
 
 func statePath(c config.Config) string { return filepath.Join(c.StateDir, stateFile) }
 
-// StateLayout returns the number of the layout that a director's state has on disk. An agent may be running.
+// StateLayout returns the layout version of a director's state file. An agent may be running.
 func StateLayout(c config.Config) (uint64, error) { return store.LayoutOf(statePath(c)) }
 
-// runDegraded answers requests until the context ends or the state is restored, which is ErrRestored.
+// runDegraded serves requests until the context is done or the state is restored. In the latter case it returns
+// ErrRestored.
 func (a *Agent) runDegraded(ctx context.Context) error {
 	api, serving := errgroup.WithContext(ctx)
 	api.Go(func() error { a.sys.Listeners.Run(serving); return nil })
 	api.Go(func() error {
-		for goroutine.Sleep(serving, lookForState) {
+		for goroutine.Sleep(serving, statePollInterval) {
 			if _, err := os.Stat(statePath(a.sys.Config)); err == nil {
 				return ErrRestored
 			}
@@ -68,8 +69,7 @@ func (a *Agent) runDegraded(ctx context.Context) error {
 	return api.Wait()
 }
 
-// Restore replaces the state by a backup. The agent must not run, or be degraded. It returns where the old state is
-// kept.
+// Restore replaces the state with a backup. The agent must be stopped or degraded. It returns where the old state is kept.
 func Restore(c config.Config, backup string) (before string, err error) {
 	if err := keepsState(c); err != nil {
 		return "", err
@@ -78,7 +78,7 @@ func Restore(c config.Config, backup string) (before string, err error) {
 	return store.RestoreAtMost(statePath(c), backup, max(c.Limits.Objects, config.DefaultObjects))
 }
 
-// RestoreEmpty replaces the state by an empty one.
+// RestoreEmpty replaces the state with an empty one.
 func RestoreEmpty(c config.Config) (before string, err error) {
 	if err := keepsState(c); err != nil {
 		return "", err

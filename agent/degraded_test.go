@@ -16,8 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 )
 
-// damaged returns an agent in whose state folder something else stands. Its data plane is in memory: a degraded agent
-// must not touch any.
+// damaged returns an agent with a corrupt state file. Its data plane is in memory: a degraded agent must not touch any.
 func damaged(t *testing.T) *Agent {
 	t.Helper()
 	c := memoryConfig(t)
@@ -30,7 +29,7 @@ func damaged(t *testing.T) *Agent {
 	return a
 }
 
-func TestDegraded_RefusesAllRequestsAboutTheState(t *testing.T) {
+func TestDegraded_RejectsAllRequestsAboutTheState(t *testing.T) {
 	t.Parallel()
 	a := damaged(t)
 	ended := make(chan error, 1)
@@ -40,16 +39,16 @@ func TestDegraded_RefusesAllRequestsAboutTheState(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := http.DefaultClient.Do(request)
+		reply, err := http.DefaultClient.Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer func() { _ = answer.Body.Close() }()
-		body, err := io.ReadAll(answer.Body)
+		defer func() { _ = reply.Body.Close() }()
+		body, err := io.ReadAll(reply.Body)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return answer.StatusCode, string(body)
+		return reply.StatusCode, string(body)
 	}
 	for _, tt := range []struct {
 		method, path string
@@ -81,7 +80,7 @@ func TestDegraded_RefusesAllRequestsAboutTheState(t *testing.T) {
 	}
 }
 
-func TestDegraded_StaysSoThroughARestart(t *testing.T) {
+func TestDegraded_SurvivesARestart(t *testing.T) {
 	t.Parallel()
 	c := damaged(t).sys.Config
 	again, err := openState(c, slog.New(slog.DiscardHandler))

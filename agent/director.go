@@ -16,16 +16,16 @@ import (
 // Check reports the fields of an object that this host cannot support.
 func (a *Agent) Check(ctx context.Context, v any) spec.FieldErrors { return a.admitter.Check(ctx, v) }
 
-// Apply applies an object that is in the store, and returns after the kernel was read back. The error is about that object
-// alone. The components log failures of other objects, and retry. Without a kind, it applies all objects.
+// Apply applies an object that is in the store, and returns after the kernel was read back. The error concerns only that
+// object. The components log failures of other objects, and retry. Without a kind, it applies all objects.
 func (a *Agent) Apply(ctx context.Context, kind spec.Kind, key string) error {
 	return a.applier.Await(ctx, kind, key)
 }
 
-// Status returns the present status.
+// Status returns the current status.
 func (a *Agent) Status(ctx context.Context) spec.Status { return a.reporter.Status(ctx) }
 
-// Measure returns Status without virtual servers, and these one by one, in order of their names.
+// Measure returns Status without virtual servers, and an iterator over those, sorted by name.
 func (a *Agent) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, spec.VirtualServerStatus]) {
 	return a.reporter.Measure(ctx)
 }
@@ -38,7 +38,7 @@ func (a *Agent) StatusOf(ctx context.Context, kind spec.Kind, key string) spec.S
 // Refresh reads the kernel's table again, unless that was done a moment ago.
 func (a *Agent) Refresh(ctx context.Context) { a.sys.Balancer.Refresh(ctx) }
 
-// Ready reports why the director does not do its work yet.
+// Ready reports why the director is not ready, or nil.
 func (a *Agent) Ready() error {
 	if err := a.sys.Store.Degraded(); err != nil {
 		return fmt.Errorf("degraded: %w", err)

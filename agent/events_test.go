@@ -21,7 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// follow reads events into lines until the line comes that is the last.
+// follow reads events as lines, up to the given last line.
 func (r *running) follow(t *testing.T, since uint64, last string) (lines []string, revision uint64) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -60,7 +60,7 @@ func line(e spec.Event) string {
 	return strings.Join(strings.Fields(text), " ")
 }
 
-func TestEvents_TellEveryChange(t *testing.T) {
+func TestEvents_ReportEveryChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		table := ipvs.NewFake()
@@ -68,12 +68,12 @@ func TestEvents_TellEveryChange(t *testing.T) {
 		r.put(t, "/v1/check-scripts/gateway", script)
 		r.eventually(t, `"passing":true`)
 		r.put(t, "/v1/vrrp-instances/web", instance)
-		r.follow(t, 0, "state_changed vrrp_instance web backup>active") // which is told a little later than the status shows it
+		r.follow(t, 0, "state_changed vrrp_instance web backup>active") // the event lags slightly behind the status
 		r.put(t, "/v1/virtual-servers/web", service)
 		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`)
 		r.eventually(t, `"healthy":true,"weight":7`)
-		if status, answer := r.call(t, http.MethodPost, "/v1/vrrp-instances/web/failover", ""); status != http.StatusConflict {
-			t.Errorf("failover answered %d %s", status, answer)
+		if status, reply := r.call(t, http.MethodPost, "/v1/vrrp-instances/web/failover", ""); status != http.StatusConflict {
+			t.Errorf("failover answered %d %s", status, reply)
 		}
 		r.eventually(t, `"state":"active"`)
 		table.Edit(func(all ipvs.Table) {
@@ -84,12 +84,12 @@ func TestEvents_TellEveryChange(t *testing.T) {
 				}
 			}
 		})
-		if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`); status != http.StatusOK {
-			t.Errorf("PUT answered %d: %s", status, answer)
+		if status, reply := r.call(t, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`); status != http.StatusOK {
+			t.Errorf("PUT answered %d: %s", status, reply)
 		}
 		r.follow(t, 0, "drift_repaired real_server web 192.0.2.21:8080 weight")
-		if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
-			t.Errorf("DELETE answered %d: %s", status, answer)
+		if status, reply := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
+			t.Errorf("DELETE answered %d: %s", status, reply)
 		}
 		got, revision := r.follow(t, 0, "spec_changed real_server web 192.0.2.21:8080 deleted")
 		want := []string{
@@ -125,8 +125,8 @@ func TestEvents_TellEveryChange(t *testing.T) {
 	})
 }
 
-// A restart is seen by whoever follows: its cursor is gone, unless nothing happened since; then the next
-// event says that the agent was started.
+// A client that follows events notices a restart: either its cursor has expired, or the next event reports the agent's
+// start.
 func TestEvents_ContinueTheirRevisionsAfterARestart(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.db")
@@ -159,7 +159,7 @@ func TestEvents_ContinueTheirRevisionsAfterARestart(t *testing.T) {
 	}
 }
 
-func TestEvents_StreamEndsWhenTheAgentStops(t *testing.T) {
+func TestEvents_StreamClosesWhenTheAgentStops(t *testing.T) {
 	t.Parallel()
 	a, err := New(memoryConfig(t), "test", slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// routers gives the API the failover and the hold of VRRP instances, with its own errors.
+// routers exposes VRRP failovers and holds to the API, and translates their errors.
 type routers struct{ *Agent }
 
 func (r routers) Failover(ctx context.Context, name string) error {
@@ -54,7 +54,7 @@ func asConflict(err error, name string) error {
 	return err
 }
 
-// anycast gives the API the failover of anycast addresses.
+// anycast exposes anycast failovers to the API.
 type anycast struct{ *Agent }
 
 // Failover implements httpapi.Failovers.
@@ -70,7 +70,7 @@ func (a anycast) Failover(ctx context.Context, name string) error {
 	})
 }
 
-// longestFailover is less than a request may take.
+// longestFailover is shorter than the API's request timeout.
 const longestFailover = 90 * time.Second
 
 // EndFailover implements httpapi.Failovers.

@@ -21,7 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// The commands of the guide to the API are run as they stand there, one after another, and print what it says.
+// The commands of the API guide run verbatim, in order, and print the documented output.
 func TestAPIGuide_ExamplesWork(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
@@ -67,12 +67,12 @@ func TestAPIGuide_ExamplesWork(t *testing.T) {
 	here := strings.NewReplacer("/etc/lvs-agent/ca.pem", ca.File(), "TOKEN", "secret", "https://192.0.2.11:8443", "https://"+a.Address().String())
 	cmd := exec.CommandContext(t.Context(), "bash", "-euc", here.Replace(script.String()))
 	cmd.Dir = dir
-	var said strings.Builder
-	cmd.Stderr = &said
+	var printed strings.Builder
+	cmd.Stderr = &printed
 	got, err := cmd.Output()
 	if err != nil {
 		other, _ := os.ReadFile(filepath.Join(dir, "other"))
-		t.Fatalf("%v: %s\n%s\n%s", err, said.String(), got, other)
+		t.Fatalf("%v: %s\n%s\n%s", err, printed.String(), got, other)
 	}
 	if diff := cmp.Diff(strings.TrimSpace(want.String()), strings.TrimSpace(string(got))); diff != "" {
 		t.Errorf("printed (-guide +got):\n%s", diff)

@@ -20,7 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 )
 
-// Leftovers is what a killed agent has left in the kernel, by the ledgers in its state folder.
+// Leftovers is what a killed agent has left in the kernel, according to the ledgers in its state directory.
 type Leftovers struct {
 	config config.Config
 	store  *store.Store
@@ -29,7 +29,7 @@ type Leftovers struct {
 	log    *slog.Logger
 }
 
-// OpenLeftovers opens the state folder. It fails while an agent runs on it.
+// OpenLeftovers opens the state directory. It fails while an agent is using it.
 func OpenLeftovers(c config.Config, log *slog.Logger) (*Leftovers, error) {
 	if c.Dataplane == config.DataplaneMemory {
 		return nil, errors.New(`dataplane is "memory": the agent leaves nothing to release`)
@@ -45,7 +45,7 @@ func OpenLeftovers(c config.Config, log *slog.Logger) (*Leftovers, error) {
 	return &Leftovers{config: c, store: s, links: links, table: ipvs.NewKernel(ipvs.KernelConfig{}), log: log}, nil
 }
 
-// Close gives back what OpenLeftovers opened.
+// Close closes what OpenLeftovers opened.
 func (l *Leftovers) Close() error {
 	return errors.Join(l.links.Close(), l.table.Close(), l.store.Close())
 }
@@ -66,17 +66,17 @@ func (l *Leftovers) Services(ctx context.Context) ([]ipvs.ServiceKey, error) {
 	return slices.SortedFunc(maps.Keys(table), ipvs.ServiceKey.Compare), err
 }
 
-// Settings returns what the settings of IPVS were that we have changed since the machine booted.
+// Settings returns the original values of the IPVS settings that the agent has changed since boot.
 func (l *Leftovers) Settings() ([]ipvssettings.Original, error) {
-	machine, err := ipvssettings.LocalMachine{}.Identity()
+	identity, err := ipvssettings.LocalMachine{}.Identity()
 	if err != nil {
 		return nil, err
 	}
 	all, err := store.LedgerOf[ipvssettings.Original](l.store, ledgerSettings).Entries()
-	return slices.DeleteFunc(all, func(o ipvssettings.Original) bool { return o.Machine != machine }), err
+	return slices.DeleteFunc(all, func(o ipvssettings.Original) bool { return o.Machine != identity }), err
 }
 
-// ReleaseAddresses removes virtual addresses, virtual routes and rules, and interfaces with virtual MACs. The machine's own
+// ReleaseAddresses removes virtual addresses, virtual routes and rules, and interfaces with virtual MACs. The host's own
 // addresses stay.
 func (l *Leftovers) ReleaseAddresses() error {
 	return errors.Join(
@@ -85,7 +85,7 @@ func (l *Leftovers) ReleaseAddresses() error {
 	)
 }
 
-// ReleaseSettings puts back the original settings of IPVS, and stops the sync daemons if they are ours.
+// ReleaseSettings restores the original IPVS settings, and stops the sync daemons if they are ours.
 func (l *Leftovers) ReleaseSettings(ctx context.Context) error {
 	settings, err := host.KernelSettings(l.table)
 	if err != nil {

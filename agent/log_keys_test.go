@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The guide explains the keys that the linter lets log lines have, and no others.
-func TestGuideToLogsIsTrue(t *testing.T) {
+// The guide documents exactly the log keys that the linter allows.
+func TestLogsGuideListsAllKeys(t *testing.T) {
 	t.Parallel()
 	read := func(file string) string {
 		text, err := os.ReadFile(file)

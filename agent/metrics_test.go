@@ -39,7 +39,7 @@ func (fullDirector) Measure(context.Context) (spec.Status, iter.Seq2[string, spe
 }
 
 // The guide lists every metric that /metrics may have, and no other.
-func TestGuideToMetricsIsTrue(t *testing.T) {
+func TestMetricsGuideListsAllMetrics(t *testing.T) {
 	t.Parallel()
 	a := assembled(t, memoryConfig(t), store.InMemory(), func(*host.Host) {})
 	t.Cleanup(func() { _ = a.Close() })

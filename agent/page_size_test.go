@@ -24,21 +24,21 @@ func heap() float64 {
 
 // received returns how many bytes a page gets in that time after its first message, and how many that one has. All traffic
 // changes meanwhile.
-func received(t *testing.T, d *shown, during time.Duration) (first, later int) {
+func received(t *testing.T, d *pageDirector, during time.Duration) (first, later int) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, d.api.Endpoint()+"/page/live", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	request.Header.Set("Accept-Encoding", "gzip")
-	answer, err := http.DefaultTransport.RoundTrip(request)
+	reply, err := http.DefaultTransport.RoundTrip(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = answer.Body.Close() }()
+	defer func() { _ = reply.Body.Close() }()
 	buffer := make([]byte, 1<<20)
 	for begun := time.Now(); time.Since(begun) < during+2*time.Second; {
-		n, err := answer.Body.Read(buffer)
+		n, err := reply.Body.Read(buffer)
 		if err != nil && err != io.EOF {
 			t.Fatal(err)
 		}
@@ -80,19 +80,19 @@ func TestPageOfThousandsOfServers(t *testing.T) {
 	traffic(t, directors)
 	before := heap()
 	p := open(t, directors[0])
-	p.says("#services", "service-1")
+	p.awaitText("#services", "service-1")
 	t.Logf("first paint %.0f ms, all services %.0f ms after the address was entered", eval[float64](p, "performance.getEntriesByName('first-contentful-paint')[0].startTime"), eval[float64](p, "performance.now()"))
-	p.says("#verdict", "all is well")
+	p.awaitText("#verdict", "all is well")
 	t.Logf("the page takes %.0f MB of two agents that have %.0f MB", heap()-before, before)
 
 	if rows := eval[int](p, "document.querySelectorAll('#services tbody tr').length"); rows > 100 {
 		t.Errorf("%d rows are drawn", rows)
 	}
 	servers.set("10.0.33.44:80", "no route to host")
-	p.says("#verdict", "1 real server unhealthy")
+	p.awaitText("#verdict", "1 real server unhealthy")
 	p.do("search", clickOn("#ill"))
-	p.says("#found", "1 of 5,013 servers")
-	p.says("#services", "10.0.33.44:80")
+	p.awaitText("#found", "1 of 5,013 servers")
+	p.awaitText("#services", "10.0.33.44:80")
 	p.do("search no more", clickOn("#ill"))
 	p.until(`document.querySelector("#services .fold")?.ariaExpanded === "false"`)
 	p.do("unfold", clickOn("#services .fold"))

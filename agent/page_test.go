@@ -37,15 +37,15 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// patients are real servers that health checks find as the test says.
-type patients struct {
+// fakeServers are real servers whose health the test controls.
+type fakeServers struct {
 	mu  sync.Mutex
 	ill map[netip.AddrPort]string
 	// scripts is why all check scripts fail.
 	scripts string
 }
 
-func (p *patients) Server(_ context.Context, c check.ServerCheck) error {
+func (p *fakeServers) Server(_ context.Context, c check.ServerCheck) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if reason, is := p.ill[c.Server.Address]; is {
@@ -54,7 +54,7 @@ func (p *patients) Server(_ context.Context, c check.ServerCheck) error {
 	return nil
 }
 
-func (p *patients) Script(context.Context, spec.CheckScript) error {
+func (p *fakeServers) Script(context.Context, spec.CheckScript) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.scripts != "" {
@@ -63,7 +63,7 @@ func (p *patients) Script(context.Context, spec.CheckScript) error {
 	return nil
 }
 
-func (p *patients) set(address, reason string) {
+func (p *fakeServers) set(address, reason string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ill = maps.Clone(p.ill)
@@ -75,8 +75,8 @@ func (p *patients) set(address, reason string) {
 	}
 }
 
-// shown is a director in memory that a page shows. Those of one pair hear one another's adverts.
-type shown struct {
+// pageDirector is an in-memory director with a status page. The directors of a pair exchange adverts.
+type pageDirector struct {
 	*Agent
 	table *ipvs.Fake
 	api   *client.Client
@@ -84,13 +84,13 @@ type shown struct {
 }
 
 // pair returns two directors that know each other, with the same real servers.
-func pair(t *testing.T, names ...string) (directors []*shown, servers *patients) {
+func pair(t *testing.T, names ...string) (directors []*pageDirector, servers *fakeServers) {
 	t.Helper()
-	network, servers := vrrp.NewMemoryNetwork(), &patients{}
+	network, servers := vrrp.NewMemoryNetwork(), &fakeServers{}
 	for i, name := range names {
 		c := memoryConfig(t)
 		c.Name = name
-		d := &shown{table: ipvs.NewFake()}
+		d := &pageDirector{table: ipvs.NewFake()}
 		d.Agent = assembled(t, c, store.InMemory(), func(p *host.Host) {
 			p.Adverts, p.Table, p.Prober = network, d.table, servers
 			p.Links.(*link.Memory).SetOwnAddress("eth0", netip.PrefixFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(11 + i)}), 24))
@@ -159,7 +159,7 @@ type page struct {
 }
 
 // open opens the page of a director.
-func open(t *testing.T, d *shown) *page {
+func open(t *testing.T, d *pageDirector) *page {
 	t.Helper()
 	p := &page{t, browser(t)}
 	p.resize(1280, 900)
@@ -174,7 +174,7 @@ func (p *page) do(what string, steps ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// resize makes the window that large, with two pixels for each where it is a phone's.
+// resize sets the window size, with a pixel ratio of 2 for a phone.
 func (p *page) resize(width, height int64) {
 	p.t.Helper()
 	if width < 600 {
@@ -195,8 +195,8 @@ func (p *page) scheme(name string) {
 	}
 }
 
-// says waits until an element has the text.
-func (p *page) says(selector, text string) {
+// awaitText waits until an element has the text.
+func (p *page) awaitText(selector, text string) {
 	p.t.Helper()
 	p.until(fmt.Sprintf("document.querySelector(%q)?.textContent.includes(%q)", selector, text))
 }
@@ -221,16 +221,16 @@ func eval[T any](p *page, expression string) T {
 	return value
 }
 
-// picture writes what the browser shows to a file, if somebody wants images.
-func (p *page) picture(name string) {
+// screenshot saves an image of the page if LVS_IMAGES is set.
+func (p *page) screenshot(name string) {
 	p.t.Helper()
-	folder := os.Getenv("LVS_IMAGES")
-	if folder == "" {
+	dir := os.Getenv("LVS_IMAGES")
+	if dir == "" {
 		return
 	}
 	image, err := chromedp.Call(p.ctx, cdppage.CaptureScreenshot, cdppage.CaptureScreenshotParams{Format: cdppage.CaptureScreenshotFormatWebp, Quality: new(int64(80))})
 	if err == nil {
-		err = os.WriteFile(filepath.Join(folder, name+".webp"), image.Data, 0o600)
+		err = os.WriteFile(filepath.Join(dir, name+".webp"), image.Data, 0o600)
 	}
 	if err != nil {
 		p.t.Error(err)
@@ -238,7 +238,7 @@ func (p *page) picture(name string) {
 }
 
 // serveWeb gives directors a virtual router and two services with traffic.
-func serveWeb(t *testing.T, directors []*shown) {
+func serveWeb(t *testing.T, directors []*pageDirector) {
 	t.Helper()
 	for i, d := range directors {
 		put := func(key string, v any) {
@@ -285,12 +285,12 @@ func serveWeb(t *testing.T, directors []*shown) {
 }
 
 // traffic has the active director count connections, which change all the time.
-func traffic(t *testing.T, directors []*shown) {
+func traffic(t *testing.T, directors []*pageDirector) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	var counting sync.WaitGroup
 	counting.Go(func() {
-		byDirector := map[*shown]map[ipvs.DestinationKey]ipvs.Counts{directors[0]: {}, directors[1]: {}}
+		byDirector := map[*pageDirector]map[ipvs.DestinationKey]ipvs.Counts{directors[0]: {}, directors[1]: {}}
 		for n := 0; ctx.Err() == nil; n++ {
 			for _, d := range directors {
 				totals := byDirector[d]
@@ -317,14 +317,14 @@ func traffic(t *testing.T, directors []*shown) {
 	t.Cleanup(func() { stop(); counting.Wait() })
 }
 
-// mute is a text that would do something if the page took it for more than a text.
-const mute = `<img src=x onerror="document.title='taken over'"><script>document.title='taken over'</script>`
+// markupPayload would have an effect if the page interpreted it as HTML.
+const markupPayload = `<img src=x onerror="document.title='taken over'"><script>document.title='taken over'</script>`
 
 // announceShop gives a director an anycast address that a check script keeps it from announcing.
-func announceShop(t *testing.T, d *shown, servers *patients) {
+func announceShop(t *testing.T, d *pageDirector, servers *fakeServers) {
 	t.Helper()
 	servers.mu.Lock()
-	servers.scripts = mute
+	servers.scripts = markupPayload
 	servers.mu.Unlock()
 	script, shop := spec.CheckScript{}, spec.DefaultAnycastAddress()
 	if err := spec.Decode([]byte(`{"command":["/bin/true"],"interval":"100ms"}`), &script); err != nil {
@@ -341,64 +341,64 @@ func announceShop(t *testing.T, d *shown, servers *patients) {
 	}
 }
 
-// One browser sees all of it, because opening one takes most of the time.
-func TestPageShowsWhatHappens(t *testing.T) {
+// One browser runs all steps, because opening one takes most of the time.
+func TestPageShowsLiveChanges(t *testing.T) {
 	directors, servers := pair(t, "lb1", "lb2")
 	serveWeb(t, directors)
 	traffic(t, directors)
 	p := open(t, directors[0])
 	p.scheme("light")
-	p.says("#addresses", "lb1")
-	p.says("#verdict", "all is well")
-	p.says("#directors", "lb2")
+	p.awaitText("#addresses", "lb1")
+	p.awaitText("#verdict", "all is well")
+	p.awaitText("#directors", "lb2")
 	for _, text := range []string{"shop-1, rack 1", "passed in", "B / "} {
-		p.says("#services", text)
+		p.awaitText("#services", text)
 	}
-	p.says("#services .server .since", " s")
+	p.awaitText("#services .server .since", " s")
 	if os.Getenv("LVS_IMAGES") != "" {
 		time.Sleep(3 * time.Minute) // for the lines
 	}
-	p.picture("page")
+	p.screenshot("page")
 
 	servers.set("198.51.100.42:443", "connect: connection refused")
-	p.says("#verdict", "1 real server unhealthy")
-	p.says("#problems", "shop: real server 198.51.100.42:443 is unhealthy: connect: connection refused")
+	p.awaitText("#verdict", "1 real server unhealthy")
+	p.awaitText("#problems", "shop: real server 198.51.100.42:443 is unhealthy: connect: connection refused")
 	for i, d := range directors {
 		if i > 0 {
-			p.says("#services", "drained only on lb1")
+			p.awaitText("#services", "drained only on lb1")
 		}
 		if _, err := d.api.Drain(t.Context(), "mail/198.51.100.41:25"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	p.says("#services", "maintenance")
+	p.awaitText("#services", "maintenance")
 	begun := time.Now()
 	if err := directors[0].sys.Engine.Failover(t.Context(), "frontend"); err != nil {
 		t.Fatal(err)
 	}
-	p.says("#addresses", "lb1 was failed over manually")
+	p.awaitText("#addresses", "lb1 was failed over manually")
 	t.Logf("the failover is shown %d ms after it was asked for", time.Since(begun).Milliseconds())
-	p.says("#events", "frontend: backup -> active")
+	p.awaitText("#events", "frontend: backup -> active")
 	p.scheme("dark")
 	p.until(`document.querySelector("#services td.connections").textContent !== "0"`)
-	p.picture("failover")
+	p.screenshot("failover")
 
 	p.resize(390, 844)
 	if wide := eval[int](p, "document.documentElement.scrollWidth"); wide > 390 {
 		t.Errorf("on a phone the page is %d pixels wide", wide)
 	}
 	directors[1].stop()
-	p.says("#verdict", "lb2 cannot be reached")
-	p.says("#problems", "connection refused: is lvs-agent running there")
-	p.says("#addresses .is", "lb1")
+	p.awaitText("#verdict", "lb2 cannot be reached")
+	p.awaitText("#problems", "connection refused: is lvs-agent running there")
+	p.awaitText("#addresses .is", "lb1")
 	p.scheme("light")
-	p.picture("phone")
+	p.screenshot("phone")
 
-	servers.set("198.51.100.31:443", mute)
-	p.says("#problems", "api: real server 198.51.100.31:443 is unhealthy: "+mute)
+	servers.set("198.51.100.31:443", markupPayload)
+	p.awaitText("#problems", "api: real server 198.51.100.31:443 is unhealthy: "+markupPayload)
 	announceShop(t, directors[0], servers)
-	p.says("#addresses", "203.0.113.100")
-	p.says("#addresses", "withdrawn: check script uplink fails: "+mute)
+	p.awaitText("#addresses", "203.0.113.100")
+	p.awaitText("#addresses", "withdrawn: check script uplink fails: "+markupPayload)
 	if n := eval[int](p, "document.querySelectorAll('img, main script').length"); n != 0 {
 		t.Errorf("the page has taken a reason for %d elements", n)
 	}
@@ -407,7 +407,7 @@ func TestPageShowsWhatHappens(t *testing.T) {
 	}
 }
 
-func TestPageSaysWhenItDoesNotKnow(t *testing.T) {
+func TestPageReportsUnknownState(t *testing.T) {
 	testmark.Long(t)
 	directors, _ := pair(t, "lb1", "lb2")
 	serveWeb(t, directors)
@@ -422,16 +422,16 @@ func TestPageSaysWhenItDoesNotKnow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := open(t, &shown{api: api})
+	p := open(t, &pageDirector{api: api})
 	p.scheme("light")
-	p.says("#verdict", "all is well")
+	p.awaitText("#verdict", "all is well")
 	dead.Store(true)
 	begun := time.Now()
-	p.says("#verdict", "Unknown: no connection")
+	p.awaitText("#verdict", "Unknown: no connection")
 	t.Logf("the page said so after %s", time.Since(begun).Round(time.Millisecond))
-	p.picture("unknown")
+	p.screenshot("unknown")
 	dead.Store(false)
-	p.says("#verdict", "all is well")
+	p.awaitText("#verdict", "all is well")
 }
 
 // blackhole drops a response's body while the host is dead.
@@ -449,8 +449,8 @@ func (b blackhole) Write(data []byte) (int, error) {
 	return b.ResponseWriter.Write(data)
 }
 
-// The page asks for a token, keeps it to itself, and can be used without a mouse.
-func TestPageLetsInWhoHasAToken(t *testing.T) {
+// The page prompts for a token, does not leak it, and can be used without a mouse.
+func TestPageRequiresAToken(t *testing.T) {
 	testmark.Long(t)
 	const name = "<b>x</b>-\u202emoc.live\u202c-abcdefghijklmnopqrstuvwxyz-0123456789-abcdefghijklm"
 	c := memoryConfig(t)
@@ -465,12 +465,12 @@ func TestPageLetsInWhoHasAToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := open(t, &shown{Agent: a, api: api})
-	p.says("#refusal", "This director requires a token.")
+	p := open(t, &pageDirector{Agent: a, api: api})
+	p.awaitText("#refusal", "This director requires a token.")
 	p.do("type a wrong token", chromedp.KeyEvent("another-secret\r"))
-	p.says("#refusal", "the token is unknown")
+	p.awaitText("#refusal", "the token is unknown")
 	p.do("type the token", chromedp.KeyEvent("a-secret-for-tests\r"))
-	p.says("#here", "<b>x</b>-\ufffdmoc.live\ufffd-abc")
+	p.awaitText("#here", "<b>x</b>-\ufffdmoc.live\ufffd-abc")
 	p.resize(390, 844)
 	if wide := eval[int](p, "document.documentElement.scrollWidth"); wide > 390 {
 		t.Errorf("with a long name the page is %d pixels wide", wide)
@@ -479,7 +479,7 @@ func TestPageLetsInWhoHasAToken(t *testing.T) {
 		t.Errorf("the token is kept: %s", kept)
 	}
 	p.do("load it again", chromedp.Reload())
-	p.says("#refusal", "This director requires a token.")
+	p.awaitText("#refusal", "This director requires a token.")
 }
 
 func clickOn(selector string) chromedp.Action[chromedp.Void] { return chromedp.Click(selector) }

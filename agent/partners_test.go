@@ -59,7 +59,7 @@ func clientOf(t *testing.T, endpoint, dir, certificate, key string) *client.Clie
 	return c
 }
 
-func TestDirectorsAskOneAnotherAndMayOnlyRead(t *testing.T) {
+func TestDirectorsQueryEachOtherReadOnly(t *testing.T) {
 	t.Parallel()
 	_, first, d1 := installed(t, "d1", "")
 	other, second, _ := installed(t, "d2", first)
@@ -108,7 +108,7 @@ func TestDirectorsAskOneAnotherAndMayOnlyRead(t *testing.T) {
 	}
 }
 
-func TestPartnersOfTheFileComeFirst(t *testing.T) {
+func TestConfiguredPartnersTakePrecedence(t *testing.T) {
 	t.Parallel()
 	c := memoryConfig(t)
 	c.Partners.Endpoints = map[string]string{"d2": "https://192.0.2.12:8443"}
@@ -122,8 +122,8 @@ func TestPartnersOfTheFileComeFirst(t *testing.T) {
 	}
 }
 
-// Terraform may reach a director through a tunnel. For another director that address is its own machine.
-func TestNoDirectorIsSoughtOnItsPartnersLoopback(t *testing.T) {
+// Terraform may reach a director through a tunnel. For another director that address refers to its own host.
+func TestLoopbackEndpointOfAPartnerIsNotUsed(t *testing.T) {
 	t.Parallel()
 	a := assembled(t, memoryConfig(t), store.InMemory(), func(*host.Host) {})
 	t.Cleanup(func() { _ = a.Close() })

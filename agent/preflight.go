@@ -26,8 +26,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
 )
 
-// CheckStart returns what on this machine would keep the agent's service from starting with a configuration, or would
-// keep its API closed. It tries with the service's rights. file is what the service reads the configuration from, or "".
+// CheckStart returns the problems on this host that would keep the agent's service from starting with a configuration, or
+// from opening its API. It checks with the service's privileges. file is the path of the configuration file, or "".
 func CheckStart(ctx context.Context, file string, c config.Config) (errs []error) {
 	check := func(user string) {
 		for _, err := range []error{
@@ -39,7 +39,7 @@ func CheckStart(ctx context.Context, file string, c config.Config) (errs []error
 			}
 		}
 	}
-	if c.Dataplane == config.DataplaneMemory { // it is no service
+	if c.Dataplane == config.DataplaneMemory { // it does not run as a service
 		check("")
 		return errs
 	}
@@ -49,16 +49,16 @@ func CheckStart(ctx context.Context, file string, c config.Config) (errs []error
 	return errs
 }
 
-// explainDenied adds what keeps a user from a file. The caller has the user's rights.
+// explainDenied adds the cause to a permission error. The caller must run with the user's privileges.
 func explainDenied(err error, user string) error {
 	denied, is := errors.AsType[*fs.PathError](err)
 	if !is || user == "" || !errors.Is(err, fs.ErrPermission) {
 		return err
 	}
 	closed := ""
-	for folder := filepath.Dir(denied.Path); folder != "/"; folder = filepath.Dir(folder) {
-		if unix.Faccessat(unix.AT_FDCWD, folder, unix.X_OK, unix.AT_EACCESS) != nil {
-			closed = folder
+	for dir := filepath.Dir(denied.Path); dir != "/"; dir = filepath.Dir(dir) {
+		if unix.Faccessat(unix.AT_FDCWD, dir, unix.X_OK, unix.AT_EACCESS) != nil {
+			closed = dir
 		}
 	}
 	own := filepath.Dir(config.DefaultScripts)
@@ -75,14 +75,14 @@ func checkReadable(path string) error {
 	if path == "" {
 		return nil
 	}
-	f, err := os.Open(path) // #nosec G304 -- the agent's file
+	f, err := os.Open(path) // #nosec G304 -- the configuration file
 	if err != nil {
 		return err
 	}
 	return f.Close()
 }
 
-// checkState reports why the state could not be opened, or made.
+// checkState reports why the state could not be opened or created.
 func checkState(c config.Config) error {
 	layout, err := StateLayout(c)
 	if err == nil && layout > store.SchemaVersion {
@@ -97,7 +97,7 @@ func checkState(c config.Config) error {
 	}
 	err = unix.Faccessat(unix.AT_FDCWD, c.StateDir, unix.W_OK|unix.X_OK, unix.AT_EACCESS)
 	switch {
-	case err == nil || errors.Is(err, fs.ErrNotExist) && c.StateDir == config.DefaultStateDir: // systemd makes that one
+	case err == nil || errors.Is(err, fs.ErrNotExist) && c.StateDir == config.DefaultStateDir: // systemd creates the default directory
 		return nil
 	default:
 		return fmt.Errorf("state_dir: %w", &fs.PathError{Op: "write to", Path: c.StateDir, Err: err})
@@ -112,7 +112,7 @@ func checkTokens(c config.Config) error {
 	return err
 }
 
-// checkAddress listens on an address for a moment. A running agent may have it.
+// checkAddress tests whether an address can be bound. A running agent may already be using it.
 func checkAddress(c config.Config, address string) error {
 	if address == "" || strings.HasPrefix(address, "unix://") {
 		return nil
@@ -127,7 +127,7 @@ func checkAddress(c config.Config, address string) error {
 	return listener.Explain(err)
 }
 
-// isRunning reports whether an agent with this state serves.
+// isRunning reports whether an agent with this state is running.
 func isRunning(c config.Config) bool {
 	conn, err := net.Dial("unix", strings.TrimPrefix(LocalEndpoint(c), "unix://"))
 	if err != nil {
@@ -136,7 +136,7 @@ func isRunning(c config.Config) bool {
 	return conn.Close() == nil
 }
 
-// OpenToAll returns a warning if every user of this machine may change the director.
+// OpenToAll returns a warning if every user of this host may change the director.
 func OpenToAll(c config.Config) string {
 	_, unix := c.UnixSocket()
 	if unix || c.Dataplane == config.DataplaneMemory || c.Auth != nil || c.TLS != nil && c.TLS.ClientCAFile != "" {
@@ -163,9 +163,9 @@ func UncertifiedAddress(c config.Config) string {
 		c.TLS.CertFile, listen.Addr())
 }
 
-// CheckPrograms reports the program blocks of a configuration that cannot work on this machine, in the agent's service.
+// CheckPrograms reports the program blocks of a configuration that cannot work on this host, in the agent's service.
 func CheckPrograms(ctx context.Context, c config.Config) error {
-	if c.Dataplane == config.DataplaneMemory { // it runs none
+	if c.Dataplane == config.DataplaneMemory { // it runs no programs
 		return nil
 	}
 	return errors.Join(host.NewSandbox(c).GrantErrorsOfService(ctx)...)

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 )
 
-func TestCheckStartFindsWhatKeepsTheServiceFromWorking(t *testing.T) {
+func TestCheckStartFindsStartupProblems(t *testing.T) {
 	t.Setenv("PATH", "") // without systemctl there is no service, whose user could not read what the test writes
 	dir := t.TempDir()
 	file := filepath.Join(dir, "agent.hcl")

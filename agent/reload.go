@@ -12,12 +12,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore"
 )
 
-// reloadTimeout bounds the wait for a part that is at work.
+// reloadTimeout bounds the wait for a busy component.
 const reloadTimeout = 10 * time.Second
 
-// Reload applies the settings of a configuration that can change while the agent runs (config.Reloadable). It returns
-// the names of changed settings that need a restart. It also reads certificates and tokens again, and returns what is
-// wrong with them.
+// Reload applies the settings of a configuration that can change while the agent runs (config.Reloadable). It returns the
+// names of changed settings that need a restart. It also reads certificates and tokens again, and returns any errors in
+// them.
 func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()

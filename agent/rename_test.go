@@ -14,11 +14,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Another name changes nothing for clients, nor for what depends on the object.
-func TestRename_LeavesTheKernelAndTheRoleAlone(t *testing.T) {
+// A rename affects neither clients nor dependent objects.
+func TestRename_KeepsKernelAndVRRPState(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		table := &slowTable{Fake: ipvs.NewFake(), begun: make(chan struct{}), goOn: make(chan struct{})}
+		table := &slowTable{Fake: ipvs.NewFake(), begun: make(chan struct{}), proceed: make(chan struct{})}
 		s := store.InMemory()
 		r := run(t, withDataplane(t, s, func(p *host.Host) { p.Table = table }))
 		r.put(t, "/v1/virtual-servers/web", service)
@@ -26,16 +26,16 @@ func TestRename_LeavesTheKernelAndTheRoleAlone(t *testing.T) {
 		r.put(t, "/v1/check-scripts/gateway", script)
 		r.put(t, "/v1/vrrp-instances/web", strings.Replace(instance, "{", `{"track_virtual_servers":{"web":{}},`, 1))
 		r.eventually(t, `"state":"active"`, `"192.0.2.21:80":{"healthy":true,"weight":7`)
-		if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web", strings.Replace(service, "{", `{"follow":"web",`, 1)); status != http.StatusOK {
-			t.Fatal(status, answer)
+		if status, reply := r.call(t, http.MethodPut, "/v1/virtual-servers/web", strings.Replace(service, "{", `{"follow":"web",`, 1)); status != http.StatusOK {
+			t.Fatal(status, reply)
 		}
 		awaitEvent(t, r, func(e spec.Event) bool {
 			return e.Kind == spec.KindVRRPInstance && e.State != nil && e.State.To == string(spec.InstanceActive)
 		})
 		before, writes, since := table.String(), table.written.Load(), r.sys.Events.Status().Revision
 		for _, path := range []string{"/v1/virtual-servers/web/rename?to=www", "/v1/vrrp-instances/web/rename?to=outside"} {
-			if status, answer := r.call(t, http.MethodPost, path, ""); status != http.StatusOK || !strings.Contains(answer, `"state":"`) {
-				t.Fatal(path, status, answer)
+			if status, reply := r.call(t, http.MethodPost, path, ""); status != http.StatusOK || !strings.Contains(reply, `"state":"`) {
+				t.Fatal(path, status, reply)
 			}
 		}
 		if err := r.sys.Balancer.Resync(t.Context()); err != nil {
@@ -67,7 +67,7 @@ func TestRename_LeavesTheKernelAndTheRoleAlone(t *testing.T) {
 	})
 }
 
-// awaitEvent waits until an event is there. Those of VRRP instances are published a moment after the status has the change.
+// awaitEvent waits for an event. Those of VRRP instances are published a moment after the status has the change.
 func awaitEvent(t *testing.T, r *running, is func(spec.Event) bool) {
 	t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {

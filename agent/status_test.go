@@ -9,8 +9,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// What is said of one object is what the whole status says of it.
-func TestStatusOfOneObjectIsAPartOfTheWhole(t *testing.T) {
+// The status of one object matches its entry in the full status.
+func TestStatusOfOneObjectMatchesTheFullStatus(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := runServing(t)

@@ -18,8 +18,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// How long the agent waits for each step of the new one before it goes on by itself. Until the new one is prepared, the
-// agent does all of its work. Until the new one is ready, it accepts no changes and does not act on health checks.
+// How long the agent waits for each step of the new one before it abandons the upgrade. Until the new one is prepared, the
+// agent runs normally. Until the new one is ready, it accepts no changes and does not act on health checks.
 const (
 	prepareTimeout = 30 * time.Second
 	readyTimeout   = time.Minute
@@ -27,11 +27,11 @@ const (
 	takenTimeout = 3 * time.Second
 )
 
-// endTimeout bounds how long an agent takes to end after another one has taken over.
-const endTimeout = 5 * time.Second
+// exitTimeout bounds how long an agent takes to exit after another one has taken over.
+const exitTimeout = 5 * time.Second
 
-// takeBackRetry is the time between attempts to open the state again.
-const takeBackRetry = time.Second
+// reopenRetry is the time between attempts to open the state again.
+const reopenRetry = time.Second
 
 var errNothingToHandOver = errors.New(`dataplane is "memory": the agent has no state to hand over: stop it and start the new one`)
 
@@ -41,8 +41,8 @@ var errInContainer = errors.New("an in-place upgrade would stop the container, w
 // ErrHandedOver is returned by Run when another process has taken over.
 var ErrHandedOver = errors.New("another agent has taken over")
 
-// findings is what the next process can read neither from the state nor from the kernel.
-type findings struct {
+// runtimeState is the state that the next process can read neither from the state nor from the kernel.
+type runtimeState struct {
 	Checks check.Handover   `json:"checks"`
 	Table  balance.Handover `json:"table"`
 	// Away are the anycast addresses that are left to other directors.
@@ -53,7 +53,7 @@ type findings struct {
 type history struct {
 	Events   []spec.Event `json:"events"`
 	Revision uint64       `json:"revision"`
-	// Hooks is the revision of the last event that hooks were told of.
+	// Hooks is the revision of the last event delivered to hooks.
 	Hooks uint64 `json:"hooks"`
 }
 
@@ -65,13 +65,13 @@ type upgrade struct {
 }
 
 // Upgradable sets the program that Upgrade starts, and a function that is called with the PID of the new process before
-// this one ends. Call it before Run.
-func (a *Agent) Upgradable(p handover.Program, tell func(pid int)) {
-	a.program, a.tellOfNext = &p, tell
+// this one exits. Call it before Run.
+func (a *Agent) Upgradable(p handover.Program, onStarted func(pid int)) {
+	a.program, a.onSuccessorStarted = &p, onStarted
 }
 
 // Upgrade starts the program, with the configuration as it is on disk, and hands over to it. After an error this agent
-// goes on. Otherwise Run returns ErrHandedOver and leaves the kernel as it is.
+// keeps running. Otherwise Run returns ErrHandedOver and leaves the kernel unchanged.
 func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
 	switch {
 	case a.sys.Config.Dataplane == config.DataplaneMemory:
@@ -100,8 +100,8 @@ const (
 	handOverAgainRetry    = 5 * time.Second
 )
 
-// handOverAgain hands over once more if this process is a child of the agent before it, and not of systemd. systemd
-// does not wait for the end of such a main process: at a stop it would kill it at once.
+// handOverAgain hands over once more if this process is a child of the previous agent, and not of systemd. systemd does not
+// wait for such a main process to exit, and would kill it immediately on stop.
 func (a *Agent) handOverAgain(ctx context.Context) {
 	if a.from == nil || a.from.Parent() == 0 {
 		return
@@ -120,8 +120,8 @@ func (a *Agent) handOverAgain(ctx context.Context) {
 	a.sys.Log.Warn("systemctl stop would kill this agent and leave its addresses behind: run lvs-agent upgrade again")
 }
 
-// awaitUpgrade returns when somebody has asked for an upgrade and the new process is prepared. It returns nil when the
-// context ends.
+// awaitUpgrade returns when an upgrade has been requested and the new process is prepared. It returns nil when the context
+// is done.
 func (a *Agent) awaitUpgrade(ctx context.Context) *upgrade {
 	for {
 		select {
@@ -152,16 +152,16 @@ func (a *Agent) startNext(ctx context.Context) (*handover.Successor, error) {
 	return next, nil
 }
 
-// upgradeFailed tells whoever asked for the upgrade that this agent goes on.
+// upgradeFailed logs a failed upgrade and reports it to the requester.
 func (a *Agent) upgradeFailed(u upgrade, err error) {
 	err = fmt.Errorf("%w: the old agent keeps running", err)
 	a.sys.Log.Error("the upgrade failed", "error", err)
 	u.outcome <- err
 }
 
-// handOver hands over to the new process, or goes on. The API and the hooks are stopped meanwhile.
+// handOver hands over to the new process, or resumes on failure. The API and the hooks are stopped meanwhile.
 func (a *Agent) handOver(ctx context.Context, u upgrade) (done bool) {
-	resume, err := a.handOverParts(ctx, u.next)
+	resume, err := a.handOverComponents(ctx, u.next)
 	if err != nil {
 		u.next.Kill()
 		resume()
@@ -174,9 +174,9 @@ func (a *Agent) handOver(ctx context.Context, u upgrade) (done bool) {
 	return true
 }
 
-// handOverParts suspends one part after the other and hands it over. After an error, and after the new process has
-// ended, resume continues the suspended parts.
-func (a *Agent) handOverParts(ctx context.Context, next *handover.Successor) (resume func(), err error) {
+// handOverComponents suspends and hands over each component in turn. After an error, call resume once the new process has
+// exited.
+func (a *Agent) handOverComponents(ctx context.Context, next *handover.Successor) (resume func(), err error) {
 	var undo []func()
 	resume = func() {
 		for i := range undo {
@@ -195,8 +195,8 @@ func (a *Agent) handOverParts(ctx context.Context, next *handover.Successor) (re
 	if err := a.sys.Store.Suspend(); err != nil {
 		return resume, err
 	}
-	undo = append(undo, func() { a.takeBack(ctx) })
-	if err := next.Send(handover.State, findings{Checks: a.sys.Checker.Snapshot(), Table: table, Away: a.sys.Announcer.Away()}); err != nil {
+	undo = append(undo, func() { a.reopenState(ctx) })
+	if err := next.Send(handover.State, runtimeState{Checks: a.sys.Checker.Snapshot(), Table: table, Away: a.sys.Announcer.Away()}); err != nil {
 		return resume, err
 	}
 	if err := next.Await(ctx, handover.Ready, readyTimeout); err != nil {
@@ -217,12 +217,12 @@ func (a *Agent) handOverParts(ctx context.Context, next *handover.Successor) (re
 	return resume, nil
 }
 
-// finishHandover gives the new process the rest once it has taken over. There is no way back, so errors are only
-// logged.
+// finishHandover gives the new process the rest once it has taken over. The handover can no longer be undone, so errors are
+// only logged.
 func (a *Agent) finishHandover(next *handover.Successor) {
 	a.handedOver.Store(true)
 	a.sys.Listeners.Sockets.SetUnlinkOnClose(false)
-	a.tellOfNext(next.PID())
+	a.onSuccessorStarted(next.PID())
 	var last history
 	last.Events, last.Revision = a.sys.Events.Snapshot()
 	last.Hooks = a.sys.Hooks.LastRevision()
@@ -235,7 +235,7 @@ func (a *Agent) finishHandover(next *handover.Successor) {
 	next.Release()
 }
 
-// endParts waits until the parts have ended, but no longer than endTimeout: nobody needs them any more.
+// endParts waits up to exitTimeout for the components to stop. They are no longer needed after a handover.
 func (a *Agent) endParts(parts *errgroup.Group) {
 	ended := make(chan error, 1)
 	go func() { ended <- parts.Wait() }()
@@ -245,14 +245,14 @@ func (a *Agent) endParts(parts *errgroup.Group) {
 			a.sys.Log.Warn("shutdown of the old agent failed", "error", err)
 		}
 		a.sys.Log.Info("the old agent has stopped", "name", a.sys.Config.Name)
-	case <-time.After(endTimeout):
+	case <-time.After(exitTimeout):
 		a.sys.Log.Warn("the old agent is exiting although some of its components have not stopped")
 	}
 }
 
-// takeBack opens the state again after a failed handover. Nothing can be changed without it, so it tries until it
+// reopenState opens the state again after a failed handover. Nothing can be changed without it, so it tries until it
 // succeeds.
-func (a *Agent) takeBack(ctx context.Context) {
+func (a *Agent) reopenState(ctx context.Context) {
 	for {
 		err := a.sys.Store.Continue()
 		if err == nil {
@@ -260,7 +260,7 @@ func (a *Agent) takeBack(ctx context.Context) {
 			return
 		}
 		a.sys.Log.Error("the state cannot be reopened yet; changes are rejected until then", "error", err)
-		if !goroutine.Sleep(ctx, takeBackRetry) {
+		if !goroutine.Sleep(ctx, reopenRetry) {
 			return
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // NewSuccessor is New for an agent that takes over from a running one. It returns when it has the state of the running
-// agent, which does all the work until then. After an error the running agent goes on.
+// agent, which runs normally until then. After an error the running agent continues.
 func NewSuccessor(
 	ctx context.Context, c config.Config, version string, log *slog.Logger, from *handover.Predecessor,
 ) (_ *Agent, err error) {
@@ -33,7 +33,7 @@ func NewSuccessor(
 	if err := from.Confirm(handover.Prepared, version); err != nil {
 		return nil, err
 	}
-	var found findings
+	var found runtimeState
 	if err := from.Await(ctx, handover.State, &found); err != nil {
 		return nil, err
 	}
@@ -51,12 +51,12 @@ func NewSuccessor(
 	return a, nil
 }
 
-// takeOver takes over from the running agent. That one does VRRP until everything else works here. After an error it
-// goes on.
+// takeOver takes over from the running agent, which keeps running VRRP until all other components work here. After an
+// error, that agent continues.
 func (a *Agent) takeOver(ctx, working context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stop := context.AfterFunc(working, func() { cancel(context.Cause(working)) }) // a part has failed
+	stop := context.AfterFunc(working, func() { cancel(context.Cause(working)) }) // a component has failed
 	defer stop()
 	err := errors.Join(a.applier.Start(func() error { return a.sys.Balancer.Resync(working) }), a.sys.Settings.Resync(working))
 	if err != nil {
@@ -78,18 +78,18 @@ func (a *Agent) takeOver(ctx, working context.Context) error {
 	if err != nil {
 		return err
 	}
-	// From here on there is no way back, whether the other agent hears of it or not.
-	unheard := a.from.Confirm(handover.Taken, "")
+	// From here on the takeover cannot be undone, even if the other agent misses the confirmation.
+	confirmErr := a.from.Confirm(handover.Taken, "")
 	applyAddresses()
 	a.sys.Listeners.Sockets.SetUnlinkOnClose(true)
 	var before history
-	if err := errors.Join(unheard, a.from.Await(context.WithoutCancel(ctx), handover.Rest, &before)); err != nil {
+	if err := errors.Join(confirmErr, a.from.Await(context.WithoutCancel(ctx), handover.Rest, &before)); err != nil {
 		a.sys.Log.Warn("earlier events are not available: event clients must resynchronize", "error", err)
 	} else {
 		a.sys.Events.Restore(before.Events, before.Revision)
 		a.sys.Hooks.ContinueAfter(before.Hooks)
 	}
 	a.sys.Log.Info("took over from another agent", "version", a.from.Version())
-	_ = a.from.Close() // nobody is there any more
+	_ = a.from.Close() // the previous agent is done
 	return nil
 }

@@ -6,7 +6,7 @@ generate: tfplugindocs terraform build ## generate docs/ from the schema, templa
 
 .PHONY: images
 images: needed ## regenerate the status page screenshots in docs/images/ (4 minutes)
-	@LVS_IMAGES='$(CURDIR)/docs/images' $(GO) test -count=1 -run '^TestPage(ShowsWhatHappens|SaysWhenItDoesNotKnow)$$' ./agent
+	@LVS_IMAGES='$(CURDIR)/docs/images' $(GO) test -count=1 -run '^TestPage(ShowsLiveChanges|ReportsUnknownState)$$' ./agent
 
 .PHONY: drift-guide
 drift-guide: terraform ## regenerate the sample plan in the drift guide, then docs/
