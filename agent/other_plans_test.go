@@ -184,7 +184,8 @@ func TestReadersDryRunDoesNotDependOnASecret(t *testing.T) {
 			return response.Body.String()
 		}
 		for name, with := range map[string]func(string) write{"password": func(s string) write { return service("nat", s) }, "VRRP key": instance} {
-			for token, differs := range map[string]bool{"admin": true, "ci": false, "team": false} {
+			// No rejection of a dry run depends on a password. The key shows that this test can see a difference.
+			for token, differs := range map[string]bool{"admin": name == "VRRP key", "ci": false, "team": false} {
 				if right, wrong := outcome(token, with("right")), outcome(token, with("wrong")); (right != wrong) != differs {
 					t.Errorf("%s with the right %s: %s\nwith a wrong one: %s", token, name, right, wrong)
 				}

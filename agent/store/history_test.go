@@ -53,7 +53,7 @@ func TestHistorySurvivesARestartAndHoldsNoSecret(t *testing.T) {
 		t.Fatalf("history = %+v, %v", h, err)
 	}
 	text := fmt.Sprint(h.Entries[0].Objects[0].Fields, h.Entries[1].Objects[0].Fields)
-	if strings.Contains(text, "hunter") || !strings.Contains(text, "{port 80 81}") || !strings.Contains(text, "password_wo (hidden) (hidden)") {
+	if strings.Contains(text, "hunter") || !strings.Contains(text, "port: 80 -> 81") || !strings.Contains(text, "password_wo: (hidden) -> (hidden)") {
 		t.Errorf("history = %s", text)
 	}
 }
