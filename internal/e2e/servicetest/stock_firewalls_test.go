@@ -10,8 +10,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// ipvsSettings moves connection sync to a port that the guide has not opened.
 func ipvsSettings(conntrack bool) [2]string {
-	return [2]string{"ipvs-settings", fmt.Sprintf(`{"connection_sync":{"interface":"eth0"},"sysctls":{"ip_forward":true,"conntrack":%t}}`, conntrack)}
+	return [2]string{"ipvs-settings", fmt.Sprintf(`{"connection_sync":{"interface":"eth0","port":8849},
+		"sysctls":{"ip_forward":true,"conntrack":%t}}`, conntrack)}
 }
 
 // managedFirewalls adds what the guide has not opened, and follows doctor's advice.
