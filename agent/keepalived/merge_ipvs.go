@@ -106,8 +106,8 @@ func (b *balanced) same(v *service) bool { return b.difference(v) == "" }
 
 // difference describes how a service differs from b, or returns "".
 func (b *balanced) difference(v *service) string {
-	if here, exists := b.keys(), v.keys(); !slices.Equal(here, exists) {
-		return "real servers " + join(here) + " and " + join(exists)
+	if here, other := b.keys(), v.keys(); !slices.Equal(here, other) {
+		return "real servers " + join(here) + " and " + join(other)
 	}
 	mine, others := fieldsOf(b.VirtualServer), fieldsOf(v.VirtualServer)
 	if names := mine.differences(others); len(names) > 0 {

@@ -53,14 +53,14 @@ func (j *judge) addShortfall(short *Shortfall, director, other string, vip netip
 		short.Services[OwnService] = here
 	}
 	for _, name := range j.movingWith(spec.VirtualServer{Address: vip}) {
-		here, exists := own.VirtualServers[j.nameOn(own, name)], theirs.VirtualServers[j.nameOn(theirs, name)]
+		here, remote := own.VirtualServers[j.nameOn(own, name)], theirs.VirtualServers[j.nameOn(theirs, name)]
 		if can := j.canServe(own, name); can.Verdict != Yes && can.Reason != ChecksPaused && j.canServe(theirs, name).Verdict == Yes {
-			if wanted, fenced := compareServers(here, exists); !otherIsStale || wanted && !fenced {
+			if wanted, fenced := compareServers(here, remote); !otherIsStale || wanted && !fenced {
 				can.Detail = "virtual server " + name + ": " + can.Detail
 				short.Services[name] = can
 			}
 		}
-		if server := missedDrain(here, exists); server != "" && short.Outdated == "" && !otherIsStale {
+		if server := missedDrain(here, remote); server != "" && short.Outdated == "" && !otherIsStale {
 			short.Outdated = fmt.Sprintf("it lacks the drain of real server %s/%s: run lvs-agent drain --cluster, with or without --undo", name, server)
 		}
 	}
@@ -90,10 +90,10 @@ func (c Cluster) Fenced(director string) (keys []string) {
 			if m.Kind != spec.KindRealServer && m.Kind != spec.KindRealServerGroup && (m.Kind != spec.KindVirtualServer || !m.Deleted) {
 				continue
 			}
-			here, exists := own.VirtualServers[name], c[other].VirtualServers[name]
+			here, remote := own.VirtualServers[name], c[other].VirtualServers[name]
 			for address, server := range here.RealServers {
-				now := exists.RealServers[address].Spec
-				if (only == "" || only == address) && (here.Spec.Fences(server.Spec) || exists.Spec.Fences(server.Spec)) &&
+				now := remote.RealServers[address].Spec
+				if (only == "" || only == address) && (here.Spec.Fences(server.Spec) || remote.Spec.Fences(server.Spec)) &&
 					(now.Weight == 0 && server.Spec.Weight > 0 || now.Backup && !server.Spec.Backup) {
 					keys = append(keys, name+"/"+address)
 				}

@@ -37,18 +37,18 @@ func Rescued(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 // Unsettled describes how the candidate's health checks may not have given it the holder's pool yet, or returns "".
 func Unsettled(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 	for _, name := range ServicesOn(holder, vips) {
-		here, exists := candidate.VirtualServers[name], holder.VirtualServers[name]
+		here, remote := candidate.VirtualServers[name], holder.VirtualServers[name]
 		if poolOf(here).absent > 0 {
 			return "the first health checks of virtual server " + name + " have not finished"
 		}
 		for _, address := range slices.Sorted(maps.Keys(here.RealServers)) {
-			own, other := here.RealServers[address].Status, exists.RealServers[address]
+			own, other := here.RealServers[address].Status, remote.RealServers[address]
 			switch {
 			case own.Phase() == spec.CheckPaused:
-			case own.Healthy && own.Weight > 0 && own.Reason != "" && other.Status.Reason != "" && !passes(exists, other):
+			case own.Healthy && own.Weight > 0 && own.Reason != "" && other.Status.Reason != "" && !passes(remote, other):
 				// With initial_state = "up", a server is in service from the candidate's start.
 				return "real server " + name + "/" + address + " is in service here, but has not passed its health check"
-			case own.IsTrouble() && passes(exists, other) && other.Status.Weight > 0:
+			case own.IsTrouble() && passes(remote, other) && other.Status.Weight > 0:
 				return "real server " + name + "/" + address + " has not passed its health check here yet"
 			}
 		}
