@@ -10,7 +10,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/metric"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -30,7 +29,7 @@ func (counterCollector) Describe(ch chan<- *prometheus.Desc) {
 		emitLateness(e, vrrp.Lateness{})
 		emitAddresses(e, spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{"": {VirtualAddresses: []netip.Prefix{{}}}}})
 		emitWitness(e, 0)
-		emitDrops(e, map[string]ruleset.Drops{"": {}})
+		emitDrops(e, "", "", 0)
 	}), ch)
 }
 
@@ -41,16 +40,15 @@ func (r *Reporter) emitCounters(e metric.Emitter) {
 	emitLateness(e, r.Engine.Lateness())
 	emitAddresses(e, r.Store.Desired())
 	emitWitness(e, r.Witness.Probes())
-	emitDrops(e, r.Rules.Drops())
+	for name, drops := range r.Rules.Drops() {
+		emitDrops(e, name, "not_allowed", drops.NotAllowed)
+		emitDrops(e, name, "over_rate", drops.OverRate)
+	}
 }
 
-func emitDrops(e metric.Emitter, services map[string]ruleset.Drops) {
-	for name, drops := range services {
-		for reason, packets := range map[string]uint64{"not_allowed": drops.NotAllowed, "over_rate": drops.OverRate} {
-			e.Counter("lvs_client_packets_dropped_total", "Packets that a virtual server's clients attribute has dropped.",
-				packets, "virtual_server", name, "reason", reason)
-		}
-	}
+func emitDrops(e metric.Emitter, service, reason string, packets uint64) {
+	e.Counter("lvs_client_packets_dropped_total", "Packets that a virtual server's clients attribute has dropped.",
+		packets, "virtual_server", service, "reason", reason)
 }
 
 func emitWitness(e metric.Emitter, handshakes uint64) {
