@@ -11,7 +11,7 @@ REPORT    := $(CURDIR)/bin/test
 
 # Debian or Ubuntu dependencies, as program:package: those of a guest with IPVS, and those of all tests.
 GUEST_NEEDS := linux.uml:user-mode-linux modprobe:kmod ipvsadm:ipvsadm ip:iproute2 busybox:busybox-static gcc:gcc /usr/include/stdio.h:libc6-dev
-NEEDED      := $(GUEST_NEEDS) killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light redis-server:redis-server curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium git:git qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils nft:nftables xz:xz-utils
+NEEDED      := $(GUEST_NEEDS) killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light redis-server:redis-server curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium git:git qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils nft:nftables dnsmasq:dnsmasq-base xz:xz-utils
 
 # Binaries, tests and linters use the same flags so that they share the build cache, which halves the work on a new host.
 # The race detector needs a separate build with CGO. Debug information is omitted to speed up compiling and linking.

@@ -19,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/readiness"
@@ -42,6 +43,7 @@ const (
 	ledgerServices = "services"
 	ledgerSettings = "settings"
 	ledgerPlaces   = "places"
+	ledgerLookups  = "lookups"
 )
 
 // assemble constructs the components without starting them.
@@ -62,6 +64,7 @@ func (a *Agent) assemble() {
 	s.Witness, a.writes = witness.New(observed, a.witnesses, h.Balances), confirm.New(observed)
 	s.Store.OnRecorded(func(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) {
 		a.applier.Committed(changes)
+		s.Discovery.Committed(changes)
 		s.Events.Publish(system.SpecChanges(d, changes, entry)...)
 	})
 
@@ -75,6 +78,10 @@ func (a *Agent) assemble() {
 		Checks: s.Checker, Weights: s.Checker.Weight, Drains: drains{s.Store},
 		Ledger: store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices), Places: store.LedgerOf[balance.Place](s.Store, ledgerPlaces),
 		DriftPolicy: drift.Policy(c.DriftPolicy), ResyncInterval: c.ResyncInterval, Publish: s.TableChanged, Log: s.Log,
+	})
+	s.Discovery = discovery.New(discovery.Config{
+		Store: s.Store, Ledger: store.LedgerOf[discovery.Success](s.Store, ledgerLookups), Sources: h.Sources,
+		ServiceStatus: s.Balancer.ServiceStatus, MaxObjects: s.MaxObjects, Changed: observed.Invalidate, Log: s.Log,
 	})
 	s.Engine = vrrp.NewEngine(vrrp.Config{
 		Interfaces: h.Links, Addresses: h.Links, VirtualLinks: h.Links, PacketFilter: h.Links, Routes: h.Links, Rules: h.Links,
@@ -217,7 +224,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Facts: s.Host.Facts, Connections: s.Host.Connections, Table: s.Balancer.Table,
 		Partners: partners{s.Partners, a.peers, s.Witness}, Serving: a.peers, Collectors: collectors, Version: s.Version, Log: s.Log,
 		Warnings:   func() []string { return a.reporter.Warnings(report.Public).Strings() },
-		MaxObjects: func() int { return s.Reloaded.Load().Limits.Objects },
+		MaxObjects: s.MaxObjects, Sources: s.Host.Sources,
 	}
 	for _, intercept := range interceptors {
 		intercept(&api)

@@ -49,6 +49,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	parts.Go(func() error { a.handOverAgain(working); return nil })
 	parts.Go(func() error { return a.applier.Run(working) })
 	parts.Go(func() error { return a.sys.Verifier.Run(working) })
+	parts.Go(func() error { return a.sys.Discovery.Run(working) })
 	parts.Go(func() error { return a.sys.Monitor.Run(working) })
 	parts.Go(func() error { return a.sys.Holder.Run(working) })
 	parts.Go(func() error { return a.sys.Witness.Run(working) })

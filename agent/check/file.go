@@ -46,6 +46,14 @@ func (f *Files) Check(path string) spec.FieldErrors {
 	return nil
 }
 
+// Read returns at most limit bytes of a tracked file.
+func (f *Files) Read(path string, limit int64) ([]byte, error) {
+	if _, err := f.lookup(path); err != nil {
+		return nil, err
+	}
+	return readRegularFile(path, limit)
+}
+
 // probe fails if a tracked file has a nonzero value or cannot be read. The previous value applies while the file is
 // being rewritten, and if its number is out of range.
 func (f *Files) probe(ctx context.Context, path string) error {
@@ -86,7 +94,7 @@ func (f *Files) rewriting(ctx context.Context, file *trackedFile, changed <-chan
 // readFileValue reads a tracked file. It does not follow a symbolic link, which could lead to a file that is not
 // allowed, and does not open FIFOs or devices, which could block or have side effects.
 func readFileValue(path string) (fileValue, error) {
-	text, err := readRegularFile(path)
+	text, err := readRegularFile(path, maxFileBytes)
 	switch {
 	case err == nil:
 		return parseFileValue(text), nil
@@ -98,7 +106,7 @@ func readFileValue(path string) (fileValue, error) {
 	return 0, err
 }
 
-func readRegularFile(path string) ([]byte, error) {
+func readRegularFile(path string, limit int64) ([]byte, error) {
 	regular := func(info fs.FileInfo, err error) error {
 		if err == nil && !info.Mode().IsRegular() {
 			return fmt.Errorf("%s is not a regular file: symbolic links, directories, FIFOs and devices cannot be tracked", path)
@@ -117,7 +125,7 @@ func readRegularFile(path string) ([]byte, error) {
 	if err := regular(file.Stat()); err != nil {
 		return nil, err
 	}
-	return io.ReadAll(io.LimitReader(file, maxFileBytes))
+	return io.ReadAll(io.LimitReader(file, limit))
 }
 
 // leadingNumber matches what strtol(3) reads with base 0: a hexadecimal, octal or decimal integer.

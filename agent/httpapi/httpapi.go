@@ -23,6 +23,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -67,6 +68,8 @@ type Config struct {
 	// Degraded is the reason why the desired state is not known, or nil.
 	Degraded error
 	Director Director
+	// Sources finds the servers of a group with discovery. If it is zero, a write finds none.
+	Sources discovery.Sources
 	// Admit decides about each write before it is stored. If it is nil, all are stored unverified.
 	Admit func(context.Context, trial.Write) (trial.Admission, error)
 	// Writes confirms verified writes or rolls them back. It may be nil.
@@ -129,6 +132,7 @@ type api struct {
 	store      Store
 	history    History // may be nil
 	director   Director
+	sources    discovery.Sources
 	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
 	routers    Routers                                                     // may be nil
 	writes     *confirm.Writes                                             // may be nil
@@ -166,7 +170,7 @@ func Routes(c Config) http.Handler {
 	mux := http.NewServeMux()
 	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, writes: c.Writes, routers: c.Routers, waiters: newWaiters(), events: c.Events,
 		requests: requestEvents{publish: c.Publish},
-		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects, snapshots: c.snapshots()}
+		sources:  c.Sources, partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects, snapshots: c.snapshots()}
 	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
 	serveOpenAPI(mux, a, c)
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))

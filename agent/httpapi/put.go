@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -22,6 +23,7 @@ type pendingPut[Spec, State any] struct {
 	request request
 	caller  string
 	omitted spec.LeftOut
+	lookup  lookup // nil for most objects
 
 	creates    bool
 	former     string // ETag of the object before the change
@@ -39,6 +41,9 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	p := &pendingPut[Spec, State]{kind: k, key: key, request: r, caller: callerOf(ctx).name}
 	if err := p.validate(ctx, a, body); err != nil {
 		return nil, err
+	}
+	if k.lookUp != nil {
+		p.lookup = k.lookUp(ctx, key, p.value)
 	}
 	if a.writes != nil && r.verify && !r.dryRun {
 		a.writes.Await(ctx, k.Kind.Named(key))
@@ -77,11 +82,22 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 		status = http.StatusCreated
 	}
 	answer := k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, p.value)
-	if p.provisional != nil && p.provisional.Unverified() != "" {
-		answer.Body.SetWarnings(spec.Warnings{{Code: spec.WarningUnconfirmed, Object: k.Kind.Named(key),
-			Message: "the path of clients is unverified, so check that they can still connect: " + p.provisional.Unverified()}})
+	if warnings := p.warnings(a.store.Desired()); len(warnings) > 0 {
+		answer.Body.SetWarnings(warnings)
 	}
 	return answer, nil
+}
+
+// warnings returns the warnings in the response to a stored write.
+func (p *pendingPut[Spec, State]) warnings(stored spec.Desired) (all spec.Warnings) {
+	if p.lookup != nil {
+		all = p.lookup.Warnings(stored)
+	}
+	if p.provisional != nil && p.provisional.Unverified() != "" {
+		all = append(all, spec.Warning{Code: spec.WarningUnconfirmed, Object: p.kind.Kind.Named(p.key),
+			Message: "the path of clients is unverified, so check that they can still connect: " + p.provisional.Unverified()})
+	}
+	return all
 }
 
 // apply applies the stored object, and has a verified one confirmed.
@@ -169,7 +185,11 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 		return nil, invalidFields(http.StatusConflict, fit.Conflicts)
 	}
 	changes := []spec.Change{{Kind: k.Kind, Key: key, Value: p.value}}
-	if k.putChanges != nil {
+	if p.lookup != nil && fit.Unresolved == nil {
+		if changes, err = p.lookup.Changes(d, r.verify); err != nil {
+			return nil, err
+		}
+	} else if k.putChanges != nil {
 		changes = k.putChanges(d, key, p.value)
 	}
 	if p.unresolved = fit.Unresolved; r.dryRun {
@@ -208,7 +228,7 @@ func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, write *admi
 		if held {
 			a.endHold(kind, p.key)
 		}
-		return a.errorBeforeStore(err, fmt.Sprintf("store %s %q", kind, p.key))
+		return p.storeError(a, err)
 	}
 	if changed {
 		a.audit(ctx, "put", kind, p.key, p.former, spec.ETag(p.value))
@@ -217,6 +237,14 @@ func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, write *admi
 		a.audit(ctx, "hold", kind, p.key, "", "")
 	}
 	return nil
+}
+
+// storeError returns the response to a transaction that has failed. A lookup can reject a write that needs no trial.
+func (p *pendingPut[Spec, State]) storeError(a *api, err error) error {
+	if _, rejected := errors.AsType[*spec.Regression](err); rejected {
+		return a.rejection(p.kind.Kind.Named(p.key), err)
+	}
+	return a.errorBeforeStore(err, fmt.Sprintf("store %s %q", p.kind.Kind, p.key))
 }
 
 // dryRun returns the response that the PUT would get, with warnings.
@@ -229,7 +257,7 @@ func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOu
 		return nil, err
 	})
 	if err != nil {
-		return nil, a.errorBeforeStore(err, fmt.Sprintf("store %s %q", k.Kind, p.key))
+		return nil, p.storeError(a, err)
 	}
 	warnings := spec.Removals(p.secrets)
 	if a.dryRunWarnings != nil {

@@ -38,10 +38,27 @@ func serviceMeasures() []measure[spec.VirtualServerStatus] {
 		{name: "lvs_virtual_server_standby", help: "1 while the service is out of the kernel's table, because the " +
 			"director is not active in the VRRP instance that it follows.",
 			value: func(s status) float64 { return boolean(s.Standby != "") }},
+		discoveryMeasure("lvs_virtual_server_discovery_found", "Usable real servers in the last lookup.",
+			func(s *spec.DiscoveryState) float64 { return float64(s.Found) }),
+		discoveryMeasure("lvs_virtual_server_discovery_rejected", "Rejected entries in the last lookup.",
+			func(s *spec.DiscoveryState) float64 { return float64(s.Rejected) }),
+		discoveryMeasure("lvs_virtual_server_discovery_stale_seconds", "Age of the list of real servers while lookups fail, otherwise 0.",
+			func(s *spec.DiscoveryState) float64 {
+				return boolean(s.Error != "") * time.Since(s.StaleSince).Seconds()
+			}),
 		{name: "lvs_virtual_server_warnings", help: "Number of warnings on the virtual server. See lvs-agent status for details.",
 			value: func(s status) float64 { return float64(len(s.Warnings)) }},
 	}, trafficMeasures("lvs_virtual_server_", "of the service",
 		func(s status) spec.TrafficCounts { return s.Traffic.Total })...)
+}
+
+func discoveryMeasure(name, help string, value func(*spec.DiscoveryState) float64) measure[spec.VirtualServerStatus] {
+	return measure[spec.VirtualServerStatus]{name: name, help: help + " Absent without discovery.", value: func(s spec.VirtualServerStatus) float64 {
+		if s.Discovery == nil {
+			return math.NaN()
+		}
+		return value(s.Discovery)
+	}}
 }
 
 func serverMeasures() []measure[spec.RealServerStatus] {

@@ -61,6 +61,8 @@ const (
 	SyncBlocked Reason = "sync_blocked"
 	// Differs means that the second director has other real servers or another endpoint.
 	Differs Reason = "differs"
+	// SourcesDiffer means that the second director keeps discovering other real servers by the same rule.
+	SourcesDiffer Reason = "sources_differ"
 	// NoHolder means that no director holds or announces the VIP.
 	NoHolder Reason = "no_holder"
 	// TwoHolders means that several directors hold the VIP.

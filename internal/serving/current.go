@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"maps"
 	"net/netip"
-	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -77,9 +75,9 @@ func gapsBetween(own, holder *spec.Snapshot, services []string) iter.Seq[Gap] {
 			return
 		}
 		for _, name := range services {
-			servers := holder.VirtualServers[name].RealServers
-			for _, address := range slices.Sorted(maps.Keys(servers)) {
-				if _, has := own.VirtualServers[name].RealServers[address]; !has && !yield(lacks(spec.KindRealServer, name+"/"+address)) {
+			there, here := holder.VirtualServers[name], own.VirtualServers[name]
+			for _, address := range onlyIn(there, here) {
+				if !yield(lacks(spec.KindRealServer, name+"/"+address)) {
 					return
 				}
 			}

@@ -34,13 +34,35 @@ func (c Cluster) difference(name, reference, other string) string {
 
 // serversLacking returns the real servers of one director that belong on another one too, and are not there.
 func serversLacking(name string, from, on *spec.Snapshot) (lacking []string) {
-	for address := range from.VirtualServers[name].RealServers {
-		if _, has := on.VirtualServers[name].RealServers[address]; !has && from.OwnershipOf(spec.KindRealServer, name+"/"+address).BelongsOn(on) {
+	for _, address := range onlyIn(from.VirtualServers[name], on.VirtualServers[name]) {
+		if from.OwnershipOf(spec.KindRealServer, name+"/"+address).BelongsOn(on) {
 			lacking = append(lacking, address)
 		}
 	}
-	slices.Sort(lacking)
 	return lacking
+}
+
+// onlyIn returns the sorted real servers that one form of a service has and another lacks. It omits those on which the
+// directors are still converging by themselves.
+func onlyIn(service, other spec.VirtualServerSnapshot) (addresses []string) {
+	converging := service.Discovery.SameSource(other.Discovery)
+	for address := range service.RealServers {
+		if _, has := other.RealServers[address]; !has &&
+			(!converging || !service.Status.Discovery.MayDiffer(address) && !other.Status.Discovery.MayDiffer(address)) {
+			addresses = append(addresses, address)
+		}
+	}
+	slices.Sort(addresses)
+	return addresses
+}
+
+// differenceReason returns the cause of a difference between two reachable directors.
+func (c Cluster) differenceReason(name, reference, other string) Reason {
+	a, b := c[reference].VirtualServers[name], c[other].VirtualServers[name]
+	if a.ETag == b.ETag && a.Discovery != nil && spec.Equal(a.Discovery, b.Discovery) {
+		return SourcesDiffer
+	}
+	return Differs
 }
 
 // isMeantFor reports whether the configuration puts a service of the reference, and its VIP, on another director too.

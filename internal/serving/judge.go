@@ -151,7 +151,7 @@ func (j *judge) redundant(name string) Answer {
 		}
 		ready := j.ready(d, v)
 		if difference := j.difference(name, first, d); difference != "" && ready.Verdict == Yes {
-			ready = no(Differs, difference).on(d)
+			ready = no(j.differenceReason(name, first, d), difference).on(d)
 		}
 		switch {
 		case ready.Verdict == Yes:

@@ -148,7 +148,7 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	}
 	for _, d := range j.names() {
 		if difference := j.difference(name, first, d); difference != "" && problems == nil {
-			add(spec.WarningDirectorsDiffer, "director "+d+" differs: "+difference, fixDifference)
+			add(spec.WarningDirectorsDiffer, "director "+d+" differs: "+difference, fixFor(Answer{Reason: j.differenceReason(name, first, d)}))
 		}
 	}
 	if address, detail := j.partialDrain(name); address != "" {
@@ -184,6 +184,8 @@ func fixFor(a Answer) string {
 	switch a.Reason {
 	case NotConfigured, NoStandby, Differs, Stale:
 		return fixDifference
+	case SourcesDiffer:
+		return "give all directors the same DNS responses, or the same discovery file"
 	case PathFails:
 		return "run lvs-agent doctor on that director"
 	case Intercepted:

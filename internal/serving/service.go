@@ -49,7 +49,10 @@ type pool struct {
 
 func poolOf(service spec.VirtualServerSnapshot) (p pool) {
 	for address, server := range service.RealServers {
-		p.add(address, server.Status, server.Spec.Weight > 0)
+		absent := p.absent
+		if p.add(address, server.Status, server.Spec.Weight > 0); service.Status.Discovery.IsSettling(address) {
+			p.absent = absent // it is as new on the other directors
+		}
 	}
 	return p
 }

@@ -225,6 +225,9 @@ func (d Desired) FitVirtualServer(name string, v VirtualServer) Fit {
 			fit.Conflicts.add(PointerToServers+server.Address.String(), "real server %s would no longer be valid: %s", server.Address, problem.Detail)
 		}
 	}
+	if d.Groups[name].Discovery != nil && v.Fences(RealServer{}) {
+		fit.Conflicts.add("/drain_timeout", "%s", fencedDiscovery)
+	}
 	if v.SorryServer != nil {
 		fit.Conflicts = append(fit.Conflicts, d.unsynced(v, v.SorryServer.Address).Under("/sorry_server")...)
 	}

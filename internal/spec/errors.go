@@ -50,6 +50,9 @@ func pointer(base, name string) string {
 
 // Under returns the errors with every pointer moved below prefix.
 func (e FieldErrors) Under(prefix string) FieldErrors {
+	if len(e) == 0 {
+		return nil
+	}
 	moved := make(FieldErrors, len(e))
 	for i, f := range e {
 		moved[i] = FieldError{Pointer: prefix + f.Pointer, Detail: f.Detail}

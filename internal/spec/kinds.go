@@ -147,8 +147,8 @@ var RealServerKind = &Descriptor[RealServer, RealServerStatus]{
 	SnapshotKeys: (*Snapshot).serverKeys,
 }
 
-// RealServerGroupKind describes groups of real servers. Only a marker is stored for a group. Individual servers are
-// found as a group too, so that creating a group cannot take them over by accident.
+// RealServerGroupKind describes groups of real servers. Only a marker and its discovery rule are stored for a group.
+// Individual servers are found as a group too, so that creating a group cannot take them over by accident.
 var RealServerGroupKind = &Descriptor[RealServerGroup, RealServerGroupStatus]{
 	KindInfo: KindInfo{
 		Kind: KindRealServerGroup, Noun: "real server group", Route: "/v1/virtual-servers/{name}/real-servers",

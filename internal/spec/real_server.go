@@ -14,8 +14,8 @@ import (
 // MaxWeight is the greatest weight that every tool around IPVS understands.
 const MaxWeight = 65535
 
-// maxDescription is the length of a description in characters.
-const maxDescription = 200
+// MaxDescription is the length of a description in characters.
+const MaxDescription = 200
 
 // RealServer is one server behind a virtual server. Its address and port are its key, a ServerKey.
 type RealServer struct {
@@ -50,8 +50,8 @@ func (v *RealServer) Validate(address netip.AddrPort) FieldErrors {
 	if problem := unicast(address.Addr()); problem != "" {
 		errs.add("/address", "%s", problem)
 	}
-	if utf8.RuneCountInString(v.Description) > maxDescription || strings.ContainsFunc(v.Description, unicode.IsControl) {
-		errs.add("/description", "use one line of at most %d characters", maxDescription)
+	if utf8.RuneCountInString(v.Description) > MaxDescription || strings.ContainsFunc(v.Description, unicode.IsControl) {
+		errs.add("/description", "use one line of at most %d characters", MaxDescription)
 	}
 	errs.within("/weight", v.Weight, 0, MaxWeight)
 	if v.HealthCheck != nil {

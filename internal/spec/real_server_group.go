@@ -10,15 +10,25 @@ import (
 // RealServerGroup has all real servers of a virtual server, by address:port. They are only added, changed and removed
 // as a group.
 type RealServerGroup struct {
-	Servers map[string]RealServer `json:"servers" doc:"the real servers by address:port; servers that are not listed are removed"`
+	Servers map[string]RealServer `json:"servers" required:"false" doc:"the real servers by address:port; servers that are not listed are removed"`
+	// With Discovery, the servers that a director finds are not part of the spec, so they are never drift.
+	Discovery *Discovery `json:"discovery,omitzero" required:"false" doc:"instead of servers: the director finds them in DNS or a file"`
 }
 
 // Owned marks a virtual server whose real servers are a group.
-type Owned struct{}
+type Owned struct {
+	Discovery *Discovery `json:"discovery,omitzero"`
+}
 
 // Validate reports everything that is wrong with the servers' keys and values themselves.
 func (v *RealServerGroup) Validate() FieldErrors {
 	var errs FieldErrors
+	if v.Discovery != nil {
+		if errs = v.Discovery.Validate().Under("/discovery"); len(v.Servers) > 0 {
+			errs.add("/servers", "a group with discovery cannot also list servers: remove one of the two")
+		}
+		return errs
+	}
 	for _, name := range slices.Sorted(maps.Keys(v.Servers)) {
 		at := pointer("/servers", name)
 		address, err := ParseServerAddress(name)
@@ -44,23 +54,33 @@ func (e FieldErrors) ofServer(at string) FieldErrors {
 	return moved
 }
 
-// Group returns the real servers of a service, and whether they are there as a group.
+// Group returns the spec of a service's real servers, and whether they are a group.
 func (d Desired) Group(service string) (group RealServerGroup, owned bool) {
-	group = RealServerGroup{Servers: map[string]RealServer{}}
+	if rule := d.Groups[service].Discovery; rule != nil {
+		return RealServerGroup{Servers: map[string]RealServer{}, Discovery: rule}, true
+	}
+	return d.storedGroup(service)
+}
+
+// storedGroup is Group, but includes discovered servers.
+func (d Desired) storedGroup(service string) (group RealServerGroup, owned bool) {
+	marker, owned := d.Groups[service]
+	group = RealServerGroup{Servers: map[string]RealServer{}, Discovery: marker.Discovery}
 	for address, server := range d.RealServers[service] {
 		group.Servers[address.String()] = server
 	}
-	_, owned = d.Groups[service]
 	return group, owned
 }
 
 // FitRealServerGroup reports how a valid group would fit the other objects.
 func (d Desired) FitRealServerGroup(service string, v RealServerGroup) Fit {
 	var fit Fit
-	if _, ok := d.VirtualServers[service]; !ok {
+	parent, ok := d.VirtualServers[service]
+	if !ok {
 		refer(&fit, "/virtual_server", "virtual server", d.VirtualServers, service)
 		return fit
 	}
+	fit.Conflicts = parent.admitDiscovery(v.Discovery)
 	for _, name := range slices.Sorted(maps.Keys(v.Servers)) {
 		address, err := ParseServerAddress(name)
 		if err != nil {
@@ -115,13 +135,13 @@ func (d Desired) disownServers(service string) (changes []Change) {
 	return changes
 }
 
-// PutGroup returns the changes that make a valid group the only real servers of a service. Servers that it leaves out
-// drain.
+// PutGroup returns the changes that make a valid group the only real servers of a service. Servers that it omits
+// drain, so with discovery the caller fills in the servers that it has found.
 func (d Desired) PutGroup(service string, v RealServerGroup, now time.Time) []Change {
 	var changes []Change
-	before, owned := d.Group(service)
-	if !owned {
-		changes = append(d.disownServers(service), Change{Kind: KindRealServerGroup, Key: service, Value: Owned{}})
+	before, owned := d.storedGroup(service)
+	if !owned || !Equal(before.Discovery, v.Discovery) {
+		changes = append(d.disownServers(service), Change{Kind: KindRealServerGroup, Key: service, Value: Owned{v.Discovery}})
 	}
 	for name, server := range before.Servers {
 		if _, stays := v.Servers[name]; !stays {
@@ -130,7 +150,7 @@ func (d Desired) PutGroup(service string, v RealServerGroup, now time.Time) []Ch
 	}
 	for name, server := range v.Servers {
 		was, exists := before.Servers[name]
-		if address, err := ParseServerAddress(name); err == nil && (!exists || !Equal(was, server)) {
+		if address, err := ParseServerAddress(name); err == nil && (!exists || was != server && !Equal(was, server)) {
 			changes = append(changes, d.PutServer(ServerKey{VirtualServer: service, Address: address}, server)...)
 		}
 	}
@@ -141,7 +161,7 @@ func (d Desired) PutGroup(service string, v RealServerGroup, now time.Time) []Ch
 // own.
 func (d Desired) RemoveGroup(service string, timeout *Duration, now time.Time) []Change {
 	var changes []Change
-	group, owned := d.Group(service)
+	group, owned := d.storedGroup(service)
 	if owned {
 		changes = append(changes, Change{Kind: KindRealServerGroup, Key: service})
 	}

@@ -112,9 +112,9 @@ func (s Snapshot) Same(other Snapshot) bool {
 }
 
 func (s *Snapshot) addGroups(d Desired, _ Status) {
-	for name := range d.Groups {
+	for name, group := range d.Groups {
 		if service, ok := s.VirtualServers[name]; ok {
-			service.RealServerGroup = true
+			service.RealServerGroup, service.Discovery = true, group.Discovery
 			s.VirtualServers[name] = service
 		}
 	}
@@ -147,10 +147,10 @@ func (s *Snapshot) server(key string) (RealServer, bool) {
 
 func (s *Snapshot) group(name string) (RealServerGroup, bool) {
 	service := s.VirtualServers[name]
-	group := RealServerGroup{Servers: make(map[string]RealServer, len(service.RealServers))}
-	for address, server := range service.RealServers {
-		group.Servers[address] = server.Spec
+	if service.Discovery != nil {
+		return RealServerGroup{Servers: map[string]RealServer{}, Discovery: service.Discovery}, true
 	}
+	group := RealServerGroup{Servers: Specs(service.RealServers)}
 	return group, service.RealServerGroup || len(group.Servers) > 0
 }
 

@@ -61,6 +61,8 @@ type VirtualServerSnapshot struct {
 	// RealServerGroup is set if the real servers form a group.
 	RealServerGroup bool `json:"real_server_group,omitzero" doc:"the real servers are a group: they are only changed together"`
 	EditPlanned     bool `json:"edit_planned,omitzero" doc:"a Terraform plan has announced a compound edit, so other plans must announce theirs too"`
+
+	Discovery *Discovery `json:"discovery,omitzero" doc:"the rule by which the group finds the real servers"`
 }
 
 // Status is the current runtime state of a director.
@@ -162,6 +164,8 @@ type VirtualServerState struct {
 	NotForwarded   string `json:"not_forwarded,omitempty" doc:"why this director does not forward the traffic: its firewall drops it, or source NAT or additional ports do not work"`
 	Path           Answer `json:"path,omitzero" doc:"on the director that has the VIP: whether another director can connect to the service"`
 
+	Discovery *DiscoveryState `json:"discovery,omitzero" doc:"set if the real servers come from DNS or a file"`
+
 	StagedUntil    time.Time        `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration, which serves until this time at most"`
 	StagedEndpoint string           `json:"staged_endpoint,omitempty" doc:"with staged_until: where the previous configuration serves, such as tcp:192.0.2.100:80"`
 	StagedMethod   ForwardingMethod `json:"staged_forwarding_method,omitempty" doc:"with staged_until: the forwarding_method of the previous configuration"`
@@ -200,11 +204,14 @@ type VirtualServerStatus struct {
 	WarningFields
 }
 
-// Extras describes the additional ports, the source NAT and the allowed clients of the service, or returns "".
+// Extras describes the optional features that the service uses, or returns "".
 func (s VirtualServerStatus) Extras() string {
 	var parts []string
 	if len(s.AdditionalPorts) > 0 {
 		parts = append(parts, "also ports "+FirstFew(s.AdditionalPorts))
+	}
+	if s.Discovery != nil {
+		parts = append(parts, "servers from "+s.Discovery.Source)
 	}
 	if s.SourceAddress.IsValid() {
 		parts = append(parts, "source NAT from "+s.SourceAddress.String())

@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
-BENCHMARKS := vrrp tracker reboot ipvs check nftables datapath api status witness provider growth
+BENCHMARKS := vrrp tracker reboot ipvs check nftables datapath api status witness discovery provider growth
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
 # changes the work tree.
@@ -69,6 +69,10 @@ bench-status: needed build memory-agent ## measure what the status page, /served
 .PHONY: bench-witness
 bench-witness: needed build ## measure the witness's CPU time and what it adds to a write, against witness = false; BENCH='-parts port,ports'
 	@$(GO) build -o bin/ ./internal/bench/cmd/bench-witness && bin/bench-witness $(BENCH)
+
+.PHONY: bench-discovery
+bench-discovery: needed build memory-agent ## measure the CPU time of DNS discovery, and the time from a new record to traffic; BENCH='-parts unchanged'
+	@$(GO) build -o bin/ ./internal/bench/cmd/bench-discovery && bin/bench-discovery $(BENCH)
 
 .PHONY: bench-api
 bench-api: needed build memory-agent ## measure API throughput on an active director and its effect on adverts (as root); BENCH='-duration 1m'

@@ -22,6 +22,10 @@ func (a *Admitter) Check(ctx context.Context, object any) spec.FieldErrors {
 		return append(a.Host.Links.Check(v, a.Store.Desired().VRRPInstances), a.checkHooks(v.Notify)...)
 	case spec.VirtualServer:
 		return slices.Concat(a.Balancer.Check(ctx, v), a.Rules.Check(v), a.checkHooks(v.Notify))
+	case spec.RealServerGroup:
+		if v.Discovery != nil && v.Discovery.File != "" {
+			return a.Host.CheckFile(v.Discovery.File).Under("/discovery")
+		}
 	case spec.CheckScript:
 		return a.checkScript(ctx, v)
 	case spec.IPVSSettings:

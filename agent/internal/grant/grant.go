@@ -83,6 +83,9 @@ func (l *Limit) PermitsWrite(c spec.Change) error {
 				"of real server %s: set them on the virtual server", server)
 		}
 	case spec.RealServerGroup:
+		if v.Discovery != nil {
+			return errDiscovery
+		}
 		for address, server := range v.Servers {
 			if err := l.PermitsWrite(spec.Change{Kind: spec.KindRealServer, Key: service + "/" + address, Value: server}); err != nil {
 				return err
@@ -91,6 +94,9 @@ func (l *Limit) PermitsWrite(c spec.Change) error {
 	}
 	return nil
 }
+
+// errDiscovery keeps a limited token from choosing which DNS servers and files the agent reads.
+var errDiscovery = errors.New("only a token with the scope write can set or remove discovery")
 
 // isPlain reports whether a server sets only the fields that are known to be harmless, so that new fields start as forbidden.
 func isPlain(v spec.RealServer) bool {
@@ -122,6 +128,9 @@ func (l *Limit) permits(d spec.Desired, c spec.Change) error {
 		}
 		return l.permitsEndOfStage(d, c.Key)
 	case spec.KindRealServerGroup: // a group owns all servers of its service
+		if d.Groups[c.Key].Discovery != nil {
+			return errDiscovery
+		}
 		for _, key := range d.ServersOf(c.Key) {
 			if err := l.PermitsWrite(spec.Change{Kind: spec.KindRealServer, Key: key.String()}); err != nil {
 				return err

@@ -66,6 +66,8 @@ func TestLimitCoversEverythingThatAWriteCauses(t *testing.T) {
 		"delete of a destroyed service":   {given{destroyed}, deleteWeb, true},
 		"put of a destroyed service":      {given{destroyed}, st.Web(), false},
 		"missed server":                   {nil, missed(spec.KindRealServer, st.Key(1)), true},
+		"sets discovery":                  {nil, group(`{},"discovery":{"file":"/a"}`), false},
+		"removes discovery":               {given{{Kind: spec.KindRealServerGroup, Key: "web", Value: spec.Owned{Discovery: &spec.Discovery{}}}}, st.Grouped(), false},
 		"missed group":                    {nil, missed(spec.KindRealServerGroup, "web"), true},
 		"missed service":                  {given{destroyed}, missed(spec.KindVirtualServer, "web"), false},
 		"forgets its own record":          {given{missed(spec.KindRealServer, st.Key(1))}, forget, true},

@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -22,20 +23,21 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Memory returns a host that sends nothing and runs nothing. Every health check passes.
+// Memory returns a host that runs nothing, and sends only the DNS queries of discovery. Every health check passes.
 func Memory(c config.Config, s *store.Store) (*Host, error) {
 	links, err := link.NewMemory(LinkLedgers(s).Addresses)
+	files := check.NewFiles(c.TrackedFiles)
 	return &Host{
 		Network: noNetwork{}, Adverts: vrrp.NewMemoryNetwork(), Links: links, Table: ipvs.NewFake(),
 		Settings: Settings{IPVS: ipvs.NewFakeSettings(), Machine: ipvssettings.NewFakeMachine()},
-		Prober:   check.AlwaysHealthy{}, Notifier: hook.Discard{},
+		Prober:   check.AlwaysHealthy{}, Notifier: hook.Discard{}, Sources: discovery.HostSources(files.Read),
 
 		CheckCommand:     NewSandbox(c).CheckPolicy,
 		CheckProcess:     func() spec.FieldErrors { return nil },
 		CheckFile:        func(string) spec.FieldErrors { return nil },
 		CheckUnits:       func(context.Context) spec.FieldErrors { return nil },
 		IntervalWarnings: func(spec.VRRPInstance) spec.Warnings { return nil },
-		Reload:           func(config.Config) {},
+		Reload:           func(c config.Config) { files.Allow(c.TrackedFiles) },
 		GrantErrors:      func() []error { return nil },
 		Close:            func() error { return nil },
 		NewSpeaker:       func(func()) bgp.Speaker { return bgp.NewMemory() },
@@ -71,6 +73,7 @@ type Simulation interface {
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	OpenSync(iface string, group netip.AddrPort) (connsync.Network, error)
 
+	Sources() discovery.Sources
 	Links(link.Ledger) (Links, error)
 	Adverts() vrrp.Network
 	Speaker(changed func()) bgp.Speaker
@@ -91,6 +94,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h.Network, h.Forwards, h.Adverts, h.NewSpeaker, h.Prober = sim, true, sim.Adverts(), sim.Speaker, sim
 	h.Table, h.Modules, h.Settings, h.Connections = sim.Table(), sim.Modules, sim.Settings(), sim.Connections
 	h.Listen, h.Dial, h.OpenSync, h.Balances = sim.Listen, sim.Dial, sim.OpenSync, true
+	h.Sources = sim.Sources()
 	h.Facts = func() (f spec.Facts, err error) {
 		f.Interfaces, err = sim.Interfaces()
 		return f, err

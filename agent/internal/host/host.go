@@ -18,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
@@ -39,6 +40,7 @@ type Host struct {
 	Settings Settings
 	Prober   check.Prober
 	Notifier hook.Notifier
+	Sources  discovery.Sources
 
 	// Forwards is false if no packet passes through the host, and Netfilter if it has no nftables and no firewall.
 	Forwards, Netfilter bool

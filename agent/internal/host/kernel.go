@@ -15,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -61,7 +62,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Table: balancing.table, Modules: balancing.modules, Settings: settings,
 		Connections: conntable.All, PrepareReset: resetter.Prepare,
 		Prober:  check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units},
-		Starter: connector, Files: files, Units: units, Notifier: hook.NewNetwork(programs),
+		Starter: connector, Files: files, Units: units, Notifier: hook.NewNetwork(programs), Sources: discovery.HostSources(files.Read),
 
 		CheckCommand: programs.Check, CheckProcess: check.ProcessesVisible, CheckFile: files.Check, CheckUnits: units.Check,
 		IntervalWarnings: latency.IntervalWarnings,

@@ -37,6 +37,9 @@ func (r *Reporter) newServiceView(host spec.Status) *serviceView {
 func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.VirtualServerStatus {
 	v.addFacts(name, &s)
 	warn(&s, v.Checker.Warnings(name)...)
+	discovery, warnings := v.Discovery.Status(name)
+	s.Discovery = discovery
+	warn(&s, warnings...)
 	v.addRouteProblem(name, &s)
 	v.addRuleProblem(name, &s)
 	v.addFirewallProblem(name, &s)

@@ -154,6 +154,6 @@ func Unplanned(conflicts spec.FieldErrors, d spec.Desired, name string, by owner
 	return slices.DeleteFunc(conflicts, func(e spec.FieldError) bool {
 		address, err := netip.ParseAddrPort(strings.TrimPrefix(e.Pointer, spec.PointerToServers))
 		_, listed := plan.Weights[address]
-		return err == nil && listed
+		return err == nil && (listed || plan.AddsUnknown && d.Groups[name].Discovery != nil) // it was found after the plan
 	})
 }

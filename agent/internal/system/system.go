@@ -14,6 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/event"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/listener"
@@ -56,13 +57,17 @@ type System struct {
 	Learner   *connsync.Learner
 	Hooks     *hook.Hooks
 
-	Verifier *trial.Verifier
-	Partners *peers.Directory
-	Gate     *readiness.Gate
-	Holder   *readiness.Holder
-	Monitor  *readiness.Monitor
-	Witness  *witness.Witness
+	Discovery *discovery.Discoverer
+	Verifier  *trial.Verifier
+	Partners  *peers.Directory
+	Gate      *readiness.Gate
+	Holder    *readiness.Holder
+	Monitor   *readiness.Monitor
+	Witness   *witness.Witness
 }
+
+// MaxObjects returns the current value of limits.objects.
+func (s *System) MaxObjects() int { return s.Reloaded.Load().Limits.Objects }
 
 // HealthChanged wakes the components that act on the health of some virtual servers' real servers, or else of a check script.
 func (s *System) HealthChanged(virtualServers ...string) {

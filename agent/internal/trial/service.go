@@ -114,6 +114,8 @@ func (s *serviceWrite) withoutTrial() (_ verdict, decided bool) {
 		return verdict{}, true
 	case s.level == down, s.Deletes && s.Kind == spec.KindVirtualServer:
 		return verdict{}, true
+	case s.Deletes && !s.staged && s.Kind == spec.KindRealServer && s.stored.to.InGroup(s.Key):
+		return verdict{}, true // a group has replaced its resource, so no other server is still to come
 	case s.shrinksStage():
 		blocked := s.stored.from.Stages[name].Blocked // such a stage is reviewed periodically
 		return verdict{hold: true, blocked: blocked, immediate: s.reweighed(), review: blocked == "" && !s.plan.Awaits(s.stored.to)}, true

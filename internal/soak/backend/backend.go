@@ -16,7 +16,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// Domain is the only name that the server knows, in HTTP and DNS.
+// Domain is the name of the server in HTTP and DNS.
 const Domain = "web.test"
 
 // Host is where a server listens.
@@ -71,19 +71,22 @@ var UDP = map[uint16]func([]byte) []byte{
 	7: func(request []byte) []byte { return request },
 	53: func(request []byte) (response []byte) {
 		if query := new(dns.Msg); query.Unpack(request) == nil && len(query.Question) > 0 {
-			response, _ = answer(query).Pack() // an empty response fails the check
+			response, _ = Resolve(query).Pack() // an empty response fails the check
 		}
 		return response
 	},
 }
 
 func resolve(w dns.ResponseWriter, query *dns.Msg) {
-	_ = w.WriteMsg(answer(query)) // the sender may be unreachable
+	_ = w.WriteMsg(Resolve(query)) // the sender may be unreachable
 }
 
-func answer(query *dns.Msg) *dns.Msg {
+// Resolve responds to a DNS query for Domain or for a pool.
+func Resolve(query *dns.Msg) *dns.Msg {
 	response := new(dns.Msg).SetReply(query)
-	if q := query.Question[0]; !strings.HasSuffix(q.Name, Domain+".") {
+	if q := query.Question[0]; strings.HasSuffix(q.Name, poolDomain) {
+		response.Answer = poolRecords(q)
+	} else if !strings.HasSuffix(q.Name, Domain+".") {
 		response.Rcode = dns.RcodeNameError
 	} else if q.Qtype == dns.TypeA {
 		header := dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET}

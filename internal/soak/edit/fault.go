@@ -42,6 +42,11 @@ const (
 	ServerDies    FaultKind = "server-dies"
 	ServerFlaps   FaultKind = "server-flaps"
 	ServersLate   FaultKind = "servers-late"
+	DNSDown       FaultKind = "dns-down"
+	DNSEmpty      FaultKind = "dns-empty"
+	DNSPartial    FaultKind = "dns-partial"
+	DNSWrong      FaultKind = "dns-wrong"
+	DNSMoves      FaultKind = "dns-moves"
 	Failover      FaultKind = "failover"
 	Drain         FaultKind = "drain"
 	DeleteServer  FaultKind = "delete-server"
@@ -82,6 +87,11 @@ var faultTypes = []faultType{
 	{ServerDies, "server", 2, Transition.followsServers, "a real server drops off the network"},
 	{ServerFlaps, "server", 2, Transition.followsServers, "a real server comes and goes"},
 	{ServersLate, "new servers", 1, Transition.addsServers, "the servers that the edit adds are still booting"},
+	{DNSDown, "dns", 0, Transition.resolves, "the resolver of a director does not respond"},
+	{DNSEmpty, "dns", 0, Transition.resolves, "it returns no server"},
+	{DNSPartial, "dns", 0, Transition.resolves, "it returns only the first server"},
+	{DNSWrong, "dns", 0, Transition.resolves, "it returns only a host that does not exist"},
+	{DNSMoves, "dns", 0, Transition.resolves, "it returns the servers of the other color"},
 	{Failover, "failover", 0, func(t Transition) bool { return t.isRight() && t.redundant() }, "an operator moves the VIP off a director"},
 	{Drain, "server", 2, Transition.sparesServer, "an operator drains a real server on all directors"},
 	{DeleteServer, "server", 2, func(t Transition) bool { return t.sparesServer() && !t.Prepared.grouped() }, "an operator deletes a real server through the API"},

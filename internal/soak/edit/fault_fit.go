@@ -15,6 +15,9 @@ func (s Step) faultsFit(t Transition) bool {
 		}
 		taken[kind.part] = append(taken[kind.part], f.Target)
 	}
+	if s.Has(DNSPartial, DNSMoves) && len(taken["server"]) > 0 { // the oracle would not know which servers remain
+		return false
+	}
 	if s.Has(ServersLate) && s.Has(TeamApplies) { // the team's server could be the last one, whose removal is a request
 		return false
 	}

@@ -12,9 +12,12 @@ var namedKinds = []string{"check_script", "vrrp_instance", "bgp_peer", "anycast_
 // HCL returns the locals and resources. The provider is configured through its environment variables.
 func (c Config) HCL() string {
 	c = c.clone()
-	if c.grouped() {
+	switch {
+	case c.discovers():
+		c.foldIntoDiscovery()
+	case c.grouped():
 		c.foldIntoGroup()
-	} else {
+	default:
 		c.foldIntoForEach()
 	}
 	var text strings.Builder

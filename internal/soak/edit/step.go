@@ -140,7 +140,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 	if t.Class != Right {
 		t.Final = t.Prepared.edited(edits[:len(edits)-1]...)
 	}
-	ok = t.Final.valid() && !t.Edited.hasSecretInGroup() && (edits == nil || !t.Edited.Equal(t.Prepared)) && s.eventFits(t) &&
+	ok = t.Final.valid() && t.Edited.validDiscovery() && !t.Edited.hasSecretInGroup() && (edits == nil || !t.Edited.Equal(t.Prepared)) && s.eventFits(t) &&
 		s.faultsFit(t) && s.fitsPartialAnycast(t) && implies(c.layout.Topology == Proxy, !t.Edited.usesIPVS()) &&
 		implies(t.Edited.belowQuorum() && t.Class == Right, !t.changes(service+".quorum"))
 	if t.Class == Mistake || t.Class == Slip {

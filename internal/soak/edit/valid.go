@@ -11,7 +11,7 @@ import (
 // valid reports whether a combination of right edits is right too: the documentation allows it, and the test network can
 // serve it.
 func (c Config) valid() bool {
-	return c.validPool() && c.validInstance() && c.validPeers() && c.validSync() &&
+	return c.validPool() && c.validInstance() && c.validPeers() && c.validSync() && c.validDiscovery() &&
 		!slices.ContainsFunc(c.resources("real_server"), func(server string) bool {
 			return !c.validForwarding(server) || !c.validCheck(server)
 		})

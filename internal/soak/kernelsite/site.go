@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
@@ -95,7 +96,8 @@ func newSite(ctx context.Context, agent string, topology edit.Topology) (s *site
 		return nil, err
 	}
 	s = &site{topology: topology, servers: map[netip.Addr]*lab.Host{}}
-	options := fmt.Sprintf("scripts {\n directory = %q\n allow_inline = true\n}\ntracked_files = [%q]", scriptDir, scriptDir+"/maintenance")
+	options := fmt.Sprintf("scripts {\n directory = %q\n allow_inline = true\n}\ntracked_files = [%q, \"%s\"]", scriptDir,
+		scriptDir+"/maintenance", strings.Join(edit.PoolFiles, `", "`))
 	if s.Site, err = fixture.NewSite(ctx, fixture.Config{Binary: agent, Dir: os.TempDir(), Options: options, Readers: true}); err != nil {
 		return nil, err
 	}
@@ -123,6 +125,9 @@ func prepareGuest(ctx context.Context) error {
 	}
 	busybox, err := os.ReadFile(path)
 	err = errors.Join(err, os.Chmod(filepath.Dir(scriptDir), 0o755), os.Mkdir(scriptDir, 0o755))
+	for _, file := range edit.PoolFiles {
+		err = errors.Join(err, os.WriteFile(file, backend.PoolFile(filepath.Base(file)), 0o644))
+	}
 	for _, name := range []string{"true", "false", "sleep", "wget"} {
 		err = errors.Join(err, os.WriteFile(filepath.Join(scriptDir, name), busybox, 0o755))
 	}

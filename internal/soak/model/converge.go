@@ -141,11 +141,23 @@ func electionsDecided(snapshots []spec.Snapshot) error {
 		for name, backup := range s.VRRPInstances {
 			for _, peer := range snapshots {
 				active := peer.VRRPInstances[name].Status
-				if active.State == spec.InstanceActive && backup.Spec.Preempt && backup.Status.EffectivePriority > active.EffectivePriority {
+				if active.State == spec.InstanceActive && backup.Spec.Preempt && backup.Status.EffectivePriority > active.EffectivePriority &&
+					!lacksService(s, peer, backup.Spec) {
 					return fmt.Errorf("VRRP instance %s is active on %s, but %s has a higher priority", name, peer.Name, s.Name)
 				}
 			}
 		}
 	}
 	return nil
+}
+
+// lacksService reports whether the active director has a virtual server on an instance's VIPs that the backup does not have.
+// That backup ranks lower, whatever its priority.
+func lacksService(backup, active spec.Snapshot, instance spec.VRRPInstance) bool {
+	for name, service := range active.VirtualServers {
+		if _, has := backup.VirtualServers[name]; !has && slices.Contains(instance.VIPs(), service.Spec.Address) {
+			return true
+		}
+	}
+	return false
 }

@@ -74,6 +74,9 @@ func (e excuses) cover(l loss) bool {
 	return e.unserved.overlap(attempt) || e.withoutServers[l.service].overlap(attempt)
 }
 
+// removalDelay is the documented default of discovery.remove_after.
+const removalDelay = 30 * time.Second
+
 // contested labels the times at which two reachable directors claim a VIP, so that both have to be able to serve.
 const contested = "contested"
 
@@ -147,7 +150,17 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 				e.lostServers = append(e.lostServers, name)
 			}
 			rehashed, absent[name] = true, append(absent[name], period{f.from, back + recovery})
-		case edit.TeamApplies, edit.TeamRequests:
+		case edit.DNSPartial: // a response that lasts is a removal
+			if f.Lasts >= removalDelay {
+				for _, server := range t.Prepared.Targets()[edit.EditedService].Servers[1:] {
+					rehashed, e.lostServers = true, append(e.lostServers, ServerName(server.Address.Addr()))
+				}
+			}
+		case edit.DNSMoves: // the servers that it brings are removed afterward
+			for host := range ServerRoles {
+				rehashed, e.lostServers = true, append(e.lostServers, ServerName(HostAddress(host)))
+			}
+		case edit.TeamApplies, edit.TeamRequests, edit.DNSWrong:
 			rehashed = true
 		}
 		if slices.Contains(splitting, f.Kind) || f.Kind == edit.Unplug && isLeaving(f, episodes) {

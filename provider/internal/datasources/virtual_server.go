@@ -23,16 +23,17 @@ type virtualServerFacts struct {
 }
 
 type serviceFacts struct {
-	State         string                 `tfsdk:"state"`
-	LiveWeight    int64                  `tfsdk:"live_weight"`
-	SorryServer   bool                   `tfsdk:"sorry_server"`
-	FailingOpen   bool                   `tfsdk:"failing_open"`
-	BackupsActive bool                   `tfsdk:"backups_active"`
-	Standby       *string                `tfsdk:"standby"`
-	Connections   int64                  `tfsdk:"connections"`
-	IncomingBytes int64                  `tfsdk:"incoming_bytes"`
-	OutgoingBytes int64                  `tfsdk:"outgoing_bytes"`
-	RealServers   map[string]serverFacts `tfsdk:"real_servers"`
+	State          string                 `tfsdk:"state"`
+	LiveWeight     int64                  `tfsdk:"live_weight"`
+	SorryServer    bool                   `tfsdk:"sorry_server"`
+	FailingOpen    bool                   `tfsdk:"failing_open"`
+	BackupsActive  bool                   `tfsdk:"backups_active"`
+	Standby        *string                `tfsdk:"standby"`
+	DiscoveryError *string                `tfsdk:"discovery_error"`
+	Connections    int64                  `tfsdk:"connections"`
+	IncomingBytes  int64                  `tfsdk:"incoming_bytes"`
+	OutgoingBytes  int64                  `tfsdk:"outgoing_bytes"`
+	RealServers    map[string]serverFacts `tfsdk:"real_servers"`
 }
 
 type serverFacts struct {
@@ -58,10 +59,11 @@ func (*virtualServerDataSource) Schema(_ context.Context, _ datasource.SchemaReq
 				"backups_active": flag("Whether backup servers get traffic because the primary servers are below quorum."),
 				"standby": text("Why the service is intentionally absent from the IPVS table: the director is not active in the " +
 					"VRRP instance that the service follows. Null otherwise."),
-				"connections":    number("Number of connections since the service was created."),
-				"incoming_bytes": number("Bytes sent to the real servers."),
-				"outgoing_bytes": number("Bytes returned by the real servers through the director."),
-				"real_servers": objectMap("The real servers, by `ADDRESS:PORT`.", map[string]schema.Attribute{
+				"discovery_error": text("Why the list of discovered real servers is stale. Null otherwise."),
+				"connections":     number("Number of connections since the service was created."),
+				"incoming_bytes":  number("Bytes sent to the real servers."),
+				"outgoing_bytes":  number("Bytes returned by the real servers through the director."),
+				"real_servers": objectMap("The listed or discovered real servers, by `ADDRESS:PORT`.", map[string]schema.Attribute{
 					"healthy":              flag("Whether the server passes its health checks."),
 					"backup":               flag("Whether this is a backup server."),
 					"weight":               number("Weight in the IPVS table, or 0 if the server is not in the table."),
@@ -93,6 +95,9 @@ func (s *virtualServerDataSource) Read(ctx context.Context, req datasource.ReadR
 			Connections:   int64(service.Traffic.Total.Connections),
 			IncomingBytes: int64(service.Traffic.Total.IncomingBytes),
 			OutgoingBytes: int64(service.Traffic.Total.OutgoingBytes), RealServers: map[string]serverFacts{},
+		}
+		if service.Discovery != nil {
+			f.DiscoveryError = stringPointer(service.Discovery.Error)
 		}
 		for address, server := range service.RealServers {
 			f.RealServers[address] = serverFacts{

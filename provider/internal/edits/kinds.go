@@ -69,9 +69,12 @@ func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
 		d.guardMove(s, c.PlannedKey)
 	}
 	var planned map[string]spec.RealServer
-	if c.Unknown {
+	switch {
+	case c.Spec != nil && !c.Unknown && keepsServers(s.present.Discovery, c.Spec.Discovery):
+		return
+	case c.Unknown, c.Spec != nil && c.Spec.Discovery != nil:
 		s.edit.AddsUnknown = true
-	} else if c.Spec != nil {
+	case c.Spec != nil:
 		planned = c.Spec.Servers
 	}
 	for key := range s.present.RealServers {
@@ -86,6 +89,11 @@ func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
 			s.put(address, server)
 		}
 	}
+}
+
+// keepsServers reports whether an edit of a discovery rule leaves its servers as they are.
+func keepsServers(was, is *spec.Discovery) bool {
+	return is.SameSource(was) && is.Weight == was.Weight && slices.Equal(is.Networks, was.Networks)
 }
 
 // After returns a Recorder that first records the deletes that the director has missed. The apply makes them, although no

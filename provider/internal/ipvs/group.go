@@ -39,8 +39,8 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 	k.Rules = conflicts.RealServerGroup
 	k.Edits = edits.RealServerGroup
 	k.Rollout = verifierFirst(groupChecks)
-	k.Drains = func(service string, v spec.RealServerGroup) (keys []string) {
-		for address := range v.Servers {
+	k.Drains = func(s *spec.Snapshot, service string) (keys []string) {
+		for address := range s.VirtualServers[service].RealServers {
 			keys = append(keys, cluster.JoinKey(service, address))
 		}
 		return keys

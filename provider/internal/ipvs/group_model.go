@@ -24,6 +24,7 @@ type realServerGroupModel struct {
 	lifecycle.TimeoutsModel
 	VirtualServer types.String `tfsdk:"virtual_server"`
 	Servers       serversValue `tfsdk:"servers"`
+	Discovery     types.Object `tfsdk:"discovery"`
 
 	// decoded caches ToSpec, which is called several times, and concurrently for the directors.
 	decoded atomic.Pointer[decodedServers]
@@ -45,11 +46,16 @@ func (m *realServerGroupModel) ToSpec(string) spec.RealServerGroup {
 		last.group, _ = decodeServers(last.from) // validate reports its errors
 		m.decoded.Store(last)
 	}
-	return spec.RealServerGroup{Servers: maps.Clone(last.group.Servers)}
+	return spec.RealServerGroup{Servers: maps.Clone(last.group.Servers), Discovery: discoveryObject.ReadKnown(m.Discovery)}
 }
 
 func (m *realServerGroupModel) FromSpecs(actual map[string]spec.RealServerGroup) {
-	m.Servers.Dynamic = encodeServers(drift.MergeAgreed(m.ToSpec(""), actual), m.Servers.Dynamic)
+	group := drift.MergeAgreed(m.ToSpec(""), actual)
+	if m.Discovery = discoveryObject.Value(group.Discovery, m.Discovery); group.Discovery != nil {
+		m.Servers.Dynamic = types.DynamicNull()
+		return
+	}
+	m.Servers.Dynamic = encodeServers(group, m.Servers.Dynamic)
 }
 
 func (m *realServerGroupModel) Validate(string) spec.FieldErrors {
@@ -61,6 +67,10 @@ func (m *realServerGroupModel) Validate(string) spec.FieldErrors {
 	if unreadable != nil {
 		return append(errs, unreadable...)
 	}
+	if !attribute.IsUnknown(m.Servers.Dynamic) && !m.Discovery.IsUnknown() && attribute.IsNullOrUnknown(m.Servers.Dynamic) == m.Discovery.IsNull() {
+		return append(errs, spec.FieldError{Pointer: "/servers", Detail: "set exactly one of servers and discovery"})
+	}
+	v.Discovery = discoveryObject.ReadKnown(m.Discovery)
 	return append(errs, v.Validate()...)
 }
 
@@ -78,13 +88,15 @@ func realServerGroupSchema(ctx context.Context) schema.Schema {
 			},
 			"servers": schema.DynamicAttribute{
 				CustomType:    serversType{},
-				Required:      true,
+				Optional:      true,
 				PlanModifiers: []planmodifier.Dynamic{useStateForEqualServers{}},
 				MarkdownDescription: "Map of real servers, keyed by `address:port` in canonical form, such as " +
 					"`192.0.2.21:80` or `[2001:db8::1]:80`. Each entry accepts these optional attributes of " +
 					"[`lvs_real_server`](real_server.md), with the same defaults: " + serverAttributeNames() + ". " +
-					"Servers that are removed from the map are drained.",
+					"Servers that are removed from the map are drained. Exactly one of `servers` and `discovery` is required.",
 			},
+			"discovery": discoveryObject.Single("Has each director find the servers in DNS or in a file. The servers that it finds " +
+				"are not in the Terraform state, and are not drift. See [Real Servers from DNS or a File](../guides/discovery.md)."),
 			"meant":           suppressibleOfServers.Attribute(),
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),

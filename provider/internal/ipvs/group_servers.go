@@ -144,7 +144,8 @@ func (useStateForEqualServers) PlanModifyDynamic(ctx context.Context, req planmo
 	resp *planmodifier.DynamicResponse,
 ) {
 	plan, err := req.PlanValue.ToTerraformValue(ctx)
-	if req.StateValue.IsNull() || req.PlanValue.Equal(req.StateValue) || err != nil || !plan.IsFullyKnown() {
+	if attribute.IsNullOrUnknown(req.StateValue) || attribute.IsNullOrUnknown(req.PlanValue) ||
+		req.PlanValue.Equal(req.StateValue) || err != nil || !plan.IsFullyKnown() {
 		return
 	}
 	want, errs := decodeServers(req.PlanValue)

@@ -64,7 +64,17 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 }
 
 func groupImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
-	return slices.Concat(p.AddServers(ctx, c, c.Known("servers")), rerouteWarnings(c), stayingClients(c))
+	known := c.Known("servers", "discovery")
+	for _, after := range c.After {
+		known = known && after.Discovery == nil
+	}
+	for director, before := range c.Before {
+		if before.Spec.Discovery != nil {
+			before.Spec.Servers = spec.Specs(c.Snapshots[director].VirtualServers[before.Key].RealServers)
+			c.Before[director] = before
+		}
+	}
+	return slices.Concat(p.AddServers(ctx, c, known), rerouteWarnings(c), stayingClients(c))
 }
 
 // serverImpact treats a real server as a group of one.

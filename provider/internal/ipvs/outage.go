@@ -40,7 +40,8 @@ func redundancyWarning(c *serving.Judge, name string) (condition string, _ spec.
 			"Brain", spec.Warning{Code: spec.WarningSplitBrain, Object: subject, Message: active, Fix: "run lvs-agent doctor on each of them"}
 	}
 	switch answer := c.Redundant(name); answer.Reason {
-	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed, serving.NoRoute, serving.NotForwarded:
+	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed, serving.NoRoute, serving.NotForwarded,
+		serving.SourcesDiffer:
 		return "Is Not Redundant", spec.Warning{Code: spec.WarningNotRedundant, Object: subject, Message: answer.String()}
 	}
 	return "", spec.Warning{}

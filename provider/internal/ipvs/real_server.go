@@ -54,7 +54,7 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 	k.Rules = conflicts.RealServer
 	k.Edits = edits.RealServer
 	k.Rollout = verifierFirst(serverChecks)
-	k.Drains = func(key string, _ spec.RealServer) []string { return []string{key} }
+	k.Drains = func(_ *spec.Snapshot, key string) []string { return []string{key} }
 	k.Impact = serverImpact
 	k.Alternative = "lvs_real_server_group"
 	k.UpdateOptions = client.PutOptions{Ungroup: true}

@@ -69,6 +69,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	}
 
 	// Store what the directors have answered.
+	r.addWarnings(&resp.Diagnostics, w, m, false)
 	r.deferRelease(w, m, o, written)
 	r.recordMissedWrite(ctx, m, m, o, skipped, nil)
 	r.noteWritten(ctx, &resp.Diagnostics, targets, written, key)

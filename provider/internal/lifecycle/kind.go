@@ -51,7 +51,7 @@ type Kind[Spec, State any] struct {
 	UpdateOptions client.PutOptions
 	// Drains returns the keys of the real servers that a delete of the object drains. It is nil for kinds that are
 	// deleted at once.
-	Drains func(key string, v Spec) []string
+	Drains func(s *spec.Snapshot, key string) []string
 	// Edits records a planned change that may be one half of an edit of a service. It may be nil.
 	Edits edits.Recorder[Spec]
 	// VIPs is set for kinds that have VIPs.
@@ -91,9 +91,9 @@ func (k Kind[Spec, State]) id(key string) cluster.ObjectID {
 }
 
 // serversOf returns the keys of the real servers that a delete of an object drains.
-func (k Kind[Spec, State]) serversOf(key string, v Spec) []string {
+func (k Kind[Spec, State]) serversOf(s *spec.Snapshot, key string) []string {
 	if k.Drains == nil {
 		return nil
 	}
-	return k.Drains(key, v)
+	return k.Drains(s, key)
 }

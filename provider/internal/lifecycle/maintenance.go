@@ -3,8 +3,11 @@ package lifecycle
 import (
 	"context"
 	"errors"
+	"net/http"
+	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -12,16 +15,20 @@ import (
 // restoreMaintenance drains the real servers that a director has just got, if all other directors have them in
 // maintenance. A drain is not part of the configuration, so a reinstalled or added director would not know of it.
 func (r *clusterResource[Spec, State, M]) restoreMaintenance(ctx context.Context, d *cluster.Director, m M) error {
-	servers := r.kind.serversOf(m.Key(), m.ToSpec(d.Name))
-	if len(servers) == 0 {
+	if r.kind.Drains == nil {
 		return nil
 	}
 	directors, _ := r.cluster.Find(m.Placement().DirectorNames())
 	before := cluster.Snapshots(ctx, directors).Values()
+	var servers []string
+	for _, s := range before {
+		servers = append(servers, r.kind.serversOf(s, m.Key())...)
+	}
+	servers = slices.DeleteFunc(servers, func(key string) bool { return before[d.Name] == nil || !isNewInMaintenance(before, d.Name, key) })
+	slices.Sort(servers)
 	var errs []error
-	for _, key := range servers {
-		if before[d.Name] != nil && isNewInMaintenance(before, d.Name, key) {
-			_, err := d.Client.Drain(ctx, key)
+	for _, key := range slices.Compact(servers) {
+		if _, err := d.Client.Drain(ctx, key); !client.IsStatus(err, http.StatusNotFound) { // the write may have omitted it
 			errs = append(errs, err)
 		}
 	}

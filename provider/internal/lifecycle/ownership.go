@@ -140,7 +140,7 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 			// replacement may arrive without a plan ID, and must not use the transfer of another plan.
 			r.sendNotes(ctx, resp, m, d, ownership.NewNote(id, spec.PlanIntent{Destroys: true, Owner: acting}))
 		}
-		servers, endpoint := r.kind.serversOf(id.Key, v), ""
+		servers, endpoint := r.kind.serversOf(s, id.Key), ""
 		if r.kind.Naming.Endpoint != nil {
 			endpoint = r.kind.Naming.Endpoint(v)
 		}

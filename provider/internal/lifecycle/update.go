@@ -77,7 +77,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 		result.Removed[name] = cluster.Outcome[spec.KeptReason]{Err: err}
 	}
 	resp.Diagnostics.Append(result.Warnings...)
-	r.warnOfUnconfirmed(&resp.Diagnostics, w, m)
+	r.addWarnings(&resp.Diagnostics, w, m, true)
 	written, removed := result.Written, result.Removed
 	failed := written.Errs()
 	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", failed)

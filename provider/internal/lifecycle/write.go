@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -42,14 +43,19 @@ func (w *write[Spec]) options(d *cluster.Director, o client.PutOptions) client.P
 	return o
 }
 
-// warnOfUnconfirmed says that a change had no witness. Only resources that can suppress the warning show it.
-func (r *clusterResource[Spec, State, M]) warnOfUnconfirmed(diags *diag.Diagnostics, w *write[Spec], m M) {
-	if _, suppressible := r.kind.Suppressible[spec.WarningUnconfirmed]; !suppressible {
-		return
-	}
-	for _, warnings := range w.warnings.Range {
-		for _, shown := range r.kind.render(m, warnings.(spec.Warnings)) {
-			diags.AddWarning("Change Is Unconfirmed", shown.Detail) // Terraform groups equal summaries
+// addWarnings reports the warnings in the directors' responses. That a change had no witness is shown only for an update,
+// and only by resources that can suppress it.
+func (r *clusterResource[Spec, State, M]) addWarnings(diags *diag.Diagnostics, w *write[Spec], m M, updated bool) {
+	_, suppressible := r.kind.Suppressible[spec.WarningUnconfirmed]
+	for director, warnings := range w.warnings.Range {
+		for _, warning := range warnings.(spec.Warnings) {
+			switch shown := r.kind.render(m, spec.Warnings{warning}); {
+			case len(shown) == 0:
+			case warning.Code != spec.WarningUnconfirmed:
+				diags.AddWarning(r.kind.Title+" Needs Attention", fmt.Sprintf("On %s: %s", director, shown[0].Detail))
+			case suppressible && updated:
+				diags.AddWarning("Change Is Unconfirmed", shown[0].Detail) // Terraform groups equal summaries
+			}
 		}
 	}
 }

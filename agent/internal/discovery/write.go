@@ -1,0 +1,96 @@
+package discovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// recordWait is how long a client repeats a write whose source is empty, because the same apply may be filling it.
+const recordWait = 10 * time.Second
+
+// Write is a PUT of a rule, together with a lookup. It stores the rule and its servers in one transaction, so it is verified
+// and rolled back like a group that lists them.
+type Write struct {
+	service string
+	rule    *spec.Discovery
+	found   listing
+}
+
+// NewWrite makes the lookup of a valid rule.
+func (s Sources) NewWrite(ctx context.Context, service string, rule *spec.Discovery) Write {
+	return Write{service, rule, s.lookup(ctx, rule)}
+}
+
+// WithoutLookup returns a write whose lookup has failed.
+func WithoutLookup(service string, rule *spec.Discovery) Write {
+	return Write{service, rule, listing{err: errors.New("a lookup needs a token with the scope write")}}
+}
+
+// Changes returns what the write stores. With verify, it returns a *spec.Regression if the rule finds nothing to replace the
+// present servers with.
+func (w Write) Changes(d spec.Desired, verify bool) ([]spec.Change, error) {
+	found, previous := w.found.admitted(d, w.service, w.rule), d.Groups[w.service].Discovery
+	next, sameSource := found.servers, w.rule.SameSource(previous)
+	// An edit of other settings must not act on a lookup that happens to be partial, nor fail during a DNS outage.
+	if sameSource || found.err != nil {
+		next = w.present(d, previous)
+		maps.Copy(next, found.servers)
+	}
+	// A new pool may be empty, and its resolver may not be up yet.
+	mistaken := len(d.RealServers[w.service])+len(d.Stages[w.service].Servers) > 0 || errors.Is(found.err, errAllRejected)
+	if verify && mistaken && found.err != nil && (!sameSource || len(next) == 0) {
+		regression := &spec.Regression{Reason: fmt.Sprintf("virtual server %q cannot get its real servers from %s: %v", w.service, w.rule.Source(), found.err)}
+		if errors.Is(found.err, errEmpty) || errors.Is(found.err, errNoSuchName) {
+			regression.RetryFor = recordWait
+		}
+		return nil, regression
+	}
+	return put(d, w.service, w.rule, next), nil
+}
+
+// present returns the stored servers that the rule admits, with its weight.
+func (w Write) present(d spec.Desired, previous *spec.Discovery) servers {
+	kept := listing{servers: d.RealServers[w.service]}.admitted(d, w.service, w.rule).servers
+	if previous != nil {
+		for address, server := range kept {
+			server.Weight = min(w.rule.Weight, scale(server.Weight, previous.Weight, w.rule.Weight))
+			kept[address] = server
+		}
+	}
+	return kept
+}
+
+// Warnings returns the problems of the lookup.
+func (w Write) Warnings(d spec.Desired) spec.Warnings {
+	found := w.found.admitted(d, w.service, w.rule)
+	warnings := found.rejections(w.rule)
+	if found.err != nil {
+		warnings = append(warnings, lookupFailure(w.rule, found.err, len(d.RealServers[w.service]), 0))
+	}
+	return warnings.About(spec.KindVirtualServer.Named(w.service))
+}
+
+// put returns the changes that give a group exactly these servers.
+func put(d spec.Desired, service string, rule *spec.Discovery, all servers) []spec.Change {
+	group := spec.RealServerGroup{Discovery: rule, Servers: make(map[string]spec.RealServer, len(all))}
+	for address, server := range all {
+		group.Servers[address.String()] = server
+	}
+	return d.PutGroup(service, group, time.Now())
+}
+
+// lookupFailure returns the warning about a stale list. An age of 0 is unknown.
+func lookupFailure(rule *spec.Discovery, err error, kept int, age time.Duration) spec.Warning {
+	effect := "the list of real servers is stale"
+	if kept == 0 {
+		effect = "no real servers are found"
+	} else if age > 0 {
+		effect += fmt.Sprintf(" (%s old)", age.Round(time.Second))
+	}
+	return spec.Warning{Code: spec.WarningDiscoveryStale, Message: fmt.Sprintf("%s: %s: %v", effect, rule.Source(), err)}
+}
