@@ -141,9 +141,9 @@ func electionsDecided(snapshots []spec.Snapshot) error {
 		for name, backup := range s.VRRPInstances {
 			for _, peer := range snapshots {
 				active := peer.VRRPInstances[name].Status
-				if active.State == spec.InstanceActive && backup.Spec.Preempt && backup.Status.EffectivePriority > active.EffectivePriority &&
-					!lacksService(s, peer, backup.Spec) {
-					return fmt.Errorf("VRRP instance %s is active on %s, but %s has a higher priority", name, peer.Name, s.Name)
+				higher := backup.Status.EffectivePriority > active.EffectivePriority
+				if active.State == spec.InstanceActive && backup.Spec.Preempt && (demotes(s, peer, name) || higher && !demotes(peer, s, name)) {
+					return fmt.Errorf("VRRP instance %s is active on %s, but %s ranks higher", name, peer.Name, s.Name)
 				}
 			}
 		}
@@ -151,12 +151,13 @@ func electionsDecided(snapshots []spec.Snapshot) error {
 	return nil
 }
 
-// lacksService reports whether the active director has a virtual server on an instance's VIPs that the backup does not have.
-// That backup ranks lower, whatever its priority.
-func lacksService(backup, active spec.Snapshot, instance spec.VRRPInstance) bool {
-	for name, service := range active.VirtualServers {
-		if _, has := backup.VirtualServers[name]; !has && slices.Contains(instance.VIPs(), service.Spec.Address) {
-			return true
+// demotes reports whether a director outranks another whatever their priorities: no tracker lowers its own, and only it has
+// some virtual server on the instance's VIPs.
+func demotes(fit, other spec.Snapshot, instance string) bool {
+	own := fit.VRRPInstances[instance]
+	for name, service := range fit.VirtualServers {
+		if _, has := other.VirtualServers[name]; !has && slices.Contains(own.Spec.VIPs(), service.Spec.Address) {
+			return own.Status.EffectivePriority >= own.Spec.Priority
 		}
 	}
 	return false
