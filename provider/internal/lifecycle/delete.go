@@ -73,6 +73,13 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	// A director that missed the plan has no note of a transfer, so it follows the others.
 	unplanned := unplannedDirectors(m.Placement(), targets)
 	removed := cluster.InParallel(ctx, slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return slices.Contains(unplanned, d) }), remove)
+	if r.cluster.Verify && len(removed) > 0 && len(removed.Values()) == 0 { // it has none to follow, and is about to take over
+		if i := slices.IndexFunc(unplanned, func(d *cluster.Director) bool { return down[d.Name] == nil }); i >= 0 {
+			r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Delete", removed.Errs())
+			r.addUnplannedError(&resp.Diagnostics, m, unplanned[i], "may get the traffic")
+			return
+		}
+	}
 	release = release || slices.Contains(slices.Collect(maps.Values(removed.Values())), spec.KeptTransferred)
 	maps.Copy(removed, cluster.InParallel(ctx, unplanned, remove))
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
@@ -95,10 +102,14 @@ func (r *clusterResource[Spec, State, M]) rejectUnplannedDelete(ctx context.Cont
 	}
 	for _, d := range unplannedDirectors(m.Placement(), targets) {
 		if s := r.cluster.CurrentSnapshots(ctx)[d.Name]; s != nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {
-			diags.AddError(r.unableTo("Delete"), fmt.Sprintf("Director %s has traffic, but was unreachable at the last refresh, so it does "+
-				"not know whether the plan replaces %s %q. The object is unchanged. Plan and apply again.", d.Name, r.kind.specKind(), m.Key()))
+			r.addUnplannedError(diags, m, d, "has traffic")
 		}
 	}
+}
+
+func (r *clusterResource[Spec, State, M]) addUnplannedError(diags *diag.Diagnostics, m M, d *cluster.Director, role string) {
+	diags.AddError(r.unableTo("Delete"), fmt.Sprintf("Director %s %s, but was unreachable at the last refresh, so it does "+
+		"not know whether the plan replaces %s %q. The object is unchanged. Plan and apply again.", d.Name, role, r.kind.specKind(), m.Key()))
 }
 
 // unplannedDirectors returns the targets that the last refresh did not reach.
