@@ -48,3 +48,12 @@ func TestDiscoveredServersMayDifferOnlyWhileTheySettle(t *testing.T) {
 		}
 	}
 }
+
+func TestStagedServiceCountsForItsPreviousVIP(t *testing.T) {
+	moving := with(director(spec.InstanceActive, passing), func(v *service) { v.Spec.Address, v.Status.StagedAddress = vip.Next(), vip })
+	lacking := director(spec.InstanceBackup)
+	lacking.VirtualServers = nil
+	if short := (serving.Cluster{"d1": moving, "d2": lacking}).Shortfalls()("d2", []netip.Addr{vip}); short.Services["web"].Verdict != serving.No {
+		t.Errorf("d2 may take the VIP that the clients still use: %+v", short)
+	}
+}

@@ -229,6 +229,9 @@ func (j *judge) index(s *spec.Snapshot) {
 		for _, vip := range followed.VIPs() {
 			keys = append(keys, vipKey{address: vip})
 		}
+		if previous := service.Status.StagedAddress; previous.IsValid() {
+			keys = append(keys, vipKey{address: previous}) // clients still use it
+		}
 		for _, key := range keys {
 			j.byVIP[key] = append(j.byVIP[key], name)
 		}

@@ -64,6 +64,7 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 	}
 	if stage, staged := v.stored.Stages[name]; staged {
 		s.StagedUntil, s.StagedEndpoint, s.StagedMethod = stage.Deadline(), stage.Service.Endpoint(), stage.Service.ForwardingMethod
+		s.StagedAddress = stage.Service.Address
 		warn(s, staging.Warning(v.stored, name))
 	}
 	for server, status := range s.RealServers {

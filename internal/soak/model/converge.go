@@ -135,6 +135,8 @@ func pending(s spec.Snapshot) error {
 	return nil
 }
 
+const onlyBackupServes = "but only a backup has one of its services"
+
 // electionsDecided returns an error while a backup is about to preempt.
 func electionsDecided(snapshots []spec.Snapshot) error {
 	for _, s := range snapshots {
@@ -142,8 +144,12 @@ func electionsDecided(snapshots []spec.Snapshot) error {
 			for _, peer := range snapshots {
 				active := peer.VRRPInstances[name].Status
 				higher := backup.Status.EffectivePriority > active.EffectivePriority
-				if active.State == spec.InstanceActive && backup.Spec.Preempt && (demotes(s, peer, name) || higher && !demotes(peer, s, name)) {
-					return fmt.Errorf("VRRP instance %s is active on %s, but %s ranks higher", name, peer.Name, s.Name)
+				switch {
+				case active.State != spec.InstanceActive || !backup.Spec.Preempt:
+				case higher && !demotes(peer, s, name):
+					return fmt.Errorf("VRRP instance %s is active on %s, but %s has a higher priority", name, peer.Name, s.Name)
+				case demotes(s, peer, name):
+					return fmt.Errorf("VRRP instance %s is active on %s, %s", name, peer.Name, onlyBackupServes)
 				}
 			}
 		}
