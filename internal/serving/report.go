@@ -152,7 +152,8 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 		}
 	}
 	if address, detail := j.partialDrain(name); address != "" {
-		add(spec.WarningPartialDrain, detail, fmt.Sprintf("run lvs-agent drain --cluster %s %s, with or without --undo", name, address))
+		add(spec.WarningPartialDrain, detail, spec.FixByRunning("to drain it everywhere (or nowhere, with --undo), run",
+			fmt.Sprintf("lvs-agent drain --cluster %s %s", name, address)))
 	}
 	return verdict, problems
 }
@@ -175,9 +176,9 @@ func notRedundant(object spec.Subject, why Answer) spec.Warning {
 	return spec.Warning{Code: spec.WarningNotRedundant, Object: object, Message: "it is not redundant: " + why.String(), Fix: fixFor(why)}
 }
 
-const (
-	fixDifference = "run terraform plan, and apply it"
-	fixSplitBrain = "run lvs-agent doctor on each of them"
+var (
+	fixDifference = spec.FixByRunning("on the Terraform host, run", "terraform apply")
+	fixSplitBrain = spec.FixByRunning("on each of them, run", "lvs-agent doctor")
 )
 
 func fixFor(a Answer) string {
@@ -187,7 +188,7 @@ func fixFor(a Answer) string {
 	case SourcesDiffer:
 		return "give all directors the same DNS responses, or the same discovery file"
 	case PathFails:
-		return "run lvs-agent doctor on that director"
+		return spec.FixByRunning("on that director, run", "lvs-agent doctor")
 	case Intercepted:
 		return "look for a DNAT or redirect rule on that director, and remove it or exclude the VIP from it"
 	case NoWeight:

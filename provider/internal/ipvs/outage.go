@@ -36,8 +36,8 @@ func serviceOutage(c *serving.Judge, name string) (condition string, _ spec.Warn
 func redundancyWarning(c *serving.Judge, name string) (condition string, _ spec.Warning) {
 	subject := spec.KindVirtualServer.Named(name)
 	if active := c.SplitBrain(name); active != "" {
-		return "Has a Split " +
-			"Brain", spec.Warning{Code: spec.WarningSplitBrain, Object: subject, Message: active, Fix: "run lvs-agent doctor on each of them"}
+		return "Has a Split Brain", spec.Warning{Code: spec.WarningSplitBrain, Object: subject, Message: active,
+			Fix: spec.FixByRunning("on each of them, run", "lvs-agent doctor")}
 	}
 	switch answer := c.Redundant(name); answer.Reason {
 	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed, serving.NoRoute, serving.NotForwarded,
