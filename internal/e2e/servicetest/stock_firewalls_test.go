@@ -10,9 +10,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// ipvsSettings moves connection sync to a port that the guide has not opened.
+// ipvsSettings moves connection sync to a group and a port that the guide has not opened.
 func ipvsSettings(conntrack bool) [2]string {
-	return [2]string{"ipvs-settings", fmt.Sprintf(`{"connection_sync":{"interface":"eth0","port":8849},
+	return [2]string{"ipvs-settings", fmt.Sprintf(`{"connection_sync":{"interface":"eth0","group":"224.0.0.82","port":8849},
 		"sysctls":{"ip_forward":true,"conntrack":%t}}`, conntrack)}
 }
 
