@@ -219,3 +219,14 @@ func TestArrival(t *testing.T) {
 		}
 	})
 }
+
+func TestMoveOfAnOrphanExtendsToDirectorsThatHaveReleasedIt(t *testing.T) {
+	released := st.Snapshot(st.State())
+	released.Ownerships = st.State(st.Owned(source.Kind, source.Name, spec.Ownership{Released: true})).OwnershipReports()
+	cluster, _ := clusterstub.New(t, released, released, st.Snapshot(st.State()))
+	w := Write{cluster: cluster}
+	more := w.onOtherDirectors(t.Context(), []move{{moveOf(100, `"orphaned":true`), cluster.Directors["d1"]}})
+	if len(more) != 1 || more[0].on.Name != "d2" {
+		t.Errorf("%v, want one move on d2", more)
+	}
+}
