@@ -88,7 +88,7 @@ func TestMonitorAlertsTheHolderToAFirstResponseAndToMissedChanges(t *testing.T) 
 	t.Parallel()
 	own, current, ahead := director(spec.InstanceActive, 150, 0, healthy), backupDirector(100, healthy), backupDirector(100, healthy)
 	ahead.MissedChanges = missedUpdate("d1", own)
-	m := &Monitor{Sources: sourcesOf(own, nil, connsync.State{}), unasked: spec.Partners{"d2": "there"}}
+	m := &Monitor{Sources: sourcesOf(own, nil, connsync.State{}), unqueried: spec.Partners{"d2": "there"}}
 	for i, step := range []struct {
 		partner *spec.Snapshot
 		alerts  bool
