@@ -40,6 +40,9 @@ func (a *Admitter) Check(ctx context.Context, object any) spec.FieldErrors {
 
 // DryRunWarnings reports the fields of an object that this host supports, but probably not well.
 func (a *Admitter) DryRunWarnings(object any) spec.Warnings {
+	if v, ok := object.(spec.VirtualServer); ok && v.Clients != nil && a.Host.Connections != nil {
+		return cutOffWarnings(a.Running(), v, a.Host.Connections())
+	}
 	v, ok := object.(spec.VRRPInstance)
 	if !ok {
 		return nil

@@ -23,17 +23,18 @@ type virtualServerFacts struct {
 }
 
 type serviceFacts struct {
-	State          string                 `tfsdk:"state"`
-	LiveWeight     int64                  `tfsdk:"live_weight"`
-	SorryServer    bool                   `tfsdk:"sorry_server"`
-	FailingOpen    bool                   `tfsdk:"failing_open"`
-	BackupsActive  bool                   `tfsdk:"backups_active"`
-	Standby        *string                `tfsdk:"standby"`
-	DiscoveryError *string                `tfsdk:"discovery_error"`
-	Connections    int64                  `tfsdk:"connections"`
-	IncomingBytes  int64                  `tfsdk:"incoming_bytes"`
-	OutgoingBytes  int64                  `tfsdk:"outgoing_bytes"`
-	RealServers    map[string]serverFacts `tfsdk:"real_servers"`
+	State           string                 `tfsdk:"state"`
+	LiveWeight      int64                  `tfsdk:"live_weight"`
+	SorryServer     bool                   `tfsdk:"sorry_server"`
+	FailingOpen     bool                   `tfsdk:"failing_open"`
+	BackupsActive   bool                   `tfsdk:"backups_active"`
+	Standby         *string                `tfsdk:"standby"`
+	AllowedNetworks int64                  `tfsdk:"allowed_networks"`
+	DiscoveryError  *string                `tfsdk:"discovery_error"`
+	Connections     int64                  `tfsdk:"connections"`
+	IncomingBytes   int64                  `tfsdk:"incoming_bytes"`
+	OutgoingBytes   int64                  `tfsdk:"outgoing_bytes"`
+	RealServers     map[string]serverFacts `tfsdk:"real_servers"`
 }
 
 type serverFacts struct {
@@ -59,10 +60,11 @@ func (*virtualServerDataSource) Schema(_ context.Context, _ datasource.SchemaReq
 				"backups_active": flag("Whether backup servers get traffic because the primary servers are below quorum."),
 				"standby": text("Why the service is intentionally absent from the IPVS table: the director is not active in the " +
 					"VRRP instance that the service follows. Null otherwise."),
-				"discovery_error": text("Why the list of discovered real servers is stale. Null otherwise."),
-				"connections":     number("Number of connections since the service was created."),
-				"incoming_bytes":  number("Bytes sent to the real servers."),
-				"outgoing_bytes":  number("Bytes returned by the real servers through the director."),
+				"discovery_error":  text("Why the list of discovered real servers is stale. Null otherwise."),
+				"allowed_networks": number("Number of networks in `clients.allow`, or 0 if all clients are accepted."),
+				"connections":      number("Number of connections since the service was created."),
+				"incoming_bytes":   number("Bytes sent to the real servers."),
+				"outgoing_bytes":   number("Bytes returned by the real servers through the director."),
 				"real_servers": objectMap("The listed or discovered real servers, by `ADDRESS:PORT`.", map[string]schema.Attribute{
 					"healthy":              flag("Whether the server passes its health checks."),
 					"backup":               flag("Whether this is a backup server."),
@@ -91,10 +93,11 @@ func (s *virtualServerDataSource) Read(ctx context.Context, req datasource.ReadR
 		f := serviceFacts{
 			State: service.State, LiveWeight: int64(service.LiveWeight), SorryServer: service.SorryServer,
 			FailingOpen: service.FailingOpen, BackupsActive: service.BackupsActive,
-			Standby:       stringPointer(service.Standby),
-			Connections:   int64(service.Traffic.Total.Connections),
-			IncomingBytes: int64(service.Traffic.Total.IncomingBytes),
-			OutgoingBytes: int64(service.Traffic.Total.OutgoingBytes), RealServers: map[string]serverFacts{},
+			Standby:         stringPointer(service.Standby),
+			AllowedNetworks: int64(service.AllowedNetworks),
+			Connections:     int64(service.Traffic.Total.Connections),
+			IncomingBytes:   int64(service.Traffic.Total.IncomingBytes),
+			OutgoingBytes:   int64(service.Traffic.Total.OutgoingBytes), RealServers: map[string]serverFacts{},
 		}
 		if service.Discovery != nil {
 			f.DiscoveryError = stringPointer(service.Discovery.Error)
