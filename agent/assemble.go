@@ -102,7 +102,7 @@ func (a *Agent) assemble() {
 	s.Settings = ipvssettings.New(settings)
 	s.Rules = ruleset.New(ruleset.Config{
 		Simulated: !h.Netfilter, DriftPolicy: drift.Policy(c.DriftPolicy), ResyncInterval: c.ResyncInterval, Publish: s.Publish, Log: s.Log,
-		UnfilteredChanged: s.Balancer.Trigger,
+		SimulateFilters: h.SimulateFilters, UnfilteredChanged: s.Balancer.Trigger,
 		Balanced: func(v spec.VirtualServer) bool {
 			found, err := s.Balancer.Scheduled(context.Background(), map[string]spec.VirtualServer{"": v})
 			return len(found) > 0 || err != nil && !errors.Is(err, ipvs.ErrUnavailable)

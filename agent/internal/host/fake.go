@@ -82,6 +82,7 @@ type Simulation interface {
 	Modules() (ipvs.Modules, error)
 	Settings() Settings
 	Connections() iter.Seq[conntable.Entry]
+	SetClientFilters(restricted []spec.VirtualServer, witnesses []netip.Addr)
 }
 
 // Simulated returns the host of a simulation.
@@ -95,6 +96,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h.Table, h.Modules, h.Settings, h.Connections = sim.Table(), sim.Modules, sim.Settings(), sim.Connections
 	h.Listen, h.Dial, h.OpenSync, h.Balances = sim.Listen, sim.Dial, sim.OpenSync, true
 	h.Sources = sim.Sources()
+	h.SimulateFilters = sim.SetClientFilters
 	h.Facts = func() (f spec.Facts, err error) {
 		f.Interfaces, err = sim.Interfaces()
 		return f, err

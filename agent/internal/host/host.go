@@ -70,6 +70,9 @@ type Host struct {
 	Connections   func() iter.Seq[conntable.Entry]
 	PrepareReset  func([]ipvs.Op) (reset func())
 
+	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
+	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)
+
 	// NewSpeaker returns a BGP speaker, which calls changed when a session changes.
 	NewSpeaker func(changed func()) bgp.Speaker
 

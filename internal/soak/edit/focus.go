@@ -30,12 +30,12 @@ var (
 	generalModes = []string{
 		modeFollow, modeNAT, modeHMAC, "vrrp_instance.preempt=false", "vrrp_instance.unicast=true", "vrrp_instance.virtual_mac=true",
 		"track-script", "vrrp_instance.track_virtual_servers.weight=0", "virtual_server.on_failure=quiesce", "add-service",
-		"ipvs_settings.sysctls.conn_reuse_mode=2",
+		"ipvs_settings.sysctls.conn_reuse_mode=2", "virtual_server.clients.allow=192.0.2.1/32",
 	}
 	// The details of probes and hooks do not interact with faults.
 	anything = focus{
 		topologies: Topologies, modes: generalModes, editShare: 50, faults: allFaults(),
-		edits: `^(service|servers|settings|script|VRRP|election|tracker|anycast|BGP|migration|resources)/`,
+		edits: `^(service|clients|servers|settings|script|VRRP|election|tracker|anycast|BGP|migration|resources)/`,
 	}
 	absences = []FaultKind{Shutdown, Crash, APIDown}
 )
