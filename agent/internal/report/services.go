@@ -91,7 +91,7 @@ func (v *serviceView) isPresent(vip netip.Addr) bool {
 
 // bypassed reports whether a backup's kernel ignores its IPVS table: backup_only is set, and only backups run the backup sync daemon.
 func (v *serviceView) bypassed() bool {
-	asked := v.stored.IPVSSettings
-	return asked != nil && asked.ConnectionSync != nil && asked.ConnectionSync.Follow != "" &&
+	configured := v.stored.IPVSSettings
+	return configured != nil && configured.ConnectionSync != nil && configured.ConnectionSync.Follow != "" &&
 		v.host.IPVSSettings.Sysctls["net.ipv4.vs.backup_only"] == 1
 }
