@@ -138,7 +138,7 @@ func (s *System) Yield(ctx context.Context, object spec.Subject, reason string) 
 	}
 }
 
-// AwaitsReadiness reports whether a joining anycast address has to ask the gate. It must not call the announcer.
+// AwaitsReadiness reports whether a joining anycast address has to wait for the gate. It must not call the announcer.
 func (s *System) AwaitsReadiness() bool {
 	s.Gate.Trigger()
 	for key := range s.Running().RealServers.All() {
