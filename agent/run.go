@@ -14,12 +14,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// releaseTimeout bounds the last writes to the kernel of an agent that stops.
+// releaseTimeout bounds the last writes to the kernel during shutdown.
 const releaseTimeout = 5 * time.Second
 
-// Run does a director's work until the context ends or another process has taken over. A degraded agent also ends when
-// its state is restored. When the context ends, the API stops first, active instances hand over, and the kernel's table
-// stays or is released as on_stop says. When another process has taken over, Run leaves everything as it is.
+// Run runs the director until ctx is done or another process has taken over. A degraded agent also returns when its state
+// is restored. On shutdown, the API stops first, active instances hand over their VIPs, and on_stop determines whether the
+// kernel's table is kept. After a takeover by another process, Run leaves the kernel unchanged.
 func (a *Agent) Run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, a.Close()) }()
 	if a.sys.Store.Degraded() != nil {
@@ -29,7 +29,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	defer stop()
 	a.sys.Events.Publish(a.startedEvent())
 
-	// Start the parts, and give them the stored state or that of the agent before this one.
+	// Start the components with the stored state, or that of the previous agent.
 	parts, working := errgroup.WithContext(working)
 	for _, run := range []func(context.Context) error{a.sys.Checker.Run, a.sys.Balancer.Run, a.sys.Settings.Run, a.sys.Rules.Run, a.sys.Announcer.Run, a.sys.Gate.Run} {
 		parts.Go(func() error { return run(working) })
@@ -70,14 +70,14 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		hooks = a.startHooks(ctx)
 	}
 
-	// Stop the parts. Hooks come last, so that they are told of the end.
+	// Stop the components. Hooks stop last, so that they receive the shutdown events.
 	if !handedOver {
 		a.sys.Announcer.Leave(context.WithoutCancel(ctx))
 		defer a.sys.PrepareHandover(working, func(string) bool { return true })()
 	}
 	stop()
 	if handedOver {
-		a.endParts(parts)
+		a.awaitComponents(parts)
 		return ErrHandedOver
 	}
 	err = errors.Join(err, parts.Wait(), a.releaseKernel(ctx))
@@ -95,7 +95,7 @@ func (a *Agent) startedEvent() spec.Event {
 	return started
 }
 
-// start applies the stored state, or takes over from the agent before this one.
+// start applies the stored state, or takes over from the previous agent.
 func (a *Agent) start(ctx, working context.Context) error {
 	if a.from != nil {
 		if err := a.takeOver(ctx, working); err != nil {
@@ -113,11 +113,11 @@ func (a *Agent) start(ctx, working context.Context) error {
 	return nil
 }
 
-// serve answers requests until the context ends, a part fails, or another process is to take over.
+// serve handles requests until the context is done, a component fails, or another process is ready to take over.
 func (a *Agent) serve(ctx, working context.Context) (next *upgrade, err error) {
 	serving, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stop := context.AfterFunc(working, func() { cancel(nil) }) // the API stops when a part has failed
+	stop := context.AfterFunc(working, func() { cancel(nil) }) // the API stops when a component has failed
 	defer stop()
 	a.routes() // before Started
 	api, serving := errgroup.WithContext(serving)
@@ -142,7 +142,7 @@ func (a *Agent) serve(ctx, working context.Context) (next *upgrade, err error) {
 	return next, err
 }
 
-// releaseKernel removes our services and settings from the kernel, or leaves them there, as on_stop says.
+// releaseKernel removes our services and settings from the kernel, or leaves them there, according to on_stop.
 func (a *Agent) releaseKernel(ctx context.Context) error {
 	last, end := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer end()
@@ -151,25 +151,25 @@ func (a *Agent) releaseKernel(ctx context.Context) error {
 	}
 	if a.sys.Followers() != ipvssettings.NoFollowers {
 		// The last role change may have exceeded followTimeout, and no later pass would remove its services.
-		_ = a.sys.Balancer.SyncServices(last) // it has logged what failed
+		_ = a.sys.Balancer.SyncServices(last) // the balancer logs failures
 	}
 	return a.sys.Settings.BecomeBackup(last)
 }
 
-// runningHooks are the hooks while they are told of events.
+// runningHooks controls the delivery of events to hooks.
 type runningHooks struct {
-	// finish tells them of all events so far, as far as there is time, and returns.
+	// finish delivers the remaining events, as time permits, and stops the delivery.
 	finish func()
 }
 
-// startHooks begins to tell hooks of events. They go on after the context has ended: there are events until the parts
-// have stopped.
+// startHooks starts delivering events to hooks. Delivery outlives ctx, because components publish events until they have
+// stopped.
 func (a *Agent) startHooks(ctx context.Context) runningHooks {
-	ctx, allHappened := context.WithCancel(context.WithoutCancel(ctx))
+	ctx, stopDelivery := context.WithCancel(context.WithoutCancel(ctx))
 	var hooks sync.WaitGroup
 	hooks.Go(func() { _ = a.sys.Hooks.Run(ctx) }) // it never fails
 	return runningHooks{finish: func() {
-		allHappened()
+		stopDelivery()
 		hooks.Wait()
 	}}
 }

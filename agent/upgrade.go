@@ -235,8 +235,8 @@ func (a *Agent) finishHandover(next *handover.Successor) {
 	next.Release()
 }
 
-// endParts waits up to exitTimeout for the components to stop. They are no longer needed after a handover.
-func (a *Agent) endParts(parts *errgroup.Group) {
+// awaitComponents waits up to exitTimeout for the components to stop. They are no longer needed after a handover.
+func (a *Agent) awaitComponents(parts *errgroup.Group) {
 	ended := make(chan error, 1)
 	go func() { ended <- parts.Wait() }()
 	select {
