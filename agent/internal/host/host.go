@@ -31,7 +31,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Host is what the components run on. Only the fields that say so may be nil.
+// Host is what the components run on. Fields must not be nil unless documented otherwise.
 type Host struct {
 	Network
 	Adverts  vrrp.Network
@@ -82,7 +82,7 @@ type Host struct {
 	OpenSync func(iface string, group netip.AddrPort) (connsync.Network, error)
 }
 
-// Network answers questions about the host's addresses, routes and neighbors.
+// Network inspects the host's addresses, routes and neighbors.
 type Network interface {
 	Interfaces() (map[string]spec.NetworkInterface, error)
 	// IsLocal reports whether the host accepts packets to an address.
