@@ -118,21 +118,33 @@ const recheckDelay = 2 * time.Second
 // Examine checks every cause. After a delay it rechecks its findings with a new Director from look, and keeps those that
 // persist, so that a failover in progress is not reported as a problem.
 func Examine(ctx context.Context, look func(context.Context) *Director) Report {
-	d := look(ctx).prepare(ctx)
+	return examineTwice(ctx, look(ctx), look, Causes())
+}
+
+func examineTwice(ctx context.Context, d *Director, look func(context.Context) *Director, causes []Cause) Report {
+	d = d.prepare(ctx)
 	var all sync.WaitGroup // the first pass needs all of the slow probes
 	all.Go(func() { _, _ = d.adverts() })
 	all.Go(func() { _, _ = d.holders() })
 	all.Go(func() { _, _ = d.serverProbes() })
 	all.Go(func() { _, _ = d.firewall() })
 	all.Wait()
-	first := examine(ctx, d, Causes())
+	first := examine(ctx, d, causes)
 	if len(first.Findings) == 0 || !goroutine.Sleep(ctx, recheckDelay) {
 		return first
 	}
-	found := slices.DeleteFunc(Causes(), func(c Cause) bool {
+	// Without the agent's state, most causes find nothing, which does not show that they are absent.
+	next := look(ctx)
+	switch {
+	case d.Down != nil && next.Down == nil:
+		return examineTwice(ctx, next, look, causes)
+	case d.Down == nil && next.Down != nil:
+		return first
+	}
+	found := slices.DeleteFunc(slices.Clone(causes), func(c Cause) bool {
 		return !slices.ContainsFunc(first.Findings, func(f Finding) bool { return f.Name == c.Name })
 	})
-	second := examine(ctx, look(ctx).prepare(ctx), found)
+	second := examine(ctx, next.prepare(ctx), found)
 	second.Findings = slices.DeleteFunc(second.Findings, func(f Finding) bool {
 		return !slices.ContainsFunc(first.Findings, func(o Finding) bool { return o.Name == f.Name && o.Where == f.Where })
 	})
