@@ -94,6 +94,7 @@ func settingsEdits(all scope) {
 	s.in("sysctls").right(`conn_reuse_mode=2; conntrack=true; expire_quiescent_template=true; ip_forward=true;
 		ipv6_forward=true; schedule_icmp=true; sloppy_tcp=true; ip_nonlocal_bind=true; ipv6_nonlocal_bind=true; accept_local=true`)
 	s.right(`sysctls.expire_nodest_conn=true`, onVRRP)
+	s.right(`sysctls.expire_nodest_conn=false`, on(Single))
 	s.wrong(`sysctls.ip_forward=false`, natReady, inheritedForwarding, given("/"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
 	s.wrong(`sysctls.sloppy_tcp=false; sysctls.expire_nodest_conn=true`, on(Anycast), tagged("anycast"))
 

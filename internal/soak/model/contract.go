@@ -26,7 +26,9 @@ func (o Outcome) Check(r Report) error {
 func Contract() map[string]Outcome {
 	// The client always hashes to the same server, so one of the deletes affects its reused port. Each follows a port's
 	// first use by a second (syncDelay + 3 s - reuseInterval), and its drain ends before the second use.
-	const deletes = "virtual_server.scheduler_flags=mh-fallback; +delete-server:1,3s,7s; +delete-server:2,3s,7s"
+	// Unless expire_nodest_conn is configured, the agent expires the connections of a deleted server.
+	const deletes = "ipvs_settings.sysctls.expire_nodest_conn=false; " +
+		"virtual_server.scheduler_flags=mh-fallback; +delete-server:1,3s,7s; +delete-server:2,3s,7s"
 	return map[string]Outcome{
 		"a reused port returns to a deleted server": {"single/servers/1: " + deletes, rulePortReuse},
 		"conn_reuse_mode 2 reschedules it":          {"single/servers/1: ipvs_settings.sysctls.conn_reuse_mode=2; " + deletes, ""},
