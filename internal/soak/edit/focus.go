@@ -65,6 +65,11 @@ var focuses = []focus{
 		topologies: []Topology{Pair, MasterMaster}, modes: []string{modeFollow, modeNAT, "track-script"},
 		spanning: []FaultKind{DiskStall, DiskFull, APIDown}, faults: []FaultKind{Shutdown, Crash, Unplug, Failover},
 	},
+	{ // discovery
+		topologies: []Topology{Single, Pair, Pair, Anycast}, modes: []string{"into-discovery"}, editShare: 50, edits: `^(discovery|migration)/`,
+		spanning: []FaultKind{DNSDown, DNSEmpty, DNSPartial, DNSWrong, DNSMoves},
+		faults:   []FaultKind{DNSDown, DNSMoves, Shutdown, Crash, Failover, Drain, ServerDies, DiskFull},
+	},
 	{ // operators and tenants
 		topologies: []Topology{Pair, Pair, Anycast}, modes: []string{modeHMAC, modePlaced, modePassword, modeFollow},
 		faults: []FaultKind{Failover, WrongKey, OldProvider, ReaderGuesses, TeamApplies, TeamRequests},
