@@ -148,9 +148,9 @@ func summarize(w io.Writer, result *keepalived.Result) {
 }
 
 // printRemarks prints the remarks that need review, or the others, below a title.
-func printRemarks(w io.Writer, all []keepalived.Remark, look bool, title string) {
+func printRemarks(w io.Writer, all []keepalived.Remark, todo bool, title string) {
 	for _, r := range all {
-		if r.Look != look || r.Topic() != "" {
+		if r.Look != todo || r.Topic() != "" {
 			continue
 		}
 		if title != "" {

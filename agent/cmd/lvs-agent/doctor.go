@@ -44,7 +44,7 @@ func doctorCommand() *cobra.Command {
 			if os.Geteuid() != 0 {
 				return errors.New("doctor captures packets and reads the agent's files: run it as root")
 			}
-			report := doctor.Examine(cmd.Context(), p.look)
+			report := doctor.Examine(cmd.Context(), p.collect)
 			report.Advice = slices.DeleteFunc(report.Advice, func(f doctor.Finding) bool { return slices.Contains(meant, string(f.Code)) })
 			if asJSON {
 				data, err := spec.Encode(report)
@@ -75,7 +75,7 @@ type doctorTarget struct {
 	partners []string
 }
 
-func (p doctorTarget) look(ctx context.Context) *doctor.Director {
+func (p doctorTarget) collect(ctx context.Context) *doctor.Director {
 	d := &doctor.Director{StateDir: config.DefaultStateDir, Run: sandbox.SystemOutput}
 	d.Partners = func(ctx context.Context) ([]*spec.Snapshot, error) { return p.readPartners(ctx, d.Own) }
 	c, err := config.Load(p.file)

@@ -47,7 +47,7 @@ func TestDoctorReadsTheConfigOfAStoppedAgent(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		d := doctorTarget{file: file}.look(t.Context())
+		d := doctorTarget{file: file}.collect(t.Context())
 		if d.Down == nil || (d.Unstartable != nil) != (want != "") || want != "" && !strings.Contains(d.Unstartable.Error(), want) {
 			t.Errorf("%s: it is down for %v, and would not start for %v", text, d.Down, d.Unstartable)
 		}
