@@ -14,12 +14,12 @@ import (
 // objectKind adds to a kind's descriptor how the API writes its objects. Most kinds need none of the additions.
 type objectKind[Spec, State any] struct {
 	*spec.Descriptor[Spec, State]
-	// prepare makes the changes that a request asks for beside its object, such as the end of a group. It may be nil.
+	// prepare makes the additional changes that a request implies, such as dissolving a group. It may be nil.
 	prepare func(d spec.Desired, key string, v Spec, r request) (spec.Desired, []spec.Change)
 	// fit replaces the Fit of the descriptor where the result depends on the request. It may be nil.
 	fit func(d spec.Desired, key string, v Spec, r request) spec.Fit
-	// putChanges and deleteChanges return the changes that put and delete an object. If they are nil, it is the object
-	// alone.
+	// putChanges and deleteChanges return the changes that put and delete an object. If they are nil, only the object itself
+	// changes.
 	putChanges    func(d spec.Desired, key string, v Spec) []spec.Change
 	deleteChanges func(d spec.Desired, key string, r request) ([]spec.Change, error)
 	// lookUp reads what a valid object refers to outside the director. A result other than nil replaces putChanges. It may be nil.
@@ -31,7 +31,7 @@ type objectKind[Spec, State any] struct {
 	isComplete func(d spec.Desired, key string) bool
 	// maxBody bounds the body of a PUT in bytes; 0 means MaxBody.
 	maxBody int64
-	// draining returns an object that was deleted and is still there. It is nil for kinds that do not drain.
+	// draining returns an object that was deleted and is still draining. It is nil for kinds that do not drain.
 	draining func(d spec.Desired, key string) (Spec, bool)
 }
 
@@ -45,8 +45,8 @@ type lookup interface {
 type request struct {
 	dryRun, cascade bool
 	verify          bool
-	ungroup         bool           // of a real server: ends the group that owns it
-	drain           *spec.Duration // how long a delete may drain; nil means as the spec says
+	ungroup         bool           // of a real server: dissolves the group that owns it
+	drain           *spec.Duration // drain timeout of a delete; nil uses the spec's
 	hold            string         // of a VRRP instance: a duration, or ""
 	elsewhere       []string       // of an anycast address: peers that this director may lack
 	sharedVIPs      []netip.Addr   // addresses that another object may have too
@@ -54,7 +54,7 @@ type request struct {
 	ifMatch         entityTags
 	ifNoneMatch     entityTags
 	idempotencyKey  string
-	keepSecrets     bool // keep omitted secrets also without a version; a missing one is an error
+	keepSecrets     bool // keep omitted secrets even without a version; a missing one is an error
 	resource        ownership.Resource
 }
 
@@ -62,7 +62,7 @@ func (k objectKind[Spec, State]) get(ctx context.Context, a *api, key string) (*
 	d := a.store.Desired()
 	v, ok := k.Find(d, key)
 	if !ok && k.draining != nil {
-		if v, ok = k.draining(d, key); !ok { // its virtual server may have got another name meanwhile
+		if v, ok = k.draining(d, key); !ok { // its virtual server may have been renamed
 			current := d.CurrentKey(k.Kind, key)
 			if v, ok = k.draining(d, current); ok {
 				key = current
@@ -109,13 +109,13 @@ func checkIfMatch(of spec.Kind, key string, r request, exists bool, before any) 
 		fmt.Sprintf("%s %q has changed since you read it: read it again", of, key), nil)
 }
 
-// capacity spares the count of all objects for each one that is created.
+// capacity avoids recounting all objects on every create.
 type capacity struct {
-	// most is the limit for which room was counted, and room how many objects may surely be added.
+	// most is the limit at the last count, and room is a lower bound on how many objects can still be added.
 	most, room int
 }
 
-// checkCapacity refuses changes that raise the number of objects above the limit. It is called within Store.Update.
+// checkCapacity rejects changes that raise the number of objects above the limit. It is called within Store.Update.
 func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
 	more := 0
 	stored := map[spec.Subject]bool{} // a rename followed by an update changes an object twice

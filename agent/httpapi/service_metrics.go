@@ -14,9 +14,9 @@ import (
 type measure[Status any] struct {
 	name, help string
 	counter    bool
-	// byKernel: its labels are those by which the kernel knows the object, and node_exporter.
+	// byKernel labels the metric with the object's kernel identity, as node_exporter does.
 	byKernel bool
-	// value returns NaN where there is nothing to say.
+	// value returns NaN to omit the series.
 	value func(Status) float64
 }
 
@@ -95,7 +95,7 @@ func serverMeasures() []measure[spec.RealServerStatus] {
 		func(s status) spec.TrafficCounts { return s.Traffic.Total })...)
 }
 
-// trafficMeasures returns the kernel's traffic counters. Behind the prefix, their names are those of node_exporter.
+// trafficMeasures returns the kernel's traffic counters. After the prefix, their names are those of node_exporter.
 func trafficMeasures[Status any](prefix, whose string, of func(Status) spec.TrafficCounts) []measure[Status] {
 	count := func(name, help string, value func(spec.TrafficCounts) uint64) measure[Status] {
 		return measure[Status]{name: prefix + name, help: help, counter: true, byKernel: true,
@@ -115,10 +115,10 @@ func trafficMeasures[Status any](prefix, whose string, of func(Status) spec.Traf
 	}
 }
 
-// measuredService is what the metrics say of a virtual server, as numbers alone: a hundred bytes for each real server.
+// measuredService holds only the numeric metric values of a virtual server, about a hundred bytes per real server.
 type measuredService struct {
 	name string
-	// kernel has its labels by which the kernel knows it: address, mark, port, protocol.
+	// kernel holds the identity labels: address, mark, port and protocol.
 	kernel [4]string
 	values []float64 // of serviceMeasures
 	// servers are the addresses of its real servers. Each has as many serverValues as there are serverMeasures.
@@ -126,7 +126,7 @@ type measuredService struct {
 	serverValues []float64
 }
 
-// measureServices measures virtual servers with their real servers, those that are idle on request.
+// measureServices measures virtual servers with their real servers, optionally including idle ones.
 func measureServices(services iter.Seq2[string, spec.VirtualServerStatus], withIdle bool) (all []measuredService) {
 	ofService, ofServer := serviceMeasures(), serverMeasures()
 	for name, status := range services {
@@ -153,7 +153,7 @@ func valuesOf[Status any](measures []measure[Status], values []float64, s Status
 	return values
 }
 
-// idle reports whether a real server is as it should be, and has had no traffic since it came into the kernel's table.
+// idle reports whether a real server is in its normal state, and has had no traffic since it was added to the kernel's table.
 func idle(s spec.RealServerStatus) bool {
 	return s.Healthy && s.Drain == nil && s.Traffic.Total == (spec.TrafficCounts{}) &&
 		s.ActiveConnections+s.InactiveConnections+s.PersistentConnections == 0
