@@ -149,7 +149,7 @@ func checkKinds(all *index) map[string]checkKind {
 		{name: "helo_name", take: argument(func(c *check, _ *statement, value string) { c.SMTP.Hello = value })},
 		{name: "host", take: func(c *check, s *statement) {
 			if c.hosted {
-				c.leave(s, "omitted: a server has one check of each kind; write a check script for this one")
+				c.omit(s, "omitted: a server has one check of each kind; write a check script for this one")
 				return
 			}
 			if c.hosted = true; c.at.find("connect_ip", "connect_port", "connect_timeout", "bindto", "bind_port", "bind_if", "fwmark") != c.at {

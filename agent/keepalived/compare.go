@@ -67,7 +67,7 @@ type Expected struct {
 	of        *director
 	file      string
 	instances []expectedInstance
-	services  []*balanced
+	services  []*mergedService
 	omitted   []Remark // by the conversion
 }
 

@@ -42,7 +42,7 @@ func (k KernelService) statement() string {
 	return "virtual_server " + k.Address.String() + " " + itoa(k.Port)
 }
 
-func (x *Expected) compareService(b *balanced, k KernelService) {
+func (x *Expected) compareService(b *mergedService, k KernelService) {
 	if b.Scheduler != k.Scheduler {
 		x.todo(b.at.find("lvs_sched", "lb_algo"), "the kernel has the scheduler %s, and an agent sets %s", k.Scheduler, b.Scheduler)
 	}
@@ -65,7 +65,7 @@ func persistence(p *spec.Persistence) string {
 	return render(fieldsOf(p))
 }
 
-func (x *Expected) compareServers(b *balanced, k KernelService) {
+func (x *Expected) compareServers(b *mergedService, k KernelService) {
 	known := map[netip.AddrPort]bool{}
 	sorry := b.SorryServer != nil && k.has(b.SorryServer.AddrPort())
 	if sorry {
@@ -107,7 +107,7 @@ func (k KernelService) keys() []netip.AddrPort {
 	return keys
 }
 
-func (x *Expected) compareServer(b *balanced, r *server, actual spec.RealServer) {
+func (x *Expected) compareServer(b *mergedService, r *server, actual spec.RealServer) {
 	check := b.Resolve(r.RealServer).HealthCheck
 	action, _ := b.FailureAction(r.RealServer)
 	switch {

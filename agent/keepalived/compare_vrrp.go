@@ -163,7 +163,7 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 	}
 	if a.Version == spec.VRRPv2 && a.Password != v.AuthPass {
 		x.todo(v.at.find("authentication"), "%s %s, %s %s: routers drop adverts with another one, and both are active",
-			who, passwordIs(a.Password, v.AuthPass), and, passwordIs(v.AuthPass, ""))
+			who, describePassword(a.Password, v.AuthPass), and, describePassword(v.AuthPass, ""))
 	}
 	if a.Version == spec.VRRPv3 && a.Source.Is4() && a.PseudoHeader != (v.ChecksumCompatibility == spec.ChecksumRFC5798) {
 		x.todo(v.at.find("v3_checksum_as_v2"), "%s a different checksum than checksum_compatibility = %q selects: keepalived drops adverts with the other checksum", who, v.ChecksumCompatibility)
@@ -176,15 +176,15 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 	}
 	switch {
 	case a.Priority == v.Priority:
-	case v.moves():
+	case v.hasWeightedTracker():
 		x.note(v.at.find("priority"), "it is %d right now, because of what the instance tracks", a.Priority)
 	default:
 		x.todo(v.at.find("priority"), "%s the priority %d, %s %d", who, a.Priority, and, v.Priority)
 	}
 }
 
-// moves reports whether a tracker can change the instance's priority.
-func (v expectedInstance) moves() bool {
+// hasWeightedTracker reports whether a tracker can change the instance's priority.
+func (v expectedInstance) hasWeightedTracker() bool {
 	for _, tracks := range []map[string]spec.Track{v.TrackScripts, v.TrackInterfaces} {
 		for _, t := range tracks {
 			if t.Weight != 0 {
@@ -195,8 +195,8 @@ func (v expectedInstance) moves() bool {
 	return false
 }
 
-// passwordIs describes a password without showing it.
-func passwordIs(password, other spec.Secret) string {
+// describePassword describes a password without showing it.
+func describePassword(password, other spec.Secret) string {
 	switch {
 	case password == "":
 		return "no password"

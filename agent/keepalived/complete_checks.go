@@ -61,7 +61,7 @@ func (r *server) health(v *service, d *director) *spec.HealthCheck {
 		case all == nil:
 			all = one
 		case !addKind(all, one):
-			c.leave(c.at, "omitted: a server has one check of each kind; write a check script for the second")
+			c.omit(c.at, "omitted: a server has one check of each kind; write a check script for the second")
 			continue
 		default:
 			if one.Source != all.Source {
@@ -160,7 +160,7 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	case r.checkPort != 0:
 		port = &r.checkPort
 	case r.port == 0:
-		c.leave(c.at, "omitted: it has no port to connect to; set one")
+		c.omit(c.at, "omitted: it has no port to connect to; set one")
 		return nil
 	default:
 		c.differ(c.at, "it has no port, so keepalived connects to port 0 and always fails: an agent checks port %d", r.port)
@@ -215,7 +215,7 @@ func (c *check) scriptHealth(h spec.HealthCheck, r *server, v *service, d *direc
 		c.todo(c.at, "keepalived ignores it: it runs nothing")
 		return nil
 	case c.script.shell != "":
-		c.leave(c.at, "omitted, so the server counts as healthy: %s", needsShell)
+		c.omit(c.at, "omitted, so the server counts as healthy: %s", needsShell)
 		return nil
 	}
 	if h.Timeout = *cmp.Or(v.loop, new(defaultLoop)); c.limit != nil && *c.limit > 0 {

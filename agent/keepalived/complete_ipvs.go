@@ -25,7 +25,7 @@ func (d *director) completeIPVS() {
 	for _, v := range d.services {
 		if len(v.servers) == 0 {
 			d.remarks = append(d.remarks, v.remarks...)
-			d.leave(v.at, "omitted: it has no real servers, and keepalived ignores it")
+			d.omit(v.at, "omitted: it has no real servers, and keepalived ignores it")
 			continue
 		}
 		v.completeFamily()
@@ -40,7 +40,7 @@ func (d *director) completeIPVS() {
 		}
 		if why := v.joinGroup(endpoints); why != "" {
 			d.remarks = append(d.remarks, v.remarks...)
-			d.leave(v.at, "omitted, as in keepalived: the group %q %s", v.group, why)
+			d.omit(v.at, "omitted, as in keepalived: the group %q %s", v.group, why)
 			continue
 		}
 		v.completeOptions(endpoints)
@@ -246,7 +246,7 @@ func (v *service) completeServers() {
 		}
 		key := netip.AddrPortFrom(r.address, uint16(r.port))
 		if seen[key] {
-			v.leave(r.at, "omitted, as in keepalived: it is listed twice")
+			v.omit(r.at, "omitted, as in keepalived: it is listed twice")
 			return true
 		}
 		seen[key] = true

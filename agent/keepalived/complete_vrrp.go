@@ -58,10 +58,10 @@ func (v *script) complete() {
 	switch {
 	case v.shell != "":
 		v.remarks = nil
-		v.leave(v.at, `omitted: %s, or set scripts { allow_inline = true } in agent.hcl and use content = "#!/bin/sh\n…"`, needsShell)
+		v.omit(v.at, `omitted: %s, or set scripts { allow_inline = true } in agent.hcl and use content = "#!/bin/sh\n…"`, needsShell)
 	case !v.runs():
 		v.remarks = nil
-		v.leave(v.at, "omitted: it runs nothing, and keepalived ignores it")
+		v.omit(v.at, "omitted: it runs nothing, and keepalived ignores it")
 	}
 	if !v.limited {
 		v.Timeout = v.Interval
@@ -97,7 +97,7 @@ func (d *director) joinGroups() {
 		}
 		if len(g.instances) == 0 {
 			d.remarks = append(d.remarks, g.remarks...)
-			d.leave(g.at, "omitted: none of its instances is here")
+			d.omit(g.at, "omitted: none of its instances is here")
 			continue
 		}
 		if found < len(g.members) {

@@ -14,7 +14,7 @@ type configuration struct {
 	directors []*director
 	remarks
 	routers  []*router
-	services []*balanced
+	services []*mergedService
 	scripts  []*checkScript
 	settings *spec.IPVSSettings
 	syncOn   map[string]string // interface of connection sync, by director
@@ -30,7 +30,7 @@ func newConfiguration(directors []*director) *configuration {
 	c := &configuration{directors: directors}
 	c.scripts = checkScripts(directors)
 	c.routers = routers(directors)
-	c.services = balancedServices(directors)
+	c.services = mergeServices(directors)
 	c.mergeSettings()
 	for _, d := range directors {
 		c.remarks = append(c.remarks, d.remarks...)
@@ -140,21 +140,21 @@ func (c *configuration) validate() {
 				errs[i].Detail = fmt.Sprintf("%q (%s) is not an IP address, and there is no other: write one, and convert again", m.misread.words[0], m.misread.near(r.at))
 			}
 		}
-		r.leave(r.at, "not converted: %s", errs)
+		r.omit(r.at, "not converted: %s", errs)
 		for _, m := range r.members {
 			for _, group := range m.groups {
-				r.leave(group, "its notify scripts are omitted with %s, its first member", m.name)
+				r.omit(group, "its notify scripts are omitted with %s, its first member", m.name)
 			}
 		}
 		c.remarks = append(c.remarks, r.remarks...)
 		return true
 	})
-	inParallel(c.services, func(_ int, some []*balanced) {
+	inParallel(c.services, func(_ int, some []*mergedService) {
 		for _, b := range some {
 			b.validate()
 		}
 	})
-	c.services = slices.DeleteFunc(c.services, func(b *balanced) bool {
+	c.services = slices.DeleteFunc(c.services, func(b *mergedService) bool {
 		if b.invalid {
 			c.remarks = append(c.remarks, b.remarks...)
 		}
@@ -172,7 +172,7 @@ func (c *configuration) validate() {
 			return false
 		}
 		if s.at != nil {
-			s.leave(s.at, "not converted: %s", errs)
+			s.omit(s.at, "not converted: %s", errs)
 		}
 		c.remarks = append(c.remarks, s.remarks...)
 		for _, r := range c.routers {

@@ -224,7 +224,7 @@ func (d *director) completeMails() {
 	sends := to && server
 	alerts := len(d.services) > 0 // real server alerts are on by default
 	each := func(r remarks) {
-		alerts = alerts || slices.ContainsFunc(r, func(x Remark) bool { return x.Detail == noMails })
+		alerts = alerts || slices.ContainsFunc(r, func(x Remark) bool { return x.Detail == noEmail })
 		if !sends {
 			r.withoutMails()
 		}
@@ -242,7 +242,7 @@ func (d *director) completeMails() {
 		case s.words[0] == "router_id":
 			g.idle(s, "a director's name is in the provider's configuration")
 		case sends && alerts && s.words[0] == "notification_email":
-			g.todo(s, noMails)
+			g.todo(s, noEmail)
 		default:
 			g.idle(s, "no mail is sent")
 		}

@@ -93,7 +93,7 @@ func roots(all *index) vocabulary[*director] {
 				return // the file is rejected
 			}
 			if twice := slices.ContainsFunc(d.instances, func(v *instance) bool { return v.name == s.word(1) }); twice || len(s.words) != 2 {
-				d.leave(s, "keepalived ignores it: an instance needs one unique name")
+				d.omit(s, "keepalived ignores it: an instance needs one unique name")
 				return
 			}
 			v := newInstance(d, s)
@@ -102,7 +102,7 @@ func roots(all *index) vocabulary[*director] {
 		}},
 		word{name: "vrrp_sync_group", take: func(d *director, s *statement) {
 			if len(s.words) != 2 || !d.groupNames.add(s.word(1)) {
-				d.leave(s, "keepalived ignores it: a sync group needs one unique name")
+				d.omit(s, "keepalived ignores it: a sync group needs one unique name")
 				return
 			}
 			g := &syncGroup{instance: *newInstance(d, s)}
@@ -269,7 +269,7 @@ func readIdentity(d *director, v *service) bool {
 	case "fwmark":
 		n, ok := markOf(v, v.at, second)
 		if !ok {
-			d.leave(v.at, "omitted: a firewall mark is a decimal number above 0")
+			d.omit(v.at, "omitted: a firewall mark is a decimal number above 0")
 			return false
 		}
 		v.FirewallMark = n
@@ -278,7 +278,7 @@ func readIdentity(d *director, v *service) bool {
 	a, err := netip.ParseAddr(first)
 	port, ok := portOf(v, v.at, second)
 	if err != nil || !ok {
-		d.leave(v.at, "omitted: a virtual server has an IP address and a port")
+		d.omit(v.at, "omitted: a virtual server has an IP address and a port")
 		return false
 	}
 	v.Address, v.Port, v.Family = a.Unmap(), port, spec.FamilyOf(a.Unmap())

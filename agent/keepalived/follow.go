@@ -9,7 +9,7 @@ import (
 
 // followed returns the virtual router that a service must follow, or nil. A service follows the router that has its VIP if
 // one of its real servers is a director. The directors' addresses are known only with unicast adverts.
-func (c *configuration) followed(b *balanced) *router {
+func (c *configuration) followed(b *mergedService) *router {
 	for _, r := range c.routers {
 		if r.carries(b.Address) && slices.ContainsFunc(b.servers, func(s *server) bool {
 			return s.Method(&b.VirtualServer) != spec.NAT && r.isMember(s.address)

@@ -117,7 +117,7 @@ func readGARPInterval(g *globals, s *statement, value string) {
 }
 
 // garpWords are the settings for gratuitous ARP, which global_defs has with a prefix.
-func garpWords[T noted](prefix string, apply func(to T, change func(*spec.GARP))) []keyword[T] {
+func garpWords[T remarkTarget](prefix string, apply func(to T, change func(*spec.GARP))) []keyword[T] {
 	rounds := bounds{high: maxUnsigned, limit: 100}
 	return []keyword[T]{
 		{name: prefix + "garp_master_delay", take: wholeSeconds(bounds{high: maxSeconds, limit: 3600}, func(to T, d spec.Duration) {

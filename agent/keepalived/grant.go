@@ -24,7 +24,7 @@ type uses struct{ programs []use }
 func (u *uses) use(one ...use) { u.programs = append(u.programs, one...) }
 
 // userOf parses a user name that may be followed by a group.
-func userOf(to noted, s *statement, words []string) string {
+func userOf(to remarkTarget, s *statement, words []string) string {
 	if len(words) == 0 {
 		return ""
 	}

@@ -130,7 +130,7 @@ func withSource[T timed](what int, take func(T, *statement)) func(T, *statement)
 
 // timed is an object that has a timing.
 type timed interface {
-	noted
+	remarkTarget
 	times() *timing
 }
 
@@ -326,7 +326,7 @@ func readGranularity(v *service, s *statement, value string) {
 
 // readMethod reads a forwarding method: NAT, DR or TUN with its options. With an invalid option keepalived changes the
 // method, and keeps the earlier options.
-func readMethod(to noted, s *statement, before forwarding) forwarding {
+func readMethod(to remarkTarget, s *statement, before forwarding) forwarding {
 	method, known := map[string]spec.ForwardingMethod{"NAT": spec.NAT, "DR": spec.DirectRouting, "TUN": spec.Tunnel}[s.word(1)]
 	if !known {
 		to.list().todo(s, "keepalived ignores it: it must be NAT, DR or TUN")
@@ -389,13 +389,13 @@ func readServer(all *index, known vocabulary[*server], v *service, s *statement)
 	a, err := netip.ParseAddr(host)
 	port, ok := portOf(r, s, s.word(2))
 	if err != nil || !ok {
-		v.leave(s, "keepalived ignores it: a real server has an IP address and a port")
+		v.omit(s, "keepalived ignores it: a real server has an IP address and a port")
 		return
 	}
 	r.address, r.port, r.checkPort = a.Unmap(), port, port
 	known.read(all, r, s.body)
 	if !v.admits(r.address, r.forwarding()) {
-		v.leave(s, "omitted, as in keepalived: it is not %s, as the service is", v.Family)
+		v.omit(s, "omitted, as in keepalived: it is not %s, as the service is", v.Family)
 		return
 	}
 	v.servers = append(v.servers, r)

@@ -8,13 +8,13 @@ import (
 	"github.com/agext/levenshtein"
 )
 
-// noted is an object that remarks belong to.
-type noted interface{ list() *remarks }
+// remarkTarget is an object that remarks belong to.
+type remarkTarget interface{ list() *remarks }
 
 func (r *remarks) list() *remarks { return r }
 
 // keyword describes how a keepalived keyword in one kind of block is converted. One of take, idle and lost is set.
-type keyword[T noted] struct {
+type keyword[T remarkTarget] struct {
 	name string
 	also []string // alternative spellings
 	// take converts the statement.
@@ -30,7 +30,7 @@ type keyword[T noted] struct {
 }
 
 // vocabulary is the set of keywords in one kind of block.
-type vocabulary[T noted] map[string]keyword[T]
+type vocabulary[T remarkTarget] map[string]keyword[T]
 
 // index maps each keyword to the blocks that accept it, and to its equivalent setting.
 type index struct {
@@ -44,7 +44,7 @@ type index struct {
 const maxSuggestions = 500
 
 // words builds a vocabulary and adds it to the index.
-func words[T noted](all *index, block string, list ...keyword[T]) vocabulary[T] {
+func words[T remarkTarget](all *index, block string, list ...keyword[T]) vocabulary[T] {
 	v := vocabulary[T]{}
 	for i, k := range list {
 		k.number = i
@@ -104,7 +104,7 @@ func (v vocabulary[T]) last(number int, body []*statement) *statement {
 }
 
 // replace adds a remark if s overrides an earlier statement with the same single-valued keyword.
-func replace(to noted, s *statement) {
+func replace(to remarkTarget, s *statement) {
 	if s.counts = true; s.before != nil && s.before.counts {
 		to.list().note(s.before, "it is repeated, and the later one applies")
 	}
@@ -157,7 +157,7 @@ func closest(word string, list []string) string {
 }
 
 // argument returns a parser for a keyword with a single argument.
-func argument[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
+func argument[T remarkTarget](set func(to T, s *statement, value string)) func(T, *statement) {
 	return value(func(to T, s *statement, value string) {
 		replace(to, s)
 		set(to, s, value)
@@ -165,7 +165,7 @@ func argument[T noted](set func(to T, s *statement, value string)) func(T, *stat
 }
 
 // value returns a parser that reads one value and reports any extra ones.
-func value[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
+func value[T remarkTarget](set func(to T, s *statement, value string)) func(T, *statement) {
 	return valueWithOptions(func(to T, s *statement, value string) {
 		if len(s.words) > 2 {
 			to.list().note(s, "keepalived reads only the first value")
@@ -175,7 +175,7 @@ func value[T noted](set func(to T, s *statement, value string)) func(T, *stateme
 }
 
 // valueWithOptions returns a parser that reads one value and leaves the remaining words to set.
-func valueWithOptions[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
+func valueWithOptions[T remarkTarget](set func(to T, s *statement, value string)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if len(s.words) < 2 {
 			to.list().todo(s, "it has no value: keepalived ignores it")
@@ -191,7 +191,7 @@ func isTrue(s *statement) bool {
 }
 
 // boolean returns a parser for a keyword with an optional boolean. keepalived accepts only the lowercase spellings.
-func boolean[T noted](set func(to T, s *statement, on bool)) func(T, *statement) {
+func boolean[T remarkTarget](set func(to T, s *statement, on bool)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if isTrue(s) && !slices.Contains([]string{"", "true", "on", "yes"}, s.word(1)) {
 			to.list().todo(s, "keepalived ignores it: the value must be true, on, yes, false, off or no")
@@ -203,7 +203,7 @@ func boolean[T noted](set func(to T, s *statement, on bool)) func(T, *statement)
 }
 
 // once wraps the parser of a keyword for which keepalived uses only the first valid statement.
-func once[T noted](isSet func(T) bool, take func(T, *statement)) func(T, *statement) {
+func once[T remarkTarget](isSet func(T) bool, take func(T, *statement)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if isSet(to) {
 			to.list().todo(s, "keepalived ignores it: only the first %s counts", s.words[0])

@@ -9,8 +9,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// balanced is a virtual server with its real servers, on the directors that have the same one.
-type balanced struct {
+// mergedService is a virtual server with its real servers, on the directors that have the same one.
+type mergedService struct {
 	*service
 	name, label string
 	directors   []string
@@ -19,33 +19,33 @@ type balanced struct {
 }
 
 // validate drops the real servers that an agent would reject, and then validates the service.
-func (b *balanced) validate() {
+func (b *mergedService) validate() {
 	b.servers = slices.DeleteFunc(b.servers, func(r *server) bool {
 		errs := append(r.Validate(r.key()), b.Admit(r.key(), r.RealServer)...)
 		if errs != nil {
-			b.leave(r.at, "not converted: %s", errs)
+			b.omit(r.at, "not converted: %s", errs)
 		}
 		return errs != nil
 	})
 	if errs := b.Validate(); errs != nil {
 		b.invalid, b.remarks = true, nil
-		b.leave(b.at, "not converted: %s", errs)
+		b.omit(b.at, "not converted: %s", errs)
 	}
 }
 
-// balancedServices matches the services of all directors. Services that differ stay separate, because merging their real
+// mergeServices matches the services of all directors. Services that differ stay separate, because merging their real
 // servers could send writes to two databases.
-func balancedServices(directors []*director) []*balanced {
-	var all []*balanced
-	at := map[string][]*balanced{}
+func mergeServices(directors []*director) []*mergedService {
+	var all []*mergedService
+	at := map[string][]*mergedService{}
 	for _, d := range directors {
 		for _, v := range d.services {
 			key := v.Endpoint()
-			one := &balanced{service: v, directors: []string{d.name}}
-			same := slices.IndexFunc(at[key], func(b *balanced) bool { return b.same(v) })
+			one := &mergedService{service: v, directors: []string{d.name}}
+			same := slices.IndexFunc(at[key], func(b *mergedService) bool { return b.same(v) })
 			switch {
-			case slices.ContainsFunc(at[key], func(b *balanced) bool { return slices.Contains(b.directors, d.name) }):
-				v.leave(v.at, "omitted: %s already has this service", d.name)
+			case slices.ContainsFunc(at[key], func(b *mergedService) bool { return slices.Contains(b.directors, d.name) }):
+				v.omit(v.at, "omitted: %s already has this service", d.name)
 				d.remarks = append(d.remarks, v.remarks...)
 			case same >= 0:
 				b := at[key][same]
@@ -83,7 +83,7 @@ var portNames = map[int]string{
 }
 
 // proposedName derives a descriptive name for the service.
-func (b *balanced) proposedName() string {
+func (b *mergedService) proposedName() string {
 	switch {
 	case b.service.name != "":
 		return b.service.name
@@ -102,10 +102,10 @@ func (b *balanced) proposedName() string {
 }
 
 // same reports whether a director's service is identical to b.
-func (b *balanced) same(v *service) bool { return b.difference(v) == "" }
+func (b *mergedService) same(v *service) bool { return b.difference(v) == "" }
 
 // difference describes how a service differs from b, or returns "".
-func (b *balanced) difference(v *service) string {
+func (b *mergedService) difference(v *service) string {
 	if here, other := b.keys(), v.keys(); !slices.Equal(here, other) {
 		return "real servers " + join(here) + " and " + join(other)
 	}

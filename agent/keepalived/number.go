@@ -42,7 +42,7 @@ func leadingInteger(text string) (n int, rest string) {
 }
 
 // read returns the value that keepalived uses, and whether the statement has an effect.
-func (b bounds) read(to noted, s *statement, text string) (int, bool) {
+func (b bounds) read(to remarkTarget, s *statement, text string) (int, bool) {
 	n, rest := leadingInteger(text)
 	invalid := n < b.low || n > b.high || b.strict && rest != ""
 	switch {
@@ -64,7 +64,7 @@ func (b bounds) read(to noted, s *statement, text string) (int, bool) {
 }
 
 // number returns a parser for an integer.
-func number[T noted](b bounds, set func(to T, n int)) func(T, *statement) {
+func number[T remarkTarget](b bounds, set func(to T, n int)) func(T, *statement) {
 	return value(func(to T, s *statement, value string) {
 		if n, ok := b.read(to, s, value); ok {
 			replace(to, s)
@@ -74,7 +74,7 @@ func number[T noted](b bounds, set func(to T, n int)) func(T, *statement) {
 }
 
 // wholeSeconds returns a parser for a duration in whole seconds.
-func wholeSeconds[T noted](b bounds, set func(to T, d spec.Duration)) func(T, *statement) {
+func wholeSeconds[T remarkTarget](b bounds, set func(to T, d spec.Duration)) func(T, *statement) {
 	return number(b, func(to T, n int) { set(to, spec.Duration(time.Duration(n)*time.Second)) })
 }
 
@@ -90,7 +90,7 @@ var leadingDecimal = regexp.MustCompile(`^\+?[0-9]*\.?[0-9]*`)
 
 // read returns a time in seconds, and whether keepalived accepts it. With trailing text, as in 3s, keepalived takes the
 // digits for microseconds. No configuration intends that, so the result is in seconds, with a TODO.
-func (p span) read(to noted, s *statement, text string) (spec.Duration, bool) {
+func (p span) read(to remarkTarget, s *statement, text string) (spec.Duration, bool) {
 	digits := leadingDecimal.FindString(text)
 	n, _ := strconv.ParseFloat(digits, 64) // 0 without a digit, as in keepalived
 	written := time.Duration(math.Round(min(n, 2e9)*1e6)) * time.Microsecond
@@ -114,7 +114,7 @@ func (p span) read(to noted, s *statement, text string) (spec.Duration, bool) {
 }
 
 // seconds returns a parser for a duration in fractional seconds.
-func seconds[T noted](p span, set func(to T, d spec.Duration)) func(T, *statement) {
+func seconds[T remarkTarget](p span, set func(to T, d spec.Duration)) func(T, *statement) {
 	return value(func(to T, s *statement, value string) {
 		if d, ok := p.read(to, s, value); ok {
 			replace(to, s)
@@ -141,7 +141,7 @@ func scriptSeconds(set func(v *script, d spec.Duration)) func(*script, *statemen
 }
 
 // portOf reads the port of a server, where 0 and none are the same.
-func portOf(to noted, s *statement, text string) (int, bool) {
+func portOf(to remarkTarget, s *statement, text string) (int, bool) {
 	if strings.Trim(text, "0") == "" {
 		return 0, true
 	}
@@ -149,7 +149,7 @@ func portOf(to noted, s *statement, text string) (int, bool) {
 }
 
 // markOf reads the firewall mark of a service.
-func markOf(to noted, s *statement, text string) (int64, bool) {
+func markOf(to remarkTarget, s *statement, text string) (int64, bool) {
 	n, ok := bounds{low: 1, high: maxUnsigned}.read(to, s, text)
 	return int64(n), ok
 }

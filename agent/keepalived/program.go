@@ -42,7 +42,7 @@ var shellWords = regexp.MustCompile("[|&;<>`$*]")
 var quoted = regexp.MustCompile(`'[^']*'|"[^"]*"|\\.`)
 
 // readProgram reads the command of a script or misc_path.
-func readProgram(to noted, s *statement) program {
+func readProgram(to remarkTarget, s *statement) program {
 	if len(s.arguments()) > 1 {
 		to.list().differ(s, "keepalived runs only the first word, because there are no quotes: the whole line is used here")
 	}
@@ -52,7 +52,7 @@ func readProgram(to noted, s *statement) program {
 }
 
 // report adds a TODO if the command is not the one that keepalived runs.
-func (p program) report(to noted, s *statement) {
+func (p program) report(to remarkTarget, s *statement) {
 	if p.trimmed {
 		to.list().differ(s, "its redirection or exit is removed: keepalived uses no shell, and passes those words as arguments")
 	}

@@ -61,8 +61,8 @@ func (r *remarks) idle(s *statement, format string, args ...any) {
 	(*r)[len(*r)-1].idle = true
 }
 
-// leave adds a TODO for a statement that is omitted along with its block.
-func (r *remarks) leave(s *statement, format string, args ...any) {
+// omit adds a TODO for a statement that is omitted along with its block.
+func (r *remarks) omit(s *statement, format string, args ...any) {
 	r.add(s, s.shown(true), true, format, args...)
 }
 
@@ -71,13 +71,13 @@ func (r *remarks) add(s *statement, text string, todo bool, format string, args 
 	*r = append(*r, remark)
 }
 
-// noMails is the remark for an email alert. It matters only if keepalived has recipients.
-const noMails = "no mail is sent: alert on the metrics and events of the agents"
+// noEmail is the remark for an email alert. It matters only if keepalived has recipients.
+const noEmail = "no mail is sent: alert on the metrics and events of the agents"
 
 // alert reads a smtp_alert.
 func (r *remarks) alert(s *statement) {
 	if isTrue(s) {
-		r.todo(s, noMails)
+		r.todo(s, noEmail)
 		return
 	}
 	r.idle(s, "no mail is sent")
@@ -86,7 +86,7 @@ func (r *remarks) alert(s *statement) {
 // withoutMails rewrites the email remarks for a configuration that never sent email.
 func (r remarks) withoutMails() {
 	for i := range r {
-		if r[i].Detail == noMails {
+		if r[i].Detail == noEmail {
 			r[i].Detail, r[i].Look, r[i].idle = "keepalived has no mail recipient", false, true
 		}
 	}

@@ -41,7 +41,7 @@ func trackedFileWord(all *index) keyword[*director] {
 
 // fileTrack translates the weight of a tracked file. keepalived multiplies it by the file's number, and an agent's script
 // fails if the number is not 0.
-func fileTrack(to noted, s *statement, t spec.Track) spec.Track {
+func fileTrack(to remarkTarget, s *statement, t spec.Track) spec.Track {
 	if t.Weight == 0 {
 		return t
 	}

@@ -29,7 +29,7 @@ type tracker struct {
 const maxTrackWeight = 253
 
 // readTracked reads lines such as "chk_haproxy weight -20 reverse".
-func readTracked(to noted, s *statement) []tracked {
+func readTracked(to remarkTarget, s *statement) []tracked {
 	var list []tracked
 	for _, one := range s.body {
 		t := tracked{name: one.words[0], at: one}

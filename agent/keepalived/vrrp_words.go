@@ -198,7 +198,7 @@ func readSource(v *instance, s *statement, value string) {
 }
 
 // hostOf parses a host address. keepalived ignores a trailing prefix length.
-func hostOf(to noted, s *statement, text string) (netip.Addr, bool) {
+func hostOf(to remarkTarget, s *statement, text string) (netip.Addr, bool) {
 	text, _, more := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(text)
 	switch {
@@ -398,7 +398,7 @@ func (a *address) takesBroadcast(text string) bool {
 }
 
 // parsePrefix parses an address with an optional prefix length, which defaults to a single host.
-func parsePrefix(to noted, s *statement, text string) (netip.Prefix, error) {
+func parsePrefix(to remarkTarget, s *statement, text string) (netip.Prefix, error) {
 	host, bits, found := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(host)
 	if err != nil {
@@ -438,7 +438,7 @@ func hookWord(name string, style spec.HookStyle, states ...spec.InstanceState) f
 const longestHook = spec.Duration(5 * time.Minute)
 
 // readHook reads the program of a notify script, or returns nil.
-func readHook(to noted, s *statement, style spec.HookStyle) (spec.Hook, *use) {
+func readHook(to remarkTarget, s *statement, style spec.HookStyle) (spec.Hook, *use) {
 	hook := spec.DefaultHook()
 	hook.Style, hook.Timeout = style, longestHook
 	words := s.arguments()

@@ -12,7 +12,7 @@ import (
 )
 
 // inParallel splits the services, of which there may be thousands, among all CPUs, and waits for the work to finish.
-func inParallel(all []*balanced, work func(part int, some []*balanced)) {
+func inParallel(all []*mergedService, work func(part int, some []*mergedService)) {
 	var working sync.WaitGroup
 	size := len(all)/runtime.GOMAXPROCS(0) + 1
 	for i, some := range slices.Collect(slices.Chunk(all, size)) {
@@ -24,7 +24,7 @@ func inParallel(all []*balanced, work func(part int, some []*balanced)) {
 // services writes the virtual servers with their real servers.
 func (w *writer) services() {
 	parts := make([]writer, runtime.GOMAXPROCS(0))
-	inParallel(w.c.services, func(i int, some []*balanced) {
+	inParallel(w.c.services, func(i int, some []*mergedService) {
 		part := &parts[i]
 		*part = writer{defaults: w.defaults, c: w.c, dir: w.dir}
 		part.text.Grow(600 * len(some))
@@ -38,7 +38,7 @@ func (w *writer) services() {
 	}
 }
 
-func (w *writer) service(b *balanced) {
+func (w *writer) service(b *mergedService) {
 	follows := w.c.followed(b)
 	if follows != nil {
 		b.note(b.at, "only the active director has it: keepalived also has it on the backup, which sends some connections back")
@@ -68,7 +68,7 @@ func (w *writer) service(b *balanced) {
 }
 
 // serviceFields returns the fields of a virtual server. Most differ from the previous one only in name and address.
-func (w *writer) serviceFields(b *balanced) object {
+func (w *writer) serviceFields(b *mergedService) object {
 	v := b.VirtualServer
 	fields := object{{"name", b.name}}
 	if v.Address.IsValid() {
@@ -97,7 +97,7 @@ func (w *writer) referToScript(fields object) {
 }
 
 // servers writes the real servers of a service as one resource. Common fields are written once.
-func (w *writer) servers(b *balanced) object {
+func (w *writer) servers(b *mergedService) object {
 	usual := w.defaults["lvs_real_server"]
 	rows := make([]object, len(b.servers))
 	var names []string
