@@ -81,15 +81,15 @@ func (a admission) admitGranted(path string, as *account) (string, error) {
 	step, links := "/", 0
 	info, err := os.Lstat(step)
 	for rest := names(path); err == nil && len(rest) > 0; {
-		above, folder := step, info
+		above, parentInfo := step, info
 		step, rest = filepath.Join(above, rest[0]), rest[1:]
 		if info, err = os.Lstat(step); err != nil {
 			break
 		}
 		if info.IsDir() {
-			err = a.checkContents(above, folder)
+			err = a.checkContents(above, parentInfo)
 		} else {
-			err = a.checkWritable(above, folder)
+			err = a.checkWritable(above, parentInfo)
 		}
 		if err != nil {
 			return "", err
@@ -108,7 +108,7 @@ func (a admission) admitGranted(path string, as *account) (string, error) {
 			return "", fmt.Errorf("%s: its symbolic links form a loop", path)
 		}
 		rest = append(names(target), rest...)
-		if step, info = above, folder; filepath.IsAbs(target) {
+		if step, info = above, parentInfo; filepath.IsAbs(target) {
 			step = "/"
 			info, err = os.Lstat(step)
 		}

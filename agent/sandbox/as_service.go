@@ -49,8 +49,8 @@ func hideHomes() {
 	if unix.Unshare(unix.CLONE_NEWNS) != nil || unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, "") != nil {
 		return
 	}
-	for _, folder := range []string{"/home", "/root", "/run/user"} {
-		_ = unix.Mount("tmpfs", folder, "tmpfs", unix.MS_RDONLY, "mode=000") // a directory may be missing
+	for _, dir := range []string{"/home", "/root", "/run/user"} {
+		_ = unix.Mount("tmpfs", dir, "tmpfs", unix.MS_RDONLY, "mode=000") // a directory may be missing
 	}
 }
 
