@@ -49,7 +49,7 @@ type update struct {
 // The state that decide sees may itself be waiting for the disk. Update returns when both are stored. If the earlier
 // state cannot be stored, the update fails, too.
 func (s *Store) Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
-	return s.UpdateAs(agentItself, decide)
+	return s.UpdateAs(agentAuthor, decide)
 }
 
 // UpdateAs is Update with the author that the history records, in the same transaction.
@@ -168,7 +168,7 @@ func (s *Store) change(f func(*writer) error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		err = &DiskFullError{Path: s.db.Path(), Err: err}
 	}
-	s.space.wrote(s.db.Path(), err)
+	s.space.recordWrite(s.db.Path(), err)
 	if errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
 		return ErrSuspended
 	}

@@ -25,8 +25,8 @@ type diskSpace struct {
 	looked time.Time
 }
 
-// wrote records the result of a write to the file at path.
-func (d *diskSpace) wrote(path string, err error) {
+// recordWrite records the result of a write to the file at path.
+func (d *diskSpace) recordWrite(path string, err error) {
 	if _, system := errors.AsType[syscall.Errno](err); !system {
 		return
 	}

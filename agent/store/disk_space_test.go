@@ -67,11 +67,11 @@ func TestUnwritable_ReportsAFullDiskUntilSpaceIsFreed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := InMemory()
 		dir := filepath.Join(t.TempDir(), "full") // nothing can be written there: it does not exist
-		s.space.wrote(filepath.Join(dir, "state.db"), errors.New("no service of that name"))
+		s.space.recordWrite(filepath.Join(dir, "state.db"), errors.New("no service of that name"))
 		if err := s.Unwritable(); err != nil {
 			t.Errorf("after an error that is not the system's: %v", err)
 		}
-		s.space.wrote(filepath.Join(dir, "state.db"), &DiskFullError{Err: fmt.Errorf("write: %w", syscall.ENOSPC)})
+		s.space.recordWrite(filepath.Join(dir, "state.db"), &DiskFullError{Err: fmt.Errorf("write: %w", syscall.ENOSPC)})
 		time.Sleep(time.Hour)
 		if err := s.Unwritable(); !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("error is %v, want %v", err, syscall.ENOSPC)

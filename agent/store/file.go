@@ -31,7 +31,7 @@ func openFile(path string) (*bbolt.DB, error) {
 			return nil, err
 		}
 	case err != nil:
-		return nil, explained(path, err)
+		return nil, explainOpenError(path, err)
 	case info.Size() == 0: // bbolt would write a new file into it
 		return nil, &DamagedError{Path: path, Reason: "it is empty"}
 	}
@@ -42,7 +42,7 @@ func openFile(path string) (*bbolt.DB, error) {
 func create(path string) (err error) {
 	temporary := path + ".new"
 	if err := os.Remove(temporary); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return explained(path, err)
+		return explainOpenError(path, err)
 	}
 	defer func() {
 		if err != nil {
@@ -55,10 +55,10 @@ func create(path string) (err error) {
 	}
 	err = initialize(db)
 	if err = errors.Join(err, db.Close()); err != nil {
-		return explained(path, err)
+		return explainOpenError(path, err)
 	}
 	if err := os.Rename(temporary, path); err != nil {
-		return explained(path, err)
+		return explainOpenError(path, err)
 	}
 	return newfile.SyncFolder(filepath.Dir(path))
 }
@@ -69,14 +69,14 @@ func openBolt(path string) (*bbolt.DB, error) {
 		db, err = bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType})
 		return err
 	})
-	return db, explained(path, err)
+	return db, explainOpenError(path, err)
 }
 
 // makePrivate restricts the file to its owner, because it contains secrets.
 func (s *Store) makePrivate(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
-		return explained(path, err)
+		return explainOpenError(path, err)
 	}
 	mode := info.Mode().Perm()
 	if mode&0o077 == 0 {
@@ -89,9 +89,9 @@ func (s *Store) makePrivate(path string) error {
 	return nil
 }
 
-// explained returns an error that explains why a file cannot be used, and what to do. An error that does not come from the
+// explainOpenError returns an error that explains why a file cannot be used, and what to do. An error that does not come from the
 // system means that the file is damaged.
-func explained(path string, err error) error {
+func explainOpenError(path string, err error) error {
 	dir := filepath.Dir(path)
 	_, system := errors.AsType[syscall.Errno](err)
 	switch {

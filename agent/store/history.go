@@ -23,8 +23,8 @@ const (
 	maxHistoryInMemory = 1000
 )
 
-// agentItself is the author of changes that no request makes.
-var agentItself = spec.Author{Caller: "lvs-agent"}
+// agentAuthor is the author of changes that no request makes.
+var agentAuthor = spec.Author{Caller: "lvs-agent"}
 
 // History returns the newest entries that match, oldest first.
 func (s *Store) History(f spec.HistoryFilter) (h spec.History, err error) {
@@ -109,6 +109,6 @@ func (w *writer) recordRestore(replaced map[string][]byte) error {
 	if err != nil {
 		return err
 	}
-	return w.record(spec.HistoryEntry{Time: time.Now(), Revision: revision, Author: agentItself,
+	return w.record(spec.HistoryEntry{Time: time.Now(), Revision: revision, Author: agentAuthor,
 		Objects: []spec.ObjectEdit{{Subject: spec.Subject{Name: "the whole state"}, Action: "restored"}}})
 }

@@ -51,7 +51,7 @@ func layoutOfCopy(path string) (layout uint64, err error) {
 			return err
 		}), db.Close())
 	})
-	return layout, explained(path, err)
+	return layout, explainOpenError(path, err)
 }
 
 // memoryFile returns an anonymous in-memory file.

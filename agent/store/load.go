@@ -30,12 +30,12 @@ func (s *Store) load(path string) error {
 func (s *Store) verify(path string) error {
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return explained(path, err)
+		return explainOpenError(path, err)
 	}
 	tree := &pages{data: data, size: s.db.Info().PageSize, seen: map[uint64]bool{}}
 	verifyTree := func(tx *bbolt.Tx) error { return verify(tx, tree) }
 	if err := recoverFaults(func() error { return s.db.View(verifyTree) }); err != nil {
-		return explained(path, err)
+		return explainOpenError(path, err)
 	}
 	if len(tree.metaPages()) < 2 {
 		s.warnings = append(s.warnings, fmt.Sprintf("one of the two meta pages of %s is damaged, so the other one is used: the latest change may be missing: check terraform plan", path))
