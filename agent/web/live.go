@@ -48,12 +48,12 @@ type Live struct {
 	// drawn caches the page state for the status whose change channel is of. All open pages share it.
 	drawn *pageState
 	of    <-chan struct{}
-	memo  *memory
+	memo  *history
 }
 
 // NewLive returns a Live that streams from source.
 func NewLive(source Source, untilShutdown func(context.Context) (context.Context, context.CancelFunc)) *Live {
-	return &Live{source: source, untilShutdown: untilShutdown, viewers: make(chan struct{}, maxViewers), memo: newMemory()}
+	return &Live{source: source, untilShutdown: untilShutdown, viewers: make(chan struct{}, maxViewers), memo: newHistory()}
 }
 
 // Handler serves the stream to authenticated clients. All other requests go to next.
@@ -79,7 +79,7 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	ctx, done := l.untilShutdown(r.Context())
 	defer done()
 	defer l.source.Follow()()
-	secure(w.Header())
+	setSecurityHeaders(w.Header())
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream

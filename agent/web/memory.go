@@ -12,19 +12,19 @@ const (
 	maxSamples     = 90
 )
 
-// memory holds the history that a single status does not provide.
-type memory struct {
+// history holds the history that a single status does not provide.
+type history struct {
 	// numbers are by name of a service, or service/server. A number is never used again.
-	numbers map[string]*remembered
+	numbers map[string]*rowHistory
 	last    int
 	round   int
-	// sampled is when the last points were added to lines, and sampling says whether this round adds some.
+	// sampled is when the last points were added to lines, and sampling is whether this round adds some.
 	sampled  time.Time
 	sampling bool
 }
 
-// remembered is what is kept of a service or a real server.
-type remembered struct {
+// rowHistory is what is kept of a service or a real server.
+type rowHistory struct {
 	number, round int
 	line          []uint64
 	// draining is when its drain began, and first how many connections it had left at most since.
@@ -34,41 +34,41 @@ type remembered struct {
 	latency time.Duration
 }
 
-func newMemory() *memory { return &memory{numbers: map[string]*remembered{}} }
+func newHistory() *history { return &history{numbers: map[string]*rowHistory{}} }
 
-func (m *memory) begin(now time.Time) {
-	m.round++
-	if m.sampling = now.Sub(m.sampled) >= sampleInterval; m.sampling {
-		m.sampled = now
+func (h *history) begin(now time.Time) {
+	h.round++
+	if h.sampling = now.Sub(h.sampled) >= sampleInterval; h.sampling {
+		h.sampled = now
 	}
 }
 
 // end removes the entries that were not seen since begin.
-func (m *memory) end() {
-	for name, r := range m.numbers {
-		if r.round != m.round {
-			delete(m.numbers, name)
+func (h *history) end() {
+	for name, r := range h.numbers {
+		if r.round != h.round {
+			delete(h.numbers, name)
 		}
 	}
 }
 
-func (m *memory) get(name string) *remembered {
-	r, known := m.numbers[name]
+func (h *history) get(name string) *rowHistory {
+	r, known := h.numbers[name]
 	if !known {
-		m.last++
-		r = &remembered{number: m.last}
-		m.numbers[name] = r
+		h.last++
+		r = &rowHistory{number: h.last}
+		h.numbers[name] = r
 	}
-	r.round = m.round
+	r.round = h.round
 	return r
 }
 
-func (m *memory) number(name string) int { return m.get(name).number }
+func (h *history) number(name string) int { return h.get(name).number }
 
 // line returns the rates of the last minutes, including the current one.
-func (m *memory) line(name string, rate uint64) []uint64 {
-	r := m.get(name)
-	if m.sampling {
+func (h *history) line(name string, rate uint64) []uint64 {
+	r := h.get(name)
+	if h.sampling {
 		line := append(r.line[max(0, len(r.line)+1-maxSamples):len(r.line):len(r.line)], rate)
 		r.line = line
 	}
@@ -76,8 +76,8 @@ func (m *memory) line(name string, rate uint64) []uint64 {
 }
 
 // drain returns the progress of a drain.
-func (m *memory) drain(name string, since time.Time, left uint64, until time.Time) *progress {
-	r := m.get(name)
+func (h *history) drain(name string, since time.Time, left uint64, until time.Time) *progress {
+	r := h.get(name)
 	if !r.draining.Equal(since) {
 		r.draining, r.first = since, left
 	}
@@ -86,8 +86,8 @@ func (m *memory) drain(name string, since time.Time, left uint64, until time.Tim
 }
 
 // check describes the last health check. The duration follows only clear changes, so that jitter does not resend every row.
-func (m *memory) check(name string, facts *spec.CheckFacts) string {
-	r, took := m.get(name), facts.Latency.Std()
+func (h *history) check(name string, facts *spec.CheckFacts) string {
+	r, took := h.get(name), facts.Latency.Std()
 	if r.latency == 0 || (took-r.latency).Abs() > max(r.latency/2, 2*time.Millisecond) {
 		r.latency = max(took.Round(time.Millisecond), time.Millisecond)
 	}

@@ -62,7 +62,7 @@ type progress struct {
 }
 
 // draw builds the page state from the cluster's status.
-func draw(c spec.Cluster, memo *memory, now time.Time) *pageState {
+func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
 	p := &pageState{parts: map[string]string{}, rows: map[int]string{}, counts: map[int]counts{}, lines: map[int][]uint64{}}
 	headline := struct {
 		Text  string   `json:"text"`

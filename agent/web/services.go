@@ -15,7 +15,7 @@ import (
 )
 
 // addService adds a service and its real servers.
-func (p *pageState) addService(c spec.Cluster, name string, memo *memory) {
+func (p *pageState) addService(c spec.Cluster, name string, memo *history) {
 	of := map[string]spec.VirtualServerStatus{}
 	for _, d := range c.Directors {
 		if d.Status != nil {
@@ -107,7 +107,7 @@ func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row
 		v := of[director]
 		states[v.State] = append(states[v.State], director)
 		if r.At == "" {
-			r.At = strings.TrimSuffix(listens(v.Identity)+"; "+v.Extras(), "; ")
+			r.At = strings.TrimSuffix(formatEndpoint(v.Identity)+"; "+v.Extras(), "; ")
 		}
 		r.Note = cmp.Or(r.Note, v.Reason, v.NotForwarded, v.Fallback())
 		if slices.Contains(holders, director) || r.Weight == 0 {
@@ -126,8 +126,8 @@ func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row
 	return r
 }
 
-// listens formats a service's endpoint for display.
-func listens(i spec.Identity) string {
+// formatEndpoint formats a service's endpoint for display.
+func formatEndpoint(i spec.Identity) string {
 	if !i.Address.IsValid() {
 		return "mark " + strconv.FormatInt(i.FirewallMark, 10)
 	}
@@ -135,7 +135,7 @@ func listens(i spec.Identity) string {
 }
 
 // realServer summarizes a real server's status. directors is the number of directors that have its service.
-func realServer(seen map[string]spec.RealServerStatus, directors int, holders []string, memo *memory, key string) (row, counts) {
+func realServer(seen map[string]spec.RealServerStatus, directors int, holders []string, memo *history, key string) (row, counts) {
 	r, count := row{Sign: signOK, State: spec.ServerHealthy}, counts{}
 	var unhealthy, unchecked, drained, standby []string
 	var check *spec.CheckFacts

@@ -40,7 +40,7 @@ func Files(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		secure(w.Header())
+		setSecurityHeaders(w.Header())
 		sum := sha256.Sum256(data)
 		w.Header().Set("ETag", `"`+hex.EncodeToString(sum[:8])+`"`)
 		w.Header().Set("Cache-Control", "no-cache") // an upgrade may have changed it
@@ -60,8 +60,8 @@ func fileOf(r *http.Request) (name string, ok bool) {
 	return strings.CutPrefix(r.URL.Path, assetPrefix)
 }
 
-// secure sets the browser security headers of a response.
-func secure(h http.Header) {
+// setSecurityHeaders sets the browser security headers of a response.
+func setSecurityHeaders(h http.Header) {
 	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")

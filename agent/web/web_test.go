@@ -80,7 +80,7 @@ func two(active string, change func(map[string]spec.RealServerStatus)) spec.Clus
 
 func TestPageReceivesOnlyChanges(t *testing.T) {
 	t.Parallel()
-	memo, now := newMemory(), time.Now()
+	memo, now := newHistory(), time.Now()
 	first := draw(two("d1", nil), memo, now)
 	if text := first.since(nil); !strings.Contains(text, `"text":"all is well"`) || strings.Count(text, `"state":"healthy"`) != 2 {
 		t.Errorf("at first it is sent %s", text)
@@ -117,7 +117,7 @@ func TestRealServersAreAsAllDirectorsSeeThem(t *testing.T) {
 		"leave leaving, 3 left": {"d1": leaving, "d2": is(true, "")},
 		"warn only on d1":       {"d1": is(true, "")},
 	} {
-		if r, _ := realServer(seen, 2, nil, newMemory(), "web/192.0.2.21:80"); r.Sign+" "+r.State != want {
+		if r, _ := realServer(seen, 2, nil, newHistory(), "web/192.0.2.21:80"); r.Sign+" "+r.State != want {
 			t.Errorf("%s %s, want %s", r.Sign, r.State, want)
 		}
 	}
