@@ -119,9 +119,9 @@ func (c api) putService(ctx context.Context, port int, body string) error {
 	if err != nil {
 		return err
 	}
-	answer, err := io.ReadAll(response.Body)
+	reply, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode >= http.StatusMultipleChoices {
-		err = fmt.Errorf("%s: %s", response.Status, answer)
+		err = fmt.Errorf("%s: %s", response.Status, reply)
 	}
 	return errors.Join(err, response.Body.Close())
 }
