@@ -35,8 +35,8 @@ func TestGettingStartedTakesEightCommands(t *testing.T) {
 	}
 }
 
-// The test runs the commands of the guide, line by line, on two machines that have nothing but the package. The guide ends
-// with the loss of the active one.
+// The test runs the commands of the guide, line by line, on two VMs that have nothing but the package. The last step cuts
+// the active director's power.
 func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
@@ -165,7 +165,7 @@ func (p *pair) pullThePlug(t *testing.T) {
 	p.waitForBothServers(t)
 }
 
-// wantValidateAsTheService checks that root is told what the service's user cannot do.
+// wantValidateAsTheService checks that validate, run as root, reports what the service's user cannot do.
 func wantValidateAsTheService(t *testing.T, m *machine.Machine) {
 	t.Helper()
 	output := shell(t, m, `
@@ -191,7 +191,7 @@ func wantValidateAsTheService(t *testing.T, m *machine.Machine) {
 	}
 }
 
-// waitForBothServers waits until each real server has answered the client.
+// waitForBothServers waits until each real server has responded to the client.
 func (p *pair) waitForBothServers(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)

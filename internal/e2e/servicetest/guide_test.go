@@ -16,8 +16,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 )
 
-// guide runs the commands of a page of the documentation, each on the machine that its prompt names: d1#, d2#, or $ for the
-// one with Terraform.
+// guide runs the commands of a page of the documentation, each on the host that its prompt names: d1#, d2#, or $ for the one
+// with Terraform.
 type guide struct {
 	machines map[string]*machine.Machine
 	shell    *director.Terraform
@@ -25,7 +25,7 @@ type guide struct {
 	set []string
 }
 
-// newGuide returns a guide for these directors. The machine with Terraform has a copy of the directory, and works in it.
+// newGuide returns a guide for these directors. The Terraform host has a copy of the directory, and works in it.
 func newGuide(t *testing.T, admin *lab.Host, dir string, directors ...*machine.Machine) guide {
 	t.Helper()
 	programs := t.TempDir()
@@ -63,7 +63,7 @@ type guideStep struct {
 	commands []guideCommand
 }
 
-// guideCommand is a line of the page: on which machine, what, and what it prints.
+// guideCommand is a command in the page, with its prompt and expected output.
 type guideCommand struct {
 	prompt, line, prints string
 	// transcript has the lines below the command in its code block.
@@ -135,10 +135,10 @@ func (g *guide) run(t *testing.T, c guideCommand) (output string) {
 	return output
 }
 
-// remoteFile is a file or a directory of a director, as scp wants it.
+// remoteFile matches a remote path in scp syntax.
 var remoteFile = regexp.MustCompile(`root@(\S+):(\S+)`)
 
-// copied returns what does the same as scp from directors: the machines of the lab have no SSH.
+// copied rewrites an scp from a director as an equivalent command, because lab VMs have no SSH.
 func (g *guide) copied(t *testing.T, line string) string {
 	t.Helper()
 	words := strings.Fields(line)

@@ -80,8 +80,8 @@ func (p *pair) install(t *testing.T, releasedProgram, releasedTree string) {
 		systemd-sysusers
 		chown -R lvs-agent: /etc/lvs-agent
 		systemctl enable --now lvs-agent`)
-	folder := shell(t, p.d1, "tar -C /etc/lvs-agent -c .")
-	if err := p.d2.WriteFile(t.Context(), "/root/d1.tar", strings.NewReader(folder), 0o600); err != nil {
+	archive := shell(t, p.d1, "tar -C /etc/lvs-agent -c .")
+	if err := p.d2.WriteFile(t.Context(), "/root/d1.tar", strings.NewReader(archive), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	installFile(t, p.d2, packageWith(t, "1.0.0", "", ""), "/root/lvs-agent.deb", 0o644)

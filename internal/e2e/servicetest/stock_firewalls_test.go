@@ -32,7 +32,7 @@ func (s *stockSite) managedFirewalls(t *testing.T) {
 		[]string{"connection_sync", "BGP peer router", "virtual server nat", "virtual server web6", "VRRP instance web6"})
 	s.runPrinted(t, printed)
 
-	// What is left has no command, or waits for a reboot. These are no false alarms.
+	// The remaining findings have no command or need a reboot. They are not false alarms.
 	printed = s.wantFindings(t, []string{"virtual server nat", "IPv6_rpfilter"}, []string{"virtual server nat"})
 	s.wantDropped(t, []string{"nat", "web6"}, []string{"nat"})
 	s.alone(t, s.d1, func() {
