@@ -319,8 +319,8 @@ func (m *Machine) ReadFile(ctx context.Context, path string) ([]byte, error) {
 }
 
 // Mount mounts a host directory read-write in the VM until the next boot. It requires user-mode Linux.
-func (m *Machine) Mount(ctx context.Context, folder, at string) error {
-	_, err := m.Output(ctx, "mount", "--mkdir", "-t", "hostfs", "-o", folder, "lab", at)
+func (m *Machine) Mount(ctx context.Context, dir, at string) error {
+	_, err := m.Output(ctx, "mount", "--mkdir", "-t", "hostfs", "-o", dir, "lab", at)
 	return err
 }
 
