@@ -11,7 +11,7 @@ import (
 
 // difference returns how a service on another director differs from that on the reference, unless that is intended.
 func (c Cluster) difference(name, reference, other string) string {
-	if c[other] == nil || !c.isMeantFor(name, reference, other) {
+	if c[other] == nil || !c.isIntendedFor(name, reference, other) {
 		return ""
 	}
 	want := c[reference].VirtualServers[name]
@@ -32,7 +32,7 @@ func (c Cluster) difference(name, reference, other string) string {
 	return strings.Join(parts, "; ")
 }
 
-// serversLacking returns the real servers of one director that belong on another one too, and are not there.
+// serversLacking returns the real servers of one director that belong on another one too, and are missing from it.
 func serversLacking(name string, from, on *spec.Snapshot) (lacking []string) {
 	for _, address := range onlyIn(from.VirtualServers[name], on.VirtualServers[name]) {
 		if from.OwnershipOf(spec.KindRealServer, name+"/"+address).BelongsOn(on) {
@@ -65,8 +65,8 @@ func (c Cluster) differenceReason(name, reference, other string) Reason {
 	return Differs
 }
 
-// isMeantFor reports whether the configuration puts a service of the reference, and its VIP, on another director too.
-func (c Cluster) isMeantFor(name, reference, other string) bool {
+// isIntendedFor reports whether the configuration puts a service of the reference, and its VIP, on another director too.
+func (c Cluster) isIntendedFor(name, reference, other string) bool {
 	s, address := c[reference], c[reference].VirtualServers[name].Spec.Address
 	belongs := func(kind spec.Kind, key string) bool {
 		is := s.OwnershipOf(kind, key)

@@ -40,7 +40,8 @@ func (c Cluster) judge(canServe func(*spec.Snapshot, string) Answer) *judge {
 	return j
 }
 
-// standbyJudge is the judge for redundancy, where an intended difference is no fault. A takeover must not lose even those services.
+// standbyJudge is the judge for redundancy, where an intended difference is not a fault. A takeover must not lose even those
+// services.
 func (c Cluster) standbyJudge(canServe func(*spec.Snapshot, string) Answer) *judge {
 	j := c.judge(canServe)
 	j.excuses = true
@@ -78,7 +79,7 @@ func (j *judge) served(name string) Answer {
 		return j.servedUnmanaged(v, name, having)
 	}
 	switch answer := j.unanimous(having, name); {
-	case best.role == backup && c.hearsOutsider(v):
+	case best.role == backup && c.followsForeignRouter(v):
 		return unknown(HeldElsewhere, best.detail+", and the active router is not a known director").on(strongest[0])
 	case best.role != ineligible: // an election is under way
 		return unknown(HolderUnknown, best.detail).on(strongest[0])
@@ -125,8 +126,8 @@ func (c Cluster) withAddress(directors []string, name string) []string {
 	return slices.DeleteFunc(slices.Clone(directors), func(d string) bool { return c[d].VirtualServers[name].Status.AddressMissing })
 }
 
-// hearsOutsider reports whether a backup for the service hears a router that is none of the directors.
-func (c Cluster) hearsOutsider(v spec.VirtualServer) bool {
+// followsForeignRouter reports whether a backup for the service receives adverts from a router that is not a director.
+func (c Cluster) followsForeignRouter(v spec.VirtualServer) bool {
 	for _, s := range c {
 		for name, instance := range s.VRRPInstances {
 			router, err := netip.ParseAddr(instance.Status.ActiveRouter)
@@ -187,7 +188,7 @@ func (j *judge) ready(director string, v spec.VirtualServer) Answer {
 	for _, name := range j.movingWith(v) {
 		needed := (best.carries() || best.role == unmanaged) &&
 			slices.ContainsFunc(holders, func(d string) bool {
-				return j.serves(d, name).Verdict == Yes && (!j.excuses || j.isMeantFor(name, d, director))
+				return j.serves(d, name).Verdict == Yes && (!j.excuses || j.isIntendedFor(name, d, director))
 			})
 		if can := j.canServe(s, name); needed && can.Verdict != Yes && can.Reason != ChecksPaused {
 			can.Detail = "virtual server " + name + ": " + can.Detail

@@ -139,7 +139,7 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	}
 
 	var redundant Answer
-	if slices.ContainsFunc(j.names(), func(d string) bool { return d != first && j.isMeantFor(name, first, d) }) {
+	if slices.ContainsFunc(j.names(), func(d string) bool { return d != first && j.isIntendedFor(name, first, d) }) {
 		redundant = j.redundant(name)
 		verdict.Redundant = new(redundant.forAPI())
 		if served.Verdict == Yes && redundant.Verdict != Yes && redundant.Reason != Unreachable {
