@@ -10,7 +10,7 @@ import (
 // sequenceLength bounds the work of shrinking a failure. A run of 500 steps still has every layout.
 const sequenceLength = 21
 
-// One step in so many has a second edit, an event, or a revert.
+// The inverse probabilities that a step has a second edit, an event, or a revert.
 const (
 	pairOdds   = 4
 	eventOdds  = 5
