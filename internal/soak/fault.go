@@ -51,8 +51,8 @@ const (
 	misleading
 )
 
-// nothingLeaves returns the log patterns of a fault that disables a host's interface, perhaps while it announces its addresses.
-func nothingLeaves() []string {
+// sendFailureLogs returns the log patterns of a fault that disables a host's interface, perhaps while it announces its addresses.
+func sendFailureLogs() []string {
 	return []string{"unable to send an advert", "unable to announce the virtual addresses"}
 }
 

@@ -8,7 +8,7 @@ import (
 func linkDown() fault {
 	return fault{
 		name: "link-down", description: "eth0 is taken down and up again", hosts: directors(), part: "cable",
-		least: 100 * time.Millisecond, most: 5 * time.Second, effect: absent, recovers: linkDetectionTime, logs: nothingLeaves(),
+		least: 100 * time.Millisecond, most: 5 * time.Second, effect: absent, recovers: linkDetectionTime, logs: sendFailureLogs(),
 		begin: func(ctx context.Context, s *site, host string) error {
 			return s.run(ctx, host, "ip link set eth0 down")
 		},

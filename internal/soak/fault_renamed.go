@@ -8,7 +8,7 @@ import (
 func renamed() fault {
 	return fault{
 		name: "renamed", description: "eth0 gets another name for a while", hosts: directors(), part: "cable",
-		least: 100 * time.Millisecond, most: 5 * time.Second, effect: absent, recovers: linkDetectionTime, logs: nothingLeaves(),
+		least: 100 * time.Millisecond, most: 5 * time.Second, effect: absent, recovers: linkDetectionTime, logs: sendFailureLogs(),
 		begin: func(ctx context.Context, s *site, host string) error {
 			return s.run(ctx, host, "ip link set eth0 down", "ip link set eth0 name other", "ip link set other up")
 		},
