@@ -195,7 +195,7 @@ func (v *CheckScript) Validate() FieldErrors {
 	case v.Timeout > v.Interval:
 		errs.add("/timeout", "%s is longer than the interval of %s: use at most the interval", v.Timeout, v.Interval)
 	}
-	errs.inARow(v.Rise, v.Fall)
+	errs.consecutiveCount(v.Rise, v.Fall)
 	return errs
 }
 
@@ -211,8 +211,8 @@ func (e *FieldErrors) interval(at string, d Duration) {
 	}
 }
 
-// inARow reports a rise or fall that is out of range.
-func (e *FieldErrors) inARow(rise, fall int) {
+// consecutiveCount reports a rise or fall that is out of range.
+func (e *FieldErrors) consecutiveCount(rise, fall int) {
 	e.within("/rise", rise, 1, 255)
 	e.within("/fall", fall, 1, 255)
 }

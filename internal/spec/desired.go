@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// Desired is everything a director was asked for. It is shared between goroutines: never write to its maps, but to
-// those of a Clone.
+// Desired is the desired state of a director. It is shared between goroutines: Clone it before writing to its maps.
 type Desired struct {
 	// Revision counts the changes since the state was first stored, from 0.
 	Revision       uint64
@@ -23,7 +22,7 @@ type Desired struct {
 	CheckScripts map[string]CheckScript
 	// Creations record which requests created objects, by CreationKey.
 	Creations map[string]Creation
-	// Ownerships say which Terraform resources own the objects.
+	// Ownerships record which Terraform resources own the objects.
 	Ownerships Ownerships
 	// PlanNotes record what Terraform plans intend for the objects.
 	PlanNotes PlanNotes
@@ -31,7 +30,7 @@ type Desired struct {
 	Stages map[string]Stage
 	// Missed has the changes that other directors have missed, by ID.
 	Missed map[string]MissedChange
-	// IPVSSettings is nil when nothing is asked of them.
+	// IPVSSettings is nil if the settings are not managed.
 	IPVSSettings *IPVSSettings
 	// AnycastAddresses are announced to BGPPeers.
 	BGPPeers         map[string]BGPPeer
@@ -111,9 +110,9 @@ func (d Desired) ServersOf(service string) []ServerKey {
 	return partOf(d.RealServers, []string{service}).keys()
 }
 
-// Fit says how a request fits the objects that are there. Conflicts are wrong whatever comes later. Unresolved
-// references become right once the missing object is there: a dry run lists them apart, because the same apply may
-// create it.
+// Fit is the result of checking a request against the existing objects. Conflicts are errors regardless of later writes.
+// Unresolved references become valid once the missing object exists. A dry run lists them separately, because the same apply
+// may create that object.
 type Fit struct {
 	Conflicts  FieldErrors
 	Unresolved FieldErrors

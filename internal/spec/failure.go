@@ -28,9 +28,9 @@ const (
 // InitialStates lists every InitialState.
 func InitialStates() []string { return []string{string(InitialDown), string(InitialUp)} }
 
-// drawsAtWeight0 explains why the scheduler would keep sending new connections to a server of weight 0, where they are
+// schedulesAtWeight0 explains why the scheduler would keep sending new connections to a server of weight 0, where they are
 // dropped. It returns "" if the scheduler does not.
-func (v *VirtualServer) drawsAtWeight0() string {
+func (v *VirtualServer) schedulesAtWeight0() string {
 	switch {
 	case v.Fallback():
 	case v.Scheduler == "dh", v.Scheduler == "sh", v.Scheduler == "mh":
@@ -51,7 +51,7 @@ func (v *VirtualServer) CanDrain() bool { return v.Scheduler != "dh" }
 
 // cannotQuiesce explains why weight 0 does not keep clients away from a server that fails, or "" when it does.
 func (v *VirtualServer) cannotQuiesce() string {
-	if why := v.drawsAtWeight0(); why != "" {
+	if why := v.schedulesAtWeight0(); why != "" {
 		return why
 	}
 	if v.Protocol == UDP {

@@ -94,7 +94,7 @@ func (v *HealthCheck) Validate() FieldErrors {
 	case v.Timeout >= v.Interval:
 		errs.add("/timeout", "%s is not shorter than the interval of %s: use less, or set retry_interval", v.Timeout, v.Interval)
 	}
-	errs.inARow(v.Rise, v.Fall)
+	errs.consecutiveCount(v.Rise, v.Fall)
 	if v.kinds() == nil {
 		errs.add("", "a health check requires at least one of %s", v.checkKinds().names())
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// MaxWeight is the greatest weight that every tool around IPVS understands.
+// MaxWeight is the maximum weight that all IPVS tools support.
 const MaxWeight = 65535
 
 // MaxDescription is the length of a description in characters.
@@ -26,7 +26,7 @@ type RealServer struct {
 	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"how packets to this server are encapsulated; defaults to the service's tunnel"`
 	UpperThreshold   int              `json:"upper_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections at which the server stops getting new ones; 0 for no limit"`
 	LowerThreshold   int              `json:"lower_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections below which a server that reached the upper threshold gets new ones again; 0 for the kernel's default, three quarters of the upper threshold"`
-	// Fields that are left out are inherited from the service.
+	// Omitted fields are inherited from the service.
 	HealthCheck  *HealthCheck  `json:"health_check,omitzero" required:"false" doc:"how this server is checked; default: the service's setting"`
 	InitialState InitialState  `json:"initial_state,omitzero" enum:"down,up" required:"false" doc:"its state until the first check; default: the service's setting"`
 	OnFailure    FailureAction `json:"on_failure,omitzero" enum:"remove,quiesce" required:"false" doc:"what happens to it when it fails; default: the service's setting"`
@@ -34,7 +34,7 @@ type RealServer struct {
 	SlowStart    *Duration     `json:"slow_start,omitzero" required:"false" doc:"how long its weight takes to ramp up when it comes up; default: the service's setting"`
 }
 
-// DefaultRealServer returns a real server in which everything that has a default has it.
+// DefaultRealServer returns a real server with all defaults applied.
 func DefaultRealServer() RealServer { return RealServer{Weight: 1} }
 
 // UnmarshalJSONFrom fills in the defaults.
@@ -44,7 +44,7 @@ func (v *RealServer) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return json.UnmarshalDecode(dec, (*plain)(v))
 }
 
-// Validate reports everything that is wrong with the server's key and values themselves.
+// Validate reports all errors in the server's key and fields.
 func (v *RealServer) Validate(address netip.AddrPort) FieldErrors {
 	var errs FieldErrors
 	if problem := unicast(address.Addr()); problem != "" {

@@ -20,7 +20,7 @@ type Owned struct {
 	Discovery *Discovery `json:"discovery,omitzero"`
 }
 
-// Validate reports everything that is wrong with the servers' keys and values themselves.
+// Validate reports all errors in the servers' keys and fields.
 func (v *RealServerGroup) Validate() FieldErrors {
 	var errs FieldErrors
 	if v.Discovery != nil {
@@ -121,7 +121,7 @@ func (d Desired) DissolveGroup(service string, inherit bool) (Desired, []Change)
 	}
 	after, err := d.With(changes...)
 	if err != nil {
-		return d, nil // the keys are those of what is there
+		return d, nil // the keys come from existing objects
 	}
 	return after, changes
 }
@@ -188,13 +188,12 @@ func (d Desired) leaveGroup(service, name string, server RealServer, timeout *Du
 	return d.RemoveServer(ServerKey{VirtualServer: service, Address: address}, *timeout, now)
 }
 
-// RealServerGroupStatus is the status of all real servers of a service, those included that are being removed.
+// RealServerGroupStatus is the status of all real servers of a service, including those that are being removed.
 type RealServerGroupStatus struct {
 	RealServers map[string]RealServerStatus `json:"real_servers"`
 }
 
-// Leaving says what the removal of the group waits for. It is "" if the group has no servers, or some that are not
-// removed.
+// Leaving describes what the removal of the group waits for. It is "" if the group has no servers, or some that are not removed.
 func (s RealServerGroupStatus) Leaving() string {
 	var left uint64
 	for _, server := range s.RealServers {

@@ -13,8 +13,8 @@ type UnmanagedObject struct {
 	ClaimedBy []string `json:"claimed_by,omitempty" doc:"credentials that have imported the object but cannot write it; only their own snapshots omit it"`
 }
 
-// importLasts is how long an import counts before a refresh confirms it. The plan with the import may have been discarded.
-const importLasts = time.Hour
+// importLifetime is how long an import counts before a refresh confirms it. The plan with the import may have been discarded.
+const importLifetime = time.Hour
 
 // MarkUnmanaged returns the change that records who created an object without Terraform. The first write of a resource clears it.
 func MarkUnmanaged(kind Kind, key, creator string) []Change {
@@ -33,7 +33,7 @@ func (d Desired) Unmanaged(now time.Time) (all []UnmanagedObject) {
 			}
 			kind, key := parseOwnershipKey(strings.TrimSuffix(scope+"/"+rest, "/"))
 			claims := d.PlanNotes.Of(kind, key, func(n PlanNote) bool {
-				return n.Manages == ManagedInState || n.Manages == ManagedByImport && now.Sub(n.At) < importLasts || n.Unbound && n.To != ""
+				return n.Manages == ManagedInState || n.Manages == ManagedByImport && now.Sub(n.At) < importLifetime || n.Unbound && n.To != ""
 			})
 			if !slices.ContainsFunc(claims, func(n PlanNote) bool { return !n.ReadOnly }) {
 				all = append(all, UnmanagedObject{kind.Named(key), is.Creator, callersOf(claims)})
