@@ -97,7 +97,7 @@ func keepsServers(was, is *spec.Discovery) bool {
 }
 
 // After returns a Recorder that first records the deletes that the director has missed. The apply makes them, although no
-// resource stands for them anymore.
+// resource represents them anymore.
 func (record Recorder[Spec]) After(deletes []spec.MissedChange) Recorder[Spec] {
 	return func(d *Director, c Change[Spec]) {
 		for _, m := range deletes {
