@@ -108,13 +108,13 @@ func encodeServers(group spec.RealServerGroup, prior types.Dynamic) types.Dynami
 	elements, changed := make(map[string]attr.Value, len(group.Servers)), len(written) != len(group.Servers)
 	weighted := haveWeights(group)
 	for address, server := range group.Servers {
-		was, there := known.Servers[address]
-		if there && spec.Equal(was, server) {
+		was, exists := known.Servers[address]
+		if exists && spec.Equal(was, server) {
 			elements[address] = written[address]
 			continue
 		}
 		tree := drift.JSONTree(server)
-		if object, ok := tree.(map[string]any); ok && !there && !weighted {
+		if object, ok := tree.(map[string]any); ok && !exists && !weighted {
 			delete(object, "weight")
 		}
 		elements[address], changed = dynamicValue(tree), true
