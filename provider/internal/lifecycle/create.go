@@ -48,7 +48,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 		return
 	}
 
-	// Ask all directors before any is written to.
+	// Check all directors before writing to any.
 	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
 	options := client.PutOptions{CreateOnly: !r.cluster.AdoptExisting, IdempotencyKey: rand.Text(),
 		Creates: ownership.FingerprintOf(ctx, req.Config)}
@@ -68,7 +68,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 		return
 	}
 
-	// Store what the directors have answered.
+	// Store the directors' responses.
 	r.addWarnings(&resp.Diagnostics, w, m, false)
 	r.deferRelease(w, m, o, written)
 	r.recordMissedWrite(ctx, m, m, o, skipped, nil)
@@ -92,9 +92,9 @@ func (r *clusterResource[Spec, State, M]) createOn(ctx context.Context, director
 	}).Written
 }
 
-// warnOfExisting warns of a planned create of an object that directors have already, unless the plan passes it on. It
-// is no error at plan: a resource that is planned later, another configuration and a lost state all look the same to
-// the provider. The apply refuses the create before it changes anything.
+// warnOfExisting warns of a planned create of an object that directors have already, unless the plan passes it on. It is not
+// an error at plan: a resource that is planned later, another configuration and a lost state all look the same to the
+// provider. The apply rejects the create before it changes anything.
 func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, resp *resource.ModifyPlanResponse, m M,
 	directors []*cluster.Director,
 ) {
@@ -158,7 +158,7 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 	diags.AddError(r.unableTo(verb), text.String())
 }
 
-// importBlock returns the text that tells how to import an object.
+// importBlock returns the instructions for importing an object.
 func (r *clusterResource[Spec, State, M]) importBlock(key string) string {
 	return fmt.Sprintf("If no other configuration manages it, import it: add this block, with the address of this "+
 		"resource, and apply again.\n\nimport {\n  to = %s.%s\n  id = %q\n}\n\n",
@@ -170,8 +170,8 @@ func resourceLabel(key string) string {
 	return strings.NewReplacer(".", "_", "/", "_", ":", "_", "[", "", "]", "").Replace(key)
 }
 
-// rollBack deletes what this create made, also after the user has interrupted it. An object that was there before, or
-// has changed since, has another ETag and stays.
+// rollBack deletes what this create made, even after the user has interrupted it. An object that existed before, or has
+// changed since, has another ETag and stays.
 func (r *clusterResource[Spec, State, M]) rollBack(ctx context.Context, diags *diag.Diagnostics, m M, o ownership.Owner,
 	tried []*cluster.Director, failed map[string]error,
 ) {

@@ -176,8 +176,8 @@ func (r *clusterResource[Spec, State, M]) destroy(ctx context.Context, d *cluste
 	return r.kind.delete(ctx, d, d.KeyOf(r.kind.id(key)), options)
 }
 
-// taintedOwner returns the owner to destroy a tainted resource with, since Terraform drops its private state.
-// recreated says that the replacement has the same key.
+// taintedOwner returns the owner to destroy a tainted resource with, since Terraform drops its private state. recreated
+// means that the replacement has the same key.
 func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *cluster.Director, key, plan string,
 	recreated bool,
 ) (ownership.Owner, error) {

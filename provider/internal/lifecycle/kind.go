@@ -29,8 +29,8 @@ type Kind[Spec, State any] struct {
 	Creation rollout.Strategy[Spec]
 	// Elsewhere returns the value of client.PutOptions.Elsewhere for an object. It may be nil.
 	Elsewhere func(ctx context.Context, c *cluster.Cluster, v Spec) []string
-	// Fit checks an object against the others of a director. It is nil where only the director can tell, because the
-	// check depends on its machine.
+	// Fit checks an object against the others of a director. It is nil if the check depends on the host, so that only the
+	// director can run it.
 	Fit func(s *spec.Snapshot, key string, v Spec, o client.PutOptions) spec.Fit
 	// Warnings returns what a user should know about an object on a director although no plan can repair it. It is nil
 	// for kinds without warnings.
@@ -49,8 +49,8 @@ type Kind[Spec, State any] struct {
 	Alternative string
 	// UpdateOptions are sent with every update, to make the resource the owner of the object.
 	UpdateOptions client.PutOptions
-	// Drains returns the keys of the real servers that a delete of the object drains. It is nil for kinds that are
-	// deleted at once.
+	// Drains returns the keys of the real servers that a delete of the object drains. It is nil for kinds that are deleted
+	// immediately.
 	Drains func(s *spec.Snapshot, key string) []string
 	// Edits records a planned change that may be one half of an edit of a service. It may be nil.
 	Edits edits.Recorder[Spec]

@@ -22,8 +22,7 @@ const (
 	privateCreates = "creates"
 )
 
-// planDestroy tells the directors which parts of the object other resources of the same plan take over. Those stay in
-// service.
+// planDestroy records on the directors which parts of the object other resources of the same plan take over. Those stay in service.
 func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse,
 ) {
@@ -41,7 +40,7 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 	r.warnOfImpact(ctx, req, resp, m, m, false)
 }
 
-// planOwnership tells the directors which objects pass from one resource to another by this plan. The planned object
+// planOwnership records on the directors which objects pass from one resource to another by this plan. The planned object
 // exists after it.
 func (r *clusterResource[Spec, State, M]) planOwnership(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse, prior, plan M, names []string, renames bool,
@@ -176,7 +175,7 @@ func (r *clusterResource[Spec, State, M]) sendNotes(ctx context.Context, resp *r
 	for _, n := range notes {
 		switch err := r.transfers.SendNote(ctx, d, n); {
 		case err == nil:
-		case client.IsStatus(err, http.StatusConflict): // another resource owns it, so the destroy leaves it alone
+		case client.IsStatus(err, http.StatusConflict): // another resource owns it, so the destroy skips it
 		case client.IsStatus(err, http.StatusNotFound) && (!n.Destroys || !n.Keeps): // it was deleted since the snapshot
 		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
 		case !n.Keeps:

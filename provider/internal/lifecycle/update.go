@@ -54,10 +54,10 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 		return
 	}
 
-	// Ask all directors before any is written to.
+	// Check all directors before writing to any.
 	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, w, m, prior.Placement(), "Update", targets,
 		func(d *cluster.Director) client.PutOptions {
-			// The object is new to this director, so one of that name belongs to somebody else.
+			// The object is new to this director, so one of that name has another owner.
 			if !slices.Contains(before, d.Name) && !r.cluster.AdoptExisting {
 				return r.putOptions(ctx, d, m.Key(), o, client.PutOptions{CreateOnly: true})
 			}
@@ -99,7 +99,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	statuses := r.setWritten(m, written.Values(), skipped)
 	for _, d := range ready {
 		if _, done := statuses[d.Name]; !done {
-			statuses[d.Name] = r.statusAfterFailure(ctx, d, m) // it failed, or was not asked because another one had
+			statuses[d.Name] = r.statusAfterFailure(ctx, d, m) // it failed, or was skipped after another failure
 		}
 	}
 	for _, d := range former {
@@ -124,8 +124,8 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
 }
 
-// rollOut writes a change to the directors that keep the object and deletes it from the former ones, as the strategy of
-// its kind says. skipped are the unreachable directors that keep the prior spec.
+// rollOut writes a change to the directors that keep the object and deletes it from the former ones, following its kind's
+// strategy. skipped are the unreachable directors that keep the prior spec.
 func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[Spec], m, prior M, o ownership.Owner, keep, former []*cluster.Director,
 	skipped []string,
 ) rollout.Result[Spec] {
@@ -158,7 +158,7 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[
 	})
 }
 
-// statusAfterFailure reads how the object is on a director that failed to change it.
+// statusAfterFailure reads the object's status on a director that failed to change it.
 func (r *clusterResource[Spec, State, M]) statusAfterFailure(ctx context.Context, d *cluster.Director, m M) *placement.Status {
 	key := d.KeyOf(r.kind.id(m.Key()))
 	object, err := r.kind.collection(d.Client).Get(context.WithoutCancel(ctx), key)
