@@ -124,7 +124,7 @@ const endpointDescription = "URL of the agent's API: `https://HOST:PORT`, `unix:
 // accessAttributes returns the credential attributes of a director: token and certificates. scope is additional description
 // text for the provider-wide ones.
 func accessAttributes(scope string) map[string]schema.Attribute {
-	output := func(description, variable string) string {
+	describe := func(description, variable string) string {
 		if scope != "" {
 			description += " Defaults to the environment variable `" + variable + "`."
 		}
@@ -132,21 +132,21 @@ func accessAttributes(scope string) map[string]schema.Attribute {
 	}
 	return map[string]schema.Attribute{
 		"token": schema.StringAttribute{Optional: true, Sensitive: true,
-			MarkdownDescription: output("Bearer token for the agent's API.", "LVS_TOKEN")},
-		"token_file": schema.StringAttribute{Optional: true, MarkdownDescription: output("Path of a file with the token. "+
+			MarkdownDescription: describe("Bearer token for the agent's API.", "LVS_TOKEN")},
+		"token_file": schema.StringAttribute{Optional: true, MarkdownDescription: describe("Path of a file with the token. "+
 			"Conflicts with `token`.", "LVS_TOKEN_FILE")},
-		"ca_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: output("Path of a PEM file with the CA "+
+		"ca_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: describe("Path of a PEM file with the CA "+
 			"certificates for verifying the agent's certificate. If no CA is configured, the system trust store is used.",
 			"LVS_CA_CERT_FILE")},
-		"ca_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: output("PEM-encoded CA certificates. "+
+		"ca_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: describe("PEM-encoded CA certificates. "+
 			"Conflicts with `ca_cert_file`.", "LVS_CA_CERT_PEM")},
-		"client_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: output("Path of a PEM file with "+
+		"client_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: describe("Path of a PEM file with "+
 			"the client certificate.", "LVS_CLIENT_CERT_FILE")},
-		"client_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: output("PEM-encoded client "+
+		"client_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: describe("PEM-encoded client "+
 			"certificate. Conflicts with `client_cert_file`.", "LVS_CLIENT_CERT_PEM")},
-		"client_key_file": schema.StringAttribute{Optional: true, MarkdownDescription: output("Path of a PEM file with the "+
+		"client_key_file": schema.StringAttribute{Optional: true, MarkdownDescription: describe("Path of a PEM file with the "+
 			"private key of the client certificate.", "LVS_CLIENT_KEY_FILE")},
-		"client_key_pem": schema.StringAttribute{Optional: true, Sensitive: true, MarkdownDescription: output("PEM-encoded "+
+		"client_key_pem": schema.StringAttribute{Optional: true, Sensitive: true, MarkdownDescription: describe("PEM-encoded "+
 			"private key of the client certificate. Conflicts with `client_key_file`.", "LVS_CLIENT_KEY_PEM")},
 	}
 }
