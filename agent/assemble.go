@@ -224,7 +224,10 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Facts: s.Host.Facts, Connections: s.Host.Connections, Table: s.Balancer.Table,
 		Partners: partners{s.Partners, a.peers, s.Witness}, Serving: a.peers, Collectors: collectors, Version: s.Version, Log: s.Log,
 		Warnings:   func() []string { return a.reporter.Warnings(report.Public).Strings() },
-		MaxObjects: s.MaxObjects, Sources: s.Host.Sources,
+		MaxObjects: s.MaxObjects,
+		Discover: func(ctx context.Context, service string, rule *spec.Discovery) httpapi.Lookup {
+			return s.Host.Sources.NewWrite(ctx, service, rule)
+		},
 	}
 	for _, intercept := range interceptors {
 		intercept(&api)

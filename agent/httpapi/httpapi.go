@@ -23,7 +23,6 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -68,8 +67,8 @@ type Config struct {
 	// Degraded is the reason why the desired state is not known, or nil.
 	Degraded error
 	Director Director
-	// Sources finds the servers of a group with discovery. If it is zero, a write finds none.
-	Sources discovery.Sources
+	// Discover finds the servers of a group with discovery. If it is nil, such a group is rejected.
+	Discover Discover
 	// Admit decides about each write before it is stored. If it is nil, all are stored unverified.
 	Admit func(context.Context, trial.Write) (trial.Admission, error)
 	// Writes confirms verified writes or rolls them back. It may be nil.
@@ -132,7 +131,7 @@ type api struct {
 	store      Store
 	history    History // may be nil
 	director   Director
-	sources    discovery.Sources
+	discover   Discover
 	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
 	routers    Routers                                                     // may be nil
 	writes     *confirm.Writes                                             // may be nil

@@ -23,7 +23,7 @@ type objectKind[Spec, State any] struct {
 	putChanges    func(d spec.Desired, key string, v Spec) []spec.Change
 	deleteChanges func(d spec.Desired, key string, r request) ([]spec.Change, error)
 	// lookUp reads what a valid object refers to outside the director. A result other than nil replaces putChanges. It may be nil.
-	lookUp func(ctx context.Context, key string, v Spec) lookup
+	lookUp func(ctx context.Context, key string, v Spec) Lookup
 	// remains returns why a part of the object outlasts deleteChanges. It may be nil.
 	remains func(d spec.Desired, key string, r request) spec.KeptReason
 	// isComplete reports whether an object with an equal spec is stored completely, so that a PUT changes nothing. nil
@@ -33,12 +33,6 @@ type objectKind[Spec, State any] struct {
 	maxBody int64
 	// draining returns an object that was deleted and is still draining. It is nil for kinds that do not drain.
 	draining func(d spec.Desired, key string) (Spec, bool)
-}
-
-// lookup is a PUT together with the external data that it depends on.
-type lookup interface {
-	Changes(d spec.Desired, verify bool) ([]spec.Change, error)
-	Warnings(stored spec.Desired) spec.Warnings
 }
 
 // request holds the parameters and headers of a PUT or DELETE.

@@ -1,13 +1,11 @@
 package httpapi
 
 import (
-	"context"
 	"net/netip"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -24,7 +22,7 @@ func registerObjects(h huma.API, a *api) {
 	registerNamed[anycastPut](h, a, anycastAddressKind())
 	registerNamed[namePut](h, a, plainKind(spec.BGPPeerKind))
 	registerKind[ServerPath, serverPut, serverDelete](h, a, realServerKind())
-	registerKind[NamePath, namePut, nameDelete](h, a, realServerGroupKind(a.sources))
+	registerKind[NamePath, namePut, nameDelete](h, a, realServerGroupKind(a.discover))
 	registerKind[SettingsPath, settingsPut, settingsDelete](h, a, plainKind(spec.IPVSSettingsKind))
 }
 
@@ -81,7 +79,7 @@ func realServerKind() objectKind[spec.RealServer, spec.RealServerStatus] {
 	}
 }
 
-func realServerGroupKind(sources discovery.Sources) objectKind[spec.RealServerGroup, spec.RealServerGroupStatus] {
+func realServerGroupKind(discover Discover) objectKind[spec.RealServerGroup, spec.RealServerGroupStatus] {
 	return objectKind[spec.RealServerGroup, spec.RealServerGroupStatus]{
 		Descriptor: spec.RealServerGroupKind,
 		isComplete: hasGroup,
@@ -89,15 +87,7 @@ func realServerGroupKind(sources discovery.Sources) objectKind[spec.RealServerGr
 		putChanges: func(d spec.Desired, key string, v spec.RealServerGroup) []spec.Change {
 			return d.PutGroup(key, v, time.Now())
 		},
-		lookUp: func(ctx context.Context, key string, v spec.RealServerGroup) lookup {
-			switch {
-			case v.Discovery == nil:
-				return nil
-			case !callerOf(ctx).writesAll(), sources.Dial == nil: // a reader's dry run must not choose where the agent connects
-				return discovery.WithoutLookup(key, v.Discovery)
-			}
-			return sources.NewWrite(ctx, key, v.Discovery)
-		},
+		lookUp:        discover.lookUp,
 		deleteChanges: deleteGroup,
 		remains:       remainsOfGroup,
 		draining: func(d spec.Desired, key string) (spec.RealServerGroup, bool) {

@@ -23,7 +23,7 @@ type pendingPut[Spec, State any] struct {
 	request request
 	caller  string
 	omitted spec.LeftOut
-	lookup  lookup // nil for most objects
+	lookup  Lookup // nil for most objects
 
 	creates    bool
 	former     string // ETag of the object before the change

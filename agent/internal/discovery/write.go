@@ -26,11 +26,6 @@ func (s Sources) NewWrite(ctx context.Context, service string, rule *spec.Discov
 	return Write{service, rule, s.lookup(ctx, rule)}
 }
 
-// WithoutLookup returns a write whose lookup has failed.
-func WithoutLookup(service string, rule *spec.Discovery) Write {
-	return Write{service, rule, listing{err: errors.New("a lookup needs a token with the scope write")}}
-}
-
 // Changes returns what the write stores. With verify, it returns a *spec.Regression if the rule finds nothing to replace the
 // present servers with.
 func (w Write) Changes(d spec.Desired, verify bool) ([]spec.Change, error) {
