@@ -169,7 +169,7 @@ func Routes(c Config) http.Handler {
 	mux := http.NewServeMux()
 	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, writes: c.Writes, routers: c.Routers, waiters: newWaiters(), events: c.Events,
 		requests: requestEvents{publish: c.Publish},
-		sources:  c.Sources, partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects, snapshots: c.snapshots()}
+		discover: c.Discover, partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects, snapshots: c.snapshots()}
 	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
 	serveOpenAPI(mux, a, c)
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
