@@ -60,7 +60,7 @@ func serverEdits(all scope) {
 	s.right(`port=8081`, natReady, given(`forwarding_method="nat"; tunnel=`))
 	s.wrong(`port=81`, prepared(Config.resetChecks))
 	s.wrong(`port=81`, tagged("nat"), natReady, prepared(Config.resetChecks), given(`forwarding_method="nat"; tunnel=`))
-	s.each(Request, `weight=0`, untracked)
+	s.each(Request, `weight=0`, untracked, family("requests"))
 	s.right(`directors=local.directors; meant=["unconfirmed"]`, ungrouped)
 	s.right(`virtual_server="${lvs_virtual_server.web.name}"`, ungrouped, does(toggle("local.service", `"web"`, `"shop"`)))
 	s.wrong(`virtual_server="wbe"`, ungrouped)
@@ -82,7 +82,7 @@ func serverEdits(all scope) {
 	pool.add(Right, "remove-server", does(func(c Config) { c.set(c.resources("real_server")[0], "") }))
 	pool.add(Right, "remove-server,below-quorum", onVRRP, given("/real_server.*.weight=1; /"+service+".quorum.weight=2"),
 		does(func(c Config) { c.set(c.resources("real_server")[0], "") }))
-	pool.add(Request, "remove-all-servers", with(`/real_server=`), untracked)
+	pool.add(Request, "remove-all-servers", with(`/real_server=`), untracked, family("requests"))
 }
 
 // untracked restricts an edit that stops the service to instances that keep their VIP without it.
