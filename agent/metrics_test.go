@@ -28,6 +28,7 @@ type fullDirector struct{}
 func (fullDirector) Measure(context.Context) (spec.Status, iter.Seq2[string, spec.VirtualServerStatus]) {
 	services := map[string]spec.VirtualServerStatus{"web": {RealServers: map[string]spec.RealServerStatus{"192.0.2.21:80": {Check: &spec.CheckFacts{At: time.Now()}}}}}
 	services["db"] = spec.VirtualServerStatus{RealServers: map[string]spec.RealServerStatus{"192.0.2.22:5432": {RealServerState: spec.RealServerState{Standby: true}}}}
+	services["pool"] = spec.VirtualServerStatus{VirtualServerState: spec.VirtualServerState{Discovery: &spec.DiscoveryState{}}}
 	return spec.Status{
 		Certificates:  []spec.Certificate{{}},
 		VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {Drops: map[string]uint64{"ttl": 1}, Oddities: map[string]uint64{"interval": 1}}},

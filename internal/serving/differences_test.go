@@ -50,7 +50,7 @@ func TestDiscoveredServersMayDifferOnlyWhileTheySettle(t *testing.T) {
 }
 
 func TestStagedServiceCountsForItsPreviousVIP(t *testing.T) {
-	moving := with(director(spec.InstanceActive, passing), func(v *service) { v.Spec.Address, v.Status.StagedAddress = vip.Next(), vip })
+	moving := with(director(spec.InstanceActive, passing), func(v *service) { v.Spec.Address, v.Status.StagedAddress = vip.Next(), vip.String() })
 	lacking := director(spec.InstanceBackup)
 	lacking.VirtualServers = nil
 	if short := (serving.Cluster{"d1": moving, "d2": lacking}).Shortfalls()("d2", []netip.Addr{vip}); short.Services["web"].Verdict != serving.No {

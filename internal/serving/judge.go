@@ -230,7 +230,7 @@ func (j *judge) index(s *spec.Snapshot) {
 		for _, vip := range followed.VIPs() {
 			keys = append(keys, vipKey{address: vip})
 		}
-		if previous := service.Status.StagedAddress; previous.IsValid() {
+		if previous, err := netip.ParseAddr(service.Status.StagedAddress); err == nil {
 			keys = append(keys, vipKey{address: previous}) // clients still use it
 		}
 		for _, key := range keys {

@@ -5,13 +5,6 @@ import (
 	"time"
 )
 
-// Codes of the warnings about discovery.
-const (
-	WarningDiscoveryStale    WarningCode = "discovery_stale"
-	WarningDiscoveryRejected WarningCode = "discovery_rejected"
-	WarningDiscoveryHeld     WarningCode = "discovery_held"
-)
-
 // DiscoveryState is the result of a virtual server's discovery on one director. It does not change while lookups return the
 // same servers.
 type DiscoveryState struct {

@@ -168,7 +168,7 @@ type VirtualServerState struct {
 
 	StagedUntil    time.Time        `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration, which serves until this time at most"`
 	StagedEndpoint string           `json:"staged_endpoint,omitempty" doc:"with staged_until: where the previous configuration serves, such as tcp:192.0.2.100:80"`
-	StagedAddress  netip.Addr       `json:"staged_address,omitzero" doc:"with staged_until: the VIP of the previous configuration"`
+	StagedAddress  string           `json:"staged_address,omitempty" doc:"with staged_until: the VIP of the previous configuration"`
 	StagedMethod   ForwardingMethod `json:"staged_forwarding_method,omitempty" doc:"with staged_until: the forwarding_method of the previous configuration"`
 }
 

@@ -61,6 +61,13 @@ const (
 	WarningCheckCertificateExpires  WarningCode = "check_certificate_expires"
 )
 
+// Codes of the warnings about discovery.
+const (
+	WarningDiscoveryStale    WarningCode = "discovery_stale"
+	WarningDiscoveryRejected WarningCode = "discovery_rejected"
+	WarningDiscoveryHeld     WarningCode = "discovery_held"
+)
+
 // Codes of warnings from a dry run.
 const (
 	WarningSecretRemoved     WarningCode = "secret_removed"

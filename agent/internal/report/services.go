@@ -64,7 +64,9 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 	}
 	if stage, staged := v.stored.Stages[name]; staged {
 		s.StagedUntil, s.StagedEndpoint, s.StagedMethod = stage.Deadline(), stage.Service.Endpoint(), stage.Service.ForwardingMethod
-		s.StagedAddress = stage.Service.Address
+		if stage.Service.Address.IsValid() {
+			s.StagedAddress = stage.Service.Address.String()
+		}
 		warn(s, staging.Warning(v.stored, name))
 	}
 	for server, status := range s.RealServers {

@@ -404,6 +404,7 @@ func TestEveryExampleIsTested(t *testing.T) {
 		"guides":    "provider", "modules": "provider, and by those that use them",
 		"migrate-from-keepalived": "by servicetest",
 		"getting-started":         "by servicetest",
+		"discovery":               "by TestDiscoveryLosesNoRequest",
 		"new-hosts":               "by servicetest",
 		"proxy-pair":              "by servicetest",
 		"container":               "by containertest",
