@@ -9,7 +9,9 @@ import (
 )
 
 // InstallAdvice returns an instruction that installs the running kernel's network modules.
-func InstallAdvice() string { return strings.Replace(InstallFix(), ":\n", " ", 1) }
+func InstallAdvice() string { return oneLine(InstallFix()) }
+
+func oneLine(fix string) string { return strings.Replace(fix, ":\n", " ", 1) }
 
 // InstallFix is InstallAdvice with the command on its own line, for the end of a warning's fix.
 func InstallFix() string { return installAdvice(os.DirFS("/")) }

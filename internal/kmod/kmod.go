@@ -27,7 +27,7 @@ func check(root fs.FS, module string) error {
 	if !isMissing(root, module) {
 		return nil
 	}
-	return fmt.Errorf("the kernel module %s is not installed: %s", module, installAdvice(root))
+	return fmt.Errorf("the kernel module %s is not installed: %s", module, oneLine(installAdvice(root)))
 }
 
 func isMissing(root fs.FS, module string) bool {
