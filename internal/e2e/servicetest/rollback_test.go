@@ -39,6 +39,7 @@ func upgradeAndRollBack(t *testing.T, release, section string, startTraffic func
 	}
 	startEchoServers(t, network)
 	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), tutorialExample, p.running...)
+	copyFile(t, "testdata/vip.tf", filepath.Join(g.shell.Dir(), "main.tf"))
 	copyFile(t, "testdata/echo.tf", filepath.Join(g.shell.Dir(), "web.tf"))
 	for _, line := range []string{"scp root@d1:/etc/lvs-agent/{ca.pem,token} ~/.terraform.d/", "terraform init", "terraform apply"} {
 		g.run(t, guideCommand{prompt: "$", line: line})
