@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -94,7 +93,7 @@ type Finding struct {
 
 // String formats the finding like a warning of the agent.
 func (f Finding) String() string {
-	return strings.TrimSuffix(f.Where+": "+f.Cause+": "+f.Remedy, ": ")
+	return spec.Warning{Message: f.Where + ": " + f.Cause, Fix: f.Remedy}.String()
 }
 
 // Unseen is a cause that could not be checked.
