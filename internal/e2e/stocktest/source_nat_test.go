@@ -203,6 +203,7 @@ func TestStatusReportsWhatStopsSourceNAT(t *testing.T) {
 		eventually(t, "the status says: "+reason, func() bool {
 			return strings.Contains(statusOf(t, s.D1).VirtualServers["echo"].NotForwarded, reason)
 		})
+		time.Sleep(time.Second) // the verdict may use a snapshot of this age, since another program's change causes no event
 		if output, err := s.command(t, s.D1, "status", "--check"); err == nil || !strings.Contains(output+err.Error(), "not served") {
 			t.Errorf("%s, and status --check returns %v:\n%s", reason, err, output)
 		}
