@@ -229,7 +229,7 @@ func TestCodesAreRecognized(t *testing.T) {
 	}
 	for _, dir := range []string{"/root/d1", "d1", "", "../d1/"} {
 		if _, isCode, err := parseCode(dir); isCode || err != nil {
-			t.Errorf("%s is a folder: %v, %v", dir, isCode, err)
+			t.Errorf("%s is a directory: %v, %v", dir, isCode, err)
 		}
 	}
 }

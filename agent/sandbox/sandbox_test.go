@@ -122,7 +122,7 @@ func TestScriptResults(t *testing.T) {
 		"has a byte-order mark":       {[]string{marked}, waitTimeout, "start " + marked + ": it begins with an invisible byte-order mark: save it as UTF-8 without one"},
 		"is not there":                {[]string{filepath.Join(dir, "none")}, waitTimeout, filepath.Join(dir, "none") + ": does not exist on this director: put the program there"},
 		"is nothing":                  {nil, waitTimeout, "there is no command"},
-		"works in the root folder":    {[]string{write(t, dir, "pwd", "pwd; exit 1")}, waitTimeout, "exit status 1: /"},
+		"works in the root directory": {[]string{write(t, dir, "pwd", "pwd; exit 1")}, waitTimeout, "exit status 1: /"},
 		"leads a session":             {[]string{write(t, dir, "sid", `[ "$(cut -d' ' -f6 /proc/$$/stat)" = $$ ]`)}, waitTimeout, "passed"},
 		"has no group but its own":    {[]string{write(t, dir, "grp", `[ "$(id -G)" = "$(id -g)" ] || { id; exit 1; }`)}, waitTimeout, "passed"},
 		"can gain nothing":            {[]string{write(t, dir, "nnp", `grep -q '^NoNewPrivs:.1' /proc/$$/status`)}, waitTimeout, "passed"},

@@ -7,7 +7,7 @@ import (
 
 func addressAdded() fault {
 	return fault{
-		name: "address-added", description: "somebody puts the virtual addresses on a director that does not have them",
+		name: "address-added", description: "another process puts the virtual addresses on a director that does not have them",
 		hosts: directors(), part: "addresses",
 		effect: misleading, recovers: time.Second,
 		logs: []string{"removed virtual addresses from this director, which is not active"},

@@ -7,7 +7,7 @@ import (
 
 func addressRemoved() fault {
 	return fault{
-		name: "address-removed", description: "somebody removes the virtual addresses of the director", hosts: directors(),
+		name: "address-removed", description: "another process removes the virtual addresses of the director", hosts: directors(),
 		part:   "addresses",
 		effect: misleading, recovers: time.Second, logs: []string{"restored missing virtual addresses"},
 		begin: func(ctx context.Context, s *site, host string) error {

@@ -7,7 +7,7 @@ import (
 
 func addressRenewed() fault {
 	return fault{
-		name: "address-renewed", description: "somebody sets the virtual addresses with lifetimes without end, which a " +
+		name: "address-renewed", description: "another process sets the virtual addresses with lifetimes without end, which a " +
 			"director that is not active gets anew", hosts: directors(), part: "addresses",
 		recovers: time.Second, logs: []string{"removed virtual addresses from this director, which is not active"},
 		begin: func(ctx context.Context, s *site, host string) error {

@@ -4,7 +4,7 @@ import "context"
 
 func tableChanged() fault {
 	return fault{
-		name: "table-changed", description: "somebody changes a weight and a scheduler, and adds a real server",
+		name: "table-changed", description: "another process changes a weight and a scheduler, and adds a real server",
 		hosts: directors(), part: "table",
 		logs: []string{"drift detected in the IPVS table"},
 		begin: func(ctx context.Context, s *site, host string) error {

@@ -7,7 +7,7 @@ import (
 
 func tableEmptied() fault {
 	return fault{
-		name: "table-emptied", description: "somebody empties the kernel's IPVS table", hosts: directors(), part: "table",
+		name: "table-emptied", description: "another process empties the kernel's IPVS table", hosts: directors(), part: "table",
 		effect: misleading, recovers: resync, logs: []string{"drift detected in the IPVS table"},
 		begin: func(ctx context.Context, s *site, host string) error { return s.run(ctx, host, "ipvsadm -C") },
 	}
