@@ -71,6 +71,6 @@ func TestDiscoveryLosesNoRequest(t *testing.T) {
 	must(client.WaitForAnswers(t.Context(), 10))
 	t.Logf("responses %v, %d failures, longest gap %s", client.Answers(), client.Failures(), client.Gap())
 	if client.Failures() > 0 || client.Answers()["added"] == 0 {
-		t.Error("want no failure, and responses from the added servers")
+		t.Errorf("want no failure, and responses from the added servers: %s", client.Causes())
 	}
 }

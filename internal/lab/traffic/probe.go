@@ -33,7 +33,7 @@ type Probe struct {
 	last      time.Time // of the last response
 	gap       time.Duration
 	responses map[string]int
-	failures  int
+	failures  failureLog
 	latency   time.Duration // moving average over successful requests
 	changed   chan struct{} // closed at the next response
 }
@@ -63,7 +63,7 @@ func (p *Probe) Run(ctx context.Context) error {
 				return fmt.Errorf("probe %s from %s: %w", p.target, p.host.Name(), err)
 			}
 			if err != nil {
-				p.failed()
+				p.failed(time.Now(), err)
 			} else {
 				requests.Go(func() { p.request(socket) })
 			}
@@ -111,14 +111,21 @@ func (p *Probe) Answers() map[string]int {
 func (p *Probe) Failures() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.failures
+	return p.failures.total()
+}
+
+// Causes describes when and how requests failed.
+func (p *Probe) Causes() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.failures.describe()
 }
 
 // Reset clears the statistics. It keeps the time of the last response, where the next gap begins.
 func (p *Probe) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.gap, p.failures = 0, 0
+	p.gap, p.failures = 0, nil
 	clear(p.responses)
 }
 
@@ -152,17 +159,17 @@ func (p *Probe) responded(by string, at time.Time) {
 	p.changed = make(chan struct{})
 }
 
-func (p *Probe) failed() {
+func (p *Probe) failed(sent time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.failures++
+	p.failures.add(sent, err)
 }
 
 func (p *Probe) request(socket int) {
 	start := time.Now()
 	by, err := fetchName(socket, p.target)
 	if err != nil {
-		p.failed()
+		p.failed(start, err)
 		return
 	}
 	p.recordLatency(time.Since(start))

@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"os"
 	"testing"
 	"time"
 )
@@ -17,7 +18,7 @@ func TestProbeSlowsDownOnlyWhileResponsesAreSlow(t *testing.T) {
 		p.MaxInterval = phase.limit
 		for range 100 {
 			p.recordLatency(phase.latency)
-			p.failed()
+			p.failed(time.Now(), os.ErrDeadlineExceeded)
 		}
 		if got := p.interval().Round(ms); got != phase.want {
 			t.Errorf("limit %s, latency %s: the interval is %s, want %s", phase.limit, phase.latency, got, phase.want)

@@ -41,6 +41,8 @@ type group struct {
 type result struct {
 	broken, doomed, failed int
 	gap                    time.Duration
+	// causes describes the failed new connections.
+	causes string
 	// others are connections that broke and were not a dead real server's.
 	others []error
 }
@@ -215,7 +217,7 @@ func (g *group) measure(ctx context.Context, steps []step) (r result, err error)
 	}
 	err = g.run(ctx, step{"wait for responses", func(ctx context.Context, g *group) error { return g.connections.Settle(ctx) }})
 	broken := g.connections.Broken()
-	r = result{broken: len(broken), doomed: len(g.doomed), failed: g.probe.Failures(), gap: g.probe.Gap()}
+	r = result{broken: len(broken), doomed: len(g.doomed), failed: g.probe.Failures(), gap: g.probe.Gap(), causes: g.probe.Causes()}
 	for client, reason := range broken {
 		if !slices.Contains(g.doomed, client) {
 			r.others = append(r.others, fmt.Errorf("%s: %w", client, reason))

@@ -88,7 +88,7 @@ func (s *site) runEvent(ctx context.Context, e event) error {
 		return fmt.Errorf("%s: %d connections broke: %w", e.title, len(cluster.others), errors.Join(cluster.others...))
 	}
 	if cluster.failed > 0 && !e.mayFail {
-		return fmt.Errorf("%s: %d new connections failed", e.title, cluster.failed)
+		return fmt.Errorf("%s: %d new connections failed: %s", e.title, cluster.failed, cluster.causes)
 	}
 	return nil
 }
