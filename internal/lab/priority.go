@@ -13,8 +13,10 @@ import (
 
 // GoFirst raises the scheduling priority of this process and all its current and future descendants above other work, such
 // as compilers. It lets VMs that share CPUs respond to each other as promptly as real hosts. It requires root.
+//
+// A real-time policy would do the opposite: its time slice is 100 ms, so a few busy VMs stall the others until BFD expires.
 func GoFirst() error {
-	first := &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 1}
+	first := &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL, Nice: -20}
 	raised := map[int]bool{}
 	// New threads inherit their creator's priority, which may not be raised yet, so repeat until there are no new ones.
 	for before := -1; before < len(raised); {

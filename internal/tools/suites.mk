@@ -18,7 +18,7 @@ ifneq ($(shell id -u),0)
 GUEST += $(WIRE)
 endif
 
-# These run alone: the first at real-time priority, the second with several guests.
+# These run alone: the first at raised priority, the second with several guests.
 CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model
 
 # An emulated CPU needs a whole host CPU. Two guests divide the tests by this pattern.

@@ -36,7 +36,7 @@ router bgp 65000
  neighbor directors peer-group
  neighbor directors remote-as 65001
  neighbor directors timers 3 9
- neighbor directors bfd 3 100 100
+ neighbor directors bfd 3 300 300
  neighbor 192.0.2.11 peer-group directors
  neighbor 192.0.2.12 peer-group directors
  neighbor 192.0.2.13 peer-group directors
@@ -168,19 +168,18 @@ func (s *site) addGroups(n *lab.Network, dir string) error {
 	if s.cluster, err = add("examples/anycast", clusterAddress, map[string]byte{"d1": 11, "d2": 12, "d3": 13, "d4": 14}); err != nil {
 		return err
 	}
-	s.cluster.variables["bfd_interval"] = "100ms"
 	s.pair, err = add("internal/demo/cmd/demo-cluster/pair", pairAddress, map[string]byte{"p1": 15, "p2": 16})
 	return err
 }
 
-// patientTerraform returns a Terraform that does not go before other programs, as this one does.
+// patientTerraform returns a wrapper that runs Terraform at normal priority.
 func patientTerraform(dir string) (path string, err error) {
 	terraform := os.Getenv("TERRAFORM")
 	if terraform == "" {
 		terraform = "terraform"
 	}
 	path = filepath.Join(dir, "terraform")
-	return path, os.WriteFile(path, fmt.Appendf(nil, "#!/bin/sh\nexec chrt --other 0 '%s' \"$@\"\n", terraform), 0o700) // #nosec G306 -- a program
+	return path, os.WriteFile(path, fmt.Appendf(nil, "#!/bin/sh\nrenice 0 $$ >/dev/null\nexec '%s' \"$@\"\n", terraform), 0o700) // #nosec G306 -- a program
 }
 
 func (s *site) close() error {

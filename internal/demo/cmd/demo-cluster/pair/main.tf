@@ -35,7 +35,7 @@ resource "lvs_vrrp_instance" "web" {
   name                   = "web"
   virtual_router_id      = 51
   interface              = "eth0"
-  advertisement_interval = "100ms"
+  advertisement_interval = "300ms"
   virtual_addresses      = ["192.0.2.100/24"]
   members                = { p1 = { priority = 150 }, p2 = { priority = 100 } }
 
