@@ -2,17 +2,11 @@ package traffic
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/netip"
-	"os"
-	"strings"
 	"sync"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
@@ -24,6 +18,9 @@ type Probe struct {
 	// short of CPU, a fixed rate leaves guests no time for anything but forwarding. Failed requests do not slow it down,
 	// so outages are still measured at the full rate.
 	MaxInterval time.Duration
+	// OnlyLoss, if set before Run, gives a request more time if none of its packets was lost. In a guest, the client, the
+	// servers and the agents share one CPU, and a late response may only mean that a process had to wait for it.
+	OnlyLoss bool
 
 	host   *lab.Host
 	target netip.AddrPort
@@ -41,6 +38,9 @@ type Probe struct {
 // probeTimeout is shorter than the first SYN retransmission (1 s, RFC 6298 §2), so a response proves that the service was up
 // when the request was sent.
 const probeTimeout = 900 * time.Millisecond
+
+// stallTimeout replaces probeTimeout under Probe.OnlyLoss.
+const stallTimeout = 5 * time.Second
 
 // NewProbe returns a probe that sends requests from h. The interval is also the resolution of measured gaps. A guest can
 // sustain at most 50 requests per second.
@@ -167,88 +167,11 @@ func (p *Probe) failed(sent time.Time, err error) {
 
 func (p *Probe) request(socket int) {
 	start := time.Now()
-	by, err := fetchName(socket, p.target)
+	by, err := fetchName(socket, p.target, p.OnlyLoss)
 	if err != nil {
 		p.failed(start, err)
 		return
 	}
 	p.recordLatency(time.Since(start))
 	p.responded(by, time.Now())
-}
-
-// startConnecting returns a socket whose connection is in progress.
-func startConnecting(to netip.AddrPort) (socket int, err error) {
-	family := unix.AF_INET6
-	var address unix.Sockaddr = &unix.SockaddrInet6{Addr: to.Addr().As16(), Port: int(to.Port())}
-	if to.Addr().Is4() {
-		family = unix.AF_INET
-		address = &unix.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())}
-	}
-	socket, err = unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return -1, os.NewSyscallError("socket", err)
-	}
-	if err := unix.Connect(socket, address); err != nil && !errors.Is(err, unix.EINPROGRESS) {
-		_ = unix.Close(socket)
-		return -1, os.NewSyscallError("connect", err)
-	}
-	return socket, nil
-}
-
-// isUnreachable reports whether a connection failed because of the network, rather than a local error.
-func isUnreachable(err error) bool {
-	return errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH) ||
-		errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.ENETDOWN)
-}
-
-// fetchName sends a request on a socket that is connecting, and returns the server name in the response. It closes the socket.
-func fetchName(socket int, target netip.AddrPort) (name string, err error) {
-	// os.File can wait on any pollable descriptor, but package net cannot adopt a socket that is still connecting.
-	conn := os.NewFile(uintptr(socket), target.String())
-	defer func() { _ = conn.Close() }()
-	if err := conn.SetDeadline(time.Now().Add(probeTimeout)); err != nil {
-		return "", err
-	}
-	if err := waitConnected(conn); err != nil {
-		return "", err
-	}
-	// HTTP/1.0: the server closes after the response.
-	if _, err := fmt.Fprintf(conn, "GET / HTTP/1.0\r\nHost: %s\r\n\r\n", target); err != nil {
-		return "", err
-	}
-	response, err := io.ReadAll(io.LimitReader(conn, maxResponse))
-	if err != nil {
-		return "", err
-	}
-	head, body, ok := strings.Cut(string(response), "\r\n\r\n")
-	if !ok || !strings.Contains(head, " 200 ") {
-		return "", fmt.Errorf("%s answered %q", target, response)
-	}
-	return strings.TrimSpace(body), nil
-}
-
-// maxResponse is enough bytes for the HTTP header and a host name.
-const maxResponse = 4096
-
-// waitConnected waits until the connection is established or fails.
-func waitConnected(conn *os.File) error {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return err
-	}
-	var failure error
-	err = raw.Write(func(fd uintptr) (done bool) {
-		code, err := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_ERROR)
-		if err != nil {
-			failure = os.NewSyscallError("getsockopt", err)
-			return true
-		}
-		if code != 0 {
-			failure = os.NewSyscallError("connect", unix.Errno(code))
-			return true
-		}
-		_, err = unix.Getpeername(int(fd))
-		return err == nil // ENOTCONN: not yet
-	})
-	return errors.Join(err, failure)
 }

@@ -2,7 +2,10 @@ package traffic_test
 
 import (
 	"context"
+	"net"
+	"net/http"
 	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,6 +74,45 @@ func TestProbeCountsFailedRequests(t *testing.T) {
 				t.Errorf("answers %v from nobody", responses)
 			}
 		})
+	}
+}
+
+func TestProbeDistinguishesASlowServerFromLostPackets(t *testing.T) {
+	t.Parallel()
+	n := lab.Start(t)
+	client, server := n.Host(t, "client", "192.0.2.1/24"), n.Host(t, "server", "192.0.2.2/24")
+	slow := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		time.Sleep(1500 * time.Millisecond)
+	})}
+	defer func() { _ = slow.Close() }()
+	target := netip.MustParseAddrPort("192.0.2.2:80")
+	if err := server.Do(func() error {
+		listener, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(target))
+		if err == nil {
+			go func() { _ = slow.Serve(listener) }()
+		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	strict, patient := traffic.NewProbe(client, target, 50*time.Millisecond), traffic.NewProbe(client, target, 50*time.Millisecond)
+	patient.OnlyLoss = true
+	lab.Background(t, strict.Run)
+	lab.Background(t, patient.Run)
+	if err := patient.WaitForAnswers(shortContext(t), 5); err != nil || patient.Failures() > 0 || !strings.Contains(strict.Causes(), "timeout") {
+		t.Fatalf("%v; failures with OnlyLoss: %q, without: %q", err, patient.Causes(), strict.Causes())
+	}
+
+	// A retransmitted SYN would succeed after this outage.
+	if err := server.Isolate(); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(500 * time.Millisecond)
+	if err := server.Restore(); err != nil {
+		t.Fatal(err)
+	}
+	if err := patient.WaitForAnswers(shortContext(t), 40); err != nil || patient.Failures() == 0 {
+		t.Errorf("%v; an outage of 500 ms fails no request", err)
 	}
 }
 
