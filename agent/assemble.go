@@ -180,6 +180,8 @@ func (a *Agent) assembleCluster() {
 	}
 	s.Monitor = &readiness.Monitor{
 		Sources: sources, Partners: s.Partners.Known, Withhold: a.applier.Withhold, Doubt: s.Holder.Doubt,
+		Exclusive:       func() bool { return readiness.Exclusive(s.Store.Desired(), s.Engine.States(), s.Partners.Known()) },
+		RequestReview:   s.Partners.RequestReview,
 		Remembers:       func() bool { return len(s.Store.Desired().Missed) > 0 },
 		Hold:            func(name string, atMost time.Duration) { _ = s.Engine.PreventSplitBrain(name, atMost) }, // an active instance stays active
 		Unauthenticated: s.Engine.Unauthenticated, Wake: s.Engine.UnauthenticatedHints(),
@@ -220,7 +222,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 	api := httpapi.Config{
 		Store: s.Store, History: s.Store, Degraded: s.Store.Degraded(), Events: s.Events, Snapshots: a.snapshots,
 		Director: a, Routers: routers{a}, Anycast: anycast{a}, Admit: a.admitter.Admit, SpecWarnings: a.admitter.DryRunWarnings,
-		Writes: a.writes, Witness: a.newProber().Probe, Publish: s.Events.Publish,
+		Writes: a.writes, Witness: a.newProber().Probe, Review: s.Holder.Doubt, Publish: s.Events.Publish,
 		Facts: s.Host.Facts, Connections: s.Host.Connections, Table: s.Balancer.Table,
 		Partners: partners{s.Partners, a.peers, s.Witness}, Serving: a.peers, Collectors: collectors, Version: s.Version, Log: s.Log,
 		Warnings:   func() []string { return a.reporter.Warnings(report.Public).Strings() },

@@ -75,6 +75,8 @@ type Config struct {
 	Writes *confirm.Writes
 	// Witness probes the VIPs of other directors. It may be nil.
 	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
+	// Review has this director compare itself with the others. It must not block, and may be nil.
+	Review func()
 	// Routers controls the VRRP instances. It may be nil.
 	Routers Routers
 	// Anycast controls the failover of anycast addresses. It may be nil.
@@ -211,6 +213,9 @@ func register(h huma.API, a *api, c Config) {
 	}
 	if c.Writes != nil {
 		registerUndo(h, a)
+	}
+	if c.Review != nil {
+		registerReview(h, c.Review)
 	}
 	if c.Witness != nil {
 		registerWitness(h, c.Witness)

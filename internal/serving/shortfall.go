@@ -14,6 +14,8 @@ import (
 type Shortfall struct {
 	// Services are those that another director can serve and this one cannot. OwnService represents its own programs.
 	Services map[string]Answer
+	// Excluded has the Services that are placed only on other directors, so that no apply will add them.
+	Excluded []string
 	// Outdated describes a missed apply or drain, or is "".
 	Outdated string
 }
@@ -58,6 +60,9 @@ func (j *judge) addShortfall(short *Shortfall, director, other string, vip netip
 			if wanted, fenced := compareServers(here, remote); !otherIsStale || wanted && !fenced {
 				can.Detail = "virtual server " + name + ": " + can.Detail
 				short.Services[name] = can
+				if can.Reason == NotConfigured && !theirs.OwnershipOf(spec.KindVirtualServer, j.nameOn(theirs, name)).BelongsOn(own) {
+					short.Excluded = append(short.Excluded, name)
+				}
 			}
 		}
 		if server := missedDrain(here, remote); server != "" && short.Outdated == "" && !otherIsStale {

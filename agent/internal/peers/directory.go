@@ -160,3 +160,10 @@ func (p *Directory) Witness(ctx context.Context, name string, r spec.WitnessRequ
 	}
 	return report, nil
 }
+
+// RequestReview has another director compare itself with the others. It ignores errors, because the caller repeats it.
+func (p *Directory) RequestReview(ctx context.Context, name string) {
+	if d, err := p.Open(name, p.Known()[name]); err == nil {
+		release(d, d.(kept).RequestReview(ctx))
+	}
+}

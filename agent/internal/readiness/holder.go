@@ -27,7 +27,7 @@ const (
 )
 
 // Holder hands over the VIPs that this director holds although the ranking demotes it. It reads the other directors only
-// after an election, and while this one is failing, outdated or away. All fields are required.
+// after an election or Doubt, and while this one is failing, outdated or away. All fields are required.
 type Holder struct {
 	// Gate supplies the facts that confirm a move, and Polled those that detect one.
 	Gate   *Gate
@@ -160,7 +160,7 @@ func (h *Holder) review(ctx context.Context) (again time.Duration) {
 func (h *Holder) yield(ctx context.Context, object spec.Subject, m move) {
 	if !m.urgent {
 		defer h.Prepare(ctx, object)()
-		if own, _ := h.Gate.facts(ctx).rank(object).own(); own.Outdated == "" {
+		if own, _ := h.Gate.facts(ctx).rank(object).own(); own.Outdated == "" && own.Excluded == nil {
 			return
 		}
 	}

@@ -19,8 +19,8 @@ const minSurvey, maxSurvey = 3 * time.Second, time.Minute
 // holdLasts reaches the end of the next survey.
 const holdLasts = minSurvey + queryTimeout + time.Second
 
-// Monitor detects what only a comparison with the other directors can show: that this one has missed changes, or does not
-// get their connection sync. It queries them only while it has an open question.
+// Monitor detects what only a comparison with the other directors can show: that this one has missed changes, does not
+// get their connection sync, or has a service that the holder lacks. It queries them only while it has an open question.
 type Monitor struct {
 	Sources
 	// Partners returns the other directors.
@@ -33,6 +33,10 @@ type Monitor struct {
 	// Withhold keeps fenced real servers out of service, by their keys. Doubt is Holder.Doubt. Both may be nil.
 	Withhold func(servers []string)
 	Doubt    func()
+	// Exclusive returns the result of the function Exclusive, and RequestReview calls another director's Holder.Doubt.
+	// Both may be nil.
+	Exclusive     func() bool
+	RequestReview func(ctx context.Context, director string)
 	// Unauthenticated returns the backup instances that receive only adverts that fail authentication. It may be nil.
 	Unauthenticated func() []string
 	// Wake receives when Unauthenticated may have a new result. It may be nil.
@@ -121,12 +125,13 @@ func (m *Monitor) Silent() string {
 func (m *Monitor) Run(ctx context.Context) error {
 	m.unqueried = maps.Clone(m.Partners())
 	var lastSurvey time.Time
-	for open, last := time.Now(), [5]bool{}; ; {
-		questions := [5]bool{len(m.unqueried) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0}
+	for open, last := time.Now(), [6]bool{}; ; {
+		questions := [6]bool{len(m.unqueried) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0,
+			m.exclusive()}
 		if questions != last || len(m.held) > 0 || len(m.fenced) > 0 {
 			open, last = time.Now(), questions
 		}
-		needsSurvey := (questions != [5]bool{} || len(m.held) > 0) && len(m.Partners()) > 0
+		needsSurvey := (questions != [6]bool{} || len(m.held) > 0) && len(m.Partners()) > 0
 		if needsSurvey && time.Since(lastSurvey) >= min(time.Since(open)/10, maxSurvey) {
 			lastSurvey = time.Now()
 			m.survey(ctx)
@@ -153,6 +158,22 @@ func (m *Monitor) unauthenticated() []string {
 	return m.Unauthenticated()
 }
 
+func (m *Monitor) exclusive() bool { return m.Exclusive != nil && m.Exclusive() }
+
+// requestReviews does not block, because holds expire unless the next survey is on time.
+func (m *Monitor) requestReviews(ctx context.Context, f facts) {
+	if !m.exclusive() {
+		return
+	}
+	for _, holder := range f.excludedHolders() {
+		go func() {
+			ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+			defer cancel()
+			m.RequestReview(ctx, holder)
+		}()
+	}
+}
+
 func (m *Monitor) survey(ctx context.Context) {
 	f := m.facts(ctx)
 	unqueried := len(m.unqueried)
@@ -167,6 +188,7 @@ func (m *Monitor) survey(ctx context.Context) {
 	}
 	missed, silent := f.cluster().Missed(self), f.silentPeer()
 	m.holdIsolatedInstances(f, missed)
+	m.requestReviews(ctx, f)
 	conclusive := missed != nil || !slices.Contains(slices.Collect(maps.Values(f.others)), nil) // an unreachable director may still remember
 	if conclusive {
 		m.fenced = f.cluster().Fenced(self)

@@ -16,7 +16,7 @@ type move struct {
 	reason string
 	// wait is how much longer the reason has to last.
 	wait time.Duration
-	// urgent means that clients are not served meanwhile, and outdated that the holder has missed a change.
+	// urgent skips the handover of the newest connections. outdated means that the holder has missed a change.
 	urgent, outdated bool
 }
 
@@ -41,8 +41,16 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 			m.reason, m.wait, m.urgent = fmt.Sprintf("director %s can serve, and this one cannot: %s", successor.name, reason), settle-failing, true
 			return m
 		}
+		if r.obstacleTo(successor).Verdict != "" || f.unsyncedPeers() != "" {
+			continue
+		}
+		if service := own.excludedUnlike(successor); service != "" && object.Kind == spec.KindVRRPInstance {
+			m.reason = fmt.Sprintf("virtual server %s is placed on director %s, and not on this one", service, successor.name)
+			m.wait = fillPause - f.lasted(condition{object, successor.name})
+			return m
+		}
 		mayMove := successor.Spec.Preempt || sinceElection < electionWindow || object.Kind == spec.KindAnycastAddress
-		if m.outdated && successor.Outdated == "" && mayMove && r.obstacleTo(successor).Verdict == "" && f.unsyncedPeers() == "" {
+		if m.outdated && successor.Outdated == "" && mayMove {
 			m.reason = own.Outdated
 			m.wait = max(fillPause, successor.Spec.PreemptDelay.Std()) - f.lasted(condition{object, successor.name})
 			return m

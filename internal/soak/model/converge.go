@@ -135,9 +135,7 @@ func pending(s spec.Snapshot) error {
 	return nil
 }
 
-const onlyBackupServes = "but only a backup has one of its services"
-
-// electionsDecided returns an error while a backup is about to preempt.
+// electionsDecided returns an error while a backup is about to take over.
 func electionsDecided(snapshots []spec.Snapshot) error {
 	for _, s := range snapshots {
 		for name, backup := range s.VRRPInstances {
@@ -145,11 +143,11 @@ func electionsDecided(snapshots []spec.Snapshot) error {
 				active := peer.VRRPInstances[name].Status
 				higher := backup.Status.EffectivePriority > active.EffectivePriority
 				switch {
-				case active.State != spec.InstanceActive || !backup.Spec.Preempt:
-				case higher && !demotes(peer, s, name):
+				case active.State != spec.InstanceActive:
+				case higher && backup.Spec.Preempt && !demotes(peer, s, name):
 					return fmt.Errorf("VRRP instance %s is active on %s, but %s has a higher priority", name, peer.Name, s.Name)
 				case demotes(s, peer, name):
-					return fmt.Errorf("VRRP instance %s is active on %s, %s", name, peer.Name, onlyBackupServes)
+					return fmt.Errorf("VRRP instance %s is active on %s, but only %s has one of its services", name, peer.Name, s.Name)
 				}
 			}
 		}

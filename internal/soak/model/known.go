@@ -116,14 +116,6 @@ var knownFailures = []knownFailure{
 		example: "single/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name closed-port",
 	},
 	{
-		// The director with the higher priority lacks a service on purpose. It does not preempt, but once it is active, it has no
-		// reason to read the others. Status reports the service as not served.
-		missing: "a holder that learns of a service which only a backup has",
-		rules:   []string{ruleConvergence},
-		applies: func(_ situation, detail string) bool { return strings.Contains(detail, onlyBackupServes) },
-		example: "pair/group/10: virtual_server.directors=d1; vrrp_instance.members.d2.priority=200; +shutdown:1,1s,10s",
-	},
-	{
 		// Only the other directors remember a missed delete, so it is lost with their disks.
 		missing: "a comparison that finds destroyed objects without a record",
 		rules:   []string{ruleConvergence},

@@ -1,0 +1,20 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+)
+
+// registerReview uses GET because directors have read-only access to each other. The caller supplies no facts, so it
+// cannot influence the outcome.
+func registerReview(h huma.API, review func()) {
+	huma.Register(h, huma.Operation{
+		OperationID: "review", Method: http.MethodGet, Path: "/v1/review", Tags: []string{"director"},
+		Summary: "Have this director compare itself with the others, as it does after an election",
+	}, func(context.Context, *struct{}) (*struct{}, error) {
+		review()
+		return &struct{}{}, nil
+	})
+}

@@ -1,0 +1,62 @@
+package readiness
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// A holder cannot notice a virtual server that is placed only on other directors. A backup that has one requests a review.
+
+// Exclusive reports whether a backup instance has a virtual server whose placement omits some partner.
+func Exclusive(d spec.Desired, states map[string]spec.InstanceState, partners spec.Partners) bool {
+	for name := range d.VirtualServers {
+		placement := d.OwnershipOf(spec.KindVirtualServer, name).Directors
+		if placement == "" || !omitsAny(placement, partners) {
+			continue
+		}
+		service := d.VirtualServers[name]
+		for instance, v := range d.VRRPInstances {
+			if states[instance] == spec.InstanceBackup && (service.Follow == instance || slices.Contains(v.VIPs(), service.Address)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func omitsAny(placement string, partners spec.Partners) bool {
+	placed := strings.Split(placement, ",")
+	for name := range partners {
+		if !slices.Contains(placed, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// excludedHolders returns the holders that this director demotes, and that a virtual server is not placed on.
+func (f facts) excludedHolders() (names []string) {
+	for instance := range f.own.VRRPInstances {
+		r := f.rank(spec.KindVRRPInstance.Named(instance))
+		own, _ := r.own()
+		for _, holder := range r.holders() {
+			if holder.isDemotedBy(own) && holder.excludedUnlike(own) != "" {
+				names = append(names, holder.name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// excludedUnlike returns a virtual server that is not placed on the director and that the other one can serve, or "".
+func (s standing) excludedUnlike(other standing) string {
+	for _, name := range s.Excluded {
+		if _, lacks := other.Services[name]; !lacks {
+			return name
+		}
+	}
+	return ""
+}
