@@ -82,7 +82,7 @@ func (h *history) drain(name string, since time.Time, left uint64, until time.Ti
 		r.draining, r.first = since, left
 	}
 	r.first = max(r.first, left)
-	return &progress{Now: left, First: r.first, Until: until}
+	return &progress{Now: left, First: r.first, Until: until.UTC()}
 }
 
 // check describes the last health check. The duration follows only clear changes, so that jitter does not resend every row.

@@ -15,8 +15,8 @@ import (
 type pageState struct {
 	// parts are small: the verdict, directors, addresses, problems and events. Each is JSON.
 	parts map[string]string
-	// rows has the services and real servers by their number, without their counters. Each is JSON.
-	rows map[int]string
+	// rows has the services and real servers by their number, without their counters.
+	rows map[int]row
 	// counts has the counters of each row.
 	counts map[int]counts
 	// lines has the rates of services over the last minutes.
@@ -54,6 +54,14 @@ type row struct {
 	Left *progress `json:"left,omitempty"`
 }
 
+func (r row) equal(other row) bool {
+	if r.Left != nil && other.Left != nil && *r.Left == *other.Left {
+		r.Left = other.Left
+	}
+	r.Since, other.Since = r.Since.UTC(), other.Since.UTC()
+	return r == other
+}
+
 // progress is the progress of a drain.
 type progress struct {
 	Now   uint64    `json:"now"`
@@ -63,7 +71,8 @@ type progress struct {
 
 // draw builds the page state from the cluster's status.
 func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
-	p := &pageState{parts: map[string]string{}, rows: map[int]string{}, counts: map[int]counts{}, lines: map[int][]uint64{}}
+	size := len(memo.numbers)
+	p := &pageState{parts: map[string]string{}, rows: make(map[int]row, size), counts: make(map[int]counts, size), lines: map[int][]uint64{}}
 	headline := struct {
 		Text  string   `json:"text"`
 		Well  bool     `json:"well"`
@@ -99,7 +108,7 @@ func encode(value any) string {
 // message is an incremental update for a page.
 type message struct {
 	Parts  map[string]jsontext.Value `json:"parts,omitempty"`
-	Rows   map[int]jsontext.Value    `json:"rows,omitempty"`
+	Rows   map[int]row               `json:"rows,omitempty"`
 	Gone   []int                     `json:"gone,omitempty"`
 	Counts map[int][5]uint64         `json:"counts,omitempty"`
 	// Lines are only in the first message: the page extends them itself.
@@ -108,7 +117,7 @@ type message struct {
 
 // since returns the update from before, which may be nil, to p. It returns "" if nothing has changed.
 func (p *pageState) since(before *pageState) string {
-	m := message{Parts: map[string]jsontext.Value{}, Rows: map[int]jsontext.Value{}, Counts: map[int][5]uint64{}}
+	m := message{Parts: map[string]jsontext.Value{}, Rows: map[int]row{}, Counts: map[int][5]uint64{}}
 	if before == nil {
 		before = &pageState{}
 		m.Lines = p.lines
@@ -119,8 +128,8 @@ func (p *pageState) since(before *pageState) string {
 		}
 	}
 	for number, r := range p.rows {
-		if r != before.rows[number] {
-			m.Rows[number] = jsontext.Value(r)
+		if !r.equal(before.rows[number]) {
+			m.Rows[number] = r
 		}
 	}
 	for number, c := range p.counts {

@@ -33,22 +33,24 @@ func (p *pageState) addService(c spec.Cluster, name string, memo *history) {
 			servers[server] = true
 		}
 	}
+	directors, described := slices.Sorted(maps.Keys(of)), descriptions(c, name)
+	var seen []serverReport
 	for server := range servers {
-		seen := map[string]spec.RealServerStatus{}
-		for director, service := range of {
-			if s, has := service.RealServers[server]; has {
-				seen[director] = s
+		seen = seen[:0]
+		for _, director := range directors {
+			if s, has := of[director].RealServers[server]; has {
+				seen = append(seen, serverReport{director, s})
 			}
 		}
 		key := name + "/" + server
 		r, count := realServer(seen, len(of), holders, memo, key)
-		r.Service, r.Name, r.At = id, server, description(c, name, server)
+		r.Service, r.Name, r.At = id, server, described[server]
 		if r.Sign == signOK {
 			healthy++
 		}
 		unhealthy = unhealthy || r.Sign == signBad
 		number := memo.number(key)
-		p.rows[number], p.counts[number] = encode(r), count
+		p.rows[number], p.counts[number] = r, count
 		total.connections += count.connections
 		total.rate += count.rate
 	}
@@ -64,7 +66,7 @@ func (p *pageState) addService(c spec.Cluster, name string, memo *history) {
 	if unhealthy && r.Sign == signOK {
 		r.Sign = signWarn
 	}
-	p.rows[id], p.counts[id], p.lines[id] = encode(r), total, memo.line(name, total.rate)
+	p.rows[id], p.counts[id], p.lines[id] = r, total, memo.line(name, total.rate)
 }
 
 // showVerdict puts a service's worst problem in place of a state that would hide it.
@@ -82,12 +84,18 @@ func (r *row) showVerdict(v spec.ServiceVerdict) {
 	}
 }
 
-func description(c spec.Cluster, service, server string) (text string) {
-	for _, d := range c.Directors {
+// descriptions returns the descriptions of a service's real servers. The first director that has one provides it.
+func descriptions(c spec.Cluster, service string) map[string]string {
+	all := map[string]string{}
+	for _, d := range slices.Backward(c.Directors) {
 		v, _ := d.Snapshot.Service(service)
-		text = cmp.Or(text, v.RealServers[server].Spec.Description)
+		for address := range v.RealServers {
+			if text := v.RealServers[address].Spec.Description; text != "" {
+				all[address] = text
+			}
+		}
 	}
-	return text
+	return all
 }
 
 // Signs of states. The page has a shape for each, in addition to the text.
@@ -134,16 +142,22 @@ func formatEndpoint(i spec.Identity) string {
 	return net.JoinHostPort(i.Address.String(), strconv.Itoa(i.Port)) + " " + string(i.Protocol)
 }
 
+// serverReport is the status of a real server on one director.
+type serverReport struct {
+	director string
+	spec.RealServerStatus
+}
+
 // realServer summarizes a real server's status. directors is the number of directors that have its service.
-func realServer(seen map[string]spec.RealServerStatus, directors int, holders []string, memo *history, key string) (row, counts) {
+func realServer(seen []serverReport, directors int, holders []string, memo *history, key string) (row, counts) {
 	r, count := row{Sign: signOK, State: spec.ServerHealthy}, counts{}
 	var unhealthy, unchecked, drained, standby []string
 	var check *spec.CheckFacts
 	var drain *spec.DrainState
 	var left uint64
 	backup := false
-	for _, director := range slices.Sorted(maps.Keys(seen)) {
-		s := seen[director]
+	for _, s := range seen {
+		director := s.director
 		backup = backup || s.Backup
 		count.rate += s.Traffic.PerSecond.Connections
 		count.addTraffic(s.Traffic.Total)
@@ -193,7 +207,11 @@ func realServer(seen map[string]spec.RealServerStatus, directors int, holders []
 	case len(unchecked) > 0:
 		r.Sign, r.State = signIdle, spec.NotCheckedYet
 	case len(seen) < directors:
-		r.Sign, r.State = signWarn, "only on "+strings.Join(slices.Sorted(maps.Keys(seen)), " and ")
+		var names []string
+		for _, s := range seen {
+			names = append(names, s.director)
+		}
+		r.Sign, r.State = signWarn, "only on "+strings.Join(names, " and ")
 	}
 	if backup {
 		r.State += ", backup"

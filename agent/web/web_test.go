@@ -109,13 +109,13 @@ func TestRealServersAreAsAllDirectorsSeeThem(t *testing.T) {
 	}
 	leaving := is(true, "")
 	leaving.Drain, leaving.ConnectionsLeft = &spec.DrainState{Kind: spec.DrainRemoval}, 3
-	for want, seen := range map[string]map[string]spec.RealServerStatus{
-		"ok healthy":            {"d1": is(true, ""), "d2": is(true, "")},
-		"bad unhealthy":         {"d1": is(false, "refused"), "d2": is(false, "refused")},
-		"bad unhealthy on d2":   {"d1": is(true, ""), "d2": is(false, "refused")},
-		"idle not checked yet":  {"d1": is(false, spec.NotCheckedYet), "d2": is(true, "")},
-		"leave leaving, 3 left": {"d1": leaving, "d2": is(true, "")},
-		"warn only on d1":       {"d1": is(true, "")},
+	for want, seen := range map[string][]serverReport{
+		"ok healthy":            {{"d1", is(true, "")}, {"d2", is(true, "")}},
+		"bad unhealthy":         {{"d1", is(false, "refused")}, {"d2", is(false, "refused")}},
+		"bad unhealthy on d2":   {{"d1", is(true, "")}, {"d2", is(false, "refused")}},
+		"idle not checked yet":  {{"d1", is(false, spec.NotCheckedYet)}, {"d2", is(true, "")}},
+		"leave leaving, 3 left": {{"d1", leaving}, {"d2", is(true, "")}},
+		"warn only on d1":       {{"d1", is(true, "")}},
 	} {
 		if r, _ := realServer(seen, 2, nil, newHistory(), "web/192.0.2.21:80"); r.Sign+" "+r.State != want {
 			t.Errorf("%s %s, want %s", r.Sign, r.State, want)
