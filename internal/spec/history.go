@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 	"strconv"
@@ -95,7 +96,8 @@ func (d Desired) editOf(c Change) (_ ObjectEdit, changed bool) {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if was[name].exact != is[name].exact && len(edit.Fields) < maxFields {
-			edit.Fields = append(edit.Fields, FieldEdit{shorten(name), was[name].shown, is[name].shown})
+			before, after := excerpts(was[name].shown, is[name].shown)
+			edit.Fields = append(edit.Fields, FieldEdit{shorten(name), before, after})
 		}
 	}
 	switch {
@@ -121,16 +123,20 @@ func fieldsOf(c Change) map[string]fieldValue {
 	public, _ := Encode(c.Value)
 	exact, visible, fields := map[string]string{}, map[string]string{}, map[string]fieldValue{}
 	flatten("", secret, exact)
-	flatten("", public, visible)
+	if bytes.Equal(public, secret) {
+		visible = exact
+	} else {
+		flatten("", public, visible)
+	}
 	for name, value := range exact {
 		if fields[name] = (fieldValue{value, HiddenValue}); visible[name] == value {
-			fields[name] = fieldValue{value, shorten(withoutCredentials(name, value))}
+			fields[name] = fieldValue{value, withoutCredentials(name, value)}
 		}
 	}
 	return fields
 }
 
-// flatten adds the leaves of a JSON value by their dotted paths. A list without objects is one leaf.
+// flatten adds the leaves of a compact JSON value by their dotted paths. A list without objects is one leaf.
 func flatten(path string, value jsontext.Value, leaves map[string]string) {
 	var members map[string]jsontext.Value
 	var list []jsontext.Value
@@ -139,7 +145,7 @@ func flatten(path string, value jsontext.Value, leaves map[string]string) {
 		for name, member := range members {
 			flatten(strings.TrimPrefix(path+"."+name, "."), member, leaves)
 		}
-	case value.Kind() == '[' && json.Unmarshal(value, &list) == nil && len(list) > 0 && list[0].Kind() == '{':
+	case bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &list) == nil:
 		for i, element := range list {
 			flatten(path+"."+strconv.Itoa(i), element, leaves)
 		}
@@ -166,6 +172,18 @@ func withoutCredentials(path, value string) string {
 		}
 	}
 	return value
+}
+
+// excerpts shortens two values. Long lists start at the first element that differs, which might otherwise be cut off.
+func excerpts(from, to string) (before, after string) {
+	same := 0
+	for same < min(len(from), len(to)) && from[same] == to[same] {
+		same++
+	}
+	if start := strings.LastIndexByte(from[:same], ','); start > 0 && max(len(from), len(to)) > maxValueBytes {
+		from, to = "…"+from[start:], "…"+to[start:]
+	}
+	return shorten(from), shorten(to)
 }
 
 func shorten(text string) string {
