@@ -113,6 +113,14 @@ func (c Cluster) print(to Screen, served *spec.Serving) {
 	verdict := c.verdict(served)
 	to.paragraph(verdictColor(verdict), verdict)
 	printServing(to, served)
+	for _, a := range c {
+		if a.status == nil {
+			continue
+		}
+		for _, w := range a.status.AllWarnings() {
+			to.warning(yellow, "WARNING: "+a.name+": ", w.Qualified())
+		}
+	}
 	fmt.Fprintln(to)
 
 	directors := table{states: 1, until: 2, paint: verdictColor}

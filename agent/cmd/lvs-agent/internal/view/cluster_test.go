@@ -56,6 +56,19 @@ web                            up                      up
 	}
 }
 
+func TestClusterShowsTheWarningsThatItCounts(t *testing.T) {
+	t.Parallel()
+	other := director("d2", spec.InstanceBackup, 0)
+	web := other.status.VirtualServers["web"]
+	web.WarningFields = spec.Warnings{{Object: spec.KindVirtualServer.Named("web"), Message: "the list is stale"}}.Fields()
+	other.status.VirtualServers["web"] = web
+	var got strings.Builder
+	(Cluster{{name: "d1", err: errors.New("timeout")}, other}).print(Screen{Writer: &got}, nil)
+	if want := "WARNING: d2: virtual server web: the list is stale\n"; !strings.Contains(got.String(), want) {
+		t.Errorf("want %q in:\n%s", want, &got)
+	}
+}
+
 func TestClusterIsAnErrorIfNoDirectorResponds(t *testing.T) {
 	t.Parallel()
 	dead := directorStatus{name: "192.0.2.12:8443", err: errors.New("no answer")}
