@@ -28,7 +28,8 @@ run "user_data" {
 run "existing_ca" {
   command = plan
   variables {
-    ca = { cert_pem = "certificate", private_key_pem = sensitive("key") }
+    # A real key is sensitive, like this output. tofu test rejects sensitive() here.
+    ca = { cert_pem = "certificate", private_key_pem = run.user_data.token }
   }
   assert {
     condition     = output.ca_cert_pem == "certificate" && length(tls_private_key.ca) == 0
