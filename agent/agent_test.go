@@ -401,6 +401,6 @@ func TestNew_FailsWithAReason(t *testing.T) {
 	c = memoryConfig(t)
 	c.Dataplane, c.StateDir = config.DataplaneKernel, filepath.Join(t.TempDir(), "none")
 	if _, err := New(c, "test", slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "state_dir") {
-		t.Errorf("an agent without its state folder: %v", err)
+		t.Errorf("an agent without its state directory: %v", err)
 	}
 }

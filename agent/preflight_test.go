@@ -25,12 +25,12 @@ func TestCheckStartFindsStartupProblems(t *testing.T) {
 	t.Cleanup(func() { _ = busy.Close() })
 	const free = "listen = \"127.0.0.1:0\"\n"
 	for name, tt := range map[string]struct{ text, want string }{
-		"nothing":              {free, ""},
-		"missing certificate":  {free + "tls {\n cert_file = \"/none/server.pem\"\n key_file = \"/none/key.pem\"\n}", "open /none/server.pem: no such file"},
-		"missing tokens":       {free + "auth {\n token_file = \"/none/tokens\"\n}", "open /none/tokens: no such file"},
-		"metrics of nobody":    {free + "metrics {\n listen = \"192.0.2.99:9750\"\n}", "no network interface has that address yet"},
-		"port that is in use":  {fmt.Sprintf("listen = %q", busy.Addr()), "ss -tlnp shows by which process"},
-		"missing state folder": {free + "state_dir = \"/none/state\"", "state_dir: write to /none/state: no such file"},
+		"nothing":                 {free, ""},
+		"missing certificate":     {free + "tls {\n cert_file = \"/none/server.pem\"\n key_file = \"/none/key.pem\"\n}", "open /none/server.pem: no such file"},
+		"missing tokens":          {free + "auth {\n token_file = \"/none/tokens\"\n}", "open /none/tokens: no such file"},
+		"metrics of nobody":       {free + "metrics {\n listen = \"192.0.2.99:9750\"\n}", "no network interface has that address yet"},
+		"port that is in use":     {fmt.Sprintf("listen = %q", busy.Addr()), "ss -tlnp shows by which process"},
+		"missing state directory": {free + "state_dir = \"/none/state\"", "state_dir: write to /none/state: no such file"},
 	} {
 		if !strings.Contains(tt.text, "state_dir") {
 			tt.text += fmt.Sprintf("\nstate_dir = %q\n", dir)

@@ -156,7 +156,7 @@ func TestParseRejects(t *testing.T) {
 		"no address":                         {`listen = "8443"`, "is not address:port"},
 		"a port that is none":                {`listen = "127.0.0.1:99999"`, "is not 0 to 65535"},
 		"a relative socket":                  {`listen = "unix://agent.sock"`, "unix:///run/lvs-agent/agent.sock"},
-		"a relative state folder":            {`state_dir = "state"`, "is not an absolute path"},
+		"a relative state directory":         {`state_dir = "state"`, "is not an absolute path"},
 		"the network without anything":       {`listen = "192.0.2.11:8443"`, "tls {"},
 		"every address without anything":     {`listen = ":8443"`, "tls {"},
 		"the network without authentication": {"listen = \"192.0.2.11:8443\"\ntls {\n cert_file = \"/c\"\n key_file = \"/k\"\n}", "auth {"},

@@ -45,7 +45,7 @@ func TestDirectoryIsTraversableAndFilesArePrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o755 {
-		t.Errorf("the folder is mode %v, %v", info.Mode(), err)
+		t.Errorf("the directory is mode %v, %v", info.Mode(), err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) == 0 {

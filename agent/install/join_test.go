@@ -206,7 +206,7 @@ func TestJoinErrorsExplainTheProblem(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := full.Make(t.Context()); err == nil || !strings.Contains(err.Error(), "already exists") {
-		t.Errorf("a folder that has files: %v", err)
+		t.Errorf("a directory that has files: %v", err)
 	}
 	if err := guest(t, i.Code()).Make(t.Context()); err != nil {
 		t.Error(err)

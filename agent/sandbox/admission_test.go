@@ -25,7 +25,7 @@ func TestAdmission(t *testing.T) {
 	}{
 		"good program": {program("DIR/good", 0o755), "DIR/good", "admitted"},
 		"good program, for its owner and nobody else, of an agent that is no root": {program("DIR/good", 0o700), "DIR/good", "admitted"},
-		"in a folder below":                     {both(folder("DIR/sub", 0o755), program("DIR/sub/good", 0o755)), "DIR/sub/good", "admitted"},
+		"in a directory below":                  {both(directory("DIR/sub", 0o755), program("DIR/sub/good", 0o755)), "DIR/sub/good", "admitted"},
 		"link to a program inside":              {both(program("DIR/good", 0o755), link("DIR/good", "DIR/link")), "DIR/link", "admitted"},
 		"link from outside to a program inside": {both(program("DIR/good", 0o755), link("DIR/good", "OUT/link")), "OUT/link", "admitted"},
 		"missing":                               {nothing, "DIR/none", "DIR/none: does not exist on this director: put the program there"},
@@ -35,10 +35,10 @@ func TestAdmission(t *testing.T) {
 		"outside":                               {program("OUT/good", 0o755), "OUT/good", outside("OUT/good", "OUT/good")},
 		"outside by dots":                       {program("OUT/good", 0o755), "DIR/../out/good", outside("OUT/good", "OUT/good")},
 		"outside by a link":                     {both(program("OUT/good", 0o755), link("OUT/good", "DIR/link")), "DIR/link", outside("OUT/good", "DIR/link")},
-		"outside by a linked folder":            {both(program("OUT/good", 0o755), link("OUT", "DIR/sub")), "DIR/sub/good", outside("OUT/good", "DIR/sub/good")},
-		"beside, with the same beginning":       {both(folder("DIR-more", 0o755), program("DIR-more/good", 0o755)), "DIR-more/good", outside("DIR-more/good", "DIR-more/good")},
-		"the folder itself":                     {nothing, "DIR", "DIR is a directory: name a program in it"},
-		"a folder":                              {folder("DIR/sub", 0o755), "DIR/sub", "DIR/sub is a directory: name a program in it"},
+		"outside by a linked directory":         {both(program("OUT/good", 0o755), link("OUT", "DIR/sub")), "DIR/sub/good", outside("OUT/good", "DIR/sub/good")},
+		"beside, with the same beginning":       {both(directory("DIR-more", 0o755), program("DIR-more/good", 0o755)), "DIR-more/good", outside("DIR-more/good", "DIR-more/good")},
+		"the directory itself":                  {nothing, "DIR", "DIR is a directory: name a program in it"},
+		"a directory":                           {directory("DIR/sub", 0o755), "DIR/sub", "DIR/sub is a directory: name a program in it"},
 		"a pipe": {func(t *testing.T, dir, _ string) {
 			if err := syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o755); err != nil {
 				t.Fatal(err)
@@ -47,12 +47,12 @@ func TestAdmission(t *testing.T) {
 		"not executable":                                        {program("DIR/plain", 0o644), "DIR/plain", "DIR/plain is not executable: chmod 0755 DIR/plain"},
 		"writable by all":                                       {program("DIR/open", 0o757), "DIR/open", "DIR/open is writable by other users (mode 0757): chmod go-w DIR/open"},
 		"writable by the group":                                 {program("DIR/open", 0o775), "DIR/open", "DIR/open is writable by other users (mode 0775): chmod go-w DIR/open"},
-		"in a folder that all may write to":                     {both(folder("DIR/sub", 0o777), program("DIR/sub/good", 0o755)), "DIR/sub/good", "DIR/sub is writable by other users (mode 0777): chmod go-w DIR/sub"},
-		"in a sticky folder that all may write to":              {both(folder("DIR/sub", 0o777|fs.ModeSticky), program("DIR/sub/good", 0o755)), "DIR/sub/good", "DIR/sub is writable by other users (mode 0777): chmod go-w DIR/sub"},
-		"where all may write to the scripts' folder":            {both(program("DIR/good", 0o755), mode("DIR", 0o777)), "DIR/good", "DIR is writable by other users (mode 0777): chmod go-w DIR"},
-		"where all may write above the scripts' folder":         {both(program("DIR/good", 0o755), mode("DIR/..", 0o777)), "DIR/good", "ROOT is writable by other users (mode 0777): chmod go-w ROOT"},
+		"in a directory that all may write to":                  {both(directory("DIR/sub", 0o777), program("DIR/sub/good", 0o755)), "DIR/sub/good", "DIR/sub is writable by other users (mode 0777): chmod go-w DIR/sub"},
+		"in a sticky directory that all may write to":           {both(directory("DIR/sub", 0o777|fs.ModeSticky), program("DIR/sub/good", 0o755)), "DIR/sub/good", "DIR/sub is writable by other users (mode 0777): chmod go-w DIR/sub"},
+		"where all may write to the scripts' directory":         {both(program("DIR/good", 0o755), mode("DIR", 0o777)), "DIR/good", "DIR is writable by other users (mode 0777): chmod go-w DIR"},
+		"where all may write above the scripts' directory":      {both(program("DIR/good", 0o755), mode("DIR/..", 0o777)), "DIR/good", "ROOT is writable by other users (mode 0777): chmod go-w ROOT"},
 		"where all may write above it, each to what is his own": {both(program("DIR/good", 0o755), mode("DIR/..", 0o777|fs.ModeSticky)), "DIR/good", "admitted"},
-		"where there is no scripts' folder": {func(t *testing.T, dir, _ string) {
+		"where there is no scripts' directory": {func(t *testing.T, dir, _ string) {
 			if err := os.Remove(dir); err != nil {
 				t.Fatal(err)
 			}
@@ -127,7 +127,7 @@ func TestAdmissionByOwner(t *testing.T) {
 				got = err.Error()
 			}
 			if diff := cmp.Diff(tt.want, got); diff != "" {
-				t.Errorf("below a sticky folder (-want +got):\n%s", diff)
+				t.Errorf("below a sticky directory (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -230,7 +230,7 @@ func program(path string, perm fs.FileMode) layout {
 	}
 }
 
-func folder(path string, perm fs.FileMode) layout {
+func directory(path string, perm fs.FileMode) layout {
 	return func(t *testing.T, dir, out string) {
 		t.Helper()
 		makeDir(t, strings.NewReplacer("DIR", dir, "OUT", out).Replace(path), perm)

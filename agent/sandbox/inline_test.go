@@ -12,7 +12,7 @@ import (
 // inlineSandbox returns a sandbox that allows inline scripts.
 func inlineSandbox(t *testing.T) *Sandbox {
 	t.Helper()
-	s := newSandbox(t, "/no/such/folder", "nobody")
+	s := newSandbox(t, "/no/such/directory", "nobody")
 	s.inline = true
 	return s
 }

@@ -126,7 +126,7 @@ func replaceFile(path string, fill func(fresh string) error) (before string, err
 	if err := os.Rename(fresh, path); err != nil {
 		return before, fmt.Errorf("install the restored state: %w", err)
 	}
-	return before, newfile.SyncFolder(filepath.Dir(path))
+	return before, newfile.SyncDir(filepath.Dir(path))
 }
 
 // chownToAgent gives a file that root created to the owner of its directory, because the agent may run as another user.

@@ -166,7 +166,7 @@ func TestRestore_GivesTheFileToTheOwnerOfTheDirectory(t *testing.T) {
 			return [2]uint32{stat.Uid, stat.Gid}
 		}
 		if diff := cmp.Diff(owner(dir), owner(path)); diff != "" {
-			t.Errorf("owner (-folder +state):\n%s", diff)
+			t.Errorf("owner (-directory +state):\n%s", diff)
 		}
 	}
 }

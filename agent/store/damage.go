@@ -42,7 +42,7 @@ func (e *DamagedError) SetAside() error {
 		return fmt.Errorf("set the damaged file aside: %w", err)
 	}
 	e.Aside = aside
-	return newfile.SyncFolder(filepath.Dir(e.Path))
+	return newfile.SyncDir(filepath.Dir(e.Path))
 }
 
 // lastSetAside returns the file that was last set aside from path, or "".

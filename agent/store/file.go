@@ -60,7 +60,7 @@ func create(path string) (err error) {
 	if err := os.Rename(temporary, path); err != nil {
 		return explainOpenError(path, err)
 	}
-	return newfile.SyncFolder(filepath.Dir(path))
+	return newfile.SyncDir(filepath.Dir(path))
 }
 
 func openBolt(path string) (*bbolt.DB, error) {

@@ -64,7 +64,7 @@ func (s *Store) Continue() error {
 		err = nil
 	}
 	if err == nil {
-		err = errors.Join(newfile.SyncFolder(filepath.Dir(s.suspended)), s.reopen(s.suspended))
+		err = errors.Join(newfile.SyncDir(filepath.Dir(s.suspended)), s.reopen(s.suspended))
 	}
 	if err != nil {
 		return fmt.Errorf("take %s back: %w", s.suspended, err)

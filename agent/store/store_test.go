@@ -150,7 +150,7 @@ func TestDesired_ReturnedStateDoesNotChange(t *testing.T) {
 
 func TestOpen_RejectsWithAReason(t *testing.T) {
 	t.Parallel()
-	t.Run("a folder that is not there", func(t *testing.T) {
+	t.Run("a directory that is not there", func(t *testing.T) {
 		t.Parallel()
 		if _, err := Open(filepath.Join(t.TempDir(), "missing", "state.db")); err == nil {
 			t.Error("opened")

@@ -32,7 +32,7 @@ type Guest struct {
 	// sbin directories are always set.
 	Env []string
 	// Stock boots the distribution's kernel under QEMU instead, for what the user-mode kernel lacks: nftables for IP. It
-	// takes about ten seconds longer, and the guest may not see later changes to files outside of MakeFolder.
+	// takes about ten seconds longer, and the guest may not see later changes to files outside of MakeSharedDir.
 	Stock bool
 	// CountInstructions makes the clock of a busy Stock guest advance by 1 ns per instruction, whatever the host's load.
 	CountInstructions bool
@@ -53,7 +53,7 @@ func (g Guest) Run(ctx context.Context, output io.Writer, argv ...string) (exitS
 	}
 	work, err := os.MkdirTemp("", "lvs-guest-")
 	if err != nil {
-		return 0, fmt.Errorf("make the guest's folder: %w", err)
+		return 0, fmt.Errorf("make the guest's directory: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(work) }()
 	if strings.ContainsAny(work, " \t\"") {
@@ -61,7 +61,7 @@ func (g Guest) Run(ctx context.Context, output io.Writer, argv ...string) (exitS
 			"blanks: set TMPDIR", work)
 	}
 	if err := g.prepare(work, argv); err != nil {
-		return 0, fmt.Errorf("prepare the guest's folder: %w", err)
+		return 0, fmt.Errorf("prepare the guest's directory: %w", err)
 	}
 	console, err := g.boot(ctx, work, output)
 	if ctx.Err() != nil {

@@ -58,26 +58,26 @@ var outside struct {
 	hosts []*Host
 }
 
-// MakeFolder creates a directory that guest and host share.
-func MakeFolder() (string, error) { return os.MkdirTemp(os.Getenv(outsideVariable), "lvs-lab-") }
+// MakeSharedDir creates a directory that guest and host share.
+func MakeSharedDir() (string, error) { return os.MkdirTemp(os.Getenv(outsideVariable), "lvs-lab-") }
 
-// Folder is MakeFolder for as long as a test runs.
-func Folder(t TB) string {
+// SharedDir is MakeSharedDir for as long as a test runs.
+func SharedDir(t TB) string {
 	t.Helper()
-	dir, err := MakeFolder()
+	dir, err := MakeSharedDir()
 	if err != nil {
-		t.Fatalf("make a folder: %v", err)
+		t.Fatalf("make a directory: %v", err)
 	}
 	t.Cleanup(func() {
 		if err := os.RemoveAll(dir); err != nil {
-			t.Errorf("remove a folder: %v", err)
+			t.Errorf("remove a directory: %v", err)
 		}
 	})
 	return dir
 }
 
 // RunClient runs an HTTPS client, such as Terraform, in dir with connections that originate on h. In a guest, if dir is
-// below a directory from MakeFolder, the program runs outside the guest, which is much faster. A nonzero exit status is an
+// below a directory from MakeSharedDir, the program runs outside the guest, which is much faster. A nonzero exit status is an
 // error with an ExitCode method.
 func (h *Host) RunClient(ctx context.Context, dir string, env []string, output io.Writer, argv ...string) error {
 	if runsOutside(dir) {

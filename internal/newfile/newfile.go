@@ -18,7 +18,7 @@ func Create(path string, data []byte) error {
 	}
 	_, err = f.Write(data)
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = SyncFolder(filepath.Dir(path))
+		err = SyncDir(filepath.Dir(path))
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(path))
@@ -51,11 +51,11 @@ func Replace(path string, data []byte) (err error) {
 	if err != nil {
 		return errors.Join(err, os.Remove(next))
 	}
-	return SyncFolder(filepath.Dir(path))
+	return SyncDir(filepath.Dir(path))
 }
 
-// SyncFolder syncs a directory, so that its entries survive a power failure.
-func SyncFolder(path string) error {
+// SyncDir syncs a directory, so that its entries survive a power failure.
+func SyncDir(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {
 		return err

@@ -22,24 +22,24 @@ import (
 const nginxConfig = `
 daemon off;
 master_process off;
-pid FOLDER/nginx.pid;
+pid WORKDIR/nginx.pid;
 error_log stderr;
 events {}
 http {
   access_log off;
-  client_body_temp_path FOLDER/body;
-  proxy_temp_path FOLDER/proxy;
-  fastcgi_temp_path FOLDER/fastcgi;
-  uwsgi_temp_path FOLDER/uwsgi;
-  scgi_temp_path FOLDER/scgi;
+  client_body_temp_path WORKDIR/body;
+  proxy_temp_path WORKDIR/proxy;
+  fastcgi_temp_path WORKDIR/fastcgi;
+  uwsgi_temp_path WORKDIR/uwsgi;
+  scgi_temp_path WORKDIR/scgi;
   server {
     listen 192.0.2.21:80;
-    root FOLDER/www;
+    root WORKDIR/www;
     location = /health { return 200 '{"status":"up","checks":[{"name":"db","ok":true}]}'; }
     location = /sick { return 503 '{"status":"down"}'; }
     location = /moved { return 302 /health; }
     location = /secure { return 301 https://www.example.com/; }
-    location /private/ { auth_basic private; auth_basic_user_file FOLDER/users; }
+    location /private/ { auth_basic private; auth_basic_user_file WORKDIR/users; }
   }
   server {
     listen 192.0.2.21:8080 http2;
@@ -47,9 +47,9 @@ http {
   }
   server {
     listen 192.0.2.21:443 ssl http2;
-    ssl_certificate FOLDER/rs1.pem;
-    ssl_certificate_key FOLDER/rs1-key.pem;
-    ssl_client_certificate FOLDER/ca.pem;
+    ssl_certificate WORKDIR/rs1.pem;
+    ssl_certificate_key WORKDIR/rs1-key.pem;
+    ssl_client_certificate WORKDIR/ca.pem;
     ssl_verify_client optional;
     location = /mine { if ($ssl_client_verify != SUCCESS) { return 403; } return 200 $ssl_client_s_dn; }
     location / { return 200 $server_protocol; }
@@ -70,7 +70,7 @@ func startNginx(t *testing.T, on *lab.Host) (dir string) {
 			t.Fatal(err)
 		}
 	}
-	write(t, filepath.Join(dir, "nginx.conf"), strings.ReplaceAll(nginxConfig, "FOLDER", dir))
+	write(t, filepath.Join(dir, "nginx.conf"), strings.ReplaceAll(nginxConfig, "WORKDIR", dir))
 	write(t, filepath.Join(dir, "users"), "lvs:{PLAIN}s3cret\n")
 	write(t, filepath.Join(dir, "www", "private", "page"), "welcome")
 	write(t, filepath.Join(dir, "www", "large"), strings.Repeat("a", 2<<20))

@@ -81,7 +81,7 @@ func TestConvertExitStatusShowsWhetherReviewIsNeeded(t *testing.T) {
 		t.Error(err)
 	}
 	if _, _, err = run(plain, "--out", filepath.Join(dir, "lvs")); err == nil || !strings.Contains(err.Error(), "main.tf already exists") {
-		t.Errorf("the second time into a folder: %v", err)
+		t.Errorf("the second time into a directory: %v", err)
 	}
 	if files := names(t, filepath.Join(dir, "lvs")); !slices.Equal(files, []string{"main.tf", "variables.tf"}) {
 		t.Errorf("a plain file becomes %q", files)
@@ -94,7 +94,7 @@ func TestConvertExitStatusShowsWhetherReviewIsNeeded(t *testing.T) {
 		t.Errorf("a file with a program becomes %q", files)
 	}
 	if _, _, err = run(plain, "--json", "--out", filepath.Join(dir, "other")); err == nil {
-		t.Error("--json writes no folder, and --out is ignored in silence")
+		t.Error("--json writes no directory, and --out is ignored in silence")
 	}
 }
 

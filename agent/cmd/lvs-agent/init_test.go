@@ -189,7 +189,7 @@ func TestInitOverwritesNothing(t *testing.T) {
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != 1 || string(read(t, dir, "server-key.pem")) != "mine" {
-		t.Errorf("the folder has %v, %v", entries, err)
+		t.Errorf("the directory has %v, %v", entries, err)
 	}
 }
 

@@ -180,7 +180,7 @@ func newKeepalivedSide(t *testing.T, s *sample, scripts string) *side {
 func newConvertedSide(t *testing.T, s *sample, scripts string) *side {
 	t.Helper()
 	w := newSide(t, "agents", s, scripts)
-	dir := lab.Folder(t)
+	dir := lab.SharedDir(t)
 	ca, err := lab.NewCA(dir)
 	if err != nil {
 		t.Fatal(err)

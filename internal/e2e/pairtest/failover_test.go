@@ -232,7 +232,7 @@ func TestFeaturesThatTheHostLacksAreRejected(t *testing.T) {
 		"a script that others can write": {
 			"/v1/check-scripts/gateway", fmt.Sprintf(`{"command":[%q]}`, loose), `"pointer":"/command/0"`,
 		},
-		"a script outside the folder": {
+		"a script outside the directory": {
 			"/v1/check-scripts/gateway", `{"command":["/bin/true"]}`, `"pointer":"/command/0"`,
 		},
 	} {

@@ -40,10 +40,10 @@ func TestMachine(t *testing.T) {
 	}
 
 	const text = "blanks  and 'quotes'\n\x00\xff"
-	if err := m.WriteFile(t.Context(), "/srv/new folder/file", strings.NewReader(text), 0o640); err != nil {
+	if err := m.WriteFile(t.Context(), "/srv/new directory/file", strings.NewReader(text), 0o640); err != nil {
 		t.Error(err)
 	}
-	if got, err := m.ReadFile(t.Context(), "/srv/new folder/file"); err != nil || string(got) != text {
+	if got, err := m.ReadFile(t.Context(), "/srv/new directory/file"); err != nil || string(got) != text {
 		t.Errorf("read %q, %v", got, err)
 	}
 
@@ -61,7 +61,7 @@ func TestMachine(t *testing.T) {
 	if output("cat", "/proc/sys/kernel/random/boot_id") == boot {
 		t.Error("rebooted, and it is the same boot")
 	}
-	output("test", "-e", "/srv/new folder/file")
+	output("test", "-e", "/srv/new directory/file")
 	if err := m.PowerCut(); err != nil {
 		t.Error(err)
 	}

@@ -48,7 +48,7 @@ func machineImage(ctx context.Context) (string, error) {
 func (r recipe) image(ctx context.Context) (string, error) {
 	cache, err := uml.CacheDir()
 	if err != nil {
-		return "", fmt.Errorf("a machine's disk needs a folder that lasts: %w", err)
+		return "", fmt.Errorf("a machine's disk needs a directory that lasts: %w", err)
 	}
 	name, err := r.name()
 	if err != nil {

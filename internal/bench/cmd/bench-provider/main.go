@@ -58,7 +58,7 @@ func measure(ctx context.Context, s settings, dir string, r *bench.Report,
 
 func readFlags() (s settings, wanted []string, err error) {
 	flag.StringVar(&s.bin, "bin", "bin",
-		"folder of the programs lvs-agent, terraform-provider-lvs and terraform-provider-empty")
+		"directory of the programs lvs-agent, terraform-provider-lvs and terraform-provider-empty")
 	flag.StringVar(&s.terraform, "terraform", "terraform", "Terraform's program, or OpenTofu's")
 	usual := parts()
 	if os.Geteuid() != 0 {

@@ -19,7 +19,7 @@ import (
 const machineUsage = `usage: lab machine [-n 2] [COMMAND [ARGUMENT...]]
 
 Boots whole machines, Debian with systemd and IPVS, on one switch: m1 is 192.0.2.11, m2 is 192.0.2.12 and so on.
-COMMAND runs on m1 as root; without one there is a shell on each. They see this folder as /mnt, and are gone afterwards.
+COMMAND runs on m1 as root; without one there is a shell on each. They see this directory as /mnt, and are gone afterwards.
 
 `
 

@@ -27,7 +27,7 @@ func run(ctx context.Context, args []string) error {
 	agent := flags.String("agent", "linux_amd64,linux_arm64", "the agent's `platforms`")
 	manifest := flags.String("manifest", "terraform-registry-manifest.json", "the `file` that is published as "+
 		"the manifest")
-	packages := flags.String("packages", "bin/packages", "the `folder` with the agent's packages")
+	packages := flags.String("packages", "bin/packages", "the `directory` with the agent's packages")
 	sboms := flags.Bool("sbom", true, "whether there are lists of what each archive is made of")
 	terraform := flags.String("terraform", "", "also install the provider with this `binary`, in an empty home directory")
 	tofu := flags.String("tofu", "", "the same with OpenTofu's `binary`")
@@ -35,7 +35,7 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	if flags.NArg() != 1 {
-		return errors.New("name the folder with the files of a release, such as dist")
+		return errors.New("name the directory with the files of a release, such as dist")
 	}
 	registryManifest, err := os.ReadFile(*manifest)
 	if err != nil {
