@@ -53,7 +53,7 @@ func (s *stockSite) managedFirewalls(t *testing.T) {
 func (s *stockSite) wantEverythingAfterReboot(t *testing.T) {
 	t.Helper()
 	s.reboot(t)
-	s.wantServed(t, s.near, webService)
+	s.wantOnlyAllowedClientServed(t)
 	s.wantServed(t, s.far, natService, ipv6Service, rangeService)
 	s.wantBFD(t)
 	s.wantDropped(t, nil, nil)

@@ -27,7 +27,9 @@ import (
 type stockSite struct {
 	*pair
 	near, far *lab.Host
-	bird      *lab.BIRD
+	// stranger is not an allowed client of the web service.
+	stranger *lab.Host
+	bird     *lab.BIRD
 }
 
 var (
@@ -43,6 +45,7 @@ func (s *stockSite) addHosts(t *testing.T, network *lab.Network) {
 	router := network.Host(t, "router", "192.0.2.3/24", "2001:db8::3/64")
 	server := network.Host(t, "rs3", "192.0.2.23/24", "2001:db8::23/64")
 	s.near = network.Host(t, "near", "192.0.2.4/24", "2001:db8::4/64")
+	s.stranger = router
 	s.far = outside.Host(t, "far", "203.0.113.9/24", "2001:db8:1::9/64")
 	must(t,
 		router.PlugInto(outside, "eth1", lab.Prefixes(t, []string{"203.0.113.1/24", "2001:db8:1::1/64"})...),
@@ -194,6 +197,11 @@ func (s *stockSite) wantServed(t *testing.T, client *lab.Host, services ...netip
 			}
 		})
 	}
+	s.wantOneHolder(t)
+}
+
+func (s *stockSite) wantOneHolder(t *testing.T) {
+	t.Helper()
 	lab.Poll(t, time.Second, "one director is active", func() bool { return len(s.holders(t)) == 1 })
 }
 

@@ -57,7 +57,7 @@ func (s *stockSite) gettingStarted(t *testing.T, network *lab.Network) {
 	s.followTutorial(t, g, withoutProxy(t, g.shell.Dir(), tutorialCommands(t)))
 	s.stopClient()
 	s.wantFindings(t, nil, nil)
-	s.wantServed(t, s.near, webService)
+	s.allowedClients(t, g)
 }
 
 // withoutProxy adapts the tutorial to the stock images, which have no nginx.
