@@ -29,6 +29,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a director that missed the plan deletes nothing by itself":    "pair/group/1: out-of-group +shutdown:1,23.541s,21.434s +crash:2,3.884s,22.521s",
 		"a holder yields to the only director with a service":          "pair/group/10: virtual_server.directors=d1; vrrp_instance.members.d2.priority=200; +shutdown:1,1s,30s",
 		"it does so without preemption, and after a failover":          "pair/group/10: virtual_server.directors=d1; vrrp_instance.preempt=false; +crash:1,1s,30s; +failover:1,1s,30s",
+		"a director that missed the plan ignores an older one":         "trio/servers/1: real_server.port=81; new-servers,create-first +crash:3,9.915s,26.551s +api-down:2,10.094s,43.724s",
 		"a split brain is no interception":                             "trio/servers/1: new-vip +mute:1,217ms,1m5.708s",
 		"a holder keeps the change of a backup that is gone":           "proxy/group/1: vrrp_instance.auth_pass_wo=first +shutdown:2,10.333s,1m24.698s",
 		"accept_mode under a proxy is rolled back":                     "proxy/group/1: vrrp_instance.accept_mode=false,proxy",

@@ -81,6 +81,9 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 		}
 	}
 	release = release || slices.Contains(slices.Collect(maps.Values(removed.Values())), spec.KeptTransferred)
+	if len(removed.Values()) > 0 && plan != "" {
+		plan = rand.Text() // its notes belong to other plans, whose remaining writes it must not wait for
+	}
 	maps.Copy(removed, cluster.InParallel(ctx, unplanned, remove))
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
 	failed := r.skipDeletes(ctx, &resp.Diagnostics, m, o, removed.Errs())
