@@ -3,6 +3,7 @@
 package view
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"os"
@@ -100,6 +101,9 @@ func (s Screen) table(t table) {
 	if len(t.rows) == 0 {
 		return
 	}
+	buffered := bufio.NewWriter(s.Writer)
+	defer func() { _ = buffered.Flush() }() // a screen ignores write errors
+	s.Writer = buffered
 	lines, heads := t.rows, 0
 	if t.head != nil {
 		lines, heads = slices.Insert(slices.Clone(lines), 0, t.head), 1
@@ -177,7 +181,7 @@ func (s Screen) row(cells []string, widths []int, colorOf func(int, string) colo
 		for i, parts := range wrapped {
 			if n < len(parts) && parts[n] != "" {
 				line += strings.Repeat(" ", blanks) + s.paint(colorOf(i, cells[i]), parts[n])
-				blanks = -runewidth.StringWidth(parts[n])
+				blanks = -widthOf(parts[n])
 			}
 			blanks += widths[i] + gap
 		}
@@ -191,7 +195,10 @@ func fit(lines [][]string, columns, names, room int) (widths []int, readable boo
 	widths, words := make([]int, columns), make([]int, columns)
 	for _, line := range lines {
 		for i, text := range line[:columns] {
-			widths[i] = max(widths[i], runewidth.StringWidth(text))
+			widths[i] = max(widths[i], widthOf(text))
+			if room == 0 {
+				continue
+			}
 			indent := len(text) - len(strings.TrimLeft(text, " "))
 			for word := range strings.FieldsSeq(text) {
 				words[i] = max(words[i], indent+minWidth(word))
@@ -230,18 +237,26 @@ func narrow(widths, least []int, room int) {
 // minWidth returns the minimum column width for a word. Long words can break after punctuation.
 func minWidth(word string) (least int) {
 	const long = 15 // maximum length of an IPv4 address
-	if runewidth.StringWidth(word) <= long {
-		return runewidth.StringWidth(word)
+	if widthOf(word) <= long {
+		return widthOf(word)
 	}
 	for word != "" {
 		end := strings.IndexAny(word, breaks) + 1
 		if end == 0 {
 			end = len(word)
 		}
-		least = max(least, runewidth.StringWidth(word[:end]))
+		least = max(least, widthOf(word[:end]))
 		word = word[end:]
 	}
 	return least
+}
+
+// widthOf returns the number of terminal columns of a text. Plain ASCII skips the search for grapheme clusters, which is slow.
+func widthOf(text string) int {
+	if strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return runewidth.StringWidth(text)
+	}
+	return len(text)
 }
 
 // breaks are the characters after which a long word can break.
@@ -257,7 +272,7 @@ func sum(widths []int) (all int) {
 // wrap breaks text into lines: between words if possible, then after punctuation, then anywhere. It never truncates, so
 // different names stay distinguishable. Every line has the indentation of the first. A width of 0 is unlimited.
 func wrap(text string, width int) (lines []string) {
-	if width <= 0 || runewidth.StringWidth(text) <= width {
+	if width <= 0 || widthOf(text) <= width {
 		return []string{text}
 	}
 	indent := text[:len(text)-len(strings.TrimLeft(text, " "))]
@@ -265,13 +280,13 @@ func wrap(text string, width int) (lines []string) {
 	line := ""
 	for word := range strings.FieldsSeq(text) {
 		if line != "" {
-			if runewidth.StringWidth(line)+1+runewidth.StringWidth(word) <= width {
+			if widthOf(line)+1+widthOf(word) <= width {
 				line += " " + word
 				continue
 			}
 			lines = append(lines, indent+line)
 		}
-		for runewidth.StringWidth(word) > width {
+		for widthOf(word) > width {
 			part := runewidth.Truncate(word, width, "")
 			if part == "" { // one letter is wider than that
 				_, size := utf8.DecodeRuneInString(word)
