@@ -147,3 +147,22 @@ func TestPlanExcusesOnlyTheConflictsOfItsOwnServers(t *testing.T) {
 		t.Errorf("conflicts: %v, want that of server 2", got)
 	}
 }
+
+func TestUnknownServersExcuseOnlyTheConflictsOfDiscoveredOnes(t *testing.T) {
+	discovered, moved := st.Grouped(), st.Service(`"port":81`)
+	discovered.Value = spec.Owned{Discovery: &spec.Discovery{}}
+	for name, c := range map[string]struct {
+		edit      string
+		group     spec.Change
+		conflicts int
+	}{
+		"a new rule":        {`"adds_unknown":true`, discovered, 0},
+		"an unchanged rule": {`"adds_unknown":false`, discovered, 2},
+		"listed servers":    {`"adds_unknown":true`, st.Grouped(), 2},
+	} {
+		d := planned(notes{note("a", updates, c.edit)}, c.group)
+		if got := Unplanned(st.State().FitVirtualServer("web", moved).Conflicts, d, "web", applier, moved); len(got) != c.conflicts {
+			t.Errorf("%s: conflicts %v, want %d", name, got, c.conflicts)
+		}
+	}
+}
