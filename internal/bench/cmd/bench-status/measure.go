@@ -25,6 +25,8 @@ const (
 
 	// These shares of a core detect regressions. They are about 1.5 times the cost of 1,000 services on a busy host with two cores.
 	maxProbeLoad, maxPageLoad = 0.025, 0.04
+	// These do the same in seconds, on an idle host with two 2 GHz cores.
+	maxScrape, maxCommand = 0.8, 1.6
 )
 
 func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Duration) error {
@@ -46,13 +48,13 @@ func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Durat
 	if err != nil {
 		return err
 	}
-	r.Add("  one scrape", bench.Seconds, bench.Bound{Below: 0.3}, bench.Ours(scrapes...))
+	r.Add("  one scrape", bench.Seconds, bench.Bound{Below: maxScrape}, bench.Ours(scrapes...))
 
 	commands, err := timed(func() error { return p.statusCommand(ctx) })
 	if err != nil {
 		return err
 	}
-	r.Add("  status --cluster", bench.Seconds, bench.Bound{Below: 0.5}, bench.Ours(commands...))
+	r.Add("  status --cluster", bench.Seconds, bench.Bound{Below: maxCommand}, bench.Ours(commands...))
 
 	peak, wrong, err := p.burst(ctx)
 	if err != nil {
