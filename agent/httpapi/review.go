@@ -8,7 +8,7 @@ import (
 )
 
 // registerReview uses GET because directors have read-only access to each other. The caller supplies no facts, so it
-// cannot influence the outcome.
+// can only start a move that the ranking already calls for.
 func registerReview(h huma.API, review func()) {
 	huma.Register(h, huma.Operation{
 		OperationID: "review", Method: http.MethodGet, Path: "/v1/review", Tags: []string{"director"},
