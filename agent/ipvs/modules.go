@@ -1,17 +1,17 @@
 package ipvs
 
 import (
-	"bufio"
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
 )
 
 // Modules lists the built-in and loadable IPVS modules without their ip_vs_ prefix, such as rr and pe_sip. It is nil if
@@ -42,7 +42,7 @@ func (m *LocalModules) in(root fs.FS, release string) Modules {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var listed [2]time.Time
-	for i, list := range lists(release) {
+	for i, list := range kmod.Lists(release) {
 		if file, err := fs.Stat(root, list); err == nil {
 			listed[i] = file.ModTime()
 		}
@@ -53,44 +53,16 @@ func (m *LocalModules) in(root fs.FS, release string) Modules {
 	return m.read
 }
 
-// lists returns the files that list the built-in and the loadable modules of a release.
-func lists(release string) [2]string {
-	of := path.Join("lib/modules", release)
-	return [2]string{path.Join(of, "modules.builtin"), path.Join(of, "modules.dep")}
-}
-
-// modulesIn reads the module lists of a release. Without them the modules are unknown: the kernel may have everything built
-// in, and its loaded modules do not show which others it could load.
 func modulesIn(root fs.FS, release string) Modules {
-	all := Modules{} // not nil
-	for _, list := range lists(release) {
-		found, err := names(root, list)
-		if err != nil {
-			return nil
+	files, all := kmod.Files(root, release), Modules{}
+	if files == nil {
+		return nil
+	}
+	for module := range files {
+		if name, isIPVS := strings.CutPrefix(module, "ip_vs_"); isIPVS {
+			all = append(all, strings.Clone(name)) // a substring would keep the whole list in memory
 		}
-		all = append(all, found...)
 	}
 	slices.Sort(all)
-	return slices.Compact(all)
-}
-
-// names returns the IPVS modules in a list whose lines start with a file name: kernel/net/netfilter/ipvs/ip_vs_rr.ko.xz:
-// kernel/net/netfilter/ipvs/ip_vs.ko.xz.
-func names(root fs.FS, list string) ([]string, error) {
-	file, err := root.Open(list)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = file.Close() }() // it was only read
-	var found []string
-	lines := bufio.NewScanner(file)
-	lines.Buffer(nil, 1<<20) // some modules have very long dependency lists
-	for lines.Scan() {
-		module, _, _ := strings.Cut(lines.Text(), ":")
-		name, _, isModule := strings.Cut(path.Base(module), ".ko")
-		if part, ok := strings.CutPrefix(name, "ip_vs_"); ok && isModule {
-			found = append(found, part)
-		}
-	}
-	return found, lines.Err()
+	return all
 }

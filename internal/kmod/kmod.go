@@ -34,28 +34,39 @@ func isMissing(root fs.FS, module string) bool {
 	if _, err := fs.Stat(root, "sys/module/"+module); err == nil {
 		return false
 	}
-	dir := path.Join("lib/modules", release(root))
-	builtin, errBuiltin := fs.ReadFile(root, path.Join(dir, "modules.builtin"))
-	loadable, errLoadable := fs.ReadFile(root, path.Join(dir, "modules.dep"))
-	if errBuiltin != nil || errLoadable != nil || fileOf(module, builtin) != "" {
-		return false
+	kernel := release(root)
+	files := Files(root, kernel)
+	file, listed := files[module]
+	if !listed {
+		return files != nil
 	}
-	file := fileOf(module, loadable)
-	if file == "" {
-		return true
-	}
-	_, err := fs.Stat(root, path.Join(dir, file)) // the list may be older than the removal of a package
+	_, err := fs.Stat(root, path.Join("lib/modules", kernel, file)) // the list may be older than the removal of a package
 	return errors.Is(err, fs.ErrNotExist) && !path.IsAbs(file)
 }
 
-// fileOf returns a module's file from a list whose lines are "FILE" or "FILE: DEPENDENCIES", or "".
-func fileOf(module string, list []byte) string {
-	for line := range strings.Lines(string(list)) {
-		if file, _, _ := strings.Cut(line, ":"); strings.HasPrefix(path.Base(file), module+".ko") {
-			return strings.TrimSpace(file)
+// Lists returns the files in which depmod(8) lists the loadable and the built-in modules of a kernel release.
+func Lists(release string) [2]string {
+	return [2]string{path.Join("lib/modules", release, "modules.dep"), path.Join("lib/modules", release, "modules.builtin")}
+}
+
+// Files returns the file of each module of a kernel release, or "" for one that is built in. It returns nil without the
+// lists: the kernel may have everything built in.
+func Files(root fs.FS, release string) map[string]string {
+	files := map[string]string{}
+	for i, list := range Lists(release) {
+		text, err := fs.ReadFile(root, list)
+		if err != nil {
+			return nil
+		}
+		for line := range strings.Lines(string(text)) { // "FILE" or "FILE: DEPENDENCIES"
+			file, _, _ := strings.Cut(line, ":")
+			name, _, _ := strings.Cut(path.Base(file), ".ko")
+			if files[name] = file; i > 0 {
+				files[name] = ""
+			}
 		}
 	}
-	return ""
+	return files
 }
 
 // release returns the running kernel's release, or a shell expression for it.
