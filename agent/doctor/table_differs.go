@@ -58,7 +58,7 @@ func (d *Director) compareTable(table map[spec.Identity]mobyipvs.Service, after 
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
 		was, reported := d.Status.VirtualServers[name]
 		is := after.VirtualServers[name]
-		was.Path = is.Path // a witness changes no table
+		was.Path, was.Discovery = is.Path, is.Discovery // they do not describe the table
 		stable := was.VirtualServerState == is.VirtualServerState && maps.EqualFunc(was.RealServers, is.RealServers, sameWeight)
 		if !reported || !stable || drifted[name] || is.State == spec.ServiceDegraded || is.Standby != "" || !is.StagedUntil.IsZero() {
 			continue

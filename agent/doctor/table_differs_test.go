@@ -53,7 +53,7 @@ func TestCompareTable_ReportsOnlyWhatTheAgentDoesNot(t *testing.T) {
 		}
 		d := Director{Desired: desired, Status: *status(test.before)}
 		earlier := d.Status.VirtualServers["web"]
-		earlier.Path.Verdict = spec.VerdictUnknown // which makes no difference
+		earlier.Path.Verdict, earlier.Discovery = spec.VerdictUnknown, &spec.DiscoveryState{} // which make no difference
 		d.Status.VirtualServers["web"] = earlier
 		found := d.compareTable(test.table, status(test.after))
 		if (len(found) > 0) != (test.want != "") || len(found) > 0 && !strings.HasSuffix(found[0].Message, test.want) {
