@@ -84,4 +84,9 @@ func (c Cluster) strongest(v spec.VirtualServer) (best claim, directors []string
 	return best, directors
 }
 
+// Unreachable returns the directors without a snapshot, in order.
+func (c Cluster) Unreachable() []string {
+	return slices.DeleteFunc(c.names(), func(d string) bool { return c[d] != nil })
+}
+
 func (c Cluster) names() []string { return slices.Sorted(maps.Keys(c)) }

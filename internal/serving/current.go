@@ -20,10 +20,18 @@ func (c Cluster) Missed(director string) []spec.MissedChange {
 	return c[director].Missed(remembered)
 }
 
+// outdated describes the result of Missed, or returns "".
+func (c Cluster) outdated(director string) string {
+	if missed := c.Missed(director); missed != nil {
+		return "it has missed changes to " + spec.DescribeMissed(missed)
+	}
+	return ""
+}
+
 // current reports whether a reachable director has the present configuration, and gets the open connections.
 func (c Cluster) current(director string) Answer {
-	if missed := c.Missed(director); missed != nil {
-		return no(Stale, "it has missed changes to "+spec.DescribeMissed(missed))
+	if outdated := c.outdated(director); outdated != "" {
+		return no(Stale, outdated)
 	}
 	if problem := SyncProblem(c[director]); problem != "" {
 		return no(SyncBlocked, problem)

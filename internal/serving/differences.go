@@ -69,11 +69,7 @@ func (c Cluster) differenceReason(name, reference, other string) Reason {
 func (c Cluster) isIntendedFor(name, reference, other string) bool {
 	s, address := c[reference], c[reference].VirtualServers[name].Spec.Address
 	belongs := func(kind spec.Kind, key string) bool {
-		is := s.OwnershipOf(kind, key)
-		if c[other] == nil {
-			return is.Directors == "" || strings.Contains(is.Directors, ",")
-		}
-		return is.BelongsOn(c[other]) || c[other].ETagOf(kind, key) != ""
+		return s.OwnershipOf(kind, key).BelongsOn(c[other]) || c[other] != nil && c[other].ETagOf(kind, key) != ""
 	}
 	if !belongs(spec.KindVirtualServer, name) {
 		return false

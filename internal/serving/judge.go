@@ -67,10 +67,8 @@ func (j *judge) served(name string) Answer {
 	if carrying := slices.DeleteFunc(slices.Clone(having), func(d string) bool { return !Carries(c[d], name) }); len(carrying) > 0 {
 		return j.unanimous(carrying, name)
 	}
-	for _, d := range c.names() {
-		if c[d] == nil {
-			return unreachable().on(d)
-		}
+	if missing := c.Unreachable(); len(missing) > 0 {
+		return unreachable().on(missing[0])
 	}
 	if len(having) == 0 {
 		return no(NotConfigured, "no director has the virtual server")

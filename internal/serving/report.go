@@ -127,6 +127,9 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	standby := j.canServe(j.Cluster[first], name).on(first)
 	verdict.Path = j.servicePath(first, name)
 	verdict.Served, problems = served.forAPI(), notServed(object, served)
+	if served.Verdict == No && served.Reason == NotConfigured && !j.isIntendedFor(name, first, served.Director) {
+		problems[0].Fix = "unless the VIP moves within a minute, add " + served.Director + " to the virtual server's directors"
+	}
 	if served.Reason == HeldElsewhere && standby.Verdict == No {
 		problems = append(problems, notRedundant(object, standby))
 	}

@@ -2,6 +2,7 @@ package serving_test
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -62,6 +63,17 @@ func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 		}
 		if report := serving.Report(directors); report.Services["web"].Served.Verdict != c.served || report.Troubles() != c.troubles {
 			t.Errorf("%s: served %s, %q; want %s, %q", name, report.Services["web"].Served.Verdict, report.Troubles(), c.served, c.troubles)
+		}
+	}
+}
+
+func TestApplyIsAdvisedOnlyIfItWouldAddTheService(t *testing.T) {
+	for placement, want := range map[string]string{"": "terraform apply", "d1,d2": "terraform apply", "d2": "add d1 to"} {
+		holder, backup := director(spec.InstanceActive), director(spec.InstanceBackup, passing)
+		holder.VirtualServers, holder.Partners = nil, spec.Partners{"d2": "https://d2"}
+		backup.Ownerships = spec.OwnershipReports{"virtual_server web": {"": {Ownership: spec.Ownership{Owner: "a", Directors: placement}}}}
+		if got := reportOn(holder, backup).Problems[0]; got.Code != spec.WarningNotServed || !strings.Contains(got.Fix, want) {
+			t.Errorf("on %q: %+v, want %q", placement, got, want)
 		}
 	}
 }

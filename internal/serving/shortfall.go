@@ -25,21 +25,18 @@ const OwnService = ""
 
 // Shortfalls returns a function that judges a reachable director. Its calls share their work.
 func (c Cluster) Shortfalls() func(director string, vips []netip.Addr) Shortfall {
-	j, missed := c.judge(CanServe), map[string][]spec.MissedChange{}
+	j, outdated := c.judge(CanServe), map[string]string{}
 	for d, s := range c {
 		if s != nil {
-			missed[d] = c.Missed(d)
+			outdated[d] = c.outdated(d)
 		}
 	}
 	return func(director string, vips []netip.Addr) Shortfall {
-		short := Shortfall{Services: map[string]Answer{}}
-		if missed[director] != nil {
-			short.Outdated = "it has missed changes to " + spec.DescribeMissed(missed[director])
-		}
+		short := Shortfall{Services: map[string]Answer{}, Outdated: outdated[director]}
 		for _, other := range c.names() {
 			for _, vip := range vips {
 				if other != director && Manages(c[other], vip) {
-					j.addShortfall(&short, director, other, vip, missed[other] != nil)
+					j.addShortfall(&short, director, other, vip, outdated[other] != "")
 				}
 			}
 		}

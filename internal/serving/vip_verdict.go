@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -166,10 +165,8 @@ func (v vip) served() Answer {
 }
 
 func (v vip) withoutHolder(best member) Answer {
-	for _, d := range v.names() {
-		if v.Cluster[d] == nil {
-			return unreachable().on(d)
-		}
+	if missing := v.Unreachable(); len(missing) > 0 {
+		return unreachable().on(missing[0])
 	}
 	for _, m := range v.members {
 		if m.activeRouter.IsValid() && !v.isDirector(m.activeRouter) {
@@ -201,9 +198,10 @@ func (v vip) redundant() (best Answer) {
 		case d == holder:
 		case i >= 0:
 			answer = v.couldServe(v.members[i])
-		case v.Cluster[d] == nil && (placement.Directors == "" || strings.Contains(placement.Directors, ",")):
+		case !placement.BelongsOn(v.Cluster[d]):
+		case v.Cluster[d] == nil:
 			answer = unreachable().on(d)
-		case v.Cluster[d] != nil && placement.Directors != "" && placement.BelongsOn(v.Cluster[d]):
+		case placement.Directors != "":
 			answer = no(NotConfigured, "it lacks the "+v.subject.String()).on(d)
 		}
 		if rank[answer.Verdict] > rank[best.Verdict] {
@@ -216,9 +214,9 @@ func (v vip) redundant() (best Answer) {
 // couldServe judges a director that does not hold the VIP, or is one of several that announce it.
 func (v vip) couldServe(m member) Answer {
 	service := m.service().on(m.director)
-	switch missed := v.Missed(m.director); {
-	case missed != nil:
-		return no(Stale, "it has missed changes to "+spec.DescribeMissed(missed)).on(m.director)
+	switch outdated := v.outdated(m.director); {
+	case outdated != "":
+		return no(Stale, outdated).on(m.director)
 	case service.Reason == Standby:
 		service.Verdict = Yes
 	case service.Verdict != Yes:

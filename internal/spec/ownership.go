@@ -100,9 +100,16 @@ func (s *Snapshot) OwnershipOf(kind Kind, key string) OwnershipReport {
 // RecordsPlacement reports whether the agent stores Ownership.Directors. The same release added missed changes.
 func (s *Snapshot) RecordsPlacement() bool { return s.MissedChanges != nil }
 
-// BelongsOn reports whether an object of another director may be intended for the one with this snapshot too.
+// Omits reports whether the object is placed only on other directors than the one with this name in the provider.
+func (o Ownership) Omits(director string) bool {
+	return o.Directors != "" && !slices.Contains(strings.Split(o.Directors, ","), director)
+}
+
+// BelongsOn reports whether an object of another director may be intended for the one with this snapshot too. The snapshot
+// of an unreachable director is nil.
 func (o Ownership) BelongsOn(s *Snapshot) bool {
-	return o.Directors == "" || slices.ContainsFunc(strings.Split(o.Directors, ","), s.mayBeNamed)
+	names := strings.Split(o.Directors, ",")
+	return o.Directors == "" || s == nil && len(names) > 1 || s != nil && slices.ContainsFunc(names, s.mayBeNamed)
 }
 
 // SetOwner returns the changes that make a resource the owner of an object that it puts. A put without a resource also

@@ -43,7 +43,7 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 		return "", false
 	case f.unsyncedPeers() != "":
 		return f.unsyncedPeers(), true
-	case slices.Contains(slices.Collect(maps.Values(f.others)), nil):
+	case len(f.others.Unreachable()) > 0:
 		return "", false
 	}
 	for _, s := range backups { // without any, the election shows that no router takes over

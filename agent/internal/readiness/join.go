@@ -44,7 +44,7 @@ func (f facts) preemption(instance string, waited time.Duration) (reason string,
 func (f facts) announcementObstacle(name string, waited time.Duration) string {
 	object := spec.KindAnycastAddress.Named(name)
 	r := f.rank(object)
-	switch unknown := slices.Contains(slices.Collect(maps.Values(f.others)), nil); {
+	switch unknown := len(f.others.Unreachable()) > 0; {
 	case len(r.holders()) > 0 && f.endsOutage(object, r):
 		return ""
 	case len(r.holders()) > 0:

@@ -189,7 +189,7 @@ func (m *Monitor) survey(ctx context.Context) {
 	missed, silent := f.cluster().Missed(self), f.silentPeer()
 	m.holdIsolatedInstances(f, missed)
 	m.requestReviews(ctx, f)
-	conclusive := missed != nil || !slices.Contains(slices.Collect(maps.Values(f.others)), nil) // an unreachable director may still remember
+	conclusive := missed != nil || len(f.others.Unreachable()) == 0 // an unreachable director may still remember
 	if conclusive {
 		m.fenced = f.cluster().Fenced(self)
 	}

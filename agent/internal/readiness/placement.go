@@ -1,8 +1,8 @@
 package readiness
 
 import (
+	"maps"
 	"slices"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -11,9 +11,9 @@ import (
 
 // Exclusive reports whether a backup instance has a virtual server whose placement omits some partner.
 func Exclusive(d spec.Desired, states map[string]spec.InstanceState, partners spec.Partners) bool {
+	others := slices.Collect(maps.Keys(partners))
 	for name := range d.VirtualServers {
-		placement := d.OwnershipOf(spec.KindVirtualServer, name).Directors
-		if placement == "" || !omitsAny(placement, partners) {
+		if !slices.ContainsFunc(others, d.OwnershipOf(spec.KindVirtualServer, name).Omits) {
 			continue
 		}
 		service := d.VirtualServers[name]
@@ -21,16 +21,6 @@ func Exclusive(d spec.Desired, states map[string]spec.InstanceState, partners sp
 			if states[instance] == spec.InstanceBackup && (service.Follow == instance || slices.Contains(v.VIPs(), service.Address)) {
 				return true
 			}
-		}
-	}
-	return false
-}
-
-func omitsAny(placement string, partners spec.Partners) bool {
-	placed := strings.Split(placement, ",")
-	for name := range partners {
-		if !slices.Contains(placed, name) {
-			return true
 		}
 	}
 	return false

@@ -32,9 +32,7 @@ type ranking struct {
 // rank returns the ranking for one of this director's VRRP instances, with its sync group, or for an anycast address.
 func (f facts) rank(object spec.Subject) (r ranking) {
 	cluster, instance := f.cluster(), f.own.VRRPInstances[object.Name]
-	if r.vips = f.own.AnycastAddresses[object.Name].Spec.Addresses; object.Kind == spec.KindVRRPInstance {
-		r.vips = member{f.own, instance}.vips()
-	}
+	r.vips = vipsOfObject(f.own, object)
 	if f.shortfall == nil {
 		f.shortfall = cluster.Shortfalls()
 	}

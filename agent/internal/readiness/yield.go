@@ -29,7 +29,7 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 	}
 	// The time during which the others cannot be read counts, so that the winner of a split brain hands over immediately.
 	var failing time.Duration
-	if len(own.Services) > 0 || slices.Contains(slices.Collect(maps.Values(f.others)), nil) && slices.ContainsFunc(r.vips, serving.Troubled(f.own)) {
+	if len(own.Services) > 0 || len(f.others.Unreachable()) > 0 && slices.ContainsFunc(r.vips, serving.Troubled(f.own)) {
 		failing = f.lasted(condition{candidate: object})
 	}
 	m := move{outdated: own.Outdated != ""}

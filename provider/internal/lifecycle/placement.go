@@ -33,9 +33,7 @@ func (r *clusterResource[Spec, State, M]) showStalePlacement(ctx context.Context
 		if is.Owner != "" && is.Owner != r.actingID(ctx, d, m.Key(), o) {
 			continue // an update does not change another resource's record
 		}
-		expected := slices.DeleteFunc(r.cluster.DirectorNames(), func(name string) bool {
-			return is.Directors != "" && !slices.Contains(strings.Split(is.Directors, ","), name)
-		})
+		expected := slices.DeleteFunc(r.cluster.DirectorNames(), is.Omits)
 		if len(cluster.Without(expected, want))+len(cluster.Without(want, expected)) > 0 {
 			statuses[d.Name] = statuses[d.Name].WithDrift("it has not recorded that the object belongs on " + strings.Join(want, ", "))
 		}
