@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -84,8 +85,7 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream
 	out := newSender(w, strings.Contains(r.Header.Get("Accept-Encoding"), "gzip"))
-	beat := time.NewTicker(heartbeat)
-	defer beat.Stop()
+	beat := housekeeping.Next(heartbeat)
 	if out.send(":\n\n") != nil { // confirms to the page that it is authenticated
 		return
 	}
@@ -102,13 +102,11 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 		case <-ctx.Done():
 			return
 		case <-changed:
-		case <-beat.C:
-			if out.send(":\n\n") != nil {
+			goroutine.Sleep(ctx, frameInterval)
+		case <-beat:
+			if beat = housekeeping.Next(heartbeat); out.send(":\n\n") != nil {
 				return
 			}
-		}
-		if !goroutine.Sleep(ctx, frameInterval) {
-			return
 		}
 	}
 }

@@ -247,13 +247,13 @@ func (s *stream) WriteString(text string) (int, error) {
 func TestQuietPageStaysOpen(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		ctx, leave := context.WithTimeout(t.Context(), 4*heartbeat+time.Second)
+		ctx, leave := context.WithTimeout(t.Context(), 4*heartbeat) // this has four heartbeats, whatever their phase
 		defer leave()
 		w := &stream{ResponseRecorder: httptest.NewRecorder()}
 		live := NewLive(quiet{two("d1", nil), make(chan struct{})}, context.WithCancel)
 		live.Handler(nil).ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, livePath, nil))
 		if got := w.Body.String(); strings.Count(got, "data: ") != 1 || strings.Count(got, ":\n\n") != 5 {
-			t.Errorf("in a minute it was sent %s", got)
+			t.Errorf("it was sent %s", got)
 		}
 	})
 }

@@ -12,5 +12,10 @@ var epoch = time.Now()
 
 // Next returns a channel that receives at the next multiple of period since the process started.
 func Next(period time.Duration) <-chan time.Time {
-	return time.After(period - (time.Since(epoch)%period+period)%period)
+	return time.After(time.Until(Floor(time.Now().Add(period), period)))
+}
+
+// Floor rounds a time down to such a multiple.
+func Floor(t time.Time, period time.Duration) time.Time {
+	return t.Add(-(t.Sub(epoch)%period + period) % period)
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -76,13 +77,8 @@ func (c *Reader) Picture() (picture spec.Cluster, changed <-chan struct{}) {
 	return picture, changed
 }
 
-// partnersInterval is how often the list of partners is looked at.
-const partnersInterval = time.Second
-
 // follow follows this director and its current partners.
 func (c *Reader) follow(ctx context.Context) {
-	ticker := time.NewTicker(partnersInterval)
-	defer ticker.Stop()
 	cancels := map[string]context.CancelFunc{}
 	endpoints := spec.Partners{}
 	begin := func(name, endpoint string) {
@@ -116,11 +112,8 @@ func (c *Reader) follow(ctx context.Context) {
 		}
 		select {
 		case <-ctx.Done():
-			for _, end := range cancels {
-				end()
-			}
 			return
-		case <-ticker.C:
+		case <-housekeeping.Next(pollInterval):
 		}
 	}
 }

@@ -128,7 +128,7 @@ func TestFollowersSeeEventsAndMembership(t *testing.T) {
 		mu.Lock()
 		partners = spec.Partners{"two": "https://d2"}
 		mu.Unlock()
-		want(partnersInterval, "d1 ", "d2 failover")
+		want(pollInterval, "d1 ", "d2 failover")
 		d2.happen("death")
 		want(time.Millisecond, "d1 ", "d2: the machine is off")
 		d2.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -76,7 +77,7 @@ func (f *follower) watch(ctx context.Context, publish func(spec.ClusterDirector)
 			if carriesTraffic(before.Status, seen.Status) {
 				perServer = busyPerServer
 			}
-			countersDue = begun.Add(time.Duration(seen.Snapshot.Servers()) * perServer)
+			countersDue = housekeeping.Floor(begun.Add(time.Duration(seen.Snapshot.Servers())*perServer), pollInterval)
 		}
 		// One delayed response must not freeze the picture.
 		previous := took
@@ -97,11 +98,10 @@ func carriesTraffic(before, now *spec.Status) bool {
 
 // await waits until the next poll is due. cost is the duration of a request.
 func (f *follower) await(ctx context.Context, begun time.Time, cost time.Duration) (woken bool) {
-	next := time.NewTimer(time.Until(begun.Add(max(pollInterval, shareOfTime*cost))))
-	defer next.Stop()
+	next := housekeeping.Floor(begun.Add(pollInterval), pollInterval) // followers that poll together cause one redraw
 	select {
 	case <-ctx.Done():
-	case <-next.C:
+	case <-time.After(max(time.Until(next), time.Until(begun.Add(shareOfTime*cost)))):
 		return false
 	case <-f.woken:
 		goroutine.Sleep(ctx, time.Until(begun.Add(eventShare*cost)))

@@ -29,6 +29,8 @@ func Arrive(ctx context.Context) context.Context {
 type Value[T any] struct {
 	mu   sync.Mutex
 	last *read[T]
+	// expiry forgets last. Each read postpones it, so that polling causes no extra wakeups.
+	expiry *time.Timer
 }
 
 type read[T any] struct {
@@ -77,7 +79,10 @@ func (v *Value[T]) join(arrival uint64, get func() T) *read[T] {
 		}
 	}
 	r := &read[T]{ticket: tickets.Add(1), superseded: make(chan struct{}), done: make(chan struct{})}
-	v.last = r
+	if v.last = r; v.expiry == nil {
+		v.expiry = time.AfterFunc(retention, v.forget)
+	}
+	v.expiry.Reset(retention)
 	go func() {
 		supersede := sync.OnceFunc(func() { close(r.superseded) })
 		late := time.AfterFunc(maxWait, supersede)
@@ -85,16 +90,13 @@ func (v *Value[T]) join(arrival uint64, get func() T) *read[T] {
 		late.Stop()
 		supersede()
 		close(r.done)
-		ticket := r.ticket // the timer must not keep the value
-		time.AfterFunc(retention, func() { v.forget(ticket) })
+		v.expiry.Reset(retention)
 	}()
 	return r
 }
 
-func (v *Value[T]) forget(ticket uint64) {
+func (v *Value[T]) forget() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.last != nil && v.last.ticket == ticket {
-		v.last = nil
-	}
+	v.last = nil
 }
