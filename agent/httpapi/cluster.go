@@ -28,8 +28,8 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 	huma.Register(h, huma.Operation{
 		OperationID: "cluster", Method: http.MethodGet, Path: "/v1/cluster", Tags: []string{"director"},
 		Summary: "Read the status of this director and of the other directors that it knows",
-	}, func(ctx context.Context, _ *struct{}) (*clusterOutput, error) {
-		return &clusterOutput{partners.Cluster(ctx)}, nil
+	}, func(ctx context.Context, in *statusInput) (*clusterOutput, error) {
+		return &clusterOutput{partners.Cluster(client.OmitTraffic(ctx, in.OmitTraffic))}, nil
 	})
 
 	registerJSON(h, huma.Operation{

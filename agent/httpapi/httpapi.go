@@ -252,12 +252,9 @@ func humaConfig(version string) huma.Config {
 	config.DocsPath = ""
 	config.SchemasPath = ""
 	config.CreateHooks = nil // otherwise responses have a $schema member
-	format := huma.Format{
-		Marshal:   func(w io.Writer, v any) error { return json.MarshalWrite(w, v, json.Deterministic(true)) },
-		Unmarshal: func(data []byte, v any) error { return json.Unmarshal(data, v) },
-	}
+	format := huma.Format{Marshal: encodeResponse, Unmarshal: func(data []byte, v any) error { return json.Unmarshal(data, v) }}
 	config.Formats = map[string]huma.Format{"application/json": format, "json": format}
-	config.Transformers = []huma.Transformer{replaceHumaErrors}
+	config.Transformers = []huma.Transformer{replaceHumaErrors, omitTraffic}
 	return config
 }
 

@@ -1,7 +1,7 @@
 package httpapi
 
 import (
-	"compress/gzip"
+	"bufio"
 	"context"
 	"io"
 	"iter"
@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/common/expfmt"
@@ -79,7 +80,7 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	_ = writeServiceMetrics(&seriesWriter{out: out, format: format, wanted: wanted}, measureServices(services, withIdle))
+	_ = writeServiceMetrics(&seriesWriter{out: bufio.NewWriterSize(out, writeBuffer), format: format, wanted: wanted}, measureServices(services, withIdle))
 }
 
 // acceptsGzip reports whether the client accepts gzip encoding.

@@ -95,10 +95,13 @@ func TestTrafficMetricsHaveTheLabelsOfNodeExporter(t *testing.T) {
 	}
 }
 
-// manyServers returns a service whose series span several chunks. Each server has a different weight.
+// serversPerScrape makes a metric longer than the write buffer.
+const serversPerScrape = writeBuffer / 50
+
+// manyServers returns a service with serversPerScrape servers. Each server has a different weight.
 func manyServers() services {
 	servers := map[string]spec.RealServerStatus{}
-	for i := range 2*maxChunk + 1 {
+	for i := range serversPerScrape {
 		servers[fmt.Sprintf("198.51.%d.%d:80", 100+i>>8, i&255)] =
 			spec.RealServerStatus{RealServerState: spec.RealServerState{Healthy: true, Weight: i}}
 	}
@@ -136,7 +139,7 @@ func TestMetricsOfManyServersAreTheSameInEveryFormat(t *testing.T) {
 		if before == nil {
 			before = found
 		}
-		if diff := cmp.Diff(before, found); diff != "" || len(found) < 10*maxChunk {
+		if diff := cmp.Diff(before, found); diff != "" || len(found) < 10*serversPerScrape {
 			t.Errorf("%q: %d series (-first +this):\n%s", header, len(found), diff)
 		}
 	}

@@ -9,6 +9,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+type statusInput struct {
+	// The function omitTraffic applies this to the response.
+	OmitTraffic bool `query:"omit_traffic" doc:"leave the traffic objects empty: they are most of a large response"`
+}
+
 type statusOutput struct{ Body spec.Status }
 
 type textOutput struct {
@@ -21,8 +26,8 @@ func registerStatus(h huma.API, a *api, c Config) {
 	huma.Register(h, huma.Operation{
 		OperationID: "status", Method: http.MethodGet, Path: "/v1/status", Tags: []string{"director"},
 		Summary: "Read the current status, including counters",
-	}, func(ctx context.Context, _ *struct{}) (*statusOutput, error) {
-		out := &statusOutput{Body: a.director.Status(ctx)}
+	}, func(ctx context.Context, _ *statusInput) (*statusOutput, error) {
+		out := &statusOutput{Body: a.snapshots.ReadStatus(ctx)}
 		if c.Facts == nil {
 			return out, nil
 		}

@@ -539,3 +539,24 @@ func certificate(t *testing.T, name string) identity {
 func encode(kind string, der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
 }
+
+func TestBrokenConnectionIsNotMistakenForAnotherServer(t *testing.T) {
+	t.Parallel()
+	for _, body := range []string{`{"version":"1"`, `{"version":"1"}`} {
+		broken := newClient(t, func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Length", "100")
+			respondWith(200, "application/json", body)(w, r)
+		})
+		if _, err := broken.Status(t.Context()); !IsUnreachable(err) {
+			t.Errorf("broken after %s: %v", body, err)
+		}
+	}
+	for want, body := range map[string]string{
+		"not from lvs-agent": `{"version":"1"`, "longer than 64 MiB": "<" + strings.Repeat(" ", maxResponse),
+	} {
+		_, err := newClient(t, respondWith(200, "application/json", body)).Status(t.Context())
+		if IsUnreachable(err) || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}

@@ -11,6 +11,19 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+type omitTrafficKey struct{}
+
+// OmitTraffic returns a context in which Status and Cluster may return no traffic counters. These are most of a large response.
+func OmitTraffic(ctx context.Context, omit bool) context.Context {
+	return context.WithValue(ctx, omitTrafficKey{}, omit)
+}
+
+// OmitsTraffic returns what OmitTraffic has set.
+func OmitsTraffic(ctx context.Context) bool {
+	omit, _ := ctx.Value(omitTrafficKey{}).(bool)
+	return omit
+}
+
 // Serving reads whether the cluster's services are served and redundant. An older agent responds with status 404.
 func (c *Client) Serving(ctx context.Context) (*spec.Serving, error) {
 	var s spec.Serving

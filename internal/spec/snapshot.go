@@ -2,7 +2,6 @@ package spec
 
 import (
 	"maps"
-	"reflect"
 	"strings"
 )
 
@@ -96,19 +95,6 @@ func (s *Snapshot) addServers(d Desired, status Status) {
 			service.RealServers[server] = last
 		}
 	}
-}
-
-// Same reports whether two results of NewSnapshot are known to be equal. It costs much less than comparing their ETags.
-func (s Snapshot) Same(other Snapshot) bool {
-	same := maps.EqualFunc(s.VirtualServers, other.VirtualServers, func(a, b VirtualServerSnapshot) bool {
-		same := maps.EqualFunc(a.RealServers, b.RealServers, func(a, b Object[RealServer, RealServerState]) bool {
-			return a.ETag == b.ETag && a.Status == b.Status
-		})
-		a.RealServers, b.RealServers = nil, nil
-		return same && reflect.DeepEqual(a, b)
-	})
-	s.VirtualServers, other.VirtualServers = nil, nil
-	return same && reflect.DeepEqual(s, other)
 }
 
 func (s *Snapshot) addGroups(d Desired, _ Status) {

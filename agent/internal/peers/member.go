@@ -36,8 +36,8 @@ type member struct {
 	name, endpoint string
 	open           func() (Director, error)
 
-	status    share.Value[spec.ClusterDirector]
-	snapshots [Recent + 1]share.Value[spec.ClusterDirector]
+	status, statusWithoutTraffic share.Value[spec.ClusterDirector]
+	snapshots                    [Recent + 1]share.Value[spec.ClusterDirector]
 
 	mu   sync.Mutex
 	last *spec.Snapshot
@@ -56,8 +56,12 @@ func (m *member) readAll(ctx context.Context, f Freshness) spec.ClusterDirector 
 }
 
 func (m *member) readStatus(ctx context.Context) spec.ClusterDirector {
-	return m.read(ctx, &m.status, func(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
-		if into.Status, err = d.Status(ctx); err == nil {
+	shared, omit := &m.status, client.OmitsTraffic(ctx)
+	if omit {
+		shared = &m.statusWithoutTraffic
+	}
+	return m.read(ctx, shared, func(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
+		if into.Status, err = d.Status(client.OmitTraffic(ctx, omit)); err == nil {
 			into.Name = into.Status.Name
 		}
 		return err

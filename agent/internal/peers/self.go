@@ -21,7 +21,7 @@ type Self struct {
 
 // Status implements Director.
 func (s Self) Status(ctx context.Context) (*spec.Status, error) {
-	return new(s.Snapshots.Status(ctx)), nil
+	return new(s.Snapshots.ReadStatus(ctx)), nil
 }
 
 // PollSnapshot is that of client.Client, but always returns the snapshot.

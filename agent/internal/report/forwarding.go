@@ -17,15 +17,13 @@ import (
 // addRouteProblem reports healthy real servers that IPVS has no route to.
 func (v *serviceView) addRouteProblem(name string, s *spec.VirtualServerStatus) {
 	service := v.running.VirtualServers[name]
+	inService := func(is spec.RealServerStatus) bool { return is.Healthy && is.Weight > 0 }
 	var serving, unroutable int
 	var sample netip.AddrPort
 	var problem link.RouteProblem
 	for at, server := range v.running.RealServers[name] {
-		if is := s.RealServers[at.String()]; !is.Healthy || is.Weight == 0 {
-			continue
-		}
-		serving++
-		if p := v.Host.RouteProblem(at.Addr(), server.Method(&service) == spec.DirectRouting); p.Reason != "" && !v.routeComesWithRole(at.Addr()) {
+		p := v.Host.RouteProblem(at.Addr(), server.Method(&service) == spec.DirectRouting)
+		if p.Reason != "" && inService(s.RealServers[at.String()]) && !v.routeComesWithRole(at.Addr()) {
 			if unroutable++; unroutable == 1 || at.Compare(sample) < 0 {
 				sample, problem = at, p
 			}
@@ -33,6 +31,11 @@ func (v *serviceView) addRouteProblem(name string, s *spec.VirtualServerStatus) 
 	}
 	if unroutable == 0 {
 		return
+	}
+	for at := range v.running.RealServers[name] {
+		if inService(s.RealServers[at.String()]) {
+			serving++
+		}
 	}
 	if unroutable == serving {
 		s.NoRoute = problem.Reason

@@ -13,12 +13,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/listener"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
-
-// caKeyFile is the name of the CA's key, which lvs-agent init writes next to the CA's certificate.
-const caKeyFile = "ca-key.pem"
 
 // warningInterval is how often the agent looks for warnings to log, and warningRepeat when it logs one again.
 const (
@@ -93,7 +91,7 @@ func (r *Reporter) caKeyWarnings() spec.Warnings {
 	if files.ClientCA == "" {
 		return nil
 	}
-	key := filepath.Join(filepath.Dir(files.ClientCA), caKeyFile)
+	key := filepath.Join(filepath.Dir(files.ClientCA), partner.CAKeyFile)
 	if unix.Access(key, unix.R_OK) != nil {
 		return nil
 	}

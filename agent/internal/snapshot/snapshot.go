@@ -3,6 +3,7 @@ package snapshot
 
 import (
 	"context"
+	"reflect"
 	"sync/atomic"
 	"time"
 
@@ -70,19 +71,39 @@ func (c *Cache) Recent(ctx context.Context) Entry {
 	})
 }
 
+// ReadStatus returns the current status. It also renews a snapshot that is in use, because most readers need both.
+func (c *Cache) ReadStatus(ctx context.Context) spec.Status {
+	e := Entry{begun: time.Now(), version: c.version()}
+	status := c.Status(ctx)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if ctx.Err() == nil && c.last.Body != nil && e.version == c.last.version && e.begun.After(c.last.begun) {
+		c.build(e, status)
+	}
+	return status
+}
+
+func (c *Cache) version() version {
+	v := version{revision: c.Desired().Revision, invalidations: c.invalidations.Load()}
+	if c.Events != nil {
+		v.events = c.Events().Revision
+	}
+	return v
+}
+
 func (c *Cache) get(ctx context.Context, since time.Time, reuse func(Entry) time.Duration) Entry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := version{revision: c.Desired().Revision, invalidations: c.invalidations.Load()}
-	if c.Events != nil {
-		now.events = c.Events().Revision
+	e := Entry{begun: time.Now(), version: c.version()}
+	reusable := reuse != nil && c.last.Body != nil && e.version == c.last.version && since.Sub(c.last.begun) <= reuse(c.last)
+	if !reusable && !c.last.begun.After(since) {
+		c.build(e, c.Status(context.WithoutCancel(ctx))) // other readers share the result
 	}
-	unchanged := reuse != nil && c.last.Body != nil && now == c.last.version
-	if c.last.begun.After(since) || unchanged && since.Sub(c.last.begun) <= reuse(c.last) {
-		return c.last
-	}
-	e := Entry{begun: time.Now(), version: now}
-	status := c.Status(context.WithoutCancel(ctx)) // other readers share the result
+	return c.last
+}
+
+// build completes an entry, and makes it the last one. It requires c.mu.
+func (c *Cache) build(e Entry, status spec.Status) {
 	desired := c.Desired()
 	body := spec.NextSnapshot(c.last.Body, desired, status)
 	body.Unmanaged = desired.Unmanaged(e.begun)
@@ -90,7 +111,7 @@ func (c *Cache) get(ctx context.Context, since time.Time, reuse func(Entry) time
 		body.Partners = c.Partners()
 	}
 	e.Body, e.ETag, e.Events, e.servers = &body, c.last.ETag, status.Events.Revision, body.Servers()
-	if c.last.Body == nil || !body.Same(*c.last.Body) {
+	if !reflect.DeepEqual(e.Body, c.last.Body) { // this skips the maps that the two share
 		e.ETag = spec.ETag(body)
 	}
 	if e.ETag == c.last.ETag {
@@ -98,5 +119,4 @@ func (c *Cache) get(ctx context.Context, since time.Time, reuse func(Entry) time
 	}
 	e.cost = time.Since(e.begun)
 	c.last = e
-	return e
 }

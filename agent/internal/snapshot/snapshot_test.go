@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -88,4 +89,35 @@ func TestRebuildingDoesNotModifyAnEarlierSnapshot(t *testing.T) {
 			t.Error("the earlier snapshot was modified")
 		}
 	})
+}
+
+func TestReadingTheStatusRenewsTheSnapshot(t *testing.T) {
+	for name, test := range map[string]struct {
+		during func(*Cache, context.CancelFunc)
+		want   string
+	}{
+		"undisturbed":    {func(*Cache, context.CancelFunc) {}, "2"},
+		"canceled":       {func(_ *Cache, cancel context.CancelFunc) { cancel() }, "3"},
+		"changed":        {func(c *Cache, _ context.CancelFunc) { c.Invalidate() }, "3"},
+		"newer snapshot": {func(c *Cache, _ context.CancelFunc) { c.New(t.Context()) }, "3"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			c, reads := &Cache{Desired: func() spec.Desired { return spec.Desired{} }}, 0
+			c.Status = func(context.Context) spec.Status {
+				reads++
+				status := spec.Status{Version: strconv.Itoa(reads)}
+				if reads == 2 {
+					test.during(c, cancel)
+				}
+				return status
+			}
+			c.New(ctx)
+			time.Sleep(time.Minute)
+			if status, got := c.ReadStatus(ctx), c.Current(ctx, time.Now()); status.Version != "2" || got.Body.Version != test.want {
+				t.Errorf("%s: the status is from read %s and the snapshot from read %s, want 2 and %s", name, status.Version, got.Body.Version, test.want)
+			}
+		})
+	}
 }
