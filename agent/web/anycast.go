@@ -5,12 +5,9 @@ import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
 // anycastAddresses returns a row for each director that has an anycast address, because each has a state of its own. Only
 // the first row of an address names it.
 func anycastAddresses(c spec.Cluster) (all []address) {
-	for _, name := range names(c, func(s *spec.Status) map[string]spec.AnycastAddressState { return s.AnycastAddresses }) {
+	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.AnycastAddressState { return s.AnycastAddresses }) {
 		named := false
-		for _, d := range c.Directors {
-			if d.Status == nil {
-				continue
-			}
+		for _, d := range c.Reachable() {
 			v, has := d.Status.AnycastAddresses[name]
 			if !has {
 				continue

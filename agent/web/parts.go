@@ -50,13 +50,10 @@ type address struct {
 
 func addresses(c spec.Cluster) []address {
 	all := []address{}
-	for _, name := range names(c, func(s *spec.Status) map[string]spec.VRRPInstanceStatus { return s.VRRPInstances }) {
+	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VRRPInstanceStatus { return s.VRRPInstances }) {
 		a := address{Name: name, Addresses: []string{}, Others: []string{}}
 		var active []string
-		for _, d := range c.Directors {
-			if d.Status == nil {
-				continue
-			}
+		for _, d := range c.Reachable() {
 			v, has := d.Status.VRRPInstances[name]
 			if !has {
 				continue
@@ -118,10 +115,7 @@ func other(director string, v spec.VRRPInstanceStatus) string {
 func why(c spec.Cluster, instance, holder string) string {
 	var own, best int
 	var rival string
-	for _, d := range c.Directors {
-		if d.Status == nil {
-			continue
-		}
+	for _, d := range c.Reachable() {
 		v, has := d.Status.VRRPInstances[instance]
 		switch {
 		case !has:
@@ -190,10 +184,7 @@ func problems(c spec.Cluster) []problem {
 			l.add(signBad, d.Name, "no IPVS: "+d.Status.IPVS.Reason)
 		}
 	}
-	for _, d := range c.Directors {
-		if d.Status == nil {
-			continue
-		}
+	for _, d := range c.Reachable() {
 		for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
 			v := d.Status.VRRPInstances[name]
 			if v.IsTrouble() {

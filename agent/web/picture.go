@@ -2,8 +2,6 @@ package web
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -88,7 +86,7 @@ func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
 	p.part("problems", problems(c))
 	p.part("events", events(c))
 	memo.begin(now)
-	for _, name := range names(c, func(s *spec.Status) map[string]spec.VirtualServerStatus { return s.VirtualServers }) {
+	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VirtualServerStatus { return s.VirtualServers }) {
 		p.addService(c, name, memo)
 	}
 	memo.end()
@@ -146,17 +144,4 @@ func (p *pageState) since(before *pageState) string {
 		return ""
 	}
 	return "data: " + encode(m) + "\n\n"
-}
-
-// names returns the names of a kind of object on all directors, sorted.
-func names[V any](c spec.Cluster, list func(*spec.Status) map[string]V) []string {
-	found := map[string]bool{}
-	for _, d := range c.Directors {
-		if d.Status != nil {
-			for name := range list(d.Status) {
-				found[name] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(found))
 }

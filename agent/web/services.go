@@ -17,25 +17,19 @@ import (
 // addService adds a service and its real servers.
 func (p *pageState) addService(c spec.Cluster, name string, memo *history) {
 	of := map[string]spec.VirtualServerStatus{}
-	for _, d := range c.Directors {
-		if d.Status != nil {
-			if service, has := d.Status.VirtualServers[name]; has {
-				of[d.Name] = service
-			}
+	for _, d := range c.Reachable() {
+		if service, has := d.Status.VirtualServers[name]; has {
+			of[d.Name] = service
 		}
 	}
 	holders := carriers(c, name)
 	id := memo.number(name)
 	var total counts
-	healthy, unhealthy, servers := 0, false, map[string]bool{}
-	for _, service := range of {
-		for server := range service.RealServers {
-			servers[server] = true
-		}
-	}
+	healthy, unhealthy := 0, false
+	servers := spec.NamesIn(c, func(s *spec.Status) map[string]spec.RealServerStatus { return s.VirtualServers[name].RealServers })
 	directors, described := slices.Sorted(maps.Keys(of)), descriptions(c, name)
 	var seen []serverReport
-	for server := range servers {
+	for _, server := range servers {
 		seen = seen[:0]
 		for _, director := range directors {
 			if s, has := of[director].RealServers[server]; has {

@@ -29,6 +29,20 @@ type ClusterDirector struct {
 	NoAccess bool `json:"-"`
 }
 
+// Reachable returns the directors that have a status.
+func (c Cluster) Reachable() []ClusterDirector {
+	return slices.DeleteFunc(slices.Clone(c.Directors), func(d ClusterDirector) bool { return d.Status == nil })
+}
+
+// NamesIn returns the sorted keys that some objects have on any director.
+func NamesIn[V any](c Cluster, objects func(*Status) map[string]V) (names []string) {
+	for _, d := range c.Reachable() {
+		names = slices.AppendSeq(names, maps.Keys(objects(d.Status)))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Partners are the other directors of a cluster: their endpoints, by name.
 type Partners map[string]string
 

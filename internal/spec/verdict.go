@@ -99,10 +99,7 @@ func (c Cluster) Verdict() string {
 // misplaced returns the VRRP instances that are active on no director, or on several.
 func (c Cluster) misplaced() (all []string) {
 	active := map[string][]string{}
-	for _, d := range c.Directors {
-		if d.Status == nil {
-			continue
-		}
+	for _, d := range c.Reachable() {
 		for name, v := range d.Status.VRRPInstances {
 			on := active[name]
 			if v.State == InstanceActive {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
 )
 
@@ -19,11 +20,7 @@ func backupCommand() *cobra.Command {
 		Long: "Back up a running director's state to a new file, for use with lvs-agent restore.\n" +
 			"The backup contains secrets, so only its owner can read it.\n\n" + tokenHelp + "\nThe token needs the write scope.",
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			director, err := to.open()
-			if err != nil {
-				return err
-			}
+		RunE: to.run(func(cmd *cobra.Command, args []string, director *client.Client) error {
 			data, err := director.Backup(cmd.Context())
 			if err != nil {
 				return err
@@ -33,7 +30,7 @@ func backupCommand() *cobra.Command {
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s: %d bytes\n", args[0], len(data))
 			return nil
-		},
+		}),
 	}
 	to.flags(cmd)
 	return cmd

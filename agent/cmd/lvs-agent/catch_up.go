@@ -23,13 +23,9 @@ func catchUpCommand() *cobra.Command {
 			"The next terraform apply does the same, and also creates and updates objects. Prefer it if this director carries\n" +
 			"traffic, because it adds new servers before it deletes old ones.\n\n" + tokenHelp,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			director, err := to.open()
-			if err != nil {
-				return err
-			}
+		RunE: to.run(func(cmd *cobra.Command, _ []string, director *client.Client) error {
 			return catchUp(cmd.Context(), director, cmd.OutOrStdout(), o)
-		},
+		}),
 	}
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "list the objects without deleting them")

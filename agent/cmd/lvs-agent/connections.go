@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -19,11 +20,7 @@ func connectionsCommand() *cobra.Command {
 		Long: "Show which real server each client is connected to, from this director's connection table. A backup director\n" +
 			"lists only the connections that it has learned through connection sync.\n\n" + tokenHelp,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			director, err := to.open()
-			if err != nil {
-				return err
-			}
+		RunE: to.run(func(cmd *cobra.Command, _ []string, director *client.Client) error {
 			found, err := director.Connections(cmd.Context(), filter)
 			if err != nil {
 				return err
@@ -36,7 +33,7 @@ func connectionsCommand() *cobra.Command {
 			}
 			view.PrintConnections(view.ScreenOf(cmd.OutOrStdout()), found.Connections)
 			return nil
-		},
+		}),
 	}
 	to.flags(cmd)
 	cmd.Flags().StringVar(&filter.Client, "client", "", "filter by client: an address, ADDRESS:PORT or a network")

@@ -24,11 +24,7 @@ func eventsCommand() *cobra.Command {
 			"If the connection drops, the command reconnects and resumes where it stopped. Events that are no longer available\n" +
 			"are reported on standard error.\n\n" + tokenHelp,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			director, err := to.open()
-			if err != nil {
-				return err
-			}
+		RunE: to.run(func(cmd *cobra.Command, _ []string, director *client.Client) error {
 			f := follower{
 				director: director,
 				after:    since,
@@ -47,7 +43,7 @@ func eventsCommand() *cobra.Command {
 				f.after = status.Events.Revision
 			}
 			return f.run(cmd.Context())
-		},
+		}),
 	}
 	to.flags(cmd)
 	cmd.Flags().Uint64Var(

@@ -25,11 +25,7 @@ func failoverCommand() *cobra.Command {
 			"director announces the address, it stays announced and the exit status is 1.\n\n" +
 			"Restarting the agent undoes a failover; upgrading it does not.\n\n" + tokenHelp,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			director, err := to.open()
-			if err != nil {
-				return err
-			}
+		RunE: to.run(func(cmd *cobra.Command, args []string, director *client.Client) (err error) {
 			of := failoverOfAddress
 			if !anycast {
 				if of, err = failoverOf(cmd.Context(), director, args[0]); err != nil {
@@ -37,7 +33,7 @@ func failoverCommand() *cobra.Command {
 				}
 			}
 			return of(cmd.Context(), director, cmd.OutOrStdout(), args[0], undo)
-		},
+		}),
 	}
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&undo, "undo", false, "undo the failover, so that this director is eligible again")

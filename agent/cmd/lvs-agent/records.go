@@ -51,11 +51,7 @@ func (r records[Filter, Item]) command() *cobra.Command {
 	var selected string
 	var all, asJSON bool
 	run := func(call func(*client.Client, context.Context, Filter) ([]Item, error), heading string) func(*cobra.Command, []string) error {
-		return func(cmd *cobra.Command, args []string) error {
-			director, err := to.open()
-			if err != nil {
-				return err
-			}
+		return to.run(func(cmd *cobra.Command, args []string, director *client.Client) error {
 			items, err := call(director, cmd.Context(), r.filter(strings.Join(args, ""), selected))
 			switch {
 			case err != nil:
@@ -67,7 +63,7 @@ func (r records[Filter, Item]) command() *cobra.Command {
 			}
 			r.show(view.ScreenOf(cmd.OutOrStdout()), items)
 			return nil
-		}
+		})
 	}
 	list := &cobra.Command{
 		Use: "list [NAME]", Short: "List " + r.noun, Long: "List " + r.noun + ".\n\n" + nameHelp + tokenHelp,

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // connection has the flags for reaching an agent. They are named like the provider's settings and environment
@@ -68,6 +71,17 @@ func (c *connection) open() (_ *client.Client, err error) {
 	return client.New(settings)
 }
 
+// run returns a command's RunE, which connects before it calls do.
+func (c *connection) run(do func(*cobra.Command, []string, *client.Client) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		director, err := c.open()
+		if err != nil {
+			return err
+		}
+		return do(cmd, args, director)
+	}
+}
+
 // localEndpoint returns the endpoint of the local agent: its socket for root, or else its configured address, if that needs
 // no certificate.
 func localEndpoint(file string) (string, error) {
@@ -115,21 +129,18 @@ func statusCommand() *cobra.Command {
 		Long: "Show a director's VRRP instances, services, real servers, checks and drift. The first line summarizes its health.\n" +
 			"With several endpoints, the directors are shown side by side.\n\n" + tokenHelp,
 		RunE: func(cmd *cobra.Command, endpoints []string) error {
+			cmd.SetContext(client.OmitTraffic(cmd.Context(), !asJSON)) // the tables do not show it
 			report := func(on view.Screen) (wrong bool, err error) { return reportOne(cmd.Context(), on, to, asJSON) }
 			switch {
 			case wait < 0:
 				return fmt.Errorf("--wait %s is negative: use a duration such as 30s", wait)
 			case whole && len(endpoints) > 1:
 				return errors.New("--cluster queries one director for the whole cluster: specify at most one endpoint")
-			case len(endpoints) > 1:
-				report = func(on view.Screen) (wrong bool, err error) {
-					return reportAll(cmd.Context(), on, to, endpoints, asJSON)
-				}
 			case len(endpoints) == 1:
 				to.endpoint = endpoints[0]
 			}
-			if whole {
-				report = func(on view.Screen) (wrong bool, err error) { return reportCluster(cmd.Context(), on, to, asJSON) }
+			if whole || len(endpoints) > 1 {
+				report = func(on view.Screen) (bool, error) { return reportCluster(cmd.Context(), on, to, endpoints, asJSON) }
 			}
 			if watching {
 				return view.Watch(cmd.Context(), cmd.OutOrStdout(), func(on view.Screen) error {
@@ -190,37 +201,65 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	}
 	wrong = status.Troubles() != "" || verdict.Troubles() != ""
 	if asJSON {
-		return wrong, view.PrintJSONLine(on, status)
+		return wrong, view.PrintJSONLines(on, []*spec.Status{status})
 	}
 	view.PrintStatus(on, *status, verdict, time.Now())
 	return wrong, nil
 }
 
-// reportAll prints several directors side by side, and reports whether something is wrong. It is an error if none responds.
-func reportAll(ctx context.Context, on view.Screen, to connection, endpoints []string, asJSON bool) (wrong bool, err error) {
-	directors := make([]*client.Client, len(endpoints))
-	for i, endpoint := range endpoints {
-		to.endpoint = endpoint
-		if directors[i], err = to.open(); err != nil {
-			return false, err
-		}
-	}
-	all := view.Query(ctx, directors, endpoints)
-	if err := all.Err(); err != nil {
+// reportCluster prints several directors side by side, and reports whether something is wrong.
+func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints []string, asJSON bool) (wrong bool, err error) {
+	cluster, err := readCluster(ctx, to, endpoints)
+	if err != nil {
 		return false, err
 	}
-	return all.Report(on, all.Serving(), asJSON)
+	if asJSON {
+		for _, d := range cluster.Reachable() {
+			err = errors.Join(err, view.PrintJSONLines(on, []*spec.Status{d.Status}))
+		}
+	} else {
+		view.PrintCluster(on, *cluster)
+	}
+	return cluster.Verdict() != spec.AllIsWell, err
 }
 
-// reportCluster prints what a director knows of itself and of the others, and reports whether something is wrong.
-func reportCluster(ctx context.Context, on view.Screen, to connection, asJSON bool) (wrong bool, err error) {
-	director, err := to.open()
-	if err != nil {
-		return false, err
+// readCluster reads each of several endpoints, or else has one director read its partners. It fails if none responds.
+func readCluster(ctx context.Context, c connection, endpoints []string) (*spec.Cluster, error) {
+	if len(endpoints) <= 1 {
+		director, err := c.open()
+		if err != nil {
+			return nil, err
+		}
+		return director.Cluster(ctx)
 	}
-	seen, err := director.Cluster(ctx)
-	if err != nil {
-		return false, err
+	all, errs := make([]spec.ClusterDirector, len(endpoints)), make([]error, len(endpoints))
+	var reading sync.WaitGroup
+	for i, endpoint := range endpoints {
+		c.endpoint = endpoint
+		director, err := c.open()
+		if err != nil {
+			return nil, err
+		}
+		reading.Go(func() { all[i], errs[i] = readDirector(ctx, director) })
 	}
-	return view.ClusterOf(*seen).Report(on, seen.Serving, asJSON)
+	reading.Wait()
+	if cluster := (&spec.Cluster{Directors: all, Serving: serving.Report(all)}); len(cluster.Reachable()) > 0 {
+		return cluster, nil
+	}
+	return nil, errors.Join(errs...)
+}
+
+// readDirector returns as much as it could read, even with an error.
+func readDirector(ctx context.Context, director *client.Client) (d spec.ClusterDirector, err error) {
+	_, d.Name, _ = strings.Cut(director.Endpoint(), "://")
+	if d.Status, err = director.Status(ctx); err == nil {
+		d.Name = d.Status.Name
+		d.Snapshot, err = director.Snapshot(ctx)
+	}
+	if unreachable, is := errors.AsType[*client.UnreachableError](err); is {
+		d.Error = unreachable.Reason()
+	} else if err != nil {
+		d.Error = err.Error()
+	}
+	return d, err
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,6 +47,32 @@ func TestClusterStatusComesFromOneDirector(t *testing.T) {
 	}
 	if _, err := command(t, "status", "--cluster", "--check", "unix://"+path); err == nil {
 		t.Error("a director is missing, and --check does not fail")
+	}
+}
+
+func TestSeveralEndpointsAreAnErrorOnlyIfNoneResponds(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if output, err := command(t, "status", "unix://"+dir+"/a", "unix://"+dir+"/b"); err == nil {
+		t.Errorf("none responds: %q", output)
+	}
+	statusAt(t, dir+"/a", "d1")
+	output, err := command(t, "status", "unix://"+dir+"/a", "unix://"+dir+"/b")
+	if err != nil || !strings.HasPrefix(output, dir+"/b cannot be reached") || !strings.Contains(output, "WARNING: d1") {
+		t.Errorf("one responds: %q, %v", output, err)
+	}
+}
+
+func TestOnlyJSONStatusReadsTraffic(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"directors":[{"name":"(%s)","status":{"name":"(%[1]s)"}}]}`, r.URL.RawQuery)
+	}))
+	defer server.Close()
+	for flag, want := range map[string]string{"--json": "()", "--json=false": "(omit_traffic=true)"} {
+		if output, err := command(t, "status", "--cluster", flag, server.URL); err != nil || !strings.Contains(output, want) {
+			t.Errorf("%s: %q, %v, want the query %s", flag, output, err, want)
+		}
 	}
 }
 

@@ -1,7 +1,6 @@
 package view
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -11,8 +10,8 @@ import (
 )
 
 // director returns the response of a director that has web in that state, with one real server.
-func director(name string, state spec.InstanceState, connections uint64) directorStatus {
-	return directorStatus{name: name, status: &spec.Status{
+func director(name string, state spec.InstanceState, connections uint64) spec.ClusterDirector {
+	return spec.ClusterDirector{Name: name, Status: &spec.Status{
 		Name: name, IPVS: spec.IPVSStatus{Available: true},
 		VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {VRRPInstanceState: spec.VRRPInstanceState{State: state}}},
 		VirtualServers: map[string]spec.VirtualServerStatus{"web": {
@@ -27,11 +26,11 @@ func director(name string, state spec.InstanceState, connections uint64) directo
 func TestDirectorsAreShownSideBySide(t *testing.T) {
 	t.Parallel()
 	other := director("d2", spec.InstanceBackup, 0)
-	other.status.VirtualServers["mail"] = spec.VirtualServerStatus{VirtualServerState: spec.VirtualServerState{State: spec.ServiceDown}}
-	other.status.AnycastAddresses = map[string]spec.AnycastAddressState{"shop": {State: spec.AnycastAdvertised}}
-	other.status.BGPPeers = map[string]spec.BGPPeerState{"router": {State: spec.PeerEstablished}}
+	other.Status.VirtualServers["mail"] = spec.VirtualServerStatus{VirtualServerState: spec.VirtualServerState{State: spec.ServiceDown}}
+	other.Status.AnycastAddresses = map[string]spec.AnycastAddressState{"shop": {State: spec.AnycastAdvertised}}
+	other.Status.BGPPeers = map[string]spec.BGPPeerState{"router": {State: spec.PeerEstablished}}
 	var got strings.Builder
-	(Cluster{director("d1", spec.InstanceActive, 3), other}).print(Screen{Writer: &got}, nil)
+	PrintCluster(Screen{Writer: &got}, spec.Cluster{Directors: []spec.ClusterDirector{director("d1", spec.InstanceActive, 3), other}})
 	want := `d2: 1 virtual server down
 
 d1  all is well
@@ -59,24 +58,12 @@ web                            up                      up
 func TestClusterShowsTheWarningsThatItCounts(t *testing.T) {
 	t.Parallel()
 	other := director("d2", spec.InstanceBackup, 0)
-	web := other.status.VirtualServers["web"]
+	web := other.Status.VirtualServers["web"]
 	web.WarningFields = spec.Warnings{{Object: spec.KindVirtualServer.Named("web"), Message: "the list is stale"}}.Fields()
-	other.status.VirtualServers["web"] = web
+	other.Status.VirtualServers["web"] = web
 	var got strings.Builder
-	(Cluster{{name: "d1", err: errors.New("timeout")}, other}).print(Screen{Writer: &got}, nil)
+	PrintCluster(Screen{Writer: &got}, spec.Cluster{Directors: []spec.ClusterDirector{{Name: "d1", Error: "timeout"}, other}})
 	if want := "WARNING: d2: virtual server web: the list is stale\n"; !strings.Contains(got.String(), want) {
 		t.Errorf("want %q in:\n%s", want, &got)
-	}
-}
-
-func TestClusterIsAnErrorIfNoDirectorResponds(t *testing.T) {
-	t.Parallel()
-	dead := directorStatus{name: "192.0.2.12:8443", err: errors.New("no answer")}
-	if err := (Cluster{dead}).Err(); err == nil {
-		t.Error("nobody answers, and that is no error")
-	}
-	some := Cluster{director("d1", spec.InstanceActive, 0), dead}
-	if got, want := some.verdict(nil), "192.0.2.12:8443 cannot be reached"; some.Err() != nil || got != want {
-		t.Errorf("one answers: %v, %q, want %q", some.Err(), got, want)
 	}
 }

@@ -82,7 +82,7 @@ func TestTablesFitEveryWindow(t *testing.T) {
 		var text strings.Builder
 		PrintStatus(Screen{&text, columns, true}, busy(), nil, time.Now())
 		one := busy()
-		Cluster{{name: "d1", status: &one}, {name: "d2", status: &one}}.print(Screen{&text, columns, true}, nil)
+		PrintCluster(Screen{&text, columns, true}, spec.Cluster{Directors: []spec.ClusterDirector{{Name: "d1", Status: &one}, {Name: "d2", Status: &one}}})
 		return text.String()
 	}
 	all := letters(show(0))

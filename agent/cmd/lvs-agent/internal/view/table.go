@@ -33,10 +33,15 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time)
 		serviceTable(s.VirtualServers, now), warningTable(&spec.VirtualServerKind.KindInfo, warnings),
 		scriptTable(s.CheckScripts), hookTable(s.Hooks), syncTable(s.IPVSSettings), driftTable(s.Drift, now),
 	)
+	to.sections(tables)
+}
+
+// sections prints the tables that have rows, each after a blank line.
+func (s Screen) sections(tables []table) {
 	for _, t := range tables {
 		if len(t.rows) > 0 {
-			fmt.Fprintln(to)
-			to.table(t)
+			fmt.Fprintln(s)
+			s.table(t)
 		}
 	}
 }
