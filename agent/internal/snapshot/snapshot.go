@@ -75,7 +75,9 @@ func (c *Cache) Recent(ctx context.Context) Entry {
 func (c *Cache) ReadStatus(ctx context.Context) spec.Status {
 	e := Entry{begun: time.Now(), version: c.version()}
 	status := c.Status(ctx)
-	c.mu.Lock()
+	if !c.mu.TryLock() { // a stalled snapshot must not delay the status
+		return status
+	}
 	defer c.mu.Unlock()
 	if ctx.Err() == nil && c.last.Body != nil && e.version == c.last.version && e.begun.After(c.last.begun) {
 		c.build(e, status)

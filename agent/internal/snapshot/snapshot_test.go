@@ -121,3 +121,22 @@ func TestReadingTheStatusRenewsTheSnapshot(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusDoesNotWaitForASnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stalls := make(chan time.Duration, 1)
+		stalls <- time.Minute
+		close(stalls)
+		c := &Cache{
+			Status:  func(context.Context) spec.Status { time.Sleep(<-stalls); return spec.Status{} },
+			Desired: func() spec.Desired { return spec.Desired{} },
+		}
+		go c.New(t.Context())
+		synctest.Wait()
+		began := time.Now()
+		if c.ReadStatus(t.Context()); time.Since(began) > 0 {
+			t.Errorf("the status took %s", time.Since(began))
+		}
+		time.Sleep(time.Minute)
+	})
+}
