@@ -23,10 +23,10 @@ const (
 	settle      = 10 * time.Second
 	concurrency = 20
 
-	// These shares of a core detect regressions. They are about 1.5 times the cost of 1,000 services on a busy host with two cores.
-	maxProbeLoad, maxPageLoad = 0.025, 0.04
-	// These do the same in seconds, on an idle host with two 2 GHz cores.
-	maxScrape, maxCommand = 0.8, 1.6
+	// These shares of a core detect regressions. They are about 1.5 times the cost of 1,000 services on two 2 GHz cores.
+	maxProbeLoad, maxPageLoad = 0.02, 0.03
+	// These do the same in seconds, on an idle host.
+	maxScrape, maxCommand = 0.4, 0.7
 )
 
 func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Duration) error {
