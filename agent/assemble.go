@@ -65,6 +65,7 @@ func (a *Agent) assemble() {
 	s.Store.OnRecorded(func(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) {
 		a.applier.Committed(changes)
 		s.Discovery.Committed(changes)
+		s.Hooks.Committed(d, changes)
 		s.Events.Publish(system.SpecChanges(d, changes, entry)...)
 	})
 

@@ -79,10 +79,10 @@ type Hooks struct {
 	Config
 	concurrency concurrency
 	journal     *journal
+	definitions *hookDefinitions
 
-	mu          sync.Mutex
-	queues      map[spec.HookID]*hookQueue
-	definitions hookDefinitions
+	mu     sync.Mutex
+	queues map[spec.HookID]*hookQueue
 	// converging lists the hooks that enforce a state. It is owned by Run.
 	converging []spec.HookID
 	// progress is closed when an attempt finishes. It is nil if there are no waiters.
@@ -97,9 +97,17 @@ func New(c Config) *Hooks {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	h := &Hooks{Config: c, concurrency: newConcurrency(), queues: map[spec.HookID]*hookQueue{}}
+	h := &Hooks{Config: c, concurrency: newConcurrency(), definitions: newHookDefinitions(), queues: map[spec.HookID]*hookQueue{}}
 	h.journal = &journal{Config: &h.Config}
 	return h
+}
+
+// Committed notes the hooks of the objects in a store commit, before its events are published. An object can be renamed or
+// deleted before Run reads its events, so Config.Desired alone may never show its hooks. Committed does not block.
+func (h *Hooks) Committed(after spec.Desired, changes []spec.Change) {
+	for _, c := range changes {
+		h.definitions.changed(object{c.Kind, c.Key}, after)
+	}
 }
 
 // LastRevision returns the revision of the last event that was queued for hooks. The next process passes it to
@@ -128,13 +136,7 @@ func (h *Hooks) Run(ctx context.Context) error {
 	defer stop()
 	d := &deliveries{hooks: h, ctx: delivering, stopping: ctx.Done()}
 	after := h.LastRevision()
-	h.mu.Lock()
-	h.definitions = newHookDefinitions(h.Desired())
-	h.mu.Unlock()
-	h.converging = nil
-	for _, id := range h.Desired().AllHooks() {
-		h.noteConverging(object{id.Kind, id.Object}, h.Desired())
-	}
+	h.catchUp()
 
 	// Resume the previous agent's pending deliveries, then continue after its last event.
 	if err := h.resumeDeliveries(d); err != nil {
@@ -147,6 +149,7 @@ func (h *Hooks) Run(ctx context.Context) error {
 			now := h.Events.Status()
 			events = []spec.Event{lostEvents(after, now.Compacted)}
 			after = now.Compacted
+			h.catchUp()
 		case len(events) > 0:
 			after = events[len(events)-1].Revision
 		case ctx.Err() != nil: // all events have been read
@@ -163,6 +166,26 @@ func (h *Hooks) Run(ctx context.Context) error {
 			continue
 		}
 		h.enqueue(events, d)
+	}
+}
+
+// catchUp follows the writes and deletes whose events Run has not read: those before it started, and those that were lost.
+func (h *Hooks) catchUp() {
+	desired := h.Desired()
+	objects := h.definitions.objects()
+	for _, id := range desired.AllHooks() {
+		objects = append(objects, object{id.Kind, id.Object})
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.converging = nil
+	for _, o := range objects {
+		h.definitions.changed(o, desired)
+		h.noteConverging(o, desired)
+	}
+	for _, q := range h.queues {
+		h.dropIfUnused(q, desired)
 	}
 }
 
@@ -238,9 +261,17 @@ func (h *Hooks) changed(e spec.Event, desired spec.Desired) {
 			continue
 		}
 		q.retryNow()
-		if _, wanted := desired.Hook(id); !wanted && !q.delivering {
-			delete(h.queues, id)
-		}
+		h.dropIfUnused(q, desired)
+	}
+}
+
+// dropIfUnused removes the queue of a hook that no longer exists. A queue with notifications stays until they are delivered,
+// even if its delivery has not started yet. The caller holds mu.
+func (h *Hooks) dropIfUnused(q *hookQueue, desired spec.Desired) {
+	_, wanted := desired.Hook(q.id)
+	busy := q.delivering || len(q.waiting) > 0
+	if !wanted && !busy {
+		delete(h.queues, q.id)
 	}
 }
 
