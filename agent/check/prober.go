@@ -162,7 +162,7 @@ func (n Network) runProbes(ctx context.Context, check ServerCheck) error {
 	results := make([]error, len(probes))
 	var round sync.WaitGroup
 	for i, p := range probes {
-		round.Go(func() { results[i] = p.Probe(ctx, check.Server.Address) })
+		round.Go(func() { results[i] = check.withoutPasswords(p.Probe(ctx, check.Server.Address)) })
 	}
 	round.Wait()
 	if len(probes) == 1 {

@@ -5,10 +5,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"net/http"
-	"strings"
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
+	"github.com/lvs-director/terraform-provider-lvs/internal/redact"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -28,11 +28,13 @@ func NewNetwork(s *sandbox.Sandbox) *Network {
 }
 
 // Notify implements Notifier.
-func (w *Network) Notify(ctx context.Context, id spec.HookID, v spec.Hook, n spec.Notification) (Result, error) {
+func (w *Network) Notify(ctx context.Context, id spec.HookID, v spec.Hook, n spec.Notification) (result Result, err error) {
 	if v.Webhook != nil {
-		return w.post(ctx, id, v, n)
+		result, err = w.post(ctx, id, v, n)
+	} else {
+		result, err = w.run(ctx, v, n)
 	}
-	return w.run(ctx, v, n)
+	return result, withoutSecrets(err, v)
 }
 
 // run runs a hook's program. The notification counts as delivered if the program exited, regardless of its exit status,
@@ -60,23 +62,27 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 	_, unstarted := errors.AsType[*sandbox.StartError](err)
 	_, succeeded := errors.AsType[*sandbox.LeftoverError](err)
 	if unstarted || err != nil && (ctx.Err() != nil || v.Retry && !succeeded) {
-		return Undelivered, withoutSecret(err, v.Secret)
+		return Undelivered, err
 	}
-	return Delivered, withoutSecret(err, v.Secret)
+	return Delivered, err
 }
 
-// withoutSecret keeps a secret that a program has printed out of the log and the status. An error has only one line of
-// the output, which may be cut off, so the beginning of any line of the secret counts.
-func withoutSecret(err error, secret *spec.ProgramSecret) error {
-	if err == nil || secret == nil {
-		return err
+// withoutSecrets keeps what a program or a webhook endpoint has repeated of a hook's secret out of the log and the status.
+func withoutSecrets(err error, v spec.Hook) error {
+	if err == nil {
+		return nil
 	}
-	const recognizable = 8
-	for line := range strings.Lines(string(secret.Value)) {
-		line = strings.TrimSpace(line)
-		if before, _, found := strings.Cut(err.Error(), line[:min(len(line), recognizable)]); found && line != "" {
-			err = errors.New(before + "(secret)")
-		}
+
+	var secrets []spec.Secret
+	if v.Secret != nil {
+		secrets = append(secrets, v.Secret.Value)
+	}
+	if v.Webhook != nil {
+		secrets = append(secrets, v.Webhook.Secret, spec.Secret(v.Webhook.Key()))
+	}
+
+	if reason := redact.Cut(err.Error(), secrets...); reason != err.Error() {
+		return errors.New(reason)
 	}
 	return err
 }
