@@ -60,7 +60,7 @@ func registerDrain(h huma.API, a *api) {
 func (a *api) drainStaged(ctx context.Context, key string) (released *spec.RealServer, _ error) {
 	parsed, _ := spec.ParseServerKey(key) // an invalid key finds no server
 	doing := fmt.Sprintf("drain real server %q", key)
-	_, err := a.update(ctx, permitted(ctx, spec.KindRealServer, key, func(d spec.Desired) ([]spec.Change, error) {
+	_, err := a.update(ctx, permitted(ctx, spec.KindDrain, key, func(d spec.Desired) ([]spec.Change, error) {
 		changes := staging.Release(d, parsed, time.Now())
 		if changes != nil {
 			released = new(d.Stages[parsed.VirtualServer].Servers[parsed.Address])
@@ -80,7 +80,7 @@ func (a *api) setDrain(ctx context.Context, what, key string,
 	decide func(drain spec.Drain, rests bool) (any, error),
 ) error {
 	var before, after string
-	_, err := a.update(ctx, permitted(ctx, spec.KindRealServer, key, func(d spec.Desired) ([]spec.Change, error) {
+	_, err := a.update(ctx, permitted(ctx, spec.KindDrain, key, func(d spec.Desired) ([]spec.Change, error) {
 		parsed, err := spec.ParseServerKey(key)
 		drain, draining := d.Drains.Get(parsed)
 		if _, exists := d.RealServers.Get(parsed); err != nil || !exists && !draining {

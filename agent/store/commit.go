@@ -129,8 +129,8 @@ func (s *Store) commit(b *batch) {
 	}
 	for _, u := range b.updates {
 		s.desired = u.after
-		if s.db == nil && len(u.entry.Objects) > 0 {
-			s.history = append(s.history[max(0, len(s.history)+1-maxHistoryInMemory):], u.entry)
+		if s.db == nil {
+			s.history.record(u.entry)
 		}
 		if s.stored != nil {
 			s.stored(u.after, u.changes)
@@ -152,7 +152,7 @@ func (s *Store) write(updates []update) error {
 					return err
 				}
 			}
-			if err := w.record(u.entry); err != nil {
+			if err := w.record(u.entry, &s.historyIndex); err != nil {
 				return err
 			}
 		}

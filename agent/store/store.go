@@ -32,9 +32,11 @@ type Store struct {
 	pending spec.Desired // with the changes that wait for the disk
 	next    *batch       // collects changes while another batch is written; nil when there are none
 	// history is used only without a file.
-	history []spec.HistoryEntry
+	history memoryHistory
 
 	writing longlock.Mutex // held while a batch is written
+	// historyIndex describes the history in the file. writing guards it.
+	historyIndex historyIndex
 
 	ledgerMu     longlock.Mutex
 	ledgers      map[string][]byte

@@ -15,6 +15,17 @@ import (
 // History is a list of changes, oldest first.
 type History struct {
 	Entries []HistoryEntry `json:"entries"`
+
+	Complete bool         `json:"complete" required:"false" doc:"true if entries has every matching change; agents before 0.5.0 omit it"`
+	Gaps     []HistoryGap `json:"gaps,omitempty" doc:"discarded changes that may have matched"`
+	Limited  bool         `json:"limited,omitzero" doc:"older changes match too, but exceed the limit"`
+	Abridged int          `json:"abridged,omitzero" doc:"number of omitted entries that list only some of their objects, and may have changed the named one"`
+}
+
+// HistoryGap is a part of the history that a director no longer has.
+type HistoryGap struct {
+	Caller string    `json:"caller,omitempty" doc:"whose changes were discarded; omitted if it may have been any caller"`
+	Until  time.Time `json:"until" doc:"changes up to this time may be missing"`
 }
 
 // Author is who made a change.
@@ -23,6 +34,10 @@ type Author struct {
 	Source  string `json:"source,omitempty" doc:"IP address or process ID"`
 	Request string `json:"request,omitempty" doc:"X-Request-Id, as in the audit log"`
 }
+
+// DiscoveryAuthor returns the author of the changes that discovery makes. A request always has a source, so a token with
+// the same name is another author.
+func DiscoveryAuthor() Author { return Author{Caller: "discovery"} }
 
 // HistoryEntry is one write to a director.
 type HistoryEntry struct {
@@ -209,5 +224,23 @@ func (f HistoryFilter) Select(e HistoryEntry) (_ HistoryEntry, matches bool) {
 			return f.Name != o.Name && f.Name != service && f.Name != server && o.Kind != ""
 		})
 	}
-	return e, len(e.Objects) > 0 && (f.Caller == "" || f.Caller == e.Caller) && !e.Time.Before(f.Since)
+	return e, len(e.Objects) > 0 && f.selectsCallerAndTime(e)
+}
+
+// MayMatchUnlisted reports whether the filter's name may be among the objects that did not fit into an entry.
+func (f HistoryFilter) MayMatchUnlisted(e HistoryEntry) bool {
+	if e.More == 0 || !f.selectsCallerAndTime(e) {
+		return false
+	}
+
+	// A write of real servers concerns one virtual server, whose name is in every listed object.
+	namesServer := strings.Contains(f.Name, ":")
+	changesOtherKinds := slices.ContainsFunc(e.Objects, func(o ObjectEdit) bool {
+		return o.Kind != KindRealServer && o.Kind != KindRealServerGroup
+	})
+	return namesServer || changesOtherKinds
+}
+
+func (f HistoryFilter) selectsCallerAndTime(e HistoryEntry) bool {
+	return (f.Caller == "" || f.Caller == e.Caller) && !e.Time.Before(f.Since)
 }

@@ -39,9 +39,10 @@ func historyCommand() *cobra.Command {
 				return err
 			}
 			if asJSON {
+				view.PrintHistoryGaps(view.ScreenOf(cmd.ErrOrStderr()), history)
 				return view.PrintJSONLines(cmd.OutOrStdout(), history.Entries)
 			}
-			view.PrintHistory(view.ScreenOf(cmd.OutOrStdout()), history.Entries)
+			view.PrintHistory(view.ScreenOf(cmd.OutOrStdout()), history)
 			return nil
 		},
 	}

@@ -77,7 +77,7 @@ func (w *watcher) store(raw listing) (held int, err error) {
 	healthy := func(address netip.AddrPort) bool { return status.RealServers[address.String()].Healthy }
 	var before, after servers
 	var overLimit error
-	_, err = w.Store.UpdateAs(spec.Author{Caller: "discovery"}, func(d spec.Desired) ([]spec.Change, error) {
+	_, err = w.Store.UpdateAs(spec.DiscoveryAuthor(), func(d spec.Desired) ([]spec.Change, error) {
 		if !spec.Equal(d.Groups[service].Discovery, rule) { // the rule has changed during the lookup
 			return nil, nil
 		}

@@ -114,11 +114,24 @@ func (l *Limit) Permits(d spec.Desired, changes []spec.Change) error {
 	return nil
 }
 
+// hasPrivilegedSettings reports whether a change of a real server or its drain concerns a server that is not plain, in its
+// stored or its staged form.
+func hasPrivilegedSettings(d spec.Desired, c spec.Change) bool {
+	key, _ := spec.ParseServerKey(c.Key) // an invalid key finds no server
+	stored, _ := d.RealServers.Get(key)
+	staged := d.Stages[key.VirtualServer].Servers[key.Address]
+
+	// Discovery sets the initial state of all its servers. That is not an operator's choice to protect from a drain.
+	if c.Kind == spec.KindDrain && d.Groups[key.VirtualServer].Discovery != nil {
+		stored.InitialState, staged.InitialState = "", ""
+	}
+	return !isPlain(stored) || !isPlain(staged)
+}
+
 func (l *Limit) permits(d spec.Desired, c spec.Change) error {
 	switch c.Kind {
 	case spec.KindRealServer, spec.KindDrain:
-		key, _ := spec.ParseServerKey(c.Key) // an invalid key finds no server
-		if stored, _ := d.RealServers.Get(key); !isPlain(stored) || !isPlain(d.Stages[key.VirtualServer].Servers[key.Address]) {
+		if hasPrivilegedSettings(d, c) {
 			return fmt.Errorf("real server %s has settings that only a token with the scope write can change", c.Key)
 		}
 		return l.PermitsWrite(c)

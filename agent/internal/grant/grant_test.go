@@ -42,6 +42,10 @@ func TestLimitCoversEverythingThatAWriteCauses(t *testing.T) {
 	forget := spec.Change{Kind: spec.KindMissedChange, Key: "id"}
 	stage, endStage := st.Stage(st.State()), spec.Change{Kind: spec.KindStage, Key: "web"}
 	destroyed, deleteWeb := st.Owned(spec.KindVirtualServer, "web", spec.Ownership{Released: true}), spec.Change{Kind: spec.KindVirtualServer, Key: "web"}
+	discovered := given{
+		{Kind: spec.KindRealServerGroup, Key: "web", Value: spec.Owned{Discovery: &spec.Discovery{}}},
+		st.Server(1, `"initial_state":"down"`), st.Server(outside, `"initial_state":"down"`),
+	}
 	for name, c := range map[string]struct {
 		given  given
 		change spec.Change
@@ -55,6 +59,11 @@ func TestLimitCoversEverythingThatAWriteCauses(t *testing.T) {
 		"fencing":                         {nil, st.Server(1, `"drain_timeout":"0s"`), false},
 		"forwarding":                      {nil, st.Server(1, `"forwarding_method":"nat"`), false},
 		"drain":                           {nil, st.Drain(1), true},
+		"drain of a discovered server":    {discovered, st.Drain(1), true},
+		"drain of one outside":            {discovered, st.Drain(outside), false},
+		"delete of a discovered server":   {discovered, st.Delete(1), false},
+		"put of a discovered server":      {discovered, st.Server(1), false},
+		"drain with an initial state":     {given{st.Server(1, `"initial_state":"down"`)}, st.Drain(1), false},
 		"drain outside":                   {nil, st.Drain(outside), false},
 		"server with privileged settings": {given{st.Server(1, check)}, st.Delete(1), false},
 		"staged server with them":         {given{st.Stage(st.State(st.Server(1, check)))}, st.Server(1), false},

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -85,12 +86,12 @@ func (s Screen) tableOr(t table, empty string) {
 	}
 }
 
-// PrintHistory prints each change with its objects and fields.
-func PrintHistory(to Screen, entries []spec.HistoryEntry) {
-	if len(entries) == 0 {
+// PrintHistory prints each change with its objects and fields, and then which changes may be missing.
+func PrintHistory(to Screen, h spec.History) {
+	if len(h.Entries) == 0 && h.Complete {
 		to.paragraph(plain, "no changes")
 	}
-	for _, e := range entries {
+	for _, e := range h.Entries {
 		by := e.Caller
 		if e.Source != "" {
 			by += " (" + e.Source + ")"
@@ -109,5 +110,37 @@ func PrintHistory(to Screen, entries []spec.HistoryEntry) {
 		if e.More > 0 {
 			to.paragraph(plain, fmt.Sprintf("  and %d more objects", e.More))
 		}
+	}
+	PrintHistoryGaps(to, h)
+}
+
+// PrintHistoryGaps prints why a history may lack matching changes, or nothing if it is complete.
+func PrintHistoryGaps(to Screen, h spec.History) {
+	if h.Complete {
+		return
+	}
+
+	const seeAuditLog = "The audit log has every request: search the agent's log for audit=."
+	var notes []string
+	for _, gap := range h.Gaps {
+		notes = append(notes, fmt.Sprintf("Changes by %s up to %s may be missing, because this director no longer has them all.",
+			cmp.Or(gap.Caller, "any caller"), gap.Until.Local().Format(time.RFC3339)))
+	}
+	if len(h.Gaps) > 0 {
+		notes = append(notes, seeAuditLog)
+	}
+	if h.Abridged > 0 {
+		notes = append(notes, fmt.Sprintf("Large changes (%d) list only some of their objects, and may include this one. "+
+			"To see them, omit the name.", h.Abridged))
+	}
+	if h.Limited {
+		notes = append(notes, "Older changes match too. To see them, raise --limit.")
+	}
+	if notes == nil {
+		notes = []string{"The running agent is too old to report whether it has discarded matching changes.", seeAuditLog}
+	}
+	to.paragraph(bold, "This history may be incomplete:")
+	for _, note := range notes {
+		to.paragraph(plain, "  "+note)
 	}
 }
