@@ -35,6 +35,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vrrp"
 )
 
@@ -104,6 +105,12 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 			Optional: true,
 			MarkdownDescription: "Whether directors try each change first, and reject one that would take a working " +
 				"service down. Defaults to the environment variable `LVS_VERIFY_CHANGES`, or else to `true`.",
+		},
+		"plan_id": schema.StringAttribute{
+			Optional: true,
+			MarkdownDescription: "A value that is unique to one plan, by which directors recognize a [saved plan](guides/pipelines.md) " +
+				"when it is applied. Set it from an input variable. There is no environment variable, because a saved plan would not " +
+				"store it. If it is unset or empty, directors infer the plan.",
 		},
 		"adopt_existing": schema.BoolAttribute{
 			Optional: true,
@@ -218,7 +225,16 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 		resp.Diagnostics.AddError("Unable to Configure Provider", err.Error())
 		return
 	}
+
 	c.Origin = p.origin()
+	switch id := m.PlanID.ValueString(); {
+	case m.PlanID.IsUnknown():
+		resp.Diagnostics.AddAttributeWarning(path.Root("plan_id"), "Plan ID Is Not Known", "plan_id is not known until the apply, so "+
+			"directors cannot recognize this plan by it. Set it from an input variable.")
+	case id != "":
+		c.Origin.Run = ownership.NamedRun(id)
+	}
+
 	c.AnnouncePatience = cmp.Or(p.announceTimeout, defaultAnnounceTimeout)
 	run := lifecycle.NewRun(c)
 	resp.ResourceData, resp.ListResourceData = run, run

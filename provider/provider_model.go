@@ -20,6 +20,7 @@ type providerModel struct {
 	OnUnreachable    types.String `tfsdk:"on_unreachable"`
 	OnUnmanaged      types.String `tfsdk:"on_unmanaged"`
 	AdoptExisting    types.Bool   `tfsdk:"adopt_existing"`
+	PlanID           types.String `tfsdk:"plan_id"`
 	VerifyChanges    types.Bool   `tfsdk:"verify_changes"`
 	WaitForDirectors types.String `tfsdk:"wait_for_directors"`
 }

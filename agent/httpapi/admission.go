@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -24,10 +25,14 @@ type admittedWrite struct {
 	admit     func() (trial.Admission, error)
 	admission trial.Admission
 	cancel    context.CancelFunc
+	// stored is the write as its last transaction saw it. It has no states if the write could not be staged.
+	stored staging.Write
 }
 
 // admitted submits a write to the director for verification. The caller calls done once it has been applied or has failed.
 func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide decision) (_ *admittedWrite, err error) {
+	a.forgetReplan(ctx, r.resource)
+
 	decide = permitted(ctx, w.Kind, w.Key, decide)
 	w.Verify, w.DryRun, w.Cascade, w.By = r.verify, r.dryRun, r.cascade, r.resource
 	w.SharedVIPs, w.TrackersMayFail, w.MayRunScripts = r.sharedVIPs, r.trackersMayFail, callerOf(ctx).writesAll()
@@ -54,6 +59,7 @@ func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide dec
 		}
 		return admission, err
 	}}
+	write.stored = staging.Write{Object: w.Kind.Named(w.Key), By: w.By}
 	if write.admission, err = write.admit(); err != nil {
 		cancel()
 		return nil, err
@@ -101,8 +107,20 @@ func (w *admittedWrite) changes(d spec.Desired) ([]spec.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+	w.stored.Before, w.stored.After = d, after
 	more, err := w.admission.Amend(d, after)
 	return append(changes, more...), err
+}
+
+// guesses returns a warning for each stage that the applied write has left for a plan which may not be its own.
+func (w *admittedWrite) guesses() spec.Warnings {
+	if w.admission.Amend == nil {
+		return nil
+	}
+
+	w.release() // this may end a stage
+
+	return w.stored.Guesses(w.api.store.Desired())
 }
 
 func (w *admittedWrite) release() {

@@ -85,6 +85,9 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 			out.Status = http.StatusAccepted
 		}
 	}
+	if out.Kept == "" && len(write.guesses()) > 0 {
+		out.Kept = string(spec.KeptStaged)
+	}
 	return out, nil
 }
 

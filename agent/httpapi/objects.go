@@ -45,7 +45,7 @@ func (p ServerPath) key() string { return p.Name + "/" + p.Server }
 type ApplyOrigin struct {
 	Run       string `header:"Terraform-Run" doc:"same as run in a plan note"`
 	Workspace string `header:"Terraform-Workspace" doc:"same as workspace in a plan note"`
-	Replan    string `header:"Terraform-Replan" doc:"ID under which this apply plans again: those notes are ignored"`
+	Replan    string `header:"Terraform-Replan" doc:"ID under which this apply plans again: those notes are ignored and deleted"`
 }
 
 // PutOptions are the parameters, the headers and the body of a PUT.
@@ -144,7 +144,7 @@ func (o DeleteOptions) request() (request, error) {
 // deleteOutput is the output of DELETE: 204, or 202 for an object that drains.
 type deleteOutput struct {
 	Status int
-	Kept   string `header:"Terraform-Kept" doc:"with an owner: why the object was not deleted: transferred, unknown_plan, other_owner or has_servers"`
+	Kept   string `header:"Terraform-Kept" doc:"with an owner: why the object was not deleted: transferred, unknown_plan, other_owner, has_servers or change_staged"`
 }
 
 // putInput and deleteInput are the inputs of a kind's PUT and DELETE.

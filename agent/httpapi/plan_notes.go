@@ -130,6 +130,19 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 	return d, a.errorBeforeStore(err, fmt.Sprintf("store a plan note for %s %q", kind, key))
 }
 
+// forgetReplan deletes the notes that an apply has left by planning again. Each request of the apply does that, including a
+// dry run, because the apply may fail before it writes to this director.
+func (a *api) forgetReplan(ctx context.Context, by ownership.Resource) {
+	caller := callerOf(ctx).name
+	if by.ForgetReplan(a.store.Desired(), caller) == nil {
+		return
+	}
+
+	// If the disk fails, the write that follows reports it.
+	_, _ = a.store.Update(func(d spec.Desired) ([]spec.Change, error) { return by.ForgetReplan(d, caller), nil })
+	a.snapshots.Invalidate()
+}
+
 // hasObject reports whether an object exists. Single servers count as a group, as they do for a GET.
 func hasObject(d spec.Desired, kind spec.Kind, key string) bool {
 	exists, _ := d.Has(kind, key)

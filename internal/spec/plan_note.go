@@ -14,7 +14,7 @@ import (
 // and the create that make up a move, so the plan leaves its intent on the director: docs/decisions/ownership.md.
 type PlanIntent struct {
 	Plan      string `json:"plan" doc:"random ID of the plan; the API never returns it"`
-	Run       string `json:"run,omitempty" doc:"hash of the Terraform process that made the plan"`
+	Run       string `json:"run,omitempty" doc:"hash of the Terraform process that made the plan, or plan_id- and a hash of the provider's plan_id"`
 	Workspace string `json:"workspace,omitempty" doc:"hash of its working directory and workspace"`
 
 	Destroys bool   `json:"destroys,omitzero" doc:"the plan destroys the resource that owns the object"`
@@ -65,7 +65,13 @@ const (
 	MaxPlansPerObject = 2500
 	// AnyPlan replaces a plan ID that Terraform does not pass on to the apply.
 	AnyPlan = "*"
+	// NamedRunPrefix starts a run ID that is derived from the provider's plan_id. The ID of a process is too short to have it.
+	NamedRunPrefix = "plan_id-"
 )
+
+// IsNamedRun reports whether a run ID identifies one plan and its apply, instead of a Terraform process. Agents before
+// 0.5.0 treat it as a process, which also makes them prefer that plan.
+func IsNamedRun(run string) bool { return strings.HasPrefix(run, NamedRunPrefix) }
 
 // Fingerprint describes a planned resource: one hash for each attribute whose value is known, separated by spaces.
 type Fingerprint string
@@ -213,6 +219,18 @@ func (d Desired) DeletePlanNotes(kind Kind, key string, match func(PlanNote) boo
 	for id, n := range d.PlanNotes.about(object) {
 		if match(n) {
 			changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
+		}
+	}
+	return changes
+}
+
+// DeleteAll returns the changes that delete the matching notes about any object.
+func (p PlanNotes) DeleteAll(match func(PlanNote) bool) (changes []Change) {
+	for object := range p {
+		for id, n := range p.about(object) {
+			if match(n) {
+				changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
+			}
 		}
 	}
 	return changes

@@ -66,41 +66,59 @@ func (r Resource) Transfers(d spec.Desired, kind spec.Kind, key string, now time
 // heirs returns the notes by which the plan of a delete keeps an object. They are not certain if the delete may also
 // belong to a plan that does not keep it.
 func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string, now time.Time) (heirs []spec.PlanNote, certain bool) {
-	if r.Plan != spec.AnyPlan {
-		return d.PlanNotes.Of(kind, key, func(n spec.PlanNote) bool { return n.Keeps && n.Plan == r.Plan }), true
+	if r.Plan == "" {
+		return nil, true
 	}
+
 	is := d.OwnershipOf(kind, key)
-	notes, moved := r.closest(d.PlanNotes.Of(kind, key, func(n spec.PlanNote) bool {
-		if n.Unbound != r.unbound() || n.Unbound && (n.ReadOnly || n.Expired(now)) {
-			return false
-		}
-		// An object without an owner may have notes about resources that owned it long ago.
-		return n.Destroys && (n.Owner == r.ID || n.Current(is) && (is.Owner != "" || n.Run == r.Run))
-	}))
+	notes, basis := r.selectNotes(d, kind, key, func(n spec.PlanNote) bool { return r.knowsPlan() || r.mayBeDestroyedBy(n, is, now) })
+
 	keeps := map[string]bool{} // by plan
 	for _, n := range notes {
 		if n.Keeps {
 			heirs, keeps[n.Plan] = append(heirs, n), true
 		}
 	}
-	return heirs, !moved && !slices.ContainsFunc(notes, func(n spec.PlanNote) bool { return !keeps[n.Plan] })
+	disputed := slices.ContainsFunc(notes, func(n spec.PlanNote) bool { return !keeps[n.Plan] })
+
+	return heirs, basis != Presumed && !disputed
+}
+
+// mayBeDestroyedBy reports whether a note is about the destroy of the resource, whose object has the ownership is.
+func (r Resource) mayBeDestroyedBy(n spec.PlanNote, is spec.Ownership, now time.Time) bool {
+	if !n.Destroys || !r.sameFormat(n) || distrustedUnbound(n, now) {
+		return false
+	}
+
+	// An object without an owner may have notes about resources that owned it long ago.
+	recent := is.Owner != "" || n.Run == r.Run
+	aboutPresentOwner := n.Current(is) && recent
+
+	return n.Owner == r.ID || aboutPresentOwner
 }
 
 // ServersAreManaged reports whether every real server of a virtual server has a Terraform resource to delete it.
 func (r Resource) ServersAreManaged(d spec.Desired, service string) bool {
 	managed := func(kind spec.Kind, key string) bool {
 		is := d.OwnershipOf(kind, key)
-		return is.Owner != "" || is.Released || d.PlanNotes.Of(kind, key, func(n spec.PlanNote) bool {
-			if n.Unbound {
-				return r.unbound() && n.To != "" && (!n.ReadOnly || n.Plan == r.Plan)
-			}
-			return n.Destroys && (n.Plan == r.Plan || r.Plan == spec.AnyPlan && n.Workspace == r.Workspace)
-		}) != nil
+		return is.Owner != "" || is.Released || r.planDestroys(d, kind, key) || r.managedByUnbound(d, kind, key)
 	}
+
 	if _, grouped := d.Groups[service]; grouped {
 		return managed(spec.KindRealServerGroup, service)
 	}
 	return !slices.ContainsFunc(d.ServersOf(service), func(server spec.ServerKey) bool {
 		return !managed(spec.KindRealServer, server.String())
 	})
+}
+
+// planDestroys reports whether the plan of a delete also destroys the resource of another object.
+func (r Resource) planDestroys(d spec.Desired, kind spec.Kind, key string) bool {
+	if r.Plan == "" {
+		return false
+	}
+
+	notes, basis := r.selectNotes(d, kind, key, func(n spec.PlanNote) bool { return n.Destroys && !n.Unbound })
+
+	return len(notes) > 0 && basis != Presumed
 }

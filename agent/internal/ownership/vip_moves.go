@@ -51,13 +51,8 @@ func (r Resource) plannedMoves(d spec.Desired, from spec.Subject, vip netip.Addr
 
 // vipNotes returns the notes about one address that may belong to the resource's apply, oldest first.
 func (r Resource) vipNotes(d spec.Desired, from spec.Subject, vip netip.Addr) []spec.PlanNote {
-	near, elsewhere := r.NotesOfApply(d.PlanNotes.Of(from.Kind, from.Name, func(n spec.PlanNote) bool {
-		return n.VIP != nil && n.VIP.Address == vip
-	}))
-	if len(near) > 0 {
-		return near
-	}
-	return elsewhere
+	notes, _ := r.selectNotes(d, from.Kind, from.Name, func(n spec.PlanNote) bool { return n.VIP != nil && n.VIP.Address == vip })
+	return notes
 }
 
 // orphaned reports whether an object has no resource and awaits none from a plan, or from any plan if plan is "".
@@ -75,6 +70,6 @@ func (r Resource) ForgetVIPNotes(d spec.Desired, object spec.Subject, remaining 
 		}
 		notes := r.vipNotes(d, object, n.VIP.Address)
 		superseded := slices.ContainsFunc(notes, func(own spec.PlanNote) bool { return own.Plan == n.Plan }) && notes[len(notes)-1].Plan != n.Plan
-		return superseded || n.Plan == r.Replan || !slices.Contains(remaining, n.VIP.Address)
+		return superseded || !slices.Contains(remaining, n.VIP.Address)
 	})
 }

@@ -53,7 +53,7 @@ func TestVIPMoveNeedsBothHalvesInOnePlan(t *testing.T) {
 }
 
 func TestWriteUsesUpVIPNotes(t *testing.T) {
-	d := state(given{removal(), addition(), removal(otherPlan), removal(`"plan":"replan"`), removal(`"plan":"far"`, elsewhere),
+	d := state(given{removal(), addition(), removal(otherPlan), removal(`"plan":"far"`, elsewhere),
 		note(spec.KindVRRPInstance, moves, `"plan":"rename"`)})
 	for want, remaining := range map[string][]netip.Addr{"far q rename": {st.VIP(100)}, "rename": nil} {
 		left := map[string]bool{}

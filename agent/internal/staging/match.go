@@ -16,12 +16,9 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 	matching := func(notes []spec.PlanNote) []*Plan {
 		return slices.DeleteFunc(plansIn(notes, name), func(p *Plan) bool { return !by.Undo && !p.accountsFor(before, after) })
 	}
-	near, elsewhere := by.NotesOfApply(before.PlanNotes.Of(spec.KindVirtualServer, name, isEdit))
-	candidates := matching(near)
-	presumed := len(candidates) == 0
-	if presumed {
-		candidates = matching(elsewhere)
-	}
+	candidates, basis := ownership.SelectPlans(by, before, ownership.PlanQuery[*Plan]{
+		Kind: spec.KindVirtualServer, Key: name, Relevant: isEdit, Read: matching,
+	})
 	if len(candidates) == 0 {
 		return Plan{service: name}
 	}
@@ -40,12 +37,14 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 	if !p.Compound {
 		p = Plan{service: name, caller: p.caller, at: p.at}
 	}
-	p.Presumed, p.candidates, p.rivals = presumed, candidates, candidates
+	p.basis, p.candidates, p.rivals = basis, candidates, candidates
+	p.Presumed = basis == ownership.Presumed
 	if takesOut { // an explicit request, which neither a revised plan nor another directory may delay
 		p.Presumed, p.rivals = false, latest
 	}
 	for _, other := range candidates {
-		p.Disputed = p.Disputed || other.Compound != chosen.Compound || other.Destroys != chosen.Destroys
+		disagrees := other.Compound != chosen.Compound || other.Destroys != chosen.Destroys || other.AddsVIP != chosen.AddsVIP
+		p.Disputed = p.Disputed || disagrees
 		p.Destroys = p.Destroys && other.Destroys
 	}
 	return p
@@ -133,13 +132,4 @@ func (p *Plan) certainlyTakesOut(address netip.AddrPort) bool {
 		weight, listed := c.Weights[address]
 		return !listed || weight > 0
 	})
-}
-
-// Doubt returns a sentence to append to the rejection of a write whose plan is disputed, or "".
-func (p *Plan) Doubt() string {
-	if !p.Disputed {
-		return ""
-	}
-	return ". Several plans contain this change, and Terraform does not report which saved plan it applies. " +
-		"If this plan is complete, run terraform apply without a saved plan"
 }

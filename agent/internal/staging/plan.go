@@ -30,6 +30,7 @@ type Plan struct {
 	at     time.Time // of its last note
 	// candidates are all plans that the write may belong to, and rivals those that must agree on taking a server out.
 	candidates, rivals []*Plan
+	basis              ownership.Basis
 }
 
 func isEdit(n spec.PlanNote) bool { return n.Edit != nil }
@@ -88,8 +89,10 @@ func (p *Plan) UpdatePending(d spec.Desired) bool {
 
 // MayMove reports whether any plan that the write may belong to has yet to give the virtual server another address.
 func (p *Plan) MayMove(d spec.Desired) bool {
-	return p.Compound && slices.ContainsFunc(p.candidates, func(c *Plan) bool { return c.Moves && c.UpdatePending(d) })
+	return p.Compound && slices.ContainsFunc(p.candidates, func(c *Plan) bool { return c.movesLater(d) })
 }
+
+func (p *Plan) movesLater(d spec.Desired) bool { return p.Moves && p.UpdatePending(d) }
 
 // WritesServers reports whether the plan gives weight to any server, as opposed to only taking servers out.
 func (p *Plan) WritesServers() bool {

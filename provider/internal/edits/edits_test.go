@@ -86,6 +86,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 	}
 	clusterstub.Run(t, map[string]test{
 		"within the quorum":                   {given{st.Server(4)}, plan{destroy(1), put(3), put(2, `"weight":5`)}, ""},
+		"weight 0 for a spare server":         {nil, plan{put(1, `"weight":0`)}, "1=0"},
 		"replacement without a spare":         {nil, plan{destroy(1), put(3)}, "-1 3=1 compound"},
 		"while another edit is planned":       {given{otherPlan}, plan{destroy(1)}, "-1"},
 		"during a stage":                      {given{st.Stage(st.State()), st.Delete(1), st.Delete(2)}, plan{put(3)}, "3=1 compound"},
@@ -132,6 +133,19 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestPlanWithAnIDIntroducesItselfOnce(t *testing.T) {
+	p := Plan{State: &state.State{}}
+	c, directors := clusterstub.New(t, st.Snapshot(st.State()))
+	c.Origin.Run = spec.NamedRunPrefix + "hash"
+
+	err := errors.Join(put(3)(t.Context(), &p, c), put(4)(t.Context(), &p, c))
+
+	notes := clusterstub.Bodies[spec.PlanNoteRequest](t, directors[0])
+	if err != nil || len(notes) != 1 || notes[0].Run != c.Origin.Run {
+		t.Errorf("%+v, %v; want one note with the plan's ID", notes, err)
+	}
 }
 
 func TestServersOfARenamedServiceBelongToItsEdit(t *testing.T) {

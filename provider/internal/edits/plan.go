@@ -67,7 +67,7 @@ func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Clu
 	var optional error
 	for name, s := range edits.touched {
 		delete(edits.touched, name)
-		err := s.announce(edits.addedVIPs, func(edit spec.PlannedEdit) error {
+		err := s.announce(edits.addedVIPs, spec.IsNamedRun(c.Origin.Run), func(edit spec.PlannedEdit) error {
 			_, err := d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: spec.KindVirtualServer, Key: name, PlanIntent: spec.PlanIntent{
 				Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, Edit: &edit, Creates: s.result}})
 			return err

@@ -30,9 +30,13 @@ type service struct {
 	misfits bool
 	// reroutes: the plan changes the health check or the forwarding of a server.
 	reroutes bool
+	// quiesces: the plan takes all weight from a server that stays.
+	quiesces bool
 
 	// sent is the hash of the last flags that were announced.
 	sent string
+	// introduced is set once the director has seen the plan_id.
+	introduced bool
 }
 
 func newService(present spec.VirtualServerSnapshot) *service {
@@ -59,6 +63,9 @@ func (s *service) put(address netip.AddrPort, server spec.RealServer) {
 	}
 	s.reroutes = s.reroutes || s.changesReach(address, server)
 	s.reweighs = s.reweighs || server.PrimaryWeight() != s.presentWeight(address)
+	if server.PrimaryWeight() == 0 && s.presentWeight(address) > 0 {
+		s.quiesces = true
+	}
 	s.lower(address, server.PrimaryWeight())
 }
 
@@ -117,16 +124,23 @@ func (s *service) compound() bool {
 }
 
 // announce sends what is new about a compound edit. A simple edit is announced if its apply could be mistaken for
-// half of another plan: one that the director already has, or a later one that would excuse a mistake.
-func (s *service) announce(addedVIPs map[netip.Addr]bool, send func(spec.PlannedEdit) error) error {
+// half of another plan: one that the director already has, or a later one that would excuse a mistake or delay a
+// weight of 0. named is set if the plan has a plan_id.
+func (s *service) announce(addedVIPs map[netip.Addr]bool, named bool, send func(spec.PlannedEdit) error) error {
 	e := &s.edit
 	if vip := s.planned.Address; e.Moves || e.RemovesVIP || !s.present.Status.StagedUntil.IsZero() { // an earlier apply may have moved it
 		e.AddsVIP = addedVIPs[vip] || addedVIPs[netip.Addr{}] || !vip.IsValid() && len(addedVIPs) > 0
 	}
 	e.Compound = e.Compound || s.compound()
-	if !e.Compound && !s.present.EditPlanned && s.sent == "" && !s.mayBeRejected() {
+
+	mayBeMistaken := s.present.EditPlanned || s.mayBeRejected() || s.quiesces
+	if !e.Compound && !mayBeMistaken && s.sent == "" {
+		if named {
+			return s.introduce(send)
+		}
 		return nil
 	}
+
 	flags := s.edit
 	flags.Weights, flags.Removes = nil, nil
 	for _, part := range s.parts(flags) {
@@ -140,6 +154,20 @@ func (s *service) announce(addedVIPs map[netip.Addr]bool, send func(spec.Planned
 	}
 	// After a failure these are sent again, because a later resource may make the edit compound.
 	s.sent, e.Removes, e.Weights = spec.ETag(flags), nil, map[netip.AddrPort]int{}
+	return nil
+}
+
+// introduce sends one empty note for an edit that needs no other. A director that has seen a plan_id ignores all other plans.
+func (s *service) introduce(send func(spec.PlannedEdit) error) error {
+	if s.introduced {
+		return nil
+	}
+
+	if err := send(spec.PlannedEdit{}); err != nil {
+		return OptionalNoteError{err}
+	}
+	s.introduced = true
+
 	return nil
 }
 
