@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,8 @@ type terraform struct {
 	env      map[string]string
 	hcl      string
 	saved    *tfcore.Plan
+	// run, if set, replaces the unique run ID of a command.
+	run string
 }
 
 func (w *world) Terraform(as model.Credential) (model.Terraform, error) {
@@ -50,7 +53,8 @@ func (w *world) newTerraform(as model.Credential, state *tfcore.Workspace) *terr
 		Pause:       func(address string) time.Duration { return w.jitter([]byte(address), 40*time.Millisecond) },
 		Provider: func(run int) (tfprotov6.ProviderServer, func()) {
 			server, exit, err := provider.NewServer("simulated", provider.Host{
-				Dial: w.streams.Dialer(operator), Env: maps.Clone(t.env), Workspace: "main", Run: fmt.Sprintf("%s-%d-%d", as, created, run),
+				Dial: w.streams.Dialer(operator), Env: maps.Clone(t.env), Workspace: "main",
+				Run: cmp.Or(t.run, fmt.Sprintf("%s-%d-%d", as, created, run)),
 			})
 			if err != nil {
 				panic(err)
@@ -62,6 +66,10 @@ func (w *world) newTerraform(as model.Credential, state *tfcore.Workspace) *terr
 		t.workspace = state.Fork(c)
 	}
 	return t
+}
+
+func (t *terraform) Checkout() (model.Terraform, error) {
+	return t.world.newTerraform(model.Credential(t.env["LVS_TOKEN"]), t.checkout), nil
 }
 
 func (t *terraform) Directors() string {
@@ -107,4 +115,11 @@ func (t *terraform) Apply(ctx context.Context, saved bool, onChange func()) (r m
 	onChange()
 	output, err := apply(ctx, t.saved)
 	return model.Result{Output: r.Output + output, Err: err}
+}
+
+func (t *terraform) ApplyInContainer(ctx context.Context, onChange func()) model.Result {
+	t.run = "container"
+	defer func() { t.run = "" }()
+
+	return t.Apply(ctx, true, onChange)
 }

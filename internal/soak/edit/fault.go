@@ -52,6 +52,7 @@ const (
 	DeleteServer  FaultKind = "delete-server"
 	WrongKey      FaultKind = "wrong-key"
 	ReaderPlans   FaultKind = "reader-plans"
+	AdminPlans    FaultKind = "admin-plans"
 	ReaderGuesses FaultKind = "reader-guesses"
 	OldProvider   FaultKind = "old-provider"
 	TeamApplies   FaultKind = "team-applies"
@@ -97,6 +98,7 @@ var faultTypes = []faultType{
 	{DeleteServer, "server", 2, func(t Transition) bool { return t.sparesServer() && !t.Prepared.grouped() }, "an operator deletes a real server through the API"},
 	{WrongKey, "key", 0, Transition.authenticates, "an operator keeps writing a wrong auth_hmac key to a backup"},
 	{ReaderPlans, "reader", 3, Transition.balances, "a read token plans a follow-up of the edit, and never applies it"},
+	{AdminPlans, "pull request", 4, Transition.balances, "the admin's token does the same; 4 adds a server to the edit"},
 	{ReaderGuesses, "guess", 0, Transition.hasPassword, "a read token guesses the password of the health check"},
 	{OldProvider, "provider", 0, Transition.placesService, "an earlier release of the provider writes the virtual servers"},
 	{TeamApplies, "team", 2, Transition.sharesPool, "a second state adds and removes a server with a limited token; 2 lists a retired director"},
@@ -146,8 +148,8 @@ func (s Step) Has(kinds ...FaultKind) bool {
 	return slices.ContainsFunc(s.Faults, func(f Fault) bool { return slices.Contains(kinds, f.Kind) })
 }
 
-// FollowUp returns a configuration that another user might plan next: without the web service, with other servers, or
-// with another VIP.
+// FollowUp returns a configuration that another user might plan next: without the web service, with other servers, with
+// another VIP, or with one more server.
 func (c Config) FollowUp(variant int) Config {
 	c = c.clone()
 	switch variant {
@@ -157,8 +159,10 @@ func (c Config) FollowUp(variant int) Config {
 		for _, server := range c.resources("real_server") {
 			c.set(server+".address", otherColor.Replace(c.values[server+".address"]))
 		}
-	default:
+	case 3:
 		c.set("local.vip", `"192.0.2.200"`)
+	default:
+		c.addServer("proposed", 25)
 	}
 	return c
 }

@@ -76,9 +76,12 @@ var focuses = []focus{
 	},
 }
 
+// allFaults omits AdminPlans, which is drawn together with a pipeline.
 func allFaults() (kinds []FaultKind) {
 	for _, f := range faultTypes {
-		kinds = append(kinds, f.kind)
+		if f.kind != AdminPlans {
+			kinds = append(kinds, f.kind)
+		}
 	}
 	return slices.Clip(kinds)
 }

@@ -31,8 +31,9 @@ func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
 		topologies = fitting
 	}
 	s := Sequence{Layout: pick(g, pick(g, topologies).layouts())}
-	c := s.Layout.Initial()
+	c, pipeline := s.Layout.Initial(), newPipelineDraw(seed)
 	add := func(step Step) {
+		step = pipeline.adapt(step, c)
 		if t, ok := step.From(c); ok && len(step.Edits)+len(step.Faults) > 0 {
 			s.Steps, c = append(s.Steps, step), t.Final
 		}

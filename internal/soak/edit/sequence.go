@@ -31,6 +31,9 @@ func (s Step) String() string {
 	if s.Argument != 0 {
 		text += ":" + strconv.Itoa(s.Argument)
 	}
+	if s.Pipeline != "" {
+		text += " " + string(s.Pipeline)
+	}
 	if s.Revert {
 		text += " revert"
 	}
@@ -78,6 +81,8 @@ func parseStep(text string, topology Topology) (s Step, err error) {
 			s.Faults = append(s.Faults, f)
 		case word == "revert":
 			s.Revert = true
+		case slices.Contains(pipelines, Pipeline(word)):
+			s.Pipeline = Pipeline(word)
 		case slices.Contains(events, Event(event)):
 			s.Event, s.Argument = Event(event), number(argument)
 		default:

@@ -30,6 +30,8 @@ type Step struct {
 	Event  Event
 	// Argument is the number of the event's director, from 1. For Killed it is the milliseconds from the first change.
 	Argument int
+	// Pipeline needs the event Saved.
+	Pipeline Pipeline
 	// Faults overlap with the apply and with each other. A step with faults needs no edit.
 	Faults []Fault
 }
@@ -141,7 +143,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 		t.Final = t.Prepared.edited(edits[:len(edits)-1]...)
 	}
 	ok = t.Final.valid() && t.Edited.validDiscovery() && !t.Edited.hasSecretInGroup() && (edits == nil || !t.Edited.Equal(t.Prepared)) && s.eventFits(t) &&
-		s.faultsFit(t) && s.fitsPartialAnycast(t) && implies(c.layout.Topology == Proxy, !t.Edited.usesIPVS()) &&
+		s.pipelineFits() && s.faultsFit(t) && s.fitsPartialAnycast(t) && implies(c.layout.Topology == Proxy, !t.Edited.usesIPVS()) &&
 		implies(t.Edited.belowQuorum() && t.Class == Right, !t.changes(service+".quorum"))
 	if t.Class == Mistake || t.Class == Slip {
 		t.Edited.limitStartup(t.Prepared)

@@ -95,6 +95,14 @@ func (t *terraform) Apply(ctx context.Context, saved bool, onChange func()) mode
 	return t.run(ctx, onChange, "apply", "-auto-approve")
 }
 
+func (*terraform) ApplyInContainer(context.Context, func()) model.Result {
+	return model.Result{Err: onlySimulated("run IDs that repeat")}
+}
+
+func (*terraform) Checkout() (model.Terraform, error) {
+	return nil, onlySimulated("a second working directory")
+}
+
 var changeBegins = regexp.MustCompile(`: (Creating|Modifying|Destroying)\.\.\.`)
 
 // transcript collects Terraform's output.

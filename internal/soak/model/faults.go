@@ -40,7 +40,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 		lasting = t.Final
 	}
 	o := observe(t.Class, t.Forced, t.Prepared, lasting)
-	if err := r.terraform.Write(t.Edited.HCL()); err != nil {
+	if err := r.terraform.Write(hclFor(step.Pipeline, t.Edited)); err != nil {
 		return err
 	}
 	r.terraform.Setenv("LVS_ON_UNREACHABLE", "warn")
@@ -74,7 +74,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	if edits && o.apply.Err == nil {
 		time.Sleep(edit.ApplyAt)
 		applying.from = w.now()
-		o.apply = r.terraform.Apply(ctx, saved, func() {})
+		o.apply = r.applyIn(ctx, step.Pipeline, saved, func() {})
 		applying.to = w.now()
 		r.logf("end of the apply: %v", o.apply.Err)
 	}
@@ -184,6 +184,8 @@ func (r *runner) runFault(ctx context.Context, f edit.Fault, t edit.Transition) 
 		return r.writeWrongKey(ctx, d, f, t.Prepared)
 	case edit.ReaderPlans:
 		return r.planAsReader(ctx, t.Edited.FollowUp(f.Target))
+	case edit.AdminPlans:
+		return r.planPullRequest(ctx, t.Edited.FollowUp(f.Target))
 	case edit.ReaderGuesses:
 		return r.guessAsReader(ctx, d, t.Prepared)
 	case edit.OldProvider:

@@ -135,13 +135,14 @@ var knownFailures = []knownFailure{
 		example: "anycast/group/10: ipvs_settings.connection_sync.port=8849; +drain:1,1.1s,5s +shutdown:1,1.2s,1s +shutdown:2,1.2s,1s",
 	},
 	{
-		// A director cannot distinguish a saved plan from another one that is only half made, and follows the more careful
-		// of them. That may keep a server which the plan destroys, with a warning.
-		missing: "a plan ID in the apply of a saved plan",
+		// Without plan_id, a director cannot distinguish a saved plan from another one that is only half made, and follows the
+		// more careful of them. That may keep a server which the plan destroys, with a warning.
+		missing: "a plan ID in the apply of a saved plan that sets no plan_id",
 		rules:   []string{ruleRightEdits, ruleServed, ruleSurvival, ruleConvergence},
 		applies: func(s situation, detail string) bool {
 			admitted := strings.Contains(s.output, "Terraform does not report which")
-			return s.step.Event == edit.Saved && s.foreignPlan && (admitted || mistakenPlan.MatchString(detail))
+			unidentified := s.step.Event == edit.Saved && s.step.Pipeline != edit.PlanID
+			return unidentified && s.foreignPlan && (admitted || mistakenPlan.MatchString(detail))
 		},
 		example: "single/group/10: new-port @saved +reader-plans:2,9.7s,1s",
 	},

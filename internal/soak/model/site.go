@@ -88,6 +88,10 @@ type Terraform interface {
 	HasChanges(context.Context) (bool, Result)
 	// Apply applies the saved plan, or a new one. It calls onChange when it begins to change resources.
 	Apply(ctx context.Context, saved bool, onChange func()) Result
+	// ApplyInContainer applies the saved plan with a run ID that is the same each time.
+	ApplyInContainer(ctx context.Context, onChange func()) Result
+	// Checkout returns a copy with the same credential and path, as another job of a pipeline has.
+	Checkout() (Terraform, error)
 }
 
 // Credential names a token.

@@ -71,7 +71,7 @@ func (r *runner) runStep(ctx context.Context, step edit.Step, current edit.Confi
 
 // apply makes a change and judges it. It reports whether any director stored something.
 func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
-	if err := r.terraform.Write(c.to.HCL()); err != nil {
+	if err := r.terraform.Write(hclFor(c.step.Pipeline, c.to)); err != nil {
 		return false, err
 	}
 	o := observe(c.class, c.forced, c.from, c.lasting)
@@ -99,7 +99,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	case c.step.Event == edit.Killed:
 		o.apply = r.killAndRepeat(ctx, c, w.beginChange)
 	default:
-		o.apply = r.terraform.Apply(ctx, saved, w.beginChange)
+		o.apply = r.applyIn(ctx, c.step.Pipeline, saved, w.beginChange)
 	}
 	after, err := r.revisions(ctx)
 	switch wrote = after != before; {

@@ -33,7 +33,7 @@ func simpler(step edit.Step) (all []edit.Step) {
 			all = append(all, s)
 		}
 	}
-	add(func(s *edit.Step) { s.Event, s.Argument = "", 0 })
+	add(func(s *edit.Step) { s.Event, s.Argument, s.Pipeline = "", 0, "" })
 	add(func(s *edit.Step) { s.Revert = false })
 	for i := range step.Edits {
 		add(func(s *edit.Step) { s.Edits = slices.Concat(s.Edits[:i], s.Edits[i+1:]) })
