@@ -133,6 +133,9 @@ func TestEverySettingHasAnEnvironmentVariable(t *testing.T) {
 	var all provider.SchemaResponse
 	New("test")().Schema(t.Context(), provider.SchemaRequest{}, &all)
 	for name, a := range all.Schema.GetAttributes() {
+		if name == "plan_id" { // a saved plan would not store an environment variable
+			continue
+		}
 		_, tested := texts[name]
 		if !tested || !strings.Contains(a.GetMarkdownDescription(), "environment variable `LVS_"+strings.ToUpper(name)+"`") {
 			t.Errorf("%s has no environment variable that is tested and described", name)
