@@ -144,6 +144,9 @@ func (d *director) InstanceStatus(name string) (status spec.VRRPInstanceStatus, 
 	if _, running = d.Desired().VRRPInstances[name]; running {
 		status.State = cmp.Or(map[string]spec.InstanceState{"backup": spec.InstanceBackup, "fault": spec.InstanceFault}[name], spec.InstanceActive)
 	}
+	if name == "follower" {
+		status.State, status.ActiveRouter = spec.InstanceBackup, "192.0.2.12"
+	}
 	return status, running
 }
 
@@ -156,10 +159,20 @@ func (d *director) Source(iface string, family spec.Family) (int, netip.Addr, er
 }
 
 func (*director) Carrier(iface string) (int, error) {
-	if iface == "down" {
-		return 0, errors.New("no carrier")
+	switch iface {
+	case "down":
+		return 1, errors.New("no carrier")
+	case "missing":
+		return 0, errors.New("no such interface")
 	}
 	return 1, nil
+}
+
+func (d *director) SourceWhileDown(iface string, family spec.Family) (int, netip.Addr, error) {
+	if iface == "down" {
+		iface = "eth1"
+	}
+	return d.Source(iface, family)
 }
 
 // write admits and stores a change, and repeats that while the admission is stale.

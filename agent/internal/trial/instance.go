@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -46,61 +47,74 @@ func (v *Verifier) participates(instance string) bool {
 
 // tryInstance rejects a change that would put a working VRRP instance into fault, directly or through a sync group.
 func (v *Verifier) tryInstance(ctx context.Context, w Write, before, after spec.Desired) error {
-	name := w.Key
-	was, is := before.VRRPInstances[name], after.VRRPInstances[name]
-	var joined []string
-	if is.SyncGroup != "" && is.SyncGroup != was.SyncGroup {
-		for other, instance := range before.VRRPInstances {
-			if instance.SyncGroup == is.SyncGroup {
-				joined = append(joined, other)
-			}
-		}
+	if !v.participates(w.Key) {
+		return v.tryNewMember(ctx, w, before, after)
 	}
-	slices.Sort(joined)
-	victim := name
-	if !v.participates(name) {
-		// An instance that is new or in fault can only hurt the group that it joins, if that already carries traffic.
-		i := slices.IndexFunc(joined, func(other string) bool { return v.serves(before, other) })
-		if i < 0 {
-			return nil
-		}
-		victim, was = joined[i], spec.VRRPInstance{}
-	}
+	was, is := before.VRRPInstances[w.Key], after.VRRPInstances[w.Key]
 
-	fault := v.interfaceFault(was, is)
+	fault := v.moveFault(was, is)
+	if fault == nil {
+		fault = v.addressFault(is)
+	}
 	if fault == nil && !w.TrackersMayFail {
 		if fault = v.trackerFault(ctx, was, is, before); fault != nil {
-			fault.TripsTracker = victim == name
+			fault.TripsTracker = true
 		}
 	}
-	if i := slices.IndexFunc(joined, func(other string) bool { return !v.participates(other) }); fault == nil && i >= 0 {
-		fault = &spec.Regression{Reason: fmt.Sprintf("%q in sync group %q is in fault", joined[i], is.SyncGroup)}
+	if fault == nil {
+		fault = v.groupFault(is.SyncGroup, joinedMembers(before, w.Key, is))
 	}
 	if fault == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	fault.Reason = fmt.Sprintf("VRRP instance %q would lose its VIPs: %s", victim, fault.Reason)
+
+	fault.Reason = fmt.Sprintf("VRRP instance %q would lose its VIPs: %s", w.Key, fault.Reason)
 	return fault
 }
 
-// interfaceFault checks the interfaces that an instance starts to depend on.
-func (v *Verifier) interfaceFault(was, is spec.VRRPInstance) *spec.Regression {
-	if was.Interface != is.Interface || was.Family() != is.Family() || !was.TracksPrimaryInterface() && is.TracksPrimaryInterface() {
+// moveFault checks the interfaces that a working instance moves its adverts or its VIPs to. A VIP is useless on an interface
+// that is down, even if the instance would tolerate that.
+func (v *Verifier) moveFault(was, is spec.VRRPInstance) *spec.Regression {
+	startsTracking := !was.TracksPrimaryInterface() && is.TracksPrimaryInterface()
+	if was.Interface != is.Interface || was.Family() != is.Family() || startsTracking {
 		if _, _, err := v.Links.Source(is.Interface, is.Family()); err != nil {
 			return &spec.Regression{Reason: err.Error()}
 		}
 	}
+
 	for _, vip := range is.VirtualAddresses {
-		from, to, kept := was.InterfaceOf(vip), is.InterfaceOf(vip), slices.Contains(was.VirtualAddresses, vip)
-		if from == to && (kept || to == is.Interface) {
+		from, to := was.InterfaceOf(vip), is.InterfaceOf(vip)
+		if from == to || !slices.Contains(was.VirtualAddresses, vip) {
 			continue
 		}
-		if _, err := v.Links.Carrier(to); err != nil && (kept || is.TrackInterfaces[to].Weight == 0) {
+		if _, err := v.Links.Carrier(to); err != nil {
 			return &spec.Regression{Reason: err.Error()}
 		}
 		_, old, _ := v.Links.Source(from, is.Family())
-		if _, own, _ := v.Links.Source(to, is.Family()); kept && vip.Contains(old) && !vip.Contains(own) {
+		if _, own, _ := v.Links.Source(to, is.Family()); vip.Contains(old) && !vip.Contains(own) {
 			return &spec.Regression{Reason: fmt.Sprintf("the subnet of %s is on %s, not on %s", vip, from, to)}
+		}
+	}
+	return nil
+}
+
+// addressFault predicts the engine's verdict on the interfaces that have addresses but no adverts. Each has to exist. It may
+// be down if it has only excluded addresses, or if the instance tracks it with a weight.
+func (v *Verifier) addressFault(is spec.VRRPInstance) *spec.Regression {
+	needsCarrier := map[string]bool{}
+	for _, excluded := range is.ExcludedAddresses {
+		needsCarrier[cmp.Or(excluded.Interface, is.Interface)] = false
+	}
+	for _, vip := range is.VirtualAddresses {
+		iface := is.InterfaceOf(vip)
+		needsCarrier[iface] = is.TrackInterfaces[iface].Weight == 0
+	}
+	delete(needsCarrier, is.Interface)
+
+	for _, iface := range slices.Sorted(maps.Keys(needsCarrier)) {
+		index, err := v.Links.Carrier(iface)
+		if missing := index == 0; err != nil && (missing || needsCarrier[iface]) {
+			return &spec.Regression{Reason: err.Error()}
 		}
 	}
 	return nil

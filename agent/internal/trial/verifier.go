@@ -45,6 +45,9 @@ type Instances interface {
 // Links reports on network interfaces. Errors explain why one is unusable.
 type Links interface {
 	Source(iface string, family spec.Family) (index int, primary netip.Addr, err error)
+	// SourceWhileDown is Source for an interface that may be down or without carrier.
+	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
+	// Carrier returns the index 0 only for an interface that does not exist.
 	Carrier(iface string) (index int, err error)
 }
 
@@ -73,6 +76,9 @@ type Verifier struct {
 	waits               startupWaits
 	// arrived has the stages whose last write has arrived, but which could not serve at that moment.
 	arrived nameSet
+	// groupLocks queues the writes of each sync group, and builders has the applies that created its members.
+	groupLocks serviceLocks
+	builders   builders
 }
 
 // Admit decides about a write. It returns a *spec.Regression if the write would stop traffic.
@@ -83,7 +89,9 @@ func (v *Verifier) Admit(ctx context.Context, w Write) (Admission, error) {
 		return v.admitService(ctx, w, name)
 	case spec.KindCheckScript:
 		return v.admitScript(ctx, w)
-	case spec.KindVRRPInstance, spec.KindAnycastAddress:
+	case spec.KindVRRPInstance:
+		return v.admitInstance(ctx, w)
+	case spec.KindAnycastAddress:
 		return v.admitVIPs(ctx, w)
 	case spec.KindIPVSSettings:
 		return Admission{}, v.admitSettings(w)

@@ -71,6 +71,9 @@ func TestChangePutsNoWorkingInstanceIntoFault(t *testing.T) {
 	const ok, inGroup, tracksDown, tracksWeb = "runs 1 2", `"sync_group":"g"`, `"track_interfaces":{"down":{}}`, `"track_virtual_servers":{"web":{}}`
 	const secondOnDown = `"virtual_addresses":["192.0.2.100/24","10.1.0.1/24"],"address_options":{"10.1.0.1/24":{"interface":"down"}}`
 	vi := func(options ...string) spec.Change { return st.Instance("vi", 100, options...) }
+	excludedOn := func(iface string) string {
+		return `"excluded_addresses":[{"address":"10.1.0.1/24","interface":"` + iface + `"}]`
+	}
 	corrected := func(lag time.Duration) step { // a script whose state may lag by 3 s: two runs, and one interval
 		return func(t *testing.T, d *director) {
 			with(spec.Change{Kind: spec.KindCheckScript, Key: "s", Value: st.Decode[spec.CheckScript](`"command":["true"],"rise":2`)})(t, d)
@@ -99,7 +102,8 @@ func TestChangePutsNoWorkingInstanceIntoFault(t *testing.T) {
 		"service has no servers yet":             {with(st.Delete(1), st.Delete(2)), write(vi(tracksWeb), "retry tracker: depends_on")},
 		"already in fault":                       {with(st.Instance("fault", 101)), write(st.Instance("fault", 101, tracksDown), ok), write(vi(), ok)},
 		"new member of a serving group":          {with(vi(inGroup)), write(st.Instance("new", 101, inGroup, tracksDown), `rejected: "vi" would lose`), write(st.Instance("new", 101, inGroup), ok)},
-		"new member of an idle group":            {with(st.Instance("idle", 102, inGroup)), write(st.Instance("new", 101, inGroup, tracksDown), ok)},
+		"VIP's interface loses its weight":       {write(vi(secondOnDown, `"track_interfaces":{"down":{"weight":-5}}`), ok), write(vi(secondOnDown), "rejected: no carrier")},
+		"excluded address":                       {write(vi(excludedOn("down")), ok), write(vi(excludedOn("missing")), "rejected: no such interface")},
 		"joins a group in fault":                 {with(st.Instance("fault", 101, inGroup)), write(vi(inGroup), "rejected: is in fault")},
 		"leaves a group":                         {with(vi(inGroup), st.Instance("fault", 101)), write(vi(), ok)},
 	}.run(t)
