@@ -68,6 +68,8 @@ type Write struct {
 	baseline   witness.Baseline
 	hops       hops
 	unverified string
+	// held has the VRRP instances that were active, and that the write ties together in a sync group.
+	held map[string]spec.VRRPInstance
 	// before is the state inside the transaction, and record is nil if the write changed nothing.
 	before spec.Desired
 	record *record
@@ -96,7 +98,8 @@ func (all *Writes) unconfirmed() []*Write {
 func (all *Writes) Begin(ctx context.Context, object spec.Subject, run string, changes []spec.Change) (*Write, error) {
 	d := all.director.Desired()
 	w := &Write{writes: all, object: object, run: run, effect: effectOf(d, changes), ended: make(chan struct{})}
-	if !w.effect.needsConfirmation() {
+	w.held = heldInJoinedGroup(all.director, d, changes)
+	if !w.needsConfirmation() {
 		return w, nil
 	}
 	all.mu.Lock()
@@ -115,11 +118,17 @@ func (all *Writes) Begin(ctx context.Context, object spec.Subject, run string, c
 	for _, other := range all.unconfirmed() {
 		maps.Copy(inherited, other.baseline)
 	}
-	w.baseline, w.unverified = all.director.Before(ctx, scope, inherited)
+	if w.effect.changesPath() {
+		w.baseline, w.unverified = all.director.Before(ctx, scope, inherited)
+	}
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	all.pending[w] = true
 	return w, nil
+}
+
+func (w *Write) needsConfirmation() bool {
+	return !w.effect.final && (w.effect.changesPath() || len(w.held) > 0)
 }
 
 func (w *Write) scope() runScope { return runScope{w.run, w.effect.service} }
@@ -159,11 +168,14 @@ func (w *Write) Unverified() string { return w.unverified }
 // Confirm returns nil if the applied write does no harm that can be seen. Otherwise it calls restore with the decision that
 // reverses it, and returns a *spec.Regression. It continues if the client disconnects.
 func (w *Write) Confirm(ctx context.Context, restore func(context.Context, func(spec.Desired) []spec.Change) error) error {
-	if w.record == nil || !w.effect.needsConfirmation() {
+	if w.record == nil || !w.needsConfirmation() {
 		return nil
 	}
 	ctx, all := context.WithoutCancel(ctx), w.writes
-	evidence := w.harm(ctx)
+	evidence := w.stoppedGroup(ctx)
+	if evidence == "" {
+		evidence = w.harm(ctx)
+	}
 	if evidence == "" {
 		return nil
 	}
@@ -185,6 +197,9 @@ func (w *Write) Confirm(ctx context.Context, restore func(context.Context, func(
 
 // harm returns the evidence against the present state, or "".
 func (w *Write) harm(ctx context.Context) string {
+	if !w.effect.changesPath() {
+		return ""
+	}
 	d := w.writes.director
 	if w.effect.instance != "" {
 		d.Settle()

@@ -16,7 +16,7 @@ type effect struct {
 	added    []spec.ServerKey
 }
 
-func (e effect) needsConfirmation() bool { return !e.final && (e.service != "" || e.hostWide) }
+func (e effect) changesPath() bool { return e.service != "" || e.hostWide }
 
 // effectOf judges the changes of a write. A field counts unless it is listed as harmless, so new fields are confirmed too.
 // Taking a server out is an explicit request, and has no effect here.

@@ -1,0 +1,90 @@
+package confirm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// groupLag is how long the fault of one member may take to reach the rest of its sync group.
+	groupLag = 100 * time.Millisecond
+	// takeoverMargin is added to the time in which a successor sends an advert, for busy hosts.
+	takeoverMargin = time.Second
+)
+
+// heldInJoinedGroup returns the active instances among one that joins a sync group and the members of that group.
+func heldInJoinedGroup(director Director, before spec.Desired, changes []spec.Change) map[string]spec.VRRPInstance {
+	held := map[string]spec.VRRPInstance{}
+	for _, c := range changes {
+		is, isInstance := c.Value.(spec.VRRPInstance)
+		if !isInstance || is.SyncGroup == "" || is.SyncGroup == before.VRRPInstances[c.Key].SyncGroup {
+			continue
+		}
+
+		members := maps.Clone(before.VRRPInstances)
+		maps.DeleteFunc(members, func(_ string, v spec.VRRPInstance) bool { return v.SyncGroup != is.SyncGroup })
+		if len(members) == 0 {
+			continue // a group of one has no effect
+		}
+		if was, existed := before.VRRPInstances[c.Key]; existed && spec.Equal(instancePath(was), instancePath(is)) {
+			members[c.Key] = is // otherwise it may restart, and the rest of the confirmation covers it
+		}
+
+		for name, v := range members {
+			if director.Instance(name).State == spec.InstanceActive {
+				held[name] = v
+			}
+		}
+	}
+	return held
+}
+
+// stoppedGroup returns the evidence that a new member has left the VIPs of its sync group on no router, or "". A trial cannot
+// foresee that the kernel rejects the member's addresses, or that it follows a router which is not in the group.
+func (w *Write) stoppedGroup(ctx context.Context) string {
+	if len(w.held) == 0 {
+		return ""
+	}
+	d := w.writes.director
+	d.AwaitElection(ctx, w.object.Name)
+	d.Settle()
+	goroutine.Sleep(ctx, groupLag)
+
+	for _, name := range slices.Sorted(maps.Keys(w.held)) {
+		is, lost := w.awaitHolder(ctx, name)
+		if !lost {
+			continue
+		}
+		reason := is.Reason
+		if rival := d.Instance(w.object.Name).ActiveRouter; is.State != spec.InstanceFault && rival != "" {
+			reason = fmt.Sprintf("%s is active for %q, but not for the rest of the group. Stop that router first", rival, w.object.Name)
+		}
+		return fmt.Sprintf("VRRP instance %q lost its VIPs when %q joined the sync group: %s", name, w.object.Name,
+			cmp.Or(reason, "no router took them over"))
+	}
+	return ""
+}
+
+// awaitHolder waits until an instance that was active has an active router again, and reports whether it got none.
+func (w *Write) awaitHolder(ctx context.Context, name string) (is spec.VRRPInstanceState, lost bool) {
+	d, was := w.writes.director, w.held[name]
+	ctx, cancel := context.WithTimeout(ctx, 2*was.AdvertisementInterval.Std()+takeoverMargin)
+	defer cancel()
+	d.AwaitElection(ctx, name)
+
+	is = d.Instance(name)
+	switch {
+	case !spec.Equal(d.Desired().VRRPInstances[name], was):
+		return is, false // another write has changed it, and may have restarted it
+	case is.State == spec.InstanceFault:
+		return is, is.LocalService.Verdict == "" // a tracker's fault is the business of the trial
+	}
+	return is, is.State != spec.InstanceActive && is.ActiveRouter == ""
+}
