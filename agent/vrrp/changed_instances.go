@@ -29,6 +29,7 @@ func (e *Engine) updateChanged(changed []string, before []spec.VRRPInstance) {
 	if len(before) > 0 {
 		e.forgetTrackResults()
 		e.closeUnusedPorts()
+		e.forgetUnusedLinks()
 		e.forgetAddressInterfaces()
 	}
 }

@@ -36,6 +36,7 @@ func (p *port) handleDatagram(logs logQueue, now time.Duration, b []byte) {
 		to.router.drops.add(drop)
 		to.router.mismatches.add(m)
 		to.router.mismatches.warn(m, d.Source, now)
+		to.noteDroppedRival(m, d, now)
 		if to.limit.allow(string(drop), now) {
 			n := dropLogEntry(to.router.log(), drop, m, d.Source)
 			if m != "" {

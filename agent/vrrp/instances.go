@@ -76,6 +76,7 @@ func (e *Engine) updateInstances() {
 	}
 	e.configureRouters(names, inputs)
 	e.closeUnusedPorts()
+	e.forgetUnusedLinks()
 }
 
 // configureRouters sends the changed inputs to the routers. The caller holds mu.
@@ -324,5 +325,6 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 	)
 	r.publish, r.onPreempting, r.onElected = e.Publish, e.OnPreempting, e.OnElected
 	r.authentication.hints = e.unauthenticated
+	r.droppedRival.watch = func() { e.watchDroppedRival(r) }
 	return r
 }

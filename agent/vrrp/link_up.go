@@ -43,6 +43,24 @@ func (e *Engine) linkUpHold(iface string, index int) error {
 		"so it waits until %s at the latest", iface, l.until.UTC().Format(time.RFC3339))
 }
 
+// forgetUnusedLinks discards the waits of interfaces without instances. Nothing observes when those come up, so the next
+// instance would wait for a switch port that has long been forwarding, and put its sync group into fault. The caller holds mu.
+func (e *Engine) forgetUnusedLinks() {
+	if len(e.links) == 0 {
+		return
+	}
+	used := map[string]bool{}
+	for _, inst := range e.instances {
+		used[inst.spec.Interface] = true
+	}
+	for iface, l := range e.links {
+		if !used[iface] {
+			l.giveUp()
+			delete(e.links, iface)
+		}
+	}
+}
+
 const awaitsForwardingReason = "waiting for traffic from another host, because the switch may not be forwarding yet"
 
 // awaitsForwarding reports whether a starting instance must not treat missing adverts as a failure of the active router. After a

@@ -69,6 +69,7 @@ type virtualRouter struct {
 	becameActive      atomic.Uint64
 	drops             dropCounts
 	mismatches        mismatchCounts
+	droppedRival      droppedRival
 	restoredAddresses atomic.Uint64 // missing addresses that were restored
 	evictedAddresses  atomic.Uint64 // addresses that were on an interface while not active, and were removed
 	// elected is when the router last became active, or received an advert from another active one.
