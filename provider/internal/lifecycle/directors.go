@@ -63,9 +63,9 @@ func (r *clusterResource[Spec, State, M]) warnOfRemovedDirectors(ctx context.Con
 	_, gone := r.cluster.Find(cluster.Without(prior.Placement().DirectorNames(), names))
 	if len(gone) > len(r.renamedDirectors(ctx, prior, o)) {
 		diags.AddWarning(r.kind.Title+" Remains on a Removed Director",
-			fmt.Sprintf("The provider no longer has director %s, so %s %q stays in service there. To delete it, add the "+
-				"director back to the provider, apply with the director excluded from this resource, and then remove the "+
-				"director again.",
+			fmt.Sprintf("The provider no longer has director %s, so %s %q stays in service there. If that host is gone for "+
+				"good, there is nothing to do. Otherwise, add the director back to the provider, apply with the director "+
+				"excluded from this resource, and then remove the director again.",
 				diagnostic.JoinNames(gone), r.kind.specKind(), prior.Key()))
 	}
 }

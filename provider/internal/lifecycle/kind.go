@@ -59,6 +59,8 @@ type Kind[Spec, State any] struct {
 	// AtStake returns the VIPs that a director may lose if a change of the object trips a tracker. It may be nil, and
 	// requires Failure.
 	AtStake func(s *spec.Snapshot, key string) []netip.Addr
+	// Election is set for kinds whose directors elect the holder of the VIPs.
+	Election *Election[Spec]
 	// Naming is set for kinds that can be renamed in place.
 	Naming Naming[Spec]
 	// Rules check the object against the other objects of the same plan.

@@ -64,7 +64,9 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	if existed {
 		before = prior.Placement()
 		r.rejectReplacingLast(ctx, &resp.Diagnostics, r.kind.specKind().Named(prior.Key()), before)
-		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, ownership.Read(ctx, req.Private))
+		owner := ownership.Read(ctx, req.Private)
+		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, owner)
+		r.rejectStranding(ctx, &resp.Diagnostics, prior, plan, owner)
 	}
 
 	// Plan the object as in sync everywhere. An unreachable director keeps its status, so that it does not cause a diff by itself.

@@ -48,7 +48,8 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 	}
 	next := nextActive(c, active)
 	if next == "" {
-		warn("Loses Its Active Director", "%s gives up the VIPs, and every other reachable member is in fault.", active)
+		warn("Loses Its Active Director", "%s gives up the VIPs, and every other reachable member is in fault. The apply "+
+			"fails if no member can take them over by then.", active)
 		return diags
 	}
 

@@ -50,10 +50,17 @@ func planInOrder(ctx context.Context, c rollout.Change[spec.VRRPInstance], befor
 	}
 
 	idle, active := c.ByTraffic(ctx, carriesInstance)
+	separates := len(c.Keep)+len(c.Drop) > 1 && needsHold(before, after, idle, len(active) > 0)
 	plan := c.InBatches(rollout.ActiveLast(idle, active)...)
-	if len(c.Keep)+len(c.Drop) > 1 && needsHold(before, after, idle, len(active) > 0) {
+	if separates {
+		// Held backups cannot take over, so a director that leaves hands the VIPs over before the first write.
+		if handOverFirst(ctx, c) {
+			idle, active = byCurrentRole(ctx, c)
+		}
 		plan = planWithHold(c, idle, active)
 	}
+	guardDeparture(plan, c, !separates)
+
 	if causesSplitBrain(c.Skipped, after) {
 		plan.Warnings.AddWarning("Two Directors May Be Active",
 			fmt.Sprintf("%s was skipped, and can no longer exchange adverts with the other members. If it is running, it "+
