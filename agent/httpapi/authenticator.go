@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -55,7 +56,7 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	source := sourceOf(r)
-	if !a.rejections.add(source, time.Now()) {
+	if !a.rejections.add(source, who.name, time.Now()) {
 		w.Header().Set("Retry-After", strconv.Itoa(int(rejectionWindow.Seconds())))
 		writeProblem(w, http.StatusTooManyRequests, "too many requests from "+source+" were rejected, wait a minute: "+rejection.Detail)
 		return
@@ -101,6 +102,7 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 		}
 		who.scope = a.scopeOf(who.name)
 		if who.scope != "" {
+			who.account = certificateAccount(who.name, who.source)
 			return who, nil
 		}
 	}
@@ -125,7 +127,17 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 		return caller{name: entry.name, source: who.source}, newProblem(http.StatusUnauthorized,
 			fmt.Sprintf("token %q expired on %s", entry.name, entry.expires.Format(time.RFC3339)), nil)
 	}
-	return caller{name: entry.name, source: who.source, scope: entry.scope, limit: entry.limit}, nil
+	account := quota.Account{Credential: "token " + string(entry.hash[:])}
+	return caller{name: entry.name, source: who.source, scope: entry.scope, limit: entry.limit, account: account}, nil
+}
+
+// certificateAccount returns the account of a client certificate. Directors share one name, so each address has its own.
+func certificateAccount(name, source string) quota.Account {
+	account := quota.Account{Credential: "certificate " + name}
+	if name == spec.ReaderName {
+		account.Partner = source
+	}
+	return account
 }
 
 // scopeOf returns the scope of the named client certificate, or "". Other directors have the read scope unless agent.hcl

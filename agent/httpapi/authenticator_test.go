@@ -199,19 +199,22 @@ func TestRejectionsAreCountedByNetworkAndWindow(t *testing.T) {
 	t.Parallel()
 	f, now := newRejectionCounter(), time.Now()
 	for range maxLoggedRejections {
-		f.add("2001:db8::1", now)
+		f.add("2001:db8::1", "", now)
 	}
-	if f.add("2001:db8::2", now) {
+	if f.add("2001:db8::2", "", now) {
 		t.Error("another address of the same /64 counts by itself")
 	}
-	if !f.add("2001:db8:0:1::2", now) || !f.add("192.0.2.1", now) {
+	if !f.add("2001:db8:0:1::2", "", now) || !f.add("192.0.2.1", "", now) {
 		t.Error("others are counted with it")
 	}
-	if !f.add("2001:db8::1", now.Add(rejectionWindow)) {
+	if !f.add("2001:db8::1", "expired-token", now) {
+		t.Error("a known credential is counted with unknown ones")
+	}
+	if !f.add("2001:db8::1", "", now.Add(rejectionWindow)) {
 		t.Error("it lasts for ever")
 	}
 	for n := range 2 * maxSources {
-		f.add(fmt.Sprintf("10.%d.%d.%d", n>>16, n>>8&255, n&255), now)
+		f.add(fmt.Sprintf("10.%d.%d.%d", n>>16, n>>8&255, n&255), "", now)
 	}
 	if len(f.bySource) > maxSources {
 		t.Errorf("%d sources are remembered", len(f.bySource))

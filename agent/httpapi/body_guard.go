@@ -10,6 +10,8 @@ import (
 	"os"
 	"strconv"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 )
 
 // groupRoute is the only route whose body may exceed MaxBody.
@@ -41,7 +43,7 @@ func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		rejectBody(w, &http.MaxBytesError{Limit: limit})
 		return
 	}
-	memory := &reservation{budget: g.budget}
+	memory := &reservation{budget: g.budget, account: quota.AccountOf(r.Context())}
 	defer memory.release()
 	source := http.MaxBytesReader(w, r.Body, limit)
 	chunks, err := scanBody(source, maxServers, memory)

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -22,6 +23,8 @@ type caller struct {
 	source string
 	scope  Scope
 	limit  *grant.Limit // nil unless the token is limited to some real servers
+	// account counts what the caller uses of shared resources. Names cannot, because they are not unique.
+	account quota.Account
 }
 
 // writesAll reports whether the caller may change any object. That includes callers of routes without authentication.
@@ -54,8 +57,9 @@ func withPeer(ctx context.Context, conn net.Conn) context.Context {
 	}); err != nil || peer == nil {
 		return ctx
 	}
+	user := fmt.Sprintf("uid %d", peer.Uid)
 	return context.WithValue(ctx, peerKey{},
-		caller{name: fmt.Sprintf("uid %d", peer.Uid), source: fmt.Sprintf("pid %d", peer.Pid), scope: ScopeWrite})
+		caller{name: user, source: fmt.Sprintf("pid %d", peer.Pid), scope: ScopeWrite, account: quota.Account{Credential: user}})
 }
 
 // audit logs a change: who made it, from where, and the ETags of the object before and after.

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -18,19 +19,20 @@ const tableReadTimeout = 10 * time.Second
 
 func registerConnectionTable(h huma.API, a *api, read func() iter.Seq[conntable.Entry]) {
 	type output struct{ Body spec.Connections }
-	reading := make(chan struct{}, 1)
+	reading := quota.NewPool(1, 1) // one read at a time for each credential
 	huma.Register(h, huma.Operation{
 		OperationID: "connections", Method: http.MethodGet, Path: "/v1/connections", Tags: []string{"director"},
 		Summary: "Read the kernel's connection table, which maps clients to real servers",
 	}, func(ctx context.Context, filter *spec.ConnectionFilter) (*output, error) {
 		ctx, cancel := context.WithTimeout(ctx, tableReadTimeout)
 		defer cancel()
-		select {
-		case reading <- struct{}{}:
-			defer func() { <-reading }()
-		case <-ctx.Done():
+
+		account := quota.AccountOf(ctx)
+		if reading.Acquire(ctx, account, 1) != nil {
 			return nil, newProblem(http.StatusServiceUnavailable, "other requests are reading the connection table: try again", nil)
 		}
+		defer reading.Release(account, 1)
+
 		table := slices.Values([]conntable.Entry(nil))
 		if read != nil {
 			table = read()

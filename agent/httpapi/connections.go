@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	order "container/list"
+	"context"
 	"crypto/tls"
 	"log/slog"
 	"net"
@@ -10,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
@@ -17,9 +19,12 @@ import (
 // connection waits for a free slot. It lets a burst of clients be served without dropping any.
 const evictionGrace = 2 * time.Second
 
+// guaranteedConnectionShare is the fraction of the limit that each credential can keep busy without losing a connection.
+const guaranteedConnectionShare = 8
+
 // connections limits the connections of a listener. At the limit, a new connection evicts the oldest one that has sent no
-// request, or else the one that has been idle longest, so idle clients cannot lock out others. A connection with a request
-// in flight is never closed.
+// request, or else the one that has been idle longest, so idle clients cannot lock out others. If all are busy, it evicts
+// one of the credential that has the most.
 type connections struct {
 	limit *atomic.Int64 // 0 means no limit
 	log   *slog.Logger
@@ -38,6 +43,11 @@ type listPosition struct {
 	list    *order.List
 	element *order.Element
 	since   time.Time
+
+	// account is that of a busy connection's latest authenticated request.
+	account quota.Account
+	// isWriting is set if a caller with the scope write has sent a change since the connection was last idle.
+	isWriting bool
 }
 
 func newConnections(limit *atomic.Int64, log *slog.Logger) *connections {
@@ -76,7 +86,7 @@ func (c *connections) awaitSlot() bool {
 	timeout := time.NewTimer(evictionGrace)
 	defer timeout.Stop()
 	for waiting := true; ; {
-		if limit := int(c.limit.Load()); limit == 0 || len(c.all) < limit || c.evictOldest() {
+		if limit := int(c.limit.Load()); limit == 0 || len(c.all) < limit || c.evictOldest() || c.evictBusy(limit) {
 			return true
 		}
 		if !waiting {
@@ -101,8 +111,37 @@ func (c *connections) move(conn net.Conn, in *order.List) {
 	if p.list != nil {
 		p.list.Remove(p.element)
 	}
-	if p.list = in; in != nil {
-		p.element, p.since = in.PushBack(conn), time.Now()
+	*p = listPosition{list: in, since: time.Now()}
+	if in != nil {
+		p.element = in.PushBack(conn)
+	}
+}
+
+// connectionKey is the context key of a request's trackedConnection.
+type connectionKey struct{}
+
+type trackedConnection struct {
+	set  *connections
+	conn net.Conn
+}
+
+// connContext implements http.Server.ConnContext.
+func (c *connections) connContext(ctx context.Context, conn net.Conn) context.Context {
+	return context.WithValue(withPeer(ctx, conn), connectionKey{}, trackedConnection{c, conn})
+}
+
+// attributeConnection records who keeps the connection of a request busy.
+func attributeConnection(r *http.Request, who caller) {
+	tracked, ok := r.Context().Value(connectionKey{}).(trackedConnection)
+	if !ok {
+		return
+	}
+
+	tracked.set.mu.Lock()
+	defer tracked.set.mu.Unlock()
+	if p := tracked.set.all[tracked.conn]; p != nil {
+		p.account = who.account
+		p.isWriting = p.isWriting || who.writesAll() && !isReadOnly(r)
 	}
 }
 
@@ -115,15 +154,51 @@ func (c *connections) evictOldest() bool {
 			if from == &c.unused && time.Since(c.all[conn].since) < evictionGrace {
 				continue
 			}
-			c.move(conn, nil)
-			delete(c.all, conn)
-			closeSocket(conn)
+			c.evict(conn)
 			c.log.Warn("closed an idle connection to make room for another", "source",
 				conn.RemoteAddr().String(), "limit", c.limit.Load())
 			return true
 		}
 	}
 	return false
+}
+
+// evictBusy closes the longest-running request of the account with the most busy connections, if that has more than its
+// share. It reports whether there was one. Requests without a credential count as one account.
+func (c *connections) evictBusy(limit int) bool {
+	busy, oldest := map[quota.Account]int{}, map[quota.Account]net.Conn{}
+	for conn, p := range c.all {
+		if p.list != nil || p.isWriting {
+			continue
+		}
+		busy[p.account]++
+		isSlow := time.Since(p.since) >= evictionGrace
+		if other := oldest[p.account]; isSlow && (other == nil || p.since.Before(c.all[other].since)) {
+			oldest[p.account] = conn
+		}
+	}
+
+	var victim net.Conn
+	most := max(1, limit/guaranteedConnectionShare)
+	for account, conn := range oldest {
+		if busy[account] > most {
+			victim, most = conn, busy[account]
+		}
+	}
+	if victim == nil {
+		return false
+	}
+
+	c.evict(victim)
+	c.log.Warn("closed a busy connection to make room for another: its credential has more than its share",
+		"source", victim.RemoteAddr().String(), "limit", limit)
+	return true
+}
+
+func (c *connections) evict(conn net.Conn) {
+	c.move(conn, nil)
+	delete(c.all, conn)
+	closeSocket(conn)
 }
 
 // closeSocket closes a connection without a TLS close_notify, which a client that does not read would block.

@@ -60,12 +60,12 @@ func registerEvents(h huma.API, a *api, events Events) {
 			"410": {Description: "the events after that revision are no longer available"},
 			"503": {Description: "too many requests are waiting: retry after Retry-After"},
 		},
-	}, func(_ context.Context, in *eventsInput) (*huma.StreamResponse, error) {
+	}, func(ctx context.Context, in *eventsInput) (*huma.StreamResponse, error) {
 		after, err := startRevision(in, events)
 		if err != nil {
 			return nil, err
 		}
-		leave, err := a.waiters.enter()
+		leave, err := a.waiters.enter(ctx)
 		if err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -31,10 +32,17 @@ func authorOf(ctx context.Context) spec.Author {
 
 func registerHistory(h huma.API, history History) {
 	type output struct{ Body spec.History }
+	reading := quota.NewPool(1, 1) // a read may decode the whole history, so each credential gets one at a time
 	huma.Register(h, huma.Operation{
 		OperationID: "history", Method: http.MethodGet, Path: "/v1/history", Tags: []string{"director"},
 		Summary: "Read the change history: who changed which field on this director, the old and new values, and when",
-	}, func(_ context.Context, filter *spec.HistoryFilter) (*output, error) {
+	}, func(ctx context.Context, filter *spec.HistoryFilter) (*output, error) {
+		account := quota.AccountOf(ctx)
+		if err := reading.Acquire(ctx, account, 1); err != nil {
+			return nil, err
+		}
+		defer reading.Release(account, 1)
+
 		entries, err := history.History(*filter)
 		return &output{entries}, err
 	})

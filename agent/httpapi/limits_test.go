@@ -166,18 +166,18 @@ func TestEachClientOfABurstIsServed(t *testing.T) {
 	all.Wait()
 }
 
-func TestBusyConnectionIsNotClosedForAnother(t *testing.T) {
+func TestConnectionWithAWriteIsNotClosedForAnother(t *testing.T) {
 	t.Parallel()
 	const limit = 4
 	inFlight, proceed := make(chan struct{}), make(chan struct{})
-	address := listening(t, limit, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+	address := listening(t, limit, Authenticate(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		inFlight <- struct{}{}
 		<-proceed
-	}))
+	}), nil, nil, slog.New(slog.DiscardHandler)))
 	conns := make([]net.Conn, limit)
 	for i := range conns {
 		conns[i] = dial(t, address)
-		if _, err := fmt.Fprint(conns[i], "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
+		if _, err := fmt.Fprint(conns[i], "DELETE / HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
 		<-inFlight

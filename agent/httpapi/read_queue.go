@@ -3,8 +3,7 @@ package httpapi
 import (
 	"net/http"
 
-	"golang.org/x/sync/semaphore"
-
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/share"
 )
 
@@ -19,19 +18,23 @@ var largeReads = []string{"/v1/status", "/v1/snapshot", "/v1/cluster", "/v1/ipvs
 // whose /v1/cluster reads each other cannot block each other.
 func queueReads(budget *memoryBudget, store Store, next http.Handler) http.Handler {
 	capacity := min(budget.limit, maxSharedMemory) / int64(len(largeReads))
-	queues := map[string]*semaphore.Weighted{}
+	maxPerRead := capacity / 2 // each credential is guaranteed one such read, so slow clients block only their own credential
+	queues := map[string]*quota.Pool{}
 	for _, path := range largeReads {
-		queues[path] = semaphore.NewWeighted(capacity)
+		queues[path] = quota.NewPool(capacity, maxPerRead)
 	}
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A request that waits for a change has its own limit, and must not keep its place meanwhile.
-		if queue := queues[r.URL.Path]; queue != nil && !r.URL.Query().Has("wait") {
+		isLongPoll := r.URL.Path == "/v1/snapshot" && r.URL.Query().Has("wait")
+		if queue := queues[r.URL.Path]; queue != nil && !isLongPoll {
 			r = r.WithContext(share.Arrive(r.Context()))
-			needed := min(int64(store.Desired().Objects())*readMemoryPerObject, capacity/2) // one slow client must not block others
-			if queue.Acquire(r.Context(), needed) != nil {
+			account := quota.AccountOf(r.Context())
+			needed := min(int64(store.Desired().Objects())*readMemoryPerObject, maxPerRead)
+			if queue.Acquire(r.Context(), account, needed) != nil {
 				return // the client has disconnected
 			}
-			defer queue.Release(needed)
+			defer queue.Release(account, needed)
 		}
 		next.ServeHTTP(w, r)
 	})

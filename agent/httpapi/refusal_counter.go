@@ -15,24 +15,29 @@ const (
 	maxSources = 10_000
 )
 
-// rejectionCounter counts rejected requests by source. Above the limit, a rejection is neither explained nor logged, which
+// rejectionCounter counts rejected requests by source and credential. Above the limit, a rejection is neither explained nor logged, which
 // keeps the log from filling up. It does not block a source, because one client could then lock out others behind the same
 // address. Tokens are protected from guessing by their length.
 type rejectionCounter struct {
 	mu       sync.Mutex
 	since    time.Time
-	bySource map[string]int
+	bySource map[rejectedSender]int
 }
 
-func newRejectionCounter() *rejectionCounter { return &rejectionCounter{bySource: map[string]int{}} }
+// rejectedSender includes the caller, so that other rejections from the same address cannot hide the use of an expired token.
+type rejectedSender struct{ network, caller string }
 
-// add counts a rejection, and reports whether it is to be explained and logged.
-func (f *rejectionCounter) add(source string, now time.Time) bool {
+func newRejectionCounter() *rejectionCounter {
+	return &rejectionCounter{bySource: map[rejectedSender]int{}}
+}
+
+// add counts a rejection, and reports whether it is to be explained and logged. caller is "" for an unknown credential.
+func (f *rejectionCounter) add(source, caller string, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	key := sourceNetwork(source)
+	key := rejectedSender{sourceNetwork(source), caller}
 	if now.Sub(f.since) >= rejectionWindow || len(f.bySource) >= maxSources {
-		f.since, f.bySource = now, map[string]int{}
+		f.since, f.bySource = now, map[rejectedSender]int{}
 	}
 	f.bySource[key]++
 	return f.bySource[key] <= maxLoggedRejections

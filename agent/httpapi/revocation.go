@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
@@ -17,7 +18,8 @@ type reauthorizeKey struct{}
 // serveUntilRevoked serves an authorized request, and cancels a read when its credentials are revoked or expire. Writes
 // are not canceled halfway; bodyGuard authorizes them again once their body has arrived.
 func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request, who caller) {
-	ctx, cancel := context.WithCancel(context.WithValue(r.Context(), callerKey{}, who))
+	attributeConnection(r, who)
+	ctx, cancel := context.WithCancel(quota.WithAccount(context.WithValue(r.Context(), callerKey{}, who), who.account))
 	defer cancel()
 	original := r.Clone(ctx) // the watcher may still read it when the handler returns
 	ctx = context.WithValue(ctx, reauthorizeKey{}, func() *problem {

@@ -101,7 +101,6 @@ func (s *Server) server(serving context.Context) *http.Server {
 			ctx := context.WithValue(context.Background(), serverContextKey{}, serving)
 			return context.WithValue(ctx, liveTLSKey{}, s.tls)
 		},
-		ConnContext:       withPeer,
 		Handler:           s.handler,
 		TLSConfig:         s.config.Clone(),
 		ReadHeaderTimeout: readHeaderTimeout,
@@ -146,6 +145,7 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	server, pending := s.server(ctx), newPendingRequests()
 	bound := newConnections(&s.limit, s.log)
+	server.ConnContext = bound.connContext
 	server.ConnState = func(conn net.Conn, state http.ConnState) {
 		bound.connState(conn, state)
 		pending.connState(conn, state)

@@ -69,7 +69,7 @@ func registerSnapshot(h huma.API, a *api) {
 		if wait == 0 || !known.hasWeak(s.ETag) {
 			return snapshotResponse(ctx, s, known), nil
 		}
-		leave, err := a.waiters.enter()
+		leave, err := a.waiters.enter(ctx)
 		if err != nil {
 			return nil, err
 		}

@@ -7,31 +7,34 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 )
 
 const (
 	// maxWaiting bounds the requests that wait for events. Each keeps a connection, and a cluster has a handful of such
 	// clients.
 	maxWaiting = 64
+	// guaranteedWaiting is how many of them each credential gets even at that limit.
+	guaranteedWaiting = 8
 	// waitersRetryAfter is the Retry-After of a request above that limit.
 	waitersRetryAfter = 5 * time.Second
 )
 
 // waiters counts the requests that wait for events.
-type waiters chan struct{}
+type waiters struct{ pool *quota.Pool }
 
-func newWaiters() waiters { return make(waiters, maxWaiting) }
+func newWaiters() waiters { return waiters{quota.NewPool(maxWaiting, guaranteedWaiting)} }
 
 // enter returns a 503 if too many requests wait already. Otherwise the caller has to call leave.
-func (w waiters) enter() (leave func(), err error) {
-	select {
-	case w <- struct{}{}:
-		return func() { <-w }, nil
-	default:
+func (w waiters) enter(ctx context.Context) (leave func(), err error) {
+	account := quota.AccountOf(ctx)
+	if !w.pool.TryAcquire(account, 1) {
 		return nil, huma.ErrorWithHeaders(
 			newProblem(http.StatusServiceUnavailable, "too many requests are waiting for changes or events: close some, or retry later", nil),
 			http.Header{"Retry-After": {strconv.Itoa(int(waitersRetryAfter.Seconds()))}})
 	}
+	return func() { w.pool.Release(account, 1) }, nil
 }
 
 // serverContextKey is the context key of the server's own context, which is canceled when the server shuts down.

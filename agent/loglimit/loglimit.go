@@ -16,7 +16,8 @@ const (
 	window = 10 * time.Second
 	// sameLines is how often the same line, with the same attributes, is written in a window.
 	sameLines = 5
-	// sameMessages is how often the same message is written with any attributes. It is enough to name thousands of failing servers.
+	// sameMessages is how often the same message is written with any attributes, for each caller. It is enough to name
+	// thousands of failing servers.
 	sameMessages = 2000
 	// maxLines bounds memory use. Further distinct lines in a window are not recognized as repeats.
 	maxLines = 10_000
@@ -24,6 +25,9 @@ const (
 
 // Exempt is the key of an attribute that exempts a line, because an audit must be complete.
 const Exempt = "audit"
+
+// callerKey is the key of the attribute that names who has caused a line. One caller's lines never suppress another's.
+const callerKey = "caller"
 
 // omittedMessage is the message with the number of omitted lines.
 const omittedMessage = "suppressed repeated log lines"
@@ -67,12 +71,16 @@ func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
 		return h.next.Handle(ctx, r)
 	}
 	var line strings.Builder
+	origin := lineOrigin{message: r.Message}
 	line.WriteString(r.Message + "\n" + h.bound)
 	r.Attrs(func(a slog.Attr) bool {
 		line.WriteString(a.String() + "\n")
+		if a.Key == callerKey {
+			origin.caller = a.Value.String()
+		}
 		return true
 	})
-	if !h.counts.count(r.Message, line.String(), func(n int) { h.reportOmission(r.Level, r.Message, n) }) {
+	if !h.counts.count(origin, line.String(), func(n int) { h.reportOmission(r.Level, r.Message, n) }) {
 		return nil
 	}
 	return h.next.Handle(ctx, r)
@@ -93,13 +101,16 @@ func (h *Handler) reportOmission(level slog.Level, message string, n int) {
 	_ = h.next.Handle(context.Background(), r) // there is nowhere to report a logging error
 }
 
+// lineOrigin is a message, and the caller that has caused it or "".
+type lineOrigin struct{ message, caller string }
+
 // lineCounts counts the lines of one window.
 type lineCounts struct {
 	mu    sync.Mutex
 	since time.Time
-	// lines counts each line. messages counts the written lines by message.
+	// lines counts each line. messages counts the written lines by origin.
 	lines    map[string]int
-	messages map[string]int
+	messages map[lineOrigin]int
 	omitted  map[string]*omission
 }
 
@@ -111,27 +122,27 @@ type omission struct {
 
 // count counts a line and reports whether to write it. After the first omitted line of a message, it calls report at
 // the end of the window.
-func (s *lineCounts) count(message, line string, report func(lines int)) bool {
+func (s *lineCounts) count(origin lineOrigin, line string, report func(lines int)) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if now := time.Now(); now.Sub(s.since) >= window {
-		s.since, s.lines, s.messages = now, map[string]int{}, map[string]int{}
+		s.since, s.lines, s.messages = now, map[string]int{}, map[lineOrigin]int{}
 	}
 	if len(s.lines) < maxLines || s.lines[line] > 0 {
 		s.lines[line]++
 	}
-	if s.lines[line] <= sameLines && s.messages[message] < sameMessages {
-		s.messages[message]++
+	if s.lines[line] <= sameLines && s.messages[origin] < sameMessages {
+		s.messages[origin]++
 		return true
 	}
 	if s.omitted == nil {
 		s.omitted = map[string]*omission{}
 		time.AfterFunc(window-time.Since(s.since), s.reportOmitted)
 	}
-	if s.omitted[message] == nil {
-		s.omitted[message] = &omission{report: report}
+	if s.omitted[origin.message] == nil {
+		s.omitted[origin.message] = &omission{report: report}
 	}
-	s.omitted[message].lines++
+	s.omitted[origin.message].lines++
 	return false
 }
 

@@ -95,3 +95,16 @@ func TestLineIsWrittenAgainInTheNextWindow(t *testing.T) {
 		t.Errorf("it is said %d times: %s", n, text)
 	}
 }
+
+func TestOneCallerCannotSuppressTheLinesOfAnother(t *testing.T) {
+	t.Parallel()
+	text := logged(t, slog.LevelInfo, func(l *slog.Logger) {
+		for n := range sameMessages + 1 {
+			l.Warn("refused", "caller", "noisy", "path", fmt.Sprint(n))
+		}
+		l.Warn("refused", "caller", "leaked")
+	})
+	if !strings.Contains(text, "caller=leaked") || strings.Count(text, "caller=noisy") != sameMessages {
+		t.Errorf("the end of the log is %s", text[max(0, len(text)-500):])
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -22,6 +23,8 @@ const livePath = assetPrefix + "live"
 const (
 	// maxViewers limits the open pages. Each holds a connection and the last state that it was sent.
 	maxViewers = 32
+	// guaranteedViewers is how many pages each credential can open even at that limit.
+	guaranteedViewers = 4
 	// frameInterval is the minimum time between messages, which coalesces bursts of events.
 	frameInterval = 150 * time.Millisecond
 	// heartbeat is the keepalive interval. The page gives up after three missed heartbeats.
@@ -43,7 +46,7 @@ type Live struct {
 	source Source
 	// untilShutdown returns a context that is canceled with the request, or when the server shuts down.
 	untilShutdown func(context.Context) (context.Context, context.CancelFunc)
-	viewers       chan struct{}
+	viewers       *quota.Pool
 
 	mu sync.Mutex
 	// drawn caches the page state for the status whose change channel is of. All open pages share it.
@@ -54,7 +57,7 @@ type Live struct {
 
 // NewLive returns a Live that streams from source.
 func NewLive(source Source, untilShutdown func(context.Context) (context.Context, context.CancelFunc)) *Live {
-	return &Live{source: source, untilShutdown: untilShutdown, viewers: make(chan struct{}, maxViewers), memo: newHistory()}
+	return &Live{source: source, untilShutdown: untilShutdown, viewers: quota.NewPool(maxViewers, guaranteedViewers), memo: newHistory()}
 }
 
 // Handler serves the stream to authenticated clients. All other requests go to next.
@@ -64,13 +67,14 @@ func (l *Live) Handler(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		select {
-		case l.viewers <- struct{}{}:
-			defer func() { <-l.viewers }()
-		default:
+
+		account := quota.AccountOf(r.Context())
+		if !l.viewers.TryAcquire(account, 1) {
 			http.Error(w, fmt.Sprintf("%d status pages are already open: close one", maxViewers), http.StatusServiceUnavailable)
 			return
 		}
+		defer l.viewers.Release(account, 1)
+
 		l.serve(w, r)
 	})
 }

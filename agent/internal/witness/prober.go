@@ -6,13 +6,14 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// handshakeRate bounds the handshakes per second that a director makes on request. Periodic rounds need 40 at most.
+// handshakeRate bounds the handshakes per second that a director makes for each partner, and for all other callers
+// together. Periodic rounds need 40 at most.
 const handshakeRate = 2000
 
 // Prober is the witness's own side: it connects to VIPs that another director holds. All fields are required.
@@ -26,9 +27,7 @@ type Prober struct {
 	Addresses  func() []netip.Addr
 	Handshakes func(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes
 
-	mu sync.Mutex
-	// free is when the rate allows the next request.
-	free time.Time
+	rate quota.Rate
 }
 
 // Probe serves a request. It sends packets only to the VIPs of this director's VRRP instances.
@@ -79,16 +78,8 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	return report
 }
 
-// await waits until the rate allows some handshakes, and returns false if the context is done first.
+// await waits until the caller's rate allows some handshakes. It returns false if the caller would give up first.
 func (p *Prober) await(ctx context.Context, handshakes int) bool {
-	p.mu.Lock()
-	if earliest := time.Now().Add(-time.Second); p.free.Before(earliest) {
-		p.free = earliest
-	}
-	wait := time.Until(p.free)
-	if wait < requestTimeout {
-		p.free = p.free.Add(time.Duration(handshakes) * time.Second / handshakeRate)
-	}
-	p.mu.Unlock()
-	return wait <= 0 || wait < requestTimeout && goroutine.Sleep(ctx, wait)
+	wait, ok := p.rate.Reserve(quota.AccountOf(ctx), handshakes, handshakeRate, requestTimeout)
+	return ok && (wait == 0 || goroutine.Sleep(ctx, wait))
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 )
@@ -46,6 +48,27 @@ func TestProberBoundsItsRate(t *testing.T) {
 		}
 		if took := time.Since(began); took < 8*time.Second || took > 10*time.Second {
 			t.Errorf("the handshakes of 10 s took %s, want them to use a burst of 1 s", took)
+		}
+	})
+}
+
+func TestReaderCannotUseUpTheRateOfOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newProber()
+		reader, stop := context.WithCancel(quota.WithAccount(t.Context(), quota.Account{Credential: "monitoring"}))
+		defer stop()
+		largest := spec.WitnessRequest{Endpoints: slices.Repeat([]netip.AddrPort{endpoint}, spec.MaxWitnessEndpoints), Handshakes: spec.MaxHandshakes}
+		for range 10 {
+			go p.Probe(reader, largest)
+		}
+		synctest.Wait()
+
+		for _, account := range []quota.Account{{Partner: "192.0.2.12"}, {Credential: "operator"}} {
+			began := time.Now()
+			report := p.Probe(quota.WithAccount(t.Context(), account), spec.WitnessRequest{Endpoints: []netip.AddrPort{endpoint}, Handshakes: 1})
+			if got := report.Results[endpoint]; got != answered || time.Since(began) > 0 {
+				t.Errorf("%+v got %+v after %s", account, got, time.Since(began))
+			}
 		}
 	})
 }
