@@ -180,6 +180,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/grant
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/peers
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/share
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/quota
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/staging
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial

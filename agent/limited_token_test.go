@@ -17,13 +17,19 @@ func TestLimitedTokenChangesOnlyItsRealServers(t *testing.T) {
 	t.Parallel()
 	c := memoryConfig(t)
 	c.Auth = &config.Auth{TokenFile: filepath.Join(t.TempDir(), "tokens")}
-	tokens := "admin write " + tokenfile.Hash("admin") + "\nteam servers:web,pool@10.1.0.0/16 " + tokenfile.Hash("team") + "\n"
+	tokens := "admin write " + tokenfile.Hash("admin") + "\nteam servers:web,pool,found@10.1.0.0/16 " + tokenfile.Hash("team") + "\n"
 	if err := os.WriteFile(c.Auth.TokenFile, []byte(tokens), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	listing := filepath.Join(t.TempDir(), "servers.json")
+	if err := os.WriteFile(listing, []byte(`[{"targets":["10.1.0.5:80","10.2.0.5:80"]}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.TrackedFiles = []string{listing}
 	a := assembled(t, c, store.InMemory(), func(*host.Host) {})
 	begin(t, a)
 	const web, servers = "/v1/virtual-servers/web", "/v1/virtual-servers/web/real-servers/"
+	const found = "/v1/virtual-servers/found/real-servers"
 	service := func(port string) string {
 		return `{"address":"192.0.2.100","forwarding_method":"nat","port":` + port + `}`
 	}
@@ -69,6 +75,14 @@ func TestLimitedTokenChangesOnlyItsRealServers(t *testing.T) {
 		{`team PUT /v1/check-scripts/x {"command":["/bin/true"]}`, 403},
 		{"team POST /v1/missed-changes " + missed("virtual_server", "web"), 403},
 		{"team GET /v1/backup ", 403},
+
+		{"admin PUT /v1/virtual-servers/found " + service("82"), 201},
+		{"admin PUT " + found + ` {"discovery":{"file":"` + listing + `","networks":["10.0.0.0/8"]}}`, 201},
+		{"team POST " + found + "/10.1.0.5:80/drain ", 200},
+		{"team DELETE " + found + "/10.1.0.5:80/drain ", 204},
+		{"team POST " + found + "/10.2.0.5:80/drain ", 403},
+		{"team PUT " + found + "/10.1.0.5:80 {}", 403},
+		{"team DELETE " + found + "/10.1.0.5:80 ", 403},
 	} {
 		words := strings.SplitN(step.request, " ", 4)
 		request, err := http.NewRequestWithContext(t.Context(), words[1], "http://"+a.Address().String()+words[2], strings.NewReader(words[3]))

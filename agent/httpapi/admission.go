@@ -77,6 +77,9 @@ func (w *admittedWrite) store(ctx context.Context, check func(spec.Desired, []sp
 			if stale = errors.Is(err, trial.ErrStale); stale {
 				return nil, nil // unlike an error, this waits until the newer state is readable
 			}
+			if err == nil {
+				err = w.api.checkObjectShare(ctx, d, changes)
+			}
 			if err == nil && check != nil {
 				err = check(d, changes)
 			}

@@ -109,9 +109,8 @@ type capacity struct {
 	most, room int
 }
 
-// checkCapacity rejects changes that raise the number of objects above the limit. It is called within Store.Update.
-func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
-	more := 0
+// addedObjects returns by how much some changes raise the number of objects.
+func addedObjects(d spec.Desired, changes []spec.Change) (more int) {
 	stored := map[spec.Subject]bool{} // a rename followed by an update changes an object twice
 	for _, c := range changes {
 		exists, counts := d.Has(c.Kind, c.Key)
@@ -126,6 +125,12 @@ func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
 			more--
 		}
 	}
+	return more
+}
+
+// checkCapacity rejects changes that raise the number of objects above the limit. It is called within Store.Update.
+func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
+	more := addedObjects(d, changes)
 	if more <= 0 || a.maxObjects == nil {
 		return nil
 	}

@@ -129,3 +129,23 @@ func TestBusyConnectionsOfOneCallerCannotLockOthersOut(t *testing.T) {
 		})
 	}
 }
+
+func TestLimitedTokenLeavesRoomForOtherObjects(t *testing.T) {
+	t.Parallel()
+	f := newUnstartedFixture()
+	config := f.config()
+	config.Tokens, config.MaxObjects = sharedTokens(t), func() int { return 100 }
+	f.handler = Handler(config)
+	put := func(status int, token, path, body string) {
+		t.Helper()
+		f.want(t, status, "PUT", path, body, "Authorization", "Bearer "+token)
+	}
+	put(http.StatusCreated, "admin", servicePath, service)
+	put(http.StatusCreated, "admin", "/v1/virtual-servers/shop", strings.Replace(service, "192.0.2.100", "192.0.2.101", 1))
+
+	put(http.StatusCreated, "team", servicePath+"/real-servers", groupOfSize(88, "{}"))
+	put(http.StatusInsufficientStorage, "team", servicePath+"/real-servers", groupOfSize(89, "{}"))
+	put(http.StatusCreated, "shop", "/v1/virtual-servers/shop/real-servers/10.1.0.1:80", server)
+	put(http.StatusCreated, "admin", scriptPath, script)
+	put(http.StatusOK, "team", servicePath+"/real-servers", groupOfSize(88, `{"weight":2}`))
+}

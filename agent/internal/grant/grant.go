@@ -66,6 +66,14 @@ func (l *Limit) networkList(separator string) string {
 	return strings.Join(texts, separator)
 }
 
+// Servers returns how many real servers the limit's virtual servers have.
+func (l *Limit) Servers(d spec.Desired) (n int) {
+	for _, service := range l.services {
+		n += len(d.RealServers[service])
+	}
+	return n
+}
+
 // PermitsWrite checks a real server or a group by itself: its key, and its value if it has one.
 func (l *Limit) PermitsWrite(c spec.Change) error {
 	service, server, _ := strings.Cut(c.Key, "/")
