@@ -63,7 +63,7 @@ func (a *Agent) assemble() {
 	}
 	s.Witness, a.writes = witness.New(observed, a.witnesses, h.Balances), confirm.New(observed)
 	s.Store.OnRecorded(func(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) {
-		a.applier.Committed(changes)
+		a.applier.Committed(d, changes)
 		s.Discovery.Committed(changes)
 		s.Hooks.Committed(d, changes)
 		s.Events.Publish(system.SpecChanges(d, changes, entry)...)

@@ -2,12 +2,28 @@ package ipvs
 
 import (
 	"errors"
+	"io/fs"
 	"syscall"
 )
 
 // ErrUnavailable is returned by every call if the kernel has no IPVS. The next call detects a module that has been loaded
 // since.
 var ErrUnavailable = errors.New("this kernel has no IPVS: load its module (modprobe ip_vs)")
+
+// forbiddenHint explains a read that the kernel denies. IPVS checks the capability in the host's user namespace, so root in an
+// unprivileged container may manage addresses but not even read the table.
+const forbiddenHint = "IPVS requires CAP_NET_ADMIN on the host, which an unprivileged container cannot have: " +
+	"grant the capability, or run virtual servers in a VM or a privileged container"
+
+// Unusable reports whether an error means that this process cannot use IPVS at all, because it is missing or forbidden. A
+// forbidden table may still have services.
+func Unusable(err error) bool {
+	if _, ofOperation := errors.AsType[*Error](err); ofOperation {
+		return false
+	}
+	_, ofFile := errors.AsType[*fs.PathError](err)
+	return errors.Is(err, ErrUnavailable) || errors.Is(err, fs.ErrPermission) && !ofFile
+}
 
 // Error is an operation that failed, with the kernel's error. That is only an errno, which can have several causes.
 type Error struct {

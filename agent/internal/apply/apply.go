@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
@@ -39,14 +40,15 @@ type Applier struct {
 	draining  drainChecks
 
 	mu       sync.Mutex
-	dirty    dirty
+	backlog  backlog
 	withheld []string
 }
 
 // New returns an Applier. The components get nothing before Start.
 func New(s *system.System) *Applier {
 	a := &Applier{sys: s, wake: make(chan struct{}, 1), draining: drainChecks{}}
-	a.publish(staging.Effective(s.Store.Desired()))
+	a.backlog.open.state = s.Store.Desired()
+	a.publish(staging.Effective(a.backlog.open.state))
 	return a
 }
 
@@ -70,33 +72,29 @@ func (a *Applier) Servers() connsync.Servers { return a.running.Load().servers()
 func (a *Applier) Started() bool { return a.started.Load() }
 
 // Committed marks the objects of one commit dirty. It does not block.
-func (a *Applier) Committed(changes []spec.Change) { a.mark(dirtyOf(changes)) }
-
-func (a *Applier) mark(d dirty) {
-	if d.isEmpty() {
-		return
-	}
+func (a *Applier) Committed(after spec.Desired, changes []spec.Change) {
 	a.mu.Lock()
-	a.dirty.add(d)
-	a.mu.Unlock()
-	goroutine.Wake(a.wake)
+	defer a.mu.Unlock()
+	if a.backlog.add(after, changes) {
+		goroutine.Wake(a.wake)
+	}
 }
 
 // Withhold keeps the real servers with these keys out of the running state, in place of those of the previous call.
 func (a *Applier) Withhold(servers []string) {
 	a.mu.Lock()
-	before := a.withheld
-	a.withheld = servers
-	a.mu.Unlock()
-	if !slices.Equal(before, servers) {
-		a.mark(dirty{all: true})
+	defer a.mu.Unlock()
+	if !slices.Equal(a.withheld, servers) {
+		a.withheld = servers
+		a.backlog.open.add(dirty{all: true})
+		goroutine.Wake(a.wake)
 	}
 }
 
 // Start applies the whole stored state. writeTable is the balancer's method that writes the IPVS table and reads it back.
 func (a *Applier) Start(writeTable func() error) error {
 	defer a.started.Store(true)
-	_, err := a.pass(dirty{all: true})
+	_, err := a.pass(context.Background(), dirty{all: true})
 	return errors.Join(err, writeTable())
 }
 
@@ -115,7 +113,7 @@ func (a *Applier) Run(ctx context.Context) error {
 }
 
 // Flush returns when all commits so far are applied. The components log their failures and retry.
-func (a *Applier) Flush(ctx context.Context) { _ = a.apply(ctx, dirty{}) }
+func (a *Applier) Flush(ctx context.Context) { _ = a.apply(ctx, dirty{}, false) }
 
 // Await applies an object even if it is unchanged, which repairs drift, and returns when its component has read the kernel
 // back. The error concerns only that object. Without a kind, it applies everything.
@@ -127,7 +125,7 @@ func (a *Applier) Await(ctx context.Context, kind spec.Kind, key string) error {
 	if former := a.sys.Store.Desired().Ownerships.Get(kind, key).Formerly; former != "" {
 		own.add(dirtyObject(kind, former))
 	}
-	err := a.apply(ctx, own)
+	err := a.apply(ctx, own, kind == spec.KindVirtualServer || kind == "")
 	switch kind {
 	case spec.KindIPVSSettings:
 		err = errors.Join(err, a.sys.Settings.Sync(ctx))
@@ -138,14 +136,20 @@ func (a *Applier) Await(ctx context.Context, kind spec.Kind, key string) error {
 	return spec.Concerning(err, kind, key)
 }
 
-// apply makes a pass, and waits for the IPVS table if the pass affects it.
-func (a *Applier) apply(ctx context.Context, own dirty) error {
-	done, err := a.pass(own)
+// apply makes a pass, and waits for the IPVS table if the pass affects it. A host that cannot use IPVS fails only a request
+// that needs it, so that its VIPs and checks can still be changed.
+func (a *Applier) apply(ctx context.Context, own dirty, needsIPVS bool) error {
+	done, err := a.pass(ctx, own)
 	repair := slices.Concat(own.services.list(), done.followers)
 	if !done.all && len(done.services)+len(repair) == 0 {
 		return err
 	}
-	err = errors.Join(err, a.sys.Balancer.SyncServices(ctx, repair...))
+
+	tableErr := a.sys.Balancer.SyncServices(ctx, repair...)
+	if needsIPVS || len(done.followers) > 0 || !ipvs.Unusable(tableErr) {
+		err = errors.Join(err, tableErr)
+	}
+
 	running, stored := a.Running(), a.sys.Store.Desired()
 	if slices.ContainsFunc(done.services.list(), running.Tracked) {
 		a.sys.Engine.Trigger()
@@ -160,5 +164,5 @@ func (a *Applier) apply(ctx context.Context, own dirty) error {
 	} else if !deletedWithItsLastDrain {
 		return err
 	}
-	return a.apply(ctx, own)
+	return a.apply(ctx, own, needsIPVS)
 }

@@ -19,22 +19,52 @@ type passed struct {
 	followers []string
 }
 
-// pass computes the running state, publishes it, and gives its dirty part to the components.
-func (a *Applier) pass(own dirty) (done passed, err error) {
+// pass gives the backlog to the components, together with a request's own objects.
+func (a *Applier) pass(ctx context.Context, own dirty) (done passed, err error) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
+
 	a.mu.Lock()
-	done.dirty = a.dirty.take(own)
+	sealed, last := a.backlog.take(own)
 	withheld := a.withheld
 	a.mu.Unlock()
+
+	for _, s := range sealed {
+		a.settle(ctx, s)
+		_, _ = a.give(s, withheld) // the last step repeats the request's own objects, and reports their errors
+		a.settle(ctx, s)
+	}
+	done, err = a.give(last, withheld)
+	for _, s := range sealed {
+		done.add(dirty{services: s.services, stageEnded: s.stageEnded})
+	}
+	return done, err
+}
+
+// settle waits for the components that follow a state in the background, if a step affects them. They would otherwise merge
+// the step with the one before or after it.
+func (a *Applier) settle(ctx context.Context, s step) {
+	if s.all || len(s.services) > 0 {
+		_ = a.sys.Balancer.SyncServices(ctx) // the balancer logs its failures and retries
+	}
+	if s.all {
+		a.sys.Announcer.Sync()
+	}
+}
+
+// give computes the running state of a step, publishes it, and gives its dirty part to the components.
+func (a *Applier) give(s step, withheld []string) (done passed, err error) {
+	done.dirty = s.dirty
 	if done.isEmpty() {
 		return done, nil
 	}
-	d := without(staging.Effective(a.sys.Store.Desired()), withheld)
+
+	d := without(staging.Effective(s.state), withheld)
 	a.draining.update(a.Running(), d)
 	a.publish(d)
 	defer a.sys.Witness.Trigger()
 	if done.all {
+		defer a.sys.Settings.Trigger() // anycast addresses need sysctls
 		err = a.setServices(d)
 		return done, errors.Join(err, a.setInstances(d))
 	}
