@@ -16,6 +16,9 @@ type event struct {
 	Action, Package, Test, Output, Key, Value string
 }
 
+// unknownCause is the reason for a test binary that failed without a failed test or a panic.
+const unknownCause = "build error, crash, timeout or failure outside a test"
+
 // readEvents returns the result of each test in a file of events, and one for each test binary that failed as a whole.
 func readEvents(file string) (report, error) {
 	data, err := os.ReadFile(file)
@@ -27,6 +30,8 @@ func readEvents(file string) (report, error) {
 	output := map[testID][]string{}
 	var racing []testID
 	completed := map[string]bool{} // packages that ran all their tests before they failed
+	packageOutput := map[string][]string{}
+	lastAction := map[testID]string{}
 	for line := range bytes.Lines(data) {
 		var e event
 		if err := json.Unmarshal(line, &e); err != nil {
@@ -34,6 +39,10 @@ func readEvents(file string) (report, error) {
 		}
 		id := testID{e.Package, e.Test}
 		output[id] = append(output[id], e.Output)
+		packageOutput[e.Package] = append(packageOutput[e.Package], e.Output)
+		if e.Action != "output" && e.Action != "attr" {
+			lastAction[id] = e.Action
+		}
 		if strings.Contains(e.Output, raceHeading) {
 			racing = append(racing, id)
 		}
@@ -46,15 +55,24 @@ func readEvents(file string) (report, error) {
 			results[index[id]].record(e)
 		case e.Output == "FAIL\n":
 			completed[e.Package] = true
+		case e.Action == "fail" && !completed[e.Package]:
+			// The output of a panic belongs to whichever test printed last, so search that of the whole package.
+			crash := crashExcerpt(strings.Join(packageOutput[e.Package], ""))
+			markInterrupted(results, e.Package, lastAction, crash != "")
+			binary := result{ID: id, Status: failed, Reason: unknownCause}
+			if crash != "" {
+				binary.Reason, binary.Crash = "crash or timeout", crash
+			}
+			results = append(results, binary)
 		case e.Action == "fail":
 			failedTest := func(r result) bool { return r.ID.Package == e.Package && r.Status == failed }
-			if !completed[e.Package] || !slices.ContainsFunc(results, failedTest) {
-				results = append(results, result{ID: id, Status: failed, Reason: "build error, crash, timeout or failure outside a test"})
+			if !slices.ContainsFunc(results, failedTest) {
+				results = append(results, result{ID: id, Status: failed, Reason: unknownCause})
 			}
 		}
 	}
 	for i, test := range results {
-		if test.Status == failed {
+		if test.Status == failed && test.Crash == "" {
 			results[i].FirstFailure = failureExcerpt(strings.Join(output[test.ID], ""))
 		}
 	}
@@ -63,6 +81,19 @@ func readEvents(file string) (report, error) {
 		r.FirstRace = fmt.Sprintf("%s\n%s", racing[0], raceExcerpt(strings.Join(output[racing[0]], "")))
 	}
 	return r, nil
+}
+
+// markInterrupted excuses the tests that had no result when their binary ended. If no panic explains the end, those that were
+// running remain failures, because they are the only clue.
+func markInterrupted(results []result, pkg string, lastAction map[testID]string, explained bool) {
+	for i, test := range results {
+		action := lastAction[test.ID]
+		waiting, running := action == "pause", action == "run" || action == "cont"
+		unfinished := test.ID.Package == pkg && test.Status == failed && test.Reason == ""
+		if unfinished && (waiting || running && explained) {
+			results[i].Status = interrupted
+		}
+	}
 }
 
 func (r *result) record(e event) {

@@ -14,12 +14,14 @@ const (
 	maxMessages     = 6
 	maxMessageLines = 4
 	maxStackLines   = 13
+	maxCrashLines   = 24
 	maxLineLength   = 200
 )
 
 var (
 	framing      = regexp.MustCompile(`^\s*(=== [A-Z]+ |--- [A-Z]+: |$)`)
 	messageStart = regexp.MustCompile(`^\s+\w+\.go:\d+: |^panic: |^fatal error: `)
+	crashStart   = regexp.MustCompile(`(?m)^(panic: |fatal error: |SIG[A-Z]+: )`)
 )
 
 // failureExcerpt returns the start of a test's first and last messages. The output of `go test` does not distinguish errors
@@ -43,6 +45,16 @@ func failureExcerpt(output string) string {
 		excerpt.WriteString(head(lines, maxMessageLines))
 	}
 	return excerpt.String()
+}
+
+// crashExcerpt returns the message of the first panic or fatal error and the top of the stack that follows it, or "".
+func crashExcerpt(output string) string {
+	start := crashStart.FindStringIndex(output)
+	if start == nil {
+		return ""
+	}
+	lines := strings.SplitN(output[start[0]:], "\n", 2*maxCrashLines)
+	return head(slices.DeleteFunc(lines, framing.MatchString), maxCrashLines)
 }
 
 // raceExcerpt returns the top of each stack in the first report of the race detector.

@@ -171,3 +171,17 @@ func TestSummaryEndsWithTheFirstDataRace(t *testing.T) {
 	s.run(false, "", "-name=race", "--")
 	s.command(false, "TestFault\n  | Write at 0x1\n  | Previous read at 0x1\n7 tests", "summary", "race")
 }
+
+func TestSummaryShowsAPanicInsteadOfTheTestsThatItInterrupted(t *testing.T) {
+	s := newSample(t, "background panic")
+	s.run(false, "unit: 1 failed", "-name=unit", "--")
+	s.command(false, "which interrupted 21 tests and subtests:\n  | panic: broken\n", "summary", "unit")
+	s.command(false, "sample.crash(", "summary", "unit")
+	s.command(false, "0 passed, 0 flaky, 1 failed", "summary", "unit")
+}
+
+func TestExitWithoutAPanicFailsTheRunningTests(t *testing.T) {
+	s := newSample(t, "exit")
+	s.run(false, "FAILED in unit: "+samplePackage+" TestFault\n", "-name=unit", "--")
+	s.command(false, "0 passed, 0 flaky, 2 failed", "summary", "unit")
+}

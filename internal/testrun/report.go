@@ -34,6 +34,7 @@ const (
 	omitted     status = "omitted"     // by testmark.Long
 	repeat      status = "repeat"      // by testmark.Full
 	unavailable status = "unavailable" // by testmark.Unavailable
+	interrupted status = "interrupted" // its test binary crashed, which is the failure
 )
 
 type result struct {
@@ -43,6 +44,8 @@ type result struct {
 	Reason string `json:",omitempty"`
 	// FirstFailure is an excerpt of the output of the first attempt that failed.
 	FirstFailure string `json:",omitempty"`
+	// Crash is the start of the panic or fatal error that ended a test binary.
+	Crash string `json:",omitempty"`
 	// Parallel is set for a test that called t.Parallel.
 	Parallel bool `json:",omitempty"`
 }

@@ -61,6 +61,7 @@ func (s suite) run() error {
 		return err
 	}
 	printExceptions(s.output, s.name, r)
+	printCrashes(s.output, r)
 	if n := len(r.with(failed)); n > 0 {
 		return fmt.Errorf("%s: %d failed", s.name, n)
 	}

@@ -36,6 +36,7 @@ func summarize(w io.Writer, dir string, suites []string, required []status) erro
 	if all.FirstRace != "" {
 		fmt.Fprintf(&exceptions, "First data race, in %s", all.FirstRace)
 	}
+	printCrashes(&exceptions, all)
 	total := distinct(all)
 	fmt.Fprintf(w, "%s%d tests and subtests: %d passed, %d flaky, %d failed, %d unavailable, %d left to `make test-long`, %d to `make test-all`\n",
 		&exceptions, len(total.Results), len(total.with(passed)), len(total.with(flaky)), len(total.with(failed)),
@@ -54,7 +55,7 @@ func summarize(w io.Writer, dir string, suites []string, required []status) erro
 // distinct keeps one result for a test that is part of several suites: the worst, among those in which it ran.
 func distinct(all report) (total report) {
 	rank := func(r result) int {
-		return slices.Index([]status{omitted, repeat, unavailable, passed, flaky, failed}, r.Status)
+		return slices.Index([]status{omitted, repeat, interrupted, unavailable, passed, flaky, failed}, r.Status)
 	}
 	index := map[testID]int{}
 	for _, test := range all.Results {
@@ -68,6 +69,17 @@ func distinct(all report) (total report) {
 	return total
 }
 
+// printCrashes shows the panic of each test binary that crashed, and counts the tests that it left without a result.
+func printCrashes(w io.Writer, r report) {
+	for _, binary := range r.Results {
+		if binary.Crash == "" {
+			continue
+		}
+		cutShort := slices.DeleteFunc(r.with(interrupted), func(id testID) bool { return id.Package != binary.ID.Package })
+		fmt.Fprintf(w, "Crash in %s, which interrupted %d tests and subtests:\n%s", binary.ID, len(cutShort), binary.Crash)
+	}
+}
+
 // maxExcerpts is how many failed tests of a suite are listed with their output.
 const maxExcerpts = 3
 
@@ -75,7 +87,7 @@ const maxExcerpts = 3
 func printExceptions(w io.Writer, suite string, r report) {
 	excerpts := 0
 	for _, test := range r.Results {
-		if test.Status != passed && test.Status != omitted && test.Status != repeat {
+		if test.Status == failed || test.Status == flaky || test.Status == unavailable {
 			line := fmt.Sprintf("%s in %s: %s: %s", strings.ToUpper(string(test.Status)), suite, test.ID, test.Reason)
 			fmt.Fprintln(w, strings.TrimSuffix(line, ": "))
 		}

@@ -48,6 +48,15 @@ func TestFault(t *testing.T) {
 		t.Error("broken")
 	case "panic":
 		panic("broken")
+	case "background panic":
+		for range 20 {
+			t.Run("waiting", func(t *testing.T) { t.Parallel() })
+		}
+		go crash()
+		select {}
+	case "exit":
+		t.Run("waiting", func(t *testing.T) { t.Parallel() })
+		os.Exit(3)
 	case "full":
 		testmark.Full(t, "TestLong")
 	case "race":
@@ -59,6 +68,8 @@ func TestFault(t *testing.T) {
 		testmark.Unavailable(t, "Terraform 9")
 	}
 }
+
+func crash() { panic("broken") }
 
 func parallelCases(t *testing.T, subtestFails, parentFails bool) {
 	t.Run("serial", func(t *testing.T) { trace(t) })
