@@ -86,17 +86,23 @@ func servicesOf(ops []ipvs.Op) map[ipvs.ServiceKey]bool {
 	return services
 }
 
-// unavailable records that the kernel cannot be read. A kernel without IPVS is not a failure while no virtual server is
-// configured.
+// unavailable records that the kernel cannot be read. That IPVS is missing or forbidden is not a failure while there is nothing
+// to write to it.
 func (b *Balancer) unavailable(desired spec.Desired, err error) error {
 	b.mu.Lock()
 	b.observed.unreadable(err)
 	b.mu.Unlock()
-	if !errors.Is(err, ipvs.ErrUnavailable) {
+	if !ipvs.Unusable(err) {
 		return err
 	}
-	b.lastApplied, b.tookOver = nil, false // the module was unloaded, and the table with it
-	if len(desired.VirtualServers) == 0 {
+
+	needed := len(desired.VirtualServers) > 0
+	if errors.Is(err, ipvs.ErrUnavailable) {
+		b.lastApplied, b.tookOver = nil, false // the module was unloaded, and the table with it
+	} else if b.ownership.load() != nil || len(b.ownership.ours) > 0 {
+		needed = true // a forbidden table may still have services that we have to remove
+	}
+	if !needed {
 		return nil
 	}
 	return err

@@ -2,6 +2,8 @@ package doctor
 
 import (
 	"context"
+	"strings"
+	"syscall"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -16,10 +18,11 @@ func ipvsMissing() Cause {
 			if len(d.Desired.VirtualServers) == 0 || d.Status.IPVS.Available {
 				return nil, nil
 			}
-			return spec.Warnings{{
-				Object: spec.Subject{Name: "IPVS"}, Message: d.Status.IPVS.Reason,
-				Fix: "for a container, load the module on the host; if modprobe finds none, " + kmod.InstallFix(),
-			}}, nil
+			found := spec.Warning{Object: spec.Subject{Name: "IPVS"}, Message: d.Status.IPVS.Reason}
+			if forbidden := strings.Contains(found.Message, syscall.EPERM.Error()); !forbidden { // that reason includes its fix
+				found.Fix = "for a container, load the module on the host; if modprobe finds none, " + kmod.InstallFix()
+			}
+			return spec.Warnings{found}, nil
 		},
 	}
 }

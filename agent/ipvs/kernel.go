@@ -184,6 +184,9 @@ func (k *Kernel) read(ctx context.Context, do func(context.Context) error) error
 		k.disconnect()
 		err = k.withSocket(ctx, do)
 	}
+	if errors.Is(err, syscall.EPERM) {
+		return fmt.Errorf("%w: %s", err, forbiddenHint)
+	}
 	return err
 }
 

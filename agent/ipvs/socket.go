@@ -50,6 +50,9 @@ type socket struct {
 // if the family does not exist.
 func openSocket(ctx context.Context, namespace netns.NsHandle, timeout time.Duration) (*socket, error) {
 	conn, err := nlbatch.Open(namespace, unix.NETLINK_GENERIC, timeout)
+	if errors.Is(err, unix.EPROTONOSUPPORT) { // a sandbox without generic netlink
+		return nil, fmt.Errorf("%w: %w", err, ErrUnavailable)
+	}
 	if err != nil {
 		return nil, err
 	}

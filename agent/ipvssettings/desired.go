@@ -23,6 +23,8 @@ type settings struct {
 	daemons daemons
 	// noIPVS is why a host has only the host-wide sysctls.
 	noIPVS error
+	// forbidden has the sysctls that are not configured and may not be read. Their values are 0.
+	forbidden numbers
 }
 
 // daemons are the sync daemons; nil is one that does not run.

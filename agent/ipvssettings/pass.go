@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"time"
 
@@ -100,6 +101,9 @@ func (r *Reconciler) converge(
 	// Write, and read back.
 	actual, failure := r.write(ctx, v, actual, goal)
 	failure = errors.Join(unrecorded, failure)
+	for _, f := range implied(v, needed, actual.forbidden).fields() {
+		failure = errors.Join(failure, fmt.Errorf("the virtual servers need %s, which the agent may not read: give it access to /proc/sys/net", f.key()))
+	}
 	if failure == nil {
 		r.lastApplied = &desired
 	} else {
@@ -126,7 +130,7 @@ func appliedByPredecessor(v *spec.IPVSSettings, actual, desired settings) *setti
 	return &desired
 }
 
-// read returns the current settings. A missing IPVS is an error only if v needs it.
+// read returns the current settings. What is missing or forbidden is an error only if v needs it.
 func (r *Reconciler) read(ctx context.Context, v *spec.IPVSSettings) (settings, error) {
 	kernel, err := r.IPVS.Settings(ctx) // first, because it loads the module that has the sysctls
 	actual := settings{daemons: daemons{kernel.Master, kernel.Backup}, numbers: numbers{
@@ -135,18 +139,24 @@ func (r *Reconciler) read(ctx context.Context, v *spec.IPVSSettings) (settings, 
 		timeoutUDP:    int(kernel.Timeouts.UDP / time.Second),
 	}}
 	switch {
-	case errors.Is(err, ipvs.ErrUnavailable) && !needsIPVS(v):
+	case ipvs.Unusable(err) && !needsIPVS(v):
 		actual = settings{numbers: numbers{}, noIPVS: err}
 	case err != nil:
 		return settings{}, err
 	}
+
+	configured := requested(v)
+	actual.forbidden = numbers{}
 	for _, f := range sysctls() {
 		if actual.noIPVS != nil && !f.isHostWide() {
 			continue
 		}
+		_, isConfigured := configured[f]
 		switch value, err := r.Machine.Sysctl(f.key()); {
 		case err == nil:
 			actual.numbers[f] = value
+		case errors.Is(err, fs.ErrPermission) && !isConfigured:
+			actual.forbidden[f] = 0
 		case !absent(err):
 			return settings{}, fmt.Errorf("read %s: %w", f.key(), err)
 		}
