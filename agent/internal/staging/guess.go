@@ -99,6 +99,18 @@ func (p *Plan) Doubt() string {
 		"If this plan is complete, run terraform apply without a saved plan, or " + p.identification()
 }
 
+// DoubtAboutServers returns a sentence to append to the rejection of a write that was tried with the servers of its plan,
+// although another candidate has other servers. It returns "" otherwise.
+func (p *Plan) DoubtAboutServers() string {
+	differs := func(rival *Plan) bool { return !maps.Equal(rival.Weights, p.Weights) }
+	if !p.Compound || !slices.ContainsFunc(p.candidates, differs) {
+		return ""
+	}
+
+	return ". Several plans contain this change, and the director may have tried it with the servers of another one. " +
+		"To identify the plan, " + p.identification()
+}
+
 // identification returns the advice on how to let a director recognize the plan.
 func (p *Plan) identification() string {
 	if p.basis == ownership.Exact {

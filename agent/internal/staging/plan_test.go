@@ -122,6 +122,23 @@ func TestOutcomeExemptsAWriteOnlyIfAllPlansAgree(t *testing.T) {
 	}
 }
 
+func TestRejectionAdmitsThatTheServersMayBeAnotherPlans(t *testing.T) {
+	own := note("a", updates, removesAll, adds3)
+	for name, c := range map[string]struct {
+		later spec.PlanNote
+		want  bool
+	}{
+		"the same servers": {note("b", updates, removesAll, adds3), false},
+		"other servers":    {note("b", updates, removes1), true},
+	} {
+		before := planned(notes{own, c.later})
+		p := PlanOf(before, st.With(before, st.Web(check)), "web", applier)
+		if got := strings.Contains(p.DoubtAboutServers(), "set plan_id"); got != c.want {
+			t.Errorf("%s: %q", name, p.DoubtAboutServers())
+		}
+	}
+}
+
 func TestApplyForgetsOnlyEarlierPlansOfItsCallerAndWorkspace(t *testing.T) {
 	move := note("move")
 	move.Edit = nil

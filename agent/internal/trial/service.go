@@ -220,5 +220,8 @@ func (s *serviceWrite) explain(err error) error {
 	case s.whole.onlyTakesOut() && was.Quorum.Weight > 1 && needsQuorum(s.whole.to, s.whole.name):
 		regression.Reason += ". To serve with fewer servers, lower the quorum in the same apply"
 	}
+	if ok {
+		regression.Reason += s.plan.DoubtAboutServers()
+	}
 	return err
 }

@@ -1,0 +1,23 @@
+package provider
+
+import (
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestOnlyAPlanIDWithAValueNamesThePlan(t *testing.T) {
+	t.Parallel()
+	for value, want := range map[string]bool{`"pull request #7"`: true, `""`: false, "null": false} {
+		directors := newDirectors(t, "d1")
+		w := quickWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors, "plan_id = "+value))
+		w.run(t, oneServer().hcl(), "apply", "-auto-approve")
+
+		w.run(t, layout{service: "web", form: "for_each", servers: []int{21, 22}}.hcl(), "plan")
+
+		notes := directors["d1"].store.Desired().PlanNotes.Of(spec.KindVirtualServer, "web", func(n spec.PlanNote) bool { return spec.IsNamedRun(n.Run) })
+		if got := len(notes) > 0; got != want {
+			t.Errorf("plan_id = %s: the director has seen an ID: %t", value, got)
+		}
+	}
+}
