@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -21,6 +22,9 @@ func limitMemory(log *slog.Logger) error {
 		debug.SetGCPercent(heapGrowth)
 	}
 	limit, err := memlimit.Set()
+	if errors.Is(err, memlimit.ErrNoCgroup) { // there is no limit to apply
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("determine the memory limit: %w", err)
 	}
