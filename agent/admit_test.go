@@ -371,7 +371,7 @@ func TestAbandonedStageEnds(t *testing.T) {
 		"waits for its plan":            {append(gone, putServer("31:80", 1)), time.Minute, "21:80 22:80 31:80", true},
 		"ends once it can serve":        {append(gone, putServer("31:80", 1)), time.Hour, "31:80", false},
 		"serves while it cannot":        {gone, time.Hour, "21:80 22:80", true},
-		"expires":                       {gone, spec.StageLasts, "", false},
+		"outlasts its deadline":         {gone, 2 * spec.StageLasts, "21:80 22:80", true},
 		"rolls back if it is all there": {[]write{putWeb(100, 80, "/v2", "")}, spec.StageLasts, "21:80 22:80", false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -189,8 +189,8 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "A change to {{ $labels.virtual_server }} is incomplete, and its previous configuration expires within 24 hours"
-          action: "Complete or revert the change, and run `terraform apply`. `lvs-agent status` shows the deadline."
+          summary: "A change to {{ $labels.virtual_server }} is incomplete, so its previous configuration is still in service"
+          action: "Complete or revert the change, and run `terraform apply`. `lvs-agent status` shows whether it will be rolled back."
 
       - alert: LVSServiceUsesBackups
         expr: max by (job, virtual_server) (lvs_virtual_server_backups_active) == 1

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// StageLasts bounds how long a director runs the previous form of a virtual server.
+// StageLasts is how long a director waits before it rolls back a staged edit. One that cannot be rolled back stays staged.
 const StageLasts = 24 * time.Hour
 
 // Stage is the previous form of a virtual server during an edit that takes several writes. The director runs it instead
@@ -18,9 +18,11 @@ type Stage struct {
 	Since time.Time  `json:"since"`
 	// Blocked is why the real servers do not accept the new VIP, or "".
 	Blocked string `json:"blocked,omitempty"`
+	// RolledBack is set if the end of the stage was undone, so that a trial does not prove that the stored form can serve.
+	RolledBack bool `json:"rolled_back,omitzero"`
 }
 
-// Deadline returns when the stage expires.
+// Deadline returns when the edit is rolled back, if it can be.
 func (s Stage) Deadline() time.Time { return s.Since.Add(StageLasts) }
 
 // VIPSource is the VRRP instance or anycast address that brings a VIP to a director.

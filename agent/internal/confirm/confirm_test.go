@@ -34,7 +34,7 @@ type fakeDirector struct {
 }
 
 func newDirector(d spec.Desired) *fakeDirector {
-	return &fakeDirector{desired: d, hop: gateway, broken: func(now spec.Desired) bool { return !spec.Equal(now, d) },
+	return &fakeDirector{desired: d, hop: gateway, broken: func(now spec.Desired) bool { return !spec.Equal(withStagesRolledBack(now), withStagesRolledBack(d)) },
 		instance: spec.VRRPInstanceState{State: spec.InstanceActive}}
 }
 
@@ -120,7 +120,7 @@ func TestWhatIsRolledBackIfTrafficStops(t *testing.T) {
 			before := st.State(test.prepare...)
 			f, want := newDirector(before), st.With(before, test.write...)
 			if test.rolledBack {
-				want = before
+				want = withStagesRolledBack(before)
 			}
 			err := f.write(t, New(f), "", nil, test.write...)
 			if isRolledBack(err) != test.rolledBack || (err == nil) == test.rolledBack || (len(f.events) == 1) != test.rolledBack {
@@ -231,7 +231,15 @@ func TestStageThatEndsAfterTheTransactionIsRestored(t *testing.T) {
 	r := newRecord("", before, []spec.Change{st.Server(3)})
 	now := st.With(before, st.Server(3))
 	now = st.With(now, staging.Finish(now, "web", time.Now())...)
-	if r.addEndOfStage(before, now, "web"); len(now.Removing("web")) != 1 || !spec.Equal(st.With(now, r.inverse(now)...), before) {
+	if r.addEndOfStage(before, now, "web"); len(now.Removing("web")) != 1 || !spec.Equal(st.With(now, r.inverse(now)...), withStagesRolledBack(before)) {
 		t.Errorf("the inverse is %+v", r.inverse(now))
 	}
+}
+
+func withStagesRolledBack(d spec.Desired) spec.Desired {
+	for name, stage := range d.Stages {
+		stage.RolledBack = true
+		d = st.With(d, spec.Change{Kind: spec.KindStage, Key: name, Value: stage})
+	}
+	return d
 }

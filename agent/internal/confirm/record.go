@@ -62,7 +62,12 @@ func (r *record) inverse(d spec.Desired) (changes []spec.Change) {
 		if !spec.Equal(d.Restoring(c.Kind, c.Key).Value, c.Value) || spec.Equal(e.previous.Value, c.Value) || r.isOrphan(d, e.previous) {
 			continue
 		}
-		changes = append(changes, r.keepingRestriction(d, e.previous))
+		previous := e.previous
+		if stage, isStage := previous.Value.(spec.Stage); isStage && c.Value == nil {
+			stage.RolledBack = true // the earlier writes of the edit stay stored, and may be what stopped traffic
+			previous.Value = stage
+		}
+		changes = append(changes, r.keepingRestriction(d, previous))
 	}
 	return changes
 }

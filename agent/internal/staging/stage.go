@@ -106,6 +106,16 @@ func HoldExcept(before, after spec.Desired, name, blocked string, immediate []ne
 	return changes
 }
 
+// Resume returns the change that lets a stage which was rolled back end by itself again, or nil for any other stage.
+func Resume(d spec.Desired, name string) []spec.Change {
+	stage := d.Stages[name]
+	if !stage.RolledBack {
+		return nil
+	}
+	stage.RolledBack = false
+	return []spec.Change{{Kind: spec.KindStage, Key: name, Value: stage}}
+}
+
 // withStoredWeights returns a copy of the servers of a stage in which some follow the stored servers.
 func withStoredWeights(stage spec.Stage, stored map[netip.AddrPort]spec.RealServer, addresses []netip.AddrPort) map[netip.AddrPort]spec.RealServer {
 	servers := map[netip.AddrPort]spec.RealServer{}
@@ -167,11 +177,12 @@ func Finish(d spec.Desired, name string, now time.Time) (changes []spec.Change) 
 	return append(changes, spec.Change{Kind: spec.KindStage, Key: name})
 }
 
-// Expire returns the changes that end a stage whose edit never became able to serve. It rolls the edit back if it can,
-// and the next plan shows that as drift.
+// Expire returns the changes that roll back an edit which never became able to serve. The next plan shows that as drift.
+// It returns nil if the edit cannot be rolled back: the stage then stays, even while its own servers are down, because they
+// may recover and the edit may not.
 func Expire(d spec.Desired, name string, now time.Time) []spec.Change {
 	if !Reversible(d, name) {
-		return Finish(d, name, now)
+		return nil
 	}
 	stage := d.Stages[name]
 	changes := []spec.Change{{Kind: spec.KindVirtualServer, Key: name, Value: stage.Service}}
@@ -184,16 +195,32 @@ func Expire(d spec.Desired, name string, now time.Time) []spec.Change {
 	return append(changes, Finish(restored, name, now)...)
 }
 
-// Reversible reports whether all objects of a stage still exist. Restoring a destroyed one would leave it in service
-// without a Terraform resource.
+// Reversible reports whether the stored objects can be made to serve exactly as a stage does.
 func Reversible(d spec.Desired, name string) bool {
 	stage, staged := d.Stages[name]
+	if !staged {
+		return false
+	}
+
+	// Restoring a destroyed object would leave it in service without a Terraform resource.
+	if stage.VIP != nil && d.SourceOf(stage.Service.Address) == nil {
+		return false
+	}
 	for address := range stage.Servers {
 		if _, exists := d.RealServers[name][address]; !exists {
 			return false
 		}
 	}
-	return staged && (stage.VIP == nil || d.SourceOf(stage.Service.Address) != nil)
+
+	// A rollback keeps the servers that the edit has added, and must not give clients to one that the stage keeps out.
+	running := runningServers(d, name)
+	for address, server := range d.RealServers[name] {
+		keptOut := server.Weight > 0 && running[address].Weight == 0
+		if keptOut && len(stage.Service.Admit(address, server)) == 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // Misfits returns the real servers that their virtual server does not admit, such as those on its previous port.
@@ -209,17 +236,24 @@ func Misfits(d spec.Desired, name string) (addresses []netip.AddrPort) {
 
 // Warning describes the stage of a virtual server to an operator.
 func Warning(d spec.Desired, name string) spec.Warning {
-	stage, outcome := d.Stages[name], "the change takes effect even if it cannot serve"
-	if Reversible(d, name) {
-		outcome = "the change is rolled back"
+	stage := d.Stages[name]
+	problem, outcome := "a change is incomplete", "the director keeps it for as long as the change cannot serve"
+	if stage.RolledBack {
+		problem, outcome = "the last part of a change was rolled back", "the director keeps it until the next apply"
 	}
+	if Reversible(d, name) {
+		outcome = "at " + stage.Deadline().UTC().Format("2006-01-02 15:04 MST") + " the change is rolled back"
+	}
+
 	w := spec.Warning{
 		Code: spec.WarningChangeStaged, Object: spec.KindVirtualServer.Named(name),
-		Message: fmt.Sprintf("a change is incomplete, so the director still serves %s with the previous configuration; at %s %s",
-			stage.Service.Endpoint(), stage.Deadline().UTC().Format("2006-01-02 15:04 MST"), outcome),
-		Fix: "complete or revert the change, and apply again",
+		Message: fmt.Sprintf("%s, so the director still serves %s with the previous configuration; %s", problem, stage.Service.Endpoint(), outcome),
+		Fix:     "complete or revert the change, and apply again",
 	}
-	if stage.Blocked != "" {
+	if stage.RolledBack {
+		w.Fix += ". If the plan is empty and the stored configuration is right, put it into effect with DELETE /v1/virtual-servers/" +
+			name + "/stage on each director"
+	} else if stage.Blocked != "" {
 		w.Code, w.Fix = spec.WarningVIPNotAccepted, "the service moves as soon as its real servers accept the new VIP. "+stage.Blocked
 	}
 	return w

@@ -27,6 +27,7 @@ func summary(stored spec.Desired) string {
 }
 
 func TestStageRunsThePreviousFormUntilItEnds(t *testing.T) {
+	const stays = "the stage stays"
 	now := time.Now()
 	destroy := st.State().RemoveServer(spec.ServerKey{VirtualServer: "web", Address: st.Address(1)}, spec.DefaultDrainTimeout, now)
 	for name, c := range map[string]struct {
@@ -34,25 +35,32 @@ func TestStageRunsThePreviousFormUntilItEnds(t *testing.T) {
 		held, finished, expired string
 	}{
 		"weights":                        {nil, changes{st.Weight(1, 0), st.Weight(2, 5)}, "80: 1 2", "80: 2*5", "80: 1 2"},
-		"destroyed server":               {nil, destroy, "80: 1 2", "80: 2, 1 draining", "80: 2, 1 draining"},
-		"no drain timeout":               {changes{st.Web(`"drain_timeout":"0s"`)}, changes{st.Delete(1)}, "80: 1 2", "80: 2", "80: 2"},
-		"destroyed in maintenance":       {changes{st.Drain(1)}, destroy, "80: 2", "80: 2, 1 draining", "80: 2, 1 draining"},
+		"destroyed server":               {nil, destroy, "80: 1 2", "80: 2, 1 draining", stays},
+		"no drain timeout":               {changes{st.Web(`"drain_timeout":"0s"`)}, changes{st.Delete(1)}, "80: 1 2", "80: 2", stays},
+		"destroyed in maintenance":       {changes{st.Drain(1)}, destroy, "80: 2", "80: 2, 1 draining", stays},
 		"server in maintenance stays":    {changes{st.Drain(2)}, changes{st.Weight(1, 0)}, "80: 1 2", "80: 2", "80: 1 2"},
 		"new servers join":               {changes{st.Weight(3, 0)}, changes{st.Server(3), st.Server(4)}, "80: 1 2 3 4", "80: 1 2 3 4", "80: 1 2 3 4"},
 		"new port":                       {nil, changes{st.Web(`"port":81`), {Kind: spec.KindRealServer, Key: "web/10.0.0.3:81", Value: spec.DefaultRealServer()}}, "80: 1 2", "81: 3", "80: 1 2"},
-		"VIP leaves its instance":        {nil, changes{st.Instance("vi", 101), st.Weight(1, 0)}, "80: 1 2", "80: 2, no VIP", "80: 2, no VIP"},
-		"VIP leaves its anycast address": {changes{st.Instance("vi", 99), st.Anycast("a", 100)}, changes{st.Anycast("a", 101)}, "80: 1 2", "80: 1 2, no VIP", "80: 1 2, no VIP"},
-		"instance is destroyed":          {changes{st.Anycast("vi", 99)}, changes{{Kind: spec.KindVRRPInstance, Key: "vi"}}, "80: 1 2, no VIP", "80: 1 2, no VIP", "80: 1 2, no VIP"},
+		"VIP leaves its instance":        {nil, changes{st.Instance("vi", 101), st.Weight(1, 0)}, "80: 1 2", "80: 2, no VIP", stays},
+		"VIP leaves its anycast address": {changes{st.Instance("vi", 99), st.Anycast("a", 100)}, changes{st.Anycast("a", 101)}, "80: 1 2", "80: 1 2, no VIP", stays},
+		"instance is destroyed":          {changes{st.Anycast("vi", 99)}, changes{{Kind: spec.KindVRRPInstance, Key: "vi"}}, "80: 1 2, no VIP", "80: 1 2, no VIP", stays},
+		"new servers are kept out":       {nil, changes{st.Web(`"scheduler":"rr"`), st.Server(3)}, "80: 1 2", "80: 1 2 3", stays},
 		"unmanaged VIP":                  {changes{st.Instance("vi", 99)}, changes{st.Weight(1, 0)}, "80: 1 2, no VIP", "80: 2, no VIP", "80: 1 2, no VIP"},
 	} {
 		before := st.State(c.given...)
 		d := st.With(before, c.write...)
 		d = st.With(d, Hold(before, d, "web", "", now)...)
-		held, finished, expired := summary(d), st.With(d, Finish(d, "web", now)...), st.With(d, Expire(d, "web", now)...)
-		if got, want := [...]string{held, summary(finished), summary(expired)}, [...]string{c.held, c.finished, c.expired}; got != want {
+		finished, expired := st.With(d, Finish(d, "web", now)...), st.With(d, Expire(d, "web", now)...)
+		got := [...]string{summary(d), summary(finished), summary(expired)}
+		if len(expired.Stages) > 0 && spec.Equal(expired, d) {
+			got[2] = stays
+		} else if len(expired.Stages) > 0 {
+			t.Errorf("%s: the stage remains after its rollback", name)
+		}
+		if want := [...]string{c.held, c.finished, c.expired}; got != want {
 			t.Errorf("%s: held, finished, expired = %q, want %q", name, got, want)
 		}
-		if len(finished.Stages)+len(expired.Stages) > 0 {
+		if len(finished.Stages) > 0 {
 			t.Errorf("%s: the stage remains", name)
 		}
 	}

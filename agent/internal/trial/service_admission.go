@@ -113,13 +113,25 @@ func (a *serviceAdmission) amend(before, after spec.Desired) ([]spec.Change, err
 	}
 	a.final, a.result = s, result
 	if result.hold {
-		return staging.HoldExcept(before, after, name, result.blocked, result.immediate, now), nil
+		return s.hold(result, now)
 	}
 	changes := s.plan.Obsolete(after, s.By, now)
 	if s.reshapes() {
 		changes = slices.Concat(changes, staging.Finish(after, name, now))
 	}
 	return changes, nil
+}
+
+// hold returns the changes that keep the previous form running. A write that does more than take servers out may be
+// correcting an edit that was rolled back.
+func (s *serviceWrite) hold(result verdict, now time.Time) ([]spec.Change, error) {
+	name, before, after := s.stored.name, s.stored.from, s.stored.to
+	changes := staging.HoldExcept(before, after, name, result.blocked, result.immediate, now)
+	if !before.Stages[name].RolledBack || s.By.Undo || s.stored.onlyTakesOut() || !s.mayFinish(after) {
+		return changes, nil
+	}
+	held, err := after.With(changes...)
+	return append(changes, staging.Resume(held, name)...), err
 }
 
 func (a *serviceAdmission) done(ctx context.Context) {

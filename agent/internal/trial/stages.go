@@ -29,7 +29,7 @@ func (v *Verifier) Run(ctx context.Context) error {
 	}
 }
 
-// ReviewStages ends the stages that wait for no write and can serve, and those that have expired.
+// ReviewStages ends the stages that wait for no write and can serve, and rolls back those that have expired.
 func (v *Verifier) ReviewStages(ctx context.Context, now time.Time) {
 	for name, stage := range v.Store.Desired().Stages {
 		if stage.Blocked == "" && !v.arrived.has(name) && now.Sub(stage.Since).Abs() < abandonedAfter {
@@ -54,7 +54,7 @@ func (v *Verifier) reviewArrived(ctx context.Context, name string) {
 	v.review(ctx, name, time.Now())
 }
 
-// review ends a stage if the stored form can serve or the time is up.
+// review ends a stage if the stored form can serve, or if the time is up and the edit can be rolled back.
 func (v *Verifier) review(ctx context.Context, name string, now time.Time) {
 	for ctx.Err() == nil {
 		err := v.reviewOnce(ctx, name, now)
@@ -74,14 +74,18 @@ func (v *Verifier) reviewOnce(ctx context.Context, name string, now time.Time) e
 	if !staged {
 		return nil
 	}
+
+	// What was rolled back had passed its trial, so only a write, which traffic confirms, may put it into effect again.
+	rejected := stage.RolledBack && !staging.Redundant(stored, name)
 	end := staging.Finish
-	if !v.complete(ctx, stored, name) {
-		if now.Before(stage.Deadline()) {
+	if rejected || !v.complete(ctx, stored, name) {
+		if now.Before(stage.Deadline()) || !staging.Reversible(stored, name) {
 			return nil
 		}
 		end = staging.Expire
 		v.Log.Warn("staged change expired", "virtual_server", name)
 	}
+
 	stale := false
 	_, err := v.Store.Update(func(d spec.Desired) ([]spec.Change, error) {
 		if stale = (change{name, stored, d}).invalidatesTrial(); stale {
@@ -105,7 +109,13 @@ func (v *Verifier) complete(ctx context.Context, stored spec.Desired, name strin
 	if c.strandsVIP() || len(staging.Misfits(stored, name)) > 0 || v.tryDirectRouting(ctx, c) != nil {
 		return false
 	}
+
+	// The previous form may be down only for a moment, which must not let a form take over that serves no client either.
 	keep := max(impaired, v.levelOf(c.from, name))
+	if needsQuorum(stored, name) {
+		keep = max(keep, onBackups)
+	}
+
 	c.from, c.to = eligible(c.from, name, keep < quorate), eligible(c.to, name, keep < quorate)
 	needed, _ := c.neededWeights(keep)
 	trial := count(v.Checks.TryServers(ctx, c.to, name), c.to.RealServers[name], needed, true)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 )
 
@@ -37,7 +38,9 @@ func TestStageEndsWhenTheNewFormServesOrItExpires(t *testing.T) {
 	scenarios{
 		"abandoned":                           {staged(st.Delete(1)), reviewAfter(9*time.Minute, "staged 1 2"), reviewAfter(time.Minute, "runs 2"), switched(1)},
 		"rolled back":                         {staged(st.Weight(1, 0), st.Weight(2, 0)), reviewAfter(23*time.Hour, "staged 1 2"), reviewAfter(time.Hour, "runs 1 2")},
-		"destroyed servers stay destroyed":    {staged(st.Delete(1), st.Delete(2)), reviewAfter(24*time.Hour, "runs nothing")},
+		"destroyed servers keep serving":      {staged(st.Delete(1), st.Delete(2)), reviewAfter(48*time.Hour, "staged 1 2"), write(st.Server(3), "runs 3")},
+		"they are down at the deadline":       {with(st.Web(typo)), staged(st.Delete(1), st.Delete(2)), reviewAfter(24*time.Hour, "staged 1 2")},
+		"below a needed quorum in an outage":  {with(st.Web(quorum2, sorry, typo)), staged(st.Web(quorum2, sorry), st.Delete(1)), reviewAfter(time.Hour, "staged 1 2")},
 		"no VIP":                              {staged(st.Web(newVIP)), reviewAfter(time.Hour, "staged 1 2")},
 		"servers on the old port":             {staged(st.Web(`"port":81`)), reviewAfter(time.Hour, "staged 1 2")},
 		"only a backup server":                {staged(st.Delete(1), st.Server(2, backup)), reviewAfter(time.Hour, "staged 1 2")},
@@ -50,6 +53,25 @@ func TestStageEndsWhenTheNewFormServesOrItExpires(t *testing.T) {
 		"rest of the plan is pending":         {staged(st.Web(newCheck)), plan(`"weights":{"@1":0,"@2":5}`), write(st.Weight(1, 0), "staged 2")},
 		"corrected":                           {staged(st.Web(typo)), write(st.Web(newCheck), "runs 1 2")},
 		"unverified write":                    {staged(st.Web(typo)), write(st.Web(typo), "runs 1 2", unverified)},
+	}.run(t)
+}
+
+// rolledBack marks the stage as one whose end has stopped traffic.
+func rolledBack(t *testing.T, d *director) {
+	stage := d.state.Stages["web"]
+	stage.RolledBack = true
+	with(spec.Change{Kind: spec.KindStage, Key: "web", Value: stage})(t, d)
+}
+
+func TestStageThatWasRolledBackEndsOnlyAfterAnotherWrite(t *testing.T) {
+	scenarios{
+		"it passes its trial":   {staged(st.Delete(1)), rolledBack, reviewAfter(48*time.Hour, "staged 1 2")},
+		"a server is taken out": {staged(st.Web(newCheck)), rolledBack, write(st.Delete(1), "staged 2"), reviewAfter(time.Hour, "staged 2")},
+		"it expires":            {staged(st.Weight(1, 5)), rolledBack, reviewAfter(24*time.Hour, "runs 1 2")},
+		"it is reverted":        {staged(), rolledBack, reviewAfter(time.Hour, "runs 1 2")},
+		"it is corrected":       {staged(st.Delete(1)), rolledBack, write(st.Server(3), "runs 2 3")},
+		"a correction is abandoned": {staged(st.Delete(1)), rolledBack, plan(`"weights":{"@3":1,"@4":1}`), write(st.Server(3), "staged 1 2 3"),
+			reviewAfter(time.Hour, "runs 2 3")},
 	}.run(t)
 }
 
