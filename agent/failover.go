@@ -36,6 +36,7 @@ func (r routers) Hold(name string, atMost time.Duration) error {
 	if err == nil { // if the hold is about to expire and no advert arrives, the monitor has to extend it
 		interval := r.sys.Store.Desired().VRRPInstances[name].AdvertisementInterval.Std()
 		time.AfterFunc(max(0, atMost/2-2*interval), func() { r.sys.Monitor.ExpectAdverts(name, 2*interval) })
+		r.sys.Monitor.WatchHold(name, r.sys.Engine)
 	}
 	return asConflict(err, name)
 }

@@ -9,8 +9,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxHold bounds a hold, because the client that should end it may be gone.
-const maxHold = time.Hour
+const (
+	// maxHold bounds a hold, because the client that should end it may be gone.
+	maxHold = time.Hour
+	// slowWrite is how long an instance stays held for a change that has not reached the disk.
+	slowWrite = 250 * time.Millisecond
+)
 
 // instancePut is the input of a PUT of a VRRP instance.
 type instancePut struct {
@@ -47,6 +51,25 @@ func (a *api) beginHold(key string, r request) error {
 		return newProblem(http.StatusConflict, conflict.Reason, nil)
 	}
 	return a.errorBeforeStore(err, fmt.Sprintf("hold %s %q", spec.KindVRRPInstance, key))
+}
+
+// suspendHoldIfSlow lifts the hold of a write while that waits for a slow disk. The instance runs its previous form until the
+// write is stored, so it can hear the active director, and has to take over if that one fails. The caller calls the result
+// when the transaction has ended, and before the change is applied.
+func (a *api) suspendHoldIfSlow(key string, r request) (resume func()) {
+	suspended := make(chan struct{})
+	timer := time.AfterFunc(slowWrite, func() {
+		defer close(suspended)
+		a.routers.EndHold(key)
+	})
+	return func() {
+		if timer.Stop() {
+			return
+		}
+		<-suspended
+		// An instance that has taken over meanwhile cannot be held. It keeps serving, and the client changes the others next.
+		_ = a.beginHold(key, r)
+	}
 }
 
 // endHold releases the hold of an instance.

@@ -6,8 +6,12 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func TestHoldLastsUntilAPutWithoutHold(t *testing.T) {
@@ -49,6 +53,39 @@ func TestHoldLastsUntilAPutWithoutHold(t *testing.T) {
 				t.Errorf("answered %s, want %s in it", got, test.answer)
 			}
 			if diff := cmp.Diff(test.calls, routers.calls); diff != "" {
+				t.Errorf("asked for (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+// slowStore delays each transaction, and calls a function when the delay is over.
+type slowStore struct {
+	Store
+	ready func()
+}
+
+func (s slowStore) Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
+	time.Sleep(10 * time.Second)
+	synctest.Wait()
+	s.ready()
+	return s.Store.Update(decide)
+}
+
+func TestNoInstanceIsHeldForAChangeThatWaitsForTheDisk(t *testing.T) {
+	t.Parallel()
+	for body, want := range map[string][]string{
+		strings.Replace(instance, "51", "52", 1): {"hold web 30s", "end hold web", "stored", "hold web 30s"},
+		instance:                                 {"hold web 30s", "stored"}, // an earlier request may have separated it from the active director
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f, routers := newFixture(t), &fakeRouters{}
+			f.want(t, http.StatusCreated, "PUT", instancePath, instance)
+			slow := slowStore{f.store, func() { routers.calls = append(routers.calls, "stored") }}
+			f.handler = newTestHandler(t, Config{Store: slow, Director: f, Routers: routers, Version: "test", Log: slog.New(slog.DiscardHandler)})
+
+			f.want(t, http.StatusOK, "PUT", instancePath+"?hold=30s", body)
+			if diff := cmp.Diff(want, routers.calls); diff != "" {
 				t.Errorf("asked for (-want +got):\n%s", diff)
 			}
 		})

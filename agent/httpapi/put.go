@@ -218,12 +218,17 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 // store commits the decision in one transaction, and records it in the audit log.
 func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, write *admittedWrite) error {
 	kind, held, changed := p.kind.Kind, p.request.hold != "", false
+	resumeHold := func() {}
+	if held && !p.isStored(a.store.Desired()) {
+		resumeHold = a.suspendHoldIfSlow(p.key, p.request)
+	}
 	err := write.store(ctx, func(d spec.Desired, changes []spec.Change) error {
 		if changed = len(changes) > 0; p.provisional != nil {
 			p.provisional.Storing(d, changes)
 		}
 		return a.checkCapacity(d, changes)
 	})
+	resumeHold()
 	if err != nil {
 		if held {
 			a.endHold(kind, p.key)
@@ -237,6 +242,12 @@ func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, write *admi
 		a.audit(ctx, "hold", kind, p.key, "", "")
 	}
 	return nil
+}
+
+// isStored reports whether a state already has the object as the request wants it.
+func (p *pendingPut[Spec, State]) isStored(d spec.Desired) bool {
+	stored, exists := p.kind.Find(d, p.key)
+	return exists && spec.Equal(stored, p.value)
 }
 
 // storeError returns the response to a transaction that has failed. A lookup can reject a write that needs no trial.

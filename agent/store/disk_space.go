@@ -15,6 +15,8 @@ const (
 	probeBytes = 64 << 10
 	// probePause is the time between two probes.
 	probePause = time.Second
+	// probeTimeout is how long a caller waits for a probe. A disk that fails may also stall, and snapshots must not stall with it.
+	probeTimeout = 250 * time.Millisecond
 )
 
 // diskSpace remembers whether the last write found room on the disk.
@@ -23,6 +25,8 @@ type diskSpace struct {
 	path   string
 	err    error // of the last failed write; nil once there is space again
 	looked time.Time
+	// probing is set while a probe is in progress.
+	probing bool
 }
 
 // recordWrite records the result of a write to the file at path.
@@ -41,16 +45,37 @@ func (s *Store) Unwritable() error {
 		return errStalled
 	}
 	d := &s.space
+	if done := d.startProbe(); done != nil {
+		select {
+		case <-done:
+		case <-time.After(probeTimeout):
+		}
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.err == nil || time.Since(d.looked) < probePause {
-		return d.err
-	}
-	d.looked = time.Now()
-	err := os.WriteFile(d.path+probeSuffix, make([]byte, probeBytes), 0o600)
-	_ = os.Remove(d.path + probeSuffix) // it may not have been made
-	if err == nil {
-		d.err = nil
-	}
 	return d.err
+}
+
+// startProbe finds out in the background whether there is space again. It returns nil if no probe is due.
+func (d *diskSpace) startProbe() <-chan struct{} {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.err == nil || d.probing || time.Since(d.looked) < probePause {
+		return nil
+	}
+	d.probing, d.looked = true, time.Now()
+
+	path, done := d.path+probeSuffix, make(chan struct{})
+	go func() {
+		defer close(done)
+		err := os.WriteFile(path, make([]byte, probeBytes), 0o600)
+		_ = os.Remove(path) // it may not have been made
+
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		if d.probing = false; err == nil {
+			d.err = nil
+		}
+	}()
+	return done
 }

@@ -88,3 +88,27 @@ func TestUnwritable_ReportsAFullDiskUntilSpaceIsFreed(t *testing.T) {
 		}
 	})
 }
+
+func TestUnwritable_DoesNotWaitForAStalledProbe(t *testing.T) {
+	t.Parallel()
+	s, path := InMemory(), filepath.Join(t.TempDir(), "state.db")
+	if err := unix.Mkfifo(path+probeSuffix, 0o600); err != nil { // a write blocks until there is a reader
+		t.Fatal(err)
+	}
+	s.space.recordWrite(path, syscall.EIO)
+	s.space.looked = time.Time{}
+
+	reported := make(chan error, 1)
+	go func() { reported <- s.Unwritable() }()
+	select {
+	case err := <-reported:
+		if !errors.Is(err, syscall.EIO) {
+			t.Errorf("error is %v, want %v", err, syscall.EIO)
+		}
+	case <-time.After(20 * time.Second):
+		t.Error("the report waits for the disk")
+	}
+	if _, err := os.ReadFile(path + probeSuffix); err != nil {
+		t.Error(err)
+	}
+}

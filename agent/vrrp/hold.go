@@ -95,6 +95,13 @@ func (e *Engine) hold(owner holdOwner, name string, atMost time.Duration) error 
 	return nil
 }
 
+// Held reports whether a Hold is in force.
+func (e *Engine) Held(name string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return time.Now().Before(e.holds[heldOnRequest][name])
+}
+
 // EndHold cancels a Hold, if there is one.
 func (e *Engine) EndHold(name string) {
 	e.mu.Lock()

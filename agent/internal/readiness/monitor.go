@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
@@ -50,6 +51,11 @@ type Monitor struct {
 	fenced []string
 	// unqueried has the partners that have not responded since the agent started.
 	unqueried spec.Partners
+	// forgetting is set while a call of Forget is in progress.
+	forgetting atomic.Bool
+	// background has the goroutines that end with Run.
+	background sync.WaitGroup
+	requested  requestedHolds
 
 	mu     sync.Mutex
 	missed []spec.MissedChange
@@ -123,6 +129,9 @@ func (m *Monitor) Silent() string {
 
 // Run works until the context is done.
 func (m *Monitor) Run(ctx context.Context) error {
+	defer m.background.Wait()
+	m.background.Go(func() { m.watchHolds(ctx) })
+
 	m.unqueried = maps.Clone(m.Partners())
 	var lastSurvey time.Time
 	for open, last := time.Now(), [6]bool{}; ; {
@@ -174,6 +183,16 @@ func (m *Monitor) requestReviews(ctx context.Context, f facts) {
 	}
 }
 
+// forget does not wait for the disk either. If that is still busy with an earlier call, a later survey finds the same changes.
+func (m *Monitor) forget(settled []spec.MissedChange) {
+	if m.forgetting.CompareAndSwap(false, true) {
+		m.background.Go(func() {
+			defer m.forgetting.Store(false)
+			m.Forget(settled)
+		})
+	}
+}
+
 func (m *Monitor) survey(ctx context.Context) {
 	f := m.facts(ctx)
 	unqueried := len(m.unqueried)
@@ -184,7 +203,7 @@ func (m *Monitor) survey(ctx context.Context) {
 	if settled := slices.DeleteFunc(slices.Clone(f.own.MissedChanges), func(c spec.MissedChange) bool {
 		return c.Outstanding(f.own, f.others[c.Director])
 	}); len(settled) > 0 {
-		m.Forget(settled)
+		m.forget(settled)
 	}
 	missed, silent := f.cluster().Missed(self), f.silentPeer()
 	m.holdIsolatedInstances(f, missed)

@@ -101,3 +101,23 @@ func TestMonitorAlertsTheHolderToAFirstResponseAndToMissedChanges(t *testing.T) 
 		}
 	}
 }
+
+func TestMonitorRenewsItsHoldsWhileTheDiskIsStalled(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		own := backupDirector(100, healthy)
+		own.Partners = spec.Partners{"d2": "there"}
+		own.MissedChanges = []spec.MissedChange{{Director: "retired", Kind: spec.KindCheckScript, Key: "gone", Deleted: true}}
+		var holds, writes atomic.Int64
+		m := &Monitor{
+			Sources:  sourcesOf(own, director(spec.InstanceActive, 150, 0, healthy), connsync.State{}),
+			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return true },
+			Hold: func(string, time.Duration) { holds.Add(1) }, Unauthenticated: func() []string { return []string{"web"} },
+			Forget: func([]spec.MissedChange) { writes.Add(1); <-t.Context().Done() },
+		}
+		go func() { _ = m.Run(t.Context()) }()
+		if time.Sleep(4*minSurvey + time.Second); holds.Load() != 5 || writes.Load() != 1 {
+			t.Errorf("%d holds and %d writes, want 5 and 1", holds.Load(), writes.Load())
+		}
+	})
+}
