@@ -190,6 +190,7 @@ func register(h huma.API, a *api, c Config) {
 	registerMissedChanges(h, a)
 	registerStatus(h, a, c)
 	registerBackup(h, a)
+	registerWritable(h, a)
 	if c.Table != nil {
 		registerIPVSTable(h, c.Table)
 	}

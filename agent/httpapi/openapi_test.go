@@ -45,7 +45,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		"GET /v1/virtual-servers",
 		"GET /v1/virtual-servers/{name}", "GET /v1/virtual-servers/{name}/real-servers",
 		"GET /v1/virtual-servers/{name}/real-servers/{server}",
-		"GET /v1/vrrp-instances", "GET /v1/vrrp-instances/{name}",
+		"GET /v1/vrrp-instances", "GET /v1/vrrp-instances/{name}", "GET /v1/writable",
 		"POST /v1/anycast-addresses/{name}/failover", "POST /v1/anycast-addresses/{name}/rename", "POST /v1/bgp-peers/{name}/rename",
 		"POST /v1/missed-changes", "POST /v1/plan-notes", "POST /v1/transfers", "POST /v1/virtual-servers/{name}/real-servers/{server}/drain",
 		"POST /v1/virtual-servers/{name}/rename",

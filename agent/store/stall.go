@@ -22,3 +22,11 @@ func (s *stallWatch) begin() (end func()) {
 		}
 	}
 }
+
+// Sync returns when a transaction that changes nothing has reached the disk.
+func (s *Store) Sync() error {
+	if s.db == nil {
+		return nil
+	}
+	return s.change(func(*writer) error { return nil })
+}

@@ -90,6 +90,11 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a merge deletes the old instance on a leaving member":         "pair/group/1: remove-all-servers; merge-instances vrrp_instance.members.d1=",
 		"a backup returns during a failover":                           "pair/group/1: +failover:1,10.691s,5.024s +unplug:2,9.971s,4.825s",
 		"a director that missed the plan keeps its servers":            "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
+		"a backup with a stalled disk is not held":                     "proxy/servers/10: vrrp_instance.unicast_ttl=64 +crash:1,4.692s,4.157s +proxy-dies:2,10.104s,19.346s +disk-stall:1,10.035s,21.46s",
+		"no backup is held for a holder with a stalled disk":           "proxy/servers/10: vrrp_instance.virtual_router_id=62 +proxy-dies:1,11s,19s +disk-stall:1,5s,26s",
+		"connection sync stays as it is while a disk stalls":           "pair/group/10: ipvs_settings.connection_sync.port=8849 +disk-stall:1,1s,30s +failover:1,20s,10s",
+		"connection sync stays as it is without a director":            "pair/group/10: ipvs_settings.connection_sync.port=8849 +api-down:1,7.328s,82.907s +failover:1,33.209s,6.423s",
+		"connection sync stays as it is on a full disk":                "master-master/group/10: ipvs_settings.connection_sync.port=8849 +wipe:1,10.461s,20s +disk-full:2,134ms,17.795s",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, text)

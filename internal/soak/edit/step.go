@@ -77,9 +77,6 @@ func (t Transition) SeparatesPeers() bool {
 // ChangesAuth reports whether the edits change how adverts are signed.
 func (t Transition) ChangesAuth() bool { return t.changes(instance + ".auth_hmac") }
 
-// ChangesSync reports whether the edits change the settings of connection sync.
-func (t Transition) ChangesSync() bool { return t.changes(settings + ".connection_sync") }
-
 // Effect returns the kind of fault that one amounts to. An instance that ignores its carrier stays active without it.
 func (t Transition) Effect(kind FaultKind) FaultKind {
 	if kind == Unplug && !t.always(func(c Config) bool { return c.get(instance+".track_primary_interface") != "false" }) {

@@ -30,11 +30,6 @@ func (s situation) restartsSeveral() bool {
 	return len(restarts) > 1
 }
 
-// partial reports whether a fault kept the apply from changing some director.
-func (s situation) partial() bool {
-	return s.step.Has(obstacles...) && (strings.Contains(s.output, "Error: ") || strings.Contains(s.output, "was skipped"))
-}
-
 // knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
 type knownFailure struct {
 	// missing names the mechanism that would prevent it.
@@ -94,15 +89,6 @@ var knownFailures = []knownFailure{
 		rules:   []string{ruleOneHolder},
 		applies: func(s situation, _ string) bool { return s.transition.MovesVIP() && s.transition.ChangesAuth() },
 		example: "pair/group/1: merge-instances vrrp_instance.auth_hmac.active_key=2",
-	},
-	{
-		// Directors with different sync settings share no connections until the next apply.
-		missing: "a rollback of an apply that fails on one director",
-		rules:   []string{ruleSurvival},
-		applies: func(s situation, detail string) bool {
-			return s.partial() && s.transition.ChangesSync() && strings.Contains(detail, "does not know the connection")
-		},
-		example: "master-master/group/10: ipvs_settings.connection_sync.port=8849 +wipe:1,10.461s,20s +disk-full:2,134ms,17.795s",
 	},
 	{
 		// A new name together with a new address or ID is a destroy and a create, and a create has no form to regress from.

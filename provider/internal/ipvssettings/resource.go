@@ -7,7 +7,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
 // NewResource returns the resource lvs_ipvs_settings.
@@ -21,6 +20,6 @@ func ipvsSettingsKind() lifecycle.Kind[spec.IPVSSettings, spec.IPVSSettingsState
 	k.Suppressible = suppressible
 	k.Impact = settingsImpact
 	k.Rules = conflicts.IPVSSettings
-	k.Rollout = rollout.BackupsFirst[spec.IPVSSettings](rollout.CarriesAnything)
+	k.Rollout = planRollout
 	return k
 }

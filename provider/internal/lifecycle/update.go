@@ -155,6 +155,7 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[
 		Undo: func(ctx context.Context, d *cluster.Director) error {
 			return r.kind.undo(ctx, d, m.Key(), r.cluster.Origin)
 		},
+		Writable: func(ctx context.Context, d *cluster.Director) error { return d.Client.Writable(ctx) },
 	})
 }
 

@@ -23,7 +23,10 @@ type Plan struct {
 	Steps []Step
 	// Uninterruptible ignores Ctrl-C and the resource's timeout. It is for changes that are worst when half done.
 	Uninterruptible bool
-	Warnings        diag.Diagnostics
+	// MustAgree means that the directors stop working together while only some of them have the change. None gets it before
+	// all have shown that they can store it, and a write that fails on one is undone on the others. A hold implies it.
+	MustAgree bool
+	Warnings  diag.Diagnostics
 	// Report returns the problems that did not stop the steps. It may be nil.
 	Report func() diag.Diagnostics
 	// Hears reports whether a held director receives adverts, so that the active one must have the change. Holds require it.
@@ -54,6 +57,8 @@ type Writer[Spec any] struct {
 	Delete func(context.Context, *cluster.Director) (spec.KeptReason, error)
 	// Undo reverses the last Put of this rollout. It may be nil.
 	Undo func(context.Context, *cluster.Director) error
+	// Writable returns an error if a director cannot store a change now. It may be nil.
+	Writable func(context.Context, *cluster.Director) error
 }
 
 // Result records how far a rollout got. A director that it did not reach has no outcome.
@@ -64,12 +69,20 @@ type Result[Spec any] struct {
 }
 
 // Run runs the steps of a plan until one fails. It then restores the directors that it has changed, if the change has stopped
-// traffic, or if it has left VRRP peers separated.
+// traffic, or has left directors separated that must agree.
 func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] {
+	result := Result[Spec]{Written: cluster.Outcomes[Spec]{}, Removed: cluster.Outcomes[spec.KeptReason]{}}
+	for name, err := range plan.unwritable(ctx, w.Writable) {
+		result.Written[name] = cluster.Outcome[Spec]{Err: err}
+	}
+	if len(result.Written) > 0 {
+		return result
+	}
+
 	if plan.Uninterruptible {
 		ctx = context.WithoutCancel(ctx)
 	}
-	result := Result[Spec]{Written: cluster.Outcomes[Spec]{}, Removed: cluster.Outcomes[spec.KeptReason]{}, Warnings: plan.Warnings}
+	result.Warnings = plan.Warnings
 	holds := map[string]time.Duration{}
 	var attempted []*cluster.Director
 	for _, step := range plan.Steps {
@@ -95,8 +108,12 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 	if plan.Report != nil {
 		result.Warnings.Append(plan.Report()...)
 	}
+
 	maps.DeleteFunc(holds, func(_ string, hold time.Duration) bool { return hold == 0 })
-	if w.Undo != nil && (len(holds) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(result.Written.Errs())), client.IsRolledBack)) {
+	failures := slices.Collect(maps.Values(result.Written.Errs()))
+	stoppedTraffic := slices.ContainsFunc(failures, client.IsRolledBack)
+	separated := len(holds) > 0 || plan.MustAgree && len(failures) > 0
+	if w.Undo != nil && (stoppedTraffic || separated) {
 		for _, name := range result.restore(context.WithoutCancel(ctx), attempted, holds, w.Undo, plan.Hears) {
 			delete(holds, name)
 		}
@@ -109,6 +126,27 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 				"causing a split brain.", diagnostic.JoinNames(held), holds[held[0]].Round(time.Second)))
 	}
 	return result
+}
+
+// unwritable returns the directors that would keep the others separated from them, because their write would wait for the
+// disk. A stalled write can be neither withdrawn nor undone, so this is asked in advance.
+func (p Plan) unwritable(ctx context.Context, writable func(context.Context, *cluster.Director) error) map[string]error {
+	separates := p.MustAgree || slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Hold > 0 })
+	if !separates || writable == nil {
+		return nil
+	}
+
+	var directors []*cluster.Director
+	for _, step := range p.Steps {
+		for _, d := range step.Directors {
+			if !step.Deletes && !slices.Contains(directors, d) {
+				directors = append(directors, d)
+			}
+		}
+	}
+	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
+		return struct{}{}, writable(ctx, d)
+	}).Errs()
 }
 
 // restore undoes the writes, the last one first, and returns the directors that have their previous form again. If a

@@ -165,3 +165,56 @@ func TestRolloutRestoresTheDirectorsThatItHasChanged(t *testing.T) {
 		}
 	}
 }
+
+func TestDirectorsThatMustAgreeGetAChangeTogetherOrNotAtAll(t *testing.T) {
+	t.Parallel()
+	d := startDirectors(t, "backup", "active", "former")
+	full := errors.New("disk full")
+	for name, test := range map[string]struct {
+		failures map[string]error
+		changed  []string
+	}{
+		"all accept it":              {nil, []string{"active", "backup"}},
+		"the last one fails":         {map[string]error{"active": full}, nil},
+		"the last one is gone":       {map[string]error{"active": &client.UnreachableError{}}, nil},
+		"a former director keeps it": {map[string]error{"former": full}, []string{"active", "backup"}},
+	} {
+		plan := Change[int]{Drop: d[2:]}.InBatches(d[:1], d[1:2])
+		plan.MustAgree = true
+		result := Run(t.Context(), plan, Writer[int]{
+			Put: func(_ context.Context, to *cluster.Director, _ Step) (int, error) { return 0, test.failures[to.Name] },
+			Delete: func(_ context.Context, on *cluster.Director) (spec.KeptReason, error) {
+				return "", test.failures[on.Name]
+			},
+			Undo: func(_ context.Context, on *cluster.Director) error { return test.failures[on.Name] },
+		})
+		if got := slices.Sorted(maps.Keys(result.Written.Values())); !slices.Equal(got, test.changed) {
+			t.Errorf("%s: %v have the change, want %v", name, got, test.changed)
+		}
+	}
+}
+
+func TestNoDirectorIsSeparatedFromOneThatCannotWrite(t *testing.T) {
+	t.Parallel()
+	d := startDirectors(t, "backup", "active")
+	plain := []Step{{Directors: d[:1]}, {Directors: d[1:]}}
+	for name, test := range map[string]struct {
+		plan   Plan
+		writes int
+	}{
+		"they may differ": {Plan{Steps: plain}, 2},
+		"they must agree": {Plan{Steps: plain, MustAgree: true}, 0},
+		"a hold":          {Plan{Steps: []Step{{Directors: d[:1], Hold: time.Minute}, {Directors: d[1:]}, {Directors: d[:1]}}}, 0},
+	} {
+		writes := 0
+		result := Run(t.Context(), test.plan, Writer[int]{
+			Put: func(context.Context, *cluster.Director, Step) (int, error) { writes++; return 0, nil },
+			Writable: func(_ context.Context, d *cluster.Director) error {
+				return map[string]error{"active": errors.New("stalled")}[d.Name]
+			},
+		})
+		if failed := result.Written["active"].Err != nil; writes != test.writes || failed != (writes == 0) {
+			t.Errorf("%s: %d writes with the errors %v, want %d", name, writes, result.Written.Errs(), test.writes)
+		}
+	}
+}

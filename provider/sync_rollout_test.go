@@ -1,0 +1,48 @@
+package provider
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+func TestChangeOfConnectionSyncReachesAllDirectorsOrNone(t *testing.T) {
+	t.Parallel()
+	directors := newDirectors(t, "d1", "d2")
+	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(directors, `on_unreachable = "warn"`))
+	apply := func(port int) string {
+		w.write(t, "settings.tf", fmt.Sprintf(`resource "lvs_ipvs_settings" "all" { connection_sync = { interface = "eth0", port = %d } }`, port))
+		output, _ := w.terraform(t, "apply", "-auto-approve")
+		return strings.Join(strings.Fields(strings.ReplaceAll(output, "│", " ")), " ")
+	}
+	apply(8848)
+
+	// Without traffic, d1 gets a change first.
+	olderAgent := func(w http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Path == "/v1/writable" {
+			http.NotFound(w, r)
+		}
+		return r.URL.Path == "/v1/writable"
+	}
+	for _, step := range []struct {
+		name   string
+		fault  func(http.ResponseWriter, *http.Request) bool
+		output string
+		port   int
+	}{
+		{"its write fails", hangUpOnWrites, "On d2: no response", 8848},
+		{"it is skipped", hangUp, "d2 would keep the previous settings", 8848},
+		{"it cannot test its disk", olderAgent, "lvs_ipvs_settings.all: update", 8849},
+	} {
+		directors["d2"].setFault(step.fault)
+		if output := apply(8849); !strings.Contains(output, step.output) {
+			t.Errorf("%s: the output lacks %q: %s", step.name, step.output, output)
+		}
+		for name, d := range directors {
+			if got := d.store.Desired().IPVSSettings.ConnectionSync.Port; got != step.port {
+				t.Errorf("%s: %s has port %d, want %d", step.name, name, got, step.port)
+			}
+		}
+	}
+}
