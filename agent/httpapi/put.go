@@ -82,7 +82,8 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 		status = http.StatusCreated
 	}
 	answer := k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, p.value)
-	if warnings := p.warnings(a.store.Desired()); len(warnings) > 0 {
+	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses())
+	if len(warnings) > 0 {
 		answer.Body.SetWarnings(warnings)
 	}
 	return answer, nil
