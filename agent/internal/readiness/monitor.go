@@ -206,6 +206,9 @@ func (m *Monitor) survey(ctx context.Context) {
 		m.forget(settled)
 	}
 	missed, silent := f.cluster().Missed(self), f.silentPeer()
+	if metPartner := len(m.unqueried) < unqueried; metPartner {
+		m.held = append(m.held, f.formerMemberships()...)
+	}
 	m.holdIsolatedInstances(f, missed)
 	m.requestReviews(ctx, f)
 	conclusive := missed != nil || len(f.others.Unreachable()) == 0 // an unreachable director may still remember
