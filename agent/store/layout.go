@@ -16,9 +16,10 @@ import (
 //	3  fields and kinds of objects that agents of layout 2 refuse
 //	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, history, new fields
 //	5  new fields in plan notes and health checks
+//	6  the history keeps each caller's changes, and records what it has discarded
 //
 // A release that adds a field adds a layout, too: an older agent's package cannot be installed over a newer layout.
-const SchemaVersion = 5
+const SchemaVersion = 6
 
 // Buckets and keys of the file, in addition to a bucket for each kind of object.
 var (
@@ -38,6 +39,7 @@ func migrations() []migration {
 		addChecksum,
 		func(*writer) error { return nil },
 		extractPlanNotes,
+		func(*writer) error { return nil },
 		func(*writer) error { return nil },
 	}
 }

@@ -126,12 +126,18 @@ func TestOpen_TurnsTransfersAndClaimsIntoPlanNotes(t *testing.T) {
 	}
 }
 
-func TestOpen_MigratesLayout4Unchanged(t *testing.T) {
+func TestOpen_MigratesLayouts4And5Unchanged(t *testing.T) {
 	t.Parallel()
+	wantMigratedUnchanged(t, 4)
+	wantMigratedUnchanged(t, 5)
+}
+
+func wantMigratedUnchanged(t *testing.T, layout uint64) {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "state.db")
 	s := open(t, path)
 	want, err := s.Update(give(changes()...))
-	if err := errors.Join(err, s.change(func(w *writer) error { return w.putNumber(keySchema, 4) }), s.Close()); err != nil {
+	if err := errors.Join(err, s.change(func(w *writer) error { return w.putNumber(keySchema, layout) }), s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want, open(t, path).Desired(), compareAddresses); diff != "" {

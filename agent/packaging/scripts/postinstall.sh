@@ -30,6 +30,7 @@ if [ -f "$unit" ] && [ ! -L "$unit" ]; then
 	de45720abdf3afa202bbc76c65bd7239dc8dac77f79875d939a4861051a5c5a5*) known=yes ;; # 0.1.0
 	41399a0e0491413b9af0e35887d19c6c51c949e9d392194e31e3f5024eaeb240*) known=yes ;; # 0.2.0
 	cb94519696785f1f87bcdb6cc0b10adbc54b3316610638afffdb359523d45d73*) known=yes ;; # 0.3.0
+	9f1724dedd98c125ae4322bb8f1194e321b8fbf19751f42dc196e805c3508704*) known=yes ;; # 0.4.0
 	*) cmp -s "$unit" /usr/lib/systemd/system/lvs-agent.service && known=yes || known= ;;
 	esac
 	if [ -n "$known" ]; then

@@ -18,6 +18,12 @@ func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 	upgradeAndRollBack(t, previousRelease, "Rollback", openEchoTraffic)
 }
 
+func TestUpgradeThatSkipsAReleaseBreaksNoConnection(t *testing.T) {
+	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
+	t.Parallel()
+	upgradeAndRollBack(t, "0.3.0", "Rollback", openEchoTraffic)
+}
+
 // That release has no planned handover, so only open connections are expected to survive.
 func TestRollbackFromABackupBreaksNoOpenConnection(t *testing.T) {
 	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
@@ -51,7 +57,7 @@ func upgradeAndRollBack(t *testing.T, release, section string, startTraffic func
 	for _, step := range guideSteps(t, upgradeGuide) {
 		sections[step.title] = step.commands
 	}
-	versions := strings.NewReplacer("0.4.0", "1.0.0", previousRelease, release)
+	versions := strings.NewReplacer("0.5.0", "1.0.0", previousRelease, release)
 	follow := func(title, version string) {
 		for _, m := range []*machine.Machine{p.d2, p.d1} {
 			g.machines["d2"] = m
