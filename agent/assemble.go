@@ -69,14 +69,16 @@ func (a *Agent) assemble() {
 		s.Events.Publish(system.SpecChanges(d, changes, entry)...)
 	})
 
+	databases := &system.Databases{System: s, Others: func(ctx context.Context) []spec.ClusterDirector { return a.peers.Statuses(ctx) }}
 	s.Checker = check.New(check.Config{
+		Rivals: databases.Rivals, LocalFull: databases.CloseStranded,
 		Prober: h.Prober, Starter: h.Starter, Files: h.Files, Units: h.Units,
 		Changed: s.HealthChanged, Presence: s, Publish: s.Publish, Log: s.Log,
 	})
 	s.Balancer = balance.New(balance.Config{
 		Kernel: h.Table, Modules: h.Modules, EndsConnections: h.Settings.EndsConnections, PrepareReset: h.PrepareReset, Expiring: s.Expiring,
 		Barred: func(name string) string { return s.Rules.Unfiltered(name) },
-		Checks: s.Checker, Weights: s.Checker.Weight, Drains: drains{s.Store},
+		Checks: s.Checker, Weights: s.Checker.Weight, Full: s.Checker.Full, Drains: drains{s.Store},
 		Ledger: store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices), Places: store.LedgerOf[balance.Place](s.Store, ledgerPlaces),
 		DriftPolicy: drift.Policy(c.DriftPolicy), ResyncInterval: c.ResyncInterval, Publish: s.TableChanged, Log: s.Log,
 	})

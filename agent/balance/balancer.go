@@ -43,7 +43,9 @@ type Config struct {
 	Checks Checks
 	// Weights returns the weight that a server's check script has set. ok is false if there is none. It may be nil.
 	Weights func(spec.ServerKey) (weight int, ok bool)
-	Ledger  Ledger
+	// Full reports whether a server's check has found no free connection slot. It may be nil.
+	Full   func(spec.ServerKey) bool
+	Ledger Ledger
 	// Places may be nil.
 	Places Places
 	Drains Drains
@@ -80,6 +82,7 @@ type Balancer struct {
 	kernel   Kernel
 	checks   Checks
 	weights  func(spec.ServerKey) (int, bool)
+	full     func(spec.ServerKey) bool
 	drains   Drains
 	log      *slog.Logger
 	interval time.Duration
@@ -153,7 +156,7 @@ func New(c Config) *Balancer {
 		c.EndsConnections = func() bool { return false }
 	}
 	b := &Balancer{
-		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, drains: &boundedDrains{disk: c.Drains}, log: c.Log,
+		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, full: c.Full, drains: &boundedDrains{disk: c.Drains}, log: c.Log,
 		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, expiresConnections: c.EndsConnections,
 		places: places{disk: c.Places}, prepareReset: c.PrepareReset, expiring: c.Expiring, barred: c.Barred,
 

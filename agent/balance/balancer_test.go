@@ -55,7 +55,7 @@ func onDirector(t *testing.T, policy drift.Policy, test func(*testing.T, *direct
 func (d *director) start(t *testing.T, policy drift.Policy) {
 	d.t, d.log, d.events = t, &bytes.Buffer{}, event.New(event.Capacity, 0)
 	balancer := New(Config{
-		Kernel: d.table, Checks: d.checks, Weights: d.checks.weight, Ledger: d.ledger, Drains: d, DriftPolicy: policy,
+		Kernel: d.table, Checks: d.checks, Weights: d.checks.weight, Full: d.checks.isFull, Ledger: d.ledger, Drains: d, DriftPolicy: policy,
 		Log: slog.New(slog.NewTextHandler(d.log, nil)), Publish: d.events.Publish,
 	})
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
@@ -139,6 +139,8 @@ type fakeChecks struct {
 	results map[string]spec.Health
 	// weights are those that check scripts give.
 	weights map[string]int
+	// full are the servers without a free connection slot.
+	full []string
 }
 
 func (c *fakeChecks) weight(key spec.ServerKey) (int, bool) {

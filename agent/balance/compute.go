@@ -15,7 +15,7 @@ import (
 //   - A healthy server has its weight, or the part of it that its slow start has reached.
 //   - A server that is not checked yet is absent.
 //   - The service's FailureAction determines what happens to an unhealthy server.
-//   - A server in maintenance or removal is quiesced.
+//   - A server in maintenance or removal is quiesced. So is a full one, while another server has room.
 //   - A backup server counts as unhealthy until the primary servers are below quorum.
 //   - A server that fails open counts as healthy.
 //   - A service without its quorum sends new connections only to its sorry server, if it has one.
@@ -81,6 +81,9 @@ func addServers(
 			keepPlace(service, address, destination)
 			destination.Weight = 0
 		case drained, destination.Weight == 0: // a check script can set weight 0 where validation would reject it
+			quiesce(table, v, address, destination)
+			continue
+		case state.full && pool.hasRoom && v.CanDrain(): // its open sessions work, so it is never removed
 			quiesce(table, v, address, destination)
 			continue
 		default:

@@ -241,6 +241,7 @@ func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	now := time.Now()
 	desired = b.withScriptWeights(desired, last.table)
 	states := last.states.next(desired, b.health, reading{last.table, last.stats, now})
+	states.markFull(desired, b.full)
 	table := Compute(desired, states)
 	b.places.fill(table)
 	b.keepOrder(table)

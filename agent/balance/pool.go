@@ -21,6 +21,8 @@ type poolState struct {
 	onlyNewcomers bool
 	// anyPasses is set while a server that may take connections passes its check.
 	anyPasses bool
+	// hasRoom is set while a healthy server that takes connections is not full. Full ones then get no new connections.
+	hasRoom bool
 	// lastResort is set while the virtual server is up only because it fails open.
 	lastResort bool
 }

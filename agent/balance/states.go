@@ -39,6 +39,8 @@ type serverState struct {
 	joined bool
 	// idle is set if a drain or a weight of 0 keeps new connections from a healthy server.
 	idle bool
+	// full is set if the server's database has no free connection slot. It still counts as healthy.
+	full bool
 }
 
 // reading is the kernel's table at one moment.

@@ -33,6 +33,11 @@ type Config struct {
 	Publish func(...spec.Event)
 	// Presence reports which virtual addresses are inactive here. It may be nil.
 	Presence Presence
+	// Rivals returns the databases that the other directors check with a script. It is called while that script cannot
+	// verify its role, and returns when the context is done. If it is nil, there are none.
+	Rivals func(ctx context.Context, script string) []Rival
+	// LocalFull is called after each round in which a check script finds the database on a port full. It may be nil.
+	LocalFull func(port uint16)
 	// Limit is the maximum number of concurrent rounds. Further ones wait. 0 derives it from the limit on descriptors.
 	Limit int
 	// Jitter returns a number from 0 to below 1: the point of the interval at which the rounds of a check start. It is
@@ -49,6 +54,8 @@ type Checker struct {
 	log             *slog.Logger
 	changed         func(virtualServers ...string)
 	publish         func(...spec.Event)
+	rivals          func(ctx context.Context, script string) []Rival
+	localFull       func(port uint16)
 	limit           int
 	jitter          func() float64
 	presence        Presence
@@ -98,6 +105,12 @@ func New(c Config) *Checker {
 	if c.Publish == nil {
 		c.Publish = func(...spec.Event) {}
 	}
+	if c.Rivals == nil {
+		c.Rivals = func(context.Context, string) []Rival { return nil }
+	}
+	if c.LocalFull == nil {
+		c.LocalFull = func(uint16) {}
+	}
 	if c.Starter == nil {
 		c.Starter = noStarter{woken: make(chan struct{}, 1)}
 	}
@@ -114,6 +127,8 @@ func New(c Config) *Checker {
 		log:             c.Log,
 		changed:         c.Changed,
 		publish:         c.Publish,
+		rivals:          c.Rivals,
+		localFull:       c.LocalFull,
 		limit:           c.Limit,
 		jitter:          c.Jitter,
 		presence:        c.Presence,

@@ -7,19 +7,23 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"syscall"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxDatabaseResponse limits what a server may send in one round, in bytes.
+// maxDatabaseResponse limits what a server may send on one connection, in bytes.
 const maxDatabaseResponse = 256 << 10
 
 // databaseProbe passes if a database accepts a login and a query, and has the expected role.
 type databaseProbe struct {
 	dial  dialFunc
 	check spec.DatabaseCheck
-	query func(context.Context, databaseSession) (databaseState, error)
+	query databaseQuery
 }
+
+// databaseQuery logs in to one kind of database, and reads its state.
+type databaseQuery func(context.Context, databaseSession) (databaseState, error)
 
 // databaseSession is an open TCP connection on which nothing has been sent.
 type databaseSession struct {
@@ -30,7 +34,14 @@ type databaseSession struct {
 }
 
 // databaseState is what a server reports about itself.
-type databaseState struct{ replica, readOnly bool }
+type databaseState struct {
+	replica, readOnly bool
+	// writeBlock is why writes fail or hang although the server is not configured as read-only, or "".
+	writeBlock string
+}
+
+// errReconnect is returned by a query that has used up its connection without a result, and needs a second one.
+var errReconnect = errors.New("the check needs another connection")
 
 // Probe implements probe.
 func (p databaseProbe) Probe(ctx context.Context, server netip.AddrPort) (err error) {
@@ -42,39 +53,99 @@ func (p databaseProbe) Probe(ctx context.Context, server netip.AddrPort) (err er
 		}
 		session.tls = allowLegacyServers(session.tls)
 	}
-	conn, err := p.dial(ctx, "tcp", server.String())
-	if err != nil {
-		return networkReason(ctx, err)
+
+	state, err := p.connectAndQuery(ctx, server, session)
+	if errors.Is(err, errReconnect) {
+		state, err = p.connectAndQuery(ctx, server, session)
 	}
-	defer func() { _ = conn.Close() }() // a driver may have closed it
-	defer endWithContext(ctx, conn)()
-	session.conn = &limitedConn{Conn: conn, left: maxDatabaseResponse}
-	defer func() {
-		if cause := recover(); cause != nil { // drivers trust their server, and a wrong port must not stop the agent
-			err = errors.New("the response is malformed: " + oneLine(fmt.Sprint(cause)))
-		}
-	}()
-	state, err := p.query(ctx, session)
 	if err != nil {
-		return databaseReason(ctx, err)
+		return p.failure(ctx, server, err)
+	}
+
+	// A primary that cannot write still serves reads, and no other server would take its clients. So it only warns.
+	if p.check.Role == spec.RolePrimary && !state.replica && state.writeBlock != "" {
+		notesOf(ctx).writeBlock.Store(&state.writeBlock)
 	}
 	return state.require(p.check.Role)
 }
 
-// require returns a standbyError unless the server has a role.
-func (s databaseState) require(role spec.DatabaseRole) error {
-	var is string
-	switch {
-	case role == spec.RoleReplica && !s.replica:
-		is = "a primary"
-	case role == spec.RolePrimary && s.replica, role == spec.RoleWritable && s.replica && s.readOnly:
-		is = "a replica"
-	case role == spec.RoleWritable && s.readOnly:
-		is = "read-only"
-	default:
-		return nil
+func (p databaseProbe) connectAndQuery(ctx context.Context, server netip.AddrPort, session databaseSession) (_ databaseState, err error) {
+	conn, err := p.dial(ctx, "tcp", server.String())
+	if err != nil {
+		return databaseState{}, err
 	}
-	return standbyError{errors.New("standby: the server is " + is)}
+	defer func() { _ = conn.Close() }() // a driver may have closed it
+	defer endWithContext(ctx, conn)()
+
+	defer func() {
+		if cause := recover(); cause != nil { // drivers trust their server, and a wrong port must not stop the agent
+			err = rejection{message: "the response is malformed: " + fmt.Sprint(cause)}
+		}
+	}()
+	session.conn = &limitedConn{Conn: conn, left: maxDatabaseResponse}
+	return p.query(ctx, session)
+}
+
+// failure turns the error of a connection or a query into the result of the probe.
+func (p databaseProbe) failure(ctx context.Context, server netip.AddrPort, err error) error {
+	rejected, responded := errors.AsType[rejection](err)
+	if !responded {
+		reason := connectionReason(ctx, err)
+		if errors.Is(reason, syscall.ECONNREFUSED) {
+			return stoppedError{reason}
+		}
+		return reason
+	}
+
+	switch selectsWriter := p.check.SelectsWriter(); rejected.cause {
+	case serverFull:
+		return inconclusiveError{error: rejected, fullPort: server.Port(), hidesRole: selectsWriter}
+	case loginRejected:
+		return inconclusiveError{error: rejected, hidesRole: selectsWriter}
+	case serverStopped:
+		return stoppedError{rejected}
+	case closedReplica:
+		if selectsWriter {
+			return databaseState{replica: true, readOnly: true}.require(p.check.Role)
+		}
+	}
+	return rejected
+}
+
+func connectionReason(ctx context.Context, err error) error {
+	if reason := tlsReason(err); reason != nil {
+		return reason
+	}
+	if errors.Is(err, errTooMuch) {
+		return fmt.Errorf("the server sent more than %d KiB", maxDatabaseResponse>>10)
+	}
+	return networkReason(ctx, err)
+}
+
+// require returns a standbyError if the server has another role, and another error if it cannot perform its role.
+func (s databaseState) require(role spec.DatabaseRole) error {
+	standby := func(is string) error { return standbyError{errors.New("standby: the server is " + is)} }
+
+	switch role {
+	case spec.RoleReplica:
+		if !s.replica {
+			return standby("a primary")
+		}
+	case spec.RolePrimary:
+		if s.replica {
+			return standby("a replica")
+		}
+	case spec.RoleWritable:
+		switch {
+		case s.readOnly && s.replica:
+			return standby("a replica")
+		case s.readOnly:
+			return standby("read-only")
+		case s.writeBlock != "":
+			return errors.New("the server cannot commit writes: " + oneLine(s.writeBlock))
+		}
+	}
+	return nil
 }
 
 // standbyError is the result of a working database in another role.
@@ -85,20 +156,36 @@ func isStandby(err error) bool {
 	return is
 }
 
-// rejectedError is an error message from the server.
-type rejectedError string
+// stoppedError is the result of a database that is known to take no clients, unlike one that does not respond.
+type stoppedError struct{ error }
 
-func (e rejectedError) Error() string { return oneLine(string(e)) }
+func (e stoppedError) Unwrap() error { return e.error }
 
-func databaseReason(ctx context.Context, err error) error {
-	if rejected, ok := errors.AsType[rejectedError](err); ok {
-		return rejected
-	}
-	if reason := tlsReason(err); reason != nil {
-		return reason
-	}
-	if errors.Is(err, errTooMuch) {
-		return fmt.Errorf("the server sent more than %d KiB", maxDatabaseResponse>>10)
-	}
-	return networkReason(ctx, err)
+func isStopped(err error) bool {
+	_, is := errors.AsType[stoppedError](err)
+	return is
 }
+
+// rejection is an error that the server has reported.
+type rejection struct {
+	message string
+	cause   rejectionCause
+}
+
+func (e rejection) Error() string { return oneLine(e.message) }
+
+// rejectionCause is what a rejection shows about the server.
+type rejectionCause int
+
+const (
+	// serverFails covers all other errors. Clients get them too.
+	serverFails rejectionCause = iota
+	// serverFull means that it has no free connection slot. Open sessions work.
+	serverFull
+	// loginRejected concerns only the check's user or address.
+	loginRejected
+	// serverStopped means that it starts, shuts down or has left its cluster.
+	serverStopped
+	// closedReplica is a replica that takes no queries. It can still be promoted.
+	closedReplica
+)

@@ -30,8 +30,24 @@ type TargetHandover struct {
 	Failure string        `json:"failure,omitempty"`
 	// Local is set if Failure is a local error of the director.
 	Local bool `json:"local,omitzero"`
+	// Standby and Stopped describe the last conclusive round.
+	Standby bool `json:"standby,omitzero"`
+	Stopped bool `json:"stopped,omitzero"`
+	// Inconclusive is nil unless the last round was.
+	Inconclusive *InconclusiveHandover `json:"inconclusive,omitzero"`
 	// Due is when the next round starts, or zero if that is unknown.
 	Due time.Time `json:"due"`
+}
+
+// InconclusiveHandover is the state of a target whose last round was inconclusive.
+type InconclusiveHandover struct {
+	// VerdictAt is when the last conclusive round ended, or zero. VerdictFailed is its result.
+	VerdictAt     time.Time `json:"verdict_at"`
+	VerdictFailed bool      `json:"verdict_failed,omitzero"`
+	// Kept is set if the round did not count as a failure.
+	Kept      bool   `json:"kept,omitzero"`
+	FullPort  uint16 `json:"full_port,omitzero"`
+	HidesRole bool   `json:"hides_role,omitzero"`
 }
 
 // Snapshot returns the current state. It may be called during Run.
@@ -80,6 +96,13 @@ func (t *target) snapshot() TargetHandover {
 		Flaps:         t.flaps,
 		At:            t.last.at,
 		Took:          spec.Duration(t.last.took),
+		Standby:       t.verdict.standby,
+		Stopped:       t.verdict.stopped,
+	}
+	if e := t.last.inconclusive; e != nil {
+		h.Inconclusive = &InconclusiveHandover{
+			VerdictAt: t.verdict.at, VerdictFailed: t.verdict.failed, Kept: t.kept, FullPort: e.fullPort, HidesRole: e.hidesRole,
+		}
 	}
 	if t.last.err != nil {
 		h.Failure, h.Local = t.last.err.Error(), t.last.local
@@ -101,6 +124,15 @@ func (t *target) restore(was TargetHandover) {
 	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight}
 	if was.Failure != "" {
 		t.last.err, t.last.local = errors.New(was.Failure), was.Local
+	}
+
+	switch e := was.Inconclusive; {
+	case e != nil && t.last.err != nil:
+		t.last.inconclusive = &inconclusiveError{error: t.last.err, fullPort: e.FullPort, hidesRole: e.HidesRole}
+		t.verdict, t.kept = verdict{at: e.VerdictAt, failed: e.VerdictFailed, standby: was.Standby, stopped: was.Stopped}, e.Kept
+	case was.Settled && !was.Local:
+		t.last.standby, t.last.stopped = was.Standby, was.Stopped
+		t.verdict = verdictOf(t.last)
 	}
 }
 

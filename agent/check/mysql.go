@@ -5,6 +5,7 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 
 	"github.com/go-sql-driver/mysql"
@@ -12,53 +13,101 @@ import (
 
 // queryMySQL completes the handshake and quits properly, because the server blocks a host that aborts too many.
 func queryMySQL(ctx context.Context, s databaseSession) (databaseState, error) {
-	config := mysql.NewConfig()
-	config.User, config.Passwd, config.DBName = s.User, string(s.Password), s.Database
-	config.TLS, config.Logger = s.tls, &mysql.NopLogger{}
-	config.DialFunc = func(context.Context, string, string) (net.Conn, error) { return s.conn, nil }
-	connector, err := mysql.NewConnector(config)
-	if err != nil {
-		return databaseState{}, err
+	notes := notesOf(ctx)
+	if s.tls != nil && notes.distrusted.Load() {
+		if err := inspectMySQLTLS(ctx, s); err != nil {
+			return databaseState{}, mySQLError(err)
+		}
+		notes.distrusted.Store(false)
+		return databaseState{}, errReconnect
 	}
-	conn, err := connector.Connect(ctx)
+
+	config := mysql.NewConfig()
+	config.User, config.Passwd, config.DBName, config.TLS = s.User, string(s.Password), s.Database, s.tls
+	conn, err := connectMySQL(ctx, s.conn, config)
 	if err != nil {
+		notes.distrusted.Store(s.tls != nil && abortedForTLS(err))
 		return databaseState{}, mySQLError(err)
 	}
 	defer func() { _ = conn.Close() }() // the result is known
-	readOnly, err := queryReadOnly(ctx, conn)
-	return databaseState{replica: readOnly, readOnly: readOnly}, mySQLError(err)
+
+	state, err := readMySQLState(s.DatabaseCheck, func(query string) ([][]string, error) { return queryRows(ctx, conn, query) })
+	return state, mySQLError(err)
 }
 
-func queryReadOnly(ctx context.Context, conn driver.Conn) (bool, error) {
+func connectMySQL(ctx context.Context, conn net.Conn, config *mysql.Config) (driver.Conn, error) {
+	config.Logger = &mysql.NopLogger{}
+	config.DialFunc = func(context.Context, string, string) (net.Conn, error) { return conn, nil }
+	connector, err := mysql.NewConnector(config)
+	if err != nil {
+		return nil, err
+	}
+	return connector.Connect(ctx)
+}
+
+// queryRows returns the result of a query as text.
+func queryRows(ctx context.Context, conn driver.Conn, query string) (all [][]string, _ error) {
 	queryer, ok := conn.(driver.QueryerContext)
 	if !ok {
-		return false, errors.ErrUnsupported
+		return nil, errors.ErrUnsupported
 	}
-	rows, err := queryer.QueryContext(ctx, "SELECT @@global.read_only", nil)
+	rows, err := queryer.QueryContext(ctx, query, nil)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	defer func() { _ = rows.Close() }()
-	row := make([]driver.Value, 1)
-	if len(rows.Columns()) != len(row) {
-		return false, errors.New("the server did not report its role")
+
+	for {
+		values := make([]driver.Value, len(rows.Columns()))
+		if err := rows.Next(values); errors.Is(err, io.EOF) {
+			return all, nil
+		} else if err != nil {
+			return nil, err
+		}
+
+		row := make([]string, len(values))
+		for i, value := range values {
+			row[i] = fmt.Sprint(value)
+			if text, isText := value.([]byte); isText {
+				row[i] = string(text)
+			}
+		}
+		all = append(all, row)
 	}
-	if err := rows.Next(row); err != nil {
-		return false, err
-	}
-	value := fmt.Sprint(row[0])
-	if text, isText := row[0].([]byte); isText { // MariaDB 12 has an enumeration
-		value = string(text)
-	}
-	return value != "0" && value != "OFF", nil
 }
 
+// mySQLHostBlocked is ER_HOST_IS_BLOCKED.
+const mySQLHostBlocked = 1129
+
 func mySQLError(err error) error {
-	if server, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		return rejectedError(server.Message)
-	}
-	if errors.Is(err, mysql.ErrInvalidConn) || errors.Is(err, driver.ErrBadConn) {
+	server, responded := errors.AsType[*mysql.MySQLError](err)
+	switch {
+	case responded && server.Number == mySQLHostBlocked:
+		return rejection{"the server blocks this director after too many aborted handshakes: correct the check's tls, remove any " +
+			"tcp check of this port, and run mysqladmin flush-hosts on the server", loginRejected}
+	case responded:
+		return rejection{server.Message, mySQLCause(server.Number)}
+	case errors.Is(err, mysql.ErrInvalidConn), errors.Is(err, driver.ErrBadConn):
 		return errors.New("the connection was closed, or the server does not speak the MySQL protocol")
 	}
 	return err
+}
+
+// mySQLCause classifies an error by its number in the references of MySQL and MariaDB.
+func mySQLCause(number uint16) rejectionCause {
+	switch number {
+	case 1040, 1135: // too many connections, no free thread
+		return serverFull
+
+	case 1044, 1045, 1130, 1698, // access denied to the database, the user or the host
+		1203, 1226, // the limits of the check's user
+		1820, 1862, // its password has expired
+		3118, 3955, 4150, 4151, // its account is locked
+		3159: // the server requires TLS
+		return loginRejected
+
+	case 1047, 1053, 3032: // a Galera node that is not ready, shutdown, offline_mode
+		return serverStopped
+	}
+	return serverFails
 }

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,26 +62,42 @@ func expired(err error) bool {
 // oneLine turns untrusted text into one line of limited length.
 func oneLine(text string) string { return spec.OneLine(text) }
 
-// joinErrors returns all errors in one line, or nil if there are none. The result is local only if all errors are: one
-// probe that really failed is a verdict on the server. It is a standbyError if any is.
+// joinErrors returns all errors in one line, or nil if there are none. The result is local or inconclusive only if all
+// errors are: one probe that really failed is a verdict on the server. It is a standbyError or a stoppedError if any is.
 func joinErrors(results []error) error {
 	var failed []string
-	local := true
+	var inconclusive inconclusiveError
+	allLocal, anyVerdict := true, false
 	for _, err := range results {
-		if err != nil {
-			failed = append(failed, err.Error())
-			local = local && isLocal(err)
+		if err == nil {
+			continue
+		}
+		failed = append(failed, err.Error())
+		allLocal = allLocal && isLocal(err)
+		anyVerdict = anyVerdict || isVerdict(err)
+		if e := asInconclusive(err); e != nil {
+			inconclusive.fullPort = cmp.Or(inconclusive.fullPort, e.fullPort)
+			inconclusive.hidesRole = inconclusive.hidesRole || e.hidesRole
 		}
 	}
 	if failed == nil {
 		return nil
 	}
+
 	joined := errors.New(strings.Join(failed, "; "))
 	switch {
-	case local:
+	case allLocal:
 		return localError{joined}
+	case !anyVerdict:
+		inconclusive.error = joined
+		return inconclusive
 	case slices.ContainsFunc(results, isStandby):
 		return standbyError{joined}
+	case slices.ContainsFunc(results, isStopped):
+		return stoppedError{joined}
 	}
 	return joined
 }
+
+// isVerdict reports whether a failure is known to be that of the server.
+func isVerdict(failure error) bool { return !isLocal(failure) && asInconclusive(failure) == nil }

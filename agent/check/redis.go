@@ -4,16 +4,27 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
+	"syscall"
 )
 
-func queryRedis(_ context.Context, s databaseSession) (databaseState, error) {
+// redisKey is the key in the commands that the check queues and never executes.
+const redisKey = "lvs-agent:check"
+
+func queryRedis(ctx context.Context, s databaseSession) (databaseState, error) {
 	if s.tls != nil {
-		s.conn = tls.Client(s.conn, s.tls)
+		secure := tls.Client(s.conn, s.tls)
+		if err := secure.HandshakeContext(ctx); err != nil {
+			return databaseState{}, redisHandshakeError(err)
+		}
+		s.conn = secure
 	}
 	c := redisClient{s.conn, bufio.NewReader(s.conn)}
+
 	var err error
 	switch {
 	case s.User != "":
@@ -25,18 +36,63 @@ func queryRedis(_ context.Context, s databaseSession) (databaseState, error) {
 		err = c.call("+PONG", "PING") // unlike ROLE, it fails while the data is loading
 	}
 	if err != nil || s.Role == "" {
-		return databaseState{}, withoutSecret(err, string(s.Password))
+		return databaseState{}, err
 	}
+
 	role, err := c.role()
-	return databaseState{replica: role != "master", readOnly: role != "master"}, err
+	if err != nil {
+		return databaseState{}, err
+	}
+	state := databaseState{replica: role != "master", readOnly: role != "master"}
+	if state.require(s.Role) != nil {
+		return state, nil
+	}
+
+	command := []string{"GET", redisKey}
+	if s.SelectsWriter() {
+		command = []string{"SET", redisKey, ""}
+	}
+	switch rejected := c.rehearse(command); redisErrorCode(rejected.message) {
+	case "CLUSTERDOWN", "MASTERDOWN":
+		return databaseState{}, rejected
+	case "NOREPLICAS", "OOM", "MISCONF":
+		state.writeBlock = rejected.message
+	}
+	return state, nil
 }
 
-// withoutSecret hides a password, which a server repeats if it does not know the AUTH command.
-func withoutSecret(err error, secret string) error {
-	if rejected, ok := err.(rejectedError); ok && secret != "" { //nolint:errorlint // never wrapped
-		return rejectedError(strings.ReplaceAll(string(rejected), secret, "(secret)"))
+// redisHandshakeError recognizes a full server. It cannot send its error before the handshake, so it only closes.
+func redisHandshakeError(err error) error {
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
+		return rejection{"the connection was closed before the TLS handshake, which Redis does at maxclients", serverFull}
 	}
 	return err
+}
+
+// redisCause classifies an error reply.
+func redisCause(message string) rejectionCause {
+	switch redisErrorCode(message) {
+	case "WRONGPASS", "NOAUTH", "NOPERM":
+		return loginRejected
+	case "MASTERDOWN": // replica-serve-stale-data is off, and the link is down
+		return closedReplica
+	case "LOADING":
+		return serverStopped
+	}
+
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(message, prefix) }
+	switch {
+	case hasPrefix("ERR max number of clients"):
+		return serverFull
+	case hasPrefix("ERR invalid password"), hasPrefix("ERR AUTH"), hasPrefix("ERR Client sent AUTH"):
+		return loginRejected // an older server, or one without a password
+	}
+	return serverFails
+}
+
+func redisErrorCode(message string) string {
+	code, _, _ := strings.Cut(message, " ")
+	return code
 }
 
 // redisClient implements the subset of RESP2 that the check needs.
@@ -64,20 +120,60 @@ func (c redisClient) line(want string) (string, error) {
 	case err != nil:
 		return "", err
 	case strings.HasPrefix(line, "-"):
-		return "", rejectedError(line[1:])
+		return "", rejection{line[1:], redisCause(line[1:])}
 	case !strings.HasPrefix(line, want):
-		return "", rejectedError("the response is not from Redis: " + line)
+		return "", rejection{message: "the response is not from Redis: " + line}
 	}
 	return line, nil
 }
 
-// role returns the first element of the response to ROLE.
+// role returns the first element of the response to ROLE, and reads past the others.
 func (c redisClient) role() (string, error) {
-	if err := c.call("*", "ROLE"); err != nil {
+	if _, err := io.WriteString(c.conn, "*1\r\n$4\r\nROLE\r\n"); err != nil {
 		return "", err
 	}
-	if _, err := c.line("$"); err != nil {
+	words, err := c.value("*")
+	if err != nil {
 		return "", err
 	}
-	return c.line("")
+	if len(words) == 0 {
+		return "", errors.New("the server did not report its role")
+	}
+	return words[0], nil
+}
+
+// value reads a response with a prefix, and returns its strings in order. They must not contain line breaks.
+func (c redisClient) value(want string) (words []string, _ error) {
+	for missing := 1; missing > 0; missing-- {
+		line, err := c.line(want)
+		if err != nil {
+			return nil, err
+		}
+		want = ""
+
+		var kind rune
+		var length int
+		_, _ = fmt.Sscanf(line, "%c%d", &kind, &length) // other lines are complete values
+		switch {
+		case kind == '*':
+			missing += min(max(length, 0), maxDatabaseResponse)
+		case kind == '$' && length >= 0:
+			if line, err = c.line(""); err != nil {
+				return nil, err
+			}
+			words = append(words, line)
+		}
+	}
+	return words, nil
+}
+
+// rehearse returns the error that a command would get now, or the zero value. Redis rejects a command already when it is
+// queued, and closing the connection discards the transaction, so nothing is executed.
+func (c redisClient) rehearse(command []string) rejection {
+	// Outside a transaction the command would run. The check's user may lack MULTI, and a proxy may not support it.
+	if c.call("+OK", "MULTI") != nil {
+		return rejection{}
+	}
+	rejected, _ := errors.AsType[rejection](c.call("+QUEUED", command...))
+	return rejected
 }

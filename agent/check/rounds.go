@@ -211,13 +211,25 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	ctx, cancel := withTimeout(ctx, s.round.timeout)
 	s.end = func(error) { cancel() }
 	run, before := s.plan, s.last.running
+	notes := &roundNotes{}
+	notes.distrusted.Store(s.last.distrusted)
+
 	c.rounds.Go(func() {
 		defer cancel()
-		traced, trace := withExpiryTrace(ctx)
+		traced, trace := withExpiryTrace(withNotes(ctx, notes))
 		err := run.probe(traced, c.prober, before)
+
 		at := time.Now()
 		r := newResult(at, at.Sub(now), err)
-		r.expiry = trace.result()
+		r.expiry, r.distrusted, r.writeBlock = trace.result(), notes.distrusted.Load(), notes.writeBlock.Load()
+
+		isScript := run.round.server == nil
+		if isScript && r.full() {
+			c.localFull(r.inconclusive.fullPort)
+		}
+		if isScript && r.inconclusive != nil && r.inconclusive.hidesRole {
+			r.rivals = c.readRivals(ctx, s)
+		}
 		c.finishRound(s, r, errors.Is(ctx.Err(), context.Canceled))
 	})
 }
@@ -321,15 +333,24 @@ func (c *Checker) recordResult(s *series, r result, n *healthChanges) {
 		c.reportLocalError(s, r)
 	}
 	for _, t := range s.targets {
-		before := t.counter.health
-		if t.setWeight(r) {
+		before, startsToPass := t.counter.health, r.err == nil && !t.lastPassed()
+		if t.setWeight(r) || t.last.full() != r.full() {
 			n.add(t.id)
 		}
+		if r.inconclusive != nil && t.last.inconclusive == nil && t.id.script != "" {
+			c.logOf(t).Warn("check is inconclusive", "reason", r.err)
+		}
+
+		c.reviewRole(t, r)
 		if t.record(r) {
 			c.reportHealth(t, before)
 			n.add(t.id)
 		} else if r.err != nil && c.log.Enabled(context.Background(), slog.LevelDebug) {
 			c.logOf(t).Debug("check failed", "reason", r.err)
+		}
+
+		if startsToPass && s.round.checksDatabase() {
+			c.supersede(t, r.at, n)
 		}
 	}
 }
@@ -418,39 +439,6 @@ type series struct {
 	changed <-chan struct{}
 	// cancelWatch cancels the wait for a change between two rounds. It is nil without such a wait.
 	cancelWatch context.CancelFunc
-}
-
-// result is the result of a round.
-type result struct {
-	at   time.Time // zero before the first round
-	took time.Duration
-	err  error
-	// local is set if err is a local error: see isLocal.
-	local bool
-	// standby is set if err is a standbyError.
-	standby bool
-	// expiry is a server certificate that needs a warning, or nil.
-	expiry *expiry
-	// weight is the server's weight from a check script, or nil.
-	weight *int
-	// running are the processes that were found, if the check is about processes, or nil.
-	running *RunningProcesses
-}
-
-func newResult(at time.Time, took time.Duration, err error) result {
-	r := result{at: at, took: took}
-	weight, weighs := errors.AsType[Weight](err)
-	running, runs := errors.AsType[RunningProcesses](err)
-	switch {
-	case weighs:
-		w := int(weight)
-		r.weight = &w
-	case runs:
-		r.running = &running
-	default:
-		r.err, r.local, r.standby = err, isLocal(err), isStandby(err)
-	}
-	return r
 }
 
 // retries reports whether the retry interval applies to the next round. Targets may differ in fall: it applies until all

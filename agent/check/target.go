@@ -24,6 +24,12 @@ type target struct {
 	last           result    // the last result that was counted
 	changed        time.Time // when the health changed last
 	flaps          flaps
+
+	verdict verdict
+	// kept is set if the last round was inconclusive, and did not count as a failure.
+	kept bool
+	// objection is why inconclusive rounds count as failures. The next conclusive round clears it.
+	objection objection
 }
 
 // configure sets the check and reports whether it has changed. An equal check keeps its counters.
@@ -31,6 +37,9 @@ func (t *target) configure(want *plan) (changed bool) {
 	before := t.want
 	if before != nil && before.equal(want) {
 		return false
+	}
+	if !t.runsAs(want) {
+		t.forgetVerdict()
 	}
 	t.want, t.run, t.missingScript, t.paused = want, want, "", false
 	if want == nil || want.round.server == nil || want.round.server.Script == nil ||
@@ -51,10 +60,18 @@ func (t *target) configure(want *plan) (changed bool) {
 }
 
 // holdHealth keeps the last result of a deleted script, because the priority of an instance depends on it.
-func (t *target) holdHealth() { t.want, t.run, t.missingScript = nil, nil, t.id.script }
+func (t *target) holdHealth() {
+	t.want, t.run, t.missingScript = nil, nil, t.id.script
+	t.forgetVerdict()
+}
 
 // pause stops checking the server, and keeps its health.
-func (t *target) pause() { t.run, t.paused, t.missingScript = nil, true, "" }
+func (t *target) pause() {
+	t.run, t.paused, t.missingScript = nil, true, ""
+	t.forgetVerdict() // anything may happen to the server meanwhile
+}
+
+func (t *target) forgetVerdict() { t.verdict, t.kept, t.objection = verdict{}, false, objection{} }
 
 // resume starts checking the server again. It keeps its health until there are new results.
 func (t *target) resume() {
@@ -76,20 +93,30 @@ func (t *target) record(r result) (changed bool) {
 	t.counter.rise = t.passesNeeded(r.at)
 	t.last = r
 	t.runs++
-	if t.inconclusive(r) {
+	t.kept = r.inconclusive != nil && t.keepsHealth(r.inconclusive)
+
+	if t.kept {
+		t.counter.contradicting = 0 // the server or its unit may well work, so failures are no longer in a row
+	}
+	if t.kept || t.excuses(r) {
 		t.counter = t.counter.unverified()
 		return t.counter.health != before
 	}
+
+	if r.inconclusive == nil && !r.local {
+		t.verdict, t.objection = verdictOf(r), objection{}
+	}
 	t.counter = t.counter.after(healthAfter(r.err))
-	if r.standby { // the server has reported its role, so further rounds would only send it more clients
+	if r.standby || t.objection.promoted { // the role is known, so further rounds would only send it more clients
 		t.counter = t.counter.decided(spec.Unhealthy)
 	}
 	if r.err != nil {
 		t.failures++
-		t.reason = r.err.Error()
+		t.reason = t.failureReason(r)
 	} else if t.counter.health == spec.Healthy {
 		t.reason = ""
 	}
+
 	if t.counter.health == before {
 		return false
 	}
@@ -100,13 +127,27 @@ func (t *target) record(r result) (changed bool) {
 	return true
 }
 
-// inconclusive reports whether a result must not affect the target's health. A local error does count against a fenced
-// server, which must be known to be healthy, and against a tracked script, which judges the director itself.
-func (t *target) inconclusive(r result) bool { return r.local && !t.fenced && t.id.script == "" }
+// failureReason explains why a round counts as a failure.
+func (t *target) failureReason(r result) string {
+	if t.objection.reason == "" {
+		return r.err.Error()
+	}
+	return fmt.Sprintf("%v; its role cannot be verified, and %s", r.err, t.objection.reason)
+}
+
+// lastPassed reports whether there has been a round, and the last one passed.
+func (t *target) lastPassed() bool { return !t.last.at.IsZero() && t.last.err == nil }
+
+// isStandby reports whether the last result that counts is that of a database in another role.
+func (t *target) isStandby() bool { return t.last.standby || t.kept && t.verdict.standby }
+
+// excuses reports whether a result is a local error that must not affect the target's health. One does count against a
+// fenced server, which must be known to be healthy, and against a tracked script, which judges the director itself.
+func (t *target) excuses(r result) bool { return r.local && !t.fenced && t.id.script == "" }
 
 // failing reports whether the last round counted as a failure, but there have not been enough to make the target unhealthy.
 func (t *target) failing() bool {
-	return t.last.err != nil && !t.inconclusive(t.last) && t.counter.health != spec.Unhealthy
+	return t.last.err != nil && !t.kept && !t.excuses(t.last) && t.counter.health != spec.Unhealthy
 }
 
 // setWeight takes over the weight from a result and reports whether it has changed.
@@ -133,15 +174,16 @@ func (t *target) passesNeeded(now time.Time) int {
 // facts returns the API's view of the check.
 func (t *target) facts(now time.Time) spec.CheckFacts {
 	f := spec.CheckFacts{
-		At: t.last.at, Latency: spec.Duration(t.last.took), Passed: !t.last.at.IsZero() && t.last.err == nil,
+		At: t.last.at, Latency: spec.Duration(t.last.took), Passed: t.lastPassed(),
 		Changed: t.changed, Flaps: t.flaps.recent(now), PassesNeeded: t.passesNeeded(now), LocalError: t.last.local,
-		Standby: t.last.standby, Phase: spec.CheckRunning,
+		Standby: t.isStandby(), Phase: spec.CheckRunning,
+		Inconclusive: t.last.inconclusive != nil, Full: t.last.full(), Stopped: t.last.stopped,
 	}
 	switch {
 	case t.missingScript != "":
 	case t.paused:
 		f.Phase = spec.CheckPaused
-	case t.counter.health == spec.HealthUnknown && (t.run == nil || !t.inconclusive(t.last)):
+	case t.counter.health == spec.HealthUnknown && (t.run == nil || !t.excuses(t.last)):
 		f.Phase = spec.CheckPending
 	}
 	if t.last.err != nil {
@@ -151,7 +193,7 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 }
 
 func (t *target) scriptState() spec.CheckScriptState {
-	return spec.CheckScriptState{Passing: t.counter.health == spec.Healthy, Standby: t.last.standby, Reason: t.explain()}
+	return spec.CheckScriptState{Passing: t.counter.health == spec.Healthy, Standby: t.isStandby(), Inconclusive: t.kept, Reason: t.explain()}
 }
 
 // explain returns the reason for the health, for the user, or "".
@@ -161,8 +203,10 @@ func (t *target) explain() string {
 		return fmt.Sprintf("check script %q is missing: its last result is kept", t.missingScript)
 	case t.paused:
 		return elsewhere
-	case t.run != nil && t.inconclusive(t.last):
+	case t.run != nil && t.excuses(t.last):
 		return "the check cannot run on this director: " + t.last.err.Error()
+	case t.kept:
+		return "the check is inconclusive, so its last result stands: " + t.last.err.Error()
 	case t.counter.health == spec.HealthUnknown:
 		return notYet
 	case t.weight != nil && t.counter.health == spec.Healthy && t.reason == "":

@@ -49,7 +49,7 @@ func (c *Checker) tryServers(ctx context.Context, d spec.Desired, name string, f
 			if r.err == nil && !fresh && !service.Fences(d.RealServers[name][p.server.Address]) {
 				passed[p] = r
 			}
-			if !yield(p.server.Address, spec.TrialResult{Err: r.err, Inconclusive: r.local, Probed: true, Weight: r.weight}) {
+			if !yield(p.server.Address, spec.TrialResult{Err: r.err, Inconclusive: r.local || r.inconclusive != nil, Probed: true, Weight: r.weight}) {
 				return
 			}
 		}

@@ -9,10 +9,13 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -26,6 +29,9 @@ const (
 	busProperties  = "org.freedesktop.DBus.Properties"
 )
 
+// connectPoll is how often a round looks whether another one has finished connecting.
+const connectPoll = 5 * time.Millisecond
+
 // Units reads the state of systemd units from the system bus, which needs no privileges. It connects on first use.
 type Units struct {
 	// Socket is the path of the bus. It defaults to the system bus.
@@ -35,6 +41,9 @@ type Units struct {
 	conn       *dbus.Conn
 
 	mu sync.Mutex
+	// processes has an entry for each service that has been seen active. It is renewed after a change.
+	processes map[string]unitProcesses
+	renewed   map[string]bool
 	// changed is closed at the next change of a unit.
 	changed map[string]chan struct{}
 	// names has the configured names of a unit by its object path. A unit may have aliases.
@@ -54,11 +63,16 @@ func (u *Units) probe(ctx context.Context, name string) error {
 	if u == nil {
 		return errors.New("systemd units cannot be checked here")
 	}
+
 	state, err := u.state(ctx, name)
 	switch {
+	case err != nil && u.processesOf(name).gone():
+		return fmt.Errorf("unit %s has no processes left", name)
 	case err != nil:
-		return err
+		// systemd does not respond during a daemon-reload, and the bus may restart. The service runs meanwhile.
+		return inconclusiveError{error: err}
 	case state.active == "active", state.active == "reloading", state.active == "refreshing":
+		u.findProcesses(ctx, name, state.object)
 		return nil
 	case state.load == "not-found":
 		return fmt.Errorf("unit %s does not exist", name)
@@ -66,7 +80,40 @@ func (u *Units) probe(ctx context.Context, name string) error {
 	return fmt.Errorf("unit %s is %s (%s)", name, oneLine(state.active), oneLine(state.sub))
 }
 
-type unitState struct{ load, active, sub string }
+// findProcesses records the control group of an active service, once after each change.
+func (u *Units) findProcesses(ctx context.Context, name string, unit dbus.BusObject) {
+	u.mu.Lock()
+	renewed := u.renewed[name]
+	u.mu.Unlock()
+	if renewed || !strings.HasSuffix(name, ".service") {
+		return
+	}
+
+	var group dbus.Variant
+	if unit.CallWithContext(ctx, busProperties+".Get", 0, systemdService+".Service", "ControlGroup").Store(&group) != nil {
+		return // the next round tries again
+	}
+	path, _ := group.Value().(string)
+	processes := processesIn(path, cgroupRoots)
+
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.processes == nil {
+		u.processes, u.renewed = map[string]unitProcesses{}, map[string]bool{}
+	}
+	u.processes[name], u.renewed[name] = processes, true
+}
+
+func (u *Units) processesOf(name string) unitProcesses {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.processes[name]
+}
+
+type unitState struct {
+	load, active, sub string
+	object            dbus.BusObject
+}
 
 func (u *Units) state(ctx context.Context, name string) (unitState, error) {
 	conn, err := u.connect(ctx)
@@ -83,18 +130,27 @@ func (u *Units) state(ctx context.Context, name string) (unitState, error) {
 	err = conn.Object(systemdService, systemdPath).CallWithContext(ctx, systemdManager+".ListUnitsByNames", 0, []string{name}).Store(&units)
 	switch {
 	case err != nil:
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			_ = conn.Close() // requests to a frozen bus would fill the socket, and a blocked write ignores the timeout
+		}
 		return unitState{}, fmt.Errorf("systemd cannot be queried: %w", networkReason(ctx, err))
 	case len(units) != 1:
 		return unitState{load: "not-found"}, nil
 	}
 	u.remember(units[0].Path, name)
-	return unitState{units[0].Load, units[0].Active, units[0].Sub}, nil
+	return unitState{units[0].Load, units[0].Active, units[0].Sub, conn.Object(systemdService, units[0].Path)}, nil
 }
 
 // connect returns the connection, and replaces one that the bus has closed.
 func (u *Units) connect(ctx context.Context) (*dbus.Conn, error) {
-	u.connecting.Lock()
+	// Another caller may wait for systemd with a longer timeout. Waiting that long would count as a stuck round.
+	for !u.connecting.TryLock() {
+		if !goroutine.Sleep(ctx, connectPoll) {
+			return nil, fmt.Errorf("the system bus cannot be reached: %w", context.Cause(ctx))
+		}
+	}
 	defer u.connecting.Unlock()
+
 	if u.conn != nil && u.conn.Connected() {
 		return u.conn, nil
 	}
@@ -155,6 +211,7 @@ func (u *Units) notify(path dbus.ObjectPath) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, name := range u.names[path] {
+		delete(u.renewed, name)
 		if changed, waited := u.changed[name]; waited {
 			close(changed)
 			delete(u.changed, name)

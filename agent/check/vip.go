@@ -38,7 +38,7 @@ func (n Network) serverWithVIP(ctx context.Context, check ServerCheck) error {
 	onVIP := make(chan error, 1)
 	go func() { onVIP <- n.probeVIP(ctx, check) }()
 	result := n.runProbes(ctx, check)
-	if result != nil && !passes(result) && !isLocal(result) {
+	if result != nil && !passes(result) && isVerdict(result) {
 		cancel()
 		<-onVIP
 		return result

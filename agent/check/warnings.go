@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/x509"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var blocked, expiring []*target
+	var blocked, expiring, inconclusive, unwritable []*target
 	var client *x509.Certificate
 	for _, t := range c.servers[virtualServer] {
 		if t.want != nil {
@@ -27,12 +28,76 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 		if t.last.local {
 			blocked = append(blocked, t)
 		}
+		if t.kept {
+			inconclusive = append(inconclusive, t)
+		}
+		if t.last.writeBlock != nil {
+			unwritable = append(unwritable, t)
+		}
 		if t.last.expiry != nil {
 			expiring = append(expiring, t)
 		}
 	}
-	all := slices.Concat(localErrorWarning(blocked), serverCertificateWarning(expiring), clientCertificateWarning(client, time.Now()))
+	all := slices.Concat(localErrorWarning(blocked), inconclusiveWarning(inconclusive), writeBlockWarning(unwritable),
+		serverCertificateWarning(expiring), clientCertificateWarning(client, time.Now()))
 	return all.About(spec.KindVirtualServer.Named(virtualServer))
+}
+
+// ScriptWarnings reports the check scripts whose result does not show a problem that they have found.
+func (c *Checker) ScriptWarnings() (all spec.Warnings) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(c.scripts)) {
+		var warnings spec.Warnings
+		switch t := c.scripts[name]; {
+		case t.run == nil: // its last result is stale
+		case t.kept:
+			warnings = inconclusiveWarning([]*target{t})
+		case t.last.writeBlock != nil:
+			warnings = writeBlockWarning([]*target{t})
+		}
+		all = append(all, warnings.About(spec.Subject{Name: name})...)
+	}
+	return all
+}
+
+func inconclusiveWarning(kept []*target) spec.Warnings {
+	if len(kept) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(kept, func(a, b *target) int { return a.id.compare(b.id) })
+
+	fix := "correct the check's login, or its account on the server"
+	if _, unit := first.run.round.watched(); unit != "" {
+		fix = "check that systemd and D-Bus respond"
+	}
+	if first.full() {
+		fix = "raise the server's connection limit, or reduce the clients' pools"
+	}
+
+	return spec.Warnings{{
+		Code: spec.WarningCheckInconclusive, Fix: fix,
+		Message: fmt.Sprintf("%s is inconclusive (%v), so its last result stands", nameChecks(first, len(kept)), first.last.err),
+	}}
+}
+
+func writeBlockWarning(blocked []*target) spec.Warnings {
+	if len(blocked) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(blocked, func(a, b *target) int { return a.id.compare(b.id) })
+	return spec.Warnings{{
+		Code: spec.WarningPrimaryCannotWrite, Fix: "repair the database, which keeps its clients because it still serves reads",
+		Message: fmt.Sprintf("%s finds a primary that cannot commit writes: %s", nameChecks(first, len(blocked)), oneLine(*first.last.writeBlock)),
+	}}
+}
+
+// nameChecks names a check script, or the health check of the first of n servers.
+func nameChecks(first *target, n int) string {
+	if first.id.script != "" {
+		return fmt.Sprintf("check script %q", first.id.script)
+	}
+	return "the health check of " + nameServers(first, n)
 }
 
 func localErrorWarning(blocked []*target) spec.Warnings {

@@ -109,8 +109,26 @@ func servesClients(s *spec.Snapshot, name string) Answer {
 		answer.Verdict = Yes
 	case answer.Reason == FailOpen:
 		answer.Verdict = Unknown
+	case answer.Verdict == Yes && isUnverified(s.VirtualServers[name]):
+		return unknown(spec.ReasonCheckInconclusive, "every real server in use is full or rejects the check's login")
 	}
 	return answer
+}
+
+// isUnverified reports whether the check of every server that takes connections is inconclusive. That moves no VIP, because
+// the other directors have the same servers.
+func isUnverified(service spec.VirtualServerSnapshot) bool {
+	unverified := false
+	for _, server := range service.RealServers {
+		switch takesConnections := server.Status.Healthy && server.Status.Weight > 0; {
+		case !takesConnections:
+		case !server.Status.Inconclusive:
+			return false
+		default:
+			unverified = true
+		}
+	}
+	return unverified
 }
 
 // report returns the verdict on a service, and its problems. An unreachable director is no problem of the service.

@@ -12,6 +12,12 @@ import (
 func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 	const active, backup = spec.InstanceActive, spec.InstanceBackup
 	missing := func(s *service) { s.Status.AddressMissing = true }
+	full := func(s *service) {
+		for address, server := range s.RealServers {
+			server.Status.Inconclusive = true
+			s.RealServers[address] = server
+		}
+	}
 	lacking := func(s *spec.Snapshot) *spec.Snapshot { s.VirtualServers = nil; return s }
 	hearing := func(s *spec.Snapshot, router string) *spec.Snapshot {
 		vi := s.VRRPInstances["vi"]
@@ -48,6 +54,7 @@ func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 		"lone director in fault":     {all{director(spec.InstanceFault, passing)}, "unknown", "not known to be served: web"},
 		"all in fault":               {all{director(spec.InstanceFault, passing), director(spec.InstanceFault, passing)}, "no", "not served: web"},
 		"backup servers fail":        {all{with(director(active, failing), func(s *service) { s.Status.BackupsActive = true })}, "no", "not served: web"},
+		"every server is full":       {all{with(director(active, passing), full), with(director(backup, passing), full)}, "unknown", "not known to be served: web"},
 		"drained everywhere":         {all{director(active, passing, drained), director(backup, passing, drained)}, "yes", ""},
 		"empty partner":              {all{director(active, passing), {}}, "yes", "not redundant: web"},
 		"other servers":              {all{director(active, passing), director(backup, passing, passing)}, "yes", "not redundant: web"},

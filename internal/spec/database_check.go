@@ -39,6 +39,9 @@ const (
 	RoleReplica  DatabaseRole = "replica"
 )
 
+// SelectsWriter reports whether the check passes only for a server that takes writes.
+func (v DatabaseCheck) SelectsWriter() bool { return v.Role == RolePrimary || v.Role == RoleWritable }
+
 // DatabaseRoles lists every DatabaseRole.
 func DatabaseRoles() []string {
 	return []string{string(RolePrimary), string(RoleWritable), string(RoleReplica)}

@@ -21,6 +21,8 @@ const (
 	ReasonHookPending = "hook_pending"
 	// ReasonChecksPending means that a check has no result yet.
 	ReasonChecksPending = "checks_pending"
+	// ReasonCheckInconclusive means that a check only keeps its last result. See ErrInconclusive.
+	ReasonCheckInconclusive = "check_inconclusive"
 	// ReasonNotForwarded means that the director does not pass the clients' traffic.
 	ReasonNotForwarded = "not_forwarded"
 )

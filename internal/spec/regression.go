@@ -26,7 +26,8 @@ func (r *Regression) Error() string { return r.Reason }
 type TrialResult struct {
 	// Err is why the server fails, or nil.
 	Err error
-	// Inconclusive means that Err is a problem of the director and not of the server.
+	// Inconclusive means that Err does not show whether the server works: it is a problem of the director, or
+	// ErrInconclusive.
 	Inconclusive bool
 	// Probed means that the trial ran the check. Otherwise the result is the server's present health.
 	Probed bool

@@ -225,11 +225,12 @@ func (s VirtualServerStatus) Extras() string {
 
 // RealServerState is the state of a real server: the weight is the one in the kernel's table, 0 if the server is absent.
 type RealServerState struct {
-	Healthy bool   `json:"healthy"`
-	Weight  int    `json:"weight"`
-	Reason  string `json:"reason,omitempty" doc:"human-readable result of the last check"`
-	Standby bool   `json:"standby,omitzero" doc:"it is not healthy only because its database has another role than the check selects"`
-	Backup  bool   `json:"backup,omitzero" doc:"it is a backup server, whose weight is 0 while the primary servers have their quorum"`
+	Healthy      bool   `json:"healthy"`
+	Weight       int    `json:"weight"`
+	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last check"`
+	Standby      bool   `json:"standby,omitzero" doc:"it is not healthy only because its database has another role than the check selects"`
+	Backup       bool   `json:"backup,omitzero" doc:"it is a backup server, whose weight is 0 while the primary servers have their quorum"`
+	Inconclusive bool   `json:"inconclusive,omitzero" doc:"it is healthy by an earlier result, because its database is full or rejects the check's login"`
 	// CheckPhase is read with Phase.
 	CheckPhase CheckPhase `json:"check_phase,omitempty" enum:"pending,paused,running" doc:"pending until the first result of its health check, paused by only_when_active; omitted without a check"`
 	// Drain is omitted while the server takes connections.
@@ -318,6 +319,9 @@ type CheckFacts struct {
 	Passed       bool       `json:"passed" doc:"result of the last round; the health changes only after several consecutive results"`
 	Reason       string     `json:"reason,omitempty" doc:"why the last round failed"`
 	Standby      bool       `json:"standby,omitzero" doc:"the last round found a working database in another role"`
+	Stopped      bool       `json:"stopped,omitzero" doc:"the last round found a database that refuses connections, starts, shuts down or has no quorum"`
+	Inconclusive bool       `json:"inconclusive,omitzero" doc:"the last round did not show whether the service works: systemd did not respond, or the database was full or rejected the login"`
+	Full         bool       `json:"full,omitzero" doc:"the last round found a database without a free connection slot"`
 	LocalError   bool       `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
 	At           time.Time  `json:"at,omitzero" doc:"when the last round ended; omitted before the first"`
 	Latency      Duration   `json:"latency" doc:"how long the last round took"`
@@ -335,9 +339,10 @@ const NotCheckedHere = "not checked while its service's address is not active he
 
 // CheckScriptState is the health of a check script.
 type CheckScriptState struct {
-	Passing bool   `json:"passing"`
-	Standby bool   `json:"standby,omitzero" doc:"it fails only because its database has another role than it selects"`
-	Reason  string `json:"reason,omitempty" doc:"human-readable result of the last run"`
+	Passing      bool   `json:"passing"`
+	Standby      bool   `json:"standby,omitzero" doc:"it fails only because its database has another role than it selects"`
+	Inconclusive bool   `json:"inconclusive,omitzero" doc:"the last run did not show whether the service works, so an earlier result stands"`
+	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 }
 
 // IsTrouble reports whether the script has failed. One that is standby or awaits its first run has not.

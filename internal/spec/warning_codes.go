@@ -57,6 +57,8 @@ const (
 	WarningFailingOpen              WarningCode = "failing_open"
 	WarningBackupsActive            WarningCode = "backups_active"
 	WarningCheckCannotRun           WarningCode = "check_cannot_run"
+	WarningCheckInconclusive        WarningCode = "check_inconclusive"
+	WarningPrimaryCannotWrite       WarningCode = "primary_cannot_write"
 	WarningServerCertificateExpires WarningCode = "server_certificate_expires"
 	WarningCheckCertificateExpires  WarningCode = "check_certificate_expires"
 )

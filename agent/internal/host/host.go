@@ -69,6 +69,7 @@ type Host struct {
 	Modules       func() (ipvs.Modules, error)
 	Connections   func() iter.Seq[conntable.Entry]
 	PrepareReset  func([]ipvs.Op) (reset func())
+	CloseSockets  func(local []netip.AddrPort) (closed int, _ error)
 
 	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
 	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)

@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sockdiag"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -60,7 +61,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Network: kernelNetwork{routes, vips}, Forwards: true, Balances: !balancing.inMemory, Netfilter: true,
 		Adverts: vrrp.RawNetwork{}, Timestamps: timestamps, WakeupLatency: latency, Links: links,
 		Table: balancing.table, Modules: balancing.modules, Settings: settings,
-		Connections: conntable.All, PrepareReset: resetter.Prepare,
+		Connections: conntable.All, PrepareReset: resetter.Prepare, CloseSockets: sockdiag.Close,
 		Prober:  check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units},
 		Starter: connector, Files: files, Units: units, Notifier: hook.NewNetwork(programs), Sources: discovery.HostSources(files.Read),
 

@@ -29,6 +29,8 @@ type tracker struct {
 	spec.Track
 	proves                  bool
 	passing, known, standby bool
+	// inconclusive means that passing is the result of an earlier round.
+	inconclusive bool
 	// what names it, and reason explains a failure.
 	what, reason string
 }
@@ -75,7 +77,7 @@ func (h Host) script(name string, track spec.Track) tracker {
 	state := h.Script(name)
 	return tracker{
 		Track: track, proves: track.Proves(h.Desired.CheckScripts[name]),
-		passing: state.Passing, known: state.Known(), standby: state.Standby,
+		passing: state.Passing, known: state.Known(), standby: state.Standby, inconclusive: state.Inconclusive,
 		what: "check script " + name, reason: state.Reason,
 	}
 }
@@ -119,6 +121,8 @@ func judge(trackers []tracker, excluded bool) spec.Answer {
 		switch {
 		case !t.known && t.proves:
 			add(spec.VerdictUnknown, spec.ReasonChecksPending, t.what+" has no result yet")
+		case t.inconclusive && t.proves && t.passing != t.Inverse:
+			add(spec.VerdictUnknown, spec.ReasonCheckInconclusive, t.what+": "+t.reason)
 		case !t.known, t.passing != t.Inverse:
 		case t.standby && !t.Inverse && (t.proves || excluded):
 			add(spec.VerdictNo, spec.ReasonStandby, t.what+": "+t.reason)

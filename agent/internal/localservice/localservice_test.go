@@ -11,7 +11,7 @@ import (
 
 // host has scripts, interfaces and hooks whose names contain their results.
 func host(changes ...spec.Change) Host {
-	for _, result := range []string{"passes", "fails", "standby", "pending"} {
+	for _, result := range []string{"passes", "fails", "standby", "pending", "kept"} {
 		changes = append(changes,
 			spec.Change{Kind: spec.KindCheckScript, Key: "probe-" + result, Value: st.Decode[spec.CheckScript](`"tcp":{"port":80}`)},
 			spec.Change{Kind: spec.KindCheckScript, Key: "program-" + result, Value: st.Decode[spec.CheckScript](`"command":["/x"]`)})
@@ -22,6 +22,7 @@ func host(changes ...spec.Change) Host {
 			_, result, _ := strings.Cut(name, "-")
 			return map[string]spec.CheckScriptState{
 				"passes": {Passing: true}, "fails": {Reason: "refused"}, "standby": {Standby: true, Reason: "a replica"}, "pending": {Reason: spec.NotCheckedYet},
+				"kept": {Passing: true, Inconclusive: true, Reason: "full"},
 			}[result]
 		},
 		Carrier: func(iface string) error { return map[string]error{"down0": errors.New("down0 is down")}[iface] },
@@ -49,6 +50,8 @@ func TestInstance(t *testing.T) {
 	}{
 		{`"track_scripts":{"probe-passes":{}}`, active, ""},
 		{`"track_scripts":{"probe-fails":{"weight":-60}}`, active, "no tracker_fails"},
+		{`"track_scripts":{"probe-kept":{}}`, active, "unknown check_inconclusive"},
+		{`"track_scripts":{"probe-kept":{"proves_service":false}}`, active, ""},
 		{`"track_scripts":{"probe-fails":{}}`, fault, "no tracker_fails"},
 		{`"track_scripts":{"probe-pending":{"weight":-60}}`, backup, "unknown checks_pending"},
 		{`"track_scripts":{"probe-fails":{"weight":-60,"proves_service":false}}`, backup, ""},

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -84,6 +85,12 @@ func (c *Reader) Others(ctx context.Context, f Freshness) serving.Cluster {
 		others[members[i].name] = d.Snapshot
 	}
 	return others
+}
+
+// Statuses returns the status of each other director, without traffic counters.
+func (c *Reader) Statuses(ctx context.Context) []spec.ClusterDirector {
+	ctx = client.OmitTraffic(ctx, true)
+	return each(c.everyone()[1:], func(m *member) spec.ClusterDirector { return m.readStatus(ctx) })
 }
 
 // each reads directors concurrently.

@@ -76,6 +76,7 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 		}
 		if facts, ok := v.Checker.Facts(spec.ServerKey{VirtualServer: name, Address: address}); ok {
 			status.Check, status.CheckPhase, status.Standby = new(facts), facts.Phase, facts.Standby && !status.Healthy
+			status.Inconclusive = facts.Inconclusive && facts.Phase == spec.CheckRunning && status.Healthy
 			s.RealServers[server] = status
 		}
 	}

@@ -50,6 +50,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).connectionSyncWarnings},
 	{Operator, (*Reporter).staleWarnings},
 	{Operator, (*Reporter).hookWarnings},
+	{Operator, (*Reporter).scriptWarnings},
 	{Operator, (*Reporter).sharedVIPWarnings},
 }
 
@@ -148,6 +149,7 @@ func (r *Reporter) LogWarnings(ctx context.Context) {
 func (r *Reporter) LogWarning(w spec.Warning) { r.Log.Warn(w.String(), "code", string(w.Code)) }
 
 func (r *Reporter) listenerWarnings() spec.Warnings { return r.Listeners.ClosedWarnings() }
+func (r *Reporter) scriptWarnings() spec.Warnings   { return r.Checker.ScriptWarnings() }
 func (r *Reporter) anycastWarnings() spec.Warnings  { return r.Announcer.Warnings() }
 
 func (r *Reporter) accessWarnings() (all spec.Warnings) {

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -47,8 +48,12 @@ func (v *Verifier) tryTracked(ctx context.Context, name string, before, after sp
 	if (result == nil) == passing || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if _, exists := before.CheckScripts[name]; exists && (v.Checks.TryScript(ctx, before, name) == nil) != passing {
-		return ctx.Err() // the stored script has just changed its result, too
+	if _, exists := before.CheckScripts[name]; exists {
+		// After an inconclusive round the stored script keeps its result, and a changed one has none to keep.
+		stored := v.Checks.TryScript(ctx, before, name)
+		if (stored == nil) != passing && !errors.Is(stored, spec.ErrInconclusive) {
+			return ctx.Err() // the stored script has just changed its result, too
+		}
 	}
 	if result == nil {
 		return &spec.Regression{TripsTracker: true, Reason: fmt.Sprintf("check script %q would start to pass, and %s tracks it with inverse = true", name, tracker)}

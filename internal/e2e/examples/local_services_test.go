@@ -1,14 +1,19 @@
 package examples
 
 import (
+	"bufio"
+	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // startAPIServer responds to /readyz over TLS, with an untrusted certificate.
@@ -57,6 +62,48 @@ func checkVIPFollowsPrimary(t *testing.T, s *deployment) {
 	run(t, s.D1.Host, "redis-cli", "replicaof", "no", "one")
 	wantActive(t, s.D1, s.D2, vip)
 	lab.Eventually(t, "the new primary accepts a write", writes)
+
+	checkFullPrimaryKeepsVIP(t, s)
+}
+
+// checkFullPrimaryKeepsVIP fills the primary on d1, which keeps the VIP until the replica on d2 is promoted.
+func checkFullPrimaryKeepsVIP(t *testing.T, s *deployment) {
+	session, err := s.Client.DialContext(t.Context(), "tcp", vip+":6379")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = session.Close() }()
+	replies := bufio.NewReader(session)
+	send := func(command, want string) {
+		t.Helper()
+		_ = session.SetDeadline(time.Now().Add(30 * time.Second))
+		fmt.Fprintf(session, "%s\r\n", command)
+		if reply, err := replies.ReadString('\n'); strings.TrimSpace(reply) != want {
+			t.Fatalf("%s: %q, %v", command, reply, err)
+		}
+	}
+	primaryCheck := func() (only spec.CheckScriptStatus) {
+		var status spec.Status
+		if err := json.Unmarshal([]byte(s.D1.MustCall(t, http.MethodGet, "/v1/status", "")), &status); err != nil {
+			t.Fatal(err)
+		}
+		for _, only = range status.CheckScripts {
+			break
+		}
+		return only
+	}
+
+	send("CONFIG SET maxclients 1", "+OK")
+	const fall = 3
+	decided := primaryCheck().Runs + fall + 1 // a round may have logged in already
+	lab.Poll(t, 500*time.Millisecond, "enough rounds for a failure", func() bool { return primaryCheck().Runs >= decided })
+	if check := primaryCheck(); !check.Passing || !check.Inconclusive || !check.Check.Full {
+		t.Fatalf("the check of a full primary: %+v", check)
+	}
+	send("SET key value", "+OK")
+
+	run(t, s.D2.Host, "redis-cli", "replicaof", "no", "one")
+	wantActive(t, s.D2, s.D1, vip)
 }
 
 func checkGateway(t *testing.T, s *deployment) {

@@ -11,6 +11,8 @@ type Database struct {
 	Replica bool
 	// TLS is offered to PostgreSQL and MySQL clients. It may be nil.
 	TLS *tls.Config
+	// OnMySQLLogin is called when a MySQL client has completed the handshake, before the login is judged. It may be nil.
+	OnMySQLLogin func()
 }
 
 const databaseUser, databasePassword, databaseName = "monitor", "secret", "shop"

@@ -19,6 +19,7 @@ const (
 	mySQLColumn = "\x03def\x00\x00\x00\x01v\x00\x0c\x21\x00\x01\x00\x00\x00\xfd\x00\x00\x00\x00\x00"
 	mySQLOK     = "\x00\x00\x00\x02\x00\x00\x00"
 	mySQLEOF    = "\xfe\x00\x00\x02\x00"
+	mySQLQuit   = "\x01"
 	// mySQLLoginHeader is the length of the fixed part of a login, and of a request for TLS.
 	mySQLLoginHeader = 32
 )
@@ -58,6 +59,9 @@ func (d Database) ServeMySQL(conn net.Conn) error {
 	if err != nil {
 		return err
 	}
+	if d.OnMySQLLogin != nil {
+		d.OnMySQLLogin()
+	}
 	rest, known := bytes.CutPrefix(login[min(len(login), mySQLLoginHeader):], slices.Concat([]byte(databaseUser+"\x00\x14"), mySQLProof()))
 	if withDatabase := len(login) > 0 && login[0]&8 != 0; !known || withDatabase && !bytes.HasPrefix(rest, []byte(databaseName+"\x00")) {
 		_, err = c.exchange("\xff\x15\x04#28000Access denied")
@@ -70,7 +74,10 @@ func (d Database) ServeMySQL(conn net.Conn) error {
 	if d.Replica {
 		readOnly = "\x011"
 	}
-	_, err = c.exchange("\x01", mySQLColumn, mySQLEOF, readOnly, mySQLEOF)
+	command, err := c.exchange("\x01", mySQLColumn, mySQLEOF, readOnly, mySQLEOF)
+	for err == nil && string(command) != mySQLQuit {
+		command, err = c.exchange("\x01", mySQLColumn, mySQLEOF, mySQLEOF) // further queries have no rows
+	}
 	return err
 }
 

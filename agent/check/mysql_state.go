@@ -1,0 +1,128 @@
+package check
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// The queries of a MySQL check. SHOW omits the names that a server does not know, so one query fits all of them.
+const (
+	mySQLReadOnlyQuery  = "SELECT @@global.read_only"
+	mySQLVariablesQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'innodb_read_only', 'innodb_force_recovery', " +
+		"'transaction_read_only', 'tx_read_only', 'group_replication_group_name', " +
+		"'wsrep_on', 'wsrep_provider', 'wsrep_reject_queries', 'wsrep_desync', 'wsrep_sst_method')"
+	galeraStatusQuery = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_cluster_status', 'wsrep_local_state_comment')"
+	groupMembersQuery = "SELECT MEMBER_STATE FROM performance_schema.replication_group_members"
+)
+
+// mySQLQuery runs a query on an open session.
+type mySQLQuery func(string) (rows [][]string, _ error)
+
+// readMySQLState returns a rejection if the server accepts logins but no queries on tables.
+func readMySQLState(check spec.DatabaseCheck, query mySQLQuery) (databaseState, error) {
+	rows, err := query(mySQLReadOnlyQuery)
+	if err != nil {
+		return databaseState{}, err
+	}
+	if len(rows) != 1 || len(rows[0]) != 1 {
+		return databaseState{}, errors.New("the server did not report its role")
+	}
+	readOnly := rows[0][0] != "0" && rows[0][0] != "OFF" // MariaDB 12 has an enumeration
+	state := databaseState{replica: readOnly, readOnly: readOnly}
+
+	variables := query.values(mySQLVariablesQuery)
+	var galera map[string]string
+	if usesGalera(variables) {
+		galera = query.values(galeraStatusQuery)
+	}
+	if reason := galeraRejection(variables, galera); reason != "" {
+		return databaseState{}, rejection{reason, serverStopped}
+	}
+	if readOnly || !check.SelectsWriter() {
+		return state, nil
+	}
+
+	// Such a member is cut off from a majority that elects another primary, and its commits wait forever.
+	if variables["group_replication_group_name"] != "" && query.lacksGroupMajority() {
+		return databaseState{}, rejection{"the Group Replication member has no quorum", serverStopped}
+	}
+
+	state.readOnly = variables["transaction_read_only"] == "ON" || variables["tx_read_only"] == "ON"
+	state.writeBlock = mySQLWriteBlock(variables, galera)
+	return state, nil
+}
+
+// values returns the result of a SHOW query by name. An error proves nothing, because proxies and other databases that
+// speak this protocol may not support the query.
+func (query mySQLQuery) values(show string) map[string]string {
+	rows, _ := query(show)
+	values := map[string]string{}
+	for _, row := range rows {
+		if len(row) == 2 {
+			values[strings.ToLower(row[0])] = row[1]
+		}
+	}
+	return values
+}
+
+// usesGalera is needed because a plain MariaDB server also reports that Galera is not ready.
+func usesGalera(variables map[string]string) bool {
+	return variables["wsrep_on"] == "ON" && !strings.EqualFold(variables["wsrep_provider"], "none")
+}
+
+// galeraRejection returns why a Galera node rejects queries on tables, or "". status is nil for other servers.
+func galeraRejection(variables, status map[string]string) string {
+	component, rejects := status["wsrep_cluster_status"], variables["wsrep_reject_queries"]
+	switch {
+	case len(status) == 0:
+		return ""
+	case component != "" && component != "Primary":
+		return "the Galera node has no quorum (wsrep_cluster_status is " + component + ")"
+	case status["wsrep_ready"] == "OFF":
+		return "the Galera node is not ready (wsrep_local_state_comment is " + status["wsrep_local_state_comment"] + ")"
+	case rejects != "" && rejects != "NONE":
+		return "the Galera node rejects queries (wsrep_reject_queries is " + rejects + ")"
+	}
+	return ""
+}
+
+// lacksGroupMajority is false if the check's user may not read the members.
+func (query mySQLQuery) lacksGroupMajority() bool {
+	members, _ := query(groupMembersQuery)
+	unreachable := 0
+	for _, member := range members {
+		if slices.Contains(member, "UNREACHABLE") {
+			unreachable++
+		}
+	}
+	return unreachable > 0 && 2*unreachable >= len(members)
+}
+
+// mySQLWriteBlock returns why writes fail or hang although read_only is off, or "".
+func mySQLWriteBlock(variables, galera map[string]string) string {
+	// MySQL rejects writes at every recovery level, and MariaDB from level 4.
+	recoveryLevel, _ := strconv.Atoi(variables["innodb_force_recovery"])
+	readOnlyLevel := 1
+	if strings.Contains(variables["version"], "MariaDB") {
+		readOnlyLevel = 4
+	}
+
+	// A node that an operator has desynchronized has the same state as a donor, and so has one with a hot backup method.
+	isDonor := strings.HasPrefix(galera["wsrep_local_state_comment"], "Donor") && variables["wsrep_desync"] == "OFF"
+	method := variables["wsrep_sst_method"]
+	locksTables := strings.HasPrefix(method, "rsync") || method == "mysqldump"
+
+	switch {
+	case variables["innodb_read_only"] == "ON":
+		return "innodb_read_only is on"
+	case recoveryLevel >= readOnlyLevel:
+		return "innodb_force_recovery is " + variables["innodb_force_recovery"]
+	case isDonor && locksTables:
+		return "the Galera node is locked as a donor"
+	}
+	return ""
+}

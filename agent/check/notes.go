@@ -1,0 +1,28 @@
+package check
+
+import (
+	"context"
+	"sync/atomic"
+)
+
+// roundNotes is what the probes of a round and their series tell each other, apart from the result.
+type roundNotes struct {
+	// distrusted is set while a MySQL server's TLS is rejected. It carries over to the next round.
+	distrusted atomic.Bool
+	// writeBlock is why a database that passes as primary cannot commit writes, or nil.
+	writeBlock atomic.Pointer[string]
+}
+
+type roundNotesKey struct{}
+
+func withNotes(ctx context.Context, notes *roundNotes) context.Context {
+	return context.WithValue(ctx, roundNotesKey{}, notes)
+}
+
+// notesOf returns the notes of a round. Those of a trial start empty and are discarded.
+func notesOf(ctx context.Context) *roundNotes {
+	if notes, ok := ctx.Value(roundNotesKey{}).(*roundNotes); ok {
+		return notes
+	}
+	return &roundNotes{}
+}
