@@ -54,7 +54,7 @@ func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide dec
 		if err = ctx.Err(); err == nil {
 			admission, err = a.admit(ctx, w)
 		}
-		if err = a.rejection(w.Kind.Named(w.Key), err); err != nil {
+		if err = a.rejection(ctx, w.Kind.Named(w.Key), err); err != nil {
 			a.requests.rejected(ctx, w.Kind.Named(w.Key), err, a.store.Desired(), decide)
 		}
 		return admission, err
@@ -140,7 +140,7 @@ func (w *admittedWrite) done() {
 }
 
 // rejection returns the response to a write that was not admitted.
-func (a *api) rejection(object spec.Subject, err error) error {
+func (a *api) rejection(ctx context.Context, object spec.Subject, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = &spec.Regression{Reason: fmt.Sprintf("the change could not be verified within %s", trialTimeout)}
 	}
@@ -148,7 +148,7 @@ func (a *api) rejection(object spec.Subject, err error) error {
 	if !ok {
 		return a.errorBeforeStore(err, fmt.Sprintf("verify %s %q", object.Kind, object.Name))
 	}
-	a.log.Info("change rejected", "kind", string(object.Kind), "name", object.Name, "reason", regression.Reason)
+	a.log.Info("change rejected", "kind", string(object.Kind), "name", object.Name, "reason", regression.Reason, "caller", callerOf(ctx).name)
 	p := newProblem(http.StatusConflict, abbreviate(regression.Reason), nil)
 	p.Type, p.RetryFor, p.Starting = spec.ProblemRegression, spec.Duration(regression.RetryFor), regression.Starting
 	p.TripsTracker, p.RolledBack = regression.TripsTracker, regression.RolledBack

@@ -234,7 +234,7 @@ func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, write *admi
 		if held {
 			a.endHold(kind, p.key)
 		}
-		return p.storeError(a, err)
+		return p.storeError(ctx, a, err)
 	}
 	if changed {
 		a.audit(ctx, "put", kind, p.key, p.former, spec.ETag(p.value))
@@ -252,9 +252,9 @@ func (p *pendingPut[Spec, State]) isStored(d spec.Desired) bool {
 }
 
 // storeError returns the response to a transaction that has failed. A lookup can reject a write that needs no trial.
-func (p *pendingPut[Spec, State]) storeError(a *api, err error) error {
+func (p *pendingPut[Spec, State]) storeError(ctx context.Context, a *api, err error) error {
 	if _, rejected := errors.AsType[*spec.Regression](err); rejected {
-		return a.rejection(p.kind.Kind.Named(p.key), err)
+		return a.rejection(ctx, p.kind.Kind.Named(p.key), err)
 	}
 	return a.errorBeforeStore(err, fmt.Sprintf("store %s %q", p.kind.Kind, p.key))
 }
@@ -265,11 +265,11 @@ func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOu
 	var overCapacity error
 	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
 		changes, err := permitted(ctx, k.Kind, p.key, p.decide)(d)
-		overCapacity = a.checkCapacity(d, changes)
+		overCapacity = cmp.Or(a.checkObjectShare(ctx, d, changes), a.checkCapacity(d, changes))
 		return nil, err
 	})
 	if err != nil {
-		return nil, p.storeError(a, err)
+		return nil, p.storeError(ctx, a, err)
 	}
 	warnings := spec.Removals(p.secrets)
 	if a.dryRunWarnings != nil {

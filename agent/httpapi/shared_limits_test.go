@@ -145,6 +145,10 @@ func TestLimitedTokenLeavesRoomForOtherObjects(t *testing.T) {
 
 	put(http.StatusCreated, "team", servicePath+"/real-servers", groupOfSize(88, "{}"))
 	put(http.StatusInsufficientStorage, "team", servicePath+"/real-servers", groupOfSize(89, "{}"))
+	plan := f.want(t, http.StatusOK, "PUT", servicePath+"/real-servers?dry_run=true", groupOfSize(89, "{}"), "Authorization", "Bearer team")
+	if !strings.Contains(plan, string(spec.WarningObjectLimit)) {
+		t.Errorf("a dry run has no warning: %.300s", plan)
+	}
 	put(http.StatusCreated, "shop", "/v1/virtual-servers/shop/real-servers/10.1.0.1:80", server)
 	put(http.StatusCreated, "admin", scriptPath, script)
 	put(http.StatusOK, "team", servicePath+"/real-servers", groupOfSize(88, `{"weight":2}`))

@@ -80,13 +80,13 @@ func (p *pendingPut[Spec, State]) begin(ctx context.Context, a *api) (*confirm.W
 	object, by := p.kind.Kind.Named(p.key), p.request.resource
 	changes, _ := p.decide(a.store.Desired()) // the transaction reports an error
 	w, err := a.writes.Begin(ctx, object, runOf(ctx, by.Run, by.Replan), changes)
-	return w, a.rejection(object, err)
+	return w, a.rejection(ctx, object, err)
 }
 
 // confirm waits until an applied PUT is confirmed or rolled back.
 func (p *pendingPut[Spec, State]) confirm(ctx context.Context, a *api, w *confirm.Write) error {
 	object := p.kind.Kind.Named(p.key)
-	return a.rejection(object, w.Confirm(ctx, func(ctx context.Context, inverse func(spec.Desired) []spec.Change) error {
+	return a.rejection(ctx, object, w.Confirm(ctx, func(ctx context.Context, inverse func(spec.Desired) []spec.Change) error {
 		return a.restore(ctx, object, restoring(object, inverse))
 	}))
 }
