@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"syscall"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/redact"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -64,7 +65,7 @@ func (p databaseProbe) Probe(ctx context.Context, server netip.AddrPort) (err er
 
 	// A primary that cannot write still serves reads, and no other server would take its clients. So it only warns.
 	if p.check.Role == spec.RolePrimary && !state.replica && state.writeBlock != "" {
-		notesOf(ctx).writeBlock.Store(&state.writeBlock)
+		notesOf(ctx).writeBlock.Store(new(redact.Hide(state.writeBlock, p.check.Password)))
 	}
 	return state.require(p.check.Role)
 }

@@ -44,7 +44,7 @@ func queryRedis(ctx context.Context, s databaseSession) (databaseState, error) {
 		return databaseState{}, err
 	}
 	state := databaseState{replica: role != "master", readOnly: role != "master"}
-	if state.require(s.Role) != nil {
+	if hasRole := state.replica != s.SelectsWriter(); !hasRole {
 		return state, nil
 	}
 

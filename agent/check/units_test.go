@@ -38,7 +38,7 @@ func TestUnitCheckIsInconclusiveWithoutTheBus(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	_, _ = frozen.Accept() // the connection of the last round
-	go units.Check(ctx)
+	go func() { _ = units.Check(ctx) }()
 	waiting, _ := frozen.Accept()
 	defer func() { _ = waiting.Close() }()
 	if err := probeUnit(t, units, 20*time.Millisecond); !errors.Is(err, spec.ErrInconclusive) {
