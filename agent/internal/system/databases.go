@@ -43,7 +43,7 @@ func (d *Databases) Rivals(ctx context.Context, script string) (rivals []check.R
 func rivalOn(other spec.ClusterDirector, script string, trackers []string) (_ check.Rival, competes bool) {
 	rival := check.Rival{Name: "the database on " + other.Name}
 	if other.Status == nil {
-		rival.Unknown = "its agent cannot be queried"
+		rival.Unknown = "its agent cannot be queried: " + other.Error
 		return rival, true
 	}
 

@@ -48,7 +48,8 @@ type deployment struct {
 // newDeployment makes the network, and installs the agents and the example with these variables. It starts no agent.
 func newDeployment(t *testing.T, example string, variables map[string]string) *deployment {
 	t.Helper()
-	s := &deployment{Pair: fixture.MustPair(t, fixture.Config{IPv6: true})}
+	readers := example == "database-primary" // a full primary keeps its VIP only if it can read the other director
+	s := &deployment{Pair: fixture.MustPair(t, fixture.Config{IPv6: true, Readers: readers})}
 	terraform, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
 	if err != nil {
 		t.Fatal(err)
