@@ -17,6 +17,9 @@ echo 'package main; var version string; func main() { println(version) }' >main.
 git init -q; git commit -qm empty --allow-empty; git add .; git commit -qm source
 `
 
+// smallProjectVersion is the provider version of that repository, which pins its own next version.
+const smallProjectVersion = "0.3.20200102030405"
+
 func TestVersionsOfASourceTree(t *testing.T) {
 	t.Parallel()
 	const (
@@ -57,9 +60,9 @@ func TestAnInstalledVersionNeverChanges(t *testing.T) {
 	const checksums = `find .terraform.d -type f -exec sha256sum {} + | sort`
 	u := newUser(t)
 	u.run(t, smallProject+`make install`)
-	before := u.run(t, checksums, commitVersion)
+	before := u.run(t, checksums, smallProjectVersion)
 	u.run(t, `mkdir src; git -C origin archive HEAD | tar -xC src; make -C src install`)
-	u.reject(t, `cd src; sed -i s/println/print/ main.go; make install PROVIDER_VERSION=`+commitVersion, "different build")
+	u.reject(t, `cd src; sed -i s/println/print/ main.go; make install PROVIDER_VERSION=`+smallProjectVersion, "different build")
 	if after := u.run(t, checksums); after != before {
 		t.Errorf("installed files changed from\n%s\nto\n%s", before, after)
 	}
