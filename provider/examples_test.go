@@ -158,7 +158,9 @@ func appliedExamples() []string {
 }
 
 // validExamples are those that are validated and not applied.
-func validExamples() []string { return []string{"provider", "guides/index", "guides/maintenance"} }
+func validExamples() []string {
+	return []string{"provider", "guides/index", "guides/maintenance", "guides/pipelines"}
+}
 
 func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 	testmark.Long(t)
