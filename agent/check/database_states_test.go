@@ -226,9 +226,9 @@ func TestPostgreSQLVariablesDoNotAffectACheck(t *testing.T) {
 type loginCounter struct{ connections, logins atomic.Int32 }
 
 func (c *loginCounter) serve(server backend.Database) func(net.Conn) {
+	server.OnMySQLLogin = func() { c.logins.Add(1) }
 	return func(conn net.Conn) {
 		c.connections.Add(1)
-		server.OnMySQLLogin = func() { c.logins.Add(1) }
 		_ = server.ServeMySQL(conn)
 	}
 }
