@@ -17,7 +17,9 @@ func (s states) markFull(desired spec.Desired, isFull func(spec.ServerKey) bool)
 			s.servers[name][address] = state
 
 			takesConnections := state.health == spec.Healthy && !state.idle && !pool.excludes(&v, server)
-			pool.hasRoom = pool.hasRoom || takesConnections && !state.full
+			if takesConnections && !state.full {
+				pool.hasRoom = true
+			}
 		}
 		s.services[name] = pool
 	}

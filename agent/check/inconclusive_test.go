@@ -3,6 +3,7 @@ package check
 import (
 	"context"
 	"errors"
+	"maps"
 	"strings"
 	"syscall"
 	"testing"
@@ -103,10 +104,8 @@ func TestOnlyTheSameProbesInheritAResult(t *testing.T) {
 		b.wantHealth(one, spec.Healthy)
 
 		mistyped := checked(databases(one), func(v *spec.HealthCheck) { v.PostgreSQL = &spec.DatabaseCheck{User: "lvs", Password: "sceret"} })
-		for _, r := range b.TryServers(b.t.Context(), mistyped, "web") {
-			if r.Err == nil {
-				b.t.Error("a trial passes with a wrong password")
-			}
+		if r := maps.Collect(b.TryServers(b.t.Context(), mistyped, "web"))[key(one).Address]; r.Err == nil || !r.Probed {
+			b.t.Errorf("the trial of a wrong password: %+v", r)
 		}
 		b.Set(mistyped)
 		b.pass(4 * time.Second)

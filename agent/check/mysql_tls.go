@@ -43,8 +43,12 @@ func inspectMySQLTLS(ctx context.Context, s databaseSession) error {
 		_ = conn.Close() // the server has an anonymous user
 	}
 
-	denied, responded := errors.AsType[*mysql.MySQLError](err)
-	completedHandshake := err == nil || responded && (denied.Number == 1045 || denied.Number == 1698)
+	// Any other error, such as that of a blocked host, comes before the server has said whether it offers TLS.
+	const accessDenied, accessDeniedWithoutPassword = 1045, 1698
+	response, responded := errors.AsType[*mysql.MySQLError](err)
+	loginDenied := responded && (response.Number == accessDenied || response.Number == accessDeniedWithoutPassword)
+	completedHandshake := err == nil || loginDenied
+
 	switch {
 	case seen != nil:
 		return verifyConnection(s.tls, *seen)

@@ -139,7 +139,12 @@ func (t *target) failureReason(r result) string {
 func (t *target) lastPassed() bool { return !t.last.at.IsZero() && t.last.err == nil }
 
 // isStandby reports whether the last result that counts is that of a database in another role.
-func (t *target) isStandby() bool { return t.last.standby || t.kept && t.verdict.standby }
+func (t *target) isStandby() bool {
+	if t.kept {
+		return t.verdict.standby
+	}
+	return t.last.standby
+}
 
 // excuses reports whether a result is a local error that must not affect the target's health. One does count against a
 // fenced server, which must be known to be healthy, and against a tracked script, which judges the director itself.
