@@ -37,7 +37,7 @@ linters:
           list-mode: lax
           files: ["**/internal/spec/**", "!**/local_service_test.go"] # an external test, which uses spectest
           allow:
-            - github.com/lvs-director/terraform-provider-lvs/internal/pemfile
+            - github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs
               desc: internal/spec is the ground floor and imports nothing of ours but pemfile
@@ -176,25 +176,18 @@ linters:
           # connect them know them all. Any part may use the pure rules of ownership.
           list-mode: lax
           allow:
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/grant
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/peers
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/share
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/quota
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/staging
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/metric
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/metric
             - github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal
           files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/{ipvssettings,tune,flood}/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
           deny:
@@ -205,7 +198,7 @@ linters:
           files: ["**/agent/check/*.go", "**/agent/hook/*.go", "!$test"]
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/sandbox
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent/
               desc: parts of the agent meet through interfaces that the consumer declares
@@ -226,62 +219,54 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
         system:
           list-mode: lax
-          files: ["**/agent/vrrp/internal/{socket,realtime}/*.go", "**/internal/{rawsys,nlbatch,mobyipvs,sysctl}/*.go"]
+          files: ["**/agent/vrrp/internal/{socket,realtime}/*.go", "**/internal/kernel/{rawsys,nlbatch,mobyipvs}/*.go", "**/internal/hostinfo/**"]
           allow:
             - github.com/lvs-director/terraform-provider-lvs/internal/spec
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockfilter
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs
               desc: wrappers of the operating system do not know their callers
         unsafe:
           # go:linkname needs this import, too. The benchmarks have a reference thread that must not share the agent's code.
-          files: ["$all", "!**/agent/internal/rawsys/*.go", "!**/internal/bench/**"]
+          files: ["$all", "!**/agent/internal/kernel/rawsys/*.go", "!**/internal/tools/bench/**"]
           deny:
             - pkg: unsafe
-              desc: unsafe code belongs in agent/internal/rawsys
+              desc: unsafe code belongs in agent/internal/kernel/rawsys
         test-support:
-          files: ["$all", "!**/internal/{lab,e2e,bench,sim,membgp,clusterstub,soak,demo,release,testrun}/**", "!$test"]
+          files: ["$all", "!**/internal/{test,tools,sim,clusterstub}/**", "!$test"]
           deny:
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/lab
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/test/
               desc: the product does not import test support
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/e2e
-              desc: the product does not import test support
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/bench
-              desc: the product does not import test support
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/soak
-              desc: the product does not import test support
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/simnet
-              desc: the product does not import test support
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/spectest
-              desc: the product does not import test support
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/testmark
-              desc: the product does not import test support
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/tools/
+              desc: the product does not import development tools
+            - pkg: github.com/lvs-director/terraform-provider-lvs/agent/internal/sim
+              desc: the product does not import the simulation
         harness:
           list-mode: lax
-          files: ["**/internal/lab/**", "!$test"]
+          files: ["**/internal/test/lab/**", "!$test"]
           allow:
-            - github.com/lvs-director/terraform-provider-lvs/internal/lab
+            - github.com/lvs-director/terraform-provider-lvs/internal/test/lab
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs
               desc: the harness imports neither the product nor its own users
         model-edits:
           list-mode: strict
-          files: ["**/internal/soak/edit/*.go", "!$test"]
+          files: ["**/internal/test/model/edit/*.go", "!$test"]
           allow: [cmp, fmt, maps, math/rand/v2, net/netip, regexp, slices, strconv, strings, time]
         model-oracle:
           list-mode: lax
-          files: ["**/internal/soak/{model,kernelsite,backend}/*.go"]
+          files: ["**/internal/test/model/*.go", "**/internal/test/model/{kernelsite,backend}/*.go"]
           allow:
-            - github.com/lvs-director/terraform-provider-lvs/internal/lab
-            - github.com/lvs-director/terraform-provider-lvs/internal/soak/
+            - github.com/lvs-director/terraform-provider-lvs/internal/test/lab
+            - github.com/lvs-director/terraform-provider-lvs/internal/test/model
             - github.com/lvs-director/terraform-provider-lvs/internal/spec
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs
               desc: the oracle is a client, and does not share the product's idea of a served service
         exec:
-          files: ["!**/agent/sandbox/**", "!**/cmd/lvs-agent/start.go", "!**/internal/{lab,bench,soak,demo,release,testrun}/**", "!$test"]
+          files: ["!**/agent/sandbox/**", "!**/cmd/lvs-agent/start.go", "!**/internal/{test,tools}/**", "!$test"]
           deny:
             - pkg: os/exec
               desc: the daemon starts programs only through agent/sandbox

@@ -1,4 +1,4 @@
-# The entry points: build, demos and tests. internal/tools/*.mk has one file for each other job. `make help` lists the targets.
+# The entry points: build, demos and tests. internal/tools/make/*.mk has one file for each other job. `make help` lists the targets.
 
 SHELL       := /usr/bin/env bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -29,11 +29,11 @@ help: ## list the targets
 
 .PHONY: demo
 demo: demo-needed terraform build ## demonstrate setup, failover and drift detection on a real kernel (under 2 minutes)
-	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/demo/cmd/demo
+	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/tools/demo/cmd/demo
 
 .PHONY: demo-cluster
 demo-cluster: demo-cluster-needed terraform build $(TOOLS)/frr ## demonstrate BGP anycast on three directors alongside a VRRP pair (as root, 3 minutes)
-	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/demo/cmd/demo-cluster $(if $(UPGRADES),-upgrades $(UPGRADES))
+	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/tools/demo/cmd/demo-cluster $(if $(UPGRADES),-upgrades $(UPGRADES))
 
 # in-turn TARGETS makes one target at a time, so that no timing test competes with a compiler or linter. It continues after
 # a failure, and sets $$status.
@@ -126,4 +126,4 @@ build: ## build bin/terraform-provider-lvs and bin/lvs-agent
 clean: ## remove bin/
 	@rm -rf bin
 
-include $(sort $(wildcard internal/tools/*.mk))
+include $(sort $(wildcard internal/tools/make/*.mk))

@@ -20,16 +20,16 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/admit"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/apply"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/admit"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/apply"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntrack"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/report"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/listener"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntrack"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/report"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
 )
 
 // stateFile is the store's file in the state directory.

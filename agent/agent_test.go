@@ -22,7 +22,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
-	"github.com/lvs-director/terraform-provider-lvs/internal/simnet"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/simnet"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 // churn creates, renames and deletes objects faster than the agent's components follow. Each object has a number of its own,

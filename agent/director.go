@@ -7,7 +7,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/report"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/report"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // The commands of the API guide run verbatim, in order, and print the documented output.

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

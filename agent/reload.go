@@ -9,7 +9,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
 )
 
 // reloadTimeout bounds the wait for a busy component.

@@ -13,8 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
-	"github.com/lvs-director/terraform-provider-lvs/internal/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 )
 
 // access is the address and the credentials of a director. Those in the provider block itself are the defaults of all.

@@ -16,9 +16,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
-	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/tfcore"
 )
 
 // workspace is a copy of an example with a provider that is built from this tree.

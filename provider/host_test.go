@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // An interrupted provider would undo the half-finished create: see TestInterruptInTheMiddleOfACreateLeavesNothing.

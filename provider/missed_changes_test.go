@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // tolerantPair applies two servers to two directors with on_unreachable = "warn". The function applies another layout.

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // modules returns the names of the modules in examples/.

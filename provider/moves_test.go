@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 var moves = flags.Int("moves", 9, "how many random changes of a configuration TestMovesTakeNothingOutOfService applies")

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 )
 
-// appliedInTheLab are the examples that internal/e2e applies to real directors.
+// appliedInTheLab are the examples that internal/test/e2e applies to real directors.
 func appliedInTheLab() []string {
 	return []string{"anycast", "ha-pair-dr", "ha-pair-nat", "master-master", "tunnel", "ipv6", "fwmark", "sorry-server", "udp-dns",
 		"large-pool", "source-nat", "directors-are-servers", "database-writer", "migrate-from-keepalived/lvs", "proxy-pair",
@@ -75,7 +75,7 @@ func TestWhatPagesShowIsTested(t *testing.T) {
 			language, text := match[1], match[2]
 			shown++
 			switch {
-			case strings.HasPrefix(text, "provider_installation"): // a CLI configuration, which internal/e2e/installtest uses
+			case strings.HasPrefix(text, "provider_installation"): // a CLI configuration, which internal/test/e2e/installtest uses
 			case language == "hcl":
 				if _, err := config.Parse(path, []byte(text)); err != nil {
 					t.Errorf("%s: an agent refuses this part of its file: %v", path, err)

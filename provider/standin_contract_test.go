@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
-	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/tfcore"
 )
 
 // toys expands lines such as `a: name = "a1"; early` to resources. @b refers to the resource b.

@@ -18,8 +18,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
-	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/tfcore"
 )
 
 // standIn runs Terraform commands on tfcore, in this process. It prints diagnostics but renders no plan. An unknown

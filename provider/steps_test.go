@@ -25,7 +25,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/statecheck"
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/tfcore"
 )
 
 // providerFactories has the providers of a test by their names.

@@ -32,7 +32,7 @@ func TestSupportedVersionsGuideIsAccurate(t *testing.T) {
 			lines["| Terraform | "+version[1]+" or later |"] = true
 		}
 	}
-	makefile, err := os.ReadFile("../internal/tools/tools.mk")
+	makefile, err := os.ReadFile("../internal/tools/make/tools.mk")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // vipObject returns the VRRP instance "a" or "b", or the anycast address "x" or "y". Addresses are given by their last byte.

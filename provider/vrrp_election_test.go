@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // twoMemberConfig is an instance on two directors, with more lines.

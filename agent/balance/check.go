@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
-	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
-	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

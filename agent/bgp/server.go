@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
-	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

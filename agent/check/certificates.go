@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

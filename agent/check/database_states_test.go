@@ -17,9 +17,9 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/backend"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // outcomeOf runs one round, and names how it counts.

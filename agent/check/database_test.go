@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/backend"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
 )
 
 var databaseEngines = map[spec.DatabaseEngine]struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/container"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

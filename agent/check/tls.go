@@ -10,8 +10,8 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore"
-	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

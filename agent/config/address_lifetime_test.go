@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/container"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/container"
 )
 
 func TestAddressLifetime(t *testing.T) {

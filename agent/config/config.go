@@ -22,9 +22,9 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/container"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
 )
 
 // Default settings.

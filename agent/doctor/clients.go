@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
-	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 )
 
 // connectionSample is how many connections are searched for clients.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 // Director is the input of a diagnosis: the state of a director at one moment. Do not reuse it for a second pass.

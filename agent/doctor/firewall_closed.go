@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

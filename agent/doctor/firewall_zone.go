@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

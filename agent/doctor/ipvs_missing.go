@@ -5,7 +5,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

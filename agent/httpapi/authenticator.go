@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 func line(name, scope, secret, expiry string) string {

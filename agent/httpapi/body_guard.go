@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
 )
 
 // groupRoute is the only route whose body may exceed MaxBody.

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/share"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/share"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

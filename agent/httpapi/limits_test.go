@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/simnet"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/simnet"
 )
 
 func TestMaxObjectsIsEnforced(t *testing.T) {

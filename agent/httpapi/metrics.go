@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/metric"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/metric"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

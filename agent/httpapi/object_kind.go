@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

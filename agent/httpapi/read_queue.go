@@ -3,8 +3,8 @@ package httpapi
 import (
 	"net/http"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/share"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/share"
 )
 
 // readMemoryPerObject estimates what a response needs for each object of a director.

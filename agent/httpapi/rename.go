@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
 )
 
 const (

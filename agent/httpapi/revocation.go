@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/quota"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 

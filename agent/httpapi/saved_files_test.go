@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 func TestTokensAreTheSameHoweverTheFileWasSaved(t *testing.T) {

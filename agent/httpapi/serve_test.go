@@ -11,7 +11,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 func TestTLSAcceptsATokenOrACertificate(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
-	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 )
 
 // parseTokens returns the valid entries of a token file and its first error, and records the entries in the history.

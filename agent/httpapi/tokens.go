@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
 )
 
 const (

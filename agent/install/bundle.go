@@ -15,10 +15,10 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
-	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
 )
 
 const (

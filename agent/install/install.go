@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

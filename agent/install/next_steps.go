@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/container"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/container"
 )
 
 // credentialsDir is where the Terraform host keeps the token. `make install` creates it, and it is outside any checkout.

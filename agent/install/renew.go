@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
-	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
 )
 
 func contentOf(files []file, name string) []byte {

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
 )
 
 // Modules lists the built-in and loadable IPVS modules without their ip_vs_ prefix, such as rr and pe_sip. It is nil if

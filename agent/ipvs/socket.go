@@ -11,7 +11,7 @@ import (
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/nlbatch"
 )
 
 // The generic netlink family of IPVS, IPVS_GENL_NAME and IPVS_GENL_VERSION of ip_vs.h.

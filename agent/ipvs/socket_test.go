@@ -10,7 +10,7 @@ import (
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/nlbatch"
 )
 
 // controlSocket is a socket for the family that every kernel has: that of generic netlink itself.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/mobyipvs"
 )
 
 // Timeouts are the idle timeouts of connections, in whole seconds.

@@ -3,8 +3,8 @@ package ipvssettings
 import (
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 // Forwarding reports whether the host forwards packets of an address family now, and whether it would with these

@@ -13,7 +13,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 )
 
 // Machine provides access to the host's sysctls, interfaces and routes.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 func TestCommandsBecomeBuiltInChecksOnlyWithTheSameMeaning(t *testing.T) {

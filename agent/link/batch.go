@@ -12,7 +12,7 @@ import (
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/nlbatch"
 )
 
 const (

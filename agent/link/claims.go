@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 
 	"github.com/vishvananda/netlink"
 )

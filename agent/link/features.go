@@ -1,9 +1,9 @@
 package link
 
 import (
-	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 // checkFeatures reports the attributes of an instance that this kernel or container cannot support.

@@ -12,7 +12,7 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

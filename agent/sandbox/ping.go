@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 )
 
 // pingGroups is the range of groups that may send echo requests without a capability (icmp(7)).

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/container"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

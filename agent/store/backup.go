@@ -13,7 +13,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

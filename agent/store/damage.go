@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
 )
 
 // DamagedError indicates that the state file is corrupt. The file is neither used nor modified.

@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
 )
 
 // lockTimeout bounds the wait for a file that another process holds.

@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
-	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
 )
 
 // TLSVersion is a version of TLS.

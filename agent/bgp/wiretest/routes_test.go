@@ -5,8 +5,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // The router learns each address and its attributes from the configured peers: over IPv4 with a password, over IPv6, and

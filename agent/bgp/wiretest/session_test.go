@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // birdRouter is BIRD at 192.0.2.1, with a BGP protocol named d1 for the director at 192.0.2.11.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // updatesFrom returns the number of UPDATE messages that the router has received from a neighbor.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/reloadsocket"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/reloadsocket"
 )
 
 func reloadCommand() *cobra.Command {

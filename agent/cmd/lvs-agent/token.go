@@ -12,8 +12,8 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/tokenfile"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 )
 
 // readToken returns the token that init has left in a directory, or "".

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 )
 
 // advert is an advert that the switch has sent to all ports.

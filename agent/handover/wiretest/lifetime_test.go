@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 func TestUpgrade_KeepsAVIPThatHasALifetime(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 func TestMain(m *testing.M) {

@@ -3,9 +3,9 @@ package confirm
 import (
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 func TestRollbackKeepsTheRestriction(t *testing.T) {

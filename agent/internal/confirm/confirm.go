@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

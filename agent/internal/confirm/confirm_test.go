@@ -9,11 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 var (

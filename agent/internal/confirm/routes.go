@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 // tracer records what a confirmation waits for.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/share"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/share"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

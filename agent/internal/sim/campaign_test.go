@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/shrink"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/shrink"
 )
 
 // TestCampaign is make sim. Without flags it runs seed 1.

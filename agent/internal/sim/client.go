@@ -8,10 +8,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
 
 // dropped is why a packet gets no response, which makes the client retransmit it.

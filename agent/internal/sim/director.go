@@ -18,9 +18,9 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/tokenfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
 
 // The API has loopback addresses, because the provider allows plain HTTP only there. Without TLS, directors have no

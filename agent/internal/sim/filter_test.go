@@ -3,8 +3,8 @@ package sim
 import (
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 func TestRestrictedServicesBreakNoRule(t *testing.T) {

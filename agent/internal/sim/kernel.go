@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 )

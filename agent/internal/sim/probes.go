@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/backend"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
 )
 
 // unroutedMark is the firewall mark whose packets the directors reject.

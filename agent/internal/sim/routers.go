@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/membgp"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/membgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
 
 var anycastVIPs = netip.MustParsePrefix("203.0.113.0/24")

@@ -12,11 +12,11 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/backend"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
 
 // What the real servers are configured with.

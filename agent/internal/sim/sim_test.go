@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 func parse(t *testing.T, text string) edit.Sequence {
@@ -130,7 +130,7 @@ func TestOracleNoticesAnUnverifiedMistake(t *testing.T) {
 	}
 }
 
-// internal/soak/cmd/model runs the same test on real kernels.
+// internal/test/model/cmd/model runs the same test on real kernels.
 func TestSiteKeepsTheContract(t *testing.T) {
 	testmark.Long(t)
 	for name, want := range model.Contract() {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/discovery"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/backend"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
 
 // Sources gives each director its own resolver, so that faults make the directors disagree.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
-	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/tfcore"
 	"github.com/lvs-director/terraform-provider-lvs/provider"
 )
 

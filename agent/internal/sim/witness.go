@@ -8,8 +8,8 @@ import (
 	"time"
 
 	agenthost "github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -14,12 +14,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/membgp"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/membgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
-	"github.com/lvs-director/terraform-provider-lvs/internal/simnet"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/simnet"
 )
 
 // lanDelay is the time that a datagram takes.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 func TestPollingReusesASnapshotBySizeUntilSomethingIsKnownToChange(t *testing.T) {

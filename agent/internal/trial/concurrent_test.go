@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 // The transaction also detects a stale trial, so a missing lock shows in when writes finish, not in what they store.

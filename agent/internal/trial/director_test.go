@@ -14,10 +14,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 // director is the environment of a Verifier. A real server passes unless it is dead or its check has a typo. The names

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 func TestWriteMustKeepTheLevelOfTheService(t *testing.T) {

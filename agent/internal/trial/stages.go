@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

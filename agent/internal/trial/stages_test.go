@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 func switched(want int) step {

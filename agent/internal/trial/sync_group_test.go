@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 const inGateway = `"sync_group":"gateway"`

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"net/netip"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

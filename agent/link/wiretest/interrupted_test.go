@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // The kernel sends a list in pieces and continues by counting. If addresses are removed meanwhile, it skips as many

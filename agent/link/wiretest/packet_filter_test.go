@@ -7,7 +7,7 @@ import (
 	"github.com/google/nftables"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // inTable changes the filter table, and returns the number of its chains.

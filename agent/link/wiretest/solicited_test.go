@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // Addresses are announced after Ensure. By then the host must have joined their solicited-node groups (RFC 9568 §6.4.1 to

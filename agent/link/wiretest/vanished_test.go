@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // An interface may disappear at any moment, even between two requests to the kernel. That is not an error.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 func virtualLink() spec.VirtualLink {

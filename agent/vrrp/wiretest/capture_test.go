@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 )
 
 // capture records what the switch sends to all ports: broadcast and multicast.

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // TestMain runs a director if a test has started this binary as one.

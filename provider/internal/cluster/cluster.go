@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 )
 
 // UnreachablePolicy specifies what a plan or an apply does when a director does not respond.

@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/simnet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/simnet"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
 

@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"sync"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 )
 

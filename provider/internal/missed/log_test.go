@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 	planned "github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"

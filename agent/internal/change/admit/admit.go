@@ -1,0 +1,145 @@
+// Package admit decides whether this director accepts a write: it validates the object against the host, and runs its trial.
+package admit
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Admitter decides about writes.
+type Admitter struct{ *system.System }
+
+// NewVerifier returns the verifier for System.Verifier. flush returns when all commits are applied.
+func (a *Admitter) NewVerifier(flush func(context.Context)) *trial.Verifier {
+	return &trial.Verifier{
+		Store: flushingStore{a.Store, flush}, Checks: a.Checker, Services: services{a.Balancer, a.Host}, Instances: a.Engine, Links: a.Host.Links,
+		AddressConflict: a.Host.AddressConflict, IsLocal: a.Host.IsLocal, Forwarding: a.forwarding, Dropped: a.dropped, Log: a.Log,
+		Unforwardable: func(ctx context.Context, d spec.Desired) error {
+			return a.Host.Unforwardable(ctx, d, a.Rules.Translates())
+		},
+	}
+}
+
+// services omits the connections that were reset, which get no more packets. A witness leaves some on an idle service.
+type services struct {
+	*balance.Balancer
+	host *host.Host
+}
+
+// resetSample is how many entries of the connection table are searched for them.
+const resetSample = 3000
+
+func (s services) Connections(ctx context.Context, name string) (map[netip.AddrPort]uint64, error) {
+	counts, err := s.Balancer.Connections(ctx, name)
+	status, _ := s.ServiceStatus(name)
+	if err != nil || s.host.Connections == nil {
+		return counts, err
+	}
+	endpoint, read := netip.AddrPortFrom(status.Identity.Address, uint16(status.Identity.Port)), 0
+	for e := range s.host.Connections() {
+		if read++; read > resetSample {
+			break
+		}
+		if e.State == "CLOSE" && e.Virtual == endpoint && counts[e.Server] > 0 {
+			counts[e.Server]--
+		}
+	}
+	return counts, nil
+}
+
+// flushingStore waits until an update is applied, because a response may report the end of a stage.
+type flushingStore struct {
+	*store.Store
+	flush func(context.Context)
+}
+
+func (s flushingStore) Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
+	defer s.flush(context.Background())
+	return s.Store.Update(decide)
+}
+
+// Admit decides about a write before it is stored: first for the services that it affects, then for BGP.
+func (a *Admitter) Admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
+	a.prepareVIPMove(ctx, w)
+	admission, err := a.Verifier.Admit(ctx, w)
+	if err != nil || !w.Verify || w.Kind != spec.KindAnycastAddress && w.Kind != spec.KindBGPPeer {
+		return admission, err
+	}
+	switch {
+	case w.Kind == spec.KindAnycastAddress && !w.Deletes:
+		return admission.And(a.Store.Desired(), w, func(_, after spec.Desired) (func(), error) { return nil, a.tryAnycast(ctx, w, after) })
+	case w.Kind == spec.KindAnycastAddress, w.DryRun, w.Deletes && w.Cascade:
+		return admission, nil
+	}
+	return admission.And(a.Store.Desired(), w, func(_, after spec.Desired) (func(), error) {
+		if w.Deletes {
+			return a.Announcer.ExpectReplacement(w.Key), nil
+		}
+		return a.Announcer.TryPeer(ctx, w.Key, after.BGPPeers[w.Key])
+	})
+}
+
+func (a *Admitter) tryAnycast(ctx context.Context, w trial.Write, after spec.Desired) error {
+	candidate := after.AnycastAddresses[w.Key]
+	if w.TrackersMayFail {
+		candidate.TrackScripts = nil
+	}
+	if w.DryRun {
+		return a.Announcer.TryScripts(ctx, w.Key, candidate.TrackScripts)
+	}
+	return a.Announcer.TryAddress(ctx, w.Key, candidate)
+}
+
+func (a *Admitter) forwarding(family spec.Family, v *spec.IPVSSettings) (now, then bool) {
+	if !a.Host.Forwards {
+		return true, true
+	}
+	return a.Settings.Forwarding(family, v)
+}
+
+// dropped returns why the firewall would let no connection of a virtual server work, or "".
+func (a *Admitter) dropped(d spec.Desired, service string) string {
+	director, filtered := a.FirewallNeeds(a.Running())
+	if !filtered {
+		return ""
+	}
+	v := d.VirtualServers[service]
+	if v.SourceNAT != nil {
+		director.Tracks, director.Translates = true, true
+	}
+	if drop := a.Firewall.Check(director, flows.Service{Name: service, Spec: v, Servers: d.RealServers[service]}); drop.Total {
+		return drop.Reason
+	}
+	return ""
+}
+
+// prepareVIPMove delays a write that moves a VIP without the readiness gate, until the directors share their newest connections.
+// The handover lasts until a new instance can have won its election.
+func (a *Admitter) prepareVIPMove(ctx context.Context, w trial.Write) {
+	if w.DryRun || w.Kind != spec.KindVRRPInstance {
+		return
+	}
+	before := a.Store.Desired().VRRPInstances[w.Key]
+	leaves := w.Deletes && w.Cascade                         // the other members stay
+	if !w.Deletes && a.Store.Desired().IPVSSettings != nil { // a backup treats a lower priority as a failure, and does not wait
+		after, err := w.Preview(a.Store.Desired())
+		leaves = err == nil && after.VRRPInstances[w.Key].Priority < before.Priority
+	}
+	takes := slices.ContainsFunc(w.SharedVIPs, func(vip netip.Addr) bool { return !slices.Contains(before.VIPs(), vip) && !a.Host.IsLocal(vip) })
+	if leaves && a.Engine.States()[w.Key] == spec.InstanceActive || takes {
+		time.AfterFunc(vipMoveHandover, a.Learner.AwaitHandover(ctx))
+	}
+}
+
+// vipMoveHandover covers an election with adverts that are up to 4 s apart, together with the handover's lease.
+const vipMoveHandover = 15 * time.Second

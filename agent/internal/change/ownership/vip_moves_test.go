@@ -1,0 +1,68 @@
+package ownership
+
+import (
+	"fmt"
+	"net/netip"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
+)
+
+func removal(members ...string) spec.Change {
+	return note(spec.KindVRRPInstance, append(members, `"vip":{"address":"192.0.2.100"}`)...)
+}
+
+func addition(members ...string) spec.Change {
+	return note(spec.KindVRRPInstance, append(members, `"vip":{"address":"192.0.2.100","to":{"kind":"anycast_address","name":"a"}}`)...)
+}
+
+func TestVIPMoveNeedsBothHalvesInOnePlan(t *testing.T) {
+	const instance = spec.KindVRRPInstance
+	for name, c := range map[string]struct {
+		plan  string
+		given given
+		want  string
+	}{
+		"move":                       {"", given{removal(), addition()}, "vi>a planned;"},
+		"planned twice":              {"", given{removal(), addition(), removal(otherPlan), addition(otherPlan)}, "vi>a planned;"},
+		"halves of two plans":        {"", given{removal(), addition(otherPlan)}, ""},
+		"another plan only removes":  {"", given{removal(), addition(), removal(otherPlan)}, "vi>a ambiguous planned;"},
+		"another plan only adds":     {"", given{removal(), addition(), addition(otherPlan)}, "vi>a contested planned;"},
+		"plan ID of the move":        {"p", given{removal(), addition(), removal(otherPlan)}, "vi>a planned;"},
+		"plan ID of the removal":     {"q", given{removal(), addition(), removal(otherPlan)}, ""},
+		"own process only removes":   {spec.AnyPlan, given{removal(), addition(), removal(otherPlan, `"run":"this"`)}, ""},
+		"own workspace only removes": {"", given{removal(elsewhere), addition(elsewhere), removal(otherPlan)}, ""},
+		"moved saved plan":           {spec.AnyPlan, given{removal(elsewhere), addition(elsewhere), removal(`"plan":"replan"`)}, "vi>a planned;"},
+		"source was destroyed":       {"", given{released(instance), addition()}, "vi>a orphaned planned;"},
+		"source awaits a resource":   {"", given{released(instance), note(instance, moves), addition()}, ""},
+		"another plan keeps source":  {"", given{released(instance), note(instance, moves, otherPlan), removal(), addition()}, "vi>a orphaned planned;"},
+		"this plan keeps source":     {"", given{released(instance), note(instance, moves), removal(), addition()}, "vi>a planned;"},
+		"first half is applied":      {"", given{removal(), addition(), st.Anycast("a", 100)}, "vi>a planned shared;"},
+		"shared without a plan":      {"", given{st.Anycast("a", 100)}, "a>vi shared;vi>a shared;"},
+	} {
+		got := ""
+		for _, m := range resource("r", c.plan).VIPMoves(state(c.given)) {
+			got += fmt.Sprintf("%s>%s %s;", m.From.Name, m.To.Name, st.Flags(map[string]bool{
+				"planned": m.Planned, "shared": m.Shared, "orphaned": m.Orphaned, "contested": m.Contested, "ambiguous": m.Ambiguous}))
+		}
+		if got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestWriteUsesUpVIPNotes(t *testing.T) {
+	d := state(given{removal(), addition(), removal(otherPlan), removal(`"plan":"far"`, elsewhere),
+		note(spec.KindVRRPInstance, moves, `"plan":"rename"`)})
+	for want, remaining := range map[string][]netip.Addr{"far q rename": {st.VIP(100)}, "rename": nil} {
+		left := map[string]bool{}
+		after := st.With(d, resource("r", "").ForgetVIPNotes(d, spec.KindVRRPInstance.Named("vi"), remaining)...)
+		for _, n := range after.PlanNotes[spec.OwnershipKey(spec.KindVRRPInstance, "vi")] {
+			left[n.Plan] = true
+		}
+		if got := st.Flags(left); got != want {
+			t.Errorf("with VIPs %v: plans %q remain, want %q", remaining, got, want)
+		}
+	}
+}

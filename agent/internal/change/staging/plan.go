@@ -1,0 +1,162 @@
+package staging
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Plan is everything that one Terraform plan changes about a virtual server. What remains to be done follows from the
+// stored state, so no progress is recorded. The zero value is a write with no other half.
+type Plan struct {
+	spec.PlannedEdit
+	// Presumed is set if the plan was made in another workspace, so the write may have nothing to do with it.
+	Presumed bool
+	// Disputed is set if another plan accounts for the write too, and leads to a different result.
+	Disputed bool
+
+	id, caller string
+	// A server is both removed and written if it moves to another resource.
+	removed, written map[netip.AddrPort]bool
+	service          string
+	// result is the EditTag of the virtual server after the update, or "" if the plan did not know it.
+	result string
+	at     time.Time // of its last note
+	// candidates are all plans that the write may belong to, and rivals those that must agree on taking a server out.
+	candidates, rivals []*Plan
+	basis              ownership.Basis
+}
+
+func isEdit(n spec.PlanNote) bool { return n.Edit != nil }
+
+// add merges a note into the plan. A removed server gets weight 0, unless another resource of the plan writes it.
+func (p *Plan) add(n spec.PlanNote) {
+	e := n.Edit
+	for address, weight := range e.Weights {
+		p.Weights[address], p.written[address] = weight, true
+	}
+	for _, address := range e.Removes {
+		p.removed[address] = true
+		if !p.written[address] {
+			p.Weights[address] = 0
+		}
+	}
+	p.at, p.Updates, p.result = n.At, cmp.Or(e.Updates, p.Updates), cmp.Or(string(n.Creates), p.result)
+	p.Compound, p.AddsUnknown = p.Compound || e.Compound, p.AddsUnknown || e.AddsUnknown
+	p.Moves, p.Destroys, p.Rechecks = p.Moves || e.Moves, p.Destroys || e.Destroys, p.Rechecks || e.Rechecks
+	p.RemovesVIP, p.AddsVIP = p.RemovesVIP || e.RemovesVIP, p.AddsVIP || e.AddsVIP
+}
+
+func (p *Plan) accountsFor(before, after spec.Desired) bool {
+	was, is := before.VirtualServers[p.service], after.VirtualServers[p.service]
+	if tag := is.EditTag(); was.EditTag() != tag && (!p.UpdatePending(before) || p.result != "" && p.result != tag) {
+		return false
+	}
+	if p.Updates != "" && p.result != "" && !p.UpdatePending(before) && p.result != was.EditTag() {
+		return false // another apply has changed the virtual server since
+	}
+	if before.SourceOf(was.Address) != nil && after.SourceOf(was.Address) == nil && !p.RemovesVIP {
+		return false
+	}
+	old, current := before.RealServers[p.service], after.RealServers[p.service]
+	for _, servers := range []map[netip.AddrPort]spec.RealServer{old, current} {
+		for address := range servers {
+			planned, listed := p.Weights[address]
+			weight := current[address].PrimaryWeight()
+			_, stays := current[address]
+			expected := listed && planned == weight && (!stays || p.written[address]) || !stays && p.removed[address] ||
+				p.AddsUnknown && (weight > 0 || !listed || p.removed[address])
+			changed := weight != old[address].PrimaryWeight() || weight > 0 && !old[address].SameReach(current[address])
+			if changed && !expected {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// UpdatePending reports whether the plan has yet to update the virtual server itself.
+func (p *Plan) UpdatePending(d spec.Desired) bool {
+	service := d.VirtualServers[p.service]
+	return p.Updates != "" && p.Updates == service.EditTag()
+}
+
+// MayMove reports whether any plan that the write may belong to has yet to give the virtual server another address.
+func (p *Plan) MayMove(d spec.Desired) bool {
+	return p.Compound && slices.ContainsFunc(p.candidates, func(c *Plan) bool { return c.movesLater(d) })
+}
+
+func (p *Plan) movesLater(d spec.Desired) bool { return p.Moves && p.UpdatePending(d) }
+
+// WritesServers reports whether the plan gives weight to any server, as opposed to only taking servers out.
+func (p *Plan) WritesServers() bool {
+	return p.AddsUnknown || slices.ContainsFunc(slices.Collect(maps.Values(p.Weights)), func(w int) bool { return w > 0 })
+}
+
+// Awaits reports whether a write that the new form needs is certain to follow.
+func (p *Plan) Awaits(d spec.Desired) bool {
+	service := d.VirtualServers[p.service]
+	for address, weight := range p.Weights {
+		server := d.RealServers[p.service][address]
+		if weight > server.PrimaryWeight() || weight > 0 && len(service.Admit(address, server)) > 0 {
+			return true
+		}
+	}
+	return p.UpdatePending(d)
+}
+
+// Outcome returns the virtual server's part of the state once the plan has lowered the weights that it is going to. A
+// server that the present write puts is final, whatever the plan knew.
+func (p *Plan) Outcome(d spec.Desired, written func(netip.AddrPort) bool) spec.Desired {
+	service, servers, replaces := d.VirtualServers[p.service], maps.Clone(d.RealServers[p.service]), p.WritesServers()
+	for address, weight := range p.Weights {
+		if server := servers[address]; weight < server.PrimaryWeight() && !written(address) {
+			// Taking out a fenced server, or all servers, exempts a write from its trial.
+			if weight == 0 && (service.Fences(server) || !replaces) && !p.certainlyTakesOut(address) {
+				continue
+			}
+			server.Weight = weight
+			servers[address] = server
+		}
+	}
+	d = d.Of(p.service)
+	d.RealServers[p.service] = servers
+	return d
+}
+
+// Obsolete returns the changes that delete edit notes which no apply can need anymore. Applying a plan makes the
+// earlier plans of its caller and workspace stale. Its own notes stay, since they identify its remaining writes.
+func (p *Plan) Obsolete(d spec.Desired, by ownership.Resource, now time.Time) []spec.Change {
+	if p.Compound {
+		return nil
+	}
+	possible := map[string]bool{}
+	for _, c := range p.candidates {
+		possible[c.id] = true
+	}
+	return d.DeletePlanNotes(spec.KindVirtualServer, p.service, func(n spec.PlanNote) bool {
+		stale := n.Expired(now) || n.Workspace == by.Workspace && n.Caller == p.caller && !n.At.After(p.at)
+		return isEdit(n) && stale && !possible[n.Plan]
+	})
+}
+
+// Unplanned returns the conflicts of a new form of a virtual server, without those about real servers that the same
+// plan changes or removes.
+func Unplanned(conflicts spec.FieldErrors, d spec.Desired, name string, by ownership.Resource, v spec.VirtualServer) spec.FieldErrors {
+	after, err := d.With(spec.Change{Kind: spec.KindVirtualServer, Key: name, Value: v})
+	if err != nil {
+		return conflicts
+	}
+	plan := PlanOf(d, after, name, by)
+	return slices.DeleteFunc(conflicts, func(e spec.FieldError) bool {
+		address, err := netip.ParseAddrPort(strings.TrimPrefix(e.Pointer, spec.PointerToServers))
+		_, listed := plan.Weights[address]
+		return err == nil && (listed || plan.AddsUnknown && d.Groups[name].Discovery != nil) // it was found after the plan
+	})
+}

@@ -1,0 +1,73 @@
+package report
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
+	settings, state := r.Store.Desired().IPVSSettings, r.Learner.State()
+	if settings == nil || settings.ConnectionSync == nil {
+		return nil
+	}
+	v, object := settings.ConnectionSync, spec.Subject{Name: "connection_sync"}
+	blocked := spec.Warning{
+		Code: spec.WarningSyncBlocked, Object: object,
+		Message: "this director's firewall drops sync messages, so a failover would break open connections",
+		Fix:     fmt.Sprintf("allow UDP to %s port %d on %s, in and out", v.Group, v.Port, v.Interface),
+	}
+	if state.BlockedIn || state.BlockedOut {
+		all = append(all, blocked)
+	} else if peer := r.Monitor.Silent(); peer != "" {
+		blocked.Message = fmt.Sprintf("the sync messages of director %s do not arrive, so a failover would break open connections", peer)
+		blocked.Fix = fmt.Sprintf("allow multicast UDP to %s port %d in its firewall and in the network on %s", v.Group, v.Port, v.Interface)
+		all = append(all, blocked)
+	}
+	if state.ConntrackError != nil {
+		all = append(all, spec.Warning{
+			Code: spec.WarningSyncBlocked, Object: spec.Subject{Name: "conntrack"},
+			Message: "cannot copy source NAT ports, so a failover would break open connections: " + state.ConntrackError.Error(),
+			Fix:     "raise net.netfilter.nf_conntrack_max if the table is full, and check that the module nf_conntrack_netlink can load",
+		})
+	}
+	if state.Overflowed {
+		all = append(all, spec.Warning{
+			Code: spec.WarningSyncIncomplete, Object: object,
+			Message: fmt.Sprintf("there are more than %d open connections or %d UDP flows, so a director that reboots does not learn "+
+				"all idle ones", connsync.MaxRecords, connsync.MaxRecords/2),
+			Fix: "set preempt = false so that it stays backup",
+		})
+	}
+	return all
+}
+
+func (r *Reporter) staleWarnings() (all spec.Warnings) {
+	fix := func(director string) string {
+		return spec.FixByRunning("use lvs-agent catch-up on "+director+" if no resource is left, and otherwise run", "terraform apply")
+	}
+	if remembered := r.Monitor.Missed(); remembered != nil {
+		own := spec.NewSnapshot(r.Store.Desired(), spec.Status{})
+		own.Partners = r.Partners.Told()
+		if missed := own.Missed(remembered); missed != nil {
+			all = append(all, spec.Warning{
+				Code: spec.WarningStale, Fix: fix("this director"),
+				Message: "this director has missed changes to " + spec.DescribeMissed(missed) + ", so it takes traffic only if the others fail",
+			})
+		}
+	}
+	byDirector := map[string][]spec.MissedChange{}
+	for _, m := range r.Store.Desired().MissedChanges() {
+		byDirector[m.Director] = append(byDirector[m.Director], m)
+	}
+	for _, name := range slices.Sorted(maps.Keys(byDirector)) {
+		all = append(all, spec.Warning{
+			Code: spec.WarningPeerStale, Object: spec.Subject{Name: name}, Fix: "when it is back, " + fix("it"),
+			Message: fmt.Sprintf("director %s has missed changes to %s", name, spec.DescribeMissed(byDirector[name])),
+		})
+	}
+	return all
+}

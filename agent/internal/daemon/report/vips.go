@@ -1,0 +1,68 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/localservice"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// completeVIPs adds the addresses of VRRP instances, and whether this director's own programs can serve each VIP.
+func (r *Reporter) completeVIPs(s *spec.Status) {
+	d := r.Running()
+	host := localservice.Host{
+		Desired: d, Script: r.Checker.ScriptState, Service: r.Balancer.Service, Hook: r.Hooks.Outcome,
+		Carrier: func(iface string) error {
+			_, err := r.Host.Links.Carrier(iface)
+			return err
+		},
+		Dropped: func(instance string) string { return r.droppedServicePorts(d, instance) },
+	}
+	for name, v := range s.VRRPInstances {
+		v.VirtualAddresses = slices.Clone(d.VRRPInstances[name].VirtualAddresses)
+		for _, excluded := range d.VRRPInstances[name].ExcludedAddresses {
+			v.VirtualAddresses = append(v.VirtualAddresses, excluded.Address)
+		}
+		v.LocalService = host.Instance(name, v.VRRPInstanceState)
+		if v.State == spec.InstanceActive {
+			v.Path = r.Witness.Path(spec.KindVRRPInstance.Named(name))
+		}
+		s.VRRPInstances[name] = v
+	}
+	for name, v := range s.AnycastAddresses {
+		v.LocalService = host.Anycast(name, v)
+		s.AnycastAddresses[name] = v
+	}
+}
+
+// droppedServicePorts returns why the firewall drops a port on which this director serves the VIPs of an instance, or "".
+func (r *Reporter) droppedServicePorts(d spec.Desired, instance string) string {
+	services := flows.LocalServices(d, instance)
+	if services == nil {
+		return ""
+	}
+	director, filtered := r.FirewallNeeds(d)
+	for _, s := range services {
+		if !filtered {
+			break
+		}
+		if drop := r.Firewall.Check(director, s); drop.Total {
+			return drop.Reason
+		}
+	}
+	return ""
+}
+
+// ObjectState returns the present state of a VRRP instance or an anycast address, or nil.
+func (r *Reporter) ObjectState(object spec.Subject) *spec.StateChange {
+	if object.Kind == spec.KindAnycastAddress {
+		_, all := r.Announcer.Status()
+		if v, exists := all[object.Name]; exists {
+			return &spec.StateChange{To: string(v.State)}
+		}
+	} else if v, exists := r.Engine.InstanceStatus(object.Name); exists {
+		return &spec.StateChange{To: string(v.State), EffectivePriority: v.EffectivePriority, ActiveRouter: v.ActiveRouter}
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+package report
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// warningInterval is how often the agent looks for warnings to log, and warningRepeat when it logs one again.
+const (
+	warningInterval = time.Minute
+	warningRepeat   = 24 * time.Hour
+)
+
+// Audience is who may see a warning. Each audience also sees the warnings of those before it.
+type Audience int
+
+// The audiences.
+const (
+	Public   Audience = iota // /readyz, without authentication
+	Local                    // systemctl status, which every local user can run
+	Operator                 // the status and the log
+)
+
+// warningSources lists everything that warns about the agent itself.
+var warningSources = []struct {
+	audience Audience
+	collect  func(*Reporter) spec.Warnings
+}{
+	{Public, (*Reporter).storeWarnings},
+	{Public, (*Reporter).listenerWarnings},
+	{Public, (*Reporter).certificateWarnings},
+	{Local, (*Reporter).accessWarnings},
+	{Local, (*Reporter).exposedKeyWarnings},
+	{Operator, (*Reporter).caKeyWarnings},
+	{Operator, (*Reporter).ProgramWarnings},
+	{Operator, (*Reporter).anycastWarnings},
+	{Operator, (*Reporter).connectionSyncWarnings},
+	{Operator, (*Reporter).staleWarnings},
+	{Operator, (*Reporter).hookWarnings},
+	{Operator, (*Reporter).scriptWarnings},
+	{Operator, (*Reporter).sharedVIPWarnings},
+}
+
+// Warnings runs only the sources that an audience may see, so that unauthenticated requests stay cheap.
+func (r *Reporter) Warnings(to Audience) (all spec.Warnings) {
+	for _, source := range warningSources {
+		if source.audience <= to {
+			all = append(all, source.collect(r)...)
+		}
+	}
+	return all
+}
+
+func (r *Reporter) storeWarnings() spec.Warnings {
+	if err := r.Store.Unwritable(); err != nil {
+		return spec.Warnings{{Code: spec.WarningStateUnwritable, Message: "no change can be stored: " + err.Error()}}
+	}
+	return nil
+}
+
+func (r *Reporter) sharedVIPWarnings() (all spec.Warnings) {
+	for _, m := range r.Store.Desired().SharedVIPs() {
+		all = append(all, spec.Warning{
+			Code: spec.WarningVIPShared, Object: spec.Subject{Name: m.Address.String()},
+			Message: fmt.Sprintf("%s is in both %s %q and %s %q, so two directors may hold it", m.Address, m.From.Kind, m.From.Name, m.To.Kind, m.To.Name),
+			Fix:     "unless an apply is moving it now, complete or revert the move, and apply again",
+		})
+	}
+	return all
+}
+
+func (r *Reporter) certificateWarnings() spec.Warnings {
+	return spec.CertificateWarnings(listener.TLSFiles(r.Config).Certificates(), time.Now())
+}
+
+// caKeyWarnings warns if the agent can read the CA's key, which it does not need.
+func (r *Reporter) caKeyWarnings() spec.Warnings {
+	files := listener.TLSFiles(r.Config)
+	if files.ClientCA == "" {
+		return nil
+	}
+	key := filepath.Join(filepath.Dir(files.ClientCA), partner.CAKeyFile)
+	if unix.Access(key, unix.R_OK) != nil {
+		return nil
+	}
+	fix := "keep it on another host"
+	if os.Geteuid() != 0 {
+		fix = spec.FixByRunning(fix+", or run", "chown root: "+key)
+	}
+	return spec.Warnings{{
+		Code: spec.WarningCAKeyReadable, Object: spec.Subject{Name: key}, Fix: fix,
+		Message: fmt.Sprintf("the agent can read %s: an attacker who compromised the agent could sign certificates for all directors", key),
+	}}
+}
+
+// exposedKeyWarnings returns a warning for each file that the unit should hide from the service but no longer does. A
+// hidden file appears empty.
+func (*Reporter) exposedKeyWarnings() (all spec.Warnings) {
+	for _, path := range filepath.SplitList(os.Getenv("LVS_HIDDEN_FILES")) {
+		if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+			all = append(all, spec.Warning{
+				Code: spec.WarningKeyExposed, Object: spec.Subject{Name: path},
+				Message: path + " is visible to programs that the service runs as root", Fix: spec.FixByRunning("run", "lvs-agent hide-keys"),
+			})
+		}
+	}
+	return all
+}
+
+// LogWarnings logs each warning in the director's status, at most once a day.
+func (r *Reporter) LogWarnings(ctx context.Context) {
+	logged := map[spec.Warning]time.Time{}
+	for {
+		maps.DeleteFunc(logged, func(_ spec.Warning, at time.Time) bool { return time.Since(at) >= warningRepeat })
+		// Omit the status of the virtual servers: reading the IPVS table is expensive.
+		all := r.director(ctx, spec.EventsStatus{}, spec.IPVSStatus{}, nil).WarningDetails
+		all = append(all, r.firewallWarnings()...)
+		for name := range r.Store.Desired().VirtualServers {
+			for _, w := range r.Checker.Warnings(name) {
+				all = append(all, w.Qualified())
+			}
+		}
+		for _, w := range all {
+			if _, recent := logged[w]; !recent {
+				logged[w] = time.Now()
+				r.LogWarning(w)
+			}
+		}
+		if !goroutine.Sleep(ctx, warningInterval) {
+			return
+		}
+	}
+}
+
+// LogWarning logs one warning.
+func (r *Reporter) LogWarning(w spec.Warning) { r.Log.Warn(w.String(), "code", string(w.Code)) }
+
+func (r *Reporter) listenerWarnings() spec.Warnings { return r.Listeners.ClosedWarnings() }
+func (r *Reporter) scriptWarnings() spec.Warnings   { return r.Checker.ScriptWarnings() }
+func (r *Reporter) anycastWarnings() spec.Warnings  { return r.Announcer.Warnings() }
+
+func (r *Reporter) accessWarnings() (all spec.Warnings) {
+	if failure := r.LoadFailure.Load(); failure != nil {
+		all = append(all, spec.Warning{Code: spec.WarningReloadFailed, Message: strings.ReplaceAll((*failure).Error(), "\n", "; ")})
+	}
+	return append(all, r.Listeners.AccessWarnings()...)
+}
+
+// ProgramWarnings returns the program blocks that cannot work.
+func (r *Reporter) ProgramWarnings() (all spec.Warnings) {
+	for _, err := range r.Host.GrantErrors() {
+		all = append(all, spec.Warning{Code: spec.WarningProgramUnusable, Message: err.Error()})
+	}
+	return all
+}
+
+// hookWarnings reports the hooks whose last attempt failed.
+func (r *Reporter) hookWarnings() (all spec.Warnings) {
+	hooks := r.Hooks.Status()
+	for _, id := range slices.Sorted(maps.Keys(hooks)) {
+		if reason := hooks[id].Reason; reason != "" {
+			all = append(all, spec.Warning{Code: spec.WarningHookFails, Object: spec.Subject{Name: id},
+				Message: "hook " + id + " failed on its last attempt: " + reason})
+		}
+	}
+	return all
+}

@@ -1,0 +1,150 @@
+// Package system holds the components of an agent, for the packages that use several of them. Package agent constructs them.
+package system
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/event"
+	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/ruleset"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// System is a director's components. The fields do not change once the agent runs.
+type System struct {
+	// Config is the configuration that the process started with.
+	Config config.Config
+	// Reloaded is the latest configuration. Only the settings that config.Reloadable names take effect.
+	Reloaded atomic.Pointer[config.Config]
+	// LoadFailure is why the last reload could not use the configuration file, or nil.
+	LoadFailure atomic.Pointer[error]
+	Version     string
+	Log         *slog.Logger
+
+	Host      *host.Host
+	Store     *store.Store
+	Events    *event.Log
+	Listeners *listener.Set
+	// Running returns the state that the components implement. It differs from the stored one during a staged change.
+	Running func() spec.Desired
+
+	Checker   *check.Checker
+	Balancer  *balance.Balancer
+	Engine    *vrrp.Engine
+	Announcer *bgp.Announcer
+	Settings  *ipvssettings.Reconciler
+	Rules     *ruleset.Reconciler
+	Firewall  *flows.Watch
+	Learner   *connsync.Learner
+	Hooks     *hook.Hooks
+
+	Discovery *discovery.Discoverer
+	Verifier  *trial.Verifier
+	Partners  *peers.Directory
+	Gate      *readiness.Gate
+	Holder    *readiness.Holder
+	Monitor   *readiness.Monitor
+	Witness   *witness.Witness
+}
+
+// MaxObjects returns the current value of limits.objects.
+func (s *System) MaxObjects() int { return s.Reloaded.Load().Limits.Objects }
+
+// HealthChanged wakes the components that act on the health of some virtual servers' real servers, or else of a check script.
+func (s *System) HealthChanged(virtualServers ...string) {
+	// Among thousands of servers some change all the time, and few instances depend on them.
+	if len(virtualServers) == 0 || s.Engine.AwaitsServices() || slices.ContainsFunc(virtualServers, s.Store.Desired().Tracked) {
+		s.Engine.Trigger()
+	}
+	s.Announcer.Trigger()
+	if len(virtualServers) > 0 {
+		s.Balancer.Trigger(virtualServers...)
+	}
+}
+
+// Expiring implements balance.Config.Expiring. Since Linux 5.9, removing a server while expire_nodest_conn is on expires its
+// connections. A configuration that sets the sysctl is respected.
+func (s *System) Expiring(remove func()) {
+	const key = "net.ipv4.vs.expire_nodest_conn"
+	v, machine := s.Running().IPVSSettings, s.Host.Settings.Machine
+	if (v == nil || v.Sysctls == nil || v.Sysctls.ExpireNodestConn == nil) && machine.SetSysctl(key, 1) == nil {
+		defer func() {
+			if err := machine.SetSysctl(key, 0); err != nil {
+				s.Log.Warn("cannot restore "+key, "error", err)
+			}
+			s.Settings.Trigger() // a concurrent apply may have set it
+		}()
+	}
+	remove()
+}
+
+// TableChanged publishes the balancer's events, and wakes the announcer, which may be waiting for the kernel's table.
+func (s *System) TableChanged(events ...spec.Event) {
+	s.Publish(events...)
+	if len(events) > 0 {
+		s.Announcer.Trigger()
+	}
+}
+
+// PrepareHandover returns when the VIPs of the selected VRRP instances can move without the loss of a connection. Call done
+// when they have moved.
+func (s *System) PrepareHandover(ctx context.Context, moves func(instance string) bool) (done func()) {
+	for name, state := range s.Engine.States() {
+		if state == spec.InstanceActive && moves(name) {
+			return s.Learner.AwaitHandover(ctx)
+		}
+	}
+	return func() {}
+}
+
+// FirewallNeeds describes this director to the firewall's watch. It reports false if no rule can drop a packet.
+func (s *System) FirewallNeeds(d spec.Desired) (flows.Director, bool) {
+	if rules := s.Firewall.Rules(); rules == nil || rules.Empty() {
+		return flows.Director{}, false
+	}
+	return flows.Director{Desired: d, Partners: s.Partners.Known(), Tracks: s.Settings.KeepsConntrack(), Translates: s.Rules.Translates()}, true
+}
+
+// Yield implements readiness.Holder.Yield.
+func (s *System) Yield(ctx context.Context, object spec.Subject, reason string) {
+	log := s.Log.With(spec.LogAttrs(object.Kind, object.Name, "")[0])
+	log.Warn("yielding to another director", "reason", reason)
+	if object.Kind == spec.KindAnycastAddress {
+		s.Announcer.Yield(object.Name, reason)
+		s.Gate.Trigger()
+		return
+	}
+	if err := s.Engine.Yield(ctx, object.Name, reason); err != nil && ctx.Err() == nil {
+		log.Warn("could not yield", "error", err)
+	}
+}
+
+// AwaitsReadiness reports whether a joining anycast address has to wait for the gate. It must not call the announcer.
+func (s *System) AwaitsReadiness() bool {
+	s.Gate.Trigger()
+	for key := range s.Running().RealServers.All() {
+		if facts, checked := s.Checker.Facts(key); checked && facts.Phase == spec.CheckPending {
+			return true
+		}
+	}
+	return len(s.Partners.Known()) > 0
+}

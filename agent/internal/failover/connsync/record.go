@@ -1,0 +1,181 @@
+package connsync
+
+import (
+	"encoding/binary"
+	"hash/maphash"
+	"iter"
+	"net/netip"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// The kernel's sync protocol, version 1, is big-endian:
+//
+//	message: 0:u8 sync_id:u8 length:u16 records:u8 version:u8 0:u16
+//	record:  is_ipv6:u8 protocol:u8 length:u16 flags:u32 state:u16 client_port:u16 virtual_port:u16 server_port:u16
+//	         mark:u32 timeout:u32 client_address virtual_address server_address options
+const (
+	messageHeader = 8
+	// maxMessage fits the smallest max_length and the smallest MTU of IPv6.
+	maxMessage = 1000
+
+	flagsAt, stateAt, portsAt, markAt, timeoutAt, addressesAt = 4, 8, 10, 16, 20, 24
+
+	methodMask, flagInactive, flagTemplate          = 0x7, 0x100, 0x1000
+	tcpEstablished, tcpSYNReceived, sctpEstablished = 1, 3, 8
+)
+
+// record is one connection or persistence template, with its padding.
+type record string
+
+func (r record) uint16At(i int) uint16 { return uint16(r[i])<<8 | uint16(r[i+1]) }
+
+func (r record) uint32At(i int) uint32 { return uint32(r.uint16At(i))<<16 | uint32(r.uint16At(i+2)) }
+
+func (r record) addressSize() int {
+	if r[0]&1 != 0 {
+		return 16
+	}
+	return 4
+}
+
+func (r record) isTemplate() bool { return r.uint32At(flagsAt)&flagTemplate != 0 }
+
+func (r record) isNAT() bool { return r.uint32At(flagsAt)&methodMask == methodFlags[spec.NAT] }
+
+func (r record) endpoints() (client, virtual, server netip.AddrPort) {
+	at := func(i int) netip.AddrPort {
+		address, _ := netip.AddrFromSlice([]byte(r[addressesAt+i*r.addressSize():][:r.addressSize()]))
+		return netip.AddrPortFrom(address, r.uint16At(portsAt+2*i))
+	}
+	return at(0), at(1), at(2)
+}
+
+func (r record) isDatagramFlow() bool { return r[1] == unix.IPPROTO_UDP && !r.isTemplate() }
+
+func (r record) isHandshake() bool {
+	return r[1] == unix.IPPROTO_TCP && r.uint16At(stateAt) == tcpSYNReceived
+}
+
+func (r record) timeout() time.Duration { return time.Duration(r.uint32At(timeoutAt)) * time.Second }
+
+// isOpen reports whether another director needs the record to take over.
+func (r record) isOpen() bool {
+	switch {
+	case r.isTemplate():
+	case r[1] == unix.IPPROTO_TCP:
+		return r.uint16At(stateAt) == tcpEstablished || r.isHandshake()
+	case r[1] == unix.IPPROTO_SCTP:
+		return r.uint16At(stateAt) == sctpEstablished
+	}
+	return true
+}
+
+// key identifies a connection, whatever its state and server.
+type key uint64
+
+var keySeed = maphash.MakeSeed()
+
+func (r record) key() key {
+	var h maphash.Hash
+	h.SetSeed(keySeed)
+	size := r.addressSize()
+	_, _ = h.WriteString(string(r[:2]))
+	_, _ = h.WriteString(string(r[portsAt : portsAt+4]))
+	_, _ = h.WriteString(string(r[addressesAt : addressesAt+2*size]))
+	if r.isTemplate() { // a persistence engine has its key in the options
+		_, _ = h.WriteString(string(r[addressesAt+3*size:]))
+	}
+	return key(h.Sum64())
+}
+
+// appendTo appends the record with another timeout.
+func (r record) appendTo(b []byte, timeout time.Duration) []byte {
+	b = append(b, r...)
+	binary.BigEndian.PutUint32(b[len(b)-len(r)+timeoutAt:], uint32((timeout+time.Second-1)/time.Second))
+	return b
+}
+
+func (r record) withFlags(flags uint32) record {
+	return r[:flagsAt] + record(binary.BigEndian.AppendUint32(nil, flags)) + r[stateAt:]
+}
+
+// recordsIn returns consecutive records, up to the first malformed one.
+func recordsIn(b []byte) iter.Seq[record] {
+	return func(yield func(record) bool) {
+		for len(b) >= addressesAt {
+			size := int(binary.BigEndian.Uint16(b[2:])) // a version other than 0 in the upper bits makes it too large
+			padded := (size + 3) &^ 3
+			if size > len(b) || padded > maxPayload {
+				return
+			}
+			r := record(string(b[:size]) + "\x00\x00\x00"[:padded-size])
+			if size < addressesAt || size < addressesAt+3*r.addressSize() || !yield(r) {
+				return
+			}
+			b = b[min(padded, len(b)):]
+		}
+	}
+}
+
+// kernelRecords returns the records of a message that a backup daemon with this ID would accept.
+func kernelRecords(message []byte, syncID uint8) iter.Seq[record] {
+	if len(message) < messageHeader || message[0] != 0 || message[5] != 1 || syncID != 0 && message[1] != syncID ||
+		int(binary.BigEndian.Uint16(message[2:])) != len(message) {
+		return recordsIn(nil)
+	}
+	return recordsIn(message[messageHeader:])
+}
+
+// kernelMessages packs records into messages for a backup daemon.
+func kernelMessages(records []record, syncID uint8) (messages [][]byte) {
+	var m []byte
+	for _, r := range records {
+		if m == nil || len(m)+len(r) > maxMessage {
+			m = append(make([]byte, 0, maxMessage), 0, syncID, 0, 0, 0, 1, 0, 0)
+			messages = append(messages, nil)
+		}
+		m = append(m, r...)
+		m[4]++
+		binary.BigEndian.PutUint16(m[2:], uint16(len(m)))
+		messages[len(messages)-1] = m
+	}
+	return messages
+}
+
+var (
+	protocols   = map[string]byte{"TCP": unix.IPPROTO_TCP, "UDP": unix.IPPROTO_UDP, "SCTP": unix.IPPROTO_SCTP}
+	methodFlags = map[spec.ForwardingMethod]uint32{spec.NAT: 0, spec.Tunnel: 2, spec.DirectRouting: 3}
+	established = map[string]uint16{"TCP": tcpEstablished, "SCTP": sctpEstablished}
+)
+
+// recordOf converts an entry of the connection table, which does not show the forwarding method or the mark.
+func recordOf(e conntable.Entry, to Destination) record {
+	flags, state := methodFlags[to.Method], established[e.Protocol]
+	switch e.State {
+	case "ESTABLISHED":
+	case "SYN_RECV":
+		flags, state = flags|flagInactive, tcpSYNReceived
+	default:
+		flags, state = flags|flagInactive, 0
+	}
+	if e.IsTemplate() {
+		flags |= flagTemplate
+	}
+	b := []byte{0, protocols[e.Protocol], 0, 0}
+	if e.Client.Addr().Is6() {
+		b[0] = 1
+	}
+	b = binary.BigEndian.AppendUint32(b, flags)
+	for _, n := range []uint16{state, e.Client.Port(), e.Virtual.Port(), to.Server.Port()} {
+		b = binary.BigEndian.AppendUint16(b, n)
+	}
+	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, to.Mark), uint32(e.Expires/time.Second))
+	b = append(append(append(b, e.Client.Addr().AsSlice()...), e.Virtual.Addr().AsSlice()...), to.Server.Addr().AsSlice()...)
+	binary.BigEndian.PutUint16(b[2:], uint16(len(b)))
+	return record(b)
+}

@@ -1,0 +1,106 @@
+package readiness
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// maxUncertain bounds the wait when the director cannot determine whether its peer does better.
+	maxUncertain = time.Minute
+	// maxBusy bounds the wait for work that is making progress.
+	maxBusy = 10 * time.Minute
+	// fillPause is the silence after which an apply to an empty director counts as finished, if nothing shows otherwise.
+	fillPause = 3 * time.Second
+	// peerSearch is enough to discover a peer's agent, or to see that the firewall drops its messages.
+	peerSearch = connsync.Discovery + 700*time.Millisecond
+	// self is this director's key in a serving.Cluster. No director has an empty name.
+	self = ""
+)
+
+// facts are the input of one evaluation.
+type facts struct {
+	// sinceFilled is the time since the last write of the first apply to this director.
+	sinceFilled time.Duration
+	connections connsync.State
+	own         *spec.Snapshot
+	others      serving.Cluster
+	// shortfall judges a director. It is built on first use if it is nil.
+	shortfall func(director string, vips []netip.Addr) serving.Shortfall
+	// lasted records that a condition is true now, and returns for how long it has been.
+	lasted func(condition) time.Duration
+}
+
+func (f facts) cluster() serving.Cluster {
+	cluster := serving.Cluster{self: f.own}
+	maps.Copy(cluster, f.others)
+	return cluster
+}
+
+// Sources are where facts come from. All fields are required.
+type Sources struct {
+	// Self returns this director's snapshot, and Others those of the others, with nil for one that does not respond.
+	Self   func(context.Context) *spec.Snapshot
+	Others func(context.Context) serving.Cluster
+	// Connections returns the state of connection sync.
+	Connections func() connsync.State
+}
+
+func (s Sources) facts(ctx context.Context) facts {
+	queryCtx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	others := s.Others(queryCtx)
+	f := facts{others: others, own: s.Self(ctx), connections: s.Connections(), sinceFilled: maxBusy}
+	f.shortfall = f.cluster().Shortfalls()
+	return f
+}
+
+// silentPeer returns a director that shares a VIP and the sync group with this one, if no agent sends hellos on that group.
+func (f facts) silentPeer() string {
+	if !f.connections.Alone || f.own.IPVSSettings == nil || f.own.IPVSSettings.Spec.ConnectionSync == nil {
+		return ""
+	}
+	own := f.own.IPVSSettings.Spec.ConnectionSync
+	for _, name := range slices.Sorted(maps.Keys(f.others)) {
+		s := f.others[name]
+		if s == nil || s.MissedChanges == nil || s.IPVSSettings == nil { // an older agent sends no hello
+			continue
+		}
+		if v := s.IPVSSettings.Spec.ConnectionSync; v != nil && v.Group == own.Group && v.Port == own.Port && v.SyncID == own.SyncID &&
+			overlap(vipsOf(s), vipsOf(f.own)) {
+			return name
+		}
+	}
+	return ""
+}
+
+func overlap(a, b []netip.Addr) bool {
+	return slices.ContainsFunc(a, func(address netip.Addr) bool { return slices.Contains(b, address) })
+}
+
+func vipsOf(s *spec.Snapshot) (all []netip.Addr) {
+	for _, v := range s.VRRPInstances {
+		all = append(all, v.Spec.VIPs()...)
+	}
+	for _, v := range s.AnycastAddresses {
+		all = append(all, v.Spec.Addresses...)
+	}
+	return all
+}
+
+// recoveryTime returns how long the slowest server of a service takes to become healthy.
+func recoveryTime(service spec.VirtualServerSnapshot) (longest time.Duration) {
+	for _, server := range service.RealServers {
+		if c := service.Spec.Resolve(server.Spec).HealthCheck; c != nil {
+			longest = max(longest, c.RecoveryTime())
+		}
+	}
+	return longest
+}

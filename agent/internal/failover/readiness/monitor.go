@@ -1,0 +1,302 @@
+package readiness
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// The monitor repeats a survey after a tenth of the time that a question has been open, within these limits.
+const minSurvey, maxSurvey = 3 * time.Second, time.Minute
+
+// holdLasts reaches the end of the next survey.
+const holdLasts = minSurvey + queryTimeout + time.Second
+
+// Monitor detects what only a comparison with the other directors can show: that this one has missed changes, does not
+// get their connection sync, or has a service that the holder lacks. It queries them only while it has an open question.
+type Monitor struct {
+	Sources
+	// Partners returns the other directors.
+	Partners func() spec.Partners
+	// Remembers reports whether this director keeps changes that others have missed. Forget drops some of them.
+	Remembers func() bool
+	Forget    func([]spec.MissedChange)
+	// Hold keeps a VRRP instance from becoming active.
+	Hold func(instance string, atMost time.Duration)
+	// Withhold keeps fenced real servers out of service, by their keys. Doubt is Holder.Doubt. Both may be nil.
+	Withhold func(servers []string)
+	Doubt    func()
+	// Exclusive returns the result of the function Exclusive, and RequestReview calls another director's Holder.Doubt.
+	// Both may be nil.
+	Exclusive     func() bool
+	RequestReview func(ctx context.Context, director string)
+	// Unauthenticated returns the backup instances that receive only adverts that fail authentication. It may be nil.
+	Unauthenticated func() []string
+	// Wake receives when Unauthenticated may have a new result. It may be nil.
+	Wake <-chan struct{}
+	// Received returns how many adverts an instance has accepted. Only ExpectAdverts needs it.
+	Received func(instance string) uint64
+
+	// held has the instances that the last survey held back.
+	held []string
+	// fenced has the real servers that are withheld.
+	fenced []string
+	// unqueried has the partners that have not responded since the agent started.
+	unqueried spec.Partners
+	// forgetting is set while a call of Forget is in progress.
+	forgetting atomic.Bool
+	// background has the goroutines that end with Run.
+	background sync.WaitGroup
+	requested  requestedHolds
+
+	mu     sync.Mutex
+	missed []spec.MissedChange
+	// silent is a director that sends no hellos on the sync group, and confirmed means that two surveys have found that.
+	silent    string
+	confirmed bool
+	// unheard has the instances that wait for an advert, with the number that they had received before.
+	unheard map[string]uint64
+	alert   chan struct{}
+}
+
+// ExpectAdverts signals that a change may have separated a backup from the active director, for example through a firewall.
+// If it accepts no advert in time, it is held back for as long as another director is active.
+func (m *Monitor) ExpectAdverts(instance string, within time.Duration) {
+	before := m.Received(instance)
+	time.AfterFunc(within, func() {
+		if m.Received(instance) != before {
+			return
+		}
+		alert := m.alerts()
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.unheard[instance] = before
+		goroutine.Wake(alert)
+	})
+}
+
+func (m *Monitor) alerts() chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.alert == nil {
+		m.alert, m.unheard = make(chan struct{}, 1), map[string]uint64{}
+	}
+	return m.alert
+}
+
+// stillUnheard returns the backups that have accepted no advert since ExpectAdverts, and forgets the others.
+func (m *Monitor) stillUnheard(own *spec.Snapshot) (instances []string) {
+	m.mu.Lock()
+	unheard := maps.Clone(m.unheard)
+	m.mu.Unlock()
+	for instance, before := range unheard {
+		if own.VRRPInstances[instance].Status.State == spec.InstanceBackup && m.Received(instance) == before {
+			instances = append(instances, instance)
+			continue
+		}
+		m.mu.Lock()
+		delete(m.unheard, instance)
+		m.mu.Unlock()
+	}
+	return instances
+}
+
+// Missed returns the changes that this director lacked at the last survey.
+func (m *Monitor) Missed() []spec.MissedChange {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.missed
+}
+
+// Silent returns a director whose API responds and whose connection sync does not arrive, or "".
+func (m *Monitor) Silent() string {
+	alone := m.Connections().Alone
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !alone || !m.confirmed {
+		return ""
+	}
+	return m.silent
+}
+
+// Run works until the context is done.
+func (m *Monitor) Run(ctx context.Context) error {
+	defer m.background.Wait()
+	m.background.Go(func() { m.watchHolds(ctx) })
+
+	m.unqueried = maps.Clone(m.Partners())
+	var lastSurvey time.Time
+	for open, last := time.Now(), [6]bool{}; ; {
+		questions := [6]bool{len(m.unqueried) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0,
+			m.exclusive()}
+		if questions != last || len(m.held) > 0 || len(m.fenced) > 0 {
+			open, last = time.Now(), questions
+		}
+		needsSurvey := (questions != [6]bool{} || len(m.held) > 0) && len(m.Partners()) > 0
+		if needsSurvey && time.Since(lastSurvey) >= min(time.Since(open)/10, maxSurvey) {
+			lastSurvey = time.Now()
+			m.survey(ctx)
+		}
+		next := housekeeping.Next(housekeeping.Interval)
+		if needsSurvey {
+			next = time.After(minSurvey)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-m.Wake:
+		case <-m.alerts():
+			m.survey(ctx)
+		case <-next:
+		}
+	}
+}
+
+func (m *Monitor) unauthenticated() []string {
+	if m.Unauthenticated == nil {
+		return nil
+	}
+	return m.Unauthenticated()
+}
+
+func (m *Monitor) exclusive() bool { return m.Exclusive != nil && m.Exclusive() }
+
+// requestReviews does not block, because holds expire unless the next survey is on time.
+func (m *Monitor) requestReviews(ctx context.Context, f facts) {
+	if !m.exclusive() {
+		return
+	}
+	for _, holder := range f.excludedHolders() {
+		go func() {
+			ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+			defer cancel()
+			m.RequestReview(ctx, holder)
+		}()
+	}
+}
+
+// forget does not wait for the disk either. If that is still busy with an earlier call, a later survey finds the same changes.
+func (m *Monitor) forget(settled []spec.MissedChange) {
+	if m.forgetting.CompareAndSwap(false, true) {
+		m.background.Go(func() {
+			defer m.forgetting.Store(false)
+			m.Forget(settled)
+		})
+	}
+}
+
+func (m *Monitor) survey(ctx context.Context) {
+	f := m.facts(ctx)
+	unqueried := len(m.unqueried)
+	maps.DeleteFunc(m.unqueried, func(name, _ string) bool {
+		s, known := f.others[name]
+		return s != nil || !known
+	})
+	if settled := slices.DeleteFunc(slices.Clone(f.own.MissedChanges), func(c spec.MissedChange) bool {
+		return c.Outstanding(f.own, f.others[c.Director])
+	}); len(settled) > 0 {
+		m.forget(settled)
+	}
+	missed, silent := f.cluster().Missed(self), f.silentPeer()
+	if metPartner := len(m.unqueried) < unqueried; metPartner {
+		m.held = append(m.held, f.formerMemberships()...)
+	}
+	m.holdIsolatedInstances(f, missed)
+	m.requestReviews(ctx, f)
+	conclusive := missed != nil || len(f.others.Unreachable()) == 0 // an unreachable director may still remember
+	if conclusive {
+		m.fenced = f.cluster().Fenced(self)
+	}
+	// An apply may bring this director up to date while the others are away.
+	m.fenced = slices.DeleteFunc(m.fenced, func(key string) bool { return !conclusive && !stillMissed(f.own, m.Missed(), key) })
+	if m.Withhold != nil {
+		m.Withhold(slices.Clone(m.fenced))
+	}
+	if (missed != nil || len(m.unqueried) < unqueried) && m.Doubt != nil {
+		m.Doubt()
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if conclusive {
+		m.missed = missed
+	}
+	m.silent, m.confirmed = silent, silent != "" && silent == m.silent
+}
+
+// holdIsolatedInstances holds back the instances that would become active alongside another director. After a write an instance
+// is no longer stale, but may still receive no adverts, so one that is held is examined again.
+func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
+	suspects := m.held
+	for _, c := range missed {
+		if c.Kind == spec.KindVRRPInstance {
+			suspects = append(suspects, c.Key)
+		}
+	}
+	isolated := slices.DeleteFunc(suspects, func(instance string) bool { return !f.isIsolated(instance) })
+	// The API distinguishes a director with a wrong clock from a replay, and blocked adverts from a failure.
+	for _, instance := range append(m.unauthenticated(), m.stillUnheard(f.own)...) {
+		if len(f.activeElsewhere(instance)) > 0 {
+			isolated = append(isolated, instance)
+		}
+	}
+	slices.Sort(isolated)
+	m.held = slices.Compact(isolated)
+	for _, instance := range m.held {
+		m.Hold(instance, holdLasts)
+	}
+}
+
+// isIsolated reports whether an instance accepts no advert of its claimants. It would take the silence for a failure, and cause a
+// split brain.
+func (f facts) isIsolated(instance string) bool {
+	own, others := f.own.VRRPInstances[instance], f.claimants(instance)
+	return len(others) > 0 && !slices.ContainsFunc(others, func(other member) bool {
+		// Interfaces on one network may have different names.
+		received := own.Status.ActiveRouter != "" && own.Status.ActiveRouter == other.Status.ActiveRouter
+		return own.Spec.Hears(&other.Spec) && (received || own.Spec.Interface == other.Spec.Interface)
+	})
+}
+
+// claimants returns the other directors' instances that hold an instance's VIPs. If none does and this director is stale,
+// they are the current ones that are about to.
+func (f facts) claimants(instance string) []member {
+	if active := f.activeElsewhere(instance); len(active) > 0 || f.cluster().Missed(self) == nil {
+		return active
+	}
+	return f.elsewhere(instance, func(director string, is spec.VRRPInstanceState) bool {
+		return is.State == spec.InstanceBackup && !is.Failover && is.Reason == "" && f.cluster().Missed(director) == nil
+	})
+}
+
+func (f facts) activeElsewhere(instance string) []member {
+	return f.elsewhere(instance, func(_ string, is spec.VRRPInstanceState) bool { return is.State == spec.InstanceActive })
+}
+
+// elsewhere returns the matching instances of other directors that have the VIPs of an instance.
+func (f facts) elsewhere(instance string, match func(director string, is spec.VRRPInstanceState) bool) (found []member) {
+	own, exists := f.own.VRRPInstances[instance]
+	for director, s := range f.others {
+		if s == nil || !exists {
+			continue
+		}
+		for _, other := range s.VRRPInstances {
+			if len(own.Spec.VIPs()) > 0 && spec.SameVirtualRouter(own.Spec.VIPs(), other.Spec.VIPs()) && match(director, other.Status) {
+				found = append(found, member{s, other})
+			}
+		}
+	}
+	return found
+}
+
+// stillMissed reports whether a director lacks a remembered change to a real server, its group or its virtual server.
+func stillMissed(own *spec.Snapshot, remembered []spec.MissedChange, server string) bool {
+	return slices.ContainsFunc(own.Missed(remembered), func(c spec.MissedChange) bool { return c.Key == server || strings.HasPrefix(server, c.Key+"/") })
+}

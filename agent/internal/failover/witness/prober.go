@@ -1,0 +1,85 @@
+package witness
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// handshakeRate bounds the handshakes per second that a director makes for each partner, and for all other callers
+// together. Periodic rounds need 40 at most.
+const handshakeRate = 2000
+
+// Prober is the witness's own side: it connects to VIPs that another director holds. All fields are required.
+type Prober struct {
+	Enabled func() bool
+	// States returns the stored and the running state.
+	States func() (stored, running spec.Desired)
+	// Carrier returns why an interface is not up.
+	Carrier func(iface string) error
+	// Addresses returns the host's own addresses.
+	Addresses  func() []netip.Addr
+	Handshakes func(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes
+
+	rate quota.Rate
+}
+
+// Probe serves a request. It sends packets only to the VIPs of this director's VRRP instances.
+func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessReport {
+	stored, running := p.States()
+	interfaces, virtual := map[netip.Addr]string{}, map[netip.Addr]bool{}
+	for _, d := range []spec.Desired{stored, running} {
+		for _, instance := range d.VRRPInstances {
+			for iface, prefixes := range instance.AddressesOn() {
+				for _, vip := range prefixes {
+					interfaces[vip.Addr()], virtual[vip.Addr()] = iface, true
+				}
+			}
+		}
+	}
+	services, own := running.IndexServices(), p.Addresses()
+	isOwn := func(server netip.AddrPort) bool { return slices.Contains(own, server.Addr()) }
+	results, carriers := make([]spec.Handshakes, len(r.Endpoints)), map[string]error{}
+	enabled := p.Enabled()
+	admitted := enabled && p.await(ctx, len(r.Endpoints)*r.Handshakes)
+	var probes sync.WaitGroup
+	for i, endpoint := range r.Endpoints {
+		iface := interfaces[endpoint.Addr()]
+		if _, known := carriers[iface]; !known && iface != "" {
+			carriers[iface] = p.Carrier(iface)
+		}
+		service, _ := services.Find(spec.TCP, endpoint)
+		switch {
+		case !enabled:
+			results[i] = spec.Unusable("its agent.hcl has witness = false")
+		case !admitted:
+			results[i] = spec.Unusable("it gets too many requests")
+		case iface == "":
+			results[i] = spec.Unusable("none of its VRRP instances has the address")
+		case carriers[iface] != nil:
+			results[i] = spec.Unusable(carriers[iface].Error())
+		case slices.ContainsFunc(slices.Collect(maps.Keys(running.RealServers[service])), isOwn):
+			results[i] = spec.Unusable("it is a real server of the service")
+		default:
+			probes.Go(func() { results[i] = p.Handshakes(ctx, endpoint, r.Handshakes, virtual) })
+		}
+	}
+	probes.Wait()
+	report := spec.WitnessReport{Results: make(map[netip.AddrPort]spec.Handshakes, len(results))}
+	for i, endpoint := range r.Endpoints {
+		report.Results[endpoint] = results[i]
+	}
+	return report
+}
+
+// await waits until the caller's rate allows some handshakes. It returns false if the caller would give up first.
+func (p *Prober) await(ctx context.Context, handshakes int) bool {
+	wait, ok := p.rate.Reserve(quota.AccountOf(ctx), handshakes, handshakeRate, requestTimeout)
+	return ok && (wait == 0 || goroutine.Sleep(ctx, wait))
+}

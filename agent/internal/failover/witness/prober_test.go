@@ -1,0 +1,74 @@
+package witness
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
+)
+
+func newProber() *Prober {
+	return &Prober{
+		Enabled: func() bool { return true }, Carrier: func(string) error { return nil }, Addresses: func() []netip.Addr { return nil },
+		States:     func() (stored, running spec.Desired) { return st.State(), st.State() },
+		Handshakes: func(context.Context, netip.AddrPort, int, map[netip.Addr]bool) spec.Handshakes { return answered },
+	}
+}
+
+func TestProberSendsOnlyWhereItCanWitness(t *testing.T) {
+	other := netip.AddrPortFrom(st.VIP(7), 80)
+	for want, change := range map[string]func(*Prober){
+		"":                                   func(*Prober) {},
+		"its agent.hcl has witness = false":  func(p *Prober) { p.Enabled = func() bool { return false } },
+		"no carrier":                         func(p *Prober) { p.Carrier = func(string) error { return errors.New("no carrier") } },
+		"it is a real server of the service": func(p *Prober) { p.Addresses = func() []netip.Addr { return []netip.Addr{st.Address(2).Addr()} } },
+	} {
+		p := newProber()
+		change(p)
+		got := p.Probe(t.Context(), spec.WitnessRequest{Endpoints: []netip.AddrPort{endpoint, other}, Handshakes: 1}).Results
+		if got[endpoint].Reason != want || (got[endpoint] == answered) != (want == "") || got[other].Outcome != spec.HandshakeUnusable {
+			t.Errorf("results %+v, want the reason %q, and nothing sent to another address", got, want)
+		}
+	}
+}
+
+func TestProberBoundsItsRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, began := newProber(), time.Now()
+		const requests = 10 * handshakeRate / spec.MaxHandshakes
+		for range requests {
+			p.Probe(t.Context(), spec.WitnessRequest{Endpoints: []netip.AddrPort{endpoint}, Handshakes: spec.MaxHandshakes})
+		}
+		if took := time.Since(began); took < 8*time.Second || took > 10*time.Second {
+			t.Errorf("the handshakes of 10 s took %s, want them to use a burst of 1 s", took)
+		}
+	})
+}
+
+func TestReaderCannotUseUpTheRateOfOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newProber()
+		reader, stop := context.WithCancel(quota.WithAccount(t.Context(), quota.Account{Credential: "monitoring"}))
+		defer stop()
+		largest := spec.WitnessRequest{Endpoints: slices.Repeat([]netip.AddrPort{endpoint}, spec.MaxWitnessEndpoints), Handshakes: spec.MaxHandshakes}
+		for range 10 {
+			go p.Probe(reader, largest)
+		}
+		synctest.Wait()
+
+		for _, account := range []quota.Account{{Partner: "192.0.2.12"}, {Credential: "operator"}} {
+			began := time.Now()
+			report := p.Probe(quota.WithAccount(t.Context(), account), spec.WitnessRequest{Endpoints: []netip.AddrPort{endpoint}, Handshakes: 1})
+			if got := report.Results[endpoint]; got != answered || time.Since(began) > 0 {
+				t.Errorf("%+v got %+v after %s", account, got, time.Since(began))
+			}
+		}
+	})
+}

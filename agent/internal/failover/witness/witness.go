@@ -1,0 +1,237 @@
+// Package witness finds out whether clients reach the VIPs that this director holds, by having another director connect as
+// a client would. It informs the status and verified writes, and never moves a VIP or removes a server.
+// docs/decisions/witness.md has the design.
+package witness
+
+import (
+	"context"
+	"iter"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// period is the time between two rounds. A round probes up to spec.MaxWitnessEndpoints endpoints, once each.
+	period = housekeeping.Interval / 2
+	// retryPause is the time between the starts of two rounds for endpoints that have just failed.
+	retryPause = spec.HandshakeTimeout
+)
+
+// Director is what a Witness needs to know about this director.
+type Director interface {
+	Running() spec.Desired
+	// States returns the states of the VRRP instances.
+	States() map[string]spec.InstanceState
+	Partners() spec.Partners
+	// Ask sends a request to another director.
+	Ask(ctx context.Context, partner string, r spec.WitnessRequest) (spec.WitnessReport, error)
+	// Excuses reports whether health checks or trackers already explain why connections to an object fail.
+	Excuses(spec.Subject) bool
+	// Scheduled and Connections are those of balance.Balancer.
+	Scheduled(context.Context, map[string]spec.VirtualServer) (map[string]uint64, error)
+	Connections(ctx context.Context, service string) (map[netip.AddrPort]uint64, error)
+	Table() iter.Seq[conntable.Entry]
+	// LeavesQuiesced reports whether persistent clients leave a server with weight 0.
+	LeavesQuiesced() bool
+	// Suspect makes the components look for the cause of a failure.
+	Suspect(spec.Subject)
+	// PathChanged reports a new result of Path.
+	PathChanged(object spec.Subject, from, to spec.Answer)
+}
+
+// Witness has the evidence about the endpoints that this director holds.
+type Witness struct {
+	// Admit exempts probes from these addresses from the client filters, and reports whether there is a filter. It may be nil.
+	Admit func(sources []netip.Addr) bool
+
+	director Director
+	// enabled is false if the operator has turned probes off, and balances if IPVS has no effect on this host.
+	enabled  func() bool
+	balances bool
+	wake     chan struct{}
+	probes   atomic.Uint64
+
+	// cursor is the last endpoint of the previous round. It belongs to Run.
+	cursor netip.AddrPort
+
+	// admitting guards sources, and is held during Admit.
+	admitting sync.Mutex
+	sources   sources
+
+	mu      sync.Mutex
+	records map[netip.AddrPort]*record
+	paths   map[spec.Subject]spec.Answer
+	// absent has the partners whose last request failed, with the reason.
+	absent map[string]string
+}
+
+// New returns a Witness that knows nothing yet.
+func New(d Director, enabled func() bool, balances bool) *Witness {
+	return &Witness{director: d, enabled: enabled, balances: balances, wake: make(chan struct{}, 1),
+		records: map[netip.AddrPort]*record{}, absent: map[string]string{}}
+}
+
+// Path returns the verdict on a virtual server or a VRRP instance, or the zero value if this director does not hold it.
+func (w *Witness) Path(object spec.Subject) spec.Answer {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.paths[object]
+}
+
+// Probes returns how many handshakes other directors have made on request of this one.
+func (w *Witness) Probes() uint64 { return w.probes.Load() }
+
+// Trigger signals that a role or the configuration has changed. It does not block.
+func (w *Witness) Trigger() {
+	goroutine.Wake(w.wake)
+}
+
+// Run works until the context is done. It sleeps while this director holds nothing.
+func (w *Witness) Run(ctx context.Context) error {
+	for {
+		began, targets := time.Now(), w.targets(w.director.Running())
+		w.forget(targets)
+		w.round(ctx, w.nextBatch(targets), 1)
+		for last := began; w.publish() && time.Since(began) < 2*period && goroutine.Sleep(ctx, time.Until(last.Add(retryPause))); {
+			last = time.Now()
+			w.round(ctx, w.suspects(), spec.MaxHandshakes)
+		}
+		if !w.awaitRound(ctx, slices.ContainsFunc(targets, target.needsRounds)) {
+			return nil
+		}
+	}
+}
+
+// awaitRound returns when the next round is due, or false if the context is done. Meanwhile it keeps Path current.
+func (w *Witness) awaitRound(ctx context.Context, busy bool) bool {
+	var due <-chan time.Time
+	if busy {
+		due = housekeeping.Next(period)
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-due:
+			return true
+		case <-w.wake:
+			if !goroutine.Sleep(ctx, retryPause/5) || !busy { // a bulk apply commits all the time
+				return ctx.Err() == nil
+			}
+			w.publish()
+		}
+	}
+}
+
+// nextBatch returns the targets of a round, which take turns if there are too many.
+func (w *Witness) nextBatch(targets []target) []target {
+	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return !t.needsRounds() })
+	if len(targets) <= spec.MaxWitnessEndpoints {
+		return targets
+	}
+	next := max(0, slices.IndexFunc(targets, func(t target) bool { return t.endpoint.Compare(w.cursor) > 0 }))
+	batch := slices.Concat(targets[next:], targets[:next])[:spec.MaxWitnessEndpoints]
+	w.cursor = batch[len(batch)-1].endpoint
+	return batch
+}
+
+// round probes some targets, and records the results.
+func (w *Witness) round(ctx context.Context, targets []target, handshakes int) {
+	counters := w.audit(ctx, targets)
+	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return t.unfit != "" })
+	w.mu.Lock()
+	for _, t := range targets {
+		if w.recordOf(t).path.Verdict == spec.VerdictNo { // one handshake could miss the failing server
+			handshakes = spec.MaxHandshakes
+		}
+	}
+	w.mu.Unlock()
+	results := w.observe(ctx, targets, handshakes, false)
+	w.findInterceptions(targets, results, counters)
+	for _, t := range targets {
+		seen := results[t.endpoint]
+		excused := seen.failed() && w.director.Excuses(t.object)
+		w.mu.Lock()
+		suspect := w.recordOf(t).add(t, seen, excused, time.Now())
+		w.mu.Unlock()
+		if suspect && ctx.Err() == nil {
+			w.director.Suspect(t.object)
+		}
+	}
+}
+
+// recordOf requires w.mu.
+func (w *Witness) recordOf(t target) *record {
+	if w.records[t.endpoint] == nil {
+		w.records[t.endpoint] = &record{proven: map[string]bool{}}
+	}
+	return w.records[t.endpoint]
+}
+
+// forget drops the results for endpoints that this director no longer holds. Which witnesses have succeeded is kept until
+// the VIP is no longer configured.
+func (w *Witness) forget(targets []target) {
+	held := map[netip.AddrPort]bool{}
+	for _, t := range targets {
+		held[t.endpoint] = t.unfit == ""
+	}
+	configured := sync.OnceValue(func() map[netip.AddrPort]bool { return endpointsOf(w.director.Running()) })
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for endpoint, r := range w.records {
+		if held[endpoint] {
+			continue
+		}
+		if *r = (record{proven: r.proven}); !configured()[endpoint] {
+			delete(w.records, endpoint)
+		}
+	}
+}
+
+// suspects returns the targets that have failed, but not yet for long enough to raise an alarm.
+func (w *Witness) suspects() []target {
+	targets := w.targets(w.director.Running())
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	targets = slices.DeleteFunc(targets, func(t target) bool { return t.unfit != "" || !w.recordOf(t).isSuspect() })
+	return targets[:min(len(targets), spec.MaxWitnessEndpoints)]
+}
+
+// publish derives the path of each object from its endpoints, and reports whether any of them is suspect.
+func (w *Witness) publish() (suspects bool) {
+	targets, byObject := w.targets(w.director.Running()), map[spec.Subject][]record{}
+	w.forget(targets)
+	w.mu.Lock()
+	for _, t := range targets {
+		r := record{path: unverified(t.unfit)}
+		if t.unfit == "" {
+			r = *w.recordOf(t)
+		}
+		byObject[t.object], suspects = append(byObject[t.object], r), suspects || r.isSuspect()
+	}
+	before, after := w.paths, make(map[spec.Subject]spec.Answer, len(byObject))
+	for object, records := range byObject {
+		after[object] = pathOf(records)
+	}
+	w.paths = after
+	w.mu.Unlock()
+	for object, path := range after {
+		if before[object] != path {
+			w.director.PathChanged(object, before[object], path)
+		}
+	}
+	for object, path := range before {
+		if _, held := after[object]; !held {
+			w.director.PathChanged(object, path, spec.Answer{})
+		}
+	}
+	return suspects
+}

@@ -1,0 +1,142 @@
+// Package conntrack reads and writes the kernel's conntrack entries of connections with source NAT. The netlink
+// libraries cannot create an entry that translates.
+package conntrack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/vishvananda/netlink/nl"
+	"github.com/vishvananda/netns"
+	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/nlbatch"
+)
+
+const (
+	exchangeTimeout = 5 * time.Second
+	// batchSize keeps a request and its replies within default socket buffers.
+	batchSize = 64
+)
+
+// Entry is a connection from a client to a VIP that IPVS forwards to a server, with another source.
+type Entry struct {
+	Protocol                        byte
+	Client, Virtual, Server, Source netip.AddrPort
+	Timeout                         time.Duration
+	// Closed lets a new TCP connection with the same ports replace the entry.
+	Closed bool
+}
+
+func (e Entry) original() tuple { return tuple{e.Protocol, e.Client, e.Virtual} }
+
+func (e Entry) reply() tuple { return tuple{e.Protocol, e.Server, e.Source} }
+
+// Table is the conntrack table of the calling thread's network namespace at the first use. The zero value is ready, and
+// safe for concurrent use.
+type Table struct {
+	mu   sync.Mutex
+	conn *nlbatch.Conn
+}
+
+// Close closes the socket. The next use opens another.
+func (t *Table) Close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.conn != nil {
+		t.conn.Close()
+		t.conn = nil
+	}
+}
+
+// inBatches holds the socket for one batch at a time, so that a long list delays no other caller.
+func (t *Table) inBatches(entries []Entry, do func([]Entry) error) (err error) {
+	for batch := range slices.Chunk(entries, batchSize) {
+		t.mu.Lock()
+		if t.conn == nil {
+			t.conn, err = nlbatch.Open(netns.None(), unix.NETLINK_NETFILTER, exchangeTimeout)
+		}
+		if err == nil {
+			err = do(batch)
+		}
+		if t.mu.Unlock(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Export sets the Source of each entry that the kernel has with that server, and clears that of the others. It also
+// turns off their TCP window checks: while another director forwards a connection, the window here goes stale.
+func (t *Table) Export(ctx context.Context, entries []Entry) error {
+	return t.inBatches(entries, func(batch []Entry) error {
+		found, err := t.get(ctx, batch)
+		if err != nil {
+			return err
+		}
+		r := t.conn.NewRequest()
+		for i, e := range batch {
+			batch[i].Source = netip.AddrPort{}
+			if is := found[e.original()]; is.reply.from == e.Server && is.reply.to != e.Client {
+				if batch[i].Source = is.reply.to; e.Protocol == unix.IPPROTO_TCP && !is.liberal {
+					add(r, nl.IPCTNL_MSG_CT_NEW, 0, e.original(), nl.CTA_TUPLE_ORIG, liberalTCP())
+				}
+			}
+		}
+		_, err = t.conn.Batch(ctx, r) // an entry may have expired since
+		return err
+	})
+}
+
+// Import creates or refreshes entries. It replaces stale ones that have the same client port or the same source port.
+func (t *Table) Import(ctx context.Context, entries []Entry) error {
+	return t.inBatches(entries, func(batch []Entry) error {
+		found, err := t.get(ctx, batch)
+		if err != nil {
+			return err
+		}
+		r := t.conn.NewRequest()
+		for _, e := range batch {
+			if found[e.original()].reply == e.reply() {
+				add(r, nl.IPCTNL_MSG_CT_NEW, 0, e.original(), nl.CTA_TUPLE_ORIG, e.state()...)
+				continue
+			}
+			add(r, nl.IPCTNL_MSG_CT_DELETE, 0, e.original(), nl.CTA_TUPLE_ORIG)
+			add(r, nl.IPCTNL_MSG_CT_DELETE, 0, e.reply(), nl.CTA_TUPLE_REPLY)
+			add(r, nl.IPCTNL_MSG_CT_NEW, unix.NLM_F_CREATE|unix.NLM_F_EXCL, e.original(), nl.CTA_TUPLE_ORIG, append(e.state(), e.translation()...)...)
+		}
+		results, err := t.conn.Batch(ctx, r)
+		for _, result := range results {
+			// Packets create and end entries at any time.
+			if result != nil && !errors.Is(result, unix.ENOENT) && !errors.Is(result, unix.EEXIST) {
+				return fmt.Errorf("write a conntrack entry: %w", result)
+			}
+		}
+		return err
+	})
+}
+
+// get returns the entries that exist, by their original tuple.
+func (t *Table) get(ctx context.Context, entries []Entry) (map[tuple]stored, error) {
+	r := t.conn.NewRequest()
+	for _, e := range entries {
+		add(r, nl.IPCTNL_MSG_CT_GET, 0, e.original(), nl.CTA_TUPLE_ORIG)
+	}
+	found, left := map[tuple]stored{}, len(entries)
+	err := t.conn.Exchange(ctx, r, func(reply nlbatch.Reply) (last bool, err error) {
+		left--
+		if reply.Type != unix.NLMSG_ERROR {
+			is := parse(reply.Body)
+			found[is.original] = is
+		} else if !errors.Is(reply.Err(), unix.ENOENT) {
+			err = fmt.Errorf("read a conntrack entry: %w", reply.Err())
+		}
+		return left == 0, err
+	})
+	return found, err
+}

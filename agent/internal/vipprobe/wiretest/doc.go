@@ -1,2 +1,0 @@
-// Package wiretest tests VIP probes between network namespaces. Tunnels and IPVS are in internal/e2e/pairtest.
-package wiretest

@@ -1,9 +1,0 @@
-package lab_test
-
-import (
-	"testing"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
-)
-
-func TestMain(m *testing.M) { lab.Main(m, lab.NeedRoot, lab.NeedKeepalived) }

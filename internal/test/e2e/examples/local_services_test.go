@@ -1,0 +1,118 @@
+package examples
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+)
+
+// startAPIServer responds to /readyz over TLS, with an untrusted certificate.
+func startAPIServer(t *testing.T, d *director.Director) (stop func()) {
+	t.Helper()
+	listener, err := d.Host.Listen(t.Context(), "tcp", ":6443")
+	if err != nil {
+		t.Fatal(err)
+	}
+	routes := http.NewServeMux()
+	routes.HandleFunc("GET /readyz", func(http.ResponseWriter, *http.Request) {})
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: routes}}
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	return server.Close
+}
+
+// checkVIPFollowsAPIServer starts without an API server, as kubeadm init does.
+func checkVIPFollowsAPIServer(t *testing.T, s *deployment) {
+	wantActive(t, s.D1, s.D2, vip)
+	startAPIServer(t, s.D2)
+	wantActive(t, s.D2, s.D1, vip)
+	stop := startAPIServer(t, s.D1)
+	wantActive(t, s.D1, s.D2, vip)
+	s.wantHealthy(t)
+	stop()
+	wantActive(t, s.D2, s.D1, vip)
+}
+
+// redisOnDirectors makes d2 the primary, although d1 has the higher priority.
+func redisOnDirectors(t *testing.T, s *deployment) {
+	for _, d := range s.Directors {
+		d.Host.StartRedis(t)
+	}
+	run(t, s.D1.Host, "redis-cli", "replicaof", "192.0.2.12", "6379")
+}
+
+func checkVIPFollowsPrimary(t *testing.T, s *deployment) {
+	writes := func() bool {
+		reply, _ := s.Client.Output(t.Context(), "redis-cli", "-h", vip, "set", "key", "value")
+		return strings.TrimSpace(reply) == "OK"
+	}
+	wantActive(t, s.D2, s.D1, vip)
+	lab.Eventually(t, "the primary accepts a write", writes)
+	run(t, s.D2.Host, "redis-cli", "replicaof", "192.0.2.11", "6379")
+	run(t, s.D1.Host, "redis-cli", "replicaof", "no", "one")
+	wantActive(t, s.D1, s.D2, vip)
+	lab.Eventually(t, "the new primary accepts a write", writes)
+
+	checkFullPrimaryKeepsVIP(t, s)
+}
+
+// checkFullPrimaryKeepsVIP fills the primary on d1, which keeps the VIP until the replica on d2 is promoted.
+func checkFullPrimaryKeepsVIP(t *testing.T, s *deployment) {
+	session, err := s.Client.DialContext(t.Context(), "tcp", vip+":6379")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = session.Close() }()
+	replies := bufio.NewReader(session)
+	send := func(command, want string) {
+		t.Helper()
+		_ = session.SetDeadline(time.Now().Add(30 * time.Second))
+		fmt.Fprintf(session, "%s\r\n", command)
+		if reply, err := replies.ReadString('\n'); strings.TrimSpace(reply) != want {
+			t.Fatalf("%s: %q, %v", command, reply, err)
+		}
+	}
+	primaryCheck := func() (only spec.CheckScriptStatus) {
+		var status spec.Status
+		if err := json.Unmarshal([]byte(s.D1.MustCall(t, http.MethodGet, "/v1/status", "")), &status); err != nil {
+			t.Fatal(err)
+		}
+		for _, only = range status.CheckScripts {
+			break
+		}
+		return only
+	}
+
+	send("CONFIG SET maxclients 1", "+OK")
+	const fall = 3
+	decided := primaryCheck().Runs + fall + 1 // a round may have logged in already
+	lab.Poll(t, 500*time.Millisecond, "enough rounds for a failure", func() bool { return primaryCheck().Runs >= decided })
+	if check := primaryCheck(); !check.Passing || !check.Inconclusive || !check.Check.Full {
+		t.Fatalf("the check of a full primary: %+v", check)
+	}
+	send("SET key value", "+OK")
+
+	run(t, s.D2.Host, "redis-cli", "replicaof", "no", "one")
+	wantActive(t, s.D2, s.D1, vip)
+}
+
+func checkGateway(t *testing.T, s *deployment) {
+	if err := s.Client.AddDefaultRoute(netip.MustParseAddr(vip)); err != nil {
+		t.Fatal(err)
+	}
+	wantActive(t, s.D1, s.D2, vip, "10.0.0.1")
+	s.wantResponses(t, "10.0.0.21:8080", "rs1")
+	run(t, s.D1.Host, "ip", "link", "set", "eth1", "down")
+	wantActive(t, s.D2, s.D1, vip, "10.0.0.1")
+	s.wantResponses(t, "10.0.0.21:8080", "rs1")
+}

@@ -1,0 +1,160 @@
+package servicetest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
+)
+
+// guide runs the commands of a page of the documentation, each on the host that its prompt names: d1#, d2#, or $ for the one
+// with Terraform.
+type guide struct {
+	machines map[string]*machine.Machine
+	shell    *director.Terraform
+	// set are the lines so far that set variables or change the directory.
+	set []string
+}
+
+// newGuide returns a guide for these directors. The Terraform host has a copy of the directory, and works in it.
+func newGuide(t *testing.T, admin *lab.Host, dir string, directors ...*machine.Machine) guide {
+	t.Helper()
+	programs := t.TempDir()
+	for name, file := range map[string]string{"terraform": terraformBinary(t), "lvs-agent": lab.Program("lvs-agent")} {
+		if err := os.Symlink(file, filepath.Join(programs, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	g := guide{machines: map[string]*machine.Machine{}}
+	for _, d := range directors {
+		g.machines[d.Name()] = d
+	}
+	var err error
+	if g.shell, err = director.InstallTerraform(admin, "bash", lab.Program("terraform-provider-lvs"), dir, t.TempDir(), nil); err != nil {
+		t.Fatal(err)
+	}
+	g.shell.Setenv("PATH", programs+":"+os.Getenv("PATH"))
+	g.shell.Setenv("TF_CLI_ARGS_apply", "-auto-approve -no-color")
+	home := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(home, ".terraform.d"), 0o700)) // as after make install
+	g.shell.Setenv("HOME", home)
+	return g
+}
+
+func terraformBinary(t *testing.T) string {
+	t.Helper()
+	path, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
+	must(t, err)
+	return path
+}
+
+// guideStep is a section of the page with commands.
+type guideStep struct {
+	title    string
+	commands []guideCommand
+}
+
+// guideCommand is a command in the page, with its prompt and expected output.
+type guideCommand struct {
+	prompt, line, prints string
+	// transcript has the lines below the command in its code block.
+	transcript string
+}
+
+// guideSteps returns the sections of a page that have commands.
+func guideSteps(t *testing.T, page string) (steps []guideStep) {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, sections, _ := strings.Cut(string(text), "\n## ")
+	for section := range strings.SplitSeq(sections, "\n## ") {
+		title, body, _ := strings.Cut(section, "\n")
+		step := guideStep{title: title}
+		inBlock, afterCommand := false, false
+		for line := range strings.Lines(body) {
+			line = strings.TrimSpace(line)
+			if strings.HasPrefix(line, "```") {
+				inBlock, afterCommand = !inBlock, false
+				continue
+			}
+			if prompt, command, ok := strings.Cut(line, " "); inBlock && ok && isPrompt.MatchString(prompt) {
+				command, prints, _ := strings.Cut(command, "  # ")
+				step.commands = append(step.commands, guideCommand{prompt: prompt, line: strings.TrimSpace(command), prints: prints})
+				afterCommand = true
+			} else if afterCommand {
+				step.commands[len(step.commands)-1].transcript += line + "\n"
+			}
+		}
+		if len(step.commands) > 0 {
+			steps = append(steps, step)
+		}
+	}
+	if len(steps) < 2 {
+		t.Fatalf("the guide has only the steps %v", steps)
+	}
+	return steps
+}
+
+var isPrompt = regexp.MustCompile(`^(d\d#|\$)$`)
+
+// run runs a command, and returns what it prints. A command must fail if the page shows an error for it.
+func (g *guide) run(t *testing.T, c guideCommand) (output string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
+	defer cancel()
+	var err error
+	if c.prompt == "$" {
+		line := c.line
+		if strings.HasPrefix(line, "scp ") {
+			line = g.copied(t, line)
+		}
+		output, err = g.shell.Run(ctx, "-ec", strings.Join(append(g.set, line), "\n"))
+		if strings.HasPrefix(line, "export ") || strings.HasPrefix(line, "cd ") {
+			g.set = append(g.set, line)
+		}
+	} else {
+		output, err = g.machines[strings.TrimSuffix(c.prompt, "#")].Output(ctx, "sh", "-ec", "cd /root\n"+strings.Replace(c.line, "apt install", "apt install --yes", 1))
+	}
+	if (err != nil) != strings.HasPrefix(c.prints, "Error:") {
+		t.Fatalf("%s: %v\n%s", c.line, err, output)
+	}
+	if !strings.Contains(output, c.prints) {
+		t.Fatalf("%s does not print %q:\n%s", c.line, c.prints, output)
+	}
+	return output
+}
+
+// remoteFile matches a remote path in scp syntax.
+var remoteFile = regexp.MustCompile(`root@(\S+):(\S+)`)
+
+// copied rewrites an scp from a director as an equivalent command, because lab VMs have no SSH.
+func (g *guide) copied(t *testing.T, line string) string {
+	t.Helper()
+	words := strings.Fields(line)
+	to := words[len(words)-1]
+	script := ""
+	for _, file := range remoteFile.FindAllStringSubmatch(line, -1) {
+		from := g.machines[file[1]]
+		if from == nil {
+			t.Fatalf("%s: there is no %s", line, file[1])
+		}
+		archive := shell(t, from, fmt.Sprintf("cd %s && bash -c 'tar -cz %s' | base64", filepath.Dir(file[2]), filepath.Base(file[2])))
+		extract := "tar -xz -C " + to
+		if strings.Contains(line, " -r ") { // a directory gets the new name
+			extract = fmt.Sprintf("mkdir %s && tar -xz --strip-components=1 -C %[1]s", to)
+		}
+		script += fmt.Sprintf("base64 -d <<'END' | (%s)\n%sEND\n", extract, archive)
+	}
+	return script
+}

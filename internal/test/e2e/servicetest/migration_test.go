@@ -1,0 +1,200 @@
+package servicetest
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
+)
+
+const (
+	migrationGuide   = "../../../../templates/guides/migrating.md.tmpl"
+	migrationExample = "../../../../examples/migrate-from-keepalived"
+)
+
+// migration is a pair of directors with Debian's keepalived, and the Terraform host that migrates them.
+type migration struct {
+	*pair
+	guide
+	connections *traffic.Connections
+	// tables are what keepalived has put into the kernels.
+	tables map[*machine.Machine]string
+}
+
+// The test runs the commands of the guide, line by line, while clients send requests and hold connections open: from
+// keepalived to agents, and back.
+func TestMigrationFromKeepalivedBreaksNothing(t *testing.T) {
+	testmark.Long(t)
+	steps := guideSteps(t, migrationGuide)
+	back := len(steps) - 1
+	if steps[back].title != "Rollback" {
+		t.Fatalf("the guide's last commands are in %q, and not in the way back", steps[back].title)
+	}
+	m := newMigration(t)
+	defer m.logJournals(t)
+	m.follow(t, steps[:back])
+	m.wantAllAsBefore(t)
+	m.wantAfterReboot(t, "lvs-agent", "keepalived")
+	m.follow(t, steps[back:])
+	m.wantAllAsBefore(t)
+	m.wantAfterReboot(t, "keepalived", "lvs-agent")
+	t.Logf("longest time between two answers: %d ms; all %d connections were kept", m.client.Gap().Milliseconds(),
+		connectionCount)
+}
+
+const connectionCount = 10
+
+func newMigration(t *testing.T) *migration {
+	t.Helper()
+	network := lab.Start(t)
+	m := &migration{pair: bootPair(t, network, nil), tables: map[*machine.Machine]string{}}
+	for _, d := range m.running {
+		installFile(t, d, filepath.Join(migrationExample, d.Name(), "keepalived.conf"), "/etc/keepalived/keepalived.conf", 0o644)
+		shell(t, d, "systemctl enable --now keepalived")
+	}
+	startMigrationServers(t, network)
+	for _, d := range m.running {
+		// keepalived began before there were real servers.
+		m.eventually(t, d.Name()+" has both servers of both services", func() bool {
+			m.tables[d] = sortedTable(t, d)
+			return strings.Count(m.tables[d], "-a ") == 4
+		})
+	}
+	m.startClients(t, network)
+	m.joinAgents(t)
+	m.guide = newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), t.TempDir(), m.running...)
+	return m
+}
+
+func startMigrationServers(t *testing.T, network *lab.Network) {
+	t.Helper()
+	for i, name := range []string{"rs1", "rs2"} {
+		host := network.Host(t, name, fmt.Sprintf("192.0.2.%d/24", 21+i))
+		if err := host.RealServerDR(virtualAddress); err != nil {
+			t.Fatal(err)
+		}
+		traffic.ServeWeb(t, host, 80)
+		echo, err := traffic.ListenEcho(t.Context(), host, netip.MustParseAddrPort("0.0.0.0:5672"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		lab.Background(t, echo.Run)
+	}
+}
+
+// startClients starts clients that send requests and hold connections open. Both services must have their servers.
+func (m *migration) startClients(t *testing.T, network *lab.Network) {
+	t.Helper()
+	client := network.Host(t, "client", "192.0.2.1/24")
+	m.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 40*time.Millisecond)
+	lab.Background(t, m.client.Run)
+	m.waitForHolder(t, "d1")
+	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
+	defer cancel()
+	if err := m.client.WaitForAnswers(ctx, 5); err != nil {
+		t.Fatal(err)
+	}
+	var err error
+	if m.connections, err = traffic.Connect(ctx, client, netip.AddrPortFrom(virtualAddress, 5672), connectionCount); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(m.connections.Close)
+	m.waitForSync(t, m.d2)
+	m.client.Reset()
+}
+
+// waitForSync waits until a director knows all connections that are open. After a boot that takes 50 packets of each.
+func (m *migration) waitForSync(t *testing.T, d *machine.Machine) {
+	t.Helper()
+	m.eventually(t, d.Name()+" knows all connections", func() bool {
+		return len(openConnection.FindAllString(shell(t, d, "ipvsadm -Lnc"), -1)) >= connectionCount
+	})
+}
+
+// openConnection matches a long-lived connection in ipvsadm's list, which also contains the probe's short ones.
+var openConnection = regexp.MustCompile(`ESTABLISHED.* 192\.0\.2\.100:(7|5672) `)
+
+// waitForHolder waits until only one director has the address.
+func (m *migration) waitForHolder(t *testing.T, name string) {
+	t.Helper()
+	m.eventually(t, "the address is on "+name+" alone", func() bool { return slices.Equal(m.holders(t), []string{name}) })
+}
+
+// wantResponses checks that no connection has broken, that all get responses, and that no client had to wait.
+func (m *migration) wantResponses(t *testing.T, when string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
+	defer cancel()
+	if err := m.connections.WaitForAnswers(ctx); err != nil {
+		t.Fatalf("%s: %v", when, err)
+	}
+	if err := m.client.WaitForAnswers(ctx, 5); err != nil {
+		t.Fatalf("%s: %v", when, err)
+	}
+	if gap := m.client.Gap(); gap > maxGap {
+		t.Fatalf("%s: clients had no answer for %s", when, gap)
+	}
+}
+
+// wantAllAsBefore checks that d1 is active, and that the kernels have the tables that keepalived made at first.
+func (m *migration) wantAllAsBefore(t *testing.T) {
+	t.Helper()
+	m.waitForHolder(t, "d1")
+	for _, d := range m.running {
+		m.eventually(t, d.Name()+" has keepalived's table", func() bool { return sortedTable(t, d) == m.tables[d] })
+	}
+	m.wantResponses(t, "at the end")
+}
+
+// wantAfterReboot reboots d2, and checks that the one service runs after that and the other does not.
+func (m *migration) wantAfterReboot(t *testing.T, runs, rests string) {
+	t.Helper()
+	if err := m.d2.Reboot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if err := m.d2.WaitBooted(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, m.d2, fmt.Sprintf("systemctl is-active %s; ! systemctl is-active %s", runs, rests))
+	m.waitForSync(t, m.d2)
+	m.wantAllAsBefore(t)
+}
+
+// follow runs the commands of some steps, and checks the clients after each command that can change a director.
+func (m *migration) follow(t *testing.T, steps []guideStep) {
+	t.Helper()
+	for _, step := range steps {
+		t.Log(step.title)
+		for _, c := range step.commands {
+			began := time.Now()
+			output := m.run(t, c)
+			if c.prompt == "d2#" { // d1 has no agent yet
+				output = strings.Replace(output, "WARNING: director d1 has missed changes", "", 1)
+			}
+			if c.line == "lvs-agent status" && strings.Contains(output, "WARNING") {
+				t.Errorf("there are warnings:\n%s", output)
+			}
+			took := time.Since(began)
+			// A check takes two seconds, and covers all commands since the previous check.
+			if c.prompt != "$" || strings.Contains(c.line, "terraform apply") {
+				m.wantResponses(t, c.line)
+			}
+			t.Logf("%5.1f s, longest gap so far %4d ms: %s %s", took.Seconds(), m.client.Gap().Milliseconds(), c.prompt, c.line)
+		}
+	}
+}
+
+func sortedTable(t *testing.T, d *machine.Machine) string {
+	t.Helper()
+	return shell(t, d, "ipvsadm -Sn | sort")
+}

@@ -1,0 +1,188 @@
+package model
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
+)
+
+// situation is the running step, with everything that Terraform has printed in it.
+type situation struct {
+	step       edit.Step
+	transition edit.Transition
+	output     string
+	// foreignPlan is set once a reader has left a plan on the directors.
+	foreignPlan bool
+	// skippedRunning is set if a director was running at the end of an apply that could not reach it all along.
+	skippedRunning bool
+}
+
+// splits reports whether a fault of the step makes two directors active.
+func (s situation) splits() bool {
+	return slices.ContainsFunc(s.step.Faults, func(f edit.Fault) bool { return slices.Contains(splitting, s.transition.Effect(f.Kind)) })
+}
+
+// restartsSeveral reports whether several directors go down, so that one which has missed the apply may boot alone.
+func (s situation) restartsSeveral() bool {
+	restarts := slices.DeleteFunc(slices.Clone(s.step.Faults), func(f edit.Fault) bool { return f.Kind != edit.Crash && f.Kind != edit.Shutdown })
+	return len(restarts) > 1
+}
+
+// knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
+type knownFailure struct {
+	// missing names the mechanism that would prevent it.
+	missing string
+	rules   []string
+	applies func(s situation, detail string) bool
+	// example is a sequence that shows it. A test fails when it no longer does.
+	example string
+}
+
+// abandoned matches what a client gets while no director has the VIP.
+var abandoned = regexp.MustCompile(`does not accept|no running director`)
+
+// briefRefusal matches the loss of one or two requests to a VIP whose service is not in the table yet.
+var briefRefusal = regexp.MustCompile(`^\w+: [12] failed .* has no service`)
+
+// separated matches the warnings about a change that a skipped director's adverts no longer fit.
+var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S+ Is Down for`)
+
+// mistakenPlan matches a rejected write, the moment between the two writes of a new VIP, or the drain of a spare server
+// whose replacement was rejected.
+var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update [AV]|Unable to .* The director rejected this change|[12] failed .* has (no service|removed))`)
+
+var knownFailures = []knownFailure{
+	{
+		// With dr and tunnel, IPVS sends a reused port to its previous server for two minutes, even to a dead or deleted one.
+		missing: "a default of conn_reuse_mode = 2",
+		rules:   []string{rulePortReuse},
+		applies: func(s situation, _ string) bool {
+			const mode = "ipvs_settings.all.sysctls.conn_reuse_mode"
+			return !s.transition.Prepared.Sets(mode) || !s.transition.Edited.Sets(mode)
+		},
+		example: "pair/servers/10: +delete-server:1,2.1s,5s",
+	},
+	{
+		// A director that misses a change of the protocol becomes active, too. The apply warns of the skipped director. If the
+		// active director fails during such a change, the held backups take over only once the provider has noticed it.
+		// In a split brain, the two holders change a VIP milliseconds apart.
+		// A VIP move that stops halfway leaves the VIP in both instances until the next apply.
+		missing: "an atomic change of VRRP peers",
+		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
+			stops := s.step.Has(obstacles...) || s.step.Event == edit.Killed || s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")
+			return moves && stops ||
+				strings.Contains(s.output, "Backups Are Held Back") ||
+				s.transition.SeparatesPeers() && s.splits() && briefRefusal.MatchString(detail) ||
+				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe, edit.Partition, edit.Unplug) &&
+					abandoned.MatchString(detail) ||
+				separated.MatchString(s.output) && (s.skippedRunning || s.restartsSeveral() || strings.Contains(detail, "has no service"))
+		},
+		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
+	},
+	{
+		// A move ends after all stages of the new instance's update, and a key rotation has several. Both holders serve meanwhile.
+		missing: "a VIP move that ends between the stages of a key rotation",
+		rules:   []string{ruleOneHolder},
+		applies: func(s situation, _ string) bool { return s.transition.MovesVIP() && s.transition.ChangesAuth() },
+		example: "pair/group/1: merge-instances vrrp_instance.auth_hmac.active_key=2",
+	},
+	{
+		// A new name together with a new address or ID is a destroy and a create, and a create has no form to regress from.
+		// So are new resources for the real servers of a mistyped service. The plan warns that the old one loses them.
+		missing: "a rollback of a replacement that does not serve",
+		rules:   []string{ruleMistakes, ruleServed, rulePortReuse, ruleSurvival, ruleStatus},
+		applies: func(s situation, _ string) bool {
+			mistyped := strings.Contains(s.output, "Loses Its Last Server") && strings.Contains(s.output, "does not exist on this director")
+			return s.transition.Class != edit.Right && (mistyped || strings.Contains(s.output, "The name changes together with"))
+		},
+		example: "single/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name closed-port",
+	},
+	{
+		// Only the other directors remember a missed delete, so it is lost with their disks.
+		missing: "a comparison that finds destroyed objects without a record",
+		rules:   []string{ruleConvergence},
+		applies: func(s situation, _ string) bool {
+			return s.step.Has(edit.Wipe) && strings.Contains(s.output, "the object stays until the next apply")
+		},
+		example: "pair/servers/1: remove-service @saved +crash:1,5s,40s +wipe:2,30s,4s",
+	},
+	{
+		// Directors hash a connection that is not synced yet to another server if the pool has just changed.
+		missing: "a planned handover for anycast addresses",
+		rules:   []string{ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			return s.transition.Prepared.Sets("anycast_address") && len(s.step.Faults) > 0 && strings.Contains(detail, ": 1 failed") &&
+				strings.Contains(detail, "the first was young")
+		},
+		example: "anycast/group/10: ipvs_settings.connection_sync.port=8849; +drain:1,1.1s,5s +shutdown:1,1.2s,1s +shutdown:2,1.2s,1s",
+	},
+	{
+		// Without plan_id, a director cannot distinguish a saved plan from another one that is only half made, and follows the
+		// more careful of them. That may keep a server which the plan destroys, with a warning.
+		missing: "a plan ID in the apply of a saved plan that sets no plan_id",
+		rules:   []string{ruleRightEdits, ruleServed, ruleSurvival, ruleConvergence},
+		applies: func(s situation, detail string) bool {
+			admitted := strings.Contains(s.output, "Terraform does not report which")
+			unidentified := s.step.Event == edit.Saved && s.step.Pipeline != edit.PlanID
+			return unidentified && s.foreignPlan && (admitted || mistakenPlan.MatchString(detail))
+		},
+		example: "single/group/10: new-port @saved +reader-plans:2,9.7s,1s",
+	},
+	{
+		// A mistake reaches a server at weight 0. The kernel does not report how its remaining connections are forwarded, so
+		// the correction has to wait until they are gone.
+		missing: "the forwarding method of each open connection",
+		rules:   []string{ruleRightEdits},
+		applies: func(_ situation, detail string) bool {
+			return strings.HasPrefix(detail, "correction: Unable to Update Real Server") && strings.Contains(detail, "switches to direct routing")
+		},
+		example: "pair/servers/1: real_server.weight=0,one +failover:2,4.7s,9.5s; real_server.forwarding_method=nat,no-ip-forward",
+	},
+	{
+		// An idle backup server is treated like a failed one, so with persistence it leaves the table immediately.
+		missing: "a drain for a server that becomes a backup",
+		rules:   []string{ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			return slices.Contains(s.step.Edits, "real_server.backup=true,one") && strings.Contains(detail, "has removed")
+		},
+		example: "pair/group/10: virtual_server.persistence.timeout=1s; real_server.backup=true,one",
+	},
+	{
+		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there. A
+		// backup's own ARP cache does not show that. A tracked service's only server can fail again during the election that
+		// follows its recovery.
+		missing: "a witness outside the directors",
+		rules:   []string{ruleStatus, ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			if s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(detail, "does not accept") {
+				return true
+			}
+			split := s.splits() || separated.MatchString(s.output)
+			flaps := s.step.Has(edit.ServerFlaps) && s.transition.Edited.Sets("vrrp_instance.web.track_virtual_servers")
+			return (split || flaps) && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
+		},
+		example: "pair/servers/1: +mute:1,14.314s,24.388s +mute:2,8.234s,1m27.749s",
+	},
+}
+
+// KnownFailures returns the missing mechanism for an example sequence of each known failure.
+func KnownFailures() map[string]string {
+	all := map[string]string{}
+	for _, k := range knownFailures {
+		all[k.example] = k.missing
+	}
+	return all
+}
+
+func (r *runner) missingMechanism(v Violation) string {
+	for _, k := range knownFailures {
+		if slices.Contains(k.rules, v.Rule) && k.applies(r.situation, v.Detail) {
+			return k.missing
+		}
+	}
+	return ""
+}

@@ -1,0 +1,131 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
+)
+
+// compareVerdicts checks each running director's verdict on each service against a client, in both directions. A settled
+// site with all its directors must also be free of alarms.
+func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled bool) error {
+	for _, d := range r.directors {
+		settled = settled && d.serves()
+	}
+	for _, d := range r.directors {
+		if d.down.Load() {
+			continue
+		}
+		report, err := get[spec.Serving](ctx, d, "/v1/serving")
+		var status spec.Status
+		if err == nil && !settled {
+			status, err = get[spec.Status](ctx, d, "/v1/status")
+		}
+		if err != nil {
+			return err
+		}
+		for _, s := range c.Targets() {
+			verdict, known := verdictOn(report, c, s)
+			if staged, err := spec.ParseService(status.VirtualServers[s.Name].StagedEndpoint); err == nil {
+				s.Endpoint = netip.AddrPortFrom(staged.Address, uint16(staged.Port)) // the director reports that it still serves there
+			}
+			clientErr := r.request(s.Endpoint)
+			switch served := verdict.Served; {
+			case !known:
+			case served.Verdict == spec.VerdictYes && served.Reason == "ok" && clientErr != nil:
+				return fmt.Errorf("%s says that %s is served, but the client fails: %w", d.name, s.Name, clientErr)
+			case !settled && served.Verdict == spec.VerdictNo && c.KeepsOnlyPersistentClients(): // the verdict is about new clients
+			case served.Verdict == spec.VerdictNo && clientErr == nil, settled && served.Verdict != spec.VerdictYes:
+				return fmt.Errorf("%s says %q of %s (%s), but the client is served", d.name, served.Verdict, s.Name, served.Detail)
+			}
+		}
+		report.Problems = slices.DeleteFunc(report.Problems, func(w spec.Warning) bool { return isTrueAlarm(w, c) })
+		if settled && len(report.Problems) > 0 {
+			return fmt.Errorf("%s raises an alarm on a settled site: %q", d.name, report.Problems.Strings())
+		}
+	}
+	return nil
+}
+
+// isTrueAlarm reports whether the configuration itself has a problem: an anycast address without a service, or a firewall
+// mark that only one director can get traffic for.
+func isTrueAlarm(w spec.Warning, c edit.Config) bool {
+	return w.Code == spec.WarningNotServed && w.Object == spec.KindAnycastAddress.Named(edit.UnusedAnycast) ||
+		w.Code == spec.WarningNotRedundant && len(c.Carriers()) == 1 && c.Sets("virtual_server.web.firewall_mark")
+}
+
+// verdictOn returns the verdict on a virtual server, or on the VIP of the proxies. That of a split brain is no statement
+// about clients.
+func verdictOn(report spec.Serving, c edit.Config, s edit.Service) (_ spec.ServiceVerdict, known bool) {
+	verdict, known := report.Services[s.Name]
+	if s.Name == "" {
+		verdict, known = report.VRRPInstances[c.ProxyInstance()]
+	}
+	if verdict.Served.Reason == string(spec.WarningSplitBrain) {
+		verdict.Served.Verdict = spec.VerdictUnknown
+	}
+	return verdict, known
+}
+
+// statusDelay is how long a verdict may lag behind what the health checks know.
+const statusDelay = 2 * time.Second
+
+// awaitTruth returns how a verdict contradicts the client for longer than the directors need to find out.
+func (r *runner) awaitTruth(ctx context.Context, c edit.Config, settled bool) error {
+	return eventually(ctx, c.DetectionTime()+statusDelay+r.site.Slack(), func() error {
+		return r.compareVerdicts(ctx, c, settled && !c.Alarming())
+	})
+}
+
+// isWiped reports whether the step erases a director. Until the repair, it knows no other one and reports only on itself.
+func (r *runner) isWiped(d *node) bool {
+	return slices.ContainsFunc(r.step.Faults, func(f edit.Fault) bool { return f.Kind == edit.Wipe && r.directors[f.Target-1] == d })
+}
+
+// pollInterval is the pause between two comparisons during faults.
+const pollInterval = 3 * time.Second
+
+// pollVerdicts compares the verdicts on the web service with the client's experience during the preceding lag, until the
+// watch ends.
+func (r *runner) pollVerdicts(ctx context.Context, w *watch, c edit.Config, lag time.Duration) (untruth error) {
+	web := c.Targets()[edit.EditedService]
+	name := cmp.Or(web.Name, c.ProxyInstance())
+	servedIn := func(report spec.Serving) spec.Answer {
+		verdict, _ := verdictOn(report, c, web)
+		return verdict.Served
+	}
+	for i := 0; w.pause(pollInterval); i++ {
+		d := r.directors[i%len(r.directors)]
+		since := w.now() - lag
+		report, err := get[spec.Serving](ctx, d, "/v1/serving")
+		if err != nil || since < 0 {
+			continue // an operator notices that, too
+		}
+		if !w.pause(connectTimeout) { // for the outcomes of the requests in flight
+			break
+		}
+		served, lost := w.outcomesSince(since)
+		switch v, at := servedIn(report), (since + lag).Seconds(); {
+		case v.Verdict == spec.VerdictYes && v.Reason == "ok" && !served:
+			if r.transition.Edited.PresumesHealth() && w.pause(lag) { // the server may have been added a moment ago
+				again, _ := get[spec.Serving](ctx, d, "/v1/serving")
+				if served, _ := w.outcomesSince(since); served || servedIn(again).Verdict != spec.VerdictYes {
+					continue
+				}
+			}
+			return fmt.Errorf("at %.1fs %s says that %s is served, but no request has been for %s", at, d.name, name, lag)
+		case v.Verdict == spec.VerdictNo && !lost && !r.isWiped(d):
+			if again, _ := get[spec.Serving](ctx, d, "/v1/serving"); servedIn(again).Verdict != spec.VerdictNo {
+				continue // the outage may have been shorter than the time between two requests
+			}
+			return fmt.Errorf("at %.1fs %s says that %s is not served (%s), but no request is lost", at, d.name, name, v.Detail)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,150 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
+)
+
+const port = 8080
+
+func vip() netip.Addr           { return netip.AddrFrom4([4]byte{198, 18, 1, 1}) }
+func serverAddress() netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, 21}) }
+
+// setup is one case, with the paths of the agent and of a temporary directory.
+type setup struct {
+	agent, dir string
+	method     string
+	sync       bool
+}
+
+func (s setup) String() string {
+	name := map[string]string{directRouting: "direct routing", sourceNAT: "source NAT"}[s.method]
+	if s.sync {
+		return name + " with connection sync"
+	}
+	return name
+}
+
+// pair is a client, two directors and a server. D1 has the VIP.
+type pair struct {
+	*fixture.Pair
+	setup
+	listener net.Listener
+}
+
+// newPair returns once the client is served.
+func (s setup) newPair(ctx context.Context, program string) (_ *pair, err error) {
+	p := &pair{setup: s}
+	if p.Pair, err = bench.NewPair(ctx, s.agent, s.dir); err != nil {
+		return nil, err
+	}
+	configure := p.configureAgent
+	if program == plain {
+		configure = p.configureKernel
+	}
+	if err = errors.Join(p.addServer(ctx), configure(ctx, p.D1), configure(ctx, p.D2)); err == nil {
+		err = p.awaitService(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, p.Close())
+	}
+	return p, nil
+}
+
+func (p *pair) Close() error {
+	if p.listener != nil {
+		_ = p.listener.Close()
+	}
+	return p.Pair.Close()
+}
+
+func (p *pair) addServer(ctx context.Context) error {
+	server, err := p.AddHost("rs1", serverAddress().As4()[3])
+	if err == nil && p.method == directRouting {
+		err = server.RealServerDR(vip())
+	}
+	if err == nil {
+		p.listener, err = server.Listen(ctx, "tcp4", fmt.Sprintf(":%d", port))
+	}
+	return err
+}
+
+func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
+	priority, forwarding, settings := 100, `"dr"`, ""
+	if d == p.D1 {
+		priority = 150
+	}
+	if p.method == sourceNAT {
+		forwarding = fmt.Sprintf(`"nat","source_nat":{"address":"%s"}`, vip())
+	}
+	if p.sync {
+		settings = `,"connection_sync":{"interface":"eth0"}`
+	}
+	if err := d.Start(ctx); err != nil {
+		return err
+	}
+	for _, put := range [][2]string{
+		{"ipvs-settings", `{"sysctls":{"ip_forward":true}` + settings + `}`},
+		{"virtual-servers/web", fmt.Sprintf(`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":%s}`, vip(), port, forwarding)},
+		{fmt.Sprintf("virtual-servers/web/real-servers/%s:%d", serverAddress(), port), `{"weight":1}`},
+		{"vrrp-instances/web", fmt.Sprintf(`{"interface":"eth0","virtual_router_id":1,"priority":%d,"virtual_addresses":["%s/16"]}`, priority, vip())},
+	} {
+		status, response, err := d.Call(ctx, http.MethodPut, "/v1/"+put[0], put[1])
+		if err != nil || status >= http.StatusMultipleChoices {
+			return errors.Join(fmt.Errorf("PUT %s: %d %s", put[0], status, response), err)
+		}
+	}
+	return nil
+}
+
+func (p *pair) configureKernel(ctx context.Context, d *director.Director) error {
+	service, server, method := netip.AddrPortFrom(vip(), port), netip.AddrPortFrom(serverAddress(), port), "-g"
+	commands := []string{"set -e", "echo 1 >/proc/sys/net/ipv4/ip_forward", fmt.Sprintf("ipvsadm -A -t %s -s rr", service)}
+	if p.method == sourceNAT {
+		method = "-m"
+		commands = append(commands, "echo 1 >/proc/sys/net/ipv4/vs/conntrack", fmt.Sprintf(
+			"nft 'add table ip nat; add chain ip nat out { type nat hook postrouting priority 100; }; add rule ip nat out ip daddr %s tcp dport %d snat to %s'",
+			serverAddress(), port, vip()))
+	}
+	commands = append(commands, fmt.Sprintf("ipvsadm -a -t %s -r %s %s", service, server, method))
+	if p.sync {
+		commands = append(commands, "ipvsadm --start-daemon master --mcast-interface eth0", "ipvsadm --start-daemon backup --mcast-interface eth0")
+	}
+	if d == p.D1 {
+		commands = append(commands, fmt.Sprintf("ip address add %s/16 dev eth0", vip()))
+	}
+	_, err := d.Host.Output(ctx, "sh", "-c", strings.Join(commands, "\n"))
+	return err
+}
+
+// awaitService returns when D1 forwards, and the agents have finished starting.
+func (p *pair) awaitService(ctx context.Context) (err error) {
+	for served, deadline := 0, time.Now().Add(time.Minute); served < 3; time.Sleep(time.Second) {
+		err = p.Client.Do(func() error { return p.connect(ctx, vip(), 1) })
+		if active, _ := p.D1.Host.Has(vip()); active && err == nil {
+			served++
+		} else if ctx.Err() != nil || time.Now().After(deadline) {
+			return errors.Join(errors.New("D1 does not serve the client"), err)
+		}
+	}
+	return nil
+}
+
+// checkSync is the control: D2 has connections exactly if they are synchronized.
+func (p *pair) checkSync(ctx context.Context) error {
+	table, err := p.D2.Host.Output(ctx, "cat", "/proc/net/ip_vs_conn")
+	if connections := strings.Count(table, "TCP"); err == nil && p.sync != (connections > 0) {
+		return fmt.Errorf("the backup has %d connections", connections)
+	}
+	return err
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
+)
+
+// installer sets up the services on a director, with connection sync and default timers, and enables them at boot.
+type installer func(ctx context.Context, m *machine.Machine, index int) error
+
+func installAgent(deb string) installer {
+	return func(ctx context.Context, m *machine.Machine, index int) (err error) {
+		file, err := os.Open(deb)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(m.WriteFile(ctx, "/root/agent.deb", file, 0o644), file.Close()); err != nil {
+			return err
+		}
+		script := &strings.Builder{}
+		fmt.Fprintf(script, `
+			dpkg --install /root/agent.deb
+			lvs-agent init --dir /etc/lvs-agent --name %s --address 192.0.2.%d
+			systemctl start lvs-agent
+			cd /etc/lvs-agent
+			put() { curl --fail-with-body -sS --cacert ca.pem --oauth2-bearer "$(cat token)" -X PUT --data "$2" https://192.0.2.%[2]d:8443/v1/$1 >&2; }
+			put ipvs-settings '{"connection_sync":{"interface":"eth0"}}'
+`, m.Name(), 11+index)
+		for i, v := range services {
+			fmt.Fprintf(script, `put virtual-servers/echo%d '{"address":%q,"port":%d,"scheduler":"rr","forwarding_method":%q,"health_check":{"tcp":{}}}'`+"\n",
+				i, v.at.Addr(), v.at.Port(), v.method)
+			fmt.Fprintf(script, `put virtual-servers/echo%d/real-servers '{"servers":{%q:{},%q:{}}}'`+"\n",
+				i, net.JoinHostPort(v.servers[0], "7"), net.JoinHostPort(v.servers[1], "7"))
+		}
+		for name, vips := range instances {
+			fmt.Fprintf(script, `put vrrp-instances/%s '{"virtual_router_id":51,"interface":"eth0","priority":%d,"sync_group":"all","virtual_addresses":["%s"]}'`+"\n",
+				name, priorities[index], strings.Join(vips, `","`))
+		}
+		_, err = shell(ctx, m, script.String())
+		return err
+	}
+}
+
+func installKeepalived(ctx context.Context, m *machine.Machine, index int) error {
+	config := &strings.Builder{}
+	fmt.Fprint(config, "global_defs {\n vrrp_version 3\n lvs_sync_daemon eth0\n}\nvrrp_sync_group all {\n group {\n  v4\n  v6\n }\n}\n")
+	for name, vips := range instances {
+		fmt.Fprintf(config, "vrrp_instance %s {\n state BACKUP\n interface eth0\n virtual_router_id 51\n priority %d\n virtual_ipaddress {\n  %s\n }\n}\n",
+			name, priorities[index], strings.Join(vips, "\n  "))
+	}
+	for _, v := range services {
+		fmt.Fprintf(config, "virtual_server %s %d {\n protocol TCP\n lvs_sched rr\n lvs_method %s\n", v.at.Addr(), v.at.Port(), strings.ToUpper(v.method))
+		for _, server := range v.servers {
+			fmt.Fprintf(config, " real_server %s 7 {\n  TCP_CHECK {\n  }\n }\n", server)
+		}
+		fmt.Fprint(config, "}\n")
+	}
+	if err := m.WriteFile(ctx, "/etc/keepalived/keepalived.conf", strings.NewReader(config.String()), 0o644); err != nil {
+		return err
+	}
+	// The agent sets the same, so that the kernel reports a connection from its first packets on.
+	_, err := shell(ctx, m, `
+		echo ip_vs >/etc/modules-load.d/ipvs.conf
+		printf 'net.ipv4.vs.sync_threshold=3 0\nnet.ipv4.vs.sync_refresh_period=60\n' >/etc/sysctl.d/sync.conf
+		modprobe ip_vs
+		systemctl restart systemd-sysctl
+		systemctl enable --now keepalived`)
+	return err
+}

@@ -1,0 +1,25 @@
+package bench
+
+import (
+	"context"
+	"net/netip"
+	"os"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
+)
+
+// NewPair creates a client and two directors in 198.18.0.0/16, which is reserved for benchmarks (RFC 2544, appendix
+// C.2.2). Their files go to a new directory below dir. The agent's path may be empty if another program is measured.
+func NewPair(ctx context.Context, agent, dir string) (*fixture.Pair, error) {
+	dir, err := os.MkdirTemp(dir, "pair-")
+	if err != nil {
+		return nil, err
+	}
+	return fixture.NewPair(ctx, fixture.Config{Binary: agent, Dir: dir, Readers: true, Subnet: netip.MustParsePrefix("198.18.0.0/16")})
+}
+
+// Address1 is the address of the first director from NewPair.
+func Address1() netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, 11}) }
+
+// Address2 is the address of the second director from NewPair.
+func Address2() netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, 12}) }

@@ -1,0 +1,32 @@
+# The container image, and the programs that test it and the rpm on VMs. Included by the GNUmakefile.
+
+IMAGES ?= bin/container
+
+.PHONY: container
+container: ## build the agent's container images for amd64 and arm64 in bin/container/
+	@mkdir -p '$(IMAGES)' && rm -f '$(IMAGES)'/lvs-agent_*.tar
+	@version='$(PACKAGE_VERSION)' epoch="$${SOURCE_DATE_EPOCH:-$$(internal/tools/source-version epoch)}"; \
+	  work="$$(mktemp -d)"; trap 'rm -r "$$work"' EXIT; \
+	  for arch in $(PACKAGE_ARCHS); do \
+	    GOOS=linux GOARCH=$$arch $(GO) build -ldflags "-s -w -X main.version=$$version" -o "$$work/" ./agent/cmd/lvs-agent; \
+	    $(GO) run ./internal/tools/release/cmd/build-image -agent "$$work/lvs-agent" -arch $$arch -version "$$version" -epoch "$$epoch" -dir '$(IMAGES)'; done
+
+lab-tools: $(addprefix $(TOOLS)/vm-,docker compose podman rpm)
+
+# VMs mount these directories. Installing the packages would start a container engine on the host.
+$(TOOLS)/vm-docker: UNPACKED := docker.io containerd runc tini
+$(TOOLS)/vm-podman: UNPACKED := podman crun conmon catatonit golang-github-containers-common libgpgme11 libassuan0 libsubid4 libyajl2 libglib2.0-0
+$(TOOLS)/vm-rpm: UNPACKED := rpm rpm-common librpm9 librpmio9 liblua5.3-0 libpopt0 libsqlite3-0
+$(addprefix $(TOOLS)/vm-,docker podman rpm): | needed
+	@mkdir -p $(TOOLS) && download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && apt-get download -qq -o APT::Sandbox::User="$$(id -un)" $(UNPACKED) && \
+	  mkdir all && for package in *.deb; do dpkg-deb -x "$$package" all; done && mv all $@ && rm -r "$$download"
+
+# Debian 12 has only Compose 1.
+COMPOSE_VERSION := 2.40.1
+$(TOOLS)/vm-compose:
+	@rm -rf '$@.new' && mkdir -p '$@.new/usr/bin' && \
+	if command -v micromamba >/dev/null && \
+	  micromamba create -y -q -p '$@.new/conda' --no-deps --override-channels -c conda-forge docker-compose=$(COMPOSE_VERSION) >/dev/null; then \
+	  cp "$$(find '$@.new/conda' -type f -name docker-compose -print -quit)" '$@.new/usr/bin/' && rm -r '$@.new/conda'; \
+	else echo 'building docker-compose'; cd / && GOBIN='$@.new' $(GO) install github.com/docker/compose/v2/cmd@v$(COMPOSE_VERSION) && \
+	  mv '$@.new/cmd' '$@.new/usr/bin/docker-compose'; fi && mv '$@.new' '$@'

@@ -1,0 +1,63 @@
+# Packages and releases. Included by the GNUmakefile.
+
+PACKAGE_VERSION ?= $(shell internal/tools/source-version package)
+PACKAGE_ARCHS   ?= amd64 arm64
+PACKAGE_FORMATS ?= deb rpm
+PACKAGES        ?= bin/packages
+
+packages release release-check release-sample: export SOURCE_DATE_EPOCH ?= $(shell internal/tools/source-version epoch)
+release-check release-sample: export SNAPSHOT_VERSION = $(firstword $(subst +, ,$(PACKAGE_VERSION)))
+
+.PHONY: packages
+packages: $(TOOLS)/nfpm ## build the agent's deb and rpm packages for amd64 and arm64 in bin/packages/
+	@rm -rf '$(PACKAGES)' bin/package-files && mkdir -p '$(PACKAGES)'
+	@export VERSION='$(PACKAGE_VERSION)'; \
+	  said="$$(PACKAGE_FILES='$(CURDIR)/bin/package-files' $(GO) test -count=1 -run '^TestPackageFiles$$' ./agent/cmd/lvs-agent 2>&1)" || { echo "$$said" >&2; exit 1; }; \
+	  for ARCH in $(PACKAGE_ARCHS); do export ARCH; \
+	    GOOS=linux GOARCH=$$ARCH $(GO) build -ldflags "-s -w -X main.version=$$VERSION" -o bin/package-files/ ./agent/cmd/lvs-agent; \
+	    for format in $(PACKAGE_FORMATS); do \
+	      $(TOOLS)/nfpm package --config agent/packaging/nfpm.yml --packager $$format --target '$(PACKAGES)/' >/dev/null; done; done
+	@ls '$(PACKAGES)'/*
+
+.PHONY: lint-packages
+lint-packages: NEEDED += lintian:lintian rpmlint:rpmlint rpm:rpm
+lint-packages: needed ## check the packages with lintian and rpmlint; the overrides are in agent/packaging
+	@$(MAKE) packages PACKAGES=bin/lint-packages PACKAGE_ARCHS="$$($(GO) env GOARCH)" >/dev/null
+	@lintian --allow-root --fail-on error,warning bin/lint-packages/*.deb
+	@rpmlint --strict --config agent/packaging/rpmlint.toml bin/lint-packages/*.rpm
+
+.PHONY: release-check
+release-check: terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## build and check a release in dist/, without signing or publishing it
+	@$(TOOLS)/goreleaser check
+	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign
+	@$(GO) run ./internal/tools/release/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' dist
+
+# A cheap subset of release-check: only the host's platform, and no SBOMs.
+.PHONY: release-sample
+release-sample: terraform tofu $(TOOLS)/goreleaser ## build and check a release for the host's platform only
+	@mkdir -p bin && { echo 'dist: bin/release'; sed -E 's/(goos): \[.*\]/\1: ['"$$($(GO) env GOOS)"']/; s/(goarch): \[.*\]/\1: ['"$$($(GO) env GOARCH)"']/' .goreleaser.yml; } >bin/release.yml && \
+	  { { $(TOOLS)/goreleaser check && PACKAGE_ARCHS="$$($(GO) env GOARCH)" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign,sbom --config bin/release.yml; } >bin/release.log 2>&1 || { cat bin/release.log >&2; exit 1; }; } && \
+	  platform="$$($(GO) env GOOS)_$$($(GO) env GOARCH)" && \
+	  $(GO) run ./internal/tools/release/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' -provider "$$platform" -agent "$$platform" -sbom=false bin/release
+
+.PHONY: release
+release: $(TOOLS)/goreleaser $(TOOLS)/syft ## create a draft GitHub release from the current tag; requires GITHUB_TOKEN and GPG_FINGERPRINT
+	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --clean
+
+# release-tool PACKAGE,VERSION takes a binary from conda-forge if possible, because compiling one takes minutes. These tools
+# are not in internal/tools/pinned/go.mod, whose dependencies they would triple.
+define release-tool
+if command -v micromamba >/dev/null && \
+  micromamba create -y -q -p '$@-$(2)' --override-channels -c conda-forge '$(@F)=$(2)' >/dev/null 2>&1; then \
+  ln -sf '$(@F)-$(2)/bin/$(@F)' '$@'; \
+else rm -rf '$@-$(2)'; echo 'building $(@F)'; cd / && GOBIN='$(TOOLS)' $(GO) install $(1)@v$(2); fi
+endef
+
+$(TOOLS)/goreleaser:
+	@$(call release-tool,github.com/goreleaser/goreleaser/v2,2.11.2)
+
+$(TOOLS)/nfpm:
+	@$(call release-tool,github.com/goreleaser/nfpm/v2/cmd/nfpm,2.45.0)
+
+$(TOOLS)/syft:
+	@$(call release-tool,github.com/anchore/syft/cmd/syft,1.44.0)
