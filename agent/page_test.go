@@ -301,12 +301,12 @@ func traffic(t *testing.T, directors []*pageDirector) {
 						of := ipvs.DestinationKey{Service: key, Address: address}
 						var wave uint64
 						if active {
-							wave = uint64(30 + 13*i%50 + (n*(3+i)+7*i)%(17+5*i%40)) // #nosec G115 -- a small number
+							wave = uint64(30 + 13*i%50 + (n*(3+i)+7*i)%(17+5*i%40))
 						}
 						if sum := totals[of]; active {
 							totals[of] = ipvs.Counts{Connections: sum.Connections + wave, IncomingBytes: sum.IncomingBytes + 900*wave, OutgoingBytes: sum.OutgoingBytes + 40_000*wave}
 						}
-						d.table.SetConnections(of, ipvs.Connections{Active: uint32(8 * wave)}) // #nosec G115 -- as above
+						d.table.SetConnections(of, ipvs.Connections{Active: uint32(8 * wave)})
 						d.table.SetTraffic(of, ipvs.Traffic{PerSecond: ipvs.Counts{Connections: wave}, Total: totals[of]})
 					}
 				}

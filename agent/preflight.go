@@ -75,7 +75,7 @@ func checkReadable(path string) error {
 	if path == "" {
 		return nil
 	}
-	f, err := os.Open(path) // #nosec G304 -- the configuration file
+	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}

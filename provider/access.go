@@ -84,7 +84,7 @@ func readCredential(path string) ([]byte, error) {
 		}
 		path = filepath.Join(home, rest)
 	}
-	data, err := os.ReadFile(path) // #nosec G304 -- the user's own configuration
+	data, err := os.ReadFile(path)
 	if text, invalid := textfile.Decode(data); invalid == nil {
 		data = text // otherwise the parser reports what the file is
 	}

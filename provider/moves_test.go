@@ -128,7 +128,7 @@ func TestMovesTakeNothingOutOfService(t *testing.T) {
 				testmark.Long(t)
 			}
 			t.Parallel()
-			random := rand.New(rand.NewPCG(14, uint64(i))) //nolint:gosec // the same each time
+			random := rand.New(rand.NewPCG(14, uint64(i)))
 			directors := newDirectors(t, "d1", "d2")
 			seen := &serviceWatch{out: map[string]bool{}}
 			for _, d := range directors {

@@ -134,7 +134,7 @@ func writeReleased(t *testing.T, directory, objects string, directors map[string
 		t.Fatal(err)
 	}
 	for file, content := range map[string][]byte{objects: lines.Bytes(), filepath.Join(directory, releasedState): state} {
-		if err := os.WriteFile(file, content, 0o644); err != nil { //nolint:gosec // it is committed
+		if err := os.WriteFile(file, content, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

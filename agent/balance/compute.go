@@ -88,7 +88,7 @@ func addServers(
 			continue
 		default:
 			if start, starts := starting[address]; starts {
-				destination.Weight = uint32(start.weight) // #nosec G115 -- at most the weight
+				destination.Weight = uint32(start.weight)
 			}
 		}
 		service.Destinations[address] = destination

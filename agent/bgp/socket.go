@@ -50,7 +50,7 @@ func (*hostNetwork) SourceFor(a netip.Addr) netip.Addr {
 func (h *hostNetwork) StartBFD(v spec.BGPPeer, resume bool, lost func()) error {
 	return h.bfd.Start(bfd.Config{
 		Router: v.Router(), Source: v.Source(), Hops: v.Multihop, Resume: resume, Lost: lost,
-		Interval: v.BFD.Interval.Std(), Multiplier: uint8(v.BFD.Multiplier), // #nosec G115 -- validated
+		Interval: v.BFD.Interval.Std(), Multiplier: uint8(v.BFD.Multiplier),
 	})
 }
 
@@ -63,7 +63,7 @@ type tcpConn struct{ *net.TCPConn }
 func (conn tcpConn) Acknowledged() (all bool) {
 	if socket, err := conn.SyscallConn(); err == nil {
 		_ = socket.Control(func(fd uintptr) { // it fails only if the connection is closed
-			pending, err := unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) // #nosec G115 -- a descriptor
+			pending, err := unix.IoctlGetInt(int(fd), unix.SIOCOUTQ)
 			all = err == nil && pending == 0
 		})
 	}
@@ -74,14 +74,14 @@ func (conn tcpConn) Acknowledged() (all bool) {
 func prepare(socket syscall.RawConn, v spec.BGPPeer) (err error) {
 	controlled := socket.Control(func(fd uintptr) {
 		if v.Password != "" {
-			err = unix.SetsockoptTCPMD5Sig(int(fd), unix.IPPROTO_TCP, unix.TCP_MD5SIG, signature(v)) // #nosec G115 -- a descriptor
+			err = unix.SetsockoptTCPMD5Sig(int(fd), unix.IPPROTO_TCP, unix.TCP_MD5SIG, signature(v))
 		}
 		level, ttl, minTTL := unix.IPPROTO_IP, unix.IP_TTL, unix.IP_MINTTL
 		if v.Address.Is6() {
 			level, ttl, minTTL = unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, unix.IPV6_MINHOPCOUNT
 		}
-		err = errors.Join(err, unix.SetsockoptInt(int(fd), level, ttl, sentTTL), // #nosec G115 -- a descriptor
-			unix.SetsockoptInt(int(fd), level, minTTL, v.MinTTL())) // #nosec G115 -- a descriptor
+		err = errors.Join(err, unix.SetsockoptInt(int(fd), level, ttl, sentTTL),
+			unix.SetsockoptInt(int(fd), level, minTTL, v.MinTTL()))
 	})
 	if controlled != nil {
 		return controlled
@@ -91,8 +91,8 @@ func prepare(socket syscall.RawConn, v spec.BGPPeer) (err error) {
 
 // signature is the key for segments to and from a router (RFC 2385).
 func signature(v spec.BGPPeer) *unix.TCPMD5Sig {
-	const afterPort, afterFlow = 2, 6                       // where an address begins in struct sockaddr_in and sockaddr_in6, behind the family
-	key := &unix.TCPMD5Sig{Keylen: uint16(len(v.Password))} // #nosec G115 -- validated
+	const afterPort, afterFlow = 2, 6 // where an address begins in struct sockaddr_in and sockaddr_in6, behind the family
+	key := &unix.TCPMD5Sig{Keylen: uint16(len(v.Password))}
 	copy(key.Key[:], v.Password)
 	if v.Address.Is4() {
 		key.Addr.Family = unix.AF_INET

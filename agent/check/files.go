@@ -60,7 +60,7 @@ func (f *Files) Allow(paths []string) {
 		file.notify()
 		if file.watch != 0 && !watched[file.watch] {
 			// The watch is gone already if its directory is.
-			control(f.inotify, func(fd int) { _, _ = unix.InotifyRmWatch(fd, uint32(file.watch)) }) // #nosec G115 -- positive
+			control(f.inotify, func(fd int) { _, _ = unix.InotifyRmWatch(fd, uint32(file.watch)) })
 		}
 	}
 }
@@ -183,6 +183,6 @@ func (f *Files) handleEvent(watch int, mask uint32, name string) {
 // control calls use with the descriptor of a file, unless the file is nil or closed.
 func control(file *os.File, use func(fd int)) {
 	if conn, err := file.SyscallConn(); err == nil {
-		_ = conn.Control(func(fd uintptr) { use(int(fd)) }) // #nosec G115 -- a descriptor
+		_ = conn.Control(func(fd uintptr) { use(int(fd)) })
 	}
 }

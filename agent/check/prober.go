@@ -238,7 +238,7 @@ func probeAddress(server netip.AddrPort, address netip.Addr, port *int) netip.Ad
 		server = netip.AddrPortFrom(address, server.Port())
 	}
 	if port != nil {
-		server = netip.AddrPortFrom(server.Addr(), uint16(*port)) // #nosec G115 -- validated: 1 to 65535
+		server = netip.AddrPortFrom(server.Addr(), uint16(*port))
 	}
 	return server
 }

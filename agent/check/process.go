@@ -175,7 +175,7 @@ func (p process) open() (*os.File, error) {
 }
 
 func hasEnded(pidfd uintptr) bool {
-	n, err := unix.Poll([]unix.PollFd{{Fd: int32(pidfd), Events: unix.POLLIN}}, 0) // #nosec G115 -- a descriptor
+	n, err := unix.Poll([]unix.PollFd{{Fd: int32(pidfd), Events: unix.POLLIN}}, 0)
 	return n > 0 && err == nil
 }
 

@@ -300,7 +300,7 @@ func (c *Checker) scheduleNext(s *series, now time.Time) {
 		s.due = now.Add(gap) // the round was allowed to outlast the interval, so none was skipped
 	default:
 		gap -= s.shift(now)
-		c.counts.skipped += uint64(s.schedule(now, gap)) // #nosec G115 -- not negative
+		c.counts.skipped += uint64(s.schedule(now, gap))
 	}
 	c.waiting.add(s)
 }

@@ -109,7 +109,7 @@ func signalsOthers(exit *sandbox.ExitError, c sandbox.Command) bool {
 	if c.Content != "" {
 		return signalsNothing.MatchString(c.Content)
 	}
-	file, err := os.Open(c.Line[0]) // #nosec G304 -- the administrator's, which has just run
+	file, err := os.Open(c.Line[0])
 	if err != nil {
 		return false
 	}

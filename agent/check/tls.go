@@ -20,7 +20,7 @@ func tlsConfig(ctx context.Context, check spec.TLSCheck, host string, server net
 	config := &tls.Config{
 		ServerName:         serverName(check, host, server),
 		MinVersion:         tls.VersionTLS12,
-		InsecureSkipVerify: !check.Verify, // #nosec G402 -- requested with verify = false
+		InsecureSkipVerify: !check.Verify, // requested with verify = false
 		VerifyConnection: func(state tls.ConnectionState) error {
 			leaf, now := state.PeerCertificates[0], time.Now()
 			traceExpiry(ctx, imminentExpiry(leaf, check, now))

@@ -80,7 +80,7 @@ func (l *Log) Snapshot() (events []spec.Event, revision uint64) {
 func (l *Log) Restore(earlier []spec.Event, revision uint64) {
 	own, _ := l.Snapshot()
 	l.mu.Lock()
-	earlier = earlier[max(0, len(earlier)-int(l.capacity)):] // #nosec G115 -- a number of events
+	earlier = earlier[max(0, len(earlier)-int(l.capacity)):]
 	l.ring, l.revision = slices.Clone(earlier), revision
 	l.start = revision - uint64(len(earlier))
 	l.mu.Unlock()

@@ -40,7 +40,7 @@ type connection struct {
 }
 
 func newConnection(fd int) (*connection, error) {
-	f := os.NewFile(uintptr(fd), "handover") // #nosec G115 -- a descriptor
+	f := os.NewFile(uintptr(fd), "handover")
 	conn, err := net.FileConn(f)
 	if err = errors.Join(err, f.Close()); err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (c *connection) creator() int {
 	}
 	var who *unix.Ucred
 	bad := raw.Control(func(fd uintptr) {
-		who, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) // #nosec G115 -- a descriptor
+		who, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
 	})
 	if bad != nil || err != nil {
 		return 0

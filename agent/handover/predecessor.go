@@ -86,7 +86,7 @@ func accept(fd int) (_ *Predecessor, err error) {
 	}
 	p.version, p.statePath, p.offered = offer.Version, offer.StatePath, offer.Listeners
 	for i, name := range offer.Listeners {
-		f := os.NewFile(uintptr(fd+1+i), name) // #nosec G115 -- a descriptor
+		f := os.NewFile(uintptr(fd+1+i), name)
 		listener, err := net.FileListener(f)
 		if err = errors.Join(err, f.Close()); err != nil {
 			return nil, fmt.Errorf("take over the socket %s: %w", name, err)

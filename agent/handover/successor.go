@@ -54,10 +54,10 @@ func Start(p Program, place string, sockets []Listener) (_ *Successor, err error
 		return nil, err
 	}
 	// Use raw descriptors: os.File.Fd would make the socket blocking, for this process too.
-	files := []uintptr{0, 1, 2, uintptr(theirs)} // #nosec G115 -- a descriptor
+	files := []uintptr{0, 1, 2, uintptr(theirs)}
 	defer func() {
 		for _, fd := range files[3:] {
-			_ = unix.Close(int(fd)) // #nosec G115 -- the new process has its own
+			_ = unix.Close(int(fd))
 		}
 		if err != nil {
 			err = errors.Join(err, ours.conn.Close())
@@ -69,7 +69,7 @@ func Start(p Program, place string, sockets []Listener) (_ *Successor, err error
 		if err != nil {
 			return nil, fmt.Errorf("pass on the socket %s: %w", s.Name, err)
 		}
-		files, names[i] = append(files, uintptr(fd)), s.Name // #nosec G115 -- a descriptor
+		files, names[i] = append(files, uintptr(fd)), s.Name
 	}
 	pid, err := syscall.ForkExec(p.Path, p.Args, &syscall.ProcAttr{
 		Env:   environment(),
@@ -100,7 +100,7 @@ func processExited(p *os.Process) <-chan struct{} {
 	go func() {
 		defer close(gone)
 		err := p.WithHandle(func(pidfd uintptr) {
-			fds := []unix.PollFd{{Fd: int32(pidfd), Events: unix.POLLIN}} // #nosec G115 -- a descriptor
+			fds := []unix.PollFd{{Fd: int32(pidfd), Events: unix.POLLIN}}
 			for interrupted := true; interrupted; {
 				_, err := unix.Poll(fds, -1)
 				interrupted = errors.Is(err, unix.EINTR)

@@ -22,7 +22,7 @@ const (
 	EnvSyncGroup = "LVS_SYNC_GROUP" // of the instance
 	EnvReason    = "LVS_REASON"     // the reason as text
 	EnvLost      = "LVS_LOST"       // number of notifications that were dropped before this one
-	EnvSecret    = "LVS_SECRET"     // #nosec G101 -- the name of the variable with the hook's secret
+	EnvSecret    = "LVS_SECRET"
 )
 
 // environment returns the variables, for programs that do not read the JSON on their input.

@@ -37,7 +37,7 @@ func (f TLSFiles) Certificates() (all []spec.Certificate) {
 	if pair, err := f.keyPair(); err == nil { // Check reports errors
 		all = append(all, spec.Certificate{File: f.Cert, Begins: pair.Leaf.NotBefore, Ends: pair.Leaf.NotAfter})
 	}
-	data, err := os.ReadFile(f.ClientCA) // #nosec G304 -- a file that the agent's names
+	data, err := os.ReadFile(f.ClientCA)
 	if err != nil {
 		return all
 	}
@@ -61,11 +61,11 @@ func (f TLSFiles) keyPair() (_ tls.Certificate, err error) {
 			err = fmt.Errorf("load the certificate %s and its key %s: %w", f.Cert, f.Key, err)
 		}
 	}()
-	certificate, err := os.ReadFile(f.Cert) // #nosec G304 -- a file that the agent's names
+	certificate, err := os.ReadFile(f.Cert)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := os.ReadFile(f.Key) // #nosec G304 -- as above
+	key, err := os.ReadFile(f.Key)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

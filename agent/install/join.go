@@ -74,7 +74,7 @@ func (c code) send(ctx context.Context, r joinRequest) (reply joinResponse, err 
 	}
 	transport := &http.Transport{TLSClientConfig: &tls.Config{
 		MinVersion:         tls.VersionTLS13,
-		InsecureSkipVerify: true, // #nosec G402 -- the code vouches for the certificate, and not a CA
+		InsecureSkipVerify: true, // the code vouches for the certificate, and not a CA
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if sha256.Sum256(s.PeerCertificates[0].Raw) != c.fingerprint {
 				return errFingerprintMismatch

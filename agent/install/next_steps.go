@@ -12,7 +12,7 @@ import (
 )
 
 // credentialsDir is where the Terraform host keeps the token. `make install` creates it, and it is outside any checkout.
-const credentialsDir = "~/.terraform.d/" // #nosec G101 -- a path
+const credentialsDir = "~/.terraform.d/"
 
 // NextSteps describes what Make has created, and what to do next.
 func (d Director) NextSteps() string {

@@ -74,7 +74,7 @@ func (r Renewal) ByCode(ctx context.Context, text string) ([]Renewed, error) {
 }
 
 func readCertificate(path string) (*x509.Certificate, error) {
-	data, err := os.ReadFile(path) // #nosec G304 -- the caller's directory
+	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}

@@ -95,8 +95,8 @@ func becomeThread(as *account, groups []int, with capabilities) error {
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	with &= permittedCapabilities()
 	sets := [2]unix.CapUserData{
-		{Effective: uint32(with), Permitted: uint32(with)},             // #nosec G115 -- the lower half
-		{Effective: uint32(with >> 32), Permitted: uint32(with >> 32)}, // #nosec G115
+		{Effective: uint32(with), Permitted: uint32(with)}, // the lower half
+		{Effective: uint32(with >> 32), Permitted: uint32(with >> 32)},
 	}
 	if err := unix.Capset(&header, &sets[0]); err != nil {
 		return fmt.Errorf("drop to the capabilities of the service: %w", err)

@@ -19,7 +19,7 @@ func TestAsServiceTakesOnItsRights(t *testing.T) {
 		"AmbientCapabilities=cap_net_admin\nCapabilityBoundingSet=cap_net_admin cap_net_raw\nX\n"
 	private, shared := filepath.Join(dir, "private"), filepath.Join(dir, "shared")
 	for path, text := range map[string]string{filepath.Join(dir, "systemctl"): unit, private: "", shared: ""} {
-		if err := os.WriteFile(path, []byte(text), 0o700); err != nil { // #nosec G306 -- a program
+		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -31,7 +31,7 @@ func TestAsServiceTakesOnItsRights(t *testing.T) {
 			t.Fatal(err)
 		}
 		gid, _ := strconv.Atoi(group.Gid)
-		if err := errors.Join(os.Chown(shared, 0, gid), os.Chmod(shared, 0o640)); err != nil { // #nosec G302 -- that is the test
+		if err := errors.Join(os.Chown(shared, 0, gid), os.Chmod(shared, 0o640)); err != nil {
 			t.Fatal(err)
 		}
 	}

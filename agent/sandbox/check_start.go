@@ -29,7 +29,7 @@ func checkStart(r request) response {
 
 // checkInterpreter returns why a script's interpreter cannot run it. A file that cannot be read is not treated as a script.
 func checkInterpreter(path string) error {
-	file, err := os.Open(path) // #nosec G304 -- the administrator's, which the agent has admitted
+	file, err := os.Open(path)
 	if err != nil {
 		return nil
 	}

@@ -27,7 +27,7 @@ func TestServiceBoundsGrants(t *testing.T) {
 			dir := t.TempDir()
 			if tt.output != "" {
 				text := fmt.Sprintf("#!/bin/sh\n/bin/cat <<'X'\n%sX\n", tt.output)
-				if err := os.WriteFile(filepath.Join(dir, "systemctl"), []byte(text), 0o755); err != nil { // #nosec G306 -- a program
+				if err := os.WriteFile(filepath.Join(dir, "systemctl"), []byte(text), 0o755); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -194,7 +194,7 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 
 // command prepares one attempt to start the requested program.
 func (r request) command(ctx context.Context, out io.Writer, files []*os.File) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, r.File, r.Line[1:]...) // #nosec G204 -- the agent has admitted it
+	cmd := exec.CommandContext(ctx, r.File, r.Line[1:]...)
 	cmd.Args[0] = r.Line[0]
 	cmd.Dir = "/"
 	cmd.Env = append([]string{searchPath}, r.Environment...)

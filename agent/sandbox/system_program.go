@@ -23,7 +23,7 @@ func SystemOutput(ctx context.Context, program string, arguments ...string) ([]b
 			continue
 		}
 		var stderr bytes.Buffer
-		cmd := exec.CommandContext(ctx, path, arguments...) // #nosec G204 -- callers pass fixed commands
+		cmd := exec.CommandContext(ctx, path, arguments...)
 		cmd.Env, cmd.Stderr = []string{servicePath, "LC_ALL=C"}, &stderr
 		const network = capabilities(1<<unix.CAP_NET_ADMIN | 1<<unix.CAP_NET_RAW)
 		cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: (permittedCapabilities() & network).numbers()}

@@ -60,7 +60,7 @@ func memoryFile(data []byte) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a file in memory: %w", err)
 	}
-	f := os.NewFile(uintptr(fd), "state") // #nosec G115 -- a descriptor
+	f := os.NewFile(uintptr(fd), "state")
 	if _, err := f.Write(data); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}

@@ -14,7 +14,7 @@ const identityPrefix = "urn:lvs-director:"
 // acceptIdentity makes a configuration accept a certificate that is either for the host or has the director's identity.
 func acceptIdentity(config *tls.Config, host, director string) {
 	roots := config.RootCAs
-	config.InsecureSkipVerify = true // #nosec G402 -- VerifyConnection replaces the default verification
+	config.InsecureSkipVerify = true // VerifyConnection replaces the default verification
 	config.VerifyConnection = func(s tls.ConnectionState) error {
 		leaf := s.PeerCertificates[0]
 		options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), DNSName: host}

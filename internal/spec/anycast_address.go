@@ -146,7 +146,7 @@ func ParseCommunity(text string) (uint32, error) {
 	if !found || err != nil || err2 != nil {
 		return 0, fmt.Errorf("%q is not a BGP community: write two numbers from 0 to 65535, such as 65000:100", text)
 	}
-	return uint32(first<<16 | second), nil // #nosec G115 -- 16 bits each
+	return uint32(first<<16 | second), nil
 }
 
 // AnycastState is what a director does with an address.

@@ -1,7 +1,7 @@
 package spec
 
 import (
-	"crypto/md5" // #nosec G501 -- keepalived's digests are MD5, and identify a page rather than protect it
+	"crypto/md5" // keepalived's digests are MD5, and identify a page rather than protect it
 	"crypto/sha256"
 	"encoding/hex"
 	"hash"
@@ -15,7 +15,7 @@ func (d Digest) NewHash() hash.Hash {
 	switch sum, err := hex.DecodeString(string(d)); {
 	case err != nil:
 	case len(sum) == md5.Size:
-		return md5.New() // #nosec G401 -- see the import
+		return md5.New()
 	case len(sum) == sha256.Size:
 		return sha256.New()
 	}

@@ -31,7 +31,7 @@ func (v *VirtualServer) VIPPath(server RealServer) VIPPath {
 	path := VIPPath{VIP: v.Address}
 	// With follow, the server may be the active director, which would balance a handshake instead of accepting it.
 	if v.Protocol == TCP && v.Follow == "" {
-		path.Port = uint16(v.Port) // #nosec G115 -- validated: 0 to 65535
+		path.Port = uint16(v.Port)
 	}
 	if method == Tunnel {
 		path.Tunnel = server.TunnelOptions(v)

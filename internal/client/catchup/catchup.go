@@ -23,7 +23,7 @@ var order = []spec.Kind{
 
 // Deletes returns the missed deletes among some changes, in the order in which to make them.
 func Deletes(changes []spec.MissedChange) []spec.MissedChange {
-	rank := func(m spec.MissedChange) uint { return uint(slices.Index(order, m.Kind)) } // #nosec G115 -- -1 sorts last
+	rank := func(m spec.MissedChange) uint { return uint(slices.Index(order, m.Kind)) } // -1 sorts last
 	deletes := slices.DeleteFunc(slices.Clone(changes), func(m spec.MissedChange) bool { return !m.Deleted })
 	slices.SortFunc(deletes, func(a, b spec.MissedChange) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Key, b.Key))

@@ -238,7 +238,7 @@ func (e outsideProgram) run(ctx context.Context, stream io.Reader, text io.Write
 		_, _ = io.Copy(io.Discard, stream)
 		cancel()
 	}()
-	cmd := exec.CommandContext(ctx, e.Argv[0], e.Argv[1:]...) //nolint:gosec // the guest's own test says what
+	cmd := exec.CommandContext(ctx, e.Argv[0], e.Argv[1:]...)
 	cmd.Dir = e.Dir
 	for _, v := range e.Env {
 		if name, _, _ := strings.Cut(v, "="); name != "TMPDIR" && name != guestVariable {

@@ -25,7 +25,7 @@ func BuildPrograms(root, dir string, flags ...string) error {
 	bin := filepath.Join(root, "bin", dir)
 	arguments := slices.Concat([]string{"build"}, flags,
 		[]string{"-o", bin + string(filepath.Separator), ".", "./agent/cmd/lvs-agent"})
-	cmd := exec.Command("go", arguments...) // #nosec G204 -- the tests' own flags
+	cmd := exec.Command("go", arguments...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if output, err := cmd.CombinedOutput(); err != nil {

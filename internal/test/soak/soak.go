@@ -62,7 +62,7 @@ func (s Settings) round(n int, began time.Time) ([]Step, bool) {
 		}
 		return s.Schedule[n], true
 	}
-	random := rand.New(rand.NewPCG(s.Seed, uint64(n))) // #nosec G404 -- to be had again
+	random := rand.New(rand.NewPCG(s.Seed, uint64(n)))
 	return randomRound(random, 1+random.IntN(mostFaults)), n == 0 || time.Since(began) < s.Duration
 }
 
@@ -93,7 +93,6 @@ func Run(ctx context.Context, settings Settings) (report Report, err error) {
 	defer background.Wait()
 	defer stop()
 	for i, name := range directors() {
-		// #nosec G404 -- to be had again
 		background.Go(func() { s.directors[name].run(writing, rand.New(rand.NewPCG(settings.Seed, uint64(i)))) })
 	}
 	background.Go(func() { r.watch(writing) })

@@ -130,7 +130,7 @@ func readRegular(path string) ([]byte, error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil, cmp.Or(err, fs.ErrInvalid)
 	}
-	return os.ReadFile(path) // #nosec G304 -- a file of the trust store
+	return os.ReadFile(path)
 }
 
 // transient returns err if a retry may succeed. A trust store often has broken links and private files.

@@ -107,7 +107,7 @@ type peer struct {
 
 func newSession(c Config, n Network, syncID uint8) *session {
 	s := &session{
-		Config: c, network: n, syncID: syncID, id: peerID(rand.Uint64()), began: time.Now(), // #nosec G404 -- no secret
+		Config: c, network: n, syncID: syncID, id: peerID(rand.Uint64()), began: time.Now(),
 		due: make(chan struct{}, 1), chunks: make(chan control, 2*window), cache: newCache(MaxRecords), peers: map[peerID]*peer{},
 		early: map[key]struct{}{}, handover: handoverState{begun: make(chan struct{}, 1)},
 		translations: translationQueue{wake: make(chan struct{}, 1)},

@@ -29,7 +29,7 @@ func (s *sockets) DropStrays(services []netip.AddrPort, lasts time.Duration) err
 			},
 			Lft: nl.XfrmLifetimeCfg{
 				SoftByteLimit: nl.XFRM_INF, HardByteLimit: nl.XFRM_INF, SoftPacketLimit: nl.XFRM_INF, HardPacketLimit: nl.XFRM_INF,
-				HardAddExpiresSeconds: uint64(lasts / time.Second), // #nosec G115 -- a positive constant
+				HardAddExpiresSeconds: uint64(lasts / time.Second),
 			},
 			Dir: uint8(netlink.XFRM_DIR_IN), Action: uint8(netlink.XFRM_POLICY_BLOCK),
 			Priority: math.MaxUint32, // any IPsec policy comes first

@@ -50,7 +50,7 @@ func (r route) resolve(ctx context.Context) (net.HardwareAddr, error) {
 // lookUpNeighbor returns the zero value if the kernel has no entry.
 func lookUpNeighbor(link int, address netip.Addr) (netlink.Neigh, error) {
 	get := nl.NewNetlinkRequest(unix.RTM_GETNEIGH, 0)
-	get.AddData(&netlink.Ndmsg{Family: uint8(domainOf(address)), Index: uint32(link)}) // #nosec G115 -- both fit
+	get.AddData(&netlink.Ndmsg{Family: uint8(domainOf(address)), Index: uint32(link)})
 	get.AddData(nl.NewRtAttr(netlink.NDA_DST, address.AsSlice()))
 	messages, err := get.Execute(unix.NETLINK_ROUTE, unix.RTM_NEWNEIGH)
 	switch {

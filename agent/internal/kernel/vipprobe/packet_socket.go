@@ -49,7 +49,7 @@ func (s *packetSocket) expect(req *request) (responses <-chan response, done fun
 		}
 	}
 	for taken := true; taken; _, taken = s.waiting[req.ticket()] {
-		req.token = uint32(s.tag)<<16 | rand.Uint32N(1<<16) // #nosec G404 -- it only distinguishes probes
+		req.token = uint32(s.tag)<<16 | rand.Uint32N(1<<16)
 	}
 	key, result := req.ticket(), make(chan response, 1)
 	s.waiting[key] = result
@@ -70,7 +70,7 @@ func (s *packetSocket) open(vip netip.Addr) error {
 	for _, option := range []int{unix.SO_RCVBUFFORCE, unix.SO_SNDBUFFORCE} {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, option, bufferSize) // the default works for fewer servers
 	}
-	s.tag = uint16(rand.Uint32N(1 << 16)) // #nosec G404 G115 -- as the token
+	s.tag = uint16(rand.Uint32N(1 << 16))
 	if err = sockfilter.Attach(fd, responseFilter(vip, s.tag)...); err == nil {
 		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: linkProtocol(vip)})
 	}

@@ -161,9 +161,9 @@ func reservePort(source netip.Addr) (port uint16, release func(), err error) {
 	}
 	switch a := bound.(type) {
 	case *unix.SockaddrInet4:
-		return uint16(a.Port), release, nil // #nosec G115 -- a port
+		return uint16(a.Port), release, nil
 	case *unix.SockaddrInet6:
-		return uint16(a.Port), release, nil // #nosec G115 -- a port
+		return uint16(a.Port), release, nil
 	}
 	release()
 	return 0, nil, err

@@ -96,6 +96,6 @@ func linkAddress(ctx context.Context, r route) (*unix.SockaddrLinklayer, error) 
 	if len(mac) > len(to.Addr) {
 		return nil, fmt.Errorf("link-layer addresses of %d bytes are not supported", len(mac))
 	}
-	to.Halen = uint8(copy(to.Addr[:], mac)) // #nosec G115 -- at most 8
+	to.Halen = uint8(copy(to.Addr[:], mac))
 	return to, nil
 }

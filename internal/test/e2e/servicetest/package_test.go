@@ -18,7 +18,6 @@ import (
 // builtPackage returns the agent's Debian package, made by `make packages`.
 var builtPackage = sync.OnceValues(func() (string, error) {
 	const dir = "bin/servicetest/packages"
-	// #nosec G204 -- the words are the test's own
 	cmd := exec.Command("make", "-C", "../../../..", "packages", "PACKAGES="+dir, "PACKAGE_ARCHS="+runtime.GOARCH,
 		"PACKAGE_FORMATS=deb", "PACKAGE_VERSION=1.0.0")
 	cmd.Env = append(os.Environ(), "MAKEFLAGS=") // not those of a make that runs the tests

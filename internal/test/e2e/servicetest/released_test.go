@@ -73,7 +73,6 @@ func buildRelease(t *testing.T, release, product, script string) string {
 		return ""
 	}
 	must(t, os.MkdirAll(dir, 0o755))
-	// #nosec G204 -- the test's own script
 	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", `git -C "$ROOT" archive `+commit+" | tar -x\n"+script)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "ROOT="+root, "RELEASE="+release, "MAKEFLAGS=")
 	if output, err := cmd.CombinedOutput(); err != nil {

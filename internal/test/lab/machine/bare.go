@@ -41,5 +41,5 @@ func (m *Machine) hostFiles(context.Context) (words []string, err error) {
 	script.Write(machineBare)
 	init := filepath.Join(m.dir, "init")
 	return []string{"root=/dev/root", "rootfstype=hostfs", "rootflags=/", "init=" + init},
-		os.WriteFile(init, script.Bytes(), 0o755) // #nosec G306 -- a program
+		os.WriteFile(init, script.Bytes(), 0o755)
 }

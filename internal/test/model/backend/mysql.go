@@ -2,7 +2,7 @@ package backend
 
 import (
 	"bytes"
-	"crypto/sha1" // #nosec G505 -- mysql_native_password
+	"crypto/sha1" // mysql_native_password
 	"crypto/subtle"
 	"crypto/tls"
 	"io"
@@ -33,7 +33,7 @@ type mySQLConn struct {
 // exchange sends some packets, and receives one.
 func (c *mySQLConn) exchange(packets ...string) ([]byte, error) {
 	for _, p := range packets {
-		if _, err := c.Write(append([]byte{byte(len(p)), 0, 0, c.sequence}, p...)); err != nil { // #nosec G115 -- all are short
+		if _, err := c.Write(append([]byte{byte(len(p)), 0, 0, c.sequence}, p...)); err != nil {
 			return nil, err
 		}
 		c.sequence++
@@ -83,9 +83,9 @@ func (d Database) ServeMySQL(conn net.Conn) error {
 
 // mySQLProof returns the response of mysql_native_password to the nonce.
 func mySQLProof() []byte {
-	once := sha1.Sum([]byte(databasePassword))                 // #nosec G401 -- the protocol
-	twice := sha1.Sum(once[:])                                 // #nosec G401 -- as above
-	proof := sha1.Sum(append([]byte(mySQLNonce), twice[:]...)) // #nosec G401 -- as above
+	once := sha1.Sum([]byte(databasePassword))
+	twice := sha1.Sum(once[:])
+	proof := sha1.Sum(append([]byte(mySQLNonce), twice[:]...))
 	subtle.XORBytes(proof[:], proof[:], once[:])
 	return proof[:]
 }

@@ -54,7 +54,7 @@ func outgoing(iface string, protocol firewall.Protocol, to firewall.Endpoint) fi
 
 func host(a netip.Addr) firewall.Endpoint { return firewall.At(a, firewall.Ports{}) }
 
-func port(number int) firewall.Ports { return firewall.Port(uint16(number)) } // #nosec G115 -- validated
+func port(number int) firewall.Ports { return firewall.Port(uint16(number)) }
 
 // All lists what the director needs from its firewall.
 func (d *Director) All() []Flow {

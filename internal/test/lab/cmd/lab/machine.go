@@ -107,7 +107,7 @@ func shells(ctx context.Context, machines []*machine.Machine) error {
 }
 
 func stty(arguments ...string) error {
-	cmd := exec.Command("stty", arguments...) // #nosec G204 -- arguments from above
+	cmd := exec.Command("stty", arguments...)
 	cmd.Stdin = os.Stdin
 	return cmd.Run()
 }

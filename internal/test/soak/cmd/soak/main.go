@@ -96,7 +96,7 @@ func readFlags() (s settings, err error) {
 		return s, fmt.Errorf("-faults: %w", err)
 	}
 	for s.seed == 0 {
-		s.seed = rand.Uint64N(1_000_000) // #nosec G404 -- to be typed again
+		s.seed = rand.Uint64N(1_000_000)
 	}
 	for _, program := range []*string{&s.programs.Agent, &s.programs.Provider, &s.programs.Terraform} {
 		path, err := exec.LookPath(*program)

@@ -179,7 +179,7 @@ func patientTerraform(dir string) (path string, err error) {
 		terraform = "terraform"
 	}
 	path = filepath.Join(dir, "terraform")
-	return path, os.WriteFile(path, fmt.Appendf(nil, "#!/bin/sh\nrenice 0 $$ >/dev/null\nexec '%s' \"$@\"\n", terraform), 0o700) // #nosec G306 -- a program
+	return path, os.WriteFile(path, fmt.Appendf(nil, "#!/bin/sh\nrenice 0 $$ >/dev/null\nexec '%s' \"$@\"\n", terraform), 0o700)
 }
 
 func (s *site) close() error {
