@@ -10,41 +10,41 @@ import (
 	"time"
 )
 
-// Stage is a director's startup progress, as seen by a client.
-type Stage int
+// Phase is a director's startup progress, as seen by a client.
+type Phase int
 
-// The stages, in the order in which a new host passes them.
+// The phases, in the order in which a new host passes them.
 const (
-	StageUnresolved Stage = iota
-	StageSilent
-	StageHostUp
-	StageListening
-	StageReady
+	PhaseUnresolved Phase = iota
+	PhaseSilent
+	PhaseHostUp
+	PhaseListening
+	PhaseReady
 )
 
-func (s Stage) String() string {
+func (s Phase) String() string {
 	return [...]string{
-		StageUnresolved: "its host name does not resolve",
-		StageSilent:     "its host does not respond",
-		StageHostUp:     "its host is up, but lvs-agent is not listening",
-		StageListening:  "its API port is open, but requests fail",
-		StageReady:      "lvs-agent responds",
+		PhaseUnresolved: "its host name does not resolve",
+		PhaseSilent:     "its host does not respond",
+		PhaseHostUp:     "its host is up, but lvs-agent is not listening",
+		PhaseListening:  "its API port is open, but requests fail",
+		PhaseReady:      "lvs-agent responds",
 	}[s]
 }
 
-func stageOf(err error) Stage {
+func phaseOf(err error) Phase {
 	op, isNetwork := errors.AsType[*net.OpError](err)
 	switch {
 	case err == nil:
-		return StageReady
+		return PhaseReady
 	case errors.As(err, new(*net.DNSError)):
-		return StageUnresolved
+		return PhaseUnresolved
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, fs.ErrNotExist):
-		return StageHostUp
+		return PhaseHostUp
 	case isNetwork && (op.Op == "dial" || op.Op == "proxyconnect"), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return StageSilent
+		return PhaseSilent
 	}
-	return StageListening
+	return PhaseListening
 }
 
 // MayBeStarting reports whether an error can go away once the director has booted. Rejected credentials cannot.
@@ -55,23 +55,23 @@ func MayBeStarting(err error) bool {
 
 const awaitInterval = 500 * time.Millisecond
 
-// Await polls until the agent responds, fails permanently, or the context is done. It calls progress for each new stage, and
-// returns the furthest stage with its error.
-func (c *Client) Await(ctx context.Context, progress func(Stage)) (furthest Stage, failure error) {
+// Await polls until the agent responds, fails permanently, or the context is done. It calls progress for each new phase, and
+// returns the furthest phase with its error.
+func (c *Client) Await(ctx context.Context, progress func(Phase)) (furthest Phase, failure error) {
 	for {
 		_, err := c.Snapshot(ctx)
 		if err != nil && failure != nil && ctx.Err() != nil {
 			return furthest, failure // an interrupted attempt is no evidence
 		}
-		stage := stageOf(err)
-		if failure == nil || stage > furthest {
-			progress(stage)
+		phase := phaseOf(err)
+		if failure == nil || phase > furthest {
+			progress(phase)
 		}
-		if stage >= furthest {
-			furthest, failure = stage, err
+		if phase >= furthest {
+			furthest, failure = phase, err
 		}
 		if !MayBeStarting(err) {
-			return stage, err
+			return phase, err
 		}
 		select {
 		case <-time.After(awaitInterval):

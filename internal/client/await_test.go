@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-func TestAwaitReportsTheFurthestStage(t *testing.T) {
+func TestAwaitReportsTheFurthestPhase(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
@@ -23,11 +23,11 @@ func TestAwaitReportsTheFurthestStage(t *testing.T) {
 		const limit = 200 * time.Second
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		defer cancel()
-		var seen []Stage
-		stage, err := c.Await(ctx, func(s Stage) { seen = append(seen, s) })
-		if stage != StageHostUp || !errors.Is(err, syscall.ECONNREFUSED) || time.Since(began) != limit ||
-			!slices.Equal(seen, []Stage{StageUnresolved, StageSilent, StageHostUp}) {
-			t.Errorf("after %s: %q, %v; progress: %q", time.Since(began), stage, err, seen)
+		var seen []Phase
+		phase, err := c.Await(ctx, func(s Phase) { seen = append(seen, s) })
+		if phase != PhaseHostUp || !errors.Is(err, syscall.ECONNREFUSED) || time.Since(began) != limit ||
+			!slices.Equal(seen, []Phase{PhaseUnresolved, PhaseSilent, PhaseHostUp}) {
+			t.Errorf("after %s: %q, %v; progress: %q", time.Since(began), phase, err, seen)
 		}
 	})
 }
@@ -36,7 +36,7 @@ func TestAwaitDoesNotRetryARejectedToken(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	_, err := newClient(t, respondWith(http.StatusUnauthorized, problemJSON, "{}")).Await(ctx, func(Stage) {})
+	_, err := newClient(t, respondWith(http.StatusUnauthorized, problemJSON, "{}")).Await(ctx, func(Phase) {})
 	if !IsStatus(err, http.StatusUnauthorized) || ctx.Err() != nil {
 		t.Errorf("%v, %v", err, ctx.Err())
 	}

@@ -103,7 +103,7 @@ func checkJoin(ctx context.Context, dir string, guest install.Director) error {
 	defer api.Close()
 	ctx, cancel := context.WithTimeout(ctx, joinCheckTimeout)
 	defer cancel()
-	if _, err := api.Await(ctx, func(client.Stage) {}); err != nil {
+	if _, err := api.Await(ctx, func(client.Phase) {}); err != nil {
 		return fmt.Errorf("%w\n%s has its certificate and need not join again. Start its agent, and allow TCP port %d in its firewall",
 			err, guest.Name, guest.Address.Port())
 	}

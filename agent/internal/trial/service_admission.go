@@ -126,7 +126,7 @@ func (a *serviceAdmission) amend(before, after spec.Desired) ([]spec.Change, err
 // correcting an edit that was rolled back.
 func (s *serviceWrite) hold(result verdict, now time.Time) ([]spec.Change, error) {
 	name, before, after := s.stored.name, s.stored.from, s.stored.to
-	changes := staging.HoldExcept(before, after, name, result.blocked, result.immediate, now)
+	changes := staging.BeginExcept(before, after, name, result.blocked, result.immediate, now)
 	if !before.Stages[name].RolledBack || s.By.Undo || s.stored.onlyTakesOut() || !s.mayFinish(after) {
 		return changes, nil
 	}

@@ -51,7 +51,7 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 		},
 		Amend: func(before, after spec.Desired) (changes []spec.Change, _ error) {
 			for _, name := range held {
-				changes = append(changes, staging.Hold(before, after, name, "", time.Now())...)
+				changes = append(changes, staging.Begin(before, after, name, "", time.Now())...)
 			}
 			return changes, nil
 		},

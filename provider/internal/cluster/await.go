@@ -13,23 +13,23 @@ import (
 // NotReadyError means that a new director did not come up.
 type NotReadyError struct {
 	Director string
-	Stage    client.Stage
+	Phase    client.Phase
 	Waited   time.Duration
 	Err      error
 }
 
-var stageAdvice = map[client.Stage]string{
-	client.StageUnresolved: "Check its endpoint and DNS record.",
-	client.StageSilent:     "Check on its console that it has booted and has this address, and that firewalls allow the API port.",
-	client.StageHostUp: "If cloud-init installs the agent, /var/log/cloud-init-output.log on the host shows the failed step. " +
+var phaseAdvice = map[client.Phase]string{
+	client.PhaseUnresolved: "Check its endpoint and DNS record.",
+	client.PhaseSilent:     "Check on its console that it has booted and has this address, and that firewalls allow the API port.",
+	client.PhaseHostUp: "If cloud-init installs the agent, /var/log/cloud-init-output.log on the host shows the failed step. " +
 		"Also check journalctl -u lvs-agent and the host's firewall.",
-	client.StageListening: "Check journalctl -u lvs-agent on the host.",
+	client.PhaseListening: "Check journalctl -u lvs-agent on the host.",
 }
 
 func (e *NotReadyError) Error() string {
-	text := fmt.Sprintf("Director %s is not ready after %s: %s.\n\n%v", e.Director, e.Waited.Round(time.Second), e.Stage, e.Err)
+	text := fmt.Sprintf("Director %s is not ready after %s: %s.\n\n%v", e.Director, e.Waited.Round(time.Second), e.Phase, e.Err)
 	if client.MayBeStarting(e.Err) {
-		text += "\n\n" + stageAdvice[e.Stage] + " If it only needs more time, apply again or raise wait_for_directors."
+		text += "\n\n" + phaseAdvice[e.Phase] + " If it only needs more time, apply again or raise wait_for_directors."
 	}
 	return text
 }
@@ -51,7 +51,7 @@ func (d *Director) Await(ctx context.Context, limit time.Duration) error {
 
 	bounded, cancel := context.WithDeadline(ctx, since.Add(limit))
 	defer cancel()
-	stage, err := d.Client.Await(bounded, func(s client.Stage) {
+	phase, err := d.Client.Await(bounded, func(s client.Phase) {
 		tflog.Info(ctx, fmt.Sprintf("director %s after %s of %s: %s", d.Name, time.Since(since).Round(time.Second), limit, s))
 	})
 
@@ -61,7 +61,7 @@ func (d *Director) Await(ctx context.Context, limit time.Duration) error {
 		d.hasRead = d.hasRead && d.readErr == nil // discard the shared failure
 		return nil
 	}
-	failed = &NotReadyError{d.Name, stage, time.Since(since), err}
+	failed = &NotReadyError{d.Name, phase, time.Since(since), err}
 	if ctx.Err() == nil { // a resource's own timeout does not apply to the others
 		d.notReady = failed
 	}

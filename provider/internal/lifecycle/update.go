@@ -135,10 +135,10 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[
 			return r.kind.readAll(ctx, slices.Concat(keep, former), m.Key())
 		},
 	}
-	stages := []func(director string) Spec{w.want}
-	change.Interim = func(specs map[string]Spec) rollout.Stage {
-		stages = append(stages, func(director string) Spec { return specs[director] })
-		return rollout.Stage(len(stages) - 1)
+	interims := []func(director string) Spec{w.want}
+	change.Interim = func(specs map[string]Spec) rollout.Interim {
+		interims = append(interims, func(director string) Spec { return specs[director] })
+		return rollout.Interim(len(interims) - 1)
 	}
 	for _, name := range skipped {
 		change.Skipped[name] = prior.ToSpec(name)
@@ -147,7 +147,7 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[
 		Put: func(ctx context.Context, d *cluster.Director, step rollout.Step) (Spec, error) {
 			options := r.kind.UpdateOptions
 			options.Hold = step.Hold
-			return r.putTo(w, m, stages[step.Stage], o, options)(ctx, d)
+			return r.putTo(w, m, interims[step.Interim], o, options)(ctx, d)
 		},
 		Delete: func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
 			return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Cascade: true, Plan: spec.AnyPlan})

@@ -38,8 +38,8 @@ type Step struct {
 	Directors []*cluster.Director
 	// Deletes removes the object instead of writing it.
 	Deletes bool
-	// Stage selects the spec that is written. The zero value is the planned one.
-	Stage Stage
+	// Interim selects the spec that is written. The zero value is the planned one.
+	Interim Interim
 	// Hold keeps a director from becoming active for this long, or until a later step writes to it.
 	Hold time.Duration
 	// Lock, if set, is held during the step, to exclude the disruptive steps of other resources.
@@ -48,8 +48,8 @@ type Step struct {
 	Before, After func(context.Context, *cluster.Director) error
 }
 
-// Stage identifies specs that directors get before the planned one. Change.Interim returns it.
-type Stage int
+// Interim identifies specs that directors get before the planned one. Change.Interim returns it.
+type Interim int
 
 // Writer changes the object on one director.
 type Writer[Spec any] struct {

@@ -25,7 +25,7 @@ type Change[Spec any] struct {
 	// Want returns the spec that a director gets.
 	Want func(director string) Spec
 	// Interim registers specs, by director, that steps can write before those of Want. It is nil for a create.
-	Interim func(map[string]Spec) Stage
+	Interim func(map[string]Spec) Interim
 }
 
 // AllAtOnce changes all directors in parallel.

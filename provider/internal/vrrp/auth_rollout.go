@@ -71,11 +71,11 @@ func planAuthRollout(ctx context.Context, c rollout.Change[spec.VRRPInstance], b
 		}
 	}
 	plan := planInOrder(ctx, first, before)
-	acceptStage, sendStage := c.Interim(accepting), c.Interim(sending)
+	acceptNewKey, sendNewKey := c.Interim(accepting), c.Interim(sending)
 	for i := range plan.Steps {
-		plan.Steps[i].Stage = acceptStage
+		plan.Steps[i].Interim = acceptNewKey
 	}
-	plan.Steps = append(plan.Steps, rollout.Step{Directors: first.Keep, Stage: sendStage})
+	plan.Steps = append(plan.Steps, rollout.Step{Directors: first.Keep, Interim: sendNewKey})
 	for _, batch := range rollout.ActiveLast(c.ByTraffic(ctx, carriesInstance)) {
 		plan.Steps = append(plan.Steps, rollout.Step{Directors: batch, Before: func(ctx context.Context, d *cluster.Director) error {
 			if v, exists := sending[d.Name]; exists && !v.AuthHMAC.Enforces() && c.Want(d.Name).AuthHMAC.Enforces() && c.Cluster.Verify {

@@ -21,7 +21,7 @@ func TestAStageFollowsTheAllowedClients(t *testing.T) {
 		{st.Web(`"port":81`), "[10.0.0.0/24]"},
 	} {
 		after := st.With(d, step.write)
-		d = st.With(after, Hold(d, after, "web", "", now)...)
+		d = st.With(after, Begin(d, after, "web", "", now)...)
 		for _, state := range []spec.Desired{Effective(d), st.With(d, Expire(d, "web", now)...)} {
 			if v := state.VirtualServers["web"]; v.Port != 80 || fmt.Sprint(v.Clients.Networks()) != step.want {
 				t.Errorf("port %d allows %v, want 80 and %s", v.Port, v.Clients, step.want)

@@ -67,14 +67,14 @@ func keepVIP(d *spec.Desired, stage spec.Stage) {
 	}
 }
 
-// Hold returns the changes that keep a virtual server running as it did before a write. blocked is for
+// Begin returns the changes that keep a virtual server running as it did before a write. blocked is for
 // Stage.Blocked.
-func Hold(before, after spec.Desired, name, blocked string, now time.Time) []spec.Change {
-	return HoldExcept(before, after, name, blocked, nil, now)
+func Begin(before, after spec.Desired, name, blocked string, now time.Time) []spec.Change {
+	return BeginExcept(before, after, name, blocked, nil, now)
 }
 
-// HoldExcept is Hold, except that the weight, creation or deletion of some servers takes effect immediately.
-func HoldExcept(before, after spec.Desired, name, blocked string, immediate []netip.AddrPort, now time.Time) (changes []spec.Change) {
+// BeginExcept is Begin, except that the weight, creation or deletion of some servers takes effect immediately.
+func BeginExcept(before, after spec.Desired, name, blocked string, immediate []netip.AddrPort, now time.Time) (changes []spec.Change) {
 	if _, exists := after.VirtualServers[name]; !exists {
 		return nil
 	}

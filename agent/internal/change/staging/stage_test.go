@@ -49,7 +49,7 @@ func TestStageRunsThePreviousFormUntilItEnds(t *testing.T) {
 	} {
 		before := st.State(c.given...)
 		d := st.With(before, c.write...)
-		d = st.With(d, Hold(before, d, "web", "", now)...)
+		d = st.With(d, Begin(before, d, "web", "", now)...)
 		finished, expired := st.With(d, Finish(d, "web", now)...), st.With(d, Expire(d, "web", now)...)
 		got := [...]string{summary(d), summary(finished), summary(expired)}
 		if len(expired.Stages) > 0 && spec.Equal(expired, d) {
@@ -89,7 +89,7 @@ func TestLaterWriteKeepsTheStageAndItsDeadline(t *testing.T) {
 		{[]netip.AddrPort{st.Address(1)}, "", "80: 2", spec.WarningChangeStaged},
 		{[]netip.AddrPort{st.Address(2), st.Address(3)}, "", "80: 1 2*5 3", spec.WarningChangeStaged},
 	} {
-		d := st.With(after, HoldExcept(before, after, "web", c.blocked, c.immediate, time.Now().Add(time.Hour))...)
+		d := st.With(after, BeginExcept(before, after, "web", c.blocked, c.immediate, time.Now().Add(time.Hour))...)
 		if w := Warning(d, "web"); summary(d) != c.want || w.Code != c.code || !d.Stages["web"].Since.Equal(before.Stages["web"].Since) {
 			t.Errorf("%+v: runs %q and warns %q", c, summary(d), w)
 		}
@@ -118,7 +118,7 @@ func TestStageIsRedundantOnlyIfItHoldsNothing(t *testing.T) {
 	} {
 		before := st.State(c.given...)
 		d := st.With(before, c.write...)
-		if got := Redundant(st.With(d, Hold(before, d, "web", "", time.Now())...), "web"); got != c.want {
+		if got := Redundant(st.With(d, Begin(before, d, "web", "", time.Now())...), "web"); got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}
