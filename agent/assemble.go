@@ -92,7 +92,7 @@ func (a *Agent) assemble() {
 		Scripts: s.Checker, Services: s.Balancer, LastResort: s.Balancer.LastResort,
 		StartupHold: c.StartupHold, LinkUpHold: c.LinkUpHold, Roles: s.SetRoles, Publish: s.Publish, Log: s.Log,
 		OnPreempting: func() { s.Gate.Trigger() },
-		OnElected:    func() { s.Holder.Trigger() },
+		OnElected:    func() { s.Yielder.Trigger() },
 		HasPartners:  func() bool { return len(s.Partners.Known()) > 0 },
 		Changed: func() {
 			s.Settings.Trigger()
@@ -167,7 +167,7 @@ func (a *Agent) assembleCluster() {
 		Instances: readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
 		Addresses: readiness.Candidates{Waiting: s.Announcer.Joining, SetReadiness: s.Announcer.SetReadiness},
 	})
-	s.Holder = &readiness.Holder{
+	s.Yielder = &readiness.Yielder{
 		Gate: s.Gate, Partners: s.Partners.Known, Instances: s.Engine.Holding, Yield: s.Yield, StandIn: s.Announcer.StandIn,
 		Prepare: func(ctx context.Context, object spec.Subject) func() {
 			return s.PrepareHandover(ctx, func(instance string) bool { return object == spec.KindVRRPInstance.Named(instance) })
@@ -182,7 +182,7 @@ func (a *Agent) assembleCluster() {
 		},
 	}
 	s.Monitor = &readiness.Monitor{
-		Sources: sources, Partners: s.Partners.Known, Withhold: a.applier.Withhold, Doubt: s.Holder.Doubt,
+		Sources: sources, Partners: s.Partners.Known, Withhold: a.applier.Withhold, Doubt: s.Yielder.Doubt,
 		Exclusive:       func() bool { return readiness.Exclusive(s.Store.Desired(), s.Engine.States(), s.Partners.Known()) },
 		RequestReview:   s.Partners.RequestReview,
 		Remembers:       func() bool { return len(s.Store.Desired().Missed) > 0 },
@@ -225,7 +225,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 	api := httpapi.Config{
 		Store: s.Store, History: s.Store, Degraded: s.Store.Degraded(), Events: s.Events, Snapshots: a.snapshots,
 		Director: a, Routers: routers{a}, Anycast: anycast{a}, Admit: a.admitter.Admit, SpecWarnings: a.admitter.DryRunWarnings,
-		Writes: a.writes, Witness: a.newProber().Probe, Review: s.Holder.Doubt, Publish: s.Events.Publish,
+		Writes: a.writes, Witness: a.newProber().Probe, Review: s.Yielder.Doubt, Publish: s.Events.Publish,
 		Facts: s.Host.Facts, Connections: s.Host.Connections, Table: s.Balancer.Table,
 		Partners: partners{s.Partners, a.peers, s.Witness}, Serving: a.peers, Collectors: collectors, Version: s.Version, Log: s.Log,
 		Warnings:   func() []string { return a.reporter.Warnings(report.Public).Strings() },

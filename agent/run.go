@@ -51,7 +51,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	parts.Go(func() error { return a.sys.Verifier.Run(working) })
 	parts.Go(func() error { return a.sys.Discovery.Run(working) })
 	parts.Go(func() error { return a.sys.Monitor.Run(working) })
-	parts.Go(func() error { return a.sys.Holder.Run(working) })
+	parts.Go(func() error { return a.sys.Yielder.Run(working) })
 	parts.Go(func() error { return a.sys.Witness.Run(working) })
 	parts.Go(func() error { a.reporter.LogWarnings(working); return nil })
 

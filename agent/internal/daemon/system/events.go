@@ -14,7 +14,7 @@ func (s *System) Publish(events ...spec.Event) {
 	s.Events.Publish(events...)
 	for _, e := range events {
 		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
-			s.Holder.Trigger()
+			s.Yielder.Trigger()
 		}
 		message, level, details := transition(e)
 		if message == "" {

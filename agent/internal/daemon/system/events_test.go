@@ -16,7 +16,7 @@ import (
 func TestEachTransitionIsALineWithTheSameKeys(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
-	a := &System{Holder: &readiness.Holder{}, Events: event.New(event.Capacity, 0), Log: slog.New(slog.NewTextHandler(&got, &slog.HandlerOptions{
+	a := &System{Yielder: &readiness.Yielder{}, Events: event.New(event.Capacity, 0), Log: slog.New(slog.NewTextHandler(&got, &slog.HandlerOptions{
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == slog.TimeKey {
 				return slog.Attr{}

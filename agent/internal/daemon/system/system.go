@@ -61,7 +61,7 @@ type System struct {
 	Verifier  *trial.Verifier
 	Partners  *peers.Directory
 	Gate      *readiness.Gate
-	Holder    *readiness.Holder
+	Yielder   *readiness.Yielder
 	Monitor   *readiness.Monitor
 	Witness   *witness.Witness
 }
@@ -124,7 +124,7 @@ func (s *System) FirewallNeeds(d spec.Desired) (flows.Director, bool) {
 	return flows.Director{Desired: d, Partners: s.Partners.Known(), Tracks: s.Settings.KeepsConntrack(), Translates: s.Rules.Translates()}, true
 }
 
-// Yield implements readiness.Holder.Yield.
+// Yield implements readiness.Yielder.Yield.
 func (s *System) Yield(ctx context.Context, object spec.Subject, reason string) {
 	log := s.Log.With(spec.LogAttrs(object.Kind, object.Name, "")[0])
 	log.Warn("yielding to another director", "reason", reason)

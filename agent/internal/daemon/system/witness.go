@@ -85,7 +85,7 @@ func (o Observed) Suspect(object spec.Subject) {
 		o.Balancer.Compare(object.Name)
 	}
 	o.Invalidate()
-	o.Holder.Trigger()
+	o.Yielder.Trigger()
 }
 
 // PathChanged implements witness.Director.

@@ -31,10 +31,10 @@ type Monitor struct {
 	Forget    func([]spec.MissedChange)
 	// Hold keeps a VRRP instance from becoming active.
 	Hold func(instance string, atMost time.Duration)
-	// Withhold keeps fenced real servers out of service, by their keys. Doubt is Holder.Doubt. Both may be nil.
+	// Withhold keeps fenced real servers out of service, by their keys. Doubt is Yielder.Doubt. Both may be nil.
 	Withhold func(servers []string)
 	Doubt    func()
-	// Exclusive returns the result of the function Exclusive, and RequestReview calls another director's Holder.Doubt.
+	// Exclusive returns the result of the function Exclusive, and RequestReview calls another director's Yielder.Doubt.
 	// Both may be nil.
 	Exclusive     func() bool
 	RequestReview func(ctx context.Context, director string)

@@ -27,7 +27,7 @@ func TestHolderReviewsSoonerAfterAnElectionAndConfirmsEachMove(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			own := director(spec.InstanceActive, 150, 0, c.server)
-			h := &Holder{
+			h := &Yielder{
 				Gate:      New(Config{Sources: sourcesOf(own, backupDirector(100, failing), connsync.State{})}),
 				Polled:    sourcesOf(own, backupDirector(100, c.polled), connsync.State{}),
 				Partners:  func() spec.Partners { return spec.Partners{"d2": "there"} },

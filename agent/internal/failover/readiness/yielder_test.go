@@ -14,14 +14,14 @@ import (
 
 var web = spec.KindVRRPInstance.Named("web")
 
-// holderRun is what a Holder did during its run.
+// holderRun is what a Yielder did during its run.
 type holderRun struct {
 	yields  []time.Duration
 	standIn bool
 	reads   int
 }
 
-// runHolder runs a Holder whose election was at a time before its start. other returns the partner at a time.
+// runHolder runs a Yielder whose election was at a time before its start. other returns the partner at a time.
 // The run outlasts the longest wait in this package.
 func runHolder(t *testing.T, own *spec.Snapshot, election time.Duration, other func(time.Duration) *spec.Snapshot) holderRun {
 	return runHolderFor(t, max(maxBusy, maxHoldDown)+time.Minute, own, election, other)
@@ -38,7 +38,7 @@ func runHolderFor(t *testing.T, length time.Duration, own *spec.Snapshot, electi
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), length)
 		defer cancel()
-		_ = (&Holder{
+		_ = (&Yielder{
 			Gate: New(Config{Sources: sources}), Polled: sources, Partners: func() spec.Partners { return spec.Partners{"d2": "there"} },
 			Instances: func() map[string]time.Duration {
 				if own.VRRPInstances == nil {
@@ -194,7 +194,7 @@ func TestHolderStaysIfAnApplyReachesItDuringTheHandover(t *testing.T) {
 	t.Parallel()
 	own, other := director(spec.InstanceActive, 150, 0, healthy), backupDirector(100, healthy)
 	other.MissedChanges = missedUpdate("d1", own)
-	h := Holder{
+	h := Yielder{
 		Gate:    New(Config{Sources: sourcesOf(own, other, connsync.State{})}),
 		Prepare: func(context.Context, spec.Subject) func() { other.MissedChanges = nil; return func() {} },
 		Yield:   func(context.Context, spec.Subject, string) { t.Error("it yields") },

@@ -26,9 +26,9 @@ const (
 	standInPoll = 500 * time.Millisecond
 )
 
-// Holder hands over the VIPs that this director holds although the ranking demotes it. It reads the other directors only
+// Yielder hands over the VIPs that this director holds although the ranking demotes it. It reads the other directors only
 // after an election or Doubt, and while this one is failing, outdated or away. All fields are required.
-type Holder struct {
+type Yielder struct {
 	// Gate supplies the facts that confirm a move, and Polled those that detect one.
 	Gate   *Gate
 	Polled Sources
@@ -55,37 +55,37 @@ type Holder struct {
 	servers  int
 }
 
-func (h *Holder) woken() chan struct{} {
-	h.initWake.Do(func() { h.wake = make(chan struct{}, 1) })
-	return h.wake
+func (y *Yielder) woken() chan struct{} {
+	y.initWake.Do(func() { y.wake = make(chan struct{}, 1) })
+	return y.wake
 }
 
 // Trigger signals that a role or the state of a service has changed. It does not block.
-func (h *Holder) Trigger() {
-	goroutine.Wake(h.woken())
+func (y *Yielder) Trigger() {
+	goroutine.Wake(y.woken())
 }
 
 // Doubt signals that this director may have missed something, for example because another one has come back.
-func (h *Holder) Doubt() {
-	h.doubted.Store(time.Now().UnixNano())
-	h.Trigger()
+func (y *Yielder) Doubt() {
+	y.doubted.Store(time.Now().UnixNano())
+	y.Trigger()
 }
 
 // Run works until the context is done.
-func (h *Holder) Run(ctx context.Context) error {
+func (y *Yielder) Run(ctx context.Context) error {
 	for {
 		var next <-chan time.Time
-		if again := h.review(ctx); again > 0 {
+		if again := y.review(ctx); again > 0 {
 			next = time.After(again)
 		} else {
-			next = housekeeping.Next(reviewInterval * time.Duration(1+h.servers/serversPerReview))
+			next = housekeeping.Next(reviewInterval * time.Duration(1+y.servers/serversPerReview))
 		}
 		// Among many services, some change all the time.
 		pause := time.After(minPoll)
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-h.woken():
+		case <-y.woken():
 			<-pause
 		case <-next:
 		}
@@ -93,12 +93,12 @@ func (h *Holder) Run(ctx context.Context) error {
 }
 
 // held returns what this director holds or has left to others, with the time since the last election.
-func (h *Holder) held() map[spec.Subject]time.Duration {
+func (y *Yielder) held() map[spec.Subject]time.Duration {
 	all := map[spec.Subject]time.Duration{}
-	for name, since := range h.Instances() {
+	for name, since := range y.Instances() {
 		all[spec.KindVRRPInstance.Named(name)] = since
 	}
-	for name, is := range h.Addresses() {
+	for name, is := range y.Addresses() {
 		if is.State == spec.AnycastAdvertised || is.Failover {
 			all[spec.KindAnycastAddress.Named(name)] = time.Since(is.Since)
 		}
@@ -107,14 +107,14 @@ func (h *Holder) held() map[spec.Subject]time.Duration {
 }
 
 // review judges what this director holds, and returns when to do so again, or 0.
-func (h *Holder) review(ctx context.Context) (again time.Duration) {
-	h.streaks.nextRound()
-	held, doubts := h.held(), h.outdated || time.Since(time.Unix(0, h.doubted.Load())) < electionWindow
-	if h.outdated = false; len(held) == 0 || len(h.Partners()) == 0 {
+func (y *Yielder) review(ctx context.Context) (again time.Duration) {
+	y.streaks.nextRound()
+	held, doubts := y.held(), y.outdated || time.Since(time.Unix(0, y.doubted.Load())) < electionWindow
+	if y.outdated = false; len(held) == 0 || len(y.Partners()) == 0 {
 		return 0
 	}
-	own := h.Polled.Self(ctx)
-	h.servers = own.Servers()
+	own := y.Polled.Self(ctx)
+	y.servers = own.Servers()
 	troubled := serving.Troubled(own)
 	maps.DeleteFunc(held, func(object spec.Subject, since time.Duration) bool {
 		return !doubts && since >= electionWindow && !isAway(own, object) && !slices.ContainsFunc(vipsOfObject(own, object), troubled)
@@ -123,18 +123,18 @@ func (h *Holder) review(ctx context.Context) (again time.Duration) {
 		return 0
 	}
 	began := time.Now()
-	f := h.Polled.facts(ctx)
-	f.lasted, again = func(c condition) time.Duration { return h.streaks.observe(c, began) }, maxPoll
+	f := y.Polled.facts(ctx)
+	f.lasted, again = func(c condition) time.Duration { return y.streaks.observe(c, began) }, maxPoll
 	var moves sync.WaitGroup
 	defer moves.Wait()
 	confirmed := sync.OnceValue(func() facts {
-		fresh := h.Gate.facts(ctx)
+		fresh := y.Gate.facts(ctx)
 		fresh.lasted = f.lasted
 		return fresh
 	})
 	for object, since := range held {
 		if isAway(f.own, object) {
-			h.StandIn(object.Name, len(f.rank(object).holders()) == 0)
+			y.StandIn(object.Name, len(f.rank(object).holders()) == 0)
 			again = min(again, standInPoll)
 			continue
 		}
@@ -142,14 +142,14 @@ func (h *Holder) review(ctx context.Context) (again time.Duration) {
 		if m.reason != "" && m.wait <= 0 {
 			m = confirmed().yield(object, since)
 		}
-		h.outdated = h.outdated || m.outdated
+		y.outdated = y.outdated || m.outdated
 		switch {
-		case m.reason != "" && m.wait <= 0 && h.Gate.holdDowns.begin(groupOf(f.own, object), m.urgent):
-			moves.Go(func() { h.yield(ctx, object, m) })
+		case m.reason != "" && m.wait <= 0 && y.Gate.holdDowns.begin(groupOf(f.own, object), m.urgent):
+			moves.Go(func() { y.yield(ctx, object, m) })
 		case m.wait > 0:
 			again = min(again, max(minPoll, m.wait))
 		}
-		if since < electionWindow || doubts && !h.outdated {
+		if since < electionWindow || doubts && !y.outdated {
 			again = min(again, max(minPoll, min(since, electionWindow)/4))
 		}
 	}
@@ -157,14 +157,14 @@ func (h *Holder) review(ctx context.Context) (again time.Duration) {
 }
 
 // yield makes a move. An apply may update this director while a move that is not urgent is being prepared.
-func (h *Holder) yield(ctx context.Context, object spec.Subject, m move) {
+func (y *Yielder) yield(ctx context.Context, object spec.Subject, m move) {
 	if !m.urgent {
-		defer h.Prepare(ctx, object)()
-		if own, _ := h.Gate.facts(ctx).rank(object).own(); own.Outdated == "" && own.Excluded == nil {
+		defer y.Prepare(ctx, object)()
+		if own, _ := y.Gate.facts(ctx).rank(object).own(); own.Outdated == "" && own.Excluded == nil {
 			return
 		}
 	}
-	h.Yield(ctx, object, m.reason)
+	y.Yield(ctx, object, m.reason)
 }
 
 func isAway(s *spec.Snapshot, object spec.Subject) bool {
