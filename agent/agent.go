@@ -81,11 +81,13 @@ func New(c config.Config, version string, log *slog.Logger) (*Agent, error) {
 func NewInstrumented(c config.Config, log *slog.Logger, table balance.Kernel, intercept func(*httpapi.Config)) (*Agent, error) {
 	c.Dataplane = config.DataplaneMemory
 	a := newAgent(c, "test", log, nil)
-	if err := a.open(func() (*host.Host, error) {
+
+	openHost := func() (*host.Host, error) {
 		h, err := host.Memory(c, a.sys.Store)
 		h.Table = table
 		return h, err
-	}, intercept); err != nil {
+	}
+	if err := a.open(openHost, intercept); err != nil {
 		return nil, errors.Join(err, a.Close())
 	}
 	return a, nil
@@ -103,8 +105,17 @@ func NewSimulated(c config.Config, log *slog.Logger, sim host.Simulation) (*Agen
 func newAgent(c config.Config, version string, log *slog.Logger, from *handover.Predecessor) *Agent {
 	s := &system.System{Config: c, Version: version, Log: log}
 	s.Reloaded.Store(&c)
-	a := &Agent{sys: s, admitter: &admit.Admitter{System: s}, reporter: &report.Reporter{System: s}, from: from,
-		started: make(chan struct{}), upgrades: make(chan upgrade)}
+
+	a := &Agent{
+		sys:      s,
+		admitter: &admit.Admitter{System: s},
+		reporter: &report.Reporter{System: s},
+		from:     from,
+		started:  make(chan struct{}),
+		upgrades: make(chan upgrade),
+	}
+
+	// The handlers do not exist yet, so the listeners get functions that return them.
 	s.Listeners = listener.New(c, from, func() http.Handler { return a.routes() }, func() http.Handler { return a.metrics }, log)
 	return a
 }
@@ -112,13 +123,17 @@ func newAgent(c config.Config, version string, log *slog.Logger, from *handover.
 // open opens the state, the host and the listeners, and constructs the components.
 func (a *Agent) open(openHost func() (*host.Host, error), intercept ...func(*httpapi.Config)) (err error) {
 	if a.sys.Store == nil {
-		if a.sys.Store, err = openState(a.sys.Config, a.sys.Log); err != nil {
+		a.sys.Store, err = openState(a.sys.Config, a.sys.Log)
+		if err != nil {
 			return err
 		}
 	}
-	if a.sys.Host, err = openHost(); err != nil {
+
+	a.sys.Host, err = openHost()
+	if err != nil {
 		return err
 	}
+
 	a.assemble()
 	a.assembleAPI(intercept...)
 	return a.sys.Listeners.Open(a.sys.Host.Listen)
@@ -134,7 +149,7 @@ func (a *Agent) Started() <-chan struct{} { return a.started }
 // Address returns the API's listen address, or nil while it is not listening.
 func (a *Agent) Address() net.Addr { return a.sys.Listeners.Address() }
 
-// Close closes what New opened. Run calls it before it returns.
+// Close closes what New opened, even if New failed partway. Run calls it before it returns.
 func (a *Agent) Close() error {
 	s := a.sys
 	if a.peers != nil {
@@ -143,6 +158,7 @@ func (a *Agent) Close() error {
 		s.Rules.Close()
 		a.translations.Close()
 	}
+
 	errs := []error{s.Listeners.Close()}
 	if s.Host != nil {
 		errs = append(errs, s.Host.Close())
@@ -153,6 +169,7 @@ func (a *Agent) Close() error {
 	if s.Store != nil {
 		errs = append(errs, s.Store.Close())
 	}
+
 	return errors.Join(errs...)
 }
 

@@ -43,6 +43,7 @@ func (a *Agent) openControl() {
 	if a.sys.Config.Dataplane == config.DataplaneMemory {
 		return
 	}
+
 	l, err := a.sys.Listeners.Sockets.Open("control", "unix://"+filepath.Join(a.sys.Config.StateDir, controlFile))
 	if err != nil {
 		a.sys.Log.Warn("lvs-agent upgrade will not find this agent; send SIGUSR2 to upgrade it", "error", err)
@@ -56,8 +57,10 @@ func (a *Agent) listenForCommands(ctx context.Context) {
 	if a.control == nil {
 		return
 	}
+
 	stop := context.AfterFunc(ctx, func() { _ = a.control.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
+
 	var handlers sync.WaitGroup
 	defer handlers.Wait()
 	for {
@@ -69,19 +72,26 @@ func (a *Agent) listenForCommands(ctx context.Context) {
 			a.sys.Log.Warn("the control socket no longer accepts commands", "error", err)
 			return
 		}
-		handlers.Go(func() {
-			defer func() { _ = conn.Close() }()
-			_ = conn.SetReadDeadline(time.Now().Add(controlTimeout))
-			if command, err := bufio.NewReader(conn).ReadString('\n'); err != nil || command != upgradeCommand {
-				return
-			}
-			result, err := a.Upgrade(ctx)
-			if err != nil {
-				result = Upgraded{Error: err.Error()}
-			}
-			_ = json.NewEncoder(conn).Encode(result) // the client may have disconnected
-		})
+
+		handlers.Go(func() { a.serveCommand(ctx, conn) })
 	}
+}
+
+// serveCommand responds to the one request of a connection, and closes it.
+func (a *Agent) serveCommand(ctx context.Context, conn net.Conn) {
+	defer func() { _ = conn.Close() }()
+
+	_ = conn.SetReadDeadline(time.Now().Add(controlTimeout))
+	command, err := bufio.NewReader(conn).ReadString('\n')
+	if err != nil || command != upgradeCommand {
+		return
+	}
+
+	result, err := a.Upgrade(ctx)
+	if err != nil {
+		result = Upgraded{Error: err.Error()}
+	}
+	_ = json.NewEncoder(conn).Encode(result) // the client may have disconnected
 }
 
 // AskToUpgrade requests an upgrade of the running agent with this configuration, and returns the result.
@@ -89,6 +99,7 @@ func AskToUpgrade(ctx context.Context, c config.Config) (Upgraded, error) {
 	if c.Dataplane == config.DataplaneMemory {
 		return Upgraded{}, errNothingToHandOver
 	}
+
 	path := filepath.Join(c.StateDir, controlFile)
 	var dialer net.Dialer
 	conn, err := dialer.DialContext(ctx, "unix", path)
@@ -96,13 +107,16 @@ func AskToUpgrade(ctx context.Context, c config.Config) (Upgraded, error) {
 		return Upgraded{}, fmt.Errorf("connect to the running agent: %w: is one running, and are you root or its user?", err)
 	}
 	defer func() { _ = conn.Close() }()
+
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
+
 	var result Upgraded
 	_, err = conn.Write([]byte(upgradeCommand))
 	if err == nil {
 		err = json.NewDecoder(conn).Decode(&result)
 	}
+
 	switch {
 	case ctx.Err() != nil:
 		return result, context.Cause(ctx)
@@ -121,14 +135,19 @@ const finalTimeout = time.Minute
 
 // awaitFinal returns when the process that took over has handed over once more. The PID of the last one is not known.
 func awaitFinal(ctx context.Context, result *Upgraded) error {
-	for deadline := time.Now().Add(finalTimeout); !errors.Is(syscall.Kill(result.PID, 0), syscall.ESRCH); {
+	deadline := time.Now().Add(finalTimeout)
+	hasExited := func() bool { return errors.Is(syscall.Kill(result.PID, 0), syscall.ESRCH) }
+
+	for !hasExited() {
 		if time.Now().After(deadline) {
-			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its addresses behind: run lvs-agent upgrade again", result.Version, result.PID)
+			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its "+
+				"addresses behind: run lvs-agent upgrade again", result.Version, result.PID)
 		}
 		if !goroutine.Sleep(ctx, 50*time.Millisecond) {
 			return context.Cause(ctx)
 		}
 	}
+
 	result.PID = 0
 	return nil
 }

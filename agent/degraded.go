@@ -28,6 +28,7 @@ func openState(c config.Config, log *slog.Logger) (*store.Store, error) {
 	if c.Dataplane == config.DataplaneMemory {
 		return store.InMemory(), nil
 	}
+
 	s, err := store.Open(statePath(c))
 	if err == nil {
 		for _, warning := range s.Warnings() {
@@ -35,6 +36,7 @@ func openState(c config.Config, log *slog.Logger) (*store.Store, error) {
 		}
 		return s, nil
 	}
+
 	damaged, ok := errors.AsType[*store.DamagedError](err)
 	if !ok {
 		return nil, err
@@ -42,6 +44,7 @@ func openState(c config.Config, log *slog.Logger) (*store.Store, error) {
 	if err := damaged.SetAside(); err != nil {
 		return nil, err
 	}
+
 	log.Error("the director is degraded: it leaves the kernel unchanged, stays out of elections and rejects changes", "error", damaged)
 	return store.NewDegraded(damaged), nil
 }
@@ -65,6 +68,7 @@ func (a *Agent) runDegraded(ctx context.Context) error {
 		return nil
 	})
 	api.Go(func() error { a.listenForCommands(serving); return nil })
+
 	close(a.started)
 	return api.Wait()
 }

@@ -19,8 +19,12 @@ func (r routers) Failover(ctx context.Context, name string) error {
 		return &httpapi.Conflict{Reason: fmt.Sprintf("no other director is ready for VRRP instance %q, so it stays active here (%s); "+
 			"to hand it over anyway, stop the agent", name, reason)}
 	}
+
 	r.sys.Learner.AwaitSuccessor(ctx)
-	defer r.sys.PrepareHandover(ctx, func(instance string) bool { return instance == name })()
+	moved := r.sys.PrepareHandover(ctx, func(instance string) bool { return instance == name })
+	defer moved()
+
+	// The waits above also end when the caller gives up, and the VIPs must not move then.
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -32,13 +36,16 @@ func (r routers) EndFailover(name string) error {
 }
 
 func (r routers) Hold(name string, atMost time.Duration) error {
-	err := r.sys.Engine.Hold(name, atMost)
-	if err == nil { // if the hold is about to expire and no advert arrives, the monitor has to extend it
-		interval := r.sys.Store.Desired().VRRPInstances[name].AdvertisementInterval.Std()
-		time.AfterFunc(max(0, atMost/2-2*interval), func() { r.sys.Monitor.ExpectAdverts(name, 2*interval) })
-		r.sys.Monitor.WatchHold(name, r.sys.Engine)
+	if err := r.sys.Engine.Hold(name, atMost); err != nil {
+		return asConflict(err, name)
 	}
-	return asConflict(err, name)
+
+	// If the hold is about to expire and no advert arrives, the monitor has to extend it.
+	interval := r.sys.Store.Desired().VRRPInstances[name].AdvertisementInterval.Std()
+	time.AfterFunc(max(0, atMost/2-2*interval), func() { r.sys.Monitor.ExpectAdverts(name, 2*interval) })
+	r.sys.Monitor.WatchHold(name, r.sys.Engine)
+
+	return nil
 }
 
 func (r routers) EndHold(name string) { r.sys.Engine.EndHold(name) }
@@ -46,9 +53,11 @@ func (r routers) EndHold(name string) { r.sys.Engine.EndHold(name) }
 func asConflict(err error, name string) error {
 	switch {
 	case errors.Is(err, vrrp.ErrNobodyTookOver):
-		return &httpapi.Conflict{Reason: fmt.Sprintf("no director took over VRRP instance %q: no adverts arrived from another router, so it is active here again; check that another director has the instance and receives this director's adverts", name)}
+		return &httpapi.Conflict{Reason: fmt.Sprintf("no director took over VRRP instance %q: no adverts arrived from another router, "+
+			"so it is active here again; check that another director has the instance and receives this director's adverts", name)}
 	case errors.Is(err, vrrp.ErrActive):
-		return &httpapi.Conflict{Reason: fmt.Sprintf("VRRP instance %q is active here, so it cannot be held back: hold the others and change this director last", name)}
+		return &httpapi.Conflict{Reason: fmt.Sprintf("VRRP instance %q is active here, so it cannot be held back: "+
+			"hold the others and change this director last", name)}
 	case errors.Is(err, vrrp.ErrNotRunning):
 		return &httpapi.Conflict{Reason: fmt.Sprintf("VRRP instance %q is not running: try again", name)}
 	}

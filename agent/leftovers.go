@@ -34,6 +34,7 @@ func OpenLeftovers(c config.Config, log *slog.Logger) (*Leftovers, error) {
 	if c.Dataplane == config.DataplaneMemory {
 		return nil, errors.New(`dataplane is "memory": the agent leaves nothing to release`)
 	}
+
 	s, err := store.Open(statePath(c))
 	if err != nil {
 		return nil, err
@@ -42,6 +43,7 @@ func OpenLeftovers(c config.Config, log *slog.Logger) (*Leftovers, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the host's network interfaces: %w", err), s.Close())
 	}
+
 	return &Leftovers{config: c, store: s, links: links, table: ipvs.NewKernel(ipvs.KernelConfig{}), log: log}, nil
 }
 
@@ -59,6 +61,7 @@ func (l *Leftovers) Services(ctx context.Context) ([]ipvs.ServiceKey, error) {
 	if err != nil || len(ours) == 0 {
 		return nil, err
 	}
+
 	table, _, err := l.table.ReadServices(ctx, ours...)
 	if errors.Is(err, ipvs.ErrUnavailable) {
 		return nil, nil
@@ -72,6 +75,7 @@ func (l *Leftovers) Settings() ([]ipvssettings.Original, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := store.LedgerOf[ipvssettings.Original](l.store, ledgerSettings).Entries()
 	return slices.DeleteFunc(all, func(o ipvssettings.Original) bool { return o.Machine != identity }), err
 }
@@ -102,5 +106,6 @@ func (l *Leftovers) ReleaseServices(ctx context.Context) error {
 	})
 	rules := ruleset.New(ruleset.Config{Log: l.log})
 	defer rules.Close()
+
 	return errors.Join(b.Release(ctx), rules.Release())
 }

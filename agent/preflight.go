@@ -39,6 +39,7 @@ func CheckStart(ctx context.Context, file string, c config.Config) (errs []error
 			}
 		}
 	}
+
 	if c.Dataplane == config.DataplaneMemory { // it does not run as a service
 		check("")
 		return errs
@@ -55,12 +56,15 @@ func explainDenied(err error, user string) error {
 	if !is || user == "" || !errors.Is(err, fs.ErrPermission) {
 		return err
 	}
+
+	// The outermost directory that the user cannot enter is the one to fix.
 	closed := ""
 	for dir := filepath.Dir(denied.Path); dir != "/"; dir = filepath.Dir(dir) {
 		if unix.Faccessat(unix.AT_FDCWD, dir, unix.X_OK, unix.AT_EACCESS) != nil {
 			closed = dir
 		}
 	}
+
 	own := filepath.Dir(config.DefaultScripts)
 	switch {
 	case closed == "":
@@ -88,6 +92,7 @@ func checkState(c config.Config) error {
 	if err == nil && layout > store.SchemaVersion {
 		return fmt.Errorf("a newer agent has written the state in %s: install that version again", c.StateDir)
 	}
+
 	f, err := os.OpenFile(statePath(c), os.O_RDWR, 0)
 	if err == nil {
 		return f.Close()
@@ -95,13 +100,13 @@ func checkState(c config.Config) error {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("state_dir: %w", err)
 	}
+
 	err = unix.Faccessat(unix.AT_FDCWD, c.StateDir, unix.W_OK|unix.X_OK, unix.AT_EACCESS)
-	switch {
-	case err == nil || errors.Is(err, fs.ErrNotExist) && c.StateDir == config.DefaultStateDir: // systemd creates the default directory
+	systemdCreatesIt := errors.Is(err, fs.ErrNotExist) && c.StateDir == config.DefaultStateDir
+	if err == nil || systemdCreatesIt {
 		return nil
-	default:
-		return fmt.Errorf("state_dir: %w", &fs.PathError{Op: "write to", Path: c.StateDir, Err: err})
 	}
+	return fmt.Errorf("state_dir: %w", &fs.PathError{Op: "write to", Path: c.StateDir, Err: err})
 }
 
 func checkTokens(c config.Config) error {
@@ -117,6 +122,7 @@ func checkAddress(c config.Config, address string) error {
 	if address == "" || strings.HasPrefix(address, "unix://") {
 		return nil
 	}
+
 	l, err := httpapi.Open(address)
 	if err == nil {
 		return l.Close()
@@ -138,10 +144,13 @@ func isRunning(c config.Config) bool {
 
 // OpenToAll returns a warning if every user of this host may change the director.
 func OpenToAll(c config.Config) string {
-	_, unix := c.UnixSocket()
-	if unix || c.Dataplane == config.DataplaneMemory || c.Auth != nil || c.TLS != nil && c.TLS.ClientCAFile != "" {
+	_, guardedByFileMode := c.UnixSocket()
+	verifiesClients := c.TLS != nil && c.TLS.ClientCAFile != ""
+	protected := guardedByFileMode || verifiesClients || c.Auth != nil
+	if protected || c.Dataplane == config.DataplaneMemory {
 		return ""
 	}
+
 	return fmt.Sprintf("listen: every user of this host can change the director at %s: add auth { token_file = "+
 		`"/etc/lvs-agent/tokens" }, or listen on unix:///run/lvs-agent/agent.sock`, c.Listen)
 }
@@ -152,13 +161,16 @@ func UncertifiedAddress(c config.Config) string {
 	if err != nil || c.TLS == nil || listen.Addr().IsUnspecified() {
 		return ""
 	}
+
 	data, _ := os.ReadFile(c.TLS.CertFile) // CheckStart reports a file that is unusable
 	chain, _ := pemfile.Certificates(data)
-	if !slices.ContainsFunc(chain, func(cert *x509.Certificate) bool {
+	namesOtherAddresses := func(cert *x509.Certificate) bool {
 		return len(cert.IPAddresses) > 0 && cert.VerifyHostname(listen.Addr().WithZone("").String()) != nil
-	}) {
+	}
+	if !slices.ContainsFunc(chain, namesOtherAddresses) {
 		return ""
 	}
+
 	return fmt.Sprintf("listen: the certificate %s is not valid for %s, so clients that use this address reject it: run lvs-agent renew",
 		c.TLS.CertFile, listen.Addr())
 }

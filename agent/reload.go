@@ -21,18 +21,23 @@ const reloadTimeout = 10 * time.Second
 func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
-	s, policy := a.sys, drift.Policy(c.DriftPolicy)
+
+	s := a.sys
 	s.Reloaded.Store(&c)
 	s.Witness.Trigger()
 	s.LoadFailure.Store(nil)
 	truststore.Reload()
+
+	policy := drift.Policy(c.DriftPolicy)
 	err = errors.Join(s.Listeners.Reload(c), s.Balancer.SetDriftPolicy(ctx, policy))
 	s.Settings.SetDriftPolicy(policy)
 	s.Rules.SetDriftPolicy(policy)
+
 	s.Host.Reload(c)
 	for _, warning := range a.reporter.ProgramWarnings() {
 		a.reporter.LogWarning(warning)
 	}
+
 	return slices.DeleteFunc(s.Config.Changed(c), config.Reloadable), err
 }
 
@@ -47,6 +52,7 @@ func (a *Agent) ReloadFrom(ctx context.Context, load func() (config.Config, erro
 		a.sys.LoadFailure.Store(&failure)
 		return nil, failure
 	}
+
 	left, err = a.Reload(ctx, c)
 	return left, errors.Join(err, errors.Join(a.sys.Host.GrantErrors()...))
 }

@@ -25,65 +25,81 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	if a.sys.Store.Degraded() != nil {
 		return a.runDegraded(ctx)
 	}
+
+	// The components outlive ctx, because the VIPs still have to be handed over.
 	working, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	a.sys.Events.Publish(a.startedEvent())
 
-	// Start the components with the stored state, or that of the previous agent.
 	parts, working := errgroup.WithContext(working)
-	for _, run := range []func(context.Context) error{a.sys.Checker.Run, a.sys.Balancer.Run, a.sys.Settings.Run, a.sys.Rules.Run, a.sys.Announcer.Run, a.sys.Gate.Run} {
-		parts.Go(func() error { return run(working) })
-	}
-	// The learner reports new connections until the engine has handed its VIPs over.
-	learning, stopLearning := context.WithCancel(context.WithoutCancel(working))
-	parts.Go(func() error { return a.sys.Learner.Run(learning) })
-	parts.Go(func() error {
-		defer stopLearning()
-		return a.sys.Engine.Run(working)
-	})
+	a.runReconcilers(working, parts)
 	if err := a.start(ctx, working); err != nil {
 		stop()
 		return errors.Join(err, parts.Wait())
 	}
-	parts.Go(func() error { a.listenForCommands(working); return nil })
-	parts.Go(func() error { a.handOverAgain(working); return nil })
-	parts.Go(func() error { return a.applier.Run(working) })
-	parts.Go(func() error { return a.sys.Verifier.Run(working) })
-	parts.Go(func() error { return a.sys.Discovery.Run(working) })
-	parts.Go(func() error { return a.sys.Monitor.Run(working) })
-	parts.Go(func() error { return a.sys.Yielder.Run(working) })
-	parts.Go(func() error { return a.sys.Witness.Run(working) })
-	parts.Go(func() error { a.reporter.LogWarnings(working); return nil })
+	a.runObservers(working, parts)
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.
 	hooks := a.startHooks(ctx)
-	var handedOver bool
 	for {
 		var next *upgrade
-		if next, err = a.serve(ctx, working); next == nil {
+		next, err = a.serve(ctx, working)
+		if next == nil {
 			break
 		}
+
 		hooks.finish()
-		if handedOver = a.handOver(ctx, *next); handedOver {
-			break
+		if handedOver := a.handOver(ctx, *next); handedOver {
+			stop()
+			a.awaitComponents(parts)
+			return ErrHandedOver
 		}
 		hooks = a.startHooks(ctx)
 	}
 
-	// Stop the components. Hooks stop last, so that they receive the shutdown events.
-	if !handedOver {
-		a.sys.Announcer.Leave(context.WithoutCancel(ctx))
-		defer a.sys.PrepareHandover(working, func(string) bool { return true })()
-	}
+	// Move the traffic away while the components still serve it.
+	a.sys.Announcer.Leave(context.WithoutCancel(ctx))
+	moved := a.sys.PrepareHandover(working, func(string) bool { return true })
+	defer moved()
+
+	// Hooks stop last, so that they receive the shutdown events.
 	stop()
-	if handedOver {
-		a.awaitComponents(parts)
-		return ErrHandedOver
-	}
 	err = errors.Join(err, parts.Wait(), a.releaseKernel(ctx))
 	hooks.finish()
+
 	a.sys.Log.Info("agent stopped", "name", a.sys.Config.Name)
 	return err
+}
+
+// runReconcilers starts the components that must run before a state can be applied.
+func (a *Agent) runReconcilers(ctx context.Context, parts *errgroup.Group) {
+	parts.Go(func() error { return a.sys.Checker.Run(ctx) })
+	parts.Go(func() error { return a.sys.Balancer.Run(ctx) })
+	parts.Go(func() error { return a.sys.Settings.Run(ctx) })
+	parts.Go(func() error { return a.sys.Rules.Run(ctx) })
+	parts.Go(func() error { return a.sys.Announcer.Run(ctx) })
+	parts.Go(func() error { return a.sys.Gate.Run(ctx) })
+
+	// The learner reports new connections until the engine has handed its VIPs over.
+	learning, stopLearning := context.WithCancel(context.WithoutCancel(ctx))
+	parts.Go(func() error { return a.sys.Learner.Run(learning) })
+	parts.Go(func() error {
+		defer stopLearning()
+		return a.sys.Engine.Run(ctx)
+	})
+}
+
+// runObservers starts the components that react to changes, once the initial state is applied.
+func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
+	parts.Go(func() error { a.listenForCommands(ctx); return nil })
+	parts.Go(func() error { a.handOverAgain(ctx); return nil })
+	parts.Go(func() error { return a.applier.Run(ctx) })
+	parts.Go(func() error { return a.sys.Verifier.Run(ctx) })
+	parts.Go(func() error { return a.sys.Discovery.Run(ctx) })
+	parts.Go(func() error { return a.sys.Monitor.Run(ctx) })
+	parts.Go(func() error { return a.sys.Yielder.Run(ctx) })
+	parts.Go(func() error { return a.sys.Witness.Run(ctx) })
+	parts.Go(func() error { a.reporter.LogWarnings(ctx); return nil })
 }
 
 // startedEvent returns the first event of a process.
@@ -107,6 +123,7 @@ func (a *Agent) start(ctx, working context.Context) error {
 			a.sys.Log.Error("the stored state could not be fully applied; retrying", "error", err)
 		}
 	}
+
 	a.sys.Announcer.Begin()
 	a.sys.Log.Info("agent started", "name", a.sys.Config.Name, "version", a.sys.Version, "dataplane", a.sys.Config.Dataplane,
 		"revision", a.sys.Store.Desired().Revision)
@@ -119,20 +136,27 @@ func (a *Agent) serve(ctx, working context.Context) (next *upgrade, err error) {
 	defer cancel(nil)
 	stop := context.AfterFunc(working, func() { cancel(nil) }) // the API stops when a component has failed
 	defer stop()
-	a.routes() // before Started
+
+	// Build the routes now, so that the API responds promptly once the agent reports that it has started.
+	a.routes()
+
 	api, serving := errgroup.WithContext(serving)
 	api.Go(func() error { a.sys.Listeners.Run(serving); return nil })
 	api.Go(func() error {
-		if next = a.awaitUpgrade(serving); next != nil {
+		next = a.awaitUpgrade(serving)
+		if next != nil {
 			cancel(httpapi.ErrPaused)
 		}
 		return nil
 	})
+
+	// After a failed upgrade, the channel is closed already.
 	select {
 	case <-a.started:
 	default:
 		close(a.started)
 	}
+
 	err = api.Wait()
 	if err != nil && next != nil {
 		next.next.Kill()
@@ -146,9 +170,11 @@ func (a *Agent) serve(ctx, working context.Context) (next *upgrade, err error) {
 func (a *Agent) releaseKernel(ctx context.Context) error {
 	last, end := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer end()
+
 	if a.sys.Reloaded.Load().OnStop == config.OnStopRelease {
 		return errors.Join(a.sys.Host.Links.SetLocal(nil), a.sys.Balancer.Release(last), a.sys.Settings.Release(last), a.sys.Rules.Release())
 	}
+
 	if a.sys.Followers() != ipvssettings.NoFollowers {
 		// The last role change may have exceeded followTimeout, and no later pass would remove its services.
 		_ = a.sys.Balancer.SyncServices(last) // the balancer logs failures

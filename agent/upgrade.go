@@ -83,6 +83,7 @@ func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
 	case a.program == nil:
 		return Upgraded{}, errors.New("no program is configured to replace this agent")
 	}
+
 	outcome := make(chan error, 1)
 	result := &Upgraded{}
 	select {
@@ -90,6 +91,7 @@ func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
 	case <-ctx.Done():
 		return Upgraded{}, context.Cause(ctx)
 	}
+
 	err := <-outcome
 	return *result, err
 }
@@ -106,11 +108,14 @@ func (a *Agent) handOverAgain(ctx context.Context) {
 	if a.from == nil || a.from.Parent() == 0 {
 		return
 	}
-	for os.Getppid() == a.from.Parent() { // until then a new process would be that one's child, too
+
+	// Until the previous agent has exited, a new process would be its child too.
+	for os.Getppid() == a.from.Parent() {
 		if !goroutine.Sleep(ctx, 10*time.Millisecond) {
 			return
 		}
 	}
+
 	a.sys.Log.Info("handing over again: the previous agent started this one as its child, and systemd does not wait for such a process when it stops the service")
 	for range handOverAgainAttempts {
 		if _, err := a.Upgrade(ctx); err == nil || !goroutine.Sleep(ctx, handOverAgainRetry) {
@@ -168,6 +173,7 @@ func (a *Agent) handOver(ctx context.Context, u upgrade) (done bool) {
 		a.upgradeFailed(u, err)
 		return false
 	}
+
 	*u.result = Upgraded{PID: u.next.PID(), Version: u.next.Version(), Final: true}
 	a.sys.Log.Info("another agent has taken over", "pid", u.result.PID, "version", u.result.Version)
 	u.outcome <- nil
@@ -183,6 +189,8 @@ func (a *Agent) handOverComponents(ctx context.Context, next *handover.Successor
 			undo[len(undo)-1-i]()
 		}
 	}
+
+	// Only one process may write to the kernel and the state file.
 	a.sys.Announcer.Suspend(context.WithoutCancel(ctx))
 	undo = append(undo, a.sys.Announcer.Continue)
 	table, err := a.sys.Balancer.Suspend(ctx)
@@ -190,29 +198,36 @@ func (a *Agent) handOverComponents(ctx context.Context, next *handover.Successor
 		return resume, err
 	}
 	undo = append(undo, a.sys.Balancer.Continue)
+
 	a.sys.Settings.Suspend()
 	undo = append(undo, a.sys.Settings.Continue, a.sys.Rules.Suspend())
+
 	if err := a.sys.Store.Suspend(); err != nil {
 		return resume, err
 	}
 	undo = append(undo, func() { a.reopenState(ctx) })
+
 	if err := next.Send(handover.State, runtimeState{Checks: a.sys.Checker.Snapshot(), Table: table, Away: a.sys.Announcer.Away()}); err != nil {
 		return resume, err
 	}
 	if err := next.Await(ctx, handover.Ready, readyTimeout); err != nil {
 		return resume, err
 	}
+
+	// VRRP is last, so that elections pause only for this one exchange.
 	undo = append(undo, a.sys.Engine.Continue, a.sys.Host.Links.SuspendRenewal())
 	instances, err := a.sys.Engine.Suspend()
 	if err != nil {
 		return resume, err
 	}
+
 	if err := next.Send(handover.Instances, instances); err != nil {
 		return resume, err
 	}
 	if err := next.Await(ctx, handover.Taken, takenTimeout); err != nil {
 		return resume, err
 	}
+
 	a.finishHandover(next)
 	return resume, nil
 }
@@ -223,12 +238,14 @@ func (a *Agent) finishHandover(next *handover.Successor) {
 	a.handedOver.Store(true)
 	a.sys.Listeners.Sockets.SetUnlinkOnClose(false)
 	a.onSuccessorStarted(next.PID())
+
 	var last history
 	last.Events, last.Revision = a.sys.Events.Snapshot()
 	last.Hooks = a.sys.Hooks.LastRevision()
 	if err := next.Send(handover.Rest, last); err != nil {
 		a.sys.Log.Warn("the events of this agent are lost", "error", err)
 	}
+
 	if err := a.sys.Store.RemoveCopy(); err != nil {
 		a.sys.Log.Warn("a copy of the state is left behind", "error", err)
 	}

@@ -44,6 +44,7 @@ func admitCommand() *cobra.Command {
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&a.dir, "dir", filepath.Dir(defaultConfigFile), "configuration directory created by init")
 	cmd.Flags().StringVar(&a.ca, "ca", "", "directory containing ca.pem and ca-key.pem (default: the value of --dir)")
 	cmd.Flags().StringVar(
@@ -64,6 +65,7 @@ type admission struct {
 
 func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {
 	hideKeysIn(cmd, a.dir)
+
 	c, err := config.Load(filepath.Join(a.dir, install.ConfigFile))
 	if err != nil {
 		return guest, err
@@ -72,11 +74,13 @@ func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {
 	if err != nil {
 		return guest, err
 	}
+
 	invitation, err := install.Invite(a.dir, cmp.Or(a.ca, a.dir), c.Name, at)
 	if err != nil {
 		return guest, err
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "On the new director, as root, within ten minutes:\n\n    %s --join '%s'\n\n", a.joinCommand, invitation.Code())
+
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), admitTimeout, errCodeExpired)
 	defer cancel()
 	name, err := invitation.Wait(ctx)
@@ -86,6 +90,7 @@ func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {
 	if err != nil {
 		return guest, err
 	}
+
 	fmt.Fprintf(cmd.OutOrStdout(), "Issued a certificate to %s.\n", spec.Printable(name))
 	return invitation.Guest(), nil
 }
@@ -96,11 +101,13 @@ func checkJoin(ctx context.Context, dir string, guest install.Director) error {
 	if err != nil {
 		return err
 	}
+
 	api, err := partner.Reader(&c, guest.Name, "https://"+guest.Address.String())
 	if err != nil {
 		return err
 	}
 	defer api.Close()
+
 	ctx, cancel := context.WithTimeout(ctx, joinCheckTimeout)
 	defer cancel()
 	if _, err := api.Await(ctx, func(client.Phase) {}); err != nil {

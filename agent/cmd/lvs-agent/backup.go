@@ -25,6 +25,7 @@ func backupCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if err := newfile.Create(args[0], data); err != nil {
 				return fmt.Errorf("write the backup: %w", err)
 			}
@@ -32,6 +33,7 @@ func backupCommand() *cobra.Command {
 			return nil
 		}),
 	}
+
 	to.flags(cmd)
 	return cmd
 }
@@ -52,6 +54,7 @@ func restoreCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			var before string
 			switch {
 			case empty:
@@ -66,6 +69,7 @@ func restoreCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if before != "" {
 				fmt.Fprintf(cmd.OutOrStdout(), "the previous state is saved as %s\n", before)
 			}
@@ -73,6 +77,7 @@ func restoreCommand() *cobra.Command {
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	cmd.Flags().StringVar(&from, "from", "", "backup file written by lvs-agent backup")
 	cmd.Flags().BoolVar(&empty, "empty", false, "start with an empty state; all objects must be applied again")

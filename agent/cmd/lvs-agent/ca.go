@@ -49,6 +49,7 @@ func caIssueCommand() *cobra.Command {
 			if d.Join == "" || len(all) == 0 {
 				return fmt.Errorf("--ca and --address must not be empty")
 			}
+
 			d.Address, d.Others = all[0], withoutPorts(all)
 			issued, err := d.IssueBundle(args[0])
 			if err == nil {
@@ -57,6 +58,7 @@ func caIssueCommand() *cobra.Command {
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&d.Join, "ca", "", "CA directory created by lvs-agent ca create")
 	cmd.Flags().StringVar(&d.Name, "name", "", "name of the director")
 	cmd.Flags().StringSliceVar(&addresses, "address", nil,

@@ -27,6 +27,7 @@ func catchUpCommand() *cobra.Command {
 			return catchUp(cmd.Context(), director, cmd.OutOrStdout(), o)
 		}),
 	}
+
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "list the objects without deleting them")
 	cmd.Flags().BoolVar(&o.force, "force", false, "also delete objects that differ from those that were destroyed")
@@ -44,6 +45,7 @@ func catchUp(ctx context.Context, director *client.Client, out io.Writer, o catc
 	if err != nil {
 		return err
 	}
+
 	var remembered []spec.MissedChange
 	var errs []error
 	for _, d := range cluster.Directors[1:] {
@@ -53,6 +55,7 @@ func catchUp(ctx context.Context, director *client.Client, out io.Writer, o catc
 		}
 		remembered = append(remembered, d.Status.MissedChanges...)
 	}
+
 	missed := own.Missed(remembered)
 	deletes := catchup.Deletes(missed)
 	for _, m := range deletes {
@@ -60,6 +63,7 @@ func catchUp(ctx context.Context, director *client.Client, out io.Writer, o catc
 			fmt.Fprintf(out, "would delete %s\n", spec.Printable(m.Object()))
 			continue
 		}
+
 		var options client.DeleteOptions
 		if !o.force {
 			options.IfMatch = m.ETag
@@ -73,6 +77,7 @@ func catchUp(ctx context.Context, director *client.Client, out io.Writer, o catc
 			errs = append(errs, err)
 		}
 	}
+
 	switch {
 	case len(missed) > len(deletes):
 		fmt.Fprintln(out, "this director has also missed new or changed objects: run terraform apply")

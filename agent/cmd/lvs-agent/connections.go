@@ -28,6 +28,7 @@ func connectionsCommand() *cobra.Command {
 			if found.Truncated {
 				fmt.Fprintln(cmd.ErrOrStderr(), "warning: the list is incomplete: it reached --limit, or the table is too large to read in time")
 			}
+
 			if asJSON {
 				return view.PrintJSONLines(cmd.OutOrStdout(), found.Connections)
 			}
@@ -35,6 +36,7 @@ func connectionsCommand() *cobra.Command {
 			return nil
 		}),
 	}
+
 	to.flags(cmd)
 	cmd.Flags().StringVar(&filter.Client, "client", "", "filter by client: an address, ADDRESS:PORT or a network")
 	cmd.Flags().StringVar(&filter.VirtualServer, "virtual-server", "", "filter by virtual server name")

@@ -58,13 +58,16 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 			if comparing {
 				return compare(cmd, args, asJSON)
 			}
+
 			// The process is short-lived, and would spend a third of its time on garbage collection.
 			debug.SetGCPercent(-1)
 			debug.SetMemoryLimit(1 << 30)
+
 			result, err := keepalived.Convert(inputs(args))
 			if err != nil {
 				return err
 			}
+
 			switch {
 			case asJSON:
 				err = json.MarshalWrite(cmd.OutOrStdout(), result, jsontext.Multiline(true))
@@ -76,6 +79,7 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 			if err != nil {
 				return err
 			}
+
 			if !asJSON {
 				summarize(cmd.ErrOrStderr(), result)
 			}
@@ -85,6 +89,7 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&out, "out", "", "output directory for main.tf, variables.tf and, if needed, programs.hcl; existing "+
 		"files are never overwritten")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the files and remarks as JSON")
@@ -112,15 +117,19 @@ func writeConfiguration(dir string, result *keepalived.Result) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("create the output directory: %w", err)
 	}
+
 	files := []struct{ name, text string }{{"main.tf", result.Main}, {"variables.tf", result.Variables}}
 	if result.Programs != "" {
 		files = append(files, struct{ name, text string }{"programs.hcl", result.Programs})
 	}
+
+	// Check all names first, so that a conflict leaves no partial configuration.
 	for _, f := range files {
 		if _, err := os.Lstat(filepath.Join(dir, f.name)); err == nil {
 			return fmt.Errorf("%s already exists: move it, or choose another directory", filepath.Join(dir, f.name))
 		}
 	}
+
 	for _, f := range files {
 		file, err := os.OpenFile(filepath.Join(dir, f.name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 		if err != nil {
@@ -138,11 +147,13 @@ func writeConfiguration(dir string, result *keepalived.Result) error {
 func summarize(w io.Writer, result *keepalived.Result) {
 	printRemarks(w, result.Remarks, true, "Needs review:")
 	printRemarks(w, result.Remarks, false, "Works as before:")
+
 	routine := map[string]bool{}
 	for _, r := range result.Remarks {
 		routine[r.Topic()] = true
 	}
-	if delete(routine, ""); len(routine) > 0 {
+	delete(routine, "")
+	if len(routine) > 0 {
 		fmt.Fprintln(w, "Not needed, and omitted:", strings.Join(slices.Sorted(maps.Keys(routine)), ", "))
 	}
 }

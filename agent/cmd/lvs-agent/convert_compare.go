@@ -43,17 +43,20 @@ func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 	if files[0].Director == "" {
 		files[0].Director = hostID()
 	}
+
 	expected, err := keepalived.Expect(files)
 	if err != nil {
 		return err
 	}
 	machine, unseen := readHostState(cmd.Context(), expected)
 	c := comparison{expected.Compare(machine), unseen}
+
 	if asJSON {
 		err = json.MarshalWrite(cmd.OutOrStdout(), c, jsontext.Multiline(true))
 	} else {
 		printComparison(cmd.OutOrStdout(), c)
 	}
+
 	switch {
 	case err != nil:
 		return err
@@ -100,12 +103,15 @@ func readHostState(ctx context.Context, expected *keepalived.Expected) (m keepal
 		}
 		unseen = append(unseen, what+": "+err.Error())
 	}
+
 	if !doctor.Runs("keepalived") {
 		cannot("keepalived", errors.New("not running on this host, so the comparison uses the state that it left behind"))
 	}
+
 	var err error
 	m.Services, err = readServices(ctx)
 	cannot("the kernel's IPVS table", err)
+
 	facts, err := link.Facts()
 	if err != nil {
 		cannot("addresses and adverts", err)
@@ -115,12 +121,15 @@ func readHostState(ctx context.Context, expected *keepalived.Expected) (m keepal
 	for name, one := range facts.Interfaces {
 		m.Addresses[name] = one.Addresses
 	}
+
 	m.Routes, err = link.RoutesOf(keepalivedRouteProtocol)
 	cannot("routes", err)
+
 	// Skip missing interfaces. The comparison reports that they have no adverts.
 	there := slices.DeleteFunc(expected.Interfaces(), func(name string) bool { return m.Addresses[name] == nil })
 	m.Adverts, err = captureAdverts(ctx, expected, there)
 	cannot("VRRP adverts", err)
+
 	return m, unseen
 }
 
@@ -133,11 +142,13 @@ func readServices(ctx context.Context) ([]keepalived.KernelService, error) {
 	if _, err := os.Stat("/proc/net/ip_vs"); errors.Is(err, os.ErrNotExist) {
 		return all, nil
 	}
+
 	kernel := ipvs.NewKernel(ipvs.KernelConfig{})
 	table, _, err := kernel.Read(ctx)
 	if err := errors.Join(err, kernel.Close()); err != nil {
 		return nil, err
 	}
+
 	for _, key := range table.Keys() {
 		all = append(all, kernelService(key, table[key]))
 	}
@@ -147,22 +158,32 @@ func readServices(ctx context.Context) ([]keepalived.KernelService, error) {
 // kernelService converts a kernel service to API types.
 func kernelService(key ipvs.ServiceKey, s ipvs.Service) keepalived.KernelService {
 	v := keepalived.KernelService{RealServers: map[netip.AddrPort]spec.RealServer{}}
-	v.Scheduler, v.SchedulerFlags, v.OnePacket = s.Scheduler, s.SchedulerFlags(), s.Flags&ipvs.OnePacket != 0
-	bits := 128
-	if key.Family() == ipvs.IPv4 {
-		bits = 32
-	}
+	v.Scheduler = s.Scheduler
+	v.SchedulerFlags = s.SchedulerFlags()
+	v.OnePacket = s.Flags&ipvs.OnePacket != 0
+
 	if key.FirewallMark != 0 {
-		v.FirewallMark, v.Family = int64(key.FirewallMark), spec.Family(key.MarkFamily.String())
+		v.FirewallMark = int64(key.FirewallMark)
+		v.Family = spec.Family(key.MarkFamily.String())
 	} else {
-		v.Protocol, v.Address, v.Port = spec.Protocol(key.Protocol.String()), key.Address.Addr(), int(key.Address.Port())
+		v.Protocol = spec.Protocol(key.Protocol.String())
+		v.Address = key.Address.Addr()
+		v.Port = int(key.Address.Port())
 	}
+
 	if p := s.Persistence; p != (ipvs.Persistence{}) {
 		v.Persistence = &spec.Persistence{Timeout: spec.Duration(time.Duration(p.Timeout) * time.Second), Engine: p.Engine}
-		if int(p.PrefixLength) != bits {
+
+		// The API omits the default, which is a single host.
+		hostBits := 128
+		if key.Family() == ipvs.IPv4 {
+			hostBits = 32
+		}
+		if int(p.PrefixLength) != hostBits {
 			v.Persistence.PrefixLength = int(p.PrefixLength)
 		}
 	}
+
 	for address, d := range s.Destinations {
 		r := spec.RealServer{
 			Weight: int(d.Weight), ForwardingMethod: spec.ForwardingMethod(d.Forwarding.String()),
@@ -182,6 +203,7 @@ func kernelService(key ipvs.ServiceKey, s ipvs.Service) keepalived.KernelService
 func captureAdverts(ctx context.Context, expected *keepalived.Expected, interfaces []string) ([]keepalived.Advert, error) {
 	ctx, cancel := context.WithTimeout(ctx, expected.Patience())
 	defer cancel()
+
 	type result struct {
 		keepalived.Advert
 		err error
@@ -193,6 +215,7 @@ func captureAdverts(ctx context.Context, expected *keepalived.Expected, interfac
 			return nil, err
 		}
 		defer func() { _ = observer.Close() }()
+
 		go func() {
 			for ctx.Err() == nil {
 				a, err := observer.Next(ctx)
@@ -203,6 +226,7 @@ func captureAdverts(ctx context.Context, expected *keepalived.Expected, interfac
 			}
 		}()
 	}
+
 	all := []keepalived.Advert{}
 	// A second active router would advertise within one interval.
 	enough := time.After(expected.Interval())

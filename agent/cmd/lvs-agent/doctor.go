@@ -44,8 +44,10 @@ func doctorCommand() *cobra.Command {
 			if os.Geteuid() != 0 {
 				return errors.New("doctor captures packets and reads the agent's files: run it as root")
 			}
+
 			report := doctor.Examine(cmd.Context(), p.collect)
 			report.Advice = slices.DeleteFunc(report.Advice, func(f doctor.Finding) bool { return slices.Contains(meant, string(f.Code)) })
+
 			if asJSON {
 				data, err := spec.Encode(report)
 				if err != nil {
@@ -55,12 +57,14 @@ func doctorCommand() *cobra.Command {
 			} else {
 				printReport(cmd.OutOrStdout(), report)
 			}
+
 			if len(report.Findings) > 0 {
 				return exitUnhealthy
 			}
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&p.file, "config", defaultConfigFile, "path to the configuration file")
 	cmd.Flags().StringArrayVar(&p.partners, "partner", nil,
 		"compare with the director at https://ADDRESS:PORT instead of the known directors; authenticates with LVS_TOKEN, the token file or reader.pem")
@@ -78,14 +82,18 @@ type doctorTarget struct {
 func (p doctorTarget) collect(ctx context.Context) *doctor.Director {
 	d := &doctor.Director{StateDir: config.DefaultStateDir, Run: sandbox.SystemOutput}
 	d.Partners = func(ctx context.Context) ([]*spec.Snapshot, error) { return p.readPartners(ctx, d.Own) }
+
 	c, err := config.Load(p.file)
-	if d.Unstartable = err; err == nil {
+	d.Unstartable = err
+	if err == nil {
 		d.StateDir, d.Listen = c.StateDir, c.Listen
 	}
+
 	d.Down = p.queryAgent(ctx, d)
 	if d.Own != nil {
 		d.PartnerEndpoints = partner.Known(&c, d.Own.Partners)
 	}
+
 	if d.Down != nil && err == nil && p.file == defaultConfigFile {
 		d.Unstartable = errors.Join(agent.CheckStart(ctx, p.file, c)...)
 	}
@@ -106,11 +114,19 @@ func (p doctorTarget) queryAgent(ctx context.Context, d *doctor.Director) error 
 	if err != nil {
 		return err
 	}
-	d.Now, d.Own, d.Desired, d.Status = local.Status, snapshot, doctor.DesiredOf(snapshot), *status
-	if d.Serving = p.judgeNamed(ctx, snapshot); d.Serving != nil {
+
+	d.Now = local.Status
+	d.Own = snapshot
+	d.Desired = doctor.DesiredOf(snapshot)
+	d.Status = *status
+
+	d.Serving = p.judgeNamed(ctx, snapshot)
+	if d.Serving != nil {
 		return nil
 	}
-	if d.Serving, err = local.Serving(ctx); client.IsStatus(err, http.StatusNotFound) {
+
+	d.Serving, err = local.Serving(ctx)
+	if client.IsStatus(err, http.StatusNotFound) {
 		return nil // an older agent
 	}
 	return err
@@ -125,6 +141,7 @@ func (p doctorTarget) judgeNamed(ctx context.Context, own *spec.Snapshot) *spec.
 	if err != nil {
 		return nil // the comparison reports it
 	}
+
 	directors := []spec.ClusterDirector{{Name: own.Name, Snapshot: own}}
 	for _, s := range others {
 		if s.Name != own.Name { // a script may name all directors, this one included
@@ -140,18 +157,18 @@ func (p doctorTarget) readPartners(ctx context.Context, own *spec.Snapshot) (all
 	if err != nil {
 		return nil, err
 	}
-	partners := partner.Known(&c, own.Partners)
+	endpoints := partner.Known(&c, own.Partners)
 	if len(p.partners) > 0 {
-		partners = spec.Partners{}
+		endpoints = spec.Partners{}
 		for _, endpoint := range p.partners {
-			partners[endpoint] = endpoint
+			endpoints[endpoint] = endpoint
 		}
 	}
-	if len(partners) == 0 {
+	if len(endpoints) == 0 {
 		return nil, errors.New("no other director is known: specify one with --partner https://ADDRESS:8443")
 	}
-	for _, name := range slices.Sorted(maps.Keys(partners)) {
-		other, errOne := p.open(&c, name, partners[name])
+	for _, name := range slices.Sorted(maps.Keys(endpoints)) {
+		other, errOne := p.open(&c, name, endpoints[name])
 		if errOne == nil {
 			var s *spec.Snapshot
 			if s, errOne = other.Snapshot(ctx); errOne == nil {
@@ -187,6 +204,7 @@ func printReport(w io.Writer, r doctor.Report) {
 		printFinding(w, "", f)
 		fmt.Fprintln(w)
 	}
+
 	if len(r.Findings) == 0 {
 		fmt.Fprintln(w, "no problems found")
 	}

@@ -39,6 +39,7 @@ func drainCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			isLocal := to.endpoint == ""
 			director, err := to.open()
 			if err != nil {
@@ -48,18 +49,23 @@ func drainCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
+			// agent.hcl describes only the local agent.
 			var local *config.Config
-			partners := own.Partners
+			others := own.Partners
 			if c, err := config.Load(to.file); err == nil && isLocal {
-				local, partners = &c, partner.Known(&c, partners)
+				local = &c
+				others = partner.Known(&c, others)
 			}
+
 			d := drain{cmd: cmd, key: key, undo: undo}
 			if !everywhere {
-				return d.onOne(director, own, len(partners) > 0)
+				return d.onOne(director, own, len(others) > 0)
 			}
+
 			directors := []*client.Client{director}
-			for _, name := range slices.Sorted(maps.Keys(partners)) {
-				other, err := to.openWriter(local, name, partners[name])
+			for _, name := range slices.Sorted(maps.Keys(others)) {
+				other, err := to.openWriter(local, name, others[name])
 				if err != nil {
 					return fmt.Errorf("nothing was changed: %w", err)
 				}
@@ -68,6 +74,7 @@ func drainCommand() *cobra.Command {
 			return d.onAll(directors)
 		},
 	}
+
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&undo, "undo", false, "return the server to service")
 	cmd.Flags().BoolVar(&everywhere, "cluster", false,
@@ -87,6 +94,7 @@ func (d drain) apply(ctx context.Context, director *client.Client, s *spec.Snaps
 	if d.undo {
 		return d.key.String() + " takes connections again", director.EndDrain(ctx, d.key.String())
 	}
+
 	server, err := director.Drain(ctx, d.key.String())
 	if err != nil {
 		return "", err
@@ -100,10 +108,12 @@ func (d drain) onOne(director *client.Client, own *spec.Snapshot, hasPartners bo
 	if err != nil {
 		return err
 	}
+
 	if !d.undo {
 		result += fmt.Sprintf("; to undo:\n    lvs-agent drain --undo %s %s", d.key.VirtualServer, d.key.Address)
 	}
 	fmt.Fprintln(d.cmd.OutOrStdout(), result)
+
 	if hasPartners {
 		fmt.Fprintf(d.cmd.ErrOrStderr(), "warning: this changed only %s: add --cluster to include the other directors\n", spec.Printable(own.Name))
 	}
@@ -113,31 +123,41 @@ func (d drain) onOne(director *client.Client, own *spec.Snapshot, hasPartners bo
 
 // onAll changes every director that has the server. One that is down does not stop it, but a rejected credential does.
 func (d drain) onAll(directors []*client.Client) error {
-	ctx, snapshots, errs := d.cmd.Context(), make([]*spec.Snapshot, len(directors)), make([]error, len(directors))
+	ctx := d.cmd.Context()
+	snapshots := make([]*spec.Snapshot, len(directors))
+	errs := make([]error, len(directors))
+
 	var wg sync.WaitGroup
 	for i, director := range directors {
 		wg.Go(func() { snapshots[i], errs[i] = d.preflight(ctx, director) })
 	}
 	wg.Wait()
+
 	for _, err := range errs {
 		if client.IsStatus(err, http.StatusUnauthorized) || client.IsStatus(err, http.StatusForbidden) {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
 	}
+
 	var changed []*client.Client
 	for i, s := range snapshots {
 		if errs[i] != nil || !d.mayHaveServer(s) {
 			continue
 		}
-		var result string
-		if result, errs[i] = d.apply(ctx, directors[i], s); errs[i] == nil {
+
+		result, err := d.apply(ctx, directors[i], s)
+		switch {
+		case err == nil:
 			changed = append(changed, directors[i])
 			fmt.Fprintf(d.cmd.OutOrStdout(), "%s: %s\n", spec.Printable(s.Name), result)
-		} else if client.IsStatus(errs[i], http.StatusNotFound) {
-			errs[i] = nil
+		case client.IsStatus(err, http.StatusNotFound):
+		// The snapshot does not show which servers a stage has.
+		default:
+			errs[i] = err
 		}
 	}
 	d.warnOfLastServer(changed...)
+
 	switch err := errors.Join(errs...); {
 	case err != nil:
 		return fmt.Errorf("%w\n%d of %d directors were changed: run the same command again when that is fixed", err, len(changed), len(directors))
@@ -157,6 +177,7 @@ const preflightTimeout = 10 * time.Second
 func (d drain) preflight(ctx context.Context, director *client.Client) (*spec.Snapshot, error) {
 	ctx, cancel := context.WithTimeout(ctx, preflightTimeout)
 	defer cancel()
+
 	s, err := director.Snapshot(ctx)
 	if err != nil {
 		return nil, err
@@ -181,6 +202,7 @@ func (d drain) warnOfLastServer(directors ...*client.Client) {
 			without = append(without, spec.Printable(s.Name))
 		}
 	}
+
 	if without != nil {
 		fmt.Fprintf(d.cmd.ErrOrStderr(), "warning: that was the last server: %s has no healthy primary server left on %s; to revert, "+
 			"run the same command with --undo\n", d.key.VirtualServer, strings.Join(without, ", "))

@@ -25,7 +25,7 @@ func eventsCommand() *cobra.Command {
 			"are reported on standard error.\n\n" + tokenHelp,
 		Args: cobra.NoArgs,
 		RunE: to.run(func(cmd *cobra.Command, _ []string, director *client.Client) error {
-			f := follower{
+			f := eventPrinter{
 				director: director,
 				after:    since,
 				out:      cmd.OutOrStdout(),
@@ -35,6 +35,7 @@ func eventsCommand() *cobra.Command {
 			if asJSON {
 				f.print = printJSON
 			}
+
 			if !cmd.Flags().Changed("since") {
 				status, err := director.Status(cmd.Context())
 				if err != nil {
@@ -45,6 +46,7 @@ func eventsCommand() *cobra.Command {
 			return f.run(cmd.Context())
 		}),
 	}
+
 	to.flags(cmd)
 	cmd.Flags().Uint64Var(
 		&since,
@@ -62,8 +64,8 @@ const (
 	lastRetry  = 15 * time.Second
 )
 
-// follower prints the events of a director.
-type follower struct {
+// eventPrinter prints the events of a director.
+type eventPrinter struct {
 	director    *client.Client
 	after       uint64
 	out, errOut io.Writer
@@ -73,15 +75,19 @@ type follower struct {
 }
 
 // run prints events until ctx is canceled, which is not an error.
-func (f *follower) run(ctx context.Context) error {
+func (f *eventPrinter) run(ctx context.Context) error {
 	wait := firstRetry
 	for {
 		before := f.after
 		err := f.connect(ctx)
-		again := client.IsUnreachable(err) && f.connected || client.IsStatus(err, http.StatusServiceUnavailable)
+
+		// A director that has never responded is more likely a wrong endpoint than a restart.
+		disconnected := client.IsUnreachable(err) && f.connected
+		again := disconnected || client.IsStatus(err, http.StatusServiceUnavailable)
+
 		switch {
 		case ctx.Err() != nil:
-			return nil //nolint:nilerr // the error comes of the context's end, which was asked for
+			return nil //nolint:nilerr // the user has interrupted the command
 		case client.IsStatus(err, http.StatusGone):
 			if err := f.skipLost(ctx); err != nil {
 				return err
@@ -92,6 +98,7 @@ func (f *follower) run(ctx context.Context) error {
 		case err != nil && wait == firstRetry:
 			fmt.Fprintf(f.errOut, "%s; retrying\n", spec.Printable(err.Error()))
 		}
+
 		if f.after != before {
 			wait = firstRetry
 		}
@@ -105,12 +112,13 @@ func (f *follower) run(ctx context.Context) error {
 }
 
 // connect prints events until the connection closes.
-func (f *follower) connect(ctx context.Context) error {
+func (f *eventPrinter) connect(ctx context.Context) error {
 	for e, err := range f.director.Events(ctx, f.after) {
 		if err != nil {
 			f.connected = f.connected || client.IsStatus(err, http.StatusGone)
 			return err
 		}
+
 		f.connected = true
 		if e.Revision != 0 {
 			f.after = e.Revision
@@ -124,11 +132,12 @@ func (f *follower) connect(ctx context.Context) error {
 }
 
 // skipLost reports lost events and continues with the oldest one that is left.
-func (f *follower) skipLost(ctx context.Context) error {
+func (f *eventPrinter) skipLost(ctx context.Context) error {
 	status, err := f.director.Status(ctx)
 	if err != nil {
 		return err
 	}
+
 	kept := status.Events
 	switch {
 	case f.after > kept.Revision:

@@ -116,7 +116,7 @@ func TestFollowerReconnectsAndReportsLostEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out, complaints bytes.Buffer
-		f := follower{director: c, after: 1, out: &out, errOut: &complaints, print: printJSON}
+		f := eventPrinter{director: c, after: 1, out: &out, errOut: &complaints, print: printJSON}
 		if err := f.run(ctx); err != nil {
 			t.Fatal(err)
 		}
@@ -150,7 +150,7 @@ func TestFollowerFailsIfTheDirectorNeverResponded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			f := follower{director: c, out: &bytes.Buffer{}, errOut: &bytes.Buffer{}, print: printEvent}
+			f := eventPrinter{director: c, out: &bytes.Buffer{}, errOut: &bytes.Buffer{}, print: printEvent}
 			if err := f.run(t.Context()); err == nil {
 				t.Error("no error")
 			}

@@ -26,15 +26,17 @@ func failoverCommand() *cobra.Command {
 			"Restarting the agent undoes a failover; upgrading it does not.\n\n" + tokenHelp,
 		Args: cobra.ExactArgs(1),
 		RunE: to.run(func(cmd *cobra.Command, args []string, director *client.Client) (err error) {
-			of := failoverOfAddress
+			run := failoverOfAddress
 			if !anycast {
-				if of, err = failoverOf(cmd.Context(), director, args[0]); err != nil {
+				run, err = failoverOf(cmd.Context(), director, args[0])
+				if err != nil {
 					return err
 				}
 			}
-			return of(cmd.Context(), director, cmd.OutOrStdout(), args[0], undo)
+			return run(cmd.Context(), director, cmd.OutOrStdout(), args[0], undo)
 		}),
 	}
+
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&undo, "undo", false, "undo the failover, so that this director is eligible again")
 	cmd.Flags().BoolVar(&anycast, "anycast", false, "treat NAME as an anycast address, even if a VRRP instance has the same name")
@@ -50,6 +52,7 @@ func failoverOf(ctx context.Context, director *client.Client, name string) (fail
 	if err != nil {
 		return nil, err
 	}
+
 	_, instance := status.VRRPInstances[name]
 	if _, address := status.AnycastAddresses[name]; address && !instance {
 		return failoverOfAddress, nil
@@ -65,6 +68,7 @@ func failoverOfInstance(ctx context.Context, director *client.Client, out io.Wri
 		fmt.Fprintf(out, "%s can become active on this director again\n", name)
 		return nil
 	}
+
 	instance, err := director.Failover(ctx, name)
 	if err != nil {
 		return err
@@ -93,6 +97,7 @@ func failoverOfAddress(ctx context.Context, director *client.Client, out io.Writ
 		fmt.Fprintf(out, "%s is announced again as soon as it can be served\n", name)
 		return nil
 	}
+
 	address, err := director.FailoverAnycast(ctx, name)
 	if err != nil {
 		return err

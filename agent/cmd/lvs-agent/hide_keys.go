@@ -33,9 +33,11 @@ func hideKeysCommand() *cobra.Command {
 func hideKeysIn(cmd *cobra.Command, dir string) {
 	given, errGiven := os.Stat(dir)
 	own, errOwn := os.Stat(filepath.Dir(defaultConfigFile))
-	if os.Geteuid() != 0 || errGiven != nil || errOwn != nil || !os.SameFile(given, own) {
+	isServiceDir := errGiven == nil && errOwn == nil && os.SameFile(given, own)
+	if os.Geteuid() != 0 || !isServiceDir {
 		return
 	}
+
 	if err := sandbox.HideServiceFiles(cmd.Context()); err != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
 	}

@@ -25,11 +25,14 @@ func historyCommand() *cobra.Command {
 			"NAME selects an object, a virtual server with its real servers, or a real server by ADDRESS:PORT.\n\n" + tokenHelp,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if filter.Name = strings.Join(args, ""); since != "" {
-				if filter.Since, err = parseMoment("--since", since, -1); err != nil {
+			filter.Name = strings.Join(args, "")
+			if since != "" {
+				filter.Since, err = parseMoment("--since", since, -1)
+				if err != nil {
 					return err
 				}
 			}
+
 			director, err := to.open()
 			if err != nil {
 				return err
@@ -38,6 +41,7 @@ func historyCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if asJSON {
 				view.PrintHistoryGaps(view.ScreenOf(cmd.ErrOrStderr()), history)
 				return view.PrintJSONLines(cmd.OutOrStdout(), history.Entries)
@@ -46,6 +50,7 @@ func historyCommand() *cobra.Command {
 			return nil
 		},
 	}
+
 	to.flags(cmd)
 	cmd.Flags().StringVar(&filter.Caller, "caller", "", "show only changes made by this token, certificate or user")
 	cmd.Flags().StringVar(&since, "since", "", "show only changes within a duration, such as 2h or 7d, or since a date or RFC 3339 time")
@@ -61,11 +66,13 @@ func parseMoment(flag, text string, direction int) (time.Time, error) {
 			return at, nil
 		}
 	}
+
 	if number, inDays := strings.CutSuffix(text, "d"); inDays {
 		if days, err := strconv.ParseUint(number, 10, 15); err == nil {
 			return time.Now().AddDate(0, 0, direction*int(days)), nil
 		}
 	}
+
 	if d, err := time.ParseDuration(text); err == nil && d >= 0 {
 		return time.Now().Add(time.Duration(direction) * d), nil
 	}

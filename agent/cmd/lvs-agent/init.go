@@ -37,19 +37,24 @@ func initCommand() *cobra.Command {
 					return err
 				}
 			}
+
 			if cmd.Flags().Changed("bundle") { // an empty variable must not create a CA here
 				return installBundle(cmd, d, bundle)
 			}
+
 			if err := checkHostName(d.Name); err != nil {
 				return err
 			}
-			if d.Address, err = parseAddress(address, apiPort); err != nil {
+			d.Address, err = parseAddress(address, apiPort)
+			if err != nil {
 				return err
 			}
 			d.Others, _ = hostAddresses() // without any there is --address
+
 			if err := d.Make(cmd.Context()); err != nil {
 				return err
 			}
+
 			if admits {
 				return startPair(cmd, d)
 			}
@@ -57,6 +62,7 @@ func initCommand() *cobra.Command {
 			return startIfRequested(cmd, d)
 		},
 	}
+
 	host, _ := os.Hostname() // without a host name the flag is required
 	cmd.Flags().StringVar(&d.Dir, "dir", filepath.Dir(defaultConfigFile), "directory in which to create the files")
 	cmd.Flags().StringVar(&d.Name, "name", host, "name of the director")
@@ -75,6 +81,7 @@ func initCommand() *cobra.Command {
 	cmd.Flags().StringVar(&bundle, "bundle", "", "install or update the director from a bundle written by lvs-agent ca issue; safe to repeat")
 	cmd.Flags().BoolVar(&d.Starts, "start", false, "enable and start the systemd service")
 	cmd.Flags().BoolVar(&admits, "admit", false, "with --start, wait for a second director to join, and check that its agent responds")
+
 	cmd.MarkFlagsMutuallyExclusive("admit", "join")
 	for _, flag := range []string{"join", "name", "address", "admit"} {
 		cmd.MarkFlagsMutuallyExclusive("bundle", flag)
@@ -100,11 +107,13 @@ func startPair(cmd *cobra.Command, d install.Director) error {
 	if err := startIfRequested(cmd, d); err != nil {
 		return err
 	}
+
 	guest, err := admission{dir: d.Dir, joinCommand: "lvs-agent init --start"}.run(cmd)
 	if err != nil || !guest.Address.IsValid() {
 		fmt.Fprint(out, "\n", d.NextSteps())
 		return err
 	}
+
 	if err = checkJoin(cmd.Context(), d.Dir, guest); err == nil {
 		fmt.Fprintf(out, "%s has joined, and responds at %s.\n", spec.Printable(guest.Name), guest.Address)
 	}

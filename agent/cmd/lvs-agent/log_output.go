@@ -38,13 +38,15 @@ func (o *logOutput) Write(line []byte) (int, error) {
 	if behind && o.size+len(line) > logBacklog {
 		o.dropped++
 	} else {
-		o.backlog, o.size = append(o.backlog, bytes.Clone(line)), o.size+len(line)
+		o.backlog = append(o.backlog, bytes.Clone(line))
+		o.size += len(line)
 	}
 	if !behind {
 		o.idle = make(chan struct{})
 		go o.drain()
 	}
 	o.mu.Unlock()
+
 	if !behind {
 		o.flush(logWriteTimeout)
 	}
@@ -54,10 +56,15 @@ func (o *logOutput) Write(line []byte) (int, error) {
 func (o *logOutput) drain() {
 	for {
 		o.mu.Lock()
-		lines, dropped := o.backlog, 0
-		if o.backlog = nil; len(lines) == 0 {
+		lines := o.backlog
+		o.backlog = nil
+
+		// Drops are reported only when the backlog is empty, so that the report is not dropped too.
+		dropped := 0
+		if len(lines) == 0 {
 			dropped, o.dropped = o.dropped, 0
 		}
+
 		if len(lines)+dropped == 0 {
 			close(o.idle)
 			o.idle = nil
@@ -65,6 +72,7 @@ func (o *logOutput) drain() {
 			return
 		}
 		o.mu.Unlock()
+
 		for _, line := range lines {
 			_, _ = o.to.Write(line) // there is nowhere to report it
 			o.mu.Lock()
@@ -82,6 +90,7 @@ func (o *logOutput) flush(timeout time.Duration) {
 	o.mu.Lock()
 	idle := o.idle
 	o.mu.Unlock()
+
 	if idle == nil {
 		return
 	}

@@ -29,9 +29,11 @@ func main() {
 		}
 		return
 	}
+
 	version = versions.Of(version)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	if err := rootCommand().ExecuteContext(ctx); err != nil {
 		if status, is := errors.AsType[exitStatus](err); is {
 			os.Exit(int(status))
@@ -57,6 +59,7 @@ func rootCommand() *cobra.Command {
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
+
 	// cobra's version flag uses text/template, which keeps the linker from removing unused methods and adds 6 MB.
 	printVersion := root.Flags().BoolP("version", "v", false, "version for lvs-agent")
 	root.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -66,6 +69,7 @@ func rootCommand() *cobra.Command {
 		fmt.Fprintln(cmd.OutOrStdout(), "lvs-agent", version)
 		return nil
 	}
+
 	addGroup(root, "Set up a director", initCommand(), admitCommand(), convertCommand(), validateCommand(), runCommand())
 	addGroup(root, "Inspect and diagnose", statusCommand(), doctorCommand(), eventsCommand(), historyCommand(), connectionsCommand())
 	addGroup(root, "Move traffic", failoverCommand(), drainCommand())

@@ -41,27 +41,33 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 	if os.Getenv("NOTIFY_SOCKET") == "" {
 		return
 	}
+
 	notify := func(state string) {
 		if _, err := daemon.SdNotify(false, state); err != nil {
 			log.Warn("cannot notify the service manager", "state", state, "error", err)
 		}
 	}
+
 	select {
 	case <-a.Started():
 		notify(daemon.SdNotifyReady)
 	case <-ctx.Done():
 		return
 	}
+
 	defer func() {
 		// Not if this process continues after a restore, because the service manager would kill it. Not after an
 		// upgrade either, because another process is the service then.
-		if why := context.Cause(ctx); !errors.Is(why, agent.ErrRestored) && !errors.Is(why, agent.ErrHandedOver) {
+		why := context.Cause(ctx)
+		serviceContinues := errors.Is(why, agent.ErrRestored) || errors.Is(why, agent.ErrHandedOver)
+		if !serviceContinues {
 			notify(daemon.SdNotifyStopping)
 			if delay := a.WithdrawDelay(); delay > 0 {
 				notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (delay + stopTimeout).Microseconds()))
 			}
 		}
 	}()
+
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
 		log.Warn("cannot read the watchdog interval", "error", err)
@@ -70,16 +76,19 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 	if interval > 0 {
 		period = watchdogPeriod(interval)
 	}
+
 	for last := ""; ; {
 		if line := strings.ReplaceAll(strings.Join(a.Warnings(), "; "), "\n", " "); line != last {
 			notify("STATUS=" + line)
 			last = line
 		}
+
 		select {
 		case <-housekeeping.Next(period):
 		case <-ctx.Done():
 			return
 		}
+
 		if interval > 0 {
 			a.Alive() // blocks if the agent hangs, and the service manager then restarts it
 			notify(daemon.SdNotifyWatchdog)

@@ -50,6 +50,7 @@ func (r records[Filter, Item]) command() *cobra.Command {
 	var to connection
 	var selected string
 	var all, asJSON bool
+
 	run := func(call func(*client.Client, context.Context, Filter) ([]Item, error), heading string) func(*cobra.Command, []string) error {
 		return to.run(func(cmd *cobra.Command, args []string, director *client.Client) error {
 			items, err := call(director, cmd.Context(), r.filter(strings.Join(args, ""), selected))
@@ -65,10 +66,12 @@ func (r records[Filter, Item]) command() *cobra.Command {
 			return nil
 		})
 	}
+
 	list := &cobra.Command{
 		Use: "list [NAME]", Short: "List " + r.noun, Long: "List " + r.noun + ".\n\n" + nameHelp + tokenHelp,
 		Args: cobra.MaximumNArgs(1), RunE: run(r.list, ""),
 	}
+
 	remove := &cobra.Command{
 		Use: "clear [NAME]", Short: "Delete " + r.noun, Long: "Delete " + r.noun + ".\n\n" + r.caution + "\n\n" + nameHelp + tokenHelp,
 		Args: cobra.MaximumNArgs(1), RunE: run(r.remove, "deleted:\n"),
@@ -80,6 +83,7 @@ func (r records[Filter, Item]) command() *cobra.Command {
 		},
 	}
 	remove.Flags().BoolVar(&all, "all", false, "delete all of them")
+
 	parent := &cobra.Command{
 		Use: r.use, Short: "List or delete " + r.noun, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

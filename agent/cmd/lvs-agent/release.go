@@ -32,16 +32,20 @@ func releaseCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			l, err := agent.OpenLeftovers(c, logger(c.Log))
 			if err != nil {
 				return err
 			}
 			defer func() { err = errors.Join(err, l.Close()) }()
+
 			ctx, cancel := context.WithTimeout(cmd.Context(), releaseTimeout)
 			defer cancel()
+
 			if list {
 				return listLeftovers(ctx, l, kernel, cmd.OutOrStdout())
 			}
+
 			err = l.ReleaseAddresses()
 			if kernel {
 				err = errors.Join(err, l.ReleaseServices(ctx), l.ReleaseSettings(ctx))
@@ -49,6 +53,7 @@ func releaseCommand() *cobra.Command {
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	cmd.Flags().BoolVar(
 		&kernel,
@@ -69,10 +74,12 @@ func listLeftovers(ctx context.Context, l *agent.Leftovers, kernel bool, w io.Wr
 	if !kernel {
 		return err
 	}
+
 	services, errServices := l.Services(ctx)
 	for _, k := range services {
 		fmt.Fprintf(w, "IPVS service %s\n", k)
 	}
+
 	settings, errSettings := l.Settings()
 	for _, s := range settings {
 		fmt.Fprintf(w, "IPVS setting %s\n", s.Field)

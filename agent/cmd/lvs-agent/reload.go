@@ -35,6 +35,7 @@ func reloadCommand() *cobra.Command {
 			if err != nil || pid <= 0 {
 				return fmt.Errorf("%q is not a process ID: pass the agent's, or run systemctl reload lvs-agent", args[0])
 			}
+
 			result, err := reloadsocket.Request(cmd.Context(), pid)
 			switch {
 			case errors.Is(err, reloadsocket.ErrNotListening) && args[0] == os.Getenv("MAINPID"):
@@ -46,6 +47,7 @@ func reloadCommand() *cobra.Command {
 			case err != nil:
 				return err
 			}
+
 			if len(result.Pending) > 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(), "warning: these settings need an upgrade or a restart:", strings.Join(result.Pending, ", "))
 			}
@@ -63,6 +65,7 @@ func serveReloads(ctx context.Context, a *agent.Agent, load func() (config.Confi
 	reload := func() reloadsocket.Result {
 		reloading.Lock()
 		defer reloading.Unlock()
+
 		pending, err := a.ReloadFrom(ctx, load)
 		logReload(slices.Clone(pending), err, log)
 		if err != nil {
@@ -70,6 +73,7 @@ func serveReloads(ctx context.Context, a *agent.Agent, load func() (config.Confi
 		}
 		return reloadsocket.Result{Pending: pending}
 	}
+
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	go func() {
@@ -79,11 +83,13 @@ func serveReloads(ctx context.Context, a *agent.Agent, load func() (config.Confi
 			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
 		}
 	}()
+
 	closeSocket, err := reloadsocket.Serve(reload)
 	if err != nil {
 		log.Warn("lvs-agent reload cannot reach this agent; SIGHUP still works", "error", err)
 		closeSocket = func() {}
 	}
+
 	return func() {
 		closeSocket()
 		signal.Stop(hangup)
@@ -98,6 +104,7 @@ func logReload(left []string, err error, log *slog.Logger) {
 	} else {
 		log.Info("reloaded the configuration, certificates and tokens")
 	}
+
 	restart := slices.DeleteFunc(slices.Clone(left), func(name string) bool { return !config.TakesRestart(name) })
 	if len(restart) > 0 {
 		log.Warn("settings take effect when the agent is restarted", "settings", restart)

@@ -27,15 +27,18 @@ func renewCommand() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			defer hideKeysIn(cmd, dir)
+
 			var renewed []install.Renewed
 			added, err := parseAddresses(addresses)
 			if err != nil {
 				return err
 			}
+
 			renewal := install.Renewal{Dir: dir, Addresses: withoutPorts(added)}
 			if c, err := config.Load(filepath.Join(dir, install.ConfigFile)); err == nil && reachable(c) != "" {
 				renewal.Addresses = append(renewal.Addresses, netip.MustParseAddr(reachable(c)))
 			}
+
 			switch {
 			case join != "":
 				renewed, err = renewal.ByCode(cmd.Context(), join)
@@ -47,15 +50,18 @@ func renewCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			printRenewed(cmd, renewed)
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&dir, "dir", filepath.Dir(defaultConfigFile), "configuration directory created by init")
 	cmd.Flags().StringVar(&ca, "ca", "", "directory containing ca.pem and ca-key.pem (default: the value of --dir)")
 	cmd.Flags().StringVar(&join, "join", "", "join code from lvs-agent admit on the first director, which keeps the CA key")
 	cmd.Flags().BoolVar(&missing, "missing", false, "only create files that an earlier version did not create; renew nothing")
 	cmd.Flags().StringSliceVar(&addresses, "address", nil, "add an IP address to the server certificate, in addition to the listen address; repeatable")
+
 	cmd.MarkFlagsMutuallyExclusive("missing", "address")
 	cmd.MarkFlagsMutuallyExclusive("ca", "join")
 	cmd.MarkFlagsMutuallyExclusive("missing", "join")

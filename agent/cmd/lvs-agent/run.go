@@ -28,56 +28,10 @@ func runCommand() *cobra.Command {
 		Short: "Run the agent in the foreground",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			requests := onUpgradeSignal()
-			from, err := handover.FromEnvironment()
-			if err != nil {
-				return err
-			}
-			c, err := load(cmd, file, dev, listen)
-			if err != nil {
-				if from != nil {
-					from.Refuse(err)
-				}
-				return err
-			}
-			raiseGOMAXPROCS()
-			level := &slog.LevelVar{}
-			output := &logOutput{to: os.Stderr}
-			defer output.flush(logFlushTimeout)
-			log := loggerAt(output, level, c.Log)
-			output.reportDropped = func(lines int) { log.Warn("dropped log lines because the log reader was blocked", "lines", lines) }
-			if warning := agent.OpenToAll(c); warning != "" {
-				log.Warn(warning)
-			}
-			reload := func() (config.Config, error) {
-				c, err := load(cmd, file, dev, listen)
-				if err == nil {
-					level.Set(levelOf(c.Log))
-				}
-				return c, err
-			}
-			if err := limitMemory(log); err != nil {
-				log.Warn("cannot apply the cgroup memory limit", "error", err)
-			}
-			next := currentProgram(ambientCapabilities())
-			if err := dropAmbientCapabilities(); err != nil {
-				return err
-			}
-			a, err := newAgent(cmd.Context(), c, from, log)
-			for err == nil {
-				err = runOne(cmd.Context(), a, next, requests, reload, log)
-				switch {
-				case errors.Is(err, agent.ErrHandedOver):
-					return nil
-				case errors.Is(err, agent.ErrRestored):
-					a, err = agent.New(c, version, log)
-				default:
-					return err
-				}
-			}
-			return err
+			return runDaemon(cmd.Context(), func() (config.Config, error) { return load(cmd, file, dev, listen) })
 		},
 	}
+
 	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	cmd.Flags().BoolVar(
 		&dev,
@@ -87,6 +41,66 @@ func runCommand() *cobra.Command {
 	)
 	cmd.Flags().StringVar(&listen, "listen", config.DefaultListen, "listen address for --dev: 127.0.0.1:PORT or unix:///PATH")
 	return cmd
+}
+
+// runDaemon prepares the process and runs the agent until it stops or another process has taken over.
+func runDaemon(ctx context.Context, loadConfig func() (config.Config, error)) error {
+	// This comes first, because an unhandled SIGUSR2 would terminate the process.
+	requests := onUpgradeSignal()
+
+	from, err := handover.FromEnvironment()
+	if err != nil {
+		return err
+	}
+	c, err := loadConfig()
+	if err != nil {
+		if from != nil {
+			from.Refuse(err)
+		}
+		return err
+	}
+	raiseGOMAXPROCS()
+
+	level := &slog.LevelVar{}
+	output := &logOutput{to: os.Stderr}
+	defer output.flush(logFlushTimeout)
+	log := loggerAt(output, level, c.Log)
+	output.reportDropped = func(lines int) { log.Warn("dropped log lines because the log reader was blocked", "lines", lines) }
+
+	reload := func() (config.Config, error) {
+		c, err := loadConfig()
+		if err == nil {
+			level.Set(levelOf(c.Log))
+		}
+		return c, err
+	}
+
+	if warning := agent.OpenToAll(c); warning != "" {
+		log.Warn(warning)
+	}
+	if err := limitMemory(log); err != nil {
+		log.Warn("cannot apply the cgroup memory limit", "error", err)
+	}
+
+	// The next agent needs the capabilities that no other child may inherit.
+	next := currentProgram(ambientCapabilities())
+	if err := dropAmbientCapabilities(); err != nil {
+		return err
+	}
+
+	a, err := newAgent(ctx, c, from, log)
+	for err == nil {
+		err = runOne(ctx, a, next, requests, reload, log)
+		switch {
+		case errors.Is(err, agent.ErrHandedOver):
+			return nil
+		case errors.Is(err, agent.ErrRestored):
+			a, err = agent.New(c, version, log)
+		default:
+			return err
+		}
+	}
+	return err
 }
 
 // newAgent returns a new agent, which takes over from another process if there is one.
@@ -116,12 +130,14 @@ func runOne(
 	notifying.Go(func() { notifyManager(ctx, a, log) })
 	a.Upgradable(next, func(pid int) { notifyOfSuccessor(pid, log) })
 	notifying.Go(func() { upgradeOnSignal(ctx, a, requests) })
+
 	stop := serveReloads(ctx, a, reload, log)
 	defer func() {
 		cancel(err)
 		stop()
 		notifying.Wait()
 	}()
+
 	return a.Run(ctx)
 }
 
@@ -132,6 +148,7 @@ func load(cmd *cobra.Command, file string, dev bool, listen string) (config.Conf
 		}
 		return config.Load(file)
 	}
+
 	if cmd.Flags().Changed("config") {
 		return config.Config{}, errors.New(
 			"--dev cannot be combined with --config: to use an in-memory data plane with other settings, set dataplane = \"memory\" " +
@@ -157,6 +174,7 @@ func loggerAt(stderr io.Writer, level *slog.LevelVar, c config.Log) *slog.Logger
 	if c.Format == "json" {
 		format = func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, options) }
 	}
+
 	handler := format(stderr)
 	if toJournal, err := journal.StderrIsJournalStream(); err == nil && toJournal {
 		handler = newPriorityHandler(stderr, format)

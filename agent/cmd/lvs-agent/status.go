@@ -55,10 +55,12 @@ func (c *connection) flags(cmd *cobra.Command) {
 
 func (c *connection) open() (_ *client.Client, err error) {
 	if c.endpoint == "" {
-		if c.endpoint, err = localEndpoint(c.file); err != nil {
+		c.endpoint, err = localEndpoint(c.file)
+		if err != nil {
 			return nil, err
 		}
 	}
+
 	settings := client.Config{Name: c.endpoint, Endpoint: c.endpoint, Token: c.token, Timeout: c.timeout,
 		UserAgent: "lvs-agent/" + version, UseProxy: true}
 	if c.caCertFile != "" {
@@ -92,12 +94,15 @@ func localEndpoint(file string) (string, error) {
 			return usual, nil // the agent still runs with the last valid file
 		}
 	}
-	if errors.Is(err, fs.ErrNotExist) && file == defaultConfigFile || errors.Is(err, fs.ErrPermission) {
+
+	notInstalled := errors.Is(err, fs.ErrNotExist) && file == defaultConfigFile
+	if notInstalled || errors.Is(err, fs.ErrPermission) {
 		return "http://" + config.DefaultListen, nil // the address of lvs-agent run --dev
 	}
 	if err != nil {
 		return "", err
 	}
+
 	if c.Dataplane != config.DataplaneMemory {
 		local := agent.LocalEndpoint(c)
 		path := strings.TrimPrefix(local, "unix://")
@@ -113,6 +118,7 @@ func localEndpoint(file string) (string, error) {
 			)
 		}
 	}
+
 	if _, unix := c.UnixSocket(); unix {
 		return c.Listen, nil
 	}
@@ -131,6 +137,7 @@ func statusCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, endpoints []string) error {
 			cmd.SetContext(client.OmitTraffic(cmd.Context(), !asJSON)) // the tables do not show it
 			report := func(on view.Screen) (wrong bool, err error) { return reportOne(cmd.Context(), on, to, asJSON) }
+
 			switch {
 			case wait < 0:
 				return fmt.Errorf("--wait %s is negative: use a duration such as 30s", wait)
@@ -142,12 +149,14 @@ func statusCommand() *cobra.Command {
 			if whole || len(endpoints) > 1 {
 				report = func(on view.Screen) (bool, error) { return reportCluster(cmd.Context(), on, to, endpoints, asJSON) }
 			}
+
 			if watching {
 				return view.Watch(cmd.Context(), cmd.OutOrStdout(), func(on view.Screen) error {
 					_, err := report(on)
 					return err
 				})
 			}
+
 			wrong, err := reportWhenWell(cmd.Context(), view.ScreenOf(cmd.OutOrStdout()), wait, report)
 			if err == nil && wrong && check {
 				return exitUnhealthy
@@ -155,12 +164,14 @@ func statusCommand() *cobra.Command {
 			return err
 		},
 	}
+
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON in the format of GET /v1/status, one line per director if there are several")
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a problem")
 	cmd.Flags().BoolVar(&watching, "watch", false, "refresh every second until interrupted")
 	cmd.Flags().BoolVar(&whole, "cluster", false, "show all known directors side by side")
 	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long until there is no problem, for example during an election")
+
 	cmd.MarkFlagsMutuallyExclusive("watch", "wait")
 	cmd.MarkFlagsMutuallyExclusive("watch", "json")
 	cmd.MarkFlagsMutuallyExclusive("watch", "check")
@@ -177,8 +188,10 @@ func reportWhenWell(ctx context.Context, on view.Screen, wait time.Duration, rep
 		var text bytes.Buffer
 		on.Writer = &text
 		wrong, err = report(on)
+
 		left := time.Until(deadline)
-		if again := wrong || err != nil; !again || left <= 0 || !goroutine.Sleep(ctx, min(left, waitInterval)) {
+		final := err == nil && !wrong
+		if final || left <= 0 || !goroutine.Sleep(ctx, min(left, waitInterval)) {
 			_, errWrite := text.WriteTo(out)
 			return wrong, cmp.Or(err, errWrite)
 		}
@@ -195,10 +208,14 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	if err != nil {
 		return false, err
 	}
+
+	// Neither an older agent nor a degraded one has a verdict, and their status is still worth printing.
 	verdict, err := director.Serving(ctx)
-	if err != nil && !client.IsStatus(err, http.StatusNotFound) && status.Degraded == "" { // an older agent has none
+	hasNoVerdict := client.IsStatus(err, http.StatusNotFound) || status.Degraded != ""
+	if err != nil && !hasNoVerdict {
 		return false, err
 	}
+
 	wrong = status.Troubles() != "" || verdict.Troubles() != ""
 	if asJSON {
 		return wrong, view.PrintJSONLines(on, []*spec.Status{status})
@@ -213,6 +230,7 @@ func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints
 	if err != nil {
 		return false, err
 	}
+
 	if asJSON {
 		for _, d := range cluster.Reachable() {
 			err = errors.Join(err, view.PrintJSONLines(on, []*spec.Status{d.Status}))

@@ -59,6 +59,7 @@ func tokenCreateCommand() *cobra.Command {
 			"Standard error has the command that adds the same token to the other directors. That command contains no secret.",
 		Args: cobra.ExactArgs(1),
 	}
+
 	cmd.Flags().StringVar(&o.scope, "scope", "", "token scope: read or write (default: read)")
 	cmd.Flags().StringSliceVar(&o.services, "virtual-server", nil, "let the token manage the real servers of this virtual server; repeatable")
 	cmd.Flags().StringSliceVar(&o.networks, "network", nil, "with --virtual-server: a network that those real servers must be in; repeatable")
@@ -66,6 +67,7 @@ func tokenCreateCommand() *cobra.Command {
 	cmd.Flags().StringVar(&o.hash, "hash", "", "add the existing token with this hash, sha256:HEX, instead of creating one")
 	cmd.MarkFlagsRequiredTogether("virtual-server", "network")
 	cmd.MarkFlagsMutuallyExclusive("scope", "virtual-server")
+
 	return tokenSubcommand(cmd, func(file tokenfile.File, args []string) error {
 		secret := rand.Text()
 		entry, flags, err := o.entry(args[0], cmp.Or(o.hash, tokenfile.Hash(secret)))
@@ -79,6 +81,7 @@ func tokenCreateCommand() *cobra.Command {
 			fmt.Fprintf(cmd.OutOrStdout(), "this director accepts token %s\n", entry.Name)
 			return nil
 		}
+
 		fmt.Fprintf(cmd.ErrOrStderr(), "The token is shown only once. To add it to the other directors, run this command on each:\n\n"+
 			"    lvs-agent token create %s %s --hash %s\n\n", entry.Name, flags, entry.Hash)
 		_, err = fmt.Fprintln(cmd.OutOrStdout(), secret)
@@ -91,21 +94,27 @@ func (o tokenOptions) entry(name, hash string) (t spec.TokenInfo, flags string, 
 	if errs := spec.ValidateName(name); errs != nil {
 		return t, "", errors.New(errs[0].Detail)
 	}
+
 	t = spec.TokenInfo{Name: name, Scope: cmp.Or(o.scope, "read"), Hash: hash}
-	if flags = "--scope " + t.Scope; t.Scope != "read" && t.Scope != "write" {
+	if t.Scope != "read" && t.Scope != "write" {
 		return t, "", fmt.Errorf("--scope %q is invalid: use read or write, or --virtual-server and --network for a limited token", o.scope)
 	}
+	flags = "--scope " + t.Scope
+
 	if o.services != nil || o.networks != nil {
 		limit, err := grant.New(o.services, o.networks)
 		if err != nil {
 			return t, "", err
 		}
-		t.Scope, flags = limit.String(), "--virtual-server "+strings.Join(o.services, ",")+" --network "+strings.Join(o.networks, ",")
+		t.Scope = limit.String()
+		flags = "--virtual-server " + strings.Join(o.services, ",") + " --network " + strings.Join(o.networks, ",")
 	}
+
 	if o.expires == "" {
 		return t, flags, nil
 	}
-	if t.Expires, err = parseMoment("--expires", o.expires, 1); err == nil && !t.Expires.After(time.Now()) {
+	t.Expires, err = parseMoment("--expires", o.expires, 1)
+	if err == nil && !t.Expires.After(time.Now()) {
 		err = fmt.Errorf("--expires %s is not in the future", o.expires)
 	}
 	return t, flags + " --expires " + t.Expires.UTC().Format(time.RFC3339), err
@@ -133,6 +142,7 @@ func tokenRevokeCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		fmt.Fprintf(cmd.OutOrStdout(), "revoked %s on this director; run the same command on the others\n", spec.Printable(args[0]))
 		if remaining == 0 {
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning: no token is left: create one with lvs-agent token create")

@@ -34,18 +34,20 @@ func upgradeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			came, err := agent.AskToUpgrade(cmd.Context(), c)
+			result, err := agent.AskToUpgrade(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
-			if came.PID == 0 {
-				fmt.Fprintf(cmd.OutOrStdout(), "lvs-agent %s has taken over\n", came.Version)
+
+			if result.PID == 0 {
+				fmt.Fprintf(cmd.OutOrStdout(), "lvs-agent %s has taken over\n", result.Version)
 				return nil
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "lvs-agent %s has taken over as process %d\n", came.Version, came.PID)
+			fmt.Fprintf(cmd.OutOrStdout(), "lvs-agent %s has taken over as process %d\n", result.Version, result.PID)
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	return cmd
 }

@@ -29,11 +29,13 @@ func validateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			for _, warning := range []string{agent.OpenToAll(c), agent.UncertifiedAddress(c)} {
 				if warning != "" {
 					fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 				}
 			}
+
 			own := ""
 			if file == defaultConfigFile {
 				own = file
@@ -42,6 +44,7 @@ func validateCommand() *cobra.Command {
 			if own != "" && !isInService() && len(problems) > 0 {
 				return errors.Join(problems...)
 			}
+
 			for _, problem := range problems {
 				fmt.Fprintln(cmd.ErrOrStderr(), "warning:", problem)
 			}
@@ -49,6 +52,7 @@ func validateCommand() *cobra.Command {
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	return cmd
 }

@@ -22,9 +22,11 @@ func readToken(dir string) string {
 
 // writeCredential returns what the operator changes other directors with. The service can read none of these files.
 func writeCredential(dir string) (c client.Config, err error) {
-	if c.Token = os.Getenv("LVS_TOKEN"); c.Token != "" {
+	c.Token = os.Getenv("LVS_TOKEN")
+	if c.Token != "" {
 		return c, nil
 	}
+
 	named := os.Getenv("LVS_CLIENT_CERT_FILE")
 	certificate, certErr := os.ReadFile(cmp.Or(named, filepath.Join(dir, "client.pem")))
 	key, keyErr := os.ReadFile(cmp.Or(os.Getenv("LVS_CLIENT_KEY_FILE"), filepath.Join(dir, "client-key.pem")))
@@ -34,7 +36,9 @@ func writeCredential(dir string) (c client.Config, err error) {
 	case named != "":
 		return c, fmt.Errorf("read LVS_CLIENT_CERT_FILE and LVS_CLIENT_KEY_FILE: %w", err)
 	}
-	if c.Token = readToken(dir); c.Token == "" {
+
+	c.Token = readToken(dir)
+	if c.Token == "" {
 		return c, fmt.Errorf("the other directors require a credential: set LVS_TOKEN, or put a token in %s, readable only by root",
 			filepath.Join(dir, "token"))
 	}
@@ -48,17 +52,22 @@ func (c *connection) openWriter(local *config.Config, name, endpoint string) (*c
 		other.endpoint = endpoint
 		return other.open()
 	}
+
 	local.Partners.CAFile = cmp.Or(c.caCertFile, local.Partners.CAFile)
 	access, err := partner.Access(local, name, endpoint)
 	if err != nil {
 		return nil, fmt.Errorf("director %s: %w", name, err)
 	}
-	if access.Timeout, access.Token = c.timeout, c.token; partner.IsRemote(endpoint) {
+	access.Timeout = c.timeout
+	access.Token = c.token
+
+	if partner.IsRemote(endpoint) {
 		credential, err := writeCredential(filepath.Dir(c.file))
 		if err != nil {
 			return nil, err
 		}
 		access.Token, access.ClientCert, access.ClientKey = credential.Token, credential.ClientCert, credential.ClientKey
 	}
+
 	return client.New(access)
 }

@@ -28,11 +28,12 @@ type Directory struct {
 
 	configured *store.Ledger[configuredPartner]
 	// last is the content of configured, so that no reader waits behind a write to a stalled disk.
-	last    atomic.Pointer[[]configuredPartner]
-	telling longlock.Mutex
+	last atomic.Pointer[[]configuredPartner]
+	// storing keeps last and configured equal when writes are concurrent.
+	storing longlock.Mutex
 
 	mu      sync.Mutex
-	clients map[string]kept
+	clients map[string]cachedClient
 }
 
 // configuredPartner is another director as Terraform has named it.
@@ -43,7 +44,14 @@ type configuredPartner struct {
 
 // NewDirectory returns a Directory. current returns the latest configuration. dial may be nil.
 func NewDirectory(s *store.Store, current func() *config.Config, dial client.DialFunc, log *slog.Logger) *Directory {
-	return &Directory{store: s, config: current, dial: dial, log: log, clients: map[string]kept{}, configured: store.LedgerOf[configuredPartner](s, "partners")}
+	return &Directory{
+		store:      s,
+		config:     current,
+		dial:       dial,
+		log:        log,
+		configured: store.LedgerOf[configuredPartner](s, "partners"),
+		clients:    map[string]cachedClient{},
+	}
 }
 
 // Told returns the directors that Terraform has named. It is never nil.
@@ -55,6 +63,7 @@ func (p *Directory) Told() spec.Partners {
 		}
 		p.last.CompareAndSwap(nil, &entries)
 	}
+
 	all := spec.Partners{}
 	for _, e := range *p.last.Load() {
 		all[e.Name] = e.Endpoint
@@ -69,12 +78,15 @@ func (p *Directory) Tell(configured spec.Partners) error {
 		entries = append(entries, configuredPartner{name, endpoint})
 	}
 	slices.SortFunc(entries, func(a, b configuredPartner) int { return cmp.Compare(a.Name, b.Name) })
-	p.telling.Lock()
-	defer p.telling.Unlock()
+
+	p.storing.Lock()
+	defer p.storing.Unlock()
+
 	if err := p.configured.Set(entries...); err != nil {
 		return err
 	}
 	p.last.Store(&entries)
+
 	// A director that has left the cluster never catches up.
 	return p.Forget(slices.DeleteFunc(p.store.Desired().MissedChanges(), func(m spec.MissedChange) bool {
 		return configured[m.Director] != ""
@@ -99,17 +111,21 @@ func (p *Directory) Open(name, endpoint string) (Director, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if k, known := p.clients[name]; known && k.uses(access) {
 		return k, nil
 	}
+
 	access.Dial = p.dial
 	c, err := client.New(access)
 	if err != nil {
 		return nil, err
 	}
-	p.clients[name] = kept{c, access, p} // the connections of its predecessor time out
+
+	p.clients[name] = cachedClient{c, access, p} // the connections of its predecessor time out
 	return p.clients[name], nil
 }
 
@@ -122,20 +138,22 @@ func (p *Directory) Close() {
 	}
 }
 
-// kept is a client that its directory reuses.
-type kept struct {
+// cachedClient is a client that its directory reuses.
+type cachedClient struct {
 	*client.Client
 	access    client.Config
 	directory *Directory
 }
 
-func (k kept) uses(c client.Config) bool {
-	a := k.access
-	return a.Endpoint == c.Endpoint && a.UseProxy == c.UseProxy && a.SystemCAs == c.SystemCAs &&
-		bytes.Equal(a.CACert, c.CACert) && bytes.Equal(a.ClientCert, c.ClientCert)
+// uses reports whether the client was built from the same settings. It is not after a certificate has been renewed.
+func (k cachedClient) uses(c client.Config) bool {
+	sameRoute := k.access.Endpoint == c.Endpoint && k.access.UseProxy == c.UseProxy
+	sameTrust := k.access.SystemCAs == c.SystemCAs && bytes.Equal(k.access.CACert, c.CACert)
+
+	return sameRoute && sameTrust && bytes.Equal(k.access.ClientCert, c.ClientCert)
 }
 
-func (k kept) discard() {
+func (k cachedClient) discard() {
 	k.Close()
 	k.directory.mu.Lock()
 	defer k.directory.mu.Unlock()
@@ -148,8 +166,10 @@ func (p *Directory) Witness(ctx context.Context, name string, r spec.WitnessRequ
 	if err != nil {
 		return spec.WitnessReport{}, err
 	}
-	report, err := d.(kept).Witness(ctx, r)
+
+	report, err := d.(cachedClient).Witness(ctx, r)
 	release(d, err)
+
 	switch {
 	case client.IsStatus(err, http.StatusNotFound):
 		return report, errors.New("its agent is too old")
@@ -164,6 +184,6 @@ func (p *Directory) Witness(ctx context.Context, name string, r spec.WitnessRequ
 // RequestReview has another director compare itself with the others. It ignores errors, because the caller repeats it.
 func (p *Directory) RequestReview(ctx context.Context, name string) {
 	if d, err := p.Open(name, p.Known()[name]); err == nil {
-		release(d, d.(kept).RequestReview(ctx))
+		release(d, d.(cachedClient).RequestReview(ctx))
 	}
 }

@@ -11,22 +11,25 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// lingering is how long the cluster is followed after the last one has left, who may be loading the page again.
+// lingering is how long the watchers keep running after the last subscriber has left, because it may be reloading the page.
 const lingering = 30 * time.Second
 
 // Follow keeps the picture fresh until leave is called.
 func (c *Reader) Follow() (leave func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.subscribers++
 	if c.stop == nil {
 		var ctx context.Context
 		ctx, c.stop = context.WithCancel(context.Background())
-		go c.follow(ctx)
+		go c.runWatchers(ctx)
 	}
+
 	return sync.OnceFunc(func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
+
 		c.subscribers--
 		if c.linger != nil {
 			c.linger.Stop()
@@ -35,21 +38,21 @@ func (c *Reader) Follow() (leave func()) {
 	})
 }
 
-// endUnwatched stops following unless a reader has returned.
+// endUnwatched stops the watchers unless a subscriber has returned.
 func (c *Reader) endUnwatched() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.subscribers == 0 {
-		c.stopFollowing()
+		c.stopWatchers()
 	}
 }
 
-// stopFollowing requires c.mu.
-func (c *Reader) stopFollowing() {
+// stopWatchers requires c.mu.
+func (c *Reader) stopWatchers() {
 	if c.stop != nil {
 		c.stop()
 		c.stop = nil
-		clear(c.followers)
+		clear(c.watchers)
 		c.expirePicture()
 	}
 }
@@ -64,12 +67,15 @@ func (c *Reader) expirePicture() {
 // each has responded or failed once, because a partial view could look healthy.
 func (c *Reader) Picture() (picture spec.Cluster, changed <-chan struct{}) {
 	c.mu.Lock()
-	complete, changed := c.followers[""] != nil, c.changed
-	for _, name := range slices.Sorted(maps.Keys(c.followers)) {
-		seen := c.followers[name].seen
-		picture.Directors, complete = append(picture.Directors, seen), complete && seen.Name != ""
+	changed = c.changed
+	complete := c.watchers[selfKey] != nil
+	for _, name := range slices.Sorted(maps.Keys(c.watchers)) {
+		seen := c.watchers[name].seen
+		picture.Directors = append(picture.Directors, seen)
+		complete = complete && seen.Name != ""
 	}
 	c.mu.Unlock()
+
 	if !complete {
 		return spec.Cluster{}, changed
 	}
@@ -77,39 +83,48 @@ func (c *Reader) Picture() (picture spec.Cluster, changed <-chan struct{}) {
 	return picture, changed
 }
 
-// follow follows this director and its current partners.
-func (c *Reader) follow(ctx context.Context) {
+// runWatchers keeps a watcher running for this director and for each of its current partners.
+func (c *Reader) runWatchers(ctx context.Context) {
 	cancels := map[string]context.CancelFunc{}
 	endpoints := spec.Partners{}
 	begin := func(name, endpoint string) {
 		one, end := context.WithCancel(ctx)
 		cancels[name], endpoints[name] = end, endpoint
-		f := &follower{member: func() *member { return c.member(name, endpoint) }, woken: make(chan struct{}, 1)}
+		w := &watcher{member: func() *member { return c.member(name, endpoint) }, woken: make(chan struct{}, 1)}
+
 		c.mu.Lock()
 		if ctx.Err() == nil {
-			c.followers[name] = f
+			c.watchers[name] = w
 			c.expirePicture()
 		}
 		c.mu.Unlock()
-		go f.run(one, func(seen spec.ClusterDirector) { c.publish(name, f, seen) })
+
+		go w.run(one, func(seen spec.ClusterDirector) { c.publish(name, w, seen) })
 	}
+
 	for {
 		partners := c.config.Partners()
 		for name, end := range cancels {
-			if endpoint, still := partners[name]; name != "" && (!still || endpoint != endpoints[name]) {
+			endpoint, known := partners[name]
+			outdated := !known || endpoint != endpoints[name]
+			if name != selfKey && outdated {
 				end()
 				delete(cancels, name)
 				c.forget(name)
 			}
 		}
+
 		for name, endpoint := range partners {
-			if _, followed := cancels[name]; !followed {
+			if _, watched := cancels[name]; !watched {
 				begin(name, endpoint)
 			}
 		}
-		if _, followed := cancels[""]; !followed { // last, so that no picture lacks a partner
-			begin("", "")
+
+		// This director comes last, because its watcher marks the picture as complete.
+		if _, watched := cancels[selfKey]; !watched {
+			begin(selfKey, "")
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -118,20 +133,20 @@ func (c *Reader) follow(ctx context.Context) {
 	}
 }
 
-// publish records a director's status, unless it is no longer followed.
-func (c *Reader) publish(name string, f *follower, seen spec.ClusterDirector) {
+// publish records a director's status, unless it is no longer watched.
+func (c *Reader) publish(name string, w *watcher, seen spec.ClusterDirector) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.followers[name] != f {
+	if c.watchers[name] != w {
 		return
 	}
-	f.seen = seen
+	w.seen = seen
 	c.expirePicture()
 }
 
 func (c *Reader) forget(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.followers, name)
+	delete(c.watchers, name)
 	c.expirePicture()
 }

@@ -39,6 +39,7 @@ type member struct {
 	status, statusWithoutTraffic share.Value[spec.ClusterDirector]
 	snapshots                    [Recent + 1]share.Value[spec.ClusterDirector]
 
+	// last is the latest snapshot, and etag its ETag. They are set together.
 	mu   sync.Mutex
 	last *spec.Snapshot
 	etag string
@@ -50,26 +51,42 @@ func (m *member) readAll(ctx context.Context, f Freshness) spec.ClusterDirector 
 	if status.Status == nil {
 		return status
 	}
+
 	all := m.readSnapshot(ctx, f)
 	all.Name, all.Status = status.Name, status.Status
 	return all
 }
 
 func (m *member) readStatus(ctx context.Context) spec.ClusterDirector {
-	shared, omit := &m.status, client.OmitsTraffic(ctx)
+	omit := client.OmitsTraffic(ctx)
+	shared := &m.status
 	if omit {
 		shared = &m.statusWithoutTraffic
 	}
-	return m.read(ctx, shared, func(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
-		if into.Status, err = d.Status(client.OmitTraffic(ctx, omit)); err == nil {
-			into.Name = into.Status.Name
-		}
-		return err
+
+	// A shared read has its own context, which lacks the caller's option.
+	return m.read(ctx, shared, func(ctx context.Context, d Director, into *spec.ClusterDirector) error {
+		return requestStatus(client.OmitTraffic(ctx, omit), d, into)
 	})
 }
 
 func (m *member) readSnapshot(ctx context.Context, f Freshness) spec.ClusterDirector {
-	return m.read(ctx, &m.snapshots[f], func(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
+	return m.read(ctx, &m.snapshots[f], m.snapshotRequest(f))
+}
+
+// A request fills in one part of what is known about a director. The name in the response replaces the configured one.
+type request func(ctx context.Context, d Director, into *spec.ClusterDirector) error
+
+func requestStatus(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
+	into.Status, err = d.Status(ctx)
+	if err == nil {
+		into.Name = into.Status.Name
+	}
+	return err
+}
+
+func (m *member) snapshotRequest(f Freshness) request {
+	return func(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
 		switch d := d.(type) {
 		case poller:
 			into.Snapshot, err = m.poll(ctx, d, f)
@@ -78,17 +95,19 @@ func (m *member) readSnapshot(ctx context.Context, f Freshness) spec.ClusterDire
 		default:
 			into.NoAccess = true
 		}
+
 		if into.Snapshot != nil {
 			into.Name = into.Snapshot.Name
 		}
 		return err
-	})
+	}
 }
 
 func (m *member) poll(ctx context.Context, d poller, f Freshness) (*spec.Snapshot, error) {
 	m.mu.Lock()
 	last, known := m.last, m.etag
 	m.mu.Unlock()
+
 	s, etag, err := d.PollSnapshot(ctx, known, f == Recent)
 	switch {
 	case err != nil:
@@ -96,6 +115,7 @@ func (m *member) poll(ctx context.Context, d poller, f Freshness) (*spec.Snapsho
 	case s == nil:
 		return last, nil
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.last, m.etag = s, etag
@@ -103,20 +123,16 @@ func (m *member) poll(ctx context.Context, d poller, f Freshness) (*spec.Snapsho
 }
 
 // read shares one kind of request between callers.
-func (m *member) read(ctx context.Context, shared *share.Value[spec.ClusterDirector],
-	request func(context.Context, Director, *spec.ClusterDirector) error,
-) spec.ClusterDirector {
+func (m *member) read(ctx context.Context, shared *share.Value[spec.ClusterDirector], r request) spec.ClusterDirector {
 	result, err := shared.Get(ctx, func() spec.ClusterDirector {
+		// A caller that gives up must not cancel the read for the others.
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
-		result := spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint}
-		d, err := m.open()
-		if result.NoAccess = err != nil; err == nil {
-			err = request(ctx, d, &result)
-			release(d, err)
-		}
+
+		result, err := m.query(ctx, r)
 		if err != nil {
-			result.Error, result.NoAccess = reason(err), result.NoAccess || isDenied(err)
+			result.Error = reason(err)
+			result.NoAccess = result.NoAccess || isDenied(err)
 		}
 		return result
 	})
@@ -124,6 +140,26 @@ func (m *member) read(ctx context.Context, shared *share.Value[spec.ClusterDirec
 		return m.pending()
 	}
 	return result
+}
+
+// query sends requests in order until one fails. It returns what it has read even then.
+func (m *member) query(ctx context.Context, requests ...request) (spec.ClusterDirector, error) {
+	result := spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint}
+
+	d, err := m.open()
+	if err != nil {
+		result.NoAccess = true
+		return result, err
+	}
+
+	for _, send := range requests {
+		if err = send(ctx, d, &result); err != nil {
+			break
+		}
+	}
+	release(d, err)
+
+	return result, err
 }
 
 func (m *member) pending() spec.ClusterDirector {
@@ -135,6 +171,7 @@ func reason(err error) string {
 	if unreachable, is := errors.AsType[*client.UnreachableError](err); is {
 		return unreachable.Reason()
 	}
+
 	apiErr, is := errors.AsType[*client.Error](err)
 	switch {
 	case !is:
@@ -153,7 +190,7 @@ func isDenied(err error) bool {
 // release releases a director that Config.Open has returned. After an error, its connection may be dead.
 func release(d Director, err error) {
 	switch d := d.(type) {
-	case kept:
+	case cachedClient:
 		if err != nil {
 			d.discard()
 		}

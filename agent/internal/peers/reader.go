@@ -22,6 +22,9 @@ const (
 	retention = 2 * time.Minute
 )
 
+// selfKey stands for this director among the partners' names. It sorts first.
+const selfKey = ""
+
 // Director responds to queries. A *client.Client is one.
 type Director interface {
 	Status(ctx context.Context) (*spec.Status, error)
@@ -45,7 +48,7 @@ type Reader struct {
 	config Config
 
 	mu sync.Mutex
-	// members and followers are by name. This director has the name "".
+	// members and watchers are by configured name, or selfKey.
 	members map[string]*member
 	// unused forgets the members and the verdict.
 	unused *time.Timer
@@ -53,8 +56,8 @@ type Reader struct {
 	judged  []spec.ClusterDirector
 	verdict *spec.Serving
 
-	followers map[string]*follower
-	// subscribers counts the callers that follow the cluster. stop cancels the followers, and linger calls it after the
+	watchers map[string]*watcher
+	// subscribers counts the callers that follow the cluster. stop cancels the watchers, and linger calls it after the
 	// last subscriber has left.
 	subscribers int
 	stop        context.CancelFunc
@@ -69,7 +72,7 @@ type Reader struct {
 
 // NewReader returns a Reader without contacting any director.
 func NewReader(c Config) *Reader {
-	return &Reader{config: c, members: map[string]*member{}, followers: map[string]*follower{}, changed: make(chan struct{})}
+	return &Reader{config: c, members: map[string]*member{}, watchers: map[string]*watcher{}, changed: make(chan struct{})}
 }
 
 // Ask reads the status of all directors, and judges their services.
@@ -106,7 +109,9 @@ func each(members []*member, read func(*member) spec.ClusterDirector) []spec.Clu
 
 // everyone returns this director, and then the others by name.
 func (c *Reader) everyone() []*member {
-	partners, all := c.config.Partners(), []*member{c.member("", "")}
+	partners := c.config.Partners()
+
+	all := []*member{c.member(selfKey, "")}
 	for _, name := range slices.Sorted(maps.Keys(partners)) {
 		all = append(all, c.member(name, partners[name]))
 	}
@@ -116,18 +121,23 @@ func (c *Reader) everyone() []*member {
 func (c *Reader) member(name, endpoint string) *member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.unused == nil {
 		c.unused = time.AfterFunc(retention, c.forgetSnapshots)
 	}
 	c.unused.Reset(retention)
+
 	if m := c.members[name]; m != nil && m.endpoint == endpoint {
 		return m
 	}
+
 	m := &member{name: name, endpoint: endpoint, open: func() (Director, error) { return c.config.Open(name, endpoint) }}
-	if name == "" {
-		m.name, m.open = c.config.Name, func() (Director, error) { return c.config.Self, nil }
+	if name == selfKey {
+		m.name = c.config.Name
+		m.open = func() (Director, error) { return c.config.Self, nil }
 	}
 	c.members[name] = m
+
 	return m
 }
 
@@ -137,15 +147,22 @@ func (c *Reader) judge(directors []spec.ClusterDirector) *spec.Serving {
 	for i := range directors {
 		directors[i].Status, directors[i].Events = nil, nil
 	}
+
 	c.mu.Lock()
 	judged, verdict := c.judged, c.verdict
 	c.mu.Unlock()
-	if slices.EqualFunc(judged, directors, func(a, b spec.ClusterDirector) bool {
-		return a.Snapshot == b.Snapshot && a.Name == b.Name && a.Endpoint == b.Endpoint && a.Error == b.Error
-	}) {
+
+	// An unchanged snapshot is the same pointer, so the comparison is cheap.
+	unchanged := func(a, b spec.ClusterDirector) bool {
+		sameDirector := a.Name == b.Name && a.Endpoint == b.Endpoint
+		return sameDirector && a.Snapshot == b.Snapshot && a.Error == b.Error
+	}
+	if slices.EqualFunc(judged, directors, unchanged) {
 		return verdict
 	}
+
 	verdict = serving.Report(directors)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.judged, c.verdict = directors, verdict
@@ -158,9 +175,9 @@ func (c *Reader) forgetSnapshots() {
 	c.members, c.judged, c.verdict = map[string]*member{}, nil, nil
 }
 
-// Close stops all followers immediately.
+// Close stops all watchers immediately.
 func (c *Reader) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.stopFollowing()
+	c.stopWatchers()
 }

@@ -44,14 +44,17 @@ func (s Self) Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, er
 				since = s.Log.Status().Revision
 				continue
 			}
+
 			for _, e := range events {
-				if since = e.Revision; !yield(e, nil) {
+				since = e.Revision
+				if !yield(e, nil) {
 					return
 				}
 			}
 			if len(events) > 0 {
 				continue
 			}
+
 			select {
 			case <-ctx.Done():
 			case <-more:

@@ -17,7 +17,8 @@ const (
 	maxStandIn = time.Minute
 )
 
-// survey is one judgment of all directors' snapshots.
+// survey is one judgment of all directors' snapshots. Only conduct writes its fields, each once, and readers wait for the
+// channel that covers the field. If no partner is late, early closes with done, and interim stays nil.
 type survey struct {
 	// number orders surveys by their start.
 	number uint64
@@ -35,6 +36,7 @@ func (c *Reader) Serving(ctx context.Context) (*spec.Serving, error) {
 	c.mu.Lock()
 	s := c.startSurvey(Current)
 	c.mu.Unlock()
+
 	select {
 	case <-s.done:
 		return s.report, nil
@@ -52,6 +54,7 @@ func (c *Reader) Probe(ctx context.Context) (*spec.Serving, error) {
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
+
 	switch {
 	case s.isDone():
 		return s.report, nil
@@ -73,7 +76,9 @@ func (s *survey) isDone() bool {
 func (c *Reader) currentSurvey() (current, previous *survey) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.survey == nil || c.survey.isDone() && time.Now().After(c.survey.stale) {
+
+	expired := c.survey != nil && c.survey.isDone() && time.Now().After(c.survey.stale)
+	if c.survey == nil || expired {
 		c.startSurvey(Recent)
 	}
 	return c.survey, c.finished
@@ -87,39 +92,64 @@ func (c *Reader) startSurvey(f Freshness) *survey {
 	return c.survey
 }
 
+// conduct runs a survey and publishes its result.
 func (c *Reader) conduct(s *survey, f Freshness) {
+	all, work := c.gather(s, f)
+
+	begun := time.Now()
+	s.report = c.judge(all)
+	s.ended = time.Now()
+	work += s.ended.Sub(begun)
+
+	s.complete = !slices.ContainsFunc(all, func(d spec.ClusterDirector) bool { return d.Snapshot == nil })
+	s.stale = s.ended.Add(min(max(minReuse, shareOfTime*work), maxReuse))
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	// Surveys overlap, and a slow one must not replace a newer result.
+	if c.finished == nil || c.finished.number < s.number {
+		c.finished = s
+	}
+
+	close(s.done)
+	if s.interim == nil {
+		close(s.early)
+	}
+}
+
+// gather reads all snapshots, and publishes an interim verdict if a partner is late. work is the time that this director's
+// own snapshot took. Waiting for the partners costs it nothing.
+func (c *Reader) gather(s *survey, f Freshness) (all []spec.ClusterDirector, work time.Duration) {
 	ctx := context.Background() // each read bounds its own time
+	begun := time.Now()
+	members := c.everyone()
+
 	type response struct {
-		at int
+		index int
 		spec.ClusterDirector
 	}
-	begun, members := time.Now(), c.everyone()
-	all, responses := make([]spec.ClusterDirector, len(members)), make(chan response, len(members))
+	responses := make(chan response, len(members))
+	all = make([]spec.ClusterDirector, len(members))
 	for i := 1; i < len(members); i++ {
 		all[i] = members[i].pending()
 		go func() { responses <- response{i, members[i].readSnapshot(ctx, f)} }()
 	}
+
 	all[0] = members[0].readSnapshot(ctx, f)
-	work, late := time.Since(begun), time.After(time.Until(begun.Add(probeTimeout)))
+	work = time.Since(begun)
+
+	late := time.After(time.Until(begun.Add(probeTimeout)))
 	for pending := len(members) - 1; pending > 0; {
 		select {
 		case r := <-responses:
-			all[r.at], pending = r.ClusterDirector, pending-1
+			all[r.index] = r.ClusterDirector
+			pending--
 		case <-late:
 			s.interim = c.judge(all)
 			close(s.early)
 		}
 	}
-	begun = time.Now()
-	s.report, s.ended = c.judge(all), time.Now()
-	s.complete = !slices.ContainsFunc(all, func(d spec.ClusterDirector) bool { return d.Snapshot == nil })
-	s.stale = s.ended.Add(min(max(minReuse, shareOfTime*(work+s.ended.Sub(begun))), maxReuse))
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.finished == nil || c.finished.number < s.number {
-		c.finished = s
-	}
-	if close(s.done); s.interim == nil {
-		close(s.early)
-	}
+
+	return all, work
 }

@@ -92,10 +92,12 @@ func (r *Reporter) caKeyWarnings() spec.Warnings {
 	if files.ClientCA == "" {
 		return nil
 	}
+
 	key := filepath.Join(filepath.Dir(files.ClientCA), partner.CAKeyFile)
 	if unix.Access(key, unix.R_OK) != nil {
 		return nil
 	}
+
 	fix := "keep it on another host"
 	if os.Geteuid() != 0 {
 		fix = spec.FixByRunning(fix+", or run", "chown root: "+key)
@@ -125,6 +127,7 @@ func (r *Reporter) LogWarnings(ctx context.Context) {
 	logged := map[spec.Warning]time.Time{}
 	for {
 		maps.DeleteFunc(logged, func(_ spec.Warning, at time.Time) bool { return time.Since(at) >= warningRepeat })
+
 		// Omit the status of the virtual servers: reading the IPVS table is expensive.
 		all := r.director(ctx, spec.EventsStatus{}, spec.IPVSStatus{}, nil).WarningDetails
 		all = append(all, r.firewallWarnings()...)
@@ -133,12 +136,14 @@ func (r *Reporter) LogWarnings(ctx context.Context) {
 				all = append(all, w.Qualified())
 			}
 		}
+
 		for _, w := range all {
 			if _, recent := logged[w]; !recent {
 				logged[w] = time.Now()
 				r.LogWarning(w)
 			}
 		}
+
 		if !goroutine.Sleep(ctx, warningInterval) {
 			return
 		}

@@ -72,11 +72,13 @@ func (s *System) MaxObjects() int { return s.Reloaded.Load().Limits.Objects }
 // HealthChanged wakes the components that act on the health of some virtual servers' real servers, or else of a check script.
 func (s *System) HealthChanged(virtualServers ...string) {
 	// Among thousands of servers some change all the time, and few instances depend on them.
-	if len(virtualServers) == 0 || s.Engine.AwaitsServices() || slices.ContainsFunc(virtualServers, s.Store.Desired().Tracked) {
+	isScript := len(virtualServers) == 0
+	if isScript || s.Engine.AwaitsServices() || slices.ContainsFunc(virtualServers, s.Store.Desired().Tracked) {
 		s.Engine.Trigger()
 	}
+
 	s.Announcer.Trigger()
-	if len(virtualServers) > 0 {
+	if !isScript {
 		s.Balancer.Trigger(virtualServers...)
 	}
 }
@@ -85,8 +87,15 @@ func (s *System) HealthChanged(virtualServers ...string) {
 // connections. A configuration that sets the sysctl is respected.
 func (s *System) Expiring(remove func()) {
 	const key = "net.ipv4.vs.expire_nodest_conn"
-	v, machine := s.Running().IPVSSettings, s.Host.Settings.Machine
-	if (v == nil || v.Sysctls == nil || v.Sysctls.ExpireNodestConn == nil) && machine.SetSysctl(key, 1) == nil {
+	settings := s.Running().IPVSSettings
+	configured := settings != nil && settings.Sysctls != nil && settings.Sysctls.ExpireNodestConn != nil
+	if configured {
+		remove()
+		return
+	}
+
+	machine := s.Host.Settings.Machine
+	if err := machine.SetSysctl(key, 1); err == nil {
 		defer func() {
 			if err := machine.SetSysctl(key, 0); err != nil {
 				s.Log.Warn("cannot restore "+key, "error", err)
@@ -128,11 +137,13 @@ func (s *System) FirewallNeeds(d spec.Desired) (flows.Director, bool) {
 func (s *System) Yield(ctx context.Context, object spec.Subject, reason string) {
 	log := s.Log.With(spec.LogAttrs(object.Kind, object.Name, "")[0])
 	log.Warn("yielding to another director", "reason", reason)
+
 	if object.Kind == spec.KindAnycastAddress {
 		s.Announcer.Yield(object.Name, reason)
 		s.Gate.Trigger()
 		return
 	}
+
 	if err := s.Engine.Yield(ctx, object.Name, reason); err != nil && ctx.Err() == nil {
 		log.Warn("could not yield", "error", err)
 	}
@@ -141,10 +152,12 @@ func (s *System) Yield(ctx context.Context, object spec.Subject, reason string) 
 // AwaitsReadiness reports whether a joining anycast address has to wait for the gate. It must not call the announcer.
 func (s *System) AwaitsReadiness() bool {
 	s.Gate.Trigger()
+
 	for key := range s.Running().RealServers.All() {
 		if facts, checked := s.Checker.Facts(key); checked && facts.Phase == spec.CheckPending {
 			return true
 		}
 	}
+
 	return len(s.Partners.Known()) > 0
 }
