@@ -28,7 +28,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntrack"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 )
 
@@ -42,7 +42,7 @@ type Agent struct {
 	admitter  *admit.Admitter
 	reporter  *report.Reporter
 	snapshots *snapshot.Cache
-	peers     *peers.Reader
+	directors *partners.Reader
 	writes    *confirm.Writes
 	// translations are the conntrack entries that the learner copies.
 	translations conntrack.Table
@@ -152,8 +152,8 @@ func (a *Agent) Address() net.Addr { return a.sys.Listeners.Address() }
 // Close closes what New opened, even if New failed partway. Run calls it before it returns.
 func (a *Agent) Close() error {
 	s := a.sys
-	if a.peers != nil {
-		a.peers.Close()
+	if a.directors != nil {
+		a.directors.Close()
 		s.Partners.Close()
 		s.Rules.Close()
 		a.translations.Close()

@@ -3,10 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"net/http"
-	"net/netip"
-	"sync"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
@@ -14,27 +10,16 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/event"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
-	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/apply"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/report"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/ruleset"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
-	"github.com/lvs-director/terraform-provider-lvs/agent/web"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -104,7 +89,7 @@ func (a *Agent) assembleBalancing() {
 
 	databases := &system.Databases{
 		System: s,
-		Others: func(ctx context.Context) []spec.ClusterDirector { return a.peers.Statuses(ctx) },
+		Others: func(ctx context.Context) []spec.ClusterDirector { return a.directors.Statuses(ctx) },
 	}
 	s.Checker = check.New(check.Config{
 		Rivals:    databases.Rivals,
@@ -260,215 +245,6 @@ func settingsConfig(s *system.System, of host.Settings) ipvssettings.Config {
 		Log:            s.Log,
 	}
 }
-
-// assemblePartners constructs the components that read this director and the others.
-func (a *Agent) assemblePartners() {
-	s := a.sys
-
-	s.Partners = peers.NewDirectory(s.Store, s.Reloaded.Load, s.Host.Dial, s.Log)
-	a.snapshots = &snapshot.Cache{
-		Status:   a.reporter.Status,
-		Desired:  s.Store.Desired,
-		Events:   s.Events.Status,
-		Partners: s.Partners.Told,
-	}
-	a.peers = peers.NewReader(peers.Config{
-		Name:     s.Config.Name,
-		Self:     peers.Self{Snapshots: a.snapshots, Log: s.Events, Degraded: s.Store.Degraded()},
-		Partners: s.Partners.Known,
-		Open:     s.Partners.Open,
-	})
-}
-
-// assembleReadiness constructs the components that decide the voluntary moves of VIPs.
-func (a *Agent) assembleReadiness() {
-	s := a.sys
-
-	// Polling uses recent snapshots, which are cheap. A move is confirmed with current ones.
-	recent := readiness.Sources{
-		Self:        func(ctx context.Context) *spec.Snapshot { return a.snapshots.Recent(ctx).Body },
-		Others:      func(ctx context.Context) serving.Cluster { return a.peers.Others(ctx, peers.Recent) },
-		Connections: s.Learner.State,
-	}
-	current := readiness.Sources{
-		Self:        func(ctx context.Context) *spec.Snapshot { return a.snapshots.New(ctx).Body },
-		Others:      func(ctx context.Context) serving.Cluster { return a.peers.Others(ctx, peers.Current) },
-		Connections: s.Learner.State,
-	}
-
-	s.Gate = readiness.New(readiness.Config{
-		Sources:        current,
-		ExpectHandover: s.Learner.ExpectHandover,
-		Instances:      readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
-		Addresses:      readiness.Candidates{Waiting: s.Announcer.Joining, SetReadiness: s.Announcer.SetReadiness},
-	})
-
-	s.Yielder = &readiness.Yielder{
-		Gate:      s.Gate,
-		Polled:    recent,
-		Partners:  s.Partners.Known,
-		Instances: s.Engine.Holding,
-		Yield:     s.Yield,
-		StandIn:   s.Announcer.StandIn,
-		Prepare: func(ctx context.Context, object spec.Subject) func() {
-			return s.PrepareHandover(ctx, func(instance string) bool { return object == spec.KindVRRPInstance.Named(instance) })
-		},
-		Addresses: func() map[string]spec.AnycastAddressState {
-			_, addresses := s.Announcer.Status()
-			return addresses
-		},
-	}
-
-	s.Monitor = a.newMonitor(current)
-}
-
-func (a *Agent) newMonitor(sources readiness.Sources) *readiness.Monitor {
-	s := a.sys
-
-	return &readiness.Monitor{
-		Sources:         sources,
-		Partners:        s.Partners.Known,
-		Withhold:        a.applier.Withhold,
-		Doubt:           s.Yielder.Doubt,
-		Exclusive:       func() bool { return readiness.Exclusive(s.Store.Desired(), s.Engine.States(), s.Partners.Known()) },
-		RequestReview:   s.Partners.RequestReview,
-		Remembers:       func() bool { return len(s.Store.Desired().Missed) > 0 },
-		Unauthenticated: s.Engine.Unauthenticated,
-		Wake:            s.Engine.UnauthenticatedHints(),
-
-		Hold: func(name string, atMost time.Duration) {
-			_ = s.Engine.PreventSplitBrain(name, atMost) // an active instance stays active
-		},
-		Received: func(instance string) uint64 {
-			status, _ := s.Engine.InstanceStatus(instance)
-			return status.AdvertsReceived
-		},
-		Forget: func(settled []spec.MissedChange) {
-			if err := s.Partners.Forget(settled); err != nil {
-				s.Log.Warn("cannot store that another director has caught up", "error", err)
-			}
-		},
-	}
-}
-
-func (a *Agent) assembleConnectionSync() {
-	s, h := a.sys, a.sys.Host
-
-	s.Learner = connsync.New(connsync.Config{
-		Open:      h.OpenSync,
-		Table:     func(yield func(conntable.Entry) bool) { h.Connections()(yield) },
-		Conntrack: &a.translations,
-		Remote:    s.RemoteServices,
-		Prepared:  s.PreparedToLearn,
-		Sources:   a.applier.Sources,
-		Servers:   a.applier.Servers,
-		Log:       s.Log,
-		Changed: func() {
-			s.Gate.Trigger()
-			s.Announcer.Trigger()
-		},
-	})
-}
-
-// assembleWitness constructs the witness, and the rollback of writes that relies on its evidence.
-func (a *Agent) assembleWitness() {
-	s := a.sys
-
-	observed := system.Observed{
-		System:     s,
-		Network:    s.Host.Network,
-		Invalidate: a.invalidateSnapshot,
-		LocalService: func(name string) spec.Answer {
-			return a.reporter.StatusOf(context.Background(), spec.KindVRRPInstance, name).VRRPInstances[name].LocalService
-		},
-	}
-
-	s.Witness = witness.New(observed, a.witnesses, s.Host.Balances)
-	a.writes = confirm.New(observed)
-}
-
-// witnesses reports whether this director sends probes to other directors' VIPs, and requests probes of its own.
-func (a *Agent) witnesses() bool { return a.sys.Host.Forwards && !a.sys.Reloaded.Load().NoWitness }
-
-func (a *Agent) newProber() *witness.Prober {
-	s := a.sys
-	return &witness.Prober{
-		Enabled:    a.witnesses,
-		Handshakes: s.Host.Handshakes,
-		States:     func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
-		Carrier: func(iface string) error {
-			_, err := s.Host.Links.Carrier(iface)
-			return err
-		},
-		Addresses: func() []netip.Addr {
-			interfaces, _ := s.Host.Interfaces() // on error, assume that this host is not a real server
-			return s.Running().OwnAddresses(interfaces)
-		},
-	}
-}
-
-// assembleAPI constructs the handlers.
-func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
-	s := a.sys
-	collectors := a.reporter.Collectors(a.peers.Probe)
-
-	api := httpapi.Config{
-		Store:    s.Store,
-		History:  s.Store,
-		Degraded: s.Store.Degraded(),
-		Events:   s.Events,
-		Publish:  s.Events.Publish,
-		Version:  s.Version,
-		Log:      s.Log,
-
-		// Status.
-		Director:    a,
-		Snapshots:   a.snapshots,
-		Facts:       s.Host.Facts,
-		Connections: s.Host.Connections,
-		Table:       s.Balancer.Table,
-		Collectors:  collectors,
-		Warnings:    func() []string { return a.reporter.Warnings(report.Public).Strings() },
-
-		// The cluster and its failovers.
-		Partners: partnerAPI{s.Partners, a.peers, s.Witness},
-		Serving:  a.peers,
-		Witness:  a.newProber().Probe,
-		Review:   s.Yielder.Doubt,
-		Routers:  routers{a},
-		Anycast:  anycast{a},
-
-		// Writes.
-		Admit:        a.admitter.Admit,
-		SpecWarnings: a.admitter.DryRunWarnings,
-		Writes:       a.writes,
-		MaxObjects:   s.MaxObjects,
-		Discover: func(ctx context.Context, service string, rule *spec.Discovery) httpapi.Lookup {
-			return s.Host.Sources.NewWrite(ctx, service, rule)
-		},
-	}
-	for _, intercept := range interceptors {
-		intercept(&api)
-	}
-
-	live := web.NewLive(a.peers, httpapi.UntilShutdown)
-	a.routes = sync.OnceValue(func() http.Handler { return live.Handler(httpapi.Routes(api)) })
-	a.metrics = httpapi.MetricsHandler(a, collectors...)
-}
-
-// partnerAPI implements httpapi.Partners.
-type partnerAPI struct {
-	*peers.Directory
-	reader  *peers.Reader
-	witness *witness.Witness
-}
-
-func (p partnerAPI) Tell(configured spec.Partners) error {
-	defer p.witness.Trigger()
-	return p.Directory.Tell(configured)
-}
-
-func (p partnerAPI) Cluster(ctx context.Context) spec.Cluster { return p.reader.Ask(ctx) }
 
 // drains implements balance.Drains.
 type drains struct{ store *store.Store }

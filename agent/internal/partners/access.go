@@ -1,5 +1,4 @@
-// Package partner connects to the other directors of a cluster, for the agent and its commands.
-package partner
+package partners
 
 import (
 	"errors"
@@ -8,16 +7,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
-
-// timeout bounds a read from another director.
-const timeout = 4 * time.Second
 
 // CAKeyFile is the name of the CA's key file, in the certificates' directory.
 const CAKeyFile = "ca-key.pem"
@@ -40,7 +35,7 @@ func Access(c *config.Config, name, endpoint string) (access client.Config, err 
 			`partners { endpoints = { %s = "https://…" } } in agent.hcl`, endpoint, name)
 	}
 
-	access = client.Config{Name: name, Endpoint: endpoint, Timeout: timeout, UseProxy: c.Partners.UseProxy}
+	access = client.Config{Name: name, Endpoint: endpoint, Timeout: requestTimeout, UseProxy: c.Partners.UseProxy}
 	if !IsRemote(endpoint) {
 		return access, nil
 	}
@@ -72,8 +67,8 @@ func ReadAccess(c *config.Config, name, endpoint string) (client.Config, error) 
 	return access, err
 }
 
-// Reader returns a client that can only read from another director.
-func Reader(c *config.Config, name, endpoint string) (*client.Client, error) {
+// NewReadClient returns a client that can only read from another director.
+func NewReadClient(c *config.Config, name, endpoint string) (*client.Client, error) {
 	access, err := ReadAccess(c, name, endpoint)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,6 @@
-// Package peers is the agent's only reader of the other directors. It keeps one client for each, shares concurrent reads,
+// Package partners is the agent's only reader of the other directors. It keeps one client for each, shares concurrent reads,
 // and transfers a snapshot only when it has changed. It holds no lock during I/O.
-package peers
+package partners
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package peers
+package partners
 
 import (
 	"bytes"
@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
@@ -103,11 +102,11 @@ func (p *Directory) Forget(settled []spec.MissedChange) error {
 }
 
 // Known returns the directors in agent.hcl, or else those that Terraform has named.
-func (p *Directory) Known() spec.Partners { return partner.Known(p.config(), p.Told()) }
+func (p *Directory) Known() spec.Partners { return Known(p.config(), p.Told()) }
 
 // Open returns a client that can only read. It is the same one as long as the endpoint and the credentials are.
 func (p *Directory) Open(name, endpoint string) (Director, error) {
-	access, err := partner.ReadAccess(p.config(), name, endpoint)
+	access, err := ReadAccess(p.config(), name, endpoint)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package partner
+package partners
 
 import (
 	"encoding/pem"

@@ -1,0 +1,77 @@
+package agent
+
+import (
+	"context"
+	"net/http"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/report"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/web"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// assembleAPI constructs the handlers.
+func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
+	s := a.sys
+	collectors := a.reporter.Collectors(a.directors.Probe)
+
+	api := httpapi.Config{
+		Store:    s.Store,
+		History:  s.Store,
+		Degraded: s.Store.Degraded(),
+		Events:   s.Events,
+		Publish:  s.Events.Publish,
+		Version:  s.Version,
+		Log:      s.Log,
+
+		// Status.
+		Director:    a,
+		Snapshots:   a.snapshots,
+		Facts:       s.Host.Facts,
+		Connections: s.Host.Connections,
+		Table:       s.Balancer.Table,
+		Collectors:  collectors,
+		Warnings:    func() []string { return a.reporter.Warnings(report.Public).Strings() },
+
+		// The cluster and its failovers.
+		Partners: partnerAPI{s.Partners, a.directors, s.Witness},
+		Serving:  a.directors,
+		Witness:  a.newProber().Probe,
+		Review:   s.Yielder.Doubt,
+		Routers:  routers{a},
+		Anycast:  anycast{a},
+
+		// Writes.
+		Admit:        a.admitter.Admit,
+		SpecWarnings: a.admitter.DryRunWarnings,
+		Writes:       a.writes,
+		MaxObjects:   s.MaxObjects,
+		Discover: func(ctx context.Context, service string, rule *spec.Discovery) httpapi.Lookup {
+			return s.Host.Sources.NewWrite(ctx, service, rule)
+		},
+	}
+	for _, intercept := range interceptors {
+		intercept(&api)
+	}
+
+	live := web.NewLive(a.directors, httpapi.UntilShutdown)
+	a.routes = sync.OnceValue(func() http.Handler { return live.Handler(httpapi.Routes(api)) })
+	a.metrics = httpapi.MetricsHandler(a, collectors...)
+}
+
+// partnerAPI implements httpapi.Partners.
+type partnerAPI struct {
+	*partners.Directory
+	reader  *partners.Reader
+	witness *witness.Witness
+}
+
+func (p partnerAPI) Tell(configured spec.Partners) error {
+	defer p.witness.Trigger()
+	return p.Directory.Tell(configured)
+}
+
+func (p partnerAPI) Cluster(ctx context.Context) spec.Cluster { return p.reader.Ask(ctx) }

@@ -1,0 +1,164 @@
+package agent
+
+import (
+	"context"
+	"net/netip"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// assemblePartners constructs the components that read this director and the others.
+func (a *Agent) assemblePartners() {
+	s := a.sys
+
+	s.Partners = partners.NewDirectory(s.Store, s.Reloaded.Load, s.Host.Dial, s.Log)
+	a.snapshots = &snapshot.Cache{
+		Status:   a.reporter.Status,
+		Desired:  s.Store.Desired,
+		Events:   s.Events.Status,
+		Partners: s.Partners.Told,
+	}
+	a.directors = partners.NewReader(partners.Config{
+		Name:     s.Config.Name,
+		Self:     partners.Self{Snapshots: a.snapshots, Log: s.Events, Degraded: s.Store.Degraded()},
+		Partners: s.Partners.Known,
+		Open:     s.Partners.Open,
+	})
+}
+
+// assembleReadiness constructs the components that decide the voluntary moves of VIPs.
+func (a *Agent) assembleReadiness() {
+	s := a.sys
+
+	// Polling uses recent snapshots, which are cheap. A move is confirmed with current ones.
+	recent := readiness.Sources{
+		Self:        func(ctx context.Context) *spec.Snapshot { return a.snapshots.Recent(ctx).Body },
+		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, partners.Recent) },
+		Connections: s.Learner.State,
+	}
+	current := readiness.Sources{
+		Self:        func(ctx context.Context) *spec.Snapshot { return a.snapshots.New(ctx).Body },
+		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, partners.Current) },
+		Connections: s.Learner.State,
+	}
+
+	s.Gate = readiness.New(readiness.Config{
+		Sources:        current,
+		ExpectHandover: s.Learner.ExpectHandover,
+		Instances:      readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
+		Addresses:      readiness.Candidates{Waiting: s.Announcer.Joining, SetReadiness: s.Announcer.SetReadiness},
+	})
+
+	s.Yielder = &readiness.Yielder{
+		Gate:      s.Gate,
+		Polled:    recent,
+		Partners:  s.Partners.Known,
+		Instances: s.Engine.Holding,
+		Yield:     s.Yield,
+		StandIn:   s.Announcer.StandIn,
+		Prepare: func(ctx context.Context, object spec.Subject) func() {
+			return s.PrepareHandover(ctx, func(instance string) bool { return object == spec.KindVRRPInstance.Named(instance) })
+		},
+		Addresses: func() map[string]spec.AnycastAddressState {
+			_, addresses := s.Announcer.Status()
+			return addresses
+		},
+	}
+
+	s.Monitor = a.newMonitor(current)
+}
+
+func (a *Agent) newMonitor(sources readiness.Sources) *readiness.Monitor {
+	s := a.sys
+
+	return &readiness.Monitor{
+		Sources:         sources,
+		Partners:        s.Partners.Known,
+		Withhold:        a.applier.Withhold,
+		Doubt:           s.Yielder.Doubt,
+		Exclusive:       func() bool { return readiness.Exclusive(s.Store.Desired(), s.Engine.States(), s.Partners.Known()) },
+		RequestReview:   s.Partners.RequestReview,
+		Remembers:       func() bool { return len(s.Store.Desired().Missed) > 0 },
+		Unauthenticated: s.Engine.Unauthenticated,
+		Wake:            s.Engine.UnauthenticatedHints(),
+
+		Hold: func(name string, atMost time.Duration) {
+			_ = s.Engine.PreventSplitBrain(name, atMost) // an active instance stays active
+		},
+		Received: func(instance string) uint64 {
+			status, _ := s.Engine.InstanceStatus(instance)
+			return status.AdvertsReceived
+		},
+		Forget: func(settled []spec.MissedChange) {
+			if err := s.Partners.Forget(settled); err != nil {
+				s.Log.Warn("cannot store that another director has caught up", "error", err)
+			}
+		},
+	}
+}
+
+func (a *Agent) assembleConnectionSync() {
+	s, h := a.sys, a.sys.Host
+
+	s.Learner = connsync.New(connsync.Config{
+		Open:      h.OpenSync,
+		Table:     func(yield func(conntable.Entry) bool) { h.Connections()(yield) },
+		Conntrack: &a.translations,
+		Remote:    s.RemoteServices,
+		Prepared:  s.PreparedToLearn,
+		Sources:   a.applier.Sources,
+		Servers:   a.applier.Servers,
+		Log:       s.Log,
+		Changed: func() {
+			s.Gate.Trigger()
+			s.Announcer.Trigger()
+		},
+	})
+}
+
+// assembleWitness constructs the witness, and the rollback of writes that relies on its evidence.
+func (a *Agent) assembleWitness() {
+	s := a.sys
+
+	observed := system.Observed{
+		System:     s,
+		Network:    s.Host.Network,
+		Invalidate: a.invalidateSnapshot,
+		LocalService: func(name string) spec.Answer {
+			return a.reporter.StatusOf(context.Background(), spec.KindVRRPInstance, name).VRRPInstances[name].LocalService
+		},
+	}
+
+	s.Witness = witness.New(observed, a.witnesses, s.Host.Balances)
+	a.writes = confirm.New(observed)
+}
+
+// witnesses reports whether this director sends probes to other directors' VIPs, and requests probes of its own.
+func (a *Agent) witnesses() bool { return a.sys.Host.Forwards && !a.sys.Reloaded.Load().NoWitness }
+
+func (a *Agent) newProber() *witness.Prober {
+	s := a.sys
+	return &witness.Prober{
+		Enabled:    a.witnesses,
+		Handshakes: s.Host.Handshakes,
+		States:     func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
+		Carrier: func(iface string) error {
+			_, err := s.Host.Links.Carrier(iface)
+			return err
+		},
+		Addresses: func() []netip.Addr {
+			interfaces, _ := s.Host.Interfaces() // on error, assume that this host is not a real server
+			return s.Running().OwnAddresses(interfaces)
+		},
+	}
+}
