@@ -81,7 +81,10 @@ type doctorTarget struct {
 
 func (p doctorTarget) collect(ctx context.Context) *doctor.Director {
 	d := &doctor.Director{StateDir: config.DefaultStateDir, Run: sandbox.SystemOutput}
-	d.Partners = func(ctx context.Context) ([]*spec.Snapshot, error) { return p.readPartners(ctx, d.Own) }
+	d.Partners = func(ctx context.Context) ([]*spec.Snapshot, error) {
+		others, err := p.readPartners(ctx, d.Own)
+		return snapshotsOf(others), err
+	}
 
 	c, err := config.Load(p.file)
 	d.Unstartable = err
@@ -143,20 +146,21 @@ func (p doctorTarget) judgeNamed(ctx context.Context, own *spec.Snapshot) *spec.
 	}
 
 	directors := []spec.ClusterDirector{{Name: own.Name, Snapshot: own}}
-	for _, s := range others {
-		if s.Name != own.Name { // a script may name all directors, this one included
-			directors = append(directors, spec.ClusterDirector{Name: s.Name, Snapshot: s})
+	for _, other := range others {
+		if other.Name != own.Name { // a script may name all directors, this one included
+			directors = append(directors, other)
 		}
 	}
 	return serving.Report(directors)
 }
 
 // readPartners reads the directors of --partner, or else the known ones.
-func (p doctorTarget) readPartners(ctx context.Context, own *spec.Snapshot) (all []*spec.Snapshot, err error) {
+func (p doctorTarget) readPartners(ctx context.Context, own *spec.Snapshot) ([]spec.ClusterDirector, error) {
 	c, err := config.Load(p.file)
 	if err != nil {
 		return nil, err
 	}
+
 	endpoints := partners.Known(&c, own.Partners)
 	if len(p.partners) > 0 {
 		endpoints = spec.Partners{}
@@ -167,17 +171,31 @@ func (p doctorTarget) readPartners(ctx context.Context, own *spec.Snapshot) (all
 	if len(endpoints) == 0 {
 		return nil, errors.New("no other director is known: specify one with --partner https://ADDRESS:8443")
 	}
+
+	// A director for which there is no credential does not prevent the comparison with the others.
+	var directors []*client.Client
+	var openErr error
 	for _, name := range slices.Sorted(maps.Keys(endpoints)) {
-		other, errOne := p.open(&c, name, endpoints[name])
-		if errOne == nil {
-			var s *spec.Snapshot
-			if s, errOne = other.Snapshot(ctx); errOne == nil {
-				all = append(all, s)
-			}
+		director, err := p.open(&c, name, endpoints[name])
+		if err != nil {
+			openErr = errors.Join(openErr, err)
+			continue
 		}
-		err = errors.Join(err, errOne)
+		directors = append(directors, director)
 	}
-	return all, err
+
+	others, err := partners.ReadSnapshots(ctx, directors)
+	return others, errors.Join(openErr, err)
+}
+
+// snapshotsOf returns the snapshots of the directors that have responded.
+func snapshotsOf(directors []spec.ClusterDirector) (all []*spec.Snapshot) {
+	for _, d := range directors {
+		if d.Snapshot != nil {
+			all = append(all, d.Snapshot)
+		}
+	}
+	return all
 }
 
 // open connects to another director. Only a director that the operator has named gets a token.
@@ -185,17 +203,20 @@ func (p doctorTarget) open(c *config.Config, name, endpoint string) (*client.Cli
 	if len(p.partners) == 0 {
 		return partners.NewReadClient(c, name, endpoint)
 	}
+
 	c.Partners.Endpoints = spec.Partners{name: endpoint}
 	c.Partners.CAFile = cmp.Or(os.Getenv("LVS_CA_CERT_FILE"), c.Partners.CAFile)
 	token := cmp.Or(os.Getenv("LVS_TOKEN"), readToken(filepath.Dir(p.file)))
 	if token == "" {
 		return partners.NewReadClient(c, name, endpoint)
 	}
+
 	access, err := partners.Access(c, name, endpoint)
 	if err != nil {
 		return nil, err
 	}
-	access.Token, access.Timeout = token, 0 // the client's default
+	access.Token = token
+	access.Timeout = 0 // the client's default
 	return client.New(access)
 }
 

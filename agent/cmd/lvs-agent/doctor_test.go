@@ -1,14 +1,18 @@
 package main
 
 import (
+	"context"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func TestDoctorReportsLocationCauseAndFix(t *testing.T) {
@@ -51,5 +55,33 @@ func TestDoctorReadsTheConfigOfAStoppedAgent(t *testing.T) {
 		if d.Down == nil || (d.Unstartable != nil) != (want != "") || want != "" && !strings.Contains(d.Unstartable.Error(), want) {
 			t.Errorf("%s: it is down for %v, and would not start for %v", text, d.Down, d.Unstartable)
 		}
+	}
+}
+
+func TestDoctorReadsAPartnerWhileAnotherOneIsSilent(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "agent.hcl")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	silent, err := net.Listen("unix", dir+"/a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = silent.Close() }()
+	statusAt(t, dir+"/b", "d3")
+
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+	defer cancel()
+	target := doctorTarget{file: file, partners: []string{"unix://" + dir + "/a", "unix://" + dir + "/b"}}
+	others, err := target.readPartners(ctx, &spec.Snapshot{})
+
+	if got := snapshotsOf(others); len(got) != 1 || got[0].Name != "d3" {
+		t.Errorf("read %+v, want the snapshot of d3", others)
+	}
+	if err == nil || !strings.Contains(err.Error(), dir+"/a") {
+		t.Errorf("the error is %v, want one that names the silent director", err)
 	}
 }

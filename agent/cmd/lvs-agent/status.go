@@ -7,16 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -145,34 +143,15 @@ func readCluster(ctx context.Context, c connection, endpoints []string) (*spec.C
 		}
 		return director.Cluster(ctx)
 	}
-	all, errs := make([]spec.ClusterDirector, len(endpoints)), make([]error, len(endpoints))
-	var reading sync.WaitGroup
-	for i, endpoint := range endpoints {
+
+	var directors []*client.Client
+	for _, endpoint := range endpoints {
 		c.endpoint = endpoint
 		director, err := c.open()
 		if err != nil {
 			return nil, err
 		}
-		reading.Go(func() { all[i], errs[i] = readDirector(ctx, director) })
+		directors = append(directors, director)
 	}
-	reading.Wait()
-	if cluster := (&spec.Cluster{Directors: all, Serving: serving.Report(all)}); len(cluster.Reachable()) > 0 {
-		return cluster, nil
-	}
-	return nil, errors.Join(errs...)
-}
-
-// readDirector returns as much as it could read, even with an error.
-func readDirector(ctx context.Context, director *client.Client) (d spec.ClusterDirector, err error) {
-	_, d.Name, _ = strings.Cut(director.Endpoint(), "://")
-	if d.Status, err = director.Status(ctx); err == nil {
-		d.Name = d.Status.Name
-		d.Snapshot, err = director.Snapshot(ctx)
-	}
-	if unreachable, is := errors.AsType[*client.UnreachableError](err); is {
-		d.Error = unreachable.Reason()
-	} else if err != nil {
-		d.Error = err.Error()
-	}
-	return d, err
+	return partners.ReadCluster(ctx, directors)
 }

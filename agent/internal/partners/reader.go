@@ -1,5 +1,8 @@
-// Package partners is the agent's only reader of the other directors. It keeps one client for each, shares concurrent reads,
-// and transfers a snapshot only when it has changed. It holds no lock during I/O.
+// Package partners is the only reader of the other directors, for the agent and its commands.
+//
+//   - A [Directory] knows their endpoints, and keeps one client for each.
+//   - A [Reader] shares concurrent reads, and transfers a snapshot only when it has changed. It holds no lock during I/O.
+//   - [ReadCluster] and [ReadSnapshots] read them once, for a command.
 package partners
 
 import (
