@@ -59,7 +59,7 @@ func explainDenied(err error, user string) error {
 
 	// The outermost directory that the user cannot enter is the one to fix.
 	closed := ""
-	for dir := filepath.Dir(denied.Path); dir != "/"; dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(denied.Path); dir != "/" && dir != "."; dir = filepath.Dir(dir) {
 		if unix.Faccessat(unix.AT_FDCWD, dir, unix.X_OK, unix.AT_EACCESS) != nil {
 			closed = dir
 		}

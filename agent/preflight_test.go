@@ -2,11 +2,13 @@ package agent
 
 import (
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 )
@@ -59,5 +61,23 @@ func TestOpenToAllWarnsOfAnEmptyFile(t *testing.T) {
 		if warning := OpenToAll(c); (warning != "") != open {
 			t.Errorf("%q: %q", text, warning)
 		}
+	}
+}
+
+// agent.hcl may name certificates and the token file by relative paths, whose parents never lead to the root.
+func TestDeniedRelativePathIsExplained(t *testing.T) {
+	t.Parallel()
+	denied := &fs.PathError{Op: "open", Path: "server-key.pem", Err: fs.ErrPermission}
+
+	explained := make(chan error, 1)
+	go func() { explained <- explainDenied(denied, "lvs-agent") }()
+
+	select {
+	case err := <-explained:
+		if want := "chown lvs-agent: server-key.pem"; !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("the error is %q, want the advice %q", err, want)
+		}
+	case <-time.After(10 * time.Second):
+		t.Fatal("the search for the closed directory does not end")
 	}
 }
