@@ -10,68 +10,78 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// duringTrial sends a write whose check is /slow, calls meanwhile during its trial, and returns its response.
+// slowCheck returns a check that has no result until duringTrial lets it pass.
+func slowCheck() *spec.HealthCheck {
+	check := httpCheck("/slow")
+	check.Timeout = spec.Duration(15 * time.Second)
+	return check
+}
+
+func withSlowCheck(v *spec.VirtualServer) { v.HealthCheck = slowCheck() }
+
+// duringTrial sends a write with a slowCheck, calls meanwhile during its trial, and returns its response.
 func (a *servingAgent) duringTrial(w write, meanwhile func()) *httptest.ResponseRecorder {
 	a.t.Helper()
-	w.body = strings.Replace(w.body, `"interval"`, `"timeout":"15s","interval"`, 1)
 	response := make(chan *httptest.ResponseRecorder, 1)
-	go func() { response <- a.request(http.MethodPut, w, true) }()
+	go func() { response <- a.request(http.MethodPut, w, verified) }()
 	a.await("the trial runs", func() bool { return a.backends.slowProbes.Load() > 0 })
 	began := time.Now()
-	if meanwhile(); time.Since(began) > 10*time.Second {
+	meanwhile()
+	if time.Since(began) > 10*time.Second {
 		a.t.Error("the request waited for the trial")
 	}
 	a.backends.slowPasses.Store(true)
 	return <-response
 }
 
-func (a *servingAgent) drain(method, server string) {
+func (a *servingAgent) drain(method string, server netip.AddrPort) {
 	a.t.Helper()
-	if response := a.request(method, write{path: deleteServer(server).path + "/drain"}, false); response.Code >= 300 {
+	if response := a.request(method, write{path: serverPath(server) + "/drain"}, unverified); response.Code >= 300 {
 		a.t.Fatal(response.Body)
 	}
 }
 
-func (a *servingAgent) setConnections(server string, active uint32) {
+func (a *servingAgent) setConnections(server netip.AddrPort, active uint32) {
 	a.table.SetConnections(ipvs.DestinationKey{Service: ipvs.AddressKey(ipvs.TCP, netip.MustParseAddrPort("192.0.2.100:80")),
-		Address: netip.MustParseAddrPort("192.0.2." + server)}, ipvs.Connections{Active: active})
+		Address: server}, ipvs.Connections{Active: active})
 }
 
-func (a *servingAgent) wantStaged(servers string) {
+func (a *servingAgent) wantStaged(want ...netip.AddrPort) {
 	a.t.Helper()
-	if !a.staged() || a.table.serving() != servers {
-		a.t.Errorf("staged: %t; %q serve, want %q", a.staged(), a.table.serving(), servers)
+	if !a.staged() || !a.table.servesWith(want...) {
+		a.t.Errorf("staged: %t; %q serve, want %q", a.staged(), a.table.serving(), want)
 	}
 }
 
 func TestServerThatIsTakenOutDuringATrialOrAStageStaysOut(t *testing.T) {
 	t.Parallel()
 	for name, takeOut := range map[string]func(*servingAgent){
-		"delete":   func(a *servingAgent) { a.accepts(deleteServer("22:80")) },
-		"weight 0": func(a *servingAgent) { a.accepts(putServer("22:80", 0)) },
-		"group":    func(a *servingAgent) { a.accepts(putGroup("21:80")) },
-		"drain":    func(a *servingAgent) { a.drain(http.MethodPost, "22:80") },
+		"delete":   func(a *servingAgent) { a.accepts(deleteServer(oldB)) },
+		"weight 0": func(a *servingAgent) { a.accepts(putServer(oldB, weight(0))) },
+		"group":    func(a *servingAgent) { a.accepts(putGroup(oldA)) },
+		"drain":    func(a *servingAgent) { a.drain(http.MethodPost, oldB) },
 		"planned delete": func(a *servingAgent) {
-			a.plan("p", `"compound":true,"removes":["@22:80"]`)
-			a.accepts(deleteServer("22:80"))
+			a.plan("p", spec.PlannedEdit{Compound: true, Removes: servers{oldB}})
+			a.accepts(deleteServer(oldB))
 		},
 	} {
 		t.Run(name+" during a trial", func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				a := newAgentWithoutVIP(t)
-				a.duringTrial(requiringVIP(putWeb(101, 80, "/slow", "")), func() { takeOut(a) })
-				a.wantStaged("21:80")
+				a.duringTrial(putService(onOtherVIP, withSlowCheck, requiringVIP), func() { takeOut(a) })
+				a.wantStaged(oldA)
 			})
 		})
 		t.Run(name+" during a stage", func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				a := newAgentWithoutVIP(t, requiringVIP(putWeb(101, 80, "/v1", "")))
+				a := newAgentWithoutVIP(t, putService(onOtherVIP, requiringVIP))
 				takeOut(a)
-				a.wantStaged("21:80")
+				a.wantStaged(oldA)
 			})
 		})
 	}
@@ -81,11 +91,11 @@ func TestServerReturnsFromMaintenanceDuringAStage(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newAgentWithoutVIP(t)
-		a.drain(http.MethodPost, "22:80")
-		a.accepts(requiringVIP(putWeb(101, 80, "/v1", "")))
-		a.drain(http.MethodDelete, "22:80")
-		a.accepts(putServer("21:80", 0), putServer("21:80", 1))
-		a.wantStaged("21:80 22:80")
+		a.drain(http.MethodPost, oldB)
+		a.accepts(putService(onOtherVIP, requiringVIP))
+		a.drain(http.MethodDelete, oldB)
+		a.accepts(putServer(oldA, weight(0)), putServer(oldA))
+		a.wantStaged(oldA, oldB)
 	})
 }
 
@@ -93,8 +103,8 @@ func TestDeletedServerThatAStageKeepsCanBeDrained(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := stagedAgent(t)
-		a.drain(http.MethodPost, "22:80")
-		a.wantStaged("21:80")
+		a.drain(http.MethodPost, oldB)
+		a.wantStaged(oldA)
 	})
 }
 
@@ -102,7 +112,7 @@ func TestTrialIsRepeatedIfItReliedOnADrainedServer(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newAgentWithoutVIP(t)
-		response := a.duringTrial(putWeb(100, 80, "/slow", `,"quorum":{"weight":2}`), func() { a.drain(http.MethodPost, "22:80") })
+		response := a.duringTrial(putService(withSlowCheck, quorum(2)), func() { a.drain(http.MethodPost, oldB) })
 		if !strings.Contains(response.Body.String(), "the quorum needs 2") {
 			t.Errorf("status %d: %s", response.Code, response.Body)
 		}
@@ -111,21 +121,38 @@ func TestTrialIsRepeatedIfItReliedOnADrainedServer(t *testing.T) {
 
 func TestSlowWriteDoesNotUndoALaterRequest(t *testing.T) {
 	t.Parallel()
-	server := write{deleteServer("21:80").path, `{"health_check":{"interval":"1h","http":{"path":"/slow"}}}`}
+	server := putServer(oldA, func(s *spec.RealServer) { s.HealthCheck = slowCheck() })
+
 	for name, c := range map[string]struct {
 		slow, later write
 		method      string
 	}{
-		"deleted server":  {server, deleteServer("21:80"), http.MethodDelete},
-		"weight 0":        {server, putServer("21:80", 0), http.MethodPut},
-		"deleted service": {putWeb(100, 80, "/slow", ""), write{path: "virtual-servers/web?cascade=true"}, http.MethodDelete},
-		"renamed service": {putWeb(101, 80, "/slow", ""), write{path: "virtual-servers/web/rename?to=shop"}, http.MethodPost},
+		"deleted server": {
+			slow:   server,
+			later:  deleteServer(oldA),
+			method: http.MethodDelete,
+		},
+		"weight 0": {
+			slow:   server,
+			later:  putServer(oldA, weight(0)),
+			method: http.MethodPut,
+		},
+		"deleted service": {
+			slow:   putService(withSlowCheck),
+			later:  write{path: "virtual-servers/web?cascade=true"},
+			method: http.MethodDelete,
+		},
+		"renamed service": {
+			slow:   putService(onOtherVIP, withSlowCheck),
+			later:  write{path: "virtual-servers/web/rename?to=shop"},
+			method: http.MethodPost,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				a := newAgentWithoutVIP(t, deleteServer("22:80"))
-				if response := a.duringTrial(c.slow, func() { a.request(c.method, c.later, true) }); response.Code != http.StatusConflict {
+				a := newAgentWithoutVIP(t, deleteServer(oldB))
+				if response := a.duringTrial(c.slow, func() { a.request(c.method, c.later, verified) }); response.Code != http.StatusConflict {
 					t.Errorf("status %d:\n%s", response.Code, a.table)
 				}
 			})
@@ -136,8 +163,8 @@ func TestSlowWriteDoesNotUndoALaterRequest(t *testing.T) {
 func TestConnectionThatOpensDuringTheTrialPreventsDirectRouting(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a := newAgentWithoutVIP(t, putSysctls(`"ip_forward":true`), putNAT())
-		response := a.duringTrial(putWeb(100, 80, "/slow", ""), func() { a.setConnections("21:80", 1) })
+		a := newAgentWithoutVIP(t, forwardingOn, putService(usingNAT))
+		response := a.duringTrial(putService(withSlowCheck), func() { a.setConnections(oldA, 1) })
 		if !strings.Contains(response.Body.String(), "has connections") {
 			t.Errorf("status %d: %s", response.Code, response.Body)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -70,76 +71,34 @@ type watchedTable struct {
 
 func (w *watchedTable) Apply(ctx context.Context, ops []ipvs.Op) (int, error) {
 	writes, err := w.Fake.Apply(ctx, ops)
-	if w.serving() == "" {
+	if len(w.serving()) == 0 {
 		w.outages.Add(1)
 	}
 	return writes, err
 }
 
-// serving lists the last bytes and the ports of the servers that have weight: "21:80 22:80".
-func (w *watchedTable) serving() string {
-	var all []string
+// serving returns the servers that have weight, sorted.
+func (w *watchedTable) serving() (all servers) {
 	w.Edit(func(table ipvs.Table) {
 		for _, service := range table {
 			for address, d := range service.Destinations {
 				if d.Weight > 0 {
-					all = append(all, strings.TrimPrefix(address.String(), "192.0.2."))
+					all = append(all, address)
 				}
 			}
 		}
 	})
-	slices.Sort(all)
-	return strings.Join(all, " ")
+
+	slices.SortFunc(all, netip.AddrPort.Compare)
+	return all
 }
 
-// write is a request below /v1/. Without a body it is a DELETE.
-type write struct{ path, body string }
-
-// putWeb checks only once, so that no test depends on a later round.
-func putWeb(vip, port int, path, more string) write {
-	return write{"virtual-servers/web", fmt.Sprintf(`{"address":"192.0.2.%d","port":%d,"forwarding_method":"dr",`+
-		`"health_check":{"interval":"1h","http":{"path":%q}}%s}`, vip, port, path, more)}
+// servesWith reports whether exactly these servers have weight.
+func (w *watchedTable) servesWith(want ...netip.AddrPort) bool {
+	return slices.Equal(w.serving(), want)
 }
 
-func putServer(server string, weight int) write {
-	return write{deleteServer(server).path, fmt.Sprintf(`{"weight":%d}`, weight)}
-}
-
-func deleteServer(server string) write {
-	return write{path: "virtual-servers/web/real-servers/192.0.2." + server}
-}
-
-func putGroup(servers ...string) write {
-	return write{"virtual-servers/web/real-servers", `{"servers":{"192.0.2.` + strings.Join(servers, `":{},"192.0.2.`) + `":{}}}`}
-}
-
-func putInstance(vip int, iface, more string) write {
-	return write{"vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":%q,`+
-		`"virtual_addresses":["192.0.2.%d/24"]%s}`, iface, vip, more)}
-}
-
-// putExcluded is the initial instance with more addresses.
-func putExcluded(hosts ...int) write {
-	var addresses []string
-	for _, host := range hosts {
-		addresses = append(addresses, fmt.Sprintf(`{"address":"192.0.2.%d/24"}`, host))
-	}
-	return putInstance(100, "eth0", `,"excluded_addresses":[`+strings.Join(addresses, ",")+"]")
-}
-
-// putNAT is the initial service with NAT.
-func putNAT() write {
-	w := putWeb(100, 80, "/v1", "")
-	return write{w.path, strings.Replace(w.body, `"dr"`, `"nat"`, 1)}
-}
-
-func putSysctls(sysctls string) write { return write{"ipvs-settings", `{"sysctls":{` + sysctls + `}}`} }
-
-func putScript(result string) write {
-	return write{"check-scripts/gate", fmt.Sprintf(`{"command":["/etc/lvs-agent/scripts/gate",%q],"interval":"1h"}`, result)}
-}
-
-// servingAgent is an active director that serves 192.0.2.100:80 with the servers .21 and .22.
+// servingAgent is an active director that serves port 80 of initialVIP with oldA and oldB.
 type servingAgent struct {
 	*Agent
 	t        *testing.T
@@ -162,9 +121,9 @@ func startAgent(t *testing.T, state *store.Store) *servingAgent {
 func newAgentWithoutVIP(t *testing.T, setup ...write) *servingAgent {
 	t.Helper()
 	a := startAgent(t, store.InMemory())
-	a.accepts(putWeb(100, 80, "/v1", ""), putServer("21:80", 1), putServer("22:80", 1))
-	a.awaitServing("21:80 22:80")
-	a.accepts(putServer("22:80", 1)) // waits until the status has caught up with the table
+	a.accepts(putService(), putServer(oldA), putServer(oldB))
+	a.awaitServing(oldA, oldB)
+	a.accepts(putServer(oldB)) // waits until the status has caught up with the table
 	a.accepts(setup...)
 	return a
 }
@@ -172,15 +131,15 @@ func newAgentWithoutVIP(t *testing.T, setup ...write) *servingAgent {
 func newServingAgent(t *testing.T, setup ...write) *servingAgent {
 	t.Helper()
 	a := newAgentWithoutVIP(t)
-	a.accepts(putInstance(100, "eth0", ""))
-	a.await("the instance is active", func() bool { return a.sys.Engine.States()["web"] == spec.InstanceActive && a.holds(100) })
+	a.accepts(putInstance())
+	a.await("the instance is active", func() bool { return a.sys.Engine.States()["web"] == spec.InstanceActive && a.holds(initialVIP) })
 	a.accepts(setup...)
 	a.table.outages.Store(0)
 	return a
 }
 
-func (a *servingAgent) holds(vip int) bool {
-	return strings.Contains(a.links.String(), fmt.Sprintf("192.0.2.%d/", vip))
+func (a *servingAgent) holds(vip string) bool {
+	return strings.Contains(a.links.String(), vip+"/")
 }
 
 func (a *servingAgent) await(what string, condition func() bool) {
@@ -192,17 +151,25 @@ func (a *servingAgent) await(what string, condition func() bool) {
 	}
 }
 
-func (a *servingAgent) awaitServing(want string) {
+func (a *servingAgent) awaitServing(want ...netip.AddrPort) {
 	a.t.Helper()
-	a.await(fmt.Sprintf("%q serve", want), func() bool { return a.table.serving() == want })
+	a.await(fmt.Sprintf("%q serve", want), func() bool { return a.table.servesWith(want...) })
 }
 
 // requestLatency gives consecutive requests different times, by which the agent orders plans.
 const requestLatency = time.Microsecond
 
-func (a *servingAgent) request(method string, w write, verify bool) *httptest.ResponseRecorder {
+// verification is the value of the header Verify-Change.
+type verification string
+
+const (
+	verified   verification = "true"
+	unverified verification = "false"
+)
+
+func (a *servingAgent) request(method string, w write, verify verification) *httptest.ResponseRecorder {
 	r := httptest.NewRequestWithContext(a.t.Context(), method, "/v1/"+w.path, strings.NewReader(w.body))
-	r.Header.Set("Verify-Change", fmt.Sprint(verify))
+	r.Header.Set("Verify-Change", string(verify))
 	r.Header.Set("Terraform-Workspace", "here")
 	time.Sleep(requestLatency)
 	response := httptest.NewRecorder()
@@ -218,7 +185,7 @@ func (a *servingAgent) send(w write) string {
 		method = http.MethodDelete
 	}
 	var problem spec.Problem
-	if response := a.request(method, w, true); response.Code >= 300 {
+	if response := a.request(method, w, verified); response.Code >= 300 {
 		if err := spec.DecodeAnswer(response.Body, &problem); err != nil || problem.Type != spec.ProblemRegression {
 			a.t.Errorf("%v: %+v, %v", w, problem, err)
 		}
@@ -235,13 +202,11 @@ func (a *servingAgent) accepts(writes ...write) {
 	}
 }
 
-// plan announces an edit. TAG is a placeholder for the hash of the virtual server, and @ for the network of the servers.
-func (a *servingAgent) plan(id, edit string) {
+// plan announces an edit.
+func (a *servingAgent) plan(id string, edit spec.PlannedEdit) {
 	a.t.Helper()
-	service := a.sys.Store.Desired().VirtualServers["web"]
-	edit = strings.NewReplacer("TAG", service.EditTag(), "@", "192.0.2.").Replace(edit)
-	note := write{"plan-notes", fmt.Sprintf(`{"kind":"virtual_server","key":"web","plan":%q,"workspace":"here","edit":{%s}}`, id, edit)}
-	if response := a.request(http.MethodPost, note, false); response.Code != http.StatusOK {
+	note := a.planNote(spec.PlanIntent{Plan: id, Workspace: "here"}, edit)
+	if response := a.request(http.MethodPost, note, unverified); response.Code != http.StatusOK {
 		a.t.Fatal(response.Body)
 	}
 }

@@ -13,21 +13,40 @@ import (
 
 func TestOnlyNewServersAreWaitedFor(t *testing.T) {
 	t.Parallel()
-	group := func(servers string) write {
-		return write{putGroup().path, `{"servers":{` + strings.NewReplacer("@", "192.0.2.",
-			"TYPO", `{"health_check":{"http":{"path":"/typo"}}}`).Replace(servers) + `}}`}
-	}
+	mistyped := spec.RealServer{Weight: 1, HealthCheck: httpCheck("/typo")}
+
 	for name, c := range map[string]struct {
 		setup []write
 		edit  write
 		wait  time.Duration
 	}{
-		"new servers":                  {nil, putGroup("91:80", "92:80"), 2 * time.Minute},
-		"a dead server and a new one":  {[]write{putServer("91:80", 1)}, putGroup("91:80", "92:80"), 2 * time.Minute},
-		"wrong check":                  {nil, group(`"@21:80":TYPO`), 0},
-		"wrong check and a new server": {nil, group(`"@21:80":TYPO,"@31:80":TYPO`), 0},
-		"wrong check of the idle pool": {[]write{putServer("22:80", 0)}, group(`"@22:80":TYPO`), 0},
-		"too few for the quorum":       {[]write{putWeb(100, 80, "/v1", `,"quorum":{"weight":2}`)}, putGroup("91:80"), 0},
+		"new servers": {
+			edit: putGroup(deadA, deadB),
+			wait: 2 * time.Minute,
+		},
+		"a dead server and a new one": {
+			setup: []write{putServer(deadA)},
+			edit:  putGroup(deadA, deadB),
+			wait:  2 * time.Minute,
+		},
+		"wrong check": {
+			edit: putGroupOf(mistyped, oldA),
+			wait: 0,
+		},
+		"wrong check and a new server": {
+			edit: putGroupOf(mistyped, oldA, newA),
+			wait: 0,
+		},
+		"wrong check of the idle pool": {
+			setup: []write{putServer(oldB, weight(0))},
+			edit:  putGroupOf(mistyped, oldB),
+			wait:  0,
+		},
+		"too few for the quorum": {
+			setup: []write{putService(quorum(2))},
+			edit:  putGroup(deadA),
+			wait:  0,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -38,13 +57,14 @@ func TestOnlyNewServersAreWaitedFor(t *testing.T) {
 						func(w spec.Warning) bool { return w.Code == "servers_starting" })
 				}
 				var problem spec.Problem
-				if err := spec.DecodeAnswer(a.request(http.MethodPut, c.edit, true).Body, &problem); err != nil {
+				if err := spec.DecodeAnswer(a.request(http.MethodPut, c.edit, verified).Body, &problem); err != nil {
 					t.Fatal(err)
 				}
 				if problem.RetryFor.Std() != c.wait || waiting() != (c.wait > 0) {
 					t.Errorf("%+v; the status reports a wait: %t", problem, waiting())
 				}
-				if a.accepts(putGroup("31:80", "32:80")); waiting() {
+				a.accepts(putGroup(newA, newB))
+				if waiting() {
 					t.Error("the status still reports a wait")
 				}
 			})
@@ -55,18 +75,17 @@ func TestOnlyNewServersAreWaitedFor(t *testing.T) {
 func TestServerIsTakenOutBelowQuorumIfTheOthersKeepServing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		const quorum = `,"quorum":{"weight":2}`
-		for _, w := range []write{putGroup("22:80"), putServer("21:80", 0)} {
-			a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", quorum))
+		for _, w := range []write{putGroup(oldB), putServer(oldA, weight(0))} {
+			a := newAgentWithoutVIP(t, putService(quorum(2)))
 			a.accepts(w)
-			a.awaitServing("22:80")
+			a.awaitServing(oldB)
 		}
 		for _, dependent := range []write{
-			putWeb(100, 80, "/v1", quorum+`,"sorry_server":{"address":"192.0.2.39","port":80}`),
-			putInstance(100, "eth0", `,"track_virtual_servers":{"web":{}}`),
+			putService(quorum(2), withSorryServer),
+			putInstance(trackingService(spec.Track{})),
 		} {
-			a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", quorum), dependent)
-			if reason := a.send(putGroup("22:80")); !strings.Contains(reason, "lower the quorum") {
+			a := newAgentWithoutVIP(t, putService(quorum(2)), dependent)
+			if reason := a.send(putGroup(oldB)); !strings.Contains(reason, "lower the quorum") {
 				t.Errorf("with %v, the reason is %q", dependent, reason)
 			}
 		}

@@ -3,6 +3,7 @@ package agent
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,24 +14,40 @@ import (
 
 func TestFailingTrackerShowsInADryRunAndCanBePermitted(t *testing.T) {
 	t.Parallel()
-	anycast := func(more string) write {
-		return write{"anycast-addresses/any", `{"addresses":["198.51.100.1"],"advertise_by":"kernel_route","withdraw_delay":"0s",` +
-			`"track_virtual_servers":["web"]` + more + "}"}
+	anycastTracking := func(scripts ...string) write {
+		return newWrite("anycast-addresses/any", spec.AnycastAddress{
+			Addresses:           []netip.Addr{netip.MustParseAddr("198.51.100.1")},
+			AdvertiseBy:         spec.AdvertiseByKernelRoute,
+			TrackVirtualServers: []string{"web"},
+			TrackScripts:        scripts,
+		})
 	}
+
 	for name, c := range map[string]struct {
 		setup []write
 		write write
 	}{
-		"stricter script": {[]write{putScript("pass"), putInstance(100, "eth0", tracksGate)}, putScript("fail")},
-		"new tracker":     {[]write{putScript("fail")}, putInstance(100, "eth0", tracksGate)},
-		"new interface":   {nil, putInstance(100, "eth0", `,"track_interfaces":{"eth0":{"inverse":true}}`)},
-		"anycast":         {[]write{putScript("fail"), anycast("")}, anycast(`,"track_scripts":["gate"]`)},
+		"stricter script": {
+			setup: []write{putScript("pass"), putInstance(trackingScript)},
+			write: putScript("fail"),
+		},
+		"new tracker": {
+			setup: []write{putScript("fail")},
+			write: putInstance(trackingScript),
+		},
+		"new interface": {
+			write: putInstance(trackingInterface("eth0", spec.Track{Inverse: true})),
+		},
+		"anycast": {
+			setup: []write{putScript("fail"), anycastTracking()},
+			write: anycastTracking("gate"),
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				a := newServingAgent(t, c.setup...)
-				dryRun := a.request(http.MethodPut, write{c.write.path + "?dry_run=true", c.write.body}, true)
+				dryRun := a.request(http.MethodPut, c.write.dryRun(), verified)
 				if !strings.Contains(dryRun.Body.String(), `"trips_tracker":true`) {
 					t.Errorf("dry run: %s", dryRun.Body)
 				}
@@ -49,7 +66,7 @@ func TestFailingTrackerShowsInADryRunAndCanBePermitted(t *testing.T) {
 func TestDryRunOfAReaderRunsNoScript(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a := newServingAgent(t, putScript("pass"), putInstance(100, "eth0", tracksGate))
+		a := newServingAgent(t, putScript("pass"), putInstance(trackingScript))
 		w := trial.Write{Kind: spec.KindCheckScript, Key: "gate", DryRun: true, Verify: true, Preview: func(d spec.Desired) (spec.Desired, error) {
 			script := d.CheckScripts["gate"]
 			script.Command = []string{"fail"}

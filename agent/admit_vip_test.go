@@ -5,17 +5,15 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-)
 
-func requiringVIP(w write) write {
-	return write{w.path, strings.Replace(w.body, `"interval"`, `"require_vip":true,"interval"`, 1)}
-}
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
 
 func TestRequireVIPIsRejectedIfNoServerHasTheVIP(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a := newServingAgent(t, putExcluded(101), putWeb(101, 80, "/v1", ""))
-		if reason := a.send(requiringVIP(putWeb(101, 80, "/v1", ""))); !strings.Contains(reason, "no response on the VIP 192.0.2.101:80") {
+		a := newServingAgent(t, putInstance(alsoHolding(otherVIP)), putService(onOtherVIP))
+		if reason := a.send(putService(onOtherVIP, requiringVIP)); !strings.Contains(reason, "no response on the VIP 192.0.2.101:80") {
 			t.Errorf("the reason is %q", reason)
 		}
 		a.wantNoOutage()
@@ -25,9 +23,11 @@ func TestRequireVIPIsRejectedIfNoServerHasTheVIP(t *testing.T) {
 func TestRequireVIPRejectsATunnelThatTheServersLack(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a := newServingAgent(t, requiringVIP(putWeb(100, 80, "/v1", "")))
-		gre := requiringVIP(putWeb(100, 80, "/v1", `,"tunnel":{"type":"gre"}`))
-		gre.body = strings.Replace(gre.body, `"dr"`, `"tunnel"`, 1)
+		a := newServingAgent(t, putService(requiringVIP))
+		gre := putService(requiringVIP, func(v *spec.VirtualServer) {
+			v.ForwardingMethod = spec.Tunnel
+			v.Tunnel = &spec.TunnelOptions{Type: spec.GRE, Checksum: spec.NoChecksum}
+		})
 		if reason := a.send(gre); !strings.Contains(reason, "through the gre tunnel") {
 			t.Errorf("the reason is %q", reason)
 		}
@@ -38,8 +38,8 @@ func TestRequireVIPRejectsATunnelThatTheServersLack(t *testing.T) {
 func TestRequireVIPStagesANewVIPUntilTheServersHaveIt(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a := newServingAgent(t, putExcluded(101), requiringVIP(putWeb(100, 80, "/v1", "")))
-		a.accepts(requiringVIP(putWeb(101, 80, "/v1", "")))
+		a := newServingAgent(t, putInstance(alsoHolding(otherVIP)), putService(requiringVIP))
+		a.accepts(putService(onOtherVIP, requiringVIP))
 		a.sys.Verifier.ReviewStages(t.Context(), time.Now())
 		if !a.staged() {
 			t.Fatal("the service moved to a VIP that no server has")

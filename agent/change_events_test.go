@@ -15,13 +15,13 @@ func TestEventsDescribeAcceptedAndRejectedChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
 		before := a.sys.Events.Status().Revision
-		a.accepts(putServer("21:80", 5), putServer("23:80", 1))
-		a.request(http.MethodPost, write{path: deleteServer("23:80").path + "/drain"}, false)
-		a.accepts(deleteServer("22:80"))
-		a.send(putWeb(100, 80, "/typo?key=secret", ""))
-		a.send(putWeb(100, 80, "/v1", `,"quorum":{"weight":9}`))
+		a.accepts(putServer(oldA, weight(5)), putServer(oldC))
+		a.request(http.MethodPost, write{path: serverPath(oldC) + "/drain"}, unverified)
+		a.accepts(deleteServer(oldB))
+		a.send(putService(checkPath("/typo?key=secret")))
+		a.send(putService(quorum(9)))
 		for range 3 { // clients retry this one
-			a.send(putNAT())
+			a.send(putService(usingNAT))
 		}
 		var got []string
 		events, _, _ := a.sys.Events.Read(before)

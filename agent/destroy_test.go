@@ -19,9 +19,10 @@ func (a *servingAgent) destroyWithLastServer() {
 func TestDestroyedServiceLeavesTheTableWithItsEmptyGroup(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", `,"drain_timeout":"0s"`))
+		a := newAgentWithoutVIP(t, putService(withoutDraining))
 		a.destroyWithLastServer()
-		if a.accepts(write{putGroup().path, `{"servers":{}}`}, write{path: putGroup().path}); strings.Contains(a.table.String(), "192.0.2.100:80") {
+		a.accepts(putGroup(), write{path: groupPath})
+		if strings.Contains(a.table.String(), "192.0.2.100:80") {
 			t.Errorf("the table is:\n%s", a.table)
 		}
 	})
@@ -31,14 +32,15 @@ func TestDestroyedServiceLeavesTheTableWithItsLastDrain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		for connections := range uint32(2) {
-			a := newAgentWithoutVIP(t, deleteServer("22:80"))
+			a := newAgentWithoutVIP(t, deleteServer(oldB))
 			a.destroyWithLastServer()
 			gone := func() bool { return !strings.Contains(a.table.String(), "192.0.2.100:80") }
-			a.setConnections("21:80", connections)
-			if a.request(http.MethodDelete, deleteServer("21:80"), false); gone() != (connections == 0) {
+			a.setConnections(oldA, connections)
+			a.request(http.MethodDelete, deleteServer(oldA), unverified)
+			if gone() != (connections == 0) {
 				t.Errorf("with %d connections, the table is:\n%s", connections, a.table)
 			}
-			a.setConnections("21:80", 0)
+			a.setConnections(oldA, 0)
 			a.await("the service is gone", gone)
 		}
 	})

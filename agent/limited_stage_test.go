@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // sharedAgent serves with .21 and .22, and returns clients by token. The token "team" covers only .22 and .32.
@@ -31,9 +32,9 @@ func sharedAgent(t *testing.T) (*servingAgent, map[string]*client.Client) {
 	})
 	begin(t, a.Agent)
 	<-a.Started()
-	a.accepts(putWeb(100, 80, "/v1", ""), putServer("21:80", 1), putServer("22:80", 1))
-	a.awaitServing("21:80 22:80")
-	a.accepts(putServer("22:80", 1)) // waits until the status has caught up with the table
+	a.accepts(putService(), putServer(oldA), putServer(oldB))
+	a.awaitServing(oldA, oldB)
+	a.accepts(putServer(oldB)) // waits until the status has caught up with the table
 	clients := map[string]*client.Client{}
 	for _, token := range []string{"reader", "team"} {
 		var err error
@@ -46,15 +47,31 @@ func sharedAgent(t *testing.T) (*servingAgent, map[string]*client.Client) {
 
 func TestLimitedTokenEndsOnlyAStageWithinItsLimits(t *testing.T) {
 	t.Parallel()
+
 	for name, c := range map[string]struct {
-		plan   string
+		plan   spec.PlannedEdit
 		write  write
 		staged bool
 	}{
-		"new VIP":               {"", requiringVIP(putWeb(101, 80, "/v1", "")), true},
-		"new port":              {removesOld + `,"weights":{"@21:81":1},"updates":"TAG"`, putWeb(100, 81, "/v1", ""), true},
-		"another team's server": {replacesBoth, deleteServer("21:80"), true},
-		"its own server":        {replacesBoth, deleteServer("22:80"), false},
+		"new VIP": {
+			write:  putService(onOtherVIP, requiringVIP),
+			staged: true,
+		},
+		"new port": {
+			plan:   withServiceUpdate(replacesBothWith(oldAOnPort81)),
+			write:  putService(onPort81),
+			staged: true,
+		},
+		"another team's server": {
+			plan:   replacesBoth,
+			write:  deleteServer(oldA),
+			staged: true,
+		},
+		"its own server": {
+			plan:   replacesBoth,
+			write:  deleteServer(oldB),
+			staged: false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -62,11 +79,11 @@ func TestLimitedTokenEndsOnlyAStageWithinItsLimits(t *testing.T) {
 				a, clients := sharedAgent(t)
 				a.plan("p", c.plan)
 				a.accepts(c.write)
-				a.wantStaged("21:80 22:80")
+				a.wantStaged(oldA, oldB)
 				if err := clients["team"].RealServers().Delete(t.Context(), "web/192.0.2.22:80", client.DeleteOptions{}); err != nil {
 					t.Fatal(err)
 				}
-				if a.staged() != c.staged || a.table.serving() != "21:80" {
+				if a.staged() != c.staged || !a.table.servesWith(oldA) {
 					t.Errorf("staged: %t\n%s", a.staged(), a.table)
 				}
 			})
@@ -78,8 +95,8 @@ func TestPermissionToDrainIsCheckedWithoutAChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a, clients := sharedAgent(t)
-		a.accepts(write{deleteServer("32:80").path, `{"on_failure":"quiesce"}`})
-		a.drain(http.MethodPost, "22:80")
+		a.accepts(putServer(newB, func(s *spec.RealServer) { s.OnFailure = spec.Quiesce }))
+		a.drain(http.MethodPost, oldB)
 		revision := a.sys.Store.Desired().Revision
 		if err := clients["team"].MayDrain(t.Context(), "web/192.0.2.22:80"); err != nil {
 			t.Error(err)

@@ -38,51 +38,79 @@ func (a *servingAgent) as(token, method string, w write) *httptest.ResponseRecor
 }
 
 // announced is a plan's edit of web. result is the hash of the updated virtual server. Applies run in the workspace "here".
-type announced struct{ token, workspace, result, edit string }
+type announced struct {
+	token, workspace string
+	result           spec.Fingerprint
+	edit             spec.PlannedEdit
+}
 
 func (a *servingAgent) announce(plans ...announced) {
 	a.t.Helper()
-	service := a.sys.Store.Desired().VirtualServers["web"]
 	for i, p := range plans {
-		body := fmt.Sprintf(`{"kind":"virtual_server","key":"web","plan":"plan-%d","workspace":%q,"creates":%q,"edit":{%s}}`,
-			i, p.workspace, p.result, strings.NewReplacer("TAG", service.EditTag(), "@", "192.0.2.").Replace(p.edit))
-		if response := a.as(p.token, http.MethodPost, write{"plan-notes", body}); response.Code != http.StatusOK {
+		note := a.planNote(spec.PlanIntent{Plan: fmt.Sprint("plan-", i), Workspace: p.workspace, Creates: p.result}, p.edit)
+		if response := a.as(p.token, http.MethodPost, note); response.Code != http.StatusOK {
 			a.t.Fatal(response.Body)
 		}
 	}
 }
 
-const (
-	dropsVIP   = `"removes_vip":true`
-	retiresWeb = dropsVIP + `,"compound":true,"destroys":true,"removes":["@21:80","@22:80"]`
-	movesWeb   = dropsVIP + `,"compound":true,"moves":true,"adds_vip":true,"updates":"TAG"`
-)
-
 func TestLaterPlanDoesNotExcuseASavedMistake(t *testing.T) {
 	t.Parallel()
-	const updates = `"updates":"TAG"`
-	otherVIP, typo := putInstance(101, "eth0", ""), putWeb(100, 80, "/typo", "")
+	wrongVIP, typo := putInstance(withOtherVIP), putService(checkPath("/typo"))
+
 	for name, c := range map[string]struct {
-		saved   string
+		saved   spec.PlannedEdit
 		mistake write
 		later   announced
 	}{
-		"a reader retires the service":      {dropsVIP, otherVIP, announced{"ci", "here", "", retiresWeb}},
-		"the same token retires it":         {dropsVIP, otherVIP, announced{"admin", "here", "", retiresWeb}},
-		"a reader moves it":                 {dropsVIP, otherVIP, announced{"ci", "here", "", movesWeb}},
-		"another workspace moves it":        {dropsVIP, otherVIP, announced{"admin", "there", "", movesWeb}},
-		"a reader moves its VIP":            {dropsVIP, otherVIP, announced{"ci", "here", "", dropsVIP + `,"compound":true,"adds_vip":true`}},
-		"a team replaces the servers":       {updates, typo, announced{"team", "here", "", updates + "," + replacesBoth}},
-		"the same token has another update": {updates, typo, announced{"admin", "here", "other", updates + "," + replacesBoth}},
-		"the same token removes all servers": {updates, typo,
-			announced{"admin", "here", "", updates + `,"compound":true,"removes":["@21:80","@22:80"]`}},
+		"a reader retires the service": {
+			saved:   dropsVIP,
+			mistake: wrongVIP,
+			later:   announced{token: "ci", workspace: "here", edit: retiresWeb},
+		},
+		"the same token retires it": {
+			saved:   dropsVIP,
+			mistake: wrongVIP,
+			later:   announced{token: "admin", workspace: "here", edit: retiresWeb},
+		},
+		"a reader moves it": {
+			saved:   dropsVIP,
+			mistake: wrongVIP,
+			later:   announced{token: "ci", workspace: "here", edit: movesWeb},
+		},
+		"another workspace moves it": {
+			saved:   dropsVIP,
+			mistake: wrongVIP,
+			later:   announced{token: "admin", workspace: "there", edit: movesWeb},
+		},
+		"a reader moves its VIP": {
+			saved:   dropsVIP,
+			mistake: wrongVIP,
+			later:   announced{token: "ci", workspace: "here", edit: spec.PlannedEdit{RemovesVIP: true, Compound: true, AddsVIP: true}},
+		},
+		"a team replaces the servers": {
+			saved:   updatesService,
+			mistake: typo,
+			later:   announced{token: "team", workspace: "here", edit: withServiceUpdate(replacesBoth)},
+		},
+		"the same token has another update": {
+			saved:   updatesService,
+			mistake: typo,
+			later:   announced{token: "admin", workspace: "here", result: "other", edit: withServiceUpdate(replacesBoth)},
+		},
+		"the same token removes all servers": {
+			saved:   updatesService,
+			mistake: typo,
+			later:   announced{token: "admin", workspace: "here", edit: spec.PlannedEdit{Updates: storedService, Compound: true, Removes: servers{oldA, oldB}}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				a := newServingAgent(t)
-				a.announce(announced{"admin", "here", "", c.saved + `,"weights":{"@21:80":2}`}, c.later)
-				a.accepts(putServer("21:80", 2)) // an earlier write must not use up the plan's notes
+				c.saved.Weights = weights{oldA: 2}
+				a.announce(announced{token: "admin", workspace: "here", edit: c.saved}, c.later)
+				a.accepts(putServer(oldA, weight(2))) // an earlier write must not use up the plan's notes
 				if a.send(c.mistake) == "" {
 					t.Error("the mistake was accepted")
 				}
@@ -95,8 +123,8 @@ func TestReadersPlanDoesNotTurnASavedSwapIntoARemoval(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
-		a.announce(announced{"admin", "here", "", replacesBoth}, announced{"ci", "here", "", `"removes":["@21:80","@22:80"]`})
-		a.accepts(deleteServer("21:80"), deleteServer("22:80"))
+		a.announce(announced{token: "admin", workspace: "here", edit: replacesBoth}, announced{token: "ci", workspace: "here", edit: spec.PlannedEdit{Removes: servers{oldA, oldB}}})
+		a.accepts(deleteServer(oldA), deleteServer(oldB))
 		a.wantNoOutage()
 	})
 }
@@ -104,10 +132,10 @@ func TestReadersPlanDoesNotTurnASavedSwapIntoARemoval(t *testing.T) {
 func TestEarlierPlanDoesNotBlockARequestToTakeOutEveryServer(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a := newServingAgent(t, putWeb(100, 80, "/v1", `,"quorum":{"weight":2}`))
-		a.announce(announced{"admin", "here", "", `"weights":{"@21:80":0}`},
-			announced{"admin", "here", "", `"compound":true,"weights":{"@21:80":0,"@22:80":0}`})
-		a.accepts(putServer("21:80", 0), putServer("22:80", 0))
+		a := newServingAgent(t, putService(quorum(2)))
+		a.announce(announced{token: "admin", workspace: "here", edit: spec.PlannedEdit{Weights: weights{oldA: 0}}},
+			announced{token: "admin", workspace: "here", edit: spec.PlannedEdit{Compound: true, Weights: weights{oldA: 0, oldB: 0}}})
+		a.accepts(putServer(oldA, weight(0)), putServer(oldB, weight(0)))
 	})
 }
 
@@ -115,8 +143,9 @@ func TestCorrectedPlanReplacesTheMistakenOne(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
-		a.announce(announced{"ci", "here", "", dropsVIP}, announced{"ci", "here", "", movesWeb})
-		if a.accepts(putInstance(101, "eth0", ""), putWeb(101, 80, "/v1", "")); a.staged() {
+		a.announce(announced{token: "ci", workspace: "here", edit: dropsVIP}, announced{token: "ci", workspace: "here", edit: movesWeb})
+		a.accepts(putInstance(withOtherVIP), putService(onOtherVIP))
+		if a.staged() {
 			t.Error("the move is incomplete")
 		}
 	})
@@ -126,12 +155,13 @@ func TestPlanFromAnotherWorkspaceReleasesAVIPOnlyWithItsService(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
-		a.announce(announced{"ci", "there", "", retiresWeb})
-		if a.accepts(putInstance(101, "eth0", "")); !a.holds(100) {
+		a.announce(announced{token: "ci", workspace: "there", edit: retiresWeb})
+		a.accepts(putInstance(withOtherVIP))
+		if !a.holds(initialVIP) {
 			t.Error("the VIP was released while its service exists")
 		}
-		a.accepts(deleteServer("21:80"), deleteServer("22:80"), write{path: "virtual-servers/web?cascade=true"})
-		a.await("the VIP is released", func() bool { return !a.holds(100) })
+		a.accepts(deleteServer(oldA), deleteServer(oldB), write{path: "virtual-servers/web?cascade=true"})
+		a.await("the VIP is released", func() bool { return !a.holds(initialVIP) })
 	})
 }
 
@@ -139,7 +169,7 @@ func TestImportHidesAnObjectFromOthersOnlyIfItsTokenMayWriteIt(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
-		a.as("admin", http.MethodPut, putServer("33:80", 1))
+		a.as("admin", http.MethodPut, putServer(newC))
 		reportedTo := func() (tokens []string) {
 			for _, token := range []string{"admin", "audit", "ci"} {
 				var s spec.Snapshot
@@ -168,22 +198,29 @@ func TestImportHidesAnObjectFromOthersOnlyIfItsTokenMayWriteIt(t *testing.T) {
 func TestReadersDryRunDoesNotDependOnASecret(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		service := func(method, secret string) write {
-			return write{"virtual-servers/web", `{"address":"192.0.2.100","port":80,"forwarding_method":"` + method + `","health_check":` +
-				`{"interval":"1h","http":{"path":"/v1","basic_auth":{"username":"u","password_wo":"` + secret + `"}}}}`}
+		service := func(method spec.ForwardingMethod, secret string) write {
+			return putService(func(v *spec.VirtualServer) {
+				v.ForwardingMethod = method
+				v.HealthCheck.HTTP.BasicAuth = &spec.BasicAuth{Username: "u", Password: spec.Secret(secret)}
+			})
 		}
 		instance := func(secret string) write {
-			return putInstance(100, "eth0", `,"auth_hmac":{"active_key":1,"keys":{"1":{"secret_wo":"`+strings.Repeat(secret, 8)+`"}}}`)
+			return putInstance(func(v *spec.VRRPInstance) {
+				v.AuthHMAC = new(spec.DefaultAuthHMAC())
+				v.AuthHMAC.ActiveKey = 1
+				v.AuthHMAC.Keys = map[string]*spec.HMACKey{"1": {Secret: spec.Secret(strings.Repeat(secret, 8))}}
+			})
 		}
-		a := newServingAgent(t, putSysctls(`"ip_forward":false`), service("dr", "right"), instance("right"))
+
+		a := newServingAgent(t, forwardingOff, service(spec.DirectRouting, "right"), instance("right"))
 		outcome := func(token string, w write) string {
-			response := a.as(token, http.MethodPut, write{w.path + "?dry_run=true", w.body})
+			response := a.as(token, http.MethodPut, w.dryRun())
 			if response.Code == http.StatusOK {
 				return "accepted"
 			}
 			return response.Body.String()
 		}
-		for name, with := range map[string]func(string) write{"password": func(s string) write { return service("nat", s) }, "VRRP key": instance} {
+		for name, with := range map[string]func(string) write{"password": func(s string) write { return service(spec.NAT, s) }, "VRRP key": instance} {
 			// No rejection of a dry run depends on a password. The key shows that this test can see a difference.
 			for token, differs := range map[string]bool{"admin": name == "VRRP key", "ci": false, "team": false} {
 				if right, wrong := outcome(token, with("right")), outcome(token, with("wrong")); (right != wrong) != differs {
@@ -198,7 +235,7 @@ func TestOnlyWritersClearNotesAndMissedChanges(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
-		a.announce(announced{"admin", "here", "", dropsVIP}, announced{"ci", "here", "", retiresWeb})
+		a.announce(announced{token: "admin", workspace: "here", edit: dropsVIP}, announced{token: "ci", workspace: "here", edit: retiresWeb})
 		if err := a.sys.Partners.Tell(spec.Partners{"d2": "unix://" + filepath.Join(t.TempDir(), "down.sock")}); err != nil {
 			t.Fatal(err)
 		}

@@ -2,7 +2,6 @@ package agent
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -20,13 +19,11 @@ type job struct {
 	run, id string
 }
 
-func (j job) plan(edit string) {
+func (j job) plan(edit spec.PlannedEdit) {
 	j.t.Helper()
-	service := j.sys.Store.Desired().VirtualServers["web"]
-	edit = strings.NewReplacer("TAG", service.EditTag(), "@", "192.0.2.").Replace(edit)
-	body := fmt.Sprintf(`{"kind":"virtual_server","key":"web","plan":%q,"run":%q,"workspace":"here","edit":{%s}}`, j.id, j.run, edit)
+	note := j.planNote(spec.PlanIntent{Plan: j.id, Run: j.run, Workspace: "here"}, edit)
 
-	if response := j.request(http.MethodPost, write{"plan-notes", body}, false); response.Code != http.StatusOK {
+	if response := j.request(http.MethodPost, note, unverified); response.Code != http.StatusOK {
 		j.t.Fatal(response.Body)
 	}
 }
@@ -60,24 +57,49 @@ func (j job) apply(writes ...write) (outcome string) {
 
 func TestApplyFollowsItsPlanOrReportsAGuess(t *testing.T) {
 	t.Parallel()
-	const (
-		updates = `"updates":"TAG"`
-		newPort = updates + `,"compound":true,"removes":["@21:80","@22:80"],"weights":{"@21:81":1`
-	)
 
 	for name, c := range map[string]struct {
-		saved, larger string
+		saved, larger spec.PlannedEdit
 		writes        []write
 		// withID is the outcome with plan_id, which leaves nothing staged. Without it, the apply must warn.
 		withID string
 	}{
-		"a mistyped check": {updates, updates + "," + replacesBoth, []write{putWeb(100, 80, "/typo", "")}, "rejected"},
-		"a new port": {newPort + "}", newPort + `,"@22:81":1}`,
-			[]write{putWeb(100, 81, "/v1", ""), deleteServer("21:80"), deleteServer("22:80"), putServer("21:81", 1)}, ""},
-		"a lost VIP":  {dropsVIP, movesWeb, []write{putInstance(101, "eth0", "")}, "rejected"},
-		"weight 0":    {`"weights":{"@21:80":0}`, `"compound":true,"weights":{"@21:80":0,"@22:80":0,"@31:80":1}`, []write{putServer("21:80", 0)}, ""},
-		"a destroy":   {`"removes":["@21:80"]`, replacesBoth, []write{deleteServer("21:80")}, ""},
-		"a moved VIP": {dropsVIP + `,"compound":true`, dropsVIP + `,"compound":true,"adds_vip":true`, []write{putInstance(101, "eth0", "")}, "rejected"},
+		"a mistyped check": {
+			saved:  updatesService,
+			larger: withServiceUpdate(replacesBoth),
+			writes: []write{putService(checkPath("/typo"))},
+			withID: "rejected",
+		},
+		"a new port": {
+			saved:  withServiceUpdate(replacesBothWith(oldAOnPort81)),
+			larger: withServiceUpdate(replacesBothWith(oldAOnPort81, oldBOnPort81)),
+			writes: []write{putService(onPort81), deleteServer(oldA), deleteServer(oldB), putServer(oldAOnPort81)},
+			withID: "",
+		},
+		"a lost VIP": {
+			saved:  dropsVIP,
+			larger: movesWeb,
+			writes: []write{putInstance(withOtherVIP)},
+			withID: "rejected",
+		},
+		"weight 0": {
+			saved:  spec.PlannedEdit{Weights: weights{oldA: 0}},
+			larger: spec.PlannedEdit{Compound: true, Weights: weights{oldA: 0, oldB: 0, newA: 1}},
+			writes: []write{putServer(oldA, weight(0))},
+			withID: "",
+		},
+		"a destroy": {
+			saved:  spec.PlannedEdit{Removes: servers{oldA}},
+			larger: replacesBoth,
+			writes: []write{deleteServer(oldA)},
+			withID: "",
+		},
+		"a moved VIP": {
+			saved:  spec.PlannedEdit{RemovesVIP: true, Compound: true},
+			larger: spec.PlannedEdit{RemovesVIP: true, Compound: true, AddsVIP: true},
+			writes: []write{putInstance(withOtherVIP)},
+			withID: "rejected",
+		},
 	} {
 		for _, planID := range []string{"", spec.NamedRunPrefix + "saved"} {
 			t.Run(name+" "+planID, func(t *testing.T) {
@@ -110,7 +132,7 @@ func TestEditThatWasPlannedTwiceIsNoGuess(t *testing.T) {
 		job{a, "first", "review"}.plan(replacesBoth)
 		job{a, "second", "merge"}.plan(replacesBoth)
 
-		got := job{a, "third", "apply"}.apply(deleteServer("21:80"), deleteServer("22:80"), putServer("31:80", 1), putServer("32:80", 1))
+		got := job{a, "third", "apply"}.apply(deleteServer(oldA), deleteServer(oldB), putServer(newA), putServer(newB))
 		if got != "" || a.staged() {
 			t.Errorf("the outcome is %q; staged: %t", got, a.staged())
 		}
@@ -120,20 +142,20 @@ func TestEditThatWasPlannedTwiceIsNoGuess(t *testing.T) {
 func TestRepeatedRunIDDoesNotHideThePlan(t *testing.T) {
 	t.Parallel()
 	for name, earlier := range map[string]write{
-		"an apply that succeeded":           putWeb(100, 80, "/v1", `,"scheduler":"lc"`),
-		"an apply that failed":              putWeb(100, 80, "/typo", ""),
-		"one that failed after its dry run": {"virtual-servers/web?dry_run=true", putWeb(100, 80, "/v1", "").body},
+		"an apply that succeeded":           putService(scheduler("lc")),
+		"an apply that failed":              putService(checkPath("/typo")),
+		"one that failed after its dry run": putService().dryRun(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				a := newServingAgent(t)
 				previous := job{a, "container", "previous"}
-				previous.plan(`"updates":"TAG"`)
+				previous.plan(updatesService)
 				previous.apply(earlier)
 
 				job{a, "planner", "saved"}.plan(replacesBoth)
-				job{a, "container", "apply"}.apply(deleteServer("21:80"), deleteServer("22:80"))
+				job{a, "container", "apply"}.apply(deleteServer(oldA), deleteServer(oldB))
 
 				a.wantNoOutage()
 			})

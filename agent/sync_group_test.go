@@ -15,9 +15,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// secondNetwork is an instance on eth1, with more fields.
-func secondNetwork(more string) write {
-	return write{"vrrp-instances/second", `{"virtual_router_id":52,"interface":"eth1","virtual_addresses":["198.51.100.1/24"]` + more + `}`}
+// secondNetwork is an instance on eth1.
+func secondNetwork(options ...instanceOption) write {
+	return newWrite("vrrp-instances/second", instanceOn("eth1", "198.51.100.1"), append(options, withOtherRouterID)...)
 }
 
 // startForeignRouter runs the virtual router of secondNetwork, with a higher priority, on a host that has no other.
@@ -32,7 +32,7 @@ func startForeignRouter(t *testing.T, a *servingAgent) {
 		Routes: machine, Network: a.sys.Host.Adverts, Log: slog.New(slog.DiscardHandler)})
 
 	var v spec.VRRPInstance
-	if err := spec.Decode([]byte(secondNetwork(`,"priority":200`).body), &v); err != nil {
+	if err := spec.Decode([]byte(secondNetwork(priority(200)).body), &v); err != nil {
 		t.Fatal(err)
 	}
 	if err := engine.Set(map[string]spec.VRRPInstance{"second": v}); err != nil {
@@ -49,10 +49,10 @@ func startForeignRouter(t *testing.T, a *servingAgent) {
 // The gateway has no tracker and no virtual server.
 func TestGatewayKeepsItsVIPWhenANetworkIsAdded(t *testing.T) {
 	t.Parallel()
-	const inGroup = `,"sync_group":"gateway"`
+
 	for name, c := range map[string]struct {
 		prepare func(*testing.T, *servingAgent)
-		more    string
+		options []instanceOption
 		reason  string
 	}{
 		"ready": {prepare: func(*testing.T, *servingAgent) {}},
@@ -62,7 +62,7 @@ func TestGatewayKeepsItsVIPWhenANetworkIsAdded(t *testing.T) {
 		},
 		"addresses cannot be added": {
 			prepare: func(_ *testing.T, a *servingAgent) { a.links.SetFailure("eth1", "no buffer space") },
-			more:    `,"track_primary_interface":false`,
+			options: []instanceOption{func(v *spec.VRRPInstance) { v.TrackPrimaryInterface = new(false) }},
 			reason:  `rolled back: VRRP instance "web" lost its VIPs`,
 		},
 		"another router is active": {prepare: startForeignRouter, reason: "198.51.100.9 is active for"},
@@ -71,17 +71,17 @@ func TestGatewayKeepsItsVIPWhenANetworkIsAdded(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				a := startAgent(t, store.InMemory())
-				a.accepts(putInstance(100, "eth0", inGroup))
-				a.await("the gateway is active", func() bool { return a.holds(100) })
+				a.accepts(putInstance(inSyncGroup))
+				a.await("the gateway is active", func() bool { return a.holds(initialVIP) })
 				c.prepare(t, a)
 
-				reason := a.send(secondNetwork(inGroup + c.more))
+				reason := a.send(secondNetwork(append(c.options, inSyncGroup)...))
 				if !strings.Contains(reason, c.reason) || (reason == "") != (c.reason == "") {
 					t.Errorf("the reason is %q, want %q", reason, c.reason)
 				}
 
 				time.Sleep(5 * time.Second)
-				if _, stored := a.sys.Store.Desired().VRRPInstances["second"]; stored != (c.reason == "") || !a.holds(100) {
+				if _, stored := a.sys.Store.Desired().VRRPInstances["second"]; stored != (c.reason == "") || !a.holds(initialVIP) {
 					t.Errorf("stored: %t, with the addresses\n%s", stored, a.links)
 				}
 			})
