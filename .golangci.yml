@@ -31,7 +31,7 @@ linters:
     - usestdlibvars
   settings:
     depguard:
-      # The architecture, as imports: DESIGN.md, "Packages".
+      # The architecture, as imports: DESIGN.md, "Import rules".
       rules:
         spec:
           list-mode: lax

@@ -1,4 +1,4 @@
-# The entry points: build, demos and tests. internal/tools/make/*.mk has one file for each other job. `make help` lists the targets.
+# The entry points: build, demos and tests. internal/tools/make/*.mk has one file for each other job.
 
 SHELL       := /usr/bin/env bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -22,10 +22,18 @@ export GOFLAGS     := -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false -ldf
 build lint generate unit unit-long generate-check lab testacc testacc-long quick test-build lab-build race-build mutants \
   test-tools build-variants $(TOOLS)/%: export GOGC := 400
 
+COMMON_TARGETS := demo build install packages unit quick test lint generate sim clean help-all
+
+# describe PATTERN prints the matching targets with their descriptions.
+describe = grep -hE "^$(1):.*\#\# " $(MAKEFILE_LIST) | sed -E 's/:.*\#\# /\t/' | expand -t 16
+
 .DEFAULT_GOAL := help
-.PHONY: help
-help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
+.PHONY: help help-all
+help: ## list the common targets
+	@for target in $(COMMON_TARGETS); do $(call describe,$$target); done
+
+help-all: ## list all targets, including the long tests, benchmarks and releases
+	@$(call describe,[a-z-]+)
 
 .PHONY: demo
 demo: demo-needed terraform build ## demonstrate setup, failover and drift detection on a real kernel (under 2 minutes)

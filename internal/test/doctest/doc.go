@@ -1,3 +1,3 @@
 // Package doctest checks the documentation against the repository: links resolve, named files exist, and DESIGN.md lists
-// every package.
+// every group of packages.
 package doctest
