@@ -18,101 +18,152 @@ const trialTimeout = writeTimeout - 20*time.Second
 // decision returns the changes of a write. It may run more than once, and the last call counts.
 type decision func(spec.Desired) ([]spec.Change, error)
 
+// preview returns the state that a decision would produce.
+func (decide decision) preview(d spec.Desired) (spec.Desired, error) {
+	changes, err := decide(d)
+	if err != nil {
+		return d, err
+	}
+	return d.With(changes...)
+}
+
+// finalCheck can reject the complete changes of a write, within its transaction.
+type finalCheck func(spec.Desired, []spec.Change) error
+
 // admittedWrite is a write that the director has allowed to be stored.
+//
+// It has at most one admission at a time, and releases each exactly once. An admission becomes stale if the state that
+// was verified changes before the transaction. store then releases it and requests another. All attempts share one
+// trialTimeout. An admittedWrite belongs to one request and has no lock.
 type admittedWrite struct {
-	api       *api
-	decide    decision
-	admit     func() (trial.Admission, error)
+	api    *api
+	decide decision
+	// admit requests an admission, and cancel cancels the context of those requests.
+	admit  func() (trial.Admission, error)
+	cancel context.CancelFunc
+
 	admission trial.Admission
-	cancel    context.CancelFunc
 	// stored is the write as its last transaction saw it. It has no states if the write could not be staged.
 	stored staging.Write
 }
 
-// admitted submits a write to the director for verification. The caller calls done once it has been applied or has failed.
-func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide decision) (_ *admittedWrite, err error) {
+// admitWrite submits a write to the director for verification. The caller calls done once it has been applied or has failed.
+func (a *api) admitWrite(ctx context.Context, w trial.Write, r request, decide decision) (*admittedWrite, error) {
 	a.forgetReplan(ctx, r.resource)
 
 	decide = permitted(ctx, w.Kind, w.Key, decide)
-	w.Verify, w.DryRun, w.Cascade, w.By = r.verify, r.dryRun, r.cascade, r.resource
-	w.SharedVIPs, w.TrackersMayFail, w.MayRunScripts = r.sharedVIPs, r.trackersMayFail, callerOf(ctx).writesAll()
-	if limit := callerOf(ctx).limit; limit != nil {
-		w.Permits = limit.Permits
+	w.Preview = decide.preview
+	w.Verify = r.verify
+	w.DryRun = r.dryRun
+	w.Cascade = r.cascade
+	w.By = r.resource
+	w.SharedVIPs = r.sharedVIPs
+	w.TrackersMayFail = r.trackersMayFail
+
+	// A token's limits cover everything that it causes, including what the director runs or adds for its write.
+	who := callerOf(ctx)
+	w.MayRunScripts = who.writesAll()
+	if who.limit != nil {
+		w.Permits = who.limit.Permits
 	}
-	w.Preview = func(d spec.Desired) (spec.Desired, error) {
-		changes, err := decide(d)
-		if err != nil {
-			return d, err
-		}
-		return d.With(changes...)
-	}
+
 	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
-	write := &admittedWrite{api: a, decide: decide, cancel: cancel, admit: func() (admission trial.Admission, err error) {
-		if a.admit == nil {
-			return admission, nil
-		}
-		if err = ctx.Err(); err == nil {
-			admission, err = a.admit(ctx, w)
-		}
-		if err = a.rejection(ctx, w.Kind.Named(w.Key), err); err != nil {
-			a.requests.rejected(ctx, w.Kind.Named(w.Key), err, a.store.Desired(), decide)
-		}
-		return admission, err
-	}}
-	write.stored = staging.Write{Object: w.Kind.Named(w.Key), By: w.By}
-	if write.admission, err = write.admit(); err != nil {
+	admit := func() (trial.Admission, error) { return a.requestAdmission(ctx, w, decide) }
+	admission, err := admit()
+	if err != nil {
 		cancel()
 		return nil, err
 	}
-	return write, nil
+
+	return &admittedWrite{
+		api:       a,
+		decide:    decide,
+		admit:     admit,
+		cancel:    cancel,
+		admission: admission,
+		stored:    staging.Write{Object: w.Kind.Named(w.Key), By: w.By},
+	}, nil
+}
+
+// requestAdmission has the director verify a write once. An error is the response for the client.
+func (a *api) requestAdmission(ctx context.Context, w trial.Write, decide decision) (admission trial.Admission, err error) {
+	if a.admit == nil {
+		return trial.Admission{}, nil
+	}
+
+	err = ctx.Err()
+	if err == nil {
+		admission, err = a.admit(ctx, w)
+	}
+
+	object := w.Kind.Named(w.Key)
+	response := a.rejection(ctx, object, err)
+	if response != nil {
+		a.requests.rejected(ctx, object, response, a.store.Desired(), decide)
+	}
+	return admission, response
 }
 
 // store commits the write together with the director's additions, and has it verified again if the state has changed
-// meanwhile. check can reject the final changes, and may be nil.
-func (w *admittedWrite) store(ctx context.Context, check func(spec.Desired, []spec.Change) error) error {
+// meanwhile. check may be nil.
+func (w *admittedWrite) store(ctx context.Context, check finalCheck) error {
 	for {
-		stale := false
-		_, err := w.api.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
-			changes, err := withinLimit(ctx, w.changes)(d)
-			if stale = errors.Is(err, trial.ErrStale); stale {
-				return nil, nil // unlike an error, this waits until the newer state is readable
-			}
-			if err == nil {
-				err = w.api.checkObjectShare(ctx, d, changes)
-			}
-			if err == nil && check != nil {
-				err = check(d, changes)
-			}
-			return changes, err
-		})
+		stale, err := w.tryStore(ctx, check)
 		if errors.Is(err, trial.ErrSuperseded) {
 			return newProblem(http.StatusConflict, err.Error()+": repeat the change if it is still intended", nil)
 		}
 		if err != nil || !stale {
 			return err
 		}
+
 		w.release()
-		if w.admission, err = w.admit(); err != nil {
+		w.admission, err = w.admit()
+		if err != nil {
 			return err
 		}
 	}
 }
 
+// tryStore runs one transaction. It stores nothing if the admission is stale.
+func (w *admittedWrite) tryStore(ctx context.Context, check finalCheck) (stale bool, err error) {
+	_, err = w.api.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
+		changes, err := withinLimit(ctx, w.changes)(d)
+		stale = errors.Is(err, trial.ErrStale)
+		if stale {
+			// Unlike an error, an empty update waits until the newer state is stored, so the next trial can read it.
+			return nil, nil
+		}
+
+		if err == nil {
+			err = w.api.checkObjectShare(ctx, d, changes)
+		}
+		if err == nil && check != nil {
+			err = check(d, changes)
+		}
+		return changes, err
+	})
+	return stale, err
+}
+
+// changes returns the changes of the request, followed by those that the director adds, such as a stage.
 func (w *admittedWrite) changes(d spec.Desired) ([]spec.Change, error) {
 	if w.admission.Valid != nil && !w.admission.Valid(d) {
 		return nil, trial.ErrStale
 	}
+
 	changes, err := w.decide(d)
 	if err != nil || w.admission.Amend == nil {
 		return changes, err
 	}
+
 	after, err := d.With(changes...)
 	if err != nil {
 		return nil, err
 	}
+
 	w.stored.Before, w.stored.After = d, after
-	more, err := w.admission.Amend(d, after)
-	return append(changes, more...), err
+	amendments, err := w.admission.Amend(d, after)
+	return append(changes, amendments...), err
 }
 
 // guesses returns a warning for each stage that the applied write has left for a plan which may not be its own.
@@ -121,17 +172,21 @@ func (w *admittedWrite) guesses() spec.Warnings {
 		return nil
 	}
 
-	w.release() // this may end a stage
+	// Releasing the admission may end a stage, which then needs no warning.
+	w.release()
 
 	return w.stored.Guesses(w.api.store.Desired())
 }
 
+// release reports to the director that the admission is no longer needed. It is idempotent.
 func (w *admittedWrite) release() {
-	if w.admission.Done != nil {
-		w.admission.Done()
-		w.admission.Done = nil
-		w.api.snapshots.Invalidate()
+	if w.admission.Done == nil {
+		return
 	}
+
+	w.admission.Done()
+	w.admission.Done = nil
+	w.api.snapshots.Invalidate()
 }
 
 func (w *admittedWrite) done() {
@@ -139,18 +194,24 @@ func (w *admittedWrite) done() {
 	w.cancel()
 }
 
-// rejection returns the response to a write that was not admitted.
+// rejection returns the response to a write that was not admitted or was rolled back. It returns nil if err is nil.
 func (a *api) rejection(ctx context.Context, object spec.Subject, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = &spec.Regression{Reason: fmt.Sprintf("the change could not be verified within %s", trialTimeout)}
 	}
+
 	regression, ok := errors.AsType[*spec.Regression](err)
 	if !ok {
 		return a.errorBeforeStore(err, fmt.Sprintf("verify %s %q", object.Kind, object.Name))
 	}
+
 	a.log.Info("change rejected", "kind", string(object.Kind), "name", object.Name, "reason", regression.Reason, "caller", callerOf(ctx).name)
+
 	p := newProblem(http.StatusConflict, abbreviate(regression.Reason), nil)
-	p.Type, p.RetryFor, p.Starting = spec.ProblemRegression, spec.Duration(regression.RetryFor), regression.Starting
-	p.TripsTracker, p.RolledBack = regression.TripsTracker, regression.RolledBack
+	p.Type = spec.ProblemRegression
+	p.RetryFor = spec.Duration(regression.RetryFor)
+	p.Starting = regression.Starting
+	p.TripsTracker = regression.TripsTracker
+	p.RolledBack = regression.RolledBack
 	return p
 }

@@ -44,23 +44,33 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.next.ServeHTTP(w, r)
 		return
 	}
+
 	who, rejection := a.authorize(r)
-	if rejection == nil {
-		a.serveUntilRevoked(w, r, who)
+	if rejection != nil {
+		a.reject(w, r, who, rejection)
 		return
 	}
+	a.serveUntilRevoked(w, r, who)
+}
+
+// reject responds to a request that is not authorized, and logs it.
+func (a *authenticator) reject(w http.ResponseWriter, r *http.Request, who caller, rejection *problem) {
 	if rejection.Status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")
-		if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
-			w.Header().Set("Connection", "close") // presenting another certificate takes a new handshake
+		// The client can present another certificate only in a new handshake.
+		if hasClientCertificate(r) {
+			w.Header().Set("Connection", "close")
 		}
 	}
+
+	// A client that guesses tokens must not fill the log.
 	source := sourceOf(r)
 	if !a.rejections.add(source, who.name, time.Now()) {
 		w.Header().Set("Retry-After", strconv.Itoa(int(rejectionWindow.Seconds())))
 		writeProblem(w, http.StatusTooManyRequests, "too many requests from "+source+" were rejected, wait a minute: "+rejection.Detail)
 		return
 	}
+
 	a.log.Warn("refused a request", "source", source, "caller", who.name, "method", r.Method, "path", r.URL.Path,
 		"status", rejection.Status)
 	writeProblem(w, rejection.Status, rejection.Detail)
@@ -69,16 +79,22 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // authorize returns the caller of a request, and a problem unless the caller may send it now.
 func (a *authenticator) authorize(r *http.Request) (caller, *problem) {
 	who, rejection := a.authenticate(r)
-	switch {
-	case rejection != nil, who.scope == ScopeWrite, isReadOnly(r), who.limit != nil && isServerRoute(r):
-	case who.limit != nil:
-		rejection = newProblem(http.StatusForbidden,
-			fmt.Sprintf("token %q may change only real servers (%s): use a token or a certificate with the scope write", who.name, who.limit), nil)
-	default:
-		rejection = newProblem(http.StatusForbidden,
-			fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name), nil)
+	if rejection != nil {
+		return who, rejection
 	}
-	return who, rejection
+
+	switch {
+	case who.scope == ScopeWrite, isReadOnly(r):
+		return who, nil
+	case who.limit == nil:
+		return who, readOnlyProblem(who)
+	case isServerRoute(r):
+		// The handler checks the token's limit against what the request would change.
+		return who, nil
+	default:
+		return who, newProblem(http.StatusForbidden, fmt.Sprintf(
+			"token %q may change only real servers (%s): use a token or a certificate with the scope write", who.name, who.limit), nil)
+	}
 }
 
 // isHealthProbe reports whether a request needs no authentication and is never rejected for overload.
@@ -86,13 +102,14 @@ func isHealthProbe(r *http.Request) bool {
 	return r.URL.Path == "/livez" || r.URL.Path == "/readyz" || r.URL.Path == servedPath
 }
 
-// authenticate identifies the sender of a request. A valid token is accepted regardless of earlier failures from its source,
-// so one client cannot lock out others.
+// authenticate identifies the sender of a request by its unix socket, its client certificate or its token, in that order.
+// With a problem, it returns what is known about the sender, for the log.
 func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 	if peer, ok := r.Context().Value(peerKey{}).(caller); ok {
 		return peer, nil
 	}
-	certified := r.TLS != nil && len(r.TLS.VerifiedChains) > 0
+
+	certified := hasClientCertificate(r)
 	who := caller{source: sourceOf(r)}
 	if certified {
 		who.name = r.TLS.VerifiedChains[0][0].Subject.CommonName
@@ -100,35 +117,58 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 			return who, newProblem(http.StatusUnauthorized, fmt.Sprintf("the certificate of %q is no longer valid: %v: "+
 				"reconnect with a current certificate from the agent's client CA", who.name, err), nil)
 		}
+
+		// A certificate without a scope grants nothing, but its client may still have a token.
 		who.scope = a.scopeOf(who.name)
 		if who.scope != "" {
 			who.account = certificateAccount(who.name, who.source)
 			return who, nil
 		}
 	}
-	secret, given := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+
 	switch {
-	case a.tokens == nil && certified:
+	case a.tokens != nil:
+		return a.authenticateToken(r, who)
+	case certified:
 		return who, newProblem(http.StatusForbidden,
 			fmt.Sprintf("the certificate of %q is not listed in auth.clients in agent.hcl", who.name), nil)
-	case a.tokens == nil:
-		if !hasLoopbackHost(r) {
-			return who, newProblem(http.StatusMisdirectedRequest, "this agent listens on loopback: connect to 127.0.0.1, [::1] or localhost", nil)
-		}
+	case !hasLoopbackHost(r):
+		return who, newProblem(http.StatusMisdirectedRequest, "this agent listens on loopback: connect to 127.0.0.1, [::1] or localhost", nil)
+	default:
+		// This listener requires no credentials.
 		return caller{name: "anybody", source: who.source, scope: ScopeWrite}, nil
-	case !given:
-		return who, newProblem(http.StatusUnauthorized, "a token is required: send Authorization: Bearer TOKEN", nil)
 	}
+}
+
+// authenticateToken identifies a sender by its bearer token. A valid token is accepted regardless of earlier failures from
+// its source, so one client cannot lock out others.
+func (a *authenticator) authenticateToken(r *http.Request, sender caller) (caller, *problem) {
+	secret, given := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	if !given {
+		return sender, newProblem(http.StatusUnauthorized, "a token is required: send Authorization: Bearer TOKEN", nil)
+	}
+
 	entry, known := a.tokens.find(secret)
-	switch {
-	case !known:
-		return who, newProblem(http.StatusUnauthorized, "the token is unknown: compare it with the agent's token file", nil)
-	case !entry.expires.IsZero() && !time.Now().Before(entry.expires):
-		return caller{name: entry.name, source: who.source}, newProblem(http.StatusUnauthorized,
+	if !known {
+		return sender, newProblem(http.StatusUnauthorized, "the token is unknown: compare it with the agent's token file", nil)
+	}
+
+	who := caller{name: entry.name, source: sender.source}
+	hasExpired := !entry.expires.IsZero() && !time.Now().Before(entry.expires)
+	if hasExpired {
+		return who, newProblem(http.StatusUnauthorized,
 			fmt.Sprintf("token %q expired on %s", entry.name, entry.expires.Format(time.RFC3339)), nil)
 	}
-	account := quota.Account{Credential: "token " + string(entry.hash[:])}
-	return caller{name: entry.name, source: who.source, scope: entry.scope, limit: entry.limit, account: account}, nil
+
+	who.scope = entry.scope
+	who.limit = entry.limit
+	who.account = quota.Account{Credential: "token " + string(entry.hash[:])}
+	return who, nil
+}
+
+// hasClientCertificate reports whether the TLS handshake has verified a client certificate.
+func hasClientCertificate(r *http.Request) bool {
+	return r.TLS != nil && len(r.TLS.VerifiedChains) > 0
 }
 
 // certificateAccount returns the account of a client certificate. Directors share one name, so each address has its own.
@@ -162,13 +202,18 @@ func hasLoopbackHost(r *http.Request) bool {
 	if !ok || !local.IP.IsLoopback() {
 		return true
 	}
+
 	host := r.Host
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
 	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
+	if strings.EqualFold(host, "localhost") {
+		return true
+	}
+
 	address, err := netip.ParseAddr(host)
-	return strings.EqualFold(host, "localhost") || err == nil && address.IsLoopback()
+	return err == nil && address.IsLoopback()
 }
 
 // requestKey is the context key of a request's id.
@@ -179,10 +224,10 @@ const requestIDHeader = "X-Request-Id"
 
 // withRequestID is the middleware that gives every request an id, or keeps the one that its client has sent.
 func withRequestID(next http.Handler) http.Handler {
-	fit := regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
+	validID := regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id := r.Header.Get(requestIDHeader)
-		if !fit.MatchString(id) {
+		if !validID.MatchString(id) {
 			id = rand.Text()
 		}
 		w.Header().Set(requestIDHeader, id)

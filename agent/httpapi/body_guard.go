@@ -31,10 +31,12 @@ type bodyGuard struct {
 
 func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, route := g.routes.Handler(r)
-	if r.ContentLength == 0 || route == "/" || r.Method == http.MethodGet || r.Method == http.MethodHead {
-		g.routes.ServeHTTP(w, r) // no body is read
+	ignoresBody := route == "/" || isGetOrHead(r)
+	if r.ContentLength == 0 || ignoresBody {
+		g.routes.ServeHTTP(w, r)
 		return
 	}
+
 	limit, maxServers := int64(MaxBody), 0
 	if route == groupRoute {
 		limit, maxServers = maxGroup, g.maxServers()
@@ -43,6 +45,7 @@ func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		rejectBody(w, &http.MaxBytesError{Limit: limit})
 		return
 	}
+
 	memory := &reservation{budget: g.budget, account: quota.AccountOf(r.Context())}
 	defer memory.release()
 	source := http.MaxBytesReader(w, r.Body, limit)
@@ -50,7 +53,11 @@ func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		memory.release()
 	}
-	_, _ = io.Copy(io.Discard, source) // a client that is still sending would get a reset instead of the response
+
+	// Without this, a client that is still sending would get a reset instead of the response.
+	_, _ = io.Copy(io.Discard, source)
+
+	// The credentials may have been revoked while the body was arriving.
 	if rejection := reauthorize(r.Context()); rejection != nil {
 		err = rejection
 	}
@@ -58,6 +65,7 @@ func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		rejectBody(w, err)
 		return
 	}
+
 	scanned := *r
 	scanned.Body = io.NopCloser(&scannedBody{chunks, http.NewResponseController(w)})
 	g.routes.ServeHTTP(w, &scanned)
@@ -89,6 +97,7 @@ func rejectBody(w http.ResponseWriter, err error) {
 	} else if errors.Is(err, os.ErrDeadlineExceeded) {
 		status = http.StatusRequestTimeout
 	}
+
 	switch status {
 	case http.StatusServiceUnavailable:
 		w.Header().Set("Retry-After", strconv.Itoa(int(overloadRetryAfter.Seconds())))

@@ -52,6 +52,7 @@ type bodyScanner struct {
 func scanBody(source io.Reader, maxServers int, memory *reservation) (net.Buffers, error) {
 	s := &bodyScanner{source: source, maxServers: maxServers, memory: memory}
 	s.decoder = jsontext.NewDecoder(s, jsontext.AllowDuplicateNames(true)) // detecting them would retain every name
+
 	for {
 		token, err := s.decoder.ReadToken()
 		if _, invalid := errors.AsType[*jsontext.SyntacticError](err); invalid || errors.Is(err, io.EOF) {
@@ -72,6 +73,7 @@ func (s *bodyScanner) Read(p []byte) (int, error) {
 		return 0, newProblem(http.StatusRequestEntityTooLarge,
 			fmt.Sprintf("the value after byte %d is longer than %d MiB: shorten it", s.scanned, MaxBody>>20), nil)
 	}
+
 	if len(s.chunks) == 0 || len(s.chunks[len(s.chunks)-1]) == chunkSize {
 		s.chunks = append(s.chunks, make([]byte, 0, chunkSize))
 	}
@@ -79,6 +81,7 @@ func (s *bodyScanner) Read(p []byte) (int, error) {
 	n, err := s.source.Read(p[:min(len(p), chunkSize-len(*last))])
 	*last = append(*last, p[:n]...)
 	s.size += int64(n)
+
 	if rejection := s.charge(int64(n) * costPerByte); rejection != nil {
 		return 0, rejection
 	}
@@ -89,6 +92,7 @@ func (s *bodyScanner) Read(p []byte) (int, error) {
 func (s *bodyScanner) count(token jsontext.Token) *problem {
 	s.scanned = s.decoder.InputOffset()
 	depth := s.decoder.StackDepth()
+
 	switch token.Kind() {
 	case '}', ']':
 		return nil
@@ -99,6 +103,7 @@ func (s *bodyScanner) count(token jsontext.Token) *problem {
 		s.pathLength[depth] = s.pathLength[depth-1]
 		depth-- // it is an entry of its parent
 	}
+
 	container, entries := s.decoder.StackIndex(depth)
 	if container == '{' {
 		if entries%2 == 1 { // names and values alternate
@@ -107,7 +112,9 @@ func (s *bodyScanner) count(token jsontext.Token) *problem {
 		}
 		entries /= 2
 	}
-	switch isServer := s.inServers && depth == 2; {
+
+	isServer := s.inServers && depth == 2
+	switch {
 	case isServer && entries > int64(s.maxServers):
 		return s.reject(http.StatusInsufficientStorage,
 			"more than %d servers: send fewer, or raise limits.objects in agent.hcl", s.maxServers)

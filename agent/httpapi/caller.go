@@ -51,15 +51,22 @@ func withPeer(ctx context.Context, conn net.Conn) context.Context {
 	if err != nil {
 		return ctx
 	}
+
 	var peer *unix.Ucred
-	if err := raw.Control(func(fd uintptr) {
-		peer, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	}); err != nil || peer == nil {
+	err = raw.Control(func(fd uintptr) {
+		peer, _ = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+	})
+	if err != nil || peer == nil {
 		return ctx
 	}
+
 	user := fmt.Sprintf("uid %d", peer.Uid)
-	return context.WithValue(ctx, peerKey{},
-		caller{name: user, source: fmt.Sprintf("pid %d", peer.Pid), scope: ScopeWrite, account: quota.Account{Credential: user}})
+	return context.WithValue(ctx, peerKey{}, caller{
+		name:    user,
+		source:  fmt.Sprintf("pid %d", peer.Pid),
+		scope:   ScopeWrite,
+		account: quota.Account{Credential: user},
+	})
 }
 
 // audit logs a change: who made it, from where, and the ETags of the object before and after.
@@ -68,6 +75,7 @@ func (a *api) audit(ctx context.Context, what string, kind spec.Kind, name, befo
 	if key, err := spec.ParseServerKey(name); err == nil && kind == spec.KindRealServer {
 		name, server = key.VirtualServer, key.Address.String()
 	}
+
 	a.writeAudit(ctx, "changed on request", slices.Concat(
 		[]slog.Attr{slog.String("audit", what), slog.String("kind", kind.String())}, spec.LogAttrs(kind, name, server),
 		[]slog.Attr{slog.String("old", before), slog.String("new", after)})...)

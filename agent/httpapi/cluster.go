@@ -46,9 +46,11 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 		if errs != nil {
 			return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 		}
+
 		if err := partners.Tell(endpoints); err != nil {
 			return nil, a.errorBeforeStore(err, "store the endpoints of the other directors")
 		}
+
 		a.snapshots.Invalidate()
 		a.writeAudit(ctx, "received the endpoints of the other directors", slog.String("audit", "partners"), slog.Any("partners", endpoints))
 		return nil, nil

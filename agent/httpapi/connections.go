@@ -25,6 +25,9 @@ const guaranteedConnectionShare = 8
 // connections limits the connections of a listener. At the limit, a new connection evicts the oldest one that has sent no
 // request, or else the one that has been idle longest, so idle clients cannot lock out others. If all are busy, it evicts
 // one of the credential that has the most.
+//
+// A connection starts unused, and then alternates between busy and idle until it is closed or evicted. It is in all for
+// that whole time, and in at most one list. mu guards the map, the lists and every listPosition.
 type connections struct {
 	limit *atomic.Int64 // 0 means no limit
 	log   *slog.Logger
@@ -59,6 +62,7 @@ func newConnections(limit *atomic.Int64, log *slog.Logger) *connections {
 func (c *connections) connState(conn net.Conn, state http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	switch state {
 	case http.StateNew:
 		if !c.awaitSlot() {
@@ -85,13 +89,17 @@ func (c *connections) connState(conn net.Conn, state http.ConnState) {
 func (c *connections) awaitSlot() bool {
 	timeout := time.NewTimer(evictionGrace)
 	defer timeout.Stop()
+
 	for waiting := true; ; {
-		if limit := int(c.limit.Load()); limit == 0 || len(c.all) < limit || c.evictOldest() || c.evictBusy(limit) {
+		limit := int(c.limit.Load())
+		hasRoom := limit == 0 || len(c.all) < limit
+		if hasRoom || c.evictOldest() || c.evictBusy(limit) {
 			return true
 		}
 		if !waiting {
 			return false
 		}
+
 		c.mu.Unlock()
 		select {
 		case <-c.changed:
@@ -111,6 +119,7 @@ func (c *connections) move(conn net.Conn, in *order.List) {
 	if p.list != nil {
 		p.list.Remove(p.element)
 	}
+
 	*p = listPosition{list: in, since: time.Now()}
 	if in != nil {
 		p.element = in.PushBack(conn)
@@ -141,7 +150,9 @@ func attributeConnection(r *http.Request, who caller) {
 	defer tracked.set.mu.Unlock()
 	if p := tracked.set.all[tracked.conn]; p != nil {
 		p.account = who.account
-		p.isWriting = p.isWriting || who.writesAll() && !isReadOnly(r)
+		if !p.isWriting {
+			p.isWriting = who.writesAll() && !isReadOnly(r)
+		}
 	}
 }
 
@@ -154,6 +165,7 @@ func (c *connections) evictOldest() bool {
 			if from == &c.unused && time.Since(c.all[conn].since) < evictionGrace {
 				continue
 			}
+
 			c.evict(conn)
 			c.log.Warn("closed an idle connection to make room for another", "source",
 				conn.RemoteAddr().String(), "limit", c.limit.Load())
@@ -172,8 +184,10 @@ func (c *connections) evictBusy(limit int) bool {
 			continue
 		}
 		busy[p.account]++
-		isSlow := time.Since(p.since) >= evictionGrace
-		if other := oldest[p.account]; isSlow && (other == nil || p.since.Before(c.all[other].since)) {
+		if time.Since(p.since) < evictionGrace {
+			continue
+		}
+		if other := oldest[p.account]; other == nil || p.since.Before(c.all[other].since) {
 			oldest[p.account] = conn
 		}
 	}

@@ -16,97 +16,140 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// delete deletes an object. It succeeds if the object does not exist. It returns 202 for an object that drains.
+// pendingDelete is one DELETE on its way through the agent. Like a pendingPut, it belongs to one request, and each call
+// of decide updates its findings. It is never provisional, because an explicit request is not rolled back.
+type pendingDelete[Spec, State any] struct {
+	kind objectKind[Spec, State]
+	// key follows a rename if a Terraform resource sends the request.
+	key     string
+	request request
+
+	// The findings of decide.
+	changed    bool
+	formerETag string
+	kept       spec.KeptReason
+}
+
+// delete deletes an object, unless it belongs to another resource or passes on to one. It succeeds if the object does
+// not exist. It returns 202 for an object that drains.
 func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string, r request) (*deleteOutput, error) {
-	if err := requireWriteScope(ctx, r.dryRun); err != nil {
+	if err := validateDelete(ctx, r); err != nil {
 		return nil, err
 	}
-	if r.drain != nil && callerOf(ctx).limit != nil {
-		return nil, forbidden(ctx, errors.New("it cannot override drain_timeout: omit the parameter drain"))
-	}
-	for _, id := range []string{r.resource.ID, strings.TrimSuffix(r.resource.Plan, spec.AnyPlan)} {
-		if err := spec.ValidateID(id); err != nil {
-			return nil, newProblem(http.StatusBadRequest, err.Error(), nil)
-		}
-	}
-
-	// Store the change, unless the object belongs to another resource or passes on to one.
 	failpoint.Reach(failpoint.Validated)
-	var former string
-	changed := false
-	out := &deleteOutput{Status: http.StatusNoContent}
-	write, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key, Deletes: true}, r, func(d spec.Desired) ([]spec.Change, error) {
-		if r.resource.ID != "" {
-			key = d.CurrentKey(k.Kind, key)
-		}
-		before, exists := k.Find(d, key)
-		if exists {
-			if err := cmp.Or(checkIfNoneMatch(k.Kind, key, r, before),
-				checkIfMatch(k.Kind, key, r, exists, before)); err != nil {
-				return nil, err
-			}
-		}
-		outcome, err := k.outcomeOfDelete(d, key, r, exists)
-		changes := outcome.Changes
-		out.Kept = string(outcome.Kept)
-		changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes),
-			d.DeleteEmptied(changes))
-		if r.dryRun {
-			changes = nil
-		}
-		if changed = len(changes) > 0; changed && exists {
-			former = spec.ETag(before)
-		}
-		return changes, err
-	})
+
+	p := &pendingDelete[Spec, State]{kind: k, key: key, request: r}
+	write, err := a.admitWrite(ctx, trial.Write{Kind: k.Kind, Key: key, Deletes: true}, r, p.decide)
 	if err != nil {
 		return nil, err
 	}
 	defer write.done()
-	if err := write.store(ctx, nil); err != nil {
-		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.Kind, key))
-	}
 
-	// Apply it, and find out whether the object still drains.
-	if changed {
-		a.audit(ctx, "delete", k.Kind, key, former, "")
+	if err := write.store(ctx, nil); err != nil {
+		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.Kind, p.key))
+	}
+	if p.changed {
+		a.audit(ctx, "delete", k.Kind, p.key, p.formerETag, "")
 	}
 	if r.dryRun {
-		return out, nil
+		return &deleteOutput{Status: http.StatusNoContent, Kept: string(p.kept)}, nil
 	}
-	if err := a.apply(ctx, k.Kind, key); err != nil {
+
+	if err := a.apply(ctx, k.Kind, p.key); err != nil {
 		return nil, a.errorAfterStore(err,
-			fmt.Sprintf("%s %q is deleted, but the kernel could not be updated; the agent will retry",
-				k.Kind, key))
+			fmt.Sprintf("%s %q is deleted, but the kernel could not be updated; the agent will retry", k.Kind, p.key))
 	}
+
 	failpoint.Reach(failpoint.ReadBack)
-	if k.draining != nil {
-		if _, still := k.draining(a.store.Desired(), key); still {
+	return p.response(a, write), nil
+}
+
+// validateDelete checks the parts of a request that do not depend on the desired state.
+func validateDelete(ctx context.Context, r request) error {
+	if err := requireWriteScope(ctx, r.dryRun); err != nil {
+		return err
+	}
+	if r.drain != nil && callerOf(ctx).limit != nil {
+		return forbidden(ctx, errors.New("it cannot override drain_timeout: omit the parameter drain"))
+	}
+
+	for _, id := range []string{r.resource.ID, strings.TrimSuffix(r.resource.Plan, spec.AnyPlan)} {
+		if err := spec.ValidateID(id); err != nil {
+			return newProblem(http.StatusBadRequest, err.Error(), nil)
+		}
+	}
+	return nil
+}
+
+// decide checks the preconditions, and returns the changes that delete the object. A dry run has none.
+func (p *pendingDelete[Spec, State]) decide(d spec.Desired) ([]spec.Change, error) {
+	k, r := p.kind, p.request
+	if r.hasResource() {
+		p.key = d.CurrentKey(k.Kind, p.key)
+	}
+
+	// Preconditions apply only to an object that exists, so that a retry does not fail because the first request succeeded.
+	before, exists := k.Find(d, p.key)
+	if exists {
+		failed := cmp.Or(checkIfNoneMatch(k.Kind, p.key, r, before), checkIfMatch(k.Kind, p.key, r, exists, before))
+		if failed != nil {
+			return nil, failed
+		}
+	}
+
+	outcome, err := k.outcomeOfDelete(d, p.key, r, exists)
+	changes := outcome.Changes
+	changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes), d.DeleteEmptied(changes))
+	if r.dryRun {
+		changes = nil
+	}
+
+	p.kept = outcome.Kept
+	p.changed = len(changes) > 0
+	if p.changed && exists {
+		p.formerETag = spec.ETag(before)
+	}
+	return changes, err
+}
+
+// response returns the response to a delete that is stored and applied.
+func (p *pendingDelete[Spec, State]) response(a *api, write *admittedWrite) *deleteOutput {
+	out := &deleteOutput{Status: http.StatusNoContent, Kept: string(p.kept)}
+	if p.kind.draining != nil {
+		if _, isDraining := p.kind.draining(a.store.Desired(), p.key); isDraining {
 			out.Status = http.StatusAccepted
 		}
 	}
-	if out.Kept == "" && len(write.guesses()) > 0 {
+
+	// The response has no body for warnings, so the header reports a stage that may belong to another plan.
+	if p.kept == "" && len(write.guesses()) > 0 {
 		out.Kept = string(spec.KeptStaged)
 	}
-	return out, nil
+	return out
 }
 
 // outcomeOfDelete returns the changes of a delete, and why they keep the object or a part of it.
 func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r request, exists bool) (o ownership.Outcome, err error) {
 	if exists {
-		if o = r.resource.Destroy(d, k.Kind, key, time.Now()); o.Kept != "" {
+		o = r.resource.Destroy(d, k.Kind, key, time.Now())
+		if o.Kept != "" {
 			return o, nil
 		}
 	}
-	// Terraform checks references at plan, and deletes a replaced object before it updates the dependents.
-	if exists && k.InUse != nil && r.resource.ID == "" {
+
+	// Terraform may delete an object that is in use. It checks references during the plan, and deletes a replaced object
+	// before it updates the dependents.
+	checksReferences := k.InUse != nil && !r.hasResource()
+	if exists && checksReferences {
 		if err := k.InUse(d, key); err != nil {
 			return o, newProblem(http.StatusConflict, err.Error(), nil)
 		}
 	}
+
 	if k.remains != nil {
 		o.Kept = k.remains(d, key, r)
 	}
+
 	switch {
 	case k.deleteChanges != nil:
 		o.Changes, err = k.deleteChanges(d, key, r)
@@ -124,21 +167,24 @@ func deleteSingle(kind spec.Kind, key string, r request) ([]spec.Change, error) 
 	return []spec.Change{{Kind: kind, Key: key}}, nil
 }
 
-// deleteServer returns the changes that delete a real server: it drains first.
+// deleteServer returns the changes that drain a real server and then delete it.
 func deleteServer(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	parsed, _ := spec.ParseServerKey(key) // an invalid key finds no server
 	server, exists := d.RealServers.Get(parsed)
 	if !exists {
+		// The spec of a server that is already being removed is in its drain.
 		server = spec.DefaultRealServer()
 		if drain, _ := d.Drains.Get(parsed); drain.Removes() {
 			server = *drain.Server
 		}
 	}
+
 	if exists && hasGroup(d, parsed.VirtualServer) {
 		return nil, newProblem(http.StatusConflict,
 			fmt.Sprintf("the real servers of virtual server %q are one group, which owns all of them: put the group "+
 				"without this one", parsed.VirtualServer), nil)
 	}
+
 	service := d.VirtualServers[parsed.VirtualServer]
 	timeout := *service.Resolve(server).DrainTimeout
 	if r.drain != nil {
@@ -150,21 +196,25 @@ func deleteServer(d spec.Desired, key string, r request) ([]spec.Change, error) 
 // deleteService returns the changes that delete a virtual server, with its real servers if the request specifies cascade.
 func deleteService(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	if r.drain != nil {
-		return nil, newProblem(http.StatusUnprocessableEntity, "drain: a virtual server is deleted immediately: delete its real servers first, which drains them, and then "+
-			"the virtual server", nil)
+		return nil, newProblem(http.StatusUnprocessableEntity,
+			"drain: a virtual server is deleted immediately: delete its real servers first, which drains them, and then "+
+				"the virtual server", nil)
 	}
 	if _, exists := d.VirtualServers[key]; !exists {
 		return nil, nil
 	}
-	changes := []spec.Change{{Kind: spec.KindVirtualServer, Key: key}}
+
 	servers, removing := d.ServersOf(key), d.Removing(key)
-	switch last := len(servers)+len(removing) == 0; {
-	case !last && !r.cascade && r.resource.ID != "" && r.resource.ServersAreManaged(d, key):
-		// Terraform destroys the servers, too, and the service is deleted with the last one
-		return deleteWithLastServer(d, key)
-	case !last && !r.cascade:
+	hasServers := len(servers)+len(removing) > 0
+	if hasServers && !r.cascade {
+		// Terraform destroys the servers that it manages too, so the virtual server only has to wait for them.
+		if r.hasResource() && r.resource.ServersAreManaged(d, key) {
+			return deleteWithLastServer(d, key)
+		}
 		return nil, hasServersProblem(key, servers, removing)
 	}
+
+	changes := []spec.Change{{Kind: spec.KindVirtualServer, Key: key}}
 	if hasGroup(d, key) {
 		changes = append(changes, spec.Change{Kind: spec.KindRealServerGroup, Key: key})
 	}
@@ -187,6 +237,7 @@ func hasServersProblem(service string, servers, removing []spec.ServerKey) *prob
 		}
 		return strings.Join(names, ", ")
 	}
+
 	if len(servers) == 0 {
 		return newProblem(http.StatusConflict, fmt.Sprintf(
 			"virtual server %q has real servers that are still draining: wait until %s are removed, or add ?cascade=true "+
@@ -200,23 +251,32 @@ func hasServersProblem(service string, servers, removing []spec.ServerKey) *prob
 // deleteGroup returns the changes that delete a group. A server that another resource takes over stays.
 func deleteGroup(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	now := time.Now()
-	if r.resource.ID == "" || r.resource.Undo {
+	if !r.hasResource() || r.resource.Undo {
 		return d.RemoveGroup(key, r.drain, now), nil
 	}
+
+	// Terraform does not order the destroy of a group and the creates of the single servers that replace it, so each
+	// server is decided separately.
 	d, changes := d.DissolveGroup(key, false)
 	for _, server := range slices.Concat(d.ServersOf(key), d.Removing(key)) {
-		_, exists := d.RealServers.Get(server)
-		outcome := r.resource.Destroy(d, spec.KindRealServer, server.String(), now)
-		one := outcome.Changes
-		if !exists || outcome.Kept == "" {
-			var err error
-			if one, err = deleteServer(d, server.String(), r); err != nil {
-				return nil, err
-			}
+		serverChanges, err := deleteGroupMember(d, server, r, now)
+		if err != nil {
+			return nil, err
 		}
-		changes = append(append(changes, one...), d.ForgetOwnerships(one)...)
+		changes = append(changes, serverChanges...)
+		changes = append(changes, d.ForgetOwnerships(serverChanges)...)
 	}
 	return changes, nil
+}
+
+// deleteGroupMember returns the changes that delete one server of a dissolved group, or that leave it to another resource.
+func deleteGroupMember(d spec.Desired, server spec.ServerKey, r request, now time.Time) ([]spec.Change, error) {
+	_, exists := d.RealServers.Get(server)
+	outcome := r.resource.Destroy(d, spec.KindRealServer, server.String(), now)
+	if exists && outcome.Kept != "" {
+		return outcome.Changes, nil
+	}
+	return deleteServer(d, server.String(), r)
 }
 
 // deleteWithLastServer returns the changes that delete a virtual server as soon as its last real server is gone. Servers
@@ -225,18 +285,22 @@ func deleteWithLastServer(d spec.Desired, service string) (changes []spec.Change
 	if d.Ownerships.Get(spec.KindRealServerGroup, service).Released {
 		d, changes = d.DissolveGroup(service, true)
 	}
+
 	for _, server := range d.ServersOf(service) {
 		if !d.Ownerships.Get(spec.KindRealServer, server.String()).Released {
 			continue
 		}
-		gone, err := deleteServer(d, server.String(), request{})
+		removal, err := deleteServer(d, server.String(), request{})
 		if err != nil {
 			return nil, err
 		}
-		changes = append(append(changes, gone...), d.ForgetOwnerships(gone)...)
+		changes = append(changes, removal...)
+		changes = append(changes, d.ForgetOwnerships(removal)...)
 	}
+
 	release := d.Release(spec.KindVirtualServer, service)
-	if d, err = d.With(release...); err != nil {
+	d, err = d.With(release...)
+	if err != nil {
 		return nil, err
 	}
 	return slices.Concat(changes, release, d.DeleteEmptied(changes)), nil
@@ -248,9 +312,11 @@ func remainsOfGroup(d spec.Desired, key string, r request) spec.KeptReason {
 	if r.resource.Undo || r.resource.Transfers(d, spec.KindRealServerGroup, key, now) {
 		return ""
 	}
+
 	d, _ = d.DissolveGroup(key, false)
 	for _, server := range d.ServersOf(key) {
-		if kept := r.resource.Destroy(d, spec.KindRealServer, server.String(), now).Kept; kept != "" && kept != spec.KeptTransferred {
+		kept := r.resource.Destroy(d, spec.KindRealServer, server.String(), now).Kept
+		if kept != "" && kept != spec.KeptTransferred {
 			return kept
 		}
 	}
@@ -259,9 +325,11 @@ func remainsOfGroup(d spec.Desired, key string, r request) spec.KeptReason {
 
 // remainsOfService reports a virtual server that stays for real servers of other resources.
 func remainsOfService(d spec.Desired, key string, r request) spec.KeptReason {
-	if !r.cascade && slices.ContainsFunc(d.ServersOf(key), func(server spec.ServerKey) bool {
+	isUnreleased := func(server spec.ServerKey) bool {
 		return !d.OwnershipOf(spec.KindRealServer, server.String()).Released
-	}) {
+	}
+
+	if !r.cascade && slices.ContainsFunc(d.ServersOf(key), isUnreleased) {
 		return spec.KeptHasServers
 	}
 	return ""

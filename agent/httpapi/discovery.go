@@ -24,7 +24,8 @@ func (discover Discover) lookUp(ctx context.Context, service string, v spec.Real
 		return nil
 	case discover == nil:
 		return noLookup{newProblem(http.StatusUnprocessableEntity, "this agent does not support discovery", nil)}
-	case !callerOf(ctx).writesAll(): // a reader's dry run must not choose where the agent connects
+	case !callerOf(ctx).writesAll():
+		// A dry run without the write scope must not choose where the agent connects.
 		return noLookup{}
 	}
 	return discover(ctx, service, v.Discovery)

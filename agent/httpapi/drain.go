@@ -17,42 +17,52 @@ func registerDrain(h huma.API, a *api) {
 	servers := realServerKind()
 	path := servers.Route + "/drain"
 	tags := []string{servers.Kind.String() + "s"}
+
 	huma.Register(h, huma.Operation{
 		OperationID: "drain-real-server", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusOK,
 		Summary: "Drain a real server: it gets no new connections until the drain ends, and its spec is unchanged",
 	}, func(ctx context.Context, in *ServerPath) (*objectOutput[spec.RealServer, spec.RealServerStatus], error) {
-		if released, err := a.drainStaged(ctx, in.key()); err != nil {
+		released, err := a.drainStaged(ctx, in.key())
+		if err != nil {
 			return nil, err
-		} else if released != nil {
-			return servers.answer(a.director.StatusOf(ctx, servers.Kind, in.key()), http.StatusOK, in.key(), *released), nil
 		}
-		if err := a.setDrain(ctx, "drain", in.key(), func(drain spec.Drain, rests bool) (any, error) {
-			switch {
-			case drain.Removes():
-				return nil, newProblem(http.StatusConflict,
-					fmt.Sprintf("real server %q is being removed: put it first to keep it", in.key()), nil)
-			case rests:
-				return drain, nil
-			}
-			return spec.Drain{Since: time.Now()}, nil
-		}); err != nil {
+		if released != nil {
+			return servers.output(a.director.StatusOf(ctx, servers.Kind, in.key()), http.StatusOK, in.key(), *released), nil
+		}
+
+		if err := a.setDrain(ctx, "drain", in.key(), beginDrain); err != nil {
 			return nil, err
 		}
 		return servers.get(ctx, a, in.key())
 	})
+
 	huma.Register(h, huma.Operation{
 		OperationID: "end-drain-real-server", Method: http.MethodDelete, Path: path, Tags: tags,
 		DefaultStatus: http.StatusNoContent,
 		Summary:       "End the drain of a real server",
 	}, func(ctx context.Context, in *ServerPath) (*struct{}, error) {
-		return nil, a.setDrain(ctx, "end drain", in.key(), func(drain spec.Drain, _ bool) (any, error) {
-			if drain.Removes() {
-				return nil, newProblem(http.StatusConflict,
-					fmt.Sprintf("real server %q is being removed: put it to keep it", in.key()), nil)
-			}
-			return nil, nil
-		})
+		return nil, a.setDrain(ctx, "end drain", in.key(), endDrain)
 	})
+}
+
+// drainDecision returns the drain that a real server should have, or nil for none. current is valid if isDraining is set.
+type drainDecision func(key string, current spec.Drain, isDraining bool) (*spec.Drain, error)
+
+func beginDrain(key string, current spec.Drain, isDraining bool) (*spec.Drain, error) {
+	switch {
+	case current.Removes():
+		return nil, newProblem(http.StatusConflict, fmt.Sprintf("real server %q is being removed: put it first to keep it", key), nil)
+	case isDraining:
+		return &current, nil
+	}
+	return &spec.Drain{Since: time.Now()}, nil
+}
+
+func endDrain(key string, current spec.Drain, _ bool) (*spec.Drain, error) {
+	if current.Removes() {
+		return nil, newProblem(http.StatusConflict, fmt.Sprintf("real server %q is being removed: put it to keep it", key), nil)
+	}
+	return nil, nil
 }
 
 // drainStaged starts the removal of a deleted server that a stage keeps in service, and returns its spec. It returns nil
@@ -60,6 +70,7 @@ func registerDrain(h huma.API, a *api) {
 func (a *api) drainStaged(ctx context.Context, key string) (released *spec.RealServer, _ error) {
 	parsed, _ := spec.ParseServerKey(key) // an invalid key finds no server
 	doing := fmt.Sprintf("drain real server %q", key)
+
 	_, err := a.update(ctx, permitted(ctx, spec.KindDrain, key, func(d spec.Desired) ([]spec.Change, error) {
 		changes := staging.Release(d, parsed, time.Now())
 		if changes != nil {
@@ -70,37 +81,47 @@ func (a *api) drainStaged(ctx context.Context, key string) (released *spec.RealS
 	if err != nil || released == nil {
 		return nil, a.errorBeforeStore(err, doing)
 	}
+
 	a.audit(ctx, "drain", spec.KindRealServer, key, "", "")
 	return released, a.errorAfterStore(a.apply(ctx, spec.KindRealServer, key), doing)
 }
 
-// setDrain stores the drain that decide returns, or none for nil, and applies it. what is the name of the change in the
-// audit log.
-func (a *api) setDrain(ctx context.Context, what, key string,
-	decide func(drain spec.Drain, rests bool) (any, error),
-) error {
+// setDrain stores and applies the drain that decide returns. what is the name of the change in the audit log.
+func (a *api) setDrain(ctx context.Context, what, key string, decide drainDecision) error {
 	var before, after string
 	_, err := a.update(ctx, permitted(ctx, spec.KindDrain, key, func(d spec.Desired) ([]spec.Change, error) {
 		parsed, err := spec.ParseServerKey(key)
-		drain, draining := d.Drains.Get(parsed)
-		if _, exists := d.RealServers.Get(parsed); err != nil || !exists && !draining {
+		current, isDraining := d.Drains.Get(parsed)
+		_, isConfigured := d.RealServers.Get(parsed)
+		isKnown := isConfigured || isDraining
+		if err != nil || !isKnown {
 			return nil, noSuchObject(spec.KindRealServer, key)
 		}
-		next, err := decide(drain, draining)
-		if err != nil || next == nil && !draining || draining && spec.Equal(drain, next) {
+
+		next, err := decide(key, current, isDraining)
+		if err != nil {
 			return nil, err
 		}
-		if draining {
-			before = spec.ETag(drain)
+		staysInService := !isDraining && next == nil
+		keepsDrain := isDraining && next != nil && spec.Equal(current, *next)
+		if staysInService || keepsDrain {
+			return nil, nil
+		}
+
+		change := spec.Change{Kind: spec.KindDrain, Key: key}
+		if isDraining {
+			before = spec.ETag(current)
 		}
 		if next != nil {
-			after = spec.ETag(next)
+			change.Value = *next
+			after = spec.ETag(*next)
 		}
-		return []spec.Change{{Kind: spec.KindDrain, Key: key, Value: next}}, nil
+		return []spec.Change{change}, nil
 	}))
 	if err != nil {
 		return a.errorBeforeStore(err, fmt.Sprintf("store the drain of real server %q", key))
 	}
+
 	if before != after {
 		a.audit(ctx, what, spec.KindRealServer, key, before, after)
 	}
@@ -113,6 +134,7 @@ func parseDrainTimeout(text string) (*spec.Duration, error) {
 	if text == "" {
 		return nil, nil
 	}
+
 	var timeout spec.Duration
 	err := timeout.UnmarshalText([]byte(text))
 	if err == nil {

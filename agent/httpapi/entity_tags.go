@@ -17,17 +17,22 @@ func (t entityTags) has(tag string, weak bool) bool {
 	if rest == "*" {
 		return true
 	}
+
 	for rest != "" {
 		rest = strings.TrimLeft(rest, ", \t")
 		opaque, isWeak := strings.CutPrefix(rest, "W/")
 		if !strings.HasPrefix(opaque, `"`) {
-			return false // no list of tags
+			return false
 		}
-		end := strings.IndexByte(opaque[1:], '"') + 2 // a tag may have commas
+
+		// A tag may contain commas, so it ends only at its closing quote.
+		end := strings.IndexByte(opaque[1:], '"') + 2
 		if end < 2 {
 			return false
 		}
-		if opaque[:end] == tag && (weak || !isWeak) {
+
+		isComparable := weak || !isWeak
+		if isComparable && opaque[:end] == tag {
 			return true
 		}
 		rest = opaque[end:]

@@ -65,10 +65,12 @@ func registerEvents(h huma.API, a *api, events Events) {
 		if err != nil {
 			return nil, err
 		}
+
 		leave, err := a.waiters.enter(ctx)
 		if err != nil {
 			return nil, err
 		}
+
 		return &huma.StreamResponse{Body: func(c huma.Context) {
 			defer leave()
 			r, w := humago.Unwrap(c)
@@ -79,14 +81,15 @@ func registerEvents(h huma.API, a *api, events Events) {
 
 // startRevision returns the revision after which a stream begins.
 func startRevision(in *eventsInput, events Events) (uint64, error) {
-	output, name := in.LastEventID, "Last-Event-ID"
-	if output == "" {
-		output, name = in.Since, "since"
+	revision, name := in.LastEventID, "Last-Event-ID"
+	if revision == "" {
+		revision, name = in.Since, "since"
 	}
-	if output == "" {
+	if revision == "" {
 		return events.Status().Revision, nil
 	}
-	after, err := strconv.ParseUint(output, 10, 64)
+
+	after, err := strconv.ParseUint(revision, 10, 64)
 	if err != nil {
 		return 0, newProblem(http.StatusBadRequest, name+" is not a revision: send the numeric id of the last event that was read", nil)
 	}
@@ -125,19 +128,23 @@ func newStream(w http.ResponseWriter, after uint64) *stream {
 func (s *stream) run(r *http.Request, events Events) {
 	ctx, done := UntilShutdown(r.Context())
 	defer done()
+
 	s.w.Header().Set("Content-Type", eventStream)
 	s.w.Header().Set("Cache-Control", "no-store")
 	s.w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers events
 	if r.Method == http.MethodHead {
 		return
 	}
+
 	fmt.Fprintf(&s.text, ": events after %d\nretry: %d\n\n", s.after, reconnectAfter)
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
+
 	for {
 		if s.flush() != nil {
 			return
 		}
+
 		batch, more, ok := events.Read(s.after)
 		switch {
 		case !ok:
@@ -153,6 +160,7 @@ func (s *stream) run(r *http.Request, events Events) {
 			beat.Reset(heartbeat)
 			continue
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -169,6 +177,7 @@ func (s *stream) add(e spec.Event) {
 	if err != nil {
 		panic(fmt.Sprintf("event %d does not encode: %v", e.Revision, err)) // an event has only encodable fields
 	}
+
 	if e.Revision != 0 {
 		fmt.Fprintf(&s.text, "id: %d\n", e.Revision)
 		s.after = e.Revision
@@ -188,11 +197,13 @@ func (s *stream) flush() error {
 	if s.text.Len() == 0 {
 		return nil
 	}
+
 	_ = s.control.SetWriteDeadline(time.Now().Add(sendTimeout)) // fails for a writer without deadlines, as in tests
 	if _, err := s.w.Write(s.text.Bytes()); err != nil {
 		return err
 	}
 	s.text.Reset()
+
 	err := s.control.Flush()
 	_ = s.control.SetWriteDeadline(time.Time{}) // HTTP/2 resets a stream at its deadline, even while idle
 	return err

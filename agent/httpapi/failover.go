@@ -41,6 +41,7 @@ func (c *Conflict) Error() string { return c.Reason }
 func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, State], of Failovers, summary string) {
 	id, path := k.id(), k.Route+"/failover"
 	tags := []string{k.Kind.String() + "s"}
+
 	huma.Register(h, huma.Operation{
 		OperationID: "failover-" + id, Method: http.MethodPost, Path: path, Tags: tags,
 		DefaultStatus: http.StatusOK,
@@ -49,14 +50,17 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 		if _, err := k.get(ctx, a, in.Name); err != nil {
 			return nil, err
 		}
+
 		a.requests.failover(ctx, k.Kind.Named(in.Name), "start")
 		if err := of.Failover(ctx, in.Name); err != nil {
 			return nil, a.rejectFailover(err, k.Kind, in.Name)
 		}
+
 		a.snapshots.Invalidate()
 		a.audit(ctx, "failover", k.Kind, in.Name, "", "")
 		return k.get(ctx, a, in.Name)
 	})
+
 	huma.Register(h, huma.Operation{
 		OperationID: "end-failover-" + id, Method: http.MethodDelete, Path: path, Tags: tags,
 		DefaultStatus: http.StatusNoContent,
@@ -65,10 +69,12 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 		if _, err := k.get(ctx, a, in.Name); err != nil {
 			return nil, err
 		}
+
 		a.requests.failover(ctx, k.Kind.Named(in.Name), "undo")
 		if err := of.EndFailover(in.Name); err != nil {
 			return nil, a.rejectFailover(err, k.Kind, in.Name)
 		}
+
 		a.snapshots.Invalidate()
 		a.audit(ctx, "end failover", k.Kind, in.Name, "", "")
 		return nil, nil

@@ -16,6 +16,8 @@ const fileCheckInterval = time.Second
 
 // fileCache holds a value that is derived from files, and reloads it when they change. The value that load returns
 // takes effect even with an error, so a broken file cannot keep revoked credentials alive.
+//
+// mu guards the result of the last load. The stamps are taken before each load, so a write during a load causes another.
 type fileCache[T any] struct {
 	paths   []string
 	load    func() (T, error) // never called concurrently
@@ -75,10 +77,17 @@ func (r *fileCache[T]) refresh() {
 	if time.Since(r.loaded) < fileCheckInterval && equalStamps(r.stamps, stamps) {
 		return
 	}
+
 	previous := r.err
-	r.stamps, r.loaded = stamps, time.Now()
+	r.stamps = stamps
+	r.loaded = time.Now()
 	r.value, r.err = r.load()
-	if r.err != nil && r.onError != nil && (previous == nil || previous.Error() != r.err.Error()) {
+	if r.err == nil || r.onError == nil {
+		return
+	}
+
+	isNewError := previous == nil || previous.Error() != r.err.Error()
+	if isNewError {
 		r.onError(r.err)
 	}
 }
@@ -95,7 +104,8 @@ func (r *fileCache[T]) stat() []stamp {
 
 func equalStamps(a, b []stamp) bool {
 	return slices.EqualFunc(a, b, func(a, b stamp) bool {
-		return a.size == b.size && a.modified.Equal(b.modified) && a.changed == b.changed &&
-			(a.info == nil || b.info == nil || os.SameFile(a.info, b.info))
+		sameMetadata := a.size == b.size && a.modified.Equal(b.modified) && a.changed == b.changed
+		isReplaced := a.info != nil && b.info != nil && !os.SameFile(a.info, b.info)
+		return sameMetadata && !isReplaced
 	})
 }

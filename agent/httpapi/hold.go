@@ -26,7 +26,8 @@ type instancePut struct {
 
 func (in instancePut) request() (request, []byte) {
 	r, body := in.PutOptions.request()
-	r.hold, r.sharedVIPs = in.Hold, in.shared
+	r.hold = in.Hold
+	r.sharedVIPs = in.shared
 	return r, body
 }
 
@@ -35,6 +36,7 @@ func (a *api) beginHold(key string, r request) error {
 	if r.hold == "" {
 		return nil
 	}
+
 	atMost, err := time.ParseDuration(r.hold)
 	if err != nil || atMost <= 0 || atMost > maxHold {
 		return newProblem(http.StatusBadRequest,
@@ -46,6 +48,7 @@ func (a *api) beginHold(key string, r request) error {
 	if r.dryRun {
 		return nil
 	}
+
 	err = a.routers.Hold(key, atMost)
 	if conflict, ok := errors.AsType[*Conflict](err); ok {
 		return newProblem(http.StatusConflict, conflict.Reason, nil)
@@ -62,10 +65,12 @@ func (a *api) suspendHoldIfSlow(key string, r request) (resume func()) {
 		defer close(suspended)
 		a.routers.EndHold(key)
 	})
+
 	return func() {
 		if timer.Stop() {
 			return
 		}
+
 		<-suspended
 		// An instance that has taken over meanwhile cannot be held. It keeps serving, and the client changes the others next.
 		_ = a.beginHold(key, r)

@@ -168,16 +168,33 @@ func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() 
 // Routes returns the API without authentication.
 func Routes(c Config) http.Handler {
 	c.applyDeprecated()
+	a := &api{
+		store:          c.Store,
+		history:        c.History,
+		director:       c.Director,
+		discover:       c.Discover,
+		admit:          c.Admit,
+		routers:        c.Routers,
+		writes:         c.Writes,
+		waiters:        newWaiters(),
+		maxObjects:     c.MaxObjects,
+		events:         c.Events,
+		requests:       requestEvents{publish: c.Publish},
+		partners:       c.Partners,
+		dryRunWarnings: c.SpecWarnings,
+		log:            c.Log,
+		snapshots:      c.snapshots(),
+	}
+
 	mux := http.NewServeMux()
-	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, writes: c.Writes, routers: c.Routers, waiters: newWaiters(), events: c.Events,
-		requests: requestEvents{publish: c.Publish},
-		discover: c.Discover, partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects, snapshots: c.snapshots()}
 	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
 	serveOpenAPI(mux, a, c)
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
+
 	budget := newMemoryBudget()
-	return rejectWhileDegraded(c.Degraded, queueReads(budget, a.store, &bodyGuard{routes: mux, budget: budget, maxServers: a.maxServers}))
+	guarded := &bodyGuard{routes: mux, budget: budget, maxServers: a.maxServers}
+	return rejectWhileDegraded(c.Degraded, queueReads(budget, a.store, guarded))
 }
 
 // register adds the operations. It has no other effect, because it runs again for the OpenAPI document.
@@ -191,6 +208,7 @@ func register(h huma.API, a *api, c Config) {
 	registerStatus(h, a, c)
 	registerBackup(h, a)
 	registerWritable(h, a)
+
 	if c.Table != nil {
 		registerIPVSTable(h, c.Table)
 	}
@@ -224,6 +242,7 @@ func register(h huma.API, a *api, c Config) {
 	if c.History != nil {
 		registerHistory(h, c.History)
 	}
+
 	registerConnectionTable(h, a, c.Connections)
 }
 
@@ -237,6 +256,7 @@ func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
 			others = append(others, method)
 		}
 	}
+
 	if len(others) > 0 {
 		w.Header().Set("Allow", strings.Join(others, ", "))
 		writeProblem(w, http.StatusMethodNotAllowed,
@@ -253,6 +273,7 @@ func humaConfig(version string) huma.Config {
 	config.DocsPath = ""
 	config.SchemasPath = ""
 	config.CreateHooks = nil // otherwise responses have a $schema member
+
 	format := huma.Format{Marshal: encodeResponse, Unmarshal: func(data []byte, v any) error { return json.Unmarshal(data, v) }}
 	config.Formats = map[string]huma.Format{"application/json": format, "json": format}
 	config.Transformers = []huma.Transformer{replaceHumaErrors, omitTraffic}
@@ -291,6 +312,7 @@ func (a *api) logFailure(err error, status int, doing string) error {
 	if p, ok := errors.AsType[*problem](err); ok {
 		return p
 	}
+
 	if errors.Is(err, context.Canceled) {
 		a.log.Info("a client disconnected before the response", "doing", doing)
 	} else {

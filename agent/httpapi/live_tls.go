@@ -27,6 +27,7 @@ func newLiveTLS(files TLSFiles, log *slog.Logger) (*liveTLS, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	report := func(err error) { log.Error("invalid TLS file", "error", err) }
 	certificate, errCertificate := newFileCache(func() (tls.Certificate, error) {
 		pair, err := files.keyPair()
@@ -36,6 +37,7 @@ func newLiveTLS(files TLSFiles, log *slog.Logger) (*liveTLS, error) {
 		usable = pair
 		return pair, nil
 	}, report, files.Cert, files.Key)
+
 	clientCAs, errCAs := newFileCache(func() (*x509.CertPool, error) {
 		pool, err := files.clientCAs()
 		if err != nil {
@@ -43,6 +45,7 @@ func newLiveTLS(files TLSFiles, log *slog.Logger) (*liveTLS, error) {
 		}
 		return pool, err
 	}, report, files.ClientCA)
+
 	return &liveTLS{files, certificate, clientCAs}, errors.Join(errCertificate, errCAs)
 }
 
@@ -57,7 +60,8 @@ func (l *liveTLS) config(tokens *Tokens) *tls.Config {
 		config.MinVersion = tls.VersionTLS12
 	}
 	if l.files.ClientCA != "" {
-		config.ClientCAs, config.ClientAuth = l.clientCAs.get(), tls.RequireAndVerifyClientCert
+		config.ClientCAs = l.clientCAs.get()
+		config.ClientAuth = tls.RequireAndVerifyClientCert
 		if tokens != nil {
 			config.ClientAuth = tls.VerifyClientCertIfGiven
 		}
@@ -72,10 +76,12 @@ func reverifyClient(r *http.Request) error {
 	if l == nil {
 		return nil // not served by a Server, so there are no files to follow
 	}
+
 	roots := l.clientCAs.get()
 	if stillTrusted(r.TLS.VerifiedChains[0], roots) {
 		return nil
 	}
+
 	intermediates := x509.NewCertPool()
 	for _, certificate := range r.TLS.PeerCertificates[1:] {
 		intermediates.AddCert(certificate)
@@ -90,9 +96,11 @@ func reverifyClient(r *http.Request) error {
 // the roots. That saves checking its signatures again, which would happen several times a second for an open stream.
 func stillTrusted(chain []*x509.Certificate, roots *x509.CertPool) bool {
 	now := time.Now()
-	if slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return now.Before(c.NotBefore) || now.After(c.NotAfter) }) {
+	isOutsideValidity := func(c *x509.Certificate) bool { return now.Before(c.NotBefore) || now.After(c.NotAfter) }
+	if slices.ContainsFunc(chain, isOutsideValidity) {
 		return false
 	}
+
 	// A pool has no lookup, but only its members verify with a chain of one.
 	found, err := chain[len(chain)-1].Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
 	return err == nil && len(found[0]) == 1

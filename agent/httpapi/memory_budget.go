@@ -33,17 +33,18 @@ func newMemoryBudget() *memoryBudget {
 	return &memoryBudget{limit: limit, pool: quota.NewPool(min(limit, maxSharedMemory), limit/guaranteedMemoryShare)}
 }
 
-// reservation is one request's share of a budget.
+// reservation is one request's share of a budget. It only grows until it is released, and releasing it again has no effect.
 type reservation struct {
-	budget  *memoryBudget
-	account quota.Account
-	held    int64
+	budget   *memoryBudget
+	account  quota.Account
+	reserved int64
 }
 
 // growTo raises the reservation to an estimate. A failure releases it.
 func (r *reservation) growTo(estimate int64) *problem {
-	needed, b := estimate-unmeteredMemory, r.budget
-	if needed <= r.held {
+	b := r.budget
+	needed := estimate - unmeteredMemory
+	if needed <= r.reserved {
 		return nil
 	}
 
@@ -57,15 +58,15 @@ func (r *reservation) growTo(estimate int64) *problem {
 			"the body needs more than the %d MiB of memory that this director allows for requests: %s", b.limit>>20, remedy), nil)
 	}
 
-	if !b.pool.TryExchange(r.account, r.held, needed) {
-		r.held = 0
+	if !b.pool.TryExchange(r.account, r.reserved, needed) {
+		r.reserved = 0
 		return newProblem(http.StatusServiceUnavailable, "other large requests are using this director's memory: retry in a second", nil)
 	}
-	r.held = needed
+	r.reserved = needed
 	return nil
 }
 
 func (r *reservation) release() {
-	r.budget.pool.Release(r.account, r.held)
-	r.held = 0
+	r.budget.pool.Release(r.account, r.reserved)
+	r.reserved = 0
 }

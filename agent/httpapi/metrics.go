@@ -48,12 +48,14 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	withIdle := true
 	if value := query.Get("idle_servers"); value != "" {
 		var err error
-		if withIdle, err = strconv.ParseBool(value); err != nil {
+		withIdle, err = strconv.ParseBool(value)
+		if err != nil {
 			writeProblem(w, http.StatusBadRequest, "idle_servers must be true or false: write idle_servers=false to omit real servers that are healthy and have "+
 				"had no connection")
 			return
 		}
 	}
+
 	status, services := h.measured.Measure(r.Context())
 	director := prometheus.NewRegistry()
 	director.MustRegister(metric.Collector(func(e metric.Emitter) { emitStatus(e, status) }))
@@ -62,6 +64,7 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, http.StatusInternalServerError, "gather the metrics: "+err.Error())
 		return
 	}
+
 	format := expfmt.NegotiateAccept(r.Header, expfmt.DefaultAcceptedFormats()...)
 	w.Header().Set("Content-Type", string(format))
 	w.Header().Set("Vary", "Accept, Accept-Encoding")
@@ -72,6 +75,7 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer func() { _ = packed.Close() }()               // the client may have disconnected
 		out = packed
 	}
+
 	// An error below means that the client has disconnected.
 	wanted := func(name string) bool { return !query.Has("name[]") || slices.Contains(query["name[]"], name) }
 	encoder := expfmt.NewEncoder(out, format)
@@ -80,7 +84,9 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	_ = writeServiceMetrics(&seriesWriter{out: bufio.NewWriterSize(out, writeBuffer), format: format, wanted: wanted}, measureServices(services, withIdle))
+
+	series := &seriesWriter{out: bufio.NewWriterSize(out, writeBuffer), format: format, wanted: wanted}
+	_ = writeServiceMetrics(series, measureServices(services, withIdle))
 }
 
 // acceptsGzip reports whether the client accepts gzip encoding.
@@ -111,15 +117,18 @@ func emitStatus(e metric.Emitter, s spec.Status) {
 		boolean(s.IPVSSettings.Backup != nil), "state", "backup")
 	e.Gauge("lvs_drift", "Number of differences between the desired state and the kernel.",
 		float64(len(s.UnrepairedDrift())))
+
 	for _, c := range s.Certificates {
 		e.Gauge("lvs_certificate_expiry_timestamp_seconds", "Expiry time of the certificate, in seconds since the Unix epoch.", float64(c.Ends.Unix()), "file",
 			c.File)
 		e.Gauge("lvs_certificate_start_timestamp_seconds", "Start of the certificate's validity, in seconds since the Unix epoch.",
 			float64(c.Begins.Unix()), "file", c.File)
 	}
+
 	for name, v := range s.VRRPInstances {
 		emitInstance(e, name, v)
 	}
+
 	for name, v := range s.BGPPeers {
 		e.Gauge("lvs_bgp_peer_up", "1 while the session with the BGP peer is established.", boolean(v.State == spec.PeerEstablished),
 			spec.BGPPeerKind.Label, name)
@@ -131,6 +140,7 @@ func emitStatus(e metric.Emitter, s spec.Status) {
 				boolean(string(v.State) == state), spec.AnycastAddressKind.Label, name, "state", state)
 		}
 	}
+
 	for id, v := range s.Hooks {
 		e.Gauge("lvs_hook_waiting", "Notifications queued for delivery to the hook.", float64(v.Waiting),
 			"hook", id)
@@ -139,6 +149,7 @@ func emitStatus(e metric.Emitter, s spec.Status) {
 		e.Counter("lvs_hook_failures_total", "Failed delivery attempts to the hook.", v.Failures, "hook", id)
 		e.Counter("lvs_hook_lost_total", "Notifications discarded without being delivered to the hook.", v.Lost, "hook", id)
 	}
+
 	for name, v := range s.CheckScripts {
 		e.Gauge("lvs_check_script_passing", "1 while the check script passes.", boolean(v.Passing), spec.CheckScriptKind.Label, name)
 		e.Counter("lvs_check_script_runs_total", "Runs of the check script.", v.Runs, spec.CheckScriptKind.Label, name)
@@ -158,6 +169,7 @@ func emitInstance(e metric.Emitter, name string, v spec.VRRPInstanceStatus) {
 		spec.VRRPInstanceKind.Label, name)
 	e.Gauge("lvs_vrrp_effective_priority", "Priority after tracking weights are applied.", float64(v.EffectivePriority), spec.VRRPInstanceKind.Label,
 		name)
+
 	e.Counter("lvs_vrrp_adverts_sent_total", "Adverts sent.", v.AdvertsSent, spec.VRRPInstanceKind.Label, name)
 	e.Counter("lvs_vrrp_adverts_unsent_total", "Adverts that the kernel failed to send.", v.AdvertsUnsent, spec.VRRPInstanceKind.Label, name)
 	e.Counter("lvs_vrrp_adverts_received_total", "Adverts received and accepted.", v.AdvertsReceived, spec.VRRPInstanceKind.Label, name)
@@ -166,6 +178,7 @@ func emitInstance(e metric.Emitter, name string, v spec.VRRPInstanceStatus) {
 		v.AddressesRestored, spec.VRRPInstanceKind.Label, name)
 	e.Counter("lvs_vrrp_addresses_evicted_total", "VIPs removed because they were present while the instance was not active.",
 		v.AddressesEvicted, spec.VRRPInstanceKind.Label, name)
+
 	for oddity, n := range v.Oddities {
 		e.Counter("lvs_vrrp_oddities_total", "Adverts that show a configuration mismatch with another router.",
 			n, spec.VRRPInstanceKind.Label, name, "oddity", oddity)

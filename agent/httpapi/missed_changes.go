@@ -26,6 +26,7 @@ func registerMissedChanges(h huma.API, a *api) {
 		if errs != nil {
 			return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 		}
+
 		_, err := a.store.Update(withinLimit(ctx, func(d spec.Desired) ([]spec.Change, error) {
 			if !in.Fits(d) {
 				return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("a director records at most %d missed changes per "+
@@ -36,9 +37,11 @@ func registerMissedChanges(h huma.API, a *api) {
 		if err != nil {
 			return nil, a.errorBeforeStore(err, "store the changes that another director has missed")
 		}
+
 		a.writeAudit(ctx, "recorded the changes that another director has missed", slog.String("audit", "missed changes"))
 		return nil, nil
 	})
+
 	registerMissedChangeList(h, a)
 }
 
@@ -51,18 +54,21 @@ func registerMissedChangeList(h huma.API, a *api) {
 	}, func(_ context.Context, filter *spec.MissedChangeFilter) (*output, error) {
 		return &output{filter.Select(a.store.Desired())}, nil
 	})
+
 	huma.Register(h, huma.Operation{
 		OperationID: "clear-missed-changes", Method: http.MethodDelete, Path: missedChangesPath, Tags: []string{"director"},
 		Summary:                      "Delete records of missed changes, and list them. Their director may then take traffic without those changes",
 		RejectUnknownQueryParameters: true, // a misspelled filter would select all records
 	}, func(ctx context.Context, filter *spec.MissedChangeFilter) (*output, error) {
 		var out output
-		if _, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
 			out.Body = filter.Select(d)
 			return spec.MissedChanges{Forget: out.Body.Items}.Changes(d), nil
-		}); err != nil {
+		})
+		if err != nil {
 			return nil, a.errorBeforeStore(err, "delete records of missed changes")
 		}
+
 		a.writeAudit(ctx, "deleted records of missed changes", slog.String("audit", "clear missed changes"),
 			slog.String("name", filter.Name), slog.String("partners", filter.Director))
 		return &out, nil

@@ -52,32 +52,50 @@ type request struct {
 	resource        ownership.Resource
 }
 
+// hasResource reports whether the request comes from a Terraform resource.
+func (r request) hasResource() bool { return r.resource.ID != "" }
+
+// isCreate reports whether a PUT is intended to create its object.
+func (r request) isCreate() bool { return r.ifNoneMatch != "" }
+
+// get returns an object with its current status. A deleted object is found for as long as it drains.
 func (k objectKind[Spec, State]) get(ctx context.Context, a *api, key string) (*objectOutput[Spec, State], error) {
-	d := a.store.Desired()
-	v, ok := k.Find(d, key)
-	if !ok && k.draining != nil {
-		if v, ok = k.draining(d, key); !ok { // its virtual server may have been renamed
-			current := d.CurrentKey(k.Kind, key)
-			if v, ok = k.draining(d, current); ok {
-				key = current
-			}
-		}
-	}
-	if !ok {
+	v, currentKey, found := k.findEvenIfDraining(a.store.Desired(), key)
+	if !found {
 		return nil, noSuchObject(k.Kind, key)
 	}
+
 	a.director.Refresh(ctx)
-	return k.answer(a.director.StatusOf(ctx, k.Kind, key), http.StatusOK, key, v), nil
+	return k.output(a.director.StatusOf(ctx, k.Kind, currentKey), http.StatusOK, currentKey, v), nil
+}
+
+func (k objectKind[Spec, State]) findEvenIfDraining(d spec.Desired, key string) (v Spec, currentKey string, found bool) {
+	v, found = k.Find(d, key)
+	if found || k.draining == nil {
+		return v, key, found
+	}
+
+	v, found = k.draining(d, key)
+	if found {
+		return v, key, true
+	}
+
+	// The virtual server of a draining object may have been renamed.
+	currentKey = d.CurrentKey(k.Kind, key)
+	v, found = k.draining(d, currentKey)
+	return v, currentKey, found
 }
 
 // checkPreconditions checks If-Match and If-None-Match (RFC 9110 §13). A retry must not fail because the first request
 // succeeded. So an equal spec matches, and so does an object that was created with the same idempotency key.
 func checkPreconditions(d spec.Desired, of spec.Kind, key string, r request, exists, equal bool, before any) *problem {
-	if exists && !d.CreatedBy(of, key, r.idempotencyKey, time.Now()) && !r.resource.MayTakeOver(d, of, key, equal, time.Now()) {
+	predatesRequest := exists && !d.CreatedBy(of, key, r.idempotencyKey, time.Now())
+	if predatesRequest && !r.resource.MayTakeOver(d, of, key, equal, time.Now()) {
 		if err := checkIfNoneMatch(of, key, r, before); err != nil {
 			return err
 		}
 	}
+
 	if equal {
 		return nil
 	}
@@ -96,17 +114,21 @@ func checkIfNoneMatch(of spec.Kind, key string, r request, before any) *problem 
 }
 
 func checkIfMatch(of spec.Kind, key string, r request, exists bool, before any) *problem {
-	if r.ifMatch == "" || exists && r.ifMatch.hasStrong(spec.ETag(before)) {
+	if r.ifMatch == "" {
+		return nil
+	}
+	if exists && r.ifMatch.hasStrong(spec.ETag(before)) {
 		return nil
 	}
 	return newProblem(http.StatusPreconditionFailed,
 		fmt.Sprintf("%s %q has changed since you read it: read it again", of, key), nil)
 }
 
-// capacity avoids recounting all objects on every create.
+// capacity avoids recounting all objects on every create. Creates use up the room, and deletes do not return it. The
+// objects are counted again when the room runs out or the limit changes. It is accessed only within Store.Update.
 type capacity struct {
-	// most is the limit at the last count, and room is a lower bound on how many objects can still be added.
-	most, room int
+	// limit is the limit at the last count, and room is a lower bound on how many objects can still be added.
+	limit, room int
 }
 
 // addedObjects returns by how much some changes raise the number of objects.
@@ -118,6 +140,7 @@ func addedObjects(d spec.Desired, changes []spec.Change) (more int) {
 			exists = earlier
 		}
 		stored[c.Kind.Named(c.Key)] = c.Value != nil
+
 		switch {
 		case counts && c.Value != nil && !exists:
 			more++
@@ -130,28 +153,31 @@ func addedObjects(d spec.Desired, changes []spec.Change) (more int) {
 
 // checkCapacity rejects changes that raise the number of objects above the limit. It is called within Store.Update.
 func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
-	more := addedObjects(d, changes)
-	if more <= 0 || a.maxObjects == nil {
+	added := addedObjects(d, changes)
+	if added <= 0 || a.maxObjects == nil {
 		return nil
 	}
-	most := a.maxObjects()
-	if most <= 0 {
+	limit := a.maxObjects()
+	if limit <= 0 {
 		return nil
 	}
-	if a.capacity.most == most && a.capacity.room >= more {
-		a.capacity.room -= more
+
+	if a.capacity.limit == limit && a.capacity.room >= added {
+		a.capacity.room -= added
 		return nil
 	}
-	n := d.Objects()
-	a.capacity = capacity{most, max(0, most-n-more)}
-	if n+more > most {
+
+	objects := d.Objects()
+	a.capacity = capacity{limit: limit, room: max(0, limit-objects-added)}
+	if objects+added > limit {
 		return newProblem(http.StatusInsufficientStorage, fmt.Sprintf(
-			"this director has %d objects, and its limit is %d: raise limits.objects in agent.hcl", n, most), nil)
+			"this director has %d objects, and its limit is %d: raise limits.objects in agent.hcl", objects, limit), nil)
 	}
 	return nil
 }
 
-func (k objectKind[Spec, State]) answer(now spec.Status, status int, key string, v Spec) *objectOutput[Spec, State] {
+// output returns the response that carries an object and its part of the director's status.
+func (k objectKind[Spec, State]) output(now spec.Status, status int, key string, v Spec) *objectOutput[Spec, State] {
 	etag := spec.ETag(v)
 	return &objectOutput[Spec, State]{
 		Status: status,

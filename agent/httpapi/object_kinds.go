@@ -33,15 +33,24 @@ func plainKind[Spec, State any](kind *spec.Descriptor[Spec, State]) objectKind[S
 
 func virtualServerKind() objectKind[spec.VirtualServer, spec.VirtualServerStatus] {
 	k := plainKind(spec.VirtualServerKind)
-	k.prepare, k.deleteChanges, k.remains = renameService, deleteService, remainsOfService
-	k.fit = func(d spec.Desired, name string, v spec.VirtualServer, r request) spec.Fit {
-		fit := d.FitVirtualServer(name, v)
-		if fit.Conflicts != nil && r.verify && r.ifNoneMatch == "" {
-			fit.Conflicts = staging.Unplanned(fit.Conflicts, d, name, r.resource, v)
-		}
-		return fit
-	}
+	k.prepare = renameService
+	k.fit = fitService
+	k.deleteChanges = deleteService
+	k.remains = remainsOfService
 	return k
+}
+
+// fitService checks a virtual server against the other objects.
+func fitService(d spec.Desired, name string, v spec.VirtualServer, r request) spec.Fit {
+	fit := d.FitVirtualServer(name, v)
+
+	// A verified update may conflict with real servers that the same plan changes or removes, because it is staged
+	// until all servers fit.
+	isVerifiedUpdate := r.verify && !r.isCreate()
+	if fit.Conflicts != nil && isVerifiedUpdate {
+		fit.Conflicts = staging.Unplanned(fit.Conflicts, d, name, r.resource, v)
+	}
+	return fit
 }
 
 func anycastAddressKind() objectKind[spec.AnycastAddress, spec.AnycastAddressState] {
@@ -54,29 +63,40 @@ func anycastAddressKind() objectKind[spec.AnycastAddress, spec.AnycastAddressSta
 
 func realServerKind() objectKind[spec.RealServer, spec.RealServerStatus] {
 	return objectKind[spec.RealServer, spec.RealServerStatus]{
-		Descriptor: spec.RealServerKind,
-		prepare: func(d spec.Desired, key string, _ spec.RealServer, r request) (spec.Desired, []spec.Change) {
-			parsed, _ := spec.ParseServerKey(key) // ValidateKey has accepted it
-			planned := hasGroup(d, parsed.VirtualServer) && r.resource.MayUngroup(d, parsed.VirtualServer, time.Now())
-			if !r.ungroup && !planned {
-				return d, nil
-			}
-			return d.DissolveGroup(parsed.VirtualServer, planned)
-		},
-		putChanges: func(d spec.Desired, key string, v spec.RealServer) []spec.Change {
-			parsed, _ := spec.ParseServerKey(key) // ValidateKey has accepted it
-			return d.PutServer(parsed, v)
-		},
+		Descriptor:    spec.RealServerKind,
+		prepare:       ungroup,
+		putChanges:    putServer,
 		deleteChanges: deleteServer,
-		draining: func(d spec.Desired, key string) (spec.RealServer, bool) {
-			parsed, err := spec.ParseServerKey(key)
-			drain, _ := d.Drains.Get(parsed)
-			if err != nil || !drain.Removes() {
-				return spec.RealServer{}, false
-			}
-			return *drain.Server, true
-		},
+		draining:      drainingServer,
 	}
+}
+
+// ungroup dissolves the group that owns a real server, if the request or its plan specifies that. Otherwise the PUT
+// conflicts with the group.
+func ungroup(d spec.Desired, key string, _ spec.RealServer, r request) (spec.Desired, []spec.Change) {
+	parsed, _ := spec.ParseServerKey(key) // ValidateKey has accepted it
+	planned := hasGroup(d, parsed.VirtualServer) && r.resource.MayUngroup(d, parsed.VirtualServer, time.Now())
+	if !r.ungroup && !planned {
+		return d, nil
+	}
+
+	// In a planned switch, each remaining server belongs to the group's resource until its own create arrives.
+	return d.DissolveGroup(parsed.VirtualServer, planned)
+}
+
+func putServer(d spec.Desired, key string, v spec.RealServer) []spec.Change {
+	parsed, _ := spec.ParseServerKey(key) // ValidateKey has accepted it
+	return d.PutServer(parsed, v)
+}
+
+// drainingServer returns a real server that was deleted and is still draining.
+func drainingServer(d spec.Desired, key string) (spec.RealServer, bool) {
+	parsed, err := spec.ParseServerKey(key)
+	drain, _ := d.Drains.Get(parsed)
+	if err != nil || !drain.Removes() {
+		return spec.RealServer{}, false
+	}
+	return *drain.Server, true
 }
 
 func realServerGroupKind(discover Discover) objectKind[spec.RealServerGroup, spec.RealServerGroupStatus] {

@@ -115,10 +115,24 @@ type (
 )
 
 func (o PutOptions) request() (request, []byte) {
-	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch), idempotencyKey: o.IdempotencyKey,
-		keepSecrets: o.KeepSecrets, verify: o.Verify, trackersMayFail: o.TrackersMayFail,
-		resource: ownership.Resource{ID: o.Owner, Adopt: o.Adopt, Creates: spec.Fingerprint(o.Creates),
-			Directors: o.Directors, Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, o.RawBody
+	return request{
+		dryRun:          o.DryRun,
+		verify:          o.Verify,
+		trackersMayFail: o.TrackersMayFail,
+		ifMatch:         entityTags(o.IfMatch),
+		ifNoneMatch:     entityTags(o.IfNoneMatch),
+		idempotencyKey:  o.IdempotencyKey,
+		keepSecrets:     o.KeepSecrets,
+		resource: ownership.Resource{
+			ID:        o.Owner,
+			Adopt:     o.Adopt,
+			Creates:   spec.Fingerprint(o.Creates),
+			Directors: o.Directors,
+			Run:       o.Run,
+			Workspace: o.Workspace,
+			Replan:    o.Replan,
+		},
+	}, o.RawBody
 }
 
 func (in serverPut) request() (request, []byte) {
@@ -136,9 +150,23 @@ func (in anycastPut) request() (request, []byte) {
 
 func (o DeleteOptions) request() (request, error) {
 	drain, err := parseDrainTimeout(o.Drain)
-	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch),
-		cascade: o.Cascade, verify: o.Verify, drain: drain, resource: ownership.Resource{ID: o.Owner, Plan: o.Plan, Undo: o.Undo, Releases: o.Release,
-			Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, err
+	return request{
+		dryRun:      o.DryRun,
+		cascade:     o.Cascade,
+		verify:      o.Verify,
+		drain:       drain,
+		ifMatch:     entityTags(o.IfMatch),
+		ifNoneMatch: entityTags(o.IfNoneMatch),
+		resource: ownership.Resource{
+			ID:        o.Owner,
+			Plan:      o.Plan,
+			Undo:      o.Undo,
+			Releases:  o.Release,
+			Run:       o.Run,
+			Workspace: o.Workspace,
+			Replan:    o.Replan,
+		},
+	}, err
 }
 
 // deleteOutput is the output of DELETE: 204, or 202 for an object that drains.
@@ -178,6 +206,7 @@ func registerKind[Path hasKey, Put putInput, Delete deleteInput, Spec, State any
 	if k.Kind == spec.KindIPVSSettings { // each director has one
 		one, tags = "the "+k.Kind.String(), []string{k.Kind.String()}
 	}
+
 	huma.Register(h, huma.Operation{
 		OperationID: "get-" + id, Method: http.MethodGet, Path: path, Tags: tags, Summary: "Read " + one,
 	}, func(ctx context.Context, in *Path) (*objectOutput[Spec, State], error) {
@@ -197,14 +226,16 @@ func registerKind[Path hasKey, Put putInput, Delete deleteInput, Spec, State any
 	put.RequestBody.Content["application/json"].Schema = h.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[Spec](),
 		true, id)
 
-	gone := huma.Operation{
+	deletion := huma.Operation{
 		OperationID: "delete-" + id, Method: http.MethodDelete, Path: path, Tags: tags, Summary: "Delete " + one,
 		DefaultStatus: http.StatusNoContent,
 	}
 	if k.draining != nil {
-		gone.Responses = map[string]*huma.Response{"202": {Description: "its connections are still draining: the deletion is complete when GET returns 404"}}
+		deletion.Responses = map[string]*huma.Response{
+			"202": {Description: "its connections are still draining: the deletion is complete when GET returns 404"},
+		}
 	}
-	huma.Register(h, gone, func(ctx context.Context, in *Delete) (*deleteOutput, error) {
+	huma.Register(h, deletion, func(ctx context.Context, in *Delete) (*deleteOutput, error) {
 		r, err := (*in).request()
 		if err != nil {
 			return nil, err

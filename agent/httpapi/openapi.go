@@ -40,7 +40,8 @@ type parameterSchemas struct{ huma.Registry }
 
 func (r parameterSchemas) Schema(t reflect.Type, allowRef bool, hint string) *huma.Schema {
 	isText := reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) // such as a time
-	if kind := t.Kind(); kind == reflect.Struct && !isText || kind == reflect.Pointer || kind == reflect.Map {
+	isObject := t.Kind() == reflect.Struct && !isText
+	if isObject || t.Kind() == reflect.Pointer || t.Kind() == reflect.Map {
 		return &huma.Schema{Type: huma.TypeObject}
 	}
 	return r.Registry.Schema(t, allowRef, hint)
@@ -49,6 +50,17 @@ func (r parameterSchemas) Schema(t reflect.Type, allowRef bool, hint string) *hu
 // completeOpenAPI adds to the OpenAPI document what huma does not know: the error responses, the 201 of a create, the kinds
 // of objects, and the routes that bypass huma.
 func completeOpenAPI(doc *huma.OpenAPI) {
+	documentPlainRoutes(doc)
+	documentResponses(doc)
+	documentKinds(doc)
+
+	// This API never responds with huma's error types.
+	for _, unused := range []string{"ErrorModel", "ErrorDetail"} {
+		delete(doc.Components.Schemas.Map(), unused)
+	}
+}
+
+func documentPlainRoutes(doc *huma.OpenAPI) {
 	doc.AddOperation(&huma.Operation{
 		OperationID: "metrics", Method: http.MethodGet, Path: "/metrics", Tags: []string{"director"},
 		Summary: "Read metrics in the Prometheus text format",
@@ -63,6 +75,7 @@ func completeOpenAPI(doc *huma.OpenAPI) {
 			Content:     map[string]*huma.MediaType{textType: {Schema: &huma.Schema{Type: huma.TypeString}}},
 		}},
 	})
+
 	doc.AddOperation(&huma.Operation{
 		OperationID: "openapi", Method: http.MethodGet, Path: openAPIPath + ".json", Tags: []string{"director"},
 		Summary: "This document",
@@ -71,35 +84,42 @@ func completeOpenAPI(doc *huma.OpenAPI) {
 			Content:     map[string]*huma.MediaType{"application/openapi+json": {Schema: &huma.Schema{Type: huma.TypeObject}}},
 		}},
 	})
+}
+
+func documentResponses(doc *huma.OpenAPI) {
 	problems := map[string]*huma.MediaType{problemType: {Schema: doc.Components.Schemas.Schema(
 		reflect.TypeFor[spec.Problem](), true, "problem")}}
+
 	for _, item := range doc.Paths {
 		for _, op := range []*huma.Operation{item.Get, item.Put, item.Post, item.Delete} {
 			if op == nil {
 				continue
 			}
+
 			if ok := op.Responses["200"]; op.Method == http.MethodPut && ok != nil {
 				created := *ok
 				created.Description = "Created"
 				op.Responses["201"] = &created
 			}
+
 			op.Responses["default"] = &huma.Response{Description: "the error, its location, and how to fix it (RFC 9457)"}
 			for code, r := range op.Responses {
-				if status, err := strconv.Atoi(code); r.Content == nil &&
-					(err != nil || status >= http.StatusBadRequest) {
+				status, err := strconv.Atoi(code)
+				isError := err != nil || status >= http.StatusBadRequest
+				if isError && r.Content == nil {
 					r.Content = problems
 				}
 			}
 		}
 	}
+}
+
+func documentKinds(doc *huma.OpenAPI) {
 	for _, name := range []string{"Event", "Drift"} {
 		if schema := doc.Components.Schemas.Map()[name]; schema != nil {
 			for _, k := range spec.ObjectKinds() {
 				schema.Properties["kind"].Enum = append(schema.Properties["kind"].Enum, string(k.Kind))
 			}
 		}
-	}
-	for _, unused := range []string{"ErrorModel", "ErrorDetail"} { // of huma, not used here
-		delete(doc.Components.Schemas.Map(), unused)
 	}
 }

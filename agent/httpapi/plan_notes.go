@@ -31,9 +31,11 @@ func registerPlanNotes(h huma.API, a *api) {
 		if err != nil {
 			return nil, err
 		}
+
 		heir := ownership.Resource{ID: in.Plan, Workspace: in.Workspace, Creates: in.Creates}
 		return &output{spec.PlanNoteResponse{Transferred: heir.MayTakeOver(d, in.Kind, in.Key, false, time.Now())}}, nil
 	})
+
 	registerJSON(h, huma.Operation{
 		OperationID: "plan-transfer", Method: http.MethodPost, Path: transfersPath, DefaultStatus: http.StatusNoContent,
 		Summary: "The form of " + planNotesPath + " that older providers use",
@@ -41,6 +43,7 @@ func registerPlanNotes(h huma.API, a *api) {
 		_, err := a.addPlanNote(ctx, t.Kind, t.Key, spec.PlanNote{PlanIntent: t.Intent(), Unbound: true})
 		return nil, err
 	})
+
 	registerPlanNoteList(h, a)
 }
 
@@ -53,18 +56,21 @@ func registerPlanNoteList(h huma.API, a *api) {
 	}, func(_ context.Context, filter *spec.PlanNoteFilter) (*output, error) {
 		return &output{a.store.Desired().PlanNotes.List(*filter)}, nil
 	})
+
 	huma.Register(h, huma.Operation{
 		OperationID: "clear-plan-notes", Method: http.MethodDelete, Path: planNotesPath, Tags: []string{"director"},
 		Summary:                      "Delete plan notes, and list them. Saved plans that depend on them must be created again",
 		RejectUnknownQueryParameters: true, // a misspelled filter would select all notes
 	}, func(ctx context.Context, filter *spec.PlanNoteFilter) (*output, error) {
 		var out output
-		if _, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
 			out.Body = d.PlanNotes.List(*filter)
 			return d.PlanNotes.Clear(*filter), nil
-		}); err != nil {
+		})
+		if err != nil {
 			return nil, a.errorBeforeStore(err, "delete plan notes")
 		}
+
 		a.snapshots.Invalidate()
 		a.writeAudit(ctx, "deleted plan notes", slog.String("audit", "clear plan notes"), slog.String("name", filter.Name))
 		return &out, nil
@@ -73,7 +79,11 @@ func registerPlanNoteList(h huma.API, a *api) {
 
 // importsOwnServer reports whether a note records the import of an object that a limited token may write.
 func (c caller) importsOwnServer(d spec.Desired, kind spec.Kind, key string, n spec.PlanNote) bool {
-	return n.Manages != "" && c.limit != nil && isServerKind(kind) && c.limit.Permits(d, []spec.Change{{Kind: kind, Key: key}}) == nil
+	importsServer := n.Manages != "" && isServerKind(kind)
+	if !importsServer || c.limit == nil {
+		return false
+	}
+	return c.limit.Permits(d, []spec.Change{{Kind: kind, Key: key}}) == nil
 }
 
 // registerJSON adds a route whose body is decoded by spec.Decode, like that of an object.
@@ -81,8 +91,11 @@ func registerJSON[Body, Output any](h huma.API, op huma.Operation, handle func(c
 	type input struct {
 		RawBody []byte `contentType:"application/json"`
 	}
-	op.Tags, op.SkipValidateBody = []string{"director"}, true
+
+	op.Tags = []string{"director"}
+	op.SkipValidateBody = true
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{}}
+
 	huma.Register(h, op, func(ctx context.Context, in *input) (*Output, error) {
 		var body Body
 		if err := spec.Decode(in.RawBody, &body); err != nil {
@@ -90,6 +103,7 @@ func registerJSON[Body, Output any](h huma.API, op huma.Operation, handle func(c
 		}
 		return handle(ctx, body)
 	})
+
 	op.RequestBody.Content["application/json"].Schema = h.OpenAPI().Components.Schemas.Schema(
 		reflect.TypeFor[Body](), true, op.OperationID)
 }
@@ -99,35 +113,52 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 	if errs := n.Validate(); errs != nil {
 		return spec.Desired{}, invalidFields(http.StatusUnprocessableEntity, errs)
 	}
+
 	who := callerOf(ctx)
-	n.At, n.Caller, n.ReadOnly = time.Now(), who.name, !who.writesAll() && !who.importsOwnServer(a.store.Desired(), kind, key, n)
-	destroyed := ownership.Resource{ID: n.Owner, Workspace: n.Workspace}
+	n.At = time.Now()
+	n.Caller = who.name
+	n.ReadOnly = !who.writesAll() && !who.importsOwnServer(a.store.Desired(), kind, key, n)
+
 	d, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
-		if !hasObject(d, kind, key) {
-			return nil, noSuchObject(kind, key)
-		}
-		is := d.OwnershipOf(kind, key)
-		if n.Destroys && destroyed.Foreign(d, kind, key) && (n.To == "" || n.To != is.Owner) {
-			return nil, newProblem(http.StatusConflict, fmt.Sprintf("%s %q belongs to another resource", kind, key), nil)
-		}
-		if n.Unbound && !n.ReadOnly && n.To != "" && d.Ownerships.Get(kind, key).Released {
-			// An older provider recovers from an interrupted move at plan, and sends nothing at apply.
-			return d.SetOwner(kind, key, n.To, false), nil
-		}
-		n.Owner = cmp.Or(is.Owner, n.Owner)
-		changes, ok := d.AddPlanNote(kind, key, n)
-		if !ok {
-			a.log.Warn("a credential has used up its quota of plan notes", "caller", who.name)
-			return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("%q has reached its limit of %d plan notes, or %d "+
-				"plans of one object, in 7 days: plan with another credential, or delete its notes with lvs-agent plan-notes "+
-				"clear", who.name, spec.MaxPlanNotes, spec.MaxPlansPerObject), nil)
-		}
-		return changes, nil
+		return a.planNoteChanges(d, kind, key, n)
 	})
-	if n.Unbound || n.Edit != nil || n.VIP != nil || n.Manages != "" {
-		a.snapshots.Invalidate() // snapshots show these notes
+
+	appearsInSnapshot := n.Unbound || n.Edit != nil || n.VIP != nil || n.Manages != ""
+	if appearsInSnapshot {
+		a.snapshots.Invalidate()
 	}
 	return d, a.errorBeforeStore(err, fmt.Sprintf("store a plan note for %s %q", kind, key))
+}
+
+// planNoteChanges checks a note against its object, and returns the changes that store it.
+func (a *api) planNoteChanges(d spec.Desired, kind spec.Kind, key string, n spec.PlanNote) ([]spec.Change, error) {
+	if !hasObject(d, kind, key) {
+		return nil, noSuchObject(kind, key)
+	}
+
+	owner := d.OwnershipOf(kind, key).Owner
+	destroyed := ownership.Resource{ID: n.Owner, Workspace: n.Workspace}
+	destroysForeignObject := n.Destroys && destroyed.Foreign(d, kind, key)
+	isAlreadyTransferred := n.To != "" && n.To == owner
+	if destroysForeignObject && !isAlreadyTransferred {
+		return nil, newProblem(http.StatusConflict, fmt.Sprintf("%s %q belongs to another resource", kind, key), nil)
+	}
+
+	// An older provider recovers from an interrupted move during the plan, and sends nothing during the apply.
+	mayReclaim := n.Unbound && !n.ReadOnly && n.To != ""
+	if mayReclaim && d.Ownerships.Get(kind, key).Released {
+		return d.SetOwner(kind, key, n.To, false), nil
+	}
+
+	n.Owner = cmp.Or(owner, n.Owner)
+	changes, ok := d.AddPlanNote(kind, key, n)
+	if !ok {
+		a.log.Warn("a credential has used up its quota of plan notes", "caller", n.Caller)
+		return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("%q has reached its limit of %d plan notes, or %d "+
+			"plans of one object, in 7 days: plan with another credential, or delete its notes with lvs-agent plan-notes "+
+			"clear", n.Caller, spec.MaxPlanNotes, spec.MaxPlansPerObject), nil)
+	}
+	return changes, nil
 }
 
 // forgetReplan deletes the notes that an apply has left by planning again. Each request of the apply does that, including a

@@ -21,10 +21,12 @@ type problem struct{ spec.Problem }
 // newProblem returns a problem. Its texts may repeat parts of a request, so invalid UTF-8 is replaced.
 func newProblem(status int, detail string, errs spec.FieldErrors) *problem {
 	valid := func(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
-	detail, errs = valid(detail), slices.Clone(errs)
+	detail = valid(detail)
+	errs = slices.Clone(errs)
 	for i, e := range errs {
 		errs[i] = spec.FieldError{Pointer: valid(e.Pointer), Detail: valid(e.Detail)}
 	}
+
 	return &problem{spec.Problem{
 		Type:   "about:blank",
 		Title:  http.StatusText(status),
@@ -74,6 +76,7 @@ func replaceHumaErrors(_ huma.Context, _ string, v any) (any, error) {
 	if !ok {
 		return v, nil
 	}
+
 	var errs spec.FieldErrors
 	for _, d := range model.Errors {
 		errs = append(errs, spec.FieldError{Pointer: "", Detail: d.Location + ": " + d.Message})

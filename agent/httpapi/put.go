@@ -15,22 +15,29 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// pendingPut is one PUT, and what its last decision found.
+// pendingPut is one PUT on its way through the agent. It is validated, admitted, stored and applied, in that order, and
+// a verified one is then confirmed or rolled back. A dry run ends after its admission.
+//
+// It belongs to one request and has no lock. decide runs several times, on ever newer states, and overwrites its
+// findings. Once the write is stored, they describe the state that its transaction saw.
 type pendingPut[Spec, State any] struct {
 	kind    objectKind[Spec, State]
 	key     string
 	value   Spec
 	request request
 	caller  string
+	// omitted has the secrets that the body omits.
 	omitted spec.LeftOut
-	lookup  Lookup // nil for most objects
-
-	creates    bool
-	former     string // ETag of the object before the change
-	secrets    map[string]spec.SecretFate
-	unresolved spec.FieldErrors
+	// lookup is nil except for a group with discovery.
+	lookup Lookup
 	// provisional is nil unless the write is verified.
 	provisional *confirm.Write
+
+	// The findings of the last call of decide.
+	creates    bool
+	formerETag string
+	secrets    map[string]spec.SecretFate
+	unresolved spec.FieldErrors
 }
 
 // put stores and applies an object, and returns it as it was read back. It also applies an unchanged object, which
@@ -45,20 +52,26 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if k.lookUp != nil {
 		p.lookup = k.lookUp(ctx, key, p.value)
 	}
-	if a.writes != nil && r.verify && !r.dryRun {
+
+	// A retry must not succeed as a write without changes while the first attempt may still be rolled back.
+	if p.isProvisional(a) {
 		a.writes.Await(ctx, k.Kind.Named(key))
 	}
-	write, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key}, r, p.decide)
+
+	write, err := a.admitWrite(ctx, trial.Write{Kind: k.Kind, Key: key}, r, p.decide)
 	if err != nil {
 		return nil, err
 	}
 	defer write.done()
-	if p.provisional, err = p.begin(ctx, a); err != nil {
+
+	p.provisional, err = p.beginProvisional(ctx, a)
+	if err != nil {
 		return nil, err
 	}
 	if p.provisional != nil {
 		defer p.provisional.End()
 	}
+
 	if err := a.beginHold(key, r); err != nil {
 		return nil, err
 	}
@@ -67,54 +80,21 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if r.dryRun {
 		return p.dryRun(ctx, a)
 	}
+
 	if err := p.store(ctx, a, write); err != nil {
 		return nil, err
 	}
 	if err := p.apply(ctx, a, write); err != nil {
 		return nil, err
 	}
+
+	// A PUT without a hold ends the hold of an earlier one.
 	if r.hold == "" {
 		a.endHold(k.Kind, key)
 	}
+
 	failpoint.Reach(failpoint.ReadBack)
-	status := http.StatusOK
-	if p.creates {
-		status = http.StatusCreated
-	}
-	answer := k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, p.value)
-	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses())
-	if len(warnings) > 0 {
-		answer.Body.SetWarnings(warnings)
-	}
-	return answer, nil
-}
-
-// warnings returns the warnings in the response to a stored write.
-func (p *pendingPut[Spec, State]) warnings(stored spec.Desired) (all spec.Warnings) {
-	if p.lookup != nil {
-		all = p.lookup.Warnings(stored)
-	}
-	if p.provisional != nil && p.provisional.Unverified() != "" {
-		all = append(all, spec.Warning{Code: spec.WarningUnconfirmed, Object: p.kind.Kind.Named(p.key),
-			Message: "the path of clients is unverified, so check that they can still connect: " + p.provisional.Unverified()})
-	}
-	return all
-}
-
-// apply applies the stored object, and has a verified one confirmed.
-func (p *pendingPut[Spec, State]) apply(ctx context.Context, a *api, write *admittedWrite) error {
-	applying := ctx
-	if p.provisional != nil { // it must be confirmed even if the client has disconnected
-		applying = context.WithoutCancel(ctx)
-	}
-	err := a.errorAfterStore(a.apply(applying, p.kind.Kind, p.key),
-		fmt.Sprintf("%s %q is stored but could not be applied; the agent will retry", p.kind.Kind, p.key))
-	if p.provisional == nil {
-		return err
-	}
-	write.release() // this may end a stage
-	p.provisional.Stored()
-	return cmp.Or(p.confirm(ctx, a, p.provisional), err)
+	return p.response(ctx, a, write), nil
 }
 
 // validate decodes the object, and checks it by itself and against the host.
@@ -123,50 +103,61 @@ func (p *pendingPut[Spec, State]) validate(ctx context.Context, a *api, body []b
 	if err := requireWriteScope(ctx, r.dryRun); err != nil {
 		return err
 	}
+
 	if errs := k.ValidateKey(p.key); errs != nil {
 		return invalidFields(http.StatusUnprocessableEntity, errs)
 	}
 	if err := spec.Decode(body, &p.value); err != nil {
 		return invalidFields(http.StatusBadRequest, fieldErrors(err))
 	}
+
+	// The token's limit is checked before anything that compares secrets or runs a check.
 	if limit := callerOf(ctx).limit; limit != nil && isServerKind(k.Kind) {
-		// This comes before anything that compares secrets or runs a check.
 		if err := limit.PermitsWrite(spec.Change{Kind: k.Kind, Key: p.key, Value: p.value}); err != nil {
 			return forbidden(ctx, err)
 		}
 	}
+
 	p.omitted = spec.SecretsLeftOut(&p.value)
-	state := k.preparedState(a.store.Desired(), p.key, p.value, r)
+	state, _ := k.prepared(a.store.Desired(), p.key, p.value, r)
 	secrets, err := k.completeSecrets(state, p.key, &p.value, p.omitted, r)
 	if err != nil {
 		return err
 	}
+
 	if err := spec.ValidateIdempotencyKey(r.idempotencyKey); err != nil {
 		return newProblem(http.StatusBadRequest, "Idempotency-Key: "+err.Error(), nil)
 	}
 	if err := spec.ValidateID(r.resource.ID); err != nil {
 		return newProblem(http.StatusBadRequest, "owner: "+err.Error(), nil)
 	}
+
 	if errs := a.director.Check(ctx, p.value); errs != nil {
 		return invalidFields(http.StatusUnprocessableEntity, errs)
 	}
-	if r.dryRun && !callerOf(ctx).writesAll() { // any comparison with a stored secret could confirm a guess
+
+	// Any comparison with a stored secret could confirm a guess, so a caller without the write scope gets a dry run in
+	// which all secrets are unchanged.
+	if r.dryRun && !callerOf(ctx).writesAll() {
 		stored, _ := k.Find(state, p.key)
 		spec.ReplaceSecrets(&p.value, &stored)
-		p.secrets, p.omitted = secrets, nil // the replacements must not be validated
+		p.secrets = secrets
+		p.omitted = nil // This keeps decide from validating the replacements.
 	}
+
 	return nil
 }
 
 // decide checks the object against the other objects, and returns the changes that store it.
 func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err error) {
 	k, key, r := p.kind, p.key, p.request
-	var first []spec.Change
-	if k.prepare != nil {
-		d, first = k.prepare(d, key, p.value, r)
-	}
-	if p.omitted != nil { // the stored secrets may have changed since validate
-		if p.secrets, err = k.completeSecrets(d, key, &p.value, p.omitted, r); err != nil {
+
+	d, prepared := k.prepared(d, key, p.value, r)
+
+	// The stored secrets may have changed since validate.
+	if p.omitted != nil {
+		p.secrets, err = k.completeSecrets(d, key, &p.value, p.omitted, r)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -176,70 +167,111 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 	if failed := checkPreconditions(d, k.Kind, key, r, exists, equal, before); failed != nil {
 		return nil, failed
 	}
-	var fit spec.Fit
-	if k.fit != nil {
-		fit = k.fit(d, key, p.value, r)
-	} else {
-		fit = k.Fit(d, key, p.value)
-	}
+
+	fit := p.fit(d)
 	if len(fit.Conflicts) > 0 {
 		return nil, invalidFields(http.StatusConflict, fit.Conflicts)
 	}
-	changes := []spec.Change{{Kind: k.Kind, Key: key, Value: p.value}}
-	if p.lookup != nil && fit.Unresolved == nil {
-		if changes, err = p.lookup.Changes(d, r.verify); err != nil {
-			return nil, err
-		}
-	} else if k.putChanges != nil {
-		changes = k.putChanges(d, key, p.value)
+
+	changes, err := p.objectChanges(d, fit)
+	if err != nil {
+		return nil, err
 	}
-	if p.unresolved = fit.Unresolved; r.dryRun {
-		return slices.Concat(first, changes), nil
+
+	// A dry run only lists unresolved references, because the same apply may create their targets first.
+	p.unresolved = fit.Unresolved
+	if r.dryRun {
+		return slices.Concat(prepared, changes), nil
 	}
 	if fit.Unresolved != nil {
 		return nil, invalidFields(http.StatusUnprocessableEntity, fit.Unresolved)
 	}
 
-	owned := r.resource.Put(d, k.Kind, key, exists, r.ifNoneMatch != "")
-	if !exists && r.resource.ID == "" {
-		owned = append(owned, spec.MarkUnmanaged(k.Kind, key, p.caller)...)
+	p.creates = !exists
+	p.formerETag = ""
+	if exists {
+		p.formerETag = spec.ETag(before)
 	}
-	if p.creates, p.former = !exists, ""; exists {
-		p.former = spec.ETag(before)
+
+	// Even an unchanged object may pass to another resource.
+	ownerChanges := p.ownerChanges(d, exists)
+	isUnchanged := equal && prepared == nil && k.isStoredCompletely(d, key)
+	if isUnchanged {
+		return ownerChanges, nil
 	}
-	if equal && first == nil && (k.isComplete == nil || k.isComplete(d, key)) {
-		return owned, nil
-	}
-	if changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes)); !exists {
+
+	changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes))
+	if !exists {
+		// The idempotency key is stored in the same transaction, so that a retry succeeds even after a crash.
 		changes = append(changes, d.Create(k.Kind, key, r.idempotencyKey, time.Now())...)
 	}
-	return slices.Concat(first, changes, owned), nil
+
+	return slices.Concat(prepared, changes, ownerChanges), nil
+}
+
+// fit returns the object's conflicts with other objects, and its unresolved references.
+func (p *pendingPut[Spec, State]) fit(d spec.Desired) spec.Fit {
+	if p.kind.fit != nil {
+		return p.kind.fit(d, p.key, p.value, p.request)
+	}
+	return p.kind.Fit(d, p.key, p.value)
+}
+
+// objectChanges returns the changes that store the object and its parts, such as the servers of a group.
+func (p *pendingPut[Spec, State]) objectChanges(d spec.Desired, fit spec.Fit) ([]spec.Change, error) {
+	switch {
+	case p.lookup != nil && fit.Unresolved == nil:
+		return p.lookup.Changes(d, p.request.verify)
+	case p.kind.putChanges != nil:
+		return p.kind.putChanges(d, p.key, p.value), nil
+	default:
+		return []spec.Change{{Kind: p.kind.Kind, Key: p.key, Value: p.value}}, nil
+	}
+}
+
+// ownerChanges returns the changes that record which Terraform resource owns the object.
+func (p *pendingPut[Spec, State]) ownerChanges(d spec.Desired, exists bool) []spec.Change {
+	r := p.request
+	changes := r.resource.Put(d, p.kind.Kind, p.key, exists, r.isCreate())
+
+	// A missing owner does not prove that an object is unmanaged, because an import leaves none either.
+	if !exists && !r.hasResource() {
+		changes = append(changes, spec.MarkUnmanaged(p.kind.Kind, p.key, p.caller)...)
+	}
+	return changes
 }
 
 // store commits the decision in one transaction, and records it in the audit log.
 func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, write *admittedWrite) error {
-	kind, held, changed := p.kind.Kind, p.request.hold != "", false
+	kind := p.kind.Kind
+	hasHold := p.request.hold != ""
+
+	// A hold may be lifted only while the instance has its previous form, in which it accepts the active director's adverts.
 	resumeHold := func() {}
-	if held && !p.isStored(a.store.Desired()) {
+	if hasHold && !p.isStored(a.store.Desired()) {
 		resumeHold = a.suspendHoldIfSlow(p.key, p.request)
 	}
+
+	changed := false
 	err := write.store(ctx, func(d spec.Desired, changes []spec.Change) error {
-		if changed = len(changes) > 0; p.provisional != nil {
+		changed = len(changes) > 0
+		if p.provisional != nil {
 			p.provisional.Storing(d, changes)
 		}
 		return a.checkCapacity(d, changes)
 	})
 	resumeHold()
 	if err != nil {
-		if held {
+		if hasHold {
 			a.endHold(kind, p.key)
 		}
 		return p.storeError(ctx, a, err)
 	}
+
 	if changed {
-		a.audit(ctx, "put", kind, p.key, p.former, spec.ETag(p.value))
+		a.audit(ctx, "put", kind, p.key, p.formerETag, spec.ETag(p.value))
 	}
-	if held {
+	if hasHold {
 		a.audit(ctx, "hold", kind, p.key, "", "")
 	}
 	return nil
@@ -259,9 +291,62 @@ func (p *pendingPut[Spec, State]) storeError(ctx context.Context, a *api, err er
 	return a.errorBeforeStore(err, fmt.Sprintf("store %s %q", p.kind.Kind, p.key))
 }
 
+// apply applies the stored object, and has a verified one confirmed.
+func (p *pendingPut[Spec, State]) apply(ctx context.Context, a *api, write *admittedWrite) error {
+	// A provisional write must be confirmed even if the client has disconnected.
+	applyCtx := ctx
+	if p.provisional != nil {
+		applyCtx = context.WithoutCancel(ctx)
+	}
+
+	err := a.errorAfterStore(a.apply(applyCtx, p.kind.Kind, p.key),
+		fmt.Sprintf("%s %q is stored but could not be applied; the agent will retry", p.kind.Kind, p.key))
+	if p.provisional == nil {
+		return err
+	}
+
+	// Releasing the admission may end a stage, which has to be settled before Stored is called.
+	write.release()
+	p.provisional.Stored()
+
+	return cmp.Or(p.confirm(ctx, a), err)
+}
+
+// response returns the response to a write that is stored and applied.
+func (p *pendingPut[Spec, State]) response(ctx context.Context, a *api, write *admittedWrite) *objectOutput[Spec, State] {
+	status := http.StatusOK
+	if p.creates {
+		status = http.StatusCreated
+	}
+	out := p.kind.output(a.director.StatusOf(ctx, p.kind.Kind, p.key), status, p.key, p.value)
+
+	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses())
+	if len(warnings) > 0 {
+		out.Body.SetWarnings(warnings)
+	}
+	return out
+}
+
+// warnings returns the warnings in the response to a stored write.
+func (p *pendingPut[Spec, State]) warnings(stored spec.Desired) (all spec.Warnings) {
+	if p.lookup != nil {
+		all = p.lookup.Warnings(stored)
+	}
+	if p.provisional != nil && p.provisional.Unverified() != "" {
+		all = append(all, spec.Warning{
+			Code:    spec.WarningUnconfirmed,
+			Object:  p.kind.Kind.Named(p.key),
+			Message: "the path of clients is unverified, so check that they can still connect: " + p.provisional.Unverified(),
+		})
+	}
+	return all
+}
+
 // dryRun returns the response that the PUT would get, with warnings.
 func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOutput[Spec, State], error) {
 	k := p.kind
+
+	// This update stores nothing, but checkCapacity may only be called within one.
 	var overCapacity error
 	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
 		changes, err := permitted(ctx, k.Kind, p.key, p.decide)(d)
@@ -271,25 +356,35 @@ func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOu
 	if err != nil {
 		return nil, p.storeError(ctx, a, err)
 	}
+
 	warnings := spec.Removals(p.secrets)
 	if a.dryRunWarnings != nil {
 		warnings = append(warnings, a.dryRunWarnings(p.value)...)
 	}
-	if overCapacity != nil { // only a warning, because the apply may delete other objects first
+	// The object limit is only a warning, because the apply may delete other objects first.
+	if overCapacity != nil {
 		warnings = append(warnings, spec.Warning{Code: spec.WarningObjectLimit, Message: overCapacity.Error()})
 	}
-	answer := k.answer(a.director.StatusOf(ctx, k.Kind, p.key), http.StatusOK, p.key, p.value)
-	answer.Body.Unresolved, answer.Body.Secrets = p.unresolved, p.secrets
-	answer.Body.SetWarnings(warnings.About(k.Kind.Named(p.key)))
-	return answer, nil
+
+	out := k.output(a.director.StatusOf(ctx, k.Kind, p.key), http.StatusOK, p.key, p.value)
+	out.Body.Unresolved = p.unresolved
+	out.Body.Secrets = p.secrets
+	out.Body.SetWarnings(warnings.About(k.Kind.Named(p.key)))
+	return out, nil
 }
 
-// preparedState returns the desired state after the changes of prepare.
-func (k objectKind[Spec, State]) preparedState(d spec.Desired, key string, v Spec, r request) spec.Desired {
-	if k.prepare != nil {
-		d, _ = k.prepare(d, key, v, r)
+// prepared returns the additional changes that a request implies, and the state against which its object is checked.
+func (k objectKind[Spec, State]) prepared(d spec.Desired, key string, v Spec, r request) (spec.Desired, []spec.Change) {
+	if k.prepare == nil {
+		return d, nil
 	}
-	return d
+	return k.prepare(d, key, v, r)
+}
+
+// isStoredCompletely reports whether a PUT of an equal spec has nothing to add. Single servers can equal a group, for
+// example, and still lack its marker.
+func (k objectKind[Spec, State]) isStoredCompletely(d spec.Desired, key string) bool {
+	return k.isComplete == nil || k.isComplete(d, key)
 }
 
 // completeSecrets sets omitted secrets to the stored ones, and validates the object. Calling it again with a later
@@ -305,6 +400,7 @@ func (k objectKind[Spec, State]) completeSecrets(d spec.Desired, key string, v *
 	if exists {
 		stored = &before
 	}
+
 	secrets, missing := omitted.Keep(stored, r.keepSecrets)
 	if errs := k.Validate(key, v); errs != nil {
 		return nil, invalidFields(http.StatusUnprocessableEntity, errs)

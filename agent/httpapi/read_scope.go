@@ -13,22 +13,34 @@ var dryRunRoutes = regexp.MustCompile(`^(PUT|DELETE) /v1/(ipvs-settings|[a-z-]+/
 
 // isReadOnly reports whether the read scope is enough for a request. It covers everything that a Terraform plan sends.
 func isReadOnly(r *http.Request) bool {
+	storesPlanNote := r.URL.Path == planNotesPath || r.URL.Path == transfersPath
+
 	switch {
-	case r.Method == http.MethodGet || r.Method == http.MethodHead:
+	case isGetOrHead(r):
+		// A backup of the state contains secrets.
 		return r.URL.Path != backupPath
-	case r.Method == http.MethodPost && (r.URL.Path == planNotesPath || r.URL.Path == transfersPath):
+	case r.Method == http.MethodPost && storesPlanNote:
 		return true
 	case r.Header.Get("If-Match") != "" || r.Header.Get("If-None-Match") != "":
-		return false // preconditions compare secrets too, so they would confirm a guessed password
+		// Preconditions compare secrets too, so even a dry run would confirm a guessed password.
+		return false
 	}
 	return r.URL.Query().Get("dry_run") == "true" && dryRunRoutes.MatchString(r.Method+" "+r.URL.EscapedPath())
+}
+
+func isGetOrHead(r *http.Request) bool {
+	return r.Method == http.MethodGet || r.Method == http.MethodHead
 }
 
 // requireWriteScope repeats the scope check with dry_run as the handler has parsed it.
 func requireWriteScope(ctx context.Context, dryRun bool) error {
 	if who := callerOf(ctx); who.scope == ScopeRead && !dryRun {
-		return newProblem(http.StatusForbidden,
-			fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name), nil)
+		return readOnlyProblem(who)
 	}
 	return nil
+}
+
+func readOnlyProblem(who caller) *problem {
+	return newProblem(http.StatusForbidden,
+		fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name), nil)
 }

@@ -35,10 +35,13 @@ func newRejectionCounter() *rejectionCounter {
 func (f *rejectionCounter) add(source, caller string, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	key := rejectedSender{sourceNetwork(source), caller}
 	if now.Sub(f.since) >= rejectionWindow || len(f.bySource) >= maxSources {
-		f.since, f.bySource = now, map[rejectedSender]int{}
+		f.since = now
+		f.bySource = map[rejectedSender]int{}
 	}
+
 	f.bySource[key]++
 	return f.bySource[key] <= maxLoggedRejections
 }

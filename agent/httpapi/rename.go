@@ -42,19 +42,26 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 	if err := spec.ValidateID(in.Owner); err != nil {
 		return nil, newProblem(http.StatusBadRequest, "owner: "+err.Error(), nil)
 	}
+
 	key, renamed := in.Name, false
 	_, err := a.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
 		if _, exists := k.Find(d, in.Name); !exists {
-			if _, done := k.Find(d, in.To); !done || d.RenamedFrom(k.Kind, in.To) != in.Name {
+			// A retry finds the object under its new name.
+			_, hasNewName := k.Find(d, in.To)
+			isRetry := hasNewName && d.RenamedFrom(k.Kind, in.To) == in.Name
+			if !isRetry {
 				return nil, noSuchObject(k.Kind, in.Name)
 			}
 			key = in.To
 			return nil, nil
 		}
-		if resource := (ownership.Resource{ID: in.Owner}); in.Owner != "" && resource.Foreign(d, k.Kind, in.Name) {
+
+		resource := ownership.Resource{ID: in.Owner}
+		if in.Owner != "" && resource.Foreign(d, k.Kind, in.Name) {
 			return nil, newProblem(http.StatusConflict,
 				fmt.Sprintf("%s %q belongs to another resource, which determines its name", k.Kind, in.Name), nil)
 		}
+
 		if in.To == in.Name {
 			return nil, nil
 		}
@@ -64,12 +71,14 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 		if in.DryRun {
 			return nil, nil
 		}
+
 		key, renamed = in.To, true
 		return k.Rename(d, in.Name, in.To), nil
 	})
 	if err != nil {
 		return nil, a.errorBeforeStore(err, fmt.Sprintf("rename %s %q", k.Kind, in.Name))
 	}
+
 	if renamed {
 		a.audit(ctx, "rename", k.Kind, in.Name, in.Name, in.To)
 		if err := a.apply(ctx, k.Kind, key); err != nil {
@@ -82,13 +91,15 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 
 // renameService renames the virtual server that a resource takes over under a new name, so that it stays in service.
 func renameService(d spec.Desired, key string, v spec.VirtualServer, r request) (spec.Desired, []spec.Change) {
-	if r.resource.ID == "" {
+	if !r.hasResource() {
 		return d, nil
 	}
+
 	service, found := d.Replaced(key, v)
 	if !found || !r.resource.MayTakeOver(d, spec.KindVirtualServer, service, false, time.Now()) {
 		return d, nil
 	}
+
 	changes := spec.VirtualServerKind.Rename(d, service, key)
 	after, err := d.With(changes...)
 	if err != nil {

@@ -26,7 +26,8 @@ type requestEvents struct {
 func (r *requestEvents) failover(ctx context.Context, object spec.Subject, action string) {
 	if r.publish != nil {
 		e := object.Event(spec.EventFailoverRequested)
-		e.By, e.Reason = new(authorOf(ctx)), action
+		e.By = new(authorOf(ctx))
+		e.Reason = action
 		r.publish(e)
 	}
 }
@@ -34,9 +35,11 @@ func (r *requestEvents) failover(ctx context.Context, object spec.Subject, actio
 // rejected publishes a response that rejects a write as a regression. Read-only callers cannot cause events.
 func (r *requestEvents) rejected(ctx context.Context, object spec.Subject, response error, d spec.Desired, decide decision) {
 	p, ok := errors.AsType[*problem](response)
-	if !ok || p.Type != spec.ProblemRegression || r.publish == nil || callerOf(ctx).scope == ScopeRead {
+	isRegression := ok && p.Type == spec.ProblemRegression
+	if !isRegression || r.publish == nil || callerOf(ctx).scope == ScopeRead {
 		return
 	}
+
 	e := object.Event(spec.EventChangeRejected)
 	e.By = new(authorOf(ctx))
 	changes, _ := decide(d) // if the state has changed meanwhile, the event has no edit
@@ -45,7 +48,9 @@ func (r *requestEvents) rejected(ctx context.Context, object spec.Subject, respo
 			e.Edit = edit.Summary()
 		}
 	}
-	if p.RetryFor > 0 && r.isRetry(e.Text()) { // without the reason, which may vary
+
+	// The reason may vary between retries, so it is added only after the comparison.
+	if p.RetryFor > 0 && r.isRetry(e.Text()) {
 		return
 	}
 	e.Reason = p.Detail
@@ -55,10 +60,12 @@ func (r *requestEvents) rejected(ctx context.Context, object spec.Subject, respo
 func (r *requestEvents) isRetry(write string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	maps.DeleteFunc(r.retried, func(_ string, at time.Time) bool { return time.Since(at) >= retryEventInterval })
 	if _, recent := r.retried[write]; recent {
 		return true
 	}
+
 	if r.retried == nil {
 		r.retried = map[string]time.Time{}
 	}

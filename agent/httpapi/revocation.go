@@ -19,9 +19,14 @@ type reauthorizeKey struct{}
 // are not canceled halfway; bodyGuard authorizes them again once their body has arrived.
 func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request, who caller) {
 	attributeConnection(r, who)
-	ctx, cancel := context.WithCancel(quota.WithAccount(context.WithValue(r.Context(), callerKey{}, who), who.account))
+
+	ctx := context.WithValue(r.Context(), callerKey{}, who)
+	ctx = quota.WithAccount(ctx, who.account)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	original := r.Clone(ctx) // the watcher may still read it when the handler returns
+
+	// The watcher needs a copy, because it may still be reading the request when the handler returns.
+	original := r.Clone(ctx)
 	ctx = context.WithValue(ctx, reauthorizeKey{}, func() *problem {
 		_, rejection := a.authorize(original)
 		if rejection != nil {
@@ -30,13 +35,15 @@ func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request
 		}
 		return rejection
 	})
-	if r.Method == http.MethodGet || r.Method == http.MethodHead {
+
+	if isGetOrHead(r) {
 		watcher := time.AfterFunc(reauthorizeInterval, func() {
 			defer cancel()
 			awaitRevocation(ctx)
 		})
 		defer watcher.Stop()
 	}
+
 	a.next.ServeHTTP(w, r.WithContext(ctx))
 }
 

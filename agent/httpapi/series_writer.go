@@ -34,9 +34,12 @@ func (w *seriesWriter) begin(name, help string, counter bool, labels []string) {
 	if counter {
 		kind = dto.MetricType_COUNTER
 	}
-	w.family, w.labels = &dto.MetricFamily{Name: &name, Help: &help, Type: &kind}, labels
+
+	w.family = &dto.MetricFamily{Name: &name, Help: &help, Type: &kind}
+	w.labels = labels
 	w.header = fmt.Sprintf("# HELP %s %s\n# TYPE %[1]s %[3]s\n", name, help, strings.ToLower(kind.String()))
-	w.isText, w.skip = w.format.FormatType() == expfmt.TypeTextPlain, !w.wanted(name)
+	w.isText = w.format.FormatType() == expfmt.TypeTextPlain
+	w.skip = !w.wanted(name)
 }
 
 // add adds a series with the values of its labels. It skips NaN.
@@ -58,13 +61,17 @@ func (w *seriesWriter) add(value float64, labels ...string) {
 }
 
 func (w *seriesWriter) writeLine(value float64, labels []string) {
-	line, separator := append(append(w.out.AvailableBuffer(), w.header...), w.family.GetName()...), "{"
+	line := append(w.out.AvailableBuffer(), w.header...)
+	line = append(line, w.family.GetName()...)
+
+	separator := "{"
 	for i, label := range labels {
 		for _, part := range [...]string{separator, w.labels[i], `="`, labelEscaper.Replace(label)} {
 			line = append(line, part...)
 		}
 		separator = `",`
 	}
+
 	line = strconv.AppendFloat(append(line, `"} `...), value, 'g', -1, 64)
 	_, _ = w.out.Write(append(line, '\n')) // end returns the error
 	w.header = ""

@@ -81,12 +81,14 @@ func NewServer(listener net.Listener, files TLSFiles, tokens *Tokens, limit int,
 	s := &Server{listener: listener, handler: handler, log: log, read: readTimeout, write: writeTimeout}
 	if files.enabled() {
 		var err error
-		if s.tls, err = newLiveTLS(files, log); err != nil {
+		s.tls, err = newLiveTLS(files, log)
+		if err != nil {
 			return nil, err
 		}
 		s.config = s.tls.config(tokens)
 		s.config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tls.config(tokens), nil }
 	}
+
 	s.Limit(limit)
 	return s, nil
 }
@@ -143,15 +145,19 @@ func (s *Server) Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("serve %s: %w", s.listener.Addr(), err)
 	}
-	server, pending := s.server(ctx), newPendingRequests()
+
+	server := s.server(ctx)
+	pending := newPendingRequests()
 	bound := newConnections(&s.limit, s.log)
 	server.ConnContext = bound.connContext
 	server.ConnState = func(conn net.Conn, state http.ConnState) {
 		bound.connState(conn, state)
 		pending.connState(conn, state)
 	}
+
 	stop := context.AfterFunc(ctx, func() { _ = listener.Close() })
 	defer stop()
+
 	s.log.Info("listening", "address", s.listener.Addr().String(), "tls", s.config != nil)
 	if s.config != nil {
 		err = server.ServeTLS(listener, "", "")
@@ -161,6 +167,7 @@ func (s *Server) Run(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return fmt.Errorf("serve %s: %w", s.listener.Addr(), err)
 	}
+
 	s.finish(ctx, server, pending)
 	return nil
 }
@@ -174,6 +181,7 @@ func (s *Server) finish(ctx context.Context, server *http.Server, pending *pendi
 	}
 	deadline, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
+
 	server.SetKeepAlivesEnabled(false)
 	pending.wait(deadline)
 	if err := server.Shutdown(deadline); err != nil {
@@ -190,11 +198,15 @@ func listenUnix(path string) (net.Listener, error) {
 		_ = conn.Close()
 		return nil, errors.New("another process is already listening there: is an lvs-agent running?")
 	}
+
 	if info, err := os.Lstat(path); err == nil && info.Mode().Type() == fs.ModeSocket {
 		if err := os.Remove(path); err != nil {
 			return nil, err
 		}
 	}
-	defer syscall.Umask(syscall.Umask(0o177)) // so that the socket is closed to others from the start
+
+	// Unlike a later chmod, the umask closes the socket to other users from the start.
+	previous := syscall.Umask(0o177)
+	defer syscall.Umask(previous)
 	return net.Listen("unix", path)
 }

@@ -24,18 +24,22 @@ func isServerKind(kind spec.Kind) bool {
 // permitted adds the caller's limit to the decision about an object. Dry runs of other kinds stay allowed, as for the read scope.
 func permitted(ctx context.Context, kind spec.Kind, key string, decide decision) decision {
 	limit := callerOf(ctx).limit
-	if limit == nil || !isServerKind(kind) && kind != spec.KindDrain {
+	affectsServers := isServerKind(kind) || kind == spec.KindDrain
+	if limit == nil || !affectsServers {
 		return decide
 	}
+
 	return withinLimit(ctx, func(d spec.Desired) ([]spec.Change, error) {
+		// withinLimit sees only changes. The target is checked too, for a request that turns out to change nothing.
 		target := spec.Change{Kind: kind, Key: key}
 		err := limit.PermitsWrite(target)
-		if err == nil && kind != spec.KindRealServerGroup { // also for a request that turns out to change nothing
+		if err == nil && kind != spec.KindRealServerGroup {
 			err = limit.Permits(d, []spec.Change{target})
 		}
 		if err != nil {
 			return nil, forbidden(ctx, err)
 		}
+
 		return decide(d)
 	})
 }

@@ -137,6 +137,7 @@ func measureServices(services iter.Seq2[string, spec.VirtualServerStatus], withI
 			}
 		}
 		slices.Sort(s.servers)
+
 		s.serverValues = make([]float64, 0, len(s.servers)*len(ofServer))
 		for _, address := range s.servers {
 			s.serverValues = valuesOf(ofServer, s.serverValues, status.RealServers[address])
@@ -155,8 +156,9 @@ func valuesOf[Status any](measures []measure[Status], values []float64, s Status
 
 // idle reports whether a real server is in its normal state, and has had no traffic since it was added to the kernel's table.
 func idle(s spec.RealServerStatus) bool {
-	return s.Healthy && s.Drain == nil && s.Traffic.Total == (spec.TrafficCounts{}) &&
-		s.ActiveConnections+s.InactiveConnections+s.PersistentConnections == 0
+	isNormal := s.Healthy && s.Drain == nil
+	connections := s.ActiveConnections + s.InactiveConnections + s.PersistentConnections
+	return isNormal && connections == 0 && s.Traffic.Total == spec.TrafficCounts{}
 }
 
 func kernelLabels(i spec.Identity) [4]string {
@@ -169,11 +171,19 @@ func kernelLabels(i spec.Identity) [4]string {
 
 // writeServiceMetrics writes the metrics of virtual servers and real servers, one after the other.
 func writeServiceMetrics(w *seriesWriter, services []measuredService) error {
+	if err := writeVirtualServerMetrics(w, services); err != nil {
+		return err
+	}
+	return writeRealServerMetrics(w, services)
+}
+
+func writeVirtualServerMetrics(w *seriesWriter, services []measuredService) error {
 	for i, m := range serviceMeasures() {
 		labels := []string{"virtual_server"}
 		if m.byKernel {
 			labels = []string{"local_address", "local_mark", "local_port", "proto", "virtual_server"}
 		}
+
 		w.begin(m.name, m.help, m.counter, labels)
 		for _, s := range services {
 			if m.byKernel {
@@ -186,6 +196,10 @@ func writeServiceMetrics(w *seriesWriter, services []measuredService) error {
 			return err
 		}
 	}
+	return nil
+}
+
+func writeRealServerMetrics(w *seriesWriter, services []measuredService) error {
 	measures := serverMeasures()
 	for i, m := range measures {
 		labels := []string{"real_server", "virtual_server"}
@@ -193,6 +207,7 @@ func writeServiceMetrics(w *seriesWriter, services []measuredService) error {
 			labels = []string{"local_address", "local_mark", "local_port", "proto", "remote_address", "remote_port",
 				"virtual_server"}
 		}
+
 		w.begin(m.name, m.help, m.counter, labels)
 		for _, s := range services {
 			for n, server := range s.servers {

@@ -49,9 +49,11 @@ func registerServing(h huma.API, source Serving) {
 		if err != nil {
 			return nil, err
 		}
+
 		out := &textOutput{Status: http.StatusOK, ContentType: textType + "; charset=utf-8", Body: []byte("ok\n")}
 		if worst := in.worst(report); worst.Verdict != spec.VerdictYes {
-			out.Status, out.Body = http.StatusServiceUnavailable, []byte(worst.Verdict+": "+worst.Reason+"\n")
+			out.Status = http.StatusServiceUnavailable
+			out.Body = []byte(worst.Verdict + ": " + worst.Reason + "\n")
 		}
 		return out, nil
 	})
@@ -62,7 +64,9 @@ func (in *servedInput) worst(report *spec.Serving) spec.Answer {
 	rank := map[string]int{spec.VerdictYes: 1, spec.VerdictUnknown: 2, spec.VerdictNo: 3}
 	var worst spec.Answer
 	for _, answer := range in.answers(report) {
-		if rank[answer.Verdict] > rank[worst.Verdict] || answer.Verdict == worst.Verdict && answer.Reason < worst.Reason {
+		isWorse := rank[answer.Verdict] > rank[worst.Verdict]
+		winsTie := answer.Verdict == worst.Verdict && answer.Reason < worst.Reason
+		if isWorse || winsTie {
 			worst = answer
 		}
 	}
@@ -85,13 +89,18 @@ func (in *servedInput) answers(report *spec.Serving) (all []spec.Answer) {
 	if all != nil {
 		return all
 	}
+
 	for _, kind := range spec.JudgedKinds() {
 		for _, v := range report.Verdicts(kind) {
 			// Alongside virtual servers, a VIP counts only with a problem of its own, not because keepalived holds it.
-			if kind == spec.KindVirtualServer || len(report.Services) == 0 || v.Problems != nil {
-				if answer := in.answer(v); all == nil || answer != all[len(all)-1] { // most services have the same one
-					all = append(all, answer)
-				}
+			isVIPAlongsideServices := kind != spec.KindVirtualServer && len(report.Services) > 0
+			if isVIPAlongsideServices && v.Problems == nil {
+				continue
+			}
+
+			// Most services have the same verdict, so repetitions are skipped.
+			if answer := in.answer(v); all == nil || answer != all[len(all)-1] {
+				all = append(all, answer)
 			}
 		}
 	}

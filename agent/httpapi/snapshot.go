@@ -59,16 +59,19 @@ func registerSnapshot(h huma.API, a *api) {
 		if err != nil {
 			return nil, err
 		}
+
 		var s snapshot.Entry
 		if strings.Contains(in.CacheControl, "max-stale") {
 			s = a.snapshots.Recent(ctx)
 		} else {
 			s = a.snapshots.Current(ctx, time.Now())
 		}
+
 		known := entityTags(in.IfNoneMatch)
 		if wait == 0 || !known.hasWeak(s.ETag) {
 			return snapshotResponse(ctx, s, known), nil
 		}
+
 		leave, err := a.waiters.enter(ctx)
 		if err != nil {
 			return nil, err
@@ -96,8 +99,10 @@ func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Durati
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
+
 	check := time.NewTicker(snapshotPoll)
 	defer check.Stop()
+
 	fresh := time.Now()
 	for {
 		published := a.nextEvent()
@@ -105,6 +110,7 @@ func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Durati
 		if !tags.hasWeak(s.ETag) {
 			return s
 		}
+
 		select {
 		case <-ctx.Done():
 			return s
@@ -132,8 +138,10 @@ func snapshotResponse(ctx context.Context, s snapshot.Entry, tags entityTags) *s
 	if limit := callerOf(ctx).limit; limit != nil {
 		out.TokenLimit = limit.String()
 	}
+
 	if !tags.hasWeak(s.ETag) {
-		out.Status, out.Body = http.StatusOK, new(*s.Body)
+		out.Status = http.StatusOK
+		out.Body = new(*s.Body)
 		out.Body.Unmanaged = spec.UnmanagedFor(callerOf(ctx).name, s.Body.Unmanaged)
 	}
 	return out

@@ -19,12 +19,15 @@ func registerStage(h huma.API, a *api) {
 		OperationID: "end-stage", Method: http.MethodDelete, Path: kind.Route + "/stage", DefaultStatus: http.StatusNoContent,
 		Tags: []string{kind.Kind.String() + "s"}, Summary: "Put a staged change into effect now, even if it cannot serve",
 	}, func(ctx context.Context, in *NamePath) (*struct{}, error) {
-		doing, staged := fmt.Sprintf("end the stage of virtual server %q", in.Name), false
+		doing := fmt.Sprintf("end the stage of virtual server %q", in.Name)
+
+		staged := false
 		_, err := a.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
 			if _, exists := d.VirtualServers[in.Name]; !exists {
 				return nil, noSuchObject(spec.KindVirtualServer, in.Name)
 			}
-			if _, staged = d.Stages[in.Name]; !staged {
+			_, staged = d.Stages[in.Name]
+			if !staged {
 				return nil, nil
 			}
 			return staging.Finish(d, in.Name, time.Now()), nil
@@ -32,6 +35,7 @@ func registerStage(h huma.API, a *api) {
 		if err != nil || !staged {
 			return nil, a.errorBeforeStore(err, doing)
 		}
+
 		a.audit(ctx, "end stage", kind.Kind, in.Name, "", "")
 		return nil, a.errorAfterStore(a.apply(ctx, kind.Kind, in.Name), doing)
 	})

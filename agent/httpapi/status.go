@@ -31,8 +31,10 @@ func registerStatus(h huma.API, a *api, c Config) {
 		if c.Facts == nil {
 			return out, nil
 		}
+
 		var err error
-		if out.Body.Facts, err = c.Facts(); err != nil {
+		out.Body.Facts, err = c.Facts()
+		if err != nil {
 			a.log.Warn("cannot read some facts about this host", "error", err)
 		}
 		return out, nil
@@ -55,7 +57,8 @@ func registerHealth(h huma.API, id, summary string, check func() error, warnings
 	}, func(context.Context, *struct{}) (*textOutput, error) {
 		out := &textOutput{Status: http.StatusOK, ContentType: textType + "; charset=utf-8", Body: []byte("ok\n")}
 		if err := check(); err != nil {
-			out.Status, out.Body = http.StatusServiceUnavailable, []byte(err.Error()+"\n")
+			out.Status = http.StatusServiceUnavailable
+			out.Body = []byte(err.Error() + "\n")
 		} else if warnings != nil {
 			for _, w := range warnings() {
 				out.Body = append(out.Body, "warning: "+w+"\n"...)

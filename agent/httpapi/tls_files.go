@@ -37,10 +37,12 @@ func (f TLSFiles) Certificates() (all []spec.Certificate) {
 	if pair, err := f.keyPair(); err == nil { // Check reports errors
 		all = append(all, spec.Certificate{File: f.Cert, Begins: pair.Leaf.NotBefore, Ends: pair.Leaf.NotAfter})
 	}
+
 	data, err := os.ReadFile(f.ClientCA)
 	if err != nil {
 		return all
 	}
+
 	c := spec.Certificate{File: f.ClientCA}
 	roots, _ := pemfile.Certificates(data)
 	for _, a := range roots {
@@ -61,6 +63,7 @@ func (f TLSFiles) keyPair() (_ tls.Certificate, err error) {
 			err = fmt.Errorf("load the certificate %s and its key %s: %w", f.Cert, f.Key, err)
 		}
 	}()
+
 	certificate, err := os.ReadFile(f.Cert)
 	if err != nil {
 		return tls.Certificate{}, err
@@ -77,6 +80,7 @@ func (f TLSFiles) clientCAs() (*x509.CertPool, error) {
 	if f.ClientCA == "" {
 		return x509.NewCertPool(), nil
 	}
+
 	data, err := os.ReadFile(f.ClientCA)
 	if err != nil {
 		return x509.NewCertPool(), fmt.Errorf("read client_ca_file: %w", err)

@@ -33,6 +33,8 @@ var plausibleName = regexp.MustCompile(`^((([A-Z]?[a-z]{2,})+[A-Z]?[a-z]?|[A-Z]+
 
 // tokenHistory recognizes truncated lines by what earlier versions of the token file contained. Syntax is not enough: a
 // line cut before its expiry is a valid entry, and a line cut to its name is a valid bare token.
+//
+// Records outlive their lines, until prune drops all of them. The lock of the token file's cache guards the history.
 type tokenHistory struct {
 	Names map[string]bool `json:"names"`
 	// Expiring has the hashes of the tokens whose latest entry had an expiry.
@@ -53,36 +55,65 @@ func (h *tokenHistory) admit(line string, entry token) (token, error) {
 	if len(fields) == 1 {
 		return entry, h.admitBare(line, fields[0])
 	}
-	hash, last, expires := hex.EncodeToString(entry.hash[:]), fields[len(fields)-1], !entry.expires.IsZero()
-	endsInWord := strings.HasSuffix(line, last)
-	switch {
-	case isTerminated(line):
-	case !expires && (h.Expiring[hash] || !endsInWord):
-		return token{}, errors.New("the last line appears to be truncated before its expiry: restore the expiry, or end " +
-			"the line with a newline if the token should never expire")
-	case expires && endsInWord && len(last) == len(time.DateOnly):
-		entry.expires = entry.expires.Add(-maxZoneOffset) // the date may have lost its time and zone
+
+	hash := hex.EncodeToString(entry.hash[:])
+	expires := !entry.expires.IsZero()
+
+	// Only a last line without a newline can have been cut short.
+	if !isTerminated(line) {
+		lastWord := fields[len(fields)-1]
+		endsInSpace := !strings.HasSuffix(line, lastWord)
+
+		expectsExpiry := h.Expiring[hash] || endsInSpace
+		if expectsExpiry && !expires {
+			return token{}, errors.New("the last line appears to be truncated before its expiry: restore the expiry, or end " +
+				"the line with a newline if the token should never expire")
+		}
+
+		// A date may have lost its time and zone, so the earliest time that it could have meant applies.
+		endsInDate := expires && !endsInSpace && len(lastWord) == len(time.DateOnly)
+		if endsInDate {
+			entry.expires = entry.expires.Add(-maxZoneOffset)
+		}
 	}
-	if !h.Names[entry.name] || h.Expiring[hash] != expires {
-		h.Names[strings.Clone(entry.name)], h.Expiring[hash], h.changed = true, expires, true
+
+	isRecorded := h.Names[entry.name] && h.Expiring[hash] == expires
+	if !isRecorded {
+		h.Names[strings.Clone(entry.name)] = true
+		h.Expiring[hash] = expires
+		h.changed = true
 	}
 	return entry, nil
 }
 
+// admitBare records a line that is a single word. It fails if the word may be something other than a whole token.
 func (h *tokenHistory) admitBare(line, word string) error {
 	if h.Names[word] {
 		return errors.New("the line has only the name of a token: write NAME SCOPE sha256:HEX")
 	}
-	// A file that never had names may hold any generated password, as provisioning tools write them.
-	random := generatedToken.MatchString(word) ||
-		len(h.Names) == 0 && len(word) >= minBareToken && !plausibleName.MatchString(word)
-	if !isTerminated(line) && !h.bare[word] &&
-		(!random || hasKeyWithPrefix(h.Names, word) || hasKeyWithPrefix(h.bare, word)) {
+
+	isKnownComplete := isTerminated(line) || h.bare[word]
+	if !isKnownComplete && h.mayBeFragment(word) {
 		return errors.New("the last line is a single word without a newline and may be truncated: write NAME SCOPE " +
 			"sha256:HEX, or add a newline if the word is the token")
 	}
+
 	h.bare[strings.Clone(word)] = true
 	return nil
+}
+
+// mayBeFragment reports whether a word could be a name, or the beginning of a known name or token.
+func (h *tokenHistory) mayBeFragment(word string) bool {
+	return !h.looksRandom(word) || hasKeyWithPrefix(h.Names, word) || hasKeyWithPrefix(h.bare, word)
+}
+
+func (h *tokenHistory) looksRandom(word string) bool {
+	if generatedToken.MatchString(word) {
+		return true
+	}
+
+	// A file that never had names may hold any generated password, as provisioning tools write them.
+	return len(h.Names) == 0 && len(word) >= minBareToken && !plausibleName.MatchString(word)
 }
 
 func isTerminated(line string) bool {
@@ -115,6 +146,7 @@ func loadTokenHistory(path string, log *slog.Logger) *tokenHistory {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		log.Warn("cannot read the token history; rebuilding it from the token file", "path", path, "error", err)
 	}
+
 	h := newTokenHistory()
 	maps.Copy(h.Names, saved.Names)
 	maps.Copy(h.Expiring, saved.Expiring)
@@ -126,14 +158,30 @@ func (h *tokenHistory) save(path string, log *slog.Logger) {
 	if path == "" || !h.changed {
 		return
 	}
-	data, err := json.Marshal(h, json.Deterministic(true), jsontext.AllowInvalidUTF8(true))
-	if stored, _ := os.ReadFile(path); err == nil && !bytes.Equal(stored, data) {
-		if err = newfile.Replace(path, data); errors.Is(err, fs.ErrNotExist) {
-			err = newfile.Create(path, data)
-		}
-	}
+
+	err := h.writeFile(path)
 	if err != nil && !h.failing {
 		log.Warn("cannot save the token history", "path", path, "error", err)
 	}
-	h.changed, h.failing = err != nil, err != nil
+
+	// After a failure the history stays changed, so the next load tries again.
+	h.failing = err != nil
+	h.changed = h.failing
+}
+
+// writeFile writes the history, unless the file already has the same content.
+func (h *tokenHistory) writeFile(path string) error {
+	data, err := json.Marshal(h, json.Deterministic(true), jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return err
+	}
+	if stored, _ := os.ReadFile(path); bytes.Equal(stored, data) {
+		return nil
+	}
+
+	err = newfile.Replace(path, data)
+	if errors.Is(err, fs.ErrNotExist) {
+		return newfile.Create(path, data)
+	}
+	return err
 }

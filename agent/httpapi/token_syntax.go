@@ -18,15 +18,18 @@ func parseTokens(data []byte, history *tokenHistory) (entries []token, first err
 	if err != nil {
 		return nil, fmt.Errorf("1: %w: save it as UTF-8", err)
 	}
+
 	text := string(data)
 	singleWord := len(strings.Fields(text)) == 1
 	earlier := map[[sha256.Size]byte]token{}
 	history.prune()
+
 	for i, line := range strings.SplitAfter(text, "\n") {
 		fields := strings.Fields(line)
 		if len(fields) == 0 || strings.HasPrefix(fields[0], "#") {
 			continue
 		}
+
 		entry, err := parseToken(fields, singleWord)
 		if err == nil {
 			entry, err = history.admit(line, entry)
@@ -38,6 +41,7 @@ func parseTokens(data []byte, history *tokenHistory) (entries []token, first err
 		if entry.name == "" {
 			entry.name = fmt.Sprintf("line %d", i+1)
 		}
+
 		if other, ok := earlier[entry.hash]; ok && other.exceeds(entry) {
 			first = cmp.Or(first, fmt.Errorf("%d: this line overrides the entry %q, which gives the same token more "+
 				"access and would apply if the file were truncated: remove that entry", i+1, other.name))
@@ -45,6 +49,7 @@ func parseTokens(data []byte, history *tokenHistory) (entries []token, first err
 		earlier[entry.hash] = entry
 		entries = append(entries, entry)
 	}
+
 	if len(entries) == 0 && first == nil {
 		return nil, fmt.Errorf("1: %w", ErrNoTokens)
 	}
@@ -53,10 +58,19 @@ func parseTokens(data []byte, history *tokenHistory) (entries []token, first err
 
 // exceeds reports whether an entry has a wider scope or a later expiry than another.
 func (t token) exceeds(other token) bool {
-	return t.scope != ScopeRead && other.scope != ScopeWrite && t.scopeText() != other.scopeText() ||
-		!other.expires.IsZero() && (t.expires.IsZero() || t.expires.After(other.expires))
+	// Two different limits are not ordered, so each counts as wider than the other.
+	mayWriteMore := t.scope != ScopeRead && other.scope != ScopeWrite && t.scopeText() != other.scopeText()
+	return mayWriteMore || t.outlives(other)
 }
 
+func (t token) outlives(other token) bool {
+	if other.expires.IsZero() {
+		return false
+	}
+	return t.expires.IsZero() || t.expires.After(other.expires)
+}
+
+// parseToken parses the words of one line. singleWord is set if the whole file has only one word.
 func parseToken(fields []string, singleWord bool) (token, error) {
 	switch len(fields) {
 	case 1:
@@ -69,6 +83,7 @@ func parseToken(fields []string, singleWord bool) (token, error) {
 	default:
 		return token{}, fmt.Errorf("a line must be NAME SCOPE sha256:HEX, with an optional expiry")
 	}
+
 	entry := token{name: fields[0], scope: Scope(fields[1])}
 	if strings.HasPrefix(fields[1], grant.Prefix) {
 		limit, err := grant.Parse(fields[1])
@@ -79,14 +94,17 @@ func parseToken(fields []string, singleWord bool) (token, error) {
 	} else if entry.scope != ScopeRead && entry.scope != ScopeWrite {
 		return token{}, fmt.Errorf("the scope is neither read nor write")
 	}
+
 	digest, ok := strings.CutPrefix(fields[2], "sha256:")
 	sum, err := hex.DecodeString(digest)
 	if !ok || err != nil || len(sum) != sha256.Size {
 		return token{}, fmt.Errorf("the third word is not sha256: and 64 hexadecimal digits: generate it with printf %%s TOKEN | sha256sum")
 	}
 	copy(entry.hash[:], sum)
+
 	if len(fields) == 4 {
-		if entry.expires, err = parseExpiry(fields[3]); err != nil {
+		entry.expires, err = parseExpiry(fields[3])
+		if err != nil {
 			return token{}, err
 		}
 	}

@@ -75,8 +75,10 @@ func OpenTokens(path, historyFile string, log *slog.Logger) *Tokens {
 		if err != nil {
 			return nil, fmt.Errorf("all tokens are rejected: %w", err)
 		}
+
 		entries, err := parseTokens(data, history)
 		history.save(historyFile, log)
+
 		switch {
 		case err == nil:
 			return entries, nil
@@ -85,7 +87,10 @@ func OpenTokens(path, historyFile string, log *slog.Logger) *Tokens {
 		}
 		return entries, fmt.Errorf("only the valid lines of the token file apply: %s:%w", path, err)
 	}
-	file, _ := newFileCache(load, func(err error) { log.Error("invalid token file", "error", err) }, path) // see Err
+
+	// The cache is usable after an error, which Err reports.
+	report := func(err error) { log.Error("invalid token file", "error", err) }
+	file, _ := newFileCache(load, report, path)
 	return &Tokens{file: file}
 }
 
@@ -104,16 +109,20 @@ func readTokenFile(path string) ([]byte, error) {
 		return nil, fmt.Errorf("read the tokens: %w", err)
 	}
 	defer func() { _ = f.Close() }()
+
 	info, err := f.Stat()
 	if err != nil {
 		return nil, fmt.Errorf("read the tokens: %w", err)
 	}
-	if mode := info.Mode(); !mode.IsRegular() {
+	mode := info.Mode()
+	if !mode.IsRegular() {
 		return nil, fmt.Errorf("read the tokens: %s is not a regular file", path)
-	} else if mode.Perm()&0o077 != 0 {
+	}
+	if mode.Perm()&0o077 != 0 {
 		return nil, fmt.Errorf("read the tokens: %s has mode %04o, so other users can read it: chmod 600 %[1]s", path,
 			mode.Perm())
 	}
+
 	data, err := io.ReadAll(io.LimitReader(f, maxTokenFile+1))
 	if err != nil {
 		return nil, fmt.Errorf("read the tokens: %w", err)

@@ -33,19 +33,37 @@ func registerUndo(h huma.API, a *api) {
 		OperationID: "undo", Method: http.MethodPost, Path: "/v1/undo", DefaultStatus: http.StatusNoContent, Tags: []string{"director"},
 		Summary: "Reverse an object's last verified PUT, if it had the same Terraform-Run and Terraform-Replan and is at most 10 minutes old",
 	}, func(ctx context.Context, in *undoInput) (*struct{}, error) {
-		object := spec.Kind(in.Kind).Named(in.Key)
-		inverse, found := a.writes.Inverse(object, runOf(ctx, in.Run, in.Replan))
-		if !found {
-			return nil, newProblem(http.StatusNotFound, fmt.Sprintf("%q has no write that this request can undo", abbreviate(object.String())), nil)
-		}
-		if err := a.restore(ctx, object, withinLimit(ctx, restoring(object, inverse))); err != nil {
-			return nil, a.errorBeforeStore(err, "undo the change of "+object.String())
-		}
-		if v, exists := a.store.Desired().VRRPInstances[in.Key]; exists && object.Kind == spec.KindVRRPInstance && a.routers != nil {
-			_ = a.routers.Hold(in.Key, undoIntervals*v.AdvertisementInterval.Std()) // it replaces a longer hold; an active instance has none
-		}
-		return nil, nil
+		return nil, a.undo(ctx, spec.Kind(in.Kind).Named(in.Key), runOf(ctx, in.Run, in.Replan))
 	})
+}
+
+// undo reverses the last verified PUT of an object, if that belongs to the given run.
+func (a *api) undo(ctx context.Context, object spec.Subject, run string) error {
+	inverse, found := a.writes.Inverse(object, run)
+	if !found {
+		return newProblem(http.StatusNotFound, fmt.Sprintf("%q has no write that this request can undo", abbreviate(object.String())), nil)
+	}
+
+	if err := a.restore(ctx, object, withinLimit(ctx, restoring(object, inverse))); err != nil {
+		return a.errorBeforeStore(err, "undo the change of "+object.String())
+	}
+
+	if object.Kind == spec.KindVRRPInstance {
+		a.holdRestored(object.Name)
+	}
+	return nil
+}
+
+// holdRestored holds a restored instance back just long enough to receive the active director's advert. This replaces
+// any longer hold that came with the reversed write.
+func (a *api) holdRestored(name string) {
+	instance, exists := a.store.Desired().VRRPInstances[name]
+	if !exists || a.routers == nil {
+		return
+	}
+
+	// This fails for an active instance, which has no hold to replace.
+	_ = a.routers.Hold(name, undoIntervals*instance.AdvertisementInterval.Std())
 }
 
 // restoring returns the decision that reverses a write, unless the previous form refers to an object that is gone.
@@ -56,6 +74,7 @@ func restoring(object spec.Subject, inverse func(spec.Desired) []spec.Change) de
 		if err != nil {
 			return nil, err
 		}
+
 		if unresolved := after.Unresolved(object); unresolved != nil {
 			return nil, invalidFields(http.StatusConflict, unresolved)
 		}
@@ -68,25 +87,37 @@ func (a *api) restore(ctx context.Context, object spec.Subject, decide decision)
 	if _, err := a.update(ctx, decide); err != nil {
 		return err
 	}
+
 	a.audit(ctx, "undo", object.Kind, object.Name, "", "")
 	return a.apply(ctx, object.Kind, object.Name)
 }
 
-// begin returns the provisional form of a verified PUT, or nil for any other.
-func (p *pendingPut[Spec, State]) begin(ctx context.Context, a *api) (*confirm.Write, error) {
-	if a.writes == nil || !p.request.verify || p.request.dryRun {
+// isProvisional reports whether the PUT has to be confirmed after it is applied.
+func (p *pendingPut[Spec, State]) isProvisional(a *api) bool {
+	return a.writes != nil && p.request.verify && !p.request.dryRun
+}
+
+// beginProvisional starts to observe the traffic that a verified PUT may affect. It returns nil for any other PUT.
+func (p *pendingPut[Spec, State]) beginProvisional(ctx context.Context, a *api) (*confirm.Write, error) {
+	if !p.isProvisional(a) {
 		return nil, nil
 	}
-	object, by := p.kind.Kind.Named(p.key), p.request.resource
-	changes, _ := p.decide(a.store.Desired()) // the transaction reports an error
-	w, err := a.writes.Begin(ctx, object, runOf(ctx, by.Run, by.Replan), changes)
+
+	// The transaction decides again, and reports any error.
+	changes, _ := p.decide(a.store.Desired())
+
+	object := p.kind.Kind.Named(p.key)
+	run := runOf(ctx, p.request.resource.Run, p.request.resource.Replan)
+	w, err := a.writes.Begin(ctx, object, run, changes)
 	return w, a.rejection(ctx, object, err)
 }
 
 // confirm waits until an applied PUT is confirmed or rolled back.
-func (p *pendingPut[Spec, State]) confirm(ctx context.Context, a *api, w *confirm.Write) error {
+func (p *pendingPut[Spec, State]) confirm(ctx context.Context, a *api) error {
 	object := p.kind.Kind.Named(p.key)
-	return a.rejection(ctx, object, w.Confirm(ctx, func(ctx context.Context, inverse func(spec.Desired) []spec.Change) error {
+	rollBack := func(ctx context.Context, inverse func(spec.Desired) []spec.Change) error {
 		return a.restore(ctx, object, restoring(object, inverse))
-	}))
+	}
+
+	return a.rejection(ctx, object, p.provisional.Confirm(ctx, rollBack))
 }

@@ -48,6 +48,10 @@ func UntilShutdown(request context.Context) (context.Context, context.CancelFunc
 	if !ok {
 		return ctx, cancel
 	}
-	forget := context.AfterFunc(server, cancel)
-	return ctx, func() { forget(); cancel() }
+
+	stop := context.AfterFunc(server, cancel)
+	return ctx, func() {
+		stop()
+		cancel()
+	}
 }

@@ -26,6 +26,7 @@ func registerWitness(h huma.API, probe func(context.Context, spec.WitnessRequest
 		if strings.Count(in.Endpoints, ",") >= spec.MaxWitnessEndpoints {
 			return nil, newProblem(http.StatusUnprocessableEntity, fmt.Sprintf("endpoints: use at most %d", spec.MaxWitnessEndpoints), nil)
 		}
+
 		r := spec.WitnessRequest{Handshakes: in.Handshakes}
 		for text := range strings.SplitSeq(in.Endpoints, ",") {
 			endpoint, err := netip.ParseAddrPort(text)
@@ -35,6 +36,7 @@ func registerWitness(h huma.API, probe func(context.Context, spec.WitnessRequest
 			}
 			r.Endpoints = append(r.Endpoints, endpoint)
 		}
+
 		return &output{probe(ctx, r)}, nil
 	})
 }

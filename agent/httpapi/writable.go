@@ -28,6 +28,7 @@ func registerWritable(h huma.API, a *api) {
 			return nil, newProblem(http.StatusForbidden,
 				fmt.Sprintf("%s may not test the disk: use a token or a certificate with the scope write", who.name), nil)
 		}
+
 		disk, onDisk := a.store.(syncer)
 		if !onDisk {
 			return nil, nil
@@ -39,6 +40,7 @@ func registerWritable(h huma.API, a *api) {
 func awaitSync(ctx context.Context, disk syncer) error {
 	synced := make(chan error, 1)
 	go func() { synced <- disk.Sync() }()
+
 	select {
 	case err := <-synced:
 		return err

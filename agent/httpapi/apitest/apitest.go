@@ -59,10 +59,12 @@ func Parse(text []byte) (*Document, error) {
 	if err := json.Unmarshal(text, &doc); err != nil {
 		return nil, err
 	}
+
 	d.Paths = doc.Paths
 	for path := range doc.Paths {
 		d.routes.Handle(path, http.NotFoundHandler())
 	}
+
 	whole, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
 	if err != nil {
 		return nil, err
@@ -77,6 +79,7 @@ func (d *Document) Judge(r *http.Request, status int, header http.Header, body [
 	if status == http.StatusTemporaryRedirect || status == http.StatusMovedPermanently {
 		return "" // the router redirects //v1 to /v1
 	}
+
 	_, path := d.routes.Handler(r)
 	if path == "" {
 		if status == http.StatusNotFound {
@@ -84,6 +87,7 @@ func (d *Document) Judge(r *http.Request, status int, header http.Header, body [
 		}
 		return "the document has no such path"
 	}
+
 	method := strings.ToLower(r.Method)
 	op, ok := d.Paths[path][method]
 	if !ok {
@@ -92,14 +96,17 @@ func (d *Document) Judge(r *http.Request, status int, header http.Header, body [
 		}
 		return fmt.Sprintf("the document has no %s %s, which was answered %d %s", r.Method, path, status, body)
 	}
+
 	code := strconv.Itoa(status)
 	response, ok := op.Responses[code]
 	if !ok {
 		code = "default"
-		if response, ok = op.Responses[code]; !ok || status < http.StatusBadRequest {
+		response, ok = op.Responses[code]
+		if !ok || status < http.StatusBadRequest {
 			return fmt.Sprintf("the document has no answer %d to %s %s", status, r.Method, path)
 		}
 	}
+
 	if len(body) == 0 {
 		return ""
 	}
@@ -110,6 +117,7 @@ func (d *Document) Judge(r *http.Request, status int, header http.Header, body [
 	if !strings.HasSuffix(media, "json") {
 		return ""
 	}
+
 	schema, err := d.schema("paths", path, method, "responses", code, "content", media, "schema")
 	if err != nil {
 		return err.Error()
@@ -135,6 +143,7 @@ func (d *Document) schema(place ...string) (*jsonschema.Schema, error) {
 	if s := d.compiled[at]; s != nil {
 		return s, nil
 	}
+
 	s, err := d.schemas.Compile(at)
 	d.compiled[at] = s
 	return s, err
