@@ -32,6 +32,7 @@ func (s *Store) Backup(w io.Writer) error {
 	if s.db == nil {
 		return errInMemory
 	}
+
 	err := s.db.View(func(tx *bbolt.Tx) error {
 		_, err := tx.WriteTo(w)
 		return err
@@ -58,6 +59,7 @@ func RestoreAtMost(path, backup string, maxObjects int) (before string, err erro
 		if err := checkLength(fresh); err != nil {
 			return fmt.Errorf("nothing was restored: %s is truncated: %w: copy it again, or use another backup", backup, err)
 		}
+
 		objects, err := countObjects(fresh)
 		if damaged, ok := errors.AsType[*DamagedError](err); ok {
 			return fmt.Errorf("the file is not a valid backup: %s", damaged.Reason)
@@ -73,12 +75,14 @@ func RestoreAtMost(path, backup string, maxObjects int) (before string, err erro
 // countObjects returns spec.Desired.Objects for a state file, without decoding it.
 func countObjects(path string) (objects int, err error) {
 	s := InMemory()
-	if s.db, err = openFile(path); err != nil {
+	s.db, err = openFile(path)
+	if err != nil {
 		return 0, err
 	}
 	if err := s.verify(path); err != nil {
 		return 0, errors.Join(err, s.Close())
 	}
+
 	err = s.db.View(func(tx *bbolt.Tx) error {
 		return tx.ForEach(func(kind []byte, bucket *bbolt.Bucket) error {
 			if _, counts := s.desired.Has(spec.Kind(kind), ""); counts {
@@ -106,6 +110,7 @@ func replaceFile(path string, fill func(fresh string) error) (before string, err
 	if err != nil {
 		return "", err
 	}
+
 	fresh := path + ".restored"
 	defer func() { _ = os.Remove(fresh) }() // by then it is renamed or no longer needed
 	if err := fill(fresh); err != nil {
@@ -117,12 +122,14 @@ func replaceFile(path string, fill func(fresh string) error) (before string, err
 	if err := chownToAgent(fresh); err != nil {
 		return "", fmt.Errorf("change the owner of the restored state to the agent's user: %w", err)
 	}
+
 	if _, err := os.Lstat(path); err == nil {
 		before = unusedName(path + ".replaced-" + time.Now().UTC().Format("20060102T150405Z"))
 		if err := os.Link(path, before); err != nil {
 			return "", fmt.Errorf("keep the previous state: %w", err)
 		}
 	}
+
 	if err := os.Rename(fresh, path); err != nil {
 		return before, fmt.Errorf("install the restored state: %w", err)
 	}
@@ -134,6 +141,7 @@ func chownToAgent(path string) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}
+
 	dir, err := os.Stat(filepath.Dir(path))
 	if err != nil {
 		return err
@@ -150,20 +158,24 @@ type carriedOver struct {
 	events        uint64
 }
 
-// readCarriedOver reads it from the file at path, which may have a newer layout. Without a file there is nothing.
+// readCarriedOver reads what to carry over from the file at path, which may have a newer layout or not exist.
 func readCarriedOver(path string) (k carriedOver, err error) {
 	if _, err := os.Lstat(path); errors.Is(err, os.ErrNotExist) && lastSetAside(path) == "" {
 		return carriedOver{}, nil
 	}
+
 	s := InMemory()
-	if s.db, err = openFile(path); err != nil {
+	s.db, err = openFile(path)
+	if err != nil {
 		return carriedOver{}, err
 	}
 	if err := s.verify(path); err != nil {
 		return carriedOver{}, errors.Join(err, s.Close())
 	}
+
 	err = s.db.View(func(tx *bbolt.Tx) error {
-		k.ledgers, k.notifications = entries(tx, bucketLedger), entries(tx, bucketNotifications)
+		k.ledgers = entries(tx, bucketLedger)
+		k.notifications = entries(tx, bucketNotifications)
 		k.history = entries(tx, bucketHistory)
 		k.events, err = number(tx, keyEvents)
 		return err
@@ -183,7 +195,8 @@ func entries(tx *bbolt.Tx, bucket []byte) map[string][]byte {
 	return all
 }
 
-// writeTo writes it to a copy of the backup. The notifications in the backup are deleted: hooks have had them since.
+// writeTo adds the carried-over data to a copy of the backup. It deletes the backup's own notifications, because hooks
+// have received them since.
 func (k carriedOver) writeTo(fresh string) error {
 	s, err := Open(fresh)
 	if damaged, ok := errors.AsType[*DamagedError](err); ok {
@@ -192,6 +205,7 @@ func (k carriedOver) writeTo(fresh string) error {
 	if err != nil {
 		return err
 	}
+
 	err = s.change(func(w *writer) error {
 		events, err := number(w.tx, keyEvents)
 		if err != nil {
@@ -206,6 +220,7 @@ func (k carriedOver) writeTo(fresh string) error {
 		if err := w.recordRestore(k.history); err != nil {
 			return err
 		}
+
 		return w.putNumber(keyEvents, max(events, k.events)+skippedRevisions)
 	})
 	return errors.Join(err, s.Close())

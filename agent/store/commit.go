@@ -29,11 +29,20 @@ func (e *DiskFullError) Unwrap() error { return e.Err }
 
 // batch is a group commit: the changes of all Update calls that arrived while the previous batch was being written. Syncing
 // many changes takes no longer than syncing one.
+//
+// A batch passes through three phases:
+//
+//   - Open: it is Store.next, and callers add their updates under Store.mu.
+//   - Being written: the first of its callers to get Store.writing has closed it, and writes it for all of them.
+//   - Finished: the others get Store.writing in turn, and only read the result.
+//
+// At most one batch is open, and at most one is being written. If that write fails, the open batch finishes with the same
+// error and is never written.
 type batch struct {
 	updates []update
-	// written is set when the batch is complete, and err is its result. Store.writing guards both.
-	written bool
-	err     error
+	// finished is set once err is the result of the batch. Store.writing guards both.
+	finished bool
+	err      error
 }
 
 // update is the changes of one call, and the state after them.
@@ -57,6 +66,7 @@ func (s *Store) UpdateAs(author spec.Author, decide func(spec.Desired) ([]spec.C
 	if s.degraded != nil {
 		return s.Desired(), s.degraded
 	}
+
 	joined, after, err := s.join(author, decide)
 	if err != nil {
 		return s.Desired(), err
@@ -64,9 +74,12 @@ func (s *Store) UpdateAs(author spec.Author, decide func(spec.Desired) ([]spec.C
 	if joined == nil {
 		return after, nil
 	}
+
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	if !joined.written {
+
+	// Another caller may have finished the batch while this one waited for the lock.
+	if !joined.finished {
 		s.commit(joined)
 	}
 	if joined.err != nil {
@@ -79,55 +92,87 @@ func (s *Store) UpdateAs(author spec.Author, decide func(spec.Desired) ([]spec.C
 func (s *Store) join(author spec.Author, decide func(spec.Desired) ([]spec.Change, error)) (*batch, spec.Desired, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	changes, err := decide(s.pending)
 	if err != nil {
 		return nil, s.desired, err
 	}
-	if len(changes) == 0 && s.pending.Revision == s.desired.Revision {
-		return nil, s.desired, nil
-	}
-	after := s.pending
-	if len(changes) > 0 {
-		if after, err = s.pending.With(changes...); err != nil {
-			return nil, s.desired, err
+
+	if len(changes) == 0 {
+		if s.pending.Revision == s.desired.Revision {
+			return nil, s.desired, nil
 		}
-		if slices.ContainsFunc(changes, func(c spec.Change) bool { return c.Kind != spec.KindPlanNote }) {
-			after.Revision++
-		}
+
+		// The decision rests on changes that a crash could still roll back, so its caller waits for them.
+		return s.openBatch(), s.pending, nil
 	}
+
+	after, err := s.pending.With(changes...)
+	if err != nil {
+		return nil, s.desired, err
+	}
+	if slices.ContainsFunc(changes, incrementsRevision) {
+		after.Revision++
+	}
+
+	entry := spec.NewHistoryEntry(s.pending, changes)
+	entry.Time = time.Now()
+	entry.Revision = after.Revision
+	entry.Author = author
+
+	b := s.openBatch()
+	b.updates = append(b.updates, update{changes: changes, after: after, entry: entry})
+	s.pending = after
+	return b, after, nil
+}
+
+// incrementsRevision is false only for plan notes, because a plan that is never applied must have no effect.
+func incrementsRevision(c spec.Change) bool { return c.Kind != spec.KindPlanNote }
+
+// openBatch returns the batch that accepts updates, and starts one if there is none. The caller holds mu.
+func (s *Store) openBatch() *batch {
 	if s.next == nil {
 		s.next = &batch{}
 	}
-	if len(changes) > 0 {
-		entry := spec.NewHistoryEntry(s.pending, changes)
-		entry.Time, entry.Revision, entry.Author = time.Now(), after.Revision, author
-		s.next.updates = append(s.next.updates, update{changes, after, entry})
-	}
-	s.pending = after
-	return s.next, after, nil
+	return s.next
 }
 
-// commit writes the next batch for all callers that joined it. The caller holds writing.
+// commit writes the open batch for all callers that joined it. The caller holds writing.
 func (s *Store) commit(b *batch) {
+	// Close the batch. While it is written, mu is free, so readers continue and later updates join another batch.
 	s.mu.Lock()
-	s.next = nil // later updates join another batch
+	s.next = nil
 	s.mu.Unlock()
 
 	b.err = s.write(b.updates)
 	failpoint.Reach(failpoint.Persisted)
-	b.written = true
+	b.finished = true
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if b.err != nil {
-		s.pending = s.desired
-		if s.next != nil { // it builds on changes that are not stored
-			s.next.written, s.next.err = true, b.err
-			s.next = nil
-		}
+		s.discardPending(b.err)
 		return
 	}
-	for _, u := range b.updates {
+	s.publish(b.updates)
+}
+
+// discardPending returns to the stored state after a failed write. The caller holds writing and mu.
+func (s *Store) discardPending(err error) {
+	s.pending = s.desired
+
+	// The open batch fails too, because it builds on changes that are not stored.
+	if s.next != nil {
+		s.next.finished = true
+		s.next.err = err
+		s.next = nil
+	}
+}
+
+// publish makes stored updates visible to readers and callbacks, in their order. The caller holds mu.
+func (s *Store) publish(updates []update) {
+	for _, u := range updates {
 		s.desired = u.after
 		if s.db == nil {
 			s.history.record(u.entry)
@@ -141,10 +186,12 @@ func (s *Store) commit(b *batch) {
 	}
 }
 
+// write stores updates with their history entries and the last revision, in one transaction.
 func (s *Store) write(updates []update) error {
 	if s.db == nil || len(updates) == 0 {
 		return nil
 	}
+
 	return s.change(func(w *writer) error {
 		for _, u := range updates {
 			for _, c := range u.changes {
@@ -156,19 +203,23 @@ func (s *Store) write(updates []update) error {
 				return err
 			}
 		}
+
 		failpoint.Reach(failpoint.Written)
 		return w.putNumber(keyRevision, updates[len(updates)-1].after.Revision)
 	})
 }
 
-// change runs f in one transaction.
+// change runs f in one transaction, and records a stalled or failing disk for Unwritable.
 func (s *Store) change(f func(*writer) error) error {
-	defer s.stall.begin()()
+	endWatch := s.stall.begin()
+	defer endWatch()
+
 	err := s.wrap(func() error { return inTransaction(s.db, f) })
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		err = &DiskFullError{Path: s.db.Path(), Err: err}
 	}
 	s.space.recordWrite(s.db.Path(), err)
+
 	if errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
 		return ErrSuspended
 	}

@@ -37,6 +37,7 @@ func (e *DamagedError) SetAside() error {
 	if e.Aside != "" {
 		return nil
 	}
+
 	aside := unusedName(e.Path + asideSuffix + time.Now().UTC().Format("20060102T150405Z"))
 	if err := os.Rename(e.Path, aside); err != nil {
 		return fmt.Errorf("set the damaged file aside: %w", err)
@@ -51,6 +52,7 @@ func lastSetAside(path string) string {
 	if err != nil {
 		return "" // Open reports the error
 	}
+
 	prefix := filepath.Base(path) + asideSuffix
 	var aside []string
 	for _, e := range entries {
@@ -58,6 +60,7 @@ func lastSetAside(path string) string {
 			aside = append(aside, filepath.Join(filepath.Dir(path), e.Name()))
 		}
 	}
+
 	if aside == nil {
 		return ""
 	}

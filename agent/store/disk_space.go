@@ -19,12 +19,13 @@ const (
 	probeTimeout = 250 * time.Millisecond
 )
 
-// diskSpace remembers whether the last write found room on the disk.
+// diskSpace remembers whether the disk has room. A write that fails with a system error sets err, and only a successful
+// probe clears it. At most one probe runs at a time. mu guards all fields.
 type diskSpace struct {
-	mu     sync.Mutex
-	path   string
-	err    error // of the last failed write; nil once there is space again
-	looked time.Time
+	mu        sync.Mutex
+	path      string
+	err       error // of the last failed write; nil once there is space again
+	checkedAt time.Time
 	// probing is set while a probe is in progress.
 	probing bool
 }
@@ -34,9 +35,12 @@ func (d *diskSpace) recordWrite(path string, err error) {
 	if _, system := errors.AsType[syscall.Errno](err); !system {
 		return
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.path, d.err, d.looked = path, err, time.Now()
+	d.path = path
+	d.err = err
+	d.checkedAt = time.Now()
 }
 
 // Unwritable returns the error that prevents writes, or nil. Previously stored data is intact.
@@ -44,6 +48,7 @@ func (s *Store) Unwritable() error {
 	if s.stall.overdue.Load() > 0 {
 		return errStalled
 	}
+
 	d := &s.space
 	if done := d.startProbe(); done != nil {
 		select {
@@ -51,6 +56,7 @@ func (s *Store) Unwritable() error {
 		case <-time.After(probeTimeout):
 		}
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.err
@@ -60,12 +66,14 @@ func (s *Store) Unwritable() error {
 func (d *diskSpace) startProbe() <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.err == nil || d.probing || time.Since(d.looked) < probePause {
+	if d.err == nil || d.probing || time.Since(d.checkedAt) < probePause {
 		return nil
 	}
-	d.probing, d.looked = true, time.Now()
+	d.probing = true
+	d.checkedAt = time.Now()
 
-	path, done := d.path+probeSuffix, make(chan struct{})
+	path := d.path + probeSuffix
+	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		err := os.WriteFile(path, make([]byte, probeBytes), 0o600)
@@ -73,7 +81,8 @@ func (d *diskSpace) startProbe() <-chan struct{} {
 
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		if d.probing = false; err == nil {
+		d.probing = false
+		if err == nil {
 			d.err = nil
 		}
 	}()

@@ -96,7 +96,7 @@ func TestUnwritable_DoesNotWaitForAStalledProbe(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.space.recordWrite(path, syscall.EIO)
-	s.space.looked = time.Time{}
+	s.space.checkedAt = time.Time{}
 
 	reported := make(chan error, 1)
 	go func() { reported <- s.Unwritable() }()

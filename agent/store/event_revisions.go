@@ -16,8 +16,10 @@ func (s *Store) ReserveEventRevisions() (revision uint64, err error) {
 	if s.db == nil {
 		return 0, nil
 	}
+
 	err = s.change(func(w *writer) error {
-		if revision, err = number(w.tx, keyEvents); err != nil {
+		revision, err = number(w.tx, keyEvents)
+		if err != nil {
 			return err
 		}
 		return w.putNumber(keyEvents, revision+reservedRevisions)

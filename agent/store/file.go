@@ -49,14 +49,17 @@ func create(path string) (err error) {
 			_ = os.Remove(temporary) // keep the original error
 		}
 	}()
+
 	db, err := openBolt(temporary)
 	if err != nil {
 		return err
 	}
 	err = initialize(db)
-	if err = errors.Join(err, db.Close()); err != nil {
+	err = errors.Join(err, db.Close())
+	if err != nil {
 		return explainOpenError(path, err)
 	}
+
 	if err := os.Rename(temporary, path); err != nil {
 		return explainOpenError(path, err)
 	}
@@ -82,6 +85,7 @@ func (s *Store) makePrivate(path string) error {
 	if mode&0o077 == 0 {
 		return nil
 	}
+
 	if err := os.Chmod(path, 0o600); err != nil {
 		return fmt.Errorf("open %s: other users can access it (mode %#o), and it holds secrets: chown it to the user that lvs-agent runs as, and chmod 600 it: %w", path, mode, err)
 	}

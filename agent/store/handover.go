@@ -31,10 +31,12 @@ func (s *Store) Suspend() error {
 	if s.db == nil {
 		return errInMemory
 	}
+
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	s.ledgerMu.Lock()
 	defer s.ledgerMu.Unlock()
+
 	path := s.db.Path()
 	err := errors.Join(s.syncLedgers(), s.db.Close())
 	if err == nil {
@@ -46,6 +48,7 @@ func (s *Store) Suspend() error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("copy %s for the new agent: %w", path, err), s.reopen(path))
 	}
+
 	s.suspended = path
 	return nil
 }
@@ -56,9 +59,11 @@ func (s *Store) Continue() error {
 	defer s.writing.Unlock()
 	s.ledgerMu.Lock()
 	defer s.ledgerMu.Unlock()
+
 	if s.suspended == "" {
 		return nil
 	}
+
 	err := os.Rename(s.suspended+copySuffix, s.suspended)
 	if errors.Is(err, os.ErrNotExist) { // an earlier attempt already did this
 		err = nil
@@ -69,6 +74,7 @@ func (s *Store) Continue() error {
 	if err != nil {
 		return fmt.Errorf("take %s back: %w", s.suspended, err)
 	}
+
 	s.suspended = ""
 	return nil
 }

@@ -132,8 +132,9 @@ func (w *writer) record(e spec.HistoryEntry, index *historyIndex) error {
 		return err
 	}
 
-	bucket, last := w.tx.Bucket(bucketHistory), uint64(0)
+	bucket := w.tx.Bucket(bucketHistory)
 	bucket.FillPercent = 1 // keys only grow
+	var last uint64
 	if key, _ := bucket.Cursor().Last(); key != nil {
 		last = binary.BigEndian.Uint64(key)
 	}

@@ -95,7 +95,7 @@ func (p *partition) evict(limit int) (evicted []indexedEntry) {
 func (p *partition) nextToEvict(limit int) *callerEntries {
 	var largest, oldest *callerEntries
 	for _, c := range p.byCaller {
-		if largest == nil || c.size > largest.size || c.size == largest.size && c.startsBefore(largest) {
+		if largest == nil || c.isLargerThan(largest) {
 			largest = c
 		}
 		if oldest == nil || c.startsBefore(oldest) {
@@ -107,6 +107,14 @@ func (p *partition) nextToEvict(limit int) *callerEntries {
 		return largest
 	}
 	return oldest
+}
+
+// isLargerThan compares by size. Of two equal callers, the one with the older entry counts as larger.
+func (c *callerEntries) isLargerThan(other *callerEntries) bool {
+	if c.size != other.size {
+		return c.size > other.size
+	}
+	return c.startsBefore(other)
 }
 
 func (c *callerEntries) startsBefore(other *callerEntries) bool {

@@ -54,8 +54,9 @@ func extractPlanNotes(w *writer) error {
 	if err := makeBuckets(w.tx); err != nil {
 		return err
 	}
+
 	var changes []spec.Change
-	if err := w.tx.Bucket([]byte(spec.KindOwnership)).ForEach(func(key, data []byte) error {
+	err := w.tx.Bucket([]byte(spec.KindOwnership)).ForEach(func(key, data []byte) error {
 		var stored spec.OwnershipReport
 		if err := spec.Decode(data, &stored); err != nil {
 			return fmt.Errorf("ownership %q: %w", key, err)
@@ -65,9 +66,11 @@ func extractPlanNotes(w *writer) error {
 			changes = append(changes, n.Put(string(key)))
 		}
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
+
 	for _, c := range changes {
 		if err := w.change(c); err != nil {
 			return err
@@ -80,9 +83,12 @@ func extractPlanNotes(w *writer) error {
 // a newer layout is rejected.
 func migrate(db *bbolt.DB, all []migration) error {
 	newest := uint64(len(all)) + 1
+
+	// A current file needs no write, so the agent can start on a full disk.
 	if upToDate(db, newest) {
-		return nil // an agent starts on a full disk, too
+		return nil
 	}
+
 	return inTransaction(db, func(w *writer) error {
 		version, err := number(w.tx, keySchema)
 		switch {
@@ -93,6 +99,7 @@ func migrate(db *bbolt.DB, all []migration) error {
 		case version == 0:
 			return fmt.Errorf("it has no layout")
 		}
+
 		for ; version < newest; version++ {
 			if err := all[version-1](w); err != nil {
 				return fmt.Errorf("migrate it from layout %d to %d: %w", version, version+1, err)
@@ -119,7 +126,8 @@ func initialize(db *bbolt.DB) error {
 func upToDate(db *bbolt.DB, newest uint64) (yes bool) {
 	_ = db.View(func(tx *bbolt.Tx) error {
 		version, err := number(tx, keySchema)
-		yes = err == nil && version == newest && !slices.ContainsFunc(buckets(), func(name []byte) bool { return tx.Bucket(name) == nil })
+		isMissing := func(bucket []byte) bool { return tx.Bucket(bucket) == nil }
+		yes = err == nil && version == newest && !slices.ContainsFunc(buckets(), isMissing)
 		return nil
 	})
 	return yes

@@ -34,6 +34,7 @@ func layoutOfCopy(path string) (layout uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	err = recoverFaults(func() error {
 		db, err := bbolt.Open(path, 0, &bbolt.Options{
 			ReadOnly: true,
@@ -42,14 +43,16 @@ func layoutOfCopy(path string) (layout uint64, err error) {
 		if err != nil {
 			return err
 		}
+
 		tree := &pages{data: data, size: db.Info().PageSize, seen: map[uint64]bool{}}
-		return errors.Join(db.View(func(tx *bbolt.Tx) error {
+		viewErr := db.View(func(tx *bbolt.Tx) error {
 			if err := verify(tx, tree); err != nil {
 				return err
 			}
 			layout, err = number(tx, keySchema)
 			return err
-		}), db.Close())
+		})
+		return errors.Join(viewErr, db.Close())
 	})
 	return layout, explainOpenError(path, err)
 }

@@ -42,6 +42,7 @@ func (l *Ledger[T]) Record(entries ...T) error {
 	if err := l.read(); err != nil {
 		return err
 	}
+
 	var more []T
 	for _, e := range entries {
 		if !l.last.has[e] && !slices.Contains(more, e) {
@@ -51,13 +52,16 @@ func (l *Ledger[T]) Record(entries ...T) error {
 	if len(more) == 0 {
 		return nil
 	}
+
+	// Only the new entries are encoded. Their JSON array is joined to the stored one.
 	data, err := spec.Encode(more)
-	if err == nil && len(l.last.all) > 0 { // concatenate the two lists
+	if err == nil && len(l.last.all) > 0 {
 		data = slices.Concat(l.last.data[:len(l.last.data)-1], []byte(","), data[1:])
 	}
 	if err := l.write(data, err); err != nil {
 		return err
 	}
+
 	l.last.all = append(l.last.all, more...)
 	for _, e := range more {
 		l.last.has[e] = true
@@ -85,6 +89,7 @@ func (l *Ledger[T]) replace(change func([]T) []T) error {
 	if err := l.read(); err != nil {
 		return err
 	}
+
 	all := change(l.last.all)
 	data, err := spec.Encode(all)
 	if err := l.write(data, err); err != nil {
@@ -100,19 +105,22 @@ func (l *Ledger[T]) read() error {
 	if l.last.has != nil && bytes.Equal(data, l.last.data) {
 		return nil
 	}
+
 	var all []T
 	if data != nil {
 		if err := spec.Decode(data, &all); err != nil {
 			return fmt.Errorf("read the ledger of %s: %w", l.name, err)
 		}
 	}
+
 	l.last.data = data
 	l.remember(all)
 	return nil
 }
 
 func (l *Ledger[T]) remember(all []T) {
-	l.last.all, l.last.has = slices.Clone(all), make(map[T]bool, len(all))
+	l.last.all = slices.Clone(all)
+	l.last.has = make(map[T]bool, len(all))
 	for _, e := range all {
 		l.last.has[e] = true
 	}
@@ -132,6 +140,8 @@ func (l *Ledger[T]) write(data []byte, err error) error {
 	if err != nil {
 		return fmt.Errorf("write the ledger of %s: %w", l.name, err)
 	}
-	l.store.ledgers[l.name], l.last.data = data, data
+
+	l.store.ledgers[l.name] = data
+	l.last.data = data
 	return nil
 }

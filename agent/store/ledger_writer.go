@@ -11,6 +11,9 @@ import (
 const ledgerTimeout = 500 * time.Millisecond
 
 // ledgerWriter has the ledgers whose latest content is not on disk yet.
+//
+// At most one flush runs at a time. It takes everything in unsaved, and puts back what it fails to write, unless newer
+// content has arrived. mu guards both fields, and is not held during a write.
 type ledgerWriter struct {
 	mu      sync.Mutex
 	unsaved map[string][]byte
@@ -23,16 +26,20 @@ type ledgerWriter struct {
 func (s *Store) saveLedger(name string, data []byte) error {
 	w := &s.ledgerWriter
 	w.mu.Lock()
-	before, stalled := maps.Clone(w.unsaved), w.result != nil
+	before := maps.Clone(w.unsaved)
+	stalled := w.result != nil
 	if w.unsaved == nil {
 		w.unsaved = map[string][]byte{}
 	}
 	w.unsaved[name] = data
 	result := s.startFlush()
 	w.mu.Unlock()
+
+	// An earlier flush is still running, so it has exceeded ledgerTimeout. It writes this ledger next.
 	if stalled {
 		return nil
 	}
+
 	select {
 	case <-time.After(ledgerTimeout):
 		return nil
@@ -69,18 +76,22 @@ func (s *Store) flushLedgers() {
 	w := &s.ledgerWriter
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	var err error
 	for len(w.unsaved) > 0 && err == nil {
 		batch := w.unsaved
 		w.unsaved = nil
+
 		w.mu.Unlock()
 		err = s.change(func(tx *writer) error { return tx.putAll(bucketLedger, batch) })
 		w.mu.Lock()
+
 		if err != nil {
 			maps.Copy(batch, w.unsaved)
 			w.unsaved = batch
 		}
 	}
+
 	w.result <- err
 	w.result = nil
 }

@@ -32,11 +32,13 @@ func (s *Store) verify(path string) error {
 	if err != nil {
 		return explainOpenError(path, err)
 	}
+
 	tree := &pages{data: data, size: s.db.Info().PageSize, seen: map[uint64]bool{}}
 	verifyTree := func(tx *bbolt.Tx) error { return verify(tx, tree) }
 	if err := recoverFaults(func() error { return s.db.View(verifyTree) }); err != nil {
 		return explainOpenError(path, err)
 	}
+
 	if len(tree.metaPages()) < 2 {
 		s.warnings = append(s.warnings, fmt.Sprintf("one of the two meta pages of %s is damaged, so the other one is used: the latest change may be missing: check terraform plan", path))
 	}
@@ -51,12 +53,15 @@ func verify(tx *bbolt.Tx, tree *pages) error {
 	if at < 0 {
 		return fmt.Errorf("it has no meta page for transaction %d", tx.ID())
 	}
+
+	// The pages are checked before bbolt reads any entry, because a corrupt tree could make it loop forever.
 	if err := tree.checkFreelist(metas[at]); err != nil {
 		return err
 	}
 	if err := tree.walk(uint64(tx.Cursor().Bucket().Root())); err != nil {
 		return err
 	}
+
 	got, err := sum(tx)
 	if err != nil {
 		return err
@@ -66,11 +71,13 @@ func verify(tx *bbolt.Tx, tree *pages) error {
 		return fmt.Errorf("it is a bbolt file of some other program")
 	}
 	if want := meta.Get(keyChecksum); want != nil && !bytes.Equal(want, got[:]) {
+		// A newer layout may use a different checksum.
 		if version, err := number(tx, keySchema); err == nil && version > SchemaVersion {
-			return nil // it may use a different checksum
+			return nil
 		}
 		return fmt.Errorf("its checksum does not match its contents")
 	}
+
 	var first error
 	for err := range tx.Check() {
 		first = cmp.Or(first, err)
@@ -81,7 +88,8 @@ func verify(tx *bbolt.Tx, tree *pages) error {
 // read fills the state and the ledgers.
 func (s *Store) read(tx *bbolt.Tx) error {
 	var err error
-	if s.desired.Revision, err = number(tx, keyRevision); err != nil {
+	s.desired.Revision, err = number(tx, keyRevision)
+	if err != nil {
 		return err
 	}
 	for _, kind := range spec.StoredKinds() {
@@ -89,14 +97,17 @@ func (s *Store) read(tx *bbolt.Tx) error {
 			return err
 		}
 	}
-	if err := tx.ForEach(func(name []byte, _ *bbolt.Bucket) error {
+
+	err = tx.ForEach(func(name []byte, _ *bbolt.Bucket) error {
 		if !slices.ContainsFunc(buckets(), func(k []byte) bool { return bytes.Equal(k, name) }) {
 			return fmt.Errorf("it holds %q", name)
 		}
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
+
 	s.ledgers = entries(tx, bucketLedger)
 	return nil
 }
@@ -111,16 +122,19 @@ func (s *Store) readKind(tx *bbolt.Tx, kind spec.Kind) error {
 			changes = append(changes, spec.Change{Kind: kind, Key: string(key), Value: changes[len(changes)-1].Value})
 			return nil
 		}
+
 		change, err := spec.DecodeChange(kind, string(key), data)
 		if err != nil {
 			return fmt.Errorf("%s %q: %w", kind, key, err)
 		}
-		changes, previous = append(changes, change), data
+		changes = append(changes, change)
+		previous = data
 		return nil
 	})
 	if err != nil {
 		return err
 	}
+
 	s.desired, err = s.desired.With(changes...)
 	return err
 }

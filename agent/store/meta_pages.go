@@ -31,6 +31,7 @@ func (p *pages) metaPages() []metaPage {
 		word := func(at int) uint64 { return binary.NativeEndian.Uint64(text[at:]) }
 		hash := fnv.New64a()
 		hash.Write(text[:metaSummed])
+
 		magic, version := binary.NativeEndian.Uint32(text), binary.NativeEndian.Uint32(text[4:])
 		if magic == metaMagic && version == metaVersion && word(metaSummed) == hash.Sum64() {
 			whole = append(whole, metaPage{freelist: word(32), pages: word(40), transaction: word(48)})
@@ -49,8 +50,11 @@ func checkLength(path string) error {
 	if len(data) < headBytes {
 		return fmt.Errorf("it has only %d bytes", len(data))
 	}
+
 	meta := data[pageHeader:]
-	want := uint64(binary.NativeEndian.Uint32(meta[8:])) * binary.NativeEndian.Uint64(meta[40:])
+	pageSize := uint64(binary.NativeEndian.Uint32(meta[8:]))
+	pageCount := binary.NativeEndian.Uint64(meta[40:])
+	want := pageSize * pageCount
 	if binary.NativeEndian.Uint32(meta) == metaMagic && uint64(len(data)) < want {
 		return fmt.Errorf("it has %d of %d bytes", len(data), want)
 	}
@@ -67,6 +71,7 @@ func (p *pages) checkFreelist(m metaPage) error {
 	if flags := binary.NativeEndian.Uint16(page[8:]); flags != pageFreelist {
 		return fmt.Errorf("the list of free pages has an unknown type: %#x", flags)
 	}
+
 	count, ids := uint64(binary.NativeEndian.Uint16(page[10:])), page[pageHeader:]
 	if count == longFreelist {
 		count, ids = binary.NativeEndian.Uint64(ids), ids[8:]
@@ -74,6 +79,7 @@ func (p *pages) checkFreelist(m metaPage) error {
 	if count > uint64(len(ids)/8) {
 		return fmt.Errorf("the list of free pages is too short for its %d entries", count)
 	}
+
 	for last := uint64(1); count > 0; count-- { // the meta pages are 0 and 1
 		id := binary.NativeEndian.Uint64(ids)
 		if id <= last || id >= m.pages {

@@ -25,6 +25,7 @@ func (n Notifications) Notifications() (map[spec.HookID][]spec.Notification, err
 	if n.store.db == nil {
 		return all, nil
 	}
+
 	err := n.store.db.View(func(tx *bbolt.Tx) error {
 		return tx.Bucket(bucketNotifications).ForEach(func(key, data []byte) error {
 			hook := string(key)
@@ -32,6 +33,7 @@ func (n Notifications) Notifications() (map[spec.HookID][]spec.Notification, err
 			if err != nil {
 				return err
 			}
+
 			var v spec.Notification
 			if err := spec.DecodeAnswer(bytes.NewReader(data), &v); err != nil {
 				return fmt.Errorf("%s: %w", key, err)
@@ -51,6 +53,7 @@ func (n Notifications) Change(keep, forget map[spec.HookID][]spec.Notification) 
 	if n.store.db == nil {
 		return nil
 	}
+
 	err := n.store.change(func(w *writer) error {
 		for id, all := range keep {
 			for _, v := range all {
@@ -63,6 +66,7 @@ func (n Notifications) Change(keep, forget map[spec.HookID][]spec.Notification) 
 				}
 			}
 		}
+
 		for id, all := range forget {
 			for _, v := range all {
 				if err := w.put(bucketNotifications, notificationKey(id, v), nil); err != nil {

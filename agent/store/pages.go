@@ -49,18 +49,23 @@ func (p *pages) page(id uint64) ([]byte, error) {
 }
 
 func (p *pages) walkPage(page []byte) error {
-	flags, count := binary.NativeEndian.Uint16(page[8:]), int(binary.NativeEndian.Uint16(page[10:]))
+	flags := binary.NativeEndian.Uint16(page[8:])
+	count := int(binary.NativeEndian.Uint16(page[10:]))
+
 	for n := range count {
 		at := page[pageHeader+n*pageElement:]
 		word := func(n int) uint32 { return binary.NativeEndian.Uint32(at[4*n:]) }
+
 		switch flags {
 		case pageBranch:
-			_ = at[word(0):][:word(1)]
+			keyOffset, keySize := word(0), word(1)
+			_ = at[keyOffset:][:keySize] // This panics if the key is out of bounds.
 			if err := p.walk(binary.NativeEndian.Uint64(at[8:])); err != nil {
 				return err
 			}
 		case pageLeaf:
-			value := at[word(1):][word(2):][:word(3)]
+			keyOffset, keySize, valueSize := word(1), word(2), word(3)
+			value := at[keyOffset:][keySize:][:valueSize]
 			if word(0)&leafBucket == 0 {
 				continue
 			}
@@ -69,6 +74,7 @@ func (p *pages) walkPage(page []byte) error {
 			}
 		}
 	}
+
 	if flags != pageBranch && flags != pageLeaf {
 		return fmt.Errorf("a page has an unknown type: %#x", flags)
 	}

@@ -17,9 +17,15 @@ import (
 )
 
 // Store holds the desired state. It is safe for concurrent use.
+//
+// It has two versions of that state. desired is what the disk has, and the only one that readers see. pending is desired
+// plus the batch that is being written and the open batch, and the one that updates build on. A successful write advances
+// desired, and a failed one resets pending.
+//
+// writing is locked before mu or ledgerMu. mu is never held during a disk write, so a stalled disk does not block Desired.
 type Store struct {
 	db *bbolt.DB // nil for an in-memory store
-	// stored is called with changes, in their order. It may be nil.
+	// stored and recorded are the callbacks of OnStored and OnRecorded. Each may be nil.
 	stored   func(spec.Desired, []spec.Change)
 	recorded func(spec.Desired, []spec.Change, spec.HistoryEntry)
 	// wrap runs each write transaction.
@@ -38,6 +44,7 @@ type Store struct {
 	// historyIndex describes the history in the file. writing guards it.
 	historyIndex historyIndex
 
+	// ledgerMu guards ledgers, which has the encoded entries of each ledger, whether or not they have reached the disk.
 	ledgerMu     longlock.Mutex
 	ledgers      map[string][]byte
 	ledgerWriter ledgerWriter
@@ -52,7 +59,12 @@ type Store struct {
 // InMemory returns an empty store that persists nothing.
 func InMemory() *Store {
 	empty := spec.Desired{}.Clone()
-	return &Store{desired: empty, pending: empty, ledgers: map[string][]byte{}, wrap: func(f func() error) error { return f() }}
+	return &Store{
+		desired: empty,
+		pending: empty,
+		ledgers: map[string][]byte{},
+		wrap:    func(transaction func() error) error { return transaction() },
+	}
 }
 
 // NewDegraded returns an empty store that rejects every change with reason. It takes the place of a file that cannot be read.
@@ -72,6 +84,7 @@ func Open(path string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := InMemory()
 	s.db = db
 	err = s.makePrivate(path)
@@ -81,6 +94,7 @@ func Open(path string) (*Store, error) {
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
+
 	s.pending = s.desired
 	return s, nil
 }
@@ -93,6 +107,7 @@ func (s *Store) Close() error {
 	if s.db == nil {
 		return nil
 	}
+
 	s.ledgerMu.Lock()
 	defer s.ledgerMu.Unlock()
 	return errors.Join(s.syncLedgers(), s.db.Close())
