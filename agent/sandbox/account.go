@@ -33,6 +33,7 @@ func lookupAccount(name string) (*account, error) {
 			name,
 		)
 	}
+
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)
 	gid, err2 := strconv.ParseUint(u.Gid, 10, 32)
 	if err1 != nil || err2 != nil {
@@ -65,6 +66,7 @@ func (a *account) mayRun(path string, info fs.FileInfo) error {
 	if a == nil || a.uid == 0 {
 		return nil
 	}
+
 	stat := info.Sys().(*syscall.Stat_t)
 	need := fs.FileMode(0o001)
 	switch {
@@ -73,6 +75,7 @@ func (a *account) mayRun(path string, info fs.FileInfo) error {
 	case stat.Gid == a.gid:
 		need = 0o010
 	}
+
 	if info.Mode().Perm()&need == 0 {
 		return fmt.Errorf(
 			"%s is not executable by %s, the user that runs scripts (mode %#o): chmod 0755 %s",

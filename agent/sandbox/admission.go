@@ -22,6 +22,7 @@ func (a admission) admit(path string) (string, fs.FileInfo, error) {
 	if !filepath.IsAbs(path) {
 		return "", nil, fmt.Errorf("%q is not an absolute path", path)
 	}
+
 	directory, err := filepath.EvalSymlinks(a.directory)
 	if err != nil {
 		return "", nil, fmt.Errorf(
@@ -34,6 +35,7 @@ func (a admission) admit(path string) (string, fs.FileInfo, error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %s on this director: put the program there", path, plainError(err))
 	}
+
 	// Only the target of a link matters. The link itself may be anywhere: a user who can change it can only choose among
 	// programs that are allowed anyway.
 	inside, err := filepath.Rel(directory, file)
@@ -45,20 +47,25 @@ func (a admission) admit(path string) (string, fs.FileInfo, error) {
 			filepath.Clean(path),
 		)
 	}
+
+	// A user who can write to any directory on the way to the file could replace the program.
 	if err := a.checkParents(directory); err != nil {
 		return "", nil, err
 	}
+
 	var info fs.FileInfo
 	step := directory
 	for _, name := range append([]string{"."}, strings.Split(inside, "/")...) {
 		step = filepath.Join(step, name)
-		if info, err = os.Lstat(step); err != nil {
+		info, err = os.Lstat(step)
+		if err != nil {
 			return "", nil, fmt.Errorf("%s: %s", step, plainError(err))
 		}
 		if err := a.checkWritable(step, info); err != nil {
 			return "", nil, err
 		}
 	}
+
 	return file, info, checkExecutable(file, info)
 }
 
@@ -78,18 +85,23 @@ func checkExecutable(file string, info fs.FileInfo) error {
 // admitGranted resolves the path of a program with a grant, which may be outside the directory. Links are checked as
 // strictly as their targets, because a user who could change one could choose which program gets the privileges.
 func (a admission) admitGranted(path string, as *account) (string, error) {
-	step, links := "/", 0
+	// Resolve the path one component at a time. A file system error ends the loop, and is reported for step.
+	step := "/"
+	links := 0
 	info, err := os.Lstat(step)
 	for rest := names(path); err == nil && len(rest) > 0; {
-		above, parentInfo := step, info
-		step, rest = filepath.Join(above, rest[0]), rest[1:]
-		if info, err = os.Lstat(step); err != nil {
+		parent, parentInfo := step, info
+		step = filepath.Join(parent, rest[0])
+		rest = rest[1:]
+		info, err = os.Lstat(step)
+		if err != nil {
 			break
 		}
+
 		if info.IsDir() {
-			err = a.checkContents(above, parentInfo)
+			err = a.checkContents(parent, parentInfo)
 		} else {
-			err = a.checkWritable(above, parentInfo)
+			err = a.checkWritable(parent, parentInfo)
 		}
 		if err != nil {
 			return "", err
@@ -97,28 +109,36 @@ func (a admission) admitGranted(path string, as *account) (string, error) {
 		if info.Mode()&fs.ModeSymlink == 0 {
 			continue
 		}
+
 		if err := a.checkOwner(step, info); err != nil {
 			return "", err
 		}
 		var target string
-		if target, err = os.Readlink(step); err != nil {
+		target, err = os.Readlink(step)
+		if err != nil {
 			break
 		}
-		if links++; links > maxLinks {
+		links++
+		if links > maxLinks {
 			return "", fmt.Errorf("%s: its symbolic links form a loop", path)
 		}
+
+		// Continue with the components of the target, from the link's directory or from the root.
 		rest = append(names(target), rest...)
-		if step, info = above, parentInfo; filepath.IsAbs(target) {
+		step, info = parent, parentInfo
+		if filepath.IsAbs(target) {
 			step = "/"
 			info, err = os.Lstat(step)
 		}
 	}
+
 	if errors.Is(err, fs.ErrPermission) {
 		return "", fmt.Errorf("%s: the agent cannot access it: put the program under /etc or /usr, in directories with mode 0755", step)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s: %s on this director: put the program there", step, plainError(err))
 	}
+
 	if err := errors.Join(a.checkWritable(step, info), checkExecutable(step, info)); err != nil {
 		return "", err
 	}
@@ -160,6 +180,7 @@ func (a admission) checkWritable(path string, info fs.FileInfo) error {
 	if err := a.checkOwner(path, info); err != nil {
 		return err
 	}
+
 	// If an access control list allows others to write, the group's mode shows it.
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
 		return fmt.Errorf("%s is writable by other users (mode %#o): chmod go-w %s", path, mode, path)

@@ -21,6 +21,7 @@ func AsService(ctx context.Context, call func(user string)) error {
 		call((*account)(nil).String())
 		return nil
 	}
+
 	groups, err := groupsOf(name, strings.Fields(unit["SupplementaryGroups"]))
 	if err != nil {
 		return err
@@ -29,6 +30,7 @@ func AsService(ctx context.Context, call func(user string)) error {
 	if err != nil {
 		return err
 	}
+
 	ended := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
@@ -64,12 +66,14 @@ func groupsOf(name string, others []string) (ids []int, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, other := range others {
 		if g, err := user.LookupGroup(other); err == nil {
 			other = g.Gid
 		}
 		all = append(all, other)
 	}
+
 	for _, text := range all {
 		id, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {
@@ -92,6 +96,7 @@ func becomeThread(as *account, groups []int, with capabilities) error {
 	if err := unix.Setfsuid(int(as.uid)); err != nil {
 		return fmt.Errorf("read files as %s: %w", as.name, err)
 	}
+
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	with &= permittedCapabilities()
 	sets := [2]unix.CapUserData{

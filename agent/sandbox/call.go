@@ -22,11 +22,13 @@ func (g Grant) checkCalls() error {
 	if len(g.Calls) > 0 && g.Arguments != nil {
 		return errors.New("it has both arguments and allow blocks: move arguments into an allow block")
 	}
+
 	for i, call := range g.Calls {
 		if call.Arguments == nil {
 			return errors.New("an allow block has no argument list: write arguments = [] to allow a command without arguments")
 		}
-		if slices.ContainsFunc(g.Calls[:i], func(other Call) bool { return slices.Equal(other.Arguments, call.Arguments) }) {
+		hasSameArguments := func(other Call) bool { return slices.Equal(other.Arguments, call.Arguments) }
+		if slices.ContainsFunc(g.Calls[:i], hasSameArguments) {
 			return fmt.Errorf("two allow blocks have arguments = %s: remove one", hclList(call.Arguments))
 		}
 	}
@@ -38,10 +40,13 @@ func (g Grant) perCall() []Grant {
 	if len(g.Calls) == 0 {
 		return []Grant{g}
 	}
+
 	all := make([]Grant, len(g.Calls))
 	for i, call := range g.Calls {
 		one := g
-		one.Calls, one.Arguments, one.User = nil, call.Arguments, cmp.Or(call.User, g.User)
+		one.Calls = nil
+		one.Arguments = call.Arguments
+		one.User = cmp.Or(call.User, g.User)
 		if call.Capabilities != nil {
 			one.Capabilities = call.Capabilities
 		}

@@ -34,10 +34,12 @@ func checkInterpreter(path string) error {
 		return nil
 	}
 	defer func() { _ = file.Close() }()
+
 	text, err := io.ReadAll(io.LimitReader(file, firstLine))
 	if err != nil {
 		return err
 	}
+
 	program, _ := spec.Interpreter(string(text))
 	switch {
 	case strings.HasPrefix(string(text), "\ufeff#!"):

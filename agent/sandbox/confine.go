@@ -35,12 +35,14 @@ func confineThread(with rights, then func() error) error {
 	if err := dropBoundingSet(with.capabilities); err != nil {
 		return err
 	}
+
 	if with.capabilities != 0 && with.isRoot() {
 		// Unlike other users, root gets the whole bounding set at the start of a program.
 		if more := boundingSet() & permittedCapabilities() &^ with.capabilities; more != 0 {
 			return fmt.Errorf("drop %s for root: this requires CAP_SETPCAP", strings.Join(more.names(), ", "))
 		}
 	}
+
 	return then()
 }
 
@@ -62,18 +64,21 @@ func dropBoundingSet(except capabilities) error {
 	if err := unix.Capget(&header, &sets[0]); err != nil {
 		return fmt.Errorf("read the capabilities: %w", err)
 	}
+
 	for capability := uintptr(0); ; capability++ {
 		if except.has(int(capability)) {
 			continue
 		}
 		err := unix.Prctl(unix.PR_CAPBSET_DROP, capability, 0, 0, 0)
-		if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EPERM) { // no more capabilities, or not allowed
+		// EINVAL follows the kernel's last capability, and EPERM means that CAP_SETPCAP is missing.
+		if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EPERM) {
 			break
 		}
 		if err != nil {
 			return fmt.Errorf("drop capability %d: %w", capability, err)
 		}
 	}
+
 	sets[0].Inheritable, sets[1].Inheritable = 0, 0
 	if err := unix.Capset(&header, &sets[0]); err != nil {
 		return fmt.Errorf("drop inheritable capabilities: %w", err)

@@ -132,6 +132,7 @@ func (a response) startError(file string, as *account) error {
 			}
 		}
 	}
+
 	failed := &StartError{reason: fmt.Sprintf("start %s: %s", file, a.Unstarted)}
 	if a.Errno != 0 {
 		failed.cause = a.Errno

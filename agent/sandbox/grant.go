@@ -49,6 +49,7 @@ func (s *Sandbox) SetGrants(all []Grant) {
 		}
 		found[g.Program] = g
 	}
+
 	s.grants.Store(&found)
 	s.retireUnused()
 }
@@ -63,10 +64,11 @@ func (s *Sandbox) retireUnused() {
 			}
 		}
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for r, k := range s.supervisors {
-		if r != (rights{as: s.accounts[s.user]}) && !needed[r] {
+		if !s.isDefault(r) && !needed[r] {
 			delete(s.supervisors, r)
 			k.retire()
 		}
@@ -99,6 +101,7 @@ func (s *Sandbox) rights(g Grant, agent capabilities) (rights, error) {
 	case !filepath.IsAbs(g.Program):
 		return rights{}, errors.New("this is not an absolute path: write it as the command in Terraform does")
 	}
+
 	granted, err := parseCapabilities(g.Capabilities)
 	if err != nil {
 		return rights{}, err
@@ -107,6 +110,7 @@ func (s *Sandbox) rights(g Grant, agent capabilities) (rights, error) {
 		// A process that can become any user can already signal any process. The supervisor needs CAP_KILL to kill it.
 		granted |= 1 << unix.CAP_KILL
 	}
+
 	as, err := s.findAccount(g.User)
 	if err != nil {
 		return rights{}, err
@@ -115,6 +119,7 @@ func (s *Sandbox) rights(g Grant, agent capabilities) (rights, error) {
 	if g.Capabilities == nil && r.isRoot() {
 		r.capabilities = agent
 	}
+
 	if g.User != "" && !agent.maySwitchUser() {
 		return rights{}, fmt.Errorf(
 			"the agent may not run programs as %s: this requires CAP_SETUID and CAP_SETGID, which the agent's service has",
@@ -147,7 +152,14 @@ func (s *Sandbox) grantErrors(agent capabilities) (errs []error) {
 			if err == nil {
 				_, err = s.admission.admitGranted(program, r.as)
 			}
-			if err = g.explain(err); err != nil && !slices.ContainsFunc(errs, func(e error) bool { return e.Error() == err.Error() }) {
+			if err == nil {
+				continue
+			}
+
+			// Several calls of one grant may fail for the same reason.
+			err = g.explain(err)
+			isSame := func(other error) bool { return other.Error() == err.Error() }
+			if !slices.ContainsFunc(errs, isSame) {
 				errs = append(errs, err)
 			}
 		}
@@ -161,17 +173,19 @@ func (s *Sandbox) admitGranted(g Grant, c Command) (request, rights, error) {
 	if c.Written != nil {
 		written = c.Written
 	}
+
 	one, err := g.forArguments(written[1:])
-	var r rights
-	if err == nil {
-		r, err = s.rights(one, permittedCapabilities())
-	}
-	var file string
-	if err == nil {
-		file, err = s.admission.admitGranted(g.Program, r.as)
-	}
 	if err != nil {
 		return request{}, rights{}, g.explain(err)
 	}
+	r, err := s.rights(one, permittedCapabilities())
+	if err != nil {
+		return request{}, rights{}, g.explain(err)
+	}
+	file, err := s.admission.admitGranted(g.Program, r.as)
+	if err != nil {
+		return request{}, rights{}, g.explain(err)
+	}
+
 	return request{File: file, Environment: []string{servicePath}}, r, nil
 }

@@ -20,10 +20,13 @@ const inaccessibleFile = "/run/systemd/inaccessible/reg"
 // Without a running service it does nothing.
 func HideServiceFiles(ctx context.Context) error {
 	unit := unitOfService(ctx)
-	pid, paths := unit["MainPID"], strings.Fields(unit["InaccessiblePaths"])
-	if pid == "" || pid == "0" || len(paths) == 0 {
+	pid := unit["MainPID"]
+	paths := strings.Fields(unit["InaccessiblePaths"])
+	isRunning := pid != "" && pid != "0"
+	if !isRunning || len(paths) == 0 {
 		return nil
 	}
+
 	done := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread() // never unlocked, so no other goroutine runs in the service's namespace
@@ -35,6 +38,7 @@ func HideServiceFiles(ctx context.Context) error {
 		}
 		done <- err
 	}()
+
 	if err := <-done; err != nil {
 		return fmt.Errorf("hide keys from %s: %w: move them off this host, or restart the service", serviceUnit, err)
 	}
@@ -48,6 +52,7 @@ func enterMountNamespace(pid string) error {
 		return err
 	}
 	defer func() { _ = namespace.Close() }()
+
 	service, errService := namespace.Stat()
 	host, errHost := os.Stat("/proc/1/ns/mnt")
 	if err := errors.Join(errService, errHost); err != nil {
@@ -56,6 +61,7 @@ func enterMountNamespace(pid string) error {
 	if os.SameFile(service, host) {
 		return errors.New("it has no mount namespace of its own")
 	}
+
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
 		return os.NewSyscallError("unshare", err)
 	}
@@ -71,10 +77,12 @@ func hideFile(path string) error {
 	if err != nil {
 		return err
 	}
+
 	cover, err := os.Stat(inaccessibleFile)
 	if err != nil || !file.Mode().IsRegular() || os.SameFile(file, cover) {
 		return err
 	}
+
 	for _, flags := range []uintptr{unix.MS_BIND, unix.MS_BIND | unix.MS_REMOUNT | unix.MS_RDONLY} {
 		if err := unix.Mount(inaccessibleFile, path, "", flags, ""); err != nil {
 			return &fs.PathError{Op: "mount over", Path: path, Err: err}

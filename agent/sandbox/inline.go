@@ -32,6 +32,7 @@ func inlineScript(content string) (request, error) {
 			program,
 		)
 	}
+
 	r := request{File: program, Line: []string{program}, Content: content}
 	if argument != "" {
 		r.Line = append(r.Line, argument)
@@ -49,8 +50,10 @@ func sealedFile(content string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a file for the script: %w", err)
 	}
+
 	file := os.NewFile(uintptr(fd), "script")
-	if _, err = file.WriteString(content); err == nil {
+	_, err = file.WriteString(content)
+	if err == nil {
 		_, err = unix.FcntlInt(
 			file.Fd(),
 			unix.F_ADD_SEALS,

@@ -71,10 +71,8 @@ func limitSupervisor() error {
 func (l Limits) rlimits(run uint64) []rlimit {
 	seconds := uint64(l.CPUTime.Std() / time.Second)
 	return []rlimit{
-		{
-			unix.RLIMIT_CPU,
-			unix.Rlimit{Cur: seconds, Max: seconds + 1},
-		}, // the hard limit sends SIGKILL, whose cause would be unknown
+		// The soft limit comes first, because the hard limit sends SIGKILL, whose cause would be unknown.
+		{unix.RLIMIT_CPU, unix.Rlimit{Cur: seconds, Max: seconds + 1}},
 		bothLimits(unix.RLIMIT_DATA, l.Memory),
 		bothLimits(unix.RLIMIT_NPROC, l.Processes),
 		bothLimits(unix.RLIMIT_NOFILE, maxDescriptors),
@@ -109,11 +107,15 @@ func withProcessLimit(processes uint64, start func() error) error {
 		return fmt.Errorf("read the limit on processes: %w", err)
 	}
 	defer func() { _ = unix.Prlimit(0, unix.RLIMIT_NPROC, &own, nil) }() // within the hard limit, so it cannot fail
+
 	for limit := max(processes, 1); ; limit *= 2 {
 		if err := unix.Prlimit(0, unix.RLIMIT_NPROC, &unix.Rlimit{Cur: min(limit, own.Cur), Max: own.Max}, nil); err != nil {
 			return fmt.Errorf("limit the program's processes: %w", err)
 		}
-		if err := start(); !errors.Is(err, unix.EAGAIN) || limit >= min(own.Cur, maxProcesses) {
+
+		err := start()
+		canRaise := limit < min(own.Cur, maxProcesses)
+		if !errors.Is(err, unix.EAGAIN) || !canRaise {
 			return err
 		}
 	}
@@ -123,6 +125,7 @@ func withProcessLimit(processes uint64, start func() error) error {
 func reserveThreads() {
 	const threads = 6 // one runs goroutines, and the others may be in system calls
 	runtime.GOMAXPROCS(1)
+
 	var locked, done sync.WaitGroup
 	locked.Add(threads)
 	for range threads {
@@ -150,7 +153,9 @@ func (s *supervisorProcess) applyLimits(l Limits, run uint64, leader int) error 
 			if err != nil || isMark(mark.Max) || limited[pid] {
 				continue
 			}
-			limited[pid], more = true, true
+			limited[pid] = true
+			more = true
+
 			of := run
 			if isMark(mark.Cur) {
 				of = mark.Cur - firstMark
@@ -175,7 +180,10 @@ func lowerLimit(pid int, limit rlimit) error {
 		limit.Cur = min(limit.Cur, limit.Max)
 		err = unix.Prlimit(pid, limit.resource, &limit.Rlimit, nil)
 	}
-	if err != nil && err != unix.ESRCH && (err != unix.EPERM || pid == 0) {
+
+	isGone := errors.Is(err, unix.ESRCH)
+	hasSwitchedUser := errors.Is(err, unix.EPERM) && pid != 0
+	if err != nil && !isGone && !hasSwitchedUser {
 		return fmt.Errorf("set the program's resource limits: %w", err)
 	}
 	return nil

@@ -41,7 +41,8 @@ const killTimeout = 2 * time.Second
 
 // killLeftovers kills what remains of a run. Its leader has exited, but is not yet reaped.
 func (s *supervisorProcess) killLeftovers(run uint64) {
-	pause, deadline := 200*time.Microsecond, time.Now().Add(killTimeout)
+	pause := 200 * time.Microsecond
+	deadline := time.Now().Add(killTimeout)
 	for ; time.Now().Before(deadline); pause = min(2*pause, 10*time.Millisecond) {
 		found := 0
 		s.runJob(func() { found = s.killOrphans(run) })
@@ -58,11 +59,14 @@ func (s *supervisorProcess) leftovers(run uint64) (left []string) {
 		if of, known := readMark(pid, runMark); !known || of != run%marks {
 			continue
 		}
+
 		p, err := procfs.NewProc(pid)
 		if err != nil {
 			continue
 		}
-		if stat, err := p.Stat(); err == nil && stat.State != "Z" && !slices.Contains(left, stat.Comm) {
+		stat, err := p.Stat()
+		isAlive := err == nil && stat.State != "Z"
+		if isAlive && !slices.Contains(left, stat.Comm) {
 			left = append(left, stat.Comm)
 		}
 	}
@@ -73,9 +77,12 @@ func (s *supervisorProcess) leftovers(run uint64) (left []string) {
 // become orphans next.
 func (s *supervisorProcess) killOrphans(run uint64) (found int) {
 	for _, pid := range s.orphans() {
-		if of, known := readMark(pid, runMark); known && of != run%marks && s.isRunning(of) {
+		of, known := readMark(pid, runMark)
+		belongsToOtherRun := known && of != run%marks
+		if belongsToOtherRun && s.isRunning(of) {
 			continue
 		}
+
 		found++
 		_ = unix.Kill(pid, unix.SIGKILL) // it may be dead already
 		_, _ = unix.Wait4(pid, nil, unix.WNOHANG, nil)
@@ -90,7 +97,10 @@ func (s *supervisorProcess) killOrphans(run uint64) (found int) {
 // for children.
 func (s *supervisorProcess) orphans() []int {
 	children := append(children("/proc/self/task/"+strconv.Itoa(os.Getpid())), children("/proc/thread-self")...)
-	return slices.DeleteFunc(children, func(pid int) bool { _, leads := s.leaders[pid]; return leads })
+	return slices.DeleteFunc(children, func(pid int) bool {
+		_, isLeader := s.leaders[pid]
+		return isLeader
+	})
 }
 
 func (s *supervisorProcess) isRunning(run uint64) bool {
@@ -109,22 +119,34 @@ func killStrays() {
 	if err != nil {
 		return
 	}
+
 	for deadline := time.Now().Add(killTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		found := false
 		processes, _ := procfs.AllProcs()
 		for _, p := range processes {
-			pid := p.PID
-			supervisor, known := readMark(pid, supervisorMark)
-			// Not p.Namespaces, which fails for a process that has unshared its children's PID namespace.
-			if there, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid)); !known || err != nil || there != here {
-				continue
-			}
-			if int(supervisor) == os.Getpid() || unix.Kill(int(supervisor), 0) == unix.ESRCH {
-				found = unix.Kill(pid, unix.SIGKILL) == nil || found
+			if isStray(p.PID, here) && unix.Kill(p.PID, unix.SIGKILL) == nil {
+				found = true
 			}
 		}
 		if !found {
 			return
 		}
 	}
+}
+
+// isStray reports whether a process is in the given PID namespace, and has the mark of a supervisor that no longer runs.
+func isStray(pid int, namespace string) bool {
+	supervisor, known := readMark(pid, supervisorMark)
+	if !known {
+		return false
+	}
+
+	// procfs.Proc.Namespaces would fail for a process that has unshared its children's PID namespace.
+	own, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid))
+	if err != nil || own != namespace {
+		return false
+	}
+
+	// This supervisor has started nothing yet, so a mark with its PID is from an earlier one.
+	return int(supervisor) == os.Getpid() || unix.Kill(int(supervisor), 0) == unix.ESRCH
 }

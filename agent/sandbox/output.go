@@ -28,7 +28,13 @@ var stackTrace = regexp.MustCompile(`^\s+(at |\.\.\. \d+ more)|^Node\.js v\d`)
 func (o *output) line() string {
 	last := ""
 	for line := range strings.Lines(string(o.kept)) {
-		if clean := spec.OneLine(line); clean != "" && (last == "" || !stackTrace.MatchString(line)) {
+		clean := spec.OneLine(line)
+		if clean == "" {
+			continue
+		}
+
+		// A stack trace must not replace the error that precedes it.
+		if last == "" || !stackTrace.MatchString(line) {
 			last = clean
 		}
 	}

@@ -19,8 +19,11 @@ const shellSignal = 128
 func (l Limits) remedy(exit *exec.ExitError, output string) string {
 	status := exit.Sys().(syscall.WaitStatus)
 	ended := func(s syscall.Signal) bool {
-		return status.Signaled() && status.Signal() == s || status.Exited() && status.ExitStatus() == shellSignal+int(s)
+		wasSignaled := status.Signaled() && status.Signal() == s
+		shellReportsSignal := status.Exited() && status.ExitStatus() == shellSignal+int(s)
+		return wasSignaled || shellReportsSignal
 	}
+
 	switch {
 	case ended(unix.SIGXCPU):
 		return fmt.Sprintf("used more CPU time than the %s of scripts.cpu_time", l.CPUTime)
@@ -54,15 +57,21 @@ func (s *Sandbox) remedy(r request, with rights, output string) string {
 	case !contains(output, "permission denied", "operation not permitted", "you must be root"):
 		return ""
 	}
+
 	for _, needed := range neededCapabilities {
-		if !with.capabilities.has(needed.capability) && needed.output.MatchString(output) {
-			if needed.capability == unix.CAP_NET_RAW && pings.MatchString(output) && !with.isRoot() {
-				return fmt.Sprintf("%s has to include the group %d", pingGroups, with.as.group())
-			}
-			more := with.capabilities | 1<<needed.capability
-			return s.grantLine(r, "capabilities = "+hclList(more.names()))
+		if with.capabilities.has(needed.capability) || !needed.output.MatchString(output) {
+			continue
 		}
+
+		// ping needs no capability if its group may send echo requests.
+		isPing := needed.capability == unix.CAP_NET_RAW && pings.MatchString(output)
+		if isPing && !with.isRoot() {
+			return fmt.Sprintf("%s has to include the group %d", pingGroups, with.as.group())
+		}
+		more := with.capabilities | 1<<needed.capability
+		return s.grantLine(r, "capabilities = "+hclList(more.names()))
 	}
+
 	if !with.isRoot() {
 		return s.grantLine(r, `user = "NAME"`)
 	}

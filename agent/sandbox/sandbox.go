@@ -30,6 +30,9 @@ type Config struct {
 }
 
 // Sandbox runs programs, each in a session of its own, and leaves no processes behind.
+//
+// It has at most one current supervisor for each set of privileges. A supervisor starts with its first program, is replaced
+// if it has exited, and is retired when no grant needs it anymore. mu guards the accounts, the supervisors and the run counter.
 type Sandbox struct {
 	admission admission
 	user      string // the user that runs programs, or "" for the agent's own
@@ -89,6 +92,7 @@ func (s *Sandbox) Check(c Command) spec.FieldErrors {
 	} else if len(c.Line) == 0 {
 		return spec.FieldErrors{{Pointer: "/command", Detail: "there is no command"}}
 	}
+
 	r, with, err := s.admit(c)
 	if err == nil {
 		r.CheckOnly = true
@@ -123,11 +127,15 @@ func (s *Sandbox) Run(ctx context.Context, c Command) error {
 	if ctx.Err() != nil {
 		return &StartError{reason: "it timed out before it could start"}
 	}
+
 	r, with, err := s.admit(c)
 	if err != nil {
 		return &StartError{reason: err.Error(), cause: err}
 	}
-	r.Environment, r.Input, r.Limits = append(r.Environment, c.Environment...), c.Input, s.limits
+
+	r.Environment = append(r.Environment, c.Environment...)
+	r.Input = c.Input
+	r.Limits = s.limits
 	r.TellLeftovers = c.TellLeftovers
 	return s.request(ctx, r, with)
 }
@@ -138,14 +146,17 @@ func (s *Sandbox) request(ctx context.Context, r request, with rights) error {
 	if err != nil {
 		return &StartError{reason: err.Error(), cause: err}
 	}
+
 	r.Run = run
 	a, err := k.run(ctx, r)
+	failed := err != nil || a.failed()
 	switch {
-	case ctx.Err() != nil && (err != nil || a.failed()):
+	case failed && ctx.Err() != nil:
 		return &EndedError{Cause: context.Cause(ctx), Line: a.Line, with: with}
 	case err != nil:
 		return &StartError{reason: err.Error(), cause: ErrSupervisorLost}
 	}
+
 	if exit := a.Exit; exit != nil && exit.Remedy == "" {
 		exit.Remedy = s.remedy(r, with, exit.Output)
 	}
@@ -168,21 +179,32 @@ func (s *Sandbox) Close() error {
 func (s *Sandbox) getSupervisor(with rights) (k *supervisor, run uint64, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.runs++
 	k = s.supervisors[with]
-	if k == nil || k.failure() != nil {
-		if with == (rights{as: s.accounts[s.user]}) { // not for a granted user, because there is one group only
-			allowPing(with.as)
-		}
-		if k, err = startSupervisor(with); err != nil {
-			if container.Inside() && !permittedCapabilities().maySwitchUser() {
-				err = fmt.Errorf("%w: to run programs, add the capabilities SETUID, SETGID and KILL to the container", err)
-			}
-			return nil, s.runs, err
-		}
-		s.supervisors[with] = k
+	if k != nil && k.failure() == nil {
+		return k, s.runs, nil
 	}
+
+	// Only one group is allowed to ping, so the user of a grant must not take its place.
+	if s.isDefault(with) {
+		allowPing(with.as)
+	}
+
+	k, err = startSupervisor(with)
+	if err != nil {
+		if container.Inside() && !permittedCapabilities().maySwitchUser() {
+			err = fmt.Errorf("%w: to run programs, add the capabilities SETUID, SETGID and KILL to the container", err)
+		}
+		return nil, s.runs, err
+	}
+	s.supervisors[with] = k
 	return k, s.runs, nil
+}
+
+// isDefault reports whether these are the privileges of programs without a grant. The caller holds mu.
+func (s *Sandbox) isDefault(with rights) bool {
+	return with == rights{as: s.accounts[s.user]}
 }
 
 // admit returns what to run and with which privileges. It is called before each run, because other users may have gained
@@ -194,12 +216,15 @@ func (s *Sandbox) admit(c Command) (r request, with rights, err error) {
 	if err := s.allowed(c); err != nil {
 		return request{}, rights{}, err
 	}
+
 	if c.Content != "" {
-		if r, err = inlineScript(c.Content); err == nil {
+		r, err = inlineScript(c.Content)
+		if err == nil {
 			with.as, err = s.findAccount("")
 		}
 		return r, with, err
 	}
+
 	if g, granted := s.grantOf(c.Line[0]); granted {
 		r, with, err = s.admitGranted(g, c)
 	} else {
@@ -215,7 +240,8 @@ func (s *Sandbox) admitOther(program string) (file string, as *account, err erro
 	if err != nil {
 		return "", nil, err
 	}
-	if as, err = s.findAccount(""); err != nil {
+	as, err = s.findAccount("")
+	if err != nil {
 		return "", nil, err
 	}
 	return file, as, as.mayRun(file, info)
@@ -236,13 +262,16 @@ func (s *Sandbox) allowed(c Command) error {
 func (s *Sandbox) findAccount(name string) (*account, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	remedy := "use another user"
 	if name == "" {
-		name, remedy = s.user, "set scripts.user in agent.hcl to another user"
+		name = s.user
+		remedy = "set scripts.user in agent.hcl to another user"
 	}
 	if found := s.accounts[name]; name == "" || found != nil {
 		return found, nil
 	}
+
 	found, err := lookupAccount(name)
 	if err != nil {
 		return nil, fmt.Errorf("%w, or %s", err, remedy)

@@ -16,6 +16,7 @@ func unitOfService(ctx context.Context) map[string]string {
 	text, err := exec.CommandContext(ctx, "systemctl", "show", serviceUnit,
 		"--property=LoadState,User,SupplementaryGroups,ProtectHome,CapabilityBoundingSet,AmbientCapabilities",
 		"--property=MainPID,InaccessiblePaths").Output()
+
 	unit := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
@@ -32,8 +33,10 @@ func capabilitiesOfUnit(unit map[string]string) capabilities {
 	if unit == nil {
 		return 1<<len(capabilityNames) - 1
 	}
+
 	bounds, err := parseCapabilities(strings.Fields(unit["CapabilityBoundingSet"]))
-	if err != nil { // a later kernel has more
+	if err != nil {
+		// A later kernel has capabilities that capabilityNames lacks.
 		return 1<<len(capabilityNames) - 1
 	}
 	if user := unit["User"]; user == "" || user == "root" {

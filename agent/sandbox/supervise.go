@@ -49,13 +49,16 @@ func Supervise(requests io.Reader, responses io.Writer) error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("become the subreaper of orphaned processes: %w", err)
 	}
+
 	// Signals are ignored, because a service manager may send them to all processes of the agent, and this one must exit
 	// after the agent. They are caught rather than set to SIG_IGN, which programs would inherit.
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, unix.SIGHUP, unix.SIGINT, unix.SIGTERM, unix.SIGPIPE)
 	defer signal.Stop(caught)
+
 	// OOMScoreAdjust= may protect the agent when memory runs out. That must not apply to programs.
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("0"), 0)
+
 	// Programs run as the same user. Without this they could control this process by ptrace, or use its connection
 	// through /proc/PID/fd.
 	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
@@ -76,6 +79,7 @@ func Supervise(requests io.Reader, responses io.Writer) error {
 	k.responses.Writer = responses
 	go k.runJobs()
 	reserveThreads()
+
 	all, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	defer func() {
@@ -89,6 +93,7 @@ func Supervise(requests io.Reader, responses io.Writer) error {
 func (s *supervisorProcess) serve(all context.Context, requests io.Reader, running *sync.WaitGroup) error {
 	var mu sync.Mutex
 	ends := map[uint64]context.CancelFunc{}
+
 	decoder := jsontext.NewDecoder(requests)
 	for {
 		var r request
@@ -97,9 +102,11 @@ func (s *supervisorProcess) serve(all context.Context, requests io.Reader, runni
 		} else if err != nil {
 			return fmt.Errorf("read the agent's request: %w", err)
 		}
+
 		mu.Lock()
 		end, known := ends[r.Run]
 		mu.Unlock()
+
 		switch {
 		case known:
 			end()
@@ -111,6 +118,7 @@ func (s *supervisorProcess) serve(all context.Context, requests io.Reader, runni
 			mu.Lock()
 			ends[r.Run] = end
 			mu.Unlock()
+
 			running.Go(func() {
 				defer end()
 				a := s.run(ctx, r)
@@ -154,12 +162,13 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 		defer func() { _ = script.Close() }()
 		files = []*os.File{script} // the first is inlineDescriptor
 	}
+
 	var cmd *exec.Cmd
-	var err, unlimited error
+	var err, limitErr error
 	s.runJob(func() {
 		cmd, err = s.start(r.Run, r.Limits.Processes, func() *exec.Cmd { return r.command(ctx, &out, files) })
 		if err == nil {
-			unlimited = s.applyLimits(r.Limits, r.Run, cmd.Process.Pid)
+			limitErr = s.applyLimits(r.Limits, r.Run, cmd.Process.Pid)
 		}
 	})
 	if err != nil {
@@ -168,22 +177,25 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 		}
 		return response{Run: r.Run, Unstarted: plainError(err), Errno: errnoOf(err)}
 	}
-	if unlimited != nil {
+	if limitErr != nil {
 		_ = cmd.Process.Kill()
 	}
+
 	awaitExit(cmd.Process.Pid)
 	var leftovers []string
 	if r.TellLeftovers {
 		s.runJob(func() { leftovers = s.leftovers(r.Run) })
 	}
+
 	// Kill the other processes of its group, whose id cannot be reused before cmd.Wait.
 	_ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL)
 	s.killLeftovers(r.Run)
 	err = cmd.Wait()
 	s.runJob(func() { delete(s.leaders, cmd.Process.Pid) })
+
 	switch {
-	case unlimited != nil:
-		return response{Run: r.Run, Unstarted: unlimited.Error()}
+	case limitErr != nil:
+		return response{Run: r.Run, Unstarted: limitErr.Error()}
 	case err != nil && ctx.Err() != nil:
 		return response{Run: r.Run, Unstarted: "it was terminated", Line: out.line()}
 	}
@@ -201,7 +213,9 @@ func (r request) command(ctx context.Context, out io.Writer, files []*os.File) *
 	if r.Input != nil {
 		cmd.Stdin = bytes.NewReader(r.Input)
 	}
-	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = out, out, files
+	cmd.Stdout = out
+	cmd.Stderr = out
+	cmd.ExtraFiles = files
 	cmd.WaitDelay = pipeGrace
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: unix.SIGKILL}
 	return cmd
@@ -213,9 +227,15 @@ func (s *supervisorProcess) start(run, processes uint64, command func() *exec.Cm
 	if err := markChildren(runMark, run); err != nil {
 		return nil, err
 	}
-	if err := withProcessLimit(processes, func() error { cmd = command(); return cmd.Start() }); err != nil {
+
+	err = withProcessLimit(processes, func() error {
+		cmd = command()
+		return cmd.Start()
+	})
+	if err != nil {
 		return nil, err
 	}
+
 	s.leaders[cmd.Process.Pid] = run
 	return cmd, nil
 }
@@ -231,6 +251,7 @@ func awaitExit(pid int) {
 			return
 		}
 	}
+
 	for errors.Is(unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil), unix.EINTR) {
 		continue
 	}
@@ -247,6 +268,7 @@ func (s *supervisorProcess) reply(a response) {
 	if err != nil {
 		text, _ = json.Marshal(response{Run: a.Run, Unstarted: err.Error()})
 	}
+
 	s.responses.Lock()
 	defer s.responses.Unlock()
 	_, _ = s.responses.Write(append(text, '\n')) // if this fails, the agent has exited

@@ -29,6 +29,10 @@ const (
 )
 
 // supervisor is the agent's side of the supervisor process.
+//
+// A run is in waiting from before its request until its response arrives or its caller gives up. Closing requests makes
+// the process kill its programs and exit, so a retired supervisor does that only once waiting is empty. mu guards waiting
+// and retired, and writing serializes the requests. err may be read only after ended is closed.
 type supervisor struct {
 	cmd   *exec.Cmd
 	ended chan struct{} // closed when the process exits
@@ -49,12 +53,15 @@ func startSupervisor(with rights) (*supervisor, error) {
 		return nil, fmt.Errorf("start the program supervisor: %w", err)
 	}
 	defer func() { _ = stdin.Close() }()
+
 	cmd := exec.Command(self, SupervisorArgument)
 	cmd.Args[0] = os.Args[0]
 	cmd.Dir = "/"
 	cmd.Env = []string{searchPath}
-	cmd.Stdin, cmd.Stderr = stdin, os.Stderr
+	cmd.Stdin = stdin
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: with.as.credential(), AmbientCaps: with.capabilities.numbers()}
+
 	responses, err := cmd.StdoutPipe()
 	if err == nil {
 		err = startConfined(cmd, with)
@@ -69,6 +76,7 @@ func startSupervisor(with rights) (*supervisor, error) {
 		}
 		return nil, fmt.Errorf("start the program supervisor: %w", err)
 	}
+
 	k := &supervisor{cmd: cmd, requests: requests, ended: make(chan struct{}), waiting: map[uint64]chan response{}}
 	go k.readResponses(responses)
 	return k, nil
@@ -86,6 +94,7 @@ func (s *supervisor) readResponses(responses io.Reader) {
 			}
 			break
 		}
+
 		s.mu.Lock()
 		if waits, ok := s.waiting[a.Run]; ok {
 			waits <- a
@@ -93,10 +102,12 @@ func (s *supervisor) readResponses(responses io.Reader) {
 		}
 		s.mu.Unlock()
 	}
+
 	if broken != nil {
 		_ = s.cmd.Process.Kill() // its responses cannot be understood
 	}
 	_ = s.cmd.Wait() // ProcessState has the same information
+
 	s.err = fmt.Errorf("the program supervisor exited: %s", s.cmd.ProcessState)
 	if broken != nil {
 		s.err = fmt.Errorf("the program supervisor was terminated: its response: %w", broken)
@@ -126,6 +137,7 @@ func (s *supervisor) run(ctx context.Context, r request) (response, error) {
 		delete(s.waiting, r.Run)
 		s.endRetired()
 	}()
+
 	if err := s.send(r); err != nil {
 		return response{}, err
 	}
@@ -136,6 +148,8 @@ func (s *supervisor) run(ctx context.Context, r request) (response, error) {
 		return response{}, s.err
 	case <-ctx.Done():
 	}
+
+	// The run is canceled. Its response still matters, because it has the program's last line.
 	if err := s.send(request{Run: r.Run, End: true}); err != nil {
 		return response{}, err
 	}
@@ -158,6 +172,7 @@ func (s *supervisor) send(r request) error {
 	if err != nil {
 		return err
 	}
+
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	err = s.requests.SetWriteDeadline(time.Now().Add(writeTimeout))

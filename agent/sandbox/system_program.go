@@ -22,11 +22,14 @@ func SystemOutput(ctx context.Context, program string, arguments ...string) ([]b
 		if err != nil {
 			continue
 		}
+
 		var stderr bytes.Buffer
 		cmd := exec.CommandContext(ctx, path, arguments...)
-		cmd.Env, cmd.Stderr = []string{servicePath, "LC_ALL=C"}, &stderr
+		cmd.Env = []string{servicePath, "LC_ALL=C"}
+		cmd.Stderr = &stderr
 		const network = capabilities(1<<unix.CAP_NET_ADMIN | 1<<unix.CAP_NET_RAW)
 		cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: (permittedCapabilities() & network).numbers()}
+
 		output, err := cmd.Output()
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w: %s", program, err, bytes.TrimSpace(stderr.Bytes()))
