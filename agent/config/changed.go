@@ -14,6 +14,7 @@ func (c Config) Changed(other Config) []string {
 			names = append(names, name)
 		}
 	}
+
 	compare("listen", c.Listen == other.Listen)
 	compare("name", c.Name == other.Name)
 	compare("state_dir", c.StateDir == other.StateDir)
@@ -25,20 +26,24 @@ func (c Config) Changed(other Config) []string {
 	compare("link_up_hold", c.LinkUpHold == other.LinkUpHold)
 	compare("address_lifetime", c.AddressLifetime == other.AddressLifetime)
 	compare("witness", c.NoWitness == other.NoWitness)
+
 	tls, otherTLS := or(c.TLS, TLS{}), or(other.TLS, TLS{})
 	compare("tls.cert_file", tls.CertFile == otherTLS.CertFile)
 	compare("tls.key_file", tls.KeyFile == otherTLS.KeyFile)
 	compare("tls.client_ca_file", tls.ClientCAFile == otherTLS.ClientCAFile)
 	compare("tls.minimum_version", tls.MinimumVersion == otherTLS.MinimumVersion)
+
 	auth, otherAuth := or(c.Auth, Auth{}), or(other.Auth, Auth{})
 	compare("auth.token_file", auth.TokenFile == otherAuth.TokenFile)
 	compare("auth.clients", maps.Equal(auth.Clients, otherAuth.Clients))
+
 	compare("scripts.directory", c.Scripts.Directory == other.Scripts.Directory)
 	compare("scripts.user", c.Scripts.User == other.Scripts.User)
 	compare("scripts.allow_inline", c.Scripts.AllowInline == other.Scripts.AllowInline)
 	compare("scripts.cpu_time", c.Scripts.Limits.CPUTime == other.Scripts.Limits.CPUTime)
 	compare("scripts.memory", c.Scripts.Limits.Memory == other.Scripts.Limits.Memory)
 	compare("scripts.processes", c.Scripts.Limits.Processes == other.Scripts.Limits.Processes)
+
 	programs := func(name string, setting func(Program) any) {
 		compare("program."+name, reflect.DeepEqual(byPath(c.Programs, setting), byPath(other.Programs, setting)))
 	}
@@ -46,6 +51,7 @@ func (c Config) Changed(other Config) []string {
 	programs("capabilities", func(p Program) any { return p.Capabilities })
 	programs("arguments", func(p Program) any { return p.Arguments })
 	programs("allow", func(p Program) any { return p.Allow })
+
 	compare("tracked_files", slices.Equal(c.TrackedFiles, other.TrackedFiles))
 	compare("metrics.listen", c.MetricsListen == other.MetricsListen)
 	compare("partners.endpoints", maps.Equal(c.Partners.Endpoints, other.Partners.Endpoints))
@@ -56,6 +62,7 @@ func (c Config) Changed(other Config) []string {
 	compare("limits.connections", c.Limits.Connections == other.Limits.Connections)
 	compare("log.level", c.Log.Level == other.Log.Level)
 	compare("log.format", c.Log.Format == other.Log.Format)
+
 	return names
 }
 

@@ -244,11 +244,13 @@ func Parse(path string, src []byte) (Config, error) {
 	if err := checkNesting(src); err != nil {
 		return Config{}, fmt.Errorf("%s:%w", path, err)
 	}
+
 	var f file
 	programs, diagnostics := decode(path, src, &f)
 	if diagnostics.HasErrors() {
 		return Config{}, explain(path, diagnostics)
 	}
+
 	c, err := f.config()
 	c.Programs = programs
 	if err == nil {
@@ -270,11 +272,13 @@ func Dev(listen string) (Config, error) {
 	return c, c.Validate()
 }
 
+// config applies the defaults, and parses the settings that are written as text.
 func (f file) config() (Config, error) {
 	host, err := os.Hostname()
 	if err != nil || host == "" {
 		host = "director"
 	}
+
 	c := Config{
 		Listen:         or(f.Listen, DefaultListen),
 		Name:           or(f.Name, host),
@@ -289,10 +293,39 @@ func (f file) config() (Config, error) {
 		TLS:            f.TLS,
 		Auth:           f.Auth,
 		TrackedFiles:   f.TrackedFiles,
+		Scripts:        or(f.Scripts, Scripts{}),
+		Partners:       or(f.Partners, Partners{}),
+		Limits:         Limits{Objects: DefaultObjects, Connections: DefaultConnections},
+		Log:            or(f.Log, Log{}),
 	}
 	if container.Inside() {
 		c.AddressLifetime = containerAddressLifetime
 	}
+	if err := f.parseDurations(&c); err != nil {
+		return c, err
+	}
+
+	c.Scripts.Directory = cmp.Or(c.Scripts.Directory, DefaultScripts)
+	c.Scripts.User = cmp.Or(c.Scripts.User, DefaultScriptUser)
+	c.Scripts.Limits, err = c.Scripts.limits()
+	if err != nil {
+		return c, err
+	}
+
+	if f.Metrics != nil {
+		c.MetricsListen = f.Metrics.Listen
+	}
+	if f.Limits != nil {
+		c.Limits.Objects = or(f.Limits.Objects, DefaultObjects)
+		c.Limits.Connections = or(f.Limits.Connections, DefaultConnections)
+	}
+	c.Log.Level = cmp.Or(c.Log.Level, "info")
+	c.Log.Format = cmp.Or(c.Log.Format, "text")
+	return c, nil
+}
+
+// parseDurations overrides the defaults in c with the durations that the file specifies.
+func (f file) parseDurations(c *Config) error {
 	for _, d := range []struct {
 		name    string
 		text    *string
@@ -307,136 +340,159 @@ func (f file) config() (Config, error) {
 		if d.text == nil {
 			continue
 		}
-		if *d.value, err = time.ParseDuration(*d.text); err != nil {
-			return c, fmt.Errorf("%s: %q is not a duration: write %q", d.name, *d.text, d.example)
+
+		parsed, err := time.ParseDuration(*d.text)
+		if err != nil {
+			return fmt.Errorf("%s: %q is not a duration: write %q", d.name, *d.text, d.example)
 		}
+		*d.value = parsed
 	}
-	if f.Scripts != nil {
-		c.Scripts = *f.Scripts
-	}
-	if c.Scripts.Directory == "" {
-		c.Scripts.Directory = DefaultScripts
-	}
-	if c.Scripts.User == "" {
-		c.Scripts.User = DefaultScriptUser
-	}
-	if c.Scripts.Limits, err = c.Scripts.limits(); err != nil {
-		return c, err
-	}
-	if f.Metrics != nil {
-		c.MetricsListen = f.Metrics.Listen
-	}
-	c.Partners = or(f.Partners, Partners{})
-	c.Limits = Limits{Objects: DefaultObjects, Connections: DefaultConnections}
-	if f.Limits != nil {
-		c.Limits = Limits{Objects: or(f.Limits.Objects, DefaultObjects), Connections: or(f.Limits.Connections, DefaultConnections)}
-	}
-	if f.Log != nil {
-		c.Log = *f.Log
-	}
-	if c.Log.Level == "" {
-		c.Log.Level = "info"
-	}
-	if c.Log.Format == "" {
-		c.Log.Format = "text"
-	}
-	return c, nil
+	return nil
 }
 
 // Validate reports all errors that can be detected without opening files or sockets.
 func (c Config) Validate() error {
-	var errs []error
-	reject := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
+	var v validation
 
-	word := func(key, value string, allowed ...string) {
-		for _, a := range allowed {
-			if a == value {
-				return
-			}
-		}
-		reject("%s: %q is not known: use %s", key, value, strings.Join(quoted(allowed), " or "))
-	}
-	word("dataplane", c.Dataplane, DataplaneKernel, DataplaneMemory)
-	word("drift_policy", c.DriftPolicy, DriftRepair, DriftReport)
-	word("on_stop", c.OnStop, OnStopKeep, OnStopRelease)
-	word("log.level", c.Log.Level, "debug", "info", "warn", "error")
-	word("log.format", c.Log.Format, "text", "json")
+	v.oneOf("dataplane", c.Dataplane, DataplaneKernel, DataplaneMemory)
+	v.oneOf("drift_policy", c.DriftPolicy, DriftRepair, DriftReport)
+	v.oneOf("on_stop", c.OnStop, OnStopKeep, OnStopRelease)
+	v.oneOf("log.level", c.Log.Level, "debug", "info", "warn", "error")
+	v.oneOf("log.format", c.Log.Format, "text", "json")
 	if c.TLS != nil && c.TLS.MinimumVersion != "" {
-		word("tls.minimum_version", c.TLS.MinimumVersion, TLS13, TLS12)
+		v.oneOf("tls.minimum_version", c.TLS.MinimumVersion, TLS13, TLS12)
 	}
-	if c.Auth != nil {
-		for _, name := range slices.Sorted(maps.Keys(c.Auth.Clients)) {
-			word(fmt.Sprintf("auth.clients[%q]", name), c.Auth.Clients[name], ScopeRead, ScopeWrite)
-		}
-		if c.Auth.Clients != nil && (c.TLS == nil || c.TLS.ClientCAFile == "") {
-			reject("auth.clients: client certificates require tls.client_ca_file: add it, or use token_file")
-		}
-		if c.Auth.Clients == nil && c.Auth.TokenFile == "" {
-			reject("auth: no client could authenticate: add token_file = \"/etc/lvs-agent/tokens\"")
-		}
-	}
+
+	v.checkAuth(c)
 	if c.Name == "" || strings.ContainsAny(c.Name, " \t\r\n\"") {
-		reject("name: %q is empty or contains whitespace or quotes", c.Name)
+		v.reject("name: %q is empty or contains whitespace or quotes", c.Name)
 	}
+	v.checkDurations(c)
+	v.checkLimits(c.Limits)
+	v.checkPaths(c)
+	v.checkScriptLimits(c.Scripts)
+
+	if err := c.validateListen(); err != nil {
+		v.errs = append(v.errs, err)
+	}
+	v.checkPartners(c.Partners)
+	v.checkMetricsListen(c.MetricsListen)
+
+	return errors.Join(v.errs...)
+}
+
+// validation collects the errors of a configuration, in the order in which they are reported.
+type validation struct{ errs []error }
+
+func (v *validation) reject(format string, args ...any) {
+	v.errs = append(v.errs, fmt.Errorf(format, args...))
+}
+
+func (v *validation) oneOf(key, value string, allowed ...string) {
+	if !slices.Contains(allowed, value) {
+		v.reject("%s: %q is not known: use %s", key, value, strings.Join(quoted(allowed), " or "))
+	}
+}
+
+func (v *validation) checkAuth(c Config) {
+	if c.Auth == nil {
+		return
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(c.Auth.Clients)) {
+		v.oneOf(fmt.Sprintf("auth.clients[%q]", name), c.Auth.Clients[name], ScopeRead, ScopeWrite)
+	}
+	if c.Auth.Clients != nil && !c.hasClientCA() {
+		v.reject("auth.clients: client certificates require tls.client_ca_file: add it, or use token_file")
+	}
+	if c.Auth.Clients == nil && c.Auth.TokenFile == "" {
+		v.reject("auth: no client could authenticate: add token_file = \"/etc/lvs-agent/tokens\"")
+	}
+}
+
+func (c Config) hasClientCA() bool { return c.TLS != nil && c.TLS.ClientCAFile != "" }
+
+func (v *validation) checkDurations(c Config) {
 	if c.ResyncInterval < time.Second {
-		reject("resync_interval: %s is too short: use 1s or more", c.ResyncInterval)
+		v.reject("resync_interval: %s is too short: use 1s or more", c.ResyncInterval)
 	}
-	hold := func(key string, d time.Duration) {
-		if d < 0 || d > maxHold {
-			reject("%s: %s is out of range: use 0s to %s", key, d, maxHold)
-		}
+	v.checkHold("startup_hold", c.StartupHold)
+	v.checkHold("link_up_hold", c.LinkUpHold)
+	if d := c.AddressLifetime; d != 0 && !isWholeSecondsBetween(d, minAddressLifetime, maxAddressLifetime) {
+		v.reject("address_lifetime: %s is out of range: use 5s to 1h in whole seconds, or 0s for VIPs that never expire", d)
 	}
-	hold("startup_hold", c.StartupHold)
-	hold("link_up_hold", c.LinkUpHold)
-	if d := c.AddressLifetime; d != 0 && (d < minAddressLifetime || d > maxAddressLifetime || d%time.Second != 0) {
-		reject("address_lifetime: %s is out of range: use 5s to 1h in whole seconds, or 0s for VIPs that never expire", d)
+}
+
+func (v *validation) checkHold(key string, d time.Duration) {
+	if d < 0 || d > maxHold {
+		v.reject("%s: %s is out of range: use 0s to %s", key, d, maxHold)
 	}
-	if c.Limits.Objects < 1 {
-		reject("limits.objects: %d is out of range: use 1 or more", c.Limits.Objects)
+}
+
+func isWholeSecondsBetween(d, shortest, longest time.Duration) bool {
+	return shortest <= d && d <= longest && d%time.Second == 0
+}
+
+func (v *validation) checkLimits(l Limits) {
+	if l.Objects < 1 {
+		v.reject("limits.objects: %d is out of range: use 1 or more", l.Objects)
 	}
-	if c.Limits.Connections < minConnections {
-		reject("limits.connections: %d is out of range: use %d or more", c.Limits.Connections, minConnections)
+	if l.Connections < minConnections {
+		v.reject("limits.connections: %d is out of range: use %d or more", l.Connections, minConnections)
 	}
+}
+
+func (v *validation) checkPaths(c Config) {
 	if !filepath.IsAbs(c.StateDir) {
-		reject("state_dir: %q is not an absolute path", c.StateDir)
+		v.reject("state_dir: %q is not an absolute path", c.StateDir)
 	}
 	if !filepath.IsAbs(c.Scripts.Directory) {
-		reject("scripts.directory: %q is not an absolute path", c.Scripts.Directory)
+		v.reject("scripts.directory: %q is not an absolute path", c.Scripts.Directory)
 	}
 	for _, file := range c.TrackedFiles {
 		if err := spec.ValidateTrackedFile(file); err != nil {
-			reject("tracked_files: %w", err)
+			v.reject("tracked_files: %w", err)
 		}
 	}
-	if d := c.Scripts.Limits.CPUTime; d < minScriptCPUTime || d > maxScriptCPUTime || d%time.Second != 0 {
-		reject("scripts.cpu_time: %s is out of range: use %s to %s, in whole seconds", d, minScriptCPUTime, maxScriptCPUTime)
+}
+
+func (v *validation) checkScriptLimits(s Scripts) {
+	if d := s.Limits.CPUTime; !isWholeSecondsBetween(d, minScriptCPUTime, maxScriptCPUTime) {
+		v.reject("scripts.cpu_time: %s is out of range: use %s to %s, in whole seconds", d, minScriptCPUTime, maxScriptCPUTime)
 	}
-	if n := c.Scripts.Limits.Memory; n < minScriptMemory || n > maxScriptMemory {
-		reject("scripts.memory: %q is out of range: use 16MiB to 1024GiB", *c.Scripts.Memory)
+	if n := s.Limits.Memory; n < minScriptMemory || n > maxScriptMemory {
+		v.reject("scripts.memory: %q is out of range: use 16MiB to 1024GiB", *s.Memory)
 	}
-	if n := c.Scripts.Limits.Processes; n < minProcesses || n > maxProcesses {
-		reject("scripts.processes: %d is out of range: use %d to %d", n, minProcesses, maxProcesses)
+	if n := s.Limits.Processes; n < minProcesses || n > maxProcesses {
+		v.reject("scripts.processes: %d is out of range: use %d to %d", n, minProcesses, maxProcesses)
 	}
-	if err := c.validateListen(); err != nil {
-		errs = append(errs, err)
+}
+
+func (v *validation) checkPartners(p Partners) {
+	for _, wrong := range spec.Partners(p.Endpoints).Validate() {
+		v.reject("partners.endpoints: %s", wrong.Detail)
 	}
-	for _, wrong := range spec.Partners(c.Partners.Endpoints).Validate() {
-		reject("partners.endpoints: %s", wrong.Detail)
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.Partners.Endpoints)) {
-		if err := client.CheckEndpoint(c.Partners.Endpoints[name]); err != nil {
-			reject("partners.endpoints[%q]: %w", name, err)
+	for _, name := range slices.Sorted(maps.Keys(p.Endpoints)) {
+		if err := client.CheckEndpoint(p.Endpoints[name]); err != nil {
+			v.reject("partners.endpoints[%q]: %w", name, err)
 		}
 	}
-	if c.MetricsListen != "" {
-		switch host, err := hostPort(c.MetricsListen); {
-		case err != nil:
-			reject("metrics.listen: %w", err)
-		case isWildcard(host):
-			reject("metrics.listen: %s is a wildcard address, and this listener requires no token: use a specific address, such as 127.0.0.1%s", c.MetricsListen, c.MetricsListen[strings.LastIndexByte(c.MetricsListen, ':'):])
-		}
+}
+
+func (v *validation) checkMetricsListen(address string) {
+	if address == "" {
+		return
 	}
-	return errors.Join(errs...)
+
+	host, err := hostPort(address)
+	switch {
+	case err != nil:
+		v.reject("metrics.listen: %w", err)
+	case isWildcard(host):
+		portSuffix := address[strings.LastIndexByte(address, ':'):]
+		v.reject("metrics.listen: %s is a wildcard address, and this listener requires no token: use a specific address, such as 127.0.0.1%s",
+			address, portSuffix)
+	}
 }
 
 // validateListen rejects a listener that is exposed to the network without authentication or encryption.
@@ -447,6 +503,7 @@ func (c Config) validateListen() error {
 		}
 		return nil
 	}
+
 	host, err := hostPort(c.Listen)
 	if err != nil {
 		return fmt.Errorf("listen: %w", err)
@@ -454,19 +511,25 @@ func (c Config) validateListen() error {
 	if loopback(host) {
 		return nil
 	}
+
 	var missing []string
 	if c.TLS == nil {
 		missing = append(missing, "tls {\n    cert_file = \"/etc/lvs-agent/server.pem\"\n    key_file  = \"/etc/lvs-agent/server-key.pem\"\n  }")
 	}
-	if c.Auth == nil && (c.TLS == nil || c.TLS.ClientCAFile == "") {
+	if c.Auth == nil && !c.hasClientCA() {
 		missing = append(missing, `auth { token_file = "/etc/lvs-agent/tokens" }`)
 	}
 	if len(missing) == 0 {
 		return nil
 	}
+
+	protection := "authentication"
+	if c.TLS == nil {
+		protection = "TLS"
+	}
 	return fmt.Errorf("listen: %s is reachable from the network, and without %s any client could take control of the director: "+
 		"add\n  %s\nor listen on 127.0.0.1 or unix:///run/lvs-agent/agent.sock",
-		c.Listen, map[bool]string{true: "TLS", false: "authentication"}[c.TLS == nil], strings.Join(missing, "\n  "))
+		c.Listen, protection, strings.Join(missing, "\n  "))
 }
 
 // limits parses the resource limits and applies defaults. Validate checks their ranges.
@@ -474,13 +537,17 @@ func (s Scripts) limits() (ScriptLimits, error) {
 	l := ScriptLimits{CPUTime: DefaultScriptCPUTime, Processes: DefaultProcesses}
 	var err error
 	if s.CPUTime != nil {
-		if l.CPUTime, err = time.ParseDuration(*s.CPUTime); err != nil {
+		l.CPUTime, err = time.ParseDuration(*s.CPUTime)
+		if err != nil {
 			return l, fmt.Errorf("scripts.cpu_time: %q is not a duration: write \"60s\"", *s.CPUTime)
 		}
 	}
-	if l.Memory, err = size(or(s.Memory, DefaultScriptMemory)); err != nil {
+
+	l.Memory, err = size(or(s.Memory, DefaultScriptMemory))
+	if err != nil {
 		return l, fmt.Errorf("scripts.memory: %w", err)
 	}
+
 	if s.Processes != nil {
 		l.Processes = uint64(max(0, *s.Processes))
 	}

@@ -55,8 +55,10 @@ func decode(path string, src []byte, into *file) ([]Program, hcl.Diagnostics) {
 	if diagnostics.HasErrors() {
 		return nil, diagnostics
 	}
+
 	content, rest, diags := parsed.Body.PartialContent(programBlocks)
 	diagnostics = gohcl.DecodeBody(rest, nil, into)
+
 	var programs []Program
 	for _, block := range content.Blocks {
 		p := Program{Path: block.Labels[0], Place: fmt.Sprintf("%s:%d", path, block.DefRange.Start.Line)}
@@ -65,7 +67,9 @@ func decode(path string, src []byte, into *file) ([]Program, hcl.Diagnostics) {
 		}
 		programs = append(programs, p)
 	}
-	for _, d := range diags { // a block without a path, or with two
+
+	// These diagnostics are about program blocks without a path, or with two.
+	for _, d := range diags {
 		programs = append(programs, Program{Mistake: explain(path, hcl.Diagnostics{d})})
 	}
 	return programs, diagnostics
