@@ -42,12 +42,16 @@ func (p keyPair) combinedPEM() []byte { return slices.Concat(p.cert, p.key) }
 
 func newCA(now time.Time) (clusterCA, keyPair, error) {
 	template := newTemplate("lvs-agent CA", now, caLifetime)
-	template.IsCA, template.BasicConstraintsValid, template.MaxPathLenZero = true, true, true
+	template.IsCA = true
+	template.BasicConstraintsValid = true
+	template.MaxPathLenZero = true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
+
 	key, secret, err := newKey()
 	if err != nil {
 		return clusterCA{}, keyPair{}, err
 	}
+
 	self := clusterCA{cert: template, key: key}
 	cert, err := self.sign(template, key.Public())
 	if err != nil {
@@ -68,10 +72,13 @@ func loadCA(dir string) (clusterCA, []byte, error) {
 		return clusterCA{}, nil, fmt.Errorf("read the CA key: %w: it is on the first director unless you moved it: set --ca to "+
 			"the directory that contains it and ca.pem", err)
 	}
+
 	a := clusterCA{}
-	if a.cert, err = parseCertificate(cert); err != nil {
+	a.cert, err = parseCertificate(cert)
+	if err != nil {
 		return clusterCA{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caFile), err)
 	}
+
 	block, err := pemfile.Key(secret)
 	if err != nil {
 		return clusterCA{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caKeyFile), err)
@@ -80,8 +87,10 @@ func loadCA(dir string) (clusterCA, []byte, error) {
 	if err != nil {
 		return clusterCA{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caKeyFile), err)
 	}
+
 	var ok bool
-	if a.key, ok = key.(*ecdsa.PrivateKey); !ok || !a.key.PublicKey.Equal(a.cert.PublicKey) {
+	a.key, ok = key.(*ecdsa.PrivateKey)
+	if !ok || !a.key.PublicKey.Equal(a.cert.PublicKey) {
 		return clusterCA{}, nil, fmt.Errorf("%s is not the key of %s", caKeyFile, caFile)
 	}
 	return a, cert, nil
@@ -99,7 +108,8 @@ func (a clusterCA) issue(template *x509.Certificate) (keyPair, error) {
 
 // sign returns the certificate of a public key, as PEM.
 func (a clusterCA) sign(template *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
-	if template.NotAfter.After(a.cert.NotAfter) { // clients would reject it once the CA expires
+	// Clients reject a certificate once its CA has expired.
+	if template.NotAfter.After(a.cert.NotAfter) {
 		template.NotAfter = a.cert.NotAfter
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, public, a.key)

@@ -46,6 +46,7 @@ func CreateCA(dir string) (created bool, err error) {
 		_, _, err := loadCA(dir)
 		return false, err
 	}
+
 	_, files, err := Director{}.clusterCA(time.Now())
 	if err == nil {
 		err = os.MkdirAll(dir, 0o700)
@@ -53,6 +54,7 @@ func CreateCA(dir string) (created bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	for i, f := range files {
 		if err := newfile.Create(filepath.Join(dir, f.name), f.data); err != nil {
 			for _, made := range files[:i] {
@@ -70,6 +72,7 @@ func (d Director) IssueBundle(path string) (issued bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	next := bundle{Name: d.Name, Address: d.Address, Files: map[string]string{}}
 	for _, f := range files {
 		next.Files[f.name] = string(f.data)
@@ -78,19 +81,34 @@ func (d Director) IssueBundle(path string) (issued bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	data = append(data, '\n')
+
 	old, err := readBundle(path)
-	switch data = append(data, '\n'); {
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return true, newfile.Create(path, data)
 	case err != nil:
 		return false, fmt.Errorf("%w; it was not overwritten", err)
 	case old.Name != d.Name:
 		return false, fmt.Errorf("%s is the bundle of %s: use another file", path, old.Name)
-	case old.Address == d.Address && slices.Equal(addressesOf(old.server.IPAddresses), d.addresses()) &&
-		old.Files[caFile] == next.Files[caFile] && old.Files[tokensFile] == next.Files[tokensFile] && time.Until(old.server.NotAfter) > renewWithin:
+	case old.isUpToDate(next, d.addresses()):
 		return false, nil
 	}
 	return true, newfile.Replace(path, data)
+}
+
+// isUpToDate reports whether a bundle can stay in place of next, whose certificate has the given addresses.
+func (b bundle) isUpToDate(next bundle, addresses []netip.Addr) bool {
+	sameAddresses := b.Address == next.Address && slices.Equal(addressesOf(b.server.IPAddresses), addresses)
+	sameAccess := b.Files[caFile] == next.Files[caFile] && b.Files[tokensFile] == next.Files[tokensFile]
+	expiresSoon := time.Until(b.server.NotAfter) <= renewWithin
+	return sameAddresses && sameAccess && !expiresSoon
+}
+
+// isComplete reports whether a bundle has a name, an address and all files.
+func (b bundle) isComplete() bool {
+	isMissing := func(name string) bool { return b.Files[name] == "" }
+	return spec.ValidateName(b.Name) == nil && b.Address.IsValid() && !slices.ContainsFunc(bundledFiles, isMissing)
 }
 
 func readBundle(path string) (b bundle, err error) {
@@ -98,15 +116,16 @@ func readBundle(path string) (b bundle, err error) {
 	if err != nil {
 		return b, err
 	}
-	// The errors of the decoder may quote a key.
-	valid := json.Unmarshal(data, &b) == nil && spec.ValidateName(b.Name) == nil && b.Address.IsValid() &&
-		!slices.ContainsFunc(bundledFiles, func(name string) bool { return b.Files[name] == "" })
+
+	// The errors of the decoder are not reported, because they may quote a key.
+	valid := json.Unmarshal(data, &b) == nil && b.isComplete()
 	server, serverErr := pemfile.KeyPair([]byte(b.Files[serverFile]), []byte(b.Files[serverKeyFile]))
 	_, readerErr := pemfile.KeyPair([]byte(b.Files[readerFile]), []byte(b.Files[readerFile]))
 	_, caErr := parseCertificate([]byte(b.Files[caFile]))
 	if !valid || errors.Join(serverErr, readerErr, caErr) != nil {
 		return b, fmt.Errorf("%s is truncated, or is not a bundle: copy the file that lvs-agent ca issue wrote", path)
 	}
+
 	b.server = server.Leaf
 	return b, nil
 }
@@ -123,16 +142,20 @@ func (d Director) InstallBundle(ctx context.Context, path string) (report string
 	if err != nil {
 		return "", nil, err
 	}
+
 	if b.Address.Addr().IsUnspecified() {
 		b.Address = netip.AddrPortFrom(d.Address.Addr(), b.Address.Port())
 	}
 	if !b.Address.IsValid() {
 		return "", nil, fmt.Errorf("%s has no address, and neither has this host: configure its network first", path)
 	}
-	d.Name, d.Address = b.Name, b.Address
+
+	d.Name = b.Name
+	d.Address = b.Address
 	for _, name := range bundledFiles {
 		d.bundled = append(d.bundled, file{name, []byte(b.Files[name])})
 	}
+
 	installed, err := readCertificate(filepath.Join(d.Dir, serverFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -146,6 +169,7 @@ func (d Director) InstallBundle(ctx context.Context, path string) (report string
 	case installed.NotBefore.After(b.server.NotBefore), bytes.Equal(installed.Raw, b.server.Raw):
 		return "unchanged: director " + b.Name + " is up to date\n", nil, nil
 	}
+
 	renewed, err = replaceCredentials(d.Dir, d.bundled)
 	return "", renewed, err
 }

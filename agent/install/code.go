@@ -33,13 +33,20 @@ func (c code) String() string {
 // parseCode parses a join code. isCode is false for a directory path.
 func parseCode(text string) (c code, isCode bool, err error) {
 	address, characters, found := strings.Cut(strings.TrimSpace(text), "/")
-	if c.address, _ = netip.ParseAddrPort(address); !found || !c.address.IsValid() {
+	c.address, _ = netip.ParseAddrPort(address)
+	if !found || !c.address.IsValid() {
 		return code{}, false, nil
 	}
+
+	size := len(c.fingerprint) + len(c.secret)
 	data, err := base64.RawURLEncoding.DecodeString(characters)
-	if err != nil || len(data) != len(c.fingerprint)+len(c.secret) {
-		return code{}, true, fmt.Errorf("the join code is incomplete: copy the whole code from lvs-agent admit, which has %d characters after the '/'", base64.RawURLEncoding.EncodedLen(len(c.fingerprint)+len(c.secret)))
+	if err != nil || len(data) != size {
+		return code{}, true, fmt.Errorf(
+			"the join code is incomplete: copy the whole code from lvs-agent admit, which has %d characters after the '/'",
+			base64.RawURLEncoding.EncodedLen(size))
 	}
-	copy(c.secret[:], data[copy(c.fingerprint[:], data):])
+
+	copy(c.fingerprint[:], data)
+	copy(c.secret[:], data[len(c.fingerprint):])
 	return c, true, nil
 }

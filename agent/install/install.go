@@ -102,6 +102,7 @@ func (d Director) Make(ctx context.Context) error {
 	if err := d.prepareDir(); err != nil {
 		return err
 	}
+
 	files, err := d.files(ctx, time.Now())
 	if err != nil {
 		return err
@@ -109,6 +110,7 @@ func (d Director) Make(ctx context.Context) error {
 	if err := os.MkdirAll(d.stateDir(), 0o700); err != nil {
 		return err
 	}
+
 	uid, gid, service := d.serviceIDs()
 	for i, f := range files {
 		err := newfile.Create(filepath.Join(d.Dir, f.name), f.data)
@@ -139,6 +141,7 @@ func (d Director) prepareDir() error {
 			)
 		}
 	}
+
 	err := makeDir(d.Dir)
 	if err == nil {
 		err = unix.Access(d.Dir, unix.W_OK)
@@ -205,19 +208,30 @@ func (d Director) addresses() (all []netip.Addr) {
 // clusterCA creates or reads the cluster's CA, and returns it with its files.
 func (d Director) clusterCA(now time.Time) (clusterCA, []file, error) {
 	if d.Join != "" {
-		if _, err := os.Stat(d.Join); err != nil {
-			return clusterCA{}, nil, fmt.Errorf("%q is neither a join code from lvs-agent admit nor a directory: %w", d.Join, err)
-		}
-		ca, cert, err := loadCA(d.Join)
-		if err != nil {
-			return clusterCA{}, nil, err
-		}
-		tokens, err := os.ReadFile(filepath.Join(d.Join, tokensFile))
-		if err != nil {
-			return clusterCA{}, nil, fmt.Errorf("read the tokens of the first director: %w", err)
-		}
-		return ca, []file{{caFile, cert}, {tokensFile, tokens}}, nil
+		return readClusterCA(d.Join)
 	}
+	return createClusterCA(now)
+}
+
+// readClusterCA returns the CA in a directory, and the files that every director gets from there.
+func readClusterCA(dir string) (clusterCA, []file, error) {
+	if _, err := os.Stat(dir); err != nil {
+		return clusterCA{}, nil, fmt.Errorf("%q is neither a join code from lvs-agent admit nor a directory: %w", dir, err)
+	}
+
+	ca, cert, err := loadCA(dir)
+	if err != nil {
+		return clusterCA{}, nil, err
+	}
+	tokens, err := os.ReadFile(filepath.Join(dir, tokensFile))
+	if err != nil {
+		return clusterCA{}, nil, fmt.Errorf("read the tokens of the first director: %w", err)
+	}
+	return ca, []file{{caFile, cert}, {tokensFile, tokens}}, nil
+}
+
+// createClusterCA returns a new CA, its files, and those of Terraform's credentials.
+func createClusterCA(now time.Time) (clusterCA, []file, error) {
 	ca, files, err := newCA(now)
 	if err != nil {
 		return clusterCA{}, nil, err
@@ -226,22 +240,16 @@ func (d Director) clusterCA(now time.Time) (clusterCA, []file, error) {
 	if err != nil {
 		return clusterCA{}, nil, err
 	}
+
 	token := rand.Text()
+	tokens := fmt.Appendf(nil, "# NAME read|write sha256:HEX [EXPIRY]\n%s write sha256:%x\n", clientName, sha256.Sum256([]byte(token)))
 	return ca, []file{
 		{caFile, files.cert},
 		{caKeyFile, files.key},
 		{clientFile, client.cert},
 		{clientKeyFile, client.key},
 		{tokenFile, []byte(token + "\n")},
-		{
-			tokensFile,
-			fmt.Appendf(
-				nil,
-				"# NAME read|write sha256:HEX [EXPIRY]\n%s write sha256:%x\n",
-				clientName,
-				sha256.Sum256([]byte(token)),
-			),
-		},
+		{tokensFile, tokens},
 	}, nil
 }
 

@@ -30,6 +30,9 @@ const (
 
 // Invitation adds one director to the cluster by signing its certificate. Neither the new director's private key nor the CA
 // key leaves its host.
+//
+// Its code is used at most once: the first response that is written sets guest and closes joined. A rejected request
+// does not use up the code. mu guards guest and listen, and is held from a request's check until its response.
 type Invitation struct {
 	// name is the director that invites.
 	name     string
@@ -71,12 +74,15 @@ type joinResponse struct {
 func Invite(dir, ca, name string, address netip.AddrPort) (*Invitation, error) {
 	i := &Invitation{name: name, joined: make(chan struct{})}
 	var err error
-	if i.ca, i.caCert, err = loadCA(ca); err != nil {
+	i.ca, i.caCert, err = loadCA(ca)
+	if err != nil {
 		return nil, err
 	}
-	if i.tokens, err = os.ReadFile(filepath.Join(dir, tokensFile)); err != nil {
+	i.tokens, err = os.ReadFile(filepath.Join(dir, tokensFile))
+	if err != nil {
 		return nil, fmt.Errorf("read the tokens for the new director: %w", err)
 	}
+
 	own, err := i.ca.issue(serverTemplate(name, nil, time.Now()))
 	if err != nil {
 		return nil, err
@@ -85,12 +91,14 @@ func Invite(dir, ca, name string, address netip.AddrPort) (*Invitation, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	i.listener, err = tls.Listen("tcp", address.String(), &tls.Config{
 		Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS13,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("listen for the new director: %w: choose another address with --address", err)
 	}
+
 	port := i.listener.Addr().(*net.TCPAddr).AddrPort().Port()
 	i.code = newCode(netip.AddrPortFrom(address.Addr(), port), pair.Certificate[0])
 	return i, nil
@@ -107,18 +115,21 @@ func (i *Invitation) Wait(ctx context.Context) (name string, err error) {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(i.listener) }()
+
 	select {
 	case <-i.joined:
 	case <-ctx.Done():
 	case err = <-ended:
 		return "", err
 	}
+
 	finish, cancel := context.WithTimeout(context.WithoutCancel(ctx), joinTimeout)
 	defer cancel()
 	err = server.Shutdown(finish) // waits until the response is sent
 	if closed := <-ended; !errors.Is(closed, http.ErrServerClosed) {
 		err = errors.Join(err, closed)
 	}
+
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.guest == "" {
@@ -141,8 +152,10 @@ func (i *Invitation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "install the same version on both directors: "+err.Error(), http.StatusBadRequest)
 		return
 	}
+
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	name, response, err := i.admit(request, time.Now())
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusForbidden)
@@ -151,7 +164,9 @@ func (i *Invitation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err := json.MarshalWrite(w, response); err != nil {
 		return // the director did not get the response, and can retry
 	}
-	i.guest, i.listen = name, request.Listen
+
+	i.guest = name
+	i.listen = request.Listen
 	close(i.joined)
 }
 
@@ -160,6 +175,7 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, response 
 	reject := func(format string, args ...any) (string, joinResponse, error) {
 		return "", joinResponse{}, fmt.Errorf(format, args...)
 	}
+
 	if i.guest != "" || subtle.ConstantTimeCompare(r.Secret, i.code.secret[:]) != 1 {
 		return reject("the join code is no longer valid: run lvs-agent admit again")
 	}
@@ -168,6 +184,7 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, response 
 			"clock, for example with timedatectl set-ntp true, and run the same command again", r.Clock.UTC().Format(time.DateTime),
 			i.name, now.UTC().Format(time.DateTime))
 	}
+
 	request, err := parseRequest(r.CertificateRequest)
 	if err != nil {
 		return reject("cannot parse the certificate request: %w", err)
@@ -176,6 +193,7 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, response 
 	if name == i.name || name == "" {
 		return reject("the name %q is already in use: run the same command with a different --name", name)
 	}
+
 	cert, err := i.ca.sign(serverTemplate(name, addressesOf(request.IPAddresses), now), request.PublicKey)
 	if err != nil {
 		return reject("%w", err)
@@ -184,7 +202,9 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, response 
 	if r.ReaderRequest == nil {
 		return name, response, nil // older agents request no reader certificate
 	}
-	if request, err = parseRequest(r.ReaderRequest); err == nil {
+
+	request, err = parseRequest(r.ReaderRequest)
+	if err == nil {
 		response.Reader, err = i.ca.sign(clientTemplate(spec.ReaderName, now), request.PublicKey)
 	}
 	if err != nil {

@@ -39,6 +39,7 @@ func (c code) join(ctx context.Context, name string, listen netip.AddrPort, addr
 	if err != nil {
 		return nil, err
 	}
+
 	readerKey, readerSecret, err := newKey()
 	if err != nil {
 		return nil, err
@@ -47,12 +48,14 @@ func (c code) join(ctx context.Context, name string, listen netip.AddrPort, addr
 	if err != nil {
 		return nil, err
 	}
+
 	response, err := c.send(ctx, joinRequest{
 		Secret: c.secret[:], Clock: time.Now(), CertificateRequest: request, ReaderRequest: readerRequest, Listen: listen,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	files := []file{
 		{caFile, response.CACert}, {tokensFile, response.Tokens}, {serverFile, response.Certificate}, {serverKeyFile, secret},
 	}
@@ -72,6 +75,7 @@ func (c code) send(ctx context.Context, r joinRequest) (reply joinResponse, err 
 	if err != nil {
 		return joinResponse{}, err
 	}
+
 	transport := &http.Transport{TLSClientConfig: &tls.Config{
 		MinVersion:         tls.VersionTLS13,
 		InsecureSkipVerify: true, // the code vouches for the certificate, and not a CA
@@ -83,11 +87,13 @@ func (c code) send(ctx context.Context, r joinRequest) (reply joinResponse, err 
 		},
 	}}
 	defer transport.CloseIdleConnections()
+
 	response, err := (&http.Client{Transport: transport, Timeout: joinTimeout}).Do(request)
 	if err != nil {
 		return joinResponse{}, c.explain(err)
 	}
 	defer func() { _ = response.Body.Close() }()
+
 	if response.StatusCode != http.StatusOK {
 		text, err := io.ReadAll(io.LimitReader(response.Body, maxJoinRequest))
 		return joinResponse{}, errors.Join(fmt.Errorf("the first director rejected the request: %s", strings.TrimSpace(string(text))), err)

@@ -79,11 +79,14 @@ func hclKey(name string) string {
 func (d Director) commands() (all []string) {
 	const enable = "systemctl enable --now lvs-agent"
 	admit := "lvs-agent admit"
-	switch _, _, service := d.serviceIDs(); {
+	_, _, hasServiceUser := d.serviceIDs()
+
+	switch {
 	case d.Starts:
 	case container.Inside():
-		all, admit = []string{"docker compose up --detach    # or install the static pod"}, "docker exec lvs-agent "+admit
-	case service:
+		all = []string{"docker compose up --detach    # or install the static pod"}
+		admit = "docker exec lvs-agent " + admit
+	case hasServiceUser:
 		all = []string{enable}
 	case d.isDefaultDir(): // there is no package
 		all = []string{"systemd-sysusers", fmt.Sprintf("cd %s && chown %s: %s", d.Dir, serviceUser, strings.Join(AgentFiles(), " ")), enable}
@@ -91,6 +94,7 @@ func (d Director) commands() (all []string) {
 		all = []string{"lvs-agent run --config " + filepath.Join(d.Dir, ConfigFile)}
 		admit += " --dir " + d.Dir
 	}
+
 	if d.isFirst() {
 		all = append(all, admit+"    # lets another director join")
 	}

@@ -58,6 +58,7 @@ func (r Renewal) ByCode(ctx context.Context, text string) ([]Renewed, error) {
 	if !isCode {
 		return nil, fmt.Errorf("%q is not a join code: copy the code that lvs-agent admit prints on the first director", text)
 	}
+
 	old, err := readCertificate(filepath.Join(r.Dir, serverFile))
 	if err != nil {
 		return nil, err
@@ -66,6 +67,7 @@ func (r Renewal) ByCode(ctx context.Context, text string) ([]Renewed, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	renewed, err := replaceCredentials(r.Dir, files)
 	if err != nil {
 		return nil, fmt.Errorf("%w: run lvs-agent admit again for a new join code", err)
@@ -90,6 +92,7 @@ func replaceOrCreate(path string, data []byte, like string) error {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return newfile.Replace(path, data)
 	}
+
 	if err := newfile.Create(path, data); err != nil {
 		return err
 	}
@@ -111,6 +114,7 @@ func AddMissing(dir, ca string) ([]Renewed, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	signer, _, err := loadCA(ca)
 	if err != nil {
 		return nil, err
@@ -118,6 +122,7 @@ func AddMissing(dir, ca string) ([]Renewed, error) {
 	if err := checkIssuer(signer, server, ca); err != nil {
 		return nil, err
 	}
+
 	reader, expires, err := signer.issueReader(time.Now())
 	if err != nil {
 		return nil, err
@@ -169,14 +174,11 @@ func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 			signer.cert.NotAfter.Format(time.DateOnly),
 		)
 	}
-	type change struct {
-		path string
-		data []byte
-	}
-	var changes []change
+
+	var files []file
 	var renewed []Renewed
-	for _, names := range [][2]string{{serverFile, serverKeyFile}, {clientFile, clientKeyFile}} {
-		path := filepath.Join(dir, names[0])
+	for _, names := range []pairFiles{{cert: serverFile, key: serverKeyFile}, {cert: clientFile, key: clientKeyFile}} {
+		path := filepath.Join(dir, names.cert)
 		old, err := readCertificate(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -187,46 +189,68 @@ func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 		if err != nil {
 			return nil, err
 		}
-		template, next, note := r.template(old, now), keyPair{}, ""
-		if _, err = os.Lstat(filepath.Join(dir, names[1])); errors.Is(err, fs.ErrNotExist) && names[0] == clientFile {
-			next.cert, err = signer.sign(template, old.PublicKey)
-			note = "it was issued for the existing " + clientKeyFile + ", which is kept elsewhere"
-		} else if next, err = signer.issue(template); err == nil {
-			changes = append(changes, change{filepath.Join(dir, names[1]), next.key})
-		}
+
+		replacements, result, err := r.reissue(signer, names, old, now)
 		if err != nil {
 			return nil, err
 		}
-		changes, renewed = append(changes, change{path, next.cert}), append(renewed, Renewed{path, template.NotAfter, note})
+		files = append(files, replacements...)
+		renewed = append(renewed, result)
 	}
+
 	if renewed == nil {
-		return nil, fmt.Errorf(
-			"neither %s nor %s is in %s: set --dir to the directory that init created",
-			serverFile,
-			clientFile,
-			dir,
-		)
+		return nil, fmt.Errorf("neither %s nor %s is in %s: set --dir to the directory that init created", serverFile, clientFile, dir)
 	}
-	for _, c := range changes {
-		if _, err := os.Stat(c.path); err != nil {
+	for _, f := range files {
+		if _, err := os.Stat(filepath.Join(dir, f.name)); err != nil {
 			return nil, fmt.Errorf("nothing was renewed: %w", err)
 		}
 	}
-	server := filepath.Join(dir, serverFile)
-	if _, err := os.Stat(server); err == nil { // the directory belongs to a director, not to Terraform
+
+	// Only a director needs a reader certificate. A directory without a server certificate belongs to Terraform.
+	if _, err := os.Stat(filepath.Join(dir, serverFile)); err == nil {
 		reader, expires, err := signer.issueReader(now)
 		if err != nil {
 			return nil, err
 		}
-		path := filepath.Join(dir, readerFile)
-		changes, renewed = append(changes, change{path, reader}), append(renewed, Renewed{File: path, Ends: expires})
+		files = append(files, file{readerFile, reader})
+		renewed = append(renewed, Renewed{File: filepath.Join(dir, readerFile), Ends: expires})
 	}
-	for _, c := range changes {
-		if err := replaceOrCreate(c.path, c.data, server); err != nil {
-			return nil, fmt.Errorf("renew %s: %w: run it again", c.path, err)
-		}
+
+	if err := r.write(files); err != nil {
+		return nil, err
 	}
 	return renewed, nil
+}
+
+// pairFiles has the file names of a certificate and its key.
+type pairFiles struct{ cert, key string }
+
+// reissue returns the files that replace a certificate and its key. It writes nothing.
+func (r Renewal) reissue(signer clusterCA, names pairFiles, old *x509.Certificate, now time.Time) ([]file, Renewed, error) {
+	path := filepath.Join(r.Dir, names.cert)
+	template := r.template(old, now)
+
+	_, err := os.Lstat(filepath.Join(r.Dir, names.key))
+	keyIsElsewhere := errors.Is(err, fs.ErrNotExist) && names.cert == clientFile
+	if keyIsElsewhere {
+		cert, err := signer.sign(template, old.PublicKey)
+		note := "it was issued for the existing " + clientKeyFile + ", which is kept elsewhere"
+		return []file{{names.cert, cert}}, Renewed{File: path, Ends: template.NotAfter, Note: note}, err
+	}
+
+	pair, err := signer.issue(template)
+	return []file{{names.key, pair.key}, {names.cert, pair.cert}}, Renewed{File: path, Ends: template.NotAfter}, err
+}
+
+func (r Renewal) write(files []file) error {
+	for _, f := range files {
+		path := filepath.Join(r.Dir, f.name)
+		if err := replaceOrCreate(path, f.data, filepath.Join(r.Dir, serverFile)); err != nil {
+			return fmt.Errorf("renew %s: %w: run it again", path, err)
+		}
+	}
+	return nil
 }
 
 // template describes a certificate like an existing one.

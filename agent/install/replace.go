@@ -34,8 +34,13 @@ func replaceCredentials(dir string, files []file) (renewed []Renewed, err error)
 	if err != nil {
 		return nil, fmt.Errorf("read the new certificate: %w", err)
 	}
-	moves := !trusts(dir, server)
-	files = slices.DeleteFunc(slices.Clone(files), func(f file) bool { return !moves && (f.name == caFile || f.name == tokensFile) })
+
+	changesCA := !trusts(dir, server)
+	if !changesCA {
+		comesWithCA := func(f file) bool { return f.name == caFile || f.name == tokensFile }
+		files = slices.DeleteFunc(slices.Clone(files), comesWithCA)
+	}
+
 	var previous []file
 	for _, f := range files {
 		data, err := os.ReadFile(filepath.Join(dir, f.name))
@@ -45,21 +50,25 @@ func replaceCredentials(dir string, files []file) (renewed []Renewed, err error)
 			return nil, err
 		}
 	}
+
 	var kept string
-	if moves {
-		if kept, err = keepCopies(dir, previous); err != nil {
+	if changesCA {
+		kept, err = keepCopies(dir, previous)
+		if err != nil {
 			return nil, fmt.Errorf("keep the previous files: %w", err)
 		}
 	}
+
 	if err := writeAll(dir, files); err != nil {
 		return nil, errors.Join(err, writeAll(dir, previous))
 	}
+
 	for _, f := range files {
 		if cert, err := parseCertificate(f.data); err == nil {
 			renewed = append(renewed, Renewed{File: filepath.Join(dir, f.name), Ends: cert.NotAfter})
 		}
 	}
-	if moves {
+	if changesCA {
 		renewed[len(renewed)-1].Note = "this director now has the new CA and its tokens; Terraform needs the new ca.pem and credentials. " +
 			"The previous files are in " + kept
 	}
