@@ -12,9 +12,11 @@ func anycastAddresses(c spec.Cluster) (all []address) {
 			if !has {
 				continue
 			}
+
 			a := address{Addresses: []string{}, Others: []string{}, Holder: d.Name, Sign: anycastSign(v), Since: v.Since, Why: v.Summary()}
 			if !named {
-				named, a.Name = true, name
+				named = true
+				a.Name = name
 				for _, one := range v.Addresses {
 					a.Addresses = append(a.Addresses, one.String())
 				}

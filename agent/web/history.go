@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -13,6 +14,9 @@ const (
 )
 
 // history holds the history that a single status does not provide.
+//
+// Each drawing of the page is one round, from begin to end. A row that a round does not use is forgotten. Live.mu guards
+// the history.
 type history struct {
 	// numbers are by name of a service, or service/server. A number is never used again.
 	numbers map[string]*rowHistory
@@ -38,7 +42,8 @@ func newHistory() *history { return &history{numbers: map[string]*rowHistory{}} 
 
 func (h *history) begin(now time.Time) {
 	h.round++
-	if h.sampling = now.Sub(h.sampled) >= sampleInterval; h.sampling {
+	h.sampling = now.Sub(h.sampled) >= sampleInterval
+	if h.sampling {
 		h.sampled = now
 	}
 }
@@ -69,8 +74,9 @@ func (h *history) number(name string) int { return h.get(name).number }
 func (h *history) line(name string, rate uint64) []uint64 {
 	r := h.get(name)
 	if h.sampling {
-		line := append(r.line[max(0, len(r.line)+1-maxSamples):len(r.line):len(r.line)], rate)
-		r.line = line
+		// Clipping makes append copy the line, which earlier page states still share.
+		recent := r.line[max(0, len(r.line)+1-maxSamples):]
+		r.line = append(slices.Clip(recent), rate)
 	}
 	return r.line
 }
@@ -79,7 +85,8 @@ func (h *history) line(name string, rate uint64) []uint64 {
 func (h *history) drain(name string, since time.Time, left uint64, until time.Time) *progress {
 	r := h.get(name)
 	if !r.draining.Equal(since) {
-		r.draining, r.first = since, left
+		r.draining = since
+		r.first = left
 	}
 	r.first = max(r.first, left)
 	return &progress{Now: left, First: r.first, Until: until.UTC()}
@@ -87,10 +94,13 @@ func (h *history) drain(name string, since time.Time, left uint64, until time.Ti
 
 // check describes the last health check. The duration follows only clear changes, so that jitter does not resend every row.
 func (h *history) check(name string, facts *spec.CheckFacts) string {
-	r, took := h.get(name), facts.Latency.Std()
-	if r.latency == 0 || (took-r.latency).Abs() > max(r.latency/2, 2*time.Millisecond) {
+	r := h.get(name)
+	took := facts.Latency.Std()
+	jitter := max(r.latency/2, 2*time.Millisecond)
+	if r.latency == 0 || (took-r.latency).Abs() > jitter {
 		r.latency = max(took.Round(time.Millisecond), time.Millisecond)
 	}
+
 	if facts.Passed {
 		return "passed in " + r.latency.String()
 	}

@@ -29,6 +29,8 @@ const (
 	frameInterval = 150 * time.Millisecond
 	// heartbeat is the keepalive interval. The page gives up after three missed heartbeats.
 	heartbeat = 2 * time.Second
+	// heartbeatMessage is an empty comment in the event stream.
+	heartbeatMessage = ":\n\n"
 	// sendTimeout bounds one message to a slow reader.
 	sendTimeout = 10 * time.Second
 )
@@ -49,10 +51,10 @@ type Live struct {
 	viewers       *quota.Pool
 
 	mu sync.Mutex
-	// drawn caches the page state for the status whose change channel is of. All open pages share it.
-	drawn *pageState
-	of    <-chan struct{}
-	memo  *history
+	// drawn caches the page state, which all open pages share. drawnFor identifies its status by that status's change channel.
+	drawn    *pageState
+	drawnFor <-chan struct{}
+	memo     *history
 }
 
 // NewLive returns a Live that streams from source.
@@ -83,17 +85,23 @@ func (l *Live) Handler(next http.Handler) http.Handler {
 func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	ctx, done := l.untilShutdown(r.Context())
 	defer done()
-	defer l.source.Follow()()
+	leave := l.source.Follow()
+	defer leave()
+
 	setSecurityHeaders(w.Header())
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream
 	out := newSender(w, strings.Contains(r.Header.Get("Accept-Encoding"), "gzip"))
+
 	beat := housekeeping.Next(heartbeat)
-	if out.send(":\n\n") != nil { // confirms to the page that it is authenticated
+	// The first heartbeat confirms to the page that it is authenticated.
+	if out.send(heartbeatMessage) != nil {
 		return
 	}
-	for before := (*pageState)(nil); ; {
+
+	var before *pageState
+	for {
 		now, changed := l.pageState()
 		if now != nil && now != before {
 			text := now.since(before)
@@ -102,13 +110,15 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
 			goroutine.Sleep(ctx, frameInterval)
 		case <-beat:
-			if beat = housekeeping.Next(heartbeat); out.send(":\n\n") != nil {
+			beat = housekeeping.Next(heartbeat)
+			if out.send(heartbeatMessage) != nil {
 				return
 			}
 		}
@@ -119,9 +129,11 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 func (l *Live) pageState() (*pageState, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	seen, changed := l.source.Picture()
-	if changed != l.of {
-		l.of, l.drawn = changed, nil
+	if changed != l.drawnFor {
+		l.drawnFor = changed
+		l.drawn = nil
 		if len(seen.Directors) > 0 {
 			if seen.Serving == nil {
 				seen.Serving = serving.Report(seen.Directors)

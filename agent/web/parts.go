@@ -25,7 +25,8 @@ func directors(c spec.Cluster) []director {
 	for _, d := range c.Directors {
 		is := director{Name: d.Name, Endpoint: d.Endpoint, Sign: signBad, State: "cannot be reached"}
 		if d.Status != nil {
-			is.Version, is.Sign, is.State = d.Status.Version, signOK, spec.AllIsWell
+			is.Version = d.Status.Version
+			is.Sign, is.State = signOK, spec.AllIsWell
 			if troubles := d.Status.Troubles(); troubles != "" {
 				is.Sign, is.State = signWarn, troubles
 			}
@@ -51,42 +52,51 @@ type address struct {
 func addresses(c spec.Cluster) []address {
 	all := []address{}
 	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VRRPInstanceStatus { return s.VRRPInstances }) {
-		a := address{Name: name, Addresses: []string{}, Others: []string{}}
-		var active []string
-		for _, d := range c.Reachable() {
-			v, has := d.Status.VRRPInstances[name]
-			if !has {
-				continue
-			}
-			if len(a.Addresses) == 0 {
-				for _, prefix := range v.VirtualAddresses {
-					a.Addresses = append(a.Addresses, prefix.Addr().String())
-				}
-			}
-			if v.State != spec.InstanceActive {
-				a.Others = append(a.Others, other(d.Name, v))
-				continue
-			}
-			active = append(active, d.Name)
-			if v.Since.After(a.Since) {
-				a.Since = v.Since
-			}
-		}
-		a.Holder, a.Sign = strings.Join(active, " and "), signOK
-		switch len(active) {
-		case 0:
-			a.Sign, a.Why = signBad, "no reachable director is active"
-		case 1:
-			a.Why = why(c, name, active[0])
-		default:
-			a.Sign, a.Why = signBad, "split brain: run lvs-agent doctor to find the cause"
-		}
-		if c.Serving != nil {
-			a.showVerdict(c.Serving.VRRPInstances[name])
-		}
-		all = append(all, a)
+		all = append(all, instanceAddress(c, name))
 	}
 	return append(all, anycastAddresses(c)...)
+}
+
+// instanceAddress summarizes a VRRP instance on all reachable directors.
+func instanceAddress(c spec.Cluster, name string) address {
+	a := address{Name: name, Addresses: []string{}, Others: []string{}}
+	var active []string
+	for _, d := range c.Reachable() {
+		v, has := d.Status.VRRPInstances[name]
+		if !has {
+			continue
+		}
+
+		if len(a.Addresses) == 0 {
+			for _, prefix := range v.VirtualAddresses {
+				a.Addresses = append(a.Addresses, prefix.Addr().String())
+			}
+		}
+		if v.State != spec.InstanceActive {
+			a.Others = append(a.Others, other(d.Name, v))
+			continue
+		}
+		active = append(active, d.Name)
+		if v.Since.After(a.Since) {
+			a.Since = v.Since
+		}
+	}
+
+	a.Holder = strings.Join(active, " and ")
+	a.Sign = signOK
+	switch len(active) {
+	case 0:
+		a.Sign, a.Why = signBad, "no reachable director is active"
+	case 1:
+		a.Why = why(c, name, active[0])
+	default:
+		a.Sign, a.Why = signBad, "split brain: run lvs-agent doctor to find the cause"
+	}
+
+	if c.Serving != nil {
+		a.showVerdict(c.Serving.VRRPInstances[name])
+	}
+	return a
 }
 
 // showVerdict replaces a good sign if the holder does not serve, or no other director could.
@@ -131,11 +141,13 @@ func why(c spec.Cluster, instance, holder string) string {
 			best, rival = v.EffectivePriority, d.Name
 		}
 	}
+
 	for _, d := range c.Directors {
 		if d.Status == nil {
 			return d.Name + " cannot be reached"
 		}
 	}
+
 	switch {
 	case rival == "":
 		return "it is the only candidate"
@@ -162,61 +174,81 @@ type problem struct {
 func problems(c spec.Cluster) []problem {
 	l := &list{all: []problem{}, of: map[problem]int{}}
 	if c.Serving != nil {
-		for _, w := range c.Serving.Problems {
-			switch w.Code {
-			case spec.WarningDirectorUnreachable: // listed below
-			case spec.WarningNotServed:
-				l.addWarning(signBad, w.Object.Name, w)
-			default:
-				l.addWarning(signWarn, w.Object.Name, w)
-			}
-		}
+		l.addServing(c.Serving)
 	}
 	for _, d := range c.Directors {
-		if d.Status == nil {
-			l.add(signBad, d.Name, "cannot be reached: "+d.Error)
-			continue
-		}
-		if d.Status.Degraded != "" {
-			l.add(signBad, d.Name, "degraded: "+d.Status.Degraded)
-		}
-		if d.Status.LacksIPVS() {
-			l.add(signBad, d.Name, "no IPVS: "+d.Status.IPVS.Reason)
-		}
+		l.addDirector(d)
 	}
 	for _, d := range c.Reachable() {
-		for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
-			v := d.Status.VRRPInstances[name]
-			if v.IsTrouble() {
-				l.add(signBad, d.Name, fmt.Sprintf("VRRP instance %s is in the fault state: %s", name, v.Reason))
-			}
-		}
-		for _, kind := range spec.ObjectKinds() {
-			l.addConditions(d.Name, kind.Conditions(*d.Status))
-		}
-		for _, name := range slices.Sorted(maps.Keys(d.Status.VirtualServers)) {
-			l.addService(d.Name, name, d.Status.VirtualServers[name])
-		}
-		for _, name := range slices.Sorted(maps.Keys(d.Status.CheckScripts)) {
-			if v := d.Status.CheckScripts[name]; v.IsTrouble() {
-				l.add(signBad, d.Name, fmt.Sprintf("check script %s fails: %s", name, v.Reason))
-			}
-		}
-		for _, drift := range d.Status.Drift {
-			if drift.Repaired.IsZero() {
-				l.add(signWarn, d.Name, fmt.Sprintf("%s: %s is %s instead of %s: to see the drift, run:",
-					object(drift), drift.Field, drift.Actual, drift.Want), "terraform plan")
-			}
-		}
-		for _, w := range d.Status.AllWarnings() {
-			if w.Object.Kind != "" {
-				w = w.Qualified()
-			}
-			l.addWarning(signWarn, d.Name, w)
+		l.addObjects(d)
+	}
+
+	// signBad sorts before signWarn.
+	slices.SortStableFunc(l.all, func(a, b problem) int { return cmp.Compare(a.Sign, b.Sign) })
+	return l.all[:min(len(l.all), maxProblems)]
+}
+
+// addServing adds the problems of the cluster as a whole.
+func (l *list) addServing(report *spec.Serving) {
+	for _, w := range report.Problems {
+		switch w.Code {
+		case spec.WarningDirectorUnreachable:
+		// addDirector reports this.
+		case spec.WarningNotServed:
+			l.addWarning(signBad, w.Object.Name, w)
+		default:
+			l.addWarning(signWarn, w.Object.Name, w)
 		}
 	}
-	slices.SortStableFunc(l.all, func(a, b problem) int { return cmp.Compare(a.Sign, b.Sign) }) // bad before warn
-	return l.all[:min(len(l.all), maxProblems)]
+}
+
+// addDirector adds the problems that affect a whole director.
+func (l *list) addDirector(d spec.ClusterDirector) {
+	if d.Status == nil {
+		l.add(signBad, d.Name, "cannot be reached: "+d.Error)
+		return
+	}
+	if d.Status.Degraded != "" {
+		l.add(signBad, d.Name, "degraded: "+d.Status.Degraded)
+	}
+	if d.Status.LacksIPVS() {
+		l.add(signBad, d.Name, "no IPVS: "+d.Status.IPVS.Reason)
+	}
+}
+
+// addObjects adds the problems of a reachable director's objects, its drift and its warnings.
+func (l *list) addObjects(d spec.ClusterDirector) {
+	for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
+		v := d.Status.VRRPInstances[name]
+		if v.IsTrouble() {
+			l.add(signBad, d.Name, fmt.Sprintf("VRRP instance %s is in the fault state: %s", name, v.Reason))
+		}
+	}
+	for _, kind := range spec.ObjectKinds() {
+		l.addConditions(d.Name, kind.Conditions(*d.Status))
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(d.Status.VirtualServers)) {
+		l.addService(d.Name, name, d.Status.VirtualServers[name])
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.Status.CheckScripts)) {
+		if v := d.Status.CheckScripts[name]; v.IsTrouble() {
+			l.add(signBad, d.Name, fmt.Sprintf("check script %s fails: %s", name, v.Reason))
+		}
+	}
+
+	for _, drift := range d.Status.Drift {
+		if drift.Repaired.IsZero() {
+			l.add(signWarn, d.Name, fmt.Sprintf("%s: %s is %s instead of %s: to see the drift, run:",
+				object(drift), drift.Field, drift.Actual, drift.Want), "terraform plan")
+		}
+	}
+	for _, w := range d.Status.AllWarnings() {
+		if w.Object.Kind != "" {
+			w = w.Qualified()
+		}
+		l.addWarning(signWarn, d.Name, w)
+	}
 }
 
 // maxProblems limits the length of the problem list.
@@ -270,6 +302,7 @@ func (l *list) addService(director, name string, v spec.VirtualServerStatus) {
 	if v.State == spec.ServiceDegraded {
 		l.add(signBad, director, fmt.Sprintf("virtual server %s is degraded: %s", name, v.Reason))
 	}
+
 	var unhealthy []string
 	for server, r := range v.RealServers {
 		if r.IsTrouble() {
@@ -277,6 +310,7 @@ func (l *list) addService(director, name string, v spec.VirtualServerStatus) {
 		}
 	}
 	slices.Sort(unhealthy)
+
 	switch {
 	case len(unhealthy) == 1:
 		l.add(signBad, director, fmt.Sprintf("%s: real server %s is unhealthy: %s", name, unhealthy[0], v.RealServers[unhealthy[0]].Reason))
@@ -305,12 +339,34 @@ const (
 	groupingWindow = 3 * time.Second
 )
 
-// events returns the recent events, newest first. Directors see the same servers, so their events are shown together.
-func events(c spec.Cluster) []eventRow {
-	type reportedEvent struct {
-		spec.Event
-		by string
+// reportedEvent is an event with the name of the director that reported it.
+type reportedEvent struct {
+	spec.Event
+	by string
+}
+
+// groupKey is equal for events that may share a row.
+func (e reportedEvent) groupKey() string {
+	key := string(e.Type) + "/" + string(e.Kind)
+	if e.State != nil {
+		key += "/" + e.State.To
 	}
+
+	switch {
+	case e.By != nil:
+		// Requests are merged only if they are the same apart from their object.
+		request := e.Event
+		request.Name, request.Server = "", ""
+		key += "/" + request.Text()
+	case e.Kind == spec.KindVRRPInstance:
+		// Each director has its own VRRP state.
+		key += "/" + e.by
+	}
+	return key
+}
+
+// reportedEvents returns the events of all directors without their bookkeeping, newest first.
+func reportedEvents(c spec.Cluster) []reportedEvent {
 	var all []reportedEvent
 	for _, d := range c.Directors {
 		for _, e := range d.Events {
@@ -319,7 +375,13 @@ func events(c spec.Cluster) []eventRow {
 			}
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b reportedEvent) int { return b.Time.Compare(a.Time) })
+	return all
+}
+
+// events returns the recent events, newest first. Directors see the same servers, so their events are shown together.
+func events(c spec.Cluster) []eventRow {
 	shown := []eventRow{}
 	// last has the latest row of each kind, with the objects that it is about.
 	type group struct {
@@ -327,18 +389,9 @@ func events(c spec.Cluster) []eventRow {
 		objects map[string]bool
 	}
 	last := map[string]group{}
-	for _, e := range all {
-		kind := string(e.Type) + "/" + string(e.Kind)
-		if e.State != nil {
-			kind += "/" + e.State.To
-		}
-		if e.By != nil { // requests are merged only if they are the same apart from their object
-			request := e.Event
-			request.Name, request.Server = "", ""
-			kind += "/" + request.Text()
-		} else if e.Kind == spec.KindVRRPInstance {
-			kind += "/" + e.by // each director has its own state
-		}
+
+	for _, e := range reportedEvents(c) {
+		kind := e.groupKey()
 		key := e.Name + "/" + e.Server
 		if g, known := last[kind]; known && shown[g.at].Time.Sub(e.Time) < groupingWindow {
 			if !g.objects[key] {
@@ -350,6 +403,7 @@ func events(c spec.Cluster) []eventRow {
 			}
 			continue
 		}
+
 		if len(shown) == maxEventRows {
 			break
 		}

@@ -30,7 +30,9 @@ type counts struct {
 }
 
 func (c *counts) addTraffic(t spec.TrafficCounts) {
-	c.total, c.bytesIn, c.bytesOut = c.total+t.Connections, c.bytesIn+t.IncomingBytes, c.bytesOut+t.OutgoingBytes
+	c.total += t.Connections
+	c.bytesIn += t.IncomingBytes
+	c.bytesOut += t.OutgoingBytes
 }
 
 // row is a service or a real server of the table.
@@ -71,20 +73,24 @@ type progress struct {
 func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
 	size := len(memo.numbers)
 	p := &pageState{parts: map[string]string{}, rows: make(map[int]row, size), counts: make(map[int]counts, size), lines: map[int][]uint64{}}
+
 	headline := struct {
 		Text  string   `json:"text"`
 		Well  bool     `json:"well"`
 		Here  string   `json:"here"`
 		Notes []string `json:"notes,omitempty"`
 	}{Text: c.Verdict(), Here: c.Directors[0].Name}
-	if headline.Well = headline.Text == spec.AllIsWell; c.Serving != nil {
+	headline.Well = headline.Text == spec.AllIsWell
+	if c.Serving != nil {
 		headline.Notes = c.Serving.Notes
 	}
+
 	p.part("verdict", headline)
 	p.part("directors", directors(c))
 	p.part("addresses", addresses(c))
 	p.part("problems", problems(c))
 	p.part("events", events(c))
+
 	memo.begin(now)
 	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VirtualServerStatus { return s.VirtualServers }) {
 		p.addService(c, name, memo)
@@ -120,6 +126,7 @@ func (p *pageState) since(before *pageState) string {
 		before = &pageState{}
 		m.Lines = p.lines
 	}
+
 	for name, part := range p.parts {
 		if part != before.parts[name] {
 			m.Parts[name] = jsontext.Value(part)
@@ -140,6 +147,7 @@ func (p *pageState) since(before *pageState) string {
 			m.Gone = append(m.Gone, number)
 		}
 	}
+
 	if len(m.Parts)+len(m.Rows)+len(m.Counts)+len(m.Gone) == 0 {
 		return ""
 	}

@@ -22,13 +22,17 @@ func (p *pageState) addService(c spec.Cluster, name string, memo *history) {
 			of[d.Name] = service
 		}
 	}
+
 	holders := carriers(c, name)
 	id := memo.number(name)
 	var total counts
-	healthy, unhealthy := 0, false
+	healthy := 0
+	anyUnhealthy := false
 	servers := spec.NamesIn(c, func(s *spec.Status) map[string]spec.RealServerStatus { return s.VirtualServers[name].RealServers })
-	directors, described := slices.Sorted(maps.Keys(of)), descriptions(c, name)
+	directors := slices.Sorted(maps.Keys(of))
+	described := descriptions(c, name)
 	var seen []serverReport
+
 	for _, server := range servers {
 		seen = seen[:0]
 		for _, director := range directors {
@@ -36,31 +40,43 @@ func (p *pageState) addService(c spec.Cluster, name string, memo *history) {
 				seen = append(seen, serverReport{director, s})
 			}
 		}
+
 		key := name + "/" + server
 		r, count := realServer(seen, len(of), holders, memo, key)
-		r.Service, r.Name, r.At = id, server, described[server]
-		if r.Sign == signOK {
-			healthy++
-		}
-		unhealthy = unhealthy || r.Sign == signBad
+		r.Service = id
+		r.Name = server
+		r.At = described[server]
 		number := memo.number(key)
-		p.rows[number], p.counts[number] = r, count
+		p.rows[number] = r
+		p.counts[number] = count
+
+		switch r.Sign {
+		case signOK:
+			healthy++
+		case signBad:
+			anyUnhealthy = true
+		}
 		total.connections += count.connections
 		total.rate += count.rate
 	}
+
 	for _, service := range of {
 		total.addTraffic(service.Traffic.Total)
 	}
+
 	r := virtualServer(of, holders)
 	r.Name = name
 	if c.Serving != nil {
 		r.showVerdict(c.Serving.Services[name])
 	}
 	r.State += fmt.Sprintf(", %d of %d healthy", healthy, len(servers))
-	if unhealthy && r.Sign == signOK {
+	if anyUnhealthy && r.Sign == signOK {
 		r.Sign = signWarn
 	}
-	p.rows[id], p.counts[id], p.lines[id] = r, total, memo.line(name, total.rate)
+
+	p.rows[id] = r
+	p.counts[id] = total
+	p.lines[id] = memo.line(name, total.rate)
 }
 
 // showVerdict puts a service's worst problem in place of a state that would hide it.
@@ -70,7 +86,8 @@ func (r *row) showVerdict(v spec.ServiceVerdict) {
 		case !slices.Contains(v.Problems, kind.Code):
 			continue
 		case kind.Code == spec.WarningNotServed:
-			r.Sign, r.State, r.Note = signBad, kind.Label, v.Served.Detail
+			r.Sign, r.State = signBad, kind.Label
+			r.Note = v.Served.Detail
 		case r.Sign == signOK:
 			r.Sign, r.State = signWarn, kind.Label
 		}
@@ -116,6 +133,7 @@ func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row
 			r.Weight = v.LiveWeight
 		}
 	}
+
 	r.Sign, r.State = signOK, spec.ServiceUp
 	for _, state := range []string{spec.ServiceDegraded, spec.ServiceDown} {
 		if on := states[state]; on != nil {
@@ -142,63 +160,93 @@ type serverReport struct {
 	spec.RealServerStatus
 }
 
+// serverSummary combines the reports of all directors about one real server.
+type serverSummary struct {
+	counts          counts
+	weight          int
+	connectionsLeft uint64
+	isBackupServer  bool
+
+	// check is the first failed check, or else the first one that has run. It and drain may be nil.
+	check *spec.CheckFacts
+	drain *spec.DrainState
+	// reason is why the server is unhealthy.
+	reason string
+
+	// A director is in at most one of these lists, and in none if it reports the server as healthy and in service.
+	drainedOn, uncheckedOn, standbyOn, unhealthyOn []string
+}
+
+// add includes a report. holders are the directors that have the service's traffic.
+func (sum *serverSummary) add(s *serverReport, holders []string) {
+	sum.isBackupServer = sum.isBackupServer || s.Backup
+	sum.counts.rate += s.Traffic.PerSecond.Connections
+	sum.counts.addTraffic(s.Traffic.Total)
+
+	if s.Check != nil && !s.Check.At.IsZero() {
+		isFirstFailure := sum.check != nil && sum.check.Passed && !s.Check.Passed
+		if sum.check == nil || isFirstFailure {
+			sum.check = s.Check
+		}
+	}
+
+	// Open connections are not added up, because connection sync copies them to the other directors.
+	if slices.Contains(holders, s.director) || len(holders) == 0 {
+		sum.counts.connections = max(sum.counts.connections, s.ActiveConnections)
+		sum.weight = max(sum.weight, s.Weight)
+		sum.connectionsLeft = max(sum.connectionsLeft, s.ConnectionsLeft)
+	}
+
+	switch {
+	case s.Drain != nil:
+		sum.drain = s.Drain
+		sum.drainedOn = append(sum.drainedOn, s.director)
+	case s.Phase() == spec.CheckPending:
+		sum.uncheckedOn = append(sum.uncheckedOn, s.director)
+	case s.Standby:
+		sum.standbyOn = append(sum.standbyOn, s.director)
+	case !s.Healthy:
+		sum.unhealthyOn = append(sum.unhealthyOn, s.director)
+		sum.reason = cmp.Or(sum.reason, s.Reason)
+	}
+}
+
 // realServer summarizes a real server's status. directors is the number of directors that have its service.
 func realServer(seen []serverReport, directors int, holders []string, memo *history, key string) (row, counts) {
-	r, count := row{Sign: signOK, State: spec.ServerHealthy}, counts{}
-	var unhealthy, unchecked, drained, standby []string
-	var check *spec.CheckFacts
-	var drain *spec.DrainState
-	var left uint64
-	backup := false
-	for _, s := range seen {
-		director := s.director
-		backup = backup || s.Backup
-		count.rate += s.Traffic.PerSecond.Connections
-		count.addTraffic(s.Traffic.Total)
-		if s.Check != nil && !s.Check.At.IsZero() && (check == nil || check.Passed && !s.Check.Passed) {
-			check = s.Check
-		}
-		if slices.Contains(holders, director) || len(holders) == 0 {
-			count.connections = max(count.connections, s.ActiveConnections)
-			r.Weight = max(r.Weight, s.Weight)
-			left = max(left, s.ConnectionsLeft)
-		}
-		switch {
-		case s.Drain != nil:
-			drain, drained = s.Drain, append(drained, director)
-		case s.Phase() == spec.CheckPending:
-			unchecked = append(unchecked, director)
-		case s.Standby:
-			standby = append(standby, director)
-		case !s.Healthy:
-			unhealthy = append(unhealthy, director)
-			r.Note = cmp.Or(r.Note, s.Reason)
-		}
+	var sum serverSummary
+	for i := range seen {
+		sum.add(&seen[i], holders)
 	}
-	if check != nil {
-		r.Since, r.Check = check.Changed, memo.check(key, check)
+
+	r := row{Sign: signOK, State: spec.ServerHealthy, Weight: sum.weight, Note: sum.reason}
+	if sum.check != nil {
+		r.Since = sum.check.Changed
+		r.Check = memo.check(key, sum.check)
 	}
-	if drain != nil {
-		r.Since = drain.Since
+	if sum.drain != nil {
+		r.Since = sum.drain.Since
 	}
+
+	inMaintenance := sum.drain != nil && sum.drain.Kind == spec.DrainMaintenance
 	switch {
-	case drain != nil && drain.Kind == spec.DrainMaintenance && len(drained) < len(seen):
-		r.Sign, r.State = signWarn, "drained only on "+strings.Join(drained, " and ")
+	case inMaintenance && len(sum.drainedOn) < len(seen):
+		r.Sign, r.State = signWarn, "drained only on "+strings.Join(sum.drainedOn, " and ")
 		r.Note = "the other directors still send it new connections"
-	case drain != nil && drain.Kind == spec.DrainMaintenance:
-		r.Sign, r.State, r.Note = signLeave, fmt.Sprintf("maintenance, %d left", left), "gets no new connections"
-		r.Left = memo.drain(key, drain.Since, left, time.Time{})
-	case drain != nil:
-		r.Sign, r.State = signLeave, fmt.Sprintf("leaving, %d left", left)
-		r.Left = memo.drain(key, drain.Since, left, drain.Deadline)
-	case len(unhealthy) > 0:
+	case inMaintenance:
+		r.Sign, r.State = signLeave, fmt.Sprintf("maintenance, %d left", sum.connectionsLeft)
+		r.Note = "gets no new connections"
+		r.Left = memo.drain(key, sum.drain.Since, sum.connectionsLeft, time.Time{})
+	case sum.drain != nil:
+		r.Sign, r.State = signLeave, fmt.Sprintf("leaving, %d left", sum.connectionsLeft)
+		r.Left = memo.drain(key, sum.drain.Since, sum.connectionsLeft, sum.drain.Deadline)
+	case len(sum.unhealthyOn) > 0:
 		r.Sign, r.State = signBad, spec.ServerUnhealthy
-		if len(unhealthy) < len(seen) {
-			r.State += " on " + strings.Join(unhealthy, " and ")
+		if len(sum.unhealthyOn) < len(seen) {
+			r.State += " on " + strings.Join(sum.unhealthyOn, " and ")
 		}
-	case len(standby) > 0:
+	case len(sum.standbyOn) > 0:
 		r.Sign, r.State = signIdle, spec.ReasonStandby
-	case len(unchecked) > 0:
+	case len(sum.uncheckedOn) > 0:
 		r.Sign, r.State = signIdle, spec.NotCheckedYet
 	case len(seen) < directors:
 		var names []string
@@ -207,10 +255,11 @@ func realServer(seen []serverReport, directors int, holders []string, memo *hist
 		}
 		r.Sign, r.State = signWarn, "only on "+strings.Join(names, " and ")
 	}
-	if backup {
+
+	if sum.isBackupServer {
 		r.State += ", backup"
 	}
-	return r, count
+	return r, sum.counts
 }
 
 // carriers returns the directors that have the traffic of a service, whose open connections are those that count.

@@ -40,6 +40,7 @@ func Files(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
+
 		setSecurityHeaders(w.Header())
 		sum := sha256.Sum256(data)
 		w.Header().Set("ETag", `"`+hex.EncodeToString(sum[:8])+`"`)
