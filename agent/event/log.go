@@ -20,6 +20,9 @@ import (
 const Capacity = 1 << 14
 
 // Log keeps the latest events in memory. It is safe for concurrent use.
+//
+// It has exactly the events after compacted() up to revision, without gaps. Once the ring is full, each new event
+// overwrites the oldest one. mu guards everything but capacity.
 type Log struct {
 	capacity uint64
 	// start is the revision before the first event.
@@ -44,9 +47,11 @@ func (l *Log) Publish(events ...spec.Event) {
 	if len(events) == 0 {
 		return
 	}
+
 	now := time.Now().Round(0)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	for _, e := range events {
 		l.revision++
 		e.Revision = l.revision
@@ -54,12 +59,14 @@ func (l *Log) Publish(events ...spec.Event) {
 		if e.Time.IsZero() {
 			e.Time = now
 		}
+
 		if i := l.index(e.Revision); i == len(l.ring) {
 			l.ring = append(l.ring, e)
 		} else {
 			l.ring[i] = e
 		}
 	}
+
 	if l.more != nil {
 		close(l.more)
 		l.more = nil
@@ -79,11 +86,14 @@ func (l *Log) Snapshot() (events []spec.Event, revision uint64) {
 // Restore inserts the events of an earlier process before those of this one, which get new revisions. Call it before the first Read.
 func (l *Log) Restore(earlier []spec.Event, revision uint64) {
 	own, _ := l.Snapshot()
+
 	l.mu.Lock()
 	earlier = earlier[max(0, len(earlier)-int(l.capacity)):]
-	l.ring, l.revision = slices.Clone(earlier), revision
+	l.ring = slices.Clone(earlier)
+	l.revision = revision
 	l.start = revision - uint64(len(earlier))
 	l.mu.Unlock()
+
 	l.Publish(own...)
 }
 
@@ -95,6 +105,7 @@ const maxRead = 256
 func (l *Log) Read(after uint64) (events []spec.Event, more <-chan struct{}, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if after < l.compacted() || after > l.revision {
 		return nil, nil, false
 	}
@@ -104,6 +115,7 @@ func (l *Log) Read(after uint64) (events []spec.Event, more <-chan struct{}, ok 
 		}
 		return nil, l.more, true
 	}
+
 	for r := after + 1; r <= min(l.revision, after+maxRead); r++ {
 		events = append(events, l.ring[l.index(r)])
 	}
@@ -114,6 +126,7 @@ func (l *Log) Read(after uint64) (events []spec.Event, more <-chan struct{}, ok 
 func (l *Log) Since(from time.Time, of spec.EventType) []spec.Event {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	var found []spec.Event
 	for r := l.revision; r > l.compacted(); r-- {
 		e := l.ring[l.index(r)]

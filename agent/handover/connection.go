@@ -42,7 +42,8 @@ type connection struct {
 func newConnection(fd int) (*connection, error) {
 	f := os.NewFile(uintptr(fd), "handover")
 	conn, err := net.FileConn(f)
-	if err = errors.Join(err, f.Close()); err != nil {
+	err = errors.Join(err, f.Close())
+	if err != nil {
 		return nil, err
 	}
 	return &connection{conn: conn, in: bufio.NewReader(conn)}, nil
@@ -67,11 +68,12 @@ func (c *connection) creator() int {
 	if err != nil {
 		return 0
 	}
+
 	var who *unix.Ucred
-	bad := raw.Control(func(fd uintptr) {
+	controlErr := raw.Control(func(fd uintptr) {
 		who, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
 	})
-	if bad != nil || err != nil {
+	if controlErr != nil || err != nil {
 		return 0
 	}
 	return int(who.Pid)
@@ -88,6 +90,7 @@ func (c *connection) send(m message, body any) error {
 		}
 		m.Body = data
 	}
+
 	data, err := spec.Encode(m)
 	if err == nil {
 		err = c.conn.SetWriteDeadline(time.Now().Add(sendTimeout))
@@ -108,6 +111,7 @@ func (c *connection) receive(ctx context.Context, deadline time.Time) (message, 
 	}
 	stop := context.AfterFunc(ctx, func() { _ = c.conn.SetReadDeadline(time.Unix(1, 0)) })
 	defer stop()
+
 	var text []byte
 	for {
 		piece, err := c.in.ReadSlice('\n')

@@ -21,6 +21,8 @@ const offerTimeout = 10 * time.Second
 const maxListeners = 16
 
 // Predecessor is the new process's handle on the running one.
+//
+// It owns each offered socket until Listener returns that socket or Close closes it. It has no lock.
 type Predecessor struct {
 	conn      *connection
 	version   string
@@ -40,6 +42,7 @@ func FromEnvironment() (*Predecessor, error) {
 	if err := os.Unsetenv(environmentVariable); err != nil {
 		return nil, err
 	}
+
 	fd, err := strconv.Atoi(value)
 	if err != nil || fd < 3 {
 		return nil, fmt.Errorf(
@@ -48,17 +51,20 @@ func FromEnvironment() (*Predecessor, error) {
 			value,
 		)
 	}
+
 	for i := range maxListeners + 1 {
 		syscall.CloseOnExec(fd + i)
 	}
 	return accept(fd)
 }
 
+// accept reads the offer from the connection at fd. The offered sockets have the descriptors that follow fd.
 func accept(fd int) (_ *Predecessor, err error) {
 	l, err := newConnection(fd)
 	if err != nil {
 		return nil, fmt.Errorf("take over: %w", err)
 	}
+
 	p := &Predecessor{conn: l, listeners: map[string]net.Listener{}}
 	if maker := l.creator(); maker == os.Getppid() {
 		p.parent = maker
@@ -69,6 +75,7 @@ func accept(fd int) (_ *Predecessor, err error) {
 			err = fmt.Errorf("take over: %w", errors.Join(err, p.Close()))
 		}
 	}()
+
 	offer, err := l.receive(context.Background(), time.Now().Add(offerTimeout))
 	switch {
 	case err != nil:
@@ -84,11 +91,15 @@ func accept(fd int) (_ *Predecessor, err error) {
 	case len(offer.Listeners) > maxListeners:
 		return nil, fmt.Errorf("the running agent offers %d sockets", len(offer.Listeners))
 	}
-	p.version, p.statePath, p.offered = offer.Version, offer.StatePath, offer.Listeners
+
+	p.version = offer.Version
+	p.statePath = offer.StatePath
+	p.offered = offer.Listeners
 	for i, name := range offer.Listeners {
 		f := os.NewFile(uintptr(fd+1+i), name)
 		listener, err := net.FileListener(f)
-		if err = errors.Join(err, f.Close()); err != nil {
+		err = errors.Join(err, f.Close())
+		if err != nil {
 			return nil, fmt.Errorf("take over the socket %s: %w", name, err)
 		}
 		p.listeners[name] = listener
@@ -146,6 +157,7 @@ func (p *Predecessor) Await(ctx context.Context, step Step, body any) error {
 	case m.Step != step:
 		return fmt.Errorf("the running agent sent %q instead of %q", m.Step, step)
 	}
+
 	if err := decode(m.Body, body); err != nil {
 		return fmt.Errorf("read the %s that is handed over: %w", step, err)
 	}

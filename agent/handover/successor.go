@@ -36,7 +36,8 @@ type Listener struct {
 	net.Listener
 }
 
-// Successor is the running process's handle on the new one.
+// Successor is the running process's handle on the new one. After Start, the caller passes through the steps with Send
+// and Await. It ends with Release if all of them succeed, and with Kill otherwise.
 type Successor struct {
 	conn    *connection
 	process *os.Process
@@ -48,11 +49,12 @@ type Successor struct {
 //
 // The new process is a sibling of this one (CLONE_PARENT), so its parent is the service manager. systemd does not wait for a
 // main process that is not its child: when stopping the service, it would send SIGTERM and SIGKILL together.
-func Start(p Program, place string, sockets []Listener) (_ *Successor, err error) {
+func Start(p Program, statePath string, sockets []Listener) (_ *Successor, err error) {
 	ours, theirs, err := newConnectionPair()
 	if err != nil {
 		return nil, err
 	}
+
 	// Use raw descriptors: os.File.Fd would make the socket blocking, for this process too.
 	files := []uintptr{0, 1, 2, uintptr(theirs)}
 	defer func() {
@@ -63,14 +65,17 @@ func Start(p Program, place string, sockets []Listener) (_ *Successor, err error
 			err = errors.Join(err, ours.conn.Close())
 		}
 	}()
+
 	names := make([]string, len(sockets))
 	for i, s := range sockets {
 		fd, err := duplicate(s.Listener)
 		if err != nil {
 			return nil, fmt.Errorf("pass on the socket %s: %w", s.Name, err)
 		}
-		files, names[i] = append(files, uintptr(fd)), s.Name
+		files = append(files, uintptr(fd))
+		names[i] = s.Name
 	}
+
 	pid, err := syscall.ForkExec(p.Path, p.Args, &syscall.ProcAttr{
 		Env:   environment(),
 		Files: files,
@@ -83,11 +88,10 @@ func Start(p Program, place string, sockets []Listener) (_ *Successor, err error
 	if err != nil {
 		return nil, errors.Join(err, syscall.Kill(pid, syscall.SIGKILL))
 	}
+
 	s := &Successor{conn: ours, process: process, exited: processExited(process)}
-	if err := ours.send(
-		message{Step: Offer, Protocol: Protocol, Version: p.Version, StatePath: place, Listeners: names},
-		nil,
-	); err != nil {
+	offer := message{Step: Offer, Protocol: Protocol, Version: p.Version, StatePath: statePath, Listeners: names}
+	if err := ours.send(offer, nil); err != nil {
 		s.Kill()
 		return nil, err
 	}
@@ -106,7 +110,9 @@ func processExited(p *os.Process) <-chan struct{} {
 				interrupted = errors.Is(err, unix.EINTR)
 			}
 		})
-		for err != nil && p.Signal(syscall.Signal(0)) == nil { // kernels before 5.4 have no pidfd
+
+		// Kernels before 5.4 have no pidfd, so the process is polled instead.
+		for err != nil && p.Signal(syscall.Signal(0)) == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
 	}()
@@ -131,8 +137,12 @@ func duplicate(l net.Listener) (fd int, err error) {
 	if err != nil {
 		return -1, err
 	}
-	if bad := raw.Control(func(own uintptr) { fd, err = unix.FcntlInt(own, unix.F_DUPFD_CLOEXEC, 3) }); bad != nil {
-		return -1, bad
+
+	controlErr := raw.Control(func(own uintptr) {
+		fd, err = unix.FcntlInt(own, unix.F_DUPFD_CLOEXEC, 3)
+	})
+	if controlErr != nil {
+		return -1, controlErr
 	}
 	return fd, err
 }
@@ -166,6 +176,7 @@ func (s *Successor) Await(ctx context.Context, step Step, atMost time.Duration) 
 	case m.Step != step:
 		return fmt.Errorf("the new agent sent %q instead of %q", m.Step, step)
 	}
+
 	if m.Version != "" {
 		s.version = m.Version
 	}

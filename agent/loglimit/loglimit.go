@@ -70,6 +70,7 @@ func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level < slog.LevelInfo || isExempt(r) {
 		return h.next.Handle(ctx, r)
 	}
+
 	var line strings.Builder
 	origin := lineOrigin{message: r.Message}
 	line.WriteString(r.Message + "\n" + h.bound)
@@ -80,7 +81,9 @@ func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
 		}
 		return true
 	})
-	if !h.counts.count(origin, line.String(), func(n int) { h.reportOmission(r.Level, r.Message, n) }) {
+
+	report := func(lines int) { h.reportOmission(r.Level, r.Message, lines) }
+	if !h.counts.count(origin, line.String(), report) {
 		return nil
 	}
 	return h.next.Handle(ctx, r)
@@ -104,7 +107,8 @@ func (h *Handler) reportOmission(level slog.Level, message string, n int) {
 // lineOrigin is a message, and the caller that has caused it or "".
 type lineOrigin struct{ message, caller string }
 
-// lineCounts counts the lines of one window.
+// lineCounts counts the lines of one window. The first line after its end starts the next window. omitted is non-nil
+// exactly while a timer is pending that will report it. mu guards all fields.
 type lineCounts struct {
 	mu    sync.Mutex
 	since time.Time
@@ -125,16 +129,22 @@ type omission struct {
 func (s *lineCounts) count(origin lineOrigin, line string, report func(lines int)) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if now := time.Now(); now.Sub(s.since) >= window {
-		s.since, s.lines, s.messages = now, map[string]int{}, map[lineOrigin]int{}
+		s.since = now
+		s.lines = map[string]int{}
+		s.messages = map[lineOrigin]int{}
 	}
-	if len(s.lines) < maxLines || s.lines[line] > 0 {
+
+	canTrack := len(s.lines) < maxLines || s.lines[line] > 0
+	if canTrack {
 		s.lines[line]++
 	}
 	if s.lines[line] <= sameLines && s.messages[origin] < sameMessages {
 		s.messages[origin]++
 		return true
 	}
+
 	if s.omitted == nil {
 		s.omitted = map[string]*omission{}
 		time.AfterFunc(window-time.Since(s.since), s.reportOmitted)
@@ -152,6 +162,7 @@ func (s *lineCounts) reportOmitted() {
 	out := s.omitted
 	s.omitted = nil
 	s.mu.Unlock()
+
 	for _, l := range out {
 		l.report(l.lines)
 	}

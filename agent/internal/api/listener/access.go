@@ -34,7 +34,12 @@ func (s *Set) clientScopes() map[string]httpapi.Scope {
 // clientsRemoved returns an error if a reloaded configuration has lost auth.clients. Without that setting every
 // certificate may write, which a reload of a truncated file must not bring about.
 func (s *Set) clientsRemoved(c config.Config) error {
-	if clients(c) != nil || clients(s.started) == nil && !s.clientsListed.Load() {
+	if clients(c) != nil {
+		return nil
+	}
+
+	wereListed := clients(s.started) != nil || s.clientsListed.Load()
+	if !wereListed {
 		return nil
 	}
 	return errors.New(clientsRemovedWarning.String())
@@ -52,6 +57,7 @@ func (s *Set) AccessWarnings() (all spec.Warnings) {
 	if s.clientsRemoved(c) != nil {
 		all = append(all, clientsRemovedWarning)
 	}
+
 	for _, l := range s.all {
 		if err := l.fileErrors(); err != nil {
 			for line := range strings.SplitSeq(err.Error(), "\n") {
@@ -59,6 +65,7 @@ func (s *Set) AccessWarnings() (all spec.Warnings) {
 			}
 		}
 	}
+
 	for _, name := range s.started.Changed(c) {
 		block, _, _ := strings.Cut(name, ".")
 		if !config.Reloadable(name) && slices.Contains([]string{"auth", "tls", "scripts"}, block) {

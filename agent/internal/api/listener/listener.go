@@ -20,6 +20,9 @@ const listenRetry = time.Second
 
 // listener serves on one of the agent's addresses as soon as it can. It stays closed while the address is not assigned, the
 // port is in use or a file is missing. VRRP and IPVS never wait for it.
+//
+// It acquires its tokens, its socket and its server in that order, each once, and a retry continues with the first that is
+// missing. A listener with a token file therefore never serves without it. mu guards those three and fault.
 type listener struct {
 	// purpose is what it serves: api, metrics or local.
 	purpose string
@@ -55,12 +58,16 @@ func (l *listener) openFiles() error {
 	if l.tokenFile != "" && l.tokens == nil {
 		l.tokens = httpapi.OpenTokens(l.tokenFile, l.tokenHistory, l.log)
 	}
+
 	if l.tokens != nil && l.tokens.Empty() {
 		// Revoking the last token must not lock out clients that have a certificate.
-		if err := l.tokens.Err(); err != nil && (l.tls.ClientCA == "" || !errors.Is(err, httpapi.ErrNoTokens)) {
+		err := l.tokens.Err()
+		servesOnlyCertificates := l.tls.ClientCA != "" && errors.Is(err, httpapi.ErrNoTokens)
+		if err != nil && !servesOnlyCertificates {
 			return err
 		}
 	}
+
 	return l.tls.Check()
 }
 
@@ -68,11 +75,13 @@ func (l *listener) openAll() (err error) {
 	if l.server != nil {
 		return nil // it follows its files by itself
 	}
+
 	if err := l.openFiles(); err != nil {
 		return err
 	}
 	if l.socket == nil {
-		if l.socket, err = l.sockets.Open(l.purpose, l.address); err != nil {
+		l.socket, err = l.sockets.Open(l.purpose, l.address)
+		if err != nil {
 			l.socket = nil
 			return Explain(err)
 		}
@@ -106,9 +115,11 @@ func (l *listener) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		if err.Error() != logged {
 			logged = err.Error()
-			l.log.Error("a listener is closed; VRRP and IPVS keep running, and the agent retries every second", "listener", l.purpose, "address", l.address, "error", err)
+			l.log.Error("a listener is closed; VRRP and IPVS keep running, and the agent retries every second",
+				"listener", l.purpose, "address", l.address, "error", err)
 		}
 		l.failed(err)
 		if !goroutine.Sleep(ctx, listenRetry) {
@@ -121,6 +132,7 @@ func (l *listener) serverNow() (*httpapi.Server, error) {
 	if err := l.open(); err != nil {
 		return nil, err
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.server == nil {
@@ -166,6 +178,7 @@ func (l *listener) reload() error {
 	if l.server == nil {
 		return l.openFiles()
 	}
+
 	l.server.Limit(l.connections())
 	err := l.server.Reload()
 	if l.tokens != nil {

@@ -54,14 +54,17 @@ type Set struct {
 func New(c config.Config, from *handover.Predecessor, routes, metrics func() http.Handler, log *slog.Logger) *Set {
 	s := &Set{Sockets: Sockets{from: from}, started: c}
 	s.reloaded.Store(&c)
+
 	add := func(l *listener) {
-		l.sockets, l.log = &s.Sockets, log
+		l.sockets = &s.Sockets
+		l.log = log
 		l.connections = func() int { return s.reloaded.Load().Limits.Connections }
 		s.all = append(s.all, l)
 	}
 	authenticated := func(t *httpapi.Tokens) http.Handler {
 		return web.Files(httpapi.AuthenticateReloadable(routes(), t, s.clientScopes, log))
 	}
+
 	api := &listener{purpose: "api", address: c.Listen, tls: TLSFiles(c), handler: authenticated}
 	if _, unix := c.UnixSocket(); c.Auth != nil && !unix {
 		api.tokenFile = c.Auth.TokenFile
@@ -70,6 +73,7 @@ func New(c config.Config, from *handover.Predecessor, routes, metrics func() htt
 		}
 	}
 	add(api)
+
 	if c.MetricsListen != "" {
 		add(&listener{purpose: "metrics", address: c.MetricsListen, handler: func(*httpapi.Tokens) http.Handler { return metrics() }})
 	}
@@ -84,7 +88,8 @@ func New(c config.Config, from *handover.Predecessor, routes, metrics func() htt
 func (s *Set) Open(listen func(address string) (net.Listener, error)) error {
 	s.Sockets.listen = listen
 	for _, l := range s.all {
-		needed := s.started.Dataplane == config.DataplaneMemory || s.Sockets.from != nil && s.Sockets.from.Offers(l.purpose)
+		isInherited := s.Sockets.from != nil && s.Sockets.from.Offers(l.purpose)
+		needed := s.started.Dataplane == config.DataplaneMemory || isInherited
 		if err := l.open(); err != nil && needed {
 			return err
 		}
@@ -110,6 +115,7 @@ func (s *Set) Reload(c config.Config) error {
 		s.clientsListed.Store(true)
 	}
 	s.reloaded.Store(&c)
+
 	errs := []error{s.clientsRemoved(c)}
 	for _, l := range s.all {
 		errs = append(errs, l.reload())

@@ -22,19 +22,23 @@ type Sockets struct {
 
 // Open opens the socket of an address, host:port or unix:///path, or inherits it from the agent before.
 func (s *Sockets) Open(purpose, address string) (l net.Listener, err error) {
-	name, there := purpose+" "+address, false
+	name := purpose + " " + address
+	inherited := false
 	if s.from != nil {
-		l, there = s.from.Listener(name)
+		l, inherited = s.from.Listener(name)
 	}
-	if !there {
+
+	if !inherited {
 		listen := s.listen
 		if listen == nil {
 			listen = httpapi.Open
 		}
-		if l, err = listen(address); err != nil {
+		l, err = listen(address)
+		if err != nil {
 			return nil, err
 		}
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.all = append(s.all, handover.Listener{Name: name, Listener: l})

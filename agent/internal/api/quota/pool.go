@@ -34,11 +34,11 @@ func (p *Pool) TryAcquire(a Account, amount int64) bool { return p.TryExchange(a
 
 // TryExchange releases what the caller holds, and takes another amount if that is available. A failure releases in the
 // same step, so that one of several growing callers always proceeds.
-func (p *Pool) TryExchange(a Account, held, amount int64) bool {
+func (p *Pool) TryExchange(a Account, acquired, amount int64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	p.add(a, -held)
+	p.add(a, -acquired)
 	taken := p.take(a, amount)
 	p.grantWaiting()
 	return taken

@@ -44,6 +44,7 @@ func Serve(reload func() Result) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	go func() {
 		for {
 			switch conn, err := listener.AcceptUnix(); {
@@ -61,12 +62,23 @@ func Serve(reload func() Result) (stop func(), err error) {
 
 func respond(conn *net.UnixConn, reload func() Result) {
 	defer func() { _ = conn.Close() }()
+
 	result := Result{Error: "permission denied: run this as root or as the agent's user"}
-	if peer, err := peerOf(conn); err == nil && (peer.Uid == 0 || int(peer.Uid) == os.Geteuid()) {
+	if mayReload(conn) {
 		result = reload()
 	}
+
 	_ = conn.SetDeadline(time.Now().Add(timeout))
 	_ = json.MarshalWrite(conn, result) // the client reports a missing result
+}
+
+// mayReload reports whether the peer is root or this process's user.
+func mayReload(conn *net.UnixConn) bool {
+	peer, err := peerOf(conn)
+	if err != nil {
+		return false
+	}
+	return peer.Uid == 0 || int(peer.Uid) == os.Geteuid()
 }
 
 // Request has a process reload, and waits for the result.
@@ -76,11 +88,15 @@ func Request(ctx context.Context, pid int) (result Result, err error) {
 		return result, fmt.Errorf("process %d: %w", pid, ErrNotListening)
 	}
 	defer func() { _ = conn.Close() }()
+
 	if peer, err := peerOf(conn); err != nil || int(peer.Pid) != pid {
 		return result, fmt.Errorf("process %d: %w: another process holds its socket", pid, ErrNotListening)
 	}
+
 	_ = conn.SetDeadline(time.Now().Add(timeout))
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+
 	if err := json.UnmarshalRead(conn, &result); err != nil {
 		return result, fmt.Errorf("process %d returned no result: %w: see its log", pid, err)
 	}

@@ -50,22 +50,29 @@ func (f File) Add(t spec.TokenInfo) error {
 	if _, err := httpapi.ParseTokens([]byte(line + "\n")); err != nil || len(strings.Fields(t.Hash)) != 1 {
 		return errors.New("the hash is not sha256: and 64 hexadecimal digits: copy the command that lvs-agent token create printed")
 	}
+
 	return f.edit(func(text string) (string, error) {
+		// The file must be valid, because a newline after a truncated last line would make that line valid.
 		entries, err := f.parse(text)
-		if err != nil { // a newline behind a truncated last line would make it valid
+		if err != nil {
 			return "", fmt.Errorf("nothing was added: %w", err)
 		}
+
 		for _, e := range entries {
+			sameToken := strings.EqualFold(e.Hash, t.Hash)
+			sameAccess := e.Scope == t.Scope && e.Expires.Unix() == t.Expires.Unix()
 			switch {
-			case e.Name == t.Name && e.Scope == t.Scope && strings.EqualFold(e.Hash, t.Hash) && e.Expires.Unix() == t.Expires.Unix():
+			case e.Name == t.Name && sameToken && sameAccess:
 				return text, nil
 			case e.Name == t.Name:
 				return "", fmt.Errorf("token %q exists: use another name, and revoke the old token when its users have the new one", t.Name)
-			case strings.EqualFold(e.Hash, t.Hash):
+			case sameToken:
 				return "", fmt.Errorf("this token exists under the name %q: revoke that entry first", e.Name)
 			}
 		}
-		if words := strings.Fields(text); len(words) == 1 && len(entries) == 1 { // a short bare token is valid only by itself
+
+		// A short bare token is valid only as the single word of a file, so it is rewritten as a named entry.
+		if words := strings.Fields(text); len(words) == 1 && len(entries) == 1 {
 			text = "line-1 write " + entries[0].Hash
 		}
 		if text != "" && !strings.HasSuffix(text, "\n") {
@@ -78,25 +85,44 @@ func (f File) Add(t spec.TokenInfo) error {
 // Revoke removes the entries of a name, and any other entry of the same tokens. It returns how many valid entries remain.
 func (f File) Revoke(name string) (remaining int, err error) {
 	err = f.edit(func(text string) (string, error) {
-		entries, _ := f.parse(text) // an invalid line must not prevent a revocation
-		entries = slices.DeleteFunc(entries, func(e spec.TokenInfo) bool { return e.Name != name })
-		kept := strings.Join(slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool {
-			words := strings.Fields(line)
-			return len(words) > 0 && !strings.HasPrefix(words[0], "#") && (words[0] == name || slices.ContainsFunc(entries, func(e spec.TokenInfo) bool {
-				return len(words) == 1 && Hash(words[0]) == e.Hash || len(words) > 2 && strings.EqualFold(words[2], e.Hash)
-			}))
-		}), "")
+		// An invalid line must not prevent a revocation.
+		entries, _ := f.parse(text)
+		revoked := slices.DeleteFunc(entries, func(e spec.TokenInfo) bool { return e.Name != name })
+
+		lines := slices.Collect(strings.Lines(text))
+		lines = slices.DeleteFunc(lines, func(line string) bool { return isRevoked(line, name, revoked) })
+		kept := strings.Join(lines, "")
 		if kept == text {
 			return "", fmt.Errorf("%s has no token %q: lvs-agent token list shows the names", f.Path, name)
 		}
-		if len(strings.Fields(kept)) == 1 && len(strings.Fields(text)) > 1 { // by itself, an invalid short word would be a token
+
+		// A short word that was invalid would become a token as the single word of the file. A comment prevents that.
+		if len(strings.Fields(kept)) == 1 && len(strings.Fields(text)) > 1 {
 			kept = "# NAME SCOPE sha256:HEX [EXPIRY]\n" + kept
 		}
+
 		entries, _ = f.parse(kept)
 		remaining = len(entries)
 		return kept, nil
 	})
 	return remaining, err
+}
+
+// isRevoked reports whether a line has the revoked name, or the token of one of its entries.
+func isRevoked(line, name string, revoked []spec.TokenInfo) bool {
+	words := strings.Fields(line)
+	if len(words) == 0 || strings.HasPrefix(words[0], "#") {
+		return false
+	}
+	if words[0] == name {
+		return true
+	}
+
+	return slices.ContainsFunc(revoked, func(e spec.TokenInfo) bool {
+		isBareToken := len(words) == 1 && Hash(words[0]) == e.Hash
+		hasHash := len(words) > 2 && strings.EqualFold(words[2], e.Hash)
+		return isBareToken || hasHash
+	})
 }
 
 func (f File) read() (string, error) {
@@ -121,6 +147,7 @@ func (f File) edit(change func(text string) (string, error)) error {
 	if err != nil {
 		return fmt.Errorf("%w: create it empty, with mode 0600 and the agent's user as its owner", err)
 	}
+
 	directory, err := os.Open(filepath.Dir(path))
 	if err != nil {
 		return err
@@ -129,6 +156,7 @@ func (f File) edit(change func(text string) (string, error)) error {
 	if err := unix.Flock(int(directory.Fd()), unix.LOCK_EX); err != nil {
 		return fmt.Errorf("lock %s: %w", directory.Name(), err)
 	}
+
 	before, err := f.read()
 	if err != nil {
 		return err
