@@ -2,10 +2,8 @@ package httpapi
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/netip"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -84,96 +82,6 @@ func (k objectKind[Spec, State]) findEvenIfDraining(d spec.Desired, key string) 
 	currentKey = d.CurrentKey(k.Kind, key)
 	v, found = k.draining(d, currentKey)
 	return v, currentKey, found
-}
-
-// checkPreconditions checks If-Match and If-None-Match (RFC 9110 §13). A retry must not fail because the first request
-// succeeded. So an equal spec matches, and so does an object that was created with the same idempotency key.
-func checkPreconditions(d spec.Desired, of spec.Kind, key string, r request, exists, equal bool, before any) *problem {
-	predatesRequest := exists && !d.CreatedBy(of, key, r.idempotencyKey, time.Now())
-	if predatesRequest && !r.resource.MayTakeOver(d, of, key, equal, time.Now()) {
-		if err := checkIfNoneMatch(of, key, r, before); err != nil {
-			return err
-		}
-	}
-
-	if equal {
-		return nil
-	}
-	return checkIfMatch(of, key, r, exists, before)
-}
-
-func checkIfNoneMatch(of spec.Kind, key string, r request, before any) *problem {
-	switch {
-	case r.ifNoneMatch == "" || !r.ifNoneMatch.hasWeak(spec.ETag(before)):
-		return nil
-	case r.ifNoneMatch == "*":
-		return newProblem(http.StatusPreconditionFailed, fmt.Sprintf("%s %q already exists", of, key), nil)
-	}
-	return newProblem(http.StatusPreconditionFailed,
-		fmt.Sprintf("%s %q still matches If-None-Match", of, key), nil)
-}
-
-func checkIfMatch(of spec.Kind, key string, r request, exists bool, before any) *problem {
-	if r.ifMatch == "" {
-		return nil
-	}
-	if exists && r.ifMatch.hasStrong(spec.ETag(before)) {
-		return nil
-	}
-	return newProblem(http.StatusPreconditionFailed,
-		fmt.Sprintf("%s %q has changed since you read it: read it again", of, key), nil)
-}
-
-// capacity avoids recounting all objects on every create. Creates use up the room, and deletes do not return it. The
-// objects are counted again when the room runs out or the limit changes. It is accessed only within Store.Update.
-type capacity struct {
-	// limit is the limit at the last count, and room is a lower bound on how many objects can still be added.
-	limit, room int
-}
-
-// addedObjects returns by how much some changes raise the number of objects.
-func addedObjects(d spec.Desired, changes []spec.Change) (more int) {
-	stored := map[spec.Subject]bool{} // a rename followed by an update changes an object twice
-	for _, c := range changes {
-		exists, counts := d.Has(c.Kind, c.Key)
-		if earlier, repeated := stored[c.Kind.Named(c.Key)]; repeated {
-			exists = earlier
-		}
-		stored[c.Kind.Named(c.Key)] = c.Value != nil
-
-		switch {
-		case counts && c.Value != nil && !exists:
-			more++
-		case counts && c.Value == nil && exists:
-			more--
-		}
-	}
-	return more
-}
-
-// checkCapacity rejects changes that raise the number of objects above the limit. It is called within Store.Update.
-func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
-	added := addedObjects(d, changes)
-	if added <= 0 || a.maxObjects == nil {
-		return nil
-	}
-	limit := a.maxObjects()
-	if limit <= 0 {
-		return nil
-	}
-
-	if a.capacity.limit == limit && a.capacity.room >= added {
-		a.capacity.room -= added
-		return nil
-	}
-
-	objects := d.Objects()
-	a.capacity = capacity{limit: limit, room: max(0, limit-objects-added)}
-	if objects+added > limit {
-		return newProblem(http.StatusInsufficientStorage, fmt.Sprintf(
-			"this director has %d objects, and its limit is %d: raise limits.objects in agent.hcl", objects, limit), nil)
-	}
-	return nil
 }
 
 // output returns the response that carries an object and its part of the director's status.
