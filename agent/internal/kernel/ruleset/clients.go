@@ -19,10 +19,13 @@ func (r *Reconciler) writeFilters() (failed bool) {
 	if !r.known || r.suspended {
 		return false
 	}
-	unfiltered, revisit := map[string]string{}, len(r.filters.retired) > 0
+
+	unfiltered := map[string]string{}
+	revisit := len(r.filters.retired) > 0
 	if len(r.filters.byID) > 0 && !r.Simulated {
 		r.setMonitor(true)
 	}
+
 	for _, t := range r.clientTables {
 		t.update(r.filters.policyOf(t.family.name))
 		for _, name := range t.unfiltered {
@@ -30,8 +33,10 @@ func (r *Reconciler) writeFilters() (failed bool) {
 				unfiltered[name] = fmt.Sprintf("cannot write the nftables rules for clients (%v), so the service accepts no client", t.failure.Err())
 			}
 		}
-		failed, revisit = failed || t.failure.Err() != nil, revisit || t.leftovers
+		failed = failed || t.failure.Err() != nil
+		revisit = revisit || t.leftovers
 	}
+
 	if r.SimulateFilters != nil {
 		var services []spec.VirtualServer
 		for _, f := range r.filters.byID {
@@ -39,13 +44,17 @@ func (r *Reconciler) writeFilters() (failed bool) {
 		}
 		r.SimulateFilters(services, r.filters.witnesses)
 	}
+
+	// Retired filters and leftovers can be removed only by a later pass.
 	if revisit && r.revisiting.CompareAndSwap(false, true) {
 		time.AfterFunc(retirePause, func() {
 			r.revisiting.Store(false)
 			r.trigger()
 		})
 	}
-	if before := *r.unfiltered.Swap(&unfiltered); !maps.Equal(before, unfiltered) && r.UnfilteredChanged != nil {
+
+	before := *r.unfiltered.Swap(&unfiltered)
+	if !maps.Equal(before, unfiltered) && r.UnfilteredChanged != nil {
 		r.UnfilteredChanged(slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(unfiltered))...)
 	}
 	return failed
@@ -56,12 +65,20 @@ func (r *Reconciler) repairFilters() (failed bool) {
 	if !r.known || r.suspended {
 		return false
 	}
+
 	var changes []spec.Drift
 	for _, t := range r.clientTables {
 		for _, name := range t.repair() {
-			changes = append(changes, spec.Drift{Kind: spec.KindVirtualServer, Name: name, Field: "clients", Actual: "changed", Want: "nftables rules"})
+			changes = append(changes, spec.Drift{
+				Kind:   spec.KindVirtualServer,
+				Name:   name,
+				Field:  "clients",
+				Actual: "changed",
+				Want:   "nftables rules",
+			})
 		}
 	}
+
 	r.watch.Notice(changes, changes, drift.Repair)
 	r.filters.expire(r.Balanced)
 	return r.writeFilters()
@@ -79,10 +96,17 @@ func (r *Reconciler) releaseFilters() {
 func (r *Reconciler) checkFilter(v spec.VirtualServer) spec.FieldErrors {
 	wanted := newFilter(spec.Desired{}, "", v)
 	for _, t := range r.clientTables {
-		has := t.written.filters[wanted.chain]
-		if t.family.name != wanted.family || has != nil && (has.service.Clients.Rate != nil || v.Clients.Rate == nil) {
+		if t.family.name != wanted.family {
 			continue
 		}
+
+		// A filter that is already in the kernel proves the support, unless the rate limit is new.
+		written := t.written.filters[wanted.chain]
+		addsRate := written != nil && written.service.Clients.Rate == nil && v.Clients.Rate != nil
+		if written != nil && !addsRate {
+			continue
+		}
+
 		o := policy{}.shared(t.family)
 		wanted.addTo(o, t.family, nil)
 		if err := r.kernel.probeClients(t.family, o); err != nil {
@@ -100,7 +124,10 @@ func (r *Reconciler) checkFilter(v spec.VirtualServer) spec.FieldErrors {
 func (r *Reconciler) AdmitWitnesses(sources []netip.Addr) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.filters.witnesses = sources; r.writeFilters() {
+
+	r.filters.witnesses = sources
+	failed := r.writeFilters()
+	if failed {
 		r.trigger()
 	}
 	return len(r.filters.byID) > 0
@@ -116,15 +143,18 @@ type Drops struct{ NotAllowed, OverRate uint64 }
 func (r *Reconciler) Drops() map[string]Drops {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	all := map[string]Drops{}
 	for _, t := range r.clientTables {
 		for chain, f := range t.written.filters {
 			if r.suspended || r.filters.byService[f.name] != f.filterID {
 				continue
 			}
+
 			var drops Drops
 			var err error
-			if drops.NotAllowed, err = r.kernel.dropped(t.family, chain+deniedSuffix); err == nil && f.service.Clients.Rate != nil {
+			drops.NotAllowed, err = r.kernel.dropped(t.family, chain+deniedSuffix)
+			if err == nil && f.service.Clients.Rate != nil {
 				drops.OverRate, err = r.kernel.dropped(t.family, chain+limitedSuffix)
 			}
 			if err == nil {

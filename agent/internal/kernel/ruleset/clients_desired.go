@@ -52,7 +52,9 @@ func newFilter(state spec.Desired, name string, v spec.VirtualServer) *filter {
 // hasFallback follows ip_vs_service_find: port 0 gets all unclaimed ports, and a persistent FTP service the data ports.
 func hasFallback(v *spec.VirtualServer) bool {
 	const ftp = 21
-	return v.Mark() == 0 && (v.Port == 0 || v.Port == ftp && v.Protocol == spec.TCP && v.Persistence != nil)
+	persistentFTP := v.Port == ftp && v.Protocol == spec.TCP && v.Persistence != nil
+	getsOtherPorts := v.Port == 0 || persistentFTP
+	return getsOtherPorts && v.Mark() == 0
 }
 
 func fallbackPorts(state spec.Desired, v *spec.VirtualServer) (ports []spec.PortRange) {
@@ -63,6 +65,7 @@ func fallbackPorts(state spec.Desired, v *spec.VirtualServer) (ports []spec.Port
 	if v.Port == 0 {
 		return unclaimedPorts(state, v)
 	}
+
 	for _, r := range unclaimedPorts(state, v) {
 		if r.Contains(ftpData) {
 			ports = append(ports, spec.PortRange{First: ftpData, Last: ftpData})
@@ -75,6 +78,10 @@ func fallbackPorts(state spec.Desired, v *spec.VirtualServer) (ports []spec.Port
 }
 
 // filters has the desired filters.
+//
+// A filter in byID is either in use (byService) or retired. It retires when its service is deleted or moves to another
+// endpoint, and expires once IPVS no longer has that endpoint. A service that takes over the endpoint replaces the filter
+// immediately. Reconciler.mu guards all fields.
 type filters struct {
 	byID      map[filterID]*filter
 	byService map[string]filterID
@@ -89,29 +96,43 @@ func newFilters() *filters {
 
 // update recomputes the filters of the named services, or of all if there are no names.
 func (all *filters) update(state spec.Desired, names ...string) {
-	if names = slices.Clone(names); len(names) == 0 {
+	names = slices.Clone(names)
+	if len(names) == 0 {
 		names = slices.AppendSeq(slices.Collect(maps.Keys(state.VirtualServers)), maps.Keys(all.byService))
 	}
+
+	// Fallback ports depend on the other services of an address, so any change can affect them.
 	for _, f := range all.byID {
 		if hasFallback(&f.service) {
 			names = append(names, f.name)
 		}
 	}
+
+	// Retire all filters before any is restored, because one service may take over the endpoint of another.
 	for _, name := range names {
 		if id, had := all.byService[name]; had {
 			all.retired[id] = time.Now()
 			delete(all.byService, name)
 		}
 	}
+
 	for _, name := range names {
-		if v, exists := state.VirtualServers[name]; exists && (v.Clients != nil || len(all.retired) > 0) {
-			id := filterIDOf(&v)
-			delete(all.retired, id)
-			if delete(all.byID, id); v.Clients != nil {
-				all.byID[id], all.byService[name] = newFilter(state, name, v), id
-			}
+		v, exists := state.VirtualServers[name]
+		affectsFilters := v.Clients != nil || len(all.retired) > 0
+		if !exists || !affectsFilters {
+			continue
+		}
+
+		id := filterIDOf(&v)
+		delete(all.retired, id)
+		delete(all.byID, id)
+		if v.Clients != nil {
+			all.byID[id] = newFilter(state, name, v)
+			all.byService[name] = id
 		}
 	}
+
+	// IPVS may still forward a former endpoint, so it gets the newest restriction of its service.
 	for id := range all.retired {
 		f := all.byID[id]
 		all.byID[id] = newFilter(state, f.name, f.service.RestrictedLike(state.VirtualServers[f.name]))
@@ -121,7 +142,12 @@ func (all *filters) update(state spec.Desired, names ...string) {
 // expire removes the filters of former endpoints that have left the IPVS table.
 func (all *filters) expire(balanced func(spec.VirtualServer) bool) {
 	for id, since := range all.retired {
-		if time.Since(since) >= retirePause && (balanced == nil || !balanced(all.byID[id].service)) {
+		if time.Since(since) < retirePause {
+			continue
+		}
+
+		inIPVS := balanced != nil && balanced(all.byID[id].service)
+		if !inIPVS {
 			delete(all.retired, id)
 			delete(all.byID, id)
 		}
@@ -139,9 +165,11 @@ func (all *filters) policyOf(family spec.Family) policy {
 	p := policy{filters: map[string]*filter{}, probers: slices.Clone(all.witnesses)}
 	for id, f := range all.byID {
 		if id.family == family {
-			p.filters[id.chain], p.probers = f, append(p.probers, f.directors...)
+			p.filters[id.chain] = f
+			p.probers = append(p.probers, f.directors...)
 		}
 	}
+
 	p.probers = slices.DeleteFunc(p.probers, func(a netip.Addr) bool { return spec.FamilyOf(a) != family })
 	return p
 }

@@ -65,6 +65,7 @@ func (p policy) changesTo(next policy, f family) difference {
 	for _, gone := range onlyIn(p.filters, next.filters) {
 		gone.addTo(is, f, nil) // the elements are removed with their sets
 	}
+
 	for chain, now := range next.filters {
 		switch was := p.filters[chain]; was {
 		case now:
@@ -105,8 +106,10 @@ func (p policy) affected(d difference) (names []string) {
 			note(cmp.Or(m.target, m.set))
 		}
 	}
+
+	sharedChainDiffers := owners[dispatchChain] || owners["input"] || owners["output"]
 	for chain, f := range p.filters {
-		if owners[chain] || owners[dispatchChain] || owners["input"] || owners["output"] {
+		if owners[chain] || sharedChainDiffers {
 			names = append(names, f.name)
 		}
 	}

@@ -23,10 +23,13 @@ func (k *kernel) readClients(f family, want objects) (is objects, exists bool, e
 	err = k.do(func(c *nftables.Conn) error {
 		tables, err := c.ListTablesOfFamily(f.table)
 		i := slices.IndexFunc(tables, func(t *nftables.Table) bool { return t.Name == ClientTableName })
-		if exists = i >= 0; !exists || tables[i].Flags != 0 { // a dormant table has a flag
+		exists = i >= 0
+		if !exists || isDormant(tables[i]) {
 			return err
 		}
-		if is.chains, err = readChains(c, tables[i], want.chains); is.chains == nil {
+
+		is.chains, err = readChains(c, tables[i], want.chains)
+		if is.chains == nil {
 			return err
 		}
 		is.sets, is.members, err = readSets(c, tables[i], want.sets)
@@ -41,15 +44,16 @@ func readChains(c *nftables.Conn, table *nftables.Table, want map[string]chain) 
 	if err != nil {
 		return nil, err
 	}
+
 	o := newObjects()
 	for _, is := range all {
 		if is.Table.Name != table.Name {
 			continue
 		}
-		if w := want[is.Name]; (is.Hooknum == nil) != (w.hook == nil) ||
-			w.hook != nil && (*is.Hooknum != *w.hook || *is.Priority != w.priority || *is.Policy != nftables.ChainPolicyAccept) {
+		if !want[is.Name].attachedLike(is) {
 			return nil, nil
 		}
+
 		o.chains[is.Name] = chain{}
 		rules, _ := c.GetRules(table, is) // a chain that the library cannot decode is rewritten
 		for _, r := range rules {
@@ -71,6 +75,7 @@ func readSets(c *nftables.Conn, table *nftables.Table, want map[string]nftables.
 		if w, wanted := want[is.Name]; !wanted || w.Dynamic {
 			continue
 		}
+
 		elements, err := c.GetSetElements(&nftables.Set{Table: table, Name: is.Name})
 		if err != nil {
 			return nil, nil, err
@@ -100,7 +105,8 @@ func jumpTarget(verdict []byte) string {
 func (k *kernel) replaceClients(f family, o objects) error {
 	return k.do(func(c *nftables.Conn) error {
 		table := c.AddTable(clientTableOf(f)) // deleting a missing table would fail
-		if c.DelTable(table); !o.isEmpty() {
+		c.DelTable(table)
+		if !o.isEmpty() {
 			if err := queueObjects(c, c.AddTable(table), o); err != nil {
 				return err
 			}
@@ -120,6 +126,7 @@ func (k *kernel) editClients(f family, d difference) error {
 		if err := c.Flush(); err != nil {
 			return err
 		}
+
 		keys := map[member]bool{}
 		for m := range d.removed.members {
 			if _, withSet := d.removed.sets[m.set]; !withSet {
@@ -129,6 +136,7 @@ func (k *kernel) editClients(f family, d difference) error {
 		if err := queueMembers(table, keys, c.SetDeleteElements); err != nil {
 			return err
 		}
+
 		for name := range d.removed.chains {
 			c.FlushChain(&nftables.Chain{Table: table, Name: name})
 		}
@@ -148,6 +156,7 @@ func (k *kernel) probeClients(f family, o objects) error {
 		if _, err := c.ListTablesOfFamily(f.table); err != nil { // fails immediately where a transaction would time out
 			return err
 		}
+
 		table := c.AddTable(&nftables.Table{Name: ClientTableName + "-probe", Family: f.table})
 		if err := queueObjects(c, table, o); err != nil {
 			return err
@@ -160,11 +169,14 @@ func (k *kernel) probeClients(f family, o objects) error {
 func queueObjects(c *nftables.Conn, table *nftables.Table, o objects) error {
 	for i, name := range slices.Sorted(maps.Keys(o.sets)) {
 		s := o.sets[name]
-		s.Table, s.Name, s.ID = table, name, uint32(i+1)
+		s.Table = table
+		s.Name = name
+		s.ID = uint32(i + 1)
 		if err := c.AddSet(&s, nil); err != nil {
 			return err
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(o.chains)) {
 		one := o.chains[name]
 		c.FlushChain(c.AddChain(&nftables.Chain{Table: table, Name: name, Type: one.kind, Hooknum: one.hook, Priority: &one.priority}))
@@ -172,10 +184,14 @@ func queueObjects(c *nftables.Conn, table *nftables.Table, o objects) error {
 	for name, one := range o.chains {
 		for _, r := range one.rules {
 			c.AddRule(&nftables.Rule{
-				Table: table, Chain: &nftables.Chain{Name: name}, Exprs: r.expressions, UserData: userdata.AppendString(nil, userdata.TypeComment, r.comment),
+				Table:    table,
+				Chain:    &nftables.Chain{Name: name},
+				Exprs:    r.expressions,
+				UserData: userdata.AppendString(nil, userdata.TypeComment, r.comment),
 			})
 		}
 	}
+
 	return queueMembers(table, o.members, c.SetAddElements)
 }
 
@@ -188,6 +204,7 @@ func queueMembers(table *nftables.Table, members map[member]bool, operation func
 		}
 		bySet[m.set] = append(bySet[m.set], e)
 	}
+
 	for name, elements := range bySet {
 		for some := range slices.Chunk(elements, elementsPerMessage) {
 			if err := operation(&nftables.Set{Table: table, Name: name}, some); err != nil {

@@ -53,7 +53,12 @@ func (p policy) shared(f family) objects {
 	const afterClassify, afterOutputNAT = 91, -99 // IPVS has 98 and -98
 	o := newObjects()
 	o.sets[proberSet] = nftables.Set{KeyType: f.addressType}
-	o.sets[markMap] = nftables.Set{KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian, IsMap: true, DataType: nftables.TypeVerdict}
+	o.sets[markMap] = nftables.Set{
+		KeyType:      nftables.TypeMark,
+		KeyByteOrder: binaryutil.NativeEndian,
+		IsMap:        true,
+		DataType:     nftables.TypeVerdict,
+	}
 	o.sets[portMap] = nftables.Set{KeyType: list{}.declare(f, nil).KeyType, IsMap: true, DataType: nftables.TypeVerdict}
 	for _, address := range p.probers {
 		o.members[member{set: proberSet, key: string(address.AsSlice())}] = true
@@ -69,6 +74,7 @@ func (p policy) shared(f family) objects {
 		o.addRule(dispatchChain, string(protocol)+" by mark", isProtocol(protocol), f.jumpBy(list{byMark: true}, markMap))
 	}
 	o.addRule(dispatchChain, "by port", f.jumpBy(list{}, portMap))
+
 	fallbacks := slices.DeleteFunc(slices.Collect(maps.Values(p.filters)), func(one *filter) bool { return one.fallback == nil })
 	slices.SortFunc(fallbacks, func(a, b *filter) int { return cmp.Or(b.service.Port-a.service.Port, cmp.Compare(a.chain, b.chain)) })
 	for _, one := range fallbacks {
@@ -87,8 +93,10 @@ func (one *filter) addTo(o objects, f family, networks []netip.Prefix) {
 	if mark := v.Mark(); mark != 0 {
 		o.members[member{markMap, markKey(mark), one.chain}] = true
 	} else {
-		o.members[member{portMap, portElement(direct, v, spec.PortRange{First: uint16(v.Port), Last: uint16(v.Port)}, "").key, one.chain}] = true
+		port := spec.PortRange{First: uint16(v.Port), Last: uint16(v.Port)}
+		o.members[member{portMap, portElement(direct, v, port, "").key, one.chain}] = true
 	}
+
 	setFor := func(length int) string { return one.chain + "-allow" + strconv.Itoa(length) }
 	for _, network := range networks {
 		if network.Bits() > 0 {
@@ -96,16 +104,14 @@ func (one *filter) addTo(o objects, f family, networks []netip.Prefix) {
 		}
 	}
 
-	const syn, bare = 24, 20 // sizes of a probe's TCP segments
-	size := f.addressType.Bytes
-	for _, segment := range []uint32{syn, bare} {
-		o.addRule(one.chain, fmt.Sprintf("probe of %d bytes", segment),
-			metaIs(expr.MetaKeyLEN, expr.CmpOpEq, f.sourceAt+2*size+segment), isProtocol(spec.TCP), []expr.Any{f.address(0), in(proberSet)}, accept)
-	}
+	one.addProbeExemption(o, f)
+
+	// Each prefix length has its own hash set, because interval sets reject overlaps.
 	var used [129]bool
 	for _, network := range v.Clients.Allow {
 		used[network.Bits()] = true
 	}
+
 	allowed := one.chain + "-allowed"
 	for length, isUsed := range used {
 		switch {
@@ -115,9 +121,10 @@ func (one *filter) addTo(o objects, f family, networks []netip.Prefix) {
 		default:
 			o.sets[setFor(length)] = nftables.Set{KeyType: f.addressType}
 			o.addRule(one.chain, fmt.Sprintf("/%d networks", length),
-				[]expr.Any{f.address(0), masked(net.CIDRMask(length, 8*int(size))), in(setFor(length))}, jump(allowed))
+				[]expr.Any{f.address(sourceAddress), masked(net.CIDRMask(length, 8*int(f.addressType.Bytes))), in(setFor(length))}, jump(allowed))
 		}
 	}
+
 	o.addRule(one.chain, "other clients", jump(one.chain+deniedSuffix))
 	o.addRule(one.chain+deniedSuffix, "not allowed", countAndDrop)
 	if v.Clients.Rate != nil {
@@ -126,16 +133,35 @@ func (one *filter) addTo(o objects, f family, networks []netip.Prefix) {
 	o.addRule(allowed, "pass to IPVS", accept)
 }
 
+// addProbeExemption accepts TCP packets of a probe's size from other directors. Exempting probes only by their size would
+// let any host scan the service.
+func (one *filter) addProbeExemption(o objects, f family) {
+	const syn, bare = 24, 20 // sizes of a probe's TCP segments
+	ipHeader := f.sourceAt + 2*f.addressType.Bytes
+
+	for _, segment := range []uint32{syn, bare} {
+		hasSize := metaIs(expr.MetaKeyLEN, expr.CmpOpEq, ipHeader+segment)
+		fromProber := []expr.Any{f.address(sourceAddress), in(proberSet)}
+		o.addRule(one.chain, fmt.Sprintf("probe of %d bytes", segment), hasSize, isProtocol(spec.TCP), fromProber, accept)
+	}
+}
+
 func (one *filter) addRateLimit(o objects, f family, chain string) {
 	const tcpFlagsAt, syn, sctpChunkAt, sctpInit = 13, 0x02, 12, 1
-	v, rate := &one.service, one.service.Clients.Rate
+	v := &one.service
+	rate := one.service.Clients.Rate
 	burst := cmp.Or(rate.Burst, rate.PerSecond)
+
 	// An element keeps the limit that it was created with, so each limit has its own set. It expires once its bucket is full.
 	limit := fmt.Sprintf("rate%d_%d", rate.PerSecond, burst)
 	buckets, flows := one.chain+"-"+limit, one.chain+"-flows"
 	o.sets[buckets] = dynamicSet(f.addressType, time.Duration(1+burst/rate.PerSecond)*time.Second)
-	exceeds := append([]expr.Any{f.address(0), refresh(buckets, &expr.Limit{
-		Type: expr.LimitTypePkts, Rate: uint64(rate.PerSecond), Unit: expr.LimitTimeSecond, Burst: uint32(burst), Over: true,
+	exceeds := append([]expr.Any{f.address(sourceAddress), refresh(buckets, &expr.Limit{
+		Type:  expr.LimitTypePkts,
+		Rate:  uint64(rate.PerSecond),
+		Unit:  expr.LimitTimeSecond,
+		Burst: uint32(burst),
+		Over:  true,
 	})}, jump(one.chain+limitedSuffix)...)
 	o.addRule(one.chain+limitedSuffix, "over the rate", countAndDrop)
 
@@ -150,8 +176,9 @@ func (one *filter) addRateLimit(o objects, f family, chain string) {
 			o.addRule(chain, limit+" for datagrams", is, exceeds)
 		default:
 			o.sets[flows] = dynamicSet(nftables.MustConcatSetType(f.addressType, nftables.TypeInetService), flowTimeout)
-			source := []expr.Any{f.address(0), transportField(unix.NFT_REG32_00+f.addressType.Bytes/4, 0, 2)}
-			o.addRule(chain, limit+" for new flows", is, source, []expr.Any{&expr.Lookup{SourceRegister: unix.NFT_REG_1, SetName: flows, Invert: true}}, exceeds)
+			source := []expr.Any{f.address(sourceAddress), transportField(unix.NFT_REG32_00+f.addressType.Bytes/4, 0, 2)}
+			unknown := []expr.Any{&expr.Lookup{SourceRegister: unix.NFT_REG_1, SetName: flows, Invert: true}}
+			o.addRule(chain, limit+" for new flows", is, source, unknown, exceeds)
 			o.addRule(chain, "remember the flow", is, source, []expr.Any{refresh(flows)})
 		}
 	}
@@ -179,7 +206,7 @@ func (f family) jumpBy(key list, verdicts string) []expr.Any {
 
 func (f family) goesTo(address netip.Addr, ports spec.PortRange) []expr.Any {
 	const destinationPortAt = 2
-	return []expr.Any{f.address(1), equals(address.AsSlice()...), transportField(unix.NFT_REG_1, destinationPortAt, 2),
+	return []expr.Any{f.address(destinationAddress), equals(address.AsSlice()...), transportField(unix.NFT_REG_1, destinationPortAt, 2),
 		&expr.Cmp{Op: expr.CmpOpGte, Register: unix.NFT_REG_1, Data: binary.BigEndian.AppendUint16(nil, ports.First)},
 		&expr.Cmp{Op: expr.CmpOpLte, Register: unix.NFT_REG_1, Data: binary.BigEndian.AppendUint16(nil, ports.Last)},
 	}
@@ -203,7 +230,13 @@ func equals(value ...byte) expr.Any {
 }
 
 func masked(mask []byte) expr.Any {
-	return &expr.Bitwise{SourceRegister: unix.NFT_REG_1, DestRegister: unix.NFT_REG_1, Len: uint32(len(mask)), Mask: mask, Xor: make([]byte, len(mask))}
+	return &expr.Bitwise{
+		SourceRegister: unix.NFT_REG_1,
+		DestRegister:   unix.NFT_REG_1,
+		Len:            uint32(len(mask)),
+		Mask:           mask,
+		Xor:            make([]byte, len(mask)),
+	}
 }
 
 func in(set string) expr.Any { return &expr.Lookup{SourceRegister: unix.NFT_REG_1, SetName: set} }

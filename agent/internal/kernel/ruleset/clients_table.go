@@ -7,6 +7,9 @@ import (
 )
 
 // clientTable keeps the client table of one address family.
+//
+// While the table is current, an update writes only its difference from the written policy. At the start and after a failure,
+// it compares the whole table instead, and a successful comparison makes the table current. Reconciler.mu guards all fields.
 type clientTable struct {
 	family   family
 	kernel   *kernel
@@ -25,19 +28,26 @@ type clientTable struct {
 
 // update writes the changes since the last policy.
 func (t *clientTable) update(p policy) {
-	if t.current && len(p.filters)+len(t.written.filters) == 0 {
+	hasTable := len(t.written.filters) > 0
+	needsTable := len(p.filters) > 0
+	if t.current && !hasTable && !needsTable {
 		return
 	}
-	if t.current && len(p.filters) > 0 && len(t.written.filters) > 0 && t.edit(t.written.changesTo(p, t.family)) == nil {
-		t.written = p
-		return
+
+	if t.current && hasTable && needsTable {
+		if err := t.edit(t.written.changesTo(p, t.family)); err == nil {
+			t.written = p
+			return
+		}
 	}
+
 	t.compare(p)
 }
 
 // repair restores the written policy, and returns the virtual servers whose filters another program had changed.
 func (t *clientTable) repair() []string {
-	if !t.current || len(t.written.filters) == 0 && !t.leftovers {
+	hasTable := len(t.written.filters) > 0 || t.leftovers
+	if !t.current || !hasTable {
 		return nil
 	}
 	return t.compare(t.written)
@@ -50,26 +60,37 @@ func (t *clientTable) compare(p policy) (differed []string) {
 	if err != nil && exists { // a concurrent change can interrupt the read
 		is, err = objects{}, nil
 	}
+
 	t.leftovers = false
 	switch {
 	case err != nil && len(p.filters)+len(t.written.filters) == 0: // a host without nftables
 		err = nil
 	case err != nil:
-		t.unfiltered = slices.Compact(slices.Sorted(slices.Values(append(t.unfiltered, p.affected(t.written.changesTo(p, t.family))...))))
+		unwritten := p.affected(t.written.changesTo(p, t.family))
+		t.unfiltered = slices.Compact(slices.Sorted(slices.Values(append(t.unfiltered, unwritten...))))
 	case len(p.filters) == 0:
-		if t.leftovers = exists && !t.compared; exists && t.compared {
+		t.leftovers = exists && !t.compared
+		if exists && t.compared {
 			err = t.replace(objects{})
 		}
 	default:
 		d := differenceOf(is, want)
+		// The first comparison removes nothing, because IPVS may still have the services of the previous process.
 		if !t.compared {
-			t.leftovers, d.removed = !d.removed.isEmpty(), objects{}
+			t.leftovers = !d.removed.isEmpty()
+			d.removed = objects{}
 		}
-		if differed = p.affected(d); is.isEmpty() || t.edit(d) != nil {
-			err, t.unfiltered = t.replace(want), differed
+
+		differed = p.affected(d)
+		if is.isEmpty() || t.edit(d) != nil {
+			err = t.replace(want)
+			t.unfiltered = differed
 		}
 	}
-	if t.compared, t.current = true, err == nil; t.current {
+
+	t.compared = true
+	t.current = err == nil
+	if t.current {
 		t.written, t.unfiltered = p, nil
 	} else {
 		t.counters.Failed()

@@ -36,7 +36,12 @@ type contents struct {
 }
 
 func newDesired() *desired {
-	d := &desired{services: map[string]service{}, tables: map[spec.Family]*contents{}, catchAll: map[string]bool{}, sourceMarks: map[uint32]netip.Addr{}}
+	d := &desired{
+		services:    map[string]service{},
+		tables:      map[spec.Family]*contents{},
+		catchAll:    map[string]bool{},
+		sourceMarks: map[uint32]netip.Addr{},
+	}
 	for _, f := range families {
 		d.tables[f.name] = &contents{users: map[element]int{}, sizes: map[list]int{}, pending: map[element]bool{}}
 	}
@@ -49,11 +54,13 @@ func (d *desired) update(state spec.Desired, names ...string) {
 		names = slices.AppendSeq(slices.Sorted(maps.Keys(state.VirtualServers)), maps.Keys(d.services))
 		clear(d.sourceMarks)
 	}
+
 	for _, name := range slices.AppendSeq(slices.Clone(names), maps.Keys(d.catchAll)) {
 		old := d.services[name]
 		for _, e := range old.elements {
 			d.tables[old.family].count(e, -1)
 		}
+
 		delete(d.services, name)
 		delete(d.catchAll, name)
 		if _, exists := state.VirtualServers[name]; exists {
@@ -64,24 +71,30 @@ func (d *desired) update(state spec.Desired, names ...string) {
 
 func (d *desired) add(state spec.Desired, name string) {
 	v := state.VirtualServers[name]
-	s, mark := service{family: v.AddressFamily()}, v.Mark()
+	s := service{family: v.AddressFamily()}
+	mark := v.Mark()
 	if source := v.SourceAddress(); source.IsValid() {
 		if mark == 0 {
 			mark = d.markOf(source)
 		}
-		s.feature, s.elements = "source_nat", []element{sourceElement(mark, source)}
+		s.feature = "source_nat"
+		s.elements = []element{sourceElement(mark, source)}
 	}
 	if v.HasAdditionalPorts() {
 		s.feature = "additional_ports"
 	}
-	ports, bypassed := v.Ports(), hasDirectServers(state, name)
+
+	ports := v.Ports()
+	bypassed := hasDirectServers(state, name)
 	switch {
 	case !bypassed:
 	case v.FirewallMark != 0:
 		s.elements = append(s.elements, element{list: directMarks, key: markKey(mark)})
 	case v.Port == 0:
-		d.catchAll[name], ports = true, unclaimedPorts(state, &v)
+		d.catchAll[name] = true
+		ports = unclaimedPorts(state, &v)
 	}
+
 	for _, r := range ports {
 		if s.feature != "" {
 			s.elements = append(s.elements, portElement(marks, &v, r, markValue(mark)))
@@ -90,6 +103,7 @@ func (d *desired) add(state spec.Desired, name string) {
 			s.elements = append(s.elements, portElement(direct, &v, r, ""))
 		}
 	}
+
 	for _, e := range s.elements {
 		d.tables[s.family].count(e, +1)
 	}
@@ -138,6 +152,7 @@ func unclaimedPorts(state spec.Desired, v *spec.VirtualServer) (free []spec.Port
 		}
 	}
 	slices.SortFunc(claimed, func(a, b spec.PortRange) int { return int(a.First) - int(b.First) })
+
 	rest := spec.AllPorts()
 	for _, r := range claimed {
 		if r.First > rest.First {
@@ -154,15 +169,19 @@ func unclaimedPorts(state spec.Desired, v *spec.VirtualServer) (free []spec.Port
 // count adds or removes a user of an element.
 func (c *contents) count(e element, users int) {
 	had := c.users[e] > 0
-	if c.users[e] += users; c.users[e] == 0 {
+	c.users[e] += users
+	if c.users[e] == 0 {
 		delete(c.users, e)
 	}
-	if has := c.users[e] > 0; has != had {
-		c.sizes[e.list] += users
-		if _, undone := c.pending[e]; undone {
-			delete(c.pending, e)
-		} else {
-			c.pending[e] = has
-		}
+	has := c.users[e] > 0
+	if has == had {
+		return
+	}
+
+	c.sizes[e.list] += users
+	if _, undone := c.pending[e]; undone {
+		delete(c.pending, e)
+	} else {
+		c.pending[e] = has
 	}
 }

@@ -65,10 +65,13 @@ func (l list) declare(f family, table *nftables.Table) *nftables.Set {
 	case l.byMark:
 		s.KeyType, s.KeyByteOrder = nftables.TypeMark, binaryutil.NativeEndian
 	case l.ranges != "":
-		s.KeyType, s.Interval, s.Concatenation = nftables.MustConcatSetType(f.addressType, nftables.TypeInetService), true, true
+		s.KeyType = nftables.MustConcatSetType(f.addressType, nftables.TypeInetService)
+		s.Interval = true
+		s.Concatenation = true
 	default:
 		s.KeyType = nftables.MustConcatSetType(f.addressType, nftables.TypeInetProto, nftables.TypeInetService)
 	}
+
 	switch l.role {
 	case direct:
 	case marks:

@@ -38,10 +38,12 @@ type kernel struct {
 // do connects if necessary. After an error it disconnects, because replies may be left in the socket.
 func (k *kernel) do(exchange func(*nftables.Conn) error) (err error) {
 	if k.conn == nil {
-		if k.conn, err = nftables.New(nftables.AsLasting(), nftables.WithNetNSFd(k.namespace), nftables.WithSockOptions(k.prepare)); err != nil {
+		k.conn, err = nftables.New(nftables.AsLasting(), nftables.WithNetNSFd(k.namespace), nftables.WithSockOptions(k.prepare))
+		if err != nil {
 			return err
 		}
 	}
+
 	if err = k.socket.SetDeadline(time.Now().Add(exchangeTimeout)); err == nil {
 		err = exchange(k.conn)
 	}
@@ -62,6 +64,7 @@ func firstOf(err error) error {
 func (k *kernel) prepare(socket *netlink.Conn) error {
 	k.socket = socket
 	_, _ = socket.SetWriteBuffer(socketBuffer), socket.SetReadBuffer(socketBuffer) // the defaults suit small tables
+
 	raw, err := socket.SyscallConn()
 	if err != nil {
 		return err
@@ -83,6 +86,17 @@ func (k *kernel) close() {
 
 func tableOf(f family) *nftables.Table { return &nftables.Table{Name: TableName, Family: f.table} }
 
+// isDormant treats any flag as the dormant flag, because the agent sets none.
+func isDormant(t *nftables.Table) bool { return t.Flags != 0 }
+
+// attachedLike reports whether a chain in the kernel has the hook and priority of c, and accepts by default.
+func (c chain) attachedLike(actual *nftables.Chain) bool {
+	if c.hook == nil || actual.Hooknum == nil {
+		return c.hook == nil && actual.Hooknum == nil
+	}
+	return *actual.Hooknum == *c.hook && *actual.Priority == c.priority && *actual.Policy == nftables.ChainPolicyAccept
+}
+
 // found is what the kernel has.
 type found struct {
 	exists bool
@@ -95,12 +109,16 @@ func (k *kernel) read(f family, l layout) (is found, err error) {
 	err = k.do(func(c *nftables.Conn) error {
 		tables, err := c.ListTablesOfFamily(f.table)
 		i := slices.IndexFunc(tables, func(t *nftables.Table) bool { return t.Name == TableName })
-		if is.exists = i >= 0; !is.exists || tables[i].Flags != 0 { // a dormant table has a flag
+		is.exists = i >= 0
+		if !is.exists || isDormant(tables[i]) {
 			return err
 		}
-		if is.intact, err = hasChains(c, f, l.chains(f)); !is.intact {
+
+		is.intact, err = hasChains(c, f, l.chains(f))
+		if !is.intact {
 			return err
 		}
+
 		is.elements = map[element]bool{}
 		for _, list := range l.lists {
 			all, err := c.GetSetElements(list.declare(f, tableOf(f)))
@@ -122,41 +140,54 @@ func hasChains(c *nftables.Conn, f family, want []chain) (bool, error) {
 	if err != nil || len(all) != len(want) {
 		return false, err
 	}
+
 	for _, is := range all {
 		i := slices.IndexFunc(want, func(w chain) bool { return w.name == is.Name })
-		if i < 0 || is.Hooknum == nil || *is.Hooknum != *want[i].hook || *is.Priority != want[i].priority || *is.Policy != nftables.ChainPolicyAccept {
+		if i < 0 || !want[i].attachedLike(is) {
 			return false, nil
 		}
+
 		rules, err := c.GetRules(tableOf(f), is)
-		if err != nil || !slices.EqualFunc(rules, want[i].rules, func(is *nftables.Rule, want rule) bool {
-			comment, _ := userdata.GetString(is.UserData, userdata.TypeComment)
-			return comment == want.comment
-		}) {
+		if err != nil || !slices.EqualFunc(rules, want[i].rules, sameComment) {
 			return false, nil //nolint:nilerr // a rule that the library cannot decode is not ours
 		}
 	}
 	return true, nil
 }
 
+func sameComment(actual *nftables.Rule, want rule) bool {
+	comment, _ := userdata.GetString(actual.UserData, userdata.TypeComment)
+	return comment == want.comment
+}
+
 // replace writes a whole table in one transaction, so that no packet sees half of it.
 func (k *kernel) replace(f family, l layout, elements []element) error {
 	return k.do(func(c *nftables.Conn) error {
 		table := c.AddTable(tableOf(f)) // deleting a missing table would fail
-		if c.DelTable(table); len(l.lists) == 0 {
+		c.DelTable(table)
+		if len(l.lists) == 0 {
 			return c.Flush()
 		}
+
 		c.AddTable(table)
 		for _, list := range l.lists {
 			if err := c.AddSet(list.declare(f, table), nil); err != nil {
 				return err
 			}
 		}
+
 		for _, one := range l.chains(f) {
 			added := c.AddChain(&nftables.Chain{Table: table, Name: one.name, Type: one.kind, Hooknum: one.hook, Priority: &one.priority})
 			for _, r := range one.rules {
-				c.AddRule(&nftables.Rule{Table: table, Chain: added, Exprs: r.expressions, UserData: userdata.AppendString(nil, userdata.TypeComment, r.comment)})
+				c.AddRule(&nftables.Rule{
+					Table:    table,
+					Chain:    added,
+					Exprs:    r.expressions,
+					UserData: userdata.AppendString(nil, userdata.TypeComment, r.comment),
+				})
 			}
 		}
+
 		if err := queue(f, elements, c.SetAddElements); err != nil {
 			return err
 		}
@@ -182,6 +213,7 @@ func queue(f family, elements []element, operation func(*nftables.Set, []nftable
 	for _, e := range elements {
 		byList[e.list] = append(byList[e.list], nftables.SetElement{Key: []byte(e.key), KeyEnd: []byte(e.last), Val: []byte(e.value)})
 	}
+
 	for _, list := range allLists {
 		for some := range slices.Chunk(byList[list], elementsPerMessage) {
 			if err := operation(list.declare(f, tableOf(f)), some); err != nil {
@@ -198,6 +230,7 @@ func (k *kernel) probe(f family, l list) error {
 		if _, err := c.ListTablesOfFamily(f.table); err != nil { // fails immediately where a transaction would time out
 			return err
 		}
+
 		table := c.AddTable(&nftables.Table{Name: TableName + "-probe", Family: f.table})
 		if err := c.AddSet(l.declare(f, table), nil); err != nil {
 			return err

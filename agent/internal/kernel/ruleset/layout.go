@@ -34,7 +34,10 @@ type layout struct {
 }
 
 func (l layout) equal(other layout) bool {
-	return slices.Equal(l.lists, other.lists) && (l.translating == other.translating || len(l.lists) == 0)
+	if !slices.Equal(l.lists, other.lists) {
+		return false
+	}
+	return len(l.lists) == 0 || l.translating == other.translating
 }
 
 type chain struct {
@@ -67,6 +70,7 @@ func (l layout) chains(f family) []chain {
 		add := func(c *chain, purpose string, before []expr.Any, after ...expr.Any) {
 			c.rules = append(c.rules, rule{list.String() + ": " + purpose, slices.Concat(before, f.lookUp(list), after)})
 		}
+
 		switch list.role {
 		case marks:
 			add(&classify, "mark for IPVS and source NAT", nil,
@@ -78,19 +82,29 @@ func (l layout) chains(f family) []chain {
 			// After conntrack, notrack affects only the packets that conntrack has found invalid.
 			add(&untrack, "invalid becomes untracked", nil, &expr.Notrack{})
 			if l.translating {
-				add(&translate, "keep the client address", nil, f.address(0), sourceNAT)
+				add(&translate, "keep the client address", nil, f.address(sourceAddress), sourceNAT)
 			}
-			if l.translating && !list.byMark && cmp.Or(list.ranges, spec.TCP) == spec.TCP { // marks are set later
+
+			// Marks are set after this chain, so it can match only by port.
+			matchesTCPPorts := !list.byMark && cmp.Or(list.ranges, spec.TCP) == spec.TCP
+			if l.translating && matchesTCPPorts {
 				add(&separate, "track apart from the unanswered SYN", afterSYN(),
 					&expr.Immediate{Register: unix.NFT_REG_1, Data: binary.NativeEndian.AppendUint16(nil, directZone)},
 					&expr.Ct{Key: expr.CtKeyZONE, SourceRegister: true, Register: unix.NFT_REG_1})
 			}
 		}
 	}
+
 	return slices.DeleteFunc([]chain{separate, untrack, classify, translate}, func(c chain) bool { return c.rules == nil })
 }
 
-// address loads the source (0) or destination (1) address.
+// The addresses of an IP header, in their order.
+const (
+	sourceAddress = iota
+	destinationAddress
+)
+
+// address loads sourceAddress or destinationAddress into the first register.
 func (f family) address(which uint32) expr.Any {
 	size := f.addressType.Bytes
 	return &expr.Payload{DestRegister: unix.NFT_REG_1, Base: expr.PayloadBaseNetworkHeader, Offset: f.sourceAt + which*size, Len: size}
@@ -103,18 +117,20 @@ func (f family) lookUp(l list) []expr.Any {
 	if set.IsMap {
 		lookup.IsDestRegSet, lookup.DestRegister = true, unix.NFT_REG_1
 	}
+
 	if l.byMark {
 		return []expr.Any{&expr.Meta{Key: expr.MetaKeyMARK, Register: unix.NFT_REG_1}, lookup}
 	}
+
 	port := func(register uint32) expr.Any {
 		const destinationPortAt = 2
 		return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: destinationPortAt, Len: 2}
 	}
 	next := unix.NFT_REG32_00 + f.addressType.Bytes/4
 	if l.ranges != "" {
-		return append(isProtocol(l.ranges), f.address(1), port(next), lookup)
+		return append(isProtocol(l.ranges), f.address(destinationAddress), port(next), lookup)
 	}
-	return []expr.Any{f.address(1), &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: next}, port(next + 1), lookup}
+	return []expr.Any{f.address(destinationAddress), &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: next}, port(next + 1), lookup}
 }
 
 func isProtocol(p spec.Protocol) []expr.Any {

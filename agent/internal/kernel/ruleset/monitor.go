@@ -20,6 +20,7 @@ func startMonitor(k *kernel, changed func()) (*monitor, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m := &monitor{socket, make(chan struct{})}
 	go func() {
 		defer close(m.done)
@@ -30,15 +31,20 @@ func startMonitor(k *kernel, changed func()) (*monitor, error) {
 			} else if err != nil {
 				return
 			}
+
 			for _, message := range messages {
-				names := func(table string) bool { return bytes.Contains(message.Data, []byte(table+"\x00")) }
-				if message.Header.PID != k.port.Load() && (names(TableName) || names(ClientTableName)) {
+				byAnotherProgram := message.Header.PID != k.port.Load()
+				if byAnotherProgram && namesOurTable(message) {
 					changed()
 				}
 			}
 		}
 	}()
 	return m, nil
+}
+
+func namesOurTable(m netlink.Message) bool {
+	return bytes.Contains(m.Data, []byte(TableName+"\x00")) || bytes.Contains(m.Data, []byte(ClientTableName+"\x00"))
 }
 
 func (m *monitor) stop() {

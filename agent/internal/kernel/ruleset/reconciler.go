@@ -47,6 +47,9 @@ type Config struct {
 }
 
 // Reconciler keeps the tables as the virtual servers need them. It is safe for concurrent use.
+//
+// It writes nothing before the first Set, while it is suspended, or after Close. mu guards the fields below it and is held
+// during all kernel access. Each pass publishes its result in the atomic fields.
 type Reconciler struct {
 	Config
 	counters drift.Counters
@@ -81,18 +84,47 @@ func New(c Config) *Reconciler {
 	if c.Publish == nil {
 		c.Publish = func(...spec.Event) {}
 	}
-	r := &Reconciler{Config: c, wake: make(chan struct{}, 1), desired: newDesired(), filters: newFilters(), kernel: kernel{namespace: c.Namespace}}
-	r.watch = drift.Watch{Counters: &r.counters, Log: c.Log, Publish: c.Publish, Message: "another program changed the nftables rules of a virtual server"}
+
+	r := &Reconciler{
+		Config:  c,
+		wake:    make(chan struct{}, 1),
+		desired: newDesired(),
+		filters: newFilters(),
+		kernel:  kernel{namespace: c.Namespace},
+	}
+	r.watch = drift.Watch{
+		Counters: &r.counters,
+		Log:      c.Log,
+		Publish:  c.Publish,
+		Message:  "another program changed the nftables rules of a virtual server",
+	}
+
 	for _, f := range families {
-		r.tables = append(r.tables, &table{family: f, contents: r.desired.tables[f.name], kernel: &r.kernel, counters: &r.counters, failure: drift.Failure{
-			Log: c.Log, Begins: "cannot write the nftables rules of virtual servers; retrying", Ends: "the nftables rules of virtual servers are in place",
-		}})
+		r.tables = append(r.tables, &table{
+			family:   f,
+			contents: r.desired.tables[f.name],
+			kernel:   &r.kernel,
+			counters: &r.counters,
+			failure: drift.Failure{
+				Log:    c.Log,
+				Begins: "cannot write the nftables rules of virtual servers; retrying",
+				Ends:   "the nftables rules of virtual servers are in place",
+			},
+		})
 		if !c.Simulated {
-			r.clientTables = append(r.clientTables, &clientTable{family: f, kernel: &r.kernel, counters: &r.counters, failure: drift.Failure{
-				Log: c.Log, Begins: "cannot write the nftables rules for allowed clients; retrying", Ends: "the nftables rules for allowed clients are in place",
-			}})
+			r.clientTables = append(r.clientTables, &clientTable{
+				family:   f,
+				kernel:   &r.kernel,
+				counters: &r.counters,
+				failure: drift.Failure{
+					Log:    c.Log,
+					Begins: "cannot write the nftables rules for allowed clients; retrying",
+					Ends:   "the nftables rules for allowed clients are in place",
+				},
+			})
 		}
 	}
+
 	r.report.Store(&report{})
 	r.unfiltered.Store(&map[string]string{})
 	return r
@@ -103,18 +135,31 @@ func New(c Config) *Reconciler {
 func (r *Reconciler) Set(d spec.Desired, changed ...string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if !r.known {
-		r.known, r.tracking, changed = true, r.Tracking != nil && r.Tracking(), nil
+		r.known = true
+		r.tracking = r.Tracking != nil && r.Tracking()
+		changed = nil
 	}
-	if r.filters.update(d, changed...); r.writeFilters() { // before the marks that lead packets to a service
+
+	// Filters are written before the marks that lead packets to a service.
+	r.filters.update(d, changed...)
+	filtersFailed := r.writeFilters()
+	if filtersFailed {
 		r.trigger()
 	}
+
 	r.desired.update(d, changed...)
 	r.translates.Store(r.desired.translates())
 	drifted := func(name string) bool { return r.report.Load().problems[name] != "" }
-	if r.pass(func(t *table, l layout) { t.update(l, len(changed) == 0 || slices.ContainsFunc(changed, drifted)) }) {
+	tablesFailed := r.pass(func(t *table, l layout) {
+		repair := len(changed) == 0 || slices.ContainsFunc(changed, drifted)
+		t.update(l, repair)
+	})
+	if tablesFailed {
 		r.trigger()
 	}
+
 	var errs []error
 	for _, problems := range []map[string]string{*r.unfiltered.Load(), r.report.Load().problems} {
 		for name, problem := range problems {
@@ -127,7 +172,8 @@ func (r *Reconciler) Set(d spec.Desired, changed ...string) error {
 // Run repairs what others change, and repeats failed writes, until the context is done.
 func (r *Reconciler) Run(ctx context.Context) error {
 	return drift.Loop{
-		Interval: cmp.Or(r.ResyncInterval, drift.DefaultResyncInterval), Wake: r.wake,
+		Interval: cmp.Or(r.ResyncInterval, drift.DefaultResyncInterval),
+		Wake:     r.wake,
 		Pass: func(context.Context, drift.Cause) drift.Outcome {
 			return drift.Outcome{Passed: true, Failed: r.resync(), Pause: repairPause}
 		},
@@ -137,15 +183,17 @@ func (r *Reconciler) Run(ctx context.Context) error {
 func (r *Reconciler) resync() (failed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.tracking = r.Tracking != nil && r.Tracking()
-	failed = r.repairFilters()
-	return r.pass(func(t *table, l layout) {
+	filtersFailed := r.repairFilters()
+	tablesFailed := r.pass(func(t *table, l layout) {
 		t.resync(l, func() (repair bool) {
 			changes := r.driftOf(t)
 			r.watch.Notice(changes, changes, cmp.Or(r.DriftPolicy, drift.Repair))
 			return r.DriftPolicy != drift.Report || len(changes) == 0
 		})
-	}) || failed
+	})
+	return filtersFailed || tablesFailed
 }
 
 // pass runs a step on each table, and publishes the result. The caller holds mu.
@@ -153,17 +201,21 @@ func (r *Reconciler) pass(step func(*table, layout)) (failed bool) {
 	if !r.known || r.suspended || r.Simulated {
 		return false
 	}
+
 	layouts := make([]layout, len(r.tables))
 	for i, t := range r.tables {
 		layouts[i] = t.layoutFor(r.translates.Load(), r.tracking)
 	}
 	r.setMonitor(len(r.filters.byID) > 0 || slices.ContainsFunc(layouts, func(l layout) bool { return len(l.lists) > 0 }))
+
 	now := &report{problems: map[string]string{}}
 	for i, t := range r.tables {
 		step(t, layouts[i])
+
 		problem := "another program has changed the nftables rules for %s"
 		if err := t.failure.Err(); err != nil {
-			failed, problem = true, "cannot write the nftables rules for %s: "+err.Error()
+			failed = true
+			problem = "cannot write the nftables rules for %s: " + err.Error()
 		} else {
 			now.drift = append(now.drift, r.driftOf(t)...)
 		}
@@ -171,8 +223,11 @@ func (r *Reconciler) pass(step func(*table, layout)) (failed bool) {
 			now.problems[name] = fmt.Sprintf(problem, r.desired.services[name].feature)
 		}
 	}
+
 	r.report.Store(now)
-	r.watch.Passed(func(spec.Drift) bool { return true }, now.drift, func(d spec.Drift) bool { return !failed && r.Unfiltered(d.Name) == "" })
+	everything := func(spec.Drift) bool { return true }
+	repaired := func(d spec.Drift) bool { return !failed && r.Unfiltered(d.Name) == "" }
+	r.watch.Passed(everything, now.drift, repaired)
 	return failed
 }
 
@@ -189,7 +244,13 @@ func (r *Reconciler) affected(t *table) []string {
 
 func (r *Reconciler) driftOf(t *table) (all []spec.Drift) {
 	for _, name := range r.affected(t) {
-		all = append(all, spec.Drift{Kind: spec.KindVirtualServer, Name: name, Field: r.desired.services[name].feature, Actual: "missing", Want: "nftables rules"})
+		all = append(all, spec.Drift{
+			Kind:   spec.KindVirtualServer,
+			Name:   name,
+			Field:  r.desired.services[name].feature,
+			Actual: "missing",
+			Want:   "nftables rules",
+		})
 	}
 	return all
 }
@@ -213,22 +274,28 @@ func (r *Reconciler) Check(v spec.VirtualServer) spec.FieldErrors {
 	if errs := r.checkMarks(v); errs != nil || v.Clients == nil {
 		return errs
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.checkFilter(v)
 }
 
 func (r *Reconciler) checkMarks(v spec.VirtualServer) spec.FieldErrors {
-	if r.Simulated || v.SourceNAT == nil && !v.HasAdditionalPorts() {
+	needsMark := v.SourceNAT != nil || v.HasAdditionalPorts()
+	if r.Simulated || !needsMark {
 		return nil
 	}
-	at, needs, kind := "/source_nat", "nftables for "+string(v.AddressFamily()), list{role: marks}
+
+	at := "/source_nat"
+	needs := "nftables for " + string(v.AddressFamily())
+	kind := list{role: marks}
 	if v.HasAdditionalPorts() {
 		at = "/additional_ports"
 	}
 	if slices.ContainsFunc(v.Ports(), func(p spec.PortRange) bool { return p.First != p.Last }) {
 		needs, kind.ranges = needs+" and, for ranges, Linux 5.6", v.Protocol
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, t := range r.tables {
@@ -282,6 +349,7 @@ func (r *Reconciler) Suspend() (resume func()) {
 // Release deletes the tables.
 func (r *Reconciler) Release() (err error) {
 	_ = r.Set(spec.Desired{}) // it has no service that could fail
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.releaseFilters()

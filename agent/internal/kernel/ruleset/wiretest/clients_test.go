@@ -146,6 +146,16 @@ func (w *wire) passed(packets ...packet) int {
 	return w.count("passed") + w.count("strangers") - before
 }
 
+func (w *wire) wantPassed(packets ...packet) {
+	w.t.Helper()
+	w.want(true, packets...)
+}
+
+func (w *wire) wantDropped(packets ...packet) {
+	w.t.Helper()
+	w.want(false, packets...)
+}
+
 func (w *wire) want(passes bool, packets ...packet) {
 	w.t.Helper()
 	for _, p := range packets {
@@ -194,7 +204,7 @@ func TestOnlyAllowedClientsReachIPVS(t *testing.T) {
 		}
 		for _, p := range []packet{{port: 8080}, {port: 81}, {port: 601}, {port: 80, protocol: spec.UDP}, {port: 80, protocol: spec.SCTP}} {
 			p.from = outside
-			w.want(true, p)
+			w.wantPassed(p)
 		}
 		if drops := r.Drops(); drops["tcp"] != (ruleset.Drops{NotAllowed: 4}) || len(drops) != 6 {
 			t.Errorf("the drops are %v", drops)
@@ -211,10 +221,10 @@ func TestOnlyProbesOfDirectorsAreExempt(t *testing.T) {
 		w.want(web.Follow != "", packet{from: server.Addr(), port: 80, probe: true})
 	}
 	r.AdmitWitnesses([]netip.Addr{friend, vip6})
-	w.want(true, packet{from: friend, port: 80, probe: true})
-	w.want(false, packet{from: friend, port: 80}, packet{from: server.Addr(), port: 80}, packet{from: stranger, port: 80, probe: true})
+	w.wantPassed(packet{from: friend, port: 80, probe: true})
+	w.wantDropped(packet{from: friend, port: 80}, packet{from: server.Addr(), port: 80}, packet{from: stranger, port: 80, probe: true})
 	r.AdmitWitnesses(nil)
-	w.want(false, packet{from: friend, port: 80, probe: true})
+	w.wantDropped(packet{from: friend, port: 80, probe: true})
 }
 
 func TestRateLimitsNewConnectionsOfEachClient(t *testing.T) {
@@ -241,7 +251,7 @@ func TestRateLimitsNewConnectionsOfEachClient(t *testing.T) {
 				if passed := w.passed(slices.Repeat([]packet{open}, 100)...); passed == 100 == v.OnePacket {
 					t.Errorf("%s, one_packet %t: %d packets of an open connection passed", v.Endpoint(), v.OnePacket, passed)
 				}
-				w.want(true, other)
+				w.wantPassed(other)
 			}
 		}
 	}
@@ -260,7 +270,7 @@ func TestAFullRateTableRejectsNoNewClient(t *testing.T) {
 	if known, late := w.passed(slices.Repeat([]packet{first}, 1000)...), w.passed(slices.Repeat([]packet{last}, 1000)...); known == 1000 || late != 1000 {
 		t.Errorf("%d connections of the first client passed, and %d of one that found the table full", known, late)
 	}
-	w.want(false, packet{from: stranger, port: 80})
+	w.wantDropped(packet{from: stranger, port: 80})
 }
 
 func TestUpdatesNeitherOpenNorCloseTheFilter(t *testing.T) {
@@ -268,7 +278,7 @@ func TestUpdatesNeitherOpenNorCloseTheFilter(t *testing.T) {
 	w := newWire(t)
 	r := w.open(ruleset.Config{})
 	set(t, r, services{"web": restricted(80, "198.51.100.0/24")})
-	w.want(false, packet{from: stranger, port: 80})
+	w.wantDropped(packet{from: stranger, port: 80})
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	total := make(chan int, 1)
@@ -307,7 +317,7 @@ func TestAFormerEndpointIsFilteredUntilIPVSLacksIt(t *testing.T) {
 	set(t, r, services{"web": restricted(81, "10.0.0.0/8")}, "web")
 	set(t, r, nil, "web")
 	lab.Eventually(t, "IPVS is queried", asked.Load)
-	w.want(false, packet{from: friend, port: 80}, packet{from: stranger, port: 80}, packet{from: stranger, port: 81})
+	w.wantDropped(packet{from: friend, port: 80}, packet{from: stranger, port: 80}, packet{from: stranger, port: 81})
 	gone.Store(true)
 	lab.Eventually(t, "the table is deleted", func() bool { return !strings.Contains(w.nft("list tables"), ruleset.ClientTableName) })
 }
