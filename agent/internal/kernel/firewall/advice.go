@@ -19,7 +19,9 @@ type Advice struct {
 
 // Add merges more into a, without duplicates.
 func (a *Advice) Add(more Advice) {
-	a.commands, a.saves, a.notes = appendNew(a.commands, more.commands), appendNew(a.saves, more.saves), appendNew(a.notes, more.notes)
+	a.commands = appendNew(a.commands, more.commands)
+	a.saves = appendNew(a.saves, more.saves)
+	a.notes = appendNew(a.notes, more.notes)
 }
 
 func appendNew(list, more []string) []string {
@@ -60,8 +62,13 @@ func (h *Host) Allow(b Block) Advice {
 
 // Configurable reports whether Allow can place a rule in front of the one that drops the packet.
 func (b Block) Configurable() bool {
-	manager := b.Manager()
-	return manager == Nftables || manager == Iptables || b.packet.State != Invalid && b.Hook() != Prerouting
+	if manager := b.Manager(); manager == Nftables || manager == Iptables {
+		return true
+	}
+
+	// firewalld and ufw drop these packets before any rule that their commands can add.
+	droppedEarly := b.packet.State == Invalid || b.Hook() == Prerouting
+	return !droppedEarly
 }
 
 // format returns the range with a separator between its ends, or "" for an ephemeral port.

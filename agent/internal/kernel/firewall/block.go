@@ -22,6 +22,7 @@ func trace(base *chain, p Packet) Block {
 	if likely := p.From.Likely; likely.IsValid() {
 		p.From.Addresses = netip.PrefixFrom(likely, likely.BitLen())
 	}
+
 	if !b.follow(base, &p) {
 		b.position, b.last = len(base.rules), base.name
 	}
@@ -35,9 +36,12 @@ func (b *Block) follow(c *chain, p *Packet) bool {
 		if r.matches(p) != yes {
 			continue
 		}
-		if b.last = c.name; c == b.base {
+
+		b.last = c.name
+		if c == b.base {
 			b.position = i
 		}
+
 		switch r.action {
 		case accept, drop, undecidable:
 			return true

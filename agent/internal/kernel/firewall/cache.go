@@ -25,6 +25,9 @@ const (
 )
 
 // Cache reads the rules again when they may have changed. It does nothing between calls, and is safe for concurrent use.
+//
+// At most one refresh runs at a time, while busy is set. It is the only writer of rules, seen and failure, so it reads them
+// without mu.
 type Cache struct {
 	Run Runner
 	Log *slog.Logger
@@ -53,7 +56,9 @@ func (c *Cache) Rules() *Host {
 	}
 	reading := c.reading
 	c.mu.Unlock()
+
 	<-reading
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.rules
@@ -64,24 +69,34 @@ func (c *Cache) refresh(done func()) {
 	if c.read == nil {
 		c.read, c.generation = Read, readGeneration
 	}
-	began, now := time.Now(), c.generation(c.seen)
-	rules, failure := c.rules, "" // only this goroutine writes the fields
-	if rules == nil || now != c.seen || now.legacy {
+
+	began := time.Now()
+	now := c.generation(c.seen)
+	mayHaveChanged := now != c.seen || now.legacy
+
+	rules, failure := c.rules, ""
+	if rules == nil || mayHaveChanged {
 		ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 		defer cancel()
 		var err error
-		if rules, err = c.read(ctx, c.Run); err != nil {
+		rules, err = c.read(ctx, c.Run)
+		if err != nil {
 			failure = err.Error()
 		} else {
 			rules.AgentUntracks = now.nftables // the agent adds its table as soon as a service needs it
 		}
 	}
+
 	if failure != "" && failure != c.failure {
 		c.Log.Warn("cannot read the host firewall, so status does not report the traffic that it drops", "error", failure)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.rules, c.seen, c.failure, c.busy = rules, now, failure, false
+	c.rules = rules
+	c.seen = now
+	c.failure = failure
+	c.busy = false
 	c.repaid = later(c.repaid, began).Add(share * time.Since(began))
 	c.next = later(time.Now().Add(minPause), c.repaid.Add(-share*burst))
 }
@@ -104,14 +119,17 @@ type generation struct {
 
 func readGeneration(last generation) generation {
 	g := generation{probed: true, legacy: len(legacyTables("iptables"))+len(legacyTables("ip6tables")) > 0}
-	if _, missing := os.Stat("/sys/module/nf_tables"); missing != nil && last.probed && !last.nftables {
+	lackedNftables := last.probed && !last.nftables
+	if _, missing := os.Stat("/sys/module/nf_tables"); missing != nil && lackedNftables {
 		return g // each request would run modprobe
 	}
+
 	conn, err := netlink.Dial(unix.NETLINK_NETFILTER, nil)
 	if err != nil {
 		return g
 	}
 	defer func() { _ = conn.Close() }()
+
 	const headerSize = 4 // struct nfgenmsg
 	replies, err := conn.Execute(netlink.Message{
 		Header: netlink.Header{Type: unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_GETGEN, Flags: netlink.Request},
@@ -120,10 +138,12 @@ func readGeneration(last generation) generation {
 	if err != nil || len(replies) == 0 || len(replies[0].Data) < headerSize {
 		return g
 	}
+
 	attributes, _ := netlink.UnmarshalAttributes(replies[0].Data[headerSize:]) // without them, nftables counts as missing
 	for _, a := range attributes {
 		if a.Type == unix.NFTA_GEN_ID && len(a.Data) == 4 {
-			g.nftables, g.id = true, binary.BigEndian.Uint32(a.Data)
+			g.nftables = true
+			g.id = binary.BigEndian.Uint32(a.Data)
 		}
 	}
 	return g

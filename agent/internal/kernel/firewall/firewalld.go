@@ -43,6 +43,7 @@ func allowFirewalld(b Block) Advice {
 	if zone == "" || strings.Contains(b.last, "_policy_") {
 		return Note("allow it in the firewalld policy or direct rule that has the chain " + b.last)
 	}
+
 	rule := []string{"rule", "family=ipv4"}
 	if p.ipv6() {
 		rule[1] = "family=ipv6"
@@ -50,12 +51,14 @@ func allowFirewalld(b Block) Advice {
 	if strings.HasSuffix(b.last, "_deny") || strings.HasSuffix(b.last, "_pre") {
 		rule = append(rule, "priority=-32768") // in front of the rich rule that drops it
 	}
+
 	if from := p.From.address(); from != "" {
 		rule = append(rule, "source", "address="+from)
 	}
 	if to := p.To.address(); to != "" {
 		rule = append(rule, "destination", "address="+to)
 	}
+
 	if port := p.To.Ports.format("-"); port != "" {
 		rule = append(rule, "port", "port="+port, "protocol="+p.Protocol.ruleName())
 	} else if port := p.From.Ports.format("-"); port != "" {
@@ -63,6 +66,7 @@ func allowFirewalld(b Block) Advice {
 	} else {
 		rule = append(rule, "protocol", "value="+p.Protocol.ruleName())
 	}
+
 	return firewallCmd(zone, "--add-rich-rule="+strings.Join(slices.Concat(rule, []string{"accept"}), " "))
 }
 
@@ -73,6 +77,7 @@ func (h *Host) RelaxReversePath() Advice {
 	if text, _ := fs.ReadFile(h.files, file); strings.Contains(string(text), "loose") { // documented there since firewalld 2.2
 		value = "loose"
 	}
+
 	return Advice{
 		notes: []string{"the change takes effect at the next boot or firewall-cmd --reload; a reload drops VRRP while it runs, " +
 			"so fail over and stop lvs-agent before one"},

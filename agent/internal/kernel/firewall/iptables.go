@@ -19,6 +19,7 @@ func (h *Host) allowIptables(b Block) Advice {
 	if p.midstream() {
 		words = append(words, "--tcp-flags", "SYN", "NONE")
 	}
+
 	advice := Advice{commands: []string{command(append(words, "-j", "ACCEPT")...)}}
 	// netfilter-persistent restores the rules with the default backend.
 	if h.enabled("netfilter-persistent.service") && h.legacyDefault != strings.HasSuffix(t.program, "-nft") {

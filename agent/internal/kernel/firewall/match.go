@@ -34,7 +34,8 @@ func allOf(matches ...match) match {
 	return func(p *Packet) truth {
 		result := yes
 		for _, m := range matches {
-			if result = min(result, m(p)); result == no {
+			result = min(result, m(p))
+			if result == no {
 				break
 			}
 		}
@@ -46,7 +47,8 @@ func anyOf(matches ...match) match {
 	return func(p *Packet) truth {
 		result := no
 		for _, m := range matches {
-			if result = max(result, m(p)); result == yes {
+			result = max(result, m(p))
+			if result == yes {
 				break
 			}
 		}
@@ -63,8 +65,10 @@ func family(value string) match {
 
 func protocol(value string) match {
 	return func(p *Packet) truth {
-		return truthOf(value == p.Protocol.String() || value == strconv.Itoa(int(p.Protocol)) || value == "all" ||
-			value == "carp" && p.Protocol == VRRP) // its name in some /etc/protocols
+		if value == "carp" { // the name of VRRP in some versions of /etc/protocols
+			return truthOf(p.Protocol == VRRP)
+		}
+		return truthOf(value == p.Protocol.String() || value == strconv.Itoa(int(p.Protocol)) || value == "all")
 	}
 }
 
@@ -115,9 +119,11 @@ func (end side) address(value string) match {
 	if !ok {
 		return always(maybe)
 	}
+
 	return func(p *Packet) truth {
 		e := end(p)
-		low, high := e.Addresses.Masked().Addr(), lastAddress(e.Addresses)
+		low := e.Addresses.Masked().Addr()
+		high := lastAddress(e.Addresses)
 		switch {
 		case last.Less(low) || high.Less(first):
 			return no
@@ -134,6 +140,7 @@ func addressRange(value string) (first, last netip.Addr, ok bool) {
 	if prefix, err := netip.ParsePrefix(value); err == nil {
 		return prefix.Masked().Addr(), lastAddress(prefix), true
 	}
+
 	from, to, isRange := strings.Cut(value, "-")
 	if !isRange {
 		to = from
@@ -166,11 +173,13 @@ func (end side) port(value string) match {
 	if errFirst != nil || errLast != nil {
 		return always(maybe)
 	}
+
 	return func(p *Packet) truth {
 		ports := end(p).Ports
 		if ports == (Ports{}) {
 			ports = ephemeral
 		}
+
 		switch low, high := int(ports.First), int(ports.Last); {
 		case p.Protocol == VRRP || last < low || high < first:
 			return no

@@ -20,6 +20,7 @@ func (h *Host) allowNftables(b Block) Advice {
 	if !nftIdentifier.MatchString(t.name) || !nftIdentifier.MatchString(b.base.name) {
 		return Note("accept it with the tool that created this chain, whose name nft cannot parse")
 	}
+
 	verb, ip := "insert", "ip"
 	if b.position == len(b.base.rules) {
 		verb = "add" // only the policy drops it, so earlier rules still apply
@@ -27,6 +28,7 @@ func (h *Host) allowNftables(b Block) Advice {
 	if p.ipv6() {
 		ip = "ip6"
 	}
+
 	name := p.Protocol.ruleName()
 	words := slices.Concat([]string{verb, "rule", t.family, t.name, b.base.name},
 		optional(p.From.address(), ip, "saddr"), optional(p.To.address(), ip, "daddr"),
@@ -37,8 +39,10 @@ func (h *Host) allowNftables(b Block) Advice {
 	if p.midstream() {
 		words = append(words, "tcp flags & syn == 0")
 	}
+
 	statement := strings.Join(append(words, "accept"), " ")
 	advice := Advice{commands: []string{command("nft", statement)}}
+
 	// A statement for a chain that the file does not define would make the whole file fail at boot.
 	if h.enabled("nftables.service") && defines(h.nftSource(nftablesFile, maxIncludeDepth), b.base) {
 		advice.saves = []string{command("printf", `\n%s\n`, statement) + " >>" + nftablesFile}
@@ -64,6 +68,7 @@ func (h *Host) nftSource(pattern string, depth int) (text string) {
 	if !path.IsAbs(pattern) {
 		pattern = path.Join("/etc", pattern)
 	}
+
 	files, _ := fs.Glob(h.files, path.Clean(pattern)[1:]) // a malformed pattern matches nothing
 	for _, file := range files {
 		content, _ := fs.ReadFile(h.files, file) // an unreadable file defines nothing

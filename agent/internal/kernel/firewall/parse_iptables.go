@@ -14,6 +14,7 @@ func parseIptables(program, saved string) (all []*table) {
 	if strings.HasPrefix(program, "ip6") {
 		family = "ip6"
 	}
+
 	var t *table
 	for line := range strings.Lines(saved) {
 		words := splitWords(strings.TrimSpace(line))
@@ -28,7 +29,9 @@ func parseIptables(program, saved string) (all []*table) {
 		case line[0] == ':':
 			c := &chain{table: t, name: words[0][1:]}
 			if words[1] != "-" {
-				c.hook, c.priority, c.dropsByDefault = Hook(strings.ToLower(c.name)), iptablesPriorities[t.name], words[1] == "DROP"
+				c.hook = Hook(strings.ToLower(c.name))
+				c.priority = iptablesPriorities[t.name]
+				c.dropsByDefault = words[1] == "DROP"
 			}
 			t.chains[c.name] = c
 		case words[0] == "-A" && t.chains[words[1]] != nil:
@@ -70,15 +73,16 @@ func (t *table) iptablesRule(words []string) rule {
 		if negated {
 			words = words[1:]
 		}
+
 		option := words[0]
-		if (option == "-j" || option == "-g") && len(words) > 1 {
-			r.action, r.target = t.iptablesAction(words), words[1]
+		isTarget := option == "-j" || option == "-g"
+		if isTarget && len(words) > 1 {
+			r.action = t.iptablesAction(words)
+			r.target = words[1]
 			break
 		}
-		end := 1
-		for end < len(words) && words[end] != "!" && (!strings.HasPrefix(words[end], "-") || option == "--comment" && end == 1) {
-			end++
-		}
+
+		end := optionEnd(words)
 		m := iptablesMatch(option, words[1:end])
 		if slices.Equal(words[:end], []string{"-m", "rpfilter"}) {
 			m, words = reversePathMatch(words[end:])
@@ -90,8 +94,21 @@ func (t *table) iptablesRule(words []string) rule {
 		}
 		matches = append(matches, m)
 	}
+
 	r.matches = allOf(matches...)
 	return r
+}
+
+// optionEnd returns the index after the values of the option in words[0].
+func optionEnd(words []string) int {
+	for i := 1; i < len(words); i++ {
+		isCommentText := words[0] == "--comment" && i == 1
+		isOption := strings.HasPrefix(words[i], "-") && !isCommentText
+		if isOption || words[i] == "!" {
+			return i
+		}
+	}
+	return len(words)
 }
 
 var iptablesFields = map[string]field{
@@ -128,7 +145,9 @@ func reversePathMatch(words []string) (m match, rest []string) {
 	for end < len(words) && strings.HasPrefix(words[end], "--") {
 		end++
 	}
-	if m = symmetric; slices.Contains(words[:end], "--loose") {
+
+	m = symmetric
+	if slices.Contains(words[:end], "--loose") {
 		m = always(yes)
 	}
 	if slices.Contains(words[:end], "--invert") {
@@ -145,6 +164,7 @@ func (t *table) iptablesAction(words []string) action {
 		}
 		return jump
 	}
+
 	switch words[1] {
 	case "ACCEPT":
 		return accept

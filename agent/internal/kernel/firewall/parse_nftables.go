@@ -14,21 +14,26 @@ func parseNftables(listed []byte) (all []*table, err error) {
 	if err := json.Unmarshal(listed, &root); err != nil {
 		return nil, fmt.Errorf("parse the output of nft: %w", err)
 	}
+
 	tables := map[[2]string]*nftTable{}
 	var rules []node
 	for _, item := range root.get("nftables").list {
 		kind, v := item.only()
-		family, name := v.get("family").text, v.get("name").text
+		family := v.get("family").text
+		name := v.get("name").text
 		t := tables[[2]string{family, v.get("table").text}]
+
 		switch {
 		case kind == "table" && slices.Contains([]string{"ip", "ip6", "inet"}, family):
 			t = &nftTable{&table{family: family, name: name, chains: map[string]*chain{}}, map[string]node{}}
-			tables[[2]string{family, name}], all = t, append(all, t.table)
+			tables[[2]string{family, name}] = t
+			all = append(all, t.table)
 		case t == nil:
 		case kind == "chain":
 			c := &chain{table: t.table, name: name}
 			if v.get("type").text != "nat" {
-				c.hook, c.dropsByDefault = Hook(v.get("hook").text), v.get("policy").text == "drop"
+				c.hook = Hook(v.get("hook").text)
+				c.dropsByDefault = v.get("policy").text == "drop"
 				c.priority, _ = strconv.Atoi(v.get("prio").text) // only base chains have one
 			}
 			t.chains[name] = c
@@ -38,6 +43,7 @@ func parseNftables(listed []byte) (all []*table, err error) {
 			rules = append(rules, v)
 		}
 	}
+
 	for _, v := range rules {
 		t := tables[[2]string{v.get("family").text, v.get("table").text}]
 		if c := t.chains[v.get("chain").text]; c != nil {
@@ -61,6 +67,7 @@ func (t *nftTable) rules(statements []node) (all []rule) {
 		r.matches = allOf(slices.Concat(matches, also)...)
 		all = append(all, r)
 	}
+
 	for _, statement := range statements {
 		switch kind, v := statement.only(); kind {
 		case "counter", "log", "mangle", "ct helper", "ct timeout", "set", "flow":
@@ -108,7 +115,10 @@ func (t *nftTable) verdict(statement node) rule {
 	kind, v := statement.only()
 	action, known := nftActions[kind]
 	target := v.get("target").text
-	if !known || (action == jump || action == goTo) && t.chains[target] == nil {
+
+	entersChain := action == jump || action == goTo
+	targetMissing := entersChain && t.chains[target] == nil
+	if !known || targetMissing {
 		action = undecidable
 	}
 	return rule{action: action, target: target}
@@ -136,6 +146,7 @@ func (t *nftTable) comparison(left node, operator string, right node) match {
 	if !ok {
 		m = t.membership(left, right)
 	}
+
 	switch operator {
 	case "==", "in":
 	case "!=":
@@ -225,6 +236,7 @@ func equals(left, right node) match {
 		}
 		return allOf(all...)
 	}
+
 	f := nftFields[expressionName(left)]
 	if value, ok := right.literal(); ok && f != nil {
 		return f(value)
@@ -238,6 +250,7 @@ func hasHeaders(expression node) match {
 	for _, part := range slices.Concat(expression.get("concat").list, expression.get("&").list) {
 		all = append(all, hasHeaders(part))
 	}
+
 	switch header := expression.get("payload", "protocol").text; header {
 	case "ip", "ip6":
 		all = append(all, family(header))

@@ -39,18 +39,22 @@ func Read(ctx context.Context, run Runner) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var chains []*nftables.Chain
-	if chains, h.AgentUntracks, err = listChains(); err != nil {
+	chains, h.AgentUntracks, err = listChains()
+	if err != nil {
 		return nil, err
 	}
 	more, err := readNftables(ctx, run, chains)
 	if err != nil {
 		return nil, err
 	}
-	if more, err = withoutDormant(more); err != nil {
+	more, err = withoutDormant(more)
+	if err != nil {
 		return nil, err
 	}
 	tables = append(tables, more...)
+
 	if slices.ContainsFunc(tables, func(t *table) bool { return t.manager() == Iptables }) {
 		version, _ := run(ctx, "iptables", "--version") // without it, nothing restores rules at boot
 		h.legacyDefault = !strings.Contains(string(version), "nf_tables")
@@ -100,6 +104,7 @@ func listChains() (all []*nftables.Chain, agentUntracks bool, _ error) {
 		}
 		return nil, false, fmt.Errorf("list nftables chains: %w", err)
 	}
+
 	for _, c := range chains {
 		switch {
 		case c.Hooknum == nil || c.Type == nftables.ChainTypeNAT || familyNames[c.Table.Family] == "":
@@ -125,6 +130,7 @@ func withoutDormant(tables []*table) ([]*table, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list nftables tables: %w", err)
 	}
+
 	const dormant = unix.NFT_TABLE_F_DORMANT | unix.NFT_TABLE_F_DORMANT<<24 // the library does not convert the byte order
 	return slices.DeleteFunc(tables, func(t *table) bool {
 		return slices.ContainsFunc(listed, func(l *nftables.Table) bool {
@@ -138,7 +144,10 @@ var familyNames = map[nftables.TableFamily]string{
 }
 
 func untracks(r *nftables.Rule) bool {
-	return slices.ContainsFunc(r.Exprs, func(e expr.Any) bool { _, ok := e.(*expr.Notrack); return ok })
+	return slices.ContainsFunc(r.Exprs, func(e expr.Any) bool {
+		_, ok := e.(*expr.Notrack)
+		return ok
+	})
 }
 
 // readNftables reads the base chains with iptables-nft-save where it can, because nft does not show iptables extensions,
@@ -152,13 +161,18 @@ func readNftables(ctx context.Context, run Runner, chains []*nftables.Chain) (al
 			all = append(all, parseIptables(backend.program, string(saved))...)
 		}
 	}
+
 	saved := all
 	isSaved := func(family, name, chain string) bool {
 		return slices.ContainsFunc(saved, func(t *table) bool { return t.family == family && t.name == name && t.chains[chain] != nil })
 	}
-	if !slices.ContainsFunc(chains, func(c *nftables.Chain) bool { return !isSaved(familyNames[c.Table.Family], c.Table.Name, c.Name) }) {
+	needsNft := slices.ContainsFunc(chains, func(c *nftables.Chain) bool {
+		return !isSaved(familyNames[c.Table.Family], c.Table.Name, c.Name)
+	})
+	if !needsNft {
 		return all, nil
 	}
+
 	listed, err := run(ctx, "nft", "--json", "list", "ruleset")
 	if err != nil {
 		return nil, err

@@ -53,11 +53,14 @@ func newRuleset(tables []*table) *Ruleset {
 	r := &Ruleset{}
 	for _, t := range tables {
 		for _, name := range slices.Sorted(maps.Keys(t.chains)) {
-			if c := t.chains[name]; c.hook != "" && (c.dropsByDefault || len(c.rules) > 0) {
+			c := t.chains[name]
+			mayDrop := c.dropsByDefault || len(c.rules) > 0
+			if c.hook != "" && mayDrop {
 				r.bases = append(r.bases, c)
 			}
 		}
 	}
+
 	slices.SortStableFunc(r.bases, func(a, b *chain) int { return cmp.Compare(a.priority, b.priority) })
 	return r
 }
@@ -73,9 +76,11 @@ func (r *Ruleset) Blocks(p Packet) (all []Block) {
 	states := []State{p.State}
 	for _, hook := range p.hooks() {
 		for _, base := range r.basesOf(hook, &p) {
-			if i := slices.Index(states, Invalid); i >= 0 && p.UntrackedIfInvalid && hook == Input && base.priority >= untrackPriority {
+			afterUntracking := p.UntrackedIfInvalid && hook == Input && base.priority >= untrackPriority
+			if i := slices.Index(states, Invalid); i >= 0 && afterUntracking {
 				states[i] = Untracked
 			}
+
 			var passed []State
 			for _, p.State = range states {
 				passed = union(passed, passes(base, p))
@@ -92,7 +97,10 @@ func (r *Ruleset) Blocks(p Packet) (all []Block) {
 
 func (r *Ruleset) basesOf(hook Hook, p *Packet) (all []*chain) {
 	for _, c := range r.bases {
-		if c.hook == hook && (c.table.family == "inet" || family(c.table.family)(p) == yes) {
+		if c.hook != hook {
+			continue
+		}
+		if c.table.family == "inet" || family(c.table.family)(p) == yes {
 			all = append(all, c)
 		}
 	}
@@ -106,7 +114,8 @@ func union(a, b []State) []State {
 // passes returns the states in which a packet may leave a base chain.
 func passes(base *chain, p Packet) []State {
 	w := walk{packet: p, visited: map[visit][]State{}}
-	if returned := w.through(base, p.State); !base.dropsByDefault {
+	returned := w.through(base, p.State)
+	if !base.dropsByDefault {
 		return union(w.accepted, returned)
 	}
 	return w.accepted
@@ -131,11 +140,14 @@ func (w *walk) through(c *chain, entered State) (returned []State) {
 		return known
 	}
 	w.visited[key] = nil
+
 	states := []State{entered}
 	for _, r := range c.rules {
 		var next []State
 		for _, s := range states {
 			w.packet.State = s
+
+			// An uncertain match takes both paths: the rule's action, and the next rule.
 			matched := r.matches(&w.packet)
 			if matched != yes {
 				next = append(next, s)
@@ -143,6 +155,7 @@ func (w *walk) through(c *chain, entered State) (returned []State) {
 			if matched == no {
 				continue
 			}
+
 			switch r.action {
 			case proceed:
 				next = append(next, s)
@@ -159,9 +172,11 @@ func (w *walk) through(c *chain, entered State) (returned []State) {
 			case drop:
 			}
 		}
+
 		slices.Sort(next)
 		states = slices.Compact(next)
 	}
+
 	w.visited[key] = union(returned, states)
 	return w.visited[key]
 }

@@ -20,6 +20,7 @@ func allowUFW(b Block) Advice {
 	if p.Path == Output {
 		words = append(words, "out")
 	}
+
 	if p.Protocol == TCP || p.Protocol == UDP {
 		words = append(words, "proto", p.Protocol.String())
 	} else {
@@ -29,6 +30,7 @@ func allowUFW(b Block) Advice {
 			return Note("ufw has no command for " + p.Protocol.String() + ", so accept it in /etc/ufw/before.rules or before6.rules")
 		}
 	}
+
 	return Advice{commands: []string{command(slices.Concat(words,
 		[]string{"from", cmp.Or(p.From.address(), "any")}, optional(p.From.Ports.format(":"), "port"),
 		[]string{"to", cmp.Or(p.To.address(), "any")}, optional(p.To.Ports.format(":"), "port"))...)}}

@@ -71,43 +71,61 @@ func (d *Director) outsideVRFs(all []Flow) []Flow {
 
 func (d *Director) vrrpFlows() (all []Flow) {
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
-		v := d.Desired.VRRPInstances[name]
+		all = append(all, d.instanceFlows(name)...)
+	}
+	return all
+}
+
+// instanceFlows returns the adverts that a VRRP instance receives and sends.
+func (d *Director) instanceFlows(name string) (all []Flow) {
+	v := d.Desired.VRRPInstances[name]
+	in, out := d.adverts(&v)
+	link, hasVirtualMAC := v.VirtualLink()
+	flow := func(what string, p firewall.Packet) Flow {
+		return Flow{Object: spec.KindVRRPInstance.Named(name), What: what, Effect: "two directors can be active", Packet: p}
+	}
+
+	for _, p := range in {
+		all = append(all, flow("incoming VRRP on "+v.Interface, p))
+		if hasVirtualMAC && !v.Unicasts() {
+			onLink := flow("incoming VRRP on "+link.Name, p)
+			onLink.Packet.In = link.Name
+			onLink.Parent = v.Interface
+			all = append(all, onLink)
+		}
+	}
+
+	// Adverts from a virtual MAC leave through a packet socket, which bypasses the firewall.
+	if hasVirtualMAC {
+		return all
+	}
+	for _, p := range out {
+		all = append(all, flow("outgoing VRRP on "+v.Interface, p))
+	}
+	return all
+}
+
+// adverts returns a packet in each direction for the multicast group, or for each unicast peer.
+func (d *Director) adverts(v *spec.VRRPInstance) (in, out []firewall.Packet) {
+	if !v.Unicasts() {
 		group := netip.MustParseAddr("224.0.0.18")
 		if v.Family() == spec.IPv6 {
 			group = netip.MustParseAddr("ff02::12")
 		}
-		in := []firewall.Packet{incoming(v.Interface, firewall.VRRP, d.neighbors(v.Interface, group), host(group))}
-		out := []firewall.Packet{outgoing(v.Interface, firewall.VRRP, host(group))}
-		if v.Unicasts() {
-			in, out = nil, nil
-			for _, peer := range v.UnicastPeers {
-				own := firewall.Anywhere(peer)
-				if v.UnicastSource.IsValid() {
-					own = host(v.UnicastSource)
-				}
-				in = append(in, incoming(v.Interface, firewall.VRRP, host(peer), own))
-				out = append(out, outgoing(v.Interface, firewall.VRRP, host(peer)))
-			}
-		}
-		f := Flow{Object: spec.KindVRRPInstance.Named(name), Effect: "two directors can be active"}
-		link, virtual := v.VirtualLink()
-		for _, f.Packet = range in {
-			f.What = "incoming VRRP on " + v.Interface
-			all = append(all, f)
-			if onLink := f; virtual && !v.Unicasts() {
-				onLink.What, onLink.Packet.In, onLink.Parent = "incoming VRRP on "+link.Name, link.Name, v.Interface
-				all = append(all, onLink)
-			}
-		}
-		if virtual {
-			continue // its adverts leave through a packet socket, past the firewall
-		}
-		for _, f.Packet = range out {
-			f.What = "outgoing VRRP on " + v.Interface
-			all = append(all, f)
-		}
+		in = append(in, incoming(v.Interface, firewall.VRRP, d.neighbors(v.Interface, group), host(group)))
+		out = append(out, outgoing(v.Interface, firewall.VRRP, host(group)))
+		return in, out
 	}
-	return all
+
+	for _, peer := range v.UnicastPeers {
+		own := firewall.Anywhere(peer)
+		if v.UnicastSource.IsValid() {
+			own = host(v.UnicastSource)
+		}
+		in = append(in, incoming(v.Interface, firewall.VRRP, host(peer), own))
+		out = append(out, outgoing(v.Interface, firewall.VRRP, host(peer)))
+	}
+	return in, out
 }
 
 // neighbors returns the addresses from which another director sends to a multicast group on an interface.
@@ -115,6 +133,7 @@ func (d *Director) neighbors(iface string, group netip.Addr) firewall.Endpoint {
 	if group.Is6() && group.IsLinkLocalMulticast() {
 		return firewall.Endpoint{Addresses: netip.MustParsePrefix("fe80::/10")}
 	}
+
 	for _, p := range d.Interfaces[iface].Addresses {
 		if group.Is4() && p.Addr().Is4() && !p.IsSingleIP() {
 			e := firewall.Endpoint{Addresses: p.Masked()}
@@ -133,12 +152,20 @@ func (d *Director) syncFlows() []Flow {
 	if d.Desired.IPVSSettings == nil || d.Desired.IPVSSettings.ConnectionSync == nil {
 		return nil
 	}
+
 	v := d.Desired.IPVSSettings.ConnectionSync
-	object, group := spec.Subject{Name: "connection_sync"}, firewall.At(v.Group, port(v.Port))
+	object := spec.Subject{Name: "connection_sync"}
+	group := firewall.At(v.Group, port(v.Port))
 	const effect = "a failover would break open connections"
 	what := fmt.Sprintf("connection sync (UDP port %d) on %s", v.Port, v.Interface)
+
 	return []Flow{
-		{Object: object, What: "incoming " + what, Effect: effect, Packet: incoming(v.Interface, firewall.UDP, d.neighbors(v.Interface, v.Group), group)},
+		{
+			Object: object,
+			What:   "incoming " + what,
+			Effect: effect,
+			Packet: incoming(v.Interface, firewall.UDP, d.neighbors(v.Interface, v.Group), group),
+		},
 		{Object: object, What: "outgoing " + what, Effect: effect, Packet: outgoing(v.Interface, firewall.UDP, group)},
 	}
 }
@@ -154,16 +181,20 @@ func (d *Director) bgpFlows() (all []Flow) {
 		if !ok {
 			continue // the session's status reports it
 		}
+
 		own = cmp.Or(v.SourceAddress, own)
 		add := func(what, effect string, p firewall.Packet) {
 			all = append(all, Flow{Object: spec.KindBGPPeer.Named(name), What: what, Effect: effect, Packet: p})
 		}
+
 		const down = "the session cannot be established"
 		router := firewall.At(v.Address, port(bgpPort))
 		response := incoming(iface, firewall.TCP, router, host(own))
-		response.Flags, response.State = firewall.SYN|firewall.ACK, firewall.Established
+		response.Flags = firewall.SYN | firewall.ACK
+		response.State = firewall.Established
 		add(fmt.Sprintf("BGP to %s", v.Address), down, outgoing(iface, firewall.TCP, router))
 		add(fmt.Sprintf("BGP from %s", v.Address), down, response)
+
 		if v.BFD != nil {
 			number := bfdPort
 			if v.Multihop > 1 {
@@ -196,20 +227,27 @@ func (d *Director) apiFlows() (all []Flow) {
 	if err != nil || listen.IsLoopback() || address == "localhost" {
 		return nil
 	}
+
 	for _, partner := range d.partnerAPIs() {
 		iface, own, ok := d.Routes.to(partner.Addr())
 		if !ok {
 			continue
 		}
-		if listen.Is4() == own.Is4() && listen.IsValid() && !listen.IsUnspecified() {
+		listensOnOneAddress := listen.IsValid() && !listen.IsUnspecified()
+		if listensOnOneAddress && listen.Is4() == own.Is4() {
 			own = listen
 		}
+
 		object := spec.Subject{Name: "API listener"}
 		all = append(all, Flow{
-			Object: object, What: fmt.Sprintf("TCP port %d from the director %s", number, partner.Addr()),
-			Effect: "that director cannot check this one", Packet: incoming(iface, firewall.TCP, host(partner.Addr()), firewall.At(own, port(number))),
+			Object: object,
+			What:   fmt.Sprintf("TCP port %d from the director %s", number, partner.Addr()),
+			Effect: "that director cannot check this one",
+			Packet: incoming(iface, firewall.TCP, host(partner.Addr()), firewall.At(own, port(number))),
 		}, Flow{
-			Object: object, What: fmt.Sprintf("TCP to the director %s", partner), Effect: "this director cannot check that one",
+			Object: object,
+			What:   fmt.Sprintf("TCP to the director %s", partner),
+			Effect: "this director cannot check that one",
 			Packet: outgoing(iface, firewall.TCP, firewall.At(partner.Addr(), firewall.Port(partner.Port()))),
 		})
 	}

@@ -17,9 +17,9 @@ func (oneRouter) to(a netip.Addr) (string, netip.Addr, bool) {
 	own := netip.MustParseAddr("192.0.2.11")
 	return "eth0", own, a != own
 }
-func (oneRouter) gateways(netip.Addr) []string { return []string{"eth0"} }
-func (oneRouter) inVRF(iface string) bool      { return iface == "red0" }
-func (oneRouter) onlyHolds(iface string) bool  { return iface == "lo" }
+func (oneRouter) gateways(netip.Addr) []string        { return []string{"eth0"} }
+func (oneRouter) inVRF(iface string) bool             { return iface == "red0" }
+func (oneRouter) receivesNoTraffic(iface string) bool { return iface == "lo" }
 
 func TestFlowsOfADirector(t *testing.T) {
 	t.Parallel()

@@ -18,8 +18,8 @@ type Routes interface {
 	gateways(netip.Addr) []string
 	// inVRF reports whether an interface is in a VRF, where rules see other interface names.
 	inVRF(iface string) bool
-	// onlyHolds reports whether an interface has addresses but receives no traffic: the loopback or a dummy.
-	onlyHolds(iface string) bool
+	// receivesNoTraffic reports whether an interface has addresses but receives no traffic: the loopback or a dummy.
+	receivesNoTraffic(iface string) bool
 }
 
 type hostRoutes struct {
@@ -41,10 +41,12 @@ func ReadRoutes() (Routes, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the interfaces: %w", err)
 	}
+
 	h := &hostRoutes{links: map[int]netlink.Link{}, names: map[string]netlink.Link{}, hops: map[netip.Addr]hop{}}
 	for _, l := range links {
 		h.links[l.Attrs().Index], h.names[l.Attrs().Name] = l, l
 	}
+
 	h.viaRouters = sync.OnceValue(func() (all []netlink.Route) {
 		err := netlink.RouteListFilteredIter(netlink.FAMILY_ALL, &netlink.Route{}, 0, func(r netlink.Route) bool {
 			same := func(o netlink.Route) bool { return o.LinkIndex == r.LinkIndex && o.Family == r.Family }
@@ -65,7 +67,8 @@ func (h *hostRoutes) to(a netip.Addr) (iface string, source netip.Addr, ok bool)
 	next, known := h.hops[a]
 	if !known {
 		routes, err := netlink.RouteGetWithOptions(a.AsSlice(), &netlink.RouteGetOptions{Oif: a.Zone()})
-		if err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_UNICAST && h.links[routes[0].LinkIndex] != nil {
+		forwarded := err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_UNICAST
+		if forwarded && h.links[routes[0].LinkIndex] != nil {
 			source, _ = netip.AddrFromSlice(routes[0].Src)
 			next = hop{h.links[routes[0].LinkIndex].Attrs().Name, source.Unmap()}
 		}
@@ -85,9 +88,17 @@ func (h *hostRoutes) gateways(a netip.Addr) (all []string) {
 
 func (h *hostRoutes) inVRF(iface string) bool {
 	l := h.names[iface]
-	return l != nil && h.links[l.Attrs().MasterIndex] != nil && h.links[l.Attrs().MasterIndex].Type() == "vrf"
+	if l == nil {
+		return false
+	}
+	master := h.links[l.Attrs().MasterIndex]
+	return master != nil && master.Type() == "vrf"
 }
 
-func (h *hostRoutes) onlyHolds(iface string) bool {
-	return iface == "lo" || h.names[iface] != nil && h.names[iface].Type() == "dummy"
+func (h *hostRoutes) receivesNoTraffic(iface string) bool {
+	if iface == "lo" {
+		return true
+	}
+	l := h.names[iface]
+	return l != nil && l.Type() == "dummy"
 }

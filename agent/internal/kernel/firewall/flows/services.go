@@ -75,15 +75,19 @@ func (d *Director) serviceFlows(s Service) (all []Flow) {
 	if d.carried == nil {
 		d.carried = d.vipEntrances()
 	}
+
 	v := &s.Spec
 	for _, ports := range servicePorts(v) {
 		entrances := d.carried[v.Address]
 		if entrances == nil {
 			entrances = d.routedEntrances(v.Address)
 		}
+
 		for _, e := range entrances {
 			f := Flow{
-				Object: spec.KindVirtualServer.Named(s.Name), Parent: e.parent, Effect: "clients cannot connect",
+				Object: spec.KindVirtualServer.Named(s.Name),
+				Parent: e.parent,
+				Effect: "clients cannot connect",
 				What:   fmt.Sprintf("%s port %s of %s on %s", v.Protocol, ports, v.Address, e.iface),
 				Packet: incoming(e.iface, protocols[v.Protocol], d.anyClient(v.Address), firewall.At(v.Address, ports)),
 			}
@@ -116,9 +120,10 @@ func (d *Director) vipEntrances() map[netip.Addr][]entrance {
 			for _, p := range addresses {
 				e := entrance{iface: iface}
 				if virtual && iface == v.Interface {
-					e = entrance{link.Name, iface, len(v.VirtualRoutes) == 0} // the macvlan has no other routes
+					// The macvlan has no routes other than the virtual ones.
+					e = entrance{iface: link.Name, parent: iface, asymmetric: len(v.VirtualRoutes) == 0}
 				}
-				if !d.Routes.onlyHolds(iface) {
+				if !d.Routes.receivesNoTraffic(iface) {
 					all[p.Addr()] = []entrance{e}
 				}
 			}
@@ -132,15 +137,17 @@ func (d *Director) vipEntrances() map[netip.Addr][]entrance {
 func (d *Director) routedEntrances(vip netip.Addr) (all []entrance) {
 	for _, name := range slices.Sorted(maps.Keys(d.Interfaces)) {
 		inSubnet := func(p netip.Prefix) bool { return p.Contains(vip) && !p.IsSingleIP() }
-		if !d.Routes.onlyHolds(name) && slices.ContainsFunc(d.Interfaces[name].Addresses, inSubnet) {
+		if !d.Routes.receivesNoTraffic(name) && slices.ContainsFunc(d.Interfaces[name].Addresses, inSubnet) {
 			return []entrance{{iface: name}}
 		}
 	}
+
 	for _, f := range d.bgpFlows() {
 		if e := (entrance{iface: f.Packet.In}); e.iface != "" && !slices.Contains(all, e) {
 			all = append(all, e)
 		}
 	}
+
 	if gateways := d.Routes.gateways(vip); all == nil && len(gateways) == 1 && !vip.IsLoopback() {
 		return []entrance{{iface: gateways[0]}}
 	}
@@ -153,6 +160,7 @@ func (d *Director) routedEntrances(vip netip.Addr) (all []entrance) {
 // it, a nat connection is established, but a dr or tunnel connection never sees a response, and stays invalid.
 func (d *Director) laterPackets(s Service, first Flow) (all []Later) {
 	const hang, linger = "connections hang", "closed connections stay established in IPVS"
+
 	var direct []netip.AddrPort
 	for _, address := range slices.SortedFunc(maps.Keys(s.Servers), netip.AddrPort.Compare) {
 		server := s.Servers[address]
@@ -163,19 +171,27 @@ func (d *Director) laterPackets(s Service, first Flow) (all []Later) {
 			direct = append(direct, address)
 		default:
 			all = append(all, Later{
-				What: "the responses of its nat servers", Effect: hang, Packet: d.natResponse(first, address, iface), NAT: true,
-				needs: []netip.AddrPort{address},
+				What:   "the responses of its nat servers",
+				Effect: hang,
+				Packet: d.natResponse(first, address, iface),
+				NAT:    true,
+				needs:  []netip.AddrPort{address},
 			})
 		}
 	}
+
 	if s.Spec.Protocol != spec.TCP {
 		return all
 	}
+
 	usesNAT := len(all) > 0
 	data := Later{What: "the packets that follow a client's SYN", Effect: hang, Packet: first.Packet, needs: direct}
 	data.Packet.Flags = firewall.ACK
+
 	fin := Later{What: "the clients' FIN packets, which connection tracking finds invalid", Effect: linger, Packet: first.Packet}
-	fin.Packet.Flags, fin.Packet.State = firewall.FIN|firewall.ACK, firewall.Invalid
+	fin.Packet.Flags = firewall.FIN | firewall.ACK
+	fin.Packet.State = firewall.Invalid
+
 	switch {
 	case direct == nil:
 	case !d.Tracks:
@@ -186,6 +202,7 @@ func (d *Director) laterPackets(s Service, first Flow) (all []Later) {
 		data.What, data.Packet.State = data.What+", which conntrack = true makes invalid", firewall.Invalid
 		all = append(all, data)
 	}
+
 	if usesNAT && !d.Tracks {
 		fin.NAT = true
 		all = append(all, fin)
@@ -195,13 +212,19 @@ func (d *Director) laterPackets(s Service, first Flow) (all []Later) {
 
 func (d *Director) natResponse(first Flow, server netip.AddrPort, iface string) firewall.Packet {
 	p := firewall.Packet{
-		Path: firewall.Forward, In: iface, Out: cmp.Or(first.Parent, first.Packet.In), Protocol: first.Packet.Protocol,
-		From: firewall.At(server.Addr(), firewall.Port(server.Port())), To: first.Packet.From,
-		Flags: firewall.SYN | firewall.ACK, State: firewall.New,
+		Path:     firewall.Forward,
+		In:       iface,
+		Out:      cmp.Or(first.Parent, first.Packet.In),
+		Protocol: first.Packet.Protocol,
+		From:     firewall.At(server.Addr(), firewall.Port(server.Port())),
+		To:       first.Packet.From,
+		Flags:    firewall.SYN | firewall.ACK,
+		State:    firewall.New,
 	}
 	if server.Port() == 0 {
 		p.From.Ports = first.Packet.To.Ports
 	}
+
 	switch {
 	case d.Tracks:
 		p.State = firewall.Established

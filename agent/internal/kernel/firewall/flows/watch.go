@@ -42,32 +42,40 @@ func (w *Watch) Check(d Director, s Service) Drop {
 	if rules == nil || rules.Empty() {
 		return Drop{}
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.prepare(rules, d); err != nil {
 		return Drop{} // the next call tries again
 	}
+
 	all := w.director.serviceFlows(s)
 	drop := Drop{Total: len(all) > 0}
 	for _, f := range all {
-		of := w.checkFlow(f, len(s.Servers))
-		drop = Drop{cmp.Or(drop.Reason, of.Reason), drop.Total && of.Total}
+		ofFlow := w.checkFlow(f, len(s.Servers))
+		drop.Reason = cmp.Or(drop.Reason, ofFlow.Reason)
+		drop.Total = drop.Total && ofFlow.Total
 	}
 	return drop
 }
 
-// prepare keeps of the caches what still holds.
+// prepare discards the cached routes, results and entrances that are out of date. The caller holds mu.
 func (w *Watch) prepare(rules *firewall.Host, d Director) error {
 	if time.Now().After(w.expires) {
 		host, err := w.Host()
 		if err != nil {
 			return err
 		}
-		w.director, w.expires, w.rules = host, time.Now().Add(routesLast), nil
+		w.director = host
+		w.expires = time.Now().Add(routesLast)
+		w.rules = nil
 	}
+
 	if w.rules != rules {
-		w.rules, w.droppers = rules, map[packetKey]string{}
+		w.rules = rules
+		w.droppers = map[packetKey]string{}
 	}
+
 	d.Interfaces, d.Routes = w.director.Interfaces, w.director.Routes
 	if d.Desired.Revision == w.director.Desired.Revision {
 		d.carried = w.director.carried
@@ -78,8 +86,9 @@ func (w *Watch) prepare(rules *firewall.Host, d Director) error {
 
 func (w *Watch) checkFlow(f Flow, servers int) (drop Drop) {
 	if by := w.dropper(f.Packet); by != "" {
-		return Drop{Describe(by, f.What, f.Effect), true}
+		return Drop{Reason: Describe(by, f.What, f.Effect), Total: true}
 	}
+
 	cut := 0
 	for _, later := range f.Later {
 		later.Packet.UntrackedIfInvalid = w.rules.AgentUntracks && !later.NAT
@@ -87,10 +96,13 @@ func (w *Watch) checkFlow(f Flow, servers int) (drop Drop) {
 			continue
 		}
 		if by := w.dropper(later.Packet); by != "" {
-			drop.Reason, cut = cmp.Or(drop.Reason, Describe(by, later.What, later.Effect)), cut+len(later.needs)
+			drop.Reason = cmp.Or(drop.Reason, Describe(by, later.What, later.Effect))
+			cut += len(later.needs)
 		}
 	}
-	if drop.Total = cut > 0 && cut == servers; cut > 0 && !drop.Total {
+
+	drop.Total = cut > 0 && cut == servers
+	if cut > 0 && !drop.Total {
 		drop.Reason += fmt.Sprintf(" for %d of %d real servers", cut, servers)
 	}
 	return drop
@@ -119,6 +131,7 @@ func (w *Watch) dropper(p firewall.Packet) string {
 		p.Path, p.In, p.Out, p.Protocol, p.From.Addresses, p.To.Addresses, p.From.Ports, p.To.Ports, p.Flags, p.State,
 		p.Asymmetric, p.UntrackedIfInvalid,
 	}
+
 	by, known := w.droppers[key]
 	if !known {
 		if blocks := w.rules.Blocks(p); len(blocks) > 0 {
