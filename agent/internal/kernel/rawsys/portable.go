@@ -65,14 +65,17 @@ type sockaddr struct {
 
 func (s *sockaddr) setIP(to netip.AddrPort, scope int) {
 	if to.Addr().Is4() {
-		s.family, s.ipv4 = unix.AF_INET, unix.SockaddrInet4{Port: int(to.Port()), Addr: to.Addr().As4()}
+		s.family = unix.AF_INET
+		s.ipv4 = unix.SockaddrInet4{Port: int(to.Port()), Addr: to.Addr().As4()}
 		return
 	}
-	s.family, s.ipv6 = unix.AF_INET6, unix.SockaddrInet6{Port: int(to.Port()), Addr: to.Addr().As16(), ZoneId: uint32(scope)}
+	s.family = unix.AF_INET6
+	s.ipv6 = unix.SockaddrInet6{Port: int(to.Port()), Addr: to.Addr().As16(), ZoneId: uint32(scope)}
 }
 
 func (s *sockaddr) setInterface(index int) {
-	s.family, s.link = unix.AF_PACKET, unix.SockaddrLinklayer{Ifindex: index}
+	s.family = unix.AF_PACKET
+	s.link = unix.SockaddrLinklayer{Ifindex: index}
 }
 
 // receiveCall reads one datagram at a time.

@@ -66,14 +66,17 @@ func (r *Repeater) Sleep(fd int, until time.Duration) (woken bool, err error) {
 		if !ok {
 			break
 		}
+
 		now = BootTime() // sending takes time
-		if next = min(next, until); r.MaxWait > 0 {
+		next = min(next, until)
+		if r.MaxWait > 0 {
 			next = min(next, now+r.MaxWait)
 		}
 		timeout := Never
 		if next != Never {
 			timeout = max(next-now, 0)
 		}
+
 		woken, errno = poll(fd, timeout)
 		due := max(next, now)
 		now = BootTime()
@@ -98,10 +101,16 @@ func (r *Repeater) sendDue(now time.Duration) (next time.Duration, ok bool) {
 	before := r.sent
 	for i := range r.Datagrams {
 		p := &r.Datagrams[i]
-		if now-p.Next > p.Interval || now >= p.Next && !r.send(p, now) {
+		// The caller of Sleep handles a datagram that has missed a whole interval.
+		if now-p.Next > p.Interval {
+			return 0, false
+		}
+		if now >= p.Next && !r.send(p, now) {
 			return 0, false
 		}
 	}
+
+	// Datagrams that are almost due follow those that were just sent, which saves a wakeup.
 	anyDue := r.sent > before
 	next = Never
 	for i := range r.Datagrams {
@@ -120,11 +129,14 @@ func (r *Repeater) send(p *Periodic, now time.Duration) bool {
 	if r.sent == maxSent || sendto(&p.Datagram) != 0 {
 		return false
 	}
+
 	r.late[r.sent] = max(now-p.Next, 0)
 	r.sent++
-	if p.Next += p.Interval; p.Next <= now {
+	p.Next += p.Interval
+	if p.Next <= now {
 		p.Next = now + p.Interval
 	}
+
 	recordSend(p, now)
 	return true
 }
