@@ -81,12 +81,16 @@ func find(table iter.Seq[conntable.Entry], removals []ipvs.Op, deadline time.Tim
 	for _, op := range removals {
 		removed[destination{op.Service.Address, op.Server}] = true
 	}
+
 	found, read := clients{}, 0
 	for e := range table {
-		if read++; read%readBatch == 0 && time.Now().After(deadline) {
+		read++
+		if read%readBatch == 0 && time.Now().After(deadline) {
 			return found, false
 		}
-		if e.Protocol == "TCP" && e.State == "ESTABLISHED" && !e.IsTemplate() && removed[destination{e.Virtual, e.Server}] {
+
+		established := e.Protocol == "TCP" && e.State == "ESTABLISHED" && !e.IsTemplate()
+		if established && removed[destination{e.Virtual, e.Server}] {
 			found[e.Virtual] = append(found[e.Virtual], e.Client)
 		}
 	}
@@ -103,6 +107,7 @@ func (r *Resetter) reset(service netip.AddrPort, all []netip.AddrPort) {
 			err = challenge(service, all)
 		}
 	}
+
 	if err != nil {
 		r.log.Warn("failed to reset connections of a fenced server", "address", service.String(), "error", err)
 	}
@@ -114,6 +119,7 @@ func challenge(service netip.AddrPort, all []netip.AddrPort) error {
 	if service.Addr().Is6() {
 		network = "ip6:tcp"
 	}
+
 	socket, err := net.ListenIP(network, &net.IPAddr{IP: service.Addr().AsSlice()})
 	if errors.Is(err, syscall.EADDRNOTAVAIL) {
 		return nil
@@ -121,6 +127,7 @@ func challenge(service netip.AddrPort, all []netip.AddrPort) error {
 	if err != nil {
 		return err
 	}
+
 	err = socket.SetWriteDeadline(time.Now().Add(sendTimeout))
 	for _, client := range all {
 		if _, failed := socket.WriteToIP(vipprobe.SYNACK(service, client), &net.IPAddr{IP: client.Addr().AsSlice()}); failed != nil {

@@ -48,12 +48,20 @@ func Parse(table io.Reader) iter.Seq[Entry] {
 			if len(f) < 10 {
 				continue
 			}
+
 			seconds, err := strconv.ParseUint(f[9], 10, 32)
 			e := Entry{
-				Protocol: f[0], Client: endpoint(f[1], f[2]), Virtual: endpoint(f[3], f[4]), Server: endpoint(f[5], f[6]),
-				State: f[7], Local: f[8] == "LOCAL", Expires: time.Duration(seconds) * time.Second,
+				Protocol: f[0],
+				Client:   endpoint(f[1], f[2]),
+				Virtual:  endpoint(f[3], f[4]),
+				Server:   endpoint(f[5], f[6]),
+				State:    f[7],
+				Local:    f[8] == "LOCAL",
+				Expires:  time.Duration(seconds) * time.Second,
 			}
-			if err == nil && e.Client.IsValid() && e.Virtual.IsValid() && e.Server.IsValid() && !yield(e) {
+
+			wellFormed := err == nil && e.Client.IsValid() && e.Virtual.IsValid() && e.Server.IsValid()
+			if wellFormed && !yield(e) {
 				return
 			}
 		}
@@ -64,8 +72,10 @@ func Parse(table io.Reader) iter.Seq[Entry] {
 func endpoint(address, port string) netip.AddrPort {
 	a, err := netip.ParseAddr(address)
 	if number, notHex := strconv.ParseUint(address, 16, 32); notHex == nil {
-		a, err = netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, uint32(number)))), nil
+		a = netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, uint32(number))))
+		err = nil
 	}
+
 	p, portErr := strconv.ParseUint(port, 16, 16)
 	if err != nil || portErr != nil {
 		return netip.AddrPort{}

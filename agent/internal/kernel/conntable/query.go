@@ -31,6 +31,7 @@ func Query(ctx context.Context, table iter.Seq[Entry], d spec.Desired, f spec.Co
 	if err != nil {
 		return found, err
 	}
+
 	if _, exists := d.VirtualServers[f.VirtualServer]; f.VirtualServer != "" && !exists {
 		return found, fmt.Errorf("virtual server %q does not exist on this director: lvs-agent status lists them", f.VirtualServer)
 	}
@@ -38,24 +39,40 @@ func Query(ctx context.Context, table iter.Seq[Entry], d spec.Desired, f spec.Co
 	if state != "" && !slices.Contains(states, state) {
 		return found, fmt.Errorf("state %q is unknown: use one of %s", f.State, strings.Join(states, ", "))
 	}
+
 	services := indexServices(d)
 	for e := range table {
-		if found.Truncated = ctx.Err() != nil; found.Truncated {
+		if ctx.Err() != nil {
+			found.Truncated = true
 			break
 		}
+
 		if e.IsTemplate() {
 			e.State = stateTemplate
 		}
 		name := services.of(e)
-		if !isClient(e.Client) || !isServer(e.Server) || state != "" && state != e.State || f.VirtualServer != "" && name != f.VirtualServer {
+		inState := state == "" || state == e.State
+		ofService := f.VirtualServer == "" || name == f.VirtualServer
+		if !isClient(e.Client) || !isServer(e.Server) || !inState || !ofService {
 			continue
 		}
-		if found.Truncated = len(found.Connections) == f.Limit; found.Truncated {
+
+		if len(found.Connections) == f.Limit {
+			found.Truncated = true
 			break
 		}
-		found.Connections = append(found.Connections, spec.Connection{Protocol: strings.ToLower(e.Protocol), Client: e.Client,
-			Virtual: e.Virtual, VirtualServer: name, RealServer: e.Server, State: e.State, Synced: !e.Local, Expires: spec.Duration(e.Expires)})
+		found.Connections = append(found.Connections, spec.Connection{
+			Protocol:      strings.ToLower(e.Protocol),
+			Client:        e.Client,
+			Virtual:       e.Virtual,
+			VirtualServer: name,
+			RealServer:    e.Server,
+			State:         e.State,
+			Synced:        !e.Local,
+			Expires:       spec.Duration(e.Expires),
+		})
 	}
+
 	slices.SortFunc(found.Connections, func(a, b spec.Connection) int { return a.Client.Compare(b.Client) })
 	return found, nil
 }

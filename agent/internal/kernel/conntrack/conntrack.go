@@ -64,7 +64,9 @@ func (t *Table) inBatches(entries []Entry, do func([]Entry) error) (err error) {
 		if err == nil {
 			err = do(batch)
 		}
-		if t.mu.Unlock(); err != nil {
+		t.mu.Unlock()
+
+		if err != nil {
 			return err
 		}
 	}
@@ -79,15 +81,22 @@ func (t *Table) Export(ctx context.Context, entries []Entry) error {
 		if err != nil {
 			return err
 		}
+
 		r := t.conn.NewRequest()
 		for i, e := range batch {
-			batch[i].Source = netip.AddrPort{}
-			if is := found[e.original()]; is.reply.from == e.Server && is.reply.to != e.Client {
-				if batch[i].Source = is.reply.to; e.Protocol == unix.IPPROTO_TCP && !is.liberal {
-					add(r, nl.IPCTNL_MSG_CT_NEW, 0, e.original(), nl.CTA_TUPLE_ORIG, liberalTCP())
-				}
+			actual := found[e.original()]
+			translated := actual.reply.from == e.Server && actual.reply.to != e.Client
+			if !translated {
+				batch[i].Source = netip.AddrPort{}
+				continue
+			}
+
+			batch[i].Source = actual.reply.to
+			if e.Protocol == unix.IPPROTO_TCP && !actual.liberal {
+				add(r, nl.IPCTNL_MSG_CT_NEW, 0, e.original(), nl.CTA_TUPLE_ORIG, liberalTCP())
 			}
 		}
+
 		_, err = t.conn.Batch(ctx, r) // an entry may have expired since
 		return err
 	})
@@ -100,16 +109,20 @@ func (t *Table) Import(ctx context.Context, entries []Entry) error {
 		if err != nil {
 			return err
 		}
+
 		r := t.conn.NewRequest()
 		for _, e := range batch {
 			if found[e.original()].reply == e.reply() {
 				add(r, nl.IPCTNL_MSG_CT_NEW, 0, e.original(), nl.CTA_TUPLE_ORIG, e.state()...)
 				continue
 			}
+
 			add(r, nl.IPCTNL_MSG_CT_DELETE, 0, e.original(), nl.CTA_TUPLE_ORIG)
 			add(r, nl.IPCTNL_MSG_CT_DELETE, 0, e.reply(), nl.CTA_TUPLE_REPLY)
-			add(r, nl.IPCTNL_MSG_CT_NEW, unix.NLM_F_CREATE|unix.NLM_F_EXCL, e.original(), nl.CTA_TUPLE_ORIG, append(e.state(), e.translation()...)...)
+			attributes := append(e.state(), e.translation()...)
+			add(r, nl.IPCTNL_MSG_CT_NEW, unix.NLM_F_CREATE|unix.NLM_F_EXCL, e.original(), nl.CTA_TUPLE_ORIG, attributes...)
 		}
+
 		results, err := t.conn.Batch(ctx, r)
 		for _, result := range results {
 			// Packets create and end entries at any time.
@@ -127,12 +140,13 @@ func (t *Table) get(ctx context.Context, entries []Entry) (map[tuple]stored, err
 	for _, e := range entries {
 		add(r, nl.IPCTNL_MSG_CT_GET, 0, e.original(), nl.CTA_TUPLE_ORIG)
 	}
+
 	found, left := map[tuple]stored{}, len(entries)
 	err := t.conn.Exchange(ctx, r, func(reply nlbatch.Reply) (last bool, err error) {
 		left--
 		if reply.Type != unix.NLMSG_ERROR {
-			is := parse(reply.Body)
-			found[is.original] = is
+			actual := parse(reply.Body)
+			found[actual.original] = actual
 		} else if !errors.Is(reply.Err(), unix.ENOENT) {
 			err = fmt.Errorf("read a conntrack entry: %w", reply.Err())
 		}

@@ -13,13 +13,25 @@ import (
 
 // From linux/netfilter/nfnetlink_conntrack.h, nf_conntrack_common.h and nf_conntrack_tcp.h.
 const (
-	attrSourceNAT                     = 6
-	natV4Min, natV6Min, natPorts      = 1, 4, 3
-	statusSeenReply, statusAssured    = 2, 4
-	statusConfirmed                   = 8
-	tcpEstablished, tcpTimeWait       = 3, 7
-	tcpFlagLiberal                    = 0x08
-	nfgenHeader, attributeHeaderBytes = 4, 4
+	attrSourceNAT = 6 // CTA_NAT_SRC
+	natV4Min      = 1 // CTA_NAT_V4_MINIP
+	natV4Max      = 2 // CTA_NAT_V4_MAXIP
+	natPorts      = 3 // CTA_NAT_PROTO
+	natV6Min      = 4 // CTA_NAT_V6_MINIP
+	natV6Max      = 5 // CTA_NAT_V6_MAXIP
+	natPortMin    = 1 // CTA_PROTONAT_PORT_MIN
+	natPortMax    = 2 // CTA_PROTONAT_PORT_MAX
+
+	statusSeenReply = 2
+	statusAssured   = 4
+	statusConfirmed = 8
+
+	tcpEstablished = 3
+	tcpTimeWait    = 7
+	tcpFlagLiberal = 0x08
+
+	nfgenHeader          = 4
+	attributeHeaderBytes = 4
 )
 
 // tuple is one direction of a connection.
@@ -35,6 +47,7 @@ func add(r *nlbatch.Request, operation, flags uint16, t tuple, direction int, at
 		if t.from.Addr().Is6() {
 			family = unix.AF_INET6
 		}
+
 		b = append(append(b, family, unix.NFNETLINK_V0, 0, 0), t.attribute(direction).Serialize()...)
 		for _, a := range attributes {
 			b = append(b, a.Serialize()...)
@@ -56,10 +69,15 @@ func (t tuple) attribute(direction int) *nl.RtAttr {
 	if t.from.Addr().Is6() {
 		from, to = nl.CTA_IP_V6_SRC, nl.CTA_IP_V6_DST
 	}
+
 	return nested(direction,
-		nested(nl.CTA_TUPLE_IP, nl.NewRtAttr(from, t.from.Addr().AsSlice()), nl.NewRtAttr(to, t.to.Addr().AsSlice())),
-		nested(nl.CTA_TUPLE_PROTO, nl.NewRtAttr(nl.CTA_PROTO_NUM, []byte{t.protocol}),
-			nl.NewRtAttr(nl.CTA_PROTO_SRC_PORT, nl.BEUint16Attr(t.from.Port())), nl.NewRtAttr(nl.CTA_PROTO_DST_PORT, nl.BEUint16Attr(t.to.Port()))))
+		nested(nl.CTA_TUPLE_IP,
+			nl.NewRtAttr(from, t.from.Addr().AsSlice()),
+			nl.NewRtAttr(to, t.to.Addr().AsSlice())),
+		nested(nl.CTA_TUPLE_PROTO,
+			nl.NewRtAttr(nl.CTA_PROTO_NUM, []byte{t.protocol}),
+			nl.NewRtAttr(nl.CTA_PROTO_SRC_PORT, nl.BEUint16Attr(t.from.Port())),
+			nl.NewRtAttr(nl.CTA_PROTO_DST_PORT, nl.BEUint16Attr(t.to.Port()))))
 }
 
 // liberalTCP turns off the window checks of both directions.
@@ -78,6 +96,7 @@ func (e Entry) state() []*nl.RtAttr {
 	if e.Protocol != unix.IPPROTO_TCP {
 		return all
 	}
+
 	state := byte(tcpEstablished)
 	if e.Closed {
 		state = tcpTimeWait
@@ -88,13 +107,19 @@ func (e Entry) state() []*nl.RtAttr {
 // translation returns the attributes of a new entry. The kernel translates only if it derives the reply tuple itself,
 // from the one without source NAT.
 func (e Entry) translation() []*nl.RtAttr {
-	first, address, port := natV4Min, e.Source.Addr().AsSlice(), nl.BEUint16Attr(e.Source.Port())
+	minAddress, maxAddress := natV4Min, natV4Max
 	if e.Source.Addr().Is6() {
-		first = natV6Min
+		minAddress, maxAddress = natV6Min, natV6Max
 	}
+
+	address := e.Source.Addr().AsSlice()
+	port := nl.BEUint16Attr(e.Source.Port())
 	return []*nl.RtAttr{
 		tuple{e.Protocol, e.Server, e.Client}.attribute(nl.CTA_TUPLE_REPLY),
-		nested(attrSourceNAT, nl.NewRtAttr(first, address), nl.NewRtAttr(first+1, address), nested(natPorts, nl.NewRtAttr(1, port), nl.NewRtAttr(2, port))),
+		nested(attrSourceNAT,
+			nl.NewRtAttr(minAddress, address),
+			nl.NewRtAttr(maxAddress, address),
+			nested(natPorts, nl.NewRtAttr(natPortMin, port), nl.NewRtAttr(natPortMax, port))),
 	}
 }
 
@@ -110,9 +135,11 @@ func parse(body []byte) stored {
 		flags := find(b, nl.CTA_PROTOINFO, nl.CTA_PROTOINFO_TCP, direction)
 		return len(flags) > 0 && flags[0]&tcpFlagLiberal != 0
 	}
+
 	return stored{
-		original: parseTuple(find(b, nl.CTA_TUPLE_ORIG)), reply: parseTuple(find(b, nl.CTA_TUPLE_REPLY)),
-		liberal: isLiberal(nl.CTA_PROTOINFO_TCP_FLAGS_ORIGINAL) && isLiberal(nl.CTA_PROTOINFO_TCP_FLAGS_REPLY),
+		original: parseTuple(find(b, nl.CTA_TUPLE_ORIG)),
+		reply:    parseTuple(find(b, nl.CTA_TUPLE_REPLY)),
+		liberal:  isLiberal(nl.CTA_PROTOINFO_TCP_FLAGS_ORIGINAL) && isLiberal(nl.CTA_PROTOINFO_TCP_FLAGS_REPLY),
 	}
 }
 
@@ -127,10 +154,12 @@ func parseTuple(b []byte) (t tuple) {
 		}
 		return netip.AddrPort{}
 	}
+
 	if protocol := find(b, nl.CTA_TUPLE_PROTO, nl.CTA_PROTO_NUM); len(protocol) == 1 {
 		t.protocol = protocol[0]
 	}
-	t.from, t.to = end(nl.CTA_IP_V4_SRC, nl.CTA_IP_V6_SRC, nl.CTA_PROTO_SRC_PORT), end(nl.CTA_IP_V4_DST, nl.CTA_IP_V6_DST, nl.CTA_PROTO_DST_PORT)
+	t.from = end(nl.CTA_IP_V4_SRC, nl.CTA_IP_V6_SRC, nl.CTA_PROTO_SRC_PORT)
+	t.to = end(nl.CTA_IP_V4_DST, nl.CTA_IP_V6_DST, nl.CTA_PROTO_DST_PORT)
 	return t
 }
 
@@ -147,6 +176,7 @@ func find(b []byte, path ...int) []byte {
 			b = b[min((size+3)&^3, len(b)):]
 		}
 	}
+
 	if len(path) > 0 {
 		return nil
 	}

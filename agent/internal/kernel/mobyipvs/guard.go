@@ -42,6 +42,7 @@ func lookUpFamily() (uint16, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	for _, m := range messages {
 		attributes, err := nl.ParseRouteAttrAsMap(m[min(len(m), nl.SizeofGenlmsg):])
 		if id := attributes[nl.GENL_CTRL_ATTR_FAMILY_ID].Value; err == nil && len(id) == 2 {
@@ -66,6 +67,7 @@ func (g *guard) check(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: look up the IPVS netlink family: %w", ErrUnusable, err)
 	}
+
 	g.once.Do(func() {
 		setup, finish := context.WithTimeout(context.Background(), g.setupTimeout)
 		g.setupOver = setup.Done()
@@ -77,11 +79,13 @@ func (g *guard) check(ctx context.Context) error {
 			}
 		}()
 	})
+
 	select {
 	case <-g.setupOver:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+
 	switch g.cachedFamily.Load() {
 	case uint32(family):
 		return nil
@@ -97,6 +101,7 @@ func (g *guard) call(ctx context.Context, namespace string, f func(*ipvs.Handle)
 	if err := g.check(ctx); err != nil {
 		return err
 	}
+
 	handle, err := ipvs.New(namespace)
 	if err != nil {
 		return fmt.Errorf("open a netlink socket: %w", err)
@@ -108,6 +113,7 @@ func (g *guard) call(ctx context.Context, namespace string, f func(*ipvs.Handle)
 			err = fmt.Errorf("moby/ipvs failed on an unexpected reply: %v", p)
 		}
 	}()
+
 	if err = f(handle); err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

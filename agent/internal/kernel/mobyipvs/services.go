@@ -56,8 +56,11 @@ func ReadServices(ctx context.Context, namespace string, ids []spec.Identity) (m
 
 func keyOf(id spec.Identity) *ipvs.Service {
 	key := &ipvs.Service{
-		AddressFamily: unix.AF_INET, FWMark: uint32(id.FirewallMark),
-		Protocol: protocols[id.Protocol], Address: id.Address.AsSlice(), Port: uint16(id.Port),
+		AddressFamily: unix.AF_INET,
+		FWMark:        uint32(id.FirewallMark),
+		Protocol:      protocols[id.Protocol],
+		Address:       id.Address.AsSlice(),
+		Port:          uint16(id.Port),
 	}
 	if id.Family == spec.IPv6 || id.Address.Is6() {
 		key.AddressFamily = unix.AF_INET6
@@ -74,6 +77,7 @@ func readService(h *ipvs.Handle, key *ipvs.Service) (Service, error) {
 	if err != nil {
 		return Service{}, err
 	}
+
 	s := Service{Scheduler: found.SchedName, Destinations: make(map[netip.AddrPort]Destination, len(destinations))}
 	for _, d := range destinations {
 		address, _ := netip.AddrFromSlice(d.Address) // 4 or 16 bytes, by the destination's own family

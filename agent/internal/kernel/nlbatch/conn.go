@@ -47,11 +47,13 @@ func Open(namespace netns.NsHandle, protocol int, timeout time.Duration) (*Conn,
 		s.Close()
 		return nil, fmt.Errorf("prepare a netlink socket: %w", err)
 	}
+
 	// Both options only make room for more error replies. Exceeding net.core.rmem_max needs CAP_NET_ADMIN.
 	if s.SetReceiveBufferSize(queueBytes, true) != nil {
 		_ = s.SetReceiveBufferSize(queueBytes, false)
 	}
 	_ = unix.SetsockoptInt(s.GetFd(), unix.SOL_NETLINK, unix.NETLINK_CAP_ACK, 1)
+
 	return &Conn{socket: s, timeout: timeout, request: Request{first: 1}, receiver: rawsys.NewReceiver(datagramBytes)}, nil
 }
 
@@ -74,6 +76,7 @@ func (c *Conn) Batch(ctx context.Context, r *Request) (results []error, err erro
 	if r.count == 0 {
 		return nil, nil
 	}
+
 	r.acknowledgeLast()
 	results = make([]error, r.count)
 	err = c.Exchange(ctx, r, func(reply Reply) (bool, error) {
@@ -89,19 +92,23 @@ func (c *Conn) Exchange(ctx context.Context, r *Request, handle Handler) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+
 	end := time.Now().Add(c.timeout)
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(end) {
 		end = deadline
 	}
+
 	if _, err := unix.Write(c.FD(), r.bytes); err != nil {
 		return &socketError{"send to the kernel", err}
 	}
+
 	var first error
 	for part := 0; ; {
 		datagrams, err := c.receive(end)
 		if err != nil {
 			return err
 		}
+
 		for _, b := range datagrams {
 			// Keep reading after an error: the kernel rejects a new dump while one is unfinished.
 			last, err := r.split(b, part, handle)
@@ -113,6 +120,7 @@ func (c *Conn) Exchange(ctx context.Context, r *Request, handle Handler) error {
 			}
 			part++
 		}
+
 		if time.Now().After(end) {
 			return ErrTimeout
 		}
@@ -132,6 +140,7 @@ func (c *Conn) receive(end time.Time) ([][]byte, error) {
 		}
 		c.socketTimeout = wait
 	}
+
 	datagrams, err := c.receiver.Receive(c.FD())
 	if err != nil && !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.EAGAIN) {
 		return nil, &socketError{"receive from the kernel", err}

@@ -24,6 +24,7 @@ func (r *Request) Add(kind, flags uint16, body func([]byte) []byte) {
 	b = binary.NativeEndian.AppendUint16(b, unix.NLM_F_REQUEST|flags)
 	b = binary.NativeEndian.AppendUint32(b, r.first+uint32(r.count))
 	b = body(binary.NativeEndian.AppendUint32(b, 0)) // the kernel knows the sender's port
+
 	binary.NativeEndian.PutUint32(b[r.last:], uint32(len(b)-r.last))
 	r.bytes = append(b, make([]byte, aligned(len(b))-len(b))...)
 	r.count++
@@ -52,7 +53,8 @@ type Reply struct {
 
 // Err returns the syscall.Errno that the reply reports, or nil.
 func (r Reply) Err() error {
-	if r.Type != unix.NLMSG_ERROR && r.Type != unix.NLMSG_DONE || len(r.Body) < 4 {
+	carriesErrno := r.Type == unix.NLMSG_ERROR || r.Type == unix.NLMSG_DONE
+	if !carriesErrno || len(r.Body) < 4 {
 		return nil
 	}
 	if number := -int32(binary.NativeEndian.Uint32(r.Body)); number != 0 {
@@ -73,17 +75,23 @@ func (r *Request) split(b []byte, part int, handle Handler) (last bool, err erro
 		if length < unix.NLMSG_HDRLEN || length > len(b) {
 			return true, errTruncated
 		}
+
 		index := binary.NativeEndian.Uint32(b[8:]) - r.first
 		reply := Reply{
-			Type: binary.NativeEndian.Uint16(b[4:]), Flags: binary.NativeEndian.Uint16(b[6:]),
-			Body: b[unix.NLMSG_HDRLEN:length], Part: part, index: int(index),
+			Type:  binary.NativeEndian.Uint16(b[4:]),
+			Flags: binary.NativeEndian.Uint16(b[6:]),
+			Body:  b[unix.NLMSG_HDRLEN:length],
+			Part:  part,
+			index: int(index),
 		}
 		b = b[min(aligned(length), len(b)):]
 		if index >= uint32(r.count) {
 			continue // a late reply to an earlier request
 		}
+
 		var failure error
-		if last, failure = handle(reply); err == nil {
+		last, failure = handle(reply)
+		if err == nil {
 			err = failure
 		}
 	}

@@ -14,7 +14,8 @@ import (
 // Handshakes connects to an endpoint on another host as a client would, until a handshake fails. It uses one source port, so
 // that each handshake replaces the previous one in a connection table. None is completed.
 func (p *Prober) Handshakes(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) (result spec.Handshakes) {
-	req, socket := Request{Server: to.Addr(), To: to, Virtual: virtual}, p.socketFor(to.Addr())
+	req := Request{Server: to.Addr(), To: to, Virtual: virtual}
+	socket := p.socketFor(to.Addr())
 	r, err := routeTo(req)
 	if errors.Is(err, errNotForwarded) {
 		return spec.Unusable("it has the address itself, or no route to it")
@@ -22,11 +23,13 @@ func (p *Prober) Handshakes(ctx context.Context, to netip.AddrPort, count int, v
 	if err != nil {
 		return spec.Unusable(err.Error())
 	}
+
 	port, release, err := reservePort(r.source)
 	if err != nil {
 		return spec.Unusable(err.Error())
 	}
 	defer release()
+
 	result.Client = netip.AddrPortFrom(r.source, port)
 	for began := time.Now(); result.Answered < count && time.Since(began) < spec.HandshakeTimeout; result.Answered++ {
 		switch got, err := socket.handshake(ctx, r, request{from: result.Client, to: to}); {
@@ -42,6 +45,7 @@ func (p *Prober) Handshakes(ctx context.Context, to netip.AddrPort, count int, v
 			result.OneWay = true
 		}
 	}
+
 	result.Outcome = spec.HandshakeAnswered
 	return result
 }

@@ -28,14 +28,17 @@ func (r route) resolve(ctx context.Context) (net.HardwareAddr, error) {
 	if err != nil || n.State&confirmed != 0 {
 		return n.HardwareAddr, err
 	}
+
 	if n.State&usable == 0 {
 		if l, err := netlink.LinkByIndex(r.link); err != nil || l.Attrs().RawFlags&unix.IFF_NOARP != 0 {
 			return nil, err
 		}
 	}
+
 	if err := netlink.NeighSet(&netlink.Neigh{LinkIndex: r.link, IP: r.nextHop.AsSlice(), Flags: netlink.NTF_USE}); err != nil {
 		return nil, err
 	}
+
 	for pause := time.Millisecond; err == nil && n.State&usable == 0; pause = min(2*pause, maxResolvePause) {
 		select {
 		case <-ctx.Done():
@@ -61,6 +64,7 @@ func lookUpNeighbor(link int, address netip.Addr) (netlink.Neigh, error) {
 	case err != nil, len(messages) == 0:
 		return netlink.Neigh{}, err
 	}
+
 	n, err := netlink.NeighDeserialize(messages[0])
 	if err != nil {
 		return netlink.Neigh{}, err

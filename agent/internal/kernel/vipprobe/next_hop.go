@@ -26,6 +26,7 @@ func NextHop(from, to netip.Addr) (_ Hop, leaves bool) {
 			return Hop{}, false
 		}
 	}
+
 	found, err := netlink.RouteGetWithOptions(to.AsSlice(), &netlink.RouteGetOptions{SrcAddr: from.AsSlice()})
 	if err != nil || len(found) == 0 {
 		return Hop{Rejected: !errors.Is(err, unix.ENETUNREACH)}, true

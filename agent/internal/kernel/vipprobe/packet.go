@@ -47,6 +47,7 @@ func (r request) packet(hops byte) []byte {
 		// Some firewalls drop a SYN without a maximum segment size. This one is 1460, as from a client on Ethernet.
 		return r.inIP(unix.IPPROTO_TCP, hops, r.segment(r.token-1, 0, flagSYN, 2, 4, 0x05, 0xb4))
 	}
+
 	vip := r.to.Addr()
 	message := binary.BigEndian.AppendUint32([]byte{byFamily[uint8](vip, echoRequest4, echoRequest6), 0, 0, 0}, r.token)
 	if vip.Is4() {
@@ -95,6 +96,7 @@ func (r request) inIP(protocol, hops byte, payload []byte) []byte {
 	if r.to.Addr().Is6() {
 		return slices.Concat([]byte{0x60, 0, 0, 0, 0, byte(len(payload)), protocol, hops}, r.addresses(), payload)
 	}
+
 	const dontFragment = 0x40
 	header := append([]byte{0x45, 0, 0, byte(ipv4Header + len(payload)), 0, 0, dontFragment, 0, hops, protocol, 0, 0}, r.addresses()...)
 	binary.BigEndian.PutUint16(header[10:], checksum(header))
@@ -130,29 +132,55 @@ func parseResponse(packet []byte) (_ response, ok bool) {
 	var addresses, payload []byte
 	switch {
 	case len(packet) >= ipv4Header && packet[0]>>4 == 4:
-		protocol, addresses, payload = packet[9], packet[12:ipv4Header], packet[min(len(packet), int(packet[0]&0xf)*4):]
+		protocol = packet[9]
+		addresses = packet[12:ipv4Header]
+		payload = packet[min(len(packet), int(packet[0]&0xf)*4):]
 	case len(packet) >= ipv6Header && packet[0]>>4 == 6:
-		protocol, addresses, payload = packet[6], packet[8:ipv6Header], packet[ipv6Header:]
+		protocol = packet[6]
+		addresses = packet[8:ipv6Header]
+		payload = packet[ipv6Header:]
 	default:
 		return response{}, false
 	}
+
 	vip, _ := netip.AddrFromSlice(addresses[:len(addresses)/2])
 	director, _ := netip.AddrFromSlice(addresses[len(addresses)/2:])
 	switch {
 	case protocol == unix.IPPROTO_TCP && len(payload) >= tcpHeader:
-		flags := payload[13] & (flagSYN | flagRST | flagACK)
-		options := payload[tcpHeader:min(len(payload), max(tcpHeader, int(payload[12]>>4)*4))]
-		return response{refused: flags&flagRST != 0, segmentSize: segmentSize(options), sequence: binary.BigEndian.Uint32(payload[4:]), to: request{
-			from:  netip.AddrPortFrom(director, binary.BigEndian.Uint16(payload[2:])),
-			to:    netip.AddrPortFrom(vip, binary.BigEndian.Uint16(payload)),
-			token: binary.BigEndian.Uint32(payload[8:]),
-		}}, flags == flagSYN|flagACK || flags == flagRST|flagACK
+		return parseSegment(vip, director, payload)
 	case protocol == byFamily[uint8](vip, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6) && len(payload) >= icmpHeader:
-		return response{to: request{
-			from: netip.AddrPortFrom(director, 0), to: netip.AddrPortFrom(vip, 0), token: binary.BigEndian.Uint32(payload[4:]),
-		}}, payload[0] == byFamily[uint8](vip, echoReply4, echoReply6)
+		return parseEchoReply(vip, director, payload)
 	}
 	return response{}, false
+}
+
+// parseSegment reads a SYN-ACK or a reset. The segment has at least tcpHeader bytes.
+func parseSegment(vip, director netip.Addr, segment []byte) (_ response, ok bool) {
+	flags := segment[13] & (flagSYN | flagRST | flagACK)
+	dataOffset := max(tcpHeader, int(segment[12]>>4)*4)
+	options := segment[tcpHeader:min(len(segment), dataOffset)]
+
+	got := response{
+		to: request{
+			from:  netip.AddrPortFrom(director, binary.BigEndian.Uint16(segment[2:])),
+			to:    netip.AddrPortFrom(vip, binary.BigEndian.Uint16(segment)),
+			token: binary.BigEndian.Uint32(segment[8:]),
+		},
+		refused:     flags&flagRST != 0,
+		segmentSize: segmentSize(options),
+		sequence:    binary.BigEndian.Uint32(segment[4:]),
+	}
+	return got, flags == flagSYN|flagACK || flags == flagRST|flagACK
+}
+
+// parseEchoReply reads an ICMP message of at least icmpHeader bytes.
+func parseEchoReply(vip, director netip.Addr, message []byte) (_ response, ok bool) {
+	echo := request{
+		from:  netip.AddrPortFrom(director, 0),
+		to:    netip.AddrPortFrom(vip, 0),
+		token: binary.BigEndian.Uint32(message[4:]),
+	}
+	return response{to: echo}, message[0] == byFamily[uint8](vip, echoReply4, echoReply6)
 }
 
 // segmentSize returns the maximum segment size among TCP's options, or 0.
@@ -178,20 +206,28 @@ const maxHeaders = 60 + 60
 // responseFilter passes the frames for this host of a VIP's family whose token starts with tag. It runs for all client
 // traffic.
 func responseFilter(vip netip.Addr, tag uint16) []bpf.Instruction {
-	headerLength, protocolAt := bpf.Instruction(bpf.LoadMemShift{Off: 0}), uint32(9)
+	headerLength := bpf.Instruction(bpf.LoadMemShift{Off: 0})
+	protocolAt := uint32(9)
 	if vip.Is6() {
-		headerLength, protocolAt = bpf.LoadConstant{Dst: bpf.RegX, Val: ipv6Header}, 6
+		headerLength = bpf.LoadConstant{Dst: bpf.RegX, Val: ipv6Header}
+		protocolAt = 6
 	}
+
 	return []bpf.Instruction{
 		headerLength,
 		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
+
+		// A TCP response has SYN or RST, and the token in its acknowledgment number.
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.IPPROTO_TCP, SkipFalse: 4},
 		bpf.LoadIndirect{Off: 13, Size: 1},
 		bpf.JumpIf{Cond: bpf.JumpBitsSet, Val: flagSYN | flagRST, SkipFalse: 8},
 		bpf.LoadIndirect{Off: 8, Size: 2},
 		bpf.Jump{Skip: 2},
+
+		// An echo reply has the token in its identifier and sequence number.
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(byFamily[uint8](vip, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6)), SkipFalse: 5},
 		bpf.LoadIndirect{Off: 4, Size: 2},
+
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(tag), SkipFalse: 3},
 		bpf.LoadExtension{Num: bpf.ExtType},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.PACKET_OTHERHOST, SkipTrue: 1},

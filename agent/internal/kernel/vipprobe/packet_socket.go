@@ -22,6 +22,9 @@ const (
 
 // packetSocket is shared by all probes of one family. It gets their responses on any interface, before the
 // firewall does and before the kernel drops them for having a local address as their source.
+//
+// The first probe opens the socket. It stays open while any request is waiting, and for idleTimeout afterward. mu guards
+// all fields, but a waiting request may read fd without it.
 type packetSocket struct {
 	mu      sync.Mutex
 	file    *os.File // nil while closed
@@ -43,16 +46,20 @@ func (r request) ticket() ticket { return ticket{r.from, r.token} }
 func (s *packetSocket) expect(req *request) (responses <-chan response, done func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.file == nil {
 		if err := s.open(req.to.Addr()); err != nil {
 			return nil, nil, err
 		}
 	}
+
 	for taken := true; taken; _, taken = s.waiting[req.ticket()] {
 		req.token = uint32(s.tag)<<16 | rand.Uint32N(1<<16)
 	}
-	key, result := req.ticket(), make(chan response, 1)
+	key := req.ticket()
+	result := make(chan response, 1)
 	s.waiting[key] = result
+
 	return result, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -70,6 +77,7 @@ func (s *packetSocket) open(vip netip.Addr) error {
 	for _, option := range []int{unix.SO_RCVBUFFORCE, unix.SO_SNDBUFFORCE} {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, option, bufferSize) // the default works for fewer servers
 	}
+
 	s.tag = uint16(rand.Uint32N(1 << 16))
 	if err = sockfilter.Attach(fd, responseFilter(vip, s.tag)...); err == nil {
 		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: linkProtocol(vip)})
@@ -78,7 +86,10 @@ func (s *packetSocket) open(vip netip.Addr) error {
 		_ = unix.Close(fd)
 		return err
 	}
-	s.fd, s.file, s.waiting = fd, os.NewFile(uintptr(fd), "packet socket"), map[ticket]chan response{}
+
+	s.fd = fd
+	s.file = os.NewFile(uintptr(fd), "packet socket")
+	s.waiting = map[ticket]chan response{}
 	s.idle = time.AfterFunc(idleTimeout, s.closeIfIdle)
 	go s.read(s.file)
 	return nil
@@ -121,5 +132,6 @@ func (s *packetSocket) closeIfIdle() {
 	s.file = nil
 	s.idle.Stop()
 	s.mu.Unlock()
+
 	_ = socket.Close() // it takes milliseconds
 }

@@ -56,20 +56,24 @@ func (p *Prober) Probe(ctx context.Context, server netip.Addr, path spec.VIPPath
 	switch {
 	case errors.Is(err, errNotForwarded):
 		return nil
-	case err == nil && (result.Refused || !result.Answered):
+	case err != nil:
+		return err
+	case result.Refused || !result.Answered:
 		return spec.VIPError{Path: path, Refused: result.Refused}
 	}
-	return err
+	return nil
 }
 
 // Send repeats a request until the server responds or the context is done. Silence is not an error.
 func (p *Prober) Send(ctx context.Context, req Request) (result Result, err error) {
-	if result.route, err = routeTo(req); err != nil {
+	result.route, err = routeTo(req)
+	if err != nil {
 		return result, err
 	}
 	if result.route.nextHop != req.Server {
 		result.Router = result.route.nextHop
 	}
+
 	socket := p.socketFor(req.To.Addr())
 	out, err := openSender(ctx, result.route, req, socket)
 	if err != nil {
@@ -77,7 +81,8 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 	}
 	defer out.close()
 
-	source, hops := result.route.source, byte(echoHops)
+	source := result.route.source
+	hops := byte(echoHops)
 	r := request{from: netip.AddrPortFrom(source, 0), to: req.To}
 	if r.isHandshake() {
 		port, release, err := reservePort(source)
@@ -85,13 +90,17 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 			return result, err
 		}
 		defer release()
-		r.from, hops = netip.AddrPortFrom(source, port), handshakeHops
+		r.from = netip.AddrPortFrom(source, port)
+		hops = handshakeHops
 	}
 	if req.Client.IsValid() {
 		hops = routedHops
 	}
+
 	got, err := socket.roundTrip(ctx, out, r, hops, false)
-	result.Answered, result.Refused, result.SegmentSize = got.to.to == r.to, got.refused && got.to.to == r.to, got.segmentSize
+	result.Answered = got.to.to == r.to
+	result.Refused = result.Answered && got.refused
+	result.SegmentSize = got.segmentSize
 	return result, err
 }
 
@@ -110,6 +119,7 @@ func (s *packetSocket) roundTrip(ctx context.Context, out sender, r request, hop
 		return response{}, err
 	}
 	defer done()
+
 	if balanced {
 		defer func() {
 			for _, packet := range r.release(got, hops) {
@@ -120,6 +130,7 @@ func (s *packetSocket) roundTrip(ctx context.Context, out sender, r request, hop
 	if r.isHandshake() { // also after silence: the response may have been lost
 		defer func() { _ = out.send(r.reset(hops)) }()
 	}
+
 	return exchange(ctx, out, r.packet(hops), responses)
 }
 
@@ -131,6 +142,7 @@ func exchange(ctx context.Context, out sender, packet []byte, responses <-chan r
 	}
 	resend := time.NewTicker(interval)
 	defer resend.Stop()
+
 	for {
 		if err := out.send(packet); err != nil {
 			return response{}, err
@@ -154,11 +166,13 @@ func reservePort(source netip.Addr) (port uint16, release func(), err error) {
 		return 0, nil, err
 	}
 	release = func() { _ = unix.Close(fd) }
+
 	var bound unix.Sockaddr
 	// The source may be in a VRF, where this socket cannot bind it.
 	if err = unix.Bind(fd, sockaddr(unspecified(source), 0)); err == nil {
 		bound, err = unix.Getsockname(fd)
 	}
+
 	switch a := bound.(type) {
 	case *unix.SockaddrInet4:
 		return uint16(a.Port), release, nil

@@ -36,6 +36,7 @@ func routeTo(req Request) (route, error) {
 	case len(found) == 0, found[0].Type == unix.RTN_LOCAL:
 		return route{}, errNotForwarded
 	}
+
 	r := route{server: server, nextHop: nextHopOf(found[0], server), link: found[0].LinkIndex, mtu: found[0].MTU}
 	switch source, _ := netip.AddrFromSlice(found[0].Src); {
 	case req.Client.IsValid():
@@ -59,6 +60,7 @@ func otherSource(link int, req Request) (source netip.Addr, err error) {
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		return source, err
 	}
+
 	for _, a := range all {
 		switch own, _ := netip.AddrFromSlice(a.IP); {
 		case !req.canSendFrom(own.Unmap()), !own.IsGlobalUnicast():
@@ -68,6 +70,7 @@ func otherSource(link int, req Request) (source netip.Addr, err error) {
 			source = own.Unmap()
 		}
 	}
+
 	if !source.IsValid() {
 		return source, fmt.Errorf("%w other than %s", ErrNoSource, req.To.Addr())
 	}

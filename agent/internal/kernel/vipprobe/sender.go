@@ -31,7 +31,9 @@ func openSender(ctx context.Context, r route, req Request, shared *packetSocket)
 // openTunnel returns a sender that encapsulates as IPVS does. The kernel adds the outer IP header.
 func openTunnel(server, vip netip.Addr, tunnel spec.TunnelOptions) (sender, error) {
 	inner := byFamily[uint8](vip, unix.IPPROTO_IPIP, unix.IPPROTO_IPV6)
-	kind, protocol, wrap := unix.SOCK_RAW, int(inner), func(packet []byte) []byte { return packet }
+	kind := unix.SOCK_RAW
+	protocol := int(inner)
+	wrap := func(packet []byte) []byte { return packet }
 	switch tunnel.Type {
 	case spec.GUE:
 		kind, protocol = unix.SOCK_DGRAM, unix.IPPROTO_UDP
@@ -40,6 +42,7 @@ func openTunnel(server, vip netip.Addr, tunnel spec.TunnelOptions) (sender, erro
 		protocol = unix.IPPROTO_GRE
 		wrap = func(packet []byte) []byte { return inGRE(packet, etherType(vip), tunnel.Checksum == spec.Checksum) }
 	}
+
 	fd, err := unix.Socket(domainOf(server), kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
 	if err != nil {
 		return sender{}, err
@@ -48,6 +51,7 @@ func openTunnel(server, vip netip.Addr, tunnel spec.TunnelOptions) (sender, erro
 		send:  func(packet []byte) error { return unix.Sendto(fd, wrap(packet), 0, sockaddr(server, tunnel.Port)) },
 		close: func() { _ = unix.Close(fd) },
 	}
+
 	// A server drops IPv6 datagrams without a checksum by default. The probe must not get further than clients do.
 	if tunnel.Type == spec.GUE && tunnel.Checksum == spec.NoChecksum && server.Is6() {
 		if err := unix.SetsockoptInt(fd, unix.IPPROTO_UDP, unix.UDP_NO_CHECK6_TX, 1); err != nil {
@@ -92,6 +96,7 @@ func linkAddress(ctx context.Context, r route) (*unix.SockaddrLinklayer, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	to := &unix.SockaddrLinklayer{Protocol: linkProtocol(r.server), Ifindex: r.link}
 	if len(mac) > len(to.Addr) {
 		return nil, fmt.Errorf("link-layer addresses of %d bytes are not supported", len(mac))
