@@ -15,6 +15,7 @@ import (
 // Status.Facts.
 func AddressConflict(ctx context.Context, d *Director) error {
 	holders, _ := d.findHolders(ctx) // a failed probe is not a conflict
+
 	// For an address in another subnet, the reply may come from a router's proxy ARP.
 	i := slices.IndexFunc(holders, func(h holder) bool { return d.onLink(h.address) })
 	if i < 0 || hasActivePeer(ctx, d.Desired.VRRPInstances[holders[i].instance]) {
@@ -33,10 +34,18 @@ func (d *Director) onLink(address netip.Addr) bool {
 	return false
 }
 
-// hasActivePeer reports whether another router sends adverts for an instance, and so may hold its addresses.
+// hasActivePeer reports whether another router sends adverts for an instance, and so may hold its addresses. It also returns
+// true if that cannot be determined, because a failed probe is not a conflict.
 func hasActivePeer(ctx context.Context, v spec.VRRPInstance) bool {
 	i, err := net.InterfaceByName(v.Interface)
+	if err != nil {
+		return true
+	}
+
 	count := map[advertKey]int{}
-	return err != nil || countAdverts(ctx, v.Family(), min(maxListens, 2*v.AdvertisementInterval.Std()), count) != nil ||
-		count[advertKey{i.Index, v.VirtualRouterID}] > 0
+	listening := min(maxListening, 2*v.AdvertisementInterval.Std())
+	if err := countAdverts(ctx, v.Family(), listening, count); err != nil {
+		return true
+	}
+	return count[advertKey{i.Index, v.VirtualRouterID}] > 0
 }

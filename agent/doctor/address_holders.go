@@ -46,38 +46,21 @@ func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the network interfaces: %w", err)
 	}
+
 	own := map[string]bool{}
 	for _, i := range present {
 		own[i.HardwareAddr.String()] = true
 	}
-	queries := map[whoHas]string{} // the instance's name, or "" for a host address
-	interfaces := map[int]net.Interface{}
-	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
-		v := d.Desired.VRRPInstances[name]
+	for name := range d.Desired.VRRPInstances {
 		delete(own, d.Status.VRRPInstances[name].VirtualMAC) // shared by all routers
-		for iface, addresses := range v.AddressesOn() {
-			at := slices.IndexFunc(present, func(i net.Interface) bool { return i.Name == iface })
-			if at < 0 || len(present[at].HardwareAddr) != 6 {
-				continue // the instance's status reports a missing interface
-			}
-			i := present[at]
-			interfaces[i.Index] = i
-			for _, p := range addresses {
-				queries[whoHas{i.Index, p.Addr()}] = name
-			}
-		}
 	}
-	for index, i := range interfaces {
-		for _, p := range d.Status.Facts.Interfaces[i.Name].Addresses {
-			if _, virtual := queries[whoHas{index, p.Addr()}]; !virtual {
-				queries[whoHas{index, p.Addr()}] = ""
-			}
-		}
-	}
+
+	queries, interfaces := d.holderQueries(present)
 	servers, err := d.serverMACs(interfaces)
 	if err != nil {
 		return nil, err
 	}
+
 	var mu sync.Mutex
 	proxies := map[string]bool{}
 	var group errgroup.Group
@@ -86,6 +69,7 @@ func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
 			return resolve(ctx, by, interfaces, queries, func(q whoHas, mac string) {
 				mu.Lock()
 				defer mu.Unlock()
+
 				h := holder{instance: queries[q], address: q.address, mac: mac, server: servers[mac]}
 				switch {
 				case own[mac] || slices.Contains(all, h):
@@ -100,24 +84,57 @@ func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
+
 	slices.SortFunc(all, func(a, b holder) int {
 		return cmp.Or(cmp.Compare(a.instance, b.instance), a.address.Compare(b.address), cmp.Compare(a.mac, b.mac))
 	})
 	return slices.DeleteFunc(all, func(h holder) bool { return proxies[h.mac] }), nil
 }
 
+// holderQueries returns the queries to send, and their interfaces by index. A query for a VIP maps to the name of its
+// instance. A query for one of this host's own addresses, which detects proxies, maps to "".
+func (d *Director) holderQueries(present []net.Interface) (map[whoHas]string, map[int]net.Interface) {
+	queries := map[whoHas]string{}
+	interfaces := map[int]net.Interface{}
+	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
+		v := d.Desired.VRRPInstances[name]
+		for iface, addresses := range v.AddressesOn() {
+			at := slices.IndexFunc(present, func(i net.Interface) bool { return i.Name == iface })
+			if at < 0 || len(present[at].HardwareAddr) != 6 {
+				continue // the instance's status reports a missing interface
+			}
+
+			i := present[at]
+			interfaces[i.Index] = i
+			for _, p := range addresses {
+				queries[whoHas{i.Index, p.Addr()}] = name
+			}
+		}
+	}
+
+	for index, i := range interfaces {
+		for _, p := range d.Status.Facts.Interfaces[i.Name].Addresses {
+			if _, virtual := queries[whoHas{index, p.Addr()}]; !virtual {
+				queries[whoHas{index, p.Addr()}] = ""
+			}
+		}
+	}
+	return queries, interfaces
+}
+
 // serverMACs returns the real servers in the interfaces' neighbor tables, by MAC. It omits the active director, which may
 // also be a real server.
 func (d *Director) serverMACs(interfaces map[int]net.Interface) (map[string]netip.Addr, error) {
-	is := map[netip.Addr]bool{}
+	isServer := map[netip.Addr]bool{}
 	for key := range d.Desired.RealServers.All() {
-		is[key.Address.Addr()] = true
+		isServer[key.Address.Addr()] = true
 	}
 	for _, v := range d.Status.VRRPInstances {
 		if active, err := netip.ParseAddr(v.ActiveRouter); err == nil {
-			delete(is, active)
+			delete(isServer, active)
 		}
 	}
+
 	servers := map[string]netip.Addr{}
 	for index := range interfaces {
 		for _, family := range []spec.Family{spec.IPv4, spec.IPv6} {
@@ -126,7 +143,9 @@ func (d *Director) serverMACs(interfaces map[int]net.Interface) (map[string]neti
 				return nil, err
 			}
 			for a, mac := range neighbors {
-				if known, ok := servers[mac.String()]; is[a] && (!ok || a.Less(known)) {
+				other, seen := servers[mac.String()]
+				isLowest := !seen || a.Less(other)
+				if isServer[a] && isLowest {
 					servers[mac.String()] = a
 				}
 			}
@@ -153,6 +172,7 @@ func resolve(ctx context.Context, by resolution, interfaces map[int]net.Interfac
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+
 	for range holderAttempts {
 		sent := false
 		for q := range queries {
@@ -171,6 +191,7 @@ func resolve(ctx context.Context, by resolution, interfaces map[int]net.Interfac
 		if !sent {
 			return nil
 		}
+
 		err := s.receive(ctx, holderTimeout, func(h receivedPacket) bool {
 			address, ok := by.parseReply(h.packet)
 			if _, wanted := queries[whoHas{h.index, address}]; ok && wanted {
@@ -191,10 +212,12 @@ func neighborsOn(index int, family spec.Family) (map[netip.Addr]net.HardwareAddr
 	if family == spec.IPv6 {
 		number = netlink.FAMILY_V6
 	}
+
 	found, err := netlink.NeighList(index, number)
 	if err != nil {
 		return nil, fmt.Errorf("list the neighbors: %w", err)
 	}
+
 	all := map[netip.Addr]net.HardwareAddr{}
 	for _, n := range found {
 		if a, ok := netip.AddrFromSlice(n.IP); ok && len(n.HardwareAddr) > 0 {

@@ -22,6 +22,7 @@ func (arpProbe) request(from net.Interface, address netip.Addr) (net.HardwareAdd
 	if !address.Is4() {
 		return nil, nil, nil
 	}
+
 	unknown := make(net.HardwareAddr, len(from.HardwareAddr))
 	probe, err := arp.NewPacket(arp.OperationRequest, from.HardwareAddr, netip.IPv4Unspecified(), unknown, address)
 	if err != nil {
@@ -52,6 +53,7 @@ func (neighborDiscovery) request(from net.Interface, address netip.Addr) (net.Ha
 	if !address.Is6() {
 		return nil, nil, nil
 	}
+
 	source, err := linkLocal(from)
 	if err != nil {
 		return nil, nil, err
@@ -60,6 +62,7 @@ func (neighborDiscovery) request(from net.Interface, address netip.Addr) (net.Ha
 	if err != nil {
 		return nil, nil, err
 	}
+
 	p, err := ndp.MarshalMessageChecksum(&ndp.NeighborSolicitation{
 		TargetAddress: address,
 		Options:       []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Source, Addr: from.HardwareAddr}},
@@ -67,6 +70,7 @@ func (neighborDiscovery) request(from net.Interface, address netip.Addr) (net.Ha
 	if err != nil {
 		return nil, nil, fmt.Errorf("build a neighbor solicitation for %s: %w", from.Name, err)
 	}
+
 	groupMAC := append(net.HardwareAddr{0x33, 0x33}, group.AsSlice()[12:]...) // RFC 2464 §7
 	header := []byte{0x60, 0, 0, 0, 0, byte(len(p)), unix.IPPROTO_ICMPV6, ndpHopLimit}
 	return groupMAC, slices.Concat(header, source.AsSlice(), group.AsSlice(), p), nil
@@ -92,6 +96,7 @@ func (neighborDiscovery) parseReply(p []byte) (address netip.Addr, ok bool) {
 	if len(payload) < withoutOptions || p[6] != unix.IPPROTO_ICMPV6 || ipv6.ICMPType(payload[0]) != ipv6.ICMPTypeNeighborAdvertisement {
 		return address, false
 	}
+
 	message, err := ndp.ParseMessage(payload[:withoutOptions])
 	advert, ok := message.(*ndp.NeighborAdvertisement)
 	if err != nil || !ok {

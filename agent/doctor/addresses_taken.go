@@ -22,38 +22,42 @@ func addressesTaken() Cause {
 		Symptom: "VIPs disappear briefly after a package update or network change: systemd-networkd or NetworkManager removed them from the interface",
 		Remedy: "With systemd-networkd, set `KeepConfiguration=static` for the interface. With NetworkManager, run `lvs-agent " +
 			"failover` before such a change",
-		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			for _, iface := range slices.Sorted(maps.Keys(d.carriers())) {
-				i, err := net.InterfaceByName(iface)
-				if err != nil {
-					continue // the instance's status reports the missing interface
-				}
-				file, err := networkdTakes("/", i.Index)
-				if err != nil {
-					return all, err
-				}
-				if file != "" {
-					more := "/etc/systemd/network/" + filepath.Base(file) + ".d"
-					all = append(all, spec.Warning{
-						Object: spec.Subject{Name: file},
-						Message: fmt.Sprintf("systemd-networkd manages %s with this file, and removes the VIPs whenever it restarts, as it "+
-							"does during package updates", iface),
-						Fix: spec.FixByRunning("to prevent that from its next start on, run", "mkdir -p "+more,
-							`printf '[Network]\nKeepConfiguration=static\n' >`+more+"/lvs-agent.conf"),
-					})
-				}
-				if instance := d.restoredOn(iface); instance != "" && networkManagerHas("/", i.Index) {
-					all = append(all, spec.Warning{
-						Object: spec.Subject{Name: iface},
-						Message: "NetworkManager manages this interface, and removes the VIPs whenever it activates the connection: the " +
-							"agent has had to restore some",
-						Fix: spec.FixByRunning("to fail over before such a change, run", "lvs-agent failover "+instance),
-					})
-				}
-			}
-			return all, nil
-		},
+		find: findAddressesTaken,
 	}
+}
+
+func findAddressesTaken(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+	for _, iface := range slices.Sorted(maps.Keys(d.carriers())) {
+		i, err := net.InterfaceByName(iface)
+		if err != nil {
+			continue // the instance's status reports the missing interface
+		}
+
+		file, err := networkdTakes("/", i.Index)
+		if err != nil {
+			return all, err
+		}
+		if file != "" {
+			more := "/etc/systemd/network/" + filepath.Base(file) + ".d"
+			all = append(all, spec.Warning{
+				Object: spec.Subject{Name: file},
+				Message: fmt.Sprintf("systemd-networkd manages %s with this file, and removes the VIPs whenever it restarts, as it "+
+					"does during package updates", iface),
+				Fix: spec.FixByRunning("to prevent that from its next start on, run", "mkdir -p "+more,
+					`printf '[Network]\nKeepConfiguration=static\n' >`+more+"/lvs-agent.conf"),
+			})
+		}
+
+		if instance := d.restoredOn(iface); instance != "" && networkManagerHas("/", i.Index) {
+			all = append(all, spec.Warning{
+				Object: spec.Subject{Name: iface},
+				Message: "NetworkManager manages this interface, and removes the VIPs whenever it activates the connection: the " +
+					"agent has had to restore some",
+				Fix: spec.FixByRunning("to fail over before such a change, run", "lvs-agent failover "+instance),
+			})
+		}
+	}
+	return all, nil
 }
 
 // restoredOn returns an instance whose addresses on an interface had to be restored, or "".
@@ -76,12 +80,14 @@ func networkdTakes(root string, index int) (file string, err error) {
 	if err != nil || state["ADMIN_STATE"] == "unmanaged" || state["NETWORK_FILE"] == "" {
 		return "", err
 	}
+
 	file = state["NETWORK_FILE"]
 	files := []string{filepath.Join(root, file)}
 	for _, dir := range []string{"usr/lib", "run", "etc"} { // in increasing precedence
 		more, _ := filepath.Glob(filepath.Join(root, dir, "systemd/network", filepath.Base(file)+".d/*.conf")) // the pattern is well-formed
 		files = append(files, more...)
 	}
+
 	keeps := ""
 	for _, one := range files {
 		has, err := assignments(one)
@@ -92,6 +98,7 @@ func networkdTakes(root string, index int) (file string, err error) {
 			keeps = value
 		}
 	}
+
 	if slices.Contains([]string{"static", "yes", "true", "on", "1"}, keeps) {
 		return "", nil
 	}
@@ -110,6 +117,7 @@ func assignments(file string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		if name, value, ok := strings.Cut(line, "="); ok {

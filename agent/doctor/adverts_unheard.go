@@ -13,41 +13,47 @@ func advertsUnheard() Cause {
 		Symptom: "Split brain: adverts do not pass between the directors",
 		Remedy: "Use the same `virtual_router_id` on both. Let the switches forward multicast to `224.0.0.18` (IPv6: " +
 			"`ff02::12`), or set `unicast = true`. Also run `lvs-agent doctor` on the other director",
-		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			if d.hasFound("adverts_at_odds", "adverts_dropped") {
-				return nil, nil
-			}
-			holders, err := d.holders()
-			if err != nil {
-				return nil, err
-			}
-			counts, err := d.adverts()
-			if err != nil {
-				return nil, err
-			}
-			named := map[string]bool{}
-			for _, h := range holders {
-				if h.server.IsValid() || !d.active(h.instance) || named[h.instance] {
-					continue
-				}
-				named[h.instance] = true
-				f := spec.Warning{
-					Object:  spec.KindVRRPInstance.Named(h.instance),
-					Message: fmt.Sprintf("the instance is active here, but another host (%s) also has %s: adverts are sent, but none are received", h.mac, h.address),
-					Fix: "if that host is a director, give both the same virtual_router_id, and let the switches forward multicast to " +
-						"224.0.0.18 and ff02::12, or set unicast = true; otherwise remove the address from it",
-				}
-				v := d.Desired.VRRPInstances[h.instance]
-				switch {
-				case counts.arrived[h.instance] > 0:
-					f.Message = fmt.Sprintf("the instance is active both here and on another router (%s), which does not receive this director's adverts", h.mac)
-					f.Fix = spec.FixByRunning("its firewall may drop protocol 112; on that router, run", "lvs-agent doctor")
-				case v.Unicasts():
-					f.Fix = "check that each director lists the other's address as a unicast peer, and that the network between them allows IP protocol 112"
-				}
-				all = append(all, f)
-			}
-			return all, nil
-		},
+		find: findAdvertsUnheard,
 	}
+}
+
+func findAdvertsUnheard(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+	if d.hasFound("adverts_at_odds", "adverts_dropped") {
+		return nil, nil
+	}
+
+	holders, err := d.holders()
+	if err != nil {
+		return nil, err
+	}
+	counts, err := d.adverts()
+	if err != nil {
+		return nil, err
+	}
+
+	named := map[string]bool{}
+	for _, h := range holders {
+		if h.server.IsValid() || !d.active(h.instance) || named[h.instance] {
+			continue
+		}
+		named[h.instance] = true
+
+		f := spec.Warning{
+			Object:  spec.KindVRRPInstance.Named(h.instance),
+			Message: fmt.Sprintf("the instance is active here, but another host (%s) also has %s: adverts are sent, but none are received", h.mac, h.address),
+			Fix: "if that host is a director, give both the same virtual_router_id, and let the switches forward multicast to " +
+				"224.0.0.18 and ff02::12, or set unicast = true; otherwise remove the address from it",
+		}
+
+		v := d.Desired.VRRPInstances[h.instance]
+		switch {
+		case counts.arrived[h.instance] > 0:
+			f.Message = fmt.Sprintf("the instance is active both here and on another router (%s), which does not receive this director's adverts", h.mac)
+			f.Fix = spec.FixByRunning("its firewall may drop protocol 112; on that router, run", "lvs-agent doctor")
+		case v.Unicasts():
+			f.Fix = "check that each director lists the other's address as a unicast peer, and that the network between them allows IP protocol 112"
+		}
+		all = append(all, f)
+	}
+	return all, nil
 }

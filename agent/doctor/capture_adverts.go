@@ -16,8 +16,8 @@ import (
 const (
 	vrrpProtocol = 112
 	// listenIntervals is the capture time in advert intervals, clamped to the limits below.
-	listenIntervals          = 4
-	minListening, maxListens = time.Second, 5 * time.Second
+	listenIntervals            = 4
+	minListening, maxListening = time.Second, 5 * time.Second
 	// manyAdverts is the minimum count that is conclusive. A single advert may still be on its way to the agent.
 	manyAdverts = 2
 )
@@ -37,10 +37,12 @@ func (d *Director) captureAdverts(ctx context.Context) (adverts, error) {
 	if len(d.Desired.VRRPInstances) == 0 {
 		return all, nil
 	}
+
 	listening := minListening
 	for _, v := range d.Desired.VRRPInstances {
-		listening = max(listening, min(maxListens, listenIntervals*v.AdvertisementInterval.Std()))
+		listening = max(listening, min(maxListening, listenIntervals*v.AdvertisementInterval.Std()))
 	}
+
 	results := make(chan error)
 	counts := map[spec.Family]map[advertKey]int{spec.IPv4: {}, spec.IPv6: {}}
 	for family, count := range counts {
@@ -49,10 +51,12 @@ func (d *Director) captureAdverts(ctx context.Context) (adverts, error) {
 	if err := errors.Join(<-results, <-results); err != nil {
 		return all, err
 	}
+
 	after, err := d.Now(ctx)
 	if err != nil {
 		return all, err
 	}
+
 	for name, v := range d.Desired.VRRPInstances {
 		then, now := d.Status.VRRPInstances[name], after.VRRPInstances[name]
 		i, err := net.InterfaceByName(v.Interface)
@@ -84,10 +88,12 @@ type advertKey struct{ index, virtualRouterID int }
 
 // countAdverts counts adverts of a family as they arrive, before the firewall.
 func countAdverts(ctx context.Context, family spec.Family, atMost time.Duration, count map[advertKey]int) (err error) {
-	etherType, protocolAt := uint16(unix.ETH_P_IP), uint32(9)
+	etherType := uint16(unix.ETH_P_IP)
+	protocolAt := uint32(9)
 	if family == spec.IPv6 {
 		etherType, protocolAt = unix.ETH_P_IPV6, 6
 	}
+
 	s, err := listenForPackets(etherType,
 		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: vrrpProtocol, SkipFalse: 1},
@@ -97,6 +103,7 @@ func countAdverts(ctx context.Context, family spec.Family, atMost time.Duration,
 		return fmt.Errorf("listen for adverts: %w", err)
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+
 	return s.receive(ctx, atMost, func(h receivedPacket) bool {
 		if advert := ipPayload(h.packet); len(advert) > 1 {
 			count[advertKey{h.index, int(advert[1])}]++

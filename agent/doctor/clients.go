@@ -15,7 +15,11 @@ const connectionSample = 3000
 // natClients returns some clients that this director has recently forwarded, by VIP and port. It returns none if
 // the user's netfilter rules may rewrite their addresses, because then the real servers need no route to them.
 func natClients(own map[netip.Addr]string, ownsConntrack func() bool) map[netip.AddrPort][]netip.Addr {
-	if on, err := sysctl.Named("net.ipv4.vs.conntrack").Int(); err != nil || on != 0 && !ownsConntrack() {
+	conntrack, err := sysctl.Named("net.ipv4.vs.conntrack").Int()
+	if err != nil {
+		return nil
+	}
+	if conntrack != 0 && !ownsConntrack() {
 		return nil
 	}
 	return clientsIn(conntable.All(), own)
@@ -25,20 +29,29 @@ func natClients(own map[netip.Addr]string, ownsConntrack func() bool) map[netip.
 func (d *Director) ownsConntrack() bool {
 	v := d.Desired.IPVSSettings
 	requested := v != nil && v.Sysctls != nil && v.Sysctls.Conntrack != nil
-	return !requested && (d.Translating || len(d.Desired.SourceNATServices()) > 0)
+	if requested {
+		return false
+	}
+	return d.Translating || len(d.Desired.SourceNATServices()) > 0
 }
 
 // clientsIn returns up to probeAttempts remote clients for each of the director's own VIPs, by port and under port 0.
 func clientsIn(table iter.Seq[conntable.Entry], own map[netip.Addr]string) map[netip.AddrPort][]netip.Addr {
-	clients, read := map[netip.AddrPort][]netip.Addr{}, 0
+	clients := map[netip.AddrPort][]netip.Addr{}
+	read := 0
 	for e := range table {
-		if read++; read > connectionSample {
+		read++
+		if read > connectionSample {
 			break
 		}
+
 		_, fromHere := own[e.Client.Addr()]
-		if _, held := own[e.Virtual.Addr()]; !held || fromHere || !e.Local || e.IsTemplate() {
+		_, hasVIP := own[e.Virtual.Addr()]
+		forwardedHere := hasVIP && e.Local && !e.IsTemplate()
+		if !forwardedHere || fromHere {
 			continue
 		}
+
 		for _, at := range []netip.AddrPort{e.Virtual, netip.AddrPortFrom(e.Virtual.Addr(), 0)} {
 			if len(clients[at]) < probeAttempts && !slices.Contains(clients[at], e.Client.Addr()) {
 				clients[at] = append(clients[at], e.Client.Addr())

@@ -65,12 +65,15 @@ func (d *Director) prepare(ctx context.Context) *Director {
 // DesiredOf returns the desired state that a snapshot shows.
 func DesiredOf(s *spec.Snapshot) spec.Desired {
 	d := spec.Desired{
-		VRRPInstances: spec.Specs(s.VRRPInstances), VirtualServers: map[string]spec.VirtualServer{},
-		RealServers: spec.Servers[spec.RealServer]{}, CheckScripts: spec.Specs(s.CheckScripts),
+		VRRPInstances:  spec.Specs(s.VRRPInstances),
+		VirtualServers: map[string]spec.VirtualServer{},
+		RealServers:    spec.Servers[spec.RealServer]{},
+		CheckScripts:   spec.Specs(s.CheckScripts),
 	}
 	if s.IPVSSettings != nil {
 		d.IPVSSettings = &s.IPVSSettings.Spec
 	}
+
 	for name, v := range s.VirtualServers {
 		d.VirtualServers[name] = v.Spec
 		for address, server := range v.RealServers {
@@ -99,7 +102,8 @@ func (d *Director) firstServer(fits func(spec.ServerKey, *spec.VirtualServer, sp
 		service = d.Desired.VirtualServers[name]
 		for address, v := range servers {
 			key := spec.ServerKey{VirtualServer: name, Address: address}
-			if (!ok || key.Compare(first) < 0) && fits(key, &service, v.Method(&service)) {
+			sortsFirst := !ok || key.Compare(first) < 0
+			if sortsFirst && fits(key, &service, v.Method(&service)) {
 				first, ok = key, true
 			}
 		}
@@ -113,7 +117,8 @@ func (d *Director) carriers() map[string][]netip.Prefix {
 	all := map[string][]netip.Prefix{}
 	for _, v := range d.Desired.VRRPInstances {
 		for iface, addresses := range v.AddressesOn() {
-			if len(addresses) > 0 && (!v.VirtualMAC || iface != v.Interface) {
+			onVirtualMAC := v.VirtualMAC && iface == v.Interface
+			if len(addresses) > 0 && !onVirtualMAC {
 				all[iface] = append(all[iface], addresses...)
 			}
 		}

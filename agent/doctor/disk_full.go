@@ -23,28 +23,32 @@ func diskFull() Cause {
 		Symptom: "Changes fail with HTTP 507, or soon will: the disk is full",
 		Remedy:  "Free disk space, for example with `journalctl --vacuum-size=500M` or `apt clean`",
 		Free:    true,
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			var disk unix.Statfs_t
-			switch err := unix.Statfs(d.StateDir, &disk); {
-			case errors.Is(err, unix.ENOENT):
-				return nil, nil // no agent has run here
-			case err != nil:
-				return nil, fmt.Errorf("check the free disk space of %s: %w", d.StateDir, err)
-			}
-			what := ""
-			switch {
-			case disk.Bavail < disk.Blocks/scarceShare && disk.Bavail*uint64(disk.Bsize) < plentyBytes:
-				what = "space"
-			case disk.Files > 0 && disk.Ffree < scarceFiles: // file systems without an inode limit report 0
-				what = "inodes"
-			default:
-				return nil, nil
-			}
-			return spec.Warnings{{
-				Object:  spec.Subject{Name: d.StateDir},
-				Message: fmt.Sprintf("the file system is almost out of %s, and changes cannot be stored once it is full", what),
-				Fix:     spec.FixByRunning("delete unneeded files, for example with", "journalctl --vacuum-size=500M"),
-			}}, nil
-		},
+		find:    findDiskFull,
 	}
+}
+
+func findDiskFull(_ context.Context, d *Director) (spec.Warnings, error) {
+	var disk unix.Statfs_t
+	switch err := unix.Statfs(d.StateDir, &disk); {
+	case errors.Is(err, unix.ENOENT):
+		return nil, nil // no agent has run here
+	case err != nil:
+		return nil, fmt.Errorf("check the free disk space of %s: %w", d.StateDir, err)
+	}
+
+	what := ""
+	switch {
+	case disk.Bavail < disk.Blocks/scarceShare && disk.Bavail*uint64(disk.Bsize) < plentyBytes:
+		what = "space"
+	case disk.Files > 0 && disk.Ffree < scarceFiles: // file systems without an inode limit report 0
+		what = "inodes"
+	default:
+		return nil, nil
+	}
+
+	return spec.Warnings{{
+		Object:  spec.Subject{Name: d.StateDir},
+		Message: fmt.Sprintf("the file system is almost out of %s, and changes cannot be stored once it is full", what),
+		Fix:     spec.FixByRunning("delete unneeded files, for example with", "journalctl --vacuum-size=500M"),
+	}}, nil
 }

@@ -128,10 +128,12 @@ func examineTwice(ctx context.Context, d *Director, look func(context.Context) *
 	all.Go(func() { _, _ = d.serverProbes() })
 	all.Go(func() { _, _ = d.firewall() })
 	all.Wait()
+
 	first := examine(ctx, d, causes)
 	if len(first.Findings) == 0 || !goroutine.Sleep(ctx, recheckDelay) {
 		return first
 	}
+
 	// Without the agent's state, most causes find nothing, which does not show that they are absent.
 	next := look(ctx)
 	switch {
@@ -140,6 +142,7 @@ func examineTwice(ctx context.Context, d *Director, look func(context.Context) *
 	case d.Down == nil && next.Down != nil:
 		return first
 	}
+
 	found := slices.DeleteFunc(slices.Clone(causes), func(c Cause) bool {
 		return !slices.ContainsFunc(first.Findings, func(f Finding) bool { return f.Name == c.Name })
 	})
@@ -156,6 +159,7 @@ func examine(ctx context.Context, d *Director, causes []Cause) Report {
 	for _, c := range causes {
 		found, err := c.warnings(ctx, d)
 		d.found = append(d.found, found...)
+
 		list := &report.Findings
 		if c.Advises {
 			list = &report.Advice
@@ -163,6 +167,7 @@ func examine(ctx context.Context, d *Director, causes []Cause) Report {
 		for _, w := range found {
 			*list = append(*list, Finding{Name: c.Name, Code: w.Code, Where: w.Object.String(), Cause: w.Message, Remedy: w.Fix})
 		}
+
 		if err != nil {
 			report.Unseen = append(report.Unseen, Unseen{Name: c.Name, Reason: err.Error()})
 		}

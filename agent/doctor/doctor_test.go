@@ -65,21 +65,33 @@ func TestWarningsOfTheAgentAreMatchedByCodeAndObject(t *testing.T) {
 
 func TestPerDirectorSettingsAreNotDifferences(t *testing.T) {
 	t.Parallel()
-	of := func(iface string, priority, vrid int, forward bool) spec.Desired {
+	type settings struct {
+		iface          string
+		priority, vrid int
+		forward        bool
+	}
+	of := func(s settings) spec.Desired {
 		instance := spec.DefaultVRRPInstance()
-		instance.Interface, instance.Priority, instance.VirtualRouterID = iface, priority, vrid
+		instance.Interface = s.iface
+		instance.Priority = s.priority
+		instance.VirtualRouterID = s.vrid
 		return spec.Desired{
 			VRRPInstances: map[string]spec.VRRPInstance{"web": instance},
 			IPVSSettings: &spec.IPVSSettings{
-				ConnectionSync: &spec.ConnectionSync{Interface: iface}, Sysctls: &spec.IPVSSysctls{IPForward: &forward},
+				ConnectionSync: &spec.ConnectionSync{Interface: s.iface},
+				Sysctls:        &spec.IPVSSysctls{IPForward: &s.forward},
 			},
 		}
 	}
-	here := of("eth0", 150, 51, true)
-	if diffs := differences(here, of("ens3", 100, 51, true)); diffs != nil {
+
+	here := of(settings{iface: "eth0", priority: 150, vrid: 51, forward: true})
+	matching := of(settings{iface: "ens3", priority: 100, vrid: 51, forward: true})
+	differing := of(settings{iface: "eth0", priority: 150, vrid: 52, forward: false})
+
+	if diffs := differences(here, matching); diffs != nil {
 		t.Errorf("another interface and priority are %q", diffs)
 	}
-	if diff := cmp.Diff([]string{"VRRP instance web", "IPVS settings"}, differences(here, of("eth0", 150, 52, false))); diff != "" {
+	if diff := cmp.Diff([]string{"VRRP instance web", "IPVS settings"}, differences(here, differing)); diff != "" {
 		t.Errorf("differences (-want +got):\n%s", diff)
 	}
 }

@@ -13,16 +13,18 @@ func firewallClosed() Cause {
 		Name:    "firewall_closed",
 		Symptom: "This host's firewall drops a service's port, VRRP, connection sync, BGP, BFD, or the API between directors",
 		Remedy:  "Run the printed commands. See [Host firewalls](firewalls.md)",
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			s, err := d.firewall()
-			if err != nil {
-				return nil, err
-			}
-			return slices.DeleteFunc(s.closed().warnings(), func(w spec.Warning) bool {
-				return slices.ContainsFunc(d.found, func(o spec.Warning) bool { return o.Code == "adverts_dropped" && o.Object == w.Object })
-			}), nil
-		},
+		find:    findFirewallClosed,
 	}
+}
+
+func findFirewallClosed(_ context.Context, d *Director) (spec.Warnings, error) {
+	s, err := d.firewall()
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(s.closed().warnings(), func(w spec.Warning) bool {
+		return slices.ContainsFunc(d.found, func(o spec.Warning) bool { return o.Code == "adverts_dropped" && o.Object == w.Object })
+	}), nil
 }
 
 // closed returns the flows whose first packet is dropped, except for those that firewall_zone and firewall_rpfilter report.

@@ -22,7 +22,8 @@ func (s *survey) reversePathDrops() spec.Warnings {
 	for _, f := range s.flows {
 		if slices.ContainsFunc(s.Blocks(f.Packet), func(b firewall.Block) bool { return s.isReversePathFilter(f, b) }) {
 			return spec.Warnings{{
-				Object: spec.Subject{Name: "IPv6_rpfilter"}, Fix: s.RelaxReversePath().String(),
+				Object: spec.Subject{Name: "IPv6_rpfilter"},
+				Fix:    s.RelaxReversePath().String(),
 				Message: fmt.Sprintf("it is strict, so the firewall (firewalld) drops clients of %s that arrive on %s and are routed by %s",
 					f.Object, f.Packet.In, f.Parent),
 			}}

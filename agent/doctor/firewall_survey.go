@@ -29,6 +29,7 @@ func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 	if d.Run == nil {
 		return nil, errors.New("the firewall's rules cannot be read")
 	}
+
 	rules, err := firewall.Read(ctx, d.Run)
 	if err != nil {
 		return nil, fmt.Errorf("read the firewall's rules: %w", err)
@@ -36,13 +37,20 @@ func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 	if rules.Empty() {
 		return &survey{}, nil
 	}
+
 	routes, err := flows.ReadRoutes()
 	if err != nil {
 		return nil, err
 	}
+
 	needs := flows.Director{
-		Desired: d.Desired, Interfaces: d.Status.Facts.Interfaces, Routes: routes, Partners: d.PartnerEndpoints, Listen: d.Listen,
-		Tracks: d.Status.IPVSSettings.Sysctls["net.ipv4.vs.conntrack"] != 0, Translates: len(d.Desired.SourceNATServices()) > 0,
+		Desired:    d.Desired,
+		Interfaces: d.Status.Facts.Interfaces,
+		Routes:     routes,
+		Partners:   d.PartnerEndpoints,
+		Listen:     d.Listen,
+		Tracks:     d.Status.IPVSSettings.Sysctls["net.ipv4.vs.conntrack"] != 0,
+		Translates: len(d.Desired.SourceNATServices()) > 0,
 	}
 	needs.Desired.BGPPeers = spec.Specs(d.Own.BGPPeers)
 	return newSurvey(rules, needs.All()), nil

@@ -24,14 +24,21 @@ func (s *survey) wrongZone(f flows.Flow) (zoneChange, bool) {
 	if f.Parent == "" {
 		return zoneChange{}, false
 	}
+
 	zoneOn := func(iface string) string {
 		p := f.Packet
 		p.In = iface
 		return s.ZoneOf(p)
 	}
 	change := zoneChange{from: zoneOn(f.Packet.In), to: zoneOn(f.Parent)}
-	return change, change.to != "" && change.from != change.to && change.from == zoneOn("") &&
-		slices.ContainsFunc(s.Blocks(f.Packet), func(b firewall.Block) bool { return b.Zone() != "" })
+	differsFromParent := change.to != "" && change.from != change.to
+	strandedInDefaultZone := differsFromParent && change.from == zoneOn("")
+	if !strandedInDefaultZone {
+		return change, false
+	}
+
+	droppedByZone := slices.ContainsFunc(s.Blocks(f.Packet), func(b firewall.Block) bool { return b.Zone() != "" })
+	return change, droppedByZone
 }
 
 // zoneChanges opens the new zone for all flows of a macvlan before it moves the macvlan, so that none is interrupted.
@@ -48,10 +55,12 @@ func (s *survey) zoneChanges() (all spec.Warnings) {
 				}
 			}
 		}
+
 		change := s.misplaced[iface]
 		advice.Add(firewall.JoinZone(iface, change.to))
 		all = append(all, spec.Warning{
-			Object: spec.Subject{Name: iface}, Fix: advice.String(),
+			Object: spec.Subject{Name: iface},
+			Fix:    advice.String(),
 			Message: fmt.Sprintf("the firewall (firewalld) drops traffic on this virtual MAC interface: it is in the default zone %s, "+
 				"and its parent is in the zone %s", change.from, change.to),
 		})

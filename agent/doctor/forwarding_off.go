@@ -13,29 +13,32 @@ func forwardingOff() Cause {
 		Symptom: "With `nat`, clients get no responses: IP forwarding is disabled on this host",
 		Remedy:  "Set `sysctls = { ip_forward = true }` in `lvs_ipvs_settings` (IPv6: `ipv6_forward = true`)",
 		Free:    true,
-		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			for _, kind := range []struct {
-				family             spec.Family
-				setting, attribute string
-			}{
-				{spec.IPv4, "net.ipv4.ip_forward", "ip_forward"},
-				{spec.IPv6, "net.ipv6.conf.all.forwarding", "ipv6_forward"},
-			} {
-				if on, known := d.Status.IPVSSettings.Sysctls[kind.setting]; !known || on != 0 {
-					continue
-				}
-				server, ok := d.firstServer(func(key spec.ServerKey, _ *spec.VirtualServer, method spec.ForwardingMethod) bool {
-					return method == spec.NAT && spec.FamilyOf(key.Address.Addr()) == kind.family
-				})
-				if ok {
-					all = append(all, spec.Warning{
-						Object:  spec.Subject{Name: kind.setting},
-						Message: fmt.Sprintf("the value is 0, so clients receive no responses from real servers with forwarding_method nat, such as %s", server),
-						Fix:     fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", kind.attribute),
-					})
-				}
-			}
-			return all, nil
-		},
+		find:    findForwardingOff,
 	}
+}
+
+func findForwardingOff(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+	for _, kind := range []struct {
+		family             spec.Family
+		setting, attribute string
+	}{
+		{spec.IPv4, "net.ipv4.ip_forward", "ip_forward"},
+		{spec.IPv6, "net.ipv6.conf.all.forwarding", "ipv6_forward"},
+	} {
+		if on, known := d.Status.IPVSSettings.Sysctls[kind.setting]; !known || on != 0 {
+			continue
+		}
+
+		server, ok := d.firstServer(func(key spec.ServerKey, _ *spec.VirtualServer, method spec.ForwardingMethod) bool {
+			return method == spec.NAT && spec.FamilyOf(key.Address.Addr()) == kind.family
+		})
+		if ok {
+			all = append(all, spec.Warning{
+				Object:  spec.Subject{Name: kind.setting},
+				Message: fmt.Sprintf("the value is 0, so clients receive no responses from real servers with forwarding_method nat, such as %s", server),
+				Fix:     fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", kind.attribute),
+			})
+		}
+	}
+	return all, nil
 }

@@ -16,36 +16,41 @@ func keepalivedRuns() Cause {
 		Name:    "keepalived_runs",
 		Symptom: "VIPs and services flap after a migration: keepalived is still running on this host, or started again at boot",
 		Remedy:  "Run `systemctl disable keepalived`, then `systemctl kill --signal=KILL keepalived`, which leaves VIPs and services in place",
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			running, err := processesHere("keepalived")
-			if err != nil || len(running) == 0 {
-				return nil, err
-			}
-			file := keepalivedFile(running[0].arguments)
-			text, err := os.ReadFile(file)
-			if errors.Is(err, fs.ErrNotExist) {
-				return nil, nil // no configuration, so no conflict
-			}
-			address := d.virtualAddressIn(string(text))
-			if err != nil || address == "" {
-				return nil, err
-			}
-			return spec.Warnings{{
-				Object: spec.Subject{Name: file},
-				Message: fmt.Sprintf("keepalived is running on this host with this file, which also contains %s: keepalived and the "+
-					"agent undo each other's changes", address),
-				Fix: spec.FixByRunning("to stop it and leave its addresses and services in place, run",
-					"systemctl disable keepalived", "systemctl kill --signal=KILL keepalived"),
-			}}, nil
-		},
+		find:    findKeepalivedRuns,
 	}
+}
+
+func findKeepalivedRuns(_ context.Context, d *Director) (spec.Warnings, error) {
+	running, err := processesHere("keepalived")
+	if err != nil || len(running) == 0 {
+		return nil, err
+	}
+
+	file := keepalivedFile(running[0].arguments)
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil // no configuration, so no conflict
+	}
+	address := d.virtualAddressIn(string(text))
+	if err != nil || address == "" {
+		return nil, err
+	}
+
+	return spec.Warnings{{
+		Object: spec.Subject{Name: file},
+		Message: fmt.Sprintf("keepalived is running on this host with this file, which also contains %s: keepalived and the "+
+			"agent undo each other's changes", address),
+		Fix: spec.FixByRunning("to stop it and leave its addresses and services in place, run",
+			"systemctl disable keepalived", "systemctl kill --signal=KILL keepalived"),
+	}}, nil
 }
 
 // keepalivedFile returns the configuration file of a keepalived process.
 func keepalivedFile(arguments []string) string {
 	for i, a := range arguments {
+		fileFollows := a == "-f" || a == "--use-file"
 		switch {
-		case (a == "-f" || a == "--use-file") && i+1 < len(arguments):
+		case fileFollows && i+1 < len(arguments):
 			return arguments[i+1]
 		case strings.HasPrefix(a, "--use-file="):
 			return strings.TrimPrefix(a, "--use-file=")
@@ -60,6 +65,7 @@ func (d *Director) virtualAddressIn(text string) string {
 	for vip := range d.Desired.InstanceVIPs() {
 		virtual[vip.String()] = true
 	}
+
 	for line := range strings.Lines(text) {
 		if comment := strings.IndexAny(line, "#!"); comment >= 0 {
 			line = line[:comment]

@@ -16,20 +16,23 @@ func localClients() Cause {
 		Symptom: "Advice: with `dr` or `tunnel`, programs on a director cannot reach all servers through its VIP",
 		Remedy:  "Set `sysctls.accept_local` in `lvs_ipvs_settings`",
 		Advises: true,
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
-				if found := d.localClientsOf(name); found != nil {
-					return found, nil // one is enough, since the fix is the same
-				}
-			}
-			return nil, nil
-		},
+		find:    findLocalClients,
 	}
+}
+
+func findLocalClients(_ context.Context, d *Director) (spec.Warnings, error) {
+	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
+		if found := d.localClientsOf(name); found != nil {
+			return found, nil // one is enough, since the fix is the same
+		}
+	}
+	return nil, nil
 }
 
 // localClientsOf explains why a real server's responses from a VIP of an instance would not reach a local program.
 func (d *Director) localClientsOf(instance string) spec.Warnings {
-	v, own := d.Desired.VRRPInstances[instance], d.ownAddresses()
+	v := d.Desired.VRRPInstances[instance]
+	own := d.ownAddresses()
 	for _, vip := range v.VIPs() {
 		server, direct := d.firstServer(func(key spec.ServerKey, service *spec.VirtualServer, method spec.ForwardingMethod) bool {
 			return service.Address == vip && method != spec.NAT && own[key.Address.Addr()] == ""
@@ -37,6 +40,7 @@ func (d *Director) localClientsOf(instance string) spec.Warnings {
 		if !direct || !vip.Is4() {
 			continue
 		}
+
 		w := spec.Warning{Object: spec.KindVirtualServer.Named(server.VirtualServer)}
 		switch {
 		case !d.Desired.AcceptsLocalClients():

@@ -13,16 +13,18 @@ func notServed() Cause {
 		Name:    "serving",
 		Symptom: "A service or VIP is not served or not redundant, or another director is unreachable",
 		Remedy:  "Fix the other findings first, then follow this one",
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			if d.Serving == nil {
-				return nil, nil
-			}
-			if len(d.Serving.Notes) > 0 {
-				return d.Serving.Problems, errors.New(strings.Join(d.Serving.Notes, "; "))
-			}
-			return d.Serving.Problems, nil
-		},
+		find:    findNotServed,
 	}
+}
+
+func findNotServed(_ context.Context, d *Director) (spec.Warnings, error) {
+	if d.Serving == nil {
+		return nil, nil
+	}
+	if len(d.Serving.Notes) > 0 {
+		return d.Serving.Problems, errors.New(strings.Join(d.Serving.Notes, "; "))
+	}
+	return d.Serving.Problems, nil
 }
 
 func servingAdvice() Cause {

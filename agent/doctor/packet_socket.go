@@ -24,10 +24,13 @@ type packetSocket struct {
 // listenForPackets opens a socket for an EtherType. The filter sees packets starting at the network header.
 func listenForPackets(etherType uint16, filter ...bpf.Instruction) (_ *packetSocket, err error) {
 	s := &packetSocket{protocol: binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, etherType))}
+
 	// Protocol 0 receives nothing, so no packet is queued before the filter is attached.
-	if s.fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0); err != nil {
+	s.fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
 		return nil, fmt.Errorf("open a packet socket, which requires CAP_NET_RAW: %w", err)
 	}
+
 	if err = s.attach(filter); err == nil {
 		err = unix.Bind(s.fd, &unix.SockaddrLinklayer{Protocol: s.protocol})
 	}
@@ -71,7 +74,8 @@ func (s *packetSocket) receive(ctx context.Context, atMost time.Duration, take f
 		switch {
 		case err == nil:
 			link, ok := from.(*unix.SockaddrLinklayer)
-			if ok && link.Pkttype <= unix.PACKET_MULTICAST && take(receivedPacket{buf[:n], link.Ifindex, mac(link)}) {
+			forThisHost := ok && link.Pkttype <= unix.PACKET_MULTICAST
+			if forThisHost && take(receivedPacket{buf[:n], link.Ifindex, mac(link)}) {
 				return nil
 			}
 		case errors.Is(err, unix.EAGAIN):
@@ -86,6 +90,7 @@ func (s *packetSocket) receive(ctx context.Context, atMost time.Duration, take f
 		case !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.ENETDOWN):
 			return fmt.Errorf("receive packets: %w", err)
 		}
+
 		if time.Now().After(deadline) {
 			return nil
 		}

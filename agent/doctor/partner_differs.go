@@ -14,31 +14,34 @@ func partnerDiffers() Cause {
 		Name:    "partner_differs",
 		Symptom: "A service works until a failover: the other director has a different version or different objects",
 		Remedy:  "Upgrade the older director. Run `terraform apply` with both in the provider's `directors`",
-		find: func(ctx context.Context, d *Director) (all spec.Warnings, _ error) {
-			if len(d.Desired.VRRPInstances) == 0 && len(d.Status.AnycastAddresses) == 0 {
-				return nil, nil // there are no partners
-			}
-			partners, err := d.Partners(ctx)
-			for _, p := range partners {
-				where := "director " + p.Name
-				if p.Version != d.Status.Version {
-					all = append(all, spec.Warning{
-						Object:  spec.Subject{Name: where},
-						Message: fmt.Sprintf("that director runs lvs-agent %s, and this one runs %s", p.Version, d.Status.Version),
-						Fix:     "upgrade the older director; this causes no downtime",
-					})
-				}
-				if diffs := differences(shared(d.Desired, d.Own, p), shared(DesiredOf(p), p, d.Own)); len(diffs) > 0 {
-					all = append(all, spec.Warning{
-						Object:  spec.Subject{Name: where},
-						Message: "its desired state differs from this director's: " + spec.FirstN(diffs, maxListed),
-						Fix:     spec.FixByRunning("with both in the provider's directors, review and fix the differences with", "terraform apply"),
-					})
-				}
-			}
-			return all, err
-		},
+		find:    findPartnerDiffers,
 	}
+}
+
+func findPartnerDiffers(ctx context.Context, d *Director) (all spec.Warnings, _ error) {
+	if len(d.Desired.VRRPInstances) == 0 && len(d.Status.AnycastAddresses) == 0 {
+		return nil, nil // there are no partners
+	}
+
+	partners, err := d.Partners(ctx)
+	for _, p := range partners {
+		where := "director " + p.Name
+		if p.Version != d.Status.Version {
+			all = append(all, spec.Warning{
+				Object:  spec.Subject{Name: where},
+				Message: fmt.Sprintf("that director runs lvs-agent %s, and this one runs %s", p.Version, d.Status.Version),
+				Fix:     "upgrade the older director; this causes no downtime",
+			})
+		}
+		if diffs := differences(shared(d.Desired, d.Own, p), shared(DesiredOf(p), p, d.Own)); len(diffs) > 0 {
+			all = append(all, spec.Warning{
+				Object:  spec.Subject{Name: where},
+				Message: "its desired state differs from this director's: " + spec.FirstN(diffs, maxListed),
+				Fix:     spec.FixByRunning("with both in the provider's directors, review and fix the differences with", "terraform apply"),
+			})
+		}
+	}
+	return all, err
 }
 
 // shared returns a director's objects without those that the configuration keeps off another director. Without both snapshots
@@ -47,10 +50,12 @@ func shared(d spec.Desired, own, other *spec.Snapshot) spec.Desired {
 	if own == nil || other == nil {
 		return d
 	}
+
 	var local []spec.Change
 	for _, kind := range spec.ObjectKinds() {
 		for _, key := range kind.Keys(d) {
-			if is := own.OwnershipOf(kind.Kind, key); !is.BelongsOn(other) || !other.OwnershipOf(kind.Kind, key).BelongsOn(own) {
+			belongsOnBoth := own.OwnershipOf(kind.Kind, key).BelongsOn(other) && other.OwnershipOf(kind.Kind, key).BelongsOn(own)
+			if !belongsOnBoth {
 				local = append(local, spec.Change{Kind: kind.Kind, Key: key})
 			}
 		}
@@ -63,6 +68,7 @@ func shared(d spec.Desired, own, other *spec.Snapshot) spec.Desired {
 func differences(here, there spec.Desired) (all []string) {
 	all = append(all, unlike("VRRP instance", common(here.VRRPInstances), common(there.VRRPInstances))...)
 	all = append(all, unlike("virtual server", here.VirtualServers, there.VirtualServers)...)
+
 	servers := func(d spec.Desired) map[string]spec.RealServer {
 		byKey := map[string]spec.RealServer{}
 		for key, v := range d.RealServers.All() {
@@ -72,6 +78,7 @@ func differences(here, there spec.Desired) (all []string) {
 		return byKey
 	}
 	all = append(all, unlike("real server", servers(here), servers(there))...)
+
 	all = append(all, unlike("check script", here.CheckScripts, there.CheckScripts)...)
 	if spec.ETag(commonSettings(here.IPVSSettings)) != spec.ETag(commonSettings(there.IPVSSettings)) {
 		all = append(all, "IPVS settings")
@@ -111,8 +118,13 @@ func common(instances map[string]spec.VRRPInstance) map[string]spec.VRRPInstance
 	all := map[string]spec.VRRPInstance{}
 	for name, v := range instances {
 		c := spec.DefaultVRRPInstance()
-		c.VirtualRouterID, c.Version, c.AdvertisementInterval = v.VirtualRouterID, v.Version, v.AdvertisementInterval
-		c.VirtualAddresses, c.VirtualMAC, c.AcceptMode, c.SyncGroup = v.VirtualAddresses, v.VirtualMAC, v.AcceptMode, v.SyncGroup
+		c.VirtualRouterID = v.VirtualRouterID
+		c.Version = v.Version
+		c.AdvertisementInterval = v.AdvertisementInterval
+		c.VirtualAddresses = v.VirtualAddresses
+		c.VirtualMAC = v.VirtualMAC
+		c.AcceptMode = v.AcceptMode
+		c.SyncGroup = v.SyncGroup
 		all[name] = c
 	}
 	return all

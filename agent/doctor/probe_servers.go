@@ -45,32 +45,68 @@ type serverProbe struct {
 	sent bool
 }
 
-// probeServers sends a SYN to the real servers that pass their checks, or may fail them for lack of the VIP. It skips NAT
-// services without clients, and firewall marks, whose addresses are not known.
-func (d *Director) probeServers(ctx context.Context) (all []serverProbe, err error) {
-	own, virtual := d.ownAddresses(), d.Desired.InstanceVIPs()
+// probeServers sends a SYN to each real server that can be probed and responds on its own address.
+func (d *Director) probeServers(ctx context.Context) ([]serverProbe, error) {
+	all := withoutDuplicates(d.plannedProbes())
+
+	var prober vipprobe.Prober
+	defer prober.Close()
+
+	var dials, probes errgroup.Group
+	dials.SetLimit(maxDials)
+	probes.SetLimit(maxProbes)
+	for i := range all {
+		dials.Go(func() error {
+			all[i].dial(ctx)
+			if all[i].alive {
+				probes.Go(func() error { return all[i].probe(ctx, &prober) })
+			}
+			return nil
+		})
+	}
+
+	err := errors.Join(dials.Wait(), probes.Wait())
+	return all, cmp.Or(ctx.Err(), err)
+}
+
+// plannedProbes returns sorted probes for the real servers that pass their checks, or may fail them for lack of the VIP. It
+// skips NAT services without clients, and firewall marks, whose addresses are not known.
+func (d *Director) plannedProbes() (all []serverProbe) {
+	own := d.ownAddresses()
+	virtual := d.Desired.InstanceVIPs()
 	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr { return natClients(own, d.ownsConntrack) })
+
 	for key, v := range d.Desired.RealServers.All() {
 		service := d.Desired.VirtualServers[key.VirtualServer]
 		status, known := d.Status.VirtualServers[key.VirtualServer].RealServers[key.Address.String()]
 		method := v.Method(&service)
 		_, local := own[key.Address.Addr()]
-		if service.FirewallMark != 0 || local || known && !status.Healthy && service.VIPPath(v) == (spec.VIPPath{}) {
+		failsForOtherReason := known && !status.Healthy && service.VIPPath(v) == (spec.VIPPath{})
+		if service.FirewallMark != 0 || local || failsForOtherReason {
 			continue
 		}
+
 		port := cmp.Or(uint16(service.Port), key.Address.Port(), anyPort)
-		a := serverProbe{key: key, method: method, Request: vipprobe.Request{
-			Server: key.Address.Addr(), To: netip.AddrPortFrom(service.Address, port), Virtual: virtual,
-		}}
+		a := serverProbe{
+			key:    key,
+			method: method,
+			Request: vipprobe.Request{
+				Server:  key.Address.Addr(),
+				To:      netip.AddrPortFrom(service.Address, port),
+				Virtual: virtual,
+			},
+		}
 		if method == spec.Tunnel {
 			a.Tunnel = v.TunnelOptions(&service)
 		}
+
 		if method == spec.NAT {
 			a.To = netip.AddrPortFrom(key.Address.Addr(), cmp.Or(key.Address.Port(), port))
 			if source := service.SourceAddress(); !source.IsValid() {
 				a.clients = clients()[netip.AddrPortFrom(service.Address, uint16(service.Port))]
-			} else if _, held := own[source]; held {
-				a.clients, a.translated = []netip.Addr{source}, true
+			} else if _, hasSource := own[source]; hasSource {
+				a.clients = []netip.Addr{source}
+				a.translated = true
 			}
 			if a.clients == nil {
 				continue
@@ -78,34 +114,26 @@ func (d *Director) probeServers(ctx context.Context) (all []serverProbe, err err
 		}
 		all = append(all, a)
 	}
+
 	slices.SortFunc(all, func(a, b serverProbe) int { return a.key.Compare(b.key) })
-	// Services over TCP and UDP may share an address and a port. Their server would reject a second SYN for one connection.
-	type question struct {
+	return all
+}
+
+// withoutDuplicates keeps one probe for each server and destination. Services over TCP and UDP may share an address and a
+// port, and their server would reject a second SYN for one connection.
+func withoutDuplicates(all []serverProbe) []serverProbe {
+	type target struct {
 		server netip.Addr
 		at     netip.AddrPort
 	}
-	seen := map[question]bool{}
-	all = slices.DeleteFunc(all, func(a serverProbe) bool {
-		q := question{a.key.Address.Addr(), a.To}
-		was := seen[q]
-		seen[q] = true
-		return was
+
+	seen := map[target]bool{}
+	return slices.DeleteFunc(all, func(a serverProbe) bool {
+		t := target{a.key.Address.Addr(), a.To}
+		duplicate := seen[t]
+		seen[t] = true
+		return duplicate
 	})
-	var prober vipprobe.Prober
-	defer prober.Close()
-	var dials, probes errgroup.Group
-	dials.SetLimit(maxDials)
-	probes.SetLimit(maxProbes)
-	for i := range all {
-		dials.Go(func() error {
-			if all[i].dial(ctx); all[i].alive {
-				probes.Go(func() error { return all[i].probe(ctx, &prober) })
-			}
-			return nil
-		})
-	}
-	err = errors.Join(dials.Wait(), probes.Wait())
-	return all, cmp.Or(ctx.Err(), err)
 }
 
 // dial checks whether the server responds on its own address.
@@ -115,7 +143,8 @@ func (a *serverProbe) dial(ctx context.Context) {
 	if err == nil {
 		_ = conn.Close()
 	}
-	a.listens, a.alive = err == nil, err == nil || errors.Is(err, syscall.ECONNREFUSED)
+	a.listens = err == nil
+	a.alive = err == nil || errors.Is(err, syscall.ECONNREFUSED)
 }
 
 // probe sends the SYN, with NAT from one client after another, until the server responds.
@@ -128,6 +157,7 @@ func (a *serverProbe) probe(ctx context.Context, prober *vipprobe.Prober) (err e
 		a.Result, err = prober.Send(waiting, a.Request)
 		cancel()
 	}
+
 	a.sent = err == nil
 	if a.sent || errors.Is(err, vipprobe.ErrNoSource) || errors.Is(err, syscall.EHOSTUNREACH) {
 		return nil

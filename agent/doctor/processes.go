@@ -29,6 +29,7 @@ func processesHere(program string) (running []process, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := procfs.AllProcs()
 	if err != nil {
 		return nil, err

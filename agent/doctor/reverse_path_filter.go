@@ -20,40 +20,45 @@ func reversePathFilter() Cause {
 		Name:    "rp_filter",
 		Symptom: "Clients on the local network are served, but those behind a router are not: `rp_filter` drops their packets",
 		Remedy:  "On directors, set `rp_filter = 2` for the interface, or move the default route to the interface of the VIPs",
-		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			dropped, err := reversePathDrops()
-			if err != nil || dropped == 0 {
-				return nil, err
-			}
-			carriers := d.carriers()
-			for _, iface := range slices.Sorted(maps.Keys(carriers)) {
-				if !slices.ContainsFunc(carriers[iface], func(p netip.Prefix) bool { return p.Addr().Is4() }) {
-					continue
-				}
-				strict, err := interfaceSetting(iface, "rp_filter")
-				if err != nil {
-					return all, err
-				}
-				if strict != 1 {
-					continue
-				}
-				elsewhere, err := defaultRouteElsewhere(iface)
-				if err != nil {
-					return all, err
-				}
-				if elsewhere != "" {
-					all = append(all, spec.Warning{
-						Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.rp_filter", iface)},
-						Message: fmt.Sprintf("the value is 1 for this interface or for all, and the default route uses %s: packets from "+
-							"clients behind a router to VIPs on %s are dropped",
-							elsewhere, iface),
-						Fix: sysctlFix(fmt.Sprintf("net.ipv4.conf.%s.rp_filter=2", strings.ReplaceAll(iface, ".", "/"))),
-					})
-				}
-			}
-			return all, nil
-		},
+		find:    findReversePathFilter,
 	}
+}
+
+func findReversePathFilter(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+	dropped, err := reversePathDrops()
+	if err != nil || dropped == 0 {
+		return nil, err
+	}
+
+	carriers := d.carriers()
+	for _, iface := range slices.Sorted(maps.Keys(carriers)) {
+		if !slices.ContainsFunc(carriers[iface], func(p netip.Prefix) bool { return p.Addr().Is4() }) {
+			continue
+		}
+
+		strict, err := interfaceSetting(iface, "rp_filter")
+		if err != nil {
+			return all, err
+		}
+		if strict != 1 {
+			continue
+		}
+
+		elsewhere, err := defaultRouteElsewhere(iface)
+		if err != nil {
+			return all, err
+		}
+		if elsewhere != "" {
+			all = append(all, spec.Warning{
+				Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.rp_filter", iface)},
+				Message: fmt.Sprintf("the value is 1 for this interface or for all, and the default route uses %s: packets from "+
+					"clients behind a router to VIPs on %s are dropped",
+					elsewhere, iface),
+				Fix: sysctlFix(fmt.Sprintf("net.ipv4.conf.%s.rp_filter=2", strings.ReplaceAll(iface, ".", "/"))),
+			})
+		}
+	}
+	return all, nil
 }
 
 // reversePathDrops returns how many packets rp_filter has dropped since boot.
@@ -78,6 +83,7 @@ func defaultRouteElsewhere(iface string) (other string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("list the default routes: %w", err)
 	}
+
 	for _, r := range routes {
 		link, err := netlink.LinkByIndex(r.LinkIndex)
 		if err != nil {

@@ -17,33 +17,41 @@ func sendRedirects() Cause {
 			"servers bypass the director",
 		Remedy: "On directors, set `send_redirects = 0` for the interface and for `all`",
 		Free:   true,
-		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			carriers := d.carriers()
-			for _, iface := range slices.Sorted(maps.Keys(carriers)) {
-				on, err := interfaceSetting(iface, "send_redirects")
-				if err != nil {
-					return all, err
-				}
-				if on == 0 {
-					continue
-				}
-				server, ok := d.firstServer(func(key spec.ServerKey, service *spec.VirtualServer, method spec.ForwardingMethod) bool {
-					server := key.Address.Addr()
-					return method == spec.NAT && server.Is4() &&
-						slices.ContainsFunc(carriers[iface], func(p netip.Prefix) bool { return p.Addr() == service.Address }) &&
-						slices.ContainsFunc(d.Status.Facts.Interfaces[iface].Addresses, func(p netip.Prefix) bool { return p.Contains(server) })
-				})
-				if ok {
-					all = append(all, spec.Warning{
-						Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.send_redirects", iface)},
-						Message: fmt.Sprintf("the value is 1 for this interface or for all, and real server %s is on its VIP's network: ICMP "+
-							"redirects make it respond directly to clients, which discard those responses",
-							server),
-						Fix: persistently(iface, "send_redirects=0"),
-					})
-				}
-			}
-			return all, nil
-		},
+		find:   findSendRedirects,
 	}
+}
+
+func findSendRedirects(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+	carriers := d.carriers()
+	for _, iface := range slices.Sorted(maps.Keys(carriers)) {
+		on, err := interfaceSetting(iface, "send_redirects")
+		if err != nil {
+			return all, err
+		}
+		if on == 0 {
+			continue
+		}
+
+		server, ok := d.firstServer(func(key spec.ServerKey, service *spec.VirtualServer, method spec.ForwardingMethod) bool {
+			server := key.Address.Addr()
+			if method != spec.NAT || !server.Is4() {
+				return false
+			}
+
+			isVIP := func(p netip.Prefix) bool { return p.Addr() == service.Address }
+			containsServer := func(p netip.Prefix) bool { return p.Contains(server) }
+			networks := d.Status.Facts.Interfaces[iface].Addresses
+			return slices.ContainsFunc(carriers[iface], isVIP) && slices.ContainsFunc(networks, containsServer)
+		})
+		if ok {
+			all = append(all, spec.Warning{
+				Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.send_redirects", iface)},
+				Message: fmt.Sprintf("the value is 1 for this interface or for all, and real server %s is on its VIP's network: ICMP "+
+					"redirects make it respond directly to clients, which discard those responses",
+					server),
+				Fix: persistently(iface, "send_redirects=0"),
+			})
+		}
+	}
+	return all, nil
 }

@@ -14,35 +14,39 @@ func serverAnswersARP() Cause {
 		Symptom: "With `dr`, some clients always reach the same real server, and fail while it is down: the server replies to ARP for the VIP",
 		Remedy: "On the real server, set `arp_ignore = 1` and `arp_announce = 2` for `all`, and put IPv6 VIPs on `lo`. Then run " +
 			"`ip neigh flush to 192.0.2.100` on the clients' router",
-		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			holders, err := d.holders()
-			if err != nil {
-				return nil, err
-			}
-			type which struct {
-				server netip.Addr
-				family spec.Family
-			}
-			named := map[which]bool{}
-			for _, h := range holders {
-				one := which{h.server, spec.FamilyOf(h.address)}
-				if !h.server.IsValid() || named[one] {
-					continue
-				}
-				named[one] = true
-				remedy, command := "persist the change in /etc/sysctl.d", hideVIPFromARP
-				if h.address.Is6() {
-					remedy = "move the address from its interface to lo, where neighbor discovery does not expose it"
-					command = fmt.Sprintf("ip address add %s/128 dev lo", h.address)
-				}
-				all = append(all, spec.Warning{
-					Object:  spec.KindRealServer.Named(h.server.String()),
-					Message: fmt.Sprintf("the server replies to ARP or neighbor discovery for %s, so some clients bypass the director", h.address),
-					Fix: spec.FixByRunning(fmt.Sprintf("fix the server, then flush %s from the neighbor cache of the clients' router. "+
-						"On the server, %s, and run", h.address, remedy), command),
-				})
-			}
-			return all, nil
-		},
+		find: findServerAnswersARP,
 	}
+}
+
+func findServerAnswersARP(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+	holders, err := d.holders()
+	if err != nil {
+		return nil, err
+	}
+
+	type which struct {
+		server netip.Addr
+		family spec.Family
+	}
+	named := map[which]bool{}
+	for _, h := range holders {
+		one := which{h.server, spec.FamilyOf(h.address)}
+		if !h.server.IsValid() || named[one] {
+			continue
+		}
+		named[one] = true
+
+		remedy, command := "persist the change in /etc/sysctl.d", hideVIPFromARP
+		if h.address.Is6() {
+			remedy = "move the address from its interface to lo, where neighbor discovery does not expose it"
+			command = fmt.Sprintf("ip address add %s/128 dev lo", h.address)
+		}
+		all = append(all, spec.Warning{
+			Object:  spec.KindRealServer.Named(h.server.String()),
+			Message: fmt.Sprintf("the server replies to ARP or neighbor discovery for %s, so some clients bypass the director", h.address),
+			Fix: spec.FixByRunning(fmt.Sprintf("fix the server, then flush %s from the neighbor cache of the clients' router. "+
+				"On the server, %s, and run", h.address, remedy), command),
+		})
+	}
+	return all, nil
 }

@@ -12,26 +12,28 @@ func serverLacksRoute() Cause {
 		Name:    "server_lacks_route",
 		Symptom: "With `nat`, all checks pass but connections hang: a real server's responses do not return through the active director",
 		Remedy:  "On the real server, route client traffic through a VIP of the directors: `ip route replace default via 10.0.0.1`",
-		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			serverProbes, err := d.serverProbes()
-			for _, a := range serverProbes {
-				switch {
-				case a.method != spec.NAT || !a.sent || a.Answered:
-				case a.translated:
-					all = append(all, spec.Warning{
-						Object:  spec.KindRealServer.Named(a.key.String()),
-						Message: fmt.Sprintf("its responses to the source NAT address %s do not reach this director", a.clients[0]),
-						Fix:     "route that address to the directors, or set source_nat.address to a VIP that the server can reach",
-					})
-				default:
-					all = append(all, spec.Warning{
-						Object:  spec.KindRealServer.Named(a.key.String()),
-						Message: fmt.Sprintf("its responses to clients such as %s do not return through this director, which nat requires", a.clients[0]),
-						Fix:     "on the server, route client traffic through a VIP that this director holds, and make the route persistent",
-					})
-				}
-			}
-			return all, err
-		},
+		find:    findServerLacksRoute,
 	}
+}
+
+func findServerLacksRoute(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+	serverProbes, err := d.serverProbes()
+	for _, a := range serverProbes {
+		switch {
+		case a.method != spec.NAT || !a.sent || a.Answered:
+		case a.translated:
+			all = append(all, spec.Warning{
+				Object:  spec.KindRealServer.Named(a.key.String()),
+				Message: fmt.Sprintf("its responses to the source NAT address %s do not reach this director", a.clients[0]),
+				Fix:     "route that address to the directors, or set source_nat.address to a VIP that the server can reach",
+			})
+		default:
+			all = append(all, spec.Warning{
+				Object:  spec.KindRealServer.Named(a.key.String()),
+				Message: fmt.Sprintf("its responses to clients such as %s do not return through this director, which nat requires", a.clients[0]),
+				Fix:     "on the server, route client traffic through a VIP that this director holds, and make the route persistent",
+			})
+		}
+	}
+	return all, err
 }

@@ -22,27 +22,33 @@ func tableDiffers() Cause {
 		Name:    "table_differs",
 		Symptom: "The kernel's IPVS table differs from what `lvs-agent status` reports",
 		Remedy:  "Run the agent in the host's network namespace, and stop other programs that write the table",
-		find: func(ctx context.Context, d *Director) (spec.Warnings, error) {
-			if d.Now == nil || d.Status.Dataplane != "kernel" || !d.Status.IPVS.Available || len(d.Desired.VirtualServers) == 0 {
-				return nil, nil
-			}
-			ctx, cancel := context.WithTimeout(ctx, tableTimeout)
-			defer cancel()
-			var ids []spec.Identity
-			for _, v := range d.Desired.VirtualServers {
-				ids = append(ids, v.Identity())
-			}
-			table, err := mobyipvs.ReadServices(ctx, "", ids)
-			if err != nil {
-				return nil, err
-			}
-			after, err := d.Now(ctx)
-			if err != nil {
-				return nil, err
-			}
-			return d.compareTable(table, after), nil
-		},
+		find:    findTableDiffers,
 	}
+}
+
+func findTableDiffers(ctx context.Context, d *Director) (spec.Warnings, error) {
+	usesIPVS := d.Status.Dataplane == "kernel" && d.Status.IPVS.Available && len(d.Desired.VirtualServers) > 0
+	if d.Now == nil || !usesIPVS {
+		return nil, nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, tableTimeout)
+	defer cancel()
+
+	var ids []spec.Identity
+	for _, v := range d.Desired.VirtualServers {
+		ids = append(ids, v.Identity())
+	}
+	table, err := mobyipvs.ReadServices(ctx, "", ids)
+	if err != nil {
+		return nil, err
+	}
+
+	after, err := d.Now(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return d.compareTable(table, after), nil
 }
 
 // compareTable compares a table that was read between d.Status and after. It skips services that changed meanwhile, as
@@ -50,19 +56,23 @@ func tableDiffers() Cause {
 func (d *Director) compareTable(table map[spec.Identity]mobyipvs.Service, after *spec.Status) (all spec.Warnings) {
 	drifted := map[string]bool{}
 	for _, drift := range slices.Concat(d.Status.Drift, after.Drift) {
-		if drift.Repaired.IsZero() && (drift.Kind == spec.KindVirtualServer || drift.Kind == spec.KindRealServer) {
+		inTable := drift.Kind == spec.KindVirtualServer || drift.Kind == spec.KindRealServer
+		if inTable && drift.Repaired.IsZero() {
 			drifted[drift.Name] = true
 		}
 	}
+
 	sameWeight := func(a, b spec.RealServerStatus) bool { return a.Weight == b.Weight }
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
 		was, reported := d.Status.VirtualServers[name]
 		is := after.VirtualServers[name]
 		was.Path, was.Discovery = is.Path, is.Discovery // they do not describe the table
 		stable := was.VirtualServerState == is.VirtualServerState && maps.EqualFunc(was.RealServers, is.RealServers, sameWeight)
-		if !reported || !stable || drifted[name] || is.State == spec.ServiceDegraded || is.Standby != "" || !is.StagedUntil.IsZero() {
+		knownToDiffer := drifted[name] || is.State == spec.ServiceDegraded || is.Standby != "" || !is.StagedUntil.IsZero()
+		if !reported || !stable || knownToDiffer {
 			continue
 		}
+
 		if difference := d.firstDifference(name, table); difference != "" {
 			all = append(all, spec.Warning{
 				Object:  spec.KindVirtualServer.Named(name),
@@ -85,16 +95,21 @@ func (d *Director) firstDifference(name string, table map[spec.Identity]mobyipvs
 	if service.Scheduler != v.Scheduler {
 		return fmt.Sprintf("the scheduler is %s, not %s", service.Scheduler, v.Scheduler)
 	}
+
 	servers := d.Desired.RealServers[name]
 	for _, address := range slices.SortedFunc(maps.Keys(servers), netip.AddrPort.Compare) {
-		server, reported := servers[address], status.RealServers[address.String()]
-		switch actual, present := service.Destinations[address]; {
+		server := servers[address]
+		reported := status.RealServers[address.String()]
+		actual, present := service.Destinations[address]
+		inService := present && reported.Healthy && !status.SorryServer
+
+		switch {
 		case !present && reported.Weight > 0:
 			return fmt.Sprintf("real server %s is missing", address)
 		case actual.Weight != uint16(reported.Weight):
 			return fmt.Sprintf("real server %s has weight %d, not %d", address, actual.Weight, reported.Weight)
-		// The entry of a server that is not in service may be the sorry server's, or left from before a restart.
-		case present && reported.Healthy && !status.SorryServer && actual.Method != server.Method(&v):
+			// The entry of a server that is not in service may be the sorry server's, or left from before a restart.
+		case inService && actual.Method != server.Method(&v):
 			return fmt.Sprintf("real server %s does not use forwarding method %s", address, server.Method(&v))
 		}
 	}

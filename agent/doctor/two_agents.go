@@ -14,19 +14,21 @@ func twoAgents() Cause {
 		Name:    "two_agents",
 		Symptom: "Services and VIPs flap: two agents are running on this host and undo each other's changes",
 		Remedy:  "Stop one of them",
-		find: func(context.Context, *Director) (spec.Warnings, error) {
-			running, err := agentsHere()
-			if err != nil || len(running) < 2 {
-				return nil, err
-			}
-			return spec.Warnings{{
-				Object: spec.Subject{Name: "this host"},
-				Message: fmt.Sprintf("processes %s are all agents, and they undo each other's changes to the same services and addresses",
-					strings.Join(running, " and ")),
-				Fix: spec.FixByRunning("disable all but one; to find their units, run", "systemctl status "+strings.Join(running, " ")),
-			}}, nil
-		},
+		find:    findTwoAgents,
 	}
+}
+
+func findTwoAgents(context.Context, *Director) (spec.Warnings, error) {
+	running, err := agentsHere()
+	if err != nil || len(running) < 2 {
+		return nil, err
+	}
+	return spec.Warnings{{
+		Object: spec.Subject{Name: "this host"},
+		Message: fmt.Sprintf("processes %s are all agents, and they undo each other's changes to the same services and addresses",
+			strings.Join(running, " and ")),
+		Fix: spec.FixByRunning("disable all but one; to find their units, run", "systemctl status "+strings.Join(running, " ")),
+	}}, nil
 }
 
 // agentsHere returns the processes of agents in this network namespace.

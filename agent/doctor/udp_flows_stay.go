@@ -15,25 +15,28 @@ func udpFlowsStay() Cause {
 		Symptom: "UDP clients with a fixed source port get no response for minutes after their real server is removed",
 		Remedy:  "Set `sysctls = { expire_nodest_conn = true }` in `lvs_ipvs_settings`, or `one_packet = true` if each request is one packet",
 		Free:    true,
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			const setting = "net.ipv4.vs.expire_nodest_conn"
-			if expires, known := d.Status.IPVSSettings.Sysctls[setting]; !known || expires != 0 {
-				return nil, nil
-			}
-			for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
-				v := d.Desired.VirtualServers[name]
-				if v.Protocol != spec.UDP || v.OnePacket || len(d.Desired.RealServers[name]) < 2 {
-					continue
-				}
-				return spec.Warnings{{
-					Object: spec.Subject{Name: setting},
-					Message: fmt.Sprintf("the value is 0: when a real server is removed from a UDP service such as %s, its clients that "+
-						"keep their source port get no response for up to %s",
-						name, d.Status.IPVSSettings.Timeouts.UDP),
-					Fix: "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings, or one_packet = true on the virtual server if each request is one packet",
-				}}, nil
-			}
-			return nil, nil
-		},
+		find:    findUDPFlowsStay,
 	}
+}
+
+func findUDPFlowsStay(_ context.Context, d *Director) (spec.Warnings, error) {
+	const setting = "net.ipv4.vs.expire_nodest_conn"
+	if expires, known := d.Status.IPVSSettings.Sysctls[setting]; !known || expires != 0 {
+		return nil, nil
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
+		v := d.Desired.VirtualServers[name]
+		if v.Protocol != spec.UDP || v.OnePacket || len(d.Desired.RealServers[name]) < 2 {
+			continue
+		}
+		return spec.Warnings{{
+			Object: spec.Subject{Name: setting},
+			Message: fmt.Sprintf("the value is 0: when a real server is removed from a UDP service such as %s, its clients that "+
+				"keep their source port get no response for up to %s",
+				name, d.Status.IPVSSettings.Timeouts.UDP),
+			Fix: "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings, or one_packet = true on the virtual server if each request is one packet",
+		}}, nil
+	}
+	return nil, nil
 }
