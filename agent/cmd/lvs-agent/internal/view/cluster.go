@@ -21,60 +21,91 @@ func PrintCluster(to Screen, c spec.Cluster) {
 	}
 	fmt.Fprintln(to)
 
-	directors := table{states: 1, until: 2, paint: verdictColor}
-	var names []string
+	to.table(directorTable(c))
+
+	tables := []table{clusterInstances(c)}
+	for _, kind := range spec.ObjectKinds() {
+		tables = append(tables, clusterConditions(c, kind))
+	}
+	to.sections(append(tables, clusterServices(c)))
+}
+
+func directorTable(c spec.Cluster) table {
+	t := table{states: 1, until: 2, paint: verdictColor}
 	for _, d := range c.Directors {
 		state := d.Error
 		if d.Status != nil {
 			state = cmp.Or(d.Status.Troubles(), d.Error, spec.AllIsWell)
 		}
-		names = append(names, d.Name)
-		directors.add(d.Name, state)
+		t.add(d.Name, state)
 	}
-	to.table(directors)
+	return t
+}
 
-	row := func(t *table, cells []string, cell func(*spec.Status) string) {
-		for _, d := range c.Directors {
-			text := "?"
-			if d.Status != nil {
-				text = cell(d.Status)
-			}
-			cells = append(cells, text)
-		}
-		t.rows = append(t.rows, cells)
-	}
-	instances := table{head: append([]string{"VRRP INSTANCE"}, names...), states: 1, until: 1 + len(names)}
+func clusterInstances(c spec.Cluster) table {
+	t := sideBySide(c, "VRRP INSTANCE")
 	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VRRPInstanceStatus { return s.VRRPInstances }) {
-		row(&instances, []string{name}, func(s *spec.Status) string { return dash(s.VRRPInstances[name].Label()) })
+		t.addPerDirector(c, []string{name}, func(s *spec.Status) string { return dash(s.VRRPInstances[name].Label()) })
 	}
-	tables := []table{instances}
-	for _, kind := range spec.ObjectKinds() {
-		t := table{head: append([]string{strings.ToUpper(kind.Noun)}, names...), states: 1, until: 1 + len(names)}
-		conditions := map[*spec.Status]map[string]spec.Condition{}
-		for _, d := range c.Reachable() {
-			conditions[d.Status] = kind.Conditions(*d.Status)
-		}
-		for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.Condition { return conditions[s] }) {
-			row(&t, []string{name}, func(s *spec.Status) string { return dash(conditions[s][name].State) })
-		}
-		tables = append(tables, t)
+	return t
+}
+
+func clusterConditions(c spec.Cluster, kind *spec.KindInfo) table {
+	conditions := map[*spec.Status]map[string]spec.Condition{}
+	for _, d := range c.Reachable() {
+		conditions[d.Status] = kind.Conditions(*d.Status)
 	}
-	services := table{head: append([]string{"VIRTUAL SERVER", "REAL SERVER"}, names...), states: 2, until: 2 + len(names), nested: true}
+
+	t := sideBySide(c, strings.ToUpper(kind.Noun))
+	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.Condition { return conditions[s] }) {
+		t.addPerDirector(c, []string{name}, func(s *spec.Status) string { return dash(conditions[s][name].State) })
+	}
+	return t
+}
+
+func clusterServices(c spec.Cluster) table {
+	t := sideBySide(c, "VIRTUAL SERVER", "REAL SERVER")
+	t.nested = true
+
 	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VirtualServerStatus { return s.VirtualServers }) {
-		row(&services, []string{name, ""}, func(s *spec.Status) string { return dash(s.VirtualServers[name].State) })
+		t.addPerDirector(c, []string{name, ""}, func(s *spec.Status) string { return dash(s.VirtualServers[name].State) })
+
 		servers := spec.NamesIn(c, func(s *spec.Status) map[string]spec.RealServerStatus { return s.VirtualServers[name].RealServers })
 		for _, server := range servers {
-			row(&services, []string{"", server}, func(s *spec.Status) string {
-				r, exists := s.VirtualServers[name].RealServers[server]
-				if !exists {
-					return "-"
-				}
-				if r.Drain != nil {
-					return serverState(r, time.Now())
-				}
-				return fmt.Sprintf("%s, %d connections", health(r.RealServerState), r.ActiveConnections)
-			})
+			t.addPerDirector(c, []string{"", server}, func(s *spec.Status) string { return serverCell(s.VirtualServers[name], server) })
 		}
 	}
-	to.sections(append(tables, services))
+	return t
+}
+
+func serverCell(service spec.VirtualServerStatus, server string) string {
+	r, exists := service.RealServers[server]
+	if !exists {
+		return "-"
+	}
+	if r.Drain != nil {
+		return serverState(r, time.Now())
+	}
+	return fmt.Sprintf("%s, %d connections", health(r.RealServerState), r.ActiveConnections)
+}
+
+// sideBySide returns an empty table with some leading columns, and then a column of states for each director.
+func sideBySide(c spec.Cluster, leading ...string) table {
+	t := table{head: leading, states: len(leading), until: len(leading) + len(c.Directors)}
+	for _, d := range c.Directors {
+		t.head = append(t.head, d.Name)
+	}
+	return t
+}
+
+// addPerDirector adds a row with some leading cells, and then a cell for each director. An unreachable one shows "?".
+func (t *table) addPerDirector(c spec.Cluster, cells []string, cell func(*spec.Status) string) {
+	for _, d := range c.Directors {
+		text := "?"
+		if d.Status != nil {
+			text = cell(d.Status)
+		}
+		cells = append(cells, text)
+	}
+	t.rows = append(t.rows, cells)
 }

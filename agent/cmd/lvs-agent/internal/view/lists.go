@@ -47,7 +47,8 @@ func PrintTokens(to Screen, all []spec.TokenInfo, now time.Time) {
 	for _, token := range all {
 		expires := "never"
 		if !token.Expires.IsZero() {
-			if expires = token.Expires.Format(time.RFC3339); !now.Before(token.Expires) {
+			expires = token.Expires.Format(time.RFC3339)
+			if !now.Before(token.Expires) {
 				expires += " (expired)"
 			}
 		}
@@ -81,7 +82,8 @@ func PrintMissedChanges(to Screen, all []spec.MissedChange) {
 }
 
 func (s Screen) tableOr(t table, empty string) {
-	if s.table(t); len(t.rows) == 0 {
+	s.table(t)
+	if len(t.rows) == 0 {
 		s.paragraph(plain, empty)
 	}
 }
@@ -91,12 +93,14 @@ func PrintHistory(to Screen, h spec.History) {
 	if len(h.Entries) == 0 && h.Complete {
 		to.paragraph(plain, "no changes")
 	}
+
 	for _, e := range h.Entries {
 		by := e.Caller
 		if e.Source != "" {
 			by += " (" + e.Source + ")"
 		}
 		to.paragraph(bold, fmt.Sprintf("%s  %s  revision %d", e.Time.Local().Format(time.RFC3339), by, e.Revision))
+
 		for _, o := range e.Objects {
 			to.paragraph(plain, fmt.Sprintf("  %s %s", o.Action, o.Subject))
 			for _, f := range o.Fields {
@@ -111,6 +115,7 @@ func PrintHistory(to Screen, h spec.History) {
 			to.paragraph(plain, fmt.Sprintf("  and %d more objects", e.More))
 		}
 	}
+
 	PrintHistoryGaps(to, h)
 }
 
@@ -139,6 +144,7 @@ func PrintHistoryGaps(to Screen, h spec.History) {
 	if notes == nil {
 		notes = []string{"The running agent is too old to report whether it has discarded matching changes.", seeAuditLog}
 	}
+
 	to.paragraph(bold, "This history may be incomplete:")
 	for _, note := range notes {
 		to.paragraph(plain, "  "+note)

@@ -36,8 +36,10 @@ func ScreenOf(w io.Writer) Screen {
 	if err != nil {
 		return Screen{Writer: w}
 	}
+
 	kind := os.Getenv("TERM")
-	return Screen{w, int(size.Col), kind != "" && kind != "dumb" && os.Getenv("NO_COLOR") == ""}
+	colors := kind != "" && kind != "dumb" && os.Getenv("NO_COLOR") == ""
+	return Screen{Writer: w, columns: int(size.Col), colors: colors}
 }
 
 // color is a text style, as an SGR parameter (ECMA-48).
@@ -101,23 +103,32 @@ func (s Screen) table(t table) {
 	if len(t.rows) == 0 {
 		return
 	}
+
 	buffered := bufio.NewWriter(s.Writer)
 	defer func() { _ = buffered.Flush() }() // a screen ignores write errors
 	s.Writer = buffered
+
 	lines, heads := t.rows, 0
 	if t.head != nil {
-		lines, heads = slices.Insert(slices.Clone(lines), 0, t.head), 1
+		lines = slices.Insert(slices.Clone(lines), 0, t.head)
+		heads = 1
 	}
 	for _, line := range lines {
 		for i := range line {
 			line[i] = spec.Printable(line[i])
 		}
 	}
+
 	columns := len(lines[0])
-	if widths, _ := fit(lines, columns, 0, 0); t.nested && s.columns > 0 && sum(widths)+gap*(columns-1) > s.columns {
-		lines, heads, columns = nest(lines), 2, columns-1
+	unwrapped, _ := fit(lines, columns, 0, 0)
+	tooWide := s.columns > 0 && sum(unwrapped)+gap*(columns-1) > s.columns
+	if t.nested && tooWide {
+		lines = nest(lines)
+		heads = 2
+		columns--
 		t.states, t.until = t.states-1, t.until-1
 	}
+
 	widths, readable := fit(lines, columns, t.states, s.columns)
 	below := t.noted && !readable
 	if below {
@@ -127,6 +138,7 @@ func (s Screen) table(t table) {
 			lines[0][columns], lines[1][columns] = "", lines[0][columns]
 		}
 	}
+
 	paint := t.paint
 	if paint == nil {
 		paint = stateColor
@@ -141,6 +153,7 @@ func (s Screen) table(t table) {
 			}
 			return plain
 		}
+
 		s.row(line[:columns], widths, about)
 		s.commands(t.commands[n-heads])
 		if !below || line[columns] == "" {
@@ -176,6 +189,7 @@ func (s Screen) row(cells []string, widths []int, colorOf func(int, string) colo
 		wrapped[i] = wrap(text, widths[i])
 		height = max(height, len(wrapped[i]))
 	}
+
 	for n := range height {
 		line, blanks := "", 0
 		for i, parts := range wrapped {
@@ -192,7 +206,8 @@ func (s Screen) row(cells []string, widths []int, colorOf func(int, string) colo
 // fit returns column widths that fit the screen. It shrinks the widest columns first, and the leading name columns last.
 // readable reports whether all words remain legible.
 func fit(lines [][]string, columns, names, room int) (widths []int, readable bool) {
-	widths, words := make([]int, columns), make([]int, columns)
+	widths = make([]int, columns)
+	words := make([]int, columns)
 	for _, line := range lines {
 		for i, text := range line[:columns] {
 			widths[i] = max(widths[i], widthOf(text))
@@ -208,12 +223,14 @@ func fit(lines [][]string, columns, names, room int) (widths []int, readable boo
 	if room == 0 {
 		return widths, true
 	}
+
 	room -= gap * (columns - 1)
 	narrow(widths, slices.Concat(widths[:names], words[names:]), room)
 	narrow(widths, words, room)
 	if sum(widths) <= room {
 		return widths, true
 	}
+
 	narrow(widths, make([]int, columns), room)
 	return widths, false
 }
@@ -223,7 +240,9 @@ func narrow(widths, least []int, room int) {
 	for sum(widths) > room {
 		widest := -1
 		for i, width := range widths {
-			if width > max(least[i], 1) && (widest < 0 || width > widths[widest]) {
+			canShrink := width > max(least[i], 1)
+			isWidest := widest < 0 || width > widths[widest]
+			if canShrink && isWidest {
 				widest = i
 			}
 		}
@@ -240,6 +259,7 @@ func minWidth(word string) (least int) {
 	if widthOf(word) <= long {
 		return widthOf(word)
 	}
+
 	for word != "" {
 		end := strings.IndexAny(word, breaks) + 1
 		if end == 0 {
@@ -275,6 +295,7 @@ func wrap(text string, width int) (lines []string) {
 	if width <= 0 || widthOf(text) <= width {
 		return []string{text}
 	}
+
 	indent := text[:len(text)-len(strings.TrimLeft(text, " "))]
 	width = max(width-len(indent), 1)
 	line := ""
@@ -286,20 +307,29 @@ func wrap(text string, width int) (lines []string) {
 			}
 			lines = append(lines, indent+line)
 		}
+
 		for widthOf(word) > width {
-			part := runewidth.Truncate(word, width, "")
-			if part == "" { // one letter is wider than that
-				_, size := utf8.DecodeRuneInString(word)
-				part = word[:size]
-			}
-			if behind := strings.LastIndexAny(part, breaks) + 1; behind > len(part)/2 {
-				part = part[:behind]
-			}
-			lines, word = append(lines, indent+part), word[len(part):]
+			part := firstPart(word, width)
+			lines = append(lines, indent+part)
+			word = word[len(part):]
 		}
 		line = word
 	}
 	return append(lines, indent+line)
+}
+
+// firstPart returns the beginning of a word that is too long for one line. It is never empty.
+func firstPart(word string, width int) string {
+	part := runewidth.Truncate(word, width, "")
+	if part == "" { // the first letter is wider than the line
+		_, size := utf8.DecodeRuneInString(word)
+		part = word[:size]
+	}
+
+	if end := strings.LastIndexAny(part, breaks) + 1; end > len(part)/2 {
+		return part[:end]
+	}
+	return part
 }
 
 // stateColor returns the color of a text that begins with a state.

@@ -17,6 +17,7 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time)
 	to.table(table{rows: [][]string{{s.Name, cmp.Or(troubles, spec.AllIsWell)}}, states: 1, until: 2, paint: verdictColor})
 	to.paragraph(plain, fmt.Sprintf("lvs-agent %s, %s data plane, IPVS %s, revision %d", s.Version, s.Dataplane,
 		ipvsVersion(s.IPVS), s.Revision))
+
 	if s.Degraded != "" {
 		to.paragraph(red, "DEGRADED: "+s.Degraded)
 	}
@@ -25,6 +26,7 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time)
 	for _, warning := range warnings.OfKind("") {
 		to.warning(yellow, "WARNING: ", warning)
 	}
+
 	tables := []table{instanceTable(s.VRRPInstances, now), warningTable(&spec.VRRPInstanceKind.KindInfo, warnings)}
 	for _, kind := range spec.ObjectKinds() {
 		tables = append(tables, conditionTable(kind, s, now))
@@ -109,7 +111,13 @@ func conditionTable(kind *spec.KindInfo, s spec.Status, now time.Time) table {
 }
 
 func serviceTable(services map[string]spec.VirtualServerStatus, now time.Time) table {
-	t := table{head: []string{"VIRTUAL SERVER", "REAL SERVER", "STATE", "WEIGHT", "ACTIVE", "INACTIVE", "LAST CHECK"}, states: 2, until: 3, noted: true, nested: true}
+	t := table{
+		head:   []string{"VIRTUAL SERVER", "REAL SERVER", "STATE", "WEIGHT", "ACTIVE", "INACTIVE", "LAST CHECK"},
+		states: 2,
+		until:  3,
+		noted:  true,
+		nested: true,
+	}
 	for _, name := range slices.Sorted(maps.Keys(services)) {
 		v := services[name]
 		t.add(name, "", v.State, v.LiveWeight, "", "", serviceReason(v))
@@ -199,6 +207,7 @@ func serverState(r spec.RealServerStatus, now time.Time) string {
 	if r.Backup {
 		state += ", backup"
 	}
+
 	switch {
 	case r.Drain == nil:
 		return state

@@ -27,11 +27,13 @@ func Watch(ctx context.Context, terminal io.Writer, show func(Screen) error) err
 	if !ok {
 		return errNoTerminal
 	}
+
 	for {
 		size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ)
 		if err != nil {
 			return errNoTerminal
 		}
+
 		var frame bytes.Buffer
 		on := ScreenOf(file)
 		on.Writer = &frame
@@ -39,6 +41,7 @@ func Watch(ctx context.Context, terminal io.Writer, show func(Screen) error) err
 			frame.Reset()
 			on.paragraph(red, err.Error()) // the next one may succeed
 		}
+
 		if ctx.Err() == nil { // discard an interrupted frame
 			if _, err := io.WriteString(file, redraw(frame.String(), int(size.Row))); err != nil {
 				return err
@@ -64,6 +67,7 @@ func redraw(text string, rows int) string {
 		rows = max(rows, 2)
 		lines = append(lines[:rows-2], fmt.Sprintf("… and %d more lines", len(lines)-rows+2))
 	}
+
 	var b strings.Builder
 	b.WriteString(toTheTop)
 	for _, line := range lines {
