@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	neturl "net/url"
 	"path"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +25,7 @@ func builtInFor(p program) (_ builtIn, ok bool) {
 	if !p.ofSystem || p.trimmed || p.asRoot { // keepalived passes a redirection as arguments
 		return builtIn{}, false
 	}
+
 	switch arguments := p.command[1:]; path.Base(p.command[0]) {
 	case "systemctl":
 		return unitCheckOf(arguments)
@@ -52,14 +52,19 @@ func (o options) parse(arguments []string) (values map[rune]string, operands []s
 			operands = append(operands, arguments[i])
 			continue
 		}
+
 		for at, letter := range letters {
 			if letter == ':' || !strings.ContainsRune(o.short, letter) {
 				return nil, nil, false
 			}
-			if values[letter] = ""; !strings.Contains(o.short, string(letter)+":") {
+
+			values[letter] = ""
+			if !strings.Contains(o.short, string(letter)+":") {
 				continue
 			}
-			if values[letter] = letters[at+1:]; values[letter] == "" && i+1 < len(arguments) {
+
+			values[letter] = letters[at+1:]
+			if values[letter] == "" && i+1 < len(arguments) {
 				i++
 				values[letter] = arguments[i]
 			}
@@ -74,6 +79,7 @@ func unitCheckOf(arguments []string) (_ builtIn, ok bool) {
 	if !ok || len(operands) != 2 || operands[0] != "is-active" {
 		return builtIn{}, false
 	}
+
 	unit := operands[1]
 	if !spec.ValidUnit(unit) {
 		unit += ".service"
@@ -86,6 +92,7 @@ func tcpCheckOf(arguments []string) (_ builtIn, ok bool) {
 	if _, onlyConnects := values['z']; !ok || !onlyConnects || len(operands) != 2 {
 		return builtIn{}, false
 	}
+
 	address, port, local := loopbackTarget(operands[0], operands[1])
 	timeout, valid := timeLimit(values, 'w')
 	return builtIn{probes: spec.Probes{TCP: &spec.TCPCheck{Address: address, Port: &port}}, timeout: timeout}, local && valid
@@ -95,22 +102,39 @@ func httpCheckOf(arguments []string) (_ builtIn, ok bool) {
 	values, operands, ok := options{"sSfkI4o:m:", map[string]string{
 		"--silent": "-s", "--show-error": "-S", "--fail": "-f", "--insecure": "-k", "--head": "-I", "--output": "-o", "--max-time": "-m",
 	}}.parse(arguments)
-	given := func(letter rune) bool { _, is := values[letter]; return is }
-	if !ok || len(operands) != 1 || given('o') && values['o'] != "/dev/null" || strings.ContainsAny(operands[0], "{}") {
+	if !ok || len(operands) != 1 {
 		return builtIn{}, false
 	}
+
+	given := func(letter rune) bool {
+		_, is := values[letter]
+		return is
+	}
+	savesOutput := given('o') && values['o'] != "/dev/null"
+	if savesOutput || strings.ContainsAny(operands[0], "{}") {
+		return builtIn{}, false
+	}
+
 	target := operands[0]
 	if !strings.Contains(target, "://") {
 		target = "http://" + target
 	}
 	u, err := neturl.Parse(target)
-	if err != nil || u.User != nil || !slices.Contains([]string{"http", "https"}, u.Scheme) || strings.ContainsAny(u.Path+u.RawQuery, "[]") {
+	if err != nil {
 		return builtIn{}, false
 	}
-	address, port, local := loopbackTarget(u.Hostname(), cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]))
+	defaultPort, isHTTP := map[string]string{"http": "80", "https": "443"}[u.Scheme]
+	if !isHTTP || u.User != nil || strings.ContainsAny(u.Path+u.RawQuery, "[]") {
+		return builtIn{}, false
+	}
+
+	address, port, local := loopbackTarget(u.Hostname(), cmp.Or(u.Port(), defaultPort))
 	check := spec.DefaultHTTPCheck()
-	check.Address, check.Port, check.Path = address, &port, u.RequestURI()
-	if check.ExpectedStatus = []spec.StatusRange{{First: 200, Last: 599}}; given('f') {
+	check.Address = address
+	check.Port = &port
+	check.Path = u.RequestURI()
+	check.ExpectedStatus = []spec.StatusRange{{First: 200, Last: 599}}
+	if given('f') {
 		check.ExpectedStatus[0].Last = 399
 	}
 	if u.Hostname() == "localhost" {
@@ -123,6 +147,7 @@ func httpCheckOf(arguments []string) (_ builtIn, ok bool) {
 		check.TLS = new(spec.DefaultTLSCheck())
 		check.TLS.Verify = !given('k')
 	}
+
 	timeout, valid := timeLimit(values, 'm')
 	return builtIn{probes: spec.Probes{HTTP: &check}, timeout: timeout}, local && valid && check.Validate() == nil
 }
@@ -134,7 +159,11 @@ func loopbackTarget(host, port string) (_ netip.Addr, number int, ok bool) {
 	if host == "localhost" || address == spec.LocalAddress() {
 		address, err = spec.LocalAddress(), nil
 	}
-	ok = err == nil && errPort == nil && parsed > 0 && address.IsLoopback() && address.Zone() == "" && !address.Is4In6()
+
+	validPort := errPort == nil && parsed > 0
+	plainLoopback := address.IsLoopback() && address.Zone() == "" && !address.Is4In6()
+	ok = err == nil && validPort && plainLoopback
+
 	if address == spec.LocalAddress() {
 		address = netip.Addr{}
 	}

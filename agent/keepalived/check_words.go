@@ -78,8 +78,69 @@ func checkKinds(all *index) map[string]checkKind {
 		{name: "bind_port", lost: "the kernel chooses the port"},
 		{name: "fwmark", take: number(bounds{high: maxUnsigned}, func(c *check, n int) { c.FirewallMark = int64(n) })},
 	}, common...)
+
+	get := append(httpWords(all), connection...)
+
+	return map[string]checkKind{
+		"TCP_CHECK": {
+			words:      words(all, "TCP_CHECK", connection...),
+			begin:      func(c *check) { c.TCP = &spec.TCPCheck{} },
+			retries:    1,
+			retryDelay: time.Second,
+		},
+		"HTTP_GET": {
+			words:      words(all, "HTTP_GET", get...),
+			begin:      func(c *check) { c.HTTP = new(spec.DefaultHTTPCheck()) },
+			retries:    1,
+			retryDelay: 3 * time.Second,
+		},
+		"SSL_GET": {
+			words: words(all, "SSL_GET", get...),
+			begin: func(c *check) {
+				c.HTTP = new(spec.DefaultHTTPCheck())
+				c.HTTP.TLS = &spec.TLSCheck{MinimumVersion: spec.TLS12}
+			},
+			retries:    1,
+			retryDelay: 3 * time.Second,
+		},
+		"SMTP_CHECK": {
+			words:      smtpWords(all, connection),
+			begin:      func(c *check) { c.SMTP = &spec.SMTPCheck{Hello: "smtpchecker.keepalived.org"} },
+			retries:    1,
+			retryDelay: time.Second,
+		},
+		"DNS_CHECK": {
+			words: dnsWords(all, connection),
+			begin: func(c *check) {
+				c.DNS = new(spec.DefaultDNSCheck())
+				c.DNS.Type, c.DNS.Name = "SOA", "."
+			},
+			retries: 3,
+		},
+		"PING_CHECK": {
+			words:      words(all, "PING_CHECK", connection...),
+			begin:      func(c *check) { c.Ping = &spec.PingCheck{} },
+			retries:    1,
+			retryDelay: time.Second,
+		},
+		"UDP_CHECK": {
+			words:      udpWords(all, connection),
+			begin:      func(c *check) { c.UDP = &spec.UDPCheck{} },
+			retries:    1,
+			retryDelay: time.Second,
+		},
+		"MISC_CHECK": {
+			words:      miscWords(all, common),
+			begin:      func(*check) {},
+			retryDelay: time.Second,
+		},
+	}
+}
+
+// httpWords returns the keywords that only HTTP_GET and SSL_GET have.
+func httpWords(all *index) []keyword[*check] {
 	requests := urlWords(all)
-	get := append([]word{
+	return []keyword[*check]{
 		{name: "url", take: func(c *check, s *statement) {
 			u := &url{check: c, request: spec.DefaultHTTPRequest()}
 			u.request.Path = ""
@@ -99,67 +160,66 @@ func checkKinds(all *index) map[string]checkKind {
 		})},
 		{name: "fast_recovery", idle: "a server recovers after its first pass"},
 		{name: "tls_compliant", idle: notNeeded},
-	}, connection...)
-	kinds := map[string]checkKind{
-		"TCP_CHECK": {words: words(all, "TCP_CHECK", connection...), begin: func(c *check) { c.TCP = &spec.TCPCheck{} }, retries: 1, retryDelay: time.Second},
-		"HTTP_GET": {words: words(all, "HTTP_GET", get...), begin: func(c *check) {
-			get := spec.DefaultHTTPCheck()
-			c.HTTP = &get
-		}, retries: 1, retryDelay: 3 * time.Second},
-		"SSL_GET": {words: words(all, "SSL_GET", get...), begin: func(c *check) {
-			get := spec.DefaultHTTPCheck()
-			get.TLS = &spec.TLSCheck{MinimumVersion: spec.TLS12}
-			c.HTTP = &get
-		}, retries: 1, retryDelay: 3 * time.Second},
-		"SMTP_CHECK": {begin: func(c *check) { c.SMTP = &spec.SMTPCheck{Hello: "smtpchecker.keepalived.org"} }, retries: 1, retryDelay: time.Second},
-		"DNS_CHECK": {words: words(all, "DNS_CHECK", append([]word{
-			{name: "type", take: value(readRecordType)},
-			{name: "name", take: once(func(c *check) bool { return c.named }, value(func(c *check, _ *statement, value string) { c.DNS.Name, c.named = value, true }))},
-		}, connection...)...), begin: func(c *check) {
-			question := spec.DefaultDNSCheck()
-			question.Type, question.Name = "SOA", "."
-			c.DNS = &question
-		}, retries: 3},
-		"PING_CHECK": {words: words(all, "PING_CHECK", connection...), begin: func(c *check) { c.Ping = &spec.PingCheck{} }, retries: 1, retryDelay: time.Second},
-		"UDP_CHECK": {words: words(all, "UDP_CHECK", append([]word{
-			{name: "payload", take: readPayload},
-			{name: "require_reply", take: readReply},
-			{name: "min_reply_length", lost: "expect or expect_hex specifies the expected response"},
-			{name: "max_reply_length", lost: "expect or expect_hex specifies the expected response"},
-		}, connection...)...), begin: func(c *check) { c.UDP = &spec.UDPCheck{} }, retries: 1, retryDelay: time.Second},
-		"MISC_CHECK": {words: words(all, "MISC_CHECK", append([]word{
-			{name: "misc_path", take: func(c *check, s *statement) {
-				if p := readProgram(c, s); !p.empty() {
-					replace(c, s)
-					c.script, c.scriptAt = &p, s
-				}
-			}},
-			{name: "misc_timeout", take: wholeSeconds(bounds{high: maxSeconds}, func(c *check, d spec.Duration) { c.limit = &d })},
-			{name: "misc_dynamic", take: func(c *check, s *statement) {
-				if c.dynamic = true; len(s.words) > 1 {
-					c.todo(s, "an exit status of 2 to 255 only sets the weight, to the status minus 2")
-				}
-			}},
-			{name: "user", take: func(c *check, s *statement) { replace(c, s); c.user = s }},
-		}, common...)...), begin: func(*check) {}, retryDelay: time.Second},
 	}
-	smtp := kinds["SMTP_CHECK"]
+}
+
+func dnsWords(all *index, connection []keyword[*check]) vocabulary[*check] {
+	isNamed := func(c *check) bool { return c.named }
+	readName := func(c *check, _ *statement, name string) { c.DNS.Name, c.named = name, true }
+
+	return words(all, "DNS_CHECK", append([]keyword[*check]{
+		{name: "type", take: value(readRecordType)},
+		{name: "name", take: once(isNamed, value(readName))},
+	}, connection...)...)
+}
+
+func udpWords(all *index, connection []keyword[*check]) vocabulary[*check] {
+	return words(all, "UDP_CHECK", append([]keyword[*check]{
+		{name: "payload", take: readPayload},
+		{name: "require_reply", take: readReply},
+		{name: "min_reply_length", lost: "expect or expect_hex specifies the expected response"},
+		{name: "max_reply_length", lost: "expect or expect_hex specifies the expected response"},
+	}, connection...)...)
+}
+
+func miscWords(all *index, common []keyword[*check]) vocabulary[*check] {
+	return words(all, "MISC_CHECK", append([]keyword[*check]{
+		{name: "misc_path", take: func(c *check, s *statement) {
+			if p := readProgram(c, s); !p.empty() {
+				replace(c, s)
+				c.script, c.scriptAt = &p, s
+			}
+		}},
+		{name: "misc_timeout", take: wholeSeconds(bounds{high: maxSeconds}, func(c *check, d spec.Duration) { c.limit = &d })},
+		{name: "misc_dynamic", take: func(c *check, s *statement) {
+			c.dynamic = true
+			if len(s.words) > 1 {
+				c.todo(s, "an exit status of 2 to 255 only sets the weight, to the status minus 2")
+			}
+		}},
+		{name: "user", take: func(c *check, s *statement) {
+			replace(c, s)
+			c.user = s
+		}},
+	}, common...)...)
+}
+
+func smtpWords(all *index, connection []keyword[*check]) vocabulary[*check] {
 	host := words(all, "host", connection...)
-	smtp.words = words(all, "SMTP_CHECK", append([]word{
+	return words(all, "SMTP_CHECK", append([]keyword[*check]{
 		{name: "helo_name", take: argument(func(c *check, _ *statement, value string) { c.SMTP.Hello = value })},
 		{name: "host", take: func(c *check, s *statement) {
 			if c.hosted {
 				c.omit(s, "omitted: a server has one check of each kind; write a check script for this one")
 				return
 			}
-			if c.hosted = true; c.at.find("connect_ip", "connect_port", "connect_timeout", "bindto", "bind_port", "bind_if", "fwmark") != c.at {
+			c.hosted = true
+			if c.at.find("connect_ip", "connect_port", "connect_timeout", "bindto", "bind_port", "bind_if", "fwmark") != c.at {
 				c.differ(s, "keepalived runs one check with the connection options outside this block, and another for the block: here they are one check")
 			}
 			host.read(all, c, s.body)
 		}},
 	}, connection...)...)
-	kinds["SMTP_CHECK"] = smtp
-	return kinds
 }
 
 // commandLine returns the command of a statement. Without quotes it is all that follows the keyword.
@@ -230,6 +290,7 @@ func readDigest(u *url, s *statement, digits string) {
 		u.todo(s, "keepalived ignores it: an MD5 digest has 32 hexadecimal digits")
 		return
 	}
+
 	u.request.ExpectedDigest = spec.Digest(strings.ToLower(digits))
 	if protocol := u.at.find("http_protocol"); protocol.word(1) == "1.1" {
 		u.differ(s, "with http_protocol 1.1, keepalived's digest includes any chunk headers: compare it with curl -s URL | md5sum")
@@ -266,6 +327,7 @@ func (u *url) end(s *statement) {
 		u.todo(s, "keepalived ignores it: it has no path")
 		return
 	}
+
 	if u.codes != nil {
 		u.request.ExpectedStatus = u.codes
 	}
@@ -282,6 +344,7 @@ func (u *url) endRegex() {
 	if u.options != "" {
 		expression = "(?" + u.options + ")" + expression
 	}
+
 	if _, err := regexp.Compile(expression); err != nil {
 		u.differ(u.regex, "omitted: it is not valid RE2 syntax, which expected_match requires")
 		return

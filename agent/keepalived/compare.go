@@ -91,6 +91,7 @@ func expect(inputs []Input, texts [][]byte, include func(string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
+
 	x := &Expected{c: c, of: c.directors[0], file: inputs[0].File}
 	for _, r := range c.routers {
 		for _, m := range r.members {
@@ -104,6 +105,7 @@ func expect(inputs []Input, texts [][]byte, include func(string) ([]byte, error)
 			x.services = append(x.services, b)
 		}
 	}
+
 	x.omitted = c.result().Remarks
 	return x, nil
 }
@@ -157,12 +159,14 @@ func (x *Expected) unobservable() {
 			observed[position{r.File, r.Line}] = true
 		}
 	}
+
 	for _, r := range x.omitted {
 		if r.differs && !observed[position{r.File, r.Line}] {
 			r.Detail = "it cannot be checked on this host, and convert reports: " + r.Detail
 			x.remarks = append(x.remarks, r)
 		}
 	}
+
 	for _, v := range x.instances {
 		names := slices.Concat(slices.Sorted(maps.Keys(v.TrackScripts)), slices.Sorted(maps.Keys(v.TrackInterfaces)))
 		if len(v.rules) > 0 {
@@ -178,7 +182,8 @@ func (x *Expected) unobservable() {
 // it reuses the remark about that line.
 func (x *Expected) unexpected(what string, statement string, meaning string) {
 	for _, r := range x.omitted {
-		if statement != "" && (r.Text == statement || strings.HasPrefix(r.Text, statement+" ")) && r.Look {
+		isAboutStatement := r.Text == statement || strings.HasPrefix(r.Text, statement+" ")
+		if statement != "" && isAboutStatement && r.Look {
 			r.Detail = what + ", and the conversion omits it: " + r.Detail
 			x.remarks = append(x.remarks, r)
 			return

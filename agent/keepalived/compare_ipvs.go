@@ -15,6 +15,7 @@ func (x *Expected) compareServices(kernels []KernelService) {
 	for _, k := range kernels {
 		there[k.Endpoint()] = k
 	}
+
 	for _, b := range x.services {
 		endpoint := b.Endpoint()
 		k, has := there[endpoint]
@@ -26,6 +27,7 @@ func (x *Expected) compareServices(kernels []KernelService) {
 		x.compareService(b, k)
 		x.compareServers(b, k)
 	}
+
 	for _, k := range kernels {
 		if _, left := there[k.Endpoint()]; left {
 			x.unexpected("the kernel has the service "+k.Endpoint(), k.statement(),
@@ -72,6 +74,7 @@ func (x *Expected) compareServers(b *mergedService, k KernelService) {
 		known[b.SorryServer.AddrPort()] = true
 		x.note(b.sorryAt, "it is replacing the real servers, because too many checks fail")
 	}
+
 	for _, r := range b.servers {
 		known[r.key()] = true
 		actual, has := k.RealServers[r.key()]
@@ -86,6 +89,7 @@ func (x *Expected) compareServers(b *mergedService, k KernelService) {
 			x.todo(r.at, "the kernel's service %s lacks it, and no check took it out: %s", b.Endpoint(), reread)
 		}
 	}
+
 	for _, key := range k.keys() {
 		if !known[key] {
 			x.todo(b.at, "the kernel's service has the real server %s, which is not in the configuration: an agent removes it; is it missing from the file?", key)
@@ -119,11 +123,13 @@ func (x *Expected) compareServer(b *mergedService, r *server, actual spec.RealSe
 	default:
 		x.todo(r.at.find("weight"), "the kernel has the weight %d, and an agent sets %d", actual.Weight, r.Weight)
 	}
+
 	if mine := r.Method(&b.VirtualServer); mine != actual.ForwardingMethod {
 		x.todo(r.at.find("lvs_method"), "the kernel has the forwarding method %s, and an agent sets %s", actual.ForwardingMethod, mine)
 	} else if mine == spec.Tunnel && actual.Tunnel != nil && r.TunnelOptions(&b.VirtualServer) != *actual.Tunnel {
 		x.todo(r.at.find("lvs_method"), "the kernel has the tunnel %s, and an agent sets %s", render(fieldsOf(actual.Tunnel)), render(fieldsOf(r.TunnelOptions(&b.VirtualServer))))
 	}
+
 	if r.UpperThreshold != actual.UpperThreshold || r.LowerThreshold != actual.LowerThreshold {
 		x.todo(r.at.find("uthreshold", "lthreshold"), "the kernel has the thresholds %d and %d, and an agent sets %d and %d",
 			actual.UpperThreshold, actual.LowerThreshold, r.UpperThreshold, r.LowerThreshold)

@@ -27,6 +27,7 @@ func (x *Expected) compareInstances(m Machine) {
 				received = append(received, a)
 			}
 		}
+
 		here := x.compareAddresses(v, m)
 		x.compareRole(v, m, here, sent, received)
 		for _, a := range sent {
@@ -40,6 +41,7 @@ func (x *Expected) compareInstances(m Machine) {
 			x.compareRoutes(v, m)
 		}
 	}
+
 	x.unexpectedAdverts(m)
 	if active || len(x.instances) == 0 {
 		x.unexpectedRoutes(m)
@@ -82,14 +84,18 @@ func (x *Expected) compareAddresses(v expectedInstance, m Machine) (here bool) {
 		on string // "" if not found
 		as netip.Prefix
 	}
+
 	var all []found
 	for _, want := range v.locations() {
 		f := found{location: want}
 		for on, addresses := range m.Addresses {
 			for _, p := range addresses {
 				// A virtual MAC is on an interface of its own.
-				if p.Addr() == want.Addr() && (f.on == "" || on == want.on) {
-					f.on, f.as, here = on, p, true
+				preferred := f.on == "" || on == want.on
+				if p.Addr() == want.Addr() && preferred {
+					f.on = on
+					f.as = p
+					here = true
 				}
 			}
 		}
@@ -98,6 +104,7 @@ func (x *Expected) compareAddresses(v expectedInstance, m Machine) (here bool) {
 	if !here {
 		return false
 	}
+
 	for _, f := range all {
 		at := v.statementOf(f.Prefix)
 		switch {
@@ -115,8 +122,10 @@ func (x *Expected) compareAddresses(v expectedInstance, m Machine) (here bool) {
 // compareRole adds a remark on whether the director is active.
 func (x *Expected) compareRole(v expectedInstance, m Machine, here bool, sent, received []Advert) {
 	stopped := slices.ContainsFunc(sent, func(a Advert) bool { return a.Priority == 0 })
+	mayBeActive := m.Adverts == nil || len(sent) > 0
+
 	switch {
-	case len(v.locations()) == 0 && (m.Adverts == nil || len(sent) > 0):
+	case len(v.locations()) == 0 && mayBeActive:
 	case m.Adverts == nil && here:
 	case m.Adverts == nil:
 		x.note(v.at, "none of its addresses is here: the director is backup, or the instance is in fault")
@@ -142,25 +151,32 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 	if a.Priority == 0 {
 		return // priority 0 only signals that the sender is stopping
 	}
+
 	who, and := "keepalived sends", "and an agent sends"
 	if !a.Sent {
-		who, and = a.Source.String()+" sends", "and an agent here sends"
+		who = a.Source.String() + " sends"
+		and = "and an agent here sends"
 	}
 	if a.Version != v.Version {
 		x.todo(v.at.find("version"), "%s version %d, %s %d: routers drop adverts of another version, and both are active", who, a.Version, and, v.Version)
 		return
 	}
+
 	if mine := v.AdvertisementInterval.Std(); a.Interval != mine {
 		x.todo(v.at.find("advert_int"), "%s an advert every %s, %s one every %s: version 2 drops adverts with another interval", who, a.Interval, and, mine)
 	}
+
 	mine := make([]netip.Addr, len(v.VirtualAddresses))
 	for i, p := range v.VirtualAddresses {
 		mine[i] = p.Addr()
 	}
-	if more, missing := missingFrom(mine, a.Addresses), missingFrom(a.Addresses, mine); len(more)+len(missing) > 0 || len(mine) != len(a.Addresses) {
+	extra := missingFrom(mine, a.Addresses)
+	missing := missingFrom(a.Addresses, mine)
+	if len(extra)+len(missing) > 0 || len(mine) != len(a.Addresses) {
 		x.todo(v.at.find("virtual_ipaddress"), "%s the addresses %s, %s %s: keepalived up to 2.3.2 drops adverts with another list, and both are active",
 			who, listed(a.Addresses), and, listed(mine))
 	}
+
 	if a.Version == spec.VRRPv2 && a.Password != v.AuthPass {
 		x.todo(v.at.find("authentication"), "%s %s, %s %s: routers drop adverts with another one, and both are active",
 			who, describePassword(a.Password, v.AuthPass), and, describePassword(v.AuthPass, ""))
@@ -168,12 +184,14 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 	if a.Version == spec.VRRPv3 && a.Source.Is4() && a.PseudoHeader != (v.ChecksumCompatibility == spec.ChecksumRFC5798) {
 		x.todo(v.at.find("v3_checksum_as_v2"), "%s a different checksum than checksum_compatibility = %q selects: keepalived drops adverts with the other checksum", who, v.ChecksumCompatibility)
 	}
+
 	if !a.Sent {
 		return
 	}
 	if a.Destination.IsMulticast() == (len(v.UnicastPeers) > 0) {
 		x.todo(v.at.find("unicast_peer"), "%s to %s, and in the file it has %d unicast peers: routers that expect the other kind receive no adverts", who, a.Destination, len(v.UnicastPeers))
 	}
+
 	switch {
 	case a.Priority == v.Priority:
 	case v.hasWeightedTracker():

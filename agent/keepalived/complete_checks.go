@@ -23,6 +23,7 @@ func (v *service) completeChecks(d *director) (checked bool) {
 		r.completeAlpha(v)
 		checked = checked || r.HealthCheck != nil
 	}
+
 	v.unused(&v.remarks)
 	for _, r := range v.servers {
 		r.unused(&v.remarks)
@@ -30,11 +31,14 @@ func (v *service) completeChecks(d *director) (checked bool) {
 			c.unused(&v.remarks)
 		}
 	}
+
 	if !checked {
 		return false
 	}
+
 	first := v.servers[0].HealthCheck
-	if first != nil && !slices.ContainsFunc(v.servers, func(r *server) bool { return r.HealthCheck == nil || !reflect.DeepEqual(first, r.HealthCheck) }) {
+	differs := func(r *server) bool { return !reflect.DeepEqual(first, r.HealthCheck) }
+	if first != nil && !slices.ContainsFunc(v.servers, differs) {
 		v.HealthCheck = first
 		for _, r := range v.servers {
 			r.HealthCheck = nil
@@ -55,7 +59,8 @@ func (r *server) health(v *service, d *director) *spec.HealthCheck {
 	var included []*check
 	for _, c := range r.checks {
 		one := c.health(r, v, d)
-		switch c.runs = one != nil; {
+		c.runs = one != nil
+		switch {
 		case one == nil:
 			continue
 		case all == nil:
@@ -64,19 +69,11 @@ func (r *server) health(v *service, d *director) *spec.HealthCheck {
 			c.omit(c.at, "omitted: a server has one check of each kind; write a check script for the second")
 			continue
 		default:
-			if one.Source != all.Source {
-				c.differ(c.at, "all checks of a server have one source: %q is used instead of %q", all.Source, one.Source)
-			}
-			if one.FirewallMark != all.FirewallMark {
-				c.differ(c.at, "all checks of a server have one firewall mark: %d is used instead of %d", all.FirewallMark, one.FirewallMark)
-			}
-			if one.Interval != all.Interval || one.Timeout != all.Timeout || one.Fall != all.Fall {
-				all.Interval, all.Timeout, all.Fall = max(all.Interval, one.Interval), max(all.Timeout, one.Timeout), max(all.Fall, one.Fall)
-				c.differ(c.at, "all checks of a server have one interval, timeout and fall: %s, %s and %d", short(all.Interval), short(all.Timeout), all.Fall)
-			}
+			c.mergeSettings(all, one)
 		}
 		included = append(included, c)
 	}
+
 	if all != nil {
 		all.RetryInterval = retryInterval(included, r.or(v.timing), all.Interval)
 		if all.RetryInterval == nil && all.Timeout >= all.Interval { // only then may a round outlast the interval
@@ -86,18 +83,39 @@ func (r *server) health(v *service, d *director) *spec.HealthCheck {
 	return all
 }
 
+// mergeSettings merges the settings that all checks of a server share from one, which c was converted to, into all.
+func (c *check) mergeSettings(all, one *spec.HealthCheck) {
+	if one.Source != all.Source {
+		c.differ(c.at, "all checks of a server have one source: %q is used instead of %q", all.Source, one.Source)
+	}
+	if one.FirewallMark != all.FirewallMark {
+		c.differ(c.at, "all checks of a server have one firewall mark: %d is used instead of %d", all.FirewallMark, one.FirewallMark)
+	}
+
+	if one.Interval != all.Interval || one.Timeout != all.Timeout || one.Fall != all.Fall {
+		all.Interval = max(all.Interval, one.Interval)
+		all.Timeout = max(all.Timeout, one.Timeout)
+		all.Fall = max(all.Fall, one.Fall)
+		c.differ(c.at, "all checks of a server have one interval, timeout and fall: %s, %s and %d", short(all.Interval), short(all.Timeout), all.Fall)
+	}
+}
+
 // retryInterval returns the longest delay_before_retry of the checks that retry, or nil if that is the interval.
 func retryInterval(checks []*check, outer timing, interval spec.Duration) *spec.Duration {
 	const shortest, longest = spec.Duration(10 * time.Millisecond), spec.Duration(24 * time.Hour)
+
 	var common spec.Duration
 	for _, c := range checks {
 		t := c.or(outer)
 		if *cmp.Or(t.retry, &c.defaults.retries) == 0 {
 			continue
 		}
+
 		t.markUsed(sourceRetryDelay)
 		at := cmp.Or(t.sources[sourceRetryDelay], c.at)
-		written := *cmp.Or(t.retryDelay, new(cmp.Or(spec.Duration(c.defaults.retryDelay), *cmp.Or(t.loop, new(defaultLoop)))))
+		loop := *cmp.Or(t.loop, new(defaultLoop))
+		byDefault := cmp.Or(spec.Duration(c.defaults.retryDelay), loop)
+		written := *cmp.Or(t.retryDelay, &byDefault)
 		delay := min(max(written, shortest), longest)
 		switch {
 		case delay != written:
@@ -105,11 +123,13 @@ func retryInterval(checks []*check, outer timing, interval spec.Duration) *spec.
 		case delay == interval && at != c.at:
 			c.idle(at, "it equals the interval")
 		}
+
 		if common != 0 && delay != common {
 			c.differ(c.at, "all checks of a server have one retry_interval: %s", short(max(common, delay)))
 		}
 		common = max(common, delay)
 	}
+
 	if common == 0 || common == interval {
 		return nil
 	}
@@ -143,7 +163,10 @@ func addKind(all, one *spec.HealthCheck) bool {
 func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	h := c.HealthCheck
 	t := c.timing.or(r.timing).or(v.timing)
-	h.Interval, h.Timeout, h.Rise, h.OnlyWhenActive = defaultLoop, defaultTimeout, 1, v.onlyWhenActive
+	h.Interval = defaultLoop
+	h.Timeout = defaultTimeout
+	h.Rise = 1
+	h.OnlyWhenActive = v.onlyWhenActive
 	if t.loop != nil {
 		h.Interval = *t.loop
 	}
@@ -154,22 +177,20 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	if t.retry != nil {
 		h.Fall = *t.retry + 1
 	}
-	port := c.port
-	switch {
-	case port != nil || c.kind == "PING_CHECK" || c.kind == "MISC_CHECK":
-	case r.checkPort != 0:
-		port = &r.checkPort
-	case r.port == 0:
-		c.omit(c.at, "omitted: it has no port to connect to; set one")
+
+	port, ok := c.targetPort(r)
+	if !ok {
 		return nil
-	default:
-		c.differ(c.at, "it has no port, so keepalived connects to port 0 and always fails: an agent checks port %d", r.port)
 	}
-	if h.Source = c.sourceInterface; c.sourceAddress.IsValid() {
-		if h.Source = c.sourceAddress.String(); c.sourceInterface != "" {
+
+	h.Source = c.sourceInterface
+	if c.sourceAddress.IsValid() {
+		h.Source = c.sourceAddress.String()
+		if c.sourceInterface != "" {
 			c.differ(c.at, "bind_if is omitted: a check has an address or an interface as its source, not both")
 		}
 	}
+
 	// Omit the server's own address and port, so that all servers can share one check.
 	if port != nil && *port == r.port {
 		port = nil
@@ -177,6 +198,7 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	if c.address == r.address {
 		c.address = netip.Addr{}
 	}
+
 	switch {
 	case h.TCP != nil:
 		h.TCP.Address, h.TCP.Port = c.address, port
@@ -202,10 +224,28 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 		}
 		return one
 	}
+
 	for _, what := range []int{sourceLoop, sourceTimeout, sourceRetry} {
 		t.markUsed(what)
 	}
 	return &h
+}
+
+// targetPort returns the port that the check connects to, which may be nil. It returns false if the check is omitted.
+func (c *check) targetPort(r *server) (port *int, ok bool) {
+	needsPort := c.kind != "PING_CHECK" && c.kind != "MISC_CHECK"
+	switch {
+	case c.port != nil || !needsPort:
+		return c.port, true
+	case r.checkPort != 0:
+		return &r.checkPort, true
+	case r.port == 0:
+		c.omit(c.at, "omitted: it has no port to connect to; set one")
+		return nil, false
+	default:
+		c.differ(c.at, "it has no port, so keepalived connects to port 0 and always fails: an agent checks port %d", r.port)
+		return nil, true
+	}
 }
 
 // scriptHealth converts a MISC_CHECK, or returns nil if its program cannot run.
@@ -218,7 +258,9 @@ func (c *check) scriptHealth(h spec.HealthCheck, r *server, v *service, d *direc
 		c.omit(c.at, "omitted, so the server counts as healthy: %s", needsShell)
 		return nil
 	}
-	if h.Timeout = *cmp.Or(v.loop, new(defaultLoop)); c.limit != nil && *c.limit > 0 {
+
+	h.Timeout = *cmp.Or(v.loop, new(defaultLoop))
+	if c.limit != nil && *c.limit > 0 {
 		h.Timeout = *c.limit
 	}
 	if len(c.script.command) > 0 {
@@ -234,6 +276,7 @@ func (d *director) checkScript(c *check) string {
 	if c.user != nil {
 		run.user = userOf(c, c.user, c.user.words[1:])
 	}
+
 	action := scriptAction{commandKey(c.script.command), c.script.process.Process}
 	if s := d.scriptIndex.ofChecks[action]; s != nil {
 		if last := s.programs[len(s.programs)-1]; last.user != run.user {
@@ -241,16 +284,19 @@ func (d *director) checkScript(c *check) string {
 		}
 		return s.name
 	}
+
 	base := c.script.process.Process
 	if base == "" {
 		base = path.Base(c.script.command[0])
 	}
+
 	s := &script{CheckScript: spec.DefaultCheckScript(), tracked: true}
 	s.Timeout = s.Interval
 	s.name = d.scriptIndex.names.unique(objectName(strings.TrimSuffix(path.Base(base), path.Ext(base))))
 	s.Command, s.Processes = c.script.command, c.script.process
 	s.use(run)
-	d.scripts, d.scriptIndex.ofChecks[action] = append(d.scripts, s), s
+	d.scripts = append(d.scripts, s)
+	d.scriptIndex.ofChecks[action] = s
 	return s.name
 }
 
@@ -260,6 +306,7 @@ func (c *check) completeHTTP(r *server, v *service) bool {
 		c.todo(c.at, "keepalived ignores it: it has no url with a path")
 		return false
 	}
+
 	get := *c.HTTP
 	get.AdditionalRequests = nil
 	for i, request := range c.requests {

@@ -28,12 +28,14 @@ func (d *director) completeIPVS() {
 			d.omit(v.at, "omitted: it has no real servers, and keepalived ignores it")
 			continue
 		}
+
 		v.completeFamily()
 		if v.group == "" {
 			v.completeOptions([]endpoint{{address: v.Address, port: v.Port, mark: v.FirewallMark}})
 			all = append(all, v)
 			continue
 		}
+
 		var endpoints []endpoint
 		if g := groups[v.group]; g != nil {
 			g.used, endpoints = true, g.endpoints
@@ -43,6 +45,7 @@ func (d *director) completeIPVS() {
 			d.omit(v.at, "omitted, as in keepalived: the group %q %s", v.group, why)
 			continue
 		}
+
 		v.completeOptions(endpoints)
 		for i, e := range endpoints {
 			one := v.copyFor(e)
@@ -52,10 +55,12 @@ func (d *director) completeIPVS() {
 			all = append(all, one)
 		}
 	}
+
 	d.services = all
 	for _, v := range all {
 		v.complete(d)
 	}
+
 	for _, g := range d.addresses {
 		if !g.used {
 			d.add(g.at, g.at.shown(true), false, "omitted: no virtual_server uses this group, or an earlier group has its name")
@@ -83,8 +88,11 @@ func (v *service) completeFamily() {
 	if v.Family != "" || v.group != "" {
 		return
 	}
+
+	sorryIsIPv4 := v.SorryServer != nil && v.SorryServer.Address.Is4()
+	hasIPv4Server := slices.ContainsFunc(v.servers, func(r *server) bool { return r.address.Is4() })
 	v.Family = spec.IPv6
-	if v.SorryServer != nil && v.SorryServer.Address.Is4() || slices.ContainsFunc(v.servers, func(r *server) bool { return r.address.Is4() }) {
+	if sorryIsIPv4 || hasIPv4Server {
 		v.Family = spec.IPv4
 	}
 }
@@ -98,6 +106,7 @@ func (v *service) joinGroup(endpoints []endpoint) string {
 		}
 		has[e.family] = true
 	}
+
 	switch {
 	case len(endpoints) == 0:
 		return "has no addresses"
@@ -114,16 +123,20 @@ func (v *service) joinGroup(endpoints []endpoint) string {
 
 // completeOptions applies the rules that keepalived has for a virtual_server with all of its endpoints.
 func (v *service) completeOptions(endpoints []endpoint) {
-	some := func(is func(endpoint) bool) bool { return slices.ContainsFunc(endpoints, is) }
-	if v.OnePacket && v.Protocol != spec.UDP && some(func(e endpoint) bool { return e.mark == 0 }) {
+	hasAddress := slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.mark == 0 })
+	hasMark := slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.mark != 0 })
+	hasAllPorts := slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.mark == 0 && e.port == 0 })
+
+	if v.OnePacket && v.Protocol != spec.UDP && hasAddress {
 		v.OnePacket = false
 		v.note(v.at, "ops has no effect with %s", v.Protocol)
 	}
-	if v.onlyWhenActive && some(func(e endpoint) bool { return e.mark != 0 }) {
+	if v.onlyWhenActive && hasMark {
 		v.onlyWhenActive = false
 		v.note(v.at.find("ha_suspend"), "keepalived ignores it with a firewall mark")
 	}
-	if v.Persistence == nil && some(func(e endpoint) bool { return e.mark == 0 && e.port == 0 }) {
+
+	if v.Persistence == nil && hasAllPorts {
 		v.persist()
 		v.note(v.at, "it has persistence, which keepalived enables for a service without a port")
 	}
@@ -131,6 +144,7 @@ func (v *service) completeOptions(endpoints []endpoint) {
 		v.note(v.at.find("persistence_granularity"), "keepalived ignores it for a group: to enable it, set prefix_length = %d in persistence", v.Persistence.PrefixLength)
 		v.Persistence.PrefixLength = 0
 	}
+
 	switch {
 	case v.engine == nil:
 	case v.Persistence == nil:
@@ -138,6 +152,11 @@ func (v *service) completeOptions(endpoints []endpoint) {
 	default:
 		v.Persistence.Engine = v.engine.word(1)
 	}
+
+	v.completeSchedulerFlags()
+}
+
+func (v *service) completeSchedulerFlags() {
 	for _, flag := range v.flags {
 		// The kernel has two bits, whose meaning depends on the scheduler.
 		name := v.Scheduler + "-fallback"
@@ -156,15 +175,27 @@ func (v *service) completeOptions(endpoints []endpoint) {
 // copyFor returns the service for one endpoint of its group. It shares nothing that complete changes.
 func (v *service) copyFor(e endpoint) *service {
 	one := *v
-	one.Address, one.Port, one.FirewallMark, one.Family = e.address, e.port, e.mark, cmp.Or(e.family, v.Family)
-	one.remarks, one.SorryServer, one.servers = slices.Clone(v.remarks), copyOf(v.SorryServer), nil
+	one.Address = e.address
+	one.Port = e.port
+	one.FirewallMark = e.mark
+	one.Family = cmp.Or(e.family, v.Family)
+	one.remarks = slices.Clone(v.remarks)
+	one.SorryServer = copyOf(v.SorryServer)
+	one.servers = nil
+
 	for _, r := range v.servers {
 		server := *r
-		server.remarks, server.checks = slices.Clone(r.remarks), nil
+		server.remarks = slices.Clone(r.remarks)
+		server.checks = nil
 		for _, c := range r.checks {
 			own := *c
-			own.remarks, own.script = slices.Clone(c.remarks), copyOf(c.script)
-			own.TCP, own.SMTP, own.DNS, own.UDP, own.Ping = copyOf(c.TCP), copyOf(c.SMTP), copyOf(c.DNS), copyOf(c.UDP), copyOf(c.Ping)
+			own.remarks = slices.Clone(c.remarks)
+			own.script = copyOf(c.script)
+			own.TCP = copyOf(c.TCP)
+			own.SMTP = copyOf(c.SMTP)
+			own.DNS = copyOf(c.DNS)
+			own.UDP = copyOf(c.UDP)
+			own.Ping = copyOf(c.Ping)
 			server.checks = append(server.checks, &own)
 		}
 		one.servers = append(one.servers, &server)
@@ -185,22 +216,28 @@ func (v *service) completeForwarding() {
 	if v.ForwardingMethod != spec.Tunnel {
 		v.Tunnel = nil
 	}
+
 	usual := v.forwarding()
 	for _, r := range v.servers {
 		switch f := r.forwarding(); {
 		case f.method == "":
 		case f.method == spec.Tunnel && f.options() != usual.options():
-			r.ForwardingMethod, r.Tunnel = f.method, new(f.options())
+			r.ForwardingMethod = f.method
+			r.Tunnel = new(f.options())
 		case f.method != usual.method:
 			r.ForwardingMethod, r.Tunnel = f.method, nil
 		case f.method != spec.Tunnel:
 			r.Tunnel = nil
 		}
 	}
-	if s := v.SorryServer; s != nil && (v.sorryOwn || v.sorry.method != usual.method) {
-		s.ForwardingMethod = v.sorry.method
+
+	if v.SorryServer == nil {
+		return
 	}
-	if v.SorryServer != nil && v.sorry.method == spec.Tunnel && v.sorry.options() != usual.options() {
+	if v.sorryOwn || v.sorry.method != usual.method {
+		v.SorryServer.ForwardingMethod = v.sorry.method
+	}
+	if v.sorry.method == spec.Tunnel && v.sorry.options() != usual.options() {
 		v.differ(v.sorryAt, "its tunnel options are omitted: a sorry server has those of its service")
 	}
 }
@@ -237,6 +274,7 @@ func (v *service) completeServers() {
 		if !r.weighted {
 			r.Weight = v.weight
 		}
+
 		wanted := v.Port
 		if method := r.Method(&v.VirtualServer); r.port == 0 && v.FirewallMark == 0 {
 			r.port = wanted
@@ -244,6 +282,7 @@ func (v *service) completeServers() {
 			v.note(r.at, "it has the port %d, the service's, as with keepalived: %s keeps the port", wanted, method)
 			r.port = wanted
 		}
+
 		key := netip.AddrPortFrom(r.address, uint16(r.port))
 		if seen[key] {
 			v.omit(r.at, "omitted, as in keepalived: it is listed twice")
@@ -259,10 +298,9 @@ func (v *service) completeFailure(checked bool) {
 	if !checked {
 		return
 	}
-	v.InitialState, v.OnFailure = spec.InitialUp, spec.Remove
-	if v.alpha {
-		v.InitialState = spec.InitialDown
-	}
+
+	v.InitialState = initialState(v.alpha)
+	v.OnFailure = spec.Remove
 	if v.inhibit {
 		v.OnFailure = spec.Quiesce
 		if why := v.whyNoQuiesce(); why != "" {
@@ -270,16 +308,17 @@ func (v *service) completeFailure(checked bool) {
 			v.todo(v.at, "inhibit_on_failure is omitted: %s", why)
 		}
 	}
+
 	for _, r := range v.servers {
-		if r.alpha != nil {
-			if state := map[bool]spec.InitialState{true: spec.InitialDown, false: spec.InitialUp}[*r.alpha]; state != v.InitialState {
-				r.InitialState = state
-			}
+		if r.alpha != nil && *r.alpha != v.alpha {
+			r.InitialState = initialState(*r.alpha)
 		}
+
 		if r.inhibit == nil || *r.inhibit == v.inhibit {
 			continue
 		}
-		if r.OnFailure = spec.Remove; *r.inhibit {
+		r.OnFailure = spec.Remove
+		if *r.inhibit {
 			r.OnFailure = spec.Quiesce
 			if why := v.whyNoQuiesce(); why != "" {
 				r.OnFailure = ""
@@ -287,7 +326,16 @@ func (v *service) completeFailure(checked bool) {
 			}
 		}
 	}
+
 	v.shareServers()
+}
+
+// initialState translates keepalived's alpha mode, in which a server is down until its checks pass.
+func initialState(alpha bool) spec.InitialState {
+	if alpha {
+		return spec.InitialDown
+	}
+	return spec.InitialUp
 }
 
 // shareServers moves the settings that all servers share to the service.
@@ -332,7 +380,7 @@ func (v *service) completeHooks() {
 			if i == 0 {
 				hook = one
 			}
-			same = same && (one == nil) == (hook == nil) && (one == nil || spec.Equal(one, hook))
+			same = same && sameHook(one, hook)
 		}
 		if !same {
 			v.differ(v.at, "notify_up and notify_down differ between its real servers, and are omitted: a single hook on the service is notified of all servers, with the server's address")
@@ -341,6 +389,7 @@ func (v *service) completeHooks() {
 		if hook == nil {
 			continue
 		}
+
 		if v.Notify == nil {
 			v.Notify = map[string]spec.Hook{}
 		}
@@ -351,15 +400,24 @@ func (v *service) completeHooks() {
 	}
 }
 
+func sameHook(a, b *spec.Hook) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return spec.Equal(a, b)
+}
+
 func (v *service) completeSorryServer() {
 	s := v.SorryServer
 	if s == nil {
 		return
 	}
+
 	method := cmp.Or(s.ForwardingMethod, v.ForwardingMethod)
 	if s.Port == 0 || method != spec.NAT {
 		s.Port = v.Port
 	}
+
 	for _, r := range v.servers {
 		if r.address == s.Address && r.port == s.Port {
 			v.SorryServer = nil
@@ -374,6 +432,7 @@ func (v *service) completeQuorum() {
 	for _, r := range v.servers {
 		sum = min(sum+r.Weight, math.MaxInt32)
 	}
+
 	if v.Quorum.Weight > max(1, sum) {
 		v.note(v.at, "its quorum is %d, the sum of all weights, as with keepalived", sum)
 		v.Quorum.Weight = max(1, sum)

@@ -14,13 +14,17 @@ import (
 func (d *director) completeVRRP() {
 	var names namespace
 	for _, v := range d.scripts {
-		if v.complete(); v.runs() || v.shell != "" {
+		v.complete()
+		if v.runs() || v.shell != "" {
 			v.name = names.unique(objectName(v.name))
 		}
 	}
 	d.scriptIndex = indexScripts(d.scripts)
+
 	for _, v := range d.instances {
-		v.owner = v.Priority == spec.OwnerPriority || v.Priority == 0 && v.state == "MASTER"
+		// In keepalived, state MASTER without a priority means priority 255.
+		impliedOwner := v.Priority == 0 && v.state == "MASTER"
+		v.owner = v.Priority == spec.OwnerPriority || impliedOwner
 	}
 	d.joinGroups()
 	d.completeRules()
@@ -32,12 +36,14 @@ func (d *director) completeVRRP() {
 			g.checkPriorities()
 		}
 	}
+
 	for _, v := range d.scripts {
 		if !v.tracked {
 			v.remarks = nil
 			v.add(v.at, v.at.shown(true), false, "omitted: no instance tracks it, and keepalived does not run it")
 		}
 	}
+
 	if g := d.globals; g.sync != nil && g.sync.words[0] == "lvs_sync_daemon_interface" {
 		g.settings.ConnectionSync.SyncID = 0 // only lvs_sync_daemon defaults to the instance's ID
 	}
@@ -55,6 +61,7 @@ func (v *script) complete() {
 	if v.user != nil && v.IsBuiltIn() {
 		v.idle(v.user, "a built-in check starts no program")
 	}
+
 	switch {
 	case v.shell != "":
 		v.remarks = nil
@@ -63,12 +70,19 @@ func (v *script) complete() {
 		v.remarks = nil
 		v.omit(v.at, "omitted: it runs nothing, and keepalived ignores it")
 	}
+
+	v.completeTimeout()
+}
+
+// completeTimeout sets the script's timeout, which an agent does not allow to exceed the interval.
+func (v *script) completeTimeout() {
 	if !v.limited {
 		v.Timeout = v.Interval
 	}
 	if v.ownTimeout > 0 {
 		v.Timeout = min(v.Timeout, v.ownTimeout)
 	}
+
 	switch {
 	case v.Timeout <= v.Interval:
 	case v.Process != "":
@@ -89,12 +103,16 @@ func (d *director) joinGroups() {
 			if !members[v.name] {
 				continue
 			}
-			if found++; v.group != nil {
+			found++
+			if v.group != nil {
 				v.todo(g.at, "%s is already in another sync group", v.name)
 				continue
 			}
-			v.group, v.SyncGroup, g.instances = g, objectName(g.name), append(g.instances, v)
+			v.group = g
+			v.SyncGroup = objectName(g.name)
+			g.instances = append(g.instances, v)
 		}
+
 		if len(g.instances) == 0 {
 			d.remarks = append(d.remarks, g.remarks...)
 			d.omit(g.at, "omitted: none of its instances is here")
@@ -103,11 +121,13 @@ func (d *director) joinGroups() {
 		if found < len(g.members) {
 			g.todo(g.at, "some of its members are not instances")
 		}
+
 		g.resolve(d)
 		first := g.instances[0]
 		first.remarks = append(first.remarks, g.remarks...)
 		first.use(g.programs...)
 		first.groups = append(first.groups, g.at)
+
 		for name, hook := range g.Notify {
 			if hook.Style == spec.HookKeepalived {
 				hook.Style = spec.HookKeepalivedGroup
@@ -127,6 +147,7 @@ func (v *instance) complete(d *director) {
 	if v.strict != nil {
 		strict = *v.strict
 	}
+
 	v.completeAddresses()
 	v.completeRoutes()
 	v.completeVersion(g)
@@ -137,19 +158,26 @@ func (v *instance) complete(d *director) {
 	v.completeHMAC(strict)
 	v.completePassword(strict)
 	v.completeUnicast()
+	v.completeGARP(g)
+	v.completeTracking(d)
+
+	if v.HasIdleWeight() {
+		v.todo(v.noPreempt, "with it, a tracked weight never causes a failover, as in keepalived: to fail over, remove preempt = false or use weight = 0")
+	}
+}
+
+func (v *instance) completeGARP(g *globals) {
 	v.GARP = g.garp
 	for _, change := range v.garpChanges {
 		change(&v.GARP)
 	}
-	if v.GARP.RefreshRepeat == 0 { // vrrp_min_garp, with which a refresh sends nothing
+
+	// Only vrrp_min_garp sets this count to 0, and a refresh then sends nothing.
+	if v.GARP.RefreshRepeat == 0 {
 		if v.GARP.Refresh != 0 {
 			v.note(v.at.find("garp_master_refresh"), "vrrp_min_garp disables garp_master_refresh")
 		}
 		v.GARP.Refresh, v.GARP.RefreshRepeat = 0, 1
-	}
-	v.completeTracking(d)
-	if v.HasIdleWeight() {
-		v.todo(v.noPreempt, "with it, a tracked weight never causes a failover, as in keepalived: to fail over, remove preempt = false or use weight = 0")
 	}
 }
 
@@ -164,13 +192,19 @@ func (v *instance) completeAddresses() {
 			if a.on == v.Interface {
 				a.on = ""
 			}
+
 			if before, twice := first[a.Addr()]; twice {
 				v.reportDuplicate(a, before)
 				continue
 			}
-			if first[a.Addr()] = a; a.noTrack && (a.excluded || a.on == "") {
+			first[a.Addr()] = a
+
+			// reconcileAddresses reports no_track for an advertised address on another interface.
+			advertisedElsewhere := !a.excluded && a.on != ""
+			if a.noTrack && !advertisedElsewhere {
 				v.note(a.at, "no_track: the interface is not tracked")
 			}
+
 			if excluded {
 				v.ExcludedAddresses = append(v.ExcludedAddresses, spec.ExcludedAddress{Address: a.Prefix, Interface: a.on, Label: a.label})
 				continue
@@ -179,21 +213,27 @@ func (v *instance) completeAddresses() {
 			v.addressOptions(a)
 		}
 	}
+
 	if v.VirtualMAC && len(v.AddressesOn()[v.Interface]) == 0 {
 		v.VirtualMAC = false
 		v.todo(v.at, "use_vmac has no effect: no address is on %s, where it could have the virtual MAC", v.Interface)
 	}
 	if v.family == spec.IPv6 && len(v.VirtualAddresses) > 0 && !v.VirtualAddresses[0].Addr().IsLinkLocalUnicast() {
-		first := slices.IndexFunc(v.VirtualAddresses, func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() })
-		if first > 0 {
-			p := v.VirtualAddresses[first]
-			v.VirtualAddresses = slices.Insert(slices.Delete(v.VirtualAddresses, first, first+1), 0, p)
-			v.todo(v.at, "its link-local address comes first here, as RFC 9568 requires: every keepalived in the virtual router needs the same list first")
-		} else {
-			p := netip.MustParsePrefix(fmt.Sprintf("fe80::%x/64", v.VirtualRouterID))
-			v.VirtualAddresses = slices.Insert(v.VirtualAddresses, 0, p)
-			v.todo(v.at, "%s is new: the first address is link-local, as RFC 9568 requires; every keepalived in the virtual router needs the same list first", p)
-		}
+		v.putLinkLocalFirst()
+	}
+}
+
+// putLinkLocalFirst moves a link-local address to the front of the list, or adds one there.
+func (v *instance) putLinkLocalFirst() {
+	first := slices.IndexFunc(v.VirtualAddresses, func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() })
+	if first > 0 {
+		p := v.VirtualAddresses[first]
+		v.VirtualAddresses = slices.Insert(slices.Delete(v.VirtualAddresses, first, first+1), 0, p)
+		v.todo(v.at, "its link-local address comes first here, as RFC 9568 requires: every keepalived in the virtual router needs the same list first")
+	} else {
+		p := netip.MustParsePrefix(fmt.Sprintf("fe80::%x/64", v.VirtualRouterID))
+		v.VirtualAddresses = slices.Insert(v.VirtualAddresses, 0, p)
+		v.todo(v.at, "%s is new: the first address is link-local, as RFC 9568 requires; every keepalived in the virtual router needs the same list first", p)
 	}
 }
 
@@ -228,6 +268,7 @@ func (v *instance) completeVersion(g *globals) {
 		}
 		v.Version = spec.VRRPv3
 	}
+
 	v.Version = cmp.Or(v.Version, g.version)
 	if v.Version != spec.VRRPv3 || v.Family() != spec.IPv4 {
 		v.ChecksumCompatibility = spec.ChecksumRFC9568 // the default, because only one checksum variant applies
@@ -242,7 +283,8 @@ func (v *instance) completeVersion(g *globals) {
 
 // completeInterval rounds the advertisement interval to what an advert of the version can carry.
 func (v *instance) completeInterval() {
-	step, steps := 10*time.Millisecond, time.Duration(4095)
+	step := 10 * time.Millisecond
+	steps := time.Duration(4095)
 	if v.Version == spec.VRRPv2 {
 		step, steps = time.Second, 255
 	}
@@ -264,6 +306,8 @@ func (v *instance) completePriority() {
 
 // completeAccept decides whether packets to the VIPs are accepted. An address owner always accepts them.
 func (v *instance) completeAccept(strict bool) {
+	acceptApplies := v.accept != nil && v.Version != spec.VRRPv2
+
 	switch {
 	case v.owner && !v.AcceptMode:
 		v.AcceptMode = true
@@ -272,7 +316,7 @@ func (v *instance) completeAccept(strict bool) {
 	case !v.AcceptMode && v.Version == spec.VRRPv2:
 		v.AcceptMode = true
 		v.differ(v.at, "no_accept requires version 3: packets to the addresses are accepted")
-	case strict && (v.accept == nil || v.Version == spec.VRRPv2):
+	case strict && !acceptApplies:
 		v.todo(v.at, "vrrp_strict made keepalived drop packets to its addresses, including ping: an agent accepts them")
 	}
 }
@@ -282,7 +326,10 @@ func (v *instance) startsActive(strict bool) bool {
 	if strict || v.state == "" {
 		return v.owner
 	}
-	return v.state == "MASTER" && (v.owner || !v.usesAH(strict))
+	if v.state != "MASTER" {
+		return false
+	}
+	return v.owner || !v.usesAH(strict)
 }
 
 func (v *instance) usesAH(strict bool) bool {
@@ -295,6 +342,7 @@ func (v *instance) completePreemption(strict bool) {
 	if v.Preempt && v.noPreempt != nil {
 		v.note(v.noPreempt, "keepalived ignores it with state MASTER or priority 255: to enable it, set preempt = false")
 	}
+
 	switch {
 	case v.PreemptDelay == 0:
 		return
@@ -315,6 +363,7 @@ func (v *instance) completePassword(strict bool) {
 		v.differ(v.at, "auth_type AH is not supported, and offers no protection: remove it from keepalived.conf on all directors first")
 		return
 	}
+
 	switch {
 	case s == nil:
 		if v.authAt != nil {
@@ -331,12 +380,14 @@ func (v *instance) completePassword(strict bool) {
 		v.idle(s, "keepalived sends no password with version 3")
 		return
 	}
+
 	password := s.word(1)
 	if len(password) > spec.MaxAuthPass {
 		v.note(s, "keepalived sends only the first %d bytes: use those", spec.MaxAuthPass)
 		password = password[:spec.MaxAuthPass]
 	}
-	v.AuthPass, v.AuthPassVersion = spec.Secret(password), 1
+	v.AuthPass = spec.Secret(password)
+	v.AuthPassVersion = 1
 }
 
 func (v *instance) completeUnicast() {
@@ -354,9 +405,11 @@ func (v *instance) completeUnicast() {
 		if v.needsPeers != nil {
 			v.differ(v.needsPeers, "keepalived stays in fault because there are no peers; an agent uses multicast and can become active")
 		}
-		v.UnicastSource, v.UnicastTTL = netip.Addr{}, spec.DefaultTTL
+		v.UnicastSource = netip.Addr{}
+		v.UnicastTTL = spec.DefaultTTL
 		return
 	}
+
 	seen := setOf(v.UnicastPeers)
 	for _, peer := range v.peers {
 		if peer != v.UnicastSource && seen.add(peer) {

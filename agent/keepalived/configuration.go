@@ -35,10 +35,12 @@ func newConfiguration(directors []*director) *configuration {
 	for _, d := range directors {
 		c.remarks = append(c.remarks, d.remarks...)
 	}
+
 	c.validate()
 	c.dropUntracked()
 	c.checkFollowed()
-	c.granted, c.files = c.grants(), c.trackedFiles()
+	c.granted = c.grants()
+	c.files = c.trackedFiles()
 	c.name()
 	return c
 }
@@ -51,13 +53,16 @@ func (c *configuration) name() {
 		if name != r.name && r.seesName() {
 			r.todo(r.at, "its name is %s here, and programs receive that name: update any that compare it", name)
 		}
-		r.name, r.label = name, routers.unique(label(name))
+		r.name = name
+		r.label = routers.unique(label(name))
 	}
+
 	c.scriptLabels = map[string]string{}
 	for _, s := range c.scripts {
 		s.label = scripts.unique(label(s.name))
 		c.scriptLabels[s.name] = s.label
 	}
+
 	for _, b := range c.services {
 		b.label = services.unique(label(b.name))
 	}
@@ -82,18 +87,25 @@ func (c *configuration) mergeSettings() {
 			continue
 		}
 		if c.settings == nil {
-			c.settings, c.at = &spec.IPVSSettings{}, g.timeouts
+			c.settings = &spec.IPVSSettings{}
+			c.at = g.timeouts
 		}
+
 		if sync := g.settings.ConnectionSync; sync != nil {
 			c.syncOn[d.name] = sync.Interface
 			if c.settings.ConnectionSync == nil {
-				c.settings.ConnectionSync, c.follow, c.at = sync, g.follow, g.sync
+				c.settings.ConnectionSync = sync
+				c.follow = g.follow
+				c.at = g.sync
 			}
+
 			first, own := *c.settings.ConnectionSync, *sync
-			if own.Interface = first.Interface; own != first {
+			own.Interface = first.Interface
+			if own != first {
 				d.todo(g.sync, "%s has different connection sync parameters: those of the first director apply to all", d.name)
 			}
 		}
+
 		if t := g.settings.Timeouts; t != nil && !spec.Equal(t, c.settings.Timeouts) {
 			if c.settings.Timeouts == nil {
 				c.settings.Timeouts = t
@@ -102,6 +114,7 @@ func (c *configuration) mergeSettings() {
 			}
 		}
 	}
+
 	if c.settings != nil {
 		for _, d := range c.directors {
 			if c.settings.ConnectionSync != nil && c.syncOn[d.name] == "" {
@@ -113,27 +126,43 @@ func (c *configuration) mergeSettings() {
 
 // validate drops the objects that an agent would reject, and adds a remark with the reason.
 func (c *configuration) validate() {
-	desired := spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{}}
-	c.routers = slices.DeleteFunc(c.routers, func(r *router) bool {
-		var errs spec.FieldErrors
-		for _, m := range r.members {
-			v := r.on(m)
-			for _, e := range v.Validate() {
-				if e.Pointer != "/unicast_source" || m.UnicastSource.IsValid() {
-					errs = append(errs, e)
-				}
-			}
-			if errs == nil {
-				errs = desired.FitVRRPInstance("", v).Conflicts
-			}
-			if errs != nil {
-				break
+	c.dropInvalidRouters()
+	c.dropInvalidServices()
+	c.dropInvalidSettings()
+	c.dropInvalidScripts()
+}
+
+// validate returns the errors of the first member that is invalid, or that conflicts with the accepted instances.
+func (r *router) validate(accepted spec.Desired) (errs spec.FieldErrors) {
+	for _, m := range r.members {
+		v := r.on(m)
+		for _, e := range v.Validate() {
+			// A missing unicast source becomes an input variable.
+			isVariable := e.Pointer == "/unicast_source" && !m.UnicastSource.IsValid()
+			if !isVariable {
+				errs = append(errs, e)
 			}
 		}
+
+		if errs == nil {
+			errs = accepted.FitVRRPInstance("", v).Conflicts
+		}
+		if errs != nil {
+			return errs
+		}
+	}
+	return nil
+}
+
+func (c *configuration) dropInvalidRouters() {
+	desired := spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{}}
+	c.routers = slices.DeleteFunc(c.routers, func(r *router) bool {
+		errs := r.validate(desired)
 		if errs == nil {
 			desired.VRRPInstances[itoa(len(desired.VRRPInstances))] = r.on(r.members[0])
 			return false
 		}
+
 		r.remarks = nil
 		for i, e := range errs {
 			if m := r.members[0]; e.Pointer == "/virtual_addresses" && m.misread != nil {
@@ -146,31 +175,43 @@ func (c *configuration) validate() {
 				r.omit(group, "its notify scripts are omitted with %s, its first member", m.name)
 			}
 		}
+
 		c.remarks = append(c.remarks, r.remarks...)
 		return true
 	})
+}
+
+func (c *configuration) dropInvalidServices() {
 	inParallel(c.services, func(_ int, some []*mergedService) {
 		for _, b := range some {
 			b.validate()
 		}
 	})
+
 	c.services = slices.DeleteFunc(c.services, func(b *mergedService) bool {
 		if b.invalid {
 			c.remarks = append(c.remarks, b.remarks...)
 		}
 		return b.invalid
 	})
+}
+
+func (c *configuration) dropInvalidSettings() {
 	if c.settings != nil {
 		if errs := c.settings.Validate(); errs != nil {
 			c.todo(c.at, "not converted: %s", errs)
 			c.settings = nil
 		}
 	}
+}
+
+func (c *configuration) dropInvalidScripts() {
 	c.scripts = slices.DeleteFunc(c.scripts, func(s *checkScript) bool {
 		errs := s.Validate()
 		if errs == nil {
 			return false
 		}
+
 		if s.at != nil {
 			s.omit(s.at, "not converted: %s", errs)
 		}
@@ -201,9 +242,14 @@ func (c *configuration) checkFollowed() {
 // dropUntracked drops the scripts of omitted instances.
 func (c *configuration) dropUntracked() {
 	c.scripts = slices.DeleteFunc(c.scripts, func(s *checkScript) bool {
-		if s.at == nil || slices.ContainsFunc(c.routers, func(r *router) bool { _, tracks := r.TrackScripts[s.name]; return tracks }) {
+		tracksIt := func(r *router) bool {
+			_, tracks := r.TrackScripts[s.name]
+			return tracks
+		}
+		if s.at == nil || slices.ContainsFunc(c.routers, tracksIt) {
 			return false
 		}
+
 		s.remarks = nil
 		s.add(s.at, s.at.shown(true), false, "omitted with the instance that tracks it")
 		c.remarks = append(c.remarks, s.remarks...)
@@ -215,7 +261,8 @@ func (c *configuration) dropUntracked() {
 func (r *router) on(m member) spec.VRRPInstance {
 	v := r.VRRPInstance
 	v.Interface, v.Priority = m.Interface, m.Priority
-	v.UnicastSource, v.UnicastPeers = netip.Addr{}, nil
+	v.UnicastSource = netip.Addr{}
+	v.UnicastPeers = nil
 	if r.unicasts() {
 		v.UnicastSource = m.UnicastSource
 		for _, other := range r.members {

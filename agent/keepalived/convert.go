@@ -49,7 +49,8 @@ func Convert(inputs []Input) (*Result, error) {
 func readFiles(inputs []Input) (texts [][]byte, err error) {
 	texts = make([][]byte, len(inputs))
 	for i, in := range inputs {
-		if texts[i], err = readFile(in.File); err != nil {
+		texts[i], err = readFile(in.File)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -84,10 +85,29 @@ func convert(inputs []Input, texts [][]byte, include func(string) ([]byte, error
 
 // configure parses and merges the files of all directors.
 func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, error)) (*configuration, error) {
+	directors, err := readDirectors(inputs, texts, include)
+	if err != nil {
+		return nil, err
+	}
+
+	if n := objects(directors); n > maxObjects {
+		return nil, fmt.Errorf("the files have %d instances, virtual servers and real servers: convert at most %d at once", n, maxObjects)
+	}
+	for i, d := range directors {
+		if slices.ContainsFunc(directors[:i], func(o *director) bool { return o.name == d.name }) {
+			return nil, fmt.Errorf("two files are for the director %s: give each its own name", d.name)
+		}
+	}
+	return newConfiguration(directors), nil
+}
+
+// readDirectors returns a director for each file or, if all share one file, for each host that its @ conditions name.
+func readDirectors(inputs []Input, texts [][]byte, include func(string) ([]byte, error)) ([]*director, error) {
 	all := &index{blocks: map[string][]string{}, here: map[string]string{}}
 	known := roots(all)
+
 	var directors []*director
-	one := isOneFile(inputs, texts)
+	shared := isOneFile(inputs, texts)
 	for i, in := range inputs {
 		name := in.Director
 		if name == "" {
@@ -96,14 +116,21 @@ func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, err
 		if bad := spec.ValidateName(name); bad != nil {
 			return nil, fmt.Errorf("the director of %s: %w", in.File, bad)
 		}
+
 		files := treeOf(in.File, len(inputs) == 1)
 		r := &lineReader{id: name, include: include, tree: files, pwd: files.top}
 		d, err := readDirector(all, known, name, in.File, texts[i], r)
 		if err != nil {
 			return nil, err
 		}
+
+		// Identical copies of a file may still include different files.
+		if len(inputs) > 1 && r.included > 0 {
+			shared = false
+		}
+
 		ids := r.ids
-		if one = one && (len(inputs) == 1 || r.included == 0); len(ids) == 0 || !one {
+		if len(ids) == 0 || !shared {
 			if len(ids) > 0 && !slices.Contains(ids, name) {
 				d.todo(&statement{text: "@" + strings.Join(ids, ", @"), at: position{d.file, 1}},
 					"no line in these files applies to %s: name the directors as the file does, such as %s=%s", name, ids[0], filepath.Base(d.file))
@@ -111,6 +138,7 @@ func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, err
 			directors = append(directors, d)
 			continue
 		}
+
 		// One file for all the hosts that it names.
 		if len(ids) == 1 {
 			ids = append(ids, "others")
@@ -124,15 +152,7 @@ func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, err
 		}
 		break
 	}
-	if n := objects(directors); n > maxObjects {
-		return nil, fmt.Errorf("the files have %d instances, virtual servers and real servers: convert at most %d at once", n, maxObjects)
-	}
-	for i, d := range directors {
-		if slices.ContainsFunc(directors[:i], func(o *director) bool { return o.name == d.name }) {
-			return nil, fmt.Errorf("two files are for the director %s: give each its own name", d.name)
-		}
-	}
-	return newConfiguration(directors), nil
+	return directors, nil
 }
 
 // isOneFile reports whether there is one text, maybe given for each host, and no director has a name.
@@ -150,17 +170,20 @@ func readDirector(all *index, known vocabulary[*director], name, file string, te
 	if err := r.read(file, text); err != nil {
 		return nil, err
 	}
+
 	file = shownName(file)
 	top, odd := parse(r.lines)
 	if err := rejectForeign(file, r, top, known); err != nil {
 		return nil, err
 	}
+
 	d := &director{name: name, file: file, globals: newGlobals()}
 	d.remarks = append(r.remarks, odd...)
 	known.read(all, d, top)
 	if len(d.instances) > maxInstances {
 		return nil, fmt.Errorf("%s has %d instances: convert at most %d", file, len(d.instances), maxInstances)
 	}
+
 	d.completeSync()
 	d.completeVRRP()
 	d.checkPasswords(text, r.include)
@@ -186,13 +209,17 @@ func (d *director) completeSync() {
 			ignored(v.sync, "keepalived ignores it: an lvs_sync_daemon is already defined")
 			continue
 		}
+
 		sync := spec.DefaultConnectionSync()
-		sync.Interface, g.sync, g.follow = v.sync.word(1), v.sync, v.name
+		sync.Interface = v.sync.word(1)
+		g.sync = v.sync
+		g.follow = v.name
 		g.settings.ConnectionSync = &sync
 	}
 	if g.sync == nil {
 		return
 	}
+
 	i := slices.IndexFunc(d.instances, func(v *instance) bool { return v.name == g.follow })
 	switch {
 	case i >= 0 && g.syncID == nil:
@@ -209,19 +236,20 @@ func (d *director) completeSync() {
 // completeMails adds remarks about email alerts if keepalived is configured to send any.
 func (d *director) completeMails() {
 	g := d.globals
-	var to, server bool
+	var hasRecipient, hasServer bool
 	for _, s := range g.mails {
 		switch s.words[0] {
 		case "smtp_server":
-			server = true
+			hasServer = true
 		case "notification_email":
 			// Many files keep the firewall.loc recipients from keepalived's sample.
-			to = slices.ContainsFunc(s.body, func(one *statement) bool {
+			hasRecipient = slices.ContainsFunc(s.body, func(one *statement) bool {
 				return strings.Contains(one.words[0], "@") && !strings.Contains(one.words[0], "@firewall.loc")
 			})
 		}
 	}
-	sends := to && server
+
+	sends := hasRecipient && hasServer
 	alerts := len(d.services) > 0 // real server alerts are on by default
 	each := func(r remarks) {
 		alerts = alerts || slices.ContainsFunc(r, func(x Remark) bool { return x.Detail == noEmail })
@@ -229,6 +257,7 @@ func (d *director) completeMails() {
 			r.withoutMails()
 		}
 	}
+
 	each(g.remarks)
 	each(d.remarks)
 	for _, v := range d.instances {
@@ -237,6 +266,7 @@ func (d *director) completeMails() {
 	for _, v := range d.services {
 		each(v.remarks)
 	}
+
 	for _, s := range g.mails {
 		switch {
 		case s.words[0] == "router_id":
@@ -255,6 +285,7 @@ func (d *director) completeUser() {
 	if s == nil {
 		return
 	}
+
 	user := userOf(d.globals, s, s.words[1:])
 	each := func(u *uses) {
 		for i, one := range u.programs {
@@ -263,6 +294,7 @@ func (d *director) completeUser() {
 			}
 		}
 	}
+
 	for _, v := range d.scripts {
 		each(&v.uses)
 	}

@@ -86,6 +86,7 @@ func roots(all *index) vocabulary[*director] {
 	scripts := scriptWords(all)
 	processes := processWords(all)
 	groups := groupWords(all, instances)
+
 	return words(all, "the outermost level",
 		word{name: "global_defs", take: func(d *director, s *statement) { global.read(all, d.globals, s.body) }},
 		word{name: "vrrp_instance", take: func(d *director, s *statement) {
@@ -210,13 +211,21 @@ func (v *script) runs() bool {
 
 // run sets what a script runs.
 func (v *script) run(s *statement, p program) {
-	v.Command, v.Processes, v.shell, v.programs = nil, spec.Processes{}, "", nil
-	v.Unit, v.Probes, v.ownTimeout = "", spec.Probes{}, 0
+	v.Command = nil
+	v.Processes = spec.Processes{}
+	v.shell = ""
+	v.programs = nil
+	v.Unit = ""
+	v.Probes = spec.Probes{}
+	v.ownTimeout = 0
+
 	switch check, replaced := builtInFor(p); {
 	case p.process.Process != "":
 		v.Processes = p.process
 	case replaced:
-		v.Unit, v.Probes, v.ownTimeout = check.unit, check.probes, check.timeout
+		v.Unit = check.unit
+		v.Probes = check.probes
+		v.ownTimeout = check.timeout
 	case p.shell != "":
 		v.shell = p.shell
 	default:
@@ -229,9 +238,11 @@ func (v *script) run(s *statement, p program) {
 func readWeight(v *script, s *statement, text string) {
 	n, _ := bounds{low: math.MinInt, high: math.MaxInt}.read(v, s, text)
 	replace(v, s)
-	if v.weight = max(-maxTrackWeight, min(maxTrackWeight, n)); v.weight != n {
+	v.weight = max(-maxTrackWeight, min(maxTrackWeight, n))
+	if v.weight != n {
 		v.differ(s, "%d is out of range: %d is used", n, v.weight)
 	}
+
 	v.inverse = v.inverse || s.word(2) == "reverse"
 	if rest := s.words[2:]; len(rest) > 0 && rest[0] != "reverse" {
 		v.todo(s, "keepalived ignores %q", strings.Join(rest, " "))
@@ -252,6 +263,7 @@ func groupWords(all *index, instances vocabulary[*instance]) vocabulary[*syncGro
 			g.idle(s, "the weights of members always count")
 		}},
 	}
+
 	for _, name := range []string{"track_interface", "track_script", "track_process", "track_file", "track_bfd", "smtp_alert", "notify_priority_changes",
 		"notify", "notify_master", "notify_backup", "notify_fault", "notify_stop"} {
 		list = append(list, word{name: name, take: func(g *syncGroup, s *statement) { instances.read(all, &g.instance, []*statement{s}) }})
@@ -275,13 +287,16 @@ func readIdentity(d *director, v *service) bool {
 		v.FirewallMark = n
 		return true
 	}
+
 	a, err := netip.ParseAddr(first)
 	port, ok := portOf(v, v.at, second)
 	if err != nil || !ok {
 		d.omit(v.at, "omitted: a virtual server has an IP address and a port")
 		return false
 	}
-	v.Address, v.Port, v.Family = a.Unmap(), port, spec.FamilyOf(a.Unmap())
+	v.Address = a.Unmap()
+	v.Port = port
+	v.Family = spec.FamilyOf(a.Unmap())
 	return true
 }
 
@@ -304,6 +319,7 @@ func readEndpoints(d *director, s *statement) []endpoint {
 			list = append(list, e)
 			continue
 		}
+
 		port, ok := portOf(d, one, one.word(1))
 		addresses, err := addressRange(one.words[0])
 		if err != nil || !ok || len(addresses) == 0 {
@@ -320,24 +336,20 @@ func readEndpoints(d *director, s *statement) []endpoint {
 
 // addressRange reads 192.0.2.1, 192.0.2.1-5, 192.0.2.1-192.0.2.5 and 192.0.2.0/29.
 func addressRange(text string) ([]netip.Addr, error) {
-	first, last, isRange := strings.Cut(text, "-")
 	if p, err := netip.ParsePrefix(text); err == nil {
 		if p != p.Masked() {
 			return nil, fmt.Errorf("%s has host bits", text)
 		}
-		var all []netip.Addr
-		for a := p.Addr(); p.Contains(a); a = a.Next() {
-			if all = append(all, a); len(all) > maxRange {
-				return nil, fmt.Errorf("%s has too many addresses", text)
-			}
-		}
-		return all, nil
+		return addressesFrom(p.Addr(), p.Contains, text)
 	}
+
+	first, last, isRange := strings.Cut(text, "-")
 	from, err := netip.ParseAddr(first)
 	if err != nil || !isRange {
 		return []netip.Addr{from.Unmap()}, err
 	}
 	from = from.Unmap()
+
 	to, err := netip.ParseAddr(last)
 	if err != nil {
 		separator, base := ".", 10
@@ -352,9 +364,16 @@ func addressRange(text string) ([]netip.Addr, error) {
 			return nil, fmt.Errorf("%q is not a valid end of a range", last)
 		}
 	}
+
+	return addressesFrom(from, func(a netip.Addr) bool { return a.IsValid() && a.Compare(to) <= 0 }, text)
+}
+
+// addressesFrom returns the consecutive addresses of the range that text describes.
+func addressesFrom(first netip.Addr, inRange func(netip.Addr) bool, text string) ([]netip.Addr, error) {
 	var all []netip.Addr
-	for a := from; a.IsValid() && a.Compare(to) <= 0; a = a.Next() {
-		if all = append(all, a); len(all) > maxRange {
+	for a := first; inRange(a); a = a.Next() {
+		all = append(all, a)
+		if len(all) > maxRange {
 			return nil, fmt.Errorf("%s has too many addresses", text)
 		}
 	}

@@ -11,9 +11,8 @@ import (
 // one of its real servers is a director. The directors' addresses are known only with unicast adverts.
 func (c *configuration) followed(b *mergedService) *router {
 	for _, r := range c.routers {
-		if r.carries(b.Address) && slices.ContainsFunc(b.servers, func(s *server) bool {
-			return s.Method(&b.VirtualServer) != spec.NAT && r.isMember(s.address)
-		}) {
+		isDirector := func(s *server) bool { return s.Method(&b.VirtualServer) != spec.NAT && r.isMember(s.address) }
+		if r.carries(b.Address) && slices.ContainsFunc(b.servers, isDirector) {
 			return r
 		}
 	}

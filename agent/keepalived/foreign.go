@@ -15,11 +15,13 @@ func rejectForeign(file string, r *lineReader, top []*statement, known vocabular
 	case len(top) == 0:
 		return fmt.Errorf("%s is empty, or has only comments: give the keepalived.conf of a director", file)
 	}
+
 	recognized := false
 	for _, s := range top {
 		_, is := known[s.words[0]]
 		recognized = recognized || is
 	}
+
 	for _, s := range top[:min(len(top), foreignSample)] {
 		for _, format := range foreignFormats {
 			if !recognized && format.line.MatchString(s.text) {
@@ -27,12 +29,14 @@ func rejectForeign(file string, r *lineReader, top []*statement, known vocabular
 			}
 		}
 	}
+
 	if err := rejectTemplate(r); err != nil {
 		return err
 	}
 	if recognized {
 		return nil
 	}
+
 	word := "this word" // which might be a secret
 	if s := top[0]; len(s.words[0]) < 32 && isIdentifier(s.words[0]) {
 		word = quote(s.words[0])
@@ -63,6 +67,7 @@ func rejectTemplate(r *lineReader) error {
 	if len(r.ids) > 0 && !slices.Contains(r.ids, r.id) {
 		return nil // its variables may be defined only for the hosts that it names
 	}
+
 	var previous line
 	for _, l := range r.lines {
 		if hasPlaceholder(previous, l) {
@@ -86,5 +91,7 @@ func hasPlaceholder(previous, l line) bool {
 	case previous.text == "{" && strings.HasPrefix(l.text, "%"), strings.Contains(l.text, "<%"):
 		return true
 	}
-	return (strings.ContainsAny(l.text, "$@%<") || strings.Contains(l.text, "__")) && placeholder.MatchString(l.text)
+
+	hasMarker := strings.ContainsAny(l.text, "$@%<") || strings.Contains(l.text, "__")
+	return hasMarker && placeholder.MatchString(l.text)
 }

@@ -36,12 +36,19 @@ func newGlobals() *globals {
 
 func globalWords(all *index) vocabulary[*globals] {
 	type word = keyword[*globals]
-	mail := func(g *globals, s *statement) { s.read = false; g.mails = append(g.mails, s) }
+	mail := func(g *globals, s *statement) {
+		s.read = false
+		g.mails = append(g.mails, s)
+	}
 	alert := func(g *globals, s *statement) { g.alert(s) }
+
 	list := []word{
 		{name: "vrrp_version", take: number(bounds{low: 2, high: 3}, func(g *globals, n int) { g.version = n })},
 		{name: "v3_checksum_as_v2", take: func(g *globals, _ *statement) { g.checksum = spec.ChecksumRFC9568 }},
-		{name: "vrrp_strict", take: func(g *globals, s *statement) { g.strict = true; g.idle(s, "%s", strictIs) }},
+		{name: "vrrp_strict", take: func(g *globals, s *statement) {
+			g.strict = true
+			g.idle(s, "%s", strictIs)
+		}},
 		{name: "default_interface", take: argument(func(g *globals, _ *statement, value string) { g.defaultInterface = value })},
 		{name: "lvs_sync_daemon", here: "connection_sync of lvs_ipvs_settings", take: readSync},
 		{name: "lvs_timeouts", take: readTimeouts},
@@ -51,7 +58,10 @@ func globalWords(all *index) vocabulary[*globals] {
 		{name: "smtp_alert", take: alert},
 		{name: "smtp_alert_vrrp", take: alert},
 		{name: "smtp_alert_checker", take: alert},
-		{name: "script_user", take: func(g *globals, s *statement) { replace(g, s); g.user = s }},
+		{name: "script_user", take: func(g *globals, s *statement) {
+			replace(g, s)
+			g.user = s
+		}},
 		{name: "vrrp_mcast_group4", lost: "adverts go to 224.0.0.18, as the RFC requires: routers that use another group do not receive them"},
 		{name: "vrrp_mcast_group6", lost: "adverts go to ff02::12, as the RFC requires: routers that use another group do not receive them"},
 		{name: "startup_script", lost: "run it from a system service that starts before lvs-agent"},
@@ -71,10 +81,18 @@ func globalWords(all *index) vocabulary[*globals] {
 		{name: "nftables_ipvs", lost: "write one lvs_virtual_server for all addresses with a firewall mark"},
 		{name: "max_auto_priority", idle: byManager},
 	}
+
 	list = append(list, garpWords("vrrp_", func(g *globals, change func(*spec.GARP)) { change(&g.garp) })...)
 	for _, name := range []string{"router_id", "notification_email", "notification_email_from", "smtp_server", "smtp_connect_timeout", "smtp_helo_name", "no_email_faults", "no_checker_emails"} {
 		list = append(list, word{name: name, take: mail})
 	}
+
+	list = append(list, idleGlobalWords()...)
+	return words(all, "global_defs", list...)
+}
+
+// idleGlobalWords returns the keywords of global_defs that need no conversion, grouped by the reason.
+func idleGlobalWords() (list []keyword[*globals]) {
 	for reason, names := range map[string][]string{
 		noEffect:                  {"enable_script_security", "dynamic_interfaces", "vrrp_higher_prio_send_advert", "vrrp_check_unicast_src", "checker_log_all_failures"},
 		lowerPriority:             {"vrrp_garp_lower_prio_delay", "vrrp_garp_lower_prio_repeat", "vrrp_lower_prio_no_advert"},
@@ -94,10 +112,10 @@ func globalWords(all *index) vocabulary[*globals] {
 			"reload_time_file", "reload_repeat", "reload_file", "include_check", "config_save_dir", "tmp_config_directory", "iproute_usr_dir", "iproute_etc_dir"},
 	} {
 		for _, name := range names {
-			list = append(list, word{name: name, idle: reason})
+			list = append(list, keyword[*globals]{name: name, idle: reason})
 		}
 	}
-	return words(all, "global_defs", list...)
+	return list
 }
 
 // readGARPInterval turns the time between two announcements into a rate.
@@ -127,7 +145,9 @@ func garpWords[T remarkTarget](prefix string, apply func(to T, change func(*spec
 		{name: prefix + "garp_master_refresh", take: wholeSeconds(bounds{high: maxUnsigned, limit: 86400, resets: true}, func(to T, d spec.Duration) {
 			apply(to, func(g *spec.GARP) { g.Refresh = d })
 		})},
-		{name: prefix + "garp_master_refresh_repeat", take: number(rounds, func(to T, n int) { apply(to, func(g *spec.GARP) { g.RefreshRepeat = max(1, n) }) })},
+		{name: prefix + "garp_master_refresh_repeat", take: number(rounds, func(to T, n int) {
+			apply(to, func(g *spec.GARP) { g.RefreshRepeat = max(1, n) })
+		})},
 	}
 }
 
@@ -137,6 +157,7 @@ func readMinimalGARP(g *globals, s *statement, on bool) {
 		g.idle(s, "it is the default")
 		return
 	}
+
 	usual := spec.DefaultGARP()
 	if g.garp.Repeat == usual.Repeat {
 		g.garp.Repeat = 1
@@ -155,6 +176,7 @@ func readSync(g *globals, s *statement) {
 		g.todo(s, "keepalived ignores it: it has no interface, or is the second one")
 		return
 	}
+
 	sync := spec.DefaultConnectionSync()
 	sync.Interface, g.sync = s.words[1], s
 	read := func(text string, low, high int, set func(int)) {
@@ -163,6 +185,7 @@ func readSync(g *globals, s *statement) {
 		}
 	}
 	setID := func(n int) { g.syncID = &n }
+
 	for i := 2; i < len(s.words); i++ {
 		word, value := s.words[i], s.word(i+1)
 		switch word {
@@ -208,11 +231,12 @@ func readTimeouts(g *globals, s *statement) {
 	for i := 1; i < len(s.words); i++ {
 		word := s.words[i]
 		field := map[string]**spec.Duration{"tcp": &timeouts.TCP, "tcpfin": &timeouts.TCPFin, "udp": &timeouts.UDP}[word]
-		if i++; field == nil || i == len(s.words) {
+		if field == nil || i+1 == len(s.words) {
 			g.todo(s, "keepalived ignores %q", word)
-			i--
 			continue
 		}
+
+		i++
 		n, ok := bounds{high: maxTimeout, limit: 576 * 3600, strict: true}.read(g, s, s.words[i])
 		if ok && *field != nil {
 			g.note(s, "it replaces an earlier %s of %s", word, short(**field))
@@ -226,7 +250,9 @@ func readTimeouts(g *globals, s *statement) {
 			*field = new(spec.Duration(time.Duration(n) * time.Second))
 		}
 	}
-	if g.settings.Timeouts = nil; timeouts != (spec.IPVSTimeouts{}) {
+
+	g.settings.Timeouts = nil
+	if timeouts != (spec.IPVSTimeouts{}) {
 		g.settings.Timeouts = &timeouts
 	}
 }

@@ -79,17 +79,20 @@ func (c *configuration) grants() []*grant {
 			b.grant(found, b.programs, b.Notify[name].Command)
 		}
 	}
+
 	for _, g := range found.all {
 		if !g.copied {
 			g.first.todo(g.calls[0].by, "%s", g.todo())
 		}
 	}
+
 	all := slices.DeleteFunc(found.all, func(g *grant) bool { return g.copied })
 	for _, d := range c.directors {
 		if s := d.globals.user; s != nil && !s.used {
 			c.idle(s, "nothing runs as this user")
 		}
 	}
+
 	slices.SortFunc(all, func(a, b *grant) int { return cmp.Compare(a.path, b.path) })
 	return all
 }
@@ -103,14 +106,23 @@ func (r *remarks) grant(found *grantList, lines []use, command []string) {
 		if u.byDefault != nil {
 			u.byDefault.used = u.byDefault.used || u.ofSystem || path.IsAbs(u.from)
 		}
+
 		one := call{arguments: command[1:], user: cmp.Or(u.user, "root"), by: u.at}
 		if u.asRoot {
 			one.user = "root"
 		}
+
 		g := found.byPath[command[0]]
 		if g == nil {
-			g = &grant{path: command[0], positions: map[string]int{}, exact: u.ofSystem, copied: !u.ofSystem && !path.IsAbs(u.from), first: r}
-			found.all, found.byPath[g.path] = append(found.all, g), g
+			g = &grant{
+				path:      command[0],
+				positions: map[string]int{},
+				exact:     u.ofSystem,
+				copied:    !u.ofSystem && !path.IsAbs(u.from),
+				first:     r,
+			}
+			found.all = append(found.all, g)
+			found.byPath[g.path] = g
 			if g.copied {
 				r.todo(u.at, "copy %s to %s on each director, where an agent runs programs, without privileges", u.from, scriptsDir)
 			}
@@ -151,7 +163,9 @@ func (g *grant) todo() string {
 func (g *grant) home() string {
 	for _, dir := range []string{"/root", "/home", "/run/user"} {
 		inside := func(name string) bool { return strings.HasPrefix(name, dir+"/") }
-		if inside(g.path) || g.exact && slices.ContainsFunc(g.calls, func(c call) bool { return slices.ContainsFunc(c.arguments, inside) }) {
+		passesFileInside := func(c call) bool { return slices.ContainsFunc(c.arguments, inside) }
+		argumentInside := g.exact && slices.ContainsFunc(g.calls, passesFileInside)
+		if inside(g.path) || argumentInside {
 			return dir
 		}
 	}
@@ -167,6 +181,7 @@ func programsFile(all []*grant, files []string) string {
 	if len(all)+len(files) == 0 {
 		return ""
 	}
+
 	var b strings.Builder
 	b.WriteString("# What agents need to run the programs that keepalived runs. Add it to /etc/lvs-agent/agent.hcl on each director.\n")
 	if len(files) > 0 {
@@ -188,6 +203,7 @@ func (g *grant) write(b *strings.Builder) {
 	if g.exact && len(g.calls) == 1 {
 		fields.set("arguments", listOf(g.calls[0].arguments))
 	}
+
 	b.WriteString("program " + quote(g.path) + " {\n")
 	writeFields(b, fields, "  ")
 	for _, c := range g.calls {

@@ -95,6 +95,7 @@ func readValue(d *jsontext.Decoder) any {
 	if err != nil {
 		return nil
 	}
+
 	switch token.Kind() {
 	case '{':
 		o := object{}
@@ -131,13 +132,25 @@ type defaults map[string]object
 func newDefaults() defaults {
 	tls := fieldsOf(spec.DefaultTLSCheck())
 	return defaults{
-		"lvs_vrrp_instance": fieldsOf(spec.DefaultVRRPInstance()), "lvs_virtual_server": fieldsOf(spec.DefaultVirtualServer()), "lvs_real_server": fieldsOf(spec.DefaultRealServer()),
-		"health_check": fieldsOf(spec.DefaultHealthCheck()), "http": fieldsOf(spec.DefaultHTTPCheck()), "tls": tls, "starttls": tls,
-		"dns": fieldsOf(spec.DefaultDNSCheck()), "smtp": fieldsOf(spec.DefaultSMTPCheck()), "persistence": fieldsOf(spec.DefaultPersistence()),
-		"quorum": fieldsOf(spec.DefaultQuorum()), "tunnel": fieldsOf(spec.DefaultTunnelOptions()), "garp": fieldsOf(spec.DefaultGARP()),
-		"connection_sync": fieldsOf(spec.DefaultConnectionSync()), "notify": fieldsOf(spec.DefaultHook()),
+		"lvs_vrrp_instance":   fieldsOf(spec.DefaultVRRPInstance()),
+		"lvs_virtual_server":  fieldsOf(spec.DefaultVirtualServer()),
+		"lvs_real_server":     fieldsOf(spec.DefaultRealServer()),
+		"health_check":        fieldsOf(spec.DefaultHealthCheck()),
+		"http":                fieldsOf(spec.DefaultHTTPCheck()),
+		"tls":                 tls,
+		"starttls":            tls,
+		"dns":                 fieldsOf(spec.DefaultDNSCheck()),
+		"smtp":                fieldsOf(spec.DefaultSMTPCheck()),
+		"persistence":         fieldsOf(spec.DefaultPersistence()),
+		"quorum":              fieldsOf(spec.DefaultQuorum()),
+		"tunnel":              fieldsOf(spec.DefaultTunnelOptions()),
+		"garp":                fieldsOf(spec.DefaultGARP()),
+		"connection_sync":     fieldsOf(spec.DefaultConnectionSync()),
+		"notify":              fieldsOf(spec.DefaultHook()),
 		"additional_requests": fieldsOf(spec.AdditionalRequest{HTTPRequest: spec.DefaultHTTPRequest()}),
-		"track_scripts":       fieldsOf(spec.Track{}), "track_interfaces": fieldsOf(spec.Track{}), "virtual_routes": {{"metric", numeral("0")}, {"table", numeral("0")}},
+		"track_scripts":       fieldsOf(spec.Track{}),
+		"track_interfaces":    fieldsOf(spec.Track{}),
+		"virtual_routes":      {{"metric", numeral("0")}, {"table", numeral("0")}},
 	}
 }
 
@@ -151,6 +164,7 @@ func (d defaults) without(o, usual object) object {
 		if text, is := f.value.(string); is && !equalValues(text, usual.get(f.name)) {
 			f.value = shortened(text)
 		}
+
 		inner, nested := f.value.(object)
 		switch {
 		case nested && userNamed[f.name]:
@@ -174,6 +188,7 @@ func (d defaults) without(o, usual object) object {
 		case equalValues(f.value, usual.get(f.name)):
 			continue
 		}
+
 		if list, is := f.value.([]any); is {
 			for i, one := range list {
 				if request, is := one.(object); is {
@@ -228,9 +243,8 @@ func equalValues(a, b any) bool {
 
 // isIdentifier reports whether a key needs no quotes.
 func isIdentifier(name string) bool {
-	return nameLength(name) > 0 && !strings.ContainsFunc(name, func(r rune) bool {
-		return r != '-' && r != '_' && (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
-	})
+	isSpecial := func(r rune) bool { return !isLetter(r) && !isDigit(r) && r != '-' && r != '_' }
+	return nameLength(name) > 0 && !strings.ContainsFunc(name, isSpecial)
 }
 
 // render writes a value on one line.
@@ -271,7 +285,8 @@ func key(name string) string {
 }
 
 func quote(text string) string {
-	if !strings.ContainsAny(text, "\"\\$%") && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+	outsidePrintableASCII := func(r rune) bool { return r < ' ' || r > '~' }
+	if !strings.ContainsAny(text, "\"\\$%") && !strings.ContainsFunc(text, outsidePrintableASCII) {
 		return `"` + text + `"`
 	}
 	return string(hclwrite.TokensForValue(cty.StringVal(text)).Bytes())
@@ -292,6 +307,7 @@ func writeFields(b *strings.Builder, o object, indent string) {
 			}
 		}
 	}
+
 	for i := 0; i < len(o); {
 		end, widest := i, 0
 		for ; end < len(o) && lines[end] != ""; end++ {
@@ -301,6 +317,7 @@ func writeFields(b *strings.Builder, o object, indent string) {
 			name := key(o[i].name)
 			b.WriteString(indent + name + strings.Repeat(" ", widest-utf8.RuneCountInString(name)) + " = " + lines[i] + "\n")
 		}
+
 		if i < len(o) {
 			b.WriteString(indent + key(o[i].name) + " = ")
 			writeValue(b, o[i].value, indent, width)
@@ -316,6 +333,7 @@ func writeValue(b *strings.Builder, value any, indent string, before int) {
 		b.WriteString(line)
 		return
 	}
+
 	switch v := value.(type) {
 	case object:
 		b.WriteString("{\n")

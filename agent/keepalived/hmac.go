@@ -25,9 +25,11 @@ func hmacWord(all *index) keyword[*instance] {
 			v.AuthHMAC.Mode = spec.HMACMode(strings.ReplaceAll(name, "-", "_"))
 		})},
 	)
+
 	return word{name: "auth_hmac", take: func(v *instance, s *statement) {
 		if v.AuthHMAC == nil {
-			v.AuthHMAC, v.keys = new(spec.DefaultAuthHMAC()), map[string]*statement{}
+			v.AuthHMAC = new(spec.DefaultAuthHMAC())
+			v.keys = map[string]*statement{}
 			v.AuthHMAC.Keys = map[string]*spec.HMACKey{}
 		}
 		inside.read(all, v, s.body)
@@ -48,16 +50,21 @@ func oneOf(names []string, set func(v *instance, name string)) func(*instance, *
 
 func readKey(v *instance, s *statement) {
 	n, rest := leadingInteger(s.word(1))
-	id, size := itoa(n), len((&spec.HMACKey{Secret: spec.Secret(s.word(2))}).Bytes())
+	id := itoa(n)
+	size := len((&spec.HMACKey{Secret: spec.Secret(s.word(2))}).Bytes())
+	validSize := size >= 32 && size <= 64
+	inFile := strings.HasPrefix(s.word(2), "file:")
+
 	switch {
 	case n < 1 || n > 255 || rest != "":
 		v.todo(s, "keepalived ignores it: a key needs an ID from 1 to 255")
-	case (size < 32 || size > 64) && !strings.HasPrefix(s.word(2), "file:"):
+	case !validSize && !inFile:
 		v.todo(s, "keepalived ignores it: a key has 32 to 64 bytes")
 	case v.keys[id] != nil:
 		v.todo(s, "keepalived ignores it: key %s is already defined", id)
 	default:
-		v.keys[id], v.AuthHMAC.Keys[id] = s, &spec.HMACKey{Secret: placeholderKey}
+		v.keys[id] = s
+		v.AuthHMAC.Keys[id] = &spec.HMACKey{Secret: placeholderKey}
 	}
 }
 
@@ -74,10 +81,12 @@ func (v *instance) completeHMAC(strict bool) {
 		a.Mode = spec.HMACEnforce
 		v.note(at, "the mode is enforce, as in keepalived's strict mode")
 	}
+
 	if a.AntiReplay == spec.AntiReplayMonotonic && a.TimeWindow != 0 {
 		a.TimeWindow = 0
 		v.note(at, "time_window has no effect with anti_replay monotonic")
 	}
+
 	v.note(at, "keepalived before 2.4.2 rejects the agent's signed adverts: upgrade it first, or remove auth_hmac on all directors")
 	if v.password != nil {
 		v.note(v.password, "keepalived sends no password with auth_hmac")
@@ -106,6 +115,7 @@ func (w *writer) hmac(r *router) object {
 		secret := w.declare(variable{name: r.label + "_hmac_key_" + id, description: description, secret: true})
 		keys.set(id, object{{"secret_wo", secret}})
 	}
+
 	fields := w.without(fieldsOf(r.AuthHMAC), fieldsOf(spec.DefaultAuthHMAC()))
 	fields.set("keys", keys)
 	return fields

@@ -37,7 +37,9 @@ func treeOf(file string, single bool) tree {
 	dir, _ := filepath.Abs(t.top.local) // without it, the directory counts as a copy
 	for _, home := range homes {
 		if root, is := strings.CutSuffix(dir, home); is {
-			t.top.remote, t.known, t.root = home, true, root
+			t.top.remote = home
+			t.known = true
+			t.root = root
 			break
 		}
 	}
@@ -49,6 +51,7 @@ func (t tree) place(pwd dualPath, pattern string) (start dualPath, rest string) 
 	if !filepath.IsAbs(pattern) {
 		return pwd, pattern
 	}
+
 	pattern = filepath.Clean(pattern)
 	if !t.known {
 		dir, _ := filepath.Abs(t.top.local)
@@ -70,16 +73,18 @@ func includes(text string) (pattern string, is bool) {
 	if strings.IndexByte("rmwba", rest[0]) >= 0 {
 		rest = rest[1:]
 	}
-	if rest == "" || rest[0] != ' ' && rest[0] != '\t' {
+	if rest == "" || !isBlank(rest[0]) {
 		return "", false
 	}
 	return strings.Trim(rest, " \t"), true
 }
 
 func (r *lineReader) addIncluded(s *statement, pattern string) error {
-	if r.included++; r.included > maxIncludedFiles {
+	r.included++
+	if r.included > maxIncludedFiles {
 		return tooManyIncludes(s.at)
 	}
+
 	switch {
 	case r.include == nil:
 		r.todo(s, "it is not read: nothing can be included here")
@@ -91,20 +96,25 @@ func (r *lineReader) addIncluded(s *statement, pattern string) error {
 		r.todo(s, "keepalived takes the quotes as part of the name, and reads nothing: to convert the files, remove the quotes")
 		return nil
 	}
+
 	patterns := alternatives(pattern)
 	if len(patterns) > maxAlternatives {
 		return fmt.Errorf("%s: the include has more than %d alternatives in braces: use a wildcard", s.at, maxAlternatives)
 	}
+
 	var files []dualPath
 	for _, one := range patterns {
 		files = append(files, r.find(s, one)...)
 	}
-	if r.included += max(len(files)-1, 0); r.included > maxIncludedFiles {
+	r.included += max(len(files)-1, 0)
+	if r.included > maxIncludedFiles {
 		return tooManyIncludes(s.at)
 	}
+
 	outer := r.pwd
 	r.depth++
 	defer func() { r.depth, r.pwd = r.depth-1, outer }()
+
 	for _, file := range files {
 		text, err := r.include(file.local)
 		if err != nil {
@@ -131,11 +141,14 @@ func (r *lineReader) find(s *statement, pattern string) []dualPath {
 		r.todo(s, "%q is not a valid pattern: %v", pattern, err)
 		return nil
 	}
+
 	if len(files) == 0 && r.tree.single && filepath.IsAbs(pattern) {
-		if files, _ = glob(dualPath{"/", "/"}, pattern); len(files) > 0 {
+		files, _ = glob(dualPath{"/", "/"}, pattern)
+		if len(files) > 0 {
 			r.todo(s, "it is read from this host: if that is not the director, copy the director's files to %s", shownName(wanted))
 		}
 	}
+
 	if len(files) == 0 {
 		// A copy of the home is complete if it has the subdirectory.
 		dir := filepath.Dir(wanted)
@@ -145,6 +158,7 @@ func (r *lineReader) find(s *statement, pattern string) []dualPath {
 			r.todo(s, "%s is missing: copy it from the director, and convert again", shownName(wanted))
 		}
 	}
+
 	return slices.DeleteFunc(files, func(file dualPath) bool {
 		info, err := os.Stat(file.local)
 		if err != nil || !info.Mode().IsRegular() {
@@ -191,7 +205,8 @@ func alternatives(pattern string) (all []string) {
 		return []string{pattern}
 	}
 	for one := range strings.SplitSeq(pattern[start+1:end], ",") {
-		if all = append(all, alternatives(pattern[:start]+one+pattern[end+1:])...); len(all) > maxAlternatives {
+		all = append(all, alternatives(pattern[:start]+one+pattern[end+1:])...)
+		if len(all) > maxAlternatives {
 			break
 		}
 	}

@@ -122,7 +122,8 @@ func (t timing) unused(r *remarks) {
 // withSource wraps a parser to record the statement if its value is valid.
 func withSource[T timed](what int, take func(T, *statement)) func(T, *statement) {
 	return func(to T, s *statement) {
-		if take(to, s); s.counts {
+		take(to, s)
+		if s.counts {
 			to.times().sources[what] = s
 		}
 	}
@@ -146,7 +147,9 @@ var (
 func timingWords[T timed](retries bounds) []keyword[T] {
 	return []keyword[T]{
 		{name: "delay_loop", take: withSource(sourceLoop, seconds(positiveTime, func(to T, d spec.Duration) { to.times().loop = &d }))},
-		{name: "connect_timeout", take: withSource(sourceTimeout, seconds(span{time.Microsecond, maxUnsigned * time.Microsecond}, func(to T, d spec.Duration) { to.times().timeout = &d }))},
+		{name: "connect_timeout", take: withSource(sourceTimeout, seconds(span{time.Microsecond, maxUnsigned * time.Microsecond}, func(to T, d spec.Duration) {
+			to.times().timeout = &d
+		}))},
 		{name: "retry", take: withSource(sourceRetry, number(retries, func(to T, n int) { to.times().retry = &n }))},
 		{name: "delay_before_retry", take: withSource(sourceRetryDelay, seconds(anyTime, func(to T, d spec.Duration) { to.times().retryDelay = &d }))},
 		{name: "warmup", idle: "first checks are staggered automatically"},
@@ -186,7 +189,8 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 				v.todo(s, "keepalived ignores it: the service is already %s", v.Family)
 				return
 			}
-			if v.Family = family; v.Address.IsValid() {
+			v.Family = family
+			if v.Address.IsValid() {
 				v.note(s, "the address determines the family")
 			}
 		})},
@@ -203,7 +207,9 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "alpha", take: func(v *service, _ *statement) { v.alpha = true }},
 		word{name: "omega", idle: "when an agent stops, its services keep running"},
 		word{name: "inhibit_on_failure", take: func(v *service, _ *statement) { v.inhibit = true }},
-		word{name: "quorum", take: number(bounds{low: 1, high: maxUnsigned, resets: true, fallback: 1}, func(v *service, n int) { v.Quorum.Weight = n })},
+		word{name: "quorum", take: number(bounds{low: 1, high: maxUnsigned, resets: true, fallback: 1}, func(v *service, n int) {
+			v.Quorum.Weight = n
+		})},
 		word{name: "hysteresis", take: number(bounds{high: maxUnsigned}, func(v *service, n int) { v.Quorum.Hysteresis = n })},
 		word{name: "weight", take: number(bounds{low: 1, high: math.MaxInt32, limit: spec.MaxWeight}, func(v *service, n int) { v.weight = n })},
 		word{name: "quorum_up", take: serviceHook("quorum-up", spec.ServiceUp)},
@@ -218,10 +224,12 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 				v.todo(s, "keepalived ignores it: it appears before the sorry server")
 				return
 			}
-			v.sorry, v.sorryOwn = readMethod(v, s, v.sorry), true
+			v.sorry = readMethod(v, s, v.sorry)
+			v.sorryOwn = true
 		}},
 		word{name: "real_server", take: func(v *service, s *statement) { readServer(all, server, v, s) }},
 	)
+
 	for _, flag := range spec.SchedulerFlags() {
 		list = append(list, word{name: flag, take: func(v *service, s *statement) {
 			if !strings.HasPrefix(flag, v.Scheduler+"-") {
@@ -238,7 +246,9 @@ func serverWords(all *index, checks map[string]checkKind) vocabulary[*server] {
 	type word = keyword[*server]
 	threshold := bounds{high: maxUnsigned, limit: math.MaxInt32}
 	list := append(timingWords[*server](serverRetries),
-		word{name: "weight", take: number(bounds{high: math.MaxInt32, limit: spec.MaxWeight}, func(v *server, n int) { v.Weight, v.weighted = n, true })},
+		word{name: "weight", take: number(bounds{high: math.MaxInt32, limit: spec.MaxWeight}, func(v *server, n int) {
+			v.Weight, v.weighted = n, true
+		})},
 		word{name: "lvs_method", take: func(v *server, s *statement) {
 			if f := readMethod(v, s, v.forwarding()); s.counts {
 				v.ForwardingMethod, v.Tunnel = f.method, f.tunnel
@@ -253,11 +263,18 @@ func serverWords(all *index, checks map[string]checkKind) vocabulary[*server] {
 		word{name: "smtp_alert", take: func(v *server, s *statement) {
 			v.alert(s)
 		}},
-		word{name: "notify_up", take: once(func(v *server) bool { return v.up != nil }, func(v *server, s *statement) { v.up = serverHook(v, s, spec.ServerHealthy) })},
-		word{name: "notify_down", take: once(func(v *server) bool { return v.down != nil }, func(v *server, s *statement) { v.down = serverHook(v, s, spec.ServerUnhealthy) })},
+		word{name: "notify_up", take: once(
+			func(v *server) bool { return v.up != nil },
+			func(v *server, s *statement) { v.up = serverHook(v, s, spec.ServerHealthy) },
+		)},
+		word{name: "notify_down", take: once(
+			func(v *server) bool { return v.down != nil },
+			func(v *server, s *statement) { v.down = serverHook(v, s, spec.ServerUnhealthy) },
+		)},
 		word{name: "FILE_CHECK", lost: "check with a script that reads the file"},
 		word{name: "BFD_CHECK", lost: "check with a script that queries the BFD daemon"},
 	)
+
 	for name, kind := range checks {
 		list = append(list, word{name: name, take: func(v *server, s *statement) {
 			c := &check{kind: name, at: s, defaults: kind}
@@ -265,7 +282,8 @@ func serverWords(all *index, checks map[string]checkKind) vocabulary[*server] {
 			kind.words.read(all, c, s.body)
 			if c.SMTP != nil { // only this kind inherits its timeout where it is defined
 				now := c.timing.or(v.timing).or(*v.outer)
-				c.timeout, c.sources[sourceTimeout] = cmp.Or(now.timeout, new(defaultTimeout)), now.sources[sourceTimeout]
+				c.timeout = cmp.Or(now.timeout, new(defaultTimeout))
+				c.sources[sourceTimeout] = now.sources[sourceTimeout]
 			}
 			v.checks = append(v.checks, c)
 		}})
@@ -304,19 +322,25 @@ func readPersistence(v *service, s *statement) {
 
 // readGranularity reads a netmask for IPv4, or a prefix length for IPv6. It sets the family of a service without one.
 func readGranularity(v *service, s *statement, value string) {
-	if v.Family == spec.IPv6 || v.Family == "" && !strings.Contains(value, ".") {
+	impliesIPv6 := v.Family == "" && !strings.Contains(value, ".")
+	if v.Family == spec.IPv6 || impliesIPv6 {
 		if n, ok := (bounds{low: 1, high: 128, strict: true}).read(v, s, value); ok {
 			v.Family, v.persist().PrefixLength = spec.IPv6, n
 		}
 		return
 	}
+
 	mask, err := netip.ParseAddr(value)
-	if _, rest := leadingInteger(value); rest != "" && (err != nil || !mask.Is4()) {
+	isDotted := err == nil && mask.Is4()
+	_, afterNumber := leadingInteger(value)
+	if !isDotted && afterNumber != "" {
 		v.todo(s, "keepalived ignores it: it is not a netmask")
 		return
 	}
+
 	ones, _ := net.IPMask(mask.AsSlice()).Size()
-	switch v.Family, v.persist().PrefixLength = spec.IPv4, ones%32; ones {
+	v.Family, v.persist().PrefixLength = spec.IPv4, ones%32
+	switch ones {
 	case 0:
 		v.differ(s, "omitted: keepalived reads it as a netmask, and no prefix_length matches that mask")
 	case 32:
@@ -332,11 +356,14 @@ func readMethod(to remarkTarget, s *statement, before forwarding) forwarding {
 		to.list().todo(s, "keepalived ignores it: it must be NAT, DR or TUN")
 		return before
 	}
+
 	replace(to, s)
 	if len(s.words) == 2 {
 		return forwarding{method: method}
 	}
-	tunnel, valid := spec.DefaultTunnelOptions(), true
+
+	tunnel := spec.DefaultTunnelOptions()
+	valid := true
 	for i := 2; i < len(s.words) && valid; i++ {
 		switch s.words[i] {
 		case "type":
@@ -355,6 +382,7 @@ func readMethod(to remarkTarget, s *statement, before forwarding) forwarding {
 			valid = false
 		}
 	}
+
 	if !valid || tunnel.Validate() != nil {
 		to.list().todo(s, "keepalived ignores what follows %s: these are not valid tunnel options", s.word(1))
 		return forwarding{method, before.tunnel}
@@ -369,7 +397,8 @@ func readSorryServer(v *service, s *statement) {
 		return
 	}
 	replace(v, s)
-	v.SorryServer, v.sorryAt = &spec.SorryServer{Address: a, Port: port}, s
+	v.SorryServer = &spec.SorryServer{Address: a, Port: port}
+	v.sorryAt = s
 	v.sorry, v.sorryOwn = v.forwarding(), false
 }
 
@@ -392,7 +421,10 @@ func readServer(all *index, known vocabulary[*server], v *service, s *statement)
 		v.omit(s, "keepalived ignores it: a real server has an IP address and a port")
 		return
 	}
-	r.address, r.port, r.checkPort = a.Unmap(), port, port
+
+	r.address = a.Unmap()
+	r.port = port
+	r.checkPort = port
 	known.read(all, r, s.body)
 	if !v.admits(r.address, r.forwarding()) {
 		v.omit(s, "omitted, as in keepalived: it is not %s, as the service is", v.Family)
@@ -407,6 +439,7 @@ func serviceHook(name, state string) func(*service, *statement) {
 		if run == nil {
 			return
 		}
+
 		hook.States = []string{state}
 		if v.Notify == nil {
 			v.Notify = map[string]spec.Hook{}

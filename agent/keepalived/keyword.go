@@ -70,6 +70,7 @@ func (v vocabulary[T]) read(all *index, to T, body []*statement) {
 			s.before = v.last(k.number, body[:i])
 		}
 		seen[k.number] = seen[k.number] || known
+
 		switch {
 		case !known && obsoleteKeywords[s.words[0]]:
 			to.list().idle(s, "keepalived no longer supports this word, and ignores it")
@@ -105,7 +106,8 @@ func (v vocabulary[T]) last(number int, body []*statement) *statement {
 
 // replace adds a remark if s overrides an earlier statement with the same single-valued keyword.
 func replace(to remarkTarget, s *statement) {
-	if s.counts = true; s.before != nil && s.before.counts {
+	s.counts = true
+	if s.before != nil && s.before.counts {
 		to.list().note(s.before, "it is repeated, and the later one applies")
 	}
 }
@@ -120,9 +122,12 @@ func (x *index) unknown(word string, names func() []string) string {
 		slices.Sort(blocks)
 		return ignored + " here: it belongs in " + strings.Join(slices.Compact(blocks), ", ")
 	}
-	if x.suggestions++; x.suggestions > maxSuggestions {
+
+	x.suggestions++
+	if x.suggestions > maxSuggestions {
 		return ignored + ", which it does not know"
 	}
+
 	candidate := closest(word, names())
 	if candidate == "" {
 		candidate = closest(word, slices.Sorted(maps.Keys(x.blocks)))
@@ -130,6 +135,7 @@ func (x *index) unknown(word string, names func() []string) string {
 	if candidate == "" {
 		return ignored + ", which it does not know"
 	}
+
 	if job := x.here[candidate]; job != "" {
 		return ignored + ": " + candidate + " was probably intended, which is " + job + " here"
 	}
@@ -145,6 +151,7 @@ func closest(word string, list []string) string {
 	if len(word) > 64 {
 		return ""
 	}
+
 	for _, one := range list {
 		if d := len(one) - len(word); d >= best || -d >= best {
 			continue // the difference in length is already too large

@@ -36,20 +36,27 @@ type lineReader struct {
 // read adds the lines of a text.
 func (r *lineReader) read(name string, text []byte) error {
 	name = shownName(name)
-	if r.size += len(text); r.size > maxInput {
+	r.size += len(text)
+	if r.size > maxInput {
 		return tooLarge(name)
 	}
-	if bare := bytes.TrimRight(text, "\r\n"); !bytes.Contains(bare, []byte("\n")) && bytes.Contains(bare, []byte("\r")) {
+
+	bare := bytes.TrimRight(text, "\r\n")
+	endsLinesWithCR := !bytes.Contains(bare, []byte("\n")) && bytes.Contains(bare, []byte("\r"))
+	if endsLinesWithCR {
 		r.todo(&statement{text: "CR line ends", at: position{name, 1}}, "keepalived reads this file as one line, so it runs another configuration")
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
+
 	lines, err := decode(name, text)
 	if err != nil {
 		return err
 	}
+
 	r.lines = slices.Grow(r.lines, len(lines)+2*bytes.Count(text, []byte("{")))
 	for i, written := range lines {
-		text, at := withoutComment(written), position{name, i + 1}
+		text := withoutComment(written)
+		at := position{name, i + 1}
 		if len(text) >= keepalivedLine {
 			r.todo(&statement{text: "a long line", at: at}, "it is converted, but keepalived cannot read lines of %d bytes or more", keepalivedLine)
 		}
@@ -75,15 +82,19 @@ func (r *lineReader) add(text string, at position, depth int) error {
 	if text == "" {
 		return nil
 	}
-	if r.size += len(text); r.size > 2*maxInput {
+
+	r.size += len(text)
+	if r.size > 2*maxInput {
 		return tooLarge(at.file)
 	}
+
 	s := statement{text: text, at: at}
 	if depth > maxDepth {
 		s.text, _, _ = strings.Cut(text, " ") // the rest may be a password
 		r.todo(&s, "it repeats or includes itself endlessly, so it is omitted")
 		return nil
 	}
+
 	if text[0] == '@' {
 		rest, applies := r.condition(text)
 		if !applies {
@@ -97,23 +108,31 @@ func (r *lineReader) add(text string, at position, depth int) error {
 	if strings.HasPrefix(text, "~SEQ") || strings.HasPrefix(text, "~LST") {
 		return r.repeat(&s, depth)
 	}
+
 	if strings.IndexByte(text, '$') >= 0 {
 		if replaced, changed := r.replace(text, at); changed {
-			if err := r.generate(len(replaced)-1, at); err != nil {
-				return err
-			}
-			for _, one := range replaced {
-				if err := r.add(withoutComment(one), at, depth+1); err != nil {
-					return err
-				}
-			}
-			return nil
+			return r.addExpansion(replaced, at, depth+1)
 		}
 	}
+
 	if pattern, is := includes(text); is {
 		return r.addIncluded(&s, pattern)
 	}
 	r.split(text, at)
+	return nil
+}
+
+// addExpansion adds the lines that replacing the variables of one line has produced.
+func (r *lineReader) addExpansion(lines []string, at position, depth int) error {
+	if err := r.generate(len(lines)-1, at); err != nil {
+		return err
+	}
+
+	for _, one := range lines {
+		if err := r.add(withoutComment(one), at, depth); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -124,7 +143,9 @@ func (r *lineReader) condition(text string) (rest string, applies bool) {
 		id, rest = id[:end], id[end:]
 	}
 	id, others := strings.CutPrefix(id, "^")
-	if (len(r.ids) < maxDirectors || id == r.id) && !slices.Contains(r.ids, id) {
+
+	mayRecord := len(r.ids) < maxDirectors || id == r.id
+	if mayRecord && !slices.Contains(r.ids, id) {
 		r.ids = append(r.ids, id)
 	}
 	return strings.TrimLeft(rest, " \t"), (id == r.id) != others
@@ -169,6 +190,7 @@ func withoutComment(text string) string {
 	if !strings.ContainsAny(text, "!#") {
 		return text
 	}
+
 	var b strings.Builder
 	quoted := false
 	for i := 0; i < len(text); i++ {
@@ -177,15 +199,17 @@ func withoutComment(text string) string {
 			quoted = !quoted
 		case c == '\\' && i+1 < len(text):
 			i++
-			if quoted || text[i] != '#' && text[i] != '!' {
+			if quoted || !startsComment(text[i]) {
 				b.WriteByte(c)
 			}
 			b.WriteByte(text[i])
 			continue
-		case (c == '!' || c == '#') && !quoted:
+		case startsComment(c) && !quoted:
 			return strings.TrimRight(b.String(), " \t")
 		}
 		b.WriteByte(text[i])
 	}
 	return b.String()
 }
+
+func startsComment(c byte) bool { return c == '!' || c == '#' }

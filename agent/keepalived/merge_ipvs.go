@@ -27,6 +27,7 @@ func (b *mergedService) validate() {
 		}
 		return errs != nil
 	})
+
 	if errs := b.Validate(); errs != nil {
 		b.invalid, b.remarks = true, nil
 		b.omit(b.at, "not converted: %s", errs)
@@ -43,6 +44,7 @@ func mergeServices(directors []*director) []*mergedService {
 			key := v.Endpoint()
 			one := &mergedService{service: v, directors: []string{d.name}}
 			same := slices.IndexFunc(at[key], func(b *mergedService) bool { return b.same(v) })
+
 			switch {
 			case slices.ContainsFunc(at[key], func(b *mergedService) bool { return slices.Contains(b.directors, d.name) }):
 				v.omit(v.at, "omitted: %s already has this service", d.name)
@@ -61,10 +63,17 @@ func mergeServices(directors []*director) []*mergedService {
 			}
 		}
 	}
+
+	nameServices(all, at)
+	return all
+}
+
+// nameServices gives each service a unique name. byEndpoint has the variants of each endpoint among the directors.
+func nameServices(all []*mergedService, byEndpoint map[string][]*mergedService) {
 	var names namespace
 	for _, b := range all {
 		name := b.proposedName()
-		if len(at[b.Endpoint()]) > 1 {
+		if len(byEndpoint[b.Endpoint()]) > 1 {
 			name += "-" + b.directors[0]
 		}
 		if names.taken[name] && b.FirewallMark == 0 {
@@ -72,7 +81,6 @@ func mergeServices(directors []*director) []*mergedService {
 		}
 		b.name = names.unique(objectName(name))
 	}
-	return all
 }
 
 // portNames maps well-known ports to service names.
@@ -94,8 +102,10 @@ func (b *mergedService) proposedName() string {
 	case b.Port == 0:
 		return "all-ports"
 	}
+
 	name := cmp.Or(portNames[b.Port], "port-"+itoa(b.Port))
-	if b.Protocol != spec.TCP && b.Port != 53 && b.Port != 514 && b.Port != 123 {
+	usuallyUDP := b.Port == 53 || b.Port == 123 || b.Port == 514
+	if b.Protocol != spec.TCP && !usuallyUDP {
 		name += "-" + string(b.Protocol)
 	}
 	return name
@@ -109,10 +119,13 @@ func (b *mergedService) difference(v *service) string {
 	if here, other := b.keys(), v.keys(); !slices.Equal(here, other) {
 		return "real servers " + join(here) + " and " + join(other)
 	}
-	mine, others := fieldsOf(b.VirtualServer), fieldsOf(v.VirtualServer)
+
+	mine := fieldsOf(b.VirtualServer)
+	others := fieldsOf(v.VirtualServer)
 	if names := mine.differences(others); len(names) > 0 {
 		return names[0] + " " + shownValue(mine.get(names[0])) + " and " + shownValue(others.get(names[0]))
 	}
+
 	for _, r := range v.servers {
 		for _, own := range b.servers {
 			if own.key() == r.key() && !spec.Equal(own.RealServer, r.RealServer) {

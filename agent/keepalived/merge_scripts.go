@@ -17,6 +17,7 @@ func checkScripts(directors []*director) []*checkScript {
 	var all []*checkScript
 	var names namespace
 	positions := map[string]int{}
+
 	for _, d := range directors {
 		renamed := map[string]string{}
 		for _, s := range d.scripts {
@@ -24,6 +25,7 @@ func checkScripts(directors []*director) []*checkScript {
 				d.remarks = append(d.remarks, s.remarks...)
 				continue
 			}
+
 			name := objectName(s.name)
 			switch i, exists := positions[name]; {
 			case !exists:
@@ -34,11 +36,14 @@ func checkScripts(directors []*director) []*checkScript {
 				all[i].use(s.programs...)
 			case s.at == nil:
 				free := names.unique(name)
-				renamed[s.name], positions[free], s.name = free, len(all), free
+				renamed[s.name] = free
+				positions[free] = len(all)
+				s.name = free
 				all = append(all, &checkScript{script: s, name: s.name, director: d.name})
 			default:
 				all[i].remarks = append(all[i].remarks, s.remarks...)
-				usual, own := fieldsOf(all[i].CheckScript), fieldsOf(s.CheckScript)
+				usual := fieldsOf(all[i].CheckScript)
+				own := fieldsOf(s.CheckScript)
 				first := usual.differences(own)[0]
 				all[i].todo(s.at, "%s and %s differ in this script (%s %s and %s): that of %[1]s runs on all directors",
 					all[i].director, d.name, first, shownValue(usual.get(first)), shownValue(own.get(first)))
@@ -60,6 +65,7 @@ func (d *director) renameScripts(renamed map[string]string) {
 		changed.Script = &script
 		return &changed
 	}
+
 	for _, v := range d.services {
 		v.HealthCheck = change(v.HealthCheck)
 		for _, r := range v.servers {

@@ -40,6 +40,7 @@ func routers(directors []*director) []*router {
 			r.members = append(r.members, member{d.name, v})
 		}
 	}
+
 	for _, r := range all {
 		r.merge(len(directors))
 	}
@@ -52,9 +53,11 @@ func routerOf(all []*router, director string, v *instance) *router {
 	var best *router
 	points := 0
 	for _, r := range all {
-		if r.VirtualRouterID != v.VirtualRouterID || r.Family() != v.Family() || r.members[len(r.members)-1].director == director {
+		sameIdentity := r.VirtualRouterID == v.VirtualRouterID && r.Family() == v.Family()
+		if !sameIdentity || r.members[len(r.members)-1].director == director {
 			continue
 		}
+
 		p := 1
 		if r.name == v.name {
 			p += 2
@@ -73,6 +76,7 @@ func (r *router) merge(directors int) {
 	for _, m := range r.members {
 		r.remarks = append(r.remarks, m.remarks...)
 	}
+
 	if len(r.members) > 1 {
 		r.mergeAddresses()
 		r.mergePreemption()
@@ -127,8 +131,10 @@ func (r *router) mergeExcluded(m member) {
 			r.todo(m.at, "%s has %s with a different interface or label than %s, whose settings apply to all", m.director, x.Address, r.members[0].director)
 		}
 	}
+
 	for _, x := range m.ExcludedAddresses {
-		if slices.ContainsFunc(r.ExcludedAddresses, func(y spec.ExcludedAddress) bool { return y.Address == x.Address }) || slices.Contains(r.VirtualAddresses, x.Address) {
+		sameAddress := func(y spec.ExcludedAddress) bool { return y.Address == x.Address }
+		if slices.ContainsFunc(r.ExcludedAddresses, sameAddress) || slices.Contains(r.VirtualAddresses, x.Address) {
 			continue
 		}
 		r.todo(m.at, "only %s has %s: all directors get it", m.director, x.Address)
@@ -157,6 +163,7 @@ func (r *router) mergePreemption() {
 	byPriority := slices.SortedFunc(slices.Values(r.members), func(a, b member) int { return cmp.Compare(b.Priority, a.Priority) })
 	first := byPriority[0]
 	r.Preempt, r.PreemptDelay = first.Preempt, first.PreemptDelay
+
 	for _, m := range byPriority[1:] {
 		if m.Preempt == first.Preempt && m.PreemptDelay == first.PreemptDelay {
 			continue
@@ -180,6 +187,7 @@ func (r *router) mergeTracks(kind string, of func(*spec.VRRPInstance) *map[strin
 			}
 		}
 	}
+
 	for _, tracked := range slices.Sorted(maps.Keys(all)) {
 		for _, m := range r.members {
 			track, exists := (*of(&m.VRRPInstance))[tracked]
@@ -192,6 +200,7 @@ func (r *router) mergeTracks(kind string, of func(*spec.VRRPInstance) *map[strin
 			}
 		}
 	}
+
 	if len(all) > 0 {
 		*of(&r.VRRPInstance) = all
 	}
@@ -201,6 +210,7 @@ func (r *router) mergeTracks(kind string, of func(*spec.VRRPInstance) *map[strin
 func (r *router) compare() {
 	own := map[string]bool{"interface": true, "priority": true, "preempt": true, "preempt_delay": true, "virtual_addresses": true, "excluded_addresses": true,
 		"track_scripts": true, "track_interfaces": true, "unicast_source": true, "unicast_peers": true, "auth_pass": true}
+
 	first := r.members[0]
 	usual := fieldsOf(first.VRRPInstance)
 	for _, m := range r.members[1:] {
@@ -211,6 +221,7 @@ func (r *router) compare() {
 					name, shownValue(fields.get(name)), m.director, shownValue(usual.get(name)), first.director)
 			}
 		}
+
 		r.compareKeys(first, m)
 		if m.AuthPass != first.AuthPass {
 			r.todo(m.at, "%s and %s have different passwords, so they ignore each other's adverts and both are active: set the correct one", first.director, m.director)
@@ -233,6 +244,7 @@ func (r *router) checkPriorities() {
 		r.todo(second.at, "%s and %s have the same priority: the higher address wins; give each a different priority", first.director, second.director)
 		return
 	}
+
 	for _, tracks := range []map[string]spec.Track{r.TrackScripts, r.TrackInterfaces} {
 		for _, tracked := range slices.Sorted(maps.Keys(tracks)) {
 			weight := max(tracks[tracked].Weight, -tracks[tracked].Weight)
@@ -249,6 +261,7 @@ func (r *router) mergeUnicast() {
 	if !r.unicasts() {
 		return
 	}
+
 	if len(r.members) == 2 {
 		// Each member's peer must be the other member.
 		for i, m := range r.members {
@@ -258,6 +271,7 @@ func (r *router) mergeUnicast() {
 			}
 		}
 	}
+
 	known := map[netip.Addr]bool{}
 	for _, m := range r.members {
 		known[m.UnicastSource] = true

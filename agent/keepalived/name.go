@@ -11,15 +11,17 @@ func objectName(name string) string {
 	if spec.ValidateName(name) == nil {
 		return name
 	}
+
 	clean := func(s string) string {
 		s = strings.Map(func(r rune) rune {
-			if r < 0x80 && (r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("_.-", r)) {
+			if isLetter(r) || isDigit(r) || strings.ContainsRune("_.-", r) {
 				return r
 			}
 			return '-'
 		}, s)
 		return strings.Trim(s[:min(len(s), 63)], "_.-")
 	}
+
 	if same := clean(name); spec.ValidateName(same) == nil {
 		return same
 	}
@@ -29,12 +31,21 @@ func objectName(name string) string {
 	return "unnamed"
 }
 
+// isLetter reports whether r is an ASCII letter.
+func isLetter(r rune) bool {
+	lower := 'a' <= r && r <= 'z'
+	upper := 'A' <= r && r <= 'Z'
+	return lower || upper
+}
+
+func isDigit(r rune) bool { return '0' <= r && r <= '9' }
+
 var underscores = strings.NewReplacer(".", "_", "-", "_", ":", "_")
 
 // label returns the name of a resource in Terraform.
 func label(name string) string {
 	name = underscores.Replace(strings.ToLower(name))
-	if name == "" || name[0] >= '0' && name[0] <= '9' {
+	if name == "" || isDigit(rune(name[0])) {
 		return "_" + name
 	}
 	return name

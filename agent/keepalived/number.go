@@ -31,10 +31,12 @@ const (
 // leadingInteger returns the integer at the start of a text, or 0, and the rest of the text.
 func leadingInteger(text string) (n int, rest string) {
 	digits := text
-	if text != "" && (text[0] == '+' || text[0] == '-') {
+	if strings.HasPrefix(text, "+") || strings.HasPrefix(text, "-") {
 		digits = text[1:]
 	}
-	if rest = strings.TrimLeft(digits, "0123456789"); rest == digits {
+
+	rest = strings.TrimLeft(digits, "0123456789")
+	if rest == digits {
 		return 0, text
 	}
 	n, _ = strconv.Atoi(text[:len(text)-len(rest)]) // an overflow saturates, and is then out of every range
@@ -44,7 +46,10 @@ func leadingInteger(text string) (n int, rest string) {
 // read returns the value that keepalived uses, and whether the statement has an effect.
 func (b bounds) read(to remarkTarget, s *statement, text string) (int, bool) {
 	n, rest := leadingInteger(text)
-	invalid := n < b.low || n > b.high || b.strict && rest != ""
+	rejectsRest := b.strict && rest != ""
+	invalid := n < b.low || n > b.high || rejectsRest
+	misleading := rest == text || strings.ContainsAny(rest, "0123456789") // no leading digits, or more digits after them
+
 	switch {
 	case invalid && b.resets:
 		to.list().todo(s, "keepalived uses %d: %q is not an integer from %d to %d", b.fallback, text, b.low, b.high)
@@ -55,7 +60,7 @@ func (b bounds) read(to remarkTarget, s *statement, text string) (int, bool) {
 	case b.limit > 0 && n > b.limit:
 		to.list().differ(s, "%d exceeds the maximum of an agent: %d is used", n, b.limit)
 		return b.limit, true
-	case rest != "" && (rest == text || strings.ContainsAny(rest, "0123456789")):
+	case rest != "" && misleading:
 		to.list().todo(s, "keepalived reads %q as %d, which is used here: check that this is intended", text, n)
 	case rest != "":
 		to.list().note(s, "keepalived reads %q as %d", text, n)
@@ -99,6 +104,7 @@ func (p span) read(to remarkTarget, s *statement, text string) (spec.Duration, b
 		micro, _ := leadingInteger(strings.Replace(digits, ".", "", 1))
 		actual = time.Duration(min(micro, 2e15)) * time.Microsecond
 	}
+
 	if actual > p.high && p.high == anyTime.high {
 		to.list().differ(s, "omitted: %q exceeds the maximum of an agent", text)
 		return 0, false
@@ -130,10 +136,12 @@ func scriptSeconds(set func(v *script, d spec.Duration)) func(*script, *statemen
 	return func(v *script, s *statement) {
 		text := s.word(1)
 		n, err := strconv.ParseFloat(text, 64)
-		if err != nil || leadingDecimal.FindString(text) != text || n == math.Trunc(n) || n > maxSeconds {
+		isDecimal := err == nil && leadingDecimal.FindString(text) == text
+		if !isDecimal || n == math.Trunc(n) || n > maxSeconds {
 			whole(v, s)
 			return
 		}
+
 		replace(v, s)
 		set(v, spec.Duration(time.Duration(math.Round(n*1000))*time.Millisecond))
 		v.differ(s, "keepalived 2.2.7 drops the fraction and uses %ds; the fraction counts here, as in keepalived 2.4", max(1, int(n)))

@@ -65,6 +65,7 @@ func programOf(line string) program {
 	if shellWords.MatchString(quoted.ReplaceAllString(line, "")) {
 		plain = strings.TrimSpace(quiet.ReplaceAllString(line, ""))
 	}
+
 	argv := commandWords(plain, false)
 	if len(argv) == 0 {
 		return program{}
@@ -72,6 +73,7 @@ func programOf(line string) program {
 	if shellWords.MatchString(quoted.ReplaceAllString(plain, "")) {
 		return program{shell: line}
 	}
+
 	if len(argv) == 3 && isShell(argv[0]) && argv[1] == "-c" {
 		if inner := programOf(argv[2]); inner.process.Process != "" {
 			return inner
@@ -80,6 +82,7 @@ func programOf(line string) program {
 	if process, ok := processOf(argv); ok {
 		return program{process: process}
 	}
+
 	asRoot := len(argv) > 1 && path.Base(argv[0]) == "sudo" && path.IsAbs(argv[1])
 	if asRoot {
 		argv = argv[1:]
@@ -88,8 +91,10 @@ func programOf(line string) program {
 	if name == "/" || name == "." {
 		return program{shell: line}
 	}
+
 	p := program{command: slices.Clone(argv), from: argv[0], asRoot: asRoot, trimmed: plain != line}
-	p.ofSystem = ofSystem(p.from) || path.IsAbs(p.from) && isInterpreter(p.from)
+	absoluteInterpreter := path.IsAbs(p.from) && isInterpreter(p.from)
+	p.ofSystem = ofSystem(p.from) || absoluteInterpreter
 	switch {
 	case path.IsAbs(p.from):
 		p.command[0] = path.Clean(p.from)
@@ -129,15 +134,22 @@ func processOf(argv []string) (spec.Processes, bool) {
 	if len(argv) < 2 {
 		return spec.Processes{}, false
 	}
+
 	name := argv[len(argv)-1]
 	options := argv[1 : len(argv)-1]
-	if strings.HasPrefix(name, "-") || strings.ContainsAny(name, "^$.*[(\\|+?") || strings.Contains(name, "/") && !path.IsAbs(name) {
+	isOption := strings.HasPrefix(name, "-")
+	isPattern := strings.ContainsAny(name, "^$.*[(\\|+?")
+	isRelativePath := strings.Contains(name, "/") && !path.IsAbs(name)
+	if isOption || isPattern || isRelativePath {
 		return spec.Processes{}, false
 	}
+
 	tool := path.Base(argv[0])
-	if (tool == "pgrep" || tool == "pkill") && !slices.Contains(options, "-x") {
-		return spec.Processes{}, false // it matches any part of a name
+	matchesSubstrings := tool == "pgrep" || tool == "pkill"
+	if matchesSubstrings && !slices.Contains(options, "-x") {
+		return spec.Processes{}, false
 	}
+
 	var allowed []string
 	switch tool {
 	case "killall", "pkill":
@@ -152,6 +164,7 @@ func processOf(argv []string) (spec.Processes, bool) {
 	default:
 		return spec.Processes{}, false
 	}
+
 	for _, option := range options {
 		if !slices.Contains(allowed, option) {
 			return spec.Processes{}, false
@@ -172,6 +185,7 @@ func forEachServer(command []string, r *server) []string {
 	}
 	address := regexp.MustCompile(`(^|[^0-9A-Za-z.:])` + regexp.QuoteMeta(r.address.String()) + after)
 	port := regexp.MustCompile(fmt.Sprintf(`(^|[:=])%d($|/)`, r.port))
+
 	line, named := slices.Clone(command), false
 	for i, arg := range line[1:] {
 		line[i+1] = address.ReplaceAllString(arg, "${1}$${address}${2}")

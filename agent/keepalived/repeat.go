@@ -11,7 +11,8 @@ const maxGenerated = 1_000_000
 
 // generate accounts for lines before they are added.
 func (r *lineReader) generate(lines int, at position) error {
-	if r.generated += lines; r.generated > maxGenerated {
+	r.generated += lines
+	if r.generated > maxGenerated {
 		return fmt.Errorf("%s: ~SEQ, ~LST and variables generate more than %d lines: check the ranges, or convert the file in parts", at, maxGenerated)
 	}
 	return nil
@@ -25,19 +26,25 @@ func (r *lineReader) repeat(s *statement, depth int) error {
 	if replaced, _ := r.replace(list, s.at); len(replaced) == 1 {
 		list = replaced[0]
 	}
+
 	rows := rowsOf(list)
 	if !closed || !opened || len(rows) < 2 || !areNames(rows[0]) {
 		r.todo(s, "this is not ~SEQ(VAR, START, STEP, END) or ~LST(VAR, VALUE, ...): keepalived ignores it")
 		return nil
 	}
-	names, count, row := rows[0], len(rows)-1, func(i int) []string { return rows[1+i] }
+
+	names := rows[0]
+	count := len(rows) - 1
+	row := func(i int) []string { return rows[1+i] }
 	if strings.HasPrefix(kind, "~SEQ") {
 		var ok bool
-		if count, row, ok = sequence(rows[1:], strings.HasPrefix(kind, "~SEQx")); !ok {
+		count, row, ok = sequence(rows[1:], strings.HasPrefix(kind, "~SEQx"))
+		if !ok {
 			r.todo(s, "these are not numbers from START to END: keepalived ignores it")
 			return nil
 		}
 	}
+
 	if err := r.generate(count, s.at); err != nil {
 		return err
 	}
@@ -61,7 +68,8 @@ func rowsOf(list string) (rows [][]string) {
 		if !grouped {
 			rows = append(rows, nil)
 		}
-		if grouped = grouped || opens; grouped && strings.HasSuffix(value, "}") {
+		grouped = grouped || opens
+		if grouped && strings.HasSuffix(value, "}") {
 			value, grouped = value[:len(value)-1], false
 		}
 		rows[len(rows)-1] = append(rows[len(rows)-1], strings.TrimSpace(value))
@@ -83,10 +91,12 @@ func sequence(arguments [][]string, hexadecimal bool) (count int, row func(int) 
 	numbers := make([]int64, len(arguments))
 	for i, text := range arguments {
 		var err error
-		if numbers[i], err = strconv.ParseInt(text[0], 0, 62); err != nil {
+		numbers[i], err = strconv.ParseInt(text[0], 0, 62)
+		if err != nil {
 			return 0, nil, false
 		}
 	}
+
 	var start, step, end int64
 	switch len(numbers) {
 	case 1:
@@ -99,12 +109,24 @@ func sequence(arguments [][]string, hexadecimal bool) (count int, row func(int) 
 	case 3:
 		start, step, end = numbers[0], numbers[1], numbers[2]
 	}
-	if step == 0 || start < end && step < 0 || start > end && step > 0 {
+
+	if step == 0 || stepsAway(start, step, end) {
 		return 0, nil, false
 	}
+
 	base := 10
 	if hexadecimal {
 		base = 16
 	}
-	return int(min((end-start)/step, maxGenerated)) + 1, func(i int) []string { return []string{strconv.FormatInt(start+int64(i)*step, base)} }, true
+	count = int(min((end-start)/step, maxGenerated)) + 1
+	row = func(i int) []string { return []string{strconv.FormatInt(start+int64(i)*step, base)} }
+	return count, row, true
+}
+
+// stepsAway reports whether a sequence moves away from its end.
+func stepsAway(start, step, end int64) bool {
+	if step < 0 {
+		return start < end
+	}
+	return start > end
 }

@@ -30,6 +30,7 @@ func readRoutes(v *instance, s *statement) {
 func readRoute(v *instance, s *statement) (r route, ok bool) {
 	r.at = s
 	destination, noTrack := "", false
+
 	for i := 0; i < len(s.words); i++ {
 		word, value := s.words[i], s.word(i+1)
 		var err error
@@ -45,7 +46,8 @@ func readRoute(v *instance, s *statement) (r route, ok bool) {
 		case "dev", "oif":
 			r.Interface = value
 		case "metric", "priority", "preference":
-			if r.Metric, ok = (bounds{high: maxUnsigned, strict: true}).read(v, s, value); !ok {
+			r.Metric, ok = (bounds{high: maxUnsigned, strict: true}).read(v, s, value)
+			if !ok {
 				v.todo(s, "omitted, as in keepalived: its metric is invalid")
 				return r, false
 			}
@@ -76,12 +78,14 @@ func readRoute(v *instance, s *statement) (r route, ok bool) {
 			destination = word
 			continue
 		}
+
 		if err != nil {
 			v.todo(s, "omitted: %s %s cannot be read", word, value)
 			return r, false
 		}
 		i++
 	}
+
 	r.tracked = r.Interface != "" && !noTrack
 	return r, r.setDestination(v, destination)
 }
@@ -92,7 +96,8 @@ func tableOf(text string) (int, error) {
 		return 0, nil
 	}
 	n, err := strconv.ParseInt(text, 0, 64)
-	if err == nil && (n < 0 || n > maxUnsigned) {
+	outOfRange := n < 0 || n > maxUnsigned
+	if err == nil && outOfRange {
 		err = strconv.ErrRange
 	}
 	return int(n), err
@@ -104,22 +109,27 @@ func (r *route) setDestination(v *instance, text string) bool {
 	case "default6":
 		text = "::/0"
 	case "default", "any", "all":
-		if text = "0.0.0.0/0"; r.Via.Is6() || r.Source.Is6() {
+		text = "0.0.0.0/0"
+		if r.Via.Is6() || r.Source.Is6() {
 			text = "::/0"
 		}
 	}
+
 	p, err := parsePrefix(v, r.at, text)
 	if err != nil {
 		v.todo(r.at, "omitted: %s", err)
 		return false
 	}
+
 	for _, a := range []netip.Addr{r.Via, r.Source} {
 		if a.IsValid() && a.Is4() != p.Addr().Is4() {
 			v.todo(r.at, "omitted, as in keepalived: it mixes IPv4 and IPv6")
 			return false
 		}
 	}
-	if r.Destination = p.Masked(); r.Destination != p && p.Addr().Is4() {
+
+	r.Destination = p.Masked()
+	if r.Destination != p && p.Addr().Is4() {
 		v.differ(r.at, "the kernel rejects keepalived's route because of its host bits: an agent adds %s", r.Destination)
 	}
 	return true

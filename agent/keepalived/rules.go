@@ -32,6 +32,7 @@ func readRules(v *instance, s *statement) {
 func readRule(v *instance, s *statement) (r rule, ok bool) {
 	const addRule = "add the rule to the host's network configuration"
 	r.at = s
+
 	for i := 0; i < len(s.words); i++ {
 		word, value := s.words[i], s.word(i+1)
 		var err error
@@ -48,14 +49,16 @@ func readRule(v *instance, s *statement) (r rule, ok bool) {
 		case "to":
 			r.To, err = r.network(v, value)
 		case "table", "lookup":
-			if r.Table, err = tableOf(value); value == "main" {
+			r.Table, err = tableOf(value)
+			if value == "main" {
 				r.Table = mainTable
 			}
 		case "priority", "preference", "order":
 			r.Priority, err = strconv.Atoi(value)
 		case "fwmark":
 			mark, mask, masked := strings.Cut(value, "/")
-			if r.FirewallMark, err = tableOf(mark); err == nil && masked {
+			r.FirewallMark, err = tableOf(mark)
+			if err == nil && masked {
 				r.FirewallMask, err = tableOf(mask)
 			}
 		case "iif", "dev":
@@ -66,12 +69,15 @@ func readRule(v *instance, s *statement) (r rule, ok bool) {
 			v.differ(s, "omitted: %q is not supported; %s", word, addRule)
 			return r, false
 		}
-		if err != nil || word == "fwmark" && r.FirewallMark == 0 && r.FirewallMask == 0 {
+
+		emptyMark := word == "fwmark" && r.FirewallMark == 0 && r.FirewallMask == 0
+		if err != nil || emptyMark {
 			v.differ(s, "omitted: %s %s cannot be converted; write it as a number or address, or %s", word, value, addRule)
 			return r, false
 		}
 		i++
 	}
+
 	if r.Table == 0 {
 		v.differ(s, "omitted: it has no table; %s", addRule)
 	}
@@ -97,7 +103,8 @@ func (d *director) completeRules() {
 	numbered := map[spec.Family]int{}
 	for _, v := range d.instances {
 		for _, r := range v.rules {
-			if r.Family = cmp.Or(r.Family, spec.IPv4); r.Priority == 0 {
+			r.Family = cmp.Or(r.Family, spec.IPv4)
+			if r.Priority == 0 {
 				r.Priority = firstRulePriority - numbered[r.Family]
 				numbered[r.Family]++
 				v.note(r.at, "it has no priority, so it gets %d, as in keepalived", r.Priority)

@@ -27,7 +27,8 @@ func indexScripts(scripts []*script) scriptIndex {
 	for i, s := range scripts {
 		x.names.taken.add(objectName(s.name))
 		block := scriptBlock{strings.Replace(s.at.words[0], "vrrp_track_file", "track_file", 1), s.at.word(1)}
-		if _, seen := x.trackable[block]; !seen && (s.runs() || s.shell != "") {
+		usable := s.runs() || s.shell != ""
+		if _, seen := x.trackable[block]; !seen && usable {
 			x.trackable[block] = i
 		}
 	}

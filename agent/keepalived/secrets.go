@@ -26,12 +26,15 @@ type redactor struct {
 // redact handles a statement in the block of parent, which is nil at the top level.
 func (r *redactor) redact(s, parent *statement) {
 	first := s.words[0]
-	inside := parent != nil && (parent.hidden || parent.words[0] == "authentication" || parent.words[0] == "auth_hmac")
-	s.hidden = s.at == r.line || inside && first != "auth_type"
+	inside := parent != nil && parent.containsSecrets()
+	mayBeSecret := inside && first != "auth_type"
+	s.hidden = s.at == r.line || mayBeSecret
+
 	if inside && first == "auth_type" && len(s.words) > 2 {
 		s.words = append(s.words[:2:2], "…")
 		s.text = strings.Join(s.words, " ")
 	}
+
 	if !strings.Contains(s.text, passwordWord) {
 		return
 	}
@@ -39,12 +42,18 @@ func (r *redactor) redact(s, parent *statement) {
 		if !strings.HasPrefix(word, passwordWord) {
 			continue
 		}
-		if r.line = s.at; i > 0 || word != passwordWord {
+		r.line = s.at
+		if i > 0 || word != passwordWord {
 			s.words = append(s.words[:i:i], passwordWord+"…")
 			s.text = strings.Join(s.words, " ")
 		}
 		return
 	}
+}
+
+// containsSecrets reports whether the statements in the block of s may be passwords or keys.
+func (s *statement) containsSecrets() bool {
+	return s.hidden || s.words[0] == "authentication" || s.words[0] == "auth_hmac"
 }
 
 // checkPasswords reports passwords that a comment character cuts short. Statements have no comments, so it reads the
@@ -54,6 +63,7 @@ func (d *director) checkPasswords(text []byte, include func(string) ([]byte, err
 		if v.AuthPass == "" || len(v.AuthPass) == spec.MaxAuthPass {
 			continue
 		}
+
 		s, source := v.password, text
 		if s.at.file != d.file && include != nil {
 			source, _ = include(s.at.file) // it was read a moment ago
@@ -62,6 +72,7 @@ func (d *director) checkPasswords(text []byte, include func(string) ([]byte, err
 		if len(lines) < s.at.line {
 			continue
 		}
+
 		for _, mark := range []string{"!", "#"} {
 			if bytes.Contains(lines[s.at.line-1], []byte(s.word(1)+mark)) {
 				v.todo(s, "keepalived cuts the password at the first ! or #, which starts a comment: give only the part before it")

@@ -48,11 +48,13 @@ func readFile(name string) ([]byte, error) {
 	case info.Size() > maxInput:
 		return nil, tooLarge(name)
 	}
+
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w", err)
 	}
 	defer func() { _ = file.Close() }()
+
 	text, err := io.ReadAll(io.LimitReader(file, maxInput+1)) // a pipe has no size
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w", err)
@@ -76,6 +78,7 @@ func decode(name string, text []byte) ([]string, error) {
 	if i := bytes.IndexByte(text, 0); i >= 0 {
 		return nil, fmt.Errorf("%s is not a text file: line %d has a NUL byte: give a keepalived.conf", name, 1+bytes.Count(text[:i], []byte("\n")))
 	}
+
 	lines := strings.Split(string(text), "\n")
 	for i, line := range lines {
 		line = strings.TrimRight(line, "\r")

@@ -47,17 +47,21 @@ func (s *statement) shown(whole bool) string {
 	if s.hidden {
 		return "…"
 	}
+
+	showsBody := whole || !s.read
+	withBlock := s.block && showsBody
 	enough := 160
-	if whole || s.block && !s.read {
+	if whole || withBlock {
 		enough = 2000
 	}
+
 	text := strings.Map(func(r rune) rune {
 		if r < ' ' {
 			return ' '
 		}
 		return r
 	}, s.text)
-	if s.block && (whole || !s.read) {
+	if withBlock {
 		var inside []string
 		for _, one := range s.body {
 			if len(inside) > enough {
@@ -67,6 +71,7 @@ func (s *statement) shown(whole bool) string {
 		}
 		text += " { " + strings.Join(inside, "; ") + " }"
 	}
+
 	if runes := []rune(text); len(runes) > enough {
 		return string(runes[:enough]) + "…"
 	}
@@ -83,15 +88,19 @@ func parse(lines []line) (top []*statement, odd remarks) {
 		body *[]*statement
 	}
 	open := []level{{body: &top}}
+
 	// All statements are in one slice, which never grows, and their words in another: there may be a million.
-	all, words := make([]statement, 0, len(lines)), make([]string, 0, 3*len(lines))
+	all := make([]statement, 0, len(lines))
+	words := make([]string, 0, 3*len(lines))
 	var secrets redactor
+
 	for _, l := range lines {
 		here := open[len(open)-1]
 		if len(open) > maxNesting {
 			odd.todo(here.of, "it is omitted, with everything after it: blocks are nested deeper than keepalived supports")
 			return top, odd
 		}
+
 		switch l.text {
 		case "{":
 			body := *here.body
@@ -111,9 +120,11 @@ func parse(lines []line) (top []*statement, odd remarks) {
 		default:
 			first := len(words)
 			var closed bool
-			if words, closed = split(l.text, words); len(words) == first {
+			words, closed = split(l.text, words)
+			if len(words) == first {
 				continue
 			}
+
 			all = append(all, statement{words: words[first:len(words):len(words)], text: l.text, at: l.at})
 			s := &all[len(all)-1]
 			secrets.redact(s, here.of)
@@ -123,6 +134,7 @@ func parse(lines []line) (top []*statement, odd remarks) {
 			*here.body = append(*here.body, s)
 		}
 	}
+
 	for _, l := range open[1:] {
 		odd.todo(l.of, "its closing brace is missing")
 	}
@@ -138,6 +150,7 @@ func split(text string, words []string) (all []string, closed bool) {
 		if text == "" {
 			return words, true
 		}
+
 		if text[0] == '"' {
 			word, rest, found := strings.Cut(text[1:], `"`)
 			if !found {
@@ -146,15 +159,21 @@ func split(text string, words []string) (all []string, closed bool) {
 			words, text = append(words, word), rest
 			continue
 		}
+
 		end := 0
 		for end < len(text) && text[end] != '"' && !isSpace(text[end]) {
 			end++
 		}
-		words, text = append(words, text[:end]), text[end:]
+		words = append(words, text[:end])
+		text = text[end:]
 	}
 }
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\f' || c == '\v' }
+
+func isBlank(c byte) bool { return c == ' ' || c == '\t' }
+
+func isQuote(c byte) bool { return c == '"' || c == '\'' }
 
 // arguments returns the words after the keyword in a line with a command. It preserves escapes.
 func (s *statement) arguments() []string {
@@ -168,6 +187,7 @@ func commandWords(text string, keepEscapes bool) []string {
 	var b strings.Builder
 	var quote byte
 	inside := false
+
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '\\' && i+1 < len(text):
@@ -179,9 +199,9 @@ func commandWords(text string, keepEscapes bool) []string {
 			inside = true
 		case quote != 0 && c == quote:
 			quote = 0
-		case quote == 0 && (c == '"' || c == '\''):
+		case quote == 0 && isQuote(c):
 			quote, inside = c, true
-		case quote == 0 && (c == ' ' || c == '\t'):
+		case quote == 0 && isBlank(c):
 			if inside {
 				words = append(words, b.String())
 				b.Reset()
@@ -192,6 +212,7 @@ func commandWords(text string, keepEscapes bool) []string {
 			inside = true
 		}
 	}
+
 	if inside {
 		words = append(words, b.String())
 	}

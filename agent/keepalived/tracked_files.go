@@ -14,7 +14,8 @@ func trackedFileWord(all *index) keyword[*director] {
 	type word = keyword[*script]
 	inside := words(all, "track_file",
 		word{name: "file", take: once(func(v *script) bool { return v.File != "" }, value(func(v *script, s *statement, file string) {
-			if v.File = path.Clean(file); !path.IsAbs(file) {
+			v.File = path.Clean(file)
+			if !path.IsAbs(file) {
 				v.File = path.Join(homes[1], file)
 				v.differ(s, "the path is relative, and %s is used: fix it if keepalived reads another file", v.File)
 			}
@@ -31,6 +32,7 @@ func trackedFileWord(all *index) keyword[*director] {
 			v.note(s, "an agent does not create the file, and treats a missing one as 0")
 		}},
 	)
+
 	return keyword[*director]{name: "track_file", also: []string{"vrrp_track_file"}, take: func(d *director, s *statement) {
 		v := newScript(s)
 		v.weight = 1
@@ -45,6 +47,7 @@ func fileTrack(to remarkTarget, s *statement, t spec.Track) spec.Track {
 	if t.Weight == 0 {
 		return t
 	}
+
 	weight := t.Weight
 	if t.Inverse {
 		weight = -weight

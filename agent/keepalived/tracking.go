@@ -41,9 +41,11 @@ func readTracked(to remarkTarget, s *statement) []tracked {
 			if n, ok := (bounds{low: -254, high: 254}).read(to, one, one.words[2]); ok {
 				t.weight = &n
 			}
+
 			rest := one.words[3:]
 			if option := one.word(3); option == "reverse" || option == "noreverse" {
-				t.inverse, rest = new(option == "reverse"), rest[1:]
+				t.inverse = new(option == "reverse")
+				rest = rest[1:]
 			}
 			if len(rest) > 0 {
 				to.list().todo(one, "keepalived ignores %q", strings.Join(rest, " "))
@@ -67,22 +69,9 @@ func (v *instance) trackers(d *director) (all []tracker) {
 			return
 		}
 		seen[object{t.name, s}] = true
-		one := tracker{name: t.name, script: s, at: t.at}
-		if s != nil {
-			one.name, one.Track = s.name, spec.Track{Weight: s.weight, Inverse: s.inverse}
-		}
-		if t.weight != nil {
-			one.Weight = *t.weight
-		}
-		if t.inverse != nil {
-			one.Inverse = *t.inverse
-		}
-		if s != nil && s.File != "" {
-			one.Track = fileTrack(v, t.at, one.Track)
-		}
-		one.Weight = max(-maxTrackWeight, min(maxTrackWeight, one.Weight))
-		all = append(all, one)
+		all = append(all, v.newTracker(t, s))
 	}
+
 	for _, t := range v.interfaces {
 		add(t, nil)
 	}
@@ -102,6 +91,28 @@ func (v *instance) trackers(d *director) (all []tracker) {
 		}
 	}
 	return all
+}
+
+// newTracker applies the settings of a tracked line over the defaults of its script, which is nil for an interface.
+func (v *instance) newTracker(t tracked, s *script) tracker {
+	one := tracker{name: t.name, script: s, at: t.at}
+	if s != nil {
+		one.name = s.name
+		one.Track = spec.Track{Weight: s.weight, Inverse: s.inverse}
+	}
+
+	if t.weight != nil {
+		one.Weight = *t.weight
+	}
+	if t.inverse != nil {
+		one.Inverse = *t.inverse
+	}
+
+	if s != nil && s.File != "" {
+		one.Track = fileTrack(v, t.at, one.Track)
+	}
+	one.Weight = max(-maxTrackWeight, min(maxTrackWeight, one.Weight))
+	return one
 }
 
 // trackSet merges the trackers of one kind as keepalived does: a later one replaces a weight, but never a weight of 0.
@@ -131,18 +142,44 @@ func (v *instance) completeTracking(d *director) {
 			scripts.add(t.name, t.Track)
 		}
 	}
+
 	for _, t := range v.trackers(d) {
 		isScript := t.script != nil && t.script.at.words[0] == "vrrp_script"
+		weightedScript := isScript && t.Weight != 0
 		switch {
-		case t.Weight != 0 && isScript && v.group != nil && !v.group.weighted:
+		case weightedScript && v.group != nil && !v.group.weighted:
 			v.todo(t.at, "not tracked, because keepalived ignores a script with a weight in a sync group without sync_group_tracking_weight")
-		case t.Weight != 0 && isScript && v.owner:
+		case weightedScript && v.owner:
 			v.note(t.at, noOwnerWeights)
 		default:
 			add(t)
 		}
 	}
+
 	named := maps.Clone(interfaces)
+	v.trackUsedInterfaces(interfaces)
+
+	if v.group != nil {
+		for _, t := range v.group.shared {
+			add(t)
+		}
+	}
+
+	if v.owner {
+		v.dropWeights(interfaces, scripts)
+	}
+	v.reconcileAddresses(interfaces, named)
+
+	if len(interfaces) > 0 {
+		v.TrackInterfaces = interfaces
+	}
+	if len(scripts) > 0 {
+		v.TrackScripts = scripts
+	}
+}
+
+// trackUsedInterfaces adds the interfaces of the instance's addresses, routes and rules, without a weight.
+func (v *instance) trackUsedInterfaces(interfaces trackSet) {
 	require := func(name string, at *statement) {
 		if name == "" || name == v.Interface {
 			return
@@ -152,6 +189,7 @@ func (v *instance) completeTracking(d *director) {
 		}
 		interfaces.add(name, spec.Track{})
 	}
+
 	for _, a := range v.addresses {
 		if !a.noTrack {
 			require(a.on, a.at)
@@ -167,21 +205,6 @@ func (v *instance) completeTracking(d *director) {
 			require(r.InputInterface, r.at)
 			require(r.OutputInterface, r.at)
 		}
-	}
-	if v.group != nil {
-		for _, t := range v.group.shared {
-			add(t)
-		}
-	}
-	if v.owner {
-		v.dropWeights(interfaces, scripts)
-	}
-	v.reconcileAddresses(interfaces, named)
-	if len(interfaces) > 0 {
-		v.TrackInterfaces = interfaces
-	}
-	if len(scripts) > 0 {
-		v.TrackScripts = scripts
 	}
 }
 
@@ -206,6 +229,7 @@ func (v *instance) reconcileAddresses(interfaces, named trackSet) {
 		if a.excluded || a.on == "" || a.on == v.Interface {
 			continue
 		}
+
 		track, has := interfaces[a.on]
 		_, isNamed := named[a.on]
 		switch {
@@ -219,6 +243,7 @@ func (v *instance) reconcileAddresses(interfaces, named trackSet) {
 			implied = append(implied, a.on)
 		}
 	}
+
 	for _, name := range implied {
 		delete(interfaces, name)
 	}
@@ -230,6 +255,7 @@ func (g *syncGroup) resolve(d *director) {
 	if !slices.ContainsFunc(g.instances, func(v *instance) bool { return v.owner }) {
 		return
 	}
+
 	for i, t := range g.shared {
 		if t.Weight != 0 {
 			g.shared[i].Weight = 0
@@ -244,6 +270,7 @@ func (g *syncGroup) checkPriorities() {
 	if slices.ContainsFunc(g.instances, func(v *instance) bool { return v.Priority != first.Priority }) {
 		first.note(g.at, "all members advertise the lowest of their priorities")
 	}
+
 	for _, of := range []func(*instance) map[string]spec.Track{
 		func(v *instance) map[string]spec.Track { return v.TrackInterfaces },
 		func(v *instance) map[string]spec.Track { return v.TrackScripts },

@@ -13,6 +13,7 @@ func (r *lineReader) definition(text string) bool {
 	if !found || nameLength(name) != len(name) || name == "" {
 		return false
 	}
+
 	r.set(name, nil)
 	r.defining = name
 	r.define(strings.TrimLeft(value, " \t"))
@@ -38,9 +39,9 @@ func (r *lineReader) define(text string) {
 // nameLength returns the length of the variable name at the start of text.
 func nameLength(text string) int {
 	for i := range len(text) {
-		c := text[i]
-		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_'
-		if !letter && (i == 0 || c < '0' || c > '9') {
+		c := rune(text[i])
+		laterDigit := i > 0 && isDigit(c)
+		if !isLetter(c) && c != '_' && !laterDigit {
 			return i
 		}
 	}
@@ -59,6 +60,7 @@ func (r *lineReader) replace(text string, at position) (lines []string, changed 
 		if i < 0 || b.Len() > maxLine || len(lines) > maxGenerated {
 			break
 		}
+
 		value, length := r.value(text[i:])
 		if length == 0 {
 			value, length = r.predefined(text[i:], &whole)
@@ -68,6 +70,7 @@ func (r *lineReader) replace(text string, at position) (lines []string, changed 
 			text = text[i+1:]
 			continue
 		}
+
 		changed = true
 		b.WriteString(text[:i])
 		text = text[i+length:]
@@ -79,6 +82,7 @@ func (r *lineReader) replace(text string, at position) (lines []string, changed 
 			b.WriteString(one)
 		}
 	}
+
 	b.WriteString(text)
 	return append(lines, b.String()), changed
 }
@@ -92,6 +96,7 @@ func (r *lineReader) value(text string) (value []string, length int) {
 	if n < len(name) {
 		end = name[n : n+1]
 	}
+
 	length = 1 + n
 	if braces {
 		if end != "}" {
@@ -101,6 +106,7 @@ func (r *lineReader) value(text string) (value []string, length int) {
 	} else if end != "" && !strings.Contains(" \t,)", end) {
 		return nil, 0
 	}
+
 	value, known := r.variables[name[:n]]
 	if !known {
 		return nil, 0
@@ -119,10 +125,12 @@ func (r *lineReader) predefined(text string, line *statement) (value []string, l
 	if m == nil {
 		return nil, 0
 	}
+
 	name, argument, written := m[1], m[2], m[0]
 	if name == "" {
 		name, written = m[3], "$"+m[3]
 	}
+
 	var is, doubt string
 	switch _, including := includes(line.text); name {
 	case "_HASH":
@@ -130,18 +138,21 @@ func (r *lineReader) predefined(text string, line *statement) (value []string, l
 	case "_BANG":
 		is = `\!`
 	case "_PWD":
-		if is = r.pwd.remote; !r.tree.known && !including {
+		is = r.pwd.remote
+		if !r.tree.known && !including {
 			doubt = "fix the path if the file is in another directory on the director"
 		}
 	case "_INSTANCE":
 		is, doubt = r.id, "keepalived uses the host name, so name the director as its host"
 	case "_RANDOM":
-		is, doubt = cmp.Or(argument, "0"), "keepalived picks another number at each start"
+		is = cmp.Or(argument, "0")
+		doubt = "keepalived picks another number at each start"
 	case "_ENV":
 		doubt = "keepalived's environment is not known here, so write the value into the copy"
 	default:
 		return nil, 0
 	}
+
 	if doubt != "" && !strings.HasPrefix(line.text, "router_id") {
 		r.todo(&statement{text: written, at: line.at}, "it is taken as %q: %s", is, doubt)
 	}

@@ -72,94 +72,101 @@ const (
 )
 
 func instanceWords(all *index) vocabulary[*instance] {
+	type word = keyword[*instance]
 	auth := words(all, "authentication",
-		keyword[*instance]{name: "auth_type", take: value(readAuthType)},
-		keyword[*instance]{name: "auth_pass", take: argument(func(v *instance, s *statement, _ string) { v.password = s })},
+		word{name: "auth_type", take: value(readAuthType)},
+		word{name: "auth_pass", take: argument(func(v *instance, s *statement, _ string) { v.password = s })},
 	)
 	garp := garpWords("", func(v *instance, change func(*spec.GARP)) { v.garpChanges = append(v.garpChanges, change) })
+
 	return words(all, "vrrp_instance", append(garp,
-		keyword[*instance]{name: "state", take: value(readState)},
-		keyword[*instance]{name: "interface", take: argument(func(v *instance, _ *statement, value string) { v.Interface = value })},
-		keyword[*instance]{name: "virtual_router_id", take: number(bounds{low: 1, high: 255, strict: true}, func(v *instance, n int) { v.VirtualRouterID = n })},
-		keyword[*instance]{name: "priority", take: number(bounds{low: 1, high: 255, strict: true, resets: true, fallback: spec.DefaultPriority}, func(v *instance, n int) { v.Priority = n })},
-		keyword[*instance]{name: "advert_int", take: seconds(span{10 * time.Millisecond, 255 * time.Second}, func(v *instance, d spec.Duration) { v.AdvertisementInterval = d })},
-		keyword[*instance]{name: "version", take: value(readVersion)},
-		keyword[*instance]{name: "authentication", take: func(v *instance, s *statement) { auth.read(all, v, s.body) }},
+		word{name: "state", take: value(readState)},
+		word{name: "interface", take: argument(func(v *instance, _ *statement, value string) { v.Interface = value })},
+		word{name: "virtual_router_id", take: number(bounds{low: 1, high: 255, strict: true}, func(v *instance, n int) { v.VirtualRouterID = n })},
+		word{name: "priority", take: number(bounds{low: 1, high: 255, strict: true, resets: true, fallback: spec.DefaultPriority}, func(v *instance, n int) {
+			v.Priority = n
+		})},
+		word{name: "advert_int", take: seconds(span{10 * time.Millisecond, 255 * time.Second}, func(v *instance, d spec.Duration) {
+			v.AdvertisementInterval = d
+		})},
+		word{name: "version", take: value(readVersion)},
+		word{name: "authentication", take: func(v *instance, s *statement) { auth.read(all, v, s.body) }},
 		hmacWord(all),
-		keyword[*instance]{name: "virtual_ipaddress", take: func(v *instance, s *statement) { readAddresses(v, s, false) }},
-		keyword[*instance]{name: "virtual_ipaddress_excluded", take: func(v *instance, s *statement) { readAddresses(v, s, true) }},
-		keyword[*instance]{name: "no_virtual_ipaddress", idle: notNeeded},
-		keyword[*instance]{name: "virtual_routes", take: readRoutes},
-		keyword[*instance]{name: "virtual_rules", take: readRules},
-		keyword[*instance]{name: "unicast_peer", take: readPeers},
-		keyword[*instance]{name: "unicast_src_ip", take: argument(readSource)},
-		keyword[*instance]{name: "unicast_ttl", take: func(v *instance, s *statement) {
+		word{name: "virtual_ipaddress", take: func(v *instance, s *statement) { readAddresses(v, s, false) }},
+		word{name: "virtual_ipaddress_excluded", take: func(v *instance, s *statement) { readAddresses(v, s, true) }},
+		word{name: "no_virtual_ipaddress", idle: notNeeded},
+		word{name: "virtual_routes", take: readRoutes},
+		word{name: "virtual_rules", take: readRules},
+		word{name: "unicast_peer", take: readPeers},
+		word{name: "unicast_src_ip", take: argument(readSource)},
+		word{name: "unicast_ttl", take: func(v *instance, s *statement) {
 			number(bounds{high: 255, strict: true}, func(v *instance, n int) { v.UnicastTTL = n })(v, s)
 			v.unicast = append(v.unicast, s)
 		}},
-		keyword[*instance]{name: "check_unicast_src", idle: noEffect},
-		keyword[*instance]{name: "unicast_fault_no_peer", take: func(v *instance, s *statement) {
+		word{name: "check_unicast_src", idle: noEffect},
+		word{name: "unicast_fault_no_peer", take: func(v *instance, s *statement) {
 			v.needsPeers = s
 			v.idle(s, "an agent rejects unicast without peers")
 		}},
-		keyword[*instance]{name: "old_unicast_checksum", idle: "agents accept both checksums"},
-		keyword[*instance]{name: "v3_checksum_as_v2", take: boolean(readChecksum)},
-		keyword[*instance]{name: "nopreempt", take: func(v *instance, s *statement) { v.noPreempt = s }},
-		keyword[*instance]{name: "preempt", take: func(v *instance, s *statement) { v.noPreempt = nil; v.idle(s, "it is the default") }},
-		keyword[*instance]{name: "preempt_delay", take: argument(readPreemptDelay)},
-		keyword[*instance]{name: "track_interface", take: func(v *instance, s *statement) { v.interfaces = append(v.interfaces, readTracked(v, s)...) }},
-		keyword[*instance]{name: "track_script", take: func(v *instance, s *statement) { v.scripts = append(v.scripts, readTracked(v, s)...) }},
-		keyword[*instance]{name: "track_process", take: func(v *instance, s *statement) { v.processes = append(v.processes, readTracked(v, s)...) }},
-		keyword[*instance]{name: "track_file", take: func(v *instance, s *statement) { v.files = append(v.files, readTracked(v, s)...) }},
-		keyword[*instance]{name: "track_bfd", lost: "track a check script that queries the BFD daemon"},
-		keyword[*instance]{name: "notify", take: hookWord("all", spec.HookKeepalived)},
-		keyword[*instance]{name: "notify_master", take: hookWord("active", spec.HookEvent, spec.InstanceActive)},
-		keyword[*instance]{name: "notify_backup", take: hookWord("backup", spec.HookEvent, spec.InstanceBackup)},
-		keyword[*instance]{name: "notify_fault", take: hookWord("fault", spec.HookEvent, spec.InstanceFault)},
-		keyword[*instance]{name: "notify_stop", take: hookWord("stop", spec.HookEvent, spec.InstanceInitialize)},
-		keyword[*instance]{name: "notify_deleted", lost: "no hook is notified when an instance is deleted"},
-		keyword[*instance]{name: "notify_master_rx_lower_pri", lost: changesLate},
-		keyword[*instance]{name: "notify_priority_changes", idle: changesLate},
-		keyword[*instance]{name: "smtp_alert", take: func(v *instance, s *statement) {
+		word{name: "old_unicast_checksum", idle: "agents accept both checksums"},
+		word{name: "v3_checksum_as_v2", take: boolean(readChecksum)},
+		word{name: "nopreempt", take: func(v *instance, s *statement) { v.noPreempt = s }},
+		word{name: "preempt", take: func(v *instance, s *statement) {
+			v.noPreempt = nil
+			v.idle(s, "it is the default")
+		}},
+		word{name: "preempt_delay", take: argument(readPreemptDelay)},
+		word{name: "track_interface", take: func(v *instance, s *statement) { v.interfaces = append(v.interfaces, readTracked(v, s)...) }},
+		word{name: "track_script", take: func(v *instance, s *statement) { v.scripts = append(v.scripts, readTracked(v, s)...) }},
+		word{name: "track_process", take: func(v *instance, s *statement) { v.processes = append(v.processes, readTracked(v, s)...) }},
+		word{name: "track_file", take: func(v *instance, s *statement) { v.files = append(v.files, readTracked(v, s)...) }},
+		word{name: "track_bfd", lost: "track a check script that queries the BFD daemon"},
+		word{name: "notify", take: hookWord("all", spec.HookKeepalived)},
+		word{name: "notify_master", take: hookWord("active", spec.HookEvent, spec.InstanceActive)},
+		word{name: "notify_backup", take: hookWord("backup", spec.HookEvent, spec.InstanceBackup)},
+		word{name: "notify_fault", take: hookWord("fault", spec.HookEvent, spec.InstanceFault)},
+		word{name: "notify_stop", take: hookWord("stop", spec.HookEvent, spec.InstanceInitialize)},
+		word{name: "notify_deleted", lost: "no hook is notified when an instance is deleted"},
+		word{name: "notify_master_rx_lower_pri", lost: changesLate},
+		word{name: "notify_priority_changes", idle: changesLate},
+		word{name: "smtp_alert", take: func(v *instance, s *statement) {
 			v.alert(s)
 		}},
-		keyword[*instance]{name: "use_vmac", take: func(v *instance, s *statement) {
-			v.VirtualMAC = true
-			v.note(s, "an address adds no route to its network: that comes from the interface's own address, or from virtual_routes")
-			for _, word := range s.words[1:] {
-				if strings.Contains(word, ":") {
-					v.differ(s, "the MAC address %s is not supported: an agent uses the standard virtual MAC; update whatever depends on it", word)
-				} else {
-					v.note(s, "the agent names the interface")
-				}
-			}
+		word{name: "use_vmac", take: readVirtualMAC},
+		word{name: "vmac_xmit_base", lost: "adverts come from the virtual MAC, as RFC 9568 requires"},
+		word{name: "use_vmac_addr", lost: "only the addresses of the instance's own interface have the virtual MAC"},
+		word{name: "use_ipvlan", lost: "an ipvlan has its parent's MAC: the addresses are on the interface itself"},
+		word{name: "accept", take: func(v *instance, s *statement) {
+			v.AcceptMode, v.accept = true, s
+			v.idle(s, "it is the default")
 		}},
-		keyword[*instance]{name: "vmac_xmit_base", lost: "adverts come from the virtual MAC, as RFC 9568 requires"},
-		keyword[*instance]{name: "use_vmac_addr", lost: "only the addresses of the instance's own interface have the virtual MAC"},
-		keyword[*instance]{name: "use_ipvlan", lost: "an ipvlan has its parent's MAC: the addresses are on the interface itself"},
-		keyword[*instance]{name: "accept", take: func(v *instance, s *statement) { v.AcceptMode, v.accept = true, s; v.idle(s, "it is the default") }},
-		keyword[*instance]{name: "no_accept", take: func(v *instance, s *statement) { v.AcceptMode, v.accept = false, s }},
-		keyword[*instance]{name: "strict_mode", take: boolean(func(v *instance, s *statement, on bool) { v.strict = &on; v.idle(s, "%s", strictIs) })},
-		keyword[*instance]{name: "skip_check_adv_addr", idle: "every advert is checked"},
-		keyword[*instance]{name: "mcast_src_ip", take: argument(readSource)},
-		keyword[*instance]{name: "mcast_dst_ip", lost: "adverts go to the group that the RFC specifies: routers that use another group do not receive them"},
-		keyword[*instance]{name: "track_src_ip", idle: noEffect},
-		keyword[*instance]{name: "vrf", lost: "name an interface of the VRF"},
-		keyword[*instance]{name: "native_ipv6", take: readNativeIPv6},
-		keyword[*instance]{name: "dont_track_primary", take: func(v *instance, _ *statement) { v.TrackPrimaryInterface = new(false) }},
-		keyword[*instance]{name: "linkbeat_use_polling", idle: "the kernel reports the carrier"},
-		keyword[*instance]{name: "promote_secondaries", idle: "an agent never removes an interface's primary address"},
-		keyword[*instance]{name: "debug", idle: `log { level = "debug" } in agent.hcl does that`},
-		keyword[*instance]{name: "lvs_sync_daemon_interface", here: "connection_sync of lvs_ipvs_settings", take: argument(func(v *instance, s *statement, _ string) { v.sync = s })},
-		keyword[*instance]{name: "garp_lower_prio_delay", idle: lowerPriority},
-		keyword[*instance]{name: "garp_lower_prio_repeat", idle: lowerPriority},
-		keyword[*instance]{name: "garp_extra_if", also: []string{"vmac_garp_intvl"}, idle: "each address is announced on its own interface"},
-		keyword[*instance]{name: "lower_prio_no_advert", idle: "an agent responds to a lower-priority advert, as RFC 9568 requires"},
-		keyword[*instance]{name: "higher_prio_send_advert", idle: noEffect},
-		keyword[*instance]{name: "down_timer_adverts", lost: "a backup waits for three intervals, as the RFC requires"},
-		keyword[*instance]{name: "timer_expired_backup", also: []string{"thread_timer_expired"}, idle: noEffect},
-		keyword[*instance]{name: "owner_ignore_adverts", idle: notNeeded},
-		keyword[*instance]{name: "kernel_rx_buf_size", idle: notNeeded},
+		word{name: "no_accept", take: func(v *instance, s *statement) { v.AcceptMode, v.accept = false, s }},
+		word{name: "strict_mode", take: boolean(func(v *instance, s *statement, on bool) {
+			v.strict = &on
+			v.idle(s, "%s", strictIs)
+		})},
+		word{name: "skip_check_adv_addr", idle: "every advert is checked"},
+		word{name: "mcast_src_ip", take: argument(readSource)},
+		word{name: "mcast_dst_ip", lost: "adverts go to the group that the RFC specifies: routers that use another group do not receive them"},
+		word{name: "track_src_ip", idle: noEffect},
+		word{name: "vrf", lost: "name an interface of the VRF"},
+		word{name: "native_ipv6", take: readNativeIPv6},
+		word{name: "dont_track_primary", take: func(v *instance, _ *statement) { v.TrackPrimaryInterface = new(false) }},
+		word{name: "linkbeat_use_polling", idle: "the kernel reports the carrier"},
+		word{name: "promote_secondaries", idle: "an agent never removes an interface's primary address"},
+		word{name: "debug", idle: `log { level = "debug" } in agent.hcl does that`},
+		word{name: "lvs_sync_daemon_interface", here: "connection_sync of lvs_ipvs_settings", take: argument(func(v *instance, s *statement, _ string) {
+			v.sync = s
+		})},
+		word{name: "garp_lower_prio_delay", idle: lowerPriority},
+		word{name: "garp_lower_prio_repeat", idle: lowerPriority},
+		word{name: "garp_extra_if", also: []string{"vmac_garp_intvl"}, idle: "each address is announced on its own interface"},
+		word{name: "lower_prio_no_advert", idle: "an agent responds to a lower-priority advert, as RFC 9568 requires"},
+		word{name: "higher_prio_send_advert", idle: noEffect},
+		word{name: "down_timer_adverts", lost: "a backup waits for three intervals, as the RFC requires"},
+		word{name: "timer_expired_backup", also: []string{"thread_timer_expired"}, idle: noEffect},
+		word{name: "owner_ignore_adverts", idle: notNeeded},
+		word{name: "kernel_rx_buf_size", idle: notNeeded},
 	)...)
 }
 
@@ -179,13 +186,28 @@ func readState(v *instance, s *statement, value string) {
 		v.note(s, "keepalived ignores it after state MASTER")
 		return
 	}
+
 	replace(v, s)
-	switch v.state = value; value {
+	v.state = value
+	switch value {
 	case "MASTER", "BACKUP":
 		v.idle(s, "only the priority decides which director is active")
 	default:
 		v.state = "BACKUP"
 		v.note(s, "it is not a valid state, and keepalived treats it as BACKUP; only the priority decides which director is active")
+	}
+}
+
+func readVirtualMAC(v *instance, s *statement) {
+	v.VirtualMAC = true
+	v.note(s, "an address adds no route to its network: that comes from the interface's own address, or from virtual_routes")
+
+	for _, word := range s.words[1:] {
+		if strings.Contains(word, ":") {
+			v.differ(s, "the MAC address %s is not supported: an agent uses the standard virtual MAC; update whatever depends on it", word)
+		} else {
+			v.note(s, "the agent names the interface")
+		}
 	}
 }
 
@@ -217,12 +239,14 @@ func readPeers(v *instance, s *statement) {
 		if !ok || !v.admits(one, a) {
 			continue
 		}
+
 		least := readPeerTTL(v, one)
 		if len(v.peers) > 0 && least != v.UnicastMinimumTTL {
 			least = min(least, v.UnicastMinimumTTL)
 			v.differ(one, "the peers differ in min_ttl: the lowest applies to all")
 		}
-		v.peers, v.UnicastMinimumTTL = append(v.peers, a), least
+		v.peers = append(v.peers, a)
+		v.UnicastMinimumTTL = least
 	}
 }
 
@@ -250,7 +274,8 @@ func readPeerTTL(v *instance, s *statement) int {
 
 // admits reports whether an address is of the instance's family. The first address sets the family.
 func (v *instance) admits(s *statement, a netip.Addr) bool {
-	if v.family = cmp.Or(v.family, spec.FamilyOf(a)); v.family != spec.FamilyOf(a) {
+	v.family = cmp.Or(v.family, spec.FamilyOf(a))
+	if v.family != spec.FamilyOf(a) {
 		v.todo(s, "omitted, as in keepalived: the instance is %s; create a separate instance for it", v.family)
 		return false
 	}
@@ -268,11 +293,13 @@ func readNativeIPv6(v *instance, s *statement) {
 
 func readVersion(v *instance, s *statement, value string) {
 	n, ok := bounds{low: 2, high: 3}.read(v, s, value)
+	conflictsWithFamily := n == spec.VRRPv2 && v.family == spec.IPv6
+
 	switch {
 	case !ok:
 	case v.Version == n:
 		v.note(s, "the version is already %d", n)
-	case v.Version != 0 || n == spec.VRRPv2 && v.family == spec.IPv6:
+	case v.Version != 0 || conflictsWithFamily:
 		v.note(s, "keepalived ignores it: an earlier line determines the version")
 	default:
 		v.Version = n
@@ -290,7 +317,8 @@ func readAuthType(v *instance, s *statement, value string) {
 
 func readChecksum(v *instance, s *statement, on bool) {
 	v.note(s, "agents accept both checksums, and send the one that this selects")
-	if v.ChecksumCompatibility = spec.ChecksumRFC5798; on {
+	v.ChecksumCompatibility = spec.ChecksumRFC5798
+	if on {
 		v.ChecksumCompatibility = spec.ChecksumRFC9568
 	}
 }
@@ -300,16 +328,16 @@ func readPreemptDelay(v *instance, s *statement, value string) {
 	v.preemptDelay = s
 }
 
-// addressWords are the options of a virtual address. An argument follows those that have one.
-func addressWords() map[string]struct {
+// addressOption describes an option of a virtual address. idle and lost are as in keyword.
+type addressOption struct {
+	// argument is set if a value follows the option.
 	argument   bool
 	idle, lost string
-} {
-	type option = struct {
-		argument   bool
-		idle, lost string
-	}
-	return map[string]option{
+}
+
+// addressWords returns the options of a virtual address.
+func addressWords() map[string]addressOption {
+	return map[string]addressOption{
 		"dev":           {argument: true}, // converted
 		"label":         {argument: true}, // converted
 		"brd":           {argument: true, idle: "the kernel needs no broadcast address"},
@@ -333,12 +361,14 @@ func readAddresses(v *instance, s *statement, excluded bool) {
 			v.todo(one, "omitted, with all that follow: an instance has at most %d addresses", spec.MaxAddresses)
 			return
 		}
+
 		p, err := parsePrefix(v, one, one.words[0])
 		if err != nil {
 			v.todo(one, "keepalived ignores it: %s", err)
 			v.misread = one
 			continue
 		}
+
 		a := address{Prefix: p, excluded: excluded, at: one}
 		if why := a.readOptions(v); why != "" {
 			v.todo(one, "keepalived ignores the whole address: %s", why)
@@ -359,6 +389,8 @@ func (a *address) readOptions(v *instance) string {
 	for i := 1; i < len(s.words); i++ {
 		word, value := s.words[i], s.word(i+1)
 		option, known := options[word]
+		isBroadcast := word == "brd" || word == "broadcast"
+
 		switch {
 		case !known:
 			v.todo(s, "keepalived ignores %q: each address needs its own line", word)
@@ -374,9 +406,9 @@ func (a *address) readOptions(v *instance) string {
 			a.label = value
 		case word == "label":
 			v.note(s, "label: IPv6 addresses have none")
-		case (word == "brd" || word == "broadcast") && !a.takesBroadcast(value):
+		case isBroadcast && !a.takesBroadcast(value):
 			return "its broadcast address is invalid"
-		case word == "scope" && (value == "global" || value == "universe" || value == "0" || a.Addr().Is6()):
+		case word == "scope" && a.keepsDefaultScope(value):
 			v.note(s, "scope: it is the default")
 		case word == "no_track":
 			a.noTrack = true
@@ -385,6 +417,7 @@ func (a *address) readOptions(v *instance) string {
 		default:
 			v.note(s, "%s: %s", word, option.idle)
 		}
+
 		if option.argument {
 			i++
 		}
@@ -392,9 +425,14 @@ func (a *address) readOptions(v *instance) string {
 	return ""
 }
 
+func (a *address) keepsDefaultScope(scope string) bool {
+	return scope == "global" || scope == "universe" || scope == "0" || a.Addr().Is6()
+}
+
 func (a *address) takesBroadcast(text string) bool {
 	broadcast, _ := netip.ParseAddr(text)
-	return a.Addr().Is4() && (broadcast.Is4() || text == "+" || text == "-")
+	valid := broadcast.Is4() || text == "+" || text == "-"
+	return a.Addr().Is4() && valid
 }
 
 // parsePrefix parses an address with an optional prefix length, which defaults to a single host.
@@ -422,6 +460,7 @@ func hookWord(name string, style spec.HookStyle, states ...spec.InstanceState) f
 		for _, state := range states {
 			hook.States = append(hook.States, string(state))
 		}
+
 		if v.Notify == nil {
 			v.Notify = map[string]spec.Hook{}
 		}
@@ -441,17 +480,20 @@ const longestHook = spec.Duration(5 * time.Minute)
 func readHook(to remarkTarget, s *statement, style spec.HookStyle) (spec.Hook, *use) {
 	hook := spec.DefaultHook()
 	hook.Style, hook.Timeout = style, longestHook
+
 	words := s.arguments()
 	if len(words) == 0 {
 		to.list().todo(s, "it has no value: keepalived ignores it")
 		return hook, nil
 	}
+
 	line := words[0]
 	p := programOf(line)
 	if p.process.Process != "" {
 		p.shell = line
 	}
 	p.report(to, s)
+
 	if p.shell != "" {
 		to.list().differ(s, "omitted: %s, and name that in a hook", needsShell)
 		return hook, nil
@@ -460,6 +502,7 @@ func readHook(to remarkTarget, s *statement, style spec.HookStyle) (spec.Hook, *
 		to.list().todo(s, "it names no program: keepalived ignores it")
 		return hook, nil
 	}
+
 	hook.Command = p.command
 	to.list().note(s, "it is killed after %s, the longest hook timeout; keepalived sets no limit", short(longestHook))
 	return hook, &use{program: p, at: s, user: userOf(to, s, words[1:])}

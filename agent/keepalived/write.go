@@ -39,6 +39,7 @@ func (w *writer) write() {
 	if len(w.c.remarks) > 0 {
 		w.text.WriteString("\n")
 	}
+
 	w.settings()
 	for _, s := range w.c.scripts {
 		w.script(s)
@@ -55,6 +56,7 @@ func (w *writer) main() string {
 	for _, d := range w.c.directors {
 		files = append(files, d.name)
 	}
+
 	head := "# The configuration of keepalived on " + joinNames(files) + ", written by lvs-agent convert.\n"
 	if w.all.hasTODO() {
 		head += "# Lines that need review are marked TODO.\n"
@@ -98,6 +100,7 @@ variable "ca_cert_file" {
   default = null
 }
 `, quote("Where the agent of each director listens, such as { "+strings.Join(example, ", ")+" }."))
+
 	for _, v := range w.declared {
 		fmt.Fprintf(&b, "\nvariable %q {\n  description = %s\n  type = string\n", v.name, quote(v.description))
 		if v.secret {
@@ -123,6 +126,7 @@ func (w *writer) comment(of *statement, about remarks) {
 		file = of.at.file
 		w.text.WriteString("# " + strings.Join(of.words, " ") + " (" + w.place(of.at) + ")\n")
 	}
+
 	about = about.sorted()
 	w.all = append(w.all, about...)
 	for _, part := range []struct {
@@ -137,6 +141,7 @@ func (w *writer) comment(of *statement, about remarks) {
 			wrap(&w.text, part.mark+text)
 		}
 	}
+
 	var idle []string
 	for _, r := range w.groupRemarks(about, file, func(r Remark) bool { return r.idle }) {
 		idle = append(idle, r.Text+" ("+r.File+")")
@@ -153,6 +158,7 @@ func (w *writer) groupRemarks(all remarks, known string, kind func(Remark) bool)
 	var one remarks
 	var at []places
 	index := map[remarkKey]int{}
+
 	for _, r := range all {
 		if !kind(r) {
 			continue
@@ -161,14 +167,17 @@ func (w *writer) groupRemarks(all remarks, known string, kind func(Remark) bool)
 		if r.idle {
 			key.detail = ""
 		}
+
 		i, exists := index[key]
 		if !exists {
 			i = len(one)
 			index[key] = i
-			one, at = append(one, r), append(at, places{known: known})
+			one = append(one, r)
+			at = append(at, places{known: known})
 		}
 		at[i].add(w, position{r.File, r.Line})
 	}
+
 	for i := range one {
 		one[i].File, one[i].Line = at[i].String(), 0
 	}
@@ -251,6 +260,7 @@ func (w *writer) settings() {
 	if w.c.settings == nil {
 		return
 	}
+
 	fields := w.without(fieldsOf(w.c.settings), nil)
 	if sync, has := fields.get("connection_sync").(object); has {
 		if r := w.c.followedRouter(); r != nil {
@@ -267,6 +277,7 @@ func (w *writer) settings() {
 		}
 		fields.set("connection_sync", sync)
 	}
+
 	fields.rename("timeouts", "connection_timeouts")
 	w.resource("lvs_ipvs_settings", "all", fields)
 }
@@ -280,10 +291,12 @@ func (w *writer) script(s *checkScript) {
 
 func (w *writer) router(r *router) {
 	w.comment(r.at, r.remarks)
+
 	fields := append(object{{"name", r.name}}, w.without(fieldsOf(r.VRRPInstance), w.defaults["lvs_vrrp_instance"])...)
 	for _, name := range []string{"priority", "unicast_source", "unicast_peers"} {
 		fields.remove(name)
 	}
+
 	if len(r.VirtualAddresses) == 0 {
 		fields.set("virtual_addresses", []any{})
 	}
@@ -294,6 +307,7 @@ func (w *writer) router(r *router) {
 		b.WriteString(" : { address = address }]")
 		fields.set("excluded_addresses", expression(b.String()))
 	}
+
 	if r.AuthPass != "" {
 		fields.remove("auth_pass_version")
 		fields.set("auth_pass_wo", w.password(r))
@@ -302,6 +316,7 @@ func (w *writer) router(r *router) {
 	if r.AuthHMAC != nil {
 		fields.set("auth_hmac", w.hmac(r))
 	}
+
 	if tracks, has := fields.get("track_scripts").(object); has {
 		for i, f := range tracks {
 			tracks[i].name = w.scriptName(f.name)
@@ -313,6 +328,16 @@ func (w *writer) router(r *router) {
 			fields.set("additional_unicast_peers", texts(r.others))
 		}
 	}
+
+	fields.set("members", w.members(r))
+	if servers := w.serversOn(r); len(servers) > 0 {
+		fields.set("depends_on", servers)
+	}
+	w.resource("lvs_vrrp_instance", r.label, fields)
+}
+
+// members returns the settings that are specific to each director.
+func (w *writer) members(r *router) object {
 	members := object{}
 	for _, m := range r.members {
 		own := object{{"priority", numeral(itoa(m.Priority))}}
@@ -324,11 +349,7 @@ func (w *writer) router(r *router) {
 		}
 		members = append(members, field{m.director, own})
 	}
-	fields.set("members", members)
-	if servers := w.serversOn(r); len(servers) > 0 {
-		fields.set("depends_on", servers)
-	}
-	w.resource("lvs_vrrp_instance", r.label, fields)
+	return members
 }
 
 // sameField returns the values of a list's objects, if they have only this field.
@@ -353,13 +374,12 @@ func texts[T fmt.Stringer](list []T) []any {
 
 // password declares a variable for a password. Instances with the same one share a variable.
 func (w *writer) password(r *router) expression {
-	name, others := "auth_pass", false
-	for _, other := range w.c.routers {
-		others = others || other.AuthPass != "" && other.AuthPass != r.AuthPass
-	}
-	if others {
+	name := "auth_pass"
+	hasAnotherPassword := func(other *router) bool { return other.AuthPass != "" && other.AuthPass != r.AuthPass }
+	if slices.ContainsFunc(w.c.routers, hasAnotherPassword) {
 		name = r.label + "_auth_pass"
 	}
+
 	description := "auth_pass of keepalived.conf"
 	if password := r.members[0].password; password != nil {
 		description = "auth_pass in " + w.place(password.at)

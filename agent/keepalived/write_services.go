@@ -32,6 +32,7 @@ func (w *writer) services() {
 			part.service(b)
 		}
 	})
+
 	for i := range parts {
 		w.parts = append(w.parts, parts[i].text.String())
 		w.all = append(w.all, parts[i].all...)
@@ -44,24 +45,22 @@ func (w *writer) service(b *mergedService) {
 		b.note(b.at, "only the active director has it: keepalived also has it on the backup, which sends some connections back")
 	}
 	w.comment(b.at, b.remarks)
+
 	fields := w.serviceFields(b)
 	if follows != nil {
 		fields.set("follow", expression("lvs_vrrp_instance."+follows.label+".name"))
 	}
-	some := len(b.directors) < len(w.c.directors)
-	if some {
-		names := make([]any, len(b.directors))
-		for i, name := range b.directors {
-			names[i] = name
-		}
-		fields.set("directors", names)
+	onSomeDirectors := len(b.directors) < len(w.c.directors)
+	if onSomeDirectors {
+		fields.set("directors", listOf(b.directors))
 	}
 	w.resource("lvs_virtual_server", b.label, fields)
+
 	if len(b.servers) == 0 {
 		return
 	}
 	servers := w.servers(b)
-	if some {
+	if onSomeDirectors {
 		servers.set("directors", expression("lvs_virtual_server."+b.label+".directors"))
 	}
 	w.resource("lvs_real_server", b.label, servers)
@@ -77,9 +76,11 @@ func (w *writer) serviceFields(b *mergedService) object {
 	if v.Port != 0 {
 		fields = append(fields, field{"port", numeral(itoa(v.Port))})
 	}
+
 	v.Address, v.Port = netip.Addr{}, 0
 	if w.last.fields == nil || !reflect.DeepEqual(v, w.last.of) {
-		w.last.of, w.last.fields = v, w.without(fieldsOf(v), w.defaults["lvs_virtual_server"])
+		w.last.of = v
+		w.last.fields = w.without(fieldsOf(v), w.defaults["lvs_virtual_server"])
 		w.referToScript(w.last.fields)
 	}
 	return append(fields, w.last.fields...)
@@ -112,6 +113,7 @@ func (w *writer) servers(b *mergedService) object {
 			}
 		}
 	}
+
 	fields := object{{"virtual_server", expression("lvs_virtual_server." + b.label + ".name")}}
 	var differ []string
 	for _, name := range names {
@@ -126,11 +128,14 @@ func (w *writer) servers(b *mergedService) object {
 	if len(rows) == 1 {
 		return fields
 	}
+
 	byAddress := len(addresses) == len(rows)
 	if byAddress {
 		fields.set("address", expression("each.key"))
 		differ = slices.DeleteFunc(differ, func(name string) bool { return name == "address" })
 	}
+
+	oneScalarDiffers := len(differ) == 1 && differ[0] != "health_check" && differ[0] != "tunnel"
 	var each any
 	switch {
 	case byAddress && len(differ) == 0:
@@ -143,7 +148,7 @@ func (w *writer) servers(b *mergedService) object {
 		writeValue(&set, list, "  ", 20)
 		set.WriteString(")")
 		each = expression(set.String())
-	case byAddress && len(differ) == 1 && differ[0] != "health_check" && differ[0] != "tunnel":
+	case byAddress && oneScalarDiffers:
 		fields.set(differ[0], expression("each.value"))
 		all := object{}
 		for _, row := range rows {
@@ -171,7 +176,8 @@ func (w *writer) servers(b *mergedService) object {
 // serverFields returns the fields of a real server other than its address. Most servers have only a weight.
 func (w *writer) serverFields(r spec.RealServer, usual object) object {
 	plain := r
-	if plain.Weight = 1; plain == spec.DefaultRealServer() {
+	plain.Weight = 1
+	if plain == spec.DefaultRealServer() {
 		if r.Weight == 1 {
 			return nil
 		}
