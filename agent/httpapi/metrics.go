@@ -3,18 +3,16 @@ package httpapi
 import (
 	"bufio"
 	"context"
-	"io"
 	"iter"
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/klauspost/compress/gzip"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/compression"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/metric"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -68,13 +66,8 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	format := expfmt.NegotiateAccept(r.Header, expfmt.DefaultAcceptedFormats()...)
 	w.Header().Set("Content-Type", string(format))
 	w.Header().Set("Vary", "Accept, Accept-Encoding")
-	out := io.Writer(w)
-	if acceptsGzip(r.Header) {
-		w.Header().Set("Content-Encoding", "gzip")
-		packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
-		defer func() { _ = packed.Close() }()               // the client may have disconnected
-		out = packed
-	}
+	out := compression.NewWriter(w, r)
+	defer func() { _ = out.Close() }() // The client may have disconnected.
 
 	// An error below means that the client has disconnected.
 	wanted := func(name string) bool { return !query.Has("name[]") || slices.Contains(query["name[]"], name) }
@@ -87,18 +80,6 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	series := &seriesWriter{out: bufio.NewWriterSize(out, writeBuffer), format: format, wanted: wanted}
 	_ = writeServiceMetrics(series, measureServices(services, withIdle))
-}
-
-// acceptsGzip reports whether the client accepts gzip encoding.
-func acceptsGzip(h http.Header) bool {
-	for _, coding := range strings.Split(h.Get("Accept-Encoding"), ",") {
-		name, quality, _ := strings.Cut(coding, ";")
-		if strings.TrimSpace(name) == "gzip" {
-			q, err := strconv.ParseFloat(strings.TrimPrefix(strings.TrimSpace(quality), "q="), 64)
-			return err != nil || q > 0
-		}
-	}
-	return false
 }
 
 // emitStatus sends the metrics of a status, without its virtual servers.

@@ -1,15 +1,13 @@
 package web
 
 import (
-	"compress/gzip"
 	"context"
 	"fmt"
-	"io"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/compression"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
@@ -92,7 +90,7 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream
-	out := newSender(w, strings.Contains(r.Header.Get("Accept-Encoding"), "gzip"))
+	out := &sender{body: compression.NewWriter(w, r), control: http.NewResponseController(w)}
 
 	beat := housekeeping.Next(heartbeat)
 	// The first heartbeat confirms to the page that it is authenticated.
@@ -146,32 +144,17 @@ func (l *Live) pageState() (*pageState, <-chan struct{}) {
 
 // sender writes and flushes messages to a client.
 type sender struct {
-	w       io.Writer
+	body    *compression.Writer
 	control *http.ResponseController
-	packed  *gzip.Writer // nil for a reader that wants plain text
-}
-
-func newSender(w http.ResponseWriter, pack bool) *sender {
-	s := &sender{w: w, control: http.NewResponseController(w)}
-	if pack {
-		w.Header().Set("Content-Encoding", "gzip")
-		s.packed, _ = gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
-		s.w = s.packed
-	}
-	return s
 }
 
 func (s *sender) send(text string) error {
 	_ = s.control.SetWriteDeadline(time.Now().Add(sendTimeout)) // fails for a writer without deadlines, as in tests
-	if _, err := io.WriteString(s.w, text); err != nil {
+	if _, err := s.body.WriteString(text); err != nil {
 		return err
 	}
-	if s.packed != nil {
-		if err := s.packed.Flush(); err != nil {
-			return err
-		}
-	}
-	err := s.control.Flush()
+
+	err := s.body.Flush()
 	_ = s.control.SetWriteDeadline(time.Time{}) // HTTP/2 resets a stream at its deadline, even while idle
 	return err
 }

@@ -258,6 +258,26 @@ func TestQuietPageStaysOpen(t *testing.T) {
 	})
 }
 
+func TestStreamIsCompressedOnlyIfThePageAcceptsGzip(t *testing.T) {
+	t.Parallel()
+	for accepted, want := range map[string]string{"gzip, br": "gzip", "gzip;q=0, br": ""} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, leave := context.WithTimeout(t.Context(), heartbeat)
+			defer leave()
+			r := httptest.NewRequestWithContext(ctx, http.MethodGet, livePath, nil)
+			r.Header.Set("Accept-Encoding", accepted)
+
+			w := httptest.NewRecorder()
+			live := NewLive(quiet{two("d1", nil), make(chan struct{})}, context.WithCancel)
+			live.Handler(nil).ServeHTTP(w, r)
+
+			if got := w.Header().Get("Content-Encoding"); got != want {
+				t.Errorf("Accept-Encoding %q: Content-Encoding is %q, want %q", accepted, got, want)
+			}
+		})
+	}
+}
+
 func TestPageOmitsBookkeepingAndKeepsDifferentChangesApart(t *testing.T) {
 	t.Parallel()
 	change := func(kind spec.Kind, edit *spec.EditSummary) spec.Event {
