@@ -126,7 +126,7 @@ func (z *zeros) Read(p []byte) (int, error) {
 func TestABodyOfAGigabyteIsRejectedBeforeItIsRead(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	address := listening(t, 0, f.handler)
+	address := listening(t, noConnectionLimit, f.handler)
 	for name, path := range map[string]string{"an object": servicePath,
 		"a group": "/v1/virtual-servers/web/real-servers", "a path that takes none": "/v1/snapshot"} {
 		for _, length := range []int64{1 << 30, -1} {
@@ -241,7 +241,7 @@ func selfSigned(t *testing.T, until time.Time) (tls.Certificate, string) {
 func TestInvalidHTTPIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	address := listening(t, 0, f.handler)
+	address := listening(t, noConnectionLimit, f.handler)
 	for name, text := range map[string]string{
 		"nothing like it": "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03",
 		"a header without end": "GET /v1/status HTTP/1.1\r\nHost: localhost\r\nX: " +

@@ -53,6 +53,8 @@ func TestMaxObjectsIsEnforced(t *testing.T) {
 	}
 }
 
+const noConnectionLimit = 0
+
 // listening serves a handler with a limit of connections, and returns its address.
 func listening(t *testing.T, limit int, handler http.Handler) string {
 	t.Helper()
@@ -253,7 +255,7 @@ func TestSlowHeadersAreCutOff(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		conn := listeningInMemory(t, 0, f.handler)()
+		conn := listeningInMemory(t, noConnectionLimit, f.handler)()
 		if _, err := fmt.Fprint(conn, "GET /v1/status HTTP/1.1\r\nHost: localhost\r\n"); err != nil {
 			t.Fatal(err)
 		}

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"fmt"
 	"net/http"
 	"regexp"
 	"strings"
@@ -34,16 +33,16 @@ func (f *fixture) readOnly(t *testing.T, c Config) *fixture {
 		})}
 }
 
-func noteAboutServer(plan, origin, fields string) string {
-	return fmt.Sprintf(`{"kind":"real_server","key":"web/192.0.2.21:80","plan":%q,"run":%[1]q,"workspace":%q,%s}`,
-		plan, origin, fields)
+// noteAboutServer returns the body of a plan note about the fixture's real server. Each plan has its own run.
+func noteAboutServer(t *testing.T, intent spec.PlanIntent) string {
+	t.Helper()
+	intent.Run = intent.Plan
+	body, err := spec.Encode(spec.PlanNoteRequest{Kind: spec.KindRealServer, Key: "web/192.0.2.21:80", PlanIntent: intent})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(body)
 }
-
-const (
-	destroysA = `"destroys":true,"owner":"a"`
-	createsXY = `"keeps":true,"creates":"x y"`
-	movesToXY = destroysA + "," + createsXY
-)
 
 func TestOnlyThePlannedCreateTakesAnObjectOver(t *testing.T) {
 	t.Parallel()
@@ -62,8 +61,12 @@ func TestOnlyThePlannedCreateTakesAnObjectOver(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f, reader := withOwnedServer(t)
-			for _, note := range []string{noteAboutServer("p1", "A", movesToXY), noteAboutServer("p2", "B", createsXY),
-				noteAboutServer("p3", "A", createsXY), noteAboutServer("p4", "C", createsXY)} {
+			for _, note := range []string{
+				noteAboutServer(t, spec.PlanIntent{Plan: "p1", Workspace: "A", Destroys: true, Owner: "a", Keeps: true, Creates: "x y"}),
+				noteAboutServer(t, spec.PlanIntent{Plan: "p2", Workspace: "B", Keeps: true, Creates: "x y"}),
+				noteAboutServer(t, spec.PlanIntent{Plan: "p3", Workspace: "A", Keeps: true, Creates: "x y"}),
+				noteAboutServer(t, spec.PlanIntent{Plan: "p4", Workspace: "C", Keeps: true, Creates: "x y"}),
+			} {
 				reader.wantAsResource(t, http.StatusOK, "POST", planNotesPath, note)
 			}
 			f.wantAsResource(t, test.want, "PUT", serverURL+"?owner=b&"+test.request, server, "If-None-Match", "*")
@@ -87,8 +90,10 @@ func TestDeleteRemovesAnObjectOrReportsWhyNot(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f, _ := withOwnedServer(t)
-			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p1", "A", movesToXY))
-			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p2", "A", destroysA))
+			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath,
+				noteAboutServer(t, spec.PlanIntent{Plan: "p1", Workspace: "A", Destroys: true, Owner: "a", Keeps: true, Creates: "x y"}))
+			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath,
+				noteAboutServer(t, spec.PlanIntent{Plan: "p2", Workspace: "A", Destroys: true, Owner: "a"}))
 			for range 2 { // the client repeats a request whose response was lost
 				got := f.call(t, "DELETE", serverURL, "", "Terraform-Owner", test.owner, "Terraform-Plan", test.plan,
 					"Terraform-Workspace", "A", "Terraform-Run", test.run).Header.Get("Terraform-Kept")
@@ -166,7 +171,8 @@ func TestSavedPlanMovesWhatAnOlderProviderImported(t *testing.T) {
 	f, _ := withOwnedServer(t)
 	f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath,
 		`{"plan":"p0","kind":"real_server","key":"web/192.0.2.21:80","to":"imported"}`)
-	f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p1", "A", `"destroys":true,"owner":"imported",`+createsXY))
+	f.wantAsResource(t, http.StatusOK, "POST", planNotesPath,
+		noteAboutServer(t, spec.PlanIntent{Plan: "p1", Workspace: "A", Destroys: true, Owner: "imported", Keeps: true, Creates: "x y"}))
 	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=imported&plan=*&workspace=A&run=later", "")
 	f.serves(t, "the destroy of the move")
 }

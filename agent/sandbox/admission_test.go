@@ -101,11 +101,11 @@ func TestAdmissionByOwner(t *testing.T) {
 		owner, self uint32
 		want        string
 	}{
-		"root":                {0, 1000, "admitted"},
-		"the agent":           {1000, 1000, "admitted"},
-		"root, agent is root": {0, 0, "admitted"},
-		"another":             {1001, 1000, "/s/x belongs to user ID 1001: chown root /s/x"},
-		"another, agent root": {1000, 0, "/s/x belongs to user ID 1000: chown root /s/x"},
+		"root":                {owner: 0, self: 1000, want: "admitted"},
+		"the agent":           {owner: 1000, self: 1000, want: "admitted"},
+		"root, agent is root": {owner: 0, self: 0, want: "admitted"},
+		"another":             {owner: 1001, self: 1000, want: "/s/x belongs to user ID 1001: chown root /s/x"},
+		"another, agent root": {owner: 1000, self: 0, want: "/s/x belongs to user ID 1000: chown root /s/x"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

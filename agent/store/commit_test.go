@@ -27,8 +27,8 @@ func blocked(t *testing.T, s *Store) (release func()) {
 	}
 }
 
-// await waits until one update is being written and the given number are queued behind it.
-func (s *Store) await(behind int) {
+// awaitQueued waits until one update is being written and the given number are queued behind it.
+func (s *Store) awaitQueued(behind int) {
 	for there := false; !there; {
 		s.mu.Lock()
 		waiting := 0
@@ -57,11 +57,11 @@ func TestUpdate_ConcurrentWritersShareACommit(t *testing.T) {
 		})
 	}
 	write(0)
-	s.await(0)
+	s.awaitQueued(0)
 	for n := range writers {
 		write(n + 1)
 	}
-	s.await(writers)
+	s.awaitQueued(writers)
 	if got := s.Desired().Revision; got != 0 {
 		t.Errorf("revision %d is shown before it is on disk", got)
 	}
@@ -99,9 +99,9 @@ func TestUpdate_FailsWithTheCommitThatItBuildsOn(t *testing.T) {
 		errs <- err
 	}
 	go update(large...)
-	s.await(0)
+	s.awaitQueued(0)
 	go update(server(2001))
-	s.await(1)
+	s.awaitQueued(1)
 	decided := make(chan struct{})
 	go func() {
 		_, err := s.Update(func(spec.Desired) ([]spec.Change, error) { close(decided); return nil, nil })
