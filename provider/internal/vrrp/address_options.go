@@ -48,6 +48,7 @@ func addressOptionsValue(options map[netip.Prefix]spec.AddressOptions, prior typ
 			written[p] = address
 		}
 	}
+
 	byAddress := map[string]spec.AddressOptions{}
 	for p, o := range options {
 		byAddress[cmp.Or(written[p], p.String())] = o

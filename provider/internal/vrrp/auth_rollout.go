@@ -16,85 +16,114 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
-// authStages returns the two settings that take a director from one auth_hmac to another. With accept, it sends as before
-// and accepts the old and the new adverts. With send, it sends the new ones. If all directors complete a stage before any
+// interimAuth returns the two settings that take a director from one auth_hmac to another. With accept, it sends as before
+// and accepts the old and the new adverts. With send, it sends the new ones. If all directors complete a phase before any
 // starts the next, each accepts all others throughout. The secrets of old keys are omitted, so the director keeps them.
-func authStages(from, to *spec.AuthHMAC) (accept, send *spec.AuthHMAC) {
+func interimAuth(from, to *spec.AuthHMAC) (accept, send *spec.AuthHMAC) {
 	if from == nil && to == nil {
 		return nil, nil
 	}
+
 	keys := map[string]*spec.HMACKey{}
 	for _, a := range []*spec.AuthHMAC{from, to} {
 		if a != nil {
 			maps.Copy(keys, a.Keys)
 		}
 	}
+
 	sendingAs := func(sender *spec.AuthHMAC) *spec.AuthHMAC {
-		a := *cmp.Or(from, to)
-		a.Keys, a.ActiveKey = keys, cmp.Or(sender, &a).ActiveKey
+		interim := *cmp.Or(from, to)
+		interim.Keys = keys
+		if sender != nil {
+			interim.ActiveKey = sender.ActiveKey
+		}
+
 		switch {
 		case !sender.Signs():
-			a.Mode = spec.HMACReceiveOnly
+			interim.Mode = spec.HMACReceiveOnly
 		case !from.Enforces() || !to.Enforces():
-			a.Mode = spec.HMACPermissive
+			// Another director may still, or already, send unsigned adverts.
+			interim.Mode = spec.HMACPermissive
 		}
-		return &a
+		return &interim
 	}
+
 	return sendingAs(from), sendingAs(to)
 }
 
 // changesAuth reports whether a director that keeps the instance gets different auth_hmac settings.
-func changesAuth(c rollout.Change[spec.VRRPInstance], before map[string]spec.VRRPInstance) bool {
+func changesAuth(c instanceChange, before map[string]spec.VRRPInstance) bool {
 	return slices.ContainsFunc(c.Keep, func(d *cluster.Director) bool {
 		was, exists := before[d.Name]
 		return exists && !was.AuthHMAC.Same(c.Want(d.Name).AuthHMAC)
 	})
 }
 
-// planAuthRollout changes auth_hmac in stages, each of which can last indefinitely. The first stage also makes all other
-// changes. New members join in the last stage, because they lack the old keys.
-func planAuthRollout(ctx context.Context, c rollout.Change[spec.VRRPInstance], before map[string]spec.VRRPInstance) rollout.Plan {
+// planAuthRollout changes auth_hmac in three phases. Each can last indefinitely, so a killed apply is harmless, whereas a
+// hold would expire.
+func planAuthRollout(ctx context.Context, c instanceChange, before map[string]spec.VRRPInstance) rollout.Plan {
 	if len(c.Skipped) > 0 {
 		return rejectAuthChange(c, slices.Sorted(maps.Keys(c.Skipped)))
 	}
-	accepting, sending := map[string]spec.VRRPInstance{}, map[string]spec.VRRPInstance{}
-	first := c
-	first.Keep, first.Want = nil, func(director string) spec.VRRPInstance { return accepting[director] }
+
+	var existing []*cluster.Director
+	accepting := map[string]spec.VRRPInstance{}
+	sending := map[string]spec.VRRPInstance{}
 	for _, d := range c.Keep {
-		if was, exists := before[d.Name]; exists {
-			accept, send := c.Want(d.Name), c.Want(d.Name)
-			accept.AuthHMAC, send.AuthHMAC = authStages(was.AuthHMAC, send.AuthHMAC)
-			accepting[d.Name], sending[d.Name] = accept, send
-			first.Keep = append(first.Keep, d)
-		} else if _, err := d.Snapshot(ctx); err != nil { // it is not known to be a new member
-			return rejectAuthChange(c, []string{d.Name})
+		was, exists := before[d.Name]
+		if !exists {
+			// A director that cannot be read is not known to be a new member.
+			if _, err := d.Snapshot(ctx); err != nil {
+				return rejectAuthChange(c, []string{d.Name})
+			}
+			continue
 		}
+
+		accept, send := c.Want(d.Name), c.Want(d.Name)
+		accept.AuthHMAC, send.AuthHMAC = interimAuth(was.AuthHMAC, send.AuthHMAC)
+		accepting[d.Name] = accept
+		sending[d.Name] = send
+		existing = append(existing, d)
 	}
+
+	// First, the existing members accept both the old and the new adverts. This phase also makes all other changes.
+	first := c
+	first.Keep = existing
+	first.Want = func(director string) spec.VRRPInstance { return accepting[director] }
 	plan := planInOrder(ctx, first, before)
-	acceptNewKey, sendNewKey := c.Interim(accepting), c.Interim(sending)
+	acceptNewKey := c.Interim(accepting)
 	for i := range plan.Steps {
 		plan.Steps[i].Interim = acceptNewKey
 	}
-	plan.Steps = append(plan.Steps, rollout.Step{Directors: first.Keep, Interim: sendNewKey})
-	for _, batch := range rollout.ActiveLast(c.ByTraffic(ctx, carriesInstance)) {
-		plan.Steps = append(plan.Steps, rollout.Step{Directors: batch, Before: func(ctx context.Context, d *cluster.Director) error {
-			if v, exists := sending[d.Name]; exists && !v.AuthHMAC.Enforces() && c.Want(d.Name).AuthHMAC.Enforces() && c.Cluster.Verify {
-				return awaitAuthenticated(ctx, d, c.ID.Key, 4*v.AdvertisementInterval.Std()+time.Second)
-			}
+
+	// Second, they send the new adverts.
+	plan.Steps = append(plan.Steps, rollout.Step{Directors: existing, Interim: c.Interim(sending)})
+
+	// Third, they drop the old adverts. New members join only now, because they lack the old keys.
+	verifyEnforcement := func(ctx context.Context, d *cluster.Director) error {
+		interim, exists := sending[d.Name]
+		startsEnforcing := exists && !interim.AuthHMAC.Enforces() && c.Want(d.Name).AuthHMAC.Enforces()
+		if !startsEnforcing || !c.Cluster.Verify {
 			return nil
-		}})
+		}
+		return awaitAuthenticated(ctx, d, c.ID.Key, 4*interim.AdvertisementInterval.Std()+time.Second)
 	}
+	for _, batch := range rollout.ActiveLast(c.ByTraffic(ctx, carriesInstance)) {
+		plan.Steps = append(plan.Steps, rollout.Step{Directors: batch, Before: verifyEnforcement})
+	}
+
 	return plan
 }
 
 // rejectAuthChange returns a plan that fails before it writes. A director that is only unreachable for Terraform would
 // keep the old keys.
-func rejectAuthChange(c rollout.Change[spec.VRRPInstance], unreachable []string) rollout.Plan {
-	return rollout.Plan{Steps: []rollout.Step{{Directors: c.Keep, Before: func(context.Context, *cluster.Director) error {
+func rejectAuthChange(c instanceChange, unreachable []string) rollout.Plan {
+	reject := func(context.Context, *cluster.Director) error {
 		return fmt.Errorf("auth_hmac was not changed, because %s cannot get the change, which could cause a split brain: "+
 			"apply when every member is reachable, or remove a member that is gone for good",
 			diagnostic.JoinNames(unreachable))
-	}}}}
+	}
+	return rollout.Plan{Steps: []rollout.Step{{Directors: c.Keep, Before: reject}}}
 }
 
 // awaitAuthenticated waits until a backup has authenticated an advert of the active router. It fails if the backup would
@@ -107,6 +136,7 @@ func awaitAuthenticated(ctx context.Context, d *cluster.Director, name string, l
 		if err != nil {
 			return err
 		}
+
 		switch s := object.Status; {
 		case s.State != spec.InstanceBackup || s.ActiveRouter == "":
 			return nil
@@ -116,9 +146,11 @@ func awaitAuthenticated(ctx context.Context, d *cluster.Director, name string, l
 			failure = fmt.Errorf("auth_hmac is not enforced yet, because the adverts of %s do not pass authentication here (%s)",
 				s.ActiveRouter, cmp.Or(strings.Join(s.Warnings, "; "), "they are not signed: configure the same key on that router"))
 			last = &s
-		case s.AdvertsReceived > last.AdvertsReceived+1: // the mismatch of the first may have been counted before last
+		case s.AdvertsReceived > last.AdvertsReceived+1:
+			// One more advert proves nothing, because the previous status may already have counted its mismatch.
 			return nil
 		}
+
 		if !goroutine.Sleep(ctx, electionPoll) {
 			return ctx.Err()
 		}

@@ -32,7 +32,7 @@ func TestAuthStages_NeverSeparateTwoDirectors(t *testing.T) {
 		}
 	}
 	path := func(from, to *spec.AuthHMAC) [4]*spec.AuthHMAC {
-		accept, send := authStages(from, to)
+		accept, send := interimAuth(from, to)
 		if from.Enforces() && to.Enforces() && (!accept.Enforces() || !send.Enforces()) {
 			t.Fatalf("a rotation from %+v to %+v suspends the protection", from, to)
 		}
@@ -44,7 +44,7 @@ func TestAuthStages_NeverSeparateTwoDirectors(t *testing.T) {
 				pa, pb := path(a, to), path(b, to)
 				for i := 1; i < len(pa) && interoperate(a, b); i++ {
 					if !interoperate(pa[i], pb[i-1]) || !interoperate(pa[i], pb[i]) {
-						t.Fatalf("from %+v and %+v to %+v: stage %d separates them", a, b, to, i)
+						t.Fatalf("from %+v and %+v to %+v: phase %d separates them", a, b, to, i)
 					}
 				}
 			}

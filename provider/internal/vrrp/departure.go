@@ -26,7 +26,7 @@ func strands(left spec.VRRPInstance, after map[string]spec.VRRPInstance) bool {
 		if left.Unicasts() && member.UnicastSource == left.UnicastSource {
 			return false // the same host under another name, or a new one in its place
 		}
-		separated = separated || !left.Hears(&member) || !member.Hears(&left)
+		separated = separated || !exchangeAdverts(&left, &member)
 	}
 	return separated
 }
@@ -36,23 +36,25 @@ func runsInstance(s *spec.Status, name string) bool {
 	return runs
 }
 
-// guardDeparture keeps the steps that delete the instance from dropping its VIPs. With handsOver, a director that is still
+// guardDeparture keeps the steps that delete the instance from dropping its VIPs. With failsOver, a director that is still
 // active fails over first.
-func guardDeparture(plan rollout.Plan, c instanceChange, handsOver bool) {
+func guardDeparture(plan rollout.Plan, c instanceChange, failsOver bool) {
 	before := func(ctx context.Context, d *cluster.Director) error {
 		if !isActive(ctx, c, d) {
 			return nil
 		}
+
 		if c.Cluster.Verify {
 			if err := awaitSuccessor(ctx, c); err != nil {
 				return err
 			}
 		}
-		if handsOver {
-			handOver(ctx, c, d)
+		if failsOver {
+			failOver(ctx, c, d)
 		}
 		return nil
 	}
+
 	for i := range plan.Steps {
 		if plan.Steps[i].Deletes {
 			plan.Steps[i].Before = before
@@ -65,6 +67,7 @@ func guardDeparture(plan rollout.Plan, c instanceChange, handsOver bool) {
 func awaitSuccessor(ctx context.Context, c instanceChange) error {
 	waiting, cancel := context.WithTimeout(ctx, electionMargin)
 	defer cancel()
+
 	for {
 		var faults []string
 		states := currentStates(ctx, c, c.Keep)
@@ -73,9 +76,12 @@ func awaitSuccessor(ctx context.Context, c instanceChange) error {
 				faults = append(faults, name+": "+s.Reason)
 			}
 		}
+
+		// A member that cannot be read may work, so only a known fault of every member counts.
 		if len(faults) < len(c.Keep)+len(c.Skipped) {
-			return nil // a member that cannot be read may work
+			return nil
 		}
+
 		if !goroutine.Sleep(waiting, electionPoll) {
 			return fmt.Errorf("this director keeps VRRP instance %q, because it holds the VIPs and every remaining member is in "+
 				"fault (%s). Repair a member and apply again. %s", c.ID.Key, strings.Join(faults, "; "), diagnostic.VerifyHint)
@@ -83,24 +89,26 @@ func awaitSuccessor(ctx context.Context, c instanceChange) error {
 	}
 }
 
-// handOverFirst has an active director that loses the instance fail over, and reports whether there was one.
-func handOverFirst(ctx context.Context, c instanceChange) (found bool) {
+// failOverFirst has an active director that loses the instance fail over, and reports whether there was one.
+func failOverFirst(ctx context.Context, c instanceChange) (found bool) {
 	for _, d := range c.Drop {
 		if isActive(ctx, c, d) {
-			handOver(ctx, c, d)
+			failOver(ctx, c, d)
 			found = true
 		}
 	}
 	return found
 }
 
-// handOver fails over to a remaining member. Unlike a delete, a failover keeps the VIPs until the successor has announced them.
+// failOver moves the VIPs to a remaining member. Unlike a delete, a failover keeps the VIPs until the successor has announced them.
 // If it fails, the delete forces the takeover.
-func handOver(ctx context.Context, c instanceChange, d *cluster.Director) {
+func failOver(ctx context.Context, c instanceChange, d *cluster.Director) {
 	isBackup := func(s spec.VRRPInstanceState) bool { return s.State == spec.InstanceBackup }
-	if !slices.ContainsFunc(slices.Collect(maps.Values(currentStates(ctx, c, c.Keep))), isBackup) {
+	remaining := slices.Collect(maps.Values(currentStates(ctx, c, c.Keep)))
+	if !slices.ContainsFunc(remaining, isBackup) {
 		return
 	}
+
 	if _, err := d.Client.Failover(ctx, d.KeyOf(c.ID)); err != nil {
 		tflog.Warn(ctx, "failed to hand the VIPs over before the delete: "+err.Error())
 	}

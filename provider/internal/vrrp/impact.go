@@ -23,29 +23,33 @@ const releaseEffect = "Connections to a released VIP break, unless another insta
 
 // instanceImpact warns of a change that takes the VIPs down for an election, moves them, or removes some. A new
 // version, interval, password or transport does none of that: the active director keeps its role while the backups are
-// held.
+// held back.
 func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Diagnostics) {
 	directors := slices.Sorted(maps.Keys(c.Before))
 	i := slices.IndexFunc(directors, func(d string) bool { return stateOn(c, d).State == spec.InstanceActive })
 	if i < 0 {
 		return nil
 	}
+
 	active := directors[i]
 	before := c.Before[active].Spec
 	warn := func(what, detail string, args ...any) {
 		diags.AddWarning("VRRP Instance "+c.Before[active].Key+" "+what, fmt.Sprintf(detail, args...))
 	}
+
 	if len(c.After) == 0 {
 		if gone := vips(before); gone != nil {
 			warn("Releases "+diagnostic.JoinNames(gone), "%s%s", releaseEffect, stoppedServices(c.Snapshots[active], gone))
 		}
 		return diags
 	}
+
 	if !c.Known("name", "virtual_router_id", "interface", "members", "virtual_addresses", "excluded_addresses") {
 		warn("May Be Interrupted", "Some of its attributes are not known until apply. A new virtual_router_id or "+
 			"interface restarts the election, and new priorities can move the VIPs away from %s.", active)
 		return diags
 	}
+
 	next := nextActive(c, active)
 	if next == "" {
 		warn("Loses Its Active Director", "%s gives up the VIPs, and every other reachable member is in fault. The apply "+
@@ -60,6 +64,7 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 		former.Interface = cmp.Or(c.Before[next].Spec.Interface, c.After[next].Interface)
 	}
 	after := c.After[first]
+
 	switch {
 	case c.Replaces:
 		warn(absence(after), "The name changes together with virtual_router_id, interface or the address family, so Terraform "+
@@ -71,6 +76,7 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 		warn("Changes Its MAC Address", "Neighbors can lose packets to the VIPs until they receive the gratuitous ARP or "+
 			"neighbor advertisement.")
 	}
+
 	if next != active {
 		warn("Fails Over Once", "%s takes over from %s.%s", next, active, failoverEffects(c, active))
 	}
@@ -115,7 +121,10 @@ func failoverEffects(c change, active string) (text string) {
 	if group := c.Before[active].Spec.SyncGroup; group != "" {
 		text = fmt.Sprintf(" The instances of sync_group %q move only together.", group)
 	}
-	if s := c.Snapshots[active]; len(s.VirtualServers) > 0 && (s.IPVSSettings == nil || s.IPVSSettings.Spec.ConnectionSync == nil) {
+
+	s := c.Snapshots[active]
+	syncsConnections := s.IPVSSettings != nil && s.IPVSSettings.Spec.ConnectionSync != nil
+	if len(s.VirtualServers) > 0 && !syncsConnections {
 		text += " Without connection_sync, open connections can break."
 	}
 	return text
@@ -132,26 +141,49 @@ func nextActive(c change, active string) (next string) {
 	if stays {
 		next = active
 	}
+
 	for _, d := range slices.Sorted(maps.Keys(c.After)) {
-		state, before, after := stateOn(c, d), c.Before[d].Spec, c.After[d]
-		// A director that could preempt already is waiting for something that the plan does not change.
-		waits := preempts(before) && state.EffectivePriority > stateOn(c, active).EffectivePriority
-		switch {
-		case state.State == spec.InstanceFault && sameFaultCauses(before, after):
-		case !vacant && (!preempts(after) || (state.Failover || waits) && sameVirtualRouter(before, after)):
-		case next == "" || priorityAfter(c, d) > priorityAfter(c, next):
+		staysInFault := stateOn(c, d).State == spec.InstanceFault && sameFaultCauses(c.Before[d].Spec, c.After[d])
+		competes := vacant || mayPreempt(c, d, active)
+		if staysInFault || !competes {
+			continue
+		}
+		if next == "" || priorityAfter(c, d) > priorityAfter(c, next) {
 			next = d
 		}
 	}
 	return next
 }
 
+// mayPreempt reports whether a higher priority would let a director take over from the active one after the change.
+func mayPreempt(c change, director, active string) bool {
+	before, after := c.Before[director].Spec, c.After[director]
+	if !preempts(after) {
+		return false
+	}
+
+	// An instance that restarts enters a new election, whatever kept it a backup before.
+	if !sameVirtualRouter(before, after) {
+		return true
+	}
+
+	// A director that could preempt already is waiting for something that the plan does not change.
+	state := stateOn(c, director)
+	waits := preempts(before) && state.EffectivePriority > stateOn(c, active).EffectivePriority
+	return !waits && !state.Failover
+}
+
 func preempts(v spec.VRRPInstance) bool { return v.Preempt || v.Priority == spec.OwnerPriority }
 
+// sameFaultCauses reports whether the same interfaces and trackers put two instances in fault.
 func sameFaultCauses(a, b spec.VRRPInstance) bool {
 	same := func(a, b spec.Track) bool { return a.Weight == b.Weight && a.Inverse == b.Inverse }
-	return a.Interface == b.Interface && a.TracksPrimaryInterface() == b.TracksPrimaryInterface() && maps.EqualFunc(a.TrackScripts, b.TrackScripts, same) &&
-		maps.EqualFunc(a.TrackInterfaces, b.TrackInterfaces, same) && maps.EqualFunc(a.TrackVirtualServers, b.TrackVirtualServers, same)
+	sameInterface := a.Interface == b.Interface && a.TracksPrimaryInterface() == b.TracksPrimaryInterface()
+	sameTrackers := maps.EqualFunc(a.TrackScripts, b.TrackScripts, same) &&
+		maps.EqualFunc(a.TrackInterfaces, b.TrackInterfaces, same) &&
+		maps.EqualFunc(a.TrackVirtualServers, b.TrackVirtualServers, same)
+
+	return sameInterface && sameTrackers
 }
 
 // priorityAfter returns the effective priority of a director after the change.
@@ -160,6 +192,7 @@ func priorityAfter(c change, director string) int {
 	if after.Priority == spec.OwnerPriority {
 		return after.Priority
 	}
+
 	priority := stateOn(c, director).EffectivePriority + weighted(s, after) - weighted(s, c.Before[director].Spec)
 	return min(max(priority, 1), spec.OwnerPriority-1)
 }

@@ -24,7 +24,7 @@ func newMember(priority int, state spec.InstanceState) *member {
 }
 
 func TestImpact(t *testing.T) {
-	const away, handover = "Is Down for About 3.4s", "Fails Over Once"
+	const away, failover = "Is Down for About 3.4s", "Fails Over Once"
 	for name, test := range map[string]struct {
 		edit func(d1, d2 *member)
 		want string
@@ -32,17 +32,17 @@ func TestImpact(t *testing.T) {
 		"version":                 {func(d1, d2 *member) { d1.after.Version, d2.after.Version = 2, 2 }, ""},
 		"backup's interface":      {func(_, d2 *member) { d2.after.Interface = "eth1" }, ""},
 		"active interface":        {func(d1, _ *member) { d1.after.Interface = "eth1" }, away},
-		"restart and priority":    {func(d1, d2 *member) { d1.after.Interface, d2.after.Priority = "eth1", 200 }, away + "; " + handover},
-		"VRID without the active": {func(d1, d2 *member) { d1.leaves, d2.after.VirtualRouterID = true, 52 }, "Is Down for About 3.6s; " + handover},
+		"restart and priority":    {func(d1, d2 *member) { d1.after.Interface, d2.after.Priority = "eth1", 200 }, away + "; " + failover},
+		"VRID without the active": {func(d1, d2 *member) { d1.leaves, d2.after.VirtualRouterID = true, 52 }, "Is Down for About 3.6s; " + failover},
 		"virtual MAC":             {func(d1, d2 *member) { d1.after.VirtualMAC, d2.after.VirtualMAC = true, true }, "Changes Its MAC Address"},
 		"one VIP less":            {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[:1] }, "Releases 192.0.2.101"},
-		"better new member":       {func(_, d2 *member) { d2.joins, d2.after.Priority = true, 200 }, handover},
+		"better new member":       {func(_, d2 *member) { d2.joins, d2.after.Priority = true, 200 }, failover},
 		"better but in fault":     {func(_, d2 *member) { d2.state.State, d2.after.Priority = spec.InstanceFault, 200 }, ""},
 		"better but failed over":  {func(_, d2 *member) { d2.state.Failover, d2.after.Priority = true, 200 }, ""},
 		"only a fault is left":    {func(d1, d2 *member) { d1.leaves, d2.state.State = true, spec.InstanceFault }, "Loses Its Active Director"},
-		"preempt turned on":       {func(d1, d2 *member) { d1.state.EffectivePriority, d2.before.Preempt = 90, false }, handover},
+		"preempt turned on":       {func(d1, d2 *member) { d1.state.EffectivePriority, d2.before.Preempt = 90, false }, failover},
 		"in its preempt delay":    {func(d1, _ *member) { d1.state.EffectivePriority = 90 }, ""},
-		"tracker weight":          {func(_, d2 *member) { d2.after.TrackScripts = map[string]spec.Track{"ok": {Weight: 60}} }, handover},
+		"tracker weight":          {func(_, d2 *member) { d2.after.TrackScripts = map[string]spec.Track{"ok": {Weight: 60}} }, failover},
 	} {
 		d1, d2 := newMember(150, spec.InstanceActive), newMember(100, spec.InstanceBackup)
 		test.edit(d1, d2)

@@ -35,15 +35,18 @@ func (m *instanceModel) DirectorsToValidate() []string {
 // ConfigPointer maps priority, interface and addresses to a director's member, if they are set there.
 func (m *instanceModel) ConfigPointer(director, pointer string) string {
 	pointer = notify.WebhookPointer(m.Notify, m.authPassPointer(pointer))
-	member := "/members/" + director
-	if at, found := m.locateUnicast(director, pointer); found && !m.Members.IsNull() && director != "" {
+	if m.Members.IsNull() || director == "" {
+		return pointer
+	}
+	if at, found := m.locateUnicast(director, pointer); found {
 		return at
 	}
-	switch {
-	case m.Members.IsNull() || director == "":
-	case pointer == "/priority":
+
+	member := "/members/" + director
+	switch pointer {
+	case "/priority":
 		return member + pointer
-	case pointer == "/interface":
+	case "/interface":
 		if own := attribute.Get[types.String](attribute.Entry(m.Members, director), "interface"); !own.IsNull() {
 			return member + pointer
 		}
@@ -66,6 +69,7 @@ func (m *instanceModel) TargetDirectors(all []string) ([]string, bool, spec.Fiel
 		return nil, true, spec.FieldErrors{{Pointer: "/members", Detail: "members is empty: add at least one of " +
 			strings.Join(all, ", ")}}
 	}
+
 	names := slices.Sorted(maps.Keys(m.Members.Elements()))
 	return names, true, placement.UnknownDirectors("/members", names, all)
 }
@@ -76,6 +80,8 @@ func (m *instanceModel) PrepareImport(actual map[string]spec.VRRPInstance, all [
 	if len(all) == 1 {
 		return
 	}
+
+	// The instance gets the most common interface, so that the fewest members need their own.
 	interfaces := map[string]int{}
 	for _, name := range slices.Sorted(maps.Keys(actual)) {
 		of := actual[name].Interface
@@ -84,6 +90,7 @@ func (m *instanceModel) PrepareImport(actual map[string]spec.VRRPInstance, all [
 			m.Interface = types.StringValue(of)
 		}
 	}
+
 	members := map[string]attr.Value{}
 	for name, v := range actual {
 		own := types.StringNull()

@@ -88,6 +88,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.Preempt = attribute.BoolOr(m.Preempt, v.Preempt)
 	v.PreemptDelay = attribute.DurationOr(m.PreemptDelay, v.PreemptDelay, v.PreemptDelay)
 	v.AdvertisementInterval = attribute.DurationOr(m.AdvertisementInterval, v.AdvertisementInterval, v.AdvertisementInterval)
+
 	for _, element := range m.VirtualAddresses.Elements() {
 		prefix, err := netip.ParsePrefix(attribute.StringOf(element))
 		if err != nil {
@@ -95,6 +96,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 		}
 		v.VirtualAddresses = append(v.VirtualAddresses, prefix)
 	}
+
 	v.AcceptMode = attribute.BoolOr(m.AcceptMode, v.AcceptMode)
 	v.VirtualMAC = attribute.BoolOr(m.VirtualMAC, v.VirtualMAC)
 	m.protocolToSpec(&v)
@@ -103,6 +105,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.VirtualRoutes = routeObject.ReadList(m.VirtualRoutes)
 	v.VirtualRules = virtualRulesSpec(m.VirtualRules)
 	v.GARP = garpObject.Read(m.GARP)
+
 	v.SyncGroup = m.SyncGroup.ValueString()
 	if !attribute.BoolOr(m.TrackPrimaryInterface, true) {
 		v.TrackPrimaryInterface = new(false)
@@ -110,6 +113,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.TrackScripts = trackObject.ReadMap(m.TrackScripts, types.Map{})
 	v.TrackInterfaces = trackObject.ReadMap(m.TrackInterfaces, types.Map{})
 	v.TrackVirtualServers = trackObject.ReadMap(m.TrackVirtualServers, types.Map{})
+
 	v.ServicePorts = attribute.StringList(m.ServicePorts)
 	v.Notify = notify.Spec(m.Notify, m.configNotify)
 	return v
@@ -118,6 +122,18 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 // FromSpecs sets the attributes from the values that all directors agree on, and the members from those of single
 // directors.
 func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
+	common := m.membersFromSpecs(actual)
+
+	prior := m.sharedSpec()
+	prior.Priority = 0
+	m.sharedFromSpec(drift.MergeAgreed(prior, common))
+
+	m.unicastFromSpecs(actual)
+	m.additionalPeersFromSpecs(actual)
+}
+
+// membersFromSpecs sets the attributes that differ by director. It returns the specs without those differences.
+func (m *instanceModel) membersFromSpecs(actual map[string]spec.VRRPInstance) map[string]spec.VRRPInstance {
 	if m.Members.IsNull() {
 		for _, v := range actual { // without members there is one director
 			if !m.Priority.IsNull() || v.Priority != spec.DefaultPriority {
@@ -126,37 +142,44 @@ func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
 			m.Interface = types.StringValue(v.Interface)
 		}
 	}
+
 	common := map[string]spec.VRRPInstance{}
 	members := maps.Clone(m.Members.Elements())
 	for name, v := range actual {
 		if _, ok := members[name]; ok {
-			own := attribute.Get[types.String](attribute.Entry(m.Members, name), "interface")
+			member := attribute.Entry(m.Members, name)
+			own := attribute.Get[types.String](member, "interface")
 			if !own.IsNull() {
-				own, v.Interface = types.StringValue(v.Interface), m.Interface.ValueString()
+				own = types.StringValue(v.Interface)
+				v.Interface = m.Interface.ValueString()
 			}
-			members[name] = memberValue(v.Priority, own,
-				attribute.AddressValue(v.UnicastSource, attribute.Get[iptypes.IPAddress](attribute.Entry(m.Members, name), "unicast_address")))
+			address := attribute.AddressValue(v.UnicastSource, attribute.Get[iptypes.IPAddress](member, "unicast_address"))
+			members[name] = memberValue(v.Priority, own, address)
 		}
-		v.Priority, v.UnicastSource, v.UnicastPeers = 0, netip.Addr{}, nil
+
+		v.Priority = 0
+		v.UnicastSource = netip.Addr{}
+		v.UnicastPeers = nil
 		common[name] = v
 	}
 	if !m.Members.IsNull() {
 		m.Members = types.MapValueMust(memberType(), members)
 	}
 
-	v := m.sharedSpec()
-	v.Priority = 0
-	v = drift.MergeAgreed(v, common)
+	return common
+}
+
+// sharedFromSpec is the inverse of sharedSpec.
+func (m *instanceModel) sharedFromSpec(v spec.VRRPInstance) {
 	m.VirtualRouterID = types.Int64Value(int64(v.VirtualRouterID))
 	if v.Interface != "" || !m.Interface.IsNull() {
 		m.Interface = types.StringValue(v.Interface)
 	}
 	m.protocolFromSpec(v)
-	m.unicastFromSpecs(actual)
-	m.additionalPeersFromSpecs(actual)
 	m.Preempt = types.BoolValue(v.Preempt)
 	m.PreemptDelay = attribute.DurationValue(v.PreemptDelay)
 	m.AdvertisementInterval = attribute.DurationValue(v.AdvertisementInterval)
+
 	m.VirtualAddresses = attribute.TextList(v.VirtualAddresses, cidrtypes.NewIPPrefixValue)
 	m.AcceptMode = types.BoolValue(v.AcceptMode)
 	m.VirtualMAC = types.BoolValue(v.VirtualMAC)
@@ -165,6 +188,7 @@ func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
 	m.VirtualRoutes = routeObject.ListValue(v.VirtualRoutes, m.VirtualRoutes)
 	m.VirtualRules = ruleObject.ListValue(v.VirtualRules, m.VirtualRules)
 	m.GARP = garpObject.Value(&v.GARP, m.GARP)
+
 	m.SyncGroup = types.StringNull()
 	if v.SyncGroup != "" {
 		m.SyncGroup = types.StringValue(v.SyncGroup)
@@ -184,6 +208,7 @@ func (m *instanceModel) Validate(director string) spec.FieldErrors {
 	if m.SyncGroup.IsUnknown() {
 		v.SyncGroup = "unknown" // so that rules which need a sync group do not fail
 	}
+
 	errs := append(spec.ValidateName(m.Key()), m.validateUnicast(director, v.Validate())...)
 	if !m.Members.IsNull() && !m.Priority.IsNull() {
 		errs = append(errs,

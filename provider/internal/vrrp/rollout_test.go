@@ -15,12 +15,13 @@ func TestNeedsHold(t *testing.T) {
 		d1, d2            spec.VRRPInstance
 		activeKnown, want bool
 	}{
-		"both change":                 {current, current, true, true},
-		"a retry after the backup":    {current, planned, true, true},
-		"the backup catches up":       {planned, current, true, false},
-		"either director may be last": {planned, current, false, true},
+		"both change":                 {d1: current, d2: current, activeKnown: true, want: true},
+		"a retry after the backup":    {d1: current, d2: planned, activeKnown: true, want: true},
+		"the backup catches up":       {d1: planned, d2: current, activeKnown: true, want: false},
+		"either director may be last": {d1: planned, d2: current, activeKnown: false, want: true},
 	} {
-		before, after := map[string]spec.VRRPInstance{"d1": test.d1, "d2": test.d2}, map[string]spec.VRRPInstance{"d1": planned, "d2": planned}
+		before := map[string]spec.VRRPInstance{"d1": test.d1, "d2": test.d2}
+		after := map[string]spec.VRRPInstance{"d1": planned, "d2": planned}
 		if got := needsHold(before, after, []*cluster.Director{{Name: "d2"}}, test.activeKnown); got != test.want {
 			t.Errorf("%s: needsHold is %t, want %t", name, got, test.want)
 		}

@@ -34,7 +34,9 @@ func (m *instanceModel) unicastFromSpecs(actual map[string]spec.VRRPInstance) {
 			unicasting++
 		}
 	}
-	if m.Unicast.IsNull() || unicasting == 0 || unicasting == len(actual) {
+
+	agreed := unicasting == 0 || unicasting == len(actual)
+	if agreed || m.Unicast.IsNull() {
 		m.Unicast = types.BoolValue(unicasting > 0)
 	}
 }
@@ -48,15 +50,17 @@ func (m *instanceModel) additionalPeersFromSpecs(actual map[string]spec.VRRPInst
 	for _, v := range actual {
 		members[v.UnicastSource] = true
 	}
+
 	var others [][]netip.Addr
 	for _, v := range actual {
 		others = append(others,
 			slices.DeleteFunc(slices.Clone(v.UnicastPeers), func(a netip.Addr) bool { return members[a] }))
 	}
-	if len(others) == 0 ||
-		slices.ContainsFunc(others, func(o []netip.Addr) bool { return !sameAddresses(o, others[0]) }) {
+	disagrees := func(peers []netip.Addr) bool { return !sameAddresses(peers, others[0]) }
+	if len(others) == 0 || slices.ContainsFunc(others, disagrees) {
 		return
 	}
+
 	var prior []netip.Addr
 	for _, peer := range m.additionalPeers() {
 		prior = append(prior, peer.address)
@@ -64,6 +68,7 @@ func (m *instanceModel) additionalPeersFromSpecs(actual map[string]spec.VRRPInst
 	if !m.AdditionalPeers.IsNull() && sameAddresses(others[0], prior) {
 		return
 	}
+
 	m.AdditionalPeers = types.ListNull(iptypes.IPAddressType{})
 	if len(others[0]) > 0 || len(prior) > 0 {
 		m.AdditionalPeers = attribute.TextList(others[0], iptypes.NewIPAddressValue)
@@ -111,9 +116,11 @@ func (m *instanceModel) additionalPeers() (peers []unicastPeer) {
 
 // validateUnicast adds what spec cannot validate, because one director's spec does not show it.
 func (m *instanceModel) validateUnicast(director string, errs spec.FieldErrors) spec.FieldErrors {
-	if m.Unicast.ValueBool() || m.Unicast.IsUnknown() { // there need be no virtual addresses
+	// With unicast, an instance needs no virtual addresses, because its hooks can move them.
+	if m.Unicast.ValueBool() || m.Unicast.IsUnknown() {
 		errs = slices.DeleteFunc(errs, func(e spec.FieldError) bool { return e.Pointer == "/virtual_addresses" })
 	}
+
 	if !m.Unicast.ValueBool() {
 		if len(m.AdditionalPeers.Elements()) > 0 && !m.Unicast.IsUnknown() {
 			errs = append(errs,
@@ -126,6 +133,7 @@ func (m *instanceModel) validateUnicast(director string, errs spec.FieldErrors) 
 		return append(errs,
 			spec.FieldError{Pointer: "/unicast", Detail: "unicast requires members: set members, each with its unicast_address"})
 	}
+
 	alone := len(m.Members.Elements()) < 2 && !m.AdditionalPeers.IsUnknown()
 	duplicates := m.additionalMembers()
 	errs = slices.DeleteFunc(errs, func(e spec.FieldError) bool {
@@ -140,8 +148,9 @@ func (m *instanceModel) validateUnicast(director string, errs spec.FieldErrors) 
 				Detail: fmt.Sprintf("this is the unicast_address of member %s: list only routers that are not members",
 					duplicates[at])})
 	}
-	if !m.unicastAddress(director).IsValid() &&
-		!slices.ContainsFunc(errs, func(e spec.FieldError) bool { return e.Pointer == "/unicast_source" }) {
+
+	sourceReported := slices.ContainsFunc(errs, func(e spec.FieldError) bool { return e.Pointer == "/unicast_source" })
+	if !m.unicastAddress(director).IsValid() && !sourceReported {
 		errs = append(errs,
 			spec.FieldError{Pointer: "/unicast_source", Detail: "unicast needs a source address on the interface for its adverts"})
 	}
@@ -169,6 +178,7 @@ func (m *instanceModel) locateUnicast(director, pointer string) (at string, foun
 	if pointer == "/unicast_peers" {
 		return "/members", true
 	}
+
 	index, is := strings.CutPrefix(pointer, "/unicast_peers/")
 	if !is {
 		return "", false

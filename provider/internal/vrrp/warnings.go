@@ -37,6 +37,7 @@ func syncGroupWarnings(s *spec.Snapshot, name string) spec.Warnings {
 			return nil
 		}
 	}
+
 	return spec.Warnings{{
 		Code: spec.WarningLoneSyncGroup, Object: spec.KindVRRPInstance.Named(name),
 		Message: fmt.Sprintf("it is the only instance in sync_group %q, so the group has no effect", group),
@@ -54,6 +55,7 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 			members[priority] = append(members[priority], name)
 		}
 	}
+
 	for _, priority := range slices.Sorted(maps.Keys(members)) {
 		if equal := members[priority]; len(equal) > 1 {
 			warnings = append(warnings, spec.Warning{
@@ -64,6 +66,7 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 			})
 		}
 	}
+
 	if v := m.ToSpec(""); len(m.Members.Elements()) != 1 && v.HasIdleWeight() {
 		warnings = append(warnings, spec.Warning{
 			Code: spec.WarningWeightWithoutPreempt, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/preempt",
