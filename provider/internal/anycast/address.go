@@ -27,7 +27,8 @@ func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddres
 	k.Warnings = anycastAddressWarnings
 	k.Failure = anycastAddressFailure
 	k.Outage = lifecycle.VIPOutage(spec.KindAnycastAddress, k.Failure)
-	k.Rollout, k.Elsewhere = addressRollout, peersElsewhere
+	k.Rollout = addressRollout
+	k.Elsewhere = peersElsewhere
 	k.Naming = lifecycle.Naming[spec.AnycastAddress]{
 		Attribute: "name",
 		Same:      func(a, b spec.AnycastAddress) bool { return slices.Equal(a.Addresses, b.Addresses) },
@@ -60,21 +61,25 @@ func peersElsewhere(ctx context.Context, c *cluster.Cluster, v spec.AnycastAddre
 
 // anycastAddressWarnings explains why a director does not announce an address, and another one may.
 func anycastAddressWarnings(s *spec.Snapshot, name string) spec.Warnings {
-	is := s.AnycastAddresses[name].Status
-	if is.State == "" || is.State == spec.AnycastAdvertised || is.Waits || is.LocalService.Reason == spec.ReasonStandby {
+	status := s.AnycastAddresses[name].Status
+	if status.State == "" || status.State == spec.AnycastAdvertised {
 		return nil
 	}
+	if expected := status.Waits || status.LocalService.Reason == spec.ReasonStandby; expected {
+		return nil
+	}
+
 	return spec.Warnings{{
 		Code: spec.WarningAnycastNotAdvertised, Object: spec.KindAnycastAddress.Named(name),
-		Message: fmt.Sprintf("its state is %s: %s", is.State, is.Reason),
+		Message: fmt.Sprintf("its state is %s: %s", status.State, status.Reason),
 	}}
 }
 
 // anycastAddressFailure explains why clients cannot reach an address on a director.
 func anycastAddressFailure(s *spec.Snapshot, name string) (why, consequence string) {
-	is := s.AnycastAddresses[name].Status
-	if is.State == "" || is.State.Serves() || !is.IsTrouble() {
+	status := s.AnycastAddresses[name].Status
+	if status.State == "" || status.State.Serves() || !status.IsTrouble() {
 		return "", ""
 	}
-	return fmt.Sprintf("%s is not announced: %s", name, is.Reason), ". No router sends traffic for it to any director."
+	return fmt.Sprintf("%s is not announced: %s", name, status.Reason), ". No router sends traffic for it to any director."
 }

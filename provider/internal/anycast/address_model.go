@@ -54,11 +54,14 @@ func (m *anycastAddressModel) ToSpec(string) spec.AnycastAddress {
 		a, _ := netip.ParseAddr(attribute.StringOf(element)) // invalid ones are reported by the attribute
 		v.Addresses = append(v.Addresses, a)
 	}
+
 	v.AdvertiseBy = attribute.StringOr(m.AdvertiseBy, v.AdvertiseBy)
-	v.Peers, v.Communities = attribute.StringSet(m.Peers), attribute.StringSet(m.Communities)
+	v.Peers = attribute.StringSet(m.Peers)
+	v.Communities = attribute.StringSet(m.Communities)
 	v.OnFailure = attribute.StringOr[spec.AdvertiseFailure](m.OnFailure, "")
 	v.WithdrawDelay = attribute.DurationOr(m.WithdrawDelay, v.WithdrawDelay, v.WithdrawDelay)
-	v.TrackVirtualServers, v.TrackScripts = attribute.StringSet(m.TrackVirtualServers), attribute.StringSet(m.TrackScripts)
+	v.TrackVirtualServers = attribute.StringSet(m.TrackVirtualServers)
+	v.TrackScripts = attribute.StringSet(m.TrackScripts)
 	v.Notify = notify.Spec(m.Notify, m.configNotify)
 	return v
 }
@@ -66,11 +69,13 @@ func (m *anycastAddressModel) ToSpec(string) spec.AnycastAddress {
 func (m *anycastAddressModel) FromSpecs(actual map[string]spec.AnycastAddress) {
 	before := m.ToSpec("")
 	v := drift.MergeAgreed(before, actual)
+
 	if !slices.Equal(v.Addresses, before.Addresses) || m.Addresses.IsNull() {
 		m.Addresses = attribute.TextList(v.Addresses, iptypes.NewIPAddressValue)
 	}
 	m.AdvertiseBy = types.StringValue(string(v.AdvertiseBy))
-	m.Peers, m.Communities = attribute.StringSetOrNull(v.Peers, m.Peers), attribute.StringSetOrNull(v.Communities, m.Communities)
+	m.Peers = attribute.StringSetOrNull(v.Peers, m.Peers)
+	m.Communities = attribute.StringSetOrNull(v.Communities, m.Communities)
 	m.OnFailure = attribute.StringOrNull(v.OnFailure, m.OnFailure)
 	m.WithdrawDelay = attribute.DurationValue(v.WithdrawDelay)
 	m.TrackVirtualServers = attribute.StringSetOrNull(v.TrackVirtualServers, m.TrackVirtualServers)

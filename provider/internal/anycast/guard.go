@@ -28,7 +28,9 @@ func (affected affectedAddresses) announced(ctx context.Context, d *cluster.Dire
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(affected(s, key), func(name string) bool { return !s.AnycastAddresses[name].Status.State.Serves() }), nil
+
+	notAnnounced := func(name string) bool { return !s.AnycastAddresses[name].Status.State.Serves() }
+	return slices.DeleteFunc(affected(s, key), notAnnounced), nil
 }
 
 // oneAtATime is the plan for changes that the directors do not verify: every step is guarded. Directors that announce
@@ -37,7 +39,9 @@ func oneAtATime[Spec any](ctx context.Context, c rollout.Change[Spec], affected 
 	names := cluster.InParallel(ctx, c.Keep, func(ctx context.Context, d *cluster.Director) ([]string, error) {
 		return affected.announced(ctx, d, c.ID.Key)
 	}).Values()
-	for _, d := range sortedBy(c.Keep, func(d *cluster.Director) int { return min(len(names[d.Name]), 1) }) {
+
+	silentFirst := func(d *cluster.Director) int { return min(len(names[d.Name]), 1) }
+	for _, d := range sortedBy(c.Keep, silentFirst) {
 		plan.Steps = append(plan.Steps, guardedStep(c, d, affected))
 	}
 	plan.Steps = append(plan.Steps, c.DropStep())
@@ -47,6 +51,8 @@ func oneAtATime[Spec any](ctx context.Context, c rollout.Change[Spec], affected 
 // guardedStep changes one director if others announce its addresses, and waits until it announces them again.
 func guardedStep[Spec any](c rollout.Change[Spec], target *cluster.Director, affected affectedAddresses) rollout.Step {
 	others := slices.DeleteFunc(slices.Clone(c.Keep), func(d *cluster.Director) bool { return d == target })
+
+	// Before records the addresses that the director announces, and After waits for the same ones.
 	var names []string
 	return rollout.Step{
 		Directors: []*cluster.Director{target},
@@ -88,6 +94,7 @@ func awaitAnnounced(ctx context.Context, timeout time.Duration, name string, dir
 				reasons = append(reasons, d.Name+": "+object.Status.Summary())
 			}
 		}
+
 		if reasons == nil {
 			return nil
 		}

@@ -23,13 +23,15 @@ func peerImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.BGPPee
 func (v view) peerWarnings(c impact.Change[spec.BGPPeer]) (diags diag.Diagnostics) {
 	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(c.After)) {
-		s, others := c.Snapshots[name], maps.Clone(v)
+		s := c.Snapshots[name]
+		others := maps.Clone(v)
 		delete(others, name)
 		resets := sessionsReset(s, cmp.Or(c.Before[name].Key, c.Key), c.After[name])
 		for _, r := range others.uncovered(routesVia(s, resets)) {
 			lines = append(lines, fmt.Sprintf("Only %s advertises %s to router %s.", name, r.vip, r.router))
 		}
 	}
+
 	if lines != nil {
 		diags.AddWarning(fmt.Sprintf("Changing BGP Peer %s Interrupts Traffic", c.Key), strings.Join(lines, "\n")+
 			"\n\nBGP negotiates these settings when a session opens, so the session must restart. Unless the router has "+
@@ -50,6 +52,7 @@ func (v view) addressWarnings(c impact.Change[spec.AnycastAddress]) (diags diag.
 			affected[effect] = append(affected[effect], name)
 		}
 	}
+
 	for _, effect := range slices.Sorted(maps.Keys(affected)) {
 		diags.AddWarning(fmt.Sprintf("Changing Anycast Address %s May Interrupt Traffic", c.Key),
 			fmt.Sprintf("On %s: %s.", diagnostic.JoinNames(affected[effect]), effect))
@@ -60,14 +63,23 @@ func (v view) addressWarnings(c impact.Change[spec.AnycastAddress]) (diags diag.
 // withdrawal describes how a change withdraws the routes of a director, or returns "".
 func (v view) withdrawal(c impact.Change[spec.AnycastAddress], director string) string {
 	current, next := c.Before[director].Spec, c.After[director]
-	switch state := c.Snapshots[director].AnycastAddresses[c.Before[director].Key].Status.State; {
-	case !state.Serves():
+	state := c.Snapshots[director].AnycastAddresses[c.Before[director].Key].Status.State
+	if !state.Serves() {
+		return ""
+	}
+
+	// Only with BGP can the agent verify the routes that replace the current ones.
+	withdrawsRoutes := next.AdvertiseBy != current.AdvertiseBy && current.AdvertiseBy != spec.AdvertiseByNobody
+	verifiable := next.AdvertiseBy == spec.AdvertiseByBGP
+	withdrawsLastResort := state == spec.AnycastLastResort && next.FailureAction() == spec.Withdraw
+
+	switch {
 	case c.Replaces:
 		return "changing name and addresses together replaces the object, which withdraws its routes. Change them in separate applies"
-	case next.AdvertiseBy != current.AdvertiseBy && next.AdvertiseBy != spec.AdvertiseByBGP && current.AdvertiseBy != spec.AdvertiseByNobody:
+	case withdrawsRoutes && !verifiable:
 		return fmt.Sprintf("advertise_by = %q withdraws the current routes. The agent cannot verify that a routing daemon or "+
 			"static routes replace them, so set those up first", next.AdvertiseBy)
-	case state == spec.AnycastLastResort && next.FailureAction() == spec.Withdraw && len(v.uncovered([]route{{vip: current.Addresses[0]}})) > 0:
+	case withdrawsLastResort && len(v.uncovered([]route{{vip: current.Addresses[0]}})) > 0:
 		return `on_failure = "withdraw" withdraws the last-resort routes, and no director has a better one`
 	}
 	return ""

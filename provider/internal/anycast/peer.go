@@ -29,7 +29,8 @@ func announcedTo(s *spec.Snapshot, peer string) (names []string) {
 func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
 	k := lifecycle.NewKind(spec.BGPPeerKind)
 	k.Warnings = bgpPeerWarnings
-	k.Rollout, k.Creation = peerRollout, peerCreation
+	k.Rollout = peerRollout
+	k.Creation = peerCreation
 	k.Impact = peerImpact
 	k.Rules = conflicts.BGPPeer
 	k.Naming = lifecycle.Naming[spec.BGPPeer]{
@@ -43,12 +44,12 @@ func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
 // bgpPeerWarnings explains why a director has no session with a peer, or what is wrong with it. Without an address no
 // session is expected.
 func bgpPeerWarnings(s *spec.Snapshot, name string) spec.Warnings {
-	is := s.BGPPeers[name].Status
+	status := s.BGPPeers[name].Status
 	switch {
-	case is.Reason == "" || is.State == spec.PeerConnecting || len(announcedTo(s, name)) == 0:
+	case status.Reason == "" || status.State == spec.PeerConnecting || len(announcedTo(s, name)) == 0:
 		return nil
-	case is.State != spec.PeerEstablished:
-		is.Reason = "there is no BGP session: " + is.Reason
+	case status.State != spec.PeerEstablished:
+		status.Reason = "there is no BGP session: " + status.Reason
 	}
-	return spec.Warnings{{Code: spec.WarningBGPSession, Object: spec.KindBGPPeer.Named(name), Message: is.Reason}}
+	return spec.Warnings{{Code: spec.WarningBGPSession, Object: spec.KindBGPPeer.Named(name), Message: status.Reason}}
 }

@@ -56,14 +56,18 @@ func (m *bgpPeerModel) CopyWriteOnly(config *bgpPeerModel) {
 func (m *bgpPeerModel) ToSpec(director string) spec.BGPPeer {
 	v := spec.DefaultBGPPeer()
 	v.Address = attribute.ParseAddress(m.Address)
-	v.Interface, v.Multihop = attribute.StringOr(m.Interface, ""), attribute.IntOr(m.Multihop, 0)
+	v.Interface = attribute.StringOr(m.Interface, "")
+	v.Multihop = attribute.IntOr(m.Multihop, 0)
 	v.TTLSecurity = attribute.BoolOr(m.TTLSecurity, false)
-	v.RemoteAS, v.LocalAS = int64(attribute.IntOr(m.RemoteAS, 1)), int64(attribute.IntOr(m.LocalAS, 1))
+	v.RemoteAS = int64(attribute.IntOr(m.RemoteAS, 1))
+	v.LocalAS = int64(attribute.IntOr(m.LocalAS, 1))
 	v.HoldTime = attribute.DurationOr(m.HoldTime, v.HoldTime, v.HoldTime)
 	v.BFD = bfdObject.ReadPresent(m.BFD, types.Object{})
 	v.GracefulRestart = attribute.DurationOr(m.GracefulRestart, 0, 0)
-	v.Password, v.PasswordVersion = m.password, attribute.IntOr(m.PasswordWOVersion, 0)
-	v.SourceAddress, v.RouterID = addressOn(m.SourceAddresses, director), addressOn(m.RouterIDs, director)
+	v.Password = m.password
+	v.PasswordVersion = attribute.IntOr(m.PasswordWOVersion, 0)
+	v.SourceAddress = addressOn(m.SourceAddresses, director)
+	v.RouterID = addressOn(m.RouterIDs, director)
 	return v
 }
 
@@ -81,23 +85,29 @@ func (m *bgpPeerModel) FromSpecs(actual map[string]spec.BGPPeer) {
 		v.SourceAddress, v.RouterID = netip.Addr{}, netip.Addr{}
 		common[name] = v
 	}
+
 	shared := m.ToSpec("")
 	shared.SourceAddress, shared.RouterID = netip.Addr{}, netip.Addr{}
 	v := drift.MergeAgreed(shared, common)
+
 	m.Address = attribute.AddressValue(v.Address, m.Address)
-	m.Interface, m.Multihop = attribute.StringOrNull(v.Interface, m.Interface), attribute.IntOrNull(v.Multihop, m.Multihop)
+	m.Interface = attribute.StringOrNull(v.Interface, m.Interface)
+	m.Multihop = attribute.IntOrNull(v.Multihop, m.Multihop)
 	if v.TTLSecurity || !m.TTLSecurity.IsNull() {
 		m.TTLSecurity = types.BoolValue(v.TTLSecurity)
 	}
-	m.RemoteAS, m.LocalAS = types.Int64Value(v.RemoteAS), types.Int64Value(v.LocalAS)
+	m.RemoteAS = types.Int64Value(v.RemoteAS)
+	m.LocalAS = types.Int64Value(v.LocalAS)
 	m.HoldTime = attribute.DurationValue(v.HoldTime)
 	m.BFD = bfdObject.Value(v.BFD, m.BFD)
 	m.GracefulRestart = timetypes.NewGoDurationNull()
 	if v.GracefulRestart != 0 {
 		m.GracefulRestart = attribute.DurationValue(v.GracefulRestart)
 	}
-	m.PasswordWO, m.PasswordWOVersion = types.StringNull(), attribute.IntValue(v.PasswordVersion, m.PasswordWOVersion)
-	m.SourceAddresses, m.RouterIDs = addressesOn(sources, m.SourceAddresses), addressesOn(ids, m.RouterIDs)
+	m.PasswordWO = types.StringNull()
+	m.PasswordWOVersion = attribute.IntValue(v.PasswordVersion, m.PasswordWOVersion)
+	m.SourceAddresses = addressesOn(sources, m.SourceAddresses)
+	m.RouterIDs = addressesOn(ids, m.RouterIDs)
 }
 
 // addressesOn returns the addresses of directors. It omits those in prior that a director no longer has.
@@ -108,6 +118,7 @@ func addressesOn(actual map[string]netip.Addr, prior types.Map) types.Map {
 			values[name] = v // that director was not read
 		}
 	}
+
 	for name, a := range actual {
 		if a.IsValid() {
 			values[name] = iptypes.NewIPAddressValue(a.String())
@@ -116,6 +127,7 @@ func addressesOn(actual map[string]netip.Addr, prior types.Map) types.Map {
 			}
 		}
 	}
+
 	if len(values) == 0 && prior.IsNull() {
 		return types.MapNull(iptypes.IPAddressType{})
 	}

@@ -19,29 +19,36 @@ func peerRollout(ctx context.Context, c rollout.Change[spec.BGPPeer]) (plan roll
 	if !c.Cluster.Verify || !now.verifies(c.Keep) {
 		return oneAtATime(ctx, c, announcedTo)
 	}
+
 	resets := func(d *cluster.Director, s *spec.Snapshot) []string {
 		return sessionsReset(s, d.KeyOf(c.ID), c.Want(d.Name))
 	}
 	interrupted := func(d *cluster.Director, s *spec.Snapshot) []route { return routesVia(s, resets(d, s)) }
-	for _, d := range sortedBy(c.Keep, func(d *cluster.Director) int { return stake(interrupted(d, now[d.Name])) }) {
+	leastAtStake := func(d *cluster.Director) int { return stake(interrupted(d, now[d.Name])) }
+
+	for _, d := range sortedBy(c.Keep, leastAtStake) {
 		step := rollout.Step{Directors: []*cluster.Director{d}}
 		if len(resets(d, now[d.Name])) > 0 {
 			guarded := guardedStep(c, d, announcedTo)
-			step.Lock, step.After = &c.Cluster.FailoverLock, guarded.After
+			step.Lock = &c.Cluster.FailoverLock
+			step.After = guarded.After
 			step.Before = func(ctx context.Context, d *cluster.Director) error {
-				awaitCover(ctx, c.Cluster, step.Directors, interrupted) // peerImpact has warned of what stays uncovered
+				// Routes that stay uncovered do not fail the step, because peerImpact has warned of them in the plan.
+				awaitCover(ctx, c.Cluster, step.Directors, interrupted)
 				return guarded.Before(ctx, d)
 			}
 		}
 		plan.Steps = append(plan.Steps, step)
 	}
+
 	plan.Steps = append(plan.Steps, dropStep(c, routesOnlyVia))
 	return plan
 }
 
 // peerCreation writes a new peer to all directors in parallel, unless its router ID restarts their other sessions.
 func peerCreation(ctx context.Context, c rollout.Change[spec.BGPPeer]) rollout.Plan {
-	if c.Cluster.Verify && slices.ContainsFunc(c.Keep, func(d *cluster.Director) bool { return c.Want(d.Name).RouterID.IsValid() }) {
+	setsRouterID := func(d *cluster.Director) bool { return c.Want(d.Name).RouterID.IsValid() }
+	if c.Cluster.Verify && slices.ContainsFunc(c.Keep, setsRouterID) {
 		return peerRollout(ctx, c)
 	}
 	return rollout.AllAtOnce(ctx, c)
@@ -53,39 +60,57 @@ func addressRollout(ctx context.Context, c rollout.Change[spec.AnycastAddress]) 
 	now := currentView(ctx, c.Cluster)
 	if !c.Cluster.Verify || !now.verifies(c.Keep) {
 		return oneAtATime(ctx, c, func(s *spec.Snapshot, key string) []string {
+			// A renumbered address is not guarded: it cannot return before Terraform has moved its virtual servers.
 			if current := s.AnycastAddresses[key].Spec; len(current.Renumbered(c.Want(""))) > 0 {
-				return nil // it cannot come back before Terraform has moved its virtual servers
+				return nil
 			}
 			return []string{key}
 		})
 	}
-	for _, d := range sortedBy(c.Keep, func(d *cluster.Director) int { return -stake(routesOf(now[d.Name], d.KeyOf(c.ID))) }) {
+
+	mostAtStake := func(d *cluster.Director) int { return -stake(routesOf(now[d.Name], d.KeyOf(c.ID))) }
+	for _, d := range sortedBy(c.Keep, mostAtStake) {
 		plan.Steps = append(plan.Steps, rollout.Step{Directors: []*cluster.Director{d}})
 	}
-	drop := dropStep(c, func(s *spec.Snapshot, key string) []route {
-		routes, current := routesOf(s, key), s.AnycastAddresses[key].Spec
-		if len(routes) == 0 || len(current.Renumbered(c.Want(""))) == 0 {
-			return routes
-		}
-		var renumbered []route // the remaining directors already have the new addresses
-		for _, vip := range c.Want("").Addresses {
-			renumbered = append(renumbered, route{vip: vip, lastResort: routes[0].lastResort})
-		}
-		return renumbered
-	})
+
+	drop := dropStep(c, func(s *spec.Snapshot, key string) []route { return routesToCover(s, key, c.Want("")) })
 	// Terraform may remove the director's virtual servers next, so wait until the routers have converged.
 	drop.After = func(ctx context.Context, d *cluster.Director) error {
-		if s := now[d.Name]; s != nil {
-			if v := s.AnycastAddresses[d.KeyOf(c.ID)]; v.Status.State.Serves() && v.Spec.AdvertiseBy != spec.AdvertiseByNobody {
-				if !goroutine.Sleep(ctx, v.Spec.WithdrawDelay.Std()) {
-					return ctx.Err()
-				}
-			}
-		}
-		return nil
+		return awaitWithdrawal(ctx, now[d.Name], d.KeyOf(c.ID))
 	}
 	plan.Steps = append(plan.Steps, drop)
 	return plan
+}
+
+// routesToCover returns the routes that the remaining directors must announce before a director loses an anycast address.
+func routesToCover(s *spec.Snapshot, key string, want spec.AnycastAddress) []route {
+	routes := routesOf(s, key)
+	current := s.AnycastAddresses[key].Spec
+	if len(routes) == 0 || len(current.Renumbered(want)) == 0 {
+		return routes
+	}
+
+	// The remaining directors already have the new addresses.
+	var renumbered []route
+	for _, vip := range want.Addresses {
+		renumbered = append(renumbered, route{vip: vip, lastResort: routes[0].lastResort})
+	}
+	return renumbered
+}
+
+// awaitWithdrawal waits for withdraw_delay if a director had routes for an anycast address. before is its snapshot from
+// before the delete, or nil if it was unreachable.
+func awaitWithdrawal(ctx context.Context, before *spec.Snapshot, key string) error {
+	if before == nil {
+		return nil
+	}
+
+	address := before.AnycastAddresses[key]
+	hadRoutes := address.Status.State.Serves() && address.Spec.AdvertiseBy != spec.AdvertiseByNobody
+	if hadRoutes && !goroutine.Sleep(ctx, address.Spec.WithdrawDelay.Std()) {
+		return ctx.Err()
+	}
+	return nil
 }
 
 // dropStep removes the object from the directors that lose it, provided that others cover the routes that go with it.
@@ -94,6 +119,7 @@ func dropStep[Spec any](c rollout.Change[Spec], lost func(s *spec.Snapshot, key 
 	if len(c.Drop) == 0 {
 		return step
 	}
+
 	step.Lock = &c.Cluster.FailoverLock
 	step.Before = func(ctx context.Context, _ *cluster.Director) error {
 		uncovered := awaitCover(ctx, c.Cluster, c.Drop, func(d *cluster.Director, s *spec.Snapshot) []route {
@@ -110,7 +136,9 @@ func dropStep[Spec any](c rollout.Change[Spec], lost func(s *spec.Snapshot, key 
 
 // awaitCover returns the routes of the leaving directors that no other director covers. It first waits for directors
 // that are about to announce them.
-func awaitCover(ctx context.Context, c *cluster.Cluster, leaving []*cluster.Director, lost func(*cluster.Director, *spec.Snapshot) []route) []route {
+func awaitCover(
+	ctx context.Context, c *cluster.Cluster, leaving []*cluster.Director, lost func(*cluster.Director, *spec.Snapshot) []route,
+) []route {
 	for deadline := time.Now().Add(c.AnnouncePatience); ; {
 		now := currentView(ctx, c)
 		others := now.without(leaving...)
@@ -120,7 +148,9 @@ func awaitCover(ctx context.Context, c *cluster.Cluster, leaving []*cluster.Dire
 				uncovered = append(uncovered, others.uncovered(lost(d, s))...)
 			}
 		}
-		if !slices.ContainsFunc(uncovered, others.expects) || time.Now().After(deadline) || !goroutine.Sleep(ctx, announcePoll) {
+
+		coverExpected := slices.ContainsFunc(uncovered, others.expects)
+		if !coverExpected || time.Now().After(deadline) || !goroutine.Sleep(ctx, announcePoll) {
 			return uncovered
 		}
 	}
@@ -134,6 +164,7 @@ func stake(routes []route) int {
 	return min(len(routes), 1)
 }
 
+// sortedBy returns the directors in ascending order of rank. Those of equal rank keep their order.
 func sortedBy(directors []*cluster.Director, rank func(*cluster.Director) int) []*cluster.Director {
 	return slices.SortedStableFunc(slices.Values(directors), func(a, b *cluster.Director) int { return rank(a) - rank(b) })
 }

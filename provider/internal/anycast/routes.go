@@ -32,9 +32,15 @@ func routesOf(s *spec.Snapshot, address string) (routes []route) {
 func routesVia(s *spec.Snapshot, peers []string) (routes []route) {
 	for _, name := range peers {
 		peer := s.BGPPeers[name]
+		if peer.Status.State != spec.PeerEstablished {
+			continue
+		}
+
 		for _, address := range announcedTo(s, name) {
 			for _, r := range routesOf(s, address) {
-				if r.router = peer.Spec.Router(); peer.Status.State == spec.PeerEstablished && r.vip.Is4() == r.router.Is4() {
+				// A router receives only the routes of its own address family.
+				r.router = peer.Spec.Router()
+				if r.vip.Is4() == r.router.Is4() {
 					routes = append(routes, r)
 				}
 			}
@@ -47,7 +53,8 @@ func routesVia(s *spec.Snapshot, peers []string) (routes []route) {
 func routesOnlyVia(s *spec.Snapshot, peer string) (routes []route) {
 	others := routesVia(s, cluster.Without(slices.Collect(maps.Keys(s.BGPPeers)), []string{peer}))
 	for _, r := range routesVia(s, []string{peer}) {
-		if r.router = (netip.Addr{}); !slices.ContainsFunc(others, r.coveredBy) {
+		r.router = netip.Addr{} // A route to any other router covers it.
+		if !slices.ContainsFunc(others, r.coveredBy) {
 			routes = append(routes, r)
 		}
 	}
@@ -56,7 +63,9 @@ func routesOnlyVia(s *spec.Snapshot, peer string) (routes []route) {
 
 // coveredBy reports whether other can carry the traffic of r. A last resort covers only another last resort.
 func (r route) coveredBy(other route) bool {
-	return other.vip == r.vip && (!r.router.IsValid() || other.router == r.router) && (r.lastResort || !other.lastResort)
+	routerMatches := !r.router.IsValid() || other.router == r.router
+	atLeastAsGood := r.lastResort || !other.lastResort
+	return other.vip == r.vip && routerMatches && atLeastAsGood
 }
 
 // sessionsReset returns the peers in use whose sessions restart when a director gets v. It omits those that are down.
@@ -111,7 +120,10 @@ func (v view) expects(r route) bool {
 	for _, s := range v {
 		connecting := func(peer string) bool { return s.BGPPeers[peer].Status.State == spec.PeerConnecting }
 		for _, a := range s.AnycastAddresses {
-			if slices.Contains(a.Spec.Addresses, r.vip) && (a.Status.Waits || slices.ContainsFunc(a.Spec.Peers, connecting)) {
+			if !slices.Contains(a.Spec.Addresses, r.vip) {
+				continue
+			}
+			if a.Status.Waits || slices.ContainsFunc(a.Spec.Peers, connecting) {
 				return true
 			}
 		}

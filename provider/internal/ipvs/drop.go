@@ -24,13 +24,18 @@ const (
 func mayDrop(id cluster.ObjectID) func(context.Context, *cluster.Director) error {
 	return func(ctx context.Context, d *cluster.Director) error {
 		for deadline := time.Now().Add(vipLeaves); time.Now().Before(deadline); {
-			if s, err := d.FreshSnapshot(ctx); err != nil || !s.Verifies || !servesWith(s, d.KeyOf(id)) {
+			s, err := d.FreshSnapshot(ctx)
+			if err != nil {
 				return err
+			}
+			if !s.Verifies || !servesWith(s, d.KeyOf(id)) {
+				return nil
 			}
 			if !goroutine.Sleep(ctx, vipPoll) {
 				return ctx.Err()
 			}
 		}
+
 		return fmt.Errorf("director %s has the VIP of virtual server %q, and cannot serve it without this %s. First take the "+
 			"director out of the VRRP instance or anycast address, in an earlier apply or with depends_on. %s",
 			d.Name, cluster.NameIn(id.Key), id.Kind, diagnostic.VerifyHint)
@@ -45,8 +50,19 @@ func servesWith(s *spec.Snapshot, key string) bool {
 	if !serving.Holds(s, service.Spec.Address) || serving.CanServe(s, name).Verdict != serving.Yes {
 		return false
 	}
+
+	// A virtual server or a group takes all real servers with it.
+	if !single {
+		return true
+	}
+
+	// The removal of a fenced server is never delayed or rejected.
 	server := service.RealServers[address]
+	if server.Status.Weight <= 0 || service.Spec.Fences(server.Spec) {
+		return false
+	}
+
 	remaining := service.Status.LiveWeight - server.Spec.Weight
-	return !single || server.Status.Weight > 0 && !service.Spec.Fences(server.Spec) &&
-		remaining < max(1, service.Spec.Quorum.Weight-service.Spec.Quorum.Hysteresis)
+	neededToStayUp := max(1, service.Spec.Quorum.Weight-service.Spec.Quorum.Hysteresis)
+	return remaining < neededToStayUp
 }

@@ -29,6 +29,7 @@ func (u *requestEncoder) encode(at jsontext.Pointer, v attr.Value, of tftypes.Ty
 	if attribute.IsNullOrUnknown(v) {
 		return nil
 	}
+
 	switch v := v.(type) {
 	case types.Dynamic:
 		return u.encode(at, v.UnderlyingValue(), of)
@@ -48,6 +49,7 @@ func (u *requestEncoder) encode(at jsontext.Pointer, v attr.Value, of tftypes.Ty
 	case types.Tuple, types.List, types.Set:
 		return u.encodeList(at, attribute.ListElements(v), of)
 	}
+
 	object := map[string]any{}
 	all, _ := attribute.MapElements(v)
 	for name, member := range all {
@@ -134,7 +136,8 @@ func dynamicValue(plain any) attr.Value {
 		}
 		return objectValue(members)
 	case []any:
-		list, of := make([]attr.Value, len(plain)), make([]attr.Type, len(plain))
+		list := make([]attr.Value, len(plain))
+		of := make([]attr.Type, len(plain))
 		for i, element := range plain {
 			list[i] = dynamicValue(element)
 			of[i] = list[i].Type(context.Background())

@@ -51,7 +51,8 @@ func (m *realServerGroupModel) ToSpec(string) spec.RealServerGroup {
 
 func (m *realServerGroupModel) FromSpecs(actual map[string]spec.RealServerGroup) {
 	group := drift.MergeAgreed(m.ToSpec(""), actual)
-	if m.Discovery = discoveryObject.Value(group.Discovery, m.Discovery); group.Discovery != nil {
+	m.Discovery = discoveryObject.Value(group.Discovery, m.Discovery)
+	if group.Discovery != nil {
 		m.Servers.Dynamic = types.DynamicNull()
 		return
 	}
@@ -63,13 +64,19 @@ func (m *realServerGroupModel) Validate(string) spec.FieldErrors {
 	for _, e := range spec.ValidateName(m.Key()) {
 		errs = append(errs, spec.FieldError{Pointer: "/virtual_server", Detail: e.Detail})
 	}
+
 	v, unreadable := decodeServers(m.Servers.Dynamic)
 	if unreadable != nil {
 		return append(errs, unreadable...)
 	}
-	if !attribute.IsUnknown(m.Servers.Dynamic) && !m.Discovery.IsUnknown() && attribute.IsNullOrUnknown(m.Servers.Dynamic) == m.Discovery.IsNull() {
+
+	bothKnown := !attribute.IsUnknown(m.Servers.Dynamic) && !m.Discovery.IsUnknown()
+	hasServers := !attribute.IsNullOrUnknown(m.Servers.Dynamic)
+	hasDiscovery := !m.Discovery.IsNull()
+	if bothKnown && hasServers == hasDiscovery {
 		return append(errs, spec.FieldError{Pointer: "/servers", Detail: "set exactly one of servers and discovery"})
 	}
+
 	v.Discovery = discoveryObject.ReadKnown(m.Discovery)
 	return append(errs, v.Validate()...)
 }

@@ -72,21 +72,26 @@ func decodeServers(v types.Dynamic) (spec.RealServerGroup, spec.FieldErrors) {
 	if attribute.IsNullOrUnknown(v) {
 		return group, nil
 	}
+
 	elements, isMap := attribute.MapElements(v)
 	if !isMap {
 		return group, spec.FieldErrors{{Pointer: string(at),
 			Detail: `this is not a map: write servers = { "192.0.2.21:80" = { weight = 1 } }`}}
 	}
+
 	var u requestEncoder
-	servers, of := map[string]any{}, serverType().TerraformType(context.Background())
+	servers := map[string]any{}
+	of := serverType().TerraformType(context.Background())
 	for address, element := range elements {
-		if servers[address] = u.encode(at.AppendToken(address), element, of); servers[address] == nil {
+		servers[address] = u.encode(at.AppendToken(address), element, of)
+		if servers[address] == nil {
 			servers[address] = map[string]any{}
 		}
 	}
 	if u.errs != nil {
 		return group, u.errs
 	}
+
 	data, err := spec.Encode(map[string]any{"servers": servers})
 	if err == nil {
 		err = spec.Decode(data, &group)
@@ -105,28 +110,34 @@ func decodeServers(v types.Dynamic) (spec.RealServerGroup, spec.FieldErrors) {
 func encodeServers(group spec.RealServerGroup, prior types.Dynamic) types.Dynamic {
 	known, _ := decodeServers(prior)
 	written, _ := attribute.MapElements(prior)
-	elements, changed := make(map[string]attr.Value, len(group.Servers)), len(written) != len(group.Servers)
+	elements := make(map[string]attr.Value, len(group.Servers))
+	changed := len(written) != len(group.Servers)
 	weighted := haveWeights(group)
+
 	for address, server := range group.Servers {
 		was, exists := known.Servers[address]
 		if exists && spec.Equal(was, server) {
 			elements[address] = written[address]
 			continue
 		}
+
 		tree := drift.JSONTree(server)
 		if object, ok := tree.(map[string]any); ok && !exists && !weighted {
 			delete(object, "weight")
 		}
-		elements[address], changed = dynamicValue(tree), true
+		elements[address] = dynamicValue(tree)
+		changed = true
 	}
+
 	if !changed {
 		return prior
 	}
 	return types.DynamicValue(objectValue(elements))
 }
 
-// haveWeights reports whether any server has another weight than the default. A configuration then has probably all of
-// them, and otherwise none: after an import, a plan shows each server that is written in another way as changed.
+// haveWeights reports whether any server has a weight other than the default. If so, the configuration probably sets the
+// weight of every server, and otherwise of none. The guess matters after an import, when a plan shows each server that is
+// written differently as changed.
 func haveWeights(group spec.RealServerGroup) bool {
 	for _, server := range group.Servers {
 		if server.Weight != spec.DefaultRealServer().Weight {
@@ -143,11 +154,13 @@ type useStateForEqualServers struct{ attribute.UseStateIfEqual }
 func (useStateForEqualServers) PlanModifyDynamic(ctx context.Context, req planmodifier.DynamicRequest,
 	resp *planmodifier.DynamicResponse,
 ) {
-	plan, err := req.PlanValue.ToTerraformValue(ctx)
-	if attribute.IsNullOrUnknown(req.StateValue) || attribute.IsNullOrUnknown(req.PlanValue) ||
-		req.PlanValue.Equal(req.StateValue) || err != nil || !plan.IsFullyKnown() {
+	if attribute.IsNullOrUnknown(req.StateValue) || attribute.IsNullOrUnknown(req.PlanValue) || req.PlanValue.Equal(req.StateValue) {
 		return
 	}
+	if plan, err := req.PlanValue.ToTerraformValue(ctx); err != nil || !plan.IsFullyKnown() {
+		return
+	}
+
 	want, errs := decodeServers(req.PlanValue)
 	have, _ := decodeServers(req.StateValue)
 	if errs == nil &&

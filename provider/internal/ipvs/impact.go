@@ -26,14 +26,23 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 	if len(c.After) == 0 {
 		return nil // Terraform shows a destroy
 	}
+
 	for _, director := range slices.Sorted(maps.Keys(c.Before)) {
 		before := c.Before[director]
+		name := "Virtual Server " + before.Key
 		present := c.Snapshots[director].VirtualServers[before.Key]
+		hasServers := len(present.RealServers) > 0
+
 		// While a change is staged, clients use the previous configuration and not the stored one.
-		name, from := "Virtual Server "+before.Key, cmp.Or(present.Status.StagedEndpoint, before.Spec.Endpoint())
+		from := cmp.Or(present.Status.StagedEndpoint, before.Spec.Endpoint())
 		method := cmp.Or(present.Status.StagedMethod, before.Spec.ForwardingMethod)
+
+		after, stays := c.After[director]
+		hasUDPFlows := after.Protocol == spec.UDP && !before.Spec.OnePacket && hasServers
+		affectsOnlyNewFlows := method != after.ForwardingMethod || after.OnePacket || before.Spec.Scheduler != after.Scheduler
+
 		// AddWarning drops the duplicates of other directors.
-		switch after, stays := c.After[director]; {
+		switch {
 		case !stays:
 			if serving.Carries(c.Snapshots[director], before.Key) {
 				diags.AddWarning(name+" Leaves Active Director "+director,
@@ -49,18 +58,26 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 		case after.Endpoint() != from:
 			diags.AddWarning(name+" Breaks Its Open Connections",
 				fmt.Sprintf("The service moves from %s to %s, and clients have to reconnect there.", from, after.Endpoint()))
-		case reroutes(method, after.ForwardingMethod) && len(present.RealServers) > 0:
+		case reroutes(method, after.ForwardingMethod) && hasServers:
 			diags.Append(rerouteWarning(before.Key))
-		case after.Protocol == spec.UDP && !before.Spec.OnePacket && len(present.RealServers) > 0 &&
-			(method != after.ForwardingMethod || after.OnePacket || before.Spec.Scheduler != after.Scheduler):
+		case hasUDPFlows && affectsOnlyNewFlows:
 			diags.AddWarning(name+" Keeps Its Existing Flows", "UDP clients with a fixed source port keep their server and "+
 				"forwarding method until they pause for the UDP timeout, 5 minutes by default.")
-		case before.Spec.SourceNAT != nil && (after.SourceAddress() != before.Spec.SourceAddress() || !c.Known("source_nat")):
+		case mayLoseSourceAddress(c, before.Spec, after):
 			diags.AddWarning(name+" May Break Its Open Connections", fmt.Sprintf("They keep the source NAT address %s, so they "+
-				"break when that address leaves, at the next failover, or when no service has source NAT any more.", before.Spec.SourceAddress()))
+				"break when that address leaves, at the next failover, or when no service has source NAT any more.",
+				before.Spec.SourceAddress()))
 		}
 	}
 	return diags
+}
+
+// mayLoseSourceAddress reports whether a service with source NAT may stop using its source address.
+func mayLoseSourceAddress(c impact.Change[spec.VirtualServer], before, after spec.VirtualServer) bool {
+	if before.SourceNAT == nil {
+		return false
+	}
+	return after.SourceAddress() != before.SourceAddress() || !c.Known("source_nat")
 }
 
 func groupImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
@@ -68,12 +85,15 @@ func groupImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.RealS
 	for _, after := range c.After {
 		known = known && after.Discovery == nil
 	}
+
+	// Discovered servers are in the snapshot, but not in the group's spec.
 	for director, before := range c.Before {
 		if before.Spec.Discovery != nil {
 			before.Spec.Servers = spec.Specs(c.Snapshots[director].VirtualServers[before.Key].RealServers)
 			c.Before[director] = before
 		}
 	}
+
 	return slices.Concat(p.AddServers(ctx, c, known), rerouteWarnings(c), stayingClients(c))
 }
 
@@ -83,6 +103,7 @@ func serverImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.Real
 		_, address, _ := strings.Cut(key, "/")
 		return spec.RealServerGroup{Servers: map[string]spec.RealServer{address: v}}
 	}
+
 	group := impact.Change[spec.RealServerGroup]{Key: c.Key, Snapshots: c.Snapshots, Replaces: c.Replaces, Known: c.Known,
 		Before: map[string]impact.Present[spec.RealServerGroup]{}, After: map[string]spec.RealServerGroup{}}
 	for director, v := range c.Before {
@@ -91,6 +112,7 @@ func serverImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.Real
 	for director, v := range c.After {
 		group.After[director] = groupOf(c.Key, v)
 	}
+
 	return slices.Concat(p.AddServers(ctx, group, c.Known("address", "port", "weight")), rerouteWarnings(group), stayingClients(group))
 }
 
@@ -126,11 +148,15 @@ func stayingClients(c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
 	if !c.Known("servers", "weight") {
 		return nil
 	}
+
 	for _, director := range slices.Sorted(maps.Keys(c.Before)) {
-		s, name := c.Snapshots[director], cluster.NameIn(c.Before[director].Key)
+		s := c.Snapshots[director]
+		name := cluster.NameIn(c.Before[director].Key)
 		service := s.VirtualServers[name].Spec
 		for address, server := range c.Before[director].Spec.Servers {
-			if after, stays := c.After[director].Servers[address]; !stays || server.Weight == 0 || after.Weight > 0 || service.Fences(server) {
+			after, stays := c.After[director].Servers[address]
+			getsWeight0 := stays && server.Weight != 0 && after.Weight <= 0
+			if !getsWeight0 || service.Fences(server) {
 				continue
 			}
 			if why := whyClientsStay(s, service); why != "" {
@@ -143,12 +169,15 @@ func stayingClients(c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
 
 func whyClientsStay(s *spec.Snapshot, service spec.VirtualServer) string {
 	const remove = "To move them, remove the server"
+	expiresPersistence := s.IPVSSettings != nil && s.IPVSSettings.Status.Sysctls["net.ipv4.vs.expire_quiescent_template"] != 0
+
 	switch {
 	case service.Protocol == spec.UDP && !service.OnePacket:
 		return "UDP clients with a fixed source port stay until they pause for the UDP timeout, 5 minutes by default. " + remove + "."
-	case service.Persistence == nil, s.IPVSSettings != nil && s.IPVSSettings.Status.Sysctls["net.ipv4.vs.expire_quiescent_template"] != 0:
+	case service.Persistence == nil || expiresPersistence:
 		return ""
 	}
+
 	return fmt.Sprintf("Persistent clients stay until they pause for %s. %s, or set sysctls.expire_quiescent_template = true in "+
 		"lvs_ipvs_settings.", service.Persistence.Timeout, remove)
 }

@@ -41,26 +41,51 @@ func TestImpactOfAStagedServiceIsRelativeToWhatServes(t *testing.T) {
 }
 
 func TestPlanReportsIfClientsStayOnAServerWithWeight0(t *testing.T) {
-	for options, want := range map[string]string{
-		`"protocol":"tcp"`:                   "",
-		`"protocol":"udp"`:                   "UDP clients",
-		`"protocol":"udp","one_packet":true`: "",
-		`"persistence":{}`:                   "Persistent clients stay until they pause for 5m",
-		`"persistence":{},"on_failure":"remove","drain_timeout":"0s"`: "",
+	for name, test := range map[string]struct {
+		edit func(*spec.VirtualServer)
+		want string
+	}{
+		"TCP": {edit: func(v *spec.VirtualServer) { v.Protocol = spec.TCP }},
+		"UDP": {edit: func(v *spec.VirtualServer) { v.Protocol = spec.UDP }, want: "UDP clients"},
+		"one packet": {edit: func(v *spec.VirtualServer) {
+			v.Protocol = spec.UDP
+			v.OnePacket = true
+		}},
+		"persistent": {
+			edit: func(v *spec.VirtualServer) { v.Persistence = new(spec.DefaultPersistence()) },
+			want: "Persistent clients stay until they pause for 5m",
+		},
+		"persistent and fenced": {edit: func(v *spec.VirtualServer) {
+			v.Persistence = new(spec.DefaultPersistence())
+			v.OnFailure = spec.Remove
+			v.DrainTimeout = 0
+		}},
 	} {
-		group := func(weight int) spec.RealServerGroup {
+		service := spectest.Service()
+		test.edit(&service)
+		state := spectest.State(spec.Change{Kind: spec.KindVirtualServer, Key: "web", Value: service})
+		withWeight := func(weight int) spec.RealServerGroup {
 			return spec.RealServerGroup{Servers: map[string]spec.RealServer{"10.0.0.1:80": {Weight: weight}}}
 		}
 		c := impact.Change[spec.RealServerGroup]{
-			Known: func(...string) bool { return true }, Snapshots: map[string]*spec.Snapshot{"d1": spectest.Snapshot(spectest.State(spectest.Web(options)))},
-			Before: map[string]impact.Present[spec.RealServerGroup]{"d1": {Key: "web", Spec: group(1)}},
-			After:  map[string]spec.RealServerGroup{"d1": group(0)},
+			Known:     func(...string) bool { return true },
+			Snapshots: map[string]*spec.Snapshot{"d1": spectest.Snapshot(state)},
+			Before:    map[string]impact.Present[spec.RealServerGroup]{"d1": {Key: "web", Spec: withWeight(1)}},
+			After:     map[string]spec.RealServerGroup{"d1": withWeight(0)},
 		}
-		if got := stayingClients(c); got.HasError() || (len(got) == 0) != (want == "") || want != "" && !strings.HasPrefix(got[0].Detail(), want) {
-			t.Errorf("%s: %v, want %q", options, got, want)
+
+		got := stayingClients(c)
+		matches := len(got) == 0
+		if test.want != "" {
+			matches = len(got) > 0 && strings.HasPrefix(got[0].Detail(), test.want)
 		}
-		if c.After["d1"] = group(2); stayingClients(c) != nil {
-			t.Errorf("%s: a higher weight is warned of", options)
+		if got.HasError() || !matches {
+			t.Errorf("%s: %v, want %q", name, got, test.want)
+		}
+
+		c.After["d1"] = withWeight(2)
+		if stayingClients(c) != nil {
+			t.Errorf("%s: a higher weight is warned of", name)
 		}
 	}
 }

@@ -13,10 +13,12 @@ func serviceOutage(c *serving.Judge, name string) (condition string, _ spec.Warn
 	if w, found := c.MultiplePrimaries(name); found {
 		return "Has Multiple Primaries", w
 	}
+
 	answer := c.Served(name)
 	if answer.Verdict == serving.Unknown {
 		answer = failureOnAll(c.Cluster, name)
 	}
+
 	switch {
 	case answer.Reason == serving.BelowQuorum:
 		condition = "Is Below Its Quorum"
@@ -39,6 +41,7 @@ func redundancyWarning(c *serving.Judge, name string) (condition string, _ spec.
 		return "Has a Split Brain", spec.Warning{Code: spec.WarningSplitBrain, Object: subject, Message: active,
 			Fix: spec.FixByRunning("on each of them, run", "lvs-agent doctor")}
 	}
+
 	switch answer := c.Redundant(name); answer.Reason {
 	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed, serving.NoRoute, serving.NotForwarded,
 		serving.SourcesDiffer:

@@ -71,6 +71,7 @@ func (m *realServerModel) ToSpec(director string) spec.RealServer {
 	if own, keeps := m.ownWeights[director]; keeps {
 		v.Weight = own
 	}
+
 	v.Description = attribute.StringOr(m.Description, "")
 	v.Backup = attribute.BoolOr(m.Backup, false)
 	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
@@ -108,6 +109,7 @@ func (m *realServerModel) Validate(string) spec.FieldErrors {
 	for _, e := range spec.ValidateName(m.VirtualServer.ValueString()) {
 		errs = append(errs, spec.FieldError{Pointer: "/virtual_server", Detail: e.Detail})
 	}
+
 	server := m.addressPort()
 	if port := attribute.IntOr(m.Port, 0); port != int(server.Port()) {
 		// A netip.AddrPort cannot hold this port, so spec cannot validate it.
@@ -115,6 +117,7 @@ func (m *realServerModel) Validate(string) spec.FieldErrors {
 			spec.FieldError{Pointer: "/port", Detail: fmt.Sprintf("%d is out of range: use 1 to 65535", port)})
 		server = netip.AddrPortFrom(server.Addr(), 1)
 	}
+
 	v := m.ToSpec("")
 	if m.UpperThreshold.IsUnknown() {
 		v.UpperThreshold = math.MaxInt32 // the lower threshold may be valid with the upper one that is still unknown

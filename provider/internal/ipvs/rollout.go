@@ -18,16 +18,28 @@ import (
 // checks in a spec.
 func verifierFirst[Spec any](checks func(Spec) []*spec.HealthCheck) rollout.Strategy[Spec] {
 	return func(ctx context.Context, c rollout.Change[Spec]) rollout.Plan {
-		planned := slices.ContainsFunc(checks(c.Want("")), onlyWhenActive)
+		plannedActiveOnly := slices.ContainsFunc(checks(c.Want("")), onlyWhenActive)
 		goesLast := func(s *spec.Snapshot, key string) bool {
 			name := cluster.NameIn(key)
 			service, exists := s.VirtualServers[name]
-			reversed := c.Cluster.Verify && s.Verifies && (planned || onlyWhenActive(service.Spec.HealthCheck))
-			return exists && serving.Carries(s, name) != reversed
+			if !exists {
+				return false
+			}
+
+			verified := c.Cluster.Verify && s.Verifies
+			onlyActiveChecks := plannedActiveOnly || onlyWhenActive(service.Spec.HealthCheck)
+			if verified && onlyActiveChecks {
+				return !serving.Carries(s, name)
+			}
+			return serving.Carries(s, name)
 		}
 		plan := rollout.BackupsFirst[Spec](goesLast)(ctx, c)
-		if drop := &plan.Steps[len(plan.Steps)-1]; c.Cluster.Verify && len(c.Drop) > 0 {
-			drop.Lock, drop.Before = &c.Cluster.DrainLock, mayDrop(c.ID)
+
+		// The last step deletes the object from the directors that lose it.
+		if c.Cluster.Verify && len(c.Drop) > 0 {
+			drop := &plan.Steps[len(plan.Steps)-1]
+			drop.Lock = &c.Cluster.DrainLock
+			drop.Before = mayDrop(c.ID)
 		}
 		return plan
 	}
@@ -35,26 +47,31 @@ func verifierFirst[Spec any](checks func(Spec) []*spec.HealthCheck) rollout.Stra
 
 // planServiceRollout is the strategy of virtual servers. It warns if one cannot move to its new VIP yet.
 func planServiceRollout(ctx context.Context, c rollout.Change[spec.VirtualServer]) rollout.Plan {
-	plan, before := verifierFirst(serviceChecks)(ctx, c), c.Current(ctx)
-	plan.Report = func() (diags diag.Diagnostics) {
-		for _, d := range c.Keep {
-			if was, ok := before[d.Name]; !ok || was.Address == c.Want(d.Name).Address {
-				continue
-			}
-			service, err := d.Client.VirtualServers().Get(ctx, c.ID.Key)
-			if err != nil {
-				continue // the next plan has the same warning
-			}
-			for _, w := range service.Status.WarningDetails {
-				if w.Code == spec.WarningVIPNotAccepted {
-					diags.AddWarning(fmt.Sprintf("Virtual Server %s Has Not Moved Yet", c.ID.Key), fmt.Sprintf("On %s: %s", d.Name, w))
-					return diags
-				}
+	plan := verifierFirst(serviceChecks)(ctx, c)
+	before := c.Current(ctx)
+	plan.Report = func() diag.Diagnostics { return pendingMove(ctx, c, before) }
+	return plan
+}
+
+// pendingMove warns of the first director on which the real servers do not accept a virtual server's new VIP yet.
+func pendingMove(ctx context.Context, c rollout.Change[spec.VirtualServer], before map[string]spec.VirtualServer) (diags diag.Diagnostics) {
+	for _, d := range c.Keep {
+		if was, ok := before[d.Name]; !ok || was.Address == c.Want(d.Name).Address {
+			continue
+		}
+
+		service, err := d.Client.VirtualServers().Get(ctx, c.ID.Key)
+		if err != nil {
+			continue // the next plan has the same warning
+		}
+		for _, w := range service.Status.WarningDetails {
+			if w.Code == spec.WarningVIPNotAccepted {
+				diags.AddWarning(fmt.Sprintf("Virtual Server %s Has Not Moved Yet", c.ID.Key), fmt.Sprintf("On %s: %s", d.Name, w))
+				return diags
 			}
 		}
-		return diags
 	}
-	return plan
+	return diags
 }
 
 func onlyWhenActive(check *spec.HealthCheck) bool { return check != nil && check.OnlyWhenActive }

@@ -61,7 +61,8 @@ func (m *virtualServerModel) Key() string { return m.Name.ValueString() }
 
 // CopyWriteOnly copies the values that Terraform passes only in the configuration.
 func (m *virtualServerModel) CopyWriteOnly(config *virtualServerModel) {
-	m.configHealthCheck, m.configNotify = config.HealthCheck, config.Notify
+	m.configHealthCheck = config.HealthCheck
+	m.configNotify = config.Notify
 }
 
 func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
@@ -72,6 +73,7 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.FirewallMark = int64(attribute.IntOr(m.FirewallMark, 0))
 	v.Family = attribute.StringOr[spec.Family](m.Family, "")
 	v.Protocol = attribute.StringOr(m.Protocol, v.Protocol)
+
 	v.Scheduler = attribute.StringOr(m.Scheduler, v.Scheduler)
 	v.SchedulerFlags = attribute.StringSet(m.SchedulerFlags)
 	v.ForwardingMethod = attribute.StringOr[spec.ForwardingMethod](m.ForwardingMethod, "")
@@ -80,6 +82,7 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.Clients = clientsObject.ReadKnown(m.Clients)
 	v.Persistence = persistenceObject.ReadPresent(m.Persistence, types.Object{})
 	v.OnePacket = attribute.BoolOr(m.OnePacket, false)
+
 	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
 	v.InitialState = attribute.StringOr(m.InitialState, v.InitialState)
 	v.DrainTimeout = attribute.DurationOr(m.DrainTimeout, v.DrainTimeout, v.DrainTimeout)
@@ -101,6 +104,7 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	m.FirewallMark = attribute.IntOrNull(int(v.FirewallMark), m.FirewallMark)
 	m.Family = attribute.StringOrNull(v.Family, m.Family)
 	m.Protocol = types.StringValue(string(v.Protocol))
+
 	m.Scheduler = types.StringValue(v.Scheduler)
 	m.SchedulerFlags = attribute.StringSetValue(v.SchedulerFlags)
 	m.ForwardingMethod = types.StringValue(string(v.ForwardingMethod))
@@ -109,6 +113,7 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	m.Clients = clientsObject.Value(v.Clients, m.Clients)
 	m.Persistence = persistenceObject.Value(v.Persistence, m.Persistence)
 	m.OnePacket = types.BoolValue(v.OnePacket)
+
 	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
 	m.InitialState = types.StringValue(string(v.InitialState))
 	m.DrainTimeout = attribute.DurationValue(v.DrainTimeout)
@@ -155,8 +160,8 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"name": attribute.MutableName("virtual server", "Renaming is done in place and keeps real servers and "+
 				"connections. Changing `address`, `port`, `protocol` or `firewall_mark` in the same apply forces "+
 				"replacement."),
-			"address": attribute.OptionalAddress("Virtual IP address (VIP) of the service, without a prefix length. It usually belongs to a VRRP " +
-				"instance (`lvs_vrrp_instance`). Required unless `firewall_mark` is set."),
+			"address": attribute.OptionalAddress("Virtual IP address (VIP) of the service, without a prefix length. " +
+				"It usually belongs to a VRRP instance (`lvs_vrrp_instance`). Required unless `firewall_mark` is set."),
 			"port": schema.Int64Attribute{
 				Optional: true,
 				MarkdownDescription: "Port of the service, 1 to 65535. Required with `address`. Port `0` requires " +

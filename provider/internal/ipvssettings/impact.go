@@ -18,28 +18,43 @@ func settingsImpact(_ context.Context, _ *impact.Plan, c impact.Change[spec.IPVS
 	if !c.Known("sysctls", "connection_sync") {
 		return nil
 	}
+
 	for _, director := range slices.Sorted(maps.Keys(c.Before)) {
-		s, before, after := c.Snapshots[director], c.Before[director].Spec, c.After[director]
-		var served, stopped []string
-		for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
-			if service := s.VirtualServers[name]; serving.CanServe(s, name).Verdict == serving.Yes {
-				family := service.Spec.AddressFamily()
-				if served = append(served, name); forwards(before, family) && !forwards(after, family) && usesNAT(service) {
-					stopped = append(stopped, name)
-				}
-			}
-		}
+		before, after := c.Before[director].Spec, c.After[director]
+		served, stopped := affectedServices(c.Snapshots[director], before, after)
+
 		// AddWarning drops the duplicates of other directors.
 		if stopped != nil {
 			diags.AddWarning("IPVS Settings Stop Virtual Server "+spec.FirstFew(stopped),
 				"nat needs IP forwarding, which these settings no longer turn on. It returns to the value that the host had before.")
 		}
-		if served != nil && before.ConnectionSync != nil && after.ConnectionSync == nil && len(c.Before) > 1 {
+
+		endsSync := before.ConnectionSync != nil && after.ConnectionSync == nil
+		canFailOver := served != nil && len(c.Before) > 1
+		if endsSync && canFailOver {
 			diags.AddWarning("IPVS Settings End Connection Sync",
 				fmt.Sprintf("From now on, a failover breaks the open connections of virtual server %s.", spec.FirstFew(served)))
 		}
 	}
 	return diags
+}
+
+// affectedServices returns the virtual servers that a director can serve, and those among them that the change stops.
+func affectedServices(s *spec.Snapshot, before, after spec.IPVSSettings) (served, stopped []string) {
+	for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
+		if serving.CanServe(s, name).Verdict != serving.Yes {
+			continue
+		}
+		served = append(served, name)
+
+		service := s.VirtualServers[name]
+		family := service.Spec.AddressFamily()
+		losesForwarding := forwards(before, family) && !forwards(after, family)
+		if losesForwarding && usesNAT(service) {
+			stopped = append(stopped, name)
+		}
+	}
+	return served, stopped
 }
 
 func forwards(v spec.IPVSSettings, family spec.Family) bool {

@@ -36,6 +36,7 @@ func (m *settingsModel) ToSpec(director string) spec.IPVSSettings {
 	if m.hasFormerTimeouts() {
 		v.Timeouts = timeoutsObject.ReadKnown(m.Timeouts)
 	}
+
 	if s := connectionSyncObject.ReadKnown(m.ConnectionSync); s != nil {
 		v.ConnectionSync = &s.ConnectionSync
 		if own, ok := s.interfaces[director]; ok {
@@ -58,12 +59,13 @@ func (m *settingsModel) FromSpecs(actual map[string]spec.IPVSSettings) {
 	for name, v := range actual {
 		if _, has := own[name]; has && v.ConnectionSync != nil && shared.ConnectionSync != nil {
 			own[name] = v.ConnectionSync.Interface
-			of := *v.ConnectionSync
-			of.Interface = shared.ConnectionSync.Interface
-			v.ConnectionSync = &of
+			withShared := *v.ConnectionSync
+			withShared.Interface = shared.ConnectionSync.Interface
+			v.ConnectionSync = &withShared
 		}
 		common[name] = v
 	}
+
 	v := drift.MergeAgreed(shared, common)
 	m.ConnectionSync = connectionSyncValue(v.ConnectionSync, own, m.ConnectionSync)
 	if m.hasFormerTimeouts() {
@@ -84,12 +86,19 @@ func (m *settingsModel) Validate(director string) spec.FieldErrors {
 	return v.Validate()
 }
 
-// ConfigWarnings reports a setting that another one takes the effect from (ip_vs_in in the kernel's ip_vs_core.c).
+// ConfigWarnings reports a sysctl that cancels the effect of another (ip_vs_in in the kernel's ip_vs_core.c).
 func (m *settingsModel) ConfigWarnings() spec.Warnings {
 	v := sysctlsObject.ReadKnown(m.Sysctls)
-	if v == nil || v.ConnReuseMode == nil || *v.ConnReuseMode != 0 || v.ExpireNodestConn == nil || !*v.ExpireNodestConn {
+	if v == nil {
 		return nil
 	}
+
+	keepsServerOnReuse := v.ConnReuseMode != nil && *v.ConnReuseMode == 0
+	expiresConnections := v.ExpireNodestConn != nil && *v.ExpireNodestConn
+	if !keepsServerOnReuse || !expiresConnections {
+		return nil
+	}
+
 	return spec.Warnings{{
 		Code: spec.WarningConnReuseMode, Object: spec.KindIPVSSettings.Named(m.Key()), Pointer: "/sysctls",
 		Message: "sysctls.conn_reuse_mode = 0 keeps a client that reuses its port on a real server with weight 0, " +
@@ -121,7 +130,8 @@ func (m *settingsModel) TargetDirectors(all []string) ([]string, bool, spec.Fiel
 
 // PrepareImport sets the common interface to the one that most directors have.
 func (m *settingsModel) PrepareImport(actual map[string]spec.IPVSSettings, _ []string) {
-	count, most := map[string]int{}, ""
+	count := map[string]int{}
+	most := ""
 	for _, name := range slices.Sorted(maps.Keys(actual)) {
 		if s := actual[name].ConnectionSync; s != nil {
 			count[s.Interface]++
@@ -133,7 +143,9 @@ func (m *settingsModel) PrepareImport(actual map[string]spec.IPVSSettings, _ []s
 	if most == "" {
 		return
 	}
-	shared, own := spec.DefaultConnectionSync(), map[string]string{}
+
+	shared := spec.DefaultConnectionSync()
+	own := map[string]string{}
 	shared.Interface = most
 	for name, v := range actual {
 		if s := v.ConnectionSync; s != nil && s.Interface != most {

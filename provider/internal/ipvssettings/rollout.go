@@ -21,7 +21,8 @@ func planRollout(ctx context.Context, c rollout.Change[spec.IPVSSettings]) rollo
 
 	plan := rollout.BackupsFirst[spec.IPVSSettings](rollout.CarriesAnything)(ctx, c)
 	if len(c.Keep) > 1 && len(leftOutOfSync(c.Current(ctx), c.Want)) > 0 {
-		plan.MustAgree, plan.Uninterruptible = true, true
+		plan.MustAgree = true
+		plan.Uninterruptible = true
 	}
 	return plan
 }

@@ -21,17 +21,20 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
-// hasFormerTimeouts reports whether timeouts has the kernel's timeouts, as it had before connection_timeouts did. Without
-// any value it is of that kind, too.
+// hasFormerTimeouts reports whether timeouts is used as the deprecated name of connection_timeouts. An empty object counts
+// as that use too.
 func (m *settingsModel) hasFormerTimeouts() bool {
+	if m.Timeouts.IsNull() || m.Timeouts.IsUnknown() {
+		return false
+	}
+
 	given := func(names ...string) bool {
 		return slices.ContainsFunc(names, func(name string) bool {
 			v := m.Timeouts.Attributes()[name]
 			return v != nil && !v.IsNull()
 		})
 	}
-	return !m.Timeouts.IsNull() && !m.Timeouts.IsUnknown() &&
-		(given("tcp", "tcp_fin", "udp") || !given("create", "update", "delete"))
+	return given("tcp", "tcp_fin", "udp") || !given("create", "update", "delete")
 }
 
 // OperationTimeouts returns timeouts, or operation_timeouts, which is its former name.
@@ -61,8 +64,7 @@ func connectionTimeoutsAttribute() schema.Attribute {
 	return timeoutsObject.Single("Idle timeouts of IPVS connections: `1s` to `576h`, in whole seconds.")
 }
 
-// ipvsSettingsTimeoutsAttribute is the usual timeouts, which take the kernel's as well: these had no name of their own
-// before.
+// ipvsSettingsTimeoutsAttribute returns the usual timeouts attribute, extended by the deprecated names of the kernel's timeouts.
 func ipvsSettingsTimeoutsAttribute(ctx context.Context) schema.Attribute {
 	attributes := map[string]schema.Attribute{}
 	for _, name := range []string{"tcp", "tcp_fin", "udp"} {
@@ -74,6 +76,7 @@ func ipvsSettingsTimeoutsAttribute(ctx context.Context) schema.Attribute {
 			MarkdownDescription: attribute.FormerName("connection_timeouts." + name),
 		}
 	}
+
 	usual := operationTimeoutsAttribute(ctx)
 	maps.Copy(attributes, usual.Attributes)
 	return schema.SingleNestedAttribute{Optional: true, Attributes: attributes}
