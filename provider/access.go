@@ -63,15 +63,23 @@ func (a *access) isUnknown(common access) bool {
 // config returns the client's configuration for a director.
 func (a *access) config(name string, common access, readFile func(string) ([]byte, error)) (c client.Config, err error) {
 	var token []byte
+	// These are in the order of credentials.
 	fields := []*[]byte{&token, &c.CACert, &c.ClientCert, &c.ClientKey}
 	for i, source := range a.effective(common) {
 		if source.file.IsNull() {
 			*fields[i] = []byte(source.text.ValueString())
-		} else if *fields[i], err = readFile(source.file.ValueString()); err != nil {
+			continue
+		}
+
+		*fields[i], err = readFile(source.file.ValueString())
+		if err != nil {
 			return client.Config{}, fmt.Errorf("%s (%s): %w", source.fileAttribute, variableOf(source.fileAttribute), err)
 		}
 	}
-	c.Name, c.Endpoint, c.Token = name, a.Endpoint.ValueString(), string(token)
+
+	c.Name = name
+	c.Endpoint = a.Endpoint.ValueString()
+	c.Token = string(token)
 	return c, nil
 }
 
@@ -84,6 +92,7 @@ func readCredential(path string) ([]byte, error) {
 		}
 		path = filepath.Join(home, rest)
 	}
+
 	data, err := os.ReadFile(path)
 	if text, invalid := textfile.Decode(data); invalid == nil {
 		data = text // otherwise the parser reports what the file is

@@ -23,6 +23,7 @@ func (m *providerModel) fillFromEnvironment(lookup func(string) (string, bool)) 
 	fill(&m.WaitForDirectors, "LVS_WAIT_FOR_DIRECTORS")
 	fill(&m.OnUnreachable, "LVS_ON_UNREACHABLE")
 	fill(&m.OnUnmanaged, "LVS_ON_UNMANAGED")
+
 	for _, c := range m.credentials() {
 		if !c.isNull() {
 			continue
@@ -33,6 +34,7 @@ func (m *providerModel) fillFromEnvironment(lookup func(string) (string, bool)) 
 			return fmt.Errorf("%s and %s are both set: unset one of them", variableOf(c.fileAttribute), variableOf(c.textAttribute))
 		}
 	}
+
 	fillBool := func(v *types.Bool, name string) error {
 		text, _ := lookup(name)
 		if !v.IsNull() || text == "" {
@@ -57,9 +59,11 @@ func (m providerModel) entries(lookup func(string) (string, bool)) (map[string]a
 	if len(entries) > 0 {
 		return entries, nil
 	}
+
 	if list, _ := lookup("LVS_DIRECTORS"); m.Endpoint.IsNull() && list != "" {
 		return listedDirectors(list)
 	}
+
 	if endpoint, _ := lookup("LVS_ENDPOINT"); m.Endpoint.IsNull() && endpoint != "" {
 		m.Endpoint = types.StringValue(endpoint)
 	}
@@ -83,6 +87,7 @@ func listedDirectors(list string) (map[string]access, error) {
 		if errs := spec.ValidateName(name); errs != nil {
 			return nil, fmt.Errorf("LVS_DIRECTORS: %s", errs[0].Detail)
 		}
+
 		_, twice := all[name]
 		if other := spec.Lookalike(all, name); twice || other != "" {
 			return nil, fmt.Errorf("LVS_DIRECTORS names %s twice: give each director a unique name", name)

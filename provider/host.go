@@ -40,6 +40,7 @@ func newHosted(version string, host Host) (_ *lvsProvider, exit func()) {
 	if host.Dial == nil {
 		network.connect = new(net.Dialer).DialContext
 	}
+
 	return &lvsProvider{
 		version: version,
 		dial:    network.dial,
@@ -51,10 +52,12 @@ func newHosted(version string, host Host) (_ *lvsProvider, exit func()) {
 	}, network.close
 }
 
-// connections tracks the connections of one provider.
+// connections tracks the connections of one provider. Once closed, it stays closed and has no open connection, even from a
+// dial that was in progress.
 type connections struct {
 	connect client.DialFunc
 
+	// mu guards all and closed. It is not held during a dial.
 	mu     sync.Mutex
 	all    []net.Conn
 	closed bool
@@ -65,6 +68,7 @@ func (c *connections) dial(ctx context.Context, network, address string) (net.Co
 	if err != nil {
 		return nil, err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -81,5 +85,6 @@ func (c *connections) close() {
 	for _, conn := range c.all {
 		_ = conn.Close() // it may be closed already
 	}
-	c.all, c.closed = nil, true
+	c.all = nil
+	c.closed = true
 }

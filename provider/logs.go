@@ -31,8 +31,8 @@ func unreadLogs(environment []string) []string {
 	quiet := []string{"TF_LOG_PROVIDER_LVS", "TF_LOG_SDK", "TF_LOG_SDK_FRAMEWORK", "TF_LOG_SDK_PROTO"}
 	for _, entry := range environment {
 		name, _, _ := strings.Cut(entry, "=")
-		if strings.HasPrefix(name, "TF_LOG") && !strings.HasPrefix(name, "TF_LOG_CORE") &&
-			!strings.HasPrefix(name, "TF_LOG_PATH") {
+		unrelated := strings.HasPrefix(name, "TF_LOG_CORE") || strings.HasPrefix(name, "TF_LOG_PATH")
+		if strings.HasPrefix(name, "TF_LOG") && !unrelated {
 			return nil
 		}
 	}

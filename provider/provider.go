@@ -49,7 +49,7 @@ type lvsProvider struct {
 	dial      client.DialFunc // nil for the real network
 	// callTimeout bounds one call to a director; 0 means the client's default.
 	callTimeout time.Duration
-	// AnnouncePatience is that of a cluster; 0 means the default.
+	// announceTimeout is the cluster's AnnouncePatience; 0 means the default.
 	announceTimeout time.Duration
 }
 
@@ -59,7 +59,8 @@ func New(version string) func() provider.Provider {
 }
 
 func (p *lvsProvider) Metadata(_ context.Context, _ provider.MetadataRequest, resp *provider.MetadataResponse) {
-	resp.TypeName, resp.Version = "lvs", p.version
+	resp.TypeName = "lvs"
+	resp.Version = p.version
 }
 
 func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *provider.SchemaResponse) {
@@ -68,6 +69,7 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 	director["endpoint"] = schema.StringAttribute{Required: true, MarkdownDescription: endpointDescription}
 	director["host_id"] = schema.StringAttribute{Optional: true, MarkdownDescription: "ID of the VM resource, if this configuration " +
 		"[creates the host](guides/new-hosts.md). An apply that creates or replaces the host then waits for its agent and configures it."}
+
 	attributes := accessAttributes(each)
 	maps.Copy(attributes, map[string]schema.Attribute{
 		"endpoint": schema.StringAttribute{
@@ -119,6 +121,7 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 				"Defaults to the environment variable `LVS_ADOPT_EXISTING`, or else to `false`.",
 		},
 	})
+
 	resp.Schema = schema.Schema{
 		MarkdownDescription: "Manages highly available layer 4 load balancers on directors that run `lvs-agent`: VIP " +
 			"failover (VRRP) or BGP anycast, IPVS virtual servers and real servers, and health checks.",
@@ -137,6 +140,7 @@ func accessAttributes(scope string) map[string]schema.Attribute {
 		}
 		return description + scope
 	}
+
 	return map[string]schema.Attribute{
 		"token": schema.StringAttribute{Optional: true, Sensitive: true,
 			MarkdownDescription: describe("Bearer token for the agent's API.", "LVS_TOKEN")},
@@ -167,45 +171,49 @@ func (*lvsProvider) ValidateConfig(ctx context.Context, req provider.ValidateCon
 	if resp.Diagnostics.HasError() {
 		return
 	}
+
 	const summary = "Unable to Validate Provider"
-	wrong := resp.Diagnostics.AddAttributeError
+	addError := resp.Diagnostics.AddAttributeError
 	if !m.Endpoint.IsNull() && !m.Directors.IsNull() {
-		wrong(path.Root("endpoint"), summary, "endpoint and directors are both set: use endpoint for a single director, "+
+		addError(path.Root("endpoint"), summary, "endpoint and directors are both set: use endpoint for a single director, "+
 			"directors for several.")
 	}
 	if !m.Directors.IsNull() && !m.Directors.IsUnknown() && len(m.Directors.Elements()) == 0 {
-		wrong(path.Root("directors"), summary,
+		addError(path.Root("directors"), summary,
 			`No directors are configured: set directors = { d1 = { endpoint = "https://192.0.2.11:8443" } }.`)
 	}
+
 	switch value := cluster.UnreachablePolicy(m.OnUnreachable.ValueString()); {
 	case m.OnUnreachable.IsNull() || m.OnUnreachable.IsUnknown():
 	case value != cluster.UnreachableIsError && value != cluster.UnreachableIsWarning:
-		wrong(path.Root("on_unreachable"), summary, `Use "error" or "warn".`)
+		addError(path.Root("on_unreachable"), summary, `Use "error" or "warn".`)
 	}
 	if _, err := m.wait(); err != nil {
-		wrong(path.Root("wait_for_directors"), summary, err.Error())
+		addError(path.Root("wait_for_directors"), summary, err.Error())
 	}
+
 	check := func(at path.Path, a access) {
 		for _, c := range a.credentials() {
 			if !c.file.IsNull() && !c.text.IsNull() {
-				wrong(at.AtName(c.fileAttribute), summary, c.fileAttribute+" and "+c.textAttribute+" are both set: remove one.")
+				addError(at.AtName(c.fileAttribute), summary, c.fileAttribute+" and "+c.textAttribute+" are both set: remove one.")
 			}
 		}
 		if a.Endpoint.IsNull() || a.Endpoint.IsUnknown() {
 			return
 		}
 		if err := client.CheckEndpoint(a.Endpoint.ValueString()); err != nil {
-			wrong(at.AtName("endpoint"), summary, err.Error())
+			addError(at.AtName("endpoint"), summary, err.Error())
 		}
 	}
 	check(path.Empty(), m.access)
+
 	for _, name := range slices.Sorted(maps.Keys(m.Directors.Elements())) {
 		at := path.Root("directors").AtMapKey(name)
 		if errs := spec.ValidateName(name); errs != nil {
-			wrong(at, summary, errs[0].Detail)
+			addError(at, summary, errs[0].Detail)
 		}
 		if other := spec.Lookalike(m.Directors.Elements(), name); other != "" && other < name {
-			wrong(at, summary, fmt.Sprintf("Director %q differs only in case: use a different name.", other))
+			addError(at, summary, fmt.Sprintf("Director %q differs only in case: use a different name.", other))
 		}
 		check(at, m.director(name))
 	}
@@ -216,11 +224,21 @@ func (*lvsProvider) ValidateConfig(ctx context.Context, req provider.ValidateCon
 func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureRequest, resp *provider.ConfigureResponse) {
 	var m providerModel
 	resp.Diagnostics.Append(req.Config.Get(ctx, &m)...)
-	if resp.Diagnostics.HasError() || m.Directors.IsUnknown() || m.OnUnreachable.IsUnknown() || m.AdoptExisting.IsUnknown() {
-		return // resources plan unknown values then
+	if resp.Diagnostics.HasError() {
+		return
 	}
-	c, err := m.cluster(p.lookupEnv, readCredential, client.Config{Timeout: p.callTimeout, Observe: logExchange, Dial: p.dial,
-		UserAgent: "terraform-provider-lvs/" + p.version})
+
+	// Until these are known, the provider stays unconfigured and its resources plan unknown values.
+	if m.Directors.IsUnknown() || m.OnUnreachable.IsUnknown() || m.AdoptExisting.IsUnknown() {
+		return
+	}
+
+	c, err := m.cluster(p.lookupEnv, readCredential, client.Config{
+		Timeout:   p.callTimeout,
+		Observe:   logExchange,
+		Dial:      p.dial,
+		UserAgent: "terraform-provider-lvs/" + p.version,
+	})
 	if err != nil {
 		resp.Diagnostics.AddError("Unable to Configure Provider", err.Error())
 		return
@@ -238,7 +256,8 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 	c.AnnouncePatience = cmp.Or(p.announceTimeout, defaultAnnounceTimeout)
 	run := lifecycle.NewRun(c)
 	resp.ResourceData, resp.ListResourceData = run, run
-	resp.DataSourceData, resp.ActionData = c, actions.Data{Cluster: c, Impact: run.Impact()}
+	resp.DataSourceData = c
+	resp.ActionData = actions.Data{Cluster: c, Impact: run.Impact()}
 }
 
 func (*lvsProvider) Resources(context.Context) []func() resource.Resource {

@@ -41,6 +41,7 @@ func (m providerModel) wait() (time.Duration, error) {
 		}
 		return 0, nil
 	}
+
 	limit, err := time.ParseDuration(m.WaitForDirectors.ValueString())
 	if err != nil || limit < 0 {
 		return 0, fmt.Errorf(`wait_for_directors (LVS_WAIT_FOR_DIRECTORS) is %s: use a duration such as "10m"`, m.WaitForDirectors)
@@ -71,55 +72,87 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 	if err := m.fillFromEnvironment(lookup); err != nil {
 		return nil, err
 	}
-	c := &cluster.Cluster{Directors: map[string]*cluster.Director{}, OnUnreachable: cluster.UnreachableIsError,
-		AdoptExisting: m.AdoptExisting.ValueBool(), Verify: !m.VerifyChanges.Equal(types.BoolValue(false))}
-	if !m.OnUnreachable.IsNull() {
-		c.OnUnreachable = cluster.UnreachablePolicy(m.OnUnreachable.ValueString())
+	c, err := m.emptyCluster()
+	if err != nil {
+		return nil, err
 	}
-	if c.OnUnreachable != cluster.UnreachableIsError && c.OnUnreachable != cluster.UnreachableIsWarning {
-		return nil, fmt.Errorf(`on_unreachable (LVS_ON_UNREACHABLE) is %q: use "error" or "warn"`,
-			string(c.OnUnreachable))
-	}
-	switch c.OnUnmanaged = cluster.UnmanagedPolicy(m.OnUnmanaged.ValueString()); c.OnUnmanaged {
-	case "", cluster.UnmanagedIsWarning, cluster.UnmanagedIsDrift, cluster.UnmanagedIsIgnored:
-	default:
-		return nil, fmt.Errorf(`on_unmanaged (LVS_ON_UNMANAGED) is %q: use "warn", "drift" or "ignore"`, string(c.OnUnmanaged))
-	}
+
 	entries, err := m.entries(lookup)
 	if err != nil {
 		return nil, err
 	}
-	if c.Wait, err = m.wait(); err != nil {
+	c.Wait, err = m.wait()
+	if err != nil {
 		return nil, err
 	}
+
 	for name, own := range entries {
 		d, err := m.connect(name, own, readFile, settings)
 		if err != nil {
 			return nil, err
 		}
+
+		// An unknown host_id means that the apply creates or replaces the host, so an agent that responds now is the old one.
 		hostID := m.directorAttribute(name, "host_id")
-		if present := d; hostID.IsUnknown() {
+		if hostID.IsUnknown() {
+			present := d
 			d = cluster.NewUndeterminedDirector(name)
 			d.Replaced = present
 		}
-		d.HasHostID, c.Directors[name] = !hostID.IsNull(), d
+		d.HasHostID = !hostID.IsNull()
+		c.Directors[name] = d
 	}
-	if len(entries) > 1 || len(m.Directors.Elements()) > 0 { // a single endpoint implies nothing about partners
+
+	// A single endpoint implies nothing about partners.
+	if len(entries) > 1 || len(m.Directors.Elements()) > 0 {
 		c.Introduce()
 	}
 	return c, nil
 }
 
-func (m providerModel) connect(name string, own access, readFile func(string) ([]byte, error), settings client.Config) (*cluster.Director, error) {
+// emptyCluster returns a cluster that has the provider's policies, but no directors yet.
+func (m providerModel) emptyCluster() (*cluster.Cluster, error) {
+	c := &cluster.Cluster{
+		Directors:     map[string]*cluster.Director{},
+		OnUnreachable: cluster.UnreachableIsError,
+		OnUnmanaged:   cluster.UnmanagedPolicy(m.OnUnmanaged.ValueString()),
+		AdoptExisting: m.AdoptExisting.ValueBool(),
+		Verify:        attribute.BoolOr(m.VerifyChanges, true),
+	}
+
+	if !m.OnUnreachable.IsNull() {
+		c.OnUnreachable = cluster.UnreachablePolicy(m.OnUnreachable.ValueString())
+	}
+	if c.OnUnreachable != cluster.UnreachableIsError && c.OnUnreachable != cluster.UnreachableIsWarning {
+		return nil, fmt.Errorf(`on_unreachable (LVS_ON_UNREACHABLE) is %q: use "error" or "warn"`, string(c.OnUnreachable))
+	}
+
+	switch c.OnUnmanaged {
+	case "", cluster.UnmanagedIsWarning, cluster.UnmanagedIsDrift, cluster.UnmanagedIsIgnored:
+		return c, nil
+	default:
+		return nil, fmt.Errorf(`on_unmanaged (LVS_ON_UNMANAGED) is %q: use "warn", "drift" or "ignore"`, string(c.OnUnmanaged))
+	}
+}
+
+// connect returns a director with its client, or an undetermined one while its endpoint or credentials are unknown.
+func (m providerModel) connect(
+	name string, own access, readFile func(string) ([]byte, error), settings client.Config,
+) (*cluster.Director, error) {
 	if attribute.Entry(m.Directors, name).IsUnknown() || own.isUnknown(m.access) {
 		return cluster.NewUndeterminedDirector(name), nil
 	}
+
 	config, err := own.config(name, m.access, readFile)
 	if err != nil {
 		return nil, fmt.Errorf("director %s: %w", name, err)
 	}
-	config.Timeout, config.UserAgent, config.Observe = settings.Timeout, settings.UserAgent, settings.Observe
-	config.UseProxy, config.Dial = true, settings.Dial
+	config.Timeout = settings.Timeout
+	config.UserAgent = settings.UserAgent
+	config.Observe = settings.Observe
+	config.UseProxy = true
+	config.Dial = settings.Dial
+
 	one, err := client.New(config)
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ type Data struct {
 // clusterAction implements what all actions share. An action runs once, when it is invoked: no state records it, and no
 // plan reverts it.
 type clusterAction struct {
-	// TypeName is the type name of the action. verb names it in summaries of diagnostics.
+	// typeName is the type name of the action. verb names it in summaries of diagnostics.
 	typeName, verb string
 	cluster        *cluster.Cluster
 	impact         *impact.Plan
@@ -49,12 +49,13 @@ func (a *clusterAction) ready(diags *diag.Diagnostics) bool {
 	return a.cluster != nil
 }
 
-// AddErrors adds an error for each failure. Where on_unreachable allows it, a director that does not respond is a warning,
+// addErrors adds an error for each failure. Where on_unreachable allows it, a director that does not respond is a warning,
 // as long as another one has succeeded.
 func (a *clusterAction) addErrors(diags *diag.Diagnostics, failed map[string]error, succeeded int) {
+	maySkip := a.cluster.OnUnreachable == cluster.UnreachableIsWarning && succeeded > 0
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		err := failed[name]
-		if client.IsUnreachable(err) && a.cluster.OnUnreachable == cluster.UnreachableIsWarning && succeeded > 0 {
+		if maySkip && client.IsUnreachable(err) {
 			diags.AddWarning("Director Unreachable",
 				fmt.Sprintf("director %s was skipped: %s", name, diagnostic.UnreachableText(err)))
 			continue

@@ -81,6 +81,7 @@ func (*drainAction) ValidateConfig(ctx context.Context, req action.ValidateConfi
 // readDrain reads and validates a configuration. Every step does so, because values may become known late.
 func readDrain(ctx context.Context, config tfsdk.Config, diags *diag.Diagnostics) (m drainModel) {
 	diags.Append(config.Get(ctx, &m)...)
+
 	const summary = "Unable to Validate Drain"
 	if port := m.Port.ValueInt64(); port < 0 || port > math.MaxUint16 {
 		diags.AddAttributeError(path.Root("port"), summary, fmt.Sprintf("%d is out of range: use 0 to 65535", port))
@@ -105,9 +106,11 @@ func (m drainModel) key() spec.ServerKey {
 // ModifyPlan warns of a drain that leaves its service without a server. One with min_remaining never does.
 func (a *drainAction) ModifyPlan(ctx context.Context, req action.ModifyPlanRequest, resp *action.ModifyPlanResponse) {
 	m := readDrain(ctx, req.Config, &resp.Diagnostics)
-	if resp.Diagnostics.HasError() || a.cluster == nil || !req.Config.Raw.IsFullyKnown() || m.MinRemaining.ValueInt64() > 0 {
+	canEvaluate := !resp.Diagnostics.HasError() && a.cluster != nil && req.Config.Raw.IsFullyKnown()
+	if !canEvaluate || m.MinRemaining.ValueInt64() > 0 {
 		return
 	}
+
 	where := placement.Model{Directors: m.Directors}
 	names, _, _ := where.TargetDirectors(a.cluster.DirectorNames()) // Invoke reports unknown names
 	directors, _ := a.cluster.Find(names)
@@ -119,6 +122,7 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 	if resp.Diagnostics.HasError() || !a.ready(&resp.Diagnostics) {
 		return
 	}
+
 	where := placement.Model{Directors: m.Directors}
 	names, _, errs := where.TargetDirectors(a.cluster.DirectorNames())
 	for _, e := range errs {
@@ -128,26 +132,40 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 	if errs != nil {
 		return
 	}
-	key, wait := m.key(), attribute.DurationOr(m.Wait, 0, 0).Std()
-	server := key.String()
+
 	directors, _ := a.cluster.Find(names)
+	server := m.key().String()
+	wait := attribute.DurationOr(m.Wait, 0, 0).Std()
 	if m.Undo.ValueBool() {
-		a.report(resp, cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
-			var unhealthy error
-			if wait > 0 {
-				unhealthy = awaitHealthy(ctx, d, server, wait)
-			}
-			// The drain ends either way: Terraform does not repeat the action, and the check keeps a failing server out.
-			return fmt.Sprintf("%s returned %s to service", d.Name, server), cmp.Or(d.Client.EndDrain(ctx, server), unhealthy)
-		}))
+		a.report(resp, endDrain(ctx, directors, server, wait))
 		return
 	}
+
+	done, started := a.startDrain(ctx, &resp.Diagnostics, directors, m)
+	if !started {
+		return
+	}
+	a.report(resp, done)
+
+	if wait > 0 && !resp.Diagnostics.HasError() {
+		drained := slices.DeleteFunc(directors, func(d *cluster.Director) bool { return done[d.Name].Err != nil })
+		a.awaitConnections(ctx, resp, drained, server, wait)
+	}
+}
+
+// startDrain drains the server on the directors, unless too few servers would remain. It returns a message for each director.
+func (a *drainAction) startDrain(
+	ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Director, m drainModel,
+) (_ cluster.Outcomes[string], started bool) {
 	// Terraform invokes an action for several servers at the same time. Each must account for those that are already drained.
 	a.cluster.DrainLock.Lock()
-	if !a.enoughRemain(ctx, &resp.Diagnostics, directors, key, attribute.IntOr(m.MinRemaining, 0)) {
-		a.cluster.DrainLock.Unlock()
-		return
+	defer a.cluster.DrainLock.Unlock()
+
+	if !a.enoughRemain(ctx, diags, directors, m.key(), attribute.IntOr(m.MinRemaining, 0)) {
+		return nil, false
 	}
+
+	server := m.key().String()
 	done := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
 		object, err := d.Client.Drain(ctx, server)
 		if err != nil {
@@ -156,12 +174,21 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 		return fmt.Sprintf("%s is draining %s: %d connections left", d.Name, server,
 			object.Status.ActiveConnections), nil
 	})
-	a.cluster.DrainLock.Unlock()
-	a.report(resp, done)
-	if wait > 0 && !resp.Diagnostics.HasError() {
-		drained := slices.DeleteFunc(directors, func(d *cluster.Director) bool { return done[d.Name].Err != nil })
-		a.awaitConnections(ctx, resp, drained, server, wait)
-	}
+	return done, true
+}
+
+// endDrain returns a server to service, after it has had up to wait to pass a health check. It returns a message for each director.
+func endDrain(ctx context.Context, directors []*cluster.Director, server string, wait time.Duration) cluster.Outcomes[string] {
+	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
+		var unhealthy error
+		if wait > 0 {
+			unhealthy = awaitHealthy(ctx, d, server, wait)
+		}
+
+		// The drain ends either way: Terraform does not repeat the action, and the check keeps a failing server out.
+		err := d.Client.EndDrain(ctx, server)
+		return fmt.Sprintf("%s returned %s to service", d.Name, server), cmp.Or(err, unhealthy)
+	})
 }
 
 // report shows the message or the error of each director.
@@ -179,22 +206,16 @@ func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics,
 	if least == 0 {
 		return true
 	}
+
 	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (int, error) {
 		group, err := d.Client.RealServerGroups().Get(ctx, leaving.VirtualServer)
 		if err != nil {
 			return 0, err
 		}
-		remain := 0
-		for address, server := range group.Status.RealServers {
-			idle := server.Backup && server.Weight == 0
-			if server.Healthy && !idle && server.Drain == nil && group.Spec.Servers[address].Weight > 0 &&
-				address != leaving.Address.String() {
-				remain++
-			}
-		}
-		return remain, nil
+		return othersInService(group.Spec, group.Status, leaving.Address.String()), nil
 	})
 	a.addErrors(diags, seen.Errs(), len(seen.Values()))
+
 	for _, name := range slices.Sorted(maps.Keys(seen.Values())) {
 		if remain := seen.Values()[name]; remain < least {
 			diags.AddAttributeError(path.Root("min_remaining"), "Unable to "+a.verb, fmt.Sprintf("%s was not drained: "+
@@ -208,13 +229,30 @@ func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics,
 	return !diags.HasError()
 }
 
+// othersInService counts the servers of a group that take new connections, other than the one that is leaving.
+func othersInService(group spec.RealServerGroup, status spec.RealServerGroupStatus, leaving string) (n int) {
+	for address, server := range status.RealServers {
+		available := server.Healthy && server.Drain == nil
+		idleBackup := server.Backup && server.Weight == 0
+		hasWeight := group.Servers[address].Weight > 0 && !idleBackup
+		if address != leaving && available && hasWeight {
+			n++
+		}
+	}
+	return n
+}
+
 // awaitConnections waits until a server has no connections left, and periodically reports their number.
 func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeResponse, directors []*cluster.Director, server string,
 	wait time.Duration,
 ) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	const connectionPoll, progressInterval = 500 * time.Millisecond, 10 * time.Second
+
+	const (
+		connectionPoll   = 500 * time.Millisecond
+		progressInterval = 10 * time.Second
+	)
 	for lastReport := time.Now(); ; {
 		left := cluster.InParallel(context.WithoutCancel(ctx), directors, func(ctx context.Context, d *cluster.Director) (uint64, error) {
 			object, err := d.Client.RealServers().Get(ctx, server)
@@ -224,6 +262,7 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 			return max(object.Status.ConnectionsLeft, object.Status.ActiveConnections), nil
 		})
 		a.addErrors(&resp.Diagnostics, left.Errs(), len(left.Values()))
+
 		// With connection sync, every director counts the same connections.
 		most := slices.Max(append(slices.Collect(maps.Values(left.Values())), 0))
 		switch {
@@ -240,6 +279,7 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 			lastReport = time.Now()
 			resp.SendProgress(action.InvokeProgressEvent{Message: fmt.Sprintf("%s has %d connections left", server, most)})
 		}
+
 		goroutine.Sleep(ctx, connectionPoll)
 	}
 }

@@ -23,10 +23,16 @@ func awaitHealthy(ctx context.Context, d *cluster.Director, server string, wait 
 			return err
 		}
 		s := object.Status
-		stale = cmp.Or(stale, s.Check)
-		if s.Check == nil || s.Phase() == spec.CheckPaused || s.Healthy && s.Check.Passed && !s.Check.At.Equal(stale.At) {
+		if s.Check == nil || s.Phase() == spec.CheckPaused {
 			return nil
 		}
+
+		stale = cmp.Or(stale, s.Check)
+		passedSinceCall := s.Check.Passed && !s.Check.At.Equal(stale.At)
+		if s.Healthy && passedSinceCall {
+			return nil
+		}
+
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -69,10 +69,16 @@ func (a *failoverAction) Invoke(ctx context.Context, req action.InvokeRequest, r
 	if resp.Diagnostics.HasError() || !a.ready(&resp.Diagnostics) {
 		return
 	}
+
 	if !m.AnycastAddress.IsNull() {
 		a.leaveAddress(ctx, m, resp)
 		return
 	}
+	a.moveInstance(ctx, m, resp)
+}
+
+// moveInstance fails a VRRP instance over, or undoes that.
+func (a *failoverAction) moveInstance(ctx context.Context, m failoverModel, resp *action.InvokeResponse) {
 	name := m.VRRPInstance.ValueString()
 	directors, _ := a.cluster.Find(a.cluster.DirectorNames())
 	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (*spec.Snapshot, error) {
@@ -82,29 +88,13 @@ func (a *failoverAction) Invoke(ctx context.Context, req action.InvokeRequest, r
 	if resp.Diagnostics.HasError() {
 		return
 	}
-	concerned := directorsWith(seen.Values(), func(s *spec.Snapshot) bool {
-		status := s.VRRPInstances[name].Status
-		return m.Undo.ValueBool() && status.Failover || !m.Undo.ValueBool() && status.State == spec.InstanceActive
-	})
-	switch {
-	case len(directorsWith(seen.Values(), func(s *spec.Snapshot) bool {
-		_, has := s.VRRPInstances[name]
-		return has
-	})) == 0:
-		resp.Diagnostics.AddError("Unable to Fail Over",
-			fmt.Sprintf("no reachable director has a VRRP instance %q", name))
-		return
-	case len(concerned) == 0 && !m.Undo.ValueBool():
-		resp.Diagnostics.AddError("Unable to Fail Over",
-			fmt.Sprintf("no reachable director is active in VRRP instance %q, so there is nothing to hand over",
-				name))
-		return
-	case len(concerned) > 1 && !m.Undo.ValueBool():
-		resp.Diagnostics.AddError("Unable to Fail Over",
-			fmt.Sprintf("%s are active in VRRP instance %q: a failover is in progress, or this is a split brain. Check "+
-				"that they receive each other's adverts", diagnostic.JoinNames(concerned), name))
+
+	concerned, err := m.concernedDirectors(seen.Values())
+	if err != nil {
+		resp.Diagnostics.AddError("Unable to Fail Over", err.Error())
 		return
 	}
+
 	from, _ := a.cluster.Find(concerned)
 	done := cluster.InParallel(ctx, from, func(ctx context.Context, d *cluster.Director) (string, error) {
 		if m.Undo.ValueBool() {
@@ -116,10 +106,37 @@ func (a *failoverAction) Invoke(ctx context.Context, req action.InvokeRequest, r
 		}
 		return fmt.Sprintf("%s handed %s over to %s", d.Name, name, object.Status.ActiveRouter), nil
 	})
+
 	for _, director := range slices.Sorted(maps.Keys(done.Values())) {
 		resp.SendProgress(action.InvokeProgressEvent{Message: done.Values()[director]})
 	}
 	a.addErrors(&resp.Diagnostics, done.Errs(), 0)
+}
+
+// concernedDirectors returns the one director that is active in the VRRP instance or, with undo, all that have failed over.
+func (m failoverModel) concernedDirectors(seen map[string]*spec.Snapshot) ([]string, error) {
+	name := m.VRRPInstance.ValueString()
+	members := directorsWith(seen, func(s *spec.Snapshot) bool {
+		_, has := s.VRRPInstances[name]
+		return has
+	})
+	if len(members) == 0 {
+		return nil, fmt.Errorf("no reachable director has a VRRP instance %q", name)
+	}
+
+	if m.Undo.ValueBool() {
+		return directorsWith(seen, func(s *spec.Snapshot) bool { return s.VRRPInstances[name].Status.Failover }), nil
+	}
+
+	active := directorsWith(seen, func(s *spec.Snapshot) bool { return s.VRRPInstances[name].Status.State == spec.InstanceActive })
+	switch {
+	case len(active) == 0:
+		return nil, fmt.Errorf("no reachable director is active in VRRP instance %q, so there is nothing to hand over", name)
+	case len(active) > 1:
+		return nil, fmt.Errorf("%s are active in VRRP instance %q: a failover is in progress, or this is a split brain. Check "+
+			"that they receive each other's adverts", diagnostic.JoinNames(active), name)
+	}
+	return active, nil
 }
 
 // leaveAddress makes directors withdraw an anycast address, or announce it again. It handles one director at a time, so that
@@ -134,8 +151,10 @@ func (a *failoverAction) leaveAddress(ctx context.Context, m failoverModel, resp
 	if errs != nil {
 		return
 	}
+
 	a.cluster.FailoverLock.Lock()
 	defer a.cluster.FailoverLock.Unlock()
+
 	directors, _ := a.cluster.Find(names)
 	failed := map[string]error{}
 	for _, d := range directors {
@@ -156,10 +175,10 @@ func (a *failoverAction) leaveAddress(ctx context.Context, m failoverModel, resp
 }
 
 // directorsWith returns the names of the directors whose snapshot matches, sorted.
-func directorsWith(seen map[string]*spec.Snapshot, so func(*spec.Snapshot) bool) []string {
+func directorsWith(seen map[string]*spec.Snapshot, matches func(*spec.Snapshot) bool) []string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
-		if so(seen[name]) {
+		if matches(seen[name]) {
 			names = append(names, name)
 		}
 	}

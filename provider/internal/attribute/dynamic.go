@@ -17,11 +17,12 @@ import (
 // valueInDynamic returns the value at a path inside a dynamic attribute, or nil. The framework does not look into such
 // an attribute.
 func valueInDynamic(ctx context.Context, config tfsdk.Config, at path.Path) (_ attr.Value, dynamic bool) {
-	var v attr.Value
 	steps := at.Steps()
 	if len(steps) < 2 {
 		return nil, false
 	}
+
+	var v attr.Value
 	if diags := config.GetAttribute(ctx, path.Empty().AtName(steps[0].String()), &v); diags.HasError() {
 		return nil, false
 	}
@@ -33,6 +34,7 @@ func valueInDynamic(ctx context.Context, config tfsdk.Config, at path.Path) (_ a
 	if diags.HasError() {
 		return nil, false
 	}
+
 	for _, step := range steps[1:] {
 		switch step := step.(type) {
 		case path.PathStepElementKeyString:
@@ -70,8 +72,10 @@ func IsNullOrUnknown(v attr.Value) bool {
 
 // IsUnknown reports whether a value is unknown, also inside a dynamic one.
 func IsUnknown(v attr.Value) bool {
-	d, ok := v.(types.Dynamic)
-	return v.IsUnknown() || ok && d.IsUnderlyingValueUnknown()
+	if d, ok := v.(types.Dynamic); ok {
+		return d.IsUnknown() || d.IsUnderlyingValueUnknown()
+	}
+	return v.IsUnknown()
 }
 
 // MapElements returns the elements of a map or the attributes of an object. The boolean is false for any other value.

@@ -57,7 +57,8 @@ func (f Field) Required() Field {
 func (f Field) IfUnknown(substitute func()) Field {
 	read := f.Read
 	f.Read = func(value, config attr.Value) {
-		if read(value, config); value != nil && value.IsUnknown() {
+		read(value, config)
+		if value != nil && value.IsUnknown() {
 			substitute()
 		}
 	}

@@ -23,6 +23,7 @@ func NewObject[T any](defaults func() T, fields func(*T) Fields) *Object[T] {
 	if defaults == nil {
 		defaults = func() (zero T) { return zero }
 	}
+
 	attributes := sync.OnceValue(func() map[string]schema.Attribute {
 		all := map[string]schema.Attribute{}
 		for name, f := range fields(new(defaults())) {
@@ -41,7 +42,8 @@ func (o *Object[T]) Single(description string) schema.SingleNestedAttribute {
 // WithDefaults returns the schema of an object that has its defaults when it is omitted.
 func (o *Object[T]) WithDefaults(description string) schema.Attribute {
 	a := o.Single(description)
-	a.Computed, a.Default = true, objectdefault.StaticValue(o.Value(new(o.defaults()), types.Object{}))
+	a.Computed = true
+	a.Default = objectdefault.StaticValue(o.Value(new(o.defaults()), types.Object{}))
 	return a
 }
 
@@ -66,7 +68,9 @@ func (o *Object[T]) Field(p **T, description string) Field {
 func (o *Object[T]) Read(value types.Object) T { return o.read(value, types.Object{}) }
 
 func (o *Object[T]) read(value, config types.Object) T {
-	v, values, secrets := o.defaults(), value.Attributes(), config.Attributes()
+	v := o.defaults()
+	values := value.Attributes()
+	secrets := config.Attributes()
 	for name, f := range o.fields(&v) {
 		f.Read(values[name], secrets[name])
 	}
@@ -113,7 +117,8 @@ func (o *Object[T]) Value(v *T, prior types.Object) types.Object {
 	if v == nil {
 		return types.ObjectNull(o.Type().AttrTypes)
 	}
-	values, had := map[string]attr.Value{}, prior.Attributes()
+	values := map[string]attr.Value{}
+	had := prior.Attributes()
 	for name, f := range o.fields(v) {
 		values[name] = f.Value(had[name])
 	}

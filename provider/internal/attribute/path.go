@@ -18,6 +18,7 @@ func Path(schemaType attr.Type, pointer string) path.Path {
 	for _, segment := range strings.Split(pointer, "/")[1:] {
 		segment = strings.NewReplacer("~1", "/", "~0", "~").Replace(segment)
 		schemaType = ShapeOf(schemaType)
+
 		switch t := schemaType.(type) {
 		case attr.TypeWithAttributeTypes:
 			next, ok := t.AttributeTypes()[segment]
@@ -49,7 +50,10 @@ func KnownAndValid(ctx context.Context, config tfsdk.Config, at path.Path) bool 
 		if inside, dynamic := valueInDynamic(ctx, config, at); dynamic {
 			v, diags = inside, nil
 		}
-		if leaf && diags.HasError() || v != nil && v.IsUnknown() {
+
+		invalid := leaf && diags.HasError()
+		unknown := v != nil && v.IsUnknown()
+		if invalid || unknown {
 			return false
 		}
 	}
@@ -59,8 +63,13 @@ func KnownAndValid(ctx context.Context, config tfsdk.Config, at path.Path) bool 
 // NameIfAbsent returns the name of an attribute that the configuration omits, as a prefix for an error: Terraform has no
 // line to show for it. Nested ones have their path before every error.
 func NameIfAbsent(ctx context.Context, config tfsdk.Config, at path.Path) string {
+	if len(at.Steps()) != 1 {
+		return ""
+	}
+
 	var v attr.Value
-	if len(at.Steps()) != 1 || config.GetAttribute(ctx, at, &v).HasError() || v == nil || !v.IsNull() {
+	diags := config.GetAttribute(ctx, at, &v)
+	if diags.HasError() || v == nil || !v.IsNull() {
 		return ""
 	}
 	return at.String() + ": "

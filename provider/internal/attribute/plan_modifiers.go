@@ -69,8 +69,15 @@ func (k UseStateIfEqual) PlanModifyList(_ context.Context, req planmodifier.List
 
 // EqualLists reports whether two lists hold equal values in the same order.
 func (k UseStateIfEqual) EqualLists(a, b types.List) bool {
+	if a.IsNull() || a.IsUnknown() {
+		return false
+	}
+	if b.IsNull() || b.IsUnknown() {
+		return false
+	}
+
 	left, right := a.Elements(), b.Elements()
-	if a.IsNull() || b.IsNull() || a.IsUnknown() || b.IsUnknown() || len(left) != len(right) {
+	if len(left) != len(right) {
 		return false
 	}
 	for i := range left {

@@ -135,8 +135,7 @@ func IntPointer(v types.Int64) *int {
 	if v.IsNull() || v.IsUnknown() {
 		return nil
 	}
-	port := int(v.ValueInt64())
-	return &port
+	return new(int(v.ValueInt64()))
 }
 
 // DurationPointer returns a duration, or nil if it is null.
@@ -158,6 +157,6 @@ func ElementOf(list types.List, i int) types.Object {
 
 // Values for an unknown interval and an unknown timeout: with them no other value is out of range.
 const (
-	LongestInterval = spec.Duration(24 * 3600 * 1e9)
-	ShortestTimeout = spec.Duration(1)
+	LongestInterval = spec.Duration(24 * time.Hour)
+	ShortestTimeout = spec.Duration(time.Nanosecond)
 )

@@ -25,7 +25,8 @@ func StringSetOrNull(names []string, prior types.Set) types.Set {
 // StringOrNull returns a string. "" is null, unless it is "" in prior: a module may pass on an empty variable, and Terraform
 // requires the result to match the configuration.
 func StringOrNull[T ~string](v T, prior types.String) types.String {
-	if v == "" && (prior.IsNull() || prior.IsUnknown() || prior.ValueString() != "") {
+	explicitlyEmpty := !prior.IsNull() && !prior.IsUnknown() && prior.ValueString() == ""
+	if v == "" && !explicitlyEmpty {
 		return types.StringNull()
 	}
 	return types.StringValue(string(v))
@@ -33,7 +34,8 @@ func StringOrNull[T ~string](v T, prior types.String) types.String {
 
 // IntOrNull returns a number. 0 is null, unless it is 0 in prior.
 func IntOrNull(n int, prior types.Int64) types.Int64 {
-	if n == 0 && (prior.IsNull() || prior.IsUnknown() || prior.ValueInt64() != 0) {
+	explicitlyZero := !prior.IsNull() && !prior.IsUnknown() && prior.ValueInt64() == 0
+	if n == 0 && !explicitlyZero {
 		return types.Int64Null()
 	}
 	return types.Int64Value(int64(n))
@@ -73,11 +75,11 @@ func TextList[T fmt.Stringer, V attr.Value](all []T, newValue func(string) V) ty
 }
 
 // IntPointerValue returns a number, or null for nil.
-func IntPointerValue(port *int) types.Int64 {
-	if port == nil {
+func IntPointerValue(n *int) types.Int64 {
+	if n == nil {
 		return types.Int64Null()
 	}
-	return types.Int64Value(int64(*port))
+	return types.Int64Value(int64(*n))
 }
 
 // DurationPointerValue returns a duration, or null for nil.

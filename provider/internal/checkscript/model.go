@@ -50,28 +50,29 @@ func (m *checkScriptModel) Key() string { return m.Name.ValueString() }
 func (m *checkScriptModel) ToSpec(string) spec.CheckScript {
 	v := spec.DefaultCheckScript()
 	v.Command = attribute.StringList(m.Command)
-	v.Content = m.Content.ValueString()
-	if m.Content.IsUnknown() {
-		v.Content = "#!/bin/sh" // any valid script will do until it is known
+	v.Content = stringOrPlaceholder(m.Content, "#!/bin/sh")
+	v.Processes = spec.Processes{
+		Process:   stringOrPlaceholder(m.Process, "process"),
+		Arguments: attribute.StringList(m.Arguments),
+		Quorum:    attribute.IntOr(m.Quorum, 0),
 	}
-	v.Processes = spec.Processes{Process: m.Process.ValueString(), Arguments: attribute.StringList(m.Arguments),
-		Quorum: attribute.IntOr(m.Quorum, 0)}
-	if m.Process.IsUnknown() {
-		v.Process = "process" // any valid name will do until it is known
-	}
-	v.File = m.File.ValueString()
-	if m.File.IsUnknown() {
-		v.File = "/file" // any valid path will do until it is known
-	}
-	v.Unit = m.Unit.ValueString()
-	if m.Unit.IsUnknown() {
-		v.Unit = "unit.service" // any valid name will do until it is known
-	}
+	v.File = stringOrPlaceholder(m.File, "/file")
+	v.Unit = stringOrPlaceholder(m.Unit, "unit.service")
 	v.Probes = m.ProbesSpec(m.configProbes)
+
 	v.Interval = attribute.DurationOr(m.Interval, v.Interval, attribute.LongestInterval)
 	v.Timeout = attribute.DurationOr(m.Timeout, v.Interval, attribute.ShortestTimeout)
-	v.Rise, v.Fall = attribute.IntOr(m.Rise, v.Rise), attribute.IntOr(m.Fall, v.Fall)
+	v.Rise = attribute.IntOr(m.Rise, v.Rise)
+	v.Fall = attribute.IntOr(m.Fall, v.Fall)
 	return v
+}
+
+// stringOrPlaceholder replaces an unknown string with a valid one, so that validation still sees the kind of the script.
+func stringOrPlaceholder(v types.String, placeholder string) string {
+	if v.IsUnknown() {
+		return placeholder
+	}
+	return v.ValueString()
 }
 
 func (m *checkScriptModel) FromSpecs(actual map[string]spec.CheckScript) {
@@ -84,8 +85,11 @@ func (m *checkScriptModel) FromSpecs(actual map[string]spec.CheckScript) {
 	m.File = attribute.StringOrNull(v.File, m.File)
 	m.Unit = attribute.StringOrNull(v.Unit, m.Unit)
 	m.SetProbes(v.Probes)
-	m.Interval, m.Timeout = attribute.DurationValue(v.Interval), attribute.DurationValue(v.Timeout)
-	m.Rise, m.Fall = types.Int64Value(int64(v.Rise)), types.Int64Value(int64(v.Fall))
+
+	m.Interval = attribute.DurationValue(v.Interval)
+	m.Timeout = attribute.DurationValue(v.Timeout)
+	m.Rise = types.Int64Value(int64(v.Rise))
+	m.Fall = types.Int64Value(int64(v.Fall))
 }
 
 func (m *checkScriptModel) Validate(string) spec.FieldErrors {

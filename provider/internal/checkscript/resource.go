@@ -52,6 +52,7 @@ func checkScriptFailure(s *spec.Snapshot, name string) (why, consequence string)
 	if !script.IsTrouble() || script.Reason == "" {
 		return "", ""
 	}
+
 	var nowhere []string
 	for _, instance := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
 		if track, ok := s.VRRPInstances[instance].Spec.TrackScripts[name]; ok && track.Weight == 0 && !track.Inverse {
@@ -63,5 +64,6 @@ func checkScriptFailure(s *spec.Snapshot, name string) (why, consequence string)
 			"VIPs are down. With a negative weight, the director with the highest priority keeps "+
 			"them.", diagnostic.JoinNames(nowhere))
 	}
+
 	return fmt.Sprintf("%s fails: %s", name, script.Reason), consequence
 }

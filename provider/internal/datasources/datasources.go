@@ -18,7 +18,7 @@ import (
 // clusterDataSource implements what all data sources share. They show the current state, so they query the directors each
 // time and do not use the shared snapshot.
 type clusterDataSource struct {
-	// TypeName is the type name of the data source. title is its name in summaries of diagnostics.
+	// typeName is the type name of the data source. title is its name in summaries of diagnostics.
 	typeName, title string
 	cluster         *cluster.Cluster
 }
@@ -55,7 +55,11 @@ func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag
 			fmt.Sprintf("%q is not a director of the provider: use one of %s", name,
 				diagnostic.JoinNames(o.cluster.DirectorNames())))
 	}
-	results := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (T, error) { return query(d.Client, ctx) })
+
+	results := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (T, error) {
+		return query(d.Client, ctx)
+	})
+
 	failed := results.Errs()
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		switch err := failed[name]; {

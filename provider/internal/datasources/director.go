@@ -133,10 +133,12 @@ func (s *directorDataSource) Read(ctx context.Context, req datasource.ReadReques
 	if resp.Diagnostics.HasError() || !s.ready(&resp.Diagnostics) {
 		return
 	}
+
 	seen := readDirectors(ctx, &s.clusterDataSource, &resp.Diagnostics, []string{m.Name}, (*client.Client).Status)
 	if resp.Diagnostics.HasError() {
 		return
 	}
+
 	m.directorFacts = factsOf(seen[m.Name])
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
 }
@@ -145,11 +147,13 @@ func (s *directorsDataSource) Read(ctx context.Context, _ datasource.ReadRequest
 	if !s.ready(&resp.Diagnostics) {
 		return
 	}
+
 	seen := readDirectors(ctx, &s.clusterDataSource, &resp.Diagnostics, s.cluster.DirectorNames(),
 		(*client.Client).Status)
 	if resp.Diagnostics.HasError() {
 		return
 	}
+
 	all := map[string]directorFacts{}
 	for _, name := range s.cluster.DirectorNames() {
 		all[name] = factsOf(seen[name])
@@ -162,14 +166,24 @@ func factsOf(s *spec.Status) directorFacts {
 	if s == nil {
 		return directorFacts{}
 	}
+
 	f := directorFacts{
-		Reachable: true, Version: &s.Version, Dataplane: &s.Dataplane,
+		Reachable:     true,
+		Version:       &s.Version,
+		Dataplane:     &s.Dataplane,
 		KernelRelease: stringPointer(s.Facts.KernelRelease),
-		IPVS: &ipvsFacts{s.IPVS.Available, stringPointer(s.IPVS.Version), stringPointer(s.IPVS.Reason),
-			append([]string{}, s.IPVS.ForeignServices...)},
-		Interfaces: map[string]interfaceFacts{}, Schedulers: s.Facts.Schedulers,
-		WakeUpJitter: jitter(s.Facts.WakeUpJitter), Drift: []driftFacts{},
+		IPVS: &ipvsFacts{
+			Available:       s.IPVS.Available,
+			Version:         stringPointer(s.IPVS.Version),
+			Reason:          stringPointer(s.IPVS.Reason),
+			ForeignServices: append([]string{}, s.IPVS.ForeignServices...),
+		},
+		Interfaces:   map[string]interfaceFacts{},
+		Schedulers:   s.Facts.Schedulers,
+		WakeUpJitter: jitter(s.Facts.WakeUpJitter),
+		Drift:        []driftFacts{},
 	}
+
 	for name, i := range s.Facts.Interfaces {
 		f.Interfaces[name] = interfaceFacts{Up: i.Up, Running: i.Running, Addresses: append([]string{}, spec.Strings(i.Addresses)...)}
 	}

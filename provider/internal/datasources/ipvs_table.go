@@ -112,9 +112,10 @@ func (s *ipvsTableDataSource) Read(ctx context.Context, _ datasource.ReadRequest
 	if !s.ready(&resp.Diagnostics) {
 		return
 	}
+
 	all := map[string]tableFacts{}
-	for name, table := range readDirectors(ctx, &s.clusterDataSource, &resp.Diagnostics, s.cluster.DirectorNames(),
-		(*client.Client).IPVSTable) {
+	tables := readDirectors(ctx, &s.clusterDataSource, &resp.Diagnostics, s.cluster.DirectorNames(), (*client.Client).IPVSTable)
+	for name, table := range tables {
 		all[name] = tableFactsOf(table)
 	}
 	if resp.Diagnostics.HasError() {
@@ -128,13 +129,17 @@ func tableFactsOf(t *spec.IPVSTable) tableFacts {
 	for key, s := range t.Standby {
 		facts.Standby[key] = standbyServiceFacts{s.VirtualServer, s.Reason}
 	}
+
 	for key, s := range t.Services {
 		f := kernelServiceFacts{
-			VirtualServer: stringPointer(s.VirtualServer), Scheduler: s.Scheduler,
-			SchedulerFlags: append([]string{}, s.SchedulerFlags...), OnePacket: s.OnePacket,
-			Connections: int64(s.Traffic.Total.Connections), IncomingBytes: int64(s.Traffic.Total.IncomingBytes),
-			OutgoingBytes: int64(s.Traffic.Total.OutgoingBytes),
-			Destinations:  map[string]kernelDestinationFacts{},
+			VirtualServer:  stringPointer(s.VirtualServer),
+			Scheduler:      s.Scheduler,
+			SchedulerFlags: append([]string{}, s.SchedulerFlags...),
+			OnePacket:      s.OnePacket,
+			Connections:    int64(s.Traffic.Total.Connections),
+			IncomingBytes:  int64(s.Traffic.Total.IncomingBytes),
+			OutgoingBytes:  int64(s.Traffic.Total.OutgoingBytes),
+			Destinations:   map[string]kernelDestinationFacts{},
 		}
 		if p := s.Persistence; p != nil {
 			f.Persistence = &kernelPersistenceFacts{p.Timeout.String(), int64(p.PrefixLength), stringPointer(p.Engine)}
@@ -149,9 +154,12 @@ func tableFactsOf(t *spec.IPVSTable) tableFacts {
 
 func kernelDestinationFactsOf(d spec.KernelDestination) kernelDestinationFacts {
 	f := kernelDestinationFacts{
-		ForwardingMethod: d.ForwardingMethod, Weight: int64(d.Weight), UpperThreshold: int64(d.UpperThreshold),
-		LowerThreshold:    int64(d.LowerThreshold),
-		ActiveConnections: int64(d.ActiveConnections), InactiveConnections: int64(d.InactiveConnections),
+		ForwardingMethod:      d.ForwardingMethod,
+		Weight:                int64(d.Weight),
+		UpperThreshold:        int64(d.UpperThreshold),
+		LowerThreshold:        int64(d.LowerThreshold),
+		ActiveConnections:     int64(d.ActiveConnections),
+		InactiveConnections:   int64(d.InactiveConnections),
 		PersistentConnections: int64(d.PersistentConnections),
 	}
 	if d.Tunnel != nil {

@@ -52,28 +52,29 @@ func (*virtualServerDataSource) Schema(_ context.Context, _ datasource.SchemaReq
 			"the kernel's counters.",
 		Attributes: map[string]schema.Attribute{
 			"name": schema.StringAttribute{Required: true, MarkdownDescription: "Name of the virtual server."},
-			"directors": objectMap("Reachable directors that have the service, by name. The active director carries the traffic.", map[string]schema.Attribute{
-				"state":          text("`up` while the real servers meet the quorum, otherwise `down`."),
-				"live_weight":    number("Sum of the weights of the servers that are up."),
-				"sorry_server":   flag("Whether the sorry server is serving in place of the real servers."),
-				"failing_open":   flag("Whether unhealthy servers get traffic because too few pass their health checks."),
-				"backups_active": flag("Whether backup servers get traffic because the primary servers are below quorum."),
-				"standby": text("Why the service is intentionally absent from the IPVS table: the director is not active in the " +
-					"VRRP instance that the service follows. Null otherwise."),
-				"discovery_error":  text("Why the list of discovered real servers is stale. Null otherwise."),
-				"allowed_networks": number("Number of networks in `clients.allow`, or 0 if all clients are accepted."),
-				"connections":      number("Number of connections since the service was created."),
-				"incoming_bytes":   number("Bytes sent to the real servers."),
-				"outgoing_bytes":   number("Bytes returned by the real servers through the director."),
-				"real_servers": objectMap("The listed or discovered real servers, by `ADDRESS:PORT`.", map[string]schema.Attribute{
-					"healthy":              flag("Whether the server passes its health checks."),
-					"backup":               flag("Whether this is a backup server."),
-					"weight":               number("Weight in the IPVS table, or 0 if the server is not in the table."),
-					"reason":               text("Result of the last health check."),
-					"active_connections":   number("Number of established connections."),
-					"inactive_connections": number("Number of closing connections and UDP flows."),
+			"directors": objectMap("Reachable directors that have the service, by name. The active director carries the traffic.",
+				map[string]schema.Attribute{
+					"state":          text("`up` while the real servers meet the quorum, otherwise `down`."),
+					"live_weight":    number("Sum of the weights of the servers that are up."),
+					"sorry_server":   flag("Whether the sorry server is serving in place of the real servers."),
+					"failing_open":   flag("Whether unhealthy servers get traffic because too few pass their health checks."),
+					"backups_active": flag("Whether backup servers get traffic because the primary servers are below quorum."),
+					"standby": text("Why the service is intentionally absent from the IPVS table: the director is not active in the " +
+						"VRRP instance that the service follows. Null otherwise."),
+					"discovery_error":  text("Why the list of discovered real servers is stale. Null otherwise."),
+					"allowed_networks": number("Number of networks in `clients.allow`, or 0 if all clients are accepted."),
+					"connections":      number("Number of connections since the service was created."),
+					"incoming_bytes":   number("Bytes sent to the real servers."),
+					"outgoing_bytes":   number("Bytes returned by the real servers through the director."),
+					"real_servers": objectMap("The listed or discovered real servers, by `ADDRESS:PORT`.", map[string]schema.Attribute{
+						"healthy":              flag("Whether the server passes its health checks."),
+						"backup":               flag("Whether this is a backup server."),
+						"weight":               number("Weight in the IPVS table, or 0 if the server is not in the table."),
+						"reason":               text("Result of the last health check."),
+						"active_connections":   number("Number of established connections."),
+						"inactive_connections": number("Number of closing connections and UDP flows."),
+					}),
 				}),
-			}),
 		},
 	}
 }
@@ -84,32 +85,44 @@ func (s *virtualServerDataSource) Read(ctx context.Context, req datasource.ReadR
 	if resp.Diagnostics.HasError() || !s.ready(&resp.Diagnostics) {
 		return
 	}
-	for name, status := range readDirectors(ctx, &s.clusterDataSource, &resp.Diagnostics, s.cluster.DirectorNames(),
-		(*client.Client).Status) {
+
+	statuses := readDirectors(ctx, &s.clusterDataSource, &resp.Diagnostics, s.cluster.DirectorNames(), (*client.Client).Status)
+	for name, status := range statuses {
 		service, ok := status.VirtualServers[m.Name]
 		if !ok {
 			continue
 		}
+
 		f := serviceFacts{
-			State: service.State, LiveWeight: int64(service.LiveWeight), SorryServer: service.SorryServer,
-			FailingOpen: service.FailingOpen, BackupsActive: service.BackupsActive,
+			State:           service.State,
+			LiveWeight:      int64(service.LiveWeight),
+			SorryServer:     service.SorryServer,
+			FailingOpen:     service.FailingOpen,
+			BackupsActive:   service.BackupsActive,
 			Standby:         stringPointer(service.Standby),
 			AllowedNetworks: int64(service.AllowedNetworks),
 			Connections:     int64(service.Traffic.Total.Connections),
 			IncomingBytes:   int64(service.Traffic.Total.IncomingBytes),
-			OutgoingBytes:   int64(service.Traffic.Total.OutgoingBytes), RealServers: map[string]serverFacts{},
+			OutgoingBytes:   int64(service.Traffic.Total.OutgoingBytes),
+			RealServers:     map[string]serverFacts{},
 		}
 		if service.Discovery != nil {
 			f.DiscoveryError = stringPointer(service.Discovery.Error)
 		}
+
 		for address, server := range service.RealServers {
 			f.RealServers[address] = serverFacts{
-				server.Healthy, server.Backup, int64(server.Weight), stringPointer(server.Reason),
-				int64(server.ActiveConnections), int64(server.InactiveConnections),
+				Healthy:             server.Healthy,
+				Backup:              server.Backup,
+				Weight:              int64(server.Weight),
+				Reason:              stringPointer(server.Reason),
+				ActiveConnections:   int64(server.ActiveConnections),
+				InactiveConnections: int64(server.InactiveConnections),
 			}
 		}
 		m.Directors[name] = f
 	}
+
 	if len(m.Directors) == 0 {
 		s.addNotFound(&resp.Diagnostics, m.Name)
 	}

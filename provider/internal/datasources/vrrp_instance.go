@@ -62,9 +62,10 @@ func (s *vrrpInstanceDataSource) Read(ctx context.Context, req datasource.ReadRe
 	if resp.Diagnostics.HasError() || !s.ready(&resp.Diagnostics) {
 		return
 	}
+
 	active := []string{}
-	for name, snapshot := range readDirectors(ctx, &s.clusterDataSource, &resp.Diagnostics, s.cluster.DirectorNames(),
-		(*client.Client).Snapshot) {
+	snapshots := readDirectors(ctx, &s.clusterDataSource, &resp.Diagnostics, s.cluster.DirectorNames(), (*client.Client).Snapshot)
+	for name, snapshot := range snapshots {
 		instance, ok := snapshot.VRRPInstances[m.Name]
 		if !ok {
 			continue
@@ -74,12 +75,14 @@ func (s *vrrpInstanceDataSource) Read(ctx context.Context, req datasource.ReadRe
 		}
 		m.Directors[name] = routerOf(instance)
 	}
+
 	if len(m.Directors) == 0 {
 		s.addNotFound(&resp.Diagnostics, m.Name)
 	}
 	if resp.Diagnostics.HasError() {
 		return
 	}
+
 	if len(active) == 1 {
 		m.ActiveDirector = &active[0]
 	}
@@ -89,9 +92,12 @@ func (s *vrrpInstanceDataSource) Read(ctx context.Context, req datasource.ReadRe
 func routerOf(instance spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]) routerFacts {
 	s := instance.Status
 	f := routerFacts{
-		State: string(s.State), Reason: stringPointer(s.Reason), Priority: int64(instance.Spec.Priority),
+		State:             string(s.State),
+		Reason:            stringPointer(s.Reason),
+		Priority:          int64(instance.Spec.Priority),
 		EffectivePriority: int64(s.EffectivePriority),
-		ActiveRouter:      stringPointer(s.ActiveRouter), Failover: s.Failover,
+		ActiveRouter:      stringPointer(s.ActiveRouter),
+		Failover:          s.Failover,
 	}
 	if !s.Since.IsZero() {
 		f.Since = stringPointer(s.Since.UTC().Format(time.RFC3339))

@@ -20,6 +20,7 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 	for _, director := range slices.Sorted(maps.Keys(failed)) {
 		err := failed[director]
 		apiErr, ok := errors.AsType[*client.Error](err)
+
 		switch {
 		case client.IsRolledBack(err):
 			c.Add(director, path.Empty(), apiErr.Reason()+rollbackHint)
@@ -61,7 +62,9 @@ func UnreachableText(err error) string {
 // version knows.
 func versionHint(apiErr *client.Error) string {
 	p := apiErr.Problem
-	if p.Type == "" || p.Status != http.StatusBadRequest && p.Status != http.StatusNotFound {
+	fromAgent := p.Type != ""
+	notUnderstood := p.Status == http.StatusBadRequest || p.Status == http.StatusNotFound
+	if !fromAgent || !notUnderstood {
 		return ""
 	}
 	return ". The agent's version differs from the provider's: upgrade lvs-agent on that director"

@@ -16,22 +16,30 @@ func InKernel(s *spec.Snapshot, k spec.Kind, key string) []spec.Drift {
 	case spec.KindRealServer:
 		found = serverOwnerDrift(s, key)
 	}
-	if s.Ownerships.Get(k, key).Released { // an apply was interrupted while it moved the object
+
+	// An object stays released if an apply was interrupted while it moved the object.
+	if s.Ownerships.Get(k, key).Released {
 		found = append(found, spec.Drift{Kind: k, Name: key, Field: "managed", Actual: "false", Want: "true"})
 	}
+
 	for _, d := range s.Drift {
-		of, name := d.Kind, d.Name
+		// The agent reports the drift of a real server under the name of its virtual server.
+		kind, name := d.Kind, d.Name
 		if d.Kind == spec.KindRealServer {
-			if _, known := s.VirtualServers[d.Name].RealServers[d.Server]; known {
+			_, configured := s.VirtualServers[d.Name].RealServers[d.Server]
+			switch {
+			case !configured:
+				kind = spec.KindVirtualServer
+				d.Field = "real_server " + d.Server + " " + d.Field
+			case k == spec.KindRealServerGroup:
+				kind = spec.KindRealServerGroup
+				d.Field = d.Server + " " + d.Field
+			default:
 				name = d.Name + "/" + d.Server
-				if k == spec.KindRealServerGroup {
-					of, name, d.Field = k, d.Name, d.Server+" "+d.Field
-				}
-			} else {
-				of, d.Field = spec.KindVirtualServer, "real_server "+d.Server+" "+d.Field
 			}
 		}
-		if of == k && name == key {
+
+		if kind == k && name == key {
 			found = append(found, d)
 		}
 	}

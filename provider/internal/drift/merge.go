@@ -18,6 +18,7 @@ func MergeAgreed[Spec any](want Spec, actual map[string]Spec) Spec {
 	if len(names) == 0 {
 		return want
 	}
+
 	first := jsonFields(actual[names[0]])
 	all := maps.Clone(merged)
 	maps.Copy(all, first)
@@ -26,6 +27,7 @@ func MergeAgreed[Spec any](want Spec, actual map[string]Spec) Spec {
 		for _, name := range names[1:] {
 			same = same && bytes.Equal(jsonFields(actual[name])[field], first[field])
 		}
+
 		value, set := first[field]
 		switch {
 		case same && set:
@@ -34,6 +36,7 @@ func MergeAgreed[Spec any](want Spec, actual map[string]Spec) Spec {
 			delete(merged, field)
 		}
 	}
+
 	data, err := json.Marshal(merged)
 	if err == nil {
 		var v Spec

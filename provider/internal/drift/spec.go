@@ -35,6 +35,7 @@ func diffValues(at string, actual, want any) []string {
 		actual, want = abbreviate(actual, want), abbreviate(want, actual)
 		return []string{fmt.Sprintf("%s=%s, want %s", at, FormatValue(actual), FormatValue(want))}
 	}
+
 	if at != "" {
 		// Only one side has the object: name it, and not each of its fields.
 		if !aIsObject {
@@ -45,6 +46,7 @@ func diffValues(at string, actual, want any) []string {
 		}
 		at += "."
 	}
+
 	fields := maps.Clone(a)
 	maps.Copy(fields, w)
 	var parts []string
@@ -61,11 +63,14 @@ func abbreviate(value, other any) any {
 	if len(list) <= long {
 		return value
 	}
+
 	theirs, _ := other.([]any)
-	shared, own := map[string]bool{}, []string{}
+	shared := map[string]bool{}
 	for _, entry := range theirs {
 		shared[FormatValue(entry)] = true
 	}
+
+	var own []string
 	for _, entry := range list {
 		if text := FormatValue(entry); !shared[text] && len(own) < shown {
 			own = append(own, text)

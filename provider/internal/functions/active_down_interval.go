@@ -42,12 +42,16 @@ func (activeDownIntervalFunction) Definition(_ context.Context, _ function.Defin
 func (activeDownIntervalFunction) Run(ctx context.Context, req function.RunRequest, resp *function.RunResponse) {
 	var priority, version int64
 	var text string
-	if resp.Error = req.Arguments.Get(ctx, &priority, &text, &version); resp.Error != nil {
+	resp.Error = req.Arguments.Get(ctx, &priority, &text, &version)
+	if resp.Error != nil {
 		return
 	}
+
 	interval, err := time.ParseDuration(text)
 	v := spec.DefaultVRRPInstance()
-	v.Version, v.AdvertisementInterval = int(version), spec.Duration(interval)
+	v.Version = int(version)
+	v.AdvertisementInterval = spec.Duration(interval)
+
 	switch bad := v.ValidateInterval(); {
 	case priority < 1 || priority > spec.OwnerPriority:
 		resp.Error = function.NewArgumentFuncError(0,

@@ -44,24 +44,28 @@ func serviceTypes() map[string]attr.Type {
 
 func (parseServiceFunction) Run(ctx context.Context, req function.RunRequest, resp *function.RunResponse) {
 	var text string
-	if resp.Error = req.Arguments.Get(ctx, &text); resp.Error != nil {
+	resp.Error = req.Arguments.Get(ctx, &text)
+	if resp.Error != nil {
 		return
 	}
+
 	v, err := spec.ParseService(text)
 	if err != nil {
 		resp.Error = function.NewArgumentFuncError(0, err.Error())
 		return
 	}
+
 	service := map[string]attr.Value{
 		"protocol": types.StringNull(), "address": types.StringNull(), "port": types.Int64Null(),
 		"firewall_mark": types.Int64Null(), "family": types.StringNull(),
 	}
 	if v.FirewallMark != 0 {
-		service["firewall_mark"], service["family"] = types.Int64Value(
-			v.FirewallMark), types.StringValue(string(v.Family))
+		service["firewall_mark"] = types.Int64Value(v.FirewallMark)
+		service["family"] = types.StringValue(string(v.Family))
 	} else {
-		service["protocol"], service["address"], service["port"] = types.StringValue(
-			string(v.Protocol)), types.StringValue(v.Address.String()), types.Int64Value(int64(v.Port))
+		service["protocol"] = types.StringValue(string(v.Protocol))
+		service["address"] = types.StringValue(v.Address.String())
+		service["port"] = types.Int64Value(int64(v.Port))
 	}
 	resp.Error = resp.Result.Set(ctx, types.ObjectValueMust(serviceTypes(), service))
 }

@@ -48,9 +48,11 @@ func (strictFunction) Definition(_ context.Context, _ function.DefinitionRequest
 func (f strictFunction) Run(ctx context.Context, req function.RunRequest, resp *function.RunResponse) {
 	var at string
 	var value types.Dynamic
-	if resp.Error = req.Arguments.Get(ctx, &at, &value); resp.Error != nil {
+	resp.Error = req.Arguments.Get(ctx, &at, &value)
+	if resp.Error != nil {
 		return
 	}
+
 	of, err := f.typeOfAttribute(ctx, at)
 	if err != nil {
 		resp.Error = function.NewArgumentFuncError(0, err.Error())
@@ -75,14 +77,17 @@ func (f strictFunction) typeOfAttribute(ctx context.Context, at string) (attr.Ty
 		r.Schema(ctx, resource.SchemaRequest{}, &described)
 		schemas[named.TypeName] = described.Schema.Type()
 	}
+
 	of, ok := schemas[kind]
 	if !ok {
 		return nil, fmt.Errorf("%q is not a resource of this provider: use one of %s, followed by a dot and an attribute", kind,
 			strings.Join(slices.Sorted(maps.Keys(schemas)), ", "))
 	}
+
 	for name := range strings.SplitSeq(names, ".") {
 		attributes := attributesOf(of)
-		if of, ok = attributes[name]; !ok {
+		of, ok = attributes[name]
+		if !ok {
 			return nil, fmt.Errorf("%s: %s", at, attribute.NoSuchName(name, attributes))
 		}
 	}
@@ -106,6 +111,7 @@ func unknownNames(at string, v attr.Value, of attr.Type) (messages []string) {
 	if attribute.IsNullOrUnknown(v) {
 		return nil
 	}
+
 	of = attribute.ShapeOf(of)
 	if object, ok := of.(attr.TypeWithAttributeTypes); ok {
 		attributes := object.AttributeTypes()
@@ -119,6 +125,7 @@ func unknownNames(at string, v attr.Value, of attr.Type) (messages []string) {
 		}
 		return messages
 	}
+
 	if all, ok := of.(attr.TypeWithElementType); ok {
 		given, _ := attribute.MapElements(v)
 		for _, key := range slices.Sorted(maps.Keys(given)) {

@@ -36,9 +36,11 @@ func (virtualMACFunction) Definition(_ context.Context, _ function.DefinitionReq
 func (virtualMACFunction) Run(ctx context.Context, req function.RunRequest, resp *function.RunResponse) {
 	var id int64
 	var family string
-	if resp.Error = req.Arguments.Get(ctx, &id, &family); resp.Error != nil {
+	resp.Error = req.Arguments.Get(ctx, &id, &family)
+	if resp.Error != nil {
 		return
 	}
+
 	switch {
 	case id < 1 || id > 255:
 		resp.Error = function.NewArgumentFuncError(0, fmt.Sprintf("%d is out of range: use 1 to 255", id))

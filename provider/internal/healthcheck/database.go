@@ -8,7 +8,11 @@ import (
 // unknownUser is a valid name that replaces a user who is not known yet.
 const unknownUser = "user"
 
-var postgreSQLField, mySQLField, redisField = databaseField(spec.PostgreSQL), databaseField(spec.MySQL), databaseField(spec.Redis)
+var (
+	postgreSQLField = databaseField(spec.PostgreSQL)
+	mySQLField      = databaseField(spec.MySQL)
+	redisField      = databaseField(spec.Redis)
+)
 
 func databaseField(engine spec.DatabaseEngine) func(**spec.DatabaseCheck) attribute.Field {
 	texts := databaseTexts[engine]
@@ -29,6 +33,7 @@ func databaseField(engine spec.DatabaseEngine) func(**spec.DatabaseCheck) attrib
 		}
 		return fields.WithSecret("password_wo", &v.Password, &v.PasswordVersion, "Password of the user.")
 	})
+
 	return func(p **spec.DatabaseCheck) attribute.Field {
 		return check.Field(p, texts.check).IfUnknown(func() { (*p).User = unknownUser })
 	}

@@ -37,13 +37,16 @@ func LocalAttributes() map[string]schema.Attribute {
 		a := f.Schema.(schema.SingleNestedAttribute)
 		address := a.Attributes["address"].(schema.StringAttribute)
 		a.Attributes = maps.Clone(a.Attributes)
+
 		address.MarkdownDescription = "Destination IP address. Required."
 		if port, connects := a.Attributes["port"].(schema.Int64Attribute); connects {
 			address.MarkdownDescription = "Destination IP address. Defaults to `127.0.0.1`. It cannot be a VIP of an instance that tracks the script."
 			port.MarkdownDescription = "Destination port, 1 to 65535. Required."
 			a.Attributes["port"] = port
 		}
-		a.Attributes["address"], all[name] = address, a
+
+		a.Attributes["address"] = address
+		all[name] = a
 	}
 	return all
 }

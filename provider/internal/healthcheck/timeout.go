@@ -43,12 +43,14 @@ func (checkTimeoutFromInterval) PlanModifyString(ctx context.Context, req planmo
 	if !req.ConfigValue.IsNull() {
 		return
 	}
+
 	var interval timetypes.GoDuration
 	resp.Diagnostics.Append(req.Plan.GetAttribute(ctx, req.Path.ParentPath().AtName("interval"), &interval)...)
 	if interval.IsUnknown() {
 		resp.PlanValue = types.StringUnknown()
 		return
 	}
+
 	usual := spec.DefaultHealthCheck().Interval
 	resp.PlanValue = types.StringValue(spec.DefaultCheckTimeout(attribute.DurationOr(interval, usual, usual)).String())
 }

@@ -92,9 +92,14 @@ func Value(hooks map[string]spec.Hook, prior types.Map) types.Map { return hook.
 func WebhookPointer(notify types.Map, pointer string) string {
 	name, isHook := strings.CutPrefix(pointer, "/notify/")
 	name, isSecret := strings.CutSuffix(name, "/webhook/secret")
+	if !isHook || !isSecret {
+		return pointer
+	}
+
 	webhook := attribute.Get[types.Object](attribute.Entry(notify, name), "webhook")
-	if isHook && isSecret && attribute.Get[types.String](webhook, "secret").IsNull() &&
-		attribute.Get[types.Int64](webhook, "secret_version").IsNull() {
+	usesFormerName := !attribute.Get[types.String](webhook, "secret").IsNull() ||
+		!attribute.Get[types.Int64](webhook, "secret_version").IsNull()
+	if !usesFormerName {
 		return pointer + "_wo"
 	}
 	return pointer

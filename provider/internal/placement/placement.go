@@ -35,10 +35,12 @@ const (
 type Status struct{ State, Drift string }
 
 // NeedsRepair reports whether the last refresh found the object drifted or missing. The status may be nil.
-func (c *Status) NeedsRepair() bool { return c != nil && (c.State == Drifted || c.State == Missing) }
+func (c *Status) NeedsRepair() bool { return c.is(Drifted) || c.is(Missing) }
 
 // WasRead reports whether the last refresh reached the director. The status may be nil.
-func (c *Status) WasRead() bool { return c != nil && c.State == InSync || c.NeedsRepair() }
+func (c *Status) WasRead() bool { return c.is(InSync) || c.NeedsRepair() }
+
+func (c *Status) is(state string) bool { return c != nil && c.State == state }
 
 // WithDrift adds to the drift of an object that the director has. It leaves any other status as it is.
 func (c *Status) WithDrift(text string) *Status {
@@ -125,6 +127,7 @@ func (p *Model) TargetDirectors(all []string) (targets []string, known bool, err
 			return nil, false, nil
 		}
 	}
+
 	targets = p.DirectorNames()
 	if len(targets) == 0 {
 		errs = append(errs,
@@ -170,6 +173,7 @@ func (p *Model) StatusOn(director string) *Status {
 	if !ok || object.IsNull() || object.IsUnknown() {
 		return nil
 	}
+
 	state, _ := object.Attributes()["state"].(types.String)
 	drift, _ := object.Attributes()["drift"].(types.String)
 	return &Status{State: state.ValueString(), Drift: drift.ValueString()}
@@ -177,6 +181,9 @@ func (p *Model) StatusOn(director string) *Status {
 
 // StatusUnknown reports whether the plan left open if the director gets the change.
 func (p *Model) StatusUnknown(director string) bool {
+	if p.DirectorStatus.IsUnknown() {
+		return true
+	}
 	v, ok := p.DirectorStatus.Elements()[director]
-	return p.DirectorStatus.IsUnknown() || ok && v.IsUnknown()
+	return ok && v.IsUnknown()
 }
