@@ -30,14 +30,17 @@ func (e *FieldErrors) label(pointer, label string, of netip.Addr) {
 
 func (v *VRRPInstance) validateAddressOptions(errs *FieldErrors) {
 	if v.VirtualMAC && len(v.VirtualAddresses) > 0 && len(v.AddressesOn()[v.Interface]) == 0 {
-		errs.add("/virtual_mac", "no address is on %s, and addresses on other interfaces use the MACs of those interfaces: remove it", v.Interface)
+		errs.add("/virtual_mac", "no address is on %s, and addresses on other interfaces use the MACs of those interfaces: remove it",
+			v.Interface)
 	}
+
 	for _, p := range slices.SortedFunc(maps.Keys(v.AddressOptions), netip.Prefix.Compare) {
 		at := pointer("/address_options", p.String())
 		if !slices.Contains(v.VirtualAddresses, p) {
 			errs.add(at, "%s is not in virtual_addresses: write it exactly as it appears there", p)
 			continue
 		}
+
 		o := v.AddressOptions[p]
 		errs.label(at+"/label", o.Label, p.Addr())
 		if o.Interface != "" {

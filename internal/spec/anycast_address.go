@@ -97,12 +97,20 @@ func (v *AnycastAddress) Validate() FieldErrors {
 			errs.add(at, "%s is listed twice: remove one", a)
 		}
 	}
-	errs.oneOf("/advertise_by", string(v.AdvertiseBy), []string{string(AdvertiseByBGP), string(AdvertiseByKernelRoute), string(AdvertiseByNobody)})
+
+	methods := []string{string(AdvertiseByBGP), string(AdvertiseByKernelRoute), string(AdvertiseByNobody)}
+	errs.oneOf("/advertise_by", string(v.AdvertiseBy), methods)
 	v.validateAnnouncement(&errs)
 	if d := v.WithdrawDelay.Std(); d < 0 || d > maxWithdrawDelay {
 		errs.add("/withdraw_delay", "%s is out of range: use 0s to %s", d, maxWithdrawDelay)
 	}
-	for at, names := range map[string][]string{"/peers": v.Peers, "/track_virtual_servers": v.TrackVirtualServers, "/track_scripts": v.TrackScripts} {
+
+	references := map[string][]string{
+		"/peers":                 v.Peers,
+		"/track_virtual_servers": v.TrackVirtualServers,
+		"/track_scripts":         v.TrackScripts,
+	}
+	for at, names := range references {
 		for i, name := range names {
 			if bad := misnamed(name); bad != "" {
 				errs.add(fmt.Sprintf("%s/%d", at, i), "%s", bad)
@@ -119,7 +127,8 @@ func (v *AnycastAddress) validateAnnouncement(errs *FieldErrors) {
 	}
 	if v.AdvertiseBy == AdvertiseByBGP {
 		if len(v.Peers) == 0 {
-			errs.add("/peers", "at least one BGP peer is required; if a routing daemon or static routes advertise the addresses, set advertise_by")
+			errs.add("/peers", "at least one BGP peer is required; if a routing daemon or static routes advertise the addresses, "+
+				"set advertise_by")
 		}
 		for i, community := range v.Communities {
 			if _, err := ParseCommunity(community); err != nil {
@@ -128,6 +137,7 @@ func (v *AnycastAddress) validateAnnouncement(errs *FieldErrors) {
 		}
 		return
 	}
+
 	for _, field := range []struct {
 		name  string
 		given bool
@@ -184,7 +194,8 @@ type AnycastAddressState struct {
 
 // IsTrouble reports whether a director should advertise the address, and does not.
 func (s AnycastAddressState) IsTrouble() bool {
-	return s.State != AnycastAdvertised && !s.Failover && !s.Waits && s.LocalService.Reason != ReasonStandby
+	expected := s.Failover || s.Waits || s.LocalService.Reason == ReasonStandby
+	return s.State != AnycastAdvertised && !expected
 }
 
 // Summary returns the state and its reason as text.
@@ -199,7 +210,8 @@ func (s AnycastAddressState) Summary() string {
 func (s AnycastAddressState) condition(name string) Condition {
 	c := Condition{State: string(s.State), Reason: s.Reason, Since: s.Since}
 	if s.IsTrouble() {
-		c.Problem, c.Serving = fmt.Sprintf("anycast address %s: %s", name, s.Summary()), s.State.Serves()
+		c.Problem = fmt.Sprintf("anycast address %s: %s", name, s.Summary())
+		c.Serving = s.State.Serves()
 	}
 	return c
 }

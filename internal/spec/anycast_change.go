@@ -11,7 +11,10 @@ import (
 func RouterID(peers map[string]BGPPeer) netip.Addr {
 	var first BGPPeer
 	for _, v := range peers {
-		if v.RouterID.IsValid() && (!first.RouterID.IsValid() || v.Address.Less(first.Address)) {
+		if !v.RouterID.IsValid() {
+			continue
+		}
+		if !first.RouterID.IsValid() || v.Address.Less(first.Address) {
 			first = v
 		}
 	}
@@ -35,16 +38,21 @@ func (v BGPPeer) SameSession(other BGPPeer) bool {
 
 // SessionsReset returns the sorted names of the peers whose sessions restart when one peer is added or replaced.
 func SessionsReset(peers map[string]BGPPeer, name string, v BGPPeer) []string {
-	newID := RouterID(WithPeer(peers, name, v)) != RouterID(peers)
+	// The router ID belongs to the director, so a new one restarts every session.
+	if RouterID(WithPeer(peers, name, v)) != RouterID(peers) {
+		return sortedNames(peers)
+	}
+
 	return slices.DeleteFunc(sortedNames(peers), func(other string) bool {
 		replaced := other == name || peers[other].Router() == v.Router()
-		return !newID && (!replaced || peers[other].SameSession(v))
+		return !replaced || peers[other].SameSession(v)
 	})
 }
 
 // Renumbered returns the VIPs that next replaces with new ones. It returns none if next only removes VIPs.
 func (v *AnycastAddress) Renumbered(next AnycastAddress) []netip.Addr {
-	if !slices.ContainsFunc(next.Addresses, func(a netip.Addr) bool { return !slices.Contains(v.Addresses, a) }) {
+	isNew := func(a netip.Addr) bool { return !slices.Contains(v.Addresses, a) }
+	if !slices.ContainsFunc(next.Addresses, isNew) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(v.Addresses), func(a netip.Addr) bool { return slices.Contains(next.Addresses, a) })

@@ -11,6 +11,7 @@ func (d Desired) FitAnycastAddress(name string, v AnycastAddress) Fit {
 	var fit Fit
 	taken(&fit.Conflicts, "anycast address", d.AnycastAddresses, name)
 	fit.Conflicts = append(fit.Conflicts, d.AnycastConflicts(name, v)...)
+
 	internal, external := "", ""
 	for i, peer := range v.Peers {
 		refer(&fit, fmt.Sprintf("/peers/%d", i), "BGP peer", d.BGPPeers, peer)
@@ -21,13 +22,16 @@ func (d Desired) FitAnycastAddress(name string, v AnycastAddress) Fit {
 		}
 	}
 	if internal != "" && external != "" && v.FailureAction() == Prepend {
-		fit.Conflicts.add("/on_failure", "%s is an iBGP peer and %s is an eBGP peer, and a route of last resort is advertised differently to each: use withdraw, or two anycast addresses", internal, external)
+		fit.Conflicts.add("/on_failure", "%s is an iBGP peer and %s is an eBGP peer, "+
+			"and a route of last resort is advertised differently to each: use withdraw, or two anycast addresses", internal, external)
 	}
+
 	for i, a := range v.Addresses {
-		if at := d.familyMismatch(v, a); at != "" {
-			fit.Conflicts.add(fmt.Sprintf("/addresses/%d", i), "%s", at)
+		if problem := d.familyMismatch(v, a); problem != "" {
+			fit.Conflicts.add(fmt.Sprintf("/addresses/%d", i), "%s", problem)
 		}
 	}
+
 	for i, script := range v.TrackScripts {
 		refer(&fit, fmt.Sprintf("/track_scripts/%d", i), "check script", d.CheckScripts, script)
 	}
@@ -41,8 +45,10 @@ func (d Desired) FitAnycastAddress(name string, v AnycastAddress) Fit {
 // those that the stored address already names. If no peer would remain, it returns v unchanged.
 func (d Desired) WithLocalPeers(name string, v AnycastAddress, elsewhere []string) AnycastAddress {
 	local := slices.DeleteFunc(slices.Clone(v.Peers), func(peer string) bool {
-		_, exists := d.BGPPeers[peer]
-		return !exists && (slices.Contains(elsewhere, peer) || slices.Contains(d.AnycastAddresses[name].Peers, peer))
+		if _, exists := d.BGPPeers[peer]; exists {
+			return false
+		}
+		return slices.Contains(elsewhere, peer) || slices.Contains(d.AnycastAddresses[name].Peers, peer)
 	})
 	if len(local) > 0 {
 		v.Peers = local
@@ -61,7 +67,8 @@ func (d Desired) familyMismatch(v AnycastAddress, a netip.Addr) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf("%s is %s, and routes are advertised only to peers of the same address family: add a BGP peer of that family", a, FamilyOf(a))
+	return fmt.Sprintf("%s is %s, and routes are advertised only to peers of the same address family: add a BGP peer of that family",
+		a, FamilyOf(a))
 }
 
 // AnycastConflicts reports the conflicts of the spec v that involve an anycast address: v is one, uses the same address, or
@@ -75,10 +82,12 @@ func (d Desired) AnycastConflicts(key string, v any) FieldErrors {
 		for _, name := range sortedNames(d.AnycastAddresses) {
 			for _, a := range d.AnycastAddresses[name].Addresses {
 				if v.has(a) {
-					errs.add("/virtual_addresses", "%s belongs to anycast address %q, which is active on all directors: an address cannot use both VRRP and anycast", a, name)
+					errs.add("/virtual_addresses", "%s belongs to anycast address %q, which is active on all directors: "+
+						"an address cannot use both VRRP and anycast", a, name)
 				}
 			}
 		}
+
 	case VirtualServer:
 		if name := d.AnycastAt(v.Address); name != "" {
 			errs = v.disagreement(name)
@@ -88,6 +97,7 @@ func (d Desired) AnycastConflicts(key string, v any) FieldErrors {
 				}
 			}
 		}
+
 	case RealServer:
 		if parsed, err := ParseServerKey(key); err == nil {
 			service := d.VirtualServers[parsed.VirtualServer]
@@ -95,6 +105,7 @@ func (d Desired) AnycastConflicts(key string, v any) FieldErrors {
 				errs = v.disagreement(&service, name)
 			}
 		}
+
 	case IPVSSettings:
 		if len(d.AnycastAddresses) > 0 {
 			errs = v.disagreement(sortedNames(d.AnycastAddresses)[0])
@@ -113,9 +124,11 @@ func (d Desired) anycastConflicts(errs *FieldErrors, name string, v AnycastAddre
 		}
 		for _, instance := range sortedNames(d.VRRPInstances) {
 			if o := d.VRRPInstances[instance]; o.has(a) {
-				errs.add(at, "%s belongs to VRRP instance %q, which is active on one director at a time: an address cannot use both VRRP and anycast", a, instance)
+				errs.add(at, "%s belongs to VRRP instance %q, which is active on one director at a time: "+
+					"an address cannot use both VRRP and anycast", a, instance)
 			}
 		}
+
 		for _, service := range sortedNames(d.VirtualServers) {
 			o := d.VirtualServers[service]
 			if o.Address != a {
@@ -131,6 +144,7 @@ func (d Desired) anycastConflicts(errs *FieldErrors, name string, v AnycastAddre
 			}
 		}
 	}
+
 	if d.IPVSSettings != nil {
 		for _, e := range d.IPVSSettings.disagreement(name) {
 			errs.add("", "the IPVS settings: %s", e.Detail)
@@ -158,11 +172,13 @@ const otherDirector = "another director may receive the next packet of a connect
 func (v *VirtualServer) disagreement(anycast string) FieldErrors {
 	var errs FieldErrors
 	why := fmt.Sprintf(otherDirector, anycast)
+
 	if v.ForwardingMethod == NAT {
 		errs.add("/forwarding_method", "%sand could not translate the responses: use dr or tunnel instead of nat", why)
 	}
 	if !v.KeepsPlaces() {
-		errs.add("/scheduler", "%sand only scheduler mh with the flag mh-fallback selects the same real server there: use them instead of %s", why, v.Scheduler)
+		errs.add("/scheduler", "%sand only scheduler mh with the flag mh-fallback selects the same real server there: "+
+			"use them instead of %s", why, v.Scheduler)
 	}
 	if v.Persistence != nil {
 		errs.add("/persistence", "%sand does not know the client's real server: remove it; mh without mh-port keeps a client on its server", why)
@@ -186,6 +202,7 @@ func (v *VirtualServer) disagreement(anycast string) FieldErrors {
 func (v RealServer) disagreement(service *VirtualServer, anycast string) FieldErrors {
 	var errs FieldErrors
 	why := fmt.Sprintf(otherDirector, anycast)
+
 	if v.Method(service) == NAT && service.ForwardingMethod != NAT {
 		errs.add("/forwarding_method", "%sand could not translate the responses: use dr or tunnel instead of nat", why)
 	}
@@ -207,15 +224,18 @@ func (v *IPVSSettings) disagreement(anycast string) FieldErrors {
 	if v.Sysctls == nil {
 		return nil
 	}
+
 	why := fmt.Sprintf(otherDirector, anycast)
 	if s := v.Sysctls.ExpireNodestConn; s != nil && *s {
-		errs.add("/sysctls/expire_nodest_conn", "it closes connections while the real servers are reordered, which anycast address %q requires: remove it", anycast)
+		errs.add("/sysctls/expire_nodest_conn", "it closes connections while the real servers are reordered, "+
+			"which anycast address %q requires: remove it", anycast)
 	}
 	if s := v.Sysctls.SloppyTCP; s != nil && !*s {
 		errs.add("/sysctls/sloppy_tcp", "%sand resets the connection without this setting: remove it, or set it to true", why)
 	}
 	if s := v.Sysctls.ScheduleICMP; s != nil && !*s {
-		errs.add("/sysctls/schedule_icmp", "%sand the ICMP errors of path MTU discovery, which it drops without this setting: remove it, or set it to true", why)
+		errs.add("/sysctls/schedule_icmp", "%sand the ICMP errors of path MTU discovery, which it drops without this setting: "+
+			"remove it, or set it to true", why)
 	}
 	return errs
 }

@@ -78,6 +78,9 @@ func (k *HMACKey) Bytes() []byte {
 	return key
 }
 
+// hasSecret reports whether the secret is present. k may be nil.
+func (k *HMACKey) hasSecret() bool { return k != nil && k.Secret != "" }
+
 // Signs reports whether adverts are sent with a signature. a may be nil.
 func (a *AuthHMAC) Signs() bool { return a != nil && a.Mode != HMACReceiveOnly }
 
@@ -100,13 +103,19 @@ func (a *AuthHMAC) Same(o *AuthHMAC) bool {
 	if a == nil || o == nil {
 		return a == o
 	}
-	return a.ActiveKey == o.ActiveKey && a.Mode == o.Mode && a.AntiReplay == o.AntiReplay && a.TimeWindow == o.TimeWindow &&
-		maps.EqualFunc(a.Keys, o.Keys, func(_, _ *HMACKey) bool { return true })
+
+	sameKeys := a.ActiveKey == o.ActiveKey && maps.EqualFunc(a.Keys, o.Keys, func(_, _ *HMACKey) bool { return true })
+	sameReplayProtection := a.AntiReplay == o.AntiReplay && a.TimeWindow == o.TimeWindow
+	return a.Mode == o.Mode && sameKeys && sameReplayProtection
 }
 
 // accepts reports whether a router with these settings accepts the adverts of one with the others.
 func (a *AuthHMAC) accepts(o *AuthHMAC) bool {
-	return !a.Enforces() || o.Signs() && a.Keys[strconv.Itoa(o.ActiveKey)] != nil
+	// The other modes accept unsigned adverts, so dropping badly signed ones would protect nothing.
+	if !a.Enforces() {
+		return true
+	}
+	return o.Signs() && a.Keys[strconv.Itoa(o.ActiveKey)] != nil
 }
 
 func hmacSecretPointer(id string) string { return pointer("/auth_hmac/keys", id) + "/secret_wo" }
@@ -116,6 +125,7 @@ func (a *AuthHMAC) validate(errs *FieldErrors) {
 	if a == nil {
 		return
 	}
+
 	errs.oneOf("/auth_hmac/mode", string(a.Mode), []string{string(HMACEnforce), string(HMACPermissive), string(HMACReceiveOnly)})
 	errs.oneOf("/auth_hmac/anti_replay", string(a.AntiReplay), []string{string(AntiReplayTime), string(AntiReplayMonotonic)})
 	switch d := a.TimeWindow.Std(); {
@@ -124,19 +134,24 @@ func (a *AuthHMAC) validate(errs *FieldErrors) {
 	case d != 0 && a.AntiReplay == AntiReplayMonotonic:
 		errs.add("/auth_hmac/time_window", `anti_replay = "monotonic" does not compare clocks: remove one of them`)
 	}
+
 	switch {
 	case len(a.Keys) == 0:
 		errs.add("/auth_hmac/keys", "at least one key is required")
 	case a.Keys[strconv.Itoa(a.ActiveKey)] == nil:
 		errs.add("/auth_hmac/active_key", "there is no key %d: use an ID from keys", a.ActiveKey)
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(a.Keys)) {
-		if n, err := strconv.Atoi(id); err != nil || n < 1 || n > 255 || strconv.Itoa(n) != id {
+		n, err := strconv.Atoi(id)
+		canonical := err == nil && strconv.Itoa(n) == id
+		if !canonical || n < 1 || n > 255 {
 			errs.add(pointer("/auth_hmac/keys", id), "a key ID is a number from 1 to 255, without leading zeros")
 			continue
 		}
+
 		switch key, at := a.Keys[id], hmacSecretPointer(id); {
-		case key == nil || key.Secret == "":
+		case !key.hasSecret():
 			errs.add(at, "key %s requires a secret: generate one with openssl rand -hex 32", id)
 		case key.Bytes() == nil:
 			errs.add(at, "%s must be followed by an even number of hexadecimal digits", hexKeyPrefix)
@@ -152,9 +167,10 @@ func (a *AuthHMAC) replacedKeys(stored *AuthHMAC) (errs FieldErrors) {
 	if a == nil || stored == nil {
 		return nil
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(a.Keys)) {
 		key, old := a.Keys[id], stored.Keys[id]
-		if key != nil && old != nil && key.Secret != "" && old.Secret != "" && !slices.Equal(key.Bytes(), old.Bytes()) {
+		if key.hasSecret() && old.hasSecret() && !slices.Equal(key.Bytes(), old.Bytes()) {
 			errs.add(hmacSecretPointer(id), "key %s already has a different secret, and replacing it would cause a split brain: "+
 				"give the new secret a new ID", id)
 		}
@@ -168,7 +184,8 @@ func (a *AuthHMAC) secrets() (all []secretField) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(a.Keys)) {
 		if key := a.Keys[id]; key != nil {
-			all = append(all, secretField{hmacSecretPointer(id), &key.Secret, 1}) // a new secret has a new ID, not a new version
+			// The version is constant, because a new secret has a new ID instead.
+			all = append(all, secretField{at: hmacSecretPointer(id), value: &key.Secret, version: 1})
 		}
 	}
 	return all

@@ -111,6 +111,7 @@ func (v *BGPPeer) Validate() FieldErrors {
 	errs.autonomousSystem("/remote_as", v.RemoteAS)
 	errs.autonomousSystem("/local_as", v.LocalAS)
 	errs.seconds("/hold_time", v.HoldTime, minHoldTime, maxHoldTime)
+
 	if b := v.BFD; b != nil {
 		if d := b.Interval.Std(); d < minBFDInterval || d > maxBFDInterval {
 			errs.add("/bfd/interval", "%s is out of range: use %s to %s", d, minBFDInterval, maxBFDInterval)
@@ -120,9 +121,11 @@ func (v *BGPPeer) Validate() FieldErrors {
 	if v.GracefulRestart != 0 {
 		errs.seconds("/graceful_restart", v.GracefulRestart, time.Second, maxGracefulRestart)
 		if v.BFD == nil {
-			errs.add("/graceful_restart", "without bfd, the router would keep sending traffic to an unreachable director for its hold time plus %s: add bfd", v.GracefulRestart)
+			errs.add("/graceful_restart", "without bfd, the router would keep sending traffic to an unreachable director for its "+
+				"hold time plus %s: add bfd", v.GracefulRestart)
 		}
 	}
+
 	if n := len(v.Password); n > maxTCPKey {
 		errs.add("/password", "it has %d bytes, and TCP allows at most %d", n, maxTCPKey)
 	}
@@ -133,7 +136,7 @@ func (v *BGPPeer) Validate() FieldErrors {
 			errs.add("/source_address", "%s is not in the address family of %s: use an address of that family", a, v.Address)
 		}
 	}
-	if id := v.RouterID; id.IsValid() && (!id.Is4() || id.IsUnspecified()) {
+	if id := v.RouterID; id.Is6() || id.IsUnspecified() {
 		errs.add("/router_id", "%s is not a valid BGP identifier: use an IPv4 address, such as the director's own", id)
 	}
 	return errs
@@ -146,12 +149,15 @@ func (v *BGPPeer) validatePath(errs *FieldErrors) {
 	} else if problem := unicast(v.Address); problem != "" {
 		errs.add("/address", "%s", problem)
 	}
+
 	if v.Interface != "" {
 		errs.interfaceName("/interface", v.Interface)
 		if v.Address.IsValid() && !needsZone(v.Address) {
-			errs.add("/interface", "%s is not a link-local IPv6 address, so the routing table selects the interface: remove interface", v.Address)
+			errs.add("/interface", "%s is not a link-local IPv6 address, so the routing table selects the interface: remove interface",
+				v.Address)
 		}
 	}
+
 	switch {
 	case v.Multihop == 0:
 	case v.Multihop < 2 || v.Multihop > maxTTL:
@@ -163,7 +169,8 @@ func (v *BGPPeer) validatePath(errs *FieldErrors) {
 
 func (e *FieldErrors) autonomousSystem(pointer string, number int64) {
 	if number < 1 || number > maxAS {
-		e.add(pointer, "%d is not a valid AS number: use 1 to %d; the private ranges are 64512 to 65534 and 4200000000 to 4294967294", number, int64(maxAS))
+		e.add(pointer, "%d is not a valid AS number: use 1 to %d; the private ranges are 64512 to 65534 and 4200000000 to 4294967294",
+			number, int64(maxAS))
 	}
 }
 
@@ -181,13 +188,15 @@ func (e *FieldErrors) seconds(pointer string, d Duration, least, most time.Durat
 func (d Desired) FitBGPPeer(name string, v BGPPeer) Fit {
 	var fit Fit
 	taken(&fit.Conflicts, "BGP peer", d.BGPPeers, name)
+
 	for _, other := range sortedNames(d.BGPPeers) {
 		o := d.BGPPeers[other]
 		switch {
 		case other == name:
 		case o.Router() == v.Router():
 			fit.Conflicts.add("/address", "%s is already BGP peer %q: a router can be only one peer", v.Router(), other)
-		case d.BGPPeers[name].RouterID.IsValid(): // a new router ID reaches the peers one at a time
+		case d.BGPPeers[name].RouterID.IsValid():
+			// A new router ID reaches the peers one at a time, so a peer that already has one may differ from the others.
 		case v.RouterID.IsValid() && o.RouterID.IsValid() && v.RouterID != o.RouterID:
 			fit.Conflicts.add("/router_id", "it is %s for BGP peer %q: a director has only one router ID", o.RouterID, other)
 		}
@@ -227,7 +236,8 @@ func (d Desired) renameAdvertisedTo(peer, name string) (changes []Change) {
 
 func (d Desired) peerInUse(name string) error {
 	if users := d.Advertisers(name); len(users) > 0 {
-		return fmt.Errorf("anycast address %s is advertised to BGP peer %q: remove the peer from the address first", strings.Join(users, ", "), name)
+		return fmt.Errorf("anycast address %s is advertised to BGP peer %q: remove the peer from the address first",
+			strings.Join(users, ", "), name)
 	}
 	return nil
 }

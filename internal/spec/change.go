@@ -56,7 +56,8 @@ func (d *Desired) Set(c Change) error {
 	return err
 }
 
-// version is a copy-on-write view of a desired state. It copies each map on the first write.
+// version is a copy-on-write view of a desired state. It copies each map on the first write, so it never writes to a map
+// that it shares with the original. One goroutine uses it, for one call of With or Set.
 type version struct {
 	Desired
 	// own has the maps that are copied already. It is nil if none has to be.
@@ -83,6 +84,7 @@ func writable[M ~map[K]V, K comparable, V any](v *version, m M, of part) M {
 	if !copied {
 		v.own[of] = true
 	}
+
 	switch {
 	case m == nil:
 		return M{}
@@ -98,6 +100,7 @@ func put[V any](v *version, objects map[string]V, c Change) (map[string]V, error
 		delete(objects, c.Key)
 		return objects, nil
 	}
+
 	value, err := valueOf[V](c)
 	if err == nil {
 		objects[c.Key] = value
@@ -110,6 +113,7 @@ func putServer[V any](v *version, servers Servers[V], c Change) (Servers[V], err
 	if err != nil {
 		return servers, err
 	}
+
 	servers = writable(v, servers, part{kind: c.Kind})
 	servers[key.VirtualServer] = writable(v, servers[key.VirtualServer], part{c.Kind, key.VirtualServer})
 	if c.Value == nil {
@@ -119,6 +123,7 @@ func putServer[V any](v *version, servers Servers[V], c Change) (Servers[V], err
 		}
 		return servers, nil
 	}
+
 	value, err := valueOf[V](c)
 	if err == nil {
 		servers.Put(key, value)
@@ -130,6 +135,7 @@ func putNested[M ~map[string]map[string]V, V any](v *version, all M, c Change, s
 	scope, rest := split(c.Key)
 	all = writable(v, all, part{kind: c.Kind})
 	all[scope] = writable(v, all[scope], part{c.Kind, scope})
+
 	if c.Value == nil {
 		delete(all[scope], rest)
 		if len(all[scope]) == 0 {
@@ -138,6 +144,7 @@ func putNested[M ~map[string]map[string]V, V any](v *version, all M, c Change, s
 		}
 		return all, nil
 	}
+
 	value, err := valueOf[V](c)
 	if err == nil {
 		all[scope][rest] = value

@@ -54,14 +54,17 @@ func (p Processes) validate(e *FieldErrors) {
 		}
 		return
 	}
+
 	switch name, argument, _ := strings.Cut(p.Process, " "); {
 	case strings.ContainsFunc(p.Process, unicode.IsControl) || strings.TrimSpace(p.Process) != p.Process:
 		e.add("/process", "%q is not a process name: write it as ps -e shows it", p.Process)
 	case strings.HasPrefix(argument, "-") || strings.HasPrefix(argument, "/"):
 		e.add("/process", "%q has arguments: write process = %q and put them in arguments", p.Process, name)
-	case strings.Contains(p.Process, "/") && (!path.IsAbs(p.Process) || path.Clean(p.Process) != p.Process || p.Process == "/"):
-		e.add("/process", "%q is neither a name nor an absolute path without '.', '..' or extra slashes: write haproxy or /usr/sbin/haproxy", p.Process)
+	case strings.Contains(p.Process, "/") && !isCanonicalFilePath(p.Process):
+		e.add("/process", "%q is neither a name nor an absolute path without '.', '..' or extra slashes: "+
+			"write haproxy or /usr/sbin/haproxy", p.Process)
 	}
+
 	for i, arg := range p.Arguments {
 		if strings.ContainsRune(arg, 0) {
 			e.add(fmt.Sprintf("/arguments/%d", i), "an argument cannot contain a NUL byte")
@@ -70,9 +73,14 @@ func (p Processes) validate(e *FieldErrors) {
 	e.within("/quorum", p.Quorum, 0, maxProcesses)
 }
 
+// isCanonicalFilePath reports whether a path is absolute, is in its shortest form, and is not the root directory.
+func isCanonicalFilePath(file string) bool {
+	return path.IsAbs(file) && path.Clean(file) == file && file != "/"
+}
+
 // ValidateTrackedFile reports why a path cannot name a tracked file. Paths are compared as text, so each has one form.
 func ValidateTrackedFile(file string) error {
-	if !path.IsAbs(file) || path.Clean(file) != file || file == "/" || strings.ContainsFunc(file, unicode.IsControl) {
+	if !isCanonicalFilePath(file) || strings.ContainsFunc(file, unicode.IsControl) {
 		return fmt.Errorf("%q is not a valid file path: use an absolute path without '.', '..', extra slashes or control "+
 			"characters, such as /etc/lvs-agent/maintenance", OneLine(file))
 	}
@@ -113,6 +121,7 @@ func Interpreter(content string) (program, argument string) {
 	if !ok {
 		return "", ""
 	}
+
 	line = strings.Trim(line, " \t")
 	end := strings.IndexAny(line, " \t")
 	if end < 0 {
@@ -164,10 +173,11 @@ func (v *CheckScript) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 // Validate reports all invalid fields. Only the director can check that the program exists and is allowed.
 func (v *CheckScript) Validate() FieldErrors {
 	var errs FieldErrors
+	hasProgramOrProcess := len(v.Command) > 0 || v.Content != "" || v.Process != ""
 	switch {
 	case v.IsBuiltIn():
 		v.validateBuiltIn(&errs)
-	case v.File != "" && (v.Process != "" || v.Content != "" || len(v.Command) > 0):
+	case v.File != "" && hasProgramOrProcess:
 		errs.add("/file", "a check script with a file cannot have a command, content or process: remove one")
 	case v.File != "":
 		if err := ValidateTrackedFile(v.File); err != nil {
@@ -179,7 +189,9 @@ func (v *CheckScript) Validate() FieldErrors {
 		errs.add("/process", "a check script has a process or content, not both: remove one")
 	case v.Process != "":
 	case v.Content == "" && len(v.Command) == 0:
-		errs.add("/command", "one of these is required: command (the program's absolute path and its arguments), content (the text of a script), process (the name of a process that must be running), file (the path of a tracked file), unit (a systemd unit that must be active), or probes: %s", v.probeKinds().names())
+		errs.add("/command", "one of these is required: command (the program's absolute path and its arguments), "+
+			"content (the text of a script), process (the name of a process that must be running), "+
+			"file (the path of a tracked file), unit (a systemd unit that must be active), or probes: %s", v.probeKinds().names())
 	case v.Content == "":
 		errs.command("/command", v.Command)
 	case len(v.Command) > 0:
@@ -187,6 +199,7 @@ func (v *CheckScript) Validate() FieldErrors {
 	default:
 		errs.content("/content", v.Content)
 	}
+
 	v.validate(&errs)
 	errs.interval("/interval", v.Interval)
 	switch {

@@ -23,6 +23,7 @@ func (v *CheckScript) validateBuiltIn(errs *FieldErrors) {
 	} else {
 		errs.unit(v.Unit)
 	}
+
 	for _, other := range []struct {
 		name string
 		set  bool
@@ -34,11 +35,13 @@ func (v *CheckScript) validateBuiltIn(errs *FieldErrors) {
 			errs.add("/"+own, "a check script has %s or %s, not both: use two check scripts", own, other.name)
 		}
 	}
+
 	for _, kind := range kinds {
 		problems := kind.validate()
 		switch {
 		case kind.connects && kind.port == nil:
-			problems.add("/port", "a port is required, because a check script has no real server: set the port on which the local service listens")
+			problems.add("/port", "a port is required, because a check script has no real server: "+
+				"set the port on which the local service listens")
 		case !kind.connects && !kind.address.IsValid():
 			problems.add("/address", "an address is required, because the director always responds to itself: set one such as the gateway's")
 		}

@@ -52,6 +52,7 @@ func (v *VirtualServer) validateClients() (errs FieldErrors) {
 	if v.Clients == nil {
 		return nil
 	}
+
 	switch n := len(v.Clients.Allow); {
 	case n == 0:
 		errs.add("/allow", "an empty list would reject every client: list a network, or remove clients to accept all")
@@ -60,6 +61,7 @@ func (v *VirtualServer) validateClients() (errs FieldErrors) {
 	default:
 		errs = v.validateAllowedNetworks()
 	}
+
 	if rate := v.Clients.Rate; rate != nil {
 		errs.within("/rate/per_second", rate.PerSecond, 1, MaxClientRate)
 		if rate.Burst != 0 && rate.PerSecond > 0 {
@@ -70,10 +72,12 @@ func (v *VirtualServer) validateClients() (errs FieldErrors) {
 }
 
 func (v *VirtualServer) validateAllowedNetworks() (errs FieldErrors) {
-	family, seen := v.Family, make(map[netip.Prefix]bool, len(v.Clients.Allow))
+	family := v.Family
+	seen := make(map[netip.Prefix]bool, len(v.Clients.Allow))
 	if v.Address.IsValid() {
 		family = FamilyOf(v.Address)
 	}
+
 	at := func(i int) string { return "/allow/" + strconv.Itoa(i) }
 	for i, network := range v.Clients.Allow {
 		switch address := network.Addr(); {
@@ -84,7 +88,8 @@ func (v *VirtualServer) validateAllowedNetworks() (errs FieldErrors) {
 		case family != "" && FamilyOf(address) != family:
 			errs.add(at(i), "%s is not %s like the service: remove it", network, family)
 		case network != network.Masked():
-			errs.add(at(i), "%s has host bits: use %s for the network, or %s/%d for the host", network, network.Masked(), address, address.BitLen())
+			errs.add(at(i), "%s has host bits: use %s for the network, or %s/%d for the host",
+				network, network.Masked(), address, address.BitLen())
 		case seen[network]:
 			errs.add(at(i), "%s is listed twice: remove one", network)
 		}

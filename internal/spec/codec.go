@@ -20,6 +20,7 @@ func Decode(data []byte, v any) error {
 	if err := json.Unmarshal(data, v, json.RejectUnknownMembers(true)); err != nil {
 		return FieldErrors{explain(err)}
 	}
+
 	switch pointer, found := firstNull(data); {
 	case found && pointer == "":
 		return FieldErrors{{Detail: "the body is null: send a JSON object"}}
@@ -35,6 +36,7 @@ func firstNull(data []byte) (jsontext.Pointer, bool) {
 	if !bytes.Contains(data, []byte("null")) {
 		return "", false
 	}
+
 	dec := jsontext.NewDecoder(bytes.NewReader(data))
 	for {
 		token, err := dec.ReadToken()
@@ -59,6 +61,7 @@ func ETag(v any) string {
 	if err != nil {
 		panic(fmt.Sprintf("spec: %T does not encode: %v", v, err)) // a spec holds nothing that cannot be encoded
 	}
+
 	sum := sha256.Sum256(data)
 	return `"` + hex.EncodeToString(sum[:16]) + `"`
 }

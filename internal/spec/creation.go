@@ -31,7 +31,8 @@ func CreationKey(kind Kind, key string) string { return string(kind) + " " + key
 // ValidateIdempotencyKey reports what is wrong with one; it may be empty.
 func ValidateIdempotencyKey(key string) error {
 	if len(key) > MaxIdempotencyKey || strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r > '~' }) {
-		return fmt.Errorf("it is longer than %d bytes or has characters other than visible ASCII: use a random key, such as a UUID", MaxIdempotencyKey)
+		return fmt.Errorf("it is longer than %d bytes or has characters other than visible ASCII: use a random key, such as a UUID",
+			MaxIdempotencyKey)
 	}
 	return nil
 }
@@ -39,7 +40,8 @@ func ValidateIdempotencyKey(key string) error {
 // CreatedBy reports whether a recent request with that idempotency key created the object.
 func (d Desired) CreatedBy(kind Kind, key, idempotencyKey string, now time.Time) bool {
 	c, known := d.Creations[CreationKey(kind, key)]
-	return known && idempotencyKey != "" && c.IdempotencyKey == idempotencyKey && now.Sub(c.At) < CreationLasts
+	sameRequest := known && idempotencyKey != "" && c.IdempotencyKey == idempotencyKey
+	return sameRequest && now.Sub(c.At) < CreationLasts
 }
 
 // Create returns the changes that record which request creates an object. Without an idempotency key there are none.
@@ -48,6 +50,7 @@ func (d Desired) Create(kind Kind, key, idempotencyKey string, now time.Time) (c
 	if idempotencyKey == "" {
 		return nil
 	}
+
 	if len(d.Creations) >= MaxCreations {
 		byAge := slices.SortedFunc(maps.Keys(d.Creations), func(a, b string) int {
 			return cmp.Or(d.Creations[a].At.Compare(d.Creations[b].At), cmp.Compare(a, b))
@@ -56,6 +59,7 @@ func (d Desired) Create(kind Kind, key, idempotencyKey string, now time.Time) (c
 			changes = append(changes, Change{Kind: KindCreation, Key: old})
 		}
 	}
+
 	return append(changes, Change{Kind: KindCreation, Key: CreationKey(kind, key), Value: Creation{IdempotencyKey: idempotencyKey, At: now}})
 }
 

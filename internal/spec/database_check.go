@@ -59,12 +59,14 @@ func (v *DatabaseCheck) validate(engine DatabaseEngine) FieldErrors {
 			errs.add(f.at, "the text cannot contain a NUL byte")
 		}
 	}
+
 	switch {
 	case engine != Redis && v.User == "":
 		errs.add("/user", "a user is required: create one for the check, which needs no privileges")
 	case engine == Redis && v.Database != "":
 		errs.add("/database", "a redis check selects no database: omit it")
 	}
+
 	if v.Role != "" {
 		errs.oneOf("/role", string(v.Role), DatabaseRoles())
 	}

@@ -122,53 +122,83 @@ type Fit struct {
 func (d Desired) FitVRRPInstance(name string, v VRRPInstance) Fit {
 	var fit Fit
 	taken(&fit.Conflicts, "VRRP instance", d.VRRPInstances, name)
-	// The instances of a group change the case of its name one by one.
+	d.fitOtherInstances(&fit, name, v)
+	fit.Conflicts = append(fit.Conflicts, v.AuthHMAC.replacedKeys(d.VRRPInstances[name].AuthHMAC)...)
+	d.fitAcceptMode(&fit, v)
+	fit.Conflicts = append(fit.Conflicts, d.AnycastConflicts(name, v)...)
+	d.fitTrackers(&fit, name, v)
+	return fit
+}
+
+// fitOtherInstances reports a sync group, ID or address that conflicts with another instance.
+func (d Desired) fitOtherInstances(fit *Fit, name string, v VRRPInstance) {
+	// The instances of a group change the case of its name one by one, so a current member may differ from the others.
 	inGroup := strings.EqualFold(d.VRRPInstances[name].SyncGroup, v.SyncGroup)
+
 	for _, other := range d.near(name, v) {
 		o := d.VRRPInstances[other]
-		if !inGroup && o.SyncGroup != v.SyncGroup && strings.EqualFold(o.SyncGroup, v.SyncGroup) {
-			fit.Conflicts.add("/sync_group", "VRRP instance %q is in %q, which differs only in case: use the same spelling for both", other, o.SyncGroup)
+		if !inGroup && differOnlyInCase(o.SyncGroup, v.SyncGroup) {
+			fit.Conflicts.add("/sync_group", "VRRP instance %q is in %q, which differs only in case: use the same spelling for both",
+				other, o.SyncGroup)
 		}
 		if o.Interface == v.Interface && o.VirtualRouterID == v.VirtualRouterID && o.Family() == v.Family() {
-			fit.Conflicts.add("/virtual_router_id", "%d is used for %s by VRRP instance %q on %s: use another ID", v.VirtualRouterID, v.Family(), other, v.Interface)
+			fit.Conflicts.add("/virtual_router_id", "%d is used for %s by VRRP instance %q on %s: use another ID",
+				v.VirtualRouterID, v.Family(), other, v.Interface)
 		}
+
 		for i, address := range v.VirtualAddresses {
-			if o.holds(v.InterfaceOf(address), address.Addr()) {
-				fit.Conflicts.add(fmt.Sprintf("/virtual_addresses/%d", i), "%s belongs to VRRP instance %q: an address can be in only one instance", address.Addr(), other)
+			if o.hasOn(v.InterfaceOf(address), address.Addr()) {
+				fit.Conflicts.add(fmt.Sprintf("/virtual_addresses/%d", i), "%s belongs to VRRP instance %q: "+
+					"an address can be in only one instance", address.Addr(), other)
 			}
 		}
 		for i, x := range v.ExcludedAddresses {
-			if o.holds(x.on(v.Interface), x.Address.Addr()) {
-				fit.Conflicts.add(fmt.Sprintf("/excluded_addresses/%d/address", i), "%s belongs to VRRP instance %q: an address can be in only one instance", x.Address.Addr(), other)
+			if o.hasOn(x.on(v.Interface), x.Address.Addr()) {
+				fit.Conflicts.add(fmt.Sprintf("/excluded_addresses/%d/address", i), "%s belongs to VRRP instance %q: "+
+					"an address can be in only one instance", x.Address.Addr(), other)
 			}
 		}
 	}
-	fit.Conflicts = append(fit.Conflicts, v.AuthHMAC.replacedKeys(d.VRRPInstances[name].AuthHMAC)...)
-	if !v.AcceptMode && v.Priority != OwnerPriority {
-		for _, service := range slices.Sorted(maps.Keys(d.VirtualServers)) {
-			if at := d.VirtualServers[service].Address; at.IsValid() && v.has(at) {
-				fit.Conflicts.add("/accept_mode", "virtual server %q is at %s and would receive no connections: keep accept_mode true, which virtual servers require", service, at)
-			}
+}
+
+// fitAcceptMode reports the virtual servers whose packets an instance would drop.
+func (d Desired) fitAcceptMode(fit *Fit, v VRRPInstance) {
+	if !v.dropsPacketsToVIPs() {
+		return
+	}
+
+	for _, service := range slices.Sorted(maps.Keys(d.VirtualServers)) {
+		if at := d.VirtualServers[service].Address; at.IsValid() && v.has(at) {
+			fit.Conflicts.add("/accept_mode", "virtual server %q is at %s and would receive no connections: "+
+				"keep accept_mode true, which virtual servers require", service, at)
 		}
 	}
-	fit.Conflicts = append(fit.Conflicts, d.AnycastConflicts(name, v)...)
+}
+
+// dropsPacketsToVIPs reports whether accept_mode = false is in effect. The address owner always accepts (RFC 9568 §6.4.3).
+func (v *VRRPInstance) dropsPacketsToVIPs() bool { return !v.AcceptMode && v.Priority != OwnerPriority }
+
+// fitTrackers reports tracked objects that do not exist, and scripts that an instance cannot track.
+func (d Desired) fitTrackers(fit *Fit, name string, v VRRPInstance) {
 	for _, script := range slices.Sorted(maps.Keys(v.TrackScripts)) {
-		refer(&fit, pointer("/track_scripts", script), "check script", d.CheckScripts, script)
+		refer(fit, pointer("/track_scripts", script), "check script", d.CheckScripts, script)
 		tracked := d.CheckScripts[script]
 		if kind, vip := tracked.probeOf(v.VIPs()); kind != "" {
 			fit.Conflicts.add(pointer("/track_scripts", script), probesOwnVIP, script, vip, name)
 		}
 		if tracked.NeedsServer() {
-			fit.Conflicts.add(pointer("/track_scripts", script), "the command of check script %q refers to the real server that it checks (%s, %s), and an instance has no real server: track another script", script, serverAddress, serverPort)
+			fit.Conflicts.add(pointer("/track_scripts", script), "the command of check script %q refers to the real server that it "+
+				"checks (%s, %s), and an instance has no real server: track another script", script, serverAddress, serverPort)
 		}
 	}
+
 	for _, service := range slices.Sorted(maps.Keys(v.TrackVirtualServers)) {
-		refer(&fit, pointer("/track_virtual_servers", service), "virtual server", d.VirtualServers, service)
+		refer(fit, pointer("/track_virtual_servers", service), "virtual server", d.VirtualServers, service)
 	}
-	return fit
 }
 
-// near returns, in order, the other instances with which one may be in conflict: there may be a thousand.
+// near returns the sorted names of the other instances that may conflict with one. It is a cheap filter, because a director
+// may have a thousand instances.
 func (d Desired) near(name string, v VRRPInstance) (names []string) {
 	has := map[netip.Addr]bool{}
 	for _, p := range v.VirtualAddresses {
@@ -177,17 +207,20 @@ func (d Desired) near(name string, v VRRPInstance) (names []string) {
 	for _, x := range v.ExcludedAddresses {
 		has[x.Address.Addr()] = true
 	}
+
 	for other, o := range d.VRRPInstances {
 		if other == name {
 			continue
 		}
-		if o.Interface == v.Interface && o.VirtualRouterID == v.VirtualRouterID ||
-			o.SyncGroup != v.SyncGroup && strings.EqualFold(o.SyncGroup, v.SyncGroup) ||
-			slices.ContainsFunc(o.VirtualAddresses, func(p netip.Prefix) bool { return has[p.Addr()] }) ||
-			slices.ContainsFunc(o.ExcludedAddresses, func(x ExcludedAddress) bool { return has[x.Address.Addr()] }) {
+
+		sameID := o.Interface == v.Interface && o.VirtualRouterID == v.VirtualRouterID
+		sharesAddress := slices.ContainsFunc(o.VirtualAddresses, func(p netip.Prefix) bool { return has[p.Addr()] }) ||
+			slices.ContainsFunc(o.ExcludedAddresses, func(x ExcludedAddress) bool { return has[x.Address.Addr()] })
+		if sameID || sharesAddress || differOnlyInCase(o.SyncGroup, v.SyncGroup) {
 			names = append(names, other)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -209,27 +242,36 @@ func (d Desired) FitVirtualServer(name string, v VirtualServer) Fit {
 			fit.Conflicts.add(at, "%s is served by virtual server %q: a service can have only one owner", v.Endpoint(), other)
 		}
 	}
+
 	fit.Conflicts = append(fit.Conflicts, d.portConflicts(name, &v)...)
 	if conflict := d.IPVSSettings.SourceNATConflict(); conflict != "" && v.SourceNAT != nil {
 		fit.Conflicts.add("/source_nat", "%s", conflict)
 	}
+
 	for _, instance := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
 		o := d.VRRPInstances[instance]
-		if !o.AcceptMode && o.Priority != OwnerPriority && v.Address.IsValid() && o.has(v.Address) {
-			fit.Conflicts.add("/address", "%s belongs to VRRP instance %q, whose accept_mode is false, so no connection would reach the service: use another address, or set accept_mode to true", v.Address, instance)
+		if o.dropsPacketsToVIPs() && v.Address.IsValid() && o.has(v.Address) {
+			fit.Conflicts.add("/address", "%s belongs to VRRP instance %q, whose accept_mode is false, "+
+				"so no connection would reach the service: use another address, or set accept_mode to true", v.Address, instance)
 		}
 	}
+
 	for _, server := range d.ServersOf(name) {
-		for _, problem := range append(v.Admit(server.Address, d.RealServers[name][server.Address]), d.unsynced(v, server.Address.Addr())...) {
-			fit.Conflicts.add(PointerToServers+server.Address.String(), "real server %s would no longer be valid: %s", server.Address, problem.Detail)
+		problems := v.Admit(server.Address, d.RealServers[name][server.Address])
+		problems = append(problems, d.unsynced(v, server.Address.Addr())...)
+		for _, problem := range problems {
+			fit.Conflicts.add(PointerToServers+server.Address.String(), "real server %s would no longer be valid: %s",
+				server.Address, problem.Detail)
 		}
 	}
+
 	if d.Groups[name].Discovery != nil && v.Fences(RealServer{}) {
 		fit.Conflicts.add("/drain_timeout", "%s", fencedDiscovery)
 	}
 	if v.SorryServer != nil {
 		fit.Conflicts = append(fit.Conflicts, d.unsynced(v, v.SorryServer.Address).Under("/sorry_server")...)
 	}
+
 	fit.Conflicts = append(fit.Conflicts, d.AnycastConflicts(name, v)...)
 	d.fitHealthCheck(&fit, v.HealthCheck)
 	if v.Follow != "" {
@@ -241,15 +283,19 @@ func (d Desired) FitVirtualServer(name string, v VirtualServer) Fit {
 // servedBy returns the virtual servers of the same service, in order.
 func (d Desired) servedBy(v VirtualServer) (names []string) {
 	for name, o := range d.VirtualServers {
-		if o.Address == v.Address && o.Port == v.Port && o.FirewallMark == v.FirewallMark && o.Endpoint() == v.Endpoint() {
+		mayMatch := o.Address == v.Address && o.Port == v.Port && o.FirewallMark == v.FirewallMark
+		if mayMatch && o.Endpoint() == v.Endpoint() {
 			names = append(names, name)
 		}
 	}
+
+	// A virtual server with a stage still serves at its previous endpoint.
 	for name, stage := range d.Stages {
 		if stage.Service.Endpoint() == v.Endpoint() {
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -261,6 +307,7 @@ func (d Desired) FitCheckScript(name string, v CheckScript) Fit {
 	if !v.NeedsServer() && !v.HasProbes() {
 		return fit
 	}
+
 	for _, instance := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
 		if _, tracks := d.VRRPInstances[instance].TrackScripts[name]; !tracks {
 			continue
@@ -269,7 +316,8 @@ func (d Desired) FitCheckScript(name string, v CheckScript) Fit {
 			fit.Conflicts.add("/"+kind+"/address", probesOwnVIP, name, vip, instance)
 		}
 		if v.NeedsServer() {
-			fit.Conflicts.add("/command", "%s and %s refer to a real server, and VRRP instance %q, which tracks the script, has none: use literal values, or a separate script for the health check", serverAddress, serverPort, instance)
+			fit.Conflicts.add("/command", "%s and %s refer to a real server, and VRRP instance %q, which tracks the script, "+
+				"has none: use literal values, or a separate script for the health check", serverAddress, serverPort, instance)
 		}
 	}
 	return fit
@@ -296,6 +344,7 @@ func (d Desired) fitServer(key ServerKey, v RealServer) Fit {
 		refer(&fit, "/virtual_server", "virtual server", d.VirtualServers, key.VirtualServer)
 		return fit
 	}
+
 	fit.Conflicts = append(service.Admit(key.Address, v), d.unsynced(service, key.Address.Addr())...)
 	fit.Conflicts = append(fit.Conflicts, d.AnycastConflicts(key.String(), v)...)
 	d.fitHealthCheck(&fit, v.HealthCheck)

@@ -75,6 +75,7 @@ func (v *Discovery) Validate() (errs FieldErrors) {
 			errs.add("/file", "%s", err)
 		}
 	}
+
 	errs.within("/weight", v.Weight, 1, MaxWeight)
 	if d := v.Interval.Std(); d < time.Second || d > time.Hour {
 		errs.add("/interval", "%s is out of range: use 1s to 1h", d)
@@ -90,6 +91,7 @@ func (v *Discovery) validateNetworks() (errs FieldErrors) {
 		errs.add("/networks", "list 1 to %d networks that contain the servers, such as 10.1.0.0/16", maxDiscoveryNetworks)
 		return errs
 	}
+
 	for i, network := range v.Networks {
 		switch at := fmt.Sprintf("/networks/%d", i); {
 		case !network.IsValid() || network.Addr().Is4In6():
@@ -98,7 +100,13 @@ func (v *Discovery) validateNetworks() (errs FieldErrors) {
 			errs.add(at, "%s has host bits set: write %s", network, network.Masked())
 		}
 	}
-	if errs == nil && v.DNS != nil && (v.DNS.Type == "A" && !v.HasFamily(IPv4) || v.DNS.Type == "AAAA" && !v.HasFamily(IPv6)) {
+	if errs != nil || v.DNS == nil {
+		return errs
+	}
+
+	lacksIPv4 := v.DNS.Type == "A" && !v.HasFamily(IPv4)
+	lacksIPv6 := v.DNS.Type == "AAAA" && !v.HasFamily(IPv6)
+	if lacksIPv4 || lacksIPv6 {
 		errs.add("/networks", "no network can contain the address of an %s record: change the networks or dns.type", v.DNS.Type)
 	}
 	return errs
@@ -108,18 +116,21 @@ func (v *DNSDiscovery) validate() (errs FieldErrors) {
 	if _, isName := dns.IsDomainName(v.Name); !isName || strings.ContainsFunc(v.Name, notInName) {
 		errs.add("/name", "%q is not a domain name: write web.example.com, in ASCII, with at most 63 characters per label", OneLine(v.Name))
 	}
+
 	errs.oneOf("/type", v.Type, []string{"A", "AAAA", "SRV"})
 	errs.within("/port", v.Port, 0, 65535)
 	if v.Type == "SRV" && v.Port != 0 {
 		errs.add("/port", "SRV records have their own ports: remove port")
 	}
+
 	if len(v.Resolvers) > maxResolvers {
 		errs.add("/resolvers", "list at most %d resolvers", maxResolvers)
 		return errs
 	}
 	for i, text := range v.Resolvers {
 		if at := ResolverAddress(text); unicast(at.Addr()) != "" || at.Port() == 0 {
-			errs.add(fmt.Sprintf("/resolvers/%d", i), "%q is not the address of a DNS server: write 192.0.2.53, 127.0.0.1:8600 or [2001:db8::53]:53", OneLine(text))
+			errs.add(fmt.Sprintf("/resolvers/%d", i), "%q is not the address of a DNS server: "+
+				"write 192.0.2.53, 127.0.0.1:8600 or [2001:db8::53]:53", OneLine(text))
 		}
 	}
 	return errs
@@ -144,7 +155,10 @@ func (v *Discovery) Source() string {
 
 // SameSource reports whether two rules make the same lookup. Either may be nil, which matches nothing.
 func (v *Discovery) SameSource(other *Discovery) bool {
-	return v != nil && other != nil && v.File == other.File && Equal(v.DNS, other.DNS)
+	if v == nil || other == nil {
+		return false
+	}
+	return v.File == other.File && Equal(v.DNS, other.DNS)
 }
 
 // Contains reports whether an address is in the rule's networks.
@@ -165,12 +179,14 @@ func (v *VirtualServer) admitDiscovery(rule *Discovery) (errs FieldErrors) {
 	if rule == nil {
 		return nil
 	}
+
 	if v.Fences(RealServer{}) {
 		errs.add("/discovery", "%s", fencedDiscovery)
 	}
 	if family := v.AddressFamily(); v.ForwardingMethod != Tunnel && v.Address.IsValid() && !rule.HasFamily(family) {
 		errs.add("/discovery/networks", "no network is %s like the service: add one, or use the forwarding method tunnel", family)
 	}
+
 	if rule.DNS != nil && rule.DNS.Type != "SRV" {
 		for _, e := range v.admit(netip.AddrPortFrom(v.Address, uint16(rule.DNS.Port)), RealServer{}) {
 			if e.Pointer == "/port" {

@@ -30,5 +30,8 @@ func (s *DiscoveryState) IsSettling(server string) bool {
 
 // MayDiffer reports whether other directors may still disagree about a server. The state may be nil.
 func (s *DiscoveryState) MayDiffer(server string) bool {
-	return s != nil && s.Starting || s.IsSettling(server)
+	if s == nil {
+		return false
+	}
+	return s.Starting || s.IsSettling(server)
 }

@@ -52,6 +52,7 @@ func (v *DNSCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.checkTarget(v.Address, v.Port)
 	errs.oneOf("/protocol", string(v.Protocol), []string{string(UDP), string(TCP)})
+
 	switch _, isName := dns.IsDomainName(v.Name); {
 	case v.Name == "":
 		errs.add("/name", "a name to query is required, such as www.example.com")
@@ -59,9 +60,11 @@ func (v *DNSCheck) Validate() FieldErrors {
 		errs.add("/name", "%q is not a domain name: write www.example.com, in ASCII, with at most 63 characters per label", v.Name)
 	}
 	errs.oneOf("/type", v.Type, DNSTypes())
+
 	errs.oneOf("/expected_rcode", v.ExpectedRcode, DNSRcodes())
 	if len(v.ExpectedAnswers) > 0 && v.ExpectedRcode != "NOERROR" {
-		errs.add("/expected_answers", "a response with the code %s has no records: remove the expected records, or expect NOERROR", v.ExpectedRcode)
+		errs.add("/expected_answers", "a response with the code %s has no records: remove the expected records, or expect NOERROR",
+			v.ExpectedRcode)
 	}
 	if len(v.ExpectedAnswers) > maxAnswers {
 		errs.add("/expected_answers", "%d records are expected: use at most %d", len(v.ExpectedAnswers), maxAnswers)
@@ -84,12 +87,14 @@ func ParseDNSAnswer(recordType, data string) (dns.RR, error) {
 	bad := func() error {
 		return fmt.Errorf("%q is not valid data for a record of type %s: write it as in a zone file", data, recordType)
 	}
+
 	if strings.TrimSpace(data) == "" {
 		return nil, errors.New("the text is empty: specify the record data, as in a zone file")
 	}
 	if len(data) > maxCheckText || strings.ContainsFunc(data, func(r rune) bool { return r < ' ' }) {
 		return nil, bad()
 	}
+
 	record, err := dns.NewRR(". 0 IN " + recordType + " " + data)
 	if err != nil || record == nil {
 		return nil, bad()

@@ -56,15 +56,20 @@ func ValidateDrainTimeout(timeout Duration) FieldErrors {
 func (d Desired) RemoveServer(key ServerKey, timeout Duration, now time.Time) []Change {
 	server, exists := d.RealServers.Get(key)
 	drain, draining := d.Drains.Get(key)
+
 	var changes []Change
 	if exists {
 		changes = append(changes, Change{Kind: KindRealServer, Key: key.String()})
 	}
+
 	_, served := d.VirtualServers[key.VirtualServer]
+	cutsRemovalShort := timeout == 0 && drain.Removes()
+	drainIsObsolete := exists || cutsRemovalShort
 	switch {
 	case timeout > 0 && served && exists:
-		changes = append(changes, Change{Kind: KindDrain, Key: key.String(), Value: Drain{Server: &server, Since: now, Timeout: timeout}})
-	case draining && (exists || timeout == 0 && drain.Removes()):
+		removal := Drain{Server: &server, Since: now, Timeout: timeout}
+		changes = append(changes, Change{Kind: KindDrain, Key: key.String(), Value: removal})
+	case draining && drainIsObsolete:
 		changes = append(changes, Change{Kind: KindDrain, Key: key.String()})
 	}
 	return changes

@@ -53,27 +53,31 @@ func (e Event) describe() string {
 		return fmt.Sprintf("repaired: %s=%s was %s", e.Drift.Field, e.Drift.Want, e.Drift.Actual)
 	case e.Drift != nil:
 		return fmt.Sprintf("changed by another program: %s=%s, want %s", e.Drift.Field, e.Drift.Actual, e.Drift.Want)
-	case e.Type == EventLost:
+	}
+
+	// The remaining events have no details.
+	switch e.Type {
+	case EventLost:
 		return "some events were lost"
-	case e.Type == EventFailoverRequested:
+	case EventFailoverRequested:
 		return "failover command" + e.author()
-	case e.Type == EventFailoverBegun:
+	case EventFailoverBegun:
 		return "failover started"
-	case e.Type == EventFailoverEnded:
+	case EventFailoverEnded:
 		return "failover ended"
-	case e.Type == EventFailOpenBegun:
+	case EventFailOpenBegun:
 		return "failing open"
-	case e.Type == EventFailOpenEnded:
+	case EventFailOpenEnded:
 		return "no longer failing open"
-	case e.Type == EventBackupsBegun:
+	case EventBackupsBegun:
 		return "backup servers in use"
-	case e.Type == EventBackupsEnded:
+	case EventBackupsEnded:
 		return "backup servers no longer in use"
-	case e.Type == EventPathFailed:
+	case EventPathFailed:
 		return "clients cannot connect"
-	case e.Type == EventPathRestored:
+	case EventPathRestored:
 		return "the witness no longer fails"
-	case e.Type == EventRolledBack:
+	case EventRolledBack:
 		return "change rolled back"
 	}
 	return string(e.Type)

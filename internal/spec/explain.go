@@ -44,13 +44,16 @@ func explainValue(e *json.SemanticError) string {
 	case errors.Is(e.Err, strconv.ErrRange):
 		return fmt.Sprintf("this number is out of range: use %s", wanted(e.GoType))
 	}
+
 	switch e.GoType {
 	case reflect.TypeFor[netip.Addr]():
 		return "not an IP address: write 192.0.2.100 or 2001:db8::100"
 	case reflect.TypeFor[netip.Prefix]():
 		return "not an address with a prefix length: write 192.0.2.100/24"
 	}
-	return e.Err.Error() // of our own UnmarshalText
+
+	// The remaining errors come from this package's UnmarshalText methods, which write for the user.
+	return e.Err.Error()
 }
 
 // fieldHint returns a hint for an unknown field: the field that was probably intended, or all that the object has.
@@ -58,7 +61,7 @@ func fieldHint(object reflect.Type, name string) string {
 	var names []string
 	for _, f := range reflect.VisibleFields(object) {
 		if f.Anonymous {
-			continue // its fields are the object's
+			continue // VisibleFields also lists the fields of an embedded struct.
 		}
 		field, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if strings.EqualFold(squeeze(field), squeeze(name)) {
@@ -91,6 +94,7 @@ func wanted(t reflect.Type) string {
 	case nil:
 		return "another type"
 	}
+
 	switch t.Kind() {
 	case reflect.Int, reflect.Int64:
 		return "a whole number"

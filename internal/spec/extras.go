@@ -59,6 +59,7 @@ func (v *VRRPInstance) validateExtras(errs *FieldErrors) {
 	for _, p := range v.VirtualAddresses {
 		taken[p.Addr()] = true
 	}
+
 	for i, x := range v.ExcludedAddresses {
 		at := fmt.Sprintf("/excluded_addresses/%d", i)
 		if x.Interface != "" {
@@ -72,16 +73,18 @@ func (v *VRRPInstance) validateExtras(errs *FieldErrors) {
 		taken[x.Address.Addr()] = true
 		errs.label(at+"/label", x.Label, x.Address.Addr())
 	}
-	families := map[bool]int{}
+
+	perFamily := map[Family]int{}
 	for a := range taken {
-		families[a.Is4()]++
+		perFamily[FamilyOf(a)]++
 	}
-	for is4, n := range families {
+	for family, n := range perFamily {
 		if n > MaxAddresses {
-			errs.add("/excluded_addresses", "together with the virtual addresses, there are %d IPv%d addresses: an instance can have at most %d, so use another instance for the rest",
-				n, map[bool]int{true: 4, false: 6}[is4], MaxAddresses)
+			errs.add("/excluded_addresses", "together with the virtual addresses, there are %d %s addresses: "+
+				"an instance can have at most %d, so use another instance for the rest", n, family, MaxAddresses)
 		}
 	}
+
 	v.validateRoutes(errs)
 }
 
@@ -91,6 +94,7 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 		metric, table int
 	}
 	seen := map[key]bool{}
+
 	for i, r := range v.VirtualRoutes {
 		at := fmt.Sprintf("/virtual_routes/%d", i)
 		switch d := r.Destination; {
@@ -102,6 +106,7 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 		case d != d.Masked():
 			errs.add(at+"/destination", "%s has host bits set: write %s", d, d.Masked())
 		}
+
 		for name, a := range map[string]netip.Addr{"/via": r.Via, "/source": r.Source} {
 			if !a.IsValid() {
 				continue
@@ -112,12 +117,14 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 				errs.add(at+name, "%s is not in the address family of %s: use an address of that family", a, r.Destination)
 			}
 		}
+
 		if r.Interface != "" {
 			errs.interfaceName(at+"/interface", r.Interface)
 		}
 		r.validateRouteType(errs, at)
 		errs.within(at+"/metric", r.Metric, 0, math.MaxUint32)
 		errs.within(at+"/table", r.Table, 0, math.MaxUint32)
+
 		k := key{r.Destination, r.Metric, r.Table}
 		if seen[k] {
 			errs.add(at, "%s is listed twice with the same metric and table: remove one", r.Destination)
@@ -134,6 +141,7 @@ func (r VirtualRoute) validateRouteType(errs *FieldErrors, at string) {
 	if r.Type == "" {
 		return
 	}
+
 	errs.oneOf(at+"/type", string(r.Type), RouteTypes())
 	for _, way := range []struct {
 		name  string
@@ -187,9 +195,14 @@ func (v *VRRPInstance) AddressesOn() map[string][]netip.Prefix {
 	return all
 }
 
-// holds reports whether an address is one of the instance's. Link-local ones are one for each interface.
-func (v *VRRPInstance) holds(iface string, a netip.Addr) bool {
-	same := func(p netip.Prefix, on string) bool { return p.Addr() == a && (on == iface || !linkLocal6(a)) }
+// hasOn reports whether an address is one of the instance's. A link-local IPv6 address matches only on the same interface.
+func (v *VRRPInstance) hasOn(iface string, a netip.Addr) bool {
+	same := func(p netip.Prefix, on string) bool {
+		if p.Addr() != a {
+			return false
+		}
+		return on == iface || !linkLocal6(a)
+	}
 	return slices.ContainsFunc(v.VirtualAddresses, func(p netip.Prefix) bool { return same(p, v.InterfaceOf(p)) }) ||
 		slices.ContainsFunc(v.ExcludedAddresses, func(x ExcludedAddress) bool { return same(x.Address, x.on(v.Interface)) })
 }
@@ -224,7 +237,10 @@ const localTable = 255
 // AcceptsLocalClients reports whether sysctls.accept_local is true.
 func (d Desired) AcceptsLocalClients() bool {
 	s := d.IPVSSettings
-	return s != nil && s.Sysctls != nil && s.Sysctls.AcceptLocal != nil && *s.Sysctls.AcceptLocal
+	if s == nil || s.Sysctls == nil {
+		return false
+	}
+	return s.Sysctls.AcceptLocal != nil && *s.Sysctls.AcceptLocal
 }
 
 // RunningInstances returns the VRRP instances with the routes that sysctls.accept_local adds. Without them, the kernel may
@@ -233,6 +249,7 @@ func (d Desired) RunningInstances() map[string]VRRPInstance {
 	if !d.AcceptsLocalClients() {
 		return d.VRRPInstances
 	}
+
 	all := make(map[string]VRRPInstance, len(d.VRRPInstances))
 	for name, v := range d.VRRPInstances {
 		v.VirtualRoutes = slices.Clone(v.VirtualRoutes)

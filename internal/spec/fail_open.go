@@ -8,7 +8,10 @@ type FailOpen struct {
 
 // Applies reports whether a pool fails open when this many of its servers pass. It is false for a nil FailOpen.
 func (f *FailOpen) Applies(passing, servers int) bool {
-	return f != nil && servers > 0 && (passing == 0 || 100*passing < f.BelowPercent*servers)
+	if f == nil || servers <= 0 {
+		return false
+	}
+	return passing == 0 || 100*passing < f.BelowPercent*servers
 }
 
 const fencedReason = `on_failure = "remove" with drain_timeout = "0s" fences a failing server, and fail_open would keep sending traffic to it`
@@ -17,6 +20,7 @@ func (v *VirtualServer) validateFailOpen() FieldErrors {
 	if v.FailOpen == nil {
 		return nil
 	}
+
 	var errs FieldErrors
 	errs.within("/fail_open/below_percent", v.FailOpen.BelowPercent, 0, 100)
 	if v.Fences(RealServer{}) {
@@ -30,6 +34,7 @@ func (v *VirtualServer) admitFencing(server RealServer) FieldErrors {
 	if v.FailOpen == nil || !v.Fences(server) {
 		return nil
 	}
+
 	at := "/on_failure"
 	if server.OnFailure == "" {
 		at = "/drain_timeout"

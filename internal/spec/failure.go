@@ -68,6 +68,7 @@ func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, 
 		// An explicit setting is accepted, because it works with net.ipv4.vs.expire_quiescent_template.
 		return Remove, "persistence keeps sending returning clients to a server with weight 0"
 	}
+
 	switch requested := v.Resolve(server).OnFailure; {
 	case requested == Remove && why == "":
 		return Remove, "on_failure specifies it"
@@ -80,7 +81,13 @@ func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, 
 // KeepsClientsOn reports whether clients would still be sent to a server with weight 0, so that it has to leave the table
 // when it fails.
 func (v *VirtualServer) KeepsClientsOn(server RealServer) bool {
-	return v.Protocol == UDP && !v.OnePacket || v.Persistence != nil && v.Resolve(server).OnFailure != Quiesce
+	// A UDP flow stays with its server until it pauses, whatever the weight.
+	if v.Protocol == UDP && !v.OnePacket {
+		return true
+	}
+
+	// So does a persistent client. An explicit quiesce relies on net.ipv4.vs.expire_quiescent_template to move it.
+	return v.Persistence != nil && v.Resolve(server).OnFailure != Quiesce
 }
 
 // Fences reports whether a server must never get traffic unless it is known to be healthy, like a database writer that
@@ -96,6 +103,7 @@ func (v *VirtualServer) admitFailure(action FailureAction) FieldErrors {
 	if action == "" {
 		return nil
 	}
+
 	errs.oneOf("/on_failure", string(action), FailureActions())
 	if why := v.cannotQuiesce(); action == Quiesce && why != "" {
 		errs.add("/on_failure", "%q would not keep clients off a failed server: %s: use %q, or omit it", Quiesce, why, Remove)

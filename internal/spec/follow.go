@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// A director that is a real server, too, gets packets to the virtual address from the active director. If the service is
-// in its own table, it balances them once more, and some come back. Virtual servers that follow a VRRP instance do not
-// have that, and forwarding method nat does not either, because it rewrites the address.
+// A director that is also a real server receives packets for the VIP from the active director. If the service is in its own
+// table, it balances them a second time, and some return to the sender. A virtual server that follows a VRRP instance avoids
+// this loop. So does the forwarding method nat, because it rewrites the address.
 
 // InstanceVIPs returns the set of all addresses of the VRRP instances.
 func (d Desired) InstanceVIPs() map[netip.Addr]bool {
@@ -30,6 +30,7 @@ func (d Desired) OwnAddresses(interfaces map[string]NetworkInterface) []netip.Ad
 	for _, v := range d.VirtualServers {
 		virtual[v.Address] = true
 	}
+
 	var own []netip.Addr
 	for _, i := range interfaces {
 		for _, p := range i.Addresses {
@@ -38,6 +39,7 @@ func (d Desired) OwnAddresses(interfaces map[string]NetworkInterface) []netip.Ad
 			}
 		}
 	}
+
 	slices.SortFunc(own, netip.Addr.Compare)
 	return slices.Compact(own)
 }
@@ -68,6 +70,7 @@ func (v *VirtualServer) ReturnsTo(own []netip.Addr, servers map[netip.AddrPort]R
 	if v.Follow != "" || len(own) == 0 {
 		return nil
 	}
+
 	var found []netip.AddrPort
 	for address, server := range servers {
 		if server.Method(v) != NAT && slices.Contains(own, address.Addr()) {
@@ -91,6 +94,7 @@ func (d Desired) LoopWarnings(virtualServer string, own []netip.Addr) Warnings {
 	if len(servers) == 0 {
 		return nil
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
 		if instance := d.VRRPInstances[name]; v.FirewallMark != 0 || instance.has(v.Address) {
 			return Warnings{loopWarning(virtualServer, servers, name)}

@@ -44,7 +44,9 @@ func (g *GARP) validate(pointer string) FieldErrors {
 		errs.add(pointer+"/delay", "%s is out of range: use 0s to %s", g.Delay, maxGARPDelay)
 	}
 	errs.within(pointer+"/repeat", g.Repeat, 0, maxGARPRounds)
-	if g.Refresh != 0 && (g.Refresh < minGARPRefresh || g.Refresh > maxGARPRefresh) {
+
+	refreshInRange := minGARPRefresh <= g.Refresh && g.Refresh <= maxGARPRefresh
+	if g.Refresh != 0 && !refreshInRange {
 		errs.add(pointer+"/refresh", "%s is out of range: use %s to %s, or 0s to disable refreshing", g.Refresh, minGARPRefresh, maxGARPRefresh)
 	}
 	errs.within(pointer+"/refresh_repeat", g.RefreshRepeat, 1, maxGARPRounds)

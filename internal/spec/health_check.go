@@ -84,6 +84,7 @@ func (v *HealthCheck) Validate() FieldErrors {
 	if v.RetryInterval != nil {
 		errs.interval("/retry_interval", *v.RetryInterval)
 	}
+
 	switch {
 	case v.Timeout <= 0:
 		errs.add("/timeout", "%s is not a valid timeout: use more than 0s", v.Timeout)
@@ -95,6 +96,7 @@ func (v *HealthCheck) Validate() FieldErrors {
 		errs.add("/timeout", "%s is not shorter than the interval of %s: use less, or set retry_interval", v.Timeout, v.Interval)
 	}
 	errs.consecutiveCount(v.Rise, v.Fall)
+
 	if v.kinds() == nil {
 		errs.add("", "a health check requires at least one of %s", v.checkKinds().names())
 	}
@@ -108,7 +110,9 @@ func (v *HealthCheck) Validate() FieldErrors {
 // RecoveryTime returns how long the checks take at most to find a server healthy once it responds again.
 func (v *HealthCheck) RecoveryTime() time.Duration {
 	wait := time.Duration(v.Rise) * v.Interval.Std()
-	if v.RetryInterval != nil { // a new server that failed its first check waits for a retry
+
+	// A new server that failed its first check waits for a retry.
+	if v.RetryInterval != nil {
 		wait = max(wait, v.RetryInterval.Std())
 	}
 	return wait + v.Timeout.Std()
@@ -119,6 +123,7 @@ func (v *HealthCheck) validateSocket(errs *FieldErrors) {
 	if v.FirewallMark < 0 || v.FirewallMark > math.MaxUint32 {
 		errs.add("/firewall_mark", "%d is out of range: use 1 to 4294967295, or omit it", v.FirewallMark)
 	}
+
 	source, err := netip.ParseAddr(v.Source)
 	switch {
 	case v.Source == "":
@@ -133,6 +138,7 @@ func (v *HealthCheck) validateSocket(errs *FieldErrors) {
 			errs.fromSource(source, kind.name, kind.address)
 		}
 	}
+
 	if kinds := v.kinds(); len(kinds) == 1 && kinds[0].external {
 		if v.Source != "" {
 			errs.add("/source", "a script opens its own connections: omit it, or add another kind of check")
@@ -146,7 +152,8 @@ func (v *HealthCheck) validateSocket(errs *FieldErrors) {
 // fromSource reports a source address whose family is not that of the target.
 func (e *FieldErrors) fromSource(source netip.Addr, kind string, to netip.Addr) {
 	if to.IsValid() && FamilyOf(to) != FamilyOf(source) {
-		e.add("/source", "from source %s, the health check %s cannot reach %s, which is %s: use a source of that family, or an interface", source, kind, to, FamilyOf(to))
+		e.add("/source", "from source %s, the health check %s cannot reach %s, which is %s: "+
+			"use a source of that family, or an interface", source, kind, to, FamilyOf(to))
 	}
 }
 
@@ -170,9 +177,12 @@ func (v *HealthCheck) admit(server netip.AddrPort) FieldErrors {
 	var errs FieldErrors
 	for _, kind := range v.kinds() {
 		if kind.connects && kind.port == nil && server.Port() == 0 {
-			errs.add("/port", "the health check %s uses the server's port, which is 0: set a port on the check, or use nat and a port", kind.name)
+			errs.add("/port", "the health check %s uses the server's port, which is 0: set a port on the check, or use nat and a port",
+				kind.name)
 		}
-		if source, err := netip.ParseAddr(v.Source); err == nil && !kind.external && !kind.address.IsValid() {
+
+		probesServer := !kind.external && !kind.address.IsValid()
+		if source, err := netip.ParseAddr(v.Source); err == nil && probesServer {
 			var problems FieldErrors
 			problems.fromSource(source, kind.name, server.Addr())
 			errs = append(errs, problems.Under("/health_check")...)
@@ -185,11 +195,15 @@ func (v *HealthCheck) admit(server netip.AddrPort) FieldErrors {
 // services are fine: name servers listen on both, and HTTP/3 servers also speak HTTP/2.
 func (v *VirtualServer) validateProtocol(errs *FieldErrors, at string, check *HealthCheck) {
 	if v.FirewallMark != 0 {
-		return // it has many ports
+		return // A service by firewall mark has no single port.
 	}
+
 	for _, kind := range check.kinds() {
-		if validateProtocol := kind.protocol; validateProtocol != "" && kind.port == nil && v.Protocol != validateProtocol && slices.Contains(Protocols(), string(v.Protocol)) {
-			errs.add(at, "the health check %s uses %s, and the service's port is %s: set a separate port on the check, or use another kind", kind.name, validateProtocol, v.Protocol)
+		usesServicePort := kind.port == nil
+		otherProtocol := kind.protocol != "" && kind.protocol != v.Protocol
+		if usesServicePort && otherProtocol && slices.Contains(Protocols(), string(v.Protocol)) {
+			errs.add(at, "the health check %s uses %s, and the service's port is %s: "+
+				"set a separate port on the check, or use another kind", kind.name, kind.protocol, v.Protocol)
 		}
 	}
 }

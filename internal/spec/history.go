@@ -66,7 +66,11 @@ type FieldEdit struct {
 const HiddenValue = "(hidden)"
 
 // Bounds of one entry.
-const maxEntryBytes, maxFields, maxValueBytes = 16 << 10, 100, 200
+const (
+	maxEntryBytes = 16 << 10
+	maxFields     = 100
+	maxValueBytes = 200
+)
 
 // NewHistoryEntry describes changes to a state. It has no objects if only bookkeeping changes.
 func NewHistoryEntry(before Desired, changes []Change) (e HistoryEntry) {
@@ -75,7 +79,8 @@ func NewHistoryEntry(before Desired, changes []Change) (e HistoryEntry) {
 		if size > maxEntryBytes && c.Kind.info() != nil {
 			e.More++
 		} else if edit, changed := before.editOf(c); changed {
-			e.Objects, size = append(e.Objects, edit), size+edit.size()
+			e.Objects = append(e.Objects, edit)
+			size += edit.size()
 		}
 	}
 	return e
@@ -89,32 +94,21 @@ func (e ObjectEdit) size() int {
 	return n
 }
 
+// editOf describes what a change does to an API object.
 func (d Desired) editOf(c Change) (_ ObjectEdit, changed bool) {
 	if c.Kind == KindDrain {
-		edit := ObjectEdit{Subject: KindRealServer.Named(c.Key), Action: "drained"}
-		if drain, begins := c.Value.(Drain); begins {
-			return edit, !drain.Removes()
-		}
-		drain, was := d.Drains.Get(serverKeyOrZero(c.Key))
-		edit.Action = "undrained"
-		return edit, was && !drain.Removes()
+		return d.maintenanceEdit(c)
 	}
 	if c.Kind.info() == nil {
 		return ObjectEdit{}, false
 	}
-	edit, from := ObjectEdit{Subject: c.Kind.Named(c.Key), Action: "changed"}, Change{}
+
+	var from Change
 	if value, existed := c.Kind.info().storage.get(&d, c.Key); existed {
 		from.Value = value
 	}
-	was, is := fieldsOf(from), fieldsOf(c)
-	names := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(is))
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		if was[name].exact != is[name].exact && len(edit.Fields) < maxFields {
-			before, after := excerpts(was[name].shown, is[name].shown)
-			edit.Fields = append(edit.Fields, FieldEdit{shorten(name), before, after})
-		}
-	}
+
+	edit := ObjectEdit{Subject: c.Kind.Named(c.Key), Action: "changed", Fields: fieldEdits(fieldsOf(from), fieldsOf(c))}
 	switch {
 	case from.Value == nil && c.Value != nil:
 		edit.Action = "created"
@@ -126,6 +120,32 @@ func (d Desired) editOf(c Change) (_ ObjectEdit, changed bool) {
 	return edit, true
 }
 
+// maintenanceEdit describes the start or end of a drain. The drain of a removal does not count, because the history already
+// has the deletion of its server.
+func (d Desired) maintenanceEdit(c Change) (_ ObjectEdit, changed bool) {
+	server := KindRealServer.Named(c.Key)
+	if drain, begins := c.Value.(Drain); begins {
+		return ObjectEdit{Subject: server, Action: "drained"}, !drain.Removes()
+	}
+
+	drain, existed := d.Drains.Get(serverKeyOrZero(c.Key))
+	return ObjectEdit{Subject: server, Action: "undrained"}, existed && !drain.Removes()
+}
+
+// fieldEdits returns up to maxFields of the fields that differ, sorted by name.
+func fieldEdits(before, after map[string]fieldValue) (edits []FieldEdit) {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
+	slices.Sort(names)
+
+	for _, name := range slices.Compact(names) {
+		if before[name].exact != after[name].exact && len(edits) < maxFields {
+			from, to := excerpts(before[name].shown, after[name].shown)
+			edits = append(edits, FieldEdit{Field: shorten(name), From: from, To: to})
+		}
+	}
+	return edits
+}
+
 // fieldValue is a value to compare by, and one to show.
 type fieldValue struct{ exact, shown string }
 
@@ -134,19 +154,25 @@ func fieldsOf(c Change) map[string]fieldValue {
 	if c.Value == nil {
 		return nil
 	}
+
 	secret, _ := EncodeWithSecrets(c.Value) // a spec holds nothing that cannot be encoded
 	public, _ := Encode(c.Value)
-	exact, visible, fields := map[string]string{}, map[string]string{}, map[string]fieldValue{}
+	exact, visible := map[string]string{}, map[string]string{}
 	flatten("", secret, exact)
 	if bytes.Equal(public, secret) {
 		visible = exact
 	} else {
 		flatten("", public, visible)
 	}
+
+	// A field that differs between the two encodings is a secret.
+	fields := map[string]fieldValue{}
 	for name, value := range exact {
-		if fields[name] = (fieldValue{value, HiddenValue}); visible[name] == value {
-			fields[name] = fieldValue{value, withoutCredentials(name, value)}
+		shown := HiddenValue
+		if visible[name] == value {
+			shown = withoutCredentials(name, value)
 		}
+		fields[name] = fieldValue{exact: value, shown: shown}
 	}
 	return fields
 }
@@ -174,6 +200,7 @@ func withoutCredentials(path, value string) string {
 	if strings.Contains(path, ".headers.") {
 		return HiddenValue
 	}
+
 	switch path[strings.LastIndexByte(path, '.')+1:] {
 	case "url", "content", "body", "send", "send_hex", "arguments":
 		return HiddenValue
@@ -195,6 +222,7 @@ func excerpts(from, to string) (before, after string) {
 	for same < min(len(from), len(to)) && from[same] == to[same] {
 		same++
 	}
+
 	if start := strings.LastIndexByte(from[:same], ','); start > 0 && max(len(from), len(to)) > maxValueBytes {
 		from, to = "…"+from[start:], "…"+to[start:]
 	}
@@ -221,7 +249,9 @@ func (f HistoryFilter) Select(e HistoryEntry) (_ HistoryEntry, matches bool) {
 	if f.Name != "" {
 		e.Objects = slices.DeleteFunc(slices.Clone(e.Objects), func(o ObjectEdit) bool {
 			service, server, _ := strings.Cut(o.Name, "/")
-			return f.Name != o.Name && f.Name != service && f.Name != server && o.Kind != ""
+			named := f.Name == o.Name || f.Name == service || f.Name == server
+			concernsAllObjects := o.Kind == ""
+			return !named && !concernsAllObjects
 		})
 	}
 	return e, len(e.Objects) > 0 && f.selectsCallerAndTime(e)
@@ -242,5 +272,6 @@ func (f HistoryFilter) MayMatchUnlisted(e HistoryEntry) bool {
 }
 
 func (f HistoryFilter) selectsCallerAndTime(e HistoryEntry) bool {
-	return (f.Caller == "" || f.Caller == e.Caller) && !e.Time.Before(f.Since)
+	callerMatches := f.Caller == "" || f.Caller == e.Caller
+	return callerMatches && !e.Time.Before(f.Since)
 }

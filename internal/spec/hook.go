@@ -133,6 +133,7 @@ func (e *FieldErrors) hooks(kind Kind, hooks map[string]Hook, syncGroup string) 
 	if len(hooks) > maxHooks {
 		e.add(at, "there are %d hooks: use at most %d", len(hooks), maxHooks)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(hooks)) {
 		if bad := misnamed(name); bad != "" {
 			e.add(pointer(at, name), "%s", bad)
@@ -157,29 +158,9 @@ func (v *Hook) validate(kind Kind, syncGroup string) FieldErrors {
 	default:
 		errs.command("/command", v.Command)
 	}
-	errs.oneOf("/style", string(v.Style), HookStyles())
-	switch {
-	case v.Style == HookEvent:
-	case v.Webhook != nil:
-		errs.add("/style", "%q applies only to a command: a webhook receives the event", v.Style)
-	case kind != KindVRRPInstance && (v.Style == HookKeepalived || v.Style == HookKeepalivedGroup):
-		errs.add("/style", "keepalived passes arguments only to the scripts of VRRP instances: omit style, put the arguments in command, and use states to select when it runs")
-	case v.Style == HookKeepalivedGroup && syncGroup == "":
-		errs.add("/style", "the instance is not in a sync group: set sync_group, or use the style keepalived")
-	}
-	states := InstanceStates()
-	switch kind {
-	case KindVirtualServer:
-		states = VirtualServerStates()
-	case KindAnycastAddress:
-		states = AnycastStates()
-	}
-	for i, state := range v.States {
-		errs.oneOf(fmt.Sprintf("/states/%d", i), state, states)
-		if slices.Contains(v.States[:i], state) {
-			errs.add(fmt.Sprintf("/states/%d", i), "%q is listed twice: remove one", state)
-		}
-	}
+
+	v.validateStyle(&errs, kind, syncGroup)
+	v.validateStates(&errs, kind)
 	if d := v.Timeout.Std(); d < minHookTimeout || d > maxHookTimeout {
 		errs.add("/timeout", "%s is out of range: use %s to %s", d, minHookTimeout, maxHookTimeout)
 	}
@@ -187,11 +168,48 @@ func (v *Hook) validate(kind Kind, syncGroup string) FieldErrors {
 	return errs
 }
 
+func (v *Hook) validateStyle(errs *FieldErrors, kind Kind, syncGroup string) {
+	errs.oneOf("/style", string(v.Style), HookStyles())
+
+	keepalivedStyle := v.Style == HookKeepalived || v.Style == HookKeepalivedGroup
+	switch {
+	case v.Style == HookEvent:
+	case v.Webhook != nil:
+		errs.add("/style", "%q applies only to a command: a webhook receives the event", v.Style)
+	case keepalivedStyle && kind != KindVRRPInstance:
+		errs.add("/style", "keepalived passes arguments only to the scripts of VRRP instances: "+
+			"omit style, put the arguments in command, and use states to select when it runs")
+	case v.Style == HookKeepalivedGroup && syncGroup == "":
+		errs.add("/style", "the instance is not in a sync group: set sync_group, or use the style keepalived")
+	}
+}
+
+func (v *Hook) validateStates(errs *FieldErrors, kind Kind) {
+	states := InstanceStates()
+	switch kind {
+	case KindVirtualServer:
+		states = VirtualServerStates()
+	case KindAnycastAddress:
+		states = AnycastStates()
+	}
+
+	for i, state := range v.States {
+		errs.oneOf(fmt.Sprintf("/states/%d", i), state, states)
+		if slices.Contains(v.States[:i], state) {
+			errs.add(fmt.Sprintf("/states/%d", i), "%q is listed twice: remove one", state)
+		}
+	}
+}
+
 func (v *Hook) validateProgramOptions(errs *FieldErrors, kind Kind) {
 	for _, option := range []struct {
 		name           string
 		set, converges bool
-	}{{"retry", v.Retry, true}, {"repeat", v.Repeat != 0, true}, {"secret", v.Secret != nil, false}} {
+	}{
+		{name: "retry", set: v.Retry, converges: true},
+		{name: "repeat", set: v.Repeat != 0, converges: true},
+		{name: "secret", set: v.Secret != nil},
+	} {
 		switch {
 		case !option.set:
 		case v.Webhook != nil:
@@ -200,9 +218,13 @@ func (v *Hook) validateProgramOptions(errs *FieldErrors, kind Kind) {
 			errs.add("/"+option.name, "it applies only to the hooks of a VRRP instance or an anycast address: omit it")
 		}
 	}
-	if d := v.Repeat.Std(); d != 0 && (d < minHookRepeat || d > maxHookRepeat) {
-		errs.add("/repeat", "%s is out of range: use %s to %s", d, minHookRepeat, maxHookRepeat)
+
+	repeat := v.Repeat.Std()
+	inRange := minHookRepeat <= repeat && repeat <= maxHookRepeat
+	if repeat != 0 && !inRange {
+		errs.add("/repeat", "%s is out of range: use %s to %s", repeat, minHookRepeat, maxHookRepeat)
 	}
+
 	if v.Secret == nil {
 		return
 	}
@@ -216,13 +238,14 @@ func (v *Webhook) validate() FieldErrors {
 	var errs FieldErrors
 	u, err := url.Parse(v.URL)
 	switch {
-	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
+	case err != nil || !isHTTPURL(u):
 		errs.add("/url", "%q is not an HTTP or HTTPS URL: write https://hooks.example.com/lvs", withoutPassword(v.URL))
 	case u.User != nil:
 		errs.add("/url", "a password in the URL would be visible to all readers: remove it, and use secret to authenticate deliveries")
 	case u.Fragment != "":
 		errs.add("/url", "the fragment after '#' is not sent: remove it")
 	}
+
 	errs.caCertificates("/ca_cert_pem", v.CACertPEM)
 	if v.Secret != "" {
 		switch n := len(v.Key()); {
@@ -233,6 +256,11 @@ func (v *Webhook) validate() FieldErrors {
 		}
 	}
 	return errs
+}
+
+func isHTTPURL(u *url.URL) bool {
+	knownScheme := u.Scheme == "http" || u.Scheme == "https"
+	return knownScheme && u.Host != ""
 }
 
 // withoutPassword removes the user and password of a URL from a text.

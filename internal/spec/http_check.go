@@ -123,6 +123,7 @@ func (v *HTTPCheck) Validate() FieldErrors {
 	errs.checkTarget(v.Address, v.Port)
 	errs.oneOf("/version", string(v.Version), HTTPVersions())
 	errs = append(errs, v.validate()...)
+
 	if len(v.AdditionalRequests) > maxAdditionalRequests {
 		errs.add("/additional_requests", "%d requests follow the first: use at most %d", len(v.AdditionalRequests), maxAdditionalRequests)
 		return errs
@@ -130,6 +131,7 @@ func (v *HTTPCheck) Validate() FieldErrors {
 	for i, more := range v.AdditionalRequests {
 		errs = append(errs, more.validate().Under(fmt.Sprintf("/additional_requests/%d", i))...)
 	}
+
 	if v.BasicAuth != nil {
 		errs = append(errs, v.BasicAuth.Validate().Under("/basic_auth")...)
 		errs.authorizedTwice(v.Requests())
@@ -155,7 +157,8 @@ func (e *FieldErrors) authorizedTwice(requests []HTTPRequest) {
 // Validate reports all invalid fields.
 func (v *BasicAuth) Validate() FieldErrors {
 	var errs FieldErrors
-	switch control := func(r rune) bool { return r < ' ' || r == 0x7f }; {
+	control := func(r rune) bool { return r < ' ' || r == 0x7f }
+	switch {
 	case v.Username == "" || strings.Contains(v.Username, ":") || strings.ContainsFunc(v.Username, control):
 		errs.add("/username", "%q is not a valid user name: it cannot be empty or contain ':' or control characters", v.Username)
 	case v.Password == "":
@@ -163,6 +166,7 @@ func (v *BasicAuth) Validate() FieldErrors {
 	case strings.ContainsFunc(string(v.Password), control):
 		errs.add("/password_wo", "the password has a control character, which cannot be sent")
 	}
+
 	errs.short("/username", v.Username)
 	errs.short("/password_wo", string(v.Password))
 	return errs
@@ -177,9 +181,10 @@ func (v *HTTPRequest) validate() FieldErrors {
 	if len(v.Path) <= maxCheckLine && !requestable(v.Path) {
 		errs.add("/path", "%q is not a path: begin with '/', without white space or '#', and '%%' only before two hexadecimal digits", v.Path)
 	}
-	if len(v.Host) <= maxCheckText && (!httpguts.ValidHostHeader(v.Host) || strings.ContainsAny(v.Host, "/@?#%")) {
+	if len(v.Host) <= maxCheckText && !isHost(v.Host) {
 		errs.add("/host", "%q is not a host: write a name or address, with a port if needed, such as www.example.com:8080", v.Host)
 	}
+
 	errs.headers("/headers", v.Headers)
 	switch {
 	case len(v.Body) > maxCheckBody:
@@ -187,6 +192,13 @@ func (v *HTTPRequest) validate() FieldErrors {
 	case v.Body != "" && v.Method != http.MethodPost && v.Method != http.MethodPut:
 		errs.add("/method", "%s has no body: use POST or PUT, or remove the body", v.Method)
 	}
+
+	v.validateExpectations(&errs)
+	return errs
+}
+
+// validateExpectations reports what is wrong with the expected response.
+func (v *HTTPRequest) validateExpectations(errs *FieldErrors) {
 	if len(v.ExpectedStatus) == 0 {
 		errs.add("/expected_status", "the list is empty, so no response could pass: add a code or range, such as 200-299")
 	}
@@ -199,7 +211,9 @@ func (v *HTTPRequest) validate() FieldErrors {
 			errs.add(fmt.Sprintf("/expected_status/%d", i), "%s is not a range of status codes: use 100 to 599, with the lower code first", r)
 		}
 	}
-	if v.Method == http.MethodHead && (v.ExpectsBody() || v.ExpectedDigest != "") {
+
+	needsBody := v.ExpectsBody() || v.ExpectedDigest != ""
+	if v.Method == http.MethodHead && needsBody {
 		errs.add("/method", "a response to HEAD has no body to check: use GET")
 	}
 	errs.short("/expected_body", v.ExpectedBody)
@@ -207,7 +221,6 @@ func (v *HTTPRequest) validate() FieldErrors {
 	errs.match("/unexpected_match", v.UnexpectedMatch)
 	errs.digest("/expected_digest", v.ExpectedDigest)
 	errs.jsonValues("/expected_json", v.ExpectedJSON)
-	return errs
 }
 
 // ExpectsBody reports whether the text of the response body is examined. A digest does not need it.
@@ -221,9 +234,11 @@ func (e *FieldErrors) jsonValues(at string, values map[string]string) {
 		e.add(at, "%d values are expected: use at most %d", len(values), maxJSONValues)
 		return
 	}
+
 	for _, where := range slices.Sorted(maps.Keys(values)) {
 		if !jsontext.Pointer(where).IsValid() {
-			e.add(pointer(at, where), "%q is not a JSON pointer (RFC 6901): write /status or /checks/0/state, with ~1 for a '/' and ~0 for a '~' in a name", where)
+			e.add(pointer(at, where), "%q is not a JSON pointer (RFC 6901): write /status or /checks/0/state, "+
+				"with ~1 for a '/' and ~0 for a '~' in a name", where)
 			continue
 		}
 		e.short(pointer(at, where), values[where])
@@ -262,6 +277,11 @@ func (e *FieldErrors) match(at, expression string) {
 	if _, err := regexp.Compile(expression); err != nil {
 		e.add(at, "%s: use RE2 syntax", strings.TrimPrefix(err.Error(), "error parsing regexp: "))
 	}
+}
+
+// isHost reports whether a text is a valid Host header that has no other part of a URL.
+func isHost(text string) bool {
+	return httpguts.ValidHostHeader(text) && !strings.ContainsAny(text, "/@?#%")
 }
 
 // requestable reports whether a path and query are valid in an HTTP request without escaping.

@@ -104,12 +104,14 @@ func (v *ConnectionSync) validate() FieldErrors {
 	}
 	errs.reference("/follow", v.Follow)
 	errs.within("/sync_id", v.SyncID, 0, 255)
+
 	switch g := v.Group; {
 	case !g.IsValid() || !g.IsMulticast():
 		errs.add("/group", "%s is not a multicast address: use 224.0.0.81, or omit group", g)
 	case g.Zone() != "" || g.Is4In6():
 		errs.add("/group", "%s: a group cannot have a zone or be an IPv4-mapped address", g)
 	}
+
 	errs.within("/port", v.Port, 1, 65535)
 	errs.within("/ttl", v.TTL, 1, 255)
 	errs.timeout("/refresh", v.Refresh)
@@ -138,22 +140,25 @@ func (d Desired) FitIPVSSettings(v IPVSSettings) Fit {
 			fit.Conflicts.add("/sysctls/conntrack", "virtual server %s: %s", FirstFew(names), conflict)
 		}
 	}
+
 	if v.ConnectionSync == nil {
 		return fit
 	}
 	if follow := v.ConnectionSync.Follow; follow != "" {
 		refer(&fit, "/connection_sync/follow", "VRRP instance", d.VRRPInstances, follow)
 	}
-	const beside = "has a different address family than its virtual server: the kernel does not support connection sync with such servers; remove one of them"
+
+	const otherFamily = "has a different address family than its virtual server: " +
+		"the kernel does not support connection sync with such servers; remove one of them"
 	for _, key := range d.RealServers.keys() {
 		if service, ok := d.VirtualServers[key.VirtualServer]; ok && crossesFamilies(service, key.Address.Addr()) {
-			fit.Conflicts.add("/connection_sync", "real server %s %s", key, beside)
+			fit.Conflicts.add("/connection_sync", "real server %s %s", key, otherFamily)
 			return fit
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.VirtualServers)) {
 		if service := d.VirtualServers[name]; service.SorryServer != nil && crossesFamilies(service, service.SorryServer.Address) {
-			fit.Conflicts.add("/connection_sync", "the sorry server of %s %s", name, beside)
+			fit.Conflicts.add("/connection_sync", "the sorry server of %s %s", name, otherFamily)
 			return fit
 		}
 	}
@@ -166,7 +171,8 @@ func (d Desired) unsynced(service VirtualServer, server netip.Addr) FieldErrors 
 		return nil
 	}
 	return FieldErrors{{Pointer: "/address", Detail: fmt.Sprintf(
-		"%s has a different address family than its virtual server: the kernel does not support such servers with connection sync (IPVS settings); remove one of them", server)}}
+		"%s has a different address family than its virtual server: "+
+			"the kernel does not support such servers with connection sync (IPVS settings); remove one of them", server)}}
 }
 
 // crossesFamilies reports whether a tunnel carries the service's family inside another one.

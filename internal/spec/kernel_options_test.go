@@ -23,10 +23,6 @@ func persistent(change func(*Persistence)) *Persistence {
 	return &p
 }
 
-func wrapped(kind TunnelType, port int, checksum TunnelChecksum) *TunnelOptions {
-	return &TunnelOptions{Type: kind, Port: port, Checksum: checksum}
-}
-
 func TestVirtualServer_RejectsWhatTheKernelCannotDo(t *testing.T) {
 	t.Parallel()
 	day := Duration(24 * time.Hour)
@@ -57,27 +53,43 @@ func TestVirtualServer_RejectsWhatTheKernelCannotDo(t *testing.T) {
 		"engine": {goodService, func(v *VirtualServer) {
 			v.Protocol, v.Persistence = UDP, persistent(func(p *Persistence) { p.Engine = "sip" })
 		}, nil},
-		"engine by mark":        {markedService, func(v *VirtualServer) { v.Persistence = persistent(func(p *Persistence) { p.Engine = "sip" }) }, nil},
-		"engine over TCP":       {goodService, func(v *VirtualServer) { v.Persistence = persistent(func(p *Persistence) { p.Engine = "sip" }) }, one("/persistence/engine", "sip supports only UDP: use protocol udp, or omit it")},
-		"another engine":        {goodService, func(v *VirtualServer) { v.Persistence = persistent(func(p *Persistence) { p.Engine = "rtp" }) }, one("/persistence/engine", `"rtp" is not supported: use one of sip`)},
-		"one packet":            {goodService, func(v *VirtualServer) { v.Protocol, v.OnePacket = UDP, true }, nil},
-		"one packet by mark":    {markedService, func(v *VirtualServer) { v.OnePacket = true }, nil},
-		"one packet of TCP":     {goodService, func(v *VirtualServer) { v.OnePacket = true }, one("/one_packet", "tcp is connection-oriented, so its packets cannot be scheduled separately: use it with udp or a firewall mark")},
-		"one packet of SCTP":    {goodService, func(v *VirtualServer) { v.Protocol, v.OnePacket = SCTP, true }, one("/one_packet", "sctp is connection-oriented, so its packets cannot be scheduled separately: use it with udp or a firewall mark")},
-		"flags":                 {goodService, func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "sh", []string{"sh-fallback", "sh-port"} }, nil},
-		"flags of another":      {goodService, func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "mh", []string{"sh-port"} }, one("/scheduler_flags", `"sh-port" is not a flag of scheduler "mh": use mh-fallback, mh-port`)},
-		"flags of none":         {goodService, func(v *VirtualServer) { v.SchedulerFlags = []string{"mh-port"} }, one("/scheduler_flags", `"mh-port" is not a flag of scheduler "wlc", which has no flags: remove it`)},
-		"flag twice":            {goodService, func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "mh", []string{"mh-port", "mh-port"} }, one("/scheduler_flags", `"mh-port" is listed twice: remove one`)},
-		"flags of an unknown":   {goodService, func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "", []string{"mh-port"} }, one("/scheduler", "a value is required: one of rr, wrr, lc, wlc, fo, ovf, lblc, lblcr, dh, sh, mh, sed, nq, twos")},
-		"tunnel":                {goodService, func(v *VirtualServer) { v.ForwardingMethod, v.Tunnel = Tunnel, wrapped(GUE, 6080, RemoteChecksum) }, nil},
-		"tunnel of GRE":         {goodService, func(v *VirtualServer) { v.ForwardingMethod, v.Tunnel = Tunnel, wrapped(GRE, 0, Checksum) }, nil},
-		"tunnel without one":    {goodService, func(v *VirtualServer) { v.Tunnel = wrapped(IPIP, 0, NoChecksum) }, one("/tunnel", `forwarding_method "dr" has no tunnel: omit it, or use the method tunnel`)},
-		"GUE without port":      {goodService, func(v *VirtualServer) { v.ForwardingMethod, v.Tunnel = Tunnel, wrapped(GUE, 0, NoChecksum) }, one("/tunnel/port", "gue requires the UDP port that the real servers listen on, such as 6080")},
-		"GUE's port":            {goodService, func(v *VirtualServer) { v.ForwardingMethod, v.Tunnel = Tunnel, wrapped(GUE, 65536, NoChecksum) }, one("/tunnel/port", "65536 is out of range: use 1 to 65535")},
-		"port without GUE":      {goodService, func(v *VirtualServer) { v.ForwardingMethod, v.Tunnel = Tunnel, wrapped(GRE, 6080, NoChecksum) }, one("/tunnel/port", "gre has no port: omit it, or use gue")},
-		"IPIP's checksum":       {goodService, func(v *VirtualServer) { v.ForwardingMethod, v.Tunnel = Tunnel, wrapped(IPIP, 0, Checksum) }, one("/tunnel/checksum", "ipip has no checksum: use none")},
-		"GRE's remote checksum": {goodService, func(v *VirtualServer) { v.ForwardingMethod, v.Tunnel = Tunnel, wrapped(GRE, 0, RemoteChecksum) }, one("/tunnel/checksum", "gre has no remote_checksum: use none or checksum")},
-		"tunnel of words": {goodService, func(v *VirtualServer) { v.ForwardingMethod, v.Tunnel = Tunnel, wrapped("vxlan", 1, "some") }, FieldErrors{
+		"engine by mark":      {markedService, func(v *VirtualServer) { v.Persistence = persistent(func(p *Persistence) { p.Engine = "sip" }) }, nil},
+		"engine over TCP":     {goodService, func(v *VirtualServer) { v.Persistence = persistent(func(p *Persistence) { p.Engine = "sip" }) }, one("/persistence/engine", "sip supports only UDP: use protocol udp, or omit it")},
+		"another engine":      {goodService, func(v *VirtualServer) { v.Persistence = persistent(func(p *Persistence) { p.Engine = "rtp" }) }, one("/persistence/engine", `"rtp" is not supported: use one of sip`)},
+		"one packet":          {goodService, func(v *VirtualServer) { v.Protocol, v.OnePacket = UDP, true }, nil},
+		"one packet by mark":  {markedService, func(v *VirtualServer) { v.OnePacket = true }, nil},
+		"one packet of TCP":   {goodService, func(v *VirtualServer) { v.OnePacket = true }, one("/one_packet", "tcp is connection-oriented, so its packets cannot be scheduled separately: use it with udp or a firewall mark")},
+		"one packet of SCTP":  {goodService, func(v *VirtualServer) { v.Protocol, v.OnePacket = SCTP, true }, one("/one_packet", "sctp is connection-oriented, so its packets cannot be scheduled separately: use it with udp or a firewall mark")},
+		"flags":               {goodService, func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "sh", []string{"sh-fallback", "sh-port"} }, nil},
+		"flags of another":    {goodService, func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "mh", []string{"sh-port"} }, one("/scheduler_flags", `"sh-port" is not a flag of scheduler "mh": use mh-fallback, mh-port`)},
+		"flags of none":       {goodService, func(v *VirtualServer) { v.SchedulerFlags = []string{"mh-port"} }, one("/scheduler_flags", `"mh-port" is not a flag of scheduler "wlc", which has no flags: remove it`)},
+		"flag twice":          {goodService, func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "mh", []string{"mh-port", "mh-port"} }, one("/scheduler_flags", `"mh-port" is listed twice: remove one`)},
+		"flags of an unknown": {goodService, func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "", []string{"mh-port"} }, one("/scheduler", "a value is required: one of rr, wrr, lc, wlc, fo, ovf, lblc, lblcr, dh, sh, mh, sed, nq, twos")},
+		"tunnel": {goodService, func(v *VirtualServer) {
+			v.ForwardingMethod, v.Tunnel = Tunnel, &TunnelOptions{Type: GUE, Port: 6080, Checksum: RemoteChecksum}
+		}, nil},
+		"tunnel of GRE": {goodService, func(v *VirtualServer) {
+			v.ForwardingMethod, v.Tunnel = Tunnel, &TunnelOptions{Type: GRE, Checksum: Checksum}
+		}, nil},
+		"tunnel without one": {goodService, func(v *VirtualServer) { v.Tunnel = &TunnelOptions{Type: IPIP, Checksum: NoChecksum} }, one("/tunnel", `forwarding_method "dr" has no tunnel: omit it, or use the method tunnel`)},
+		"GUE without port": {goodService, func(v *VirtualServer) {
+			v.ForwardingMethod, v.Tunnel = Tunnel, &TunnelOptions{Type: GUE, Checksum: NoChecksum}
+		}, one("/tunnel/port", "gue requires the UDP port that the real servers listen on, such as 6080")},
+		"GUE's port": {goodService, func(v *VirtualServer) {
+			v.ForwardingMethod, v.Tunnel = Tunnel, &TunnelOptions{Type: GUE, Port: 65536, Checksum: NoChecksum}
+		}, one("/tunnel/port", "65536 is out of range: use 1 to 65535")},
+		"port without GUE": {goodService, func(v *VirtualServer) {
+			v.ForwardingMethod, v.Tunnel = Tunnel, &TunnelOptions{Type: GRE, Port: 6080, Checksum: NoChecksum}
+		}, one("/tunnel/port", "gre has no port: omit it, or use gue")},
+		"IPIP's checksum": {goodService, func(v *VirtualServer) {
+			v.ForwardingMethod, v.Tunnel = Tunnel, &TunnelOptions{Type: IPIP, Checksum: Checksum}
+		}, one("/tunnel/checksum", "ipip has no checksum: use none")},
+		"GRE's remote checksum": {goodService, func(v *VirtualServer) {
+			v.ForwardingMethod, v.Tunnel = Tunnel, &TunnelOptions{Type: GRE, Checksum: RemoteChecksum}
+		}, one("/tunnel/checksum", "gre has no remote_checksum: use none or checksum")},
+		"tunnel of words": {goodService, func(v *VirtualServer) {
+			v.ForwardingMethod, v.Tunnel = Tunnel, &TunnelOptions{Type: "vxlan", Port: 1, Checksum: "some"}
+		}, FieldErrors{
 			{"/tunnel/type", `"vxlan" is not supported: use one of ipip, gue, gre`}, {"/tunnel/checksum", `"some" is not supported: use one of none, checksum, remote_checksum`},
 		}},
 		"slow start":              {goodService, func(v *VirtualServer) { v.SlowStart = maxSlowStart }, nil},
@@ -117,9 +129,11 @@ func TestRealServer_RejectsWhatTheKernelCannotDo(t *testing.T) {
 		"equal thresholds":  {func(v *RealServer) { v.UpperThreshold, v.LowerThreshold = 100, 100 }, one("/lower_threshold", "100 is not below the upper threshold of 100: use a lower value, or 0 for the kernel's default")},
 		"lower alone":       {func(v *RealServer) { v.LowerThreshold = 1 }, one("/lower_threshold", "1 is not below the upper threshold of 0: use a lower value, or 0 for the kernel's default")},
 		"threshold below 0": {func(v *RealServer) { v.UpperThreshold = -1 }, one("/upper_threshold", "-1 is out of range: use 0 to 2147483647")},
-		"tunnel":            {func(v *RealServer) { v.Tunnel = wrapped(GUE, 6080, NoChecksum) }, nil},
-		"wrong tunnel":      {func(v *RealServer) { v.Tunnel = wrapped(GUE, 0, NoChecksum) }, one("/tunnel/port", "gue requires the UDP port that the real servers listen on, such as 6080")},
-		"tunnel by NAT":     {func(v *RealServer) { v.ForwardingMethod, v.Tunnel = NAT, wrapped(GRE, 0, NoChecksum) }, one("/tunnel", `forwarding_method "nat" has no tunnel: omit it, or use the method tunnel`)},
+		"tunnel":            {func(v *RealServer) { v.Tunnel = &TunnelOptions{Type: GUE, Port: 6080, Checksum: NoChecksum} }, nil},
+		"wrong tunnel":      {func(v *RealServer) { v.Tunnel = &TunnelOptions{Type: GUE, Checksum: NoChecksum} }, one("/tunnel/port", "gue requires the UDP port that the real servers listen on, such as 6080")},
+		"tunnel by NAT": {func(v *RealServer) {
+			v.ForwardingMethod, v.Tunnel = NAT, &TunnelOptions{Type: GRE, Checksum: NoChecksum}
+		}, one("/tunnel", `forwarding_method "nat" has no tunnel: omit it, or use the method tunnel`)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -154,8 +168,8 @@ func TestAdmit_ChecksTheServersForwardingMethod(t *testing.T) {
 		"another port by tunnel":        {goodService, "192.0.2.21:8080", RealServer{ForwardingMethod: Tunnel}, one("/port", `forwarding_method "tunnel" keeps the port: use the service's port 80, or nat`)},
 		"another family by tunnel":      {goodService, "[2001:db8::21]:80", RealServer{ForwardingMethod: Tunnel}, nil},
 		"another family by NAT":         {goodService, "[2001:db8::21]:80", RealServer{ForwardingMethod: NAT}, one("/address", "2001:db8::21 is not IPv4 like the service: use a server of that family, or the forwarding method tunnel")},
-		"a tunnel's options":            {goodService, "192.0.2.21:80", RealServer{ForwardingMethod: Tunnel, Tunnel: wrapped(GRE, 0, NoChecksum)}, nil},
-		"a tunnel's options without":    {goodService, "192.0.2.21:80", RealServer{Tunnel: wrapped(GRE, 0, NoChecksum)}, one("/tunnel", `forwarding_method "dr" has no tunnel: omit it, or use the method tunnel`)},
+		"a tunnel's options":            {goodService, "192.0.2.21:80", RealServer{ForwardingMethod: Tunnel, Tunnel: &TunnelOptions{Type: GRE, Checksum: NoChecksum}}, nil},
+		"a tunnel's options without":    {goodService, "192.0.2.21:80", RealServer{Tunnel: &TunnelOptions{Type: GRE, Checksum: NoChecksum}}, one("/tunnel", `forwarding_method "dr" has no tunnel: omit it, or use the method tunnel`)},
 		"behind a mark":                 {markedService, "192.0.2.21:0", RealServer{}, nil},
 		"check that follows no address": {markedService, "192.0.2.21:0", RealServer{HealthCheck: &HealthCheck{OnlyWhenActive: true}}, one("/health_check/only_when_active", "a firewall mark service has no address that could be active: omit it")},
 		"behind a mark with a port":     {markedService, "192.0.2.21:80", RealServer{}, one("/port", `with a firewall mark, forwarding_method "dr" keeps the client's destination port: use 0, or nat`)},
@@ -221,7 +235,7 @@ func TestDecode_FillsInDefaultsOfNestedObjects(t *testing.T) {
 	}
 	want := markedService()
 	want.Family, want.ForwardingMethod = IPv6, Tunnel
-	want.Tunnel, want.Persistence = wrapped(IPIP, 0, NoChecksum), &Persistence{Timeout: Duration(5 * time.Minute)}
+	want.Tunnel, want.Persistence = &TunnelOptions{Type: IPIP, Checksum: NoChecksum}, &Persistence{Timeout: Duration(5 * time.Minute)}
 	if diff := cmp.Diff(want, v, netipTypes); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -129,11 +129,14 @@ type namedKind[Spec, State any, Entry interface{ Desired() Spec }] struct {
 
 func (n namedKind[Spec, State, Entry]) describe() *Descriptor[Spec, State] {
 	info := n.KindInfo
-	info.counted, info.storage, info.addToSnapshot = true, n.desired, n.addEntries
+	info.counted = true
+	info.storage = n.desired
+	info.addToSnapshot = n.addEntries
 	info.etagIn = func(s *Snapshot, name string) string { return etagIfFound(n.inSnapshot(s, name)) }
 	if n.condition != nil {
 		info.conditions = n.allConditions
 	}
+
 	return &Descriptor[Spec, State]{
 		KindInfo:    info,
 		ValidateKey: ValidateName,
@@ -155,7 +158,8 @@ func (n namedKind[Spec, State, Entry]) inSnapshot(s *Snapshot, name string) (Spe
 }
 
 func (n namedKind[Spec, State, Entry]) addEntries(to *Snapshot, d Desired, s Status) {
-	entries, states := map[string]Entry{}, n.status(s)
+	entries := map[string]Entry{}
+	states := n.status(s)
 	for name, v := range *n.desired(&d) {
 		entries[name] = n.entry(v, states[name])
 	}
@@ -180,6 +184,7 @@ func (d Desired) Unresolved(object Subject) FieldErrors {
 	case IPVSSettings:
 		return d.FitIPVSSettings(v).Unresolved
 	}
+
 	var all FieldErrors
 	if service, _, _ := strings.Cut(object.Name, "/"); object.Kind == KindRealServer || object.Kind == KindRealServerGroup {
 		for address, server := range d.RealServers[service] {

@@ -59,12 +59,16 @@ func (l LeftOut) Keep(before any, all bool) (fates map[string]SecretFate, missin
 	for _, s := range l {
 		was, exists := had[s.at]
 		*s.value = ""
-		switch same := exists && was.version == s.version; {
+
+		sameVersion := was.version == s.version
+		mayKeep := all || s.version != 0
+		switch {
 		case !exists && s.version != 0 && all:
-			missing.add(s.at, "this director has no stored %[1]s to keep: set %[1]s. If no director should have one, remove its version instead", path.Base(s.at))
+			missing.add(s.at, "this director has no stored %[1]s to keep: "+
+				"set %[1]s. If no director should have one, remove its version instead", path.Base(s.at))
 		case !exists || *was.value == "":
 			fates[s.at] = SecretNone
-		case same && (all || s.version != 0):
+		case sameVersion && mayKeep:
 			*s.value = *was.value
 			fates[s.at] = SecretKept
 		default:

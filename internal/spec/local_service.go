@@ -67,9 +67,12 @@ func parseServicePort(text string) (_ ServicePort, ok bool) {
 	if !explicit {
 		protocol = string(TCP)
 	}
-	port, _ := strconv.ParseUint(number, 10, 16) // the comparison below catches every error
-	return ServicePort{Protocol(protocol), int(port)},
-		port > 0 && strconv.FormatUint(port, 10) == number && slices.Contains(Protocols(), protocol)
+
+	// Text that does not parse also differs from its formatted result, so the error is redundant.
+	port, _ := strconv.ParseUint(number, 10, 16)
+	canonical := strconv.FormatUint(port, 10) == number
+	ok = canonical && port > 0 && slices.Contains(Protocols(), protocol)
+	return ServicePort{Protocol: Protocol(protocol), Port: int(port)}, ok
 }
 
 func (v *VRRPInstance) validateServicePorts(errs *FieldErrors) {
@@ -77,9 +80,11 @@ func (v *VRRPInstance) validateServicePorts(errs *FieldErrors) {
 		errs.add("/service_ports", "there are %d ports: use at most %d", len(v.ServicePorts), maxServicePorts)
 		return
 	}
+
 	for i, text := range v.ServicePorts {
 		if _, ok := parseServicePort(text); !ok {
-			errs.add(fmt.Sprintf("/service_ports/%d", i), "%q is not a port: write 1 to 65535, with /udp or /sctp unless it is TCP", OneLine(text))
+			errs.add(fmt.Sprintf("/service_ports/%d", i), "%q is not a port: write 1 to 65535, with /udp or /sctp unless it is TCP",
+				OneLine(text))
 		}
 	}
 }
@@ -94,6 +99,7 @@ func (d Desired) ServicePortsOf(instance string) (ports []ServicePort) {
 	if ports != nil {
 		return ports
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 		if script := d.CheckScripts[name]; v.TrackScripts[name].Proves(script) {
 			ports = append(ports, script.clientPorts()...)
@@ -106,14 +112,23 @@ func (d Desired) ServicePortsOf(instance string) (ports []ServicePort) {
 // their own, which a firewall closes on purpose.
 func (v *CheckScript) clientPorts() (ports []ServicePort) {
 	for _, k := range v.probeKinds().configured() {
-		switch {
-		case k.port == nil, k.address.IsValid() && !k.address.IsLoopback():
-		case (k.name == "http" || k.name == "grpc") && *k.port != 80 && *k.port != 443:
-		case k.protocol == UDP, k.name == "dns" && v.DNS.Protocol == UDP:
-			ports = append(ports, ServicePort{UDP, *k.port})
-		default:
-			ports = append(ports, ServicePort{TCP, *k.port})
+		remote := k.address.IsValid() && !k.address.IsLoopback()
+		if k.port == nil || remote {
+			continue
 		}
+
+		webProbe := k.name == "http" || k.name == "grpc"
+		webPort := *k.port == 80 || *k.port == 443
+		if webProbe && !webPort {
+			continue
+		}
+
+		protocol := TCP
+		dnsOverUDP := k.name == "dns" && v.DNS.Protocol == UDP
+		if k.protocol == UDP || dnsOverUDP {
+			protocol = UDP
+		}
+		ports = append(ports, ServicePort{Protocol: protocol, Port: *k.port})
 	}
 	return ports
 }

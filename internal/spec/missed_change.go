@@ -42,12 +42,18 @@ func (m MissedChange) Object() string {
 
 // Pending reports whether the director with this snapshot still lacks the change.
 func (m MissedChange) Pending(s *Snapshot) bool {
-	etag, owner := s.ETagOf(m.Kind, m.Key), s.OwnershipOf(m.Kind, m.Key).Owner
+	etag := s.ETagOf(m.Kind, m.Key)
+	owner := s.OwnershipOf(m.Kind, m.Key).Owner
 	owned := slices.Contains(m.Owners, owner)
+
 	switch {
 	case m.Deleted:
-		return etag != "" && (owned || owner == "" && etag == m.ETag)
+		// Only the resource's own object is still to be deleted. Without an owner, its revision identifies it.
+		sameUnownedObject := owner == "" && etag == m.ETag
+		isTarget := owned || sameUnownedObject
+		return etag != "" && isTarget
 	case m.ETag == "":
+		// The director missed a create.
 		return !owned
 	}
 	return etag == m.ETag
@@ -64,11 +70,15 @@ func (m MissedChange) Outstanding(keeper, target *Snapshot) bool {
 	case !m.Pending(target):
 		return false
 	}
+
 	// An object may have been removed or restored without Terraform, and no apply would clear its record. Only real
 	// servers have the same spec on every director.
 	etag := target.ETagOf(m.Kind, m.Key)
-	return etag != keeper.ETagOf(m.Kind, m.Key) || etag != "" && m.service() == "" ||
-		target.OwnershipOf(m.Kind, m.Key).Owner != keeper.OwnershipOf(m.Kind, m.Key).Owner
+	specsMayDiffer := etag != "" && m.service() == ""
+	if specsMayDiffer || etag != keeper.ETagOf(m.Kind, m.Key) {
+		return true
+	}
+	return target.OwnershipOf(m.Kind, m.Key).Owner != keeper.OwnershipOf(m.Kind, m.Key).Owner
 }
 
 // service returns the virtual server of a real server or a group, and otherwise "".
@@ -88,10 +98,13 @@ func (p Partners) MayInclude(name string) bool {
 
 // RecordsFor returns this director's outstanding records that may be about another one.
 func (s *Snapshot) RecordsFor(other *Snapshot) []MissedChange {
-	_, named := s.Partners[other.Name] // the provider usually calls a director by its own name
-	named = named && other.mayBeNamed(other.Name) && len(other.Partners) > 0
+	// The provider usually calls a director by its own name. Both lists of partners must confirm that.
+	_, listed := s.Partners[other.Name]
+	nameKnown := listed && other.mayBeNamed(other.Name) && len(other.Partners) > 0
+
 	return slices.DeleteFunc(slices.Clone(s.MissedChanges), func(m MissedChange) bool {
-		return named && m.Director != other.Name || !m.Outstanding(s, other)
+		aboutThirdDirector := nameKnown && m.Director != other.Name
+		return aboutThirdDirector || !m.Outstanding(s, other)
 	})
 }
 
@@ -100,7 +113,8 @@ func (s *Snapshot) Missed(remembered []MissedChange) (pending []MissedChange) {
 	seen := map[string]bool{}
 	for _, m := range remembered {
 		if !seen[m.ID()] && s.mayBeNamed(m.Director) && m.Pending(s) {
-			seen[m.ID()], pending = true, append(pending, m)
+			seen[m.ID()] = true
+			pending = append(pending, m)
 		}
 	}
 	return pending
@@ -158,9 +172,14 @@ type MissedChangeList struct {
 
 // Select returns the matching records, in order.
 func (f MissedChangeFilter) Select(d Desired) MissedChangeList {
-	return MissedChangeList{slices.DeleteFunc(d.MissedChanges(), func(m MissedChange) bool {
-		return f.Director != "" && m.Director != f.Director || f.Name != "" && m.Key != f.Name && m.service() != f.Name
-	})}
+	return MissedChangeList{Items: slices.DeleteFunc(d.MissedChanges(), func(m MissedChange) bool { return !f.matches(m) })}
+}
+
+func (f MissedChangeFilter) matches(m MissedChange) bool {
+	if f.Director != "" && m.Director != f.Director {
+		return false
+	}
+	return f.Name == "" || m.Key == f.Name || m.service() == f.Name
 }
 
 // Fits reports whether the request stays within MaxMissedChanges.
@@ -169,9 +188,11 @@ func (r MissedChanges) Fits(d Desired) bool {
 	for _, m := range d.Missed {
 		used[m.service()]++
 	}
+
 	for _, m := range r.Remember {
 		if _, replaces := d.Missed[m.ID()]; !replaces {
-			if used[m.service()]++; used[m.service()] > MaxMissedChanges {
+			used[m.service()]++
+			if used[m.service()] > MaxMissedChanges {
 				return false
 			}
 		}
@@ -206,11 +227,14 @@ func (r MissedChanges) Changes(d Desired) (changes []Change) {
 // Validate reports everything that is wrong with the changes to remember.
 func (r MissedChanges) Validate() (errs FieldErrors) {
 	const maxETag, maxOwners = 64, 64
+	invalidOwner := func(id string) bool { return id == "" || ValidateID(id) != nil }
+
 	for i, m := range r.Remember {
 		at := fmt.Sprintf("/remember/%d/", i)
 		if bad := misnamed(m.Director); bad != "" {
 			errs.add(at+"director", "%s", bad)
 		}
+
 		_, notServer := ParseServerKey(m.Key)
 		switch bad := misnamed(m.Key); {
 		case m.Kind.info() == nil:
@@ -220,10 +244,11 @@ func (r MissedChanges) Validate() (errs FieldErrors) {
 		case m.Kind != KindRealServer && bad != "":
 			errs.add(at+"key", "%s", bad)
 		}
+
 		if len(m.ETag) > maxETag {
 			errs.add(at+"etag", "it is longer than %d bytes: use the object's ETag", maxETag)
 		}
-		if len(m.Owners) > maxOwners || slices.ContainsFunc(m.Owners, func(id string) bool { return id == "" || ValidateID(id) != nil }) {
+		if len(m.Owners) > maxOwners || slices.ContainsFunc(m.Owners, invalidOwner) {
 			errs.add(at+"owners", "send at most %d values of the Terraform-Owner header", maxOwners)
 		}
 	}

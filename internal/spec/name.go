@@ -18,7 +18,8 @@ func ValidateName(name string) FieldErrors {
 		return nil
 	}
 	return FieldErrors{{Pointer: "/name", Detail: fmt.Sprintf(
-		"%q is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit", name)}}
+		"%q is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', "+
+			"beginning and ending with a letter or digit", name)}}
 }
 
 func misnamed(name string) string {
@@ -40,21 +41,27 @@ func (e *FieldErrors) reference(pointer, name string) {
 // Lookalike returns the map key that differs from name only in case, or "".
 func Lookalike[V any](m map[string]V, name string) (like string) {
 	for other := range m {
-		if !sameEnd(other, name) {
-			continue // fast path for nearly all keys
+		// sameEnd cheaply rules out nearly all keys.
+		if !sameEnd(other, name) || !differOnlyInCase(other, name) {
+			continue
 		}
-		if other != name && strings.EqualFold(other, name) && (like == "" || other < like) {
+		if like == "" || other < like {
 			like = other
 		}
 	}
 	return like
 }
 
+func differOnlyInCase(a, b string) bool { return a != b && strings.EqualFold(a, b) }
+
 // sameEnd reports whether two names have the same length and ending, ignoring case. Names are ASCII.
 func sameEnd(a, b string) bool {
 	const lower = 'a' - 'A'
 	n := len(a)
-	return n == len(b) && (n == 0 || a[n-1]|lower == b[n-1]|lower)
+	if n != len(b) {
+		return false
+	}
+	return n == 0 || a[n-1]|lower == b[n-1]|lower
 }
 
 // taken reports a new name that differs from an existing one only in case.

@@ -44,10 +44,12 @@ func (d Desired) Hook(id HookID) (Hook, bool) {
 // HooksFor returns the hooks that want an event.
 func (d Desired) HooksFor(e Event) []HookID {
 	switch {
-	case e.Type == EventLost: // it may have been about any
+	case e.Type == EventLost:
+		// The lost events may have been about any object of the kind.
 		return slices.DeleteFunc(d.AllHooks(), func(id HookID) bool {
 			hook := d.Hooks(id.Kind, id.Object)[id.Name]
-			return e.Kind != "" && e.Kind != id.Kind || !hook.Wants(e)
+			otherKind := e.Kind != "" && e.Kind != id.Kind
+			return otherKind || !hook.Wants(e)
 		})
 	case e.Kind == KindRealServer:
 		return d.hooksFor(e, KindVirtualServer, e.Name)

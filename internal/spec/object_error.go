@@ -28,7 +28,12 @@ func Concerning(err error, kind Kind, name string) error {
 		}
 		return errors.Join(left...)
 	}
-	if of, ok := errors.AsType[*ObjectError](err); ok && (of.Kind != kind || of.Name != name) {
+
+	failure, aboutObject := errors.AsType[*ObjectError](err)
+	if !aboutObject {
+		return err
+	}
+	if failure.Kind != kind || failure.Name != name {
 		return nil
 	}
 	return err

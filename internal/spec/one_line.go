@@ -25,6 +25,7 @@ func OneLine(text string) string {
 	if len(text) <= MaxReason {
 		return text
 	}
+
 	cut := MaxReason
 	for !utf8.RuneStart(text[cut]) {
 		cut--

@@ -9,6 +9,9 @@ import (
 
 // Ownership records which Terraform resource owns an object: the one that created, took over or adopted it last. Only an
 // apply changes it. It is stored under OwnershipKey. An object that no resource wrote has no owner.
+//
+// At most one of Owner, Released and Creator is set. A create without Terraform sets Creator (MarkUnmanaged), a resource's put
+// sets Owner (SetOwner), and a destroy that keeps the object sets Released (Release). The record is deleted with its object.
 type Ownership struct {
 	// Owner is the ID of the resource, or "".
 	Owner string `json:"owner,omitempty"`
@@ -110,8 +113,16 @@ func (o Ownership) Omits(director string) bool {
 // BelongsOn reports whether an object of another director may be intended for the one with this snapshot too. The snapshot
 // of an unreachable director is nil.
 func (o Ownership) BelongsOn(s *Snapshot) bool {
+	if o.Directors == "" {
+		return true
+	}
+
 	names := strings.Split(o.Directors, ",")
-	return o.Directors == "" || s == nil && len(names) > 1 || s != nil && slices.ContainsFunc(names, s.mayBeNamed)
+	if s == nil {
+		// One name is the other director's own. Any further one may be that of the unreachable director.
+		return len(names) > 1
+	}
+	return slices.ContainsFunc(names, s.mayBeNamed)
 }
 
 // SetOwner returns the changes that make a resource the owner of an object that it puts. A put without a resource also
@@ -122,22 +133,30 @@ func (d Desired) SetOwner(kind Kind, key, owner string, exists bool) []Change {
 
 // SetOwnerOn is SetOwner with a new value of Ownership.Directors.
 func (d Desired) SetOwnerOn(kind Kind, key, owner, directors string, exists bool) []Change {
-	is, change := d.Ownerships.Get(kind, key), Change{Kind: KindOwnership, Key: OwnershipKey(kind, key)}
+	current := d.Ownerships.Get(kind, key)
+	change := Change{Kind: KindOwnership, Key: OwnershipKey(kind, key)}
+
 	switch {
-	case owner == "" && !is.Released, owner != "" && is.Owner == owner && is.Directors == directors:
+	case owner == "":
+		// A put without a resource leaves an owner in place. It only deletes the record of a released object.
+		if !current.Released {
+			return nil
+		}
+	case owner != current.Owner:
+		change.Value = Ownership{Owner: owner, TakenOver: exists, Formerly: current.Formerly, Directors: directors}
+	case directors != current.Directors:
+		current.Directors = directors
+		change.Value = current
+	default:
 		return nil
-	case owner != "" && is.Owner == owner:
-		is.Directors = directors
-		change.Value = is
-	case owner != "":
-		change.Value = Ownership{Owner: owner, TakenOver: exists, Formerly: is.Formerly, Directors: directors}
 	}
 	return []Change{change}
 }
 
 // Release returns the change that removes the owner of an object which stays in service.
 func (d Desired) Release(kind Kind, key string) []Change {
-	return []Change{{Kind: KindOwnership, Key: OwnershipKey(kind, key), Value: Ownership{Released: true, Formerly: d.Ownerships.Get(kind, key).Formerly}}}
+	released := Ownership{Released: true, Formerly: d.Ownerships.Get(kind, key).Formerly}
+	return []Change{{Kind: KindOwnership, Key: OwnershipKey(kind, key), Value: released}}
 }
 
 // ForgetOwnerships returns the changes that delete the ownerships, plan notes and stages of objects that the other
@@ -147,11 +166,13 @@ func (d Desired) ForgetOwnerships(others []Change) (changes []Change) {
 		if c.Value != nil {
 			continue
 		}
+
 		key := OwnershipKey(c.Kind, c.Key)
 		scope, rest := splitOwnershipKey(key)
 		if _, known := d.Ownerships[scope][rest]; known {
 			changes = append(changes, Change{Kind: KindOwnership, Key: key})
 		}
+
 		// A group is dissolved in the middle of a move, so its notes last as long as its virtual server.
 		if c.Kind != KindRealServerGroup {
 			changes = append(changes, d.forgetPlanNotes(c.Kind, c.Key)...)
@@ -170,9 +191,8 @@ func (d Desired) ForgetOwnerships(others []Change) (changes []Change) {
 func (d Desired) DeleteEmptied(others []Change) (changes []Change) {
 	var services []string
 	for _, c := range others {
-		service, _, isServer := strings.Cut(c.Key, "/")
-		ofServers := (c.Kind == KindRealServer || c.Kind == KindDrain) && isServer || c.Kind == KindRealServerGroup
-		if ofServers && c.Value == nil && !slices.Contains(services, service) {
+		service, _, _ := strings.Cut(c.Key, "/")
+		if c.deletesServers() && !slices.Contains(services, service) {
 			services = append(services, service)
 		}
 	}
@@ -180,14 +200,28 @@ func (d Desired) DeleteEmptied(others []Change) (changes []Change) {
 	if len(services) == 0 {
 		return nil
 	}
+
 	after, err := d.With(others...)
 	if err != nil {
-		return nil // the error comes again when the changes are made
+		return nil // The caller gets the same error when it makes the changes.
 	}
+
 	for _, service := range services {
-		if _, exists := after.VirtualServers[service]; exists && len(after.RealServers[service])+len(after.Removing(service)) == 0 {
+		_, exists := after.VirtualServers[service]
+		if exists && len(after.RealServers[service])+len(after.Removing(service)) == 0 {
 			changes = append(changes, Change{Kind: KindVirtualServer, Key: service})
 		}
 	}
 	return append(changes, d.ForgetOwnerships(changes)...)
+}
+
+// deletesServers reports whether the change deletes a real server, its drain, or a whole group.
+func (c Change) deletesServers() bool {
+	if c.Value != nil {
+		return false
+	}
+	if c.Kind == KindRealServer || c.Kind == KindDrain {
+		return strings.Contains(c.Key, "/")
+	}
+	return c.Kind == KindRealServerGroup
 }

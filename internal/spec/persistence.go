@@ -49,6 +49,7 @@ func (v *Persistence) validate(of *VirtualServer) FieldErrors {
 	case t%Duration(time.Second) != 0:
 		errs.add("/timeout", "%s is not a whole number of seconds, which the kernel requires: use %s", t, Duration(t.Std().Round(time.Second)))
 	}
+
 	if v.PrefixLength != 0 {
 		longest := 128
 		if of.AddressFamily() == IPv4 {
@@ -56,6 +57,7 @@ func (v *Persistence) validate(of *VirtualServer) FieldErrors {
 		}
 		errs.within("/prefix_length", v.PrefixLength, 1, longest)
 	}
+
 	if v.Engine != "" {
 		errs.oneOf("/engine", v.Engine, []string{EngineSIP})
 		if v.Engine == EngineSIP && of.Protocol != UDP && of.FirewallMark == 0 {

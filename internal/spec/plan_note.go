@@ -92,12 +92,14 @@ func (p PlanIntent) Validate() (errs FieldErrors) {
 	if p.Plan == "" {
 		errs.add("/plan", "the ID of the plan is required")
 	}
+
 	ids := map[string]string{"/plan": p.Plan, "/run": p.Run, "/workspace": p.Workspace, "/owner": p.Owner, "/to": p.To}
 	for _, at := range slices.Sorted(maps.Keys(ids)) {
 		if err := ValidateID(ids[at]); err != nil {
 			errs.add(at, "%s", err)
 		}
 	}
+
 	if len(p.Creates) > maxFingerprintLength || !fingerprintRegexp.MatchString(string(p.Creates)) {
 		errs.add("/creates", "send at most 768 characters: base64url hashes, separated by spaces")
 	}
@@ -142,7 +144,8 @@ func splitPlanNoteKey(key string) (object, id string) {
 func (p PlanNotes) about(object string) iter.Seq2[string, PlanNote] {
 	return func(yield func(string, PlanNote) bool) {
 		for id, n := range p[object] {
-			if _, n.Caller, _ = strings.Cut(id, " "); !yield(id, n) {
+			_, n.Caller, _ = strings.Cut(id, " ")
+			if !yield(id, n) {
 				return
 			}
 		}
@@ -156,6 +159,7 @@ func (p PlanNotes) Of(kind Kind, key string, match func(PlanNote) bool) (notes [
 			notes = append(notes, n)
 		}
 	}
+
 	slices.SortFunc(notes, func(a, b PlanNote) int {
 		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Plan, b.Plan), cmp.Compare(a.To, b.To))
 	})
@@ -165,36 +169,50 @@ func (p PlanNotes) Of(kind Kind, key string, match func(PlanNote) bool) (notes [
 // AddPlanNote returns the changes that store a note, or false if its caller has used up its quota. Only expired notes
 // are ever removed: those whose object has changed owners, the caller's simple edits, and its other notes to make room.
 func (d Desired) AddPlanNote(kind Kind, key string, n PlanNote) (changes []Change, ok bool) {
-	if _, repeated := d.PlanNotes[OwnershipKey(kind, key)][n.id()]; repeated {
-		return []Change{n.Put(OwnershipKey(kind, key))}, true
+	target := OwnershipKey(kind, key)
+	if _, repeated := d.PlanNotes[target][n.id()]; repeated {
+		return []Change{n.Put(target)}, true
 	}
-	if d.PlanNotes.otherPlans(OwnershipKey(kind, key), n) >= MaxPlansPerObject {
+	if d.PlanNotes.otherPlans(target, n) >= MaxPlansPerObject {
 		return nil, false
 	}
+
 	var expired []Change
 	live := 0
 	for object := range d.PlanNotes {
 		for id, other := range d.PlanNotes.about(object) {
-			switch own := other.Caller == n.Caller; {
-			case other.ReadOnly != n.ReadOnly:
-			case !other.Expired(n.At):
+			// Read-only notes and the others neither count against nor remove each other.
+			if other.ReadOnly != n.ReadOnly {
+				continue
+			}
+
+			own := other.Caller == n.Caller
+			if !other.Expired(n.At) {
 				if own {
 					live++
 				}
-			case !other.Current(d.OwnershipOf(parseOwnershipKey(object))), own && other.Edit != nil && !other.Edit.Compound:
+				continue
+			}
+
+			changedOwners := !other.Current(d.OwnershipOf(parseOwnershipKey(object)))
+			ownSimpleEdit := own && other.Edit != nil && !other.Edit.Compound
+			switch {
+			case changedOwners || ownSimpleEdit:
 				changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
 			case own:
 				expired = append(expired, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
 			}
 		}
 	}
+
+	// A live note is never evicted, because a saved plan may still depend on it.
 	if live >= MaxPlanNotes {
 		return nil, false
 	}
 	if live+len(expired) >= MaxPlanNotes {
 		changes = append(changes, expired...)
 	}
-	return append(changes, n.Put(OwnershipKey(kind, key))), true
+	return append(changes, n.Put(target)), true
 }
 
 // otherPlans counts the other plans of a note's caller that have live notes for an OwnershipKey.

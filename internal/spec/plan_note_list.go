@@ -34,11 +34,15 @@ type PlanNoteList struct {
 func (p PlanNotes) selected(f PlanNoteFilter) iter.Seq2[string, PlanNote] {
 	return func(yield func(string, PlanNote) bool) {
 		for object := range p {
-			if _, key := parseOwnershipKey(object); f.Name != "" && key != f.Name && !strings.HasPrefix(key, f.Name+"/") {
+			_, key := parseOwnershipKey(object)
+			nameMatches := f.Name == "" || key == f.Name || strings.HasPrefix(key, f.Name+"/")
+			if !nameMatches {
 				continue
 			}
+
 			for id, n := range p.about(object) {
-				if (f.Caller == "" || n.Caller == f.Caller) && !yield(planNoteKey(object, id), n) {
+				callerMatches := f.Caller == "" || n.Caller == f.Caller
+				if callerMatches && !yield(planNoteKey(object, id), n) {
 					return
 				}
 			}
@@ -53,8 +57,11 @@ func (p PlanNotes) List(f PlanNoteFilter) PlanNoteList {
 	for noteKey, n := range p.selected(f) {
 		object, _ := splitPlanNoteKey(noteKey)
 		kind, key := parseOwnershipKey(object)
+
 		s := summaries[group{n.Caller, object}]
-		s.Subject, s.Caller, s.Notes = kind.Named(key), n.Caller, s.Notes+1
+		s.Subject = kind.Named(key)
+		s.Caller = n.Caller
+		s.Notes++
 		if i, found := slices.BinarySearch(s.Intents, n.verb()); !found {
 			s.Intents = slices.Insert(s.Intents, i, n.verb())
 		}
@@ -63,6 +70,7 @@ func (p PlanNotes) List(f PlanNoteFilter) PlanNoteList {
 		}
 		summaries[group{n.Caller, object}] = s
 	}
+
 	return PlanNoteList{slices.SortedFunc(maps.Values(summaries), func(a, b PlanNoteSummary) int {
 		return cmp.Or(cmp.Compare(a.Caller, b.Caller), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
 	})}

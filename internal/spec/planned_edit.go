@@ -55,6 +55,7 @@ func (e *PlannedEdit) validate() (errs FieldErrors) {
 		errs.add("", "send at most %d real servers in one note", MaxServersPerEdit)
 		return errs
 	}
+
 	check := func(pointer string, address netip.AddrPort) {
 		if !address.IsValid() || address.Addr().Zone() != "" {
 			errs.add(pointer, "write each real server as address:port, without a zone")
@@ -66,6 +67,7 @@ func (e *PlannedEdit) validate() (errs FieldErrors) {
 	for _, address := range e.Removes {
 		check("/removes", address)
 	}
+
 	if err := ValidateID(e.Updates); err != nil {
 		errs.add("/updates", "%s", err)
 	}

@@ -43,7 +43,9 @@ func parsePortRange(text string) (_ PortRange, ok bool) {
 	if !isRange {
 		to = from
 	}
-	first, _ := strconv.ParseUint(from, 10, 16) // the comparison below catches every error
+
+	// Text that does not parse also differs from its formatted result, so the errors are redundant.
+	first, _ := strconv.ParseUint(from, 10, 16)
 	last, _ := strconv.ParseUint(to, 10, 16)
 	r := PortRange{uint16(first), uint16(last)}
 	return r, 0 < first && first <= last && r.String() == text
@@ -51,6 +53,9 @@ func parsePortRange(text string) (_ PortRange, ok bool) {
 
 // HasAdditionalPorts reports whether the agent marks the packets of the service, to join several ports into one.
 func (v *VirtualServer) HasAdditionalPorts() bool { return len(v.AdditionalPorts) > 0 }
+
+// takesAllPorts reports whether the service has port 0 as a wildcard, which requires persistence.
+func (v *VirtualServer) takesAllPorts() bool { return v.Port == 0 && v.Persistence != nil }
 
 // Ports returns the port and the additional ports, sorted and without overlaps. It is empty for port 0 and for a
 // firewall mark.
@@ -60,6 +65,7 @@ func (v *VirtualServer) Ports() (ports []PortRange) {
 			ports = append(ports, r)
 		}
 	}
+
 	if own := uint16(v.Port); own != 0 && !slices.ContainsFunc(ports, func(r PortRange) bool { return r.Contains(own) }) {
 		ports = append(ports, PortRange{own, own})
 	}
@@ -72,6 +78,7 @@ func (v *VirtualServer) SharedPorts(other *VirtualServer) (_ PortRange, overlaps
 	if v.Address != other.Address || v.Protocol != other.Protocol {
 		return PortRange{}, false
 	}
+
 	theirs := other.Ports()
 	for _, a := range v.Ports() {
 		for _, b := range theirs {
@@ -121,9 +128,10 @@ func (v *VirtualServer) validateAdditionalPorts() (errs FieldErrors) {
 		return errs
 	case v.FirewallMark != 0:
 		errs.add("", "with firewall_mark, your firewall rules select the ports: remove one of the two")
-	case v.Port == 0 && v.Persistence != nil:
+	case v.takesAllPorts():
 		errs.add("", "port 0 already means every port: set port to one of the ports")
 	}
+
 	var seen []PortRange
 	for _, text := range v.AdditionalPorts {
 		r, ok := parsePortRange(text)
@@ -144,15 +152,18 @@ func (v *VirtualServer) validateAdditionalPorts() (errs FieldErrors) {
 // PortConflict reports that two services with different endpoints cannot both exist, because of additional ports.
 // other describes the second service.
 func (v *VirtualServer) PortConflict(with *VirtualServer, other string) (errs FieldErrors) {
-	if !v.HasAdditionalPorts() && !with.HasAdditionalPorts() || v.Endpoint() == with.Endpoint() {
+	involvesAdditionalPorts := v.HasAdditionalPorts() || with.HasAdditionalPorts()
+	if !involvesAdditionalPorts || v.Endpoint() == with.Endpoint() {
 		return nil
 	}
+
 	at := "/port"
 	if v.HasAdditionalPorts() {
 		at = "/additional_ports"
 	}
 	if ports, overlaps := v.SharedPorts(with); overlaps {
-		errs.add(at, "%s port %s of %s also belongs to %s: a port has one owner, so remove it from one of them first", v.Protocol, ports, v.Address, other)
+		errs.add(at, "%s port %s of %s also belongs to %s: a port has one owner, so remove it from one of them first",
+			v.Protocol, ports, v.Address, other)
 	} else if v.Mark() == with.Mark() && v.AddressFamily() == with.AddressFamily() {
 		errs.add(at, "%s has the same firewall mark, %d: change its mark, or choose another of the ports as port", other, v.Mark())
 	}
@@ -162,10 +173,12 @@ func (v *VirtualServer) PortConflict(with *VirtualServer, other string) (errs Fi
 // portConflicts compares a service with all others, also in the forms that stages keep running.
 func (d Desired) portConflicts(name string, v *VirtualServer) (errs FieldErrors) {
 	compare := func(other string, o *VirtualServer) {
-		if other != name && (v.HasAdditionalPorts() || o.HasAdditionalPorts()) {
+		involvesAdditionalPorts := v.HasAdditionalPorts() || o.HasAdditionalPorts()
+		if other != name && involvesAdditionalPorts {
 			errs = append(errs, v.PortConflict(o, fmt.Sprintf("virtual server %q", other))...)
 		}
 	}
+
 	for other := range d.VirtualServers {
 		o := d.VirtualServers[other]
 		compare(other, &o)
@@ -173,6 +186,7 @@ func (d Desired) portConflicts(name string, v *VirtualServer) (errs FieldErrors)
 	for other, stage := range d.Stages {
 		compare(other, &stage.Service)
 	}
+
 	slices.SortFunc(errs, func(a, b FieldError) int { return cmp.Compare(a.Detail, b.Detail) })
 	return slices.Compact(errs)
 }
@@ -217,12 +231,14 @@ func (index ServiceIndex) Find(protocol Protocol, at netip.AddrPort) (name strin
 	if name, found = index.exact[serviceAddress{protocol, at}]; found {
 		return name, true
 	}
+
 	anyPort := serviceAddress{protocol, netip.AddrPortFrom(at.Addr(), 0)}
 	for _, r := range index.ranges[anyPort] {
 		if r.Contains(at.Port()) {
 			return r.name, true
 		}
 	}
+
 	name, found = index.exact[anyPort]
 	return name, found
 }

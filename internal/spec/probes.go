@@ -68,7 +68,8 @@ func (p *Probes) SelectsRole() bool {
 // gives the same result for all of them.
 func (p *Probes) SelectsPrimary() bool {
 	return slices.ContainsFunc(p.probeKinds().configured(), func(k kindCheck) bool {
-		return k.role == RolePrimary && (!k.address.IsValid() || k.address.IsLoopback())
+		sameTargetForAll := k.address.IsValid() && !k.address.IsLoopback()
+		return k.role == RolePrimary && !sameTargetForAll
 	})
 }
 

@@ -35,7 +35,8 @@ func (q *Quorum) validate() FieldErrors {
 	case q.Hysteresis < 0:
 		errs.add("/hysteresis", "%d is out of range: use 0 or more", q.Hysteresis)
 	case q.Hysteresis >= q.Weight:
-		errs.add("/hysteresis", "%d is not less than the quorum's weight of %d, so the service would stay up with almost no servers: use a lower value", q.Hysteresis, q.Weight)
+		errs.add("/hysteresis", "%d is not less than the quorum's weight of %d, "+
+			"so the service would stay up with almost no servers: use a lower value", q.Hysteresis, q.Weight)
 	}
 	return errs
 }
@@ -59,6 +60,7 @@ func (v *VirtualServer) validateSorryServer() FieldErrors {
 	if s == nil {
 		return nil
 	}
+
 	server := RealServer{ForwardingMethod: s.ForwardingMethod}
 	if s.ForwardingMethod != "" {
 		errs.oneOf("/forwarding_method", string(s.ForwardingMethod), ForwardingMethods())
@@ -68,8 +70,10 @@ func (v *VirtualServer) validateSorryServer() FieldErrors {
 		return errs
 	}
 	errs.within("/port", s.Port, 0, 65535)
+
+	// The remaining rules compare the server with the service, so both must be valid.
 	if errs != nil || !v.identified() || !slices.Contains(ForwardingMethods(), string(server.Method(v))) {
-		return errs // there is no valid service to check it against
+		return errs
 	}
 	return v.admit(s.AddrPort(), server)
 }
@@ -79,5 +83,6 @@ func (v *VirtualServer) identified() bool {
 	if v.FirewallMark != 0 {
 		return v.Family != ""
 	}
-	return unicast(v.Address) == "" && (v.Port != 0 || v.Persistence != nil)
+	hasPort := v.Port != 0 || v.takesAllPorts()
+	return unicast(v.Address) == "" && hasPort
 }

@@ -54,6 +54,7 @@ func (v *RealServer) Validate(address netip.AddrPort) FieldErrors {
 		errs.add("/description", "use one line of at most %d characters", MaxDescription)
 	}
 	errs.within("/weight", v.Weight, 0, MaxWeight)
+
 	if v.HealthCheck != nil {
 		errs = append(errs, v.HealthCheck.Validate().Under("/health_check")...)
 	}
@@ -69,6 +70,7 @@ func (v *RealServer) Validate(address netip.AddrPort) FieldErrors {
 	if v.OnFailure != "" {
 		errs.oneOf("/on_failure", string(v.OnFailure), FailureActions())
 	}
+
 	if v.ForwardingMethod != "" {
 		errs.oneOf("/forwarding_method", string(v.ForwardingMethod), ForwardingMethods())
 	}
@@ -76,10 +78,12 @@ func (v *RealServer) Validate(address netip.AddrPort) FieldErrors {
 		errs = append(errs, v.Tunnel.Validate().Under("/tunnel")...)
 		errs.noTunnel(v.ForwardingMethod)
 	}
+
 	errs.within("/upper_threshold", v.UpperThreshold, 0, math.MaxInt32)
 	errs.within("/lower_threshold", v.LowerThreshold, 0, math.MaxInt32)
 	if v.LowerThreshold > 0 && v.LowerThreshold >= v.UpperThreshold {
-		errs.add("/lower_threshold", "%d is not below the upper threshold of %d: use a lower value, or 0 for the kernel's default", v.LowerThreshold, v.UpperThreshold)
+		errs.add("/lower_threshold", "%d is not below the upper threshold of %d: use a lower value, or 0 for the kernel's default",
+			v.LowerThreshold, v.UpperThreshold)
 	}
 	return errs
 }

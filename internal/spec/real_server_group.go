@@ -24,11 +24,13 @@ type Owned struct {
 func (v *RealServerGroup) Validate() FieldErrors {
 	var errs FieldErrors
 	if v.Discovery != nil {
-		if errs = v.Discovery.Validate().Under("/discovery"); len(v.Servers) > 0 {
+		errs = v.Discovery.Validate().Under("/discovery")
+		if len(v.Servers) > 0 {
 			errs.add("/servers", "a group with discovery cannot also list servers: remove one of the two")
 		}
 		return errs
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(v.Servers)) {
 		at := pointer("/servers", name)
 		address, err := ParseServerAddress(name)
@@ -80,11 +82,12 @@ func (d Desired) FitRealServerGroup(service string, v RealServerGroup) Fit {
 		refer(&fit, "/virtual_server", "virtual server", d.VirtualServers, service)
 		return fit
 	}
+
 	fit.Conflicts = parent.admitDiscovery(v.Discovery)
 	for _, name := range slices.Sorted(maps.Keys(v.Servers)) {
 		address, err := ParseServerAddress(name)
 		if err != nil {
-			continue // it is not valid
+			continue // Validate reports it.
 		}
 		one := d.fitServer(ServerKey{VirtualServer: service, Address: address}, v.Servers[name])
 		at := pointer("/servers", name)
@@ -100,7 +103,8 @@ func (d Desired) ownedByGroup(service string) FieldErrors {
 		return nil
 	}
 	return FieldErrors{{Pointer: "/virtual_server", Detail: fmt.Sprintf(
-		"the real servers of virtual server %q are one group (lvs_real_server_group, PUT …/real-servers), which owns all of them: change the group, or delete it first", service)}}
+		"the real servers of virtual server %q are one group (lvs_real_server_group, PUT …/real-servers), which owns all of them: "+
+			"change the group, or delete it first", service)}}
 }
 
 // DissolveGroup returns the changes that make single real servers of a group, and the desired state after them. The
@@ -110,6 +114,7 @@ func (d Desired) DissolveGroup(service string, inherit bool) (Desired, []Change)
 	if _, owned := d.Groups[service]; !owned {
 		return d, nil
 	}
+
 	changes := append([]Change{{Kind: KindRealServerGroup, Key: service}}, d.disownServers(service)...)
 	changes = append(changes, d.ForgetOwnerships(changes)...)
 	if group := d.Ownerships.Get(KindRealServerGroup, service); inherit {
@@ -119,6 +124,7 @@ func (d Desired) DissolveGroup(service string, inherit bool) (Desired, []Change)
 			}})
 		}
 	}
+
 	after, err := d.With(changes...)
 	if err != nil {
 		return d, nil // the keys come from existing objects
@@ -143,14 +149,21 @@ func (d Desired) PutGroup(service string, v RealServerGroup, now time.Time) []Ch
 	if !owned || !Equal(before.Discovery, v.Discovery) {
 		changes = append(d.disownServers(service), Change{Kind: KindRealServerGroup, Key: service, Value: Owned{v.Discovery}})
 	}
+
 	for name, server := range before.Servers {
 		if _, stays := v.Servers[name]; !stays {
 			changes = append(changes, d.leaveGroup(service, name, server, nil, now)...)
 		}
 	}
+
 	for name, server := range v.Servers {
-		was, exists := before.Servers[name]
-		if address, err := ParseServerAddress(name); err == nil && (!exists || was != server && !Equal(was, server)) {
+		// The comparison with == saves encoding most of the unchanged servers.
+		if was, exists := before.Servers[name]; exists {
+			if was == server || Equal(was, server) {
+				continue
+			}
+		}
+		if address, err := ParseServerAddress(name); err == nil {
 			changes = append(changes, d.PutServer(ServerKey{VirtualServer: service, Address: address}, server)...)
 		}
 	}
@@ -168,6 +181,7 @@ func (d Desired) RemoveGroup(service string, timeout *Duration, now time.Time) [
 	for name, server := range group.Servers {
 		changes = append(changes, d.leaveGroup(service, name, server, timeout, now)...)
 	}
+
 	for _, key := range d.Removing(service) {
 		if timeout != nil && *timeout == 0 {
 			changes = append(changes, d.RemoveServer(key, 0, now)...)
@@ -179,8 +193,9 @@ func (d Desired) RemoveGroup(service string, timeout *Duration, now time.Time) [
 func (d Desired) leaveGroup(service, name string, server RealServer, timeout *Duration, now time.Time) []Change {
 	address, err := ParseServerAddress(name)
 	if err != nil {
-		return nil // it came from a key
+		return nil // This cannot happen, because the name is that of a stored server.
 	}
+
 	v := d.VirtualServers[service]
 	if timeout == nil {
 		timeout = v.Resolve(server).DrainTimeout

@@ -14,7 +14,12 @@ func (k *KindInfo) Rename(d Desired, before, after string) []Change {
 	if k.renameDependents != nil {
 		changes = append(changes, k.renameDependents(d, before, after)...)
 	}
-	return slices.Concat(changes, d.ForgetCreations(changes), d.renameOwned(k.Kind, before, after), d.renameInStages(k.Kind, before, after))
+	return slices.Concat(
+		changes,
+		d.ForgetCreations(changes),
+		d.renameOwned(k.Kind, before, after),
+		d.renameInStages(k.Kind, before, after),
+	)
 }
 
 // renameServiceDependents moves the real servers and drains of a renamed virtual server, and updates its trackers.
@@ -23,17 +28,21 @@ func (d Desired) renameServiceDependents(service, name string) []Change {
 	move := func(kind Kind, before, after string, value any) {
 		changes = append(changes, Change{Kind: kind, Key: before}, Change{Kind: kind, Key: after, Value: value})
 	}
+
 	if mark, grouped := d.Groups[service]; grouped {
 		move(KindRealServerGroup, service, name, mark)
 	}
 	for address, server := range d.RealServers[service] {
-		move(KindRealServer, ServerKey{service, address}.String(), ServerKey{name, address}.String(), server)
-		changes = append(changes, d.renamePlanNotes(KindRealServer, ServerKey{service, address}.String(), ServerKey{name, address}.String())...)
+		before := ServerKey{service, address}.String()
+		after := ServerKey{name, address}.String()
+		move(KindRealServer, before, after, server)
+		changes = append(changes, d.renamePlanNotes(KindRealServer, before, after)...)
 	}
 	for address, drain := range d.Drains[service] {
 		move(KindDrain, ServerKey{service, address}.String(), ServerKey{name, address}.String(), drain)
 	}
 	changes = append(changes, d.renamePlanNotes(KindRealServerGroup, service, name)...)
+
 	for _, kind := range []Kind{KindRealServerGroup, KindRealServer} {
 		scope := OwnershipKey(kind, service)
 		for rest, is := range d.Ownerships[scope] {
@@ -53,10 +62,13 @@ func (d Desired) renameFollowed(instance, name string) (changes []Change) {
 		v.Follow = name
 		changes = append(changes, Change{Kind: KindVirtualServer, Key: service, Value: v})
 	}
-	if settings := d.IPVSSettings; settings != nil && settings.ConnectionSync != nil &&
-		settings.ConnectionSync.Follow == instance {
-		v, sync := *settings, *settings.ConnectionSync
-		sync.Follow, v.ConnectionSync = name, &sync
+
+	settings := d.IPVSSettings
+	if settings != nil && settings.ConnectionSync != nil && settings.ConnectionSync.Follow == instance {
+		sync := *settings.ConnectionSync
+		sync.Follow = name
+		v := *settings
+		v.ConnectionSync = &sync
 		changes = append(changes, Change{Kind: KindIPVSSettings, Key: IPVSSettingsKey, Value: v})
 	}
 	return changes
@@ -86,6 +98,7 @@ func (d Desired) renameTracked(service, name string) (changes []Change) {
 		v.TrackVirtualServers[name] = track
 		changes = append(changes, Change{Kind: KindVRRPInstance, Key: instance, Value: v})
 	}
+
 	for _, anycast := range slices.Sorted(maps.Keys(d.AnycastAddresses)) {
 		v := d.AnycastAddresses[anycast]
 		at := slices.Index(v.TrackVirtualServers, service)
@@ -119,6 +132,7 @@ func (k *KindInfo) FitName(d Desired, before, after string) (errs FieldErrors) {
 		others[name] = true
 	}
 	delete(others, before)
+
 	if others[after] {
 		errs.add("/name", "%s %q already exists: rename that one first, or use another name", k.Kind, after)
 	}
@@ -131,6 +145,7 @@ func (d Desired) Replaced(name string, v VirtualServer) (service string, ok bool
 	if _, exists := d.VirtualServers[name]; exists {
 		return "", false
 	}
+
 	endpoint := v.Endpoint()
 	for service, other := range d.VirtualServers {
 		if other.Endpoint() == endpoint {
@@ -142,10 +157,14 @@ func (d Desired) Replaced(name string, v VirtualServer) (service string, ok bool
 
 // CurrentKey returns the key of a real server, or of a group, after its virtual server was renamed.
 func (d Desired) CurrentKey(kind Kind, key string) string {
-	service, rest, isServer := strings.Cut(key, "/")
-	if _, exists := d.VirtualServers[service]; exists || kind != KindRealServer && kind != KindRealServerGroup {
+	if kind != KindRealServer && kind != KindRealServerGroup {
 		return key
 	}
+	service, rest, isServer := strings.Cut(key, "/")
+	if _, exists := d.VirtualServers[service]; exists {
+		return key
+	}
+
 	for name := range d.VirtualServers {
 		if d.Ownerships.Get(KindVirtualServer, name).Formerly != service {
 			continue

@@ -61,8 +61,8 @@ func TestDesiredWith_LastChangeOfAServerCounts(t *testing.T) {
 	}
 }
 
-// with returns a desired state with the given number of services, each with ten servers.
-func with(services int) Desired {
+// stateWithServices returns a desired state with the given number of services, each with ten servers.
+func stateWithServices(services int) Desired {
 	d := Desired{}.Clone()
 	for i := range services {
 		name := fmt.Sprintf("service%d", i)
@@ -81,7 +81,7 @@ var oneWeight = Change{Kind: KindRealServer, Key: "service7/198.51.100.5:80", Va
 func TestDesiredWith_CopiesOnlyTheChangedService(t *testing.T) {
 	// Not parallel: AllocsPerRun measures the whole process.
 	cost := func(services int) float64 {
-		d := with(services)
+		d := stateWithServices(services)
 		return testing.AllocsPerRun(10, func() {
 			if _, err := d.With(oneWeight); err != nil {
 				t.Fatal(err)
@@ -94,7 +94,7 @@ func TestDesiredWith_CopiesOnlyTheChangedService(t *testing.T) {
 }
 
 func BenchmarkOneServerAmongThousandServices(b *testing.B) {
-	d := with(1000)
+	d := stateWithServices(1000)
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := d.With(oneWeight); err != nil {

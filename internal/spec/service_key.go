@@ -16,8 +16,10 @@ func ParseService(s string) (VirtualServer, error) {
 	case kind == "fwmark":
 		return parseFirewallMark(s, rest)
 	case !slices.Contains(Protocols(), kind):
-		return VirtualServer{}, fmt.Errorf("%q does not begin with a protocol: write tcp:192.0.2.1:80, one of %s, or fwmark:5", s, strings.Join(Protocols(), ", "))
+		return VirtualServer{}, fmt.Errorf("%q does not begin with a protocol: write tcp:192.0.2.1:80, one of %s, or fwmark:5",
+			s, strings.Join(Protocols(), ", "))
 	}
+
 	at, err := netip.ParseAddrPort(rest)
 	if err != nil {
 		return VirtualServer{}, fmt.Errorf("%q is not protocol:address:port: write tcp:192.0.2.1:80 or tcp:[2001:db8::1]:80", s)
@@ -34,6 +36,7 @@ func parseFirewallMark(s, rest string) (VirtualServer, error) {
 	if err != nil || mark == 0 {
 		return VirtualServer{}, fmt.Errorf("%q: %q is not a firewall mark: use 1 to 4294967295", s, number)
 	}
+
 	v := VirtualServer{FirewallMark: int64(mark), Family: IPv4}
 	switch {
 	case !given:

@@ -58,9 +58,13 @@ type ServingProblem struct {
 // ServingProblems returns the kinds, worst first.
 func ServingProblems() []ServingProblem {
 	return []ServingProblem{
-		{WarningNotServed, "not served"}, {WarningServingUnknown, "not known to be served"}, {WarningSplitBrain, "split brain"},
-		{WarningMultiplePrimaries, "multiple primaries"}, {WarningNotRedundant, "not redundant"},
-		{WarningDirectorsDiffer, "directors differ"}, {WarningPartialDrain, "partially drained"},
+		{WarningNotServed, "not served"},
+		{WarningServingUnknown, "not known to be served"},
+		{WarningSplitBrain, "split brain"},
+		{WarningMultiplePrimaries, "multiple primaries"},
+		{WarningNotRedundant, "not redundant"},
+		{WarningDirectorsDiffer, "directors differ"},
+		{WarningPartialDrain, "partially drained"},
 	}
 }
 
@@ -81,6 +85,7 @@ func (s *Serving) serviceTroubles() (all []string) {
 	if s == nil {
 		return nil
 	}
+
 	for _, kind := range ServingProblems() {
 		var names []string
 		for _, of := range JudgedKinds() {

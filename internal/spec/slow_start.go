@@ -10,7 +10,8 @@ const (
 // validateSlowStart reports a duration that is out of range. The pointer of its errors is "".
 func validateSlowStart(d Duration) FieldErrors {
 	var errs FieldErrors
-	if d != 0 && (d < minSlowStart || d > maxSlowStart) {
+	inRange := minSlowStart <= d && d <= maxSlowStart
+	if d != 0 && !inRange {
 		errs.add("", "%s is out of range: use 0s (full weight immediately), or %s to %s", d, minSlowStart, maxSlowStart)
 	}
 	return errs

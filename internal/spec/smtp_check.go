@@ -34,6 +34,7 @@ func (v *SMTPCheck) Validate() FieldErrors {
 	if v.Hello == "" || len(v.Hello) > 255 || !httpguts.ValidHostHeader(v.Hello) {
 		errs.add("/hello", "%q is not a valid EHLO name: write d1.example.com, or an address as [192.0.2.11]", v.Hello)
 	}
+
 	if v.STARTTLS != nil && v.TLS != nil {
 		errs.add("/starttls", "TLS starts either with the connection or after EHLO: remove starttls or tls")
 	}

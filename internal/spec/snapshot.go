@@ -11,10 +11,22 @@ func NewSnapshot(d Desired, s Status) Snapshot { return NextSnapshot(nil, d, s) 
 // NextSnapshot is NewSnapshot, but shares what has not changed with the director's previous snapshot, which may be nil.
 func NextSnapshot(previous *Snapshot, d Desired, s Status) Snapshot {
 	snapshot := Snapshot{
-		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: s.UnrepairedDrift(), WarningFields: s.WarningFields,
-		Ownerships: d.OwnershipReports(), PlanNotes: true, Verifies: true, Addresses: s.Addresses, MissedChanges: d.MissedChanges(),
-		SharesVIPs: true, MovesVIPs: d.movesVIPs(),
+		Name:          s.Name,
+		Version:       s.Version,
+		Revision:      d.Revision,
+		Drift:         s.UnrepairedDrift(),
+		WarningFields: s.WarningFields,
+		Ownerships:    d.OwnershipReports(),
+		Addresses:     s.Addresses,
+		MissedChanges: d.MissedChanges(),
+		MovesVIPs:     d.movesVIPs(),
+
+		// Clients detect the agent's features by these fields.
+		PlanNotes:  true,
+		Verifies:   true,
+		SharesVIPs: true,
 	}
+
 	sameSpecs := previous != nil && previous.Revision == d.Revision
 	if sameSpecs {
 		snapshot.VirtualServers = make(map[string]VirtualServerSnapshot, len(previous.VirtualServers))
@@ -23,12 +35,16 @@ func NextSnapshot(previous *Snapshot, d Desired, s Status) Snapshot {
 		}
 	}
 	for _, k := range kinds {
-		if !sameSpecs || k.Kind != KindVirtualServer && k.Kind != KindRealServer {
+		reusable := k.Kind == KindVirtualServer || k.Kind == KindRealServer
+		if !sameSpecs || !reusable {
 			k.addToSnapshot(&snapshot, d, s)
 		}
 	}
+
+	// Plan notes change no revision, so this flag is never reused.
 	for name, service := range snapshot.VirtualServers {
-		if service.EditPlanned = d.EditPlanned(name); service.EditPlanned {
+		service.EditPlanned = d.EditPlanned(name)
+		if service.EditPlanned {
 			snapshot.VirtualServers[name] = service
 		}
 	}
@@ -63,13 +79,18 @@ func serviceEntry(v VirtualServer, s VirtualServerStatus) VirtualServerSnapshot 
 
 // withStatus returns the same specs with another status. It copies the servers only if the state of one has changed.
 func (v VirtualServerSnapshot) withStatus(s VirtualServerStatus) VirtualServerSnapshot {
-	next, shared := VirtualServerSnapshot{RealServers: v.RealServers}, true
-	next.Spec, next.ETag, next.Status = v.Spec, v.ETag, s.VirtualServerState
+	next := VirtualServerSnapshot{RealServers: v.RealServers}
+	next.Spec = v.Spec
+	next.ETag = v.ETag
+	next.Status = s.VirtualServerState
 	next.SetWarnings(s.WarningsOf(Subject{}))
+
+	shared := true
 	for address, server := range v.RealServers {
 		if state := s.RealServers[address].RealServerState; state != server.Status {
 			if shared {
-				next.RealServers, shared = maps.Clone(v.RealServers), false
+				next.RealServers = maps.Clone(v.RealServers)
+				shared = false
 			}
 			server.Status = state
 			next.RealServers[address] = server
@@ -83,7 +104,8 @@ func scriptEntry(v CheckScript, s CheckScriptStatus) Object[CheckScript, CheckSc
 }
 
 func (s *Snapshot) addServers(d Desired, status Status) {
-	var last Object[RealServer, RealServerState] // most servers have the same spec, and so the same ETag
+	// Most servers have the same spec, so the previous server's ETag usually saves a hash.
+	var last Object[RealServer, RealServerState]
 	for name, service := range s.VirtualServers {
 		states := status.VirtualServers[name].RealServers
 		for address, v := range d.RealServers[name] {
@@ -100,7 +122,8 @@ func (s *Snapshot) addServers(d Desired, status Status) {
 func (s *Snapshot) addGroups(d Desired, _ Status) {
 	for name, group := range d.Groups {
 		if service, ok := s.VirtualServers[name]; ok {
-			service.RealServerGroup, service.Discovery = true, group.Discovery
+			service.RealServerGroup = true
+			service.Discovery = group.Discovery
 			s.VirtualServers[name] = service
 		}
 	}

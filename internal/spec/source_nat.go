@@ -24,6 +24,7 @@ func (v *VirtualServer) validateSourceNAT() (errs FieldErrors) {
 	if v.SourceNAT == nil {
 		return nil
 	}
+
 	if v.ForwardingMethod == DirectRouting || v.ForwardingMethod == Tunnel {
 		errs.add("", "with forwarding_method %q, responses bypass the director: use nat, or remove source_nat", v.ForwardingMethod)
 	}
@@ -33,9 +34,10 @@ func (v *VirtualServer) validateSourceNAT() (errs FieldErrors) {
 	if v.Protocol == SCTP {
 		errs.add("", "sctp carries addresses in its packets, which are not translated: use tcp or udp, or remove source_nat")
 	}
-	if v.FirewallMark != 0 || v.Port == 0 && v.Persistence != nil {
+	if v.FirewallMark != 0 || v.takesAllPorts() {
 		errs.add("", "it needs an address and ports: use port and additional_ports instead of firewall_mark or port 0")
 	}
+
 	if source := v.SourceNAT.Address; source.IsValid() {
 		switch problem := unicast(source); {
 		case problem != "":
@@ -51,7 +53,10 @@ func (v *VirtualServer) validateSourceNAT() (errs FieldErrors) {
 
 // SourceNATConflict reports settings that would turn off the source NAT of a service.
 func (v *IPVSSettings) SourceNATConflict() string {
-	if v == nil || v.Sysctls == nil || v.Sysctls.Conntrack == nil || *v.Sysctls.Conntrack {
+	if v == nil || v.Sysctls == nil {
+		return ""
+	}
+	if conntrack := v.Sysctls.Conntrack; conntrack == nil || *conntrack {
 		return ""
 	}
 	return "source_nat needs connection tracking, and lvs_ipvs_settings has sysctls.conntrack = false: remove that setting"
@@ -74,6 +79,7 @@ func (d Desired) SourceSeparation(v *VirtualServer) string {
 	if !source.IsValid() || source == v.Address {
 		return ""
 	}
+
 	vip, own := d.SourceOf(v.Address), d.SourceOf(source)
 	switch {
 	case vip == nil || vip.Kind != KindVRRPInstance:
@@ -83,7 +89,10 @@ func (d Desired) SourceSeparation(v *VirtualServer) string {
 	case own.Kind == vip.Kind && own.Name == vip.Name:
 		return ""
 	}
-	if group := d.VRRPInstances[vip.Name].SyncGroup; group != "" && own.Kind == vip.Kind && d.VRRPInstances[own.Name].SyncGroup == group {
+
+	// The members of a sync group are active together or not at all.
+	group := d.VRRPInstances[vip.Name].SyncGroup
+	if group != "" && own.Kind == vip.Kind && d.VRRPInstances[own.Name].SyncGroup == group {
 		return ""
 	}
 	return fmt.Sprintf("the source NAT address %s belongs to %q, which does not move with VRRP instance %q", source, own.Name, vip.Name)

@@ -47,6 +47,7 @@ func (d Desired) SourceOf(vip netip.Addr) *VIPSource {
 			}
 		}
 	}
+
 	for name, v := range d.AnycastAddresses {
 		for _, address := range v.Addresses {
 			if address == vip {
@@ -67,6 +68,7 @@ func (d Desired) renameInStages(kind Kind, before, after string) (changes []Chan
 		case kind == KindVRRPInstance && s.Service.Follow == before:
 			s.Service.Follow = after
 		}
+
 		if s.VIP != nil && s.VIP.Kind == kind && s.VIP.Name == before {
 			s.VIP = &VIPSource{kind, after, s.VIP.Placement}
 		}

@@ -239,7 +239,8 @@ type RealServerState struct {
 
 // IsTrouble reports whether the server has failed its check. One that drains, is standby or awaits its first check has not.
 func (s RealServerState) IsTrouble() bool {
-	return !s.Healthy && !s.Standby && s.Drain == nil && s.Phase() != CheckPending
+	excused := s.Standby || s.Drain != nil
+	return !s.Healthy && !excused && s.Phase() != CheckPending
 }
 
 // CheckPhase indicates whether a health check has a current result.
@@ -352,7 +353,10 @@ func (s CheckScriptState) IsTrouble() bool {
 
 // Known reports whether the script has a result.
 func (s CheckScriptState) Known() bool {
-	return s.Passing || s.Reason != "" && s.Reason != NotCheckedYet
+	if s.Passing {
+		return true
+	}
+	return s.Reason != "" && s.Reason != NotCheckedYet
 }
 
 // CheckScriptStatus adds the counters.

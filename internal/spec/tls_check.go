@@ -51,7 +51,7 @@ func (v *TLSCheck) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 // Validate reports all invalid fields.
 func (v *TLSCheck) Validate() FieldErrors {
 	var errs FieldErrors
-	if _, err := netip.ParseAddr(v.ServerName); err != nil && (!httpguts.ValidHostHeader(v.ServerName) || strings.ContainsAny(v.ServerName, ":/@?#%[]")) {
+	if !isServerName(v.ServerName) {
 		errs.add("/server_name", "%q is not a name or an address: write www.example.com, without a port", v.ServerName)
 	}
 	errs.caCertificates("/ca_cert_pem", v.CACertPEM)
@@ -61,6 +61,14 @@ func (v *TLSCheck) Validate() FieldErrors {
 	}
 	v.validateClient(&errs)
 	return errs
+}
+
+// isServerName reports whether a text is empty, an IP address, or a host name without a port.
+func isServerName(text string) bool {
+	if _, err := netip.ParseAddr(text); err == nil {
+		return true
+	}
+	return httpguts.ValidHostHeader(text) && !strings.ContainsAny(text, ":/@?#%[]")
 }
 
 // validateClient validates the client certificate.

@@ -45,7 +45,10 @@ type Transfer struct {
 
 // OwnedBy reports whether a resource owns the object, or an older provider imported it.
 func (o OwnershipReport) OwnedBy(owner string) bool {
-	return owner != "" && (o.Owner == owner || slices.ContainsFunc(o.Claims, func(c Claim) bool { return c.Owner == owner }))
+	if owner == "" {
+		return false
+	}
+	return o.Owner == owner || slices.ContainsFunc(o.Claims, func(c Claim) bool { return c.Owner == owner })
 }
 
 // Notes returns the transfers and claims as notes.
@@ -55,6 +58,7 @@ func (o OwnershipReport) Notes() (notes []PlanNote) {
 		n.Owner = o.Owner
 		notes = append(notes, n)
 	}
+
 	for _, t := range o.Transfers {
 		add(PlannedTransfer{Plan: t.Plan, Ungroup: t.Ungroup}, t.At)
 	}
@@ -83,11 +87,15 @@ func (d Desired) OwnershipReports() OwnershipReports {
 			reports[scope][rest] = OwnershipReport{Ownership: is}
 		}
 	}
+
+	// Older providers read their own notes back as transfers and claims.
 	for object := range d.PlanNotes {
 		kind, key := parseOwnershipKey(object)
 		scope, rest := splitOwnershipKey(object)
-		is := d.OwnershipOf(kind, key)
-		for _, n := range d.PlanNotes.Of(kind, key, func(n PlanNote) bool { return n.Unbound && !n.ReadOnly && n.Current(is) }) {
+		ownership := d.OwnershipOf(kind, key)
+		isReported := func(n PlanNote) bool { return n.Unbound && !n.ReadOnly && n.Current(ownership) }
+
+		for _, n := range d.PlanNotes.Of(kind, key, isReported) {
 			if reports[scope] == nil {
 				reports[scope] = map[string]OwnershipReport{}
 			}

@@ -66,7 +66,7 @@ func (v *TunnelOptions) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.oneOf("/type", string(v.Type), TunnelTypes())
 	errs.oneOf("/checksum", string(v.Checksum), GUE.checksums())
-	allowed := v.Type.checksums()
+
 	switch {
 	case errs != nil:
 	case v.Type == GUE:
@@ -78,6 +78,8 @@ func (v *TunnelOptions) Validate() FieldErrors {
 	case v.Port != 0:
 		errs.add("/port", "%s has no port: omit it, or use gue", v.Type)
 	}
+
+	allowed := v.Type.checksums()
 	if errs == nil && !slices.Contains(allowed, string(v.Checksum)) {
 		errs.add("/checksum", "%s has no %s: use %s", v.Type, v.Checksum, strings.Join(allowed, " or "))
 	}

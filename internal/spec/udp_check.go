@@ -27,6 +27,7 @@ func (v *UDPCheck) Validate() FieldErrors {
 	errs.hex("/send_hex", v.SendHex)
 	errs.short("/expect", v.Expect)
 	errs.hex("/expect_hex", v.ExpectHex)
+
 	if v.Send != "" && v.SendHex != "" {
 		errs.add("/send_hex", "a datagram is either text or hexadecimal: remove send or send_hex")
 	}

@@ -31,17 +31,26 @@ func (d Desired) Unmanaged(now time.Time) (all []UnmanagedObject) {
 			if is.Creator == "" {
 				continue
 			}
+
 			kind, key := parseOwnershipKey(strings.TrimSuffix(scope+"/"+rest, "/"))
-			claims := d.PlanNotes.Of(kind, key, func(n PlanNote) bool {
-				return n.Manages == ManagedInState || n.Manages == ManagedByImport && now.Sub(n.At) < importLifetime || n.Unbound && n.To != ""
-			})
+			claims := d.PlanNotes.Of(kind, key, func(n PlanNote) bool { return n.claimsObject(now) })
+
+			// A credential that cannot write the object hides it only from itself: see UnmanagedFor.
 			if !slices.ContainsFunc(claims, func(n PlanNote) bool { return !n.ReadOnly }) {
 				all = append(all, UnmanagedObject{kind.Named(key), is.Creator, callersOf(claims)})
 			}
 		}
 	}
+
 	slices.SortFunc(all, func(a, b UnmanagedObject) int { return strings.Compare(a.String(), b.String()) })
 	return all
+}
+
+// claimsObject reports whether the note shows that a resource manages its object.
+func (n PlanNote) claimsObject(now time.Time) bool {
+	recentImport := n.Manages == ManagedByImport && now.Sub(n.At) < importLifetime
+	importByOlderProvider := n.Unbound && n.To != ""
+	return n.Manages == ManagedInState || recentImport || importByOlderProvider
 }
 
 func callersOf(notes []PlanNote) (callers []string) {

@@ -22,18 +22,14 @@ func (s Status) Troubles() string {
 			all = append(all, fmt.Sprintf("%d %s", n, many))
 		}
 	}
+
 	if s.Degraded != "" {
 		all = append(all, "degraded")
 	}
 	if s.LacksIPVS() {
 		all = append(all, "no IPVS")
 	}
-	faults := 0
-	for _, v := range s.VRRPInstances {
-		if v.IsTrouble() {
-			faults++
-		}
-	}
+
 	down, unhealthy := 0, 0
 	for _, v := range s.VirtualServers {
 		if v.State != ServiceUp {
@@ -45,50 +41,50 @@ func (s Status) Troubles() string {
 			}
 		}
 	}
-	failing := 0
-	for _, v := range s.CheckScripts {
-		if v.IsTrouble() {
-			failing++
-		}
-	}
 	count(down, "virtual server down", "virtual servers down")
-	count(faults, "VRRP instance in fault", "VRRP instances in fault")
+	count(countIf(s.VRRPInstances, VRRPInstanceStatus.IsTrouble), "VRRP instance in fault", "VRRP instances in fault")
 	count(unhealthy, "real server unhealthy", "real servers unhealthy")
-	count(failing, "check script failing", "check scripts failing")
+	count(countIf(s.CheckScripts, CheckScriptStatus.IsTrouble), "check script failing", "check scripts failing")
 	for _, k := range kinds {
-		problems := 0
-		for _, c := range k.Conditions(s) {
-			if c.Problem != "" {
-				problems++
-			}
-		}
+		problems := countIf(k.Conditions(s), func(c Condition) bool { return c.Problem != "" })
 		count(problems, k.oneProblem, k.manyProblems)
 	}
+
 	count(len(s.UnrepairedDrift()), "difference from the desired state", "differences from the desired state")
 	count(len(s.AllWarnings()), "warning", "warnings")
 	return strings.Join(all, ", ")
+}
+
+func countIf[V any](objects map[string]V, matches func(V) bool) (n int) {
+	for _, v := range objects {
+		if matches(v) {
+			n++
+		}
+	}
+	return n
 }
 
 // Verdict is the first line about a cluster: AllIsWell, or what is not. It begins with the services that are not
 // served or not redundant.
 func (c Cluster) Verdict() string {
 	all := append(c.Serving.serviceTroubles(), c.misplaced()...)
-	answering := 0
+
+	responding := 0
 	troubled := map[string][]string{} // the directors with the same troubles
 	for _, d := range c.Directors {
 		if d.Status == nil {
 			all = append(all, d.Name+" cannot be reached")
 			continue
 		}
-		answering++
+		responding++
 		if troubles := d.Status.Troubles(); troubles != "" {
 			troubled[troubles] = append(troubled[troubles], d.Name)
 		}
 	}
-	for _, troubles := range slices.SortedFunc(maps.Keys(troubled), func(a, b string) int {
-		return cmp.Compare(troubled[a][0], troubled[b][0])
-	}) {
-		if names := troubled[troubles]; len(names) < answering {
+
+	byFirstDirector := func(a, b string) int { return cmp.Compare(troubled[a][0], troubled[b][0]) }
+	for _, troubles := range slices.SortedFunc(maps.Keys(troubled), byFirstDirector) {
+		if names := troubled[troubles]; len(names) < responding {
 			troubles = strings.Join(names, " and ") + ": " + troubles
 		}
 		all = append(all, troubles)
@@ -108,10 +104,12 @@ func (c Cluster) misplaced() (all []string) {
 			active[name] = on
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(active)) {
+		// Serving reports a split brain among the problems of the instance.
+		reported := c.Serving != nil && c.Serving.VRRPInstances[name].Problems != nil
 		switch on := active[name]; {
-		case c.Serving != nil && c.Serving.VRRPInstances[name].Problems != nil && len(on) > 1: // reported as a split brain
-		case len(on) > 1:
+		case len(on) > 1 && !reported:
 			all = append(all, fmt.Sprintf("%s is active on %s", name, strings.Join(on, " and ")))
 		case len(on) == 0 && len(c.Directors) > 1:
 			all = append(all, name+" is not active on any reachable director")

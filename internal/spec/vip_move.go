@@ -16,7 +16,11 @@ type PlannedVIP struct {
 func (p *PlannedVIP) Adds() bool { return p != nil && p.To != Subject{} }
 
 func (p *PlannedVIP) validate() (errs FieldErrors) {
-	if p != nil && (!p.Address.IsValid() || p.Address.Zone() != "") {
+	if p == nil {
+		return nil
+	}
+
+	if !p.Address.IsValid() || p.Address.Zone() != "" {
 		errs.add("/address", "send an IP address without a zone")
 	}
 	if p.Adds() {
@@ -71,7 +75,8 @@ func (d Desired) SharedVIPs() (shared []VIPMove) {
 	for _, to := range d.VIPObjects() {
 		for _, vip := range d.VIPsOf(to) {
 			for _, from := range objects[vip] {
-				if from.Kind != KindVRRPInstance || to.Kind != KindVRRPInstance || d.VRRPInstances[from.Name].Collides(d.VRRPInstances[to.Name], vip) {
+				bothVRRP := from.Kind == KindVRRPInstance && to.Kind == KindVRRPInstance
+				if !bothVRRP || d.VRRPInstances[from.Name].Collides(d.VRRPInstances[to.Name], vip) {
 					shared = append(shared, VIPMove{Address: vip, From: from, To: to, Shared: true})
 				}
 			}
@@ -86,7 +91,7 @@ func (d Desired) SharedVIPs() (shared []VIPMove) {
 // Collides reports whether two instances put an address on the same interface.
 func (v VRRPInstance) Collides(other VRRPInstance, vip netip.Addr) bool {
 	for iface := range v.AddressesOn() {
-		if v.holds(iface, vip) && other.holds(iface, vip) {
+		if v.hasOn(iface, vip) && other.hasOn(iface, vip) {
 			return true
 		}
 	}
@@ -110,17 +115,21 @@ func (d Desired) Sharing(vips []netip.Addr) Desired {
 	if len(vips) == 0 {
 		return d
 	}
-	d.VRRPInstances, d.AnycastAddresses = maps.Clone(d.VRRPInstances), maps.Clone(d.AnycastAddresses)
+
+	d.VRRPInstances = maps.Clone(d.VRRPInstances)
 	for name, v := range d.VRRPInstances {
 		v = v.WithoutExcluded(vips)
 		v.VirtualAddresses = slices.Clone(v.VirtualAddresses)
 		for i, p := range v.VirtualAddresses {
 			if slices.Contains(vips, p.Addr()) {
-				v.VirtualAddresses[i] = netip.PrefixFrom(p.Addr(), 0).Masked() // it still determines the family
+				// The entry becomes the unspecified address, which conflicts with nothing but still determines the family.
+				v.VirtualAddresses[i] = netip.PrefixFrom(p.Addr(), 0).Masked()
 			}
 		}
 		d.VRRPInstances[name] = v
 	}
+
+	d.AnycastAddresses = maps.Clone(d.AnycastAddresses)
 	for name, v := range d.AnycastAddresses {
 		d.AnycastAddresses[name] = v.WithoutVIPs(vips)
 	}

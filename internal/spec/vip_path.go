@@ -24,10 +24,16 @@ func (p VIPPath) Target() string {
 
 // VIPPath returns how the health check of a real server probes the VIP.
 func (v *VirtualServer) VIPPath(server RealServer) VIPPath {
-	method := server.Method(v)
-	if check := v.Resolve(server).HealthCheck; check == nil || !check.RequireVIP || method == NAT || !v.Address.IsValid() {
+	if check := v.Resolve(server).HealthCheck; check == nil || !check.RequireVIP {
 		return VIPPath{}
 	}
+
+	// A nat server does not have the VIP, and a service by firewall mark has none.
+	method := server.Method(v)
+	if method == NAT || !v.Address.IsValid() {
+		return VIPPath{}
+	}
+
 	path := VIPPath{VIP: v.Address}
 	// With follow, the server may be the active director, which would balance a handshake instead of accepting it.
 	if v.Protocol == TCP && v.Follow == "" {

@@ -31,6 +31,7 @@ func VirtualLinkOf(parent string, virtualRouterID int, f Family) VirtualLink {
 	if f == IPv6 {
 		version = 6
 	}
+
 	sum := fnv.New32a()
 	_, _ = sum.Write([]byte(parent)) // writing to a hash never fails
 	return VirtualLink{

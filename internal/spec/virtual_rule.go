@@ -41,7 +41,8 @@ func (v *VRRPInstance) Rules() (rules []VirtualRule) {
 }
 
 func (v *VRRPInstance) validateRules(errs *FieldErrors) {
-	rules, seen := v.Rules(), map[VirtualRule]bool{}
+	rules := v.Rules()
+	seen := map[VirtualRule]bool{}
 	for i, r := range v.VirtualRules {
 		at := fmt.Sprintf("/virtual_rules/%d", i)
 		r.validate(errs, at)
@@ -60,12 +61,15 @@ func (r VirtualRule) validate(errs *FieldErrors, at string) {
 	if r.Family != "" {
 		errs.oneOf(at+"/family", string(r.Family), []string{string(IPv4), string(IPv6)})
 	}
+
+	// The first of family, from and to that is set determines the family of the others.
 	family := r.Family
 	network := func(at string, p netip.Prefix) {
 		if !p.IsValid() {
 			return
 		}
-		switch family = cmp.Or(family, FamilyOf(p.Addr())); {
+		family = cmp.Or(family, FamilyOf(p.Addr()))
+		switch {
 		case p.Addr().Is4In6():
 			errs.add(at, "%s is an IPv4-mapped address: write it as IPv4", p)
 		case p != p.Masked():
@@ -76,6 +80,7 @@ func (r VirtualRule) validate(errs *FieldErrors, at string) {
 	}
 	network(at+"/from", r.From)
 	network(at+"/to", r.To)
+
 	if r.InputInterface != "" {
 		errs.interfaceName(at+"/input_interface", r.InputInterface)
 	}

@@ -105,6 +105,7 @@ func (v *VirtualServer) Validate() FieldErrors {
 	errs = append(errs, v.validateSourceNAT().Under("/source_nat")...)
 	errs = append(errs, v.validateClients().Under("/clients")...)
 	errs.oneOf("/protocol", string(v.Protocol), Protocols())
+
 	errs.oneOf("/scheduler", v.Scheduler, Schedulers())
 	v.validateSchedulerFlags(&errs)
 	errs.oneOf("/forwarding_method", string(v.ForwardingMethod), ForwardingMethods())
@@ -115,15 +116,19 @@ func (v *VirtualServer) Validate() FieldErrors {
 	if v.Persistence != nil {
 		errs = append(errs, v.Persistence.validate(v).Under("/persistence")...)
 	}
-	if v.OnePacket && v.FirewallMark == 0 && (v.Protocol == TCP || v.Protocol == SCTP) {
-		errs.add("/one_packet", "%s is connection-oriented, so its packets cannot be scheduled separately: use it with udp or a firewall mark", v.Protocol)
+	connectionOriented := v.Protocol == TCP || v.Protocol == SCTP
+	if v.OnePacket && v.FirewallMark == 0 && connectionOriented {
+		errs.add("/one_packet", "%s is connection-oriented, so its packets cannot be scheduled separately: "+
+			"use it with udp or a firewall mark", v.Protocol)
 	}
+
 	if v.HealthCheck != nil {
 		errs = append(errs, v.HealthCheck.Validate().Under("/health_check")...)
 		errs = append(errs, v.admitHealthCheck(v.HealthCheck)...)
 		errs = append(errs, v.admitRequireVIP(v.HealthCheck, v.ForwardingMethod)...)
 		v.validateProtocol(&errs, "/protocol", v.HealthCheck)
 	}
+
 	errs.oneOf("/initial_state", string(v.InitialState), InitialStates())
 	errs = append(errs, v.admitFailure(v.OnFailure)...)
 	errs = append(errs, ValidateDrainTimeout(v.DrainTimeout).Under("/drain_timeout")...)
@@ -137,22 +142,28 @@ func (v *VirtualServer) Validate() FieldErrors {
 
 // validateIdentity reports what is wrong with the service's identity: address and port, or firewall mark and family.
 func (v *VirtualServer) validateIdentity(errs *FieldErrors) {
-	if v.FirewallMark == 0 {
-		if v.Address == (netip.Addr{}) {
-			errs.add("/address", "an address or a firewall mark is required")
-		} else if problem := unicast(v.Address); problem != "" {
-			errs.add("/address", "%s", problem)
-		}
-		if v.Port != 0 {
-			errs.within("/port", v.Port, 1, 65535)
-		} else if v.Persistence == nil {
-			errs.add("/port", "a port is required: use 1 to 65535; 0 (every port) requires persistence")
-		}
-		if v.Family != "" {
-			errs.add("/family", "the address determines the family: omit it, or use a firewall mark")
-		}
+	if v.FirewallMark != 0 {
+		v.validateFirewallMark(errs)
 		return
 	}
+
+	if v.Address == (netip.Addr{}) {
+		errs.add("/address", "an address or a firewall mark is required")
+	} else if problem := unicast(v.Address); problem != "" {
+		errs.add("/address", "%s", problem)
+	}
+	if v.Port != 0 {
+		errs.within("/port", v.Port, 1, 65535)
+	} else if v.Persistence == nil {
+		errs.add("/port", "a port is required: use 1 to 65535; 0 (every port) requires persistence")
+	}
+	if v.Family != "" {
+		errs.add("/family", "the address determines the family: omit it, or use a firewall mark")
+	}
+}
+
+// validateFirewallMark is validateIdentity for a service by firewall mark.
+func (v *VirtualServer) validateFirewallMark(errs *FieldErrors) {
 	if v.FirewallMark < 1 || v.FirewallMark > math.MaxUint32 {
 		errs.add("/firewall_mark", "%d is out of range: use 1 to 4294967295", v.FirewallMark)
 	}
@@ -169,6 +180,7 @@ func (v *VirtualServer) validateSchedulerFlags(errs *FieldErrors) {
 	if !slices.Contains(Schedulers(), v.Scheduler) {
 		return
 	}
+
 	has := schedulerFlags()[v.Scheduler]
 	for i, flag := range v.SchedulerFlags {
 		switch {
@@ -204,6 +216,7 @@ func (v *VirtualServer) Admit(address netip.AddrPort, server RealServer) FieldEr
 	if v.SorryServer != nil && v.SorryServer.AddrPort() == address {
 		errs.add("/address", "%s is the service's sorry server: it cannot also be one of its real servers", address)
 	}
+
 	if check := v.Resolve(server).HealthCheck; errs == nil && check != nil {
 		errs = check.admit(address)
 	}
@@ -230,8 +243,10 @@ func (v *VirtualServer) admit(address netip.AddrPort, server RealServer) FieldEr
 	var errs FieldErrors
 	method := server.Method(v)
 	if family := v.AddressFamily(); FamilyOf(address.Addr()) != family && method != Tunnel {
-		errs.add("/address", "%s is not %s like the service: use a server of that family, or the forwarding method tunnel", address.Addr(), family)
+		errs.add("/address", "%s is not %s like the service: use a server of that family, or the forwarding method tunnel",
+			address.Addr(), family)
 	}
+
 	switch port := int(address.Port()); {
 	case v.HasAdditionalPorts():
 		if port != 0 {
@@ -244,6 +259,7 @@ func (v *VirtualServer) admit(address netip.AddrPort, server RealServer) FieldEr
 	case method == NAT && port == 0 && v.Port != 0:
 		errs.add("/port", "0 keeps the client's destination port, and is only for services with several ports: use 1 to 65535")
 	}
+
 	if v.SourceNAT != nil && v.ForwardingMethod == NAT && method != NAT {
 		errs.add("/forwarding_method", "the service has source_nat, which needs nat for all servers: remove %q", method)
 	}

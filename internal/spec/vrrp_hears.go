@@ -12,20 +12,32 @@ import (
 // The address list can change on one director at a time, as long as one address stays. Directors with no address in common
 // are different virtual routers (SameVirtualRouter).
 func (v *VRRPInstance) Hears(o *VRRPInstance) bool {
-	switch {
-	case v.VirtualRouterID != o.VirtualRouterID, v.Family() != o.Family(), v.Version != o.Version:
+	if v.VirtualRouterID != o.VirtualRouterID || v.Family() != o.Family() || v.Version != o.Version {
 		return false
-	case v.Version == VRRPv2 && (v.AdvertisementInterval != o.AdvertisementInterval || v.AuthPassVersion != o.AuthPassVersion):
-		return false
-	case v.Unicasts() != o.Unicasts(), !v.AuthHMAC.accepts(o.AuthHMAC):
-		return false
-	case !v.VirtualMAC && !SameVirtualRouter(v.advertised(), o.advertised()):
-		return false
-	case v.Unicasts():
-		return slices.Contains(v.UnicastPeers, o.UnicastSource) && slices.Contains(o.UnicastPeers, v.UnicastSource) &&
-			o.UnicastTTL >= v.MinimumTTL()
 	}
-	return true
+
+	// Version 2 discards an advert with a different interval or password (RFC 3768 §7.1).
+	sameV2Settings := v.AdvertisementInterval == o.AdvertisementInterval && v.AuthPassVersion == o.AuthPassVersion
+	if v.Version == VRRPv2 && !sameV2Settings {
+		return false
+	}
+
+	if v.Unicasts() != o.Unicasts() || !v.AuthHMAC.accepts(o.AuthHMAC) {
+		return false
+	}
+
+	// Another virtual router with the same ID is ignored, unless the two would use the same virtual MAC.
+	if !v.VirtualMAC && !SameVirtualRouter(v.advertised(), o.advertised()) {
+		return false
+	}
+
+	if !v.Unicasts() {
+		return true
+	}
+
+	acceptsSender := slices.Contains(v.UnicastPeers, o.UnicastSource)
+	isRecipient := slices.Contains(o.UnicastPeers, v.UnicastSource)
+	return acceptsSender && isRecipient && o.UnicastTTL >= v.MinimumTTL()
 }
 
 // SameVirtualRouter reports whether adverts with one virtual_router_id and these addresses belong to one virtual router:
@@ -38,9 +50,11 @@ func SameVirtualRouter(a, b []netip.Addr) bool {
 	if len(a) == 0 && len(b) == 0 {
 		return true
 	}
-	linkLocal := !slices.ContainsFunc(a, isUnique) || !slices.ContainsFunc(b, isUnique)
-	return slices.ContainsFunc(a, func(one netip.Addr) bool {
-		return (linkLocal || isUnique(one)) && slices.Contains(b, one)
+
+	linkLocalCounts := !slices.ContainsFunc(a, isUnique) || !slices.ContainsFunc(b, isUnique)
+	return slices.ContainsFunc(a, func(address netip.Addr) bool {
+		counts := linkLocalCounts || isUnique(address)
+		return counts && slices.Contains(b, address)
 	})
 }
 

@@ -82,8 +82,14 @@ const (
 // DefaultVRRPInstance returns an instance with all defaults applied.
 func DefaultVRRPInstance() VRRPInstance {
 	return VRRPInstance{
-		Version: VRRPv3, Priority: DefaultPriority, Preempt: true, AdvertisementInterval: Duration(defaultAdvertisement),
-		ChecksumCompatibility: ChecksumRFC9568, AcceptMode: true, UnicastTTL: DefaultTTL, GARP: DefaultGARP(),
+		Version:               VRRPv3,
+		Priority:              DefaultPriority,
+		Preempt:               true,
+		AdvertisementInterval: Duration(defaultAdvertisement),
+		ChecksumCompatibility: ChecksumRFC9568,
+		AcceptMode:            true,
+		UnicastTTL:            DefaultTTL,
+		GARP:                  DefaultGARP(),
 	}
 }
 
@@ -137,12 +143,14 @@ func (v *VRRPInstance) Validate() FieldErrors {
 	case d > 0 && !v.Preempt:
 		errs.add("/preempt_delay", "preempt is false, so there is nothing to delay: remove one of them")
 	}
+
 	switch {
 	case v.Interface == "":
 		errs.add("/interface", "an interface is required, such as eth0")
 	case !isInterfaceName(v.Interface):
 		errs.add("/interface", "%s", notAnInterface(v.Interface))
 	}
+
 	v.validateProtocol(&errs)
 	v.validateAddresses(&errs)
 	v.validateAddressOptions(&errs)
@@ -151,11 +159,8 @@ func (v *VRRPInstance) Validate() FieldErrors {
 	v.validateRules(&errs)
 	v.AuthHMAC.validate(&errs)
 	errs = append(errs, v.GARP.validate("/garp")...)
-	if v.SyncGroup != "" {
-		if bad := misnamed(v.SyncGroup); bad != "" {
-			errs.add("/sync_group", "%s", bad)
-		}
-	}
+
+	errs.reference("/sync_group", v.SyncGroup)
 	errs.tracks("/track_scripts", v.TrackScripts, misnamed)
 	errs.tracks("/track_interfaces", v.TrackInterfaces, misnamedInterface)
 	errs.tracks("/track_virtual_servers", v.TrackVirtualServers, misnamed)

@@ -70,6 +70,7 @@ func (v *VRRPInstance) validateProtocol(errs *FieldErrors) {
 	}
 	v.validateInterval(errs)
 	errs.oneOf("/checksum_compatibility", string(v.ChecksumCompatibility), ChecksumCompatibilities())
+
 	if v.Version == VRRPv2 {
 		if !v.AcceptMode {
 			errs.add("/accept_mode", "VRRP version 2 has no Accept_Mode: omit it, or use version 3")
@@ -81,6 +82,7 @@ func (v *VRRPInstance) validateProtocol(errs *FieldErrors) {
 			errs.add("/checksum_compatibility", "VRRP version 2 has only one checksum: omit it, or use version 3")
 		}
 	}
+
 	v.validateAuthPass(errs)
 }
 
@@ -92,10 +94,12 @@ func (v *VRRPInstance) ValidateInterval() FieldErrors {
 }
 
 func (v *VRRPInstance) validateInterval(errs *FieldErrors) {
-	d, step, longest := v.AdvertisementInterval.Std(), advertisementStep, maxAdvertisement
+	step, longest := advertisementStep, maxAdvertisement
 	if v.Version == VRRPv2 {
 		step, longest = advertisementStepV2, maxAdvertisementV2
 	}
+
+	d := v.AdvertisementInterval.Std()
 	switch {
 	case v.Version == VRRPv2 && d%step != 0:
 		errs.add("/advertisement_interval", "%s is not a whole number of seconds, which VRRP version 2 requires: use %s to %s, or version 3",
@@ -117,6 +121,7 @@ func (v *VRRPInstance) validateAuthPass(errs *FieldErrors) {
 	case len(v.AuthPass) > MaxAuthPass:
 		errs.add("/auth_pass", "the password has %d bytes, and an advert has room for %d: use a shorter one", len(v.AuthPass), MaxAuthPass)
 	}
+
 	for _, b := range []byte(v.AuthPass) {
 		if b == 0 {
 			errs.add("/auth_pass", "the password contains a NUL byte, which adverts use as padding: use another one")
@@ -130,9 +135,11 @@ func (v *VRRPInstance) validateUnicast(errs *FieldErrors) {
 	if v.UnicastMinimumTTL != 0 {
 		errs.within("/unicast_minimum_ttl", v.UnicastMinimumTTL, 1, DefaultTTL)
 		if v.UnicastMinimumTTL > v.UnicastTTL {
-			errs.add("/unicast_minimum_ttl", "%d is above unicast_ttl, which is %d: the directors would drop each other's adverts", v.UnicastMinimumTTL, v.UnicastTTL)
+			errs.add("/unicast_minimum_ttl", "%d is above unicast_ttl, which is %d: the directors would drop each other's adverts",
+				v.UnicastMinimumTTL, v.UnicastTTL)
 		}
 	}
+
 	if !v.Unicasts() {
 		return
 	}
@@ -144,6 +151,7 @@ func (v *VRRPInstance) validateUnicast(errs *FieldErrors) {
 	} else {
 		v.validatePeer(errs, "/unicast_source", v.UnicastSource)
 	}
+
 	seen := map[netip.Addr]bool{}
 	for i, peer := range v.UnicastPeers {
 		at := fmt.Sprintf("/unicast_peers/%d", i)
@@ -188,6 +196,7 @@ func (v *VRRPInstance) validateAddresses(errs *FieldErrors) {
 	case n > MaxVirtualAddresses:
 		errs.add("/virtual_addresses", "%d addresses do not fit in an advert: use at most %d", n, MaxVirtualAddresses)
 	}
+
 	seen := map[netip.Addr]bool{}
 	for i, p := range v.VirtualAddresses {
 		at := fmt.Sprintf("/virtual_addresses/%d", i)
@@ -198,7 +207,8 @@ func (v *VRRPInstance) validateAddresses(errs *FieldErrors) {
 			errs.add(at, "%s is %s, and the first address is %s: use a separate VRRP instance, which can have the same virtual_router_id",
 				p, FamilyOf(p.Addr()), v.Family())
 		case i == 0 && p.Addr().Is6() && !linkLocal6(p.Addr()):
-			errs.add(at, "%s is not link-local: the first address of an IPv6 virtual router must be in fe80::/10 (RFC 9568 §5.2.9), such as fe80::%x/64",
+			errs.add(at, "%s is not link-local: the first address of an IPv6 virtual router must be in fe80::/10 (RFC 9568 "+
+				"§5.2.9), such as fe80::%x/64",
 				p, v.VirtualRouterID)
 		case p.Addr().IsLoopback():
 			errs.add(at, "%s is a loopback address: it cannot move between directors", p)

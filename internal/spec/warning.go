@@ -100,10 +100,11 @@ func (ws Warnings) OfKind(kind Kind) Warnings {
 // Contains reports whether the list has a warning about the same problem.
 func (ws Warnings) Contains(w Warning) bool {
 	return slices.ContainsFunc(ws, func(other Warning) bool {
-		switch WarningUnclassified {
-		case w.Code:
+		// A warning from an agent that predates codes can be compared only by its text.
+		if w.Code == WarningUnclassified {
 			return other.rendersAs(w.Message)
-		case other.Code:
+		}
+		if other.Code == WarningUnclassified {
 			return w.rendersAs(other.Message)
 		}
 		return w.Code == other.Code && w.Object == other.Object && w.Pointer == other.Pointer

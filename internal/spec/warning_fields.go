@@ -27,7 +27,8 @@ func (f WarningFields) WarningsOf(owner Subject) (all Warnings) {
 
 // SetWarnings sets both forms of the object's warnings.
 func (o *Object[Spec, State]) SetWarnings(ws Warnings) {
-	o.Warnings, o.WarningDetails = ws.FieldErrors(), ws
+	o.Warnings = ws.FieldErrors()
+	o.WarningDetails = ws
 }
 
 // WarningsOf returns the object's warnings. owner identifies an object of a snapshot, and is zero for a dry run.
