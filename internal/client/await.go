@@ -33,7 +33,6 @@ func (s Phase) String() string {
 }
 
 func phaseOf(err error) Phase {
-	op, isNetwork := errors.AsType[*net.OpError](err)
 	switch {
 	case err == nil:
 		return PhaseReady
@@ -41,16 +40,29 @@ func phaseOf(err error) Phase {
 		return PhaseUnresolved
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, fs.ErrNotExist):
 		return PhaseHostUp
-	case isNetwork && (op.Op == "dial" || op.Op == "proxyconnect"), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+	case isConnectError(err), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return PhaseSilent
 	}
 	return PhaseListening
 }
 
+// isConnectError reports whether no connection to the director or its proxy could be opened.
+func isConnectError(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	if !ok {
+		return false
+	}
+	return op.Op == "dial" || op.Op == "proxyconnect"
+}
+
 // MayBeStarting reports whether an error can go away once the director has booted. Rejected credentials cannot.
 func MayBeStarting(err error) bool {
-	return IsUnreachable(err) && !isTLS(err) ||
-		IsStatus(err, http.StatusBadGateway) || IsStatus(err, http.StatusServiceUnavailable) || IsStatus(err, http.StatusGatewayTimeout)
+	if IsUnreachable(err) && !isTLS(err) {
+		return true
+	}
+	return IsStatus(err, http.StatusBadGateway) ||
+		IsStatus(err, http.StatusServiceUnavailable) ||
+		IsStatus(err, http.StatusGatewayTimeout)
 }
 
 const awaitInterval = 500 * time.Millisecond
@@ -60,9 +72,13 @@ const awaitInterval = 500 * time.Millisecond
 func (c *Client) Await(ctx context.Context, progress func(Phase)) (furthest Phase, failure error) {
 	for {
 		_, err := c.Snapshot(ctx)
-		if err != nil && failure != nil && ctx.Err() != nil {
-			return furthest, failure // an interrupted attempt is no evidence
+
+		// An interrupted attempt shows nothing about the director, so an earlier failure is the better report.
+		interrupted := err != nil && ctx.Err() != nil
+		if interrupted && failure != nil {
+			return furthest, failure
 		}
+
 		phase := phaseOf(err)
 		if failure == nil || phase > furthest {
 			progress(phase)
@@ -73,6 +89,7 @@ func (c *Client) Await(ctx context.Context, progress func(Phase)) (furthest Phas
 		if !MayBeStarting(err) {
 			return phase, err
 		}
+
 		select {
 		case <-time.After(awaitInterval):
 		case <-ctx.Done():

@@ -65,13 +65,15 @@ func (c *Client) IPVSSettings() Collection[spec.IPVSSettings, spec.IPVSSettingsS
 func (c Collection[Spec, State]) path(key string, operation ...string) []string {
 	segments := strings.Split(strings.TrimPrefix(c.kind.Route, "/"), "/")
 	parts := strings.SplitN(key, "/", strings.Count(c.kind.Route, "{"))
+
 	for i, segment := range segments {
 		if !strings.HasPrefix(segment, "{") {
 			continue
 		}
 		segments[i] = ""
 		if len(parts) > 0 {
-			segments[i], parts = url.PathEscape(parts[0]), parts[1:]
+			segments[i] = url.PathEscape(parts[0])
+			parts = parts[1:]
 		}
 	}
 	return append(segments, operation...)
@@ -159,6 +161,29 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 		return nil, fmt.Errorf("encode %s %s: %w", c.kind.Kind, key, err)
 	}
 	omitted := spec.SecretsLeftOut(&v)
+
+	op := c.op("put", key)
+	if o.DryRun {
+		op = c.op("check", key)
+	}
+	object, err := c.object(ctx, op, c.putRequest(key, body, omitted, o))
+	if err != nil {
+		return nil, err
+	}
+
+	// An agent that keeps omitted secrets reports their fates in a dry run.
+	if o.DryRun && omitted.Versioned() && object.Secrets == nil {
+		return nil, &Error{Director: c.client.name, Op: op, Problem: spec.Problem{
+			Status: http.StatusUnprocessableEntity,
+			Detail: "its agent is older than this provider and would remove an omitted secret: " +
+				"upgrade lvs-agent there, or set the secret",
+		}}
+	}
+	return object, nil
+}
+
+// putRequest translates the options of a Put to query parameters and headers.
+func (c Collection[Spec, State]) putRequest(key string, body []byte, omitted spec.LeftOut, o PutOptions) request {
 	r := request{method: http.MethodPut, path: c.path(key), body: body}
 	r.query = parameters{"dry_run": flag(o.DryRun), "ungroup": flag(o.Ungroup)}.query()
 	r.header = o.Origin.header(parameters{
@@ -172,13 +197,11 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 		"Terraform-Owner":     o.Owner,
 		"Trackers-May-Fail":   flag(o.TrackersMayFail),
 	})
-	op := "put"
-	if o.DryRun {
-		op = "check"
-	}
+
 	if o.Verify {
 		c.client.verify(&r)
-		if c.kind.Kind == spec.KindCheckScript { // even a dry run waits for the script
+		// Even a dry run waits for a check script to finish.
+		if c.kind.Kind == spec.KindCheckScript {
 			r.minTimeout = trialTimeouts * c.client.timeout
 		}
 	}
@@ -188,14 +211,7 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	if o.Hold > 0 {
 		r.query.Set("hold", o.Hold.String())
 	}
-	object, err := c.object(ctx, c.op(op, key), r)
-	if err == nil && o.DryRun && omitted.Versioned() && object.Secrets == nil {
-		return nil, &Error{Director: c.client.name, Op: c.op(op, key),
-			Problem: spec.Problem{Status: http.StatusUnprocessableEntity,
-				Detail: "its agent is older than this provider and would remove an omitted secret: upgrade lvs-agent there, or set the " +
-					"secret"}}
-	}
-	return object, err
+	return r
 }
 
 // Delete deletes an object. It succeeds even if the object does not exist. A real server with connections drains first, and
@@ -231,6 +247,7 @@ func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o Dele
 	if o.Drain != nil {
 		r.query.Set("drain", o.Drain.String())
 	}
+
 	var received http.Header
 	r.received = &received
 	err := whileStarting(ctx, func() error { return c.client.call(ctx, c.op("delete", key), r, nil) })

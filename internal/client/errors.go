@@ -39,6 +39,7 @@ func (e *Error) Reason() string {
 	case http.StatusForbidden:
 		return "the token is not permitted to do that: use one with the write scope" + e.detail()
 	}
+
 	switch p := e.Problem; {
 	case p.Detail != "":
 		return p.Detail
@@ -116,6 +117,7 @@ func (c *Client) responseError(op string, resp *http.Response, data []byte) erro
 			resp.Status, c.endpoint)
 		return e
 	}
+
 	var p spec.Problem
 	if err := spec.DecodeAnswer(bytes.NewReader(data), &p); err != nil {
 		e.Problem.Detail = fmt.Sprintf("the response (%s) is truncated or malformed: %v", resp.Status, err)
@@ -138,6 +140,7 @@ func diagnose(err error) string {
 	var host x509.HostnameError
 	var invalid x509.CertificateInvalidError
 	var timeout net.Error
+
 	switch {
 	case errors.As(err, &unknown):
 		return "its certificate is signed by an untrusted CA: set ca_cert_file to the CA of the agents"
@@ -149,7 +152,8 @@ func diagnose(err error) string {
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return "it does not speak TLS: use http:// if it listens on loopback, or give the agent a certificate"
 	case isAlert(err):
-		return fmt.Sprintf("it aborted the TLS handshake (%v): does it require a client certificate (client_cert_file, client_key_file)?", errors.Unwrap(err))
+		return fmt.Sprintf("it aborted the TLS handshake (%v): "+
+			"does it require a client certificate (client_cert_file, client_key_file)?", errors.Unwrap(err))
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused: is lvs-agent running there, and on that port?"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):

@@ -37,10 +37,10 @@ func (c *Client) Events(ctx context.Context, since uint64) iter.Seq2[spec.Event,
 		defer cancel(nil)
 		silence := time.AfterFunc(maxSilence, func() { cancel(errSilence) })
 		defer silence.Stop()
-		err := c.readEvents(ctx, since, func() { silence.Reset(maxSilence) }, func(e spec.Event) bool {
-			return yield(e, nil)
-		})
-		if err != nil {
+
+		alive := func() { silence.Reset(maxSilence) }
+		yieldEvent := func(e spec.Event) bool { return yield(e, nil) }
+		if err := c.readEvents(ctx, since, alive, yieldEvent); err != nil {
 			yield(spec.Event{}, err)
 		}
 	}
@@ -57,11 +57,13 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 	}
 	request.Header.Set("Accept", "text/event-stream, application/problem+json")
 	c.setIdentityHeaders(request.Header)
+
 	resp, err := c.http.HTTPClient.Do(request)
 	if err != nil {
 		return c.unreachable(op, cause(ctx, err))
 	}
 	defer func() { _ = resp.Body.Close() }() // the rest is not needed
+
 	if resp.StatusCode != http.StatusOK {
 		text, err := io.ReadAll(io.LimitReader(resp.Body, maxEvent))
 		if err != nil {
@@ -72,14 +74,18 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 	if media := resp.Header.Get("Content-Type"); !strings.HasPrefix(media, "text/event-stream") {
 		return c.unexpectedResponse(op, resp.StatusCode, errors.New("it is "+media+", not an event stream"))
 	}
+
 	lines := bufio.NewScanner(resp.Body)
 	lines.Buffer(nil, maxEvent)
 	for lines.Scan() {
 		alive()
+
+		// The stream's other fields only repeat what is in the data.
 		data, ok := bytes.CutPrefix(lines.Bytes(), []byte("data: "))
 		if !ok {
-			continue // the data has everything that other fields have
+			continue
 		}
+
 		var e spec.Event
 		if err := spec.DecodeAnswer(bytes.NewReader(data), &e); err != nil {
 			return c.unexpectedResponse(op, resp.StatusCode, err)

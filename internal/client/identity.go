@@ -21,9 +21,12 @@ func acceptIdentity(config *tls.Config, host, director string) {
 		for _, cert := range s.PeerCertificates[1:] {
 			options.Intermediates.AddCert(cert)
 		}
-		if slices.ContainsFunc(leaf.URIs, func(u *url.URL) bool { return u.String() == identityPrefix+director }) {
+
+		isIdentity := func(u *url.URL) bool { return u.String() == identityPrefix+director }
+		if slices.ContainsFunc(leaf.URIs, isIdentity) {
 			options.DNSName = ""
 		}
+
 		if _, err := leaf.Verify(options); err != nil {
 			return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
 		}

@@ -37,6 +37,7 @@ func checkTunnel(_ context.Context, _ *url.URL, _ *http.Request, response *http.
 func (e *UnreachableError) proxyReason() string {
 	op, _ := errors.AsType[*net.OpError](e.Err)
 	status, rejected := errors.AsType[tunnelError](e.Err)
+
 	var cause string
 	switch {
 	case rejected:
@@ -48,6 +49,7 @@ func (e *UnreachableError) proxyReason() string {
 	default:
 		cause = "the proxy or the director failed: " + withoutURL(e.Err)
 	}
+
 	return fmt.Sprintf("no response from %s through the proxy %s://%s (HTTPS_PROXY): %s. To connect directly, add the "+
 		"director to NO_PROXY.", e.Endpoint, e.proxy.Scheme, e.proxy.Host, cause)
 }

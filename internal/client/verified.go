@@ -39,12 +39,15 @@ func whileStarting(ctx context.Context, call func() error) error {
 	for pause := firstRepeat; ; pause = min(2*pause, lastRepeat) {
 		err := call()
 		rejected, ok := errors.AsType[*Error](err)
-		switch {
-		case !ok && err != nil && last != nil && ctx.Err() != nil:
-			return last // the rejection explains the timeout
-		case !ok:
+		if !ok {
+			// If the context expires during a repetition, the previous rejection explains why it took so long.
+			interrupted := err != nil && ctx.Err() != nil
+			if interrupted && last != nil {
+				return last
+			}
 			return err
 		}
+
 		wait := rejected.Problem.RetryFor.Std()
 		if own, set := ctx.Value(startupWaitKey{}).(time.Duration); set && rejected.Problem.Starting {
 			wait = own
@@ -52,6 +55,7 @@ func whileStarting(ctx context.Context, call func() error) error {
 		if time.Since(began) >= wait {
 			return err
 		}
+
 		last = err
 		if !goroutine.Sleep(ctx, pause) {
 			return err

@@ -60,10 +60,14 @@ func find(text string, secrets []spec.Secret) []bool {
 
 	// What adjoins a piece is often more of the secret, after an escape sequence.
 	for i := 1; i < len(text); i++ {
-		hidden[i] = hidden[i] || hidden[i-1] && !isDelimiter(text[i])
+		if hidden[i-1] && !isDelimiter(text[i]) {
+			hidden[i] = true
+		}
 	}
 	for i := len(text) - 2; i >= 0; i-- {
-		hidden[i] = hidden[i] || hidden[i+1] && !isDelimiter(text[i])
+		if hidden[i+1] && !isDelimiter(text[i]) {
+			hidden[i] = true
+		}
 	}
 	return hidden
 }
@@ -98,8 +102,10 @@ func markShortWords(hidden []bool, text, secret string) {
 			piece := text[start:end]
 			isWord := isBoundary(text, start-1) && isBoundary(text, end) && strings.TrimSpace(piece) == piece
 
-			isWholeSecret := piece == secret && (isWord || len(piece) > minWord)
-			if isWholeSecret || isWord && len(piece) >= minWord && beginsOrEndsField(secret, piece) {
+			recognizable := isWord || len(piece) > minWord
+			isWholeSecret := piece == secret && recognizable
+			isFragment := isWord && len(piece) >= minWord && beginsOrEndsField(secret, piece)
+			if isWholeSecret || isFragment {
 				mark(hidden, start, end)
 			}
 		}
@@ -132,9 +138,12 @@ func isBoundary(text string, at int) bool {
 	if at < 0 || at >= len(text) {
 		return true
 	}
-	c := text[at]
-	isAlphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
-	return !isAlphanumeric
+
+	switch c := text[at]; {
+	case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9':
+		return false
+	}
+	return true
 }
 
 // isDelimiter reports whether a byte separates a quoted value from the message around it.

@@ -23,7 +23,9 @@ var order = []spec.Kind{
 
 // Deletes returns the missed deletes among some changes, in the order in which to make them.
 func Deletes(changes []spec.MissedChange) []spec.MissedChange {
-	rank := func(m spec.MissedChange) uint { return uint(slices.Index(order, m.Kind)) } // -1 sorts last
+	// The conversion turns the -1 of an unlisted kind into the highest rank.
+	rank := func(m spec.MissedChange) uint { return uint(slices.Index(order, m.Kind)) }
+
 	deletes := slices.DeleteFunc(slices.Clone(changes), func(m spec.MissedChange) bool { return !m.Deleted })
 	slices.SortFunc(deletes, func(a, b spec.MissedChange) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Key, b.Key))
@@ -36,7 +38,10 @@ func Deletes(changes []spec.MissedChange) []spec.MissedChange {
 func Delete(ctx context.Context, c *client.Client, s *spec.Snapshot, m spec.MissedChange, options client.DeleteOptions) error {
 	// Any owner may delete an object that has none. Without one, references to the object would block the delete.
 	options.Owner = cmp.Or(s.OwnershipOf(m.Kind, m.Key).Owner, "catch-up")
-	options.Cascade = m.Kind == spec.KindVRRPInstance // other members may stay, so an active one hands over its connections
+
+	// Other members of a VRRP instance may stay, so an active director passes its connections on to them.
+	options.Cascade = m.Kind == spec.KindVRRPInstance
+
 	err := c.Delete(ctx, m.Kind, m.Key, options)
 	if client.IsStatus(err, http.StatusPreconditionFailed) {
 		return ErrChanged

@@ -16,8 +16,10 @@ func Create(path string, data []byte) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+	err = errors.Join(err, f.Sync(), f.Close())
+	if err == nil {
 		err = SyncDir(filepath.Dir(path))
 	}
 	if err != nil {
@@ -34,13 +36,16 @@ func Replace(path string, data []byte) (err error) {
 		return err
 	}
 	owner := before.Sys().(*syscall.Stat_t)
+
+	// An interrupted call may have left the temporary file behind.
 	next := path + ".new"
-	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) { // left by an interrupted call
+	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if err := Create(next, data); err != nil {
 		return err
 	}
+
 	err = os.Chown(next, int(owner.Uid), int(owner.Gid))
 	if err == nil {
 		err = os.Chmod(next, before.Mode().Perm())

@@ -22,18 +22,20 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []*x509.Certificate
 	for _, b := range blocks {
 		if b.Block == nil || b.Type != "CERTIFICATE" {
 			continue
 		}
-		certificate, parsed := x509.ParseCertificate(b.Bytes)
-		if parsed != nil {
-			err = fmt.Errorf("the certificate that begins in line %d cannot be read: %w: copy it again", b.line, parsed)
+		certificate, parseErr := x509.ParseCertificate(b.Bytes)
+		if parseErr != nil {
+			err = fmt.Errorf("the certificate that begins in line %d cannot be read: %w: copy it again", b.line, parseErr)
 			continue
 		}
 		all = append(all, certificate)
 	}
+
 	if all != nil {
 		return all, nil
 	}
@@ -62,6 +64,7 @@ func Key(text []byte) (*pem.Block, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, b := range blocks {
 		switch {
 		case b.Block == nil || !strings.HasSuffix(b.Type, "PRIVATE KEY"):
@@ -89,9 +92,11 @@ func KeyPair(certificate, key []byte) (tls.Certificate, error) {
 		return tls.Certificate{}, fmt.Errorf("the key: %w", err)
 	}
 	secret := pem.EncodeToMemory(block)
+
+	// The leaf is the certificate that matches the key.
 	for i := range chain {
-		var pair tls.Certificate
-		if pair, err = tls.X509KeyPair(encode(chain[i]), secret); err != nil {
+		pair, err := tls.X509KeyPair(encode(chain[i]), secret)
+		if err != nil {
 			continue
 		}
 		pair.Certificate = nil
@@ -100,16 +105,21 @@ func KeyPair(certificate, key []byte) (tls.Certificate, error) {
 		}
 		return pair, nil
 	}
-	if _, unreadable := tls.X509KeyPair(encode(chain[0]), secret); len(chain) == 1 &&
-		!strings.Contains(unreadable.Error(), "does not match") {
-		return tls.Certificate{}, errors.New(strings.TrimPrefix(unreadable.Error(), "tls: "))
+	return tls.Certificate{}, mismatch(chain, secret)
+}
+
+// mismatch returns the error for a PEM key that forms a pair with no certificate of a chain.
+func mismatch(chain []*x509.Certificate, key []byte) error {
+	_, err := tls.X509KeyPair(encode(chain[0]), key)
+	if len(chain) == 1 && !strings.Contains(err.Error(), "does not match") {
+		return errors.New(strings.TrimPrefix(err.Error(), "tls: "))
 	}
+
 	names := make([]string, len(chain))
 	for i, c := range chain {
 		names[i] = fmt.Sprintf("%q", c.Subject.CommonName)
 	}
-	return tls.Certificate{}, fmt.Errorf("the key does not match the certificate of %s: give the key that it was made "+
-		"with", strings.Join(names, " or "))
+	return fmt.Errorf("the key does not match the certificate of %s: give the key that it was made with", strings.Join(names, " or "))
 }
 
 // inOrder returns the chain that begins with certificate i, each followed by that of its issuer. Others come last.
@@ -118,7 +128,8 @@ func inOrder(chain []*x509.Certificate, i int) []*x509.Certificate {
 	var ordered []*x509.Certificate
 	for i >= 0 {
 		last := left[i]
-		ordered, left = append(ordered, last), slices.Delete(left, i, i+1)
+		ordered = append(ordered, last)
+		left = slices.Delete(left, i, i+1)
 		i = slices.IndexFunc(left, func(c *x509.Certificate) bool {
 			return bytes.Equal(c.RawSubject, last.RawIssuer) && last.CheckSignatureFrom(c) == nil
 		})
@@ -144,13 +155,15 @@ const begin = "-----BEGIN "
 // decode returns the blocks of a text.
 func decode(data []byte) ([]block, error) {
 	text, err := textfile.Decode(data)
-	if errors.Is(err, textfile.ErrBinary) || bytes.HasPrefix(data, []byte{0x30, 0x82}) { // an ASN.1 sequence
+	isASN1Sequence := bytes.HasPrefix(data, []byte{0x30, 0x82})
+	if isASN1Sequence || errors.Is(err, textfile.ErrBinary) {
 		return nil, errors.New("it is binary (DER or PKCS #12), and not PEM: convert a certificate with openssl x509 " +
 			"-inform der -in FILE -out NEW.pem, and a .p12 or .pfx with openssl pkcs12 -in FILE -nodes -out NEW.pem")
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	text = border.ReplaceAll(text, []byte("-----$1 $2-----"))
 	parts := bytes.Split(text, []byte(begin))
 	line := 1 + bytes.Count(parts[0], []byte("\n"))
@@ -175,6 +188,7 @@ func missing(blocks []block, wanted string) error {
 			has = append(has, kind)
 		}
 	}
+
 	switch {
 	case has == nil:
 		return fmt.Errorf("there is no %s in it: give it in PEM, beginning with %s%s-----", wanted, begin,

@@ -29,6 +29,7 @@ func Read(path string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }()
+
 	data, err := io.ReadAll(io.LimitReader(f, limit+1))
 	if err != nil {
 		return nil, err
@@ -36,6 +37,7 @@ func Read(path string, limit int64) ([]byte, error) {
 	if int64(len(data)) > limit {
 		return nil, fmt.Errorf("%s has more than %d KiB: is it the right file?", path, limit>>10)
 	}
+
 	text, err := Decode(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -53,14 +55,18 @@ func Decode(data []byte) ([]byte, error) {
 		data = fromUTF16(data[len(markUTF16LE):], binary.LittleEndian)
 	case bytes.HasPrefix(data, markUTF16BE):
 		data = fromUTF16(data[len(markUTF16BE):], binary.BigEndian)
-	case len(data) > 1 && data[0] != 0 && data[1] == 0: // UTF-16 without a mark: no other text has NUL bytes
+
+	// UTF-16 without a mark is recognized by its NUL bytes, which no other text has.
+	case len(data) > 1 && data[0] != 0 && data[1] == 0:
 		data = fromUTF16(data, binary.LittleEndian)
 	case len(data) > 1 && data[0] == 0 && data[1] != 0:
 		data = fromUTF16(data, binary.BigEndian)
 	}
+
 	if i := bytes.IndexByte(data, 0); i >= 0 {
 		return nil, fmt.Errorf("%w: line %d has a NUL byte", ErrBinary, 1+bytes.Count(data[:i], []byte("\n")))
 	}
+
 	if !bytes.ContainsRune(data, '\r') {
 		return data, nil
 	}
@@ -78,6 +84,7 @@ func fromUTF16(data []byte, order binary.ByteOrder) []byte {
 		units = append(units, order.Uint16(data))
 		data = data[2:]
 	}
+
 	text := []byte(string(utf16.Decode(units)))
 	if len(data) > 0 {
 		text = append(text, "\uFFFD"...)

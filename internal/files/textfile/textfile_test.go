@@ -1,6 +1,7 @@
 package textfile
 
 import (
+	"encoding/binary"
 	"errors"
 	"os"
 	"path/filepath"
@@ -16,10 +17,10 @@ func TestDecodeGivesTheSameTextHoweverItWasSaved(t *testing.T) {
 		"byte-order mark":       "\xef\xbb\xbf" + want,
 		"Windows":               "name = \"dé\"\r\n# end\r\n",
 		"old Mac":               "name = \"dé\"\r# end\r",
-		"UTF-16":                "\xff\xfe" + wide(want, 0),
-		"UTF-16, big":           "\xfe\xff" + wide(want, 1),
-		"UTF-16, unmarked":      wide(want, 0),
-		"UTF-16, big, unmarked": wide(want, 1),
+		"UTF-16":                "\xff\xfe" + inUTF16(want, binary.LittleEndian),
+		"UTF-16, big":           "\xfe\xff" + inUTF16(want, binary.BigEndian),
+		"UTF-16, unmarked":      inUTF16(want, binary.LittleEndian),
+		"UTF-16, big, unmarked": inUTF16(want, binary.BigEndian),
 	} {
 		if got, err := Decode([]byte(data)); string(got) != want || err != nil {
 			t.Errorf("%s: %q, %v", name, got, err)
@@ -33,12 +34,12 @@ func TestDecodeGivesTheSameTextHoweverItWasSaved(t *testing.T) {
 	}
 }
 
-// wide returns an ASCII and Latin-1 text in UTF-16. high is the place of the high byte's partner: 0 for little endian.
-func wide(text string, high int) string {
+// inUTF16 encodes a text that needs no surrogate pairs.
+func inUTF16(text string, order binary.ByteOrder) string {
 	var b strings.Builder
 	for _, r := range text {
 		pair := [2]byte{}
-		pair[high] = byte(r)
+		order.PutUint16(pair[:], uint16(r))
 		b.Write(pair[:])
 	}
 	return b.String()

@@ -7,7 +7,10 @@ package longlock
 import "sync"
 
 // Mutex is a reader/writer lock that is granted in order of arrival. The zero value is unlocked.
+//
+// It has either one writer or any number of readers. Exactly issued - admitted callers are waiting.
 type Mutex struct {
+	// mu guards the other fields. changed is broadcast whenever the first waiter may be able to proceed.
 	mu      sync.Mutex
 	changed sync.Cond
 	// Each caller draws the ticket issued, and gets the lock when admitted has reached that ticket.
@@ -28,16 +31,28 @@ func (m *Mutex) acquire(exclusive bool) {
 	if m.changed.L == nil {
 		m.changed.L = &m.mu
 	}
+
 	ticket := m.issued
 	m.issued++
-	for ticket != m.admitted || m.writer || exclusive && m.readers > 0 {
+	for ticket != m.admitted || m.excludes(exclusive) {
 		m.changed.Wait()
 	}
 	m.admitted++
-	if m.writer = exclusive; !exclusive {
+
+	m.writer = exclusive
+	if !exclusive {
+		// The next waiter may be a reader too.
 		m.readers++
 		m.changed.Broadcast()
 	}
+}
+
+// excludes reports whether the current holders keep a caller out.
+func (m *Mutex) excludes(exclusive bool) bool {
+	if exclusive {
+		return m.writer || m.readers > 0
+	}
+	return m.writer
 }
 
 // TryLock locks m exclusively if it has no holders or waiters.

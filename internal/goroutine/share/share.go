@@ -26,13 +26,18 @@ func Arrive(ctx context.Context) context.Context {
 }
 
 // Value shares the reads of one value. The zero value is ready to use.
+//
+// A new read starts only when the last one is superseded or forgotten.
 type Value[T any] struct {
+	// mu guards last and the creation of expiry, which is never replaced.
 	mu   sync.Mutex
 	last *read[T]
 	// expiry forgets last. Each read postpones it, so that polling causes no extra wakeups.
 	expiry *time.Timer
 }
 
+// read is one call of the expensive function. It is superseded when it finishes or after maxWait, whichever comes first.
+// Its goroutine sets value once, and others may use value only after done is closed.
 type read[T any] struct {
 	ticket uint64
 	// superseded is closed when the next read may start, and done when value is set.
@@ -47,18 +52,23 @@ func (v *Value[T]) Get(ctx context.Context, get func() T) (value T, err error) {
 	if !marked {
 		arrival = tickets.Add(1)
 	}
+
 	for {
 		r := v.join(arrival, get)
+
+		// A read that predates the request is of no use, so wait only until the next one may start.
+		newEnough := r.ticket > arrival
 		wait := r.superseded
-		if r.ticket > arrival {
+		if newEnough {
 			wait = r.done
 		}
+
 		select {
 		case <-ctx.Done():
 			return value, context.Cause(ctx)
 		case <-wait:
 		}
-		if r.ticket > arrival {
+		if newEnough {
 			return r.value, nil
 		}
 	}
@@ -68,6 +78,7 @@ func (v *Value[T]) Get(ctx context.Context, get func() T) (value T, err error) {
 func (v *Value[T]) join(arrival uint64, get func() T) *read[T] {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	if r := v.last; r != nil {
 		select {
 		case <-r.superseded:
@@ -78,11 +89,14 @@ func (v *Value[T]) join(arrival uint64, get func() T) *read[T] {
 			return r
 		}
 	}
+
 	r := &read[T]{ticket: tickets.Add(1), superseded: make(chan struct{}), done: make(chan struct{})}
-	if v.last = r; v.expiry == nil {
+	v.last = r
+	if v.expiry == nil {
 		v.expiry = time.AfterFunc(retention, v.forget)
 	}
 	v.expiry.Reset(retention)
+
 	go func() {
 		supersede := sync.OnceFunc(func() { close(r.superseded) })
 		late := time.AfterFunc(maxWait, supersede)

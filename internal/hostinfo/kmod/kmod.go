@@ -34,13 +34,16 @@ func isMissing(root fs.FS, module string) bool {
 	if _, err := fs.Stat(root, "sys/module/"+module); err == nil {
 		return false
 	}
+
 	kernel := release(root)
 	files := Files(root, kernel)
 	file, listed := files[module]
 	if !listed {
 		return files != nil
 	}
-	_, err := fs.Stat(root, path.Join("lib/modules", kernel, file)) // the list may be older than the removal of a package
+
+	// The list may be older than the removal of a package.
+	_, err := fs.Stat(root, path.Join("lib/modules", kernel, file))
 	return errors.Is(err, fs.ErrNotExist) && !path.IsAbs(file)
 }
 
@@ -58,12 +61,16 @@ func Files(root fs.FS, release string) map[string]string {
 		if err != nil {
 			return nil
 		}
-		for line := range strings.Lines(string(text)) { // "FILE" or "FILE: DEPENDENCIES"
+
+		// A line is "FILE" or "FILE: DEPENDENCIES".
+		builtIn := i > 0
+		for line := range strings.Lines(string(text)) {
 			file, _, _ := strings.Cut(line, ":")
 			name, _, _ := strings.Cut(path.Base(file), ".ko")
-			if files[name] = file; i > 0 {
-				files[name] = ""
+			if builtIn {
+				file = ""
 			}
+			files[name] = file
 		}
 	}
 	return files
