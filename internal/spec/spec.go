@@ -4,6 +4,43 @@
 // It is pure: it uses no clock, socket or file, and imports only pemfile from this module. It validates everything that
 // depends only on the values, once for both sides. The agent validates what depends on the host, such as whether an
 // interface exists or a script is allowed.
+//
+// # Files
+//
+// Start with kinds.go, the table of all kinds of object, and desired.go, the state that contains them. An object's Validate
+// method checks it by itself, and a Fit method of [Desired] checks it against the others.
+//
+// The objects:
+//
+//   - VRRP instance: vrrp_*.go, address_options.go, auth_hmac.go, extras.go (excluded addresses and routes), garp.go,
+//     local_service.go, virtual_link.go, virtual_rule.go
+//   - Virtual server: virtual_server.go, clients.go, fail_open.go, failure.go, follow.go, persistence.go, ports.go,
+//     quorum.go, service_key.go, slow_start.go, source_nat.go, tunnel.go
+//   - Real server: real_server*.go, discovery*.go, servers.go, and its key in this file
+//   - Health check and check script: *_check.go, check_script*.go, probes.go, digest.go, health.go, inconclusive.go,
+//     status_range.go, vip_path.go
+//   - Anycast: anycast_*.go, bgp_peer.go
+//   - IPVS settings: ipvs_settings.go
+//   - Hooks: hook.go, notification.go
+//
+// The state of a director:
+//
+//   - Kinds and their storage: kinds.go, kind_info.go, storage.go
+//   - The desired state and changes to it: desired.go, change.go, fit.go, rename.go
+//   - Records about objects: creation.go, drain.go, missed_change.go, ownership.go, stage.go, unmanaged.go
+//   - Terraform plans: plan_note*.go, planned_edit.go, transfer.go, vip_move.go
+//
+// What a director reports:
+//
+//   - Itself: status.go, snapshot.go, certificate.go, connections.go, facts.go, ipvs_table.go, token_info.go, traffic.go
+//   - The cluster: cluster.go, serving.go, verdict.go, witness.go
+//   - The past: event*.go, history.go, log.go
+//   - Problems: errors.go, object_error.go, regression.go, warning*.go
+//
+// What all of them use:
+//
+//   - JSON: codec.go, explain.go (decoder errors), secret.go, left_out.go (omitted secrets)
+//   - Values and text: duration.go, family.go, lists.go, name.go, one_line.go
 package spec
 
 import (
