@@ -1,0 +1,195 @@
+package vrrp
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+)
+
+// planWithHold plans a change that separates the active director from its backups until all have it. The backups get it
+// first, with a hold that prevents a split brain. The hold is released once the active director has the change, is active
+// again, and its adverts arrive. If the provider dies, the hold lasts until it expires and the backup receives that
+// director's adverts.
+func planWithHold(c instanceChange, idle, active []*cluster.Director) rollout.Plan {
+	batches := rollout.ActiveLast(idle, active)
+	backups := slices.Concat(batches[:len(batches)-1]...)
+	last := batches[len(batches)-1]
+
+	// The lowest priority has the longest Active_Down_Interval.
+	const lowestPriority = 1
+	v := c.Want(last[0].Name)
+	r := &holdRollout{
+		change:      c,
+		active:      active,
+		election:    spec.ActiveDownInterval(v.Version, lowestPriority, v.AdvertisementInterval.Std()),
+		advertLimit: 3*v.AdvertisementInterval.Std() + time.Second,
+	}
+
+	return rollout.Plan{
+		Uninterruptible: true,
+		Hears:           r.hears,
+		Report:          r.report,
+		Steps: []rollout.Step{
+			{Directors: backups, Hold: 2*r.election + holdMargin, Before: r.recordReception},
+			c.DropStep(),
+			{Directors: last, After: r.awaitActiveAgain},
+			{Directors: backups, Before: r.verifyReception}, // A write without a hold releases the hold.
+		},
+	}
+}
+
+// holdRollout is what the steps of planWithHold learn for the steps after them. Its facts are only added, never retracted.
+// The steps run in sequence, but each calls its methods concurrently for its directors.
+type holdRollout struct {
+	change instanceChange
+	// active are the directors that were active before the change.
+	active []*cluster.Director
+	// election is the longest time that a director with the new spec takes to become active.
+	election time.Duration
+	// advertLimit is how long a backup may take to receive an advert from an active director.
+	advertLimit time.Duration
+
+	// receivedBefore has the backups that received adverts before the change, as *cluster.Director keys.
+	receivedBefore sync.Map
+	// activeAgain is set once a director in active has become active with the new spec.
+	activeAgain atomic.Bool
+
+	// mu guards problems.
+	mu       sync.Mutex
+	problems diag.Diagnostics
+}
+
+// recordReception records whether a backup has received adverts with its old spec.
+func (r *holdRollout) recordReception(ctx context.Context, d *cluster.Director) error {
+	object, err := d.Client.VRRPInstances().Get(ctx, d.KeyOf(r.change.ID))
+	if err == nil && object.Status.AdvertsReceived > 0 {
+		r.receivedBefore.Store(d, true)
+	}
+	return nil
+}
+
+// awaitActiveAgain gives a director that was active the time to regain its role. It never stops the rollout: if the
+// director is not active by then, the backups must be released so that they can take over.
+func (r *holdRollout) awaitActiveAgain(ctx context.Context, d *cluster.Director) error {
+	if !slices.Contains(r.active, d) {
+		return nil
+	}
+
+	state := awaitActive(ctx, d, r.change.ID.Key, r.election+electionMargin)
+	if state.State == spec.InstanceActive {
+		r.activeAgain.Store(true)
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.problems.Append(notActive(d.Name, r.change.ID.Key, state, r.change.Cluster.Verify)...)
+	return nil
+}
+
+// verifyReception returns an error if releasing a backup would cause a split brain.
+func (r *holdRollout) verifyReception(ctx context.Context, d *cluster.Director) error {
+	// Silence is a regression only if the backup received adverts before, and a director sends them now.
+	_, receivedBefore := r.receivedBefore.Load(d)
+	expectsAdverts := receivedBefore && r.activeAgain.Load()
+	if !expectsAdverts || !r.change.Cluster.Verify {
+		return nil
+	}
+
+	// A holder that has failed in the meantime is silent too, but needs its backup.
+	stillActive := func(holder *cluster.Director) bool {
+		return awaitActive(ctx, holder, r.change.ID.Key, holderTimeout).State == spec.InstanceActive
+	}
+	_, err := awaitAdvert(ctx, d, r.change.ID.Key, r.advertLimit)
+	if err != nil && slices.ContainsFunc(r.active, stillActive) {
+		return err
+	}
+	return nil
+}
+
+// hears reports whether a backup receives an advert. It allows time for an election first.
+func (r *holdRollout) hears(ctx context.Context, d *cluster.Director) bool {
+	received, _ := awaitAdvert(ctx, d, r.change.ID.Key, r.election+r.advertLimit)
+	return received
+}
+
+// report returns the diagnostics about directors that did not become active again.
+func (r *holdRollout) report() diag.Diagnostics {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.problems
+}
+
+// awaitAdvert returns an error if a backup accepts no advert in time, so that it would become active too.
+func awaitAdvert(ctx context.Context, d *cluster.Director, name string, limit time.Duration) (received bool, _ error) {
+	var first *spec.VRRPInstanceStatus
+	for deadline := time.Now().Add(limit); ; time.Sleep(advertPoll) {
+		object, err := d.Client.VRRPInstances().Get(ctx, name)
+		if err != nil {
+			return false, nil //nolint:nilerr // the write that follows reports it
+		}
+		s := object.Status
+		if first == nil {
+			first = &s
+		}
+
+		switch {
+		case s.State != spec.InstanceBackup:
+			return false, nil
+		case s.AdvertsReceived != first.AdvertsReceived:
+			return true, nil
+		case time.Now().After(deadline):
+			hint := cmp.Or(strings.Join(s.Warnings, "; "),
+				"check that the firewalls and the network pass IP protocol 112 between the directors")
+			return false, fmt.Errorf("with this change, %s receives no adverts from the active director, "+
+				"which would cause a split brain (%s)", d.Name, hint)
+		}
+	}
+}
+
+// awaitActive waits until a director is active in an instance, fails to respond, or the limit is reached. It returns
+// the last state that it read.
+func awaitActive(ctx context.Context, d *cluster.Director, name string, limit time.Duration) (last spec.VRRPInstanceState) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	for {
+		object, err := d.Client.VRRPInstances().Get(ctx, name)
+		if err != nil {
+			return last
+		}
+
+		last = object.Status.VRRPInstanceState
+		if last.State == spec.InstanceActive || !goroutine.Sleep(ctx, electionPoll) {
+			return last
+		}
+	}
+}
+
+// notActive reports a director that did not regain the active role. A fault that the trial could not foresee is an
+// error, since the other directors have the same change.
+func notActive(director, instance string, s spec.VRRPInstanceState, verify bool) (diags diag.Diagnostics) {
+	const summary = "Director Is No Longer Active"
+	detail := fmt.Sprintf("Director %s was active in VRRP instance %q. After the change its state is %s (%s). Check with "+
+		"lvs-agent status --cluster that another director has the VIPs, and revert the change if none does.",
+		director, instance, cmp.Or(s.State, "unknown"), cmp.Or(s.Reason, "no reason given"))
+
+	switch {
+	case s.State == spec.InstanceFault && verify:
+		diags.AddError(summary, detail)
+	case s.State != spec.InstanceActive:
+		diags.AddWarning(summary, detail)
+	}
+	return diags
+}
