@@ -207,9 +207,8 @@ func (v *VRRPInstance) validateAddresses(errs *FieldErrors) {
 			errs.add(at, "%s is %s, and the first address is %s: use a separate VRRP instance, which can have the same virtual_router_id",
 				p, FamilyOf(p.Addr()), v.Family())
 		case i == 0 && p.Addr().Is6() && !linkLocal6(p.Addr()):
-			errs.add(at, "%s is not link-local: the first address of an IPv6 virtual router must be in fe80::/10 (RFC 9568 "+
-				"§5.2.9), such as fe80::%x/64",
-				p, v.VirtualRouterID)
+			errs.add(at, "%s is not link-local: the first address of an IPv6 virtual router must be in fe80::/10 "+
+				"(RFC 9568 §5.2.9), such as fe80::%x/64", p, v.VirtualRouterID)
 		case p.Addr().IsLoopback():
 			errs.add(at, "%s is a loopback address: it cannot move between directors", p)
 		case p.Bits() == 0:
