@@ -232,9 +232,15 @@ func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics,
 // othersInService counts the servers of a group that take new connections, other than the one that is leaving.
 func othersInService(group spec.RealServerGroup, status spec.RealServerGroupStatus, leaving string) (n int) {
 	for address, server := range status.RealServers {
+		weight := group.Servers[address].Weight
+		if group.Discovery != nil {
+			// Discovered servers are not in the group's spec, so only their weight in the kernel is known.
+			weight = server.Weight
+		}
+
 		available := server.Healthy && server.Drain == nil
 		idleBackup := server.Backup && server.Weight == 0
-		hasWeight := group.Servers[address].Weight > 0 && !idleBackup
+		hasWeight := weight > 0 && !idleBackup
 		if address != leaving && available && hasWeight {
 			n++
 		}
