@@ -109,7 +109,7 @@ func anycastAddressSchema(ctx context.Context) schema.Schema {
 				Required:      true,
 				PlanModifiers: []planmodifier.List{attribute.UseStateForEqualAddress()},
 				// The framework does not call the validation of an element's type.
-				Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsAddress{})},
+				Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsAddress{Resource: "Anycast Address"})},
 				MarkdownDescription: "IPv4 or IPv6 addresses, without a prefix length. They are not assigned to an " +
 					"interface, and must be outside the directors' connected networks.",
 			},

@@ -226,7 +226,7 @@ func directorAddressesAttribute(description string) schema.Attribute {
 		ElementType: iptypes.IPAddressType{},
 		Optional:    true,
 		// The framework does not call the validation of an element's type.
-		Validators:          []validator.Map{mapvalidator.ValueStringsAre(attribute.IsAddress{})},
+		Validators:          []validator.Map{mapvalidator.ValueStringsAre(attribute.IsAddress{Resource: "BGP Peer"})},
 		MarkdownDescription: description,
 	}
 }

@@ -9,7 +9,10 @@ import (
 )
 
 // IsAddress accepts IP addresses.
-type IsAddress struct{}
+type IsAddress struct {
+	// Resource names the resource in the summary of an error, such as "BGP Peer".
+	Resource string
+}
 
 // Description returns the description as plain text.
 func (IsAddress) Description(context.Context) string { return "an address" }
@@ -18,12 +21,12 @@ func (IsAddress) Description(context.Context) string { return "an address" }
 func (v IsAddress) MarkdownDescription(ctx context.Context) string { return v.Description(ctx) }
 
 // ValidateString implements validator.String.
-func (IsAddress) ValidateString(_ context.Context, req validator.StringRequest, resp *validator.StringResponse) {
+func (v IsAddress) ValidateString(_ context.Context, req validator.StringRequest, resp *validator.StringResponse) {
 	if req.ConfigValue.IsUnknown() {
 		return
 	}
 	if _, err := netip.ParseAddr(req.ConfigValue.ValueString()); err != nil {
-		resp.Diagnostics.AddAttributeError(req.Path, "Unable to Validate VRRP Instance",
+		resp.Diagnostics.AddAttributeError(req.Path, "Unable to Validate "+v.Resource,
 			fmt.Sprintf("%q is not an address: write 192.0.2.12 or 2001:db8::12", req.ConfigValue.ValueString()))
 	}
 }

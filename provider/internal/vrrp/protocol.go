@@ -62,7 +62,7 @@ func addProtocolAttributes(attributes map[string]schema.Attribute) {
 			Optional:      true,
 			PlanModifiers: []planmodifier.List{attribute.UseStateForEqualAddress()},
 			// The framework does not call the validation of an element's type.
-			Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsAddress{})},
+			Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsAddress{Resource: "VRRP Instance"})},
 			MarkdownDescription: "With `unicast`, the addresses of routers that are not members, such as a director that " +
 				"still runs keepalived. Every member exchanges adverts with them.",
 		},
