@@ -11,7 +11,24 @@ import (
 // Machine is the state machine of one virtual router (RFC 9568 §6.4). It has no clock and no socket: each Step receives the
 // time, from any clock that never steps, and returns the actions to execute.
 //
-// There is at most one deadline. It is a value rather than a running timer, so a deadline that was moved cannot fire.
+// The states and their transitions are:
+//
+//	initialize, fault -> backup      Startup
+//	initialize, fault -> active      Startup of an owner that is not held back, or after Resume
+//	backup            -> active      the deadline, unless the router has to wait; GroupActivate
+//	active            -> backup      an advert of a better router, GroupYield, or a suspension
+//	active            -> initialize  Failover, Yield or GracefulShutdown; the router awaits a successor
+//	any               -> initialize  Shutdown
+//	any               -> fault       Fault
+//
+// A router that awaits a successor is in initialize, but still has a deadline and the addresses. After Failover or Yield,
+// it becomes backup at the successor's first advert, or active again at the deadline. After GracefulShutdown, it releases
+// the addresses in both cases.
+//
+// An active router always has the addresses, and a backup never does. Both always have a deadline. It is a value rather
+// than a running timer, so a deadline that was moved cannot fire.
+//
+// A Machine is not safe for concurrent use.
 type Machine struct {
 	params Parameters
 	state  spec.InstanceState
@@ -20,6 +37,8 @@ type Machine struct {
 	activeInterval time.Duration
 	activeRouter   netip.Addr
 
+	// deadline is Adver_Timer in the active state, Active_Down_Timer in backup, and the end of the wait for a successor in
+	// initialize. It is valid only if pending is set.
 	deadline time.Duration
 	pending  bool
 
@@ -54,6 +73,7 @@ type Machine struct {
 	hasAddresses bool
 	// resuming is set if an earlier process was active, so that Startup enters the active state.
 	resuming bool
+
 	// nextExtraAdvert and nextAnnouncement are the earliest times of the next unscheduled advert and the next announcement.
 	// announcementDue is set if an announcement is pending.
 	nextExtraAdvert, nextAnnouncement time.Duration
@@ -70,6 +90,7 @@ func NewMachine(p Parameters) *Machine {
 // Step handles an event and returns the actions. The result is valid until the next Step.
 func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.actions = m.actions[:0]
+
 	if m.wasSuspended(now) {
 		// Another router has taken over meanwhile, so any event finds a backup. The kernel may have kept responding to ARP
 		// for the VIPs. Priority 0 makes the other router announce them again, and does not preempt it.
@@ -78,11 +99,13 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		}
 		m.toBackup(now, m.activeInterval)
 	}
+
 	switch ev := ev.(type) {
 	case Startup:
 		m.startup(now)
 	case Resume:
-		m.hasAddresses, m.resuming = true, true
+		m.hasAddresses = true
+		m.resuming = true
 	case Shutdown:
 		m.leaveElection(spec.InstanceInitialize)
 	case GracefulShutdown:
@@ -99,11 +122,7 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 			m.toActive(now)
 		}
 	case GroupYield:
-		if m.state == spec.InstanceActive {
-			m.send(packet.PriorityStop)
-			m.releaseAfterTakeover()
-			m.toBackup(now, m.params.Interval)
-		}
+		m.yieldWithGroup(now)
 	case Fault:
 		if m.state != spec.InstanceFault {
 			m.leaveElection(spec.InstanceFault)
@@ -117,6 +136,7 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	case Permit:
 		m.preemption.Permitted = ev.Granted && m.preemption.Begun
 	}
+
 	m.resumePreemption(now)
 	return m.actions
 }
@@ -124,25 +144,37 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 // wasSuspended reports whether the deadline passed longer ago than Active_Down_Interval. Load does not explain that: the
 // process or the host was stopped, and the others have elected another router.
 func (m *Machine) wasSuspended(now time.Duration) bool {
-	if !m.pending || m.state == spec.InstanceInitialize && !m.failingOver {
+	// A router that is shutting down must not rejoin the election as a backup.
+	shuttingDown := m.state == spec.InstanceInitialize && !m.failingOver
+	if !m.pending || shuttingDown {
 		return false
 	}
+
 	return now-m.deadline > m.params.ActiveDownInterval(m.activeInterval)
 }
 
 // startup implements §6.4.1.
 func (m *Machine) startup(now time.Duration) {
-	if m.state == spec.InstanceActive || m.state == spec.InstanceBackup || m.failingOver {
+	inElection := m.state == spec.InstanceActive || m.state == spec.InstanceBackup
+	if inElection || m.failingOver {
 		return
 	}
-	owns := m.params.Priority == packet.PriorityOwner && !m.failedOver
-	if m.resuming || owns && !m.heldBack() {
+
+	// An owner does not wait for adverts, unless a Failover has moved its addresses away.
+	claimsAsOwner := m.params.isOwner() && !m.failedOver
+	startsActive := claimsAsOwner && !m.heldBack()
+	if m.resuming || startsActive {
 		m.toActive(now)
 		return
 	}
-	m.activeRouter, m.lowerSeen, m.rival = netip.Addr{}, false, Rival{}
+
+	m.activeRouter = netip.Addr{}
+	m.lowerSeen = false
+	m.rival = Rival{}
 	m.toBackup(now, m.params.Interval)
-	m.ready = owns
+
+	// An owner that is held back becomes active as soon as it is allowed to.
+	m.ready = claimsAsOwner
 }
 
 func (m *Machine) timer(now time.Duration) {
@@ -152,77 +184,129 @@ func (m *Machine) timer(now time.Duration) {
 	if !m.pending || now < m.deadline {
 		return
 	}
+
 	switch m.state {
 	case spec.InstanceBackup:
-		if m.postpone(now) {
-			return
-		}
-		if m.heldBack() || m.Unheard() {
-			m.ready, m.following = !m.Unheard(), false
-			m.deadline = now + m.params.ActiveDownInterval(m.activeInterval)
-			return
-		}
-		m.toActive(now)
+		m.timerInBackup(now)
 	case spec.InstanceActive:
-		m.send(m.params.Priority)
-		// Based on the last deadline, so that delays do not add up.
-		if m.deadline += m.params.Interval; m.deadline <= now {
-			m.deadline = now + m.params.Interval
-		}
-	default: // after a graceful shutdown or failover that no other router followed
-		if m.failingOver {
-			m.toActive(now)
-			return
-		}
-		m.pending = false
-		m.release()
+		m.timerInActive(now)
+	default:
+		m.giveUpOnSuccessor(now)
 	}
+}
+
+// timerInBackup handles the expiry of Active_Down_Timer (§6.4.2).
+func (m *Machine) timerInBackup(now time.Duration) {
+	if m.lacksPermit(now) {
+		m.postponePreemption()
+		return
+	}
+
+	if m.heldBack() || m.Unheard() {
+		// Silence proves nothing while the switch port may not be forwarding, so it does not make the router ready.
+		m.ready = !m.Unheard()
+		m.following = false
+		m.deadline = now + m.params.ActiveDownInterval(m.activeInterval)
+		return
+	}
+
+	m.toActive(now)
+}
+
+// timerInActive handles the expiry of Adver_Timer (§6.4.3).
+func (m *Machine) timerInActive(now time.Duration) {
+	m.send(m.params.Priority)
+
+	// The next deadline is based on the last one, so that delays do not add up. Missed adverts are not sent afterward.
+	m.deadline += m.params.Interval
+	if m.deadline <= now {
+		m.deadline = now + m.params.Interval
+	}
+}
+
+// giveUpOnSuccessor ends a failover or graceful shutdown after which no other router has taken over.
+func (m *Machine) giveUpOnSuccessor(now time.Duration) {
+	if m.failingOver {
+		m.toActive(now)
+		return
+	}
+
+	m.pending = false
+	m.release()
 }
 
 func (m *Machine) advert(now time.Duration, a Advert) {
 	m.advertSeen = true
+
 	switch m.state {
 	case spec.InstanceBackup:
 		m.advertInBackup(now, a)
 	case spec.InstanceActive:
 		m.advertInActive(now, a)
 	case spec.InstanceInitialize:
-		if m.pending && a.Priority != packet.PriorityStop { // the successor of a graceful shutdown or failover
-			if m.failingOver {
-				m.follow(now, a)
-				return
-			}
-			m.activeRouter = a.Source
-			m.pending = false
-			m.releaseAfterTakeover()
+		awaitsSuccessor := m.pending
+		if awaitsSuccessor && a.Priority != packet.PriorityStop {
+			m.acceptSuccessor(now, a)
 		}
 	}
 }
 
+// acceptSuccessor ends a failover or graceful shutdown, because the sender has taken over.
+func (m *Machine) acceptSuccessor(now time.Duration, a Advert) {
+	if m.failingOver {
+		m.follow(now, a)
+		return
+	}
+
+	m.activeRouter = a.Source
+	m.pending = false
+	m.releaseAfterTakeover()
+}
+
 // advertInBackup implements §6.4.2.
 func (m *Machine) advertInBackup(now time.Duration, a Advert) {
-	dropped := m.rival.Source == a.Source && a.Priority < m.rival.Priority
+	priorityDropped := m.rival.Source == a.Source && a.Priority < m.rival.Priority
 	m.rival.observe(a)
+
 	switch {
 	case a.Priority == packet.PriorityStop:
-		m.following, m.preemption, m.rival = false, Preemption{}, Rival{}
-		p := m.params
-		if now < m.defersUntil {
-			p.Priority = 1
-		}
-		m.deadline = now + p.SkewTime(m.activeInterval)
+		// The active router has resigned, so taking over is no longer a preemption.
+		m.following = false
+		m.preemption = Preemption{}
+		m.rival = Rival{}
+		m.deadline = now + m.successionDelay(now)
+
 	case a.Priority >= m.params.Priority:
-		m.lowerSeen, m.rival.Highest = false, a.Priority // a drop that moved nothing excuses no later preemption
+		// If the sender's priority has dropped, the drop was too small to move the addresses. Forget it, or it would exempt
+		// a later preemption from the permit.
+		m.rival.Highest = a.Priority
+		m.lowerSeen = false
 		m.follow(now, a)
+
 	case m.toleratesLowerPriority(now):
 		m.follow(now, a)
+
+		// A hold or PreemptDelay only postpones the preemption, so it does not make the rest of a sync group yield.
 		m.following = m.failedOver || !m.params.Preempt
+
 	default:
 		m.discard(now, a)
-		if dropped && m.params.FastPreempt {
+
+		// Only a drop shortens the wait. A router that has just returned waits as usual, which gives readiness time to decide.
+		if priorityDropped && m.params.FastPreempt {
 			m.deadline = min(m.deadline, now+m.params.fastSkewTime(a.Interval))
 		}
 	}
+}
+
+// successionDelay returns how long a backup waits after the active router has resigned. That is Skew_Time, but after a
+// recent Yield it is that of the lowest priority, so that the other backups go first.
+func (m *Machine) successionDelay(now time.Duration) time.Duration {
+	p := m.params
+	if now < m.defersUntil {
+		p.Priority = lowestPriority
+	}
+	return p.SkewTime(m.activeInterval)
 }
 
 // follow accepts the sender as the active router.
@@ -234,16 +318,18 @@ func (m *Machine) follow(now time.Duration, a Advert) {
 }
 
 // toleratesLowerPriority reports whether an active router of lower priority may stay active. An owner always preempts
-// it (§6.1), except after a Failover.
+// it (§6.1), except after a Failover or during a hold. The first advert that could be preempted starts PreemptDelay.
 func (m *Machine) toleratesLowerPriority(now time.Duration) bool {
 	if m.failedOver || m.params.Hold {
 		return true
 	}
-	if m.params.Priority == packet.PriorityOwner {
+	if m.params.isOwner() {
 		return false
 	}
+
 	if !m.lowerSeen {
-		m.lowerSeen, m.lowerSince = true, now
+		m.lowerSeen = true
+		m.lowerSince = now
 	}
 	return !m.params.Preempt || now-m.lowerSince < m.params.PreemptDelay
 }
@@ -257,14 +343,19 @@ func (m *Machine) advertInActive(now time.Duration, a Advert) {
 	case a.Priority == packet.PriorityStop:
 		m.sendExtraAdvert(now)
 		m.announceAgain(now)
+
 	case a.Priority > m.params.Priority:
 		m.yieldTo(now, a)
+
 	case a.Priority == m.params.Priority && m.params.Primary.Less(a.Source):
 		if m.losesTie(now) {
 			m.yieldTo(now, a)
 		}
-	case m.params.Version == packet.Version2: // no advert is sent (RFC 3768 §6.4.3)
+
+	case m.params.Version == packet.Version2:
+		// Version 2 does not respond to a lower priority with an advert (RFC 3768 §6.4.3).
 		m.announceAgain(now)
+
 	default:
 		m.sendExtraAdvert(now)
 		m.announceAgain(now)
@@ -274,15 +365,20 @@ func (m *Machine) advertInActive(now time.Duration, a Advert) {
 // yieldTo makes the router a backup of the sender. It sends a last advert first: if the other router has not received any
 // of ours, it does not know that it has to announce the addresses again.
 func (m *Machine) yieldTo(now time.Duration, a Advert) {
-	m.send(m.params.Priority) // even if one was just sent, because no later one follows
+	// The rate limit of sendExtraAdvert does not apply, because no regular advert follows.
+	m.send(m.params.Priority)
 	m.follow(now, a)
 }
 
-// losesTie reports whether a router of equal priority and greater address has been active for TieDelay.
+// losesTie records an advert from a router of equal priority and greater address, and reports whether that router has
+// been active for TieDelay.
 func (m *Machine) losesTie(now time.Duration) bool {
-	if !m.tied || now-m.tieLastSeen > m.params.ActiveDownInterval(m.params.Interval) {
-		m.tied, m.tiedAt = true, now
+	sameTie := m.tied && now-m.tieLastSeen <= m.params.ActiveDownInterval(m.params.Interval)
+	if !sameTie {
+		m.tied = true
+		m.tiedAt = now
 	}
+
 	m.tieLastSeen = now
 	return now-m.tiedAt >= m.params.TieDelay
 }
@@ -293,6 +389,7 @@ func (m *Machine) sendExtraAdvert(now time.Duration) {
 	if now < m.nextExtraAdvert {
 		return
 	}
+
 	m.nextExtraAdvert = now + m.params.Interval
 	m.send(m.params.Priority)
 	m.deadline = now + m.params.Interval
@@ -304,21 +401,41 @@ const announceGap = 100 * time.Millisecond
 // announceAgain announces the addresses now, or at the end of announceGap. It must not skip the last advert of a router
 // that yields: until then neighbors may have learned the addresses from there.
 func (m *Machine) announceAgain(now time.Duration) {
-	if m.announcementDue = now < m.nextAnnouncement; m.announcementDue {
+	m.announcementDue = now < m.nextAnnouncement
+	if m.announcementDue {
 		return
 	}
+
 	m.nextAnnouncement = now + announceGap
 	m.actions = append(m.actions, Announce{})
 }
 
 // toActive sends the advert before anything else, because that is what keeps other routers from taking over.
 func (m *Machine) toActive(now time.Duration) {
-	m.state, m.resuming, m.lowerSeen, m.failingOver, m.failedOver = spec.InstanceActive, false, false, false, false
-	m.activeRouter, m.activeInterval, m.rival, m.defersUntil = m.params.Primary, m.params.Interval, Rival{}, 0
-	m.deadline, m.pending = now+m.params.Interval, true
-	m.nextExtraAdvert, m.nextAnnouncement, m.announcementDue, m.tied = now, now+announceGap, false, false
+	m.state = spec.InstanceActive
+	m.activeRouter = m.params.Primary
+	m.activeInterval = m.params.Interval
+	m.deadline = now + m.params.Interval
+	m.pending = true
+
+	// Nothing carries over from the previous election.
+	m.resuming = false
+	m.failingOver = false
+	m.failedOver = false
+	m.defersUntil = 0
+	m.lowerSeen = false
+	m.rival = Rival{}
+	m.tied = false
+
+	// The announcement below counts toward its rate limit, but the advert does not.
+	m.nextExtraAdvert = now
+	m.nextAnnouncement = now + announceGap
+	m.announcementDue = false
+
 	m.send(m.params.Priority)
-	if m.hasAddresses { // no other router has taken over
+
+	// The addresses are still in place after Resume, or if no successor has taken over.
+	if m.hasAddresses {
 		m.actions = append(m.actions, Announce{})
 		return
 	}
@@ -326,15 +443,33 @@ func (m *Machine) toActive(now time.Duration) {
 	m.actions = append(m.actions, Acquire{})
 }
 
+// toBackup enters the backup state or stays in it, and restarts Active_Down_Timer.
 func (m *Machine) toBackup(now time.Duration, activeInterval time.Duration) {
 	m.release()
 	if m.state == spec.InstanceActive && m.activeRouter == m.params.Primary {
 		m.activeRouter = netip.Addr{}
 	}
-	m.state, m.failingOver = spec.InstanceBackup, false
-	m.ready, m.following, m.preemption = false, false, Preemption{}
+
+	m.state = spec.InstanceBackup
+	m.failingOver = false
+	m.ready = false
+	m.following = false
+	m.preemption = Preemption{}
+
 	m.activeInterval = activeInterval
-	m.deadline, m.pending = now+m.params.ActiveDownInterval(activeInterval), true
+	m.deadline = now + m.params.ActiveDownInterval(activeInterval)
+	m.pending = true
+}
+
+// yieldWithGroup makes an active router a backup without waiting for a successor's advert.
+func (m *Machine) yieldWithGroup(now time.Duration) {
+	if m.state != spec.InstanceActive {
+		return
+	}
+
+	m.send(packet.PriorityStop)
+	m.releaseAfterTakeover()
+	m.toBackup(now, m.params.Interval)
 }
 
 // leaveElection goes to initialize or fault. Only an active router sends priority 0 (§6.4.2, §6.4.3).
@@ -342,10 +477,13 @@ func (m *Machine) leaveElection(state spec.InstanceState) {
 	if m.state == spec.InstanceActive {
 		m.send(packet.PriorityStop)
 	}
+
 	m.release()
+
 	m.resuming = false
 	m.state = state
-	m.pending, m.failingOver = false, false
+	m.pending = false
+	m.failingOver = false
 	m.activeRouter = netip.Addr{}
 }
 
@@ -355,7 +493,8 @@ const maxShutdownWait = 5 * time.Second
 
 func (m *Machine) gracefulShutdown(now time.Duration) {
 	switch {
-	case m.failingOver: // priority 0 was sent already
+	case m.failingOver:
+		// Priority 0 was sent already. The wait continues, but the router no longer returns to the election.
 		m.failingOver = false
 		m.deadline = min(m.deadline, now+maxShutdownWait)
 	case m.state != spec.InstanceActive:
@@ -370,9 +509,11 @@ func (m *Machine) failover(now time.Duration) {
 	m.resign(now)
 }
 
-// deferral is longer than a successor takes to find that it has to yield too.
+// deferral is how long a router lets other backups go first after a Yield. It is longer than a successor takes to find
+// that it has to yield too.
 const deferral = 2 * time.Minute
 
+// resign offers the active role to the other routers, and takes it back if none accepts.
 func (m *Machine) resign(now time.Duration) {
 	if m.state == spec.InstanceActive {
 		m.failingOver = true
@@ -380,6 +521,7 @@ func (m *Machine) resign(now time.Duration) {
 	}
 }
 
+// awaitSuccessor sends priority 0 but keeps the addresses, because packets need a director until a backup has taken over.
 func (m *Machine) awaitSuccessor(now, atMost time.Duration) {
 	m.send(packet.PriorityStop)
 	m.state = spec.InstanceInitialize
@@ -390,34 +532,67 @@ func (m *Machine) awaitSuccessor(now, atMost time.Duration) {
 func (m *Machine) configure(now time.Duration, p Parameters) {
 	old := m.params
 	m.params = p
+
 	switch m.state {
 	case spec.InstanceBackup:
-		before := old.ActiveDownInterval(m.activeInterval)
-		if !m.activeRouter.IsValid() {
-			m.activeInterval = p.Interval // no active router has set another one
-		}
-		m.deadline += p.ActiveDownInterval(m.activeInterval) - before
-		if old.Unheard && !p.Unheard && !m.advertSeen {
-			m.deadline = now + p.ActiveDownInterval(m.activeInterval) // only now could an advert arrive
-		}
-		if p.Priority > old.Priority && !m.preemption.Begun {
-			m.rival.Highest = 0 // this router's gain causes the next preemption, whatever the other has just lost
-		}
-		failsHereToo := p.FastPreempt && p.Priority <= m.rival.Priority
-		if m.preemption.Begun && (failsHereToo || old.Preempt && !p.Preempt && p.Priority != packet.PriorityOwner) {
-			m.ready, m.deadline, m.preemption = false, m.preemption.RivalDown.Std(), Preemption{}
-		}
-		if m.ready && !m.heldBack() { // only Hold or Grouped kept it from being active
-			m.deadline = now
-		}
+		m.reconfigureBackup(now, old)
 	case spec.InstanceActive:
-		m.activeRouter, m.activeInterval = p.Primary, p.Interval
-		// Other routers expect the next advert after the old interval, so a longer one starts with that advert. A shorter
-		// one starts immediately.
-		m.deadline = min(m.deadline, now+p.Interval)
-		if p.FastPreempt && p.Priority < old.Priority {
-			m.deadline = min(m.deadline, now)
+		m.reconfigureActive(now, old)
+	}
+}
+
+// reconfigureBackup adjusts a backup's deadline and preemption after its parameters have changed from old.
+func (m *Machine) reconfigureBackup(now time.Duration, old Parameters) {
+	p := m.params
+
+	// The timer keeps its start and changes only its length. The configured interval applies until an active router
+	// advertises its own.
+	oldTimeout := old.ActiveDownInterval(m.activeInterval)
+	if !m.activeRouter.IsValid() {
+		m.activeInterval = p.Interval
+	}
+	m.deadline += p.ActiveDownInterval(m.activeInterval) - oldTimeout
+
+	// No advert could arrive before the switch port was forwarding, so the silence counts only from now.
+	startedForwarding := old.Unheard && !p.Unheard
+	if startedForwarding && !m.advertSeen {
+		m.deadline = now + p.ActiveDownInterval(m.activeInterval)
+	}
+
+	// This router's gain causes the next preemption. It needs a permit, even if the rival's priority has just dropped.
+	if p.Priority > old.Priority && !m.preemption.Begun {
+		m.rival.Highest = 0
+	}
+
+	// A preemption ends if the tracker that failed on the rival fails here too, or if preemption is switched off. An owner
+	// preempts regardless of that setting (§6.1).
+	if m.preemption.Begun {
+		failsHereToo := p.FastPreempt && p.Priority <= m.rival.Priority
+		switchedOff := old.Preempt && !p.Preempt && !p.isOwner()
+		if failsHereToo || switchedOff {
+			m.cancelPreemption()
 		}
+	}
+
+	// A ready router has already waited. Only Hold or Grouped kept it from becoming active.
+	if m.ready && !m.heldBack() {
+		m.deadline = now
+	}
+}
+
+// reconfigureActive schedules an active router's next advert after its parameters have changed from old.
+func (m *Machine) reconfigureActive(now time.Duration, old Parameters) {
+	p := m.params
+	m.activeRouter = p.Primary
+	m.activeInterval = p.Interval
+
+	// Other routers expect the next advert after the old interval, so a longer one starts with that advert. A shorter
+	// one starts immediately.
+	m.deadline = min(m.deadline, now+p.Interval)
+
+	// A backup can preempt only after it has received the lower priority.
+	if p.FastPreempt && p.Priority < old.Priority {
+		m.deadline = min(m.deadline, now)
 	}
 }
 

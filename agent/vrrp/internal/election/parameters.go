@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -38,6 +39,12 @@ type Parameters struct {
 	TieDelay time.Duration
 }
 
+// lowestPriority is the lowest priority of a router that takes part in the election. It has the greatest Skew_Time.
+const lowestPriority = 1
+
+// isOwner reports whether the router is the owner of the addresses.
+func (p Parameters) isOwner() bool { return p.Priority == packet.PriorityOwner }
+
 // SkewTime returns Skew_Time of version 3.
 func SkewTime(priority uint8, activeInterval time.Duration) time.Duration {
 	return spec.SkewTime(spec.VRRPv3, int(priority), activeInterval)
@@ -45,7 +52,9 @@ func SkewTime(priority uint8, activeInterval time.Duration) time.Duration {
 
 // successorTimeout is how long a router that resigns waits for a successor. It is twice the greatest Skew_Time, because the
 // priority of the others is unknown.
-func successorTimeout(interval time.Duration) time.Duration { return 2 * SkewTime(1, interval) }
+func successorTimeout(interval time.Duration) time.Duration {
+	return 2 * SkewTime(lowestPriority, interval)
+}
 
 // ActiveDownInterval returns Active_Down_Interval of version 3.
 func ActiveDownInterval(priority uint8, activeInterval time.Duration) time.Duration {

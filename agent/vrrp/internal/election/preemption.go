@@ -4,12 +4,15 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Preemption is a backup's attempt to take over from a working router. With Parameters.NeedsPermit it waits for a Permit.
 // Nothing else does: a takeover from a silent router happens at the protocol's time.
+//
+// It begins with the first discarded advert, and becomes overdue if the backup's timer expires before the permit arrives.
+// Permitted and Overdue both imply Begun. It is reset when the backup accepts an active router, when that router resigns,
+// or when new parameters cancel it. It has no meaning outside the backup state.
 type Preemption struct {
 	// Begun is set while adverts are discarded. The active router counts as down at RivalDown.
 	Begun     bool          `json:"begun,omitzero"`
@@ -31,34 +34,58 @@ func (r *Rival) observe(a Advert) {
 	if r.Source != a.Source {
 		*r = Rival{Source: a.Source}
 	}
-	r.Highest, r.Priority = max(r.Highest, a.Priority), a.Priority
+
+	r.Highest = max(r.Highest, a.Priority)
+	r.Priority = a.Priority
 }
 
 // AwaitsPermit reports whether the router is preempting, and does so only with a Permit. An owner needs none. Nor does a
 // takeover from a router whose priority has dropped, which is how weighted trackers fail.
 func (m *Machine) AwaitsPermit() bool {
-	return m.state == spec.InstanceBackup && m.preemption.Begun && m.params.NeedsPermit &&
-		m.params.Priority != packet.PriorityOwner && m.rival.Priority >= m.rival.Highest
+	preempting := m.state == spec.InstanceBackup && m.preemption.Begun
+	if !preempting || !m.params.NeedsPermit {
+		return false
+	}
+
+	rivalDropped := m.rival.Priority < m.rival.Highest
+	return !m.params.isOwner() && !rivalDropped
 }
 
 // discard ignores the advert of a router of lower priority, so that the timer expires and this router takes over.
 func (m *Machine) discard(now time.Duration, a Advert) {
 	m.activeRouter = a.Source
-	m.preemption.Begun, m.preemption.RivalDown = true, spec.Duration(now+m.params.ActiveDownInterval(a.Interval))
+	m.preemption.Begun = true
+	m.preemption.RivalDown = spec.Duration(now + m.params.ActiveDownInterval(a.Interval))
 }
 
-// postpone moves the deadline if the permit is missing and the active router is still advertising.
-func (m *Machine) postpone(now time.Duration) (postponed bool) {
-	if !m.AwaitsPermit() || m.preemption.Permitted || now >= m.preemption.RivalDown.Std() {
-		return false
-	}
-	m.preemption.Overdue, m.ready, m.deadline = true, false, m.preemption.RivalDown.Std()
-	return true
+// lacksPermit reports whether the takeover has to wait for a permit. It never does once the rival has fallen silent.
+func (m *Machine) lacksPermit(now time.Duration) bool {
+	rivalAlive := now < m.preemption.RivalDown.Std()
+	return m.AwaitsPermit() && !m.preemption.Permitted && rivalAlive
+}
+
+// postponePreemption waits for the permit, but only until the rival counts as down.
+func (m *Machine) postponePreemption() {
+	m.preemption.Overdue = true
+	m.ready = false
+	m.deadline = m.preemption.RivalDown.Std()
+}
+
+// cancelPreemption sets the deadline that would apply if the rival's last advert had been accepted.
+func (m *Machine) cancelPreemption() {
+	m.ready = false
+	m.deadline = m.preemption.RivalDown.Std()
+	m.preemption = Preemption{}
 }
 
 // resumePreemption makes an overdue preemption happen now, if nothing keeps it waiting anymore.
 func (m *Machine) resumePreemption(now time.Duration) {
-	if m.preemption.Overdue && m.state == spec.InstanceBackup && (m.preemption.Permitted || !m.AwaitsPermit()) {
-		m.preemption.Overdue, m.deadline = false, min(m.deadline, now)
+	if !m.preemption.Overdue || m.state != spec.InstanceBackup {
+		return
+	}
+
+	if m.preemption.Permitted || !m.AwaitsPermit() {
+		m.preemption.Overdue = false
+		m.deadline = min(m.deadline, now)
 	}
 }

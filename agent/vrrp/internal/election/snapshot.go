@@ -7,7 +7,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// MachineState has the fields of Machine.
+// MachineState has the fields of Machine. A handover passes it to another version of the agent, so the JSON names are fixed.
 type MachineState struct {
 	Version          uint8              `json:"version"`
 	Primary          netip.Addr         `json:"primary"`
@@ -134,18 +134,23 @@ func RestoreMachine(s MachineState) *Machine {
 // AfterPause returns the state at the end of a suspension from at to now. The adverts of an active router continued at
 // their regular times. A backup waits longer by the duration of the suspension, because it did not receive any adverts.
 func (s MachineState) AfterPause(at, now time.Duration) MachineState {
+	if !s.Pending || now <= at {
+		return s
+	}
+
 	interval := s.Interval.Std()
-	switch {
-	case !s.Pending || now <= at:
-	case s.State == spec.InstanceActive && interval > 0:
+	if s.State == spec.InstanceActive && interval > 0 {
 		if late := now - s.Deadline.Std(); late >= 0 {
-			s.Deadline += spec.Duration((late/interval + 1) * interval)
+			advertsSent := late/interval + 1
+			s.Deadline += spec.Duration(advertsSent * interval)
 		}
-	default:
-		s.Deadline += spec.Duration(now - at)
-		if s.Preemption.Begun {
-			s.Preemption.RivalDown += spec.Duration(now - at)
-		}
+		return s
+	}
+
+	pause := spec.Duration(now - at)
+	s.Deadline += pause
+	if s.Preemption.Begun {
+		s.Preemption.RivalDown += pause
 	}
 	return s
 }

@@ -28,7 +28,7 @@ const (
 
 // DecideGroup compares the states of all members.
 func DecideGroup(members []*Machine) GroupDecision {
-	active, ready, following := 0, 0, 0
+	var active, ready, following int
 	for _, m := range members {
 		switch {
 		case m.State() == spec.InstanceActive:
@@ -39,6 +39,7 @@ func DecideGroup(members []*Machine) GroupDecision {
 			following++
 		}
 	}
+
 	switch {
 	case following > 0 && active > 0:
 		return YieldAll
