@@ -30,7 +30,7 @@ type addressReconciler struct {
 	// verifyAll makes the next pass check for addresses that were added or removed externally.
 	verifyAll atomic.Bool
 
-	// mu is never taken by the event loop.
+	// mu guards the fields below and every applied. The event loop never takes it.
 	mu      longlock.Mutex
 	clients map[client]*applied
 	// paused suspends reconciliation.
@@ -69,7 +69,11 @@ type desired struct {
 	garp          spec.GARP
 }
 
-// applied is the state that has been applied for a client.
+// applied is the state that has been applied for a client. The reconciler's mu guards it.
+//
+// Addresses, routes and rules are recorded even if adding them fails, and are forgotten only once removing them succeeds.
+// The lists therefore cover everything that the client may have in the kernel. fulfilled is nil while the client is
+// inactive or its addresses could not be added, and no announcement is pending then.
 type applied struct {
 	// addresses may be on the interface: the reconciler has added them, or a killed process may have left them.
 	addresses []placedVIP
@@ -120,6 +124,7 @@ func (a *addressReconciler) verify() {
 func (a *addressReconciler) Run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+
 	for running := true; running; {
 		select {
 		case <-ctx.Done():
@@ -127,6 +132,7 @@ func (a *addressReconciler) Run(ctx context.Context) {
 		case <-a.wakeup:
 		case <-timer.C:
 		}
+
 		a.notifyRoles(true)
 		next := a.reconcile()
 		a.notifyRoles(false)
@@ -142,6 +148,7 @@ func (a *addressReconciler) notifyRoles(active bool) {
 	if a.roles == nil {
 		return
 	}
+
 	var news []*applied
 	roles := map[string]bool{}
 	a.mu.Lock()
@@ -150,16 +157,24 @@ func (a *addressReconciler) notifyRoles(active bool) {
 			continue // the usual case
 		}
 		r, ok := c.(*virtualRouter)
-		if !ok || a.paused || c.desiredState().active != active || !active && len(state.addresses) > 0 {
+		if !ok || a.paused || c.desiredState().active != active {
 			continue
 		}
-		news, roles[r.name()] = append(news, state), active
+		if stillReleasing := !active && len(state.addresses) > 0; stillReleasing {
+			continue
+		}
+
+		news = append(news, state)
+		roles[r.name()] = active
 	}
 	a.mu.Unlock()
+
 	if len(news) == 0 {
 		return
 	}
+
 	a.roles(roles)
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, state := range news {
@@ -180,11 +195,13 @@ func (a *addressReconciler) reconcile() (next time.Time) {
 	if a.paused {
 		return time.Time{}
 	}
+
 	check := a.verifyAll.Swap(false)
 	busy := a.clients
 	if !check && !a.removedSome {
 		busy = a.busyClients(time.Now())
 	}
+
 	// Remove before adding: an address may move from one client to another.
 	for c, state := range busy {
 		if a.removeUnwanted(c, state, c.desiredState()) {
@@ -194,18 +211,24 @@ func (a *addressReconciler) reconcile() (next time.Time) {
 	if check {
 		a.evictStrays()
 	}
+
+	// The kernel may have removed the addresses of any client along with these.
 	if a.removedSome {
-		check, busy = true, a.clients
+		check = true
+		busy = a.clients
 	}
 	a.addMissing(a.activeClients(busy, check))
+
 	// Announce, and find out when the next pass is due.
 	for c, state := range busy {
 		a.announceDue(c, state)
 		state.due = earliest(state.schedule.due, state.removeRetry, state.announceRetry)
 	}
+
 	for _, state := range a.clients {
 		next = earliest(next, state.due)
 	}
+
 	a.removedSome = false
 	return next
 }
@@ -213,7 +236,10 @@ func (a *addressReconciler) reconcile() (next time.Time) {
 // earliest returns the earliest of the times that are not zero.
 func earliest(times ...time.Time) (first time.Time) {
 	for _, t := range times {
-		if !t.IsZero() && (first.IsZero() || t.Before(first)) {
+		if t.IsZero() {
+			continue
+		}
+		if first.IsZero() || t.Before(first) {
 			first = t
 		}
 	}
@@ -233,14 +259,17 @@ func (a *addressReconciler) busyClients(now time.Time) map[client]*applied {
 
 // removeUnwanted removes what is applied but no longer desired. It reports whether there was anything.
 func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired) bool {
-	if !w.active {
-		state.forgetAnnouncements()
-	}
+	// An inactive client wants nothing. Its interface with the virtual MAC keeps the addresses, but goes on standby.
 	standby := ""
 	if !w.active {
-		w, standby = &desired{}, w.virtual
+		state.forgetAnnouncements()
+		standby = w.virtual
+		w = &desired{}
 	}
-	gone, routes, rules := without(state.addresses, w.addresses), without(state.routes, w.routes), without(state.rules, w.rules)
+
+	gone := without(state.addresses, w.addresses)
+	routes := without(state.routes, w.routes)
+	rules := without(state.rules, w.rules)
 	if len(gone) == 0 && len(routes) == 0 && len(rules) == 0 {
 		state.removeRetry = time.Time{}
 		return false
@@ -248,8 +277,11 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	if time.Now().Before(state.removeRetry) {
 		return false
 	}
+
 	state.removeRetry = time.Time{}
-	ruleErr := a.rules.RemoveRules(rules) // a failure must not keep the addresses here
+
+	// A rule that cannot be removed must not keep the addresses on this director.
+	ruleErr := a.rules.RemoveRules(rules)
 	err := a.routes.RemoveRoutes(routes)
 	if err == nil {
 		err = byInterface(a.unshared(c, gone), func(iface string, addresses []netip.Prefix) error {
@@ -265,7 +297,9 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 		c.warn("remove virtual addresses and routes", err)
 		return false
 	}
-	state.addresses, state.routes = without(state.addresses, gone), without(state.routes, routes)
+
+	state.addresses = without(state.addresses, gone)
+	state.routes = without(state.routes, routes)
 	state.rules = without(state.rules, rules)
 	return true
 }
@@ -273,24 +307,19 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 // evictStrays removes addresses from interfaces whose clients are not active. They were added externally or reappeared with
 // an interface, and conflict with the active router's.
 func (a *addressReconciler) evictStrays() {
-	wanted := map[addressKey]bool{}
+	wanted := a.wantedAddresses()
+	idle := a.idleClients()
+
+	// An address may belong to an active client too. An interface with a virtual MAC keeps its addresses on standby.
 	var unwanted []placedVIP
-	for c := range a.clients {
-		if w := c.desiredState(); w.active {
-			for _, p := range w.addresses {
-				wanted[p.key()] = true
+	for _, w := range idle {
+		for _, p := range w.addresses {
+			if !wanted[p.key()] && p.iface != w.virtual {
+				unwanted = append(unwanted, p)
 			}
 		}
 	}
-	idle := a.idleClients()
-	for _, w := range idle {
-		unwanted = append(
-			unwanted,
-			slices.DeleteFunc(
-				slices.Clone(w.addresses),
-				func(p placedVIP) bool { return wanted[p.key()] || p.iface == w.virtual },
-			)...)
-	}
+
 	found := map[addressKey]netip.Prefix{}
 	err := byInterface(unwanted, func(iface string, addresses []netip.Prefix) error {
 		evicted, err := a.addresses.Evict(iface, addresses)
@@ -299,6 +328,7 @@ func (a *addressReconciler) evictStrays() {
 		}
 		return err
 	})
+
 	for c, w := range idle {
 		if w.virtual != "" {
 			wasUp, bad := a.links.StandBy(w.virtual)
@@ -307,6 +337,7 @@ func (a *addressReconciler) evictStrays() {
 			}
 			err = errors.Join(err, bad)
 		}
+
 		var evicted []netip.Prefix
 		for _, p := range w.addresses {
 			if actual, ok := found[p.key()]; ok {
@@ -316,11 +347,25 @@ func (a *addressReconciler) evictStrays() {
 		if len(evicted) > 0 {
 			c.evicted(evicted)
 		}
+
 		if err != nil {
 			c.warn("look for stray virtual addresses", err)
 			err = nil // report it once
 		}
 	}
+}
+
+// wantedAddresses returns the addresses of all active clients.
+func (a *addressReconciler) wantedAddresses() map[addressKey]bool {
+	wanted := map[addressKey]bool{}
+	for c := range a.clients {
+		if w := c.desiredState(); w.active {
+			for _, p := range w.addresses {
+				wanted[p.key()] = true
+			}
+		}
+	}
+	return wanted
 }
 
 // idleClients returns the clients that are not active and have nothing left to remove.
@@ -339,13 +384,19 @@ func (a *addressReconciler) activeClients(clients map[client]*applied, check boo
 	active := map[client]*desired{}
 	for c, state := range clients {
 		w := c.desiredState()
-		if !w.active || w == state.fulfilled && !check {
+		needsWork := check || w != state.fulfilled
+		if !w.active || !needsWork {
 			continue
 		}
-		if a.roles != nil && (state.role == nil || !*state.role) {
-			a.wake() // it became active since notifyRoles
+
+		// The role is reported before the addresses are added. A client that has become active since notifyRoles waits for
+		// the next pass.
+		roleReported := state.role != nil && *state.role
+		if a.roles != nil && !roleReported {
+			a.wake()
 			continue
 		}
+
 		active[c] = w
 	}
 	return active
@@ -358,20 +409,24 @@ func (a *addressReconciler) addMissing(clients map[client]*desired) {
 	for _, w := range clients {
 		all = append(all, w.addresses...)
 	}
+
 	added, err := a.ensureAddresses(all)
 	isNew := make(map[placedVIP]bool, len(added))
 	for _, p := range added {
 		isNew[p] = true
 	}
+
 	for c, w := range clients {
+		// The batch may have failed because of another client, so each client tries again separately.
 		var failure error
-		if err != nil { // the error may concern another client
+		if err != nil {
 			var more []placedVIP
 			more, failure = a.ensureAddresses(w.addresses)
 			for _, p := range more {
 				isNew[p] = true
 			}
 		}
+
 		var own []placedVIP
 		for _, p := range w.addresses {
 			if isNew[p] {
@@ -394,15 +449,19 @@ func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, a
 		c.failed(err)
 		return
 	}
+
 	if missing := alsoIn(announce, state.fulfilled); len(missing) > 0 && !a.removedSome {
 		c.restored(prefixesOf(missing))
 	}
+
 	if err := a.routes.EnsureRoutes(w.routes); err != nil {
 		c.warn("add the virtual routes", err) // the next pass tries again
 	}
 	if err := a.rules.EnsureRules(w.rules); err != nil {
 		c.warn("add the virtual rules", err)
 	}
+
+	// After a takeover or on request, all addresses are announced, and not only those that were missing.
 	if state.fulfilled == nil || state.fulfilled.announcements != w.announcements {
 		announce = w.addresses
 	}
@@ -423,6 +482,7 @@ func (a *addressReconciler) ensureAddresses(all []placedVIP) (added []placedVIP,
 		}
 		return err
 	})
+
 	if len(fresh) > 0 {
 		added = slices.DeleteFunc(slices.Clone(all), func(p placedVIP) bool { return !fresh[p.key()] })
 	}
@@ -433,17 +493,20 @@ func (a *addressReconciler) ensureAddresses(all []placedVIP) (added []placedVIP,
 // in the next pass.
 func (a *addressReconciler) announceDue(c client, state *applied) {
 	if c.desiredState().quiet {
-		state.unannounced, state.announceRetry, state.schedule = nil, time.Time{}, announcementSchedule{}
+		state.clearUnannounced()
+		state.schedule = announcementSchedule{}
 		return
 	}
+
 	if now := time.Now(); len(state.unannounced) > 0 && !now.Before(state.announceRetry) {
 		if a.announce(c, state.unannounced) {
-			state.unannounced, state.announceRetry = nil, time.Time{}
+			state.clearUnannounced()
 		} else {
 			state.announceRetry = now.Add(addressRetry)
 		}
 		state.schedule.start(now, state.fulfilled.garp)
 	}
+
 	if state.fulfilled == nil {
 		return
 	}
@@ -466,6 +529,7 @@ func (a *addressReconciler) announce(c client, addresses []placedVIP) (done bool
 func (a *addressReconciler) add(c client) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	w := c.desiredState()
 	state := &applied{addresses: w.addresses, routes: w.routes, rules: w.rules}
 	a.clients[c] = state
@@ -477,11 +541,13 @@ func (a *addressReconciler) add(c client) {
 func (a *addressReconciler) remove(c client) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	state := a.clients[c]
 	delete(a.clients, c)
 	if state.isEmpty() {
 		return
 	}
+
 	a.removeUnwanted(c, state, &desired{virtual: c.desiredState().virtual})
 	a.removedSome = true
 	a.verify() // another client may want the same address
@@ -491,6 +557,7 @@ func (a *addressReconciler) remove(c client) {
 func (a *addressReconciler) addAnnounced(c client) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	w := c.desiredState()
 	seen := *w
 	seen.announcements = 0 // there may have been a request since that process counted
@@ -502,6 +569,7 @@ func (a *addressReconciler) addAnnounced(c client) {
 		schedule:  announcementSchedule{garp: w.garp},
 	}
 	state.schedule.refresh(time.Now())
+
 	a.clients[c] = state
 	a.wake()
 }
@@ -511,6 +579,7 @@ func (a *addressReconciler) addAnnounced(c client) {
 func (a *addressReconciler) pause() (done map[*virtualRouter]bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	a.paused = true
 	done = make(map[*virtualRouter]bool, len(a.clients))
 	for c, state := range a.clients {
@@ -544,13 +613,19 @@ func (s *applied) isEmpty() bool { return len(s.addresses)+len(s.routes)+len(s.r
 
 // forgetAnnouncements is called when the desired state is no longer applied.
 func (s *applied) forgetAnnouncements() {
-	s.fulfilled, s.schedule = nil, announcementSchedule{}
-	s.unannounced, s.announceRetry = nil, time.Time{}
+	s.fulfilled = nil
+	s.schedule = announcementSchedule{}
+	s.clearUnannounced()
+}
+
+func (s *applied) clearUnannounced() {
+	s.unannounced = nil
+	s.announceRetry = time.Time{}
 }
 
 // isAnnounced reports whether the desired state is applied and its addresses were announced as often as configured.
 // Refreshes do not count.
 func (s *applied) isAnnounced(w *desired) bool {
-	return s.fulfilled != nil && s.fulfilled.announcements == w.announcements && len(s.unannounced) == 0 &&
-		s.schedule.refreshing()
+	requestSeen := s.fulfilled != nil && s.fulfilled.announcements == w.announcements
+	return requestSeen && len(s.unannounced) == 0 && s.schedule.refreshing()
 }

@@ -24,7 +24,7 @@ type announcementSchedule struct {
 // time.
 const batchDuration = 10 * time.Millisecond
 
-// A round that is later than maxAnnouncementDelay was held up because the process was stopped, and another router may
+// A round that is later than maxAnnouncementDelay was delayed because the process was stopped, and another router may
 // have taken over. Such a round is postponed by the same time. By then it is known whether this router is still active.
 const maxAnnouncementDelay = 100 * time.Millisecond
 
@@ -44,10 +44,15 @@ func (r *announcementSchedule) start(now time.Time, g spec.GARP) {
 		r.refresh(now)
 		return
 	}
+
 	r.rounds = slices.Repeat([]time.Time{now.Add(g.Delay.Std())}, g.Repeat)
-	for d := firstRepetition; d <= lastRepetition && (g.Refresh == 0 || d < g.Refresh.Std()); d *= 2 {
+	for d := firstRepetition; d <= lastRepetition; d *= 2 {
+		if coveredByRefresh := g.Refresh != 0 && d >= g.Refresh.Std(); coveredByRefresh {
+			break
+		}
 		r.rounds = append(r.rounds, now.Add(d))
 	}
+
 	slices.SortFunc(r.rounds, time.Time.Compare)
 	r.next(now)
 }
@@ -55,10 +60,13 @@ func (r *announcementSchedule) start(now time.Time, g spec.GARP) {
 // next plans the next round: the first one that is left, or a refresh if that is due earlier.
 func (r *announcementSchedule) next(now time.Time) {
 	refresh := now.Add(r.garp.Refresh.Std())
-	if r.garp.Refresh > 0 && r.refreshes == 0 && (len(r.rounds) == 0 || r.rounds[0].After(refresh)) {
+	needsRefresh := r.garp.Refresh > 0 && r.refreshes == 0
+	refreshIsFirst := len(r.rounds) == 0 || r.rounds[0].After(refresh)
+	if needsRefresh && refreshIsFirst {
 		r.refreshes = r.garp.RefreshRepeat
 		r.rounds = slices.Concat(slices.Repeat([]time.Time{refresh}, r.refreshes), r.rounds)
 	}
+
 	if len(r.rounds) == 0 {
 		r.due = time.Time{}
 	} else if next := r.rounds[0]; next.After(r.due) {
@@ -80,6 +88,7 @@ func (r *announcementSchedule) setGARP(now time.Time, g spec.GARP) {
 	if r.garp == g {
 		return
 	}
+
 	r.garp = g
 	if r.refreshing() {
 		r.refresh(now)
@@ -96,16 +105,22 @@ func (r *announcementSchedule) nextBatch(now time.Time, n int) (from, to int) {
 		r.due = now.Add(maxAnnouncementDelay)
 		return 0, 0
 	}
+
 	rate := max(r.garp.Rate, 1)
-	piece := max(rate*int(batchDuration)/int(time.Second), 1)
+	perBatch := max(rate*int(batchDuration)/int(time.Second), 1)
 	from = min(r.nextAddress, n)
-	to = min(from+piece, n)
+	to = min(from+perBatch, n)
+
 	r.nextAddress = to
 	r.due = now.Add(time.Duration(to-from) * time.Second / time.Duration(rate))
 	if to < n {
 		return from, to
 	}
-	r.nextAddress, r.rounds, r.refreshes = 0, r.rounds[1:], max(r.refreshes-1, 0)
+
+	// The round is complete.
+	r.nextAddress = 0
+	r.rounds = r.rounds[1:]
+	r.refreshes = max(r.refreshes-1, 0)
 	r.next(now)
 	return from, to
 }

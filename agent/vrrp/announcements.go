@@ -48,6 +48,7 @@ func newAnnouncementListener(source Announcements, clock realtime.Clock) *announ
 
 func (l *announcementListener) listen() {
 	defer close(l.done)
+
 	for {
 		address, err := l.source.Next()
 		switch {
@@ -57,6 +58,7 @@ func (l *announcementListener) listen() {
 			time.Sleep(announcementLead) // after the interface went down, Next fails once
 			continue
 		}
+
 		l.mu.Lock()
 		if len(l.lastReceived) >= maxRememberedAddresses {
 			clear(l.lastReceived)
@@ -73,6 +75,7 @@ func (l *announcementListener) listen() {
 func awaitAnnouncements(expected map[*announcementListener][]netip.Addr, since time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), maxReleaseDelay)
 	defer cancel()
+
 	for l, addresses := range expected {
 		l.wait(ctx, addresses, since)
 	}
@@ -88,6 +91,7 @@ func (l *announcementListener) wait(ctx context.Context, addresses []netip.Addr,
 		if !missing {
 			return
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():

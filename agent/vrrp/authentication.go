@@ -28,7 +28,9 @@ type authentication struct {
 }
 
 func (a *authentication) configure(in instanceInput) {
-	a.key, a.sequence = nil, in.sequence
+	a.key = nil
+	a.sequence = in.sequence
+
 	switch settings := in.transport.hmac; {
 	case settings == nil:
 		a.history.Clear()
@@ -42,12 +44,16 @@ func (a *authentication) sign(datagram []byte, source netip.Addr, window time.Du
 	if a.key == nil {
 		return datagram
 	}
-	return packet.AppendTrailer(datagram, a.key.Sign(packet.MessageOf(datagram), source, auth.Next(a.sequence, time.Now(), window)))
+
+	sequence := auth.Next(a.sequence, time.Now(), window)
+	trailer := a.key.Sign(packet.MessageOf(datagram), source, sequence)
+	return packet.AppendTrailer(datagram, trailer)
 }
 
 // reject records a dropped advert, and sends at most one hint a second.
 func (a *authentication) reject(now time.Duration) {
-	if last := time.Duration(a.rejectedAt.Swap(int64(now))); last/time.Second != now/time.Second {
+	last := time.Duration(a.rejectedAt.Swap(int64(now)))
+	if last/time.Second != now/time.Second {
 		goroutine.Wake(a.hints)
 	}
 }
@@ -71,6 +77,7 @@ func (to *listener) authenticate(logs logQueue, now time.Duration, d packet.Data
 		}
 		return packet.Accepted
 	}
+
 	drop, skewed := to.verify(now, advert, trailer, d.Source)
 	switch state := &to.router.authentication; {
 	case skewed:
@@ -81,7 +88,8 @@ func (to *listener) authenticate(logs logQueue, now time.Duration, d packet.Data
 	case to.transport.hmac.Enforces():
 		state.reject(now)
 		return drop
-	case drop == packet.DropHMACMissing: // expected while authentication is turned on or off
+	case drop == packet.DropHMACMissing:
+		// Unsigned adverts are expected while authentication is being turned on or off.
 		to.reportMismatch(logs, now, MismatchHMACMissing, d.Source, slog.LevelDebug)
 	case drop != packet.DropHMACDuplicate:
 		to.reportMismatch(logs, now, mismatchOf(drop), d.Source, slog.LevelWarn)
@@ -94,10 +102,12 @@ func (to *listener) verify(now time.Duration, advert, trailer []byte, source net
 	if trailer == nil {
 		return packet.DropHMACMissing, false
 	}
+
 	sequence, signed := to.keys.Verify(advert, trailer, source)
 	if !signed {
 		return packet.DropHMACKey, false
 	}
+
 	mark := auth.Mark{Source: source, Sequence: sequence, At: now}
 	switch verdict := to.router.authentication.history.Check(mark, time.Now(), to.transport.timeWindow); verdict {
 	case auth.Stale:
@@ -116,14 +126,20 @@ func (to *listener) verify(now time.Duration, advert, trailer []byte, source net
 func (e *Engine) Unauthenticated() (names []string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	now := e.scheduler.Now()
 	for name, inst := range e.instances {
 		if !inst.spec.AuthHMAC.Enforces() || inst.state().State != spec.InstanceBackup {
 			continue
 		}
-		state, interval := &inst.router.authentication, inst.spec.AdvertisementInterval.Std()
-		accepted, rejected := time.Duration(state.acceptedAt.Load()), time.Duration(state.rejectedAt.Load())
-		if rejected-accepted > interval*3/2 && now-rejected < 3*interval {
+
+		interval := inst.spec.AdvertisementInterval.Std()
+		accepted := time.Duration(inst.router.authentication.acceptedAt.Load())
+		rejected := time.Duration(inst.router.authentication.rejectedAt.Load())
+
+		noneAccepted := rejected-accepted > interval*3/2
+		stillArriving := now-rejected < 3*interval
+		if noneAccepted && stillArriving {
 			names = append(names, name)
 		}
 	}

@@ -16,16 +16,27 @@ func (e *Engine) updateChanged(changed []string, before []spec.VRRPInstance) {
 	if e.loop == nil || e.suspended {
 		return
 	}
+
 	specs := slices.Clone(before)
 	for _, name := range changed {
 		if inst, ok := e.instances[name]; ok {
 			specs = append(specs, inst.spec)
 		}
 	}
-	if e.preparing || slices.ContainsFunc(specs, dropsPackets) || !e.updateAffected(specs) {
+
+	// The prepared input and the packet filter are always computed for all instances.
+	affectsAll := e.preparing || slices.ContainsFunc(specs, dropsPackets)
+	if affectsAll {
 		e.updateInstances()
 		return
 	}
+
+	done := e.updateAffected(specs)
+	if !done {
+		e.updateInstances()
+		return
+	}
+
 	if len(before) > 0 {
 		e.forgetTrackResults()
 		e.closeUnusedPorts()
@@ -40,6 +51,7 @@ func (e *Engine) updateAffected(specs []spec.VRRPInstance) (done bool) {
 	if slices.ContainsFunc(specs, hasLabel) {
 		e.labelAddresses()
 	}
+
 	names := e.affectedBy(specs)
 	on := map[interfaceFamily]bool{}
 	for _, name := range names {
@@ -49,6 +61,8 @@ func (e *Engine) updateAffected(specs []spec.VRRPInstance) (done bool) {
 			return false
 		}
 	}
+
+	// Computing the input may replace a port, which the unaffected instances would still refer to.
 	ports := map[interfaceFamily]*port{}
 	for at := range on {
 		ports[at] = e.ports[at]
@@ -59,6 +73,7 @@ func (e *Engine) updateAffected(specs []spec.VRRPInstance) (done bool) {
 			return false
 		}
 	}
+
 	e.configureRouters(names, inputs)
 	return true
 }
@@ -71,19 +86,27 @@ func (e *Engine) affectedBy(specs []spec.VRRPInstance) (names []string) {
 		groups[v.SyncGroup] = v.SyncGroup != ""
 		identities[identityOf(v)] = true
 	}
+
 	for more := true; more; {
-		more, names = false, names[:0]
+		more = false
+		names = names[:0]
 		for name, inst := range e.instances {
-			group, id := inst.spec.SyncGroup, identity{inst.interfaceFamily(), inst.spec.VirtualRouterID}
+			group := inst.spec.SyncGroup
+			id := identity{inst.interfaceFamily(), inst.spec.VirtualRouterID}
 			if !groups[group] && !identities[id] {
 				continue
 			}
 			names = append(names, name)
-			if group != "" && !groups[group] || !identities[id] {
-				groups[group], identities[id], more = group != "", true, true
+
+			addsGroup := group != "" && !groups[group]
+			if addsGroup || !identities[id] {
+				groups[group] = group != ""
+				identities[id] = true
+				more = true
 			}
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -95,6 +118,7 @@ func (e *Engine) inspectInterfacesOf(v spec.VRRPInstance) (same bool) {
 		if p.iface == virtual {
 			continue
 		}
+
 		was, known := e.monitoredInterfaces[p.on()]
 		is := e.inspectMonitoredInterface(p.on(), was)
 		e.monitoredInterfaces[p.on()] = is
@@ -119,6 +143,7 @@ func (e *Engine) forgetAddressInterfaces() {
 			return
 		}
 	}
+
 	for on, is := range unused {
 		e.stopListening(on, is.announcements)
 		delete(e.monitoredInterfaces, on)

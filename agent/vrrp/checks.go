@@ -20,31 +20,20 @@ func (p *port) handleDatagram(logs logQueue, now time.Duration, b []byte) {
 	if len(d.Message) >= 2 {
 		to = p.listeners[d.Message[1]].Load()
 	}
+
 	switch {
 	case drop == packet.Accepted && to != nil:
 		drop = p.acceptDatagram(logs, now, to, d)
 	case drop == packet.Accepted:
 		drop = dropReasonWithoutRouter(d)
 	}
+
 	switch {
 	case drop == packet.Accepted:
 	case to != nil:
-		m := mismatchOf(drop)
-		if m == MismatchTwoOwners && d.Message[2] != packet.PriorityOwner {
-			m = "" // the other router yields as soon as it receives the owner's adverts
-		}
-		to.router.drops.add(drop)
-		to.router.mismatches.add(m)
-		to.router.mismatches.warn(m, d.Source, now)
-		to.noteDroppedRival(m, d, now)
-		if to.limit.allow(string(drop), now) {
-			n := dropLogEntry(to.router.log(), drop, m, d.Source)
-			if m != "" {
-				n.events = []spec.Event{mismatchEvent(to.router.name(), m, d.Source)}
-			}
-			logs.log(n)
-		}
+		to.recordDrop(logs, now, d, drop)
 	case p.starting.Load():
+		// The datagram may be for a router that is not registered yet.
 	default:
 		p.drops.add(drop)
 		if p.limit.allow(string(drop), now) {
@@ -53,29 +42,56 @@ func (p *port) handleDatagram(logs logQueue, now time.Duration, b []byte) {
 	}
 }
 
+// recordDrop counts a dropped datagram for the listener's router, and reports the mismatch behind it.
+func (to *listener) recordDrop(logs logQueue, now time.Duration, d packet.Datagram, drop packet.DropReason) {
+	// An owner drops all adverts of version 2. That is no mismatch if the sender has a lower priority, because it yields as
+	// soon as it receives the owner's adverts.
+	m := mismatchOf(drop)
+	if m == MismatchTwoOwners && d.Message[2] != packet.PriorityOwner {
+		m = ""
+	}
+
+	to.router.drops.add(drop)
+	to.router.mismatches.add(m)
+	to.router.mismatches.warn(m, d.Source, now)
+	to.noteDroppedRival(m, d, now)
+
+	if to.limit.allow(string(drop), now) {
+		entry := dropLogEntry(to.router.log(), drop, m, d.Source)
+		if m != "" {
+			entry.events = []spec.Event{mismatchEvent(to.router.name(), m, d.Source)}
+		}
+		logs.log(entry)
+	}
+}
+
 // acceptDatagram checks a datagram with the listener's VRID. An advert that passes all checks is kept for the event loop.
 func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d packet.Datagram) packet.DropReason {
 	foreign := to.isForeign(d, &p.addressBuffer)
 	switch drop := to.transport.checkPath(d, to.own.Primary); {
 	case drop != packet.Accepted && foreign:
-		return packet.DropUnknownVRID // that router may use the id, for example with unicast
+		// An unrelated router on another path, for example with unicast, is free to use the same ID.
+		return packet.DropUnknownVRID
 	case drop != packet.Accepted:
 		return drop
 	case foreign && !to.transport.virtualMAC:
 		return packet.DropForeign
 	}
+
 	parsed, checksum, drop := packet.ParseInto(d.Message, to.own.Version, d.Source, d.Destination,
 		len(to.addresses) == 0, p.addressBuffer)
 	if drop != packet.Accepted {
 		return drop
 	}
 	p.addressBuffer = parsed.Addresses
+
 	if drop := to.transport.checkPacket(parsed, to.own); drop != packet.Accepted {
 		return drop
 	}
 	if drop := to.authenticate(logs, now, d); drop != packet.Accepted {
 		return drop
 	}
+
 	advert := election.Advert{Source: d.Source, Priority: parsed.Priority, Interval: parsed.Interval}
 	empty := to.latest.n == 0
 	if !to.latest.add(receivedAdvert{advert, now}) {
@@ -85,6 +101,7 @@ func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d 
 		p.withAdverts = append(p.withAdverts, to)
 		p.hasAdverts.Store(true)
 	}
+
 	p.urgency = max(p.urgency, urgencyOf(advert, now, to.last, to.router.following.Load()))
 	to.last = receivedAdvert{advert, now}
 	to.recordAdvert(logs, now, d.Source, parsed, checksum)
@@ -99,6 +116,7 @@ func (to *listener) isForeign(d packet.Datagram, room *[]netip.Addr) bool {
 	if len(theirs) == 0 {
 		return false // the advert lists no addresses
 	}
+
 	*room = theirs
 	return !spec.SameVirtualRouter(to.addresses, theirs)
 }
@@ -106,6 +124,7 @@ func (to *listener) isForeign(d packet.Datagram, room *[]netip.Addr) bool {
 // recordAdvert counts an accepted advert and reports what does not match our configuration.
 func (to *listener) recordAdvert(logs logQueue, now time.Duration, source netip.Addr, p packet.Packet, checksum packet.Checksum) {
 	to.router.received.Add(1)
+
 	if checksum == packet.ChecksumPseudoHeader && source.Is4() {
 		level := slog.LevelWarn
 		if to.transport.checksum == packet.ChecksumPseudoHeader {
@@ -113,6 +132,7 @@ func (to *listener) recordAdvert(logs logQueue, now time.Duration, source netip.
 		}
 		to.reportMismatch(logs, now, MismatchPseudoHeader, source, level)
 	}
+
 	switch {
 	case !spec.SameVirtualRouter(to.addresses, p.Addresses):
 		to.reportMismatch(logs, now, MismatchVirtualRouterID, source, slog.LevelWarn)
@@ -125,6 +145,7 @@ func (to *listener) recordAdvert(logs logQueue, now time.Duration, source netip.
 	if p.Priority == packet.PriorityOwner && to.own.Priority == packet.PriorityOwner {
 		to.reportMismatch(logs, now, MismatchTwoOwners, source, slog.LevelWarn)
 	}
+
 	to.router.mismatches.resolve(source, now)
 }
 
@@ -133,6 +154,7 @@ func (to *listener) reportMismatch(logs logQueue, now time.Duration, m Mismatch,
 	if level >= slog.LevelWarn {
 		to.router.mismatches.warn(m, source, now)
 	}
+
 	if to.limit.allow(string(m), now) {
 		n := logEntry{
 			log:     to.router.log(),
@@ -159,6 +181,7 @@ func sameSet(a, b []netip.Addr) bool {
 	if len(a) != len(b) {
 		return false
 	}
+
 	a, b = slices.Clone(a), slices.Clone(b)
 	slices.SortFunc(a, netip.Addr.Compare)
 	slices.SortFunc(b, netip.Addr.Compare)
@@ -172,6 +195,7 @@ func dropLogEntry(log *slog.Logger, drop packet.DropReason, m Mismatch, source n
 	if drop == packet.DropUnknownVRID {
 		level = slog.LevelDebug
 	}
+
 	n := logEntry{log: log, level: level, message: "adverts are dropped",
 		attrs: []slog.Attr{slog.String("reason", string(drop)), slog.String("source", source.String())}}
 	if remedy := m.remedy(); remedy != "" {
@@ -207,11 +231,13 @@ func transportOf(v spec.VRRPInstance) transport {
 		minimumTTL:     uint8(v.MinimumTTL()),
 		virtualMAC:     v.VirtualMAC,
 	}
+
 	if v.ChecksumCompatibility == spec.ChecksumRFC5798 {
 		t.checksum = packet.ChecksumPseudoHeader
 	}
 	if v.AuthHMAC != nil {
-		t.hmac, t.timeWindow = v.AuthHMAC, v.AuthHMAC.Window(v.AdvertisementInterval.Std())
+		t.hmac = v.AuthHMAC
+		t.timeWindow = v.AuthHMAC.Window(v.AdvertisementInterval.Std())
 	}
 	if v.Unicasts() {
 		t.ttl = uint8(v.UnicastTTL)
@@ -220,22 +246,30 @@ func transportOf(v spec.VRRPInstance) transport {
 }
 
 func (t *transport) equal(other *transport) bool {
-	return t.family == other.family && t.checksum == other.checksum && t.authentication == other.authentication &&
-		t.ttl == other.ttl && t.minimumTTL == other.minimumTTL && t.virtualMAC == other.virtualMAC &&
-		slices.Equal(t.peers, other.peers) && t.timeWindow == other.timeWindow && (t.hmac == other.hmac || spec.Equal(t.hmac, other.hmac))
+	sameEncoding := t.family == other.family && t.checksum == other.checksum && t.authentication == other.authentication
+	sameTTLs := t.ttl == other.ttl && t.minimumTTL == other.minimumTTL
+	samePath := sameTTLs && t.virtualMAC == other.virtualMAC && slices.Equal(t.peers, other.peers)
+	if !sameEncoding || !samePath || t.timeWindow != other.timeWindow {
+		return false
+	}
+
+	return t.hmac == other.hmac || spec.Equal(t.hmac, other.hmac)
 }
 
 // checkPath checks TTL, destination and source of a datagram. own is the instance's address.
 func (t *transport) checkPath(d packet.Datagram, own netip.Addr) packet.DropReason {
+	unicast := len(t.peers) > 0
+
 	switch {
 	case d.TTL < t.minimumTTL:
 		return packet.DropTTL
-	case len(t.peers) == 0 && d.Destination != packet.MulticastGroup(t.family),
-		len(t.peers) > 0 && d.Destination != own:
+	case unicast && d.Destination != own:
+		return packet.DropDestination
+	case !unicast && d.Destination != packet.MulticastGroup(t.family):
 		return packet.DropDestination
 	case d.Source == own:
 		return packet.DropOwn
-	case len(t.peers) > 0 && !slices.Contains(t.peers, d.Source):
+	case unicast && !slices.Contains(t.peers, d.Source):
 		return packet.DropPeer
 	}
 	return packet.Accepted
@@ -259,6 +293,7 @@ func (t *transport) checkPacket(p packet.Packet, own election.Parameters) packet
 	if p.Version != packet.Version2 {
 		return packet.Accepted
 	}
+
 	switch {
 	case !t.authentication.Matches(p.Authentication):
 		return packet.DropAuthentication

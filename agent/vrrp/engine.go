@@ -79,6 +79,13 @@ type Config struct {
 }
 
 // Engine runs all VRRP instances of a director.
+//
+// It is in one of four phases:
+//
+//   - Stopped, outside of Run. Instances have a spec but no virtual router.
+//   - Preparing, from PrepareTakeOver to TakeOver. Inputs are computed and sockets are open, but no advert is sent.
+//   - Running. Every instance has a virtual router, which receives each change of its input.
+//   - Suspended, from Suspend to Continue or the end of Run. Adverts are repeated, and inputs are not updated.
 type Engine struct {
 	Config
 	scheduler realtime.Scheduler
@@ -93,6 +100,8 @@ type Engine struct {
 	// unwatched is set while the kernel does not report changes of interfaces.
 	unwatched atomic.Bool
 
+	// mu guards the fields below and every instance. Its holder may wait for the event loop, so the event loop must never
+	// take it.
 	mu        longlock.Mutex
 	instances map[string]*instance
 	holds     holds
@@ -124,7 +133,10 @@ type Engine struct {
 	collected time.Time
 }
 
-// instance is a configured VRRP instance, with the latest input of its virtual router.
+// instance is a configured VRRP instance, with the latest input of its virtual router. The engine's mu guards it.
+//
+// It keeps its identity on the network for life: a change of the interface, family or ID replaces the instance. While the
+// engine runs, restored can only be cleared and holdEnded only be set, so neither wait at startup begins a second time.
 type instance struct {
 	spec spec.VRRPInstance
 	// vips is placeVIPs(spec).
@@ -162,6 +174,7 @@ func NewEngine(c Config) *Engine {
 	if c.Rules == nil {
 		c.Rules = noRules{}
 	}
+
 	e := &Engine{
 		Config:              c,
 		scheduler:           schedulerOf(c.Network),
@@ -194,6 +207,8 @@ func NewEngine(c Config) *Engine {
 func (e *Engine) Set(instances map[string]spec.VRRPInstance, changed ...string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
+	// The list of changes is not enough until the leftovers of earlier configurations have been removed.
 	all := len(changed) == 0 || !e.retained
 	if all {
 		names := maps.Clone(e.instances)
@@ -203,6 +218,7 @@ func (e *Engine) Set(instances map[string]spec.VRRPInstance, changed ...string) 
 		changed = slices.Collect(maps.Keys(names))
 	}
 	slices.Sort(changed)
+
 	before := e.replaceInstances(instances, changed)
 	e.configured = true
 	err := e.claim(changed)
@@ -212,6 +228,7 @@ func (e *Engine) Set(instances map[string]spec.VRRPInstance, changed ...string) 
 		e.updateChanged(changed, before)
 		e.announceInherited(changed, before)
 	}
+
 	if all || len(before) > 0 {
 		bad := e.retain()
 		e.retained = bad == nil
@@ -237,20 +254,30 @@ func (e *Engine) replaceInstances(next map[string]spec.VRRPInstance, changed []s
 			before = append(before, inst.spec)
 		}
 	}
+
 	e.applyRenames(next, changed)
 	for _, name := range changed {
+		inst, exists := e.instances[name]
+		if !exists {
+			continue
+		}
+
 		v, wanted := next[name]
-		if inst, ok := e.instances[name]; ok && (!wanted || identityOf(v) != identityOf(inst.spec)) {
+		if !wanted || identityOf(v) != identityOf(inst.spec) {
 			e.stopInstance(inst)
 			delete(e.instances, name)
 		}
 	}
+
+	// The first Set delivers the stored instances. In a handover they are running already.
+	restored := !e.configured && !e.preparing
 	for _, name := range changed {
 		v, wanted := next[name]
 		if inst, ok := e.instances[name]; ok {
-			inst.spec, inst.vips = v, placeVIPs(v)
+			inst.spec = v
+			inst.vips = placeVIPs(v)
 		} else if wanted {
-			e.instances[name] = &instance{spec: v, vips: placeVIPs(v), restored: !e.configured && !e.preparing}
+			e.instances[name] = &instance{spec: v, vips: placeVIPs(v), restored: restored}
 		}
 	}
 	return before
@@ -272,6 +299,7 @@ func (e *Engine) retain() (err error) {
 		routes = append(routes, inst.spec.Routes()...)
 		rules = append(rules, inst.spec.Rules()...)
 	}
+
 	if bad := e.Rules.RetainRules(rules); bad != nil {
 		err = errors.Join(err, fmt.Errorf("remove policy rules that no instance has any more: %w", bad))
 	}
@@ -295,7 +323,9 @@ func (e *Engine) claim(names []string) error {
 		if !ok {
 			continue
 		}
-		if inst.claimErr = e.claimFor(inst.spec); inst.claimErr != nil {
+
+		inst.claimErr = e.claimFor(inst.spec)
+		if inst.claimErr != nil {
 			errs = append(errs, &spec.ObjectError{Kind: spec.KindVRRPInstance, Name: name, Err: inst.claimErr})
 		}
 	}
@@ -315,6 +345,7 @@ func (e *Engine) stopInstance(inst *instance) {
 	if inst.router == nil || e.loop == nil {
 		return
 	}
+
 	l, r := e.loop, inst.router
 	l.Post(func() {
 		r.fault = ""
@@ -322,6 +353,7 @@ func (e *Engine) stopInstance(inst *instance) {
 		l.removeRouter(r)
 	})
 	l.Flush()
+
 	e.reconciler.remove(r)
 	if inst.sequence != nil {
 		inst.sequence.Store(0) // frees its slot in Timestamps
@@ -338,7 +370,9 @@ func (e *Engine) Run(ctx context.Context) error {
 	// Construct the components.
 	entries := make(chan logEntry, logQueueSize)
 	reconciler := newAddressReconciler(e.Addresses, e.VirtualLinks, e.Routes)
-	reconciler.roles, reconciler.rules = e.Roles, e.Rules
+	reconciler.roles = e.Roles
+	reconciler.rules = e.Rules
+
 	loop, err := newEventLoop(e.scheduler, reconciler, newLogQueue(entries), &e.lateness)
 	if err != nil {
 		return fmt.Errorf("start VRRP: %w", err)
@@ -346,6 +380,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	if e.WakeupLatency != nil {
 		loop.standing.measure(&e.WakeupLatency.WakeupLatency)
 	}
+
 	receiver, err := newReceiver(e.scheduler, loop)
 	if err != nil {
 		return errors.Join(fmt.Errorf("start VRRP: %w", err), loop.Close())
@@ -356,13 +391,16 @@ func (e *Engine) Run(ctx context.Context) error {
 	background, stop := context.WithCancel(context.WithoutCancel(ctx))
 	watching, stopWatching := context.WithCancel(ctx)
 	defer stopWatching()
+
 	hints := make(chan struct{}, 1)
 	tasks.Go(func() { e.writeLog(entries, loop) })
 	tasks.Go(func() { reconciler.Run(background) })
 	tasks.Go(func() { e.watch(watching, hints) })
+
 	onDenied := e.logWithoutRealtime()
 	tasks.Go(func() {
-		if failure := receiver.run(onDenied); failure != nil { // a router that receives nothing must not send
+		// A router that cannot receive adverts must not send any.
+		if failure := receiver.run(onDenied); failure != nil {
 			loop.Post(func() {
 				loop.failure = failure
 				loop.stop()
@@ -377,8 +415,9 @@ func (e *Engine) Run(ctx context.Context) error {
 	err = e.supervise(ctx, hints, ended)
 
 	// Shut the instances down, unless the next process takes them over.
+	e.detachLoop(loop)
 	shutdown := loop.stop
-	if e.detachLoop(loop); e.isSuspended() {
+	if e.isSuspended() {
 		shutdown = loop.stopSilently
 	}
 	if err == nil {
@@ -406,11 +445,7 @@ func (e *Engine) logWithoutRealtime() func(error) {
 	var once sync.Once
 	return func(err error) {
 		once.Do(func() {
-			e.Log.Info(
-				"VRRP runs without real-time priority: high load may delay adverts",
-				"error",
-				err,
-			)
+			e.Log.Info("VRRP runs without real-time priority: high load may delay adverts", "error", err)
 		})
 	}
 }
@@ -419,7 +454,11 @@ func (e *Engine) logWithoutRealtime() func(error) {
 func (e *Engine) start(loop *eventLoop, receiver *receiver, reconciler *addressReconciler) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.loop, e.receiver, e.reconciler = loop, receiver, reconciler
+
+	e.loop = loop
+	e.receiver = receiver
+	e.reconciler = reconciler
+
 	if err := e.claim(slices.Sorted(maps.Keys(e.instances))); err != nil {
 		e.Log.Warn("cannot claim some virtual addresses", "error", err)
 	}
@@ -476,33 +515,43 @@ func (e *Engine) releaseAll() {
 func (e *Engine) reset() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	for _, inst := range e.instances {
 		inst.router, inst.current = nil, nil
-		inst.holdUntil, inst.holdEnded = time.Time{}, false
+		inst.holdUntil = time.Time{}
+		inst.holdEnded = false
 	}
+
 	for on, p := range e.ports {
 		if err := p.close(); err != nil {
 			e.Log.Warn("unable to close the VRRP socket", "interface", on.iface, "error", err)
 		}
 		delete(e.ports, on)
 	}
+
 	for on, i := range e.monitoredInterfaces {
 		e.stopListening(on, i.announcements)
 	}
 	e.monitoredInterfaces = map[interfaceFamily]monitoredInterface{}
+
 	for _, links := range []map[string]*linkUp{e.links, e.listening} {
 		for _, l := range links {
 			l.giveUp()
 		}
 		clear(links)
 	}
-	e.receiver, e.reconciler, e.prepared, e.suspended = nil, nil, nil, false
+
+	e.receiver = nil
+	e.reconciler = nil
+	e.prepared = nil
+	e.suspended = false
 }
 
 // Status returns the status of every instance.
 func (e *Engine) Status() map[string]spec.VRRPInstanceStatus {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	all := make(map[string]spec.VRRPInstanceStatus, len(e.instances))
 	for name, inst := range e.instances {
 		all[name] = inst.status(name, e.scheduler.Now())
@@ -514,6 +563,7 @@ func (e *Engine) Status() map[string]spec.VRRPInstanceStatus {
 func (e *Engine) InstanceStatus(name string) (status spec.VRRPInstanceStatus, ok bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	inst, ok := e.instances[name]
 	if ok {
 		status = inst.status(name, e.scheduler.Now())
@@ -525,6 +575,7 @@ func (e *Engine) InstanceStatus(name string) (status spec.VRRPInstanceStatus, ok
 func (e *Engine) States() map[string]spec.InstanceState {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	all := make(map[string]spec.InstanceState, len(e.instances))
 	for name, inst := range e.instances {
 		all[name] = inst.state().State
@@ -538,6 +589,7 @@ func (i *instance) status(name string, now time.Duration) spec.VRRPInstanceStatu
 	if i.router != nil {
 		status = i.router.status(now)
 	}
+
 	if i.linkDown != nil {
 		status.WarningFields = append(status.WarningDetails, spec.Warning{
 			Code: spec.WarningInterfaceDown, Object: spec.KindVRRPInstance.Named(name),
@@ -545,6 +597,7 @@ func (i *instance) status(name string, now time.Duration) spec.VRRPInstanceStatu
 			Fix:     "unless the other director is switched off, restore the link or stop one of the agents",
 		}).Fields()
 	}
+
 	l, _ := i.spec.VirtualLink()
 	status.VirtualMAC, status.VirtualInterface = l.MAC, l.Name
 	return status
@@ -562,6 +615,7 @@ func (i *instance) state() spec.VRRPInstanceState {
 func (e *Engine) Drops() map[string]map[string]uint64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	all := map[string]map[string]uint64{}
 	for on, p := range e.ports {
 		for reason, n := range p.drops.counts() {

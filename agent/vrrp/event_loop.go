@@ -18,6 +18,8 @@ import (
 // It waits in a single system call. Go's timers and network poller run on any thread of the runtime, without real-time
 // priority, and would be late under load. It never waits for a lock that another goroutine holds, and never logs,
 // writes to disk or changes addresses.
+//
+// Its state belongs to that thread. Other goroutines change it only through Post.
 type eventLoop struct {
 	*realtime.Thread
 	logQueue
@@ -51,6 +53,7 @@ func newEventLoop(s realtime.Scheduler, reconciler *addressReconciler, logs logQ
 	if err != nil {
 		return nil, err
 	}
+
 	return &eventLoop{
 		Thread: c, logQueue: logs, reconciler: reconciler, lateness: late,
 		groups: syncGroups{}, out: make([]byte, 0, 2048),
@@ -84,20 +87,26 @@ func (l *eventLoop) runOnce() {
 		}
 		return
 	}
+
 	l.handleAdverts()
-	if l.fireTimers(0) {
+
+	// If an advert was due, those that are almost due share its wakeup.
+	sent := l.fireTimers(0)
+	if sent {
 		l.fireTimers(earlyAdvertShare)
 	}
 }
 
 // handleAdverts passes the received adverts to the state machines.
 func (l *eventLoop) handleAdverts() {
-	l.adverts, l.moreToRead = l.adverts[:0], false
+	l.adverts = l.adverts[:0]
+	l.moreToRead = false
 	for _, p := range l.ports {
 		again := false
 		l.adverts, again = p.collectAdverts(l.logQueue, l.now, l.adverts)
 		l.moreToRead = l.moreToRead || again
 	}
+
 	for _, m := range l.adverts {
 		m.to.step(l, m.advert.at, m.advert.Advert)
 	}
@@ -116,13 +125,16 @@ func (l *eventLoop) fireTimers(share time.Duration) (sent bool) {
 		if !pending {
 			continue
 		}
+
 		now := l.now
 		if share > 0 && r.machine.State() == spec.InstanceActive {
-			now = max(now, min(deadline, now+r.machine.Parameters().Interval/share))
+			earlyLimit := now + r.machine.Parameters().Interval/share
+			now = max(now, min(deadline, earlyLimit))
 		}
 		if deadline > now {
 			continue
 		}
+
 		before := r.sent.Load()
 		r.step(l, now, election.Timer{})
 		if r.sent.Load() != before {
@@ -148,23 +160,25 @@ func (l *eventLoop) wait() error {
 func (l *eventLoop) prepareSleep() (until time.Duration) {
 	l.standing.truncate(0)
 	until = rawsys.Never
-	if !l.suspended {
-		alignPhases(l.routers, l.now)
+
+	if l.suspended {
+		for _, r := range l.routers {
+			if !r.repeater.done {
+				until = min(until, r.repeater.nextAdvert)
+			}
+		}
+		return until
 	}
+
+	alignPhases(l.routers, l.now)
 	for _, r := range l.routers {
-		deadline, pending := r.deadline(l.now)
-		if l.suspended {
-			deadline, pending = r.repeater.nextAdvert, !r.repeater.done
-		}
-		if pending && !l.suspended {
-			deadline = l.standing.schedule(r, deadline, l.now)
-		}
-		if pending {
-			until = min(until, deadline)
+		if deadline, pending := r.deadline(l.now); pending {
+			until = min(until, l.standing.schedule(r, deadline, l.now))
 		}
 	}
-	if l.moreToRead && !l.suspended {
-		until = 0
+
+	if l.moreToRead {
+		return 0
 	}
 	return until
 }
@@ -193,6 +207,8 @@ func (l *eventLoop) stop() {
 // stopSilently stops a suspended thread without sending anything. It is called on the thread.
 func (l *eventLoop) stopSilently() { l.stopping = true }
 
+// finished reports whether the thread may exit. After stop, it keeps running until each router has left the election and
+// released its addresses.
 func (l *eventLoop) finished() bool {
 	switch {
 	case !l.stopping:
@@ -200,6 +216,7 @@ func (l *eventLoop) finished() bool {
 	case l.suspended:
 		return true
 	}
+
 	return !slices.ContainsFunc(l.routers, func(r *virtualRouter) bool {
 		_, pending := r.machine.Deadline()
 		return pending || r.pendingRelease != nil || r.machine.State() != spec.InstanceInitialize

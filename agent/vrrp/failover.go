@@ -36,6 +36,7 @@ func (e *Engine) Yield(ctx context.Context, name, reason string) error {
 func (e *Engine) Holding() map[string]time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	all := map[string]time.Duration{}
 	for name, inst := range e.instances {
 		if inst.state().State == spec.InstanceActive {
@@ -47,19 +48,27 @@ func (e *Engine) Holding() map[string]time.Duration {
 
 // noteElection records a step in which this router won an election.
 func (r *virtualRouter) noteElection(now time.Duration, ev election.Event, becameActive bool) {
-	_, rival := ev.(election.Advert)
-	if becameActive || rival && now-time.Duration(r.elected.Load()) > time.Second { // a split brain may last
-		if r.elected.Store(int64(now)); r.onElected != nil {
-			r.onElected()
-		}
+	// An active router that receives an advert and stays active has won again. A split brain may last, so that counts at
+	// most once a second.
+	_, challenged := ev.(election.Advert)
+	wonAgain := challenged && now-time.Duration(r.elected.Load()) > time.Second
+	if !becameActive && !wonAgain {
+		return
+	}
+
+	r.elected.Store(int64(now))
+	if r.onElected != nil {
+		r.onElected()
 	}
 }
 
+// resign passes a Failover or Yield event to an instance and its sync group, and waits for the outcome of each member.
 func (e *Engine) resign(ctx context.Context, name string, ev election.Event, reason string) error {
-	l, routers, h := e.running(name)
+	l, routers, reconciler := e.running(name)
 	if len(routers) == 0 {
 		return ErrNotRunning
 	}
+
 	outcome := make(chan spec.InstanceState, len(routers))
 	l.Post(func() {
 		for _, r := range routers {
@@ -67,6 +76,7 @@ func (e *Engine) resign(ctx context.Context, name string, ev election.Event, rea
 			r.resign(l, ev, outcome)
 		}
 	})
+
 	var failure error
 	for range routers {
 		select {
@@ -80,7 +90,9 @@ func (e *Engine) resign(ctx context.Context, name string, ev election.Event, rea
 			return context.Cause(ctx)
 		}
 	}
-	h.reconcileNow()
+
+	// The routers have only requested the removal of their addresses. The caller expects them to be gone.
+	reconciler.reconcileNow()
 	return failure
 }
 
@@ -90,6 +102,7 @@ func (e *Engine) EndFailover(name string) error {
 	if len(routers) == 0 {
 		return ErrNotRunning
 	}
+
 	l.Post(func() {
 		for _, r := range routers {
 			r.step(l, l.Now(), election.EndFailover{})
@@ -104,6 +117,7 @@ func (e *Engine) EndFailover(name string) error {
 func (e *Engine) running(name string) (*eventLoop, []*virtualRouter, *addressReconciler) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if e.loop == nil {
 		return nil, nil, nil
 	}
@@ -113,19 +127,29 @@ func (e *Engine) running(name string) (*eventLoop, []*virtualRouter, *addressRec
 // resign is called on the event loop. outcome receives the state at the end of the failover.
 func (r *virtualRouter) resign(l *eventLoop, ev election.Event, outcome chan<- spec.InstanceState) {
 	r.outcomes = append(r.outcomes, outcome)
-	r.handingOver = r.handingOver || r.machine.State() == spec.InstanceActive
+	if r.machine.State() == spec.InstanceActive {
+		r.resignedActive = true
+	}
 	r.step(l, l.Now(), ev)
 }
 
 // reportFailoverOutcome notifies callers of Engine.Failover when the failover is complete.
 func (r *virtualRouter) reportFailoverOutcome() {
-	if len(r.outcomes) == 0 || r.machine.FailingOver() || r.pendingRelease != nil {
+	if len(r.outcomes) == 0 {
 		return
 	}
-	if r.handingOver && r.machine.State() == spec.InstanceBackup && !r.machine.ActiveRouter().IsValid() {
-		return // the process was stalled, and the next advert or timeout shows whether another router took over
+	if stillHasVIPs := r.machine.FailingOver() || r.pendingRelease != nil; stillHasVIPs {
+		return
 	}
-	r.handingOver = false
+
+	// A process that was stalled during the failover resumes as a backup that knows no active router. The next advert or
+	// timeout shows whether another router has taken over.
+	successorUnknown := r.machine.State() == spec.InstanceBackup && !r.machine.ActiveRouter().IsValid()
+	if r.resignedActive && successorUnknown {
+		return
+	}
+
+	r.resignedActive = false
 	for _, outcome := range r.outcomes {
 		outcome <- r.machine.State() // never blocks: each channel has room for its outcome
 	}

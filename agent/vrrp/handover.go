@@ -49,14 +49,17 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 	if e.loop == nil || !e.preparing {
 		return nil, ErrNotRunning
 	}
-	l, now := e.loop, e.loop.Now()
+
+	l := e.loop
+	now := l.Now()
 	e.preparing = false
-	for owner, expiries := range (holds{heldOnRequest: h.Holds, heldAgainstSplitBrain: h.SplitBrainHolds}) {
+	for source, expiries := range (holds{heldOnRequest: h.Holds, heldAgainstSplitBrain: h.SplitBrainHolds}) {
 		for name, until := range expiries {
-			e.holds[owner][name] = until
+			e.holds[source][name] = until
 			time.AfterFunc(time.Until(until), e.Trigger)
 		}
 	}
+
 	var taken []*virtualRouter
 	for name, in := range e.prepared {
 		inst := e.instances[name]
@@ -64,20 +67,27 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 		if !handed {
 			continue // updateInstances configures those
 		}
-		if inst.holdEnded = !was.Machine.Hold; inst.holdEnded {
-			in.hold, in.params.Hold = "", false
+
+		// The startup hold does not begin again for an instance that the other process no longer held back.
+		inst.holdEnded = !was.Machine.Hold
+		if inst.holdEnded {
+			in.setHold("")
 		}
+
 		r := e.newRouter(name, inst)
 		was.Machine = MachineState(election.MachineState(was.Machine).AfterPause(h.At.Std(), now))
 		r.restore(was)
 		r.authentication.restore(h.Senders[name])
-		inst.router, inst.current = r, in
+
+		inst.router = r
+		inst.current = in
 		taken = append(taken, r)
 		l.Post(func() {
 			l.routers = append(l.routers, r)
 			r.apply(l, l.Now(), *in)
 		})
 	}
+
 	e.prepared = nil
 	l.Flush()
 	return func() { e.finishTakeOver(taken, h) }, nil
@@ -90,6 +100,7 @@ func (e *Engine) finishTakeOver(taken []*virtualRouter, h Handover) {
 	if e.loop == nil {
 		return
 	}
+
 	for _, r := range taken {
 		if was := h.Instances[r.name()]; was.Machine.HasAddresses && was.Announced {
 			e.reconciler.addAnnounced(r)
@@ -103,9 +114,11 @@ func (e *Engine) finishTakeOver(taken []*virtualRouter, h Handover) {
 // restore sets the state from another process. It is called before the router is shared with other goroutines.
 func (r *virtualRouter) restore(was InstanceHandover) {
 	r.machine = election.RestoreMachine(election.MachineState(was.Machine))
+
 	w := *r.desired.Load()
 	w.active = was.Machine.HasAddresses
 	r.desired.Store(&w)
+
 	shown := was.Shown
 	r.state.Store(&shown)
 	r.fault, r.hold = shown.Reason, ""
@@ -125,18 +138,23 @@ func (e *Engine) Suspend() (Handover, error) {
 	if e.loop == nil {
 		return Handover{}, ErrNotRunning
 	}
+
 	h := Handover{
-		Instances: make(map[string]InstanceHandover, len(e.instances)),
-		Holds:     maps.Clone(e.holds[heldOnRequest]), SplitBrainHolds: maps.Clone(e.holds[heldAgainstSplitBrain]),
+		Instances:       make(map[string]InstanceHandover, len(e.instances)),
+		Holds:           maps.Clone(e.holds[heldOnRequest]),
+		SplitBrainHolds: maps.Clone(e.holds[heldAgainstSplitBrain]),
 	}
+
 	e.suspended = true
 	announced := e.reconciler.pause()
+
 	l := e.loop
 	l.Post(func() {
 		l.now = l.Now()
 		l.handleAdverts()
 		l.suspended = true
 		h.At = spec.Duration(l.now)
+
 		for _, r := range l.routers {
 			r.suspend(l.now)
 			if marks := r.authentication.marks(); marks != nil {
@@ -163,10 +181,12 @@ func (e *Engine) Continue() {
 	if !e.suspended {
 		return
 	}
+
 	e.suspended = false
 	if e.loop == nil {
 		return
 	}
+
 	l := e.loop
 	l.Post(func() {
 		l.suspended = false
@@ -175,6 +195,7 @@ func (e *Engine) Continue() {
 			r.machine = election.RestoreMachine(r.machine.Snapshot().AfterPause(r.repeater.suspendedAt, now))
 		}
 	})
+
 	e.reconciler.resume()
 	e.updateInstances()
 }
@@ -211,8 +232,11 @@ func (r *virtualRouter) repeatAdvert(l *eventLoop) {
 		r.repeater.done = true
 		return
 	}
+
 	p := r.machine.Parameters()
 	r.send(l, p.Priority)
 	r.repeater.lastAdvert = r.lastAdvert.Load()
-	r.repeater.nextAdvert += (1 + (l.now-r.repeater.nextAdvert)/p.Interval) * p.Interval
+
+	missed := (l.now - r.repeater.nextAdvert) / p.Interval
+	r.repeater.nextAdvert += (missed + 1) * p.Interval
 }

@@ -17,12 +17,15 @@ func (e *Engine) startupHold(inst *instance) string {
 	if e.StartupHold == 0 {
 		return ""
 	}
+
 	begins := inst.holdUntil.IsZero()
 	if begins {
 		inst.holdUntil = time.Now().Add(e.StartupHold)
 	}
+
 	if !inst.holdEnded && time.Now().Before(inst.holdUntil) {
-		e.awaitsServices.Store(true) // before the query, so that no change is missed
+		// The flag is set before the query, so that no change is missed.
+		e.awaitsServices.Store(true)
 		if services, awaited := e.Services.Awaited(addrs(inst.spec.VirtualAddresses)); awaited {
 			if begins {
 				time.AfterFunc(e.StartupHold, e.Trigger)
@@ -30,6 +33,7 @@ func (e *Engine) startupHold(inst *instance) string {
 			return startupHoldReason(services, inst.holdUntil)
 		}
 	}
+
 	inst.holdEnded = true
 	return ""
 }
@@ -39,32 +43,31 @@ func startupHoldReason(virtualServers []string, until time.Time) string {
 	if len(virtualServers) > 0 {
 		on = strings.Join(virtualServers, ", ")
 	}
-	return fmt.Sprintf(
-		"waiting for the first checks of %s, until %s at the latest",
-		on,
-		until.UTC().Format(time.RFC3339),
-	)
+	return fmt.Sprintf("waiting for the first checks of %s, until %s at the latest", on, until.UTC().Format(time.RFC3339))
 }
 
 // ErrActive reports that an active instance cannot be held back.
 var ErrActive = errors.New("the VRRP instance is active")
 
-// holdOwner is the source of a hold. No owner can shorten or end the hold of another.
-type holdOwner int
+// holdSource is who asked for a hold. No source can shorten or end the hold of another.
+type holdSource int
 
 const (
-	heldOnRequest holdOwner = iota
+	heldOnRequest holdSource = iota
 	heldAgainstSplitBrain
-	holdOwners
+	holdSources
 )
 
-var holdReasons = [holdOwners]string{
+var holdReasons = [holdSources]string{
 	heldOnRequest:         "held back on request",
 	heldAgainstSplitBrain: "held back because another director is active and its adverts are not accepted",
 }
 
-// holds has the expiry of each hold, by owner and instance.
-type holds [holdOwners]map[string]time.Time
+// holds has the expiry of each hold, by source and instance. The engine's mu guards it.
+//
+// An instance is held back while any source has an unexpired entry for its name, whether the instance exists or not. A new
+// hold of the same source replaces the expiry. Entries follow a rename and survive a handover, but not a restart.
+type holds [holdSources]map[string]time.Time
 
 // Hold keeps a backup from becoming active for atMost, or until EndHold. During that time an instance can be changed so
 // that it no longer accepts the active router's adverts, without causing a split brain.
@@ -80,17 +83,20 @@ func (e *Engine) PreventSplitBrain(name string, atMost time.Duration) error {
 	return e.hold(heldAgainstSplitBrain, name, atMost)
 }
 
-func (e *Engine) hold(owner holdOwner, name string, atMost time.Duration) error {
+func (e *Engine) hold(source holdSource, name string, atMost time.Duration) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.holds[owner][name] = time.Now().Add(atMost)
+
+	e.holds[source][name] = time.Now().Add(atMost)
 	e.updateChanged([]string{name}, nil)
-	if inst, ok := e.instances[name]; ok && inst.router != nil &&
-		inst.router.state.Load().State == spec.InstanceActive {
-		delete(e.holds[owner], name)
+
+	// The state is read only after the hold has reached the event loop. Until then, the instance could still become active.
+	if inst, ok := e.instances[name]; ok && inst.state().State == spec.InstanceActive {
+		delete(e.holds[source], name)
 		e.updateChanged([]string{name}, nil)
 		return ErrActive
 	}
+
 	time.AfterFunc(atMost, e.Trigger)
 	return nil
 }
@@ -106,6 +112,7 @@ func (e *Engine) Held(name string) bool {
 func (e *Engine) EndHold(name string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if _, held := e.holds[heldOnRequest][name]; held {
 		delete(e.holds[heldOnRequest], name)
 		e.updateChanged([]string{name}, nil)
@@ -114,9 +121,9 @@ func (e *Engine) EndHold(name string) {
 
 // reason returns why an instance is held back, or "". It discards expired holds.
 func (h holds) reason(name string) string {
-	for owner, expiries := range h {
+	for source, expiries := range h {
 		if until := expiries[name]; time.Now().Before(until) {
-			return fmt.Sprintf("%s, until %s at the latest", holdReasons[owner], until.UTC().Format(time.RFC3339))
+			return fmt.Sprintf("%s, until %s at the latest", holdReasons[source], until.UTC().Format(time.RFC3339))
 		}
 		delete(expiries, name)
 	}

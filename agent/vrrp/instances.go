@@ -13,7 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// instanceInput is the complete input of an instance's virtual router.
+// instanceInput is the complete input of an instance's virtual router. Each update computes a new one, which does not change
+// once it has been posted to the event loop.
 type instanceInput struct {
 	params    election.Parameters
 	addresses []netip.Prefix
@@ -46,15 +47,39 @@ type instanceInput struct {
 	plain bool
 }
 
+// setHold holds the instance back for the given reason. An empty reason ends the hold.
+func (in *instanceInput) setHold(reason string) {
+	in.hold = reason
+	in.params.Hold = reason != ""
+}
+
 func (in *instanceInput) equal(other *instanceInput) bool {
-	return other != nil && in.params == other.params && in.fault == other.fault && in.hold == other.hold && in.hookTimeout == other.hookTimeout &&
-		in.port == other.port && in.virtualPort == other.virtualPort && in.virtualLink == other.virtualLink &&
-		in.group == other.group && in.groupSize == other.groupSize &&
-		in.garp == other.garp && in.transport.equal(&other.transport) && maps.Equal(in.interfaces, other.interfaces) &&
-		slices.Equal(in.addresses, other.addresses) &&
-		slices.Equal(in.placedVIPs, other.placedVIPs) &&
-		slices.Equal(in.routes, other.routes) && slices.Equal(in.rules, other.rules) && in.ignoresLink == other.ignoresLink &&
-		in.plain == other.plain
+	if other == nil {
+		return false
+	}
+
+	sameSettings := in.hookTimeout == other.hookTimeout && in.ignoresLink == other.ignoresLink && in.plain == other.plain
+	return sameSettings && in.sameElection(other) && in.sameNetwork(other) && in.sameKernelState(other)
+}
+
+// sameElection compares what decides the instance's state.
+func (in *instanceInput) sameElection(other *instanceInput) bool {
+	sameGroup := in.group == other.group && in.groupSize == other.groupSize
+	return sameGroup && in.params == other.params && in.fault == other.fault && in.hold == other.hold
+}
+
+// sameNetwork compares the adverts and announcements, and where they are exchanged.
+func (in *instanceInput) sameNetwork(other *instanceInput) bool {
+	samePorts := in.port == other.port && in.virtualPort == other.virtualPort
+	sameAdverts := in.transport.equal(&other.transport) && slices.Equal(in.addresses, other.addresses)
+	sameAnnouncements := in.garp == other.garp && maps.Equal(in.interfaces, other.interfaces)
+	return samePorts && sameAdverts && sameAnnouncements
+}
+
+// sameKernelState compares what an active instance adds to the kernel.
+func (in *instanceInput) sameKernelState(other *instanceInput) bool {
+	sameVIPs := in.virtualLink == other.virtualLink && slices.Equal(in.placedVIPs, other.placedVIPs)
+	return sameVIPs && slices.Equal(in.routes, other.routes) && slices.Equal(in.rules, other.rules)
 }
 
 // updateInstances computes the input of all instances, and applies the changes. The caller holds mu.
@@ -62,18 +87,23 @@ func (e *Engine) updateInstances() {
 	if e.loop == nil || e.suspended {
 		return
 	}
+
 	e.filterErr = e.dropPackets()
 	e.labelAddresses()
 	e.inspectMonitoredInterfaces()
+
 	names := slices.Sorted(maps.Keys(e.instances))
 	inputs := e.inputsOf(names)
 	e.noteAwaited()
 	e.forgetTrackResults()
-	if e.preparing { // another process still runs the instances
+
+	// Another process still runs the instances, so the input is kept for TakeOver.
+	if e.preparing {
 		e.prepared = inputs
 		e.loop.Flush()
 		return
 	}
+
 	e.configureRouters(names, inputs)
 	e.closeUnusedPorts()
 	e.forgetUnusedLinks()
@@ -96,7 +126,9 @@ func (e *Engine) configureRouters(names []string, inputs map[string]*instanceInp
 func (e *Engine) noteAwaited() {
 	awaits := false
 	for _, inst := range e.instances {
-		awaits = awaits || e.StartupHold > 0 && !inst.holdEnded
+		if e.StartupHold > 0 && !inst.holdEnded {
+			awaits = true
+		}
 	}
 	e.awaitsServices.Store(awaits)
 }
@@ -104,9 +136,11 @@ func (e *Engine) noteAwaited() {
 // inputsOf computes the input of the named instances. names must be sorted, and must include every instance that shares a
 // sync group or an identity with one of them.
 func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
-	interfaces, untracked := map[interfaceFamily]interfaceFacts{}, e.inspectUntrackedInterfaces(names)
+	untracked := e.inspectUntrackedInterfaces(names)
+	interfaces := map[interfaceFamily]interfaceFacts{}
 	users := map[interfaceFamily]map[int]string{} // VRID -> instance
 	inputs := make(map[string]*instanceInput, len(names))
+
 	for _, name := range names {
 		inst := e.instances[name]
 		on := inst.interfaceFamily()
@@ -116,32 +150,36 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 			interfaces[on] = f
 			users[on] = map[int]string{}
 		}
-		if inst.linkDown = nil; !inst.spec.TracksPrimaryInterface() {
-			if f = untracked[on]; f.err == nil {
+
+		// For an instance that does not track its interface, a link that is down is a warning instead of a fault.
+		inst.linkDown = nil
+		if !inst.spec.TracksPrimaryInterface() {
+			f = untracked[on]
+			if f.err == nil {
 				_, inst.linkDown = e.Interfaces.Carrier(on.iface)
 			}
 		}
+
 		in := e.inputFor(inst, f)
 		if e.filterErr != nil && in.fault == "" && dropsPackets(inst.spec) {
 			in.fault = e.filterErr.Error()
 		}
 		if in.hold == "" {
-			in.hold = e.holds.reason(name)
-			in.params.Hold = in.hold != ""
+			in.setHold(e.holds.reason(name))
 		}
-		if other, taken := users[on][inst.spec.VirtualRouterID]; taken {
-			in.port, in.virtualPort = nil, nil // the adverts belong to the other instance
-			in.fault = fmt.Sprintf(
-				"virtual_router_id %d is used by VRRP instance %q on %s",
-				inst.spec.VirtualRouterID,
-				other,
-				inst.spec.Interface,
-			)
+
+		// Of two instances with the same identity, the first by name receives the adverts.
+		vrid := inst.spec.VirtualRouterID
+		if other, taken := users[on][vrid]; taken {
+			in.port, in.virtualPort = nil, nil
+			in.fault = fmt.Sprintf("virtual_router_id %d is used by VRRP instance %q on %s", vrid, other, inst.spec.Interface)
 		} else {
-			users[on][inst.spec.VirtualRouterID] = name
+			users[on][vrid] = name
 		}
+
 		inputs[name] = &in
 	}
+
 	alignSyncGroups(inputs)
 	return inputs
 }
@@ -150,11 +188,9 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	in := instanceInput{
 		params: election.Parameters{
-			Version:  uint8(inst.spec.Version),
-			Primary:  f.primary,
-			Interval: inst.spec.AdvertisementInterval.Std(),
-			Preempt:  inst.spec.Preempt,
-
+			Version:      uint8(inst.spec.Version),
+			Interval:     inst.spec.AdvertisementInterval.Std(),
+			Preempt:      inst.spec.Preempt,
 			PreemptDelay: inst.spec.PreemptDelay.Std(),
 			NeedsPermit:  e.OnPreempting != nil,
 			FastPreempt:  hasLocalWeight(inst.spec),
@@ -173,33 +209,53 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 		group:       inst.spec.SyncGroup,
 	}
 	in.interfaces = e.monitoredInterfacesOf(in.placedVIPs)
-	if f.err == nil && inst.spec.Unicasts() {
-		in.params.Primary = inst.spec.UnicastSource
-		f.err = e.Interfaces.CheckSource(inst.spec.Interface, inst.spec.UnicastSource)
-		f.addressMissing = f.err != nil
-	}
-	if e.toleratesMissingAddress(inst, f) {
-		in.params.Primary, f.err = inst.current.params.Primary, nil
-	}
-	if f.err != nil && inst.current != nil {
-		in.params.Primary = inst.current.params.Primary // to send priority 0 from, if possible
-	}
+
+	f = e.resolveSource(inst, f)
+	in.params.Primary = f.primary
 	in.params.Unheard = f.err == nil && e.awaitsForwarding(inst)
+
 	results := e.trackResults(inst)
-	in.plain = len(results)+len(in.routes)+len(in.rules) == 0 && in.virtualLink == "" && !dropsPackets(inst.spec)
-	in.hold = e.startupHold(inst)
-	in.params.Hold = in.hold != ""
+	in.setHold(e.startupHold(inst))
 	in.params.Priority = EffectivePriority(inst.spec.Priority, results)
 	in.fault = e.faultOf(inst, f, results)
+
+	hasRouting := len(in.routes) > 0 || len(in.rules) > 0
+	onlyAddresses := !hasRouting && in.virtualLink == "" && !dropsPackets(inst.spec)
+	in.plain = onlyAddresses && len(results) == 0
+
+	// An instance on a broken interface keeps its virtual port, to send priority 0 through it.
 	if f.err != nil {
-		in.virtualPort = e.ports[inst.virtualInterfaceFamily()] // to send priority 0 through
+		in.virtualPort = e.ports[inst.virtualInterfaceFamily()]
 		return in
 	}
+
 	var err error
-	if in.virtualPort, err = e.ensureVirtualPort(inst, f); err != nil && in.fault == "" {
+	in.virtualPort, err = e.ensureVirtualPort(inst, f)
+	if err != nil && in.fault == "" {
 		in.fault = err.Error()
 	}
 	return in
+}
+
+// resolveSource returns the facts of an interface as they apply to one instance: with the address that it sends adverts
+// from, and an error if it cannot.
+func (e *Engine) resolveSource(inst *instance, f interfaceFacts) interfaceFacts {
+	if f.err == nil && inst.spec.Unicasts() {
+		f.primary = inst.spec.UnicastSource
+		f.err = e.Interfaces.CheckSource(inst.spec.Interface, inst.spec.UnicastSource)
+		f.addressMissing = f.err != nil
+	}
+
+	if e.toleratesMissingAddress(inst, f) {
+		f.primary = inst.current.params.Primary
+		f.err = nil
+	}
+
+	// An instance that enters the fault state tries to send priority 0 from its previous address.
+	if f.err != nil && inst.current != nil {
+		f.primary = inst.current.params.Primary
+	}
+	return f
 }
 
 // faultOf returns why an instance must be in the fault state, or "".
@@ -207,23 +263,28 @@ func (e *Engine) faultOf(inst *instance, f interfaceFacts, results []TrackResult
 	if f.err != nil {
 		return f.err.Error()
 	}
+
 	if bad := e.addressFault(inst); bad != "" {
+		// This fault explains why the addresses could not be added, and may end before the backoff for that failure.
 		if inst.router != nil {
-			inst.router.failure.Store(nil) // this is why addresses could not be added, and it may be over sooner
+			inst.router.failure.Store(nil)
 		}
 		return bad
 	}
+
 	if inst.claimErr != nil {
 		inst.claimErr = e.claimFor(inst.spec)
 	}
 	if inst.claimErr != nil {
 		return inst.claimErr.Error()
 	}
+
 	if inst.router != nil {
 		if bad := inst.router.failure.Load(); bad != nil && time.Now().Before(bad.until) {
 			return bad.err.Error()
 		}
 	}
+
 	for _, t := range results {
 		if t.isFault() {
 			return t.Reason
@@ -242,9 +303,10 @@ func (e *Engine) toleratesMissingAddress(inst *instance, f interfaceFacts) bool 
 		inst.addressMissingSince = time.Time{}
 		return false
 	}
-	if inst.current == nil || inst.current.fault != "" {
-		return false // it was not running before
+	if wasRunning := inst.current != nil && inst.current.fault == ""; !wasRunning {
+		return false
 	}
+
 	p := inst.current.params
 	grace := p.ActiveDownInterval(p.Interval)
 	if inst.addressMissingSince.IsZero() {
@@ -258,7 +320,7 @@ func (e *Engine) toleratesMissingAddress(inst *instance, f interfaceFacts) bool 
 // tracked, that is a fault by itself, which clears when the interface is up again.
 func (e *Engine) addressesFailed(r *virtualRouter, err error) {
 	if _, _, down := e.Interfaces.Source(r.iface, r.family); down == nil || r.ignoresLink.Load() {
-		r.failure.Store(&failure{err: err, until: time.Now().Add(addressFailureHold)})
+		r.failure.Store(&failure{err: err, until: time.Now().Add(addressFailureBackoff)})
 	}
 	e.Trigger()
 }
@@ -294,6 +356,7 @@ func (e *Engine) labelAddresses() {
 			labels[p.iface][p.prefix] = p.label
 		}
 	}
+
 	e.Addresses.SetLabels(labels)
 }
 
@@ -308,6 +371,7 @@ func (e *Engine) configureRouter(name string, in *instanceInput) {
 		r := inst.router
 		l.Post(func() { l.routers = append(l.routers, r) })
 	}
+
 	if !in.equal(inst.current) {
 		inst.current = in
 		r := inst.router
@@ -316,15 +380,25 @@ func (e *Engine) configureRouter(name string, in *instanceInput) {
 }
 
 func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
-	r := newVirtualRouter(
-		name,
-		inst.spec,
-		e.Log,
-		e.addressesFailed,
-		e.lastAdvertOf(name, inst),
-	)
-	r.publish, r.onPreempting, r.onElected = e.Publish, e.OnPreempting, e.OnElected
+	r := newVirtualRouter(name, inst.spec, e.Log, e.addressesFailed, e.lastAdvertOf(name, inst))
+	r.publish = e.Publish
+	r.onPreempting = e.OnPreempting
+	r.onElected = e.OnElected
 	r.authentication.hints = e.unauthenticated
 	r.droppedRival.watch = func() { e.watchDroppedRival(r) }
 	return r
+}
+
+// liveRouter returns an instance's virtual router and its event loop. Both are nil unless the router accepts events. The
+// caller holds mu.
+func (e *Engine) liveRouter(name string) (*eventLoop, *virtualRouter) {
+	if e.loop == nil || e.suspended {
+		return nil, nil
+	}
+
+	inst, exists := e.instances[name]
+	if !exists || inst.router == nil {
+		return nil, nil
+	}
+	return e.loop, inst.router
 }

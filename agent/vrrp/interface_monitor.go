@@ -24,13 +24,15 @@ func (e *Engine) inspectMonitoredInterfaces() {
 	before := e.monitoredInterfaces
 	e.monitoredInterfaces = make(map[interfaceFamily]monitoredInterface, len(before))
 	for _, inst := range e.instances {
-		virtual := virtualLinkName(inst.spec) // neighbors know its MAC
+		// An interface with a virtual MAC is not monitored, because neighbors already know that MAC.
+		virtual := virtualLinkName(inst.spec)
 		for _, p := range inst.vips {
 			if _, done := e.monitoredInterfaces[p.on()]; !done && p.iface != virtual {
 				e.monitoredInterfaces[p.on()] = e.inspectMonitoredInterface(p.on(), before[p.on()])
 			}
 		}
 	}
+
 	for on, was := range before {
 		if was.announcements != e.monitoredInterfaces[on].announcements {
 			e.stopListening(on, was.announcements)
@@ -42,13 +44,18 @@ func (e *Engine) inspectMonitoredInterface(on interfaceFamily, was monitoredInte
 	is := was
 	is.fault, is.missing = "", false
 	is.hardware = cmp.Or(e.Interfaces.HardwareAddress(on.iface), was.hardware)
+
 	index, err := e.Interfaces.Carrier(on.iface)
 	if err != nil {
-		is.fault, is.missing = err.Error(), index == 0
+		is.fault = err.Error()
+		is.missing = index == 0
 		return is
 	}
-	if index != was.index { // a new interface of the same name needs another socket
-		is.index, is.announcements = index, nil
+
+	// A new interface of the same name needs another socket.
+	if index != was.index {
+		is.index = index
+		is.announcements = nil
 		if is.hardware != "" {
 			is.announcements = e.listenForAnnouncements(on, index)
 		}
@@ -61,13 +68,7 @@ func (e *Engine) inspectMonitoredInterface(on interfaceFamily, was monitoredInte
 func (e *Engine) listenForAnnouncements(on interfaceFamily, index int) *announcementListener {
 	source, err := e.Network.Announcements(on.iface, index, on.family)
 	if err != nil {
-		e.Log.Warn(
-			"unable to receive address announcements: a handover may drop requests",
-			"interface",
-			on.iface,
-			"error",
-			err,
-		)
+		e.Log.Warn("unable to receive address announcements: a handover may drop requests", "interface", on.iface, "error", err)
 	}
 	if err != nil || source == nil {
 		return nil
@@ -97,8 +98,13 @@ func (e *Engine) monitoredInterfacesOf(addresses []placedVIP) map[interfaceFamil
 func (e *Engine) addressFault(inst *instance) string {
 	for i, p := range inst.vips {
 		is := e.monitoredInterfaces[p.on()]
-		mayBeDown := i >= len(inst.spec.VirtualAddresses) || inst.spec.TrackInterfaces[p.iface].Weight != 0
-		if is.fault != "" && p.iface != inst.spec.Interface && (is.missing || !mayBeDown) {
+		if is.fault == "" || p.iface == inst.spec.Interface {
+			continue
+		}
+
+		excluded := i >= len(inst.spec.VirtualAddresses)
+		mayBeDown := excluded || inst.spec.TrackInterfaces[p.iface].Weight != 0
+		if is.missing || !mayBeDown {
 			return fmt.Sprintf("%s: the address %s is configured on it", is.fault, p.prefix)
 		}
 	}

@@ -33,12 +33,14 @@ func (e *Engine) inspectUntrackedInterfaces(names []string) map[interfaceFamily]
 	if source == nil {
 		source = e.Interfaces.Source
 	}
+
 	all := map[interfaceFamily]interfaceFacts{}
 	for _, name := range names {
 		inst := e.instances[name]
 		if inst.spec.TracksPrimaryInterface() {
 			continue
 		}
+
 		on := inst.interfaceFamily()
 		if _, done := all[on]; !done {
 			index, primary, err := source(on.iface, on.family)
@@ -55,6 +57,7 @@ func (e *Engine) factsOf(on interfaceFamily, index int, primary netip.Addr, err 
 	if err != nil && !present {
 		return interfaceFacts{port: p, err: err}
 	}
+
 	f := interfaceFacts{
 		port:           p,
 		primary:        primary,
@@ -64,6 +67,7 @@ func (e *Engine) factsOf(on interfaceFamily, index int, primary netip.Addr, err 
 	if present {
 		return f
 	}
+
 	conn, err := e.Network.Open(on.iface, index, on.family)
 	if err != nil {
 		return interfaceFacts{err: err}
@@ -79,6 +83,7 @@ func (e *Engine) ensureVirtualPort(inst *instance, f interfaceFacts) (*port, err
 	if !has {
 		return nil, nil
 	}
+
 	var addresses []netip.Prefix
 	for _, place := range inst.vips {
 		if place.iface == l.Name {
@@ -89,10 +94,12 @@ func (e *Engine) ensureVirtualPort(inst *instance, f interfaceFacts) (*port, err
 	if err != nil || inst.spec.Unicasts() {
 		return nil, err
 	}
+
 	on := inst.virtualInterfaceFamily()
 	if p := e.ports[on]; p != nil && p.index == index {
 		return p, nil
 	}
+
 	conn, err := e.Network.OpenVirtual(l, f.port.index, index, on.family, f.port.conn)
 	if err != nil {
 		return nil, err
@@ -105,9 +112,11 @@ func (e *Engine) addPort(on interfaceFamily, index int, conn Conn) *port {
 	if old := e.ports[on]; old != nil {
 		e.closePort(old)
 	}
+
 	p := newPort(on, index, conn, e.Log)
 	e.ports[on] = p
 	p.starting.Store(true)
+
 	l := e.loop
 	l.Post(func() { l.ports = append(l.ports, p) })
 	e.receiver.addPort(p)
@@ -126,6 +135,7 @@ func (e *Engine) closeUnusedPorts() {
 			return
 		}
 	}
+
 	for on, p := range unused {
 		e.closePort(p)
 		delete(e.ports, on)
@@ -138,6 +148,7 @@ func (e *Engine) closePort(p *port) {
 	l.Post(func() { l.removePort(p) })
 	l.Flush()
 	e.receiver.removePort(p)
+
 	if err := p.close(); err != nil {
 		e.Log.Warn("unable to close the VRRP socket", "interface", p.iface, "error", err)
 	}

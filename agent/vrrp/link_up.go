@@ -8,6 +8,8 @@ import (
 
 // linkUp is an interface that had no carrier while the engine ran. A switch port that has just come up may forward nothing
 // for half a minute (spanning tree). A router that receives no adverts during that time would cause a split brain.
+//
+// The wait has three phases: without a carrier (the zero value), listening, and ended. The engine's mu guards it.
 type linkUp struct {
 	until time.Time       // the deadline of the wait; zero while there is no carrier
 	ended <-chan struct{} // closed at the deadline, or on a frame from another station
@@ -32,9 +34,12 @@ func (e *Engine) linkUpHold(iface string, index int) error {
 		e.links[iface] = &linkUp{}
 		return nil
 	}
-	if l == nil || e.LinkUpHold == 0 || e.Interfaces.HardwareAddress(iface) == "" { // lo has no other stations
+
+	// An interface without a MAC, such as lo, has no other stations to wait for.
+	if l == nil || e.LinkUpHold == 0 || e.Interfaces.HardwareAddress(iface) == "" {
 		return nil
 	}
+
 	if e.listened(l, iface, index) {
 		delete(e.links, iface)
 		return nil
@@ -49,10 +54,12 @@ func (e *Engine) forgetUnusedLinks() {
 	if len(e.links) == 0 {
 		return
 	}
+
 	used := map[string]bool{}
 	for _, inst := range e.instances {
 		used[inst.spec.Interface] = true
 	}
+
 	for iface, l := range e.links {
 		if !used[iface] {
 			l.giveUp()
@@ -70,23 +77,32 @@ func (e *Engine) awaitsForwarding(inst *instance) bool {
 	if !inst.restored {
 		return false
 	}
-	hasRivals := !v.Preempt || e.HasPartners != nil && e.HasPartners()
+
+	hasRivals := !v.Preempt || e.knowsPartners()
 	index, err := e.Interfaces.Carrier(v.Interface)
-	if inst.restored = hasRivals && err == nil && e.LinkUpHold > 0 && e.Interfaces.HardwareAddress(v.Interface) != ""; inst.restored {
-		if e.listening[v.Interface] == nil {
-			e.listening[v.Interface] = &linkUp{}
-		}
-		inst.restored = !e.listened(e.listening[v.Interface], v.Interface, index)
+	shouldListen := hasRivals && e.LinkUpHold > 0 && err == nil
+	if !shouldListen || e.Interfaces.HardwareAddress(v.Interface) == "" {
+		inst.restored = false
+		return false
 	}
+
+	if e.listening[v.Interface] == nil {
+		e.listening[v.Interface] = &linkUp{}
+	}
+	inst.restored = !e.listened(e.listening[v.Interface], v.Interface, index)
 	return inst.restored
 }
+
+func (e *Engine) knowsPartners() bool { return e.HasPartners != nil && e.HasPartners() }
 
 // listened reports whether a frame from another station has arrived, or LinkUpHold has passed since the first call.
 func (e *Engine) listened(l *linkUp, iface string, index int) bool {
 	if l.until.IsZero() {
 		l.until = time.Now().Add(e.LinkUpHold)
 		ctx, stop := context.WithDeadline(context.Background(), l.until)
-		l.ended, l.stop = ctx.Done(), stop
+		l.ended = ctx.Done()
+		l.stop = stop
+
 		go func() {
 			if err := e.Network.AwaitStation(ctx, iface, index); err != nil {
 				e.Log.Warn("cannot detect whether the switch is forwarding yet", "interface", iface, "error", err)
@@ -95,6 +111,7 @@ func (e *Engine) listened(l *linkUp, iface string, index int) bool {
 			e.Trigger()
 		}()
 	}
+
 	select {
 	case <-l.ended:
 		return true

@@ -57,7 +57,8 @@ func (e *Engine) writeLog(entries <-chan logEntry, l *eventLoop) {
 // rivalryEnded returns an event that reports the active state again after a split brain.
 func (r *virtualRouter) rivalryEnded() logEntry {
 	e := r.stateChanged(spec.InstanceActive)
-	e.Time, e.Reason = time.Now().Round(0), "split brain ended: another router is no longer active"
+	e.Time = time.Now().Round(0)
+	e.Reason = "split brain ended: another router is no longer active"
 	return logEntry{events: []spec.Event{e}}
 }
 

@@ -192,22 +192,29 @@ const warningLifetime = time.Hour
 // warn starts or renews a warning.
 func (c *mismatchCounts) warn(o Mismatch, source netip.Addr, now time.Duration) {
 	all := allMismatches()
-	if i := slices.Index(all[:], o); i >= 0 {
-		// At most once a second, so that a flood from many sources does not allocate.
-		if last := c[i].source.Load(); last == nil ||
-			*last != source && now-time.Duration(c[i].warned.Load()) > time.Second {
-			changed := source // a copy, so that source itself does not escape to the heap for every advert
-			c[i].source.Store(&changed)
-		}
-		c[i].warned.Store(int64(now))
+	i := slices.Index(all[:], o)
+	if i < 0 {
+		return
 	}
+
+	// The source is replaced at most once a second, so that a flood from many sources does not allocate.
+	last := c[i].source.Load()
+	outdated := last != nil && *last != source && now-time.Duration(c[i].warned.Load()) > time.Second
+	if last == nil || outdated {
+		changed := source // a copy, so that source itself does not escape to the heap for every advert
+		c[i].source.Store(&changed)
+	}
+
+	c[i].warned.Store(int64(now))
 }
 
 // resolve clears the warnings about a router after an advert without the mismatch. now is the time of that advert; warnings
 // with the same time are about it.
 func (c *mismatchCounts) resolve(source netip.Addr, now time.Duration) {
 	for i := range c {
-		if last := c[i].warned.Load(); last != 0 && last != int64(now) && *c[i].source.Load() == source {
+		last := c[i].warned.Load()
+		aboutEarlierAdvert := last != 0 && last != int64(now)
+		if aboutEarlierAdvert && *c[i].source.Load() == source {
 			c[i].warned.Store(0)
 		}
 	}

@@ -52,6 +52,9 @@ func advertOf(b []byte) (a ObservedAdvert, ok bool) {
 	if reason != packet.Accepted || len(d.Message) == 0 {
 		return ObservedAdvert{}, false
 	}
-	p, checksum, reason := packet.ParseInto(d.Message, d.Message[0]>>4, d.Source, d.Destination, true, nil)
-	return ObservedAdvert{Packet: exportPacket(p), Source: d.Source, Destination: d.Destination, Checksum: Checksum(checksum)}, reason == packet.Accepted
+
+	version := d.Message[0] >> 4
+	p, checksum, reason := packet.ParseInto(d.Message, version, d.Source, d.Destination, true, nil)
+	a = ObservedAdvert{Packet: exportPacket(p), Source: d.Source, Destination: d.Destination, Checksum: Checksum(checksum)}
+	return a, reason == packet.Accepted
 }

@@ -11,6 +11,7 @@ import (
 func (e *Engine) Preempting() map[string]time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	all := map[string]time.Duration{}
 	for name, inst := range e.instances {
 		if inst.router == nil {
@@ -28,29 +29,43 @@ func (e *Engine) Preempting() map[string]time.Duration {
 func (e *Engine) SetReadiness(name, reason string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	inst, ok := e.instances[name]
-	if !ok || inst.router == nil || e.loop == nil || e.suspended {
-		return
+
+	l, r := e.liveRouter(name)
+	if r != nil {
+		l.Post(func() { r.setReadiness(l, reason) })
 	}
-	l, r := e.loop, inst.router
-	l.Post(func() {
-		if reason != "" && r.unready == "" && r.machine.AwaitsPermit() {
-			l.log(logEntry{log: r.log(), level: slog.LevelInfo, message: "preemption waits", attrs: []slog.Attr{slog.String("reason", reason)}})
-		}
-		if r.unready = ""; reason != "" {
-			r.unready = "not ready to preempt: " + reason
-		}
-		r.step(l, l.Now(), election.Permit{Granted: reason == ""})
-	})
+}
+
+// setReadiness is called on the event loop.
+func (r *virtualRouter) setReadiness(l *eventLoop, reason string) {
+	ready := reason == ""
+	beginsToWait := !ready && r.unready == "" && r.machine.AwaitsPermit()
+	if beginsToWait {
+		l.log(logEntry{
+			log:     r.log(),
+			level:   slog.LevelInfo,
+			message: "preemption waits",
+			attrs:   []slog.Attr{slog.String("reason", reason)},
+		})
+	}
+
+	r.unready = ""
+	if !ready {
+		r.unready = "not ready to preempt: " + reason
+	}
+	r.step(l, l.Now(), election.Permit{Granted: ready})
 }
 
 // notePreemption publishes whether the state machine waits for a permit.
 func (r *virtualRouter) notePreemption(now time.Duration) {
-	switch {
-	case !r.machine.AwaitsPermit():
+	if !r.machine.AwaitsPermit() {
 		r.unready = ""
 		r.preemptingSince.Store(0)
-	case r.preemptingSince.CompareAndSwap(0, int64(now)) && r.onPreempting != nil:
+		return
+	}
+
+	begins := r.preemptingSince.CompareAndSwap(0, int64(now))
+	if begins && r.onPreempting != nil {
 		r.onPreempting()
 	}
 }

@@ -45,6 +45,7 @@ func (e *Engine) applyRenames(next map[string]spec.VRRPInstance, changed []strin
 	if len(fresh) == 0 {
 		return
 	}
+
 	for _, former := range changed {
 		inst, known := e.instances[former]
 		if _, stays := next[former]; stays || !known {
@@ -54,9 +55,11 @@ func (e *Engine) applyRenames(next map[string]spec.VRRPInstance, changed []strin
 		if !renamed {
 			continue
 		}
+
 		delete(e.instances, former)
 		e.instances[name] = inst
 		e.holds.rename(former, name)
+
 		if r := inst.router; r != nil && e.loop != nil {
 			r.setName(name, e.Log)
 			slot := e.lastAdvertOf(name, inst)
@@ -76,6 +79,7 @@ func (r *virtualRouter) moveLastAdvert(to *atomic.Int64) {
 	if to == r.lastAdvert {
 		return
 	}
+
 	to.Store(r.lastAdvert.Load())
 	r.lastAdvert.Store(0)
 	r.lastAdvert = to

@@ -25,11 +25,15 @@ func (r *rivalry) step(now time.Duration, ev election.Event, state spec.Instance
 		*r = rivalry{active: active, since: now}
 		return false
 	}
+
 	// A router that was just preempted sends a last advert, and its hooks run before ours.
-	if a, isAdvert := ev.(election.Advert); isAdvert && r.active && now-r.since > interval {
+	a, isAdvert := ev.(election.Advert)
+	established := r.active && now-r.since > interval
+	if isAdvert && established {
 		r.expires = now + 2*max(a.Interval, interval) + hookTimeout
 		return false
 	}
+
 	if r.expires == 0 || now < r.expires {
 		return false
 	}

@@ -37,8 +37,10 @@ func (e *Engine) announceInherited(changed []string, before []spec.VRRPInstance)
 	if len(released) == 0 {
 		return
 	}
+
+	isReleased := func(p placedVIP) bool { return released[p.prefix.Addr()] }
 	for name, inst := range e.instances {
-		if slices.ContainsFunc(inst.vips, func(p placedVIP) bool { return released[p.prefix.Addr()] }) && !slices.Contains(changed, name) {
+		if slices.ContainsFunc(inst.vips, isReleased) && !slices.Contains(changed, name) {
 			go e.announce(name)
 			time.AfterFunc(reannounceDelay, func() { e.announce(name) })
 		}
@@ -49,11 +51,12 @@ func (e *Engine) announceInherited(changed []string, before []spec.VRRPInstance)
 func (e *Engine) announce(name string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	inst, exists := e.instances[name]
-	if !exists || inst.router == nil || e.loop == nil || e.suspended {
+
+	l, r := e.liveRouter(name)
+	if r == nil {
 		return
 	}
-	l, r := e.loop, inst.router
+
 	l.Post(func() {
 		if r.machine.State() == spec.InstanceActive {
 			r.announce(l)

@@ -23,7 +23,8 @@ type standingAdverts struct {
 
 // measure makes each sleep a measurement of the wakeup latency.
 func (s *standingAdverts) measure(latency *realtime.WakeupLatency) {
-	s.latency, s.MaxWait = latency, realtime.WakeupInterval
+	s.latency = latency
+	s.MaxWait = realtime.WakeupInterval
 }
 
 // batchSize is how many routers share a phase. The last advert of a batch waits for all the others.
@@ -38,9 +39,12 @@ func alignPhases(routers []*virtualRouter, now time.Duration) {
 			if !leader.machine.Repeats() || first <= now {
 				continue
 			}
+
 			interval := leader.machine.Parameters().Interval
 			for _, r := range batch {
-				if next, _ := r.machine.Deadline(); next > first && r.machine.Repeats() && r.machine.Parameters().Interval == interval {
+				next, _ := r.machine.Deadline()
+				repeatsLater := next > first && r.machine.Repeats()
+				if repeatsLater && r.machine.Parameters().Interval == interval {
 					r.machine.Repeated(first)
 				}
 			}
@@ -67,7 +71,10 @@ func (s *standingAdverts) schedule(r *virtualRouter, deadline, now time.Duration
 }
 
 // truncate keeps the first n adverts, and the buffers of the rest for reuse.
-func (s *standingAdverts) truncate(n int) { s.Datagrams, s.routers = s.Datagrams[:n], s.routers[:n] }
+func (s *standingAdverts) truncate(n int) {
+	s.Datagrams = s.Datagrams[:n]
+	s.routers = s.routers[:n]
+}
 
 // add prepares the adverts of a router whose deadline is given. It returns false if the router has more to do then than to
 // send the same advert again.
@@ -75,10 +82,14 @@ func (s *standingAdverts) add(r *virtualRouter, deadline time.Duration) bool {
 	if !r.machine.Repeats() || r.rivalry.expires != 0 || !r.canSend() {
 		return false
 	}
-	advert, before := r.advert(r.machine.Parameters().Priority), len(s.routers)
+
+	advert := r.advert(r.machine.Parameters().Priority)
 	if len(r.transport.peers) == 0 {
 		return s.addTo(r, deadline, r.groupPort().conn, packet.MulticastGroup(r.transport.family), advert)
 	}
+
+	// If one peer's datagram cannot be prepared, the event loop sends to all peers itself.
+	before := len(s.routers)
 	for _, peer := range r.transport.peers {
 		if !s.addTo(r, deadline, r.port.conn, peer, advert) {
 			s.truncate(before)
@@ -93,11 +104,18 @@ func (s *standingAdverts) addTo(r *virtualRouter, deadline time.Duration, conn C
 	if !ok {
 		return false
 	}
+
 	n := len(s.routers)
-	s.Datagrams, s.routers = slices.Grow(s.Datagrams, 1)[:n+1], append(s.routers, r)
-	p, interval := &s.Datagrams[n], r.machine.Parameters().Interval
-	p.Interval, p.Next, p.Early = interval, deadline, interval/earlyAdvertShare
-	p.SentAt, p.Sent = r.lastAdvert, &r.sent
+	s.Datagrams = slices.Grow(s.Datagrams, 1)[:n+1]
+	s.routers = append(s.routers, r)
+
+	p := &s.Datagrams[n]
+	p.Interval = r.machine.Parameters().Interval
+	p.Next = deadline
+	p.Early = p.Interval / earlyAdvertShare
+	p.SentAt = r.lastAdvert
+	p.Sent = &r.sent
+
 	s.out = r.encodeAdvert(s.out, to, advert)
 	c.Prepare(&p.Datagram, s.out)
 	return true

@@ -20,7 +20,9 @@ const (
 // supervise updates the instances when interfaces or tracked objects may have changed. It returns when ctx is done or the
 // event loop exits.
 func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-chan error) error {
-	poll, verify := housekeeping.Next(pollInterval), housekeeping.Next(verifyInterval)
+	poll := housekeeping.Next(pollInterval)
+	verify := housekeeping.Next(verifyInterval)
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -30,7 +32,8 @@ func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-c
 		case <-e.trigger:
 			e.update()
 		case <-poll:
-			if poll = housekeeping.Next(pollInterval); e.needsPolling() {
+			poll = housekeeping.Next(pollInterval)
+			if e.needsPolling() {
 				e.verify()
 			}
 		case <-verify:
@@ -48,8 +51,11 @@ func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-c
 func (e *Engine) needsPolling() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	for _, inst := range e.instances {
-		if in := inst.current; in == nil || !in.plain || in.fault != "" || in.hold != "" {
+		in := inst.current
+		working := in != nil && in.fault == "" && in.hold == ""
+		if !working || !in.plain {
 			return true
 		}
 	}

@@ -25,31 +25,43 @@ func alignSyncGroups(members map[string]*instanceInput) {
 			groups[in.group] = append(groups[in.group], name)
 		}
 	}
+
 	for group, names := range groups {
 		slices.Sort(names)
-		lowest := uint8(packet.PriorityOwner)
-		fault, hold, fast := "", "", false
-		for _, name := range names {
-			in := members[name]
-			lowest, fast = min(lowest, in.params.Priority), fast || in.params.FastPreempt
-			if in.fault != "" && fault == "" {
-				fault = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.fault)
-			}
-			if in.hold != "" && hold == "" {
-				hold = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.hold)
-			}
+		alignSyncGroup(group, names, members)
+	}
+}
+
+// alignSyncGroup aligns the members of one group. names must be sorted, so that all directors rank the members alike.
+func alignSyncGroup(group string, names []string, members map[string]*instanceInput) {
+	lowest := uint8(packet.PriorityOwner)
+	var fault, hold string
+	var fast bool
+	for _, name := range names {
+		in := members[name]
+		lowest = min(lowest, in.params.Priority)
+		fast = fast || in.params.FastPreempt
+		if in.fault != "" && fault == "" {
+			fault = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.fault)
 		}
-		for rank, name := range names {
-			in := members[name]
-			in.groupSize = len(names)
-			in.params.Grouped, in.params.FastPreempt = len(names) > 1, fast
-			if in.params.Priority != packet.PriorityOwner {
-				in.params.Priority = lowest
-			}
-			in.params.TieDelay = election.TieDelay(in.params, rank)
-			in.fault = cmp.Or(in.fault, fault)
-			in.hold = cmp.Or(in.hold, hold)
+		if in.hold != "" && hold == "" {
+			hold = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.hold)
 		}
+	}
+
+	for rank, name := range names {
+		in := members[name]
+		in.groupSize = len(names)
+		in.params.Grouped = len(names) > 1
+		in.params.FastPreempt = fast
+		if in.params.Priority != packet.PriorityOwner {
+			in.params.Priority = lowest
+		}
+		in.params.TieDelay = election.TieDelay(in.params, rank)
+		in.fault = cmp.Or(in.fault, fault)
+
+		// Only the reason of a hold is shared. A member that is held back is never ready, which keeps the whole group backup.
+		in.hold = cmp.Or(in.hold, hold)
 	}
 }
 
@@ -61,12 +73,16 @@ func (g syncGroups) move(r *virtualRouter, to string) {
 	if r.group == to {
 		return
 	}
-	if left := slices.DeleteFunc(g[r.group], func(o *virtualRouter) bool { return o == r }); len(left) > 0 {
+
+	left := slices.DeleteFunc(g[r.group], func(o *virtualRouter) bool { return o == r })
+	if len(left) > 0 {
 		g[r.group] = left
 	} else {
 		delete(g, r.group)
 	}
-	if r.group = to; to != "" {
+
+	r.group = to
+	if to != "" {
 		g[to] = append(g[to], r)
 	}
 }
@@ -80,10 +96,12 @@ func (l *eventLoop) stepSyncGroup(r *virtualRouter, now time.Duration) {
 	if len(members) < r.groupSize {
 		return // not all members have been configured yet
 	}
+
 	l.groupMachines = l.groupMachines[:0]
 	for _, m := range members {
 		l.groupMachines = append(l.groupMachines, m.machine)
 	}
+
 	var ev election.Event
 	switch election.DecideGroup(l.groupMachines) {
 	case election.KeepStates:
@@ -93,6 +111,7 @@ func (l *eventLoop) stepSyncGroup(r *virtualRouter, now time.Duration) {
 	case election.YieldAll:
 		ev = election.GroupYield{}
 	}
+
 	for _, m := range members {
 		m.stepMachine(l, now, ev)
 	}
@@ -108,6 +127,7 @@ func (e *Engine) groupRouters(name string) []*virtualRouter {
 	case inst.spec.SyncGroup == "":
 		return []*virtualRouter{inst.router}
 	}
+
 	var all []*virtualRouter
 	for _, name := range slices.Sorted(maps.Keys(e.instances)) {
 		if other := e.instances[name]; other.spec.SyncGroup == inst.spec.SyncGroup && other.router != nil {

@@ -35,6 +35,7 @@ func OpenTimestamps(path string) (_ *Timestamps, err error) {
 		return nil, err // the error contains the path
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	words, err := rawsys.MapWords(f, 2*maxTimestamps)
 	if err != nil {
 		return nil, err
@@ -51,10 +52,13 @@ func (t *Timestamps) slot(key string) *atomic.Int64 {
 	if t == nil {
 		return new(atomic.Int64)
 	}
+
 	sum := fnv.New64a()
 	_, _ = sum.Write([]byte(key)) // never fails
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	free := -1
 	for i := range maxTimestamps {
 		switch {
@@ -68,6 +72,7 @@ func (t *Timestamps) slot(key string) *atomic.Int64 {
 	if free < 0 {
 		return new(atomic.Int64)
 	}
+
 	t.used[free] = true
 	t.hash(free).Store(int64(sum.Sum64()))
 	return t.time(free)

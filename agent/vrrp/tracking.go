@@ -15,40 +15,52 @@ import (
 func (e *Engine) trackResults(inst *instance) []TrackResult {
 	var all []TrackResult
 	for _, name := range sorted(inst.spec.TrackScripts) {
-		passing, known := e.script(name)
-		all = append(all, newTrackResult(inst.spec.TrackScripts[name], passing, known, trackReasons{
-			passes:  fmt.Sprintf("check script %q passes", name),
-			fails:   fmt.Sprintf("check script %q fails", name),
-			unknown: fmt.Sprintf("check script %q has not run yet", name),
-		}))
+		all = append(all, e.scriptResult(inst, name))
 	}
 	for _, name := range sorted(inst.spec.TrackInterfaces) {
-		track := inst.spec.TrackInterfaces[name]
-		t := TrackResult{
-			Weight:  track.Weight,
-			Inverse: track.Inverse,
-			Known:   true,
-			Passing: true,
-			Reason:  fmt.Sprintf("interface %s is up", name),
-		}
-		if _, err := e.Interfaces.Carrier(name); err != nil {
-			t.Passing, t.Reason = false, err.Error()
-		}
-		all = append(all, t)
+		all = append(all, e.interfaceResult(inst, name))
 	}
 	for _, name := range sorted(inst.spec.TrackVirtualServers) {
-		up, known := e.service(inst, name)
-		if up && e.LastResort != nil && e.LastResort(name) {
-			all = append(all, lastResortResult(inst.spec.TrackVirtualServers[name], name))
-			continue
-		}
-		all = append(all, newTrackResult(inst.spec.TrackVirtualServers[name], up, known, trackReasons{
-			passes:  fmt.Sprintf("virtual server %q is up", name),
-			fails:   fmt.Sprintf("virtual server %q is down", name),
-			unknown: fmt.Sprintf("virtual server %q has not been checked yet", name),
-		}))
+		all = append(all, e.serviceResult(inst, name))
 	}
 	return all
+}
+
+func (e *Engine) scriptResult(inst *instance, name string) TrackResult {
+	passing, known := e.script(name)
+
+	return newTrackResult(inst.spec.TrackScripts[name], passing, known, trackReasons{
+		passes:  fmt.Sprintf("check script %q passes", name),
+		fails:   fmt.Sprintf("check script %q fails", name),
+		unknown: fmt.Sprintf("check script %q has not run yet", name),
+	})
+}
+
+func (e *Engine) interfaceResult(inst *instance, name string) TrackResult {
+	track := inst.spec.TrackInterfaces[name]
+	t := TrackResult{Weight: track.Weight, Inverse: track.Inverse, Known: true}
+	if _, err := e.Interfaces.Carrier(name); err != nil {
+		t.Reason = err.Error()
+		return t
+	}
+
+	t.Passing = true
+	t.Reason = fmt.Sprintf("interface %s is up", name)
+	return t
+}
+
+func (e *Engine) serviceResult(inst *instance, name string) TrackResult {
+	track := inst.spec.TrackVirtualServers[name]
+	up, known := e.service(inst, name)
+	if failsOpen := up && e.LastResort != nil && e.LastResort(name); failsOpen {
+		return lastResortResult(track, name)
+	}
+
+	return newTrackResult(track, up, known, trackReasons{
+		passes:  fmt.Sprintf("virtual server %q is up", name),
+		fails:   fmt.Sprintf("virtual server %q is down", name),
+		unknown: fmt.Sprintf("virtual server %q has not been checked yet", name),
+	})
 }
 
 // hasLocalWeight reports whether a script or an interface adjusts the priority. Virtual servers do not count: they fail on
@@ -83,7 +95,12 @@ func newTrackResult(track spec.Track, passing, known bool, reasons trackReasons)
 // lastResortResult is the result of a virtual server that is up only because it fails open. It counts as failing, so that
 // a director with passing servers takes over. All directors may be failing open, so the lowest priority replaces a fault.
 func lastResortResult(track spec.Track, name string) TrackResult {
-	t := TrackResult{Weight: track.Weight, Inverse: track.Inverse, Known: true, Reason: fmt.Sprintf("virtual server %q is failing open", name)}
+	t := TrackResult{
+		Weight:  track.Weight,
+		Inverse: track.Inverse,
+		Known:   true,
+		Reason:  fmt.Sprintf("virtual server %q is failing open", name),
+	}
 	if t.isFault() {
 		t.Weight = math.MinInt16 // outweighs all other trackers
 	}
@@ -108,6 +125,7 @@ func (e *Engine) service(inst *instance, name string) (up, known bool) {
 	} else {
 		up, known = inst.serviceResults[name]
 	}
+
 	return e.lastTrackResult(trackedObject{trackedVirtualServer, name}, up, known)
 }
 
@@ -126,7 +144,11 @@ type TrackResult struct {
 }
 
 // isFault reports whether the result puts the instance in the fault state.
-func (t TrackResult) isFault() bool { return t.Weight == 0 && (!t.Known || t.Passing == t.Inverse) }
+func (t TrackResult) isFault() bool {
+	required := t.Weight == 0
+	satisfied := t.Known && t.Passing != t.Inverse
+	return required && !satisfied
+}
 
 func (t TrackResult) priorityChange() int {
 	if !t.Known {
@@ -141,6 +163,7 @@ func EffectivePriority(base int, results []TrackResult) uint8 {
 	if base == packet.PriorityOwner {
 		return packet.PriorityOwner
 	}
+
 	for _, t := range results {
 		base += t.priorityChange()
 	}
@@ -167,6 +190,7 @@ func (e *Engine) lastTrackResult(of trackedObject, passing, known bool) (bool, b
 		kept = e.Timestamps.slot(of.kind + " " + of.name)
 		e.savedTrackResults[of] = kept
 	}
+
 	now := e.scheduler.Now()
 	if known {
 		kept.Store(encodeTrackResult(now, passing))
@@ -186,6 +210,7 @@ func (e *Engine) forgetTrackResults() {
 			wanted[trackedObject{trackedVirtualServer, name}] = true
 		}
 	}
+
 	for of, kept := range e.savedTrackResults {
 		if !wanted[of] {
 			kept.Store(0)
@@ -205,7 +230,8 @@ func encodeTrackResult(at time.Duration, passing bool) int64 {
 // decodeTrackResult reverses encodeTrackResult. A result that is too old, or from an earlier boot, is unknown.
 func decodeTrackResult(word int64, now time.Duration) (passing, known bool) {
 	at := time.Duration(max(word, -word))
-	if at == 0 || at > now || now-at > trackResultLifetime {
+	fromThisBoot := at != 0 && at <= now
+	if !fromThisBoot || now-at > trackResultLifetime {
 		return false, false
 	}
 	return word > 0, true

@@ -35,6 +35,7 @@ func placeVIPs(v spec.VRRPInstance) []placedVIP {
 		}
 		return placedVIP{iface, p, label}
 	}
+
 	all := make([]placedVIP, 0, len(v.VirtualAddresses)+len(v.ExcludedAddresses))
 	for _, p := range v.VirtualAddresses {
 		all = append(all, place(v.InterfaceOf(p), p, v.AddressOptions[p].Label))
@@ -70,6 +71,7 @@ func byInterface(list []placedVIP, f func(iface string, addresses []netip.Prefix
 		}
 		of[p.iface] = append(of[p.iface], p.prefix)
 	}
+
 	var errs []error
 	for _, iface := range interfaces {
 		errs = append(errs, f(iface, of[iface]))
@@ -90,6 +92,7 @@ func without[T comparable](list, other []T) []T {
 	if slices.Equal(list, other) {
 		return nil // the usual case, and lists may be long
 	}
+
 	present := make(map[T]bool, len(other))
 	for _, v := range other {
 		present[v] = true

@@ -16,6 +16,15 @@ import (
 
 // virtualRouter is a VRRP instance on the event loop: it feeds its state machine and carries out the actions. Other
 // goroutines may read the atomic fields; all others belong to the event loop.
+//
+// It never changes addresses itself, but publishes a desired state for the reconciler. That state has three phases:
+//
+//   - Released: the addresses are not wanted. Acquire leads to serving.
+//   - Serving: the addresses are wanted and announced. Resigning or yielding leads to quiet, and Release to released.
+//   - Quiet: the addresses stay, but are left to the successor to announce. They are released once it has done so, or
+//     after a timeout. If the router becomes active first, it is serving again.
+//
+// A backup therefore wants its addresses only while pendingRelease is set.
 type virtualRouter struct {
 	// label changes when the instance is renamed.
 	label  atomic.Pointer[label]
@@ -38,25 +47,30 @@ type virtualRouter struct {
 	interfaces map[interfaceFamily]monitoredInterface
 	// This router's state on port and virtualPort.
 	listenerState, virtualListenerState *listenerState
-	fault                               string
-	hold                                string
 	limit                               rateLimit
+
+	// fault is why the instance is in the fault state, and hold why it is held back. Either may be "".
+	fault string
+	hold  string
 	// resigning is why the last Yield began, or "".
 	resigning string
 	// unready is why a preemption has to wait, or "".
 	unready string
+
 	// group is the sync group, or "". groupSize is the number of its members.
 	group     string
 	groupSize int
+
 	// pendingRelease is set while the addresses stay although another router is active. Each release has a pointer of
 	// its own.
 	pendingRelease *struct{ _ byte }
 	rivalry        rivalry
 	hookTimeout    time.Duration
+
 	// outcomes receive the state at the end of a failover.
 	outcomes []chan<- spec.InstanceState
-	// handingOver is set while a failover that found this router active has no outcome.
-	handingOver bool
+	// resignedActive is set while a failover that found this router active has no outcome.
+	resignedActive bool
 
 	state atomic.Pointer[spec.VRRPInstanceState]
 	// following is set while repeated adverts of the active router change nothing.
@@ -91,9 +105,9 @@ type failure struct {
 	until time.Time
 }
 
-// addressFailureHold is how long a router stays in fault if its addresses could not be added to the interface. Another
+// addressFailureBackoff is how long a router stays in fault if its addresses could not be added to the interface. Another
 // router serves meanwhile.
-const addressFailureHold = 10 * time.Second
+const addressFailureBackoff = 10 * time.Second
 
 func newVirtualRouter(
 	name string,
@@ -102,22 +116,25 @@ func newVirtualRouter(
 	onFailure func(*virtualRouter, error),
 	lastAdvert *atomic.Int64,
 ) *virtualRouter {
+	params := election.Parameters{Version: uint8(v.Version), Priority: uint8(v.Priority), Interval: v.AdvertisementInterval.Std()}
 	r := &virtualRouter{
 		iface:            v.Interface,
 		family:           v.Family(),
 		vrid:             uint8(v.VirtualRouterID),
 		onAddressFailure: onFailure,
-		machine: election.NewMachine(
-			election.Parameters{Version: uint8(v.Version), Priority: uint8(v.Priority), Interval: v.AdvertisementInterval.Std()},
-		),
-		limit: rateLimit{},
-
-		lastAdvert: lastAdvert,
+		machine:          election.NewMachine(params),
+		limit:            rateLimit{},
+		lastAdvert:       lastAdvert,
 	}
+
 	r.setName(name, log)
-	r.desired.Store(
-		&desired{addresses: placeVIPs(v), virtual: virtualLinkName(v), routes: v.Routes(), rules: v.Rules(), garp: v.GARP},
-	)
+	r.desired.Store(&desired{
+		addresses: placeVIPs(v),
+		virtual:   virtualLinkName(v),
+		routes:    v.Routes(),
+		rules:     v.Rules(),
+		garp:      v.GARP,
+	})
 	r.updateState()
 	return r
 }
@@ -139,13 +156,7 @@ func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election
 				r.stopAnnouncing(l)
 			}
 		case election.Acquire:
-			r.becameActive.Add(1)
-			r.pendingRelease = nil
-			w := *r.desired.Load()
-			w.active, w.quiet = true, false
-			w.announcements++
-			r.desired.Store(&w)
-			l.reconciler.wake()
+			r.acquireAddresses(l)
 		case election.Announce:
 			r.announce(l)
 		case election.Release:
@@ -154,28 +165,36 @@ func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election
 			r.releaseAfterTakeover(l, now)
 		}
 	}
-	// Publish the new state, with the events and log lines that belong to the change.
+
+	r.publishStep(l, now, ev)
+	r.reportFailoverOutcome()
+}
+
+// publishStep publishes the state after an event, with the events and log lines that belong to the change.
+func (r *virtualRouter) publishStep(l *eventLoop, now time.Duration, ev election.Event) {
 	r.following.Store(r.machine.Following())
 	r.notePreemption(now)
+
 	before := r.state.Load()
 	from, changed := r.updateState()
 	after := r.state.Load()
 	if after.State == spec.InstanceActive {
 		r.noteElection(now, ev, changed)
 	}
+
 	if after.Failover && !before.Failover {
 		l.log(r.failoverEntry(spec.EventFailoverBegun))
 	}
 	if changed {
 		l.log(logEntry{transition: true, events: []spec.Event{r.stateChanged(from)}})
 	}
-	if r.rivalry.step(now, ev, after.State, r.machine.Parameters().Interval, r.hookTimeout) {
+	splitBrainEnded := r.rivalry.step(now, ev, after.State, r.machine.Parameters().Interval, r.hookTimeout)
+	if splitBrainEnded {
 		l.log(r.rivalryEnded())
 	}
 	if before.Failover && !after.Failover {
 		l.log(r.failoverEntry(spec.EventFailoverEnded))
 	}
-	r.reportFailoverOutcome()
 }
 
 // send sends an advert to the multicast group, or to every unicast peer.
@@ -183,6 +202,7 @@ func (r *virtualRouter) send(l *eventLoop, priority uint8) {
 	if !r.canSend() {
 		return
 	}
+
 	advert := r.advert(priority)
 	if len(r.transport.peers) == 0 {
 		r.sendTo(l, r.groupPort().conn, packet.MulticastGroup(r.transport.family), advert)
@@ -239,7 +259,10 @@ func (r *virtualRouter) sendTo(l *eventLoop, conn Conn, destination netip.Addr, 
 		}
 		return
 	}
+
 	r.sent.Add(1)
+
+	// After priority 0 another router takes over, so the next process must not resume as active.
 	if advert.Priority == packet.PriorityStop {
 		r.lastAdvert.Store(0)
 	} else {
@@ -247,13 +270,30 @@ func (r *virtualRouter) sendTo(l *eventLoop, conn Conn, destination netip.Addr, 
 	}
 }
 
+// acquireAddresses requests that the addresses are added and announced. It cancels a pending release.
+func (r *virtualRouter) acquireAddresses(l *eventLoop) {
+	r.becameActive.Add(1)
+	r.pendingRelease = nil
+
+	w := *r.desired.Load()
+	w.active = true
+	w.quiet = false
+	w.announcements++
+	r.setDesired(l, &w)
+}
+
+// setDesired passes a new desired state to the reconciler.
+func (r *virtualRouter) setDesired(l *eventLoop, w *desired) {
+	r.desired.Store(w)
+	l.reconciler.wake()
+}
+
 // announce requests another announcement of the addresses.
 func (r *virtualRouter) announce(l *eventLoop) {
 	w := *r.desired.Load()
 	w.quiet = false
 	w.announcements++
-	r.desired.Store(&w)
-	l.reconciler.wake()
+	r.setDesired(l, &w)
 }
 
 // releaseAfterTakeover keeps the addresses until the new active router has announced them, and stops announcing them here.
@@ -261,6 +301,7 @@ func (r *virtualRouter) announce(l *eventLoop) {
 // announcements cannot be received.
 func (r *virtualRouter) releaseAfterTakeover(l *eventLoop, now time.Duration) {
 	r.lastAdvert.Store(0)
+
 	expected := map[*announcementListener][]netip.Addr{}
 	w := r.desired.Load()
 	for _, p := range w.addresses {
@@ -272,13 +313,16 @@ func (r *virtualRouter) releaseAfterTakeover(l *eventLoop, now time.Duration) {
 		r.releaseAddresses(l)
 		return
 	}
+
 	r.stopAnnouncing(l)
-	r.pendingRelease = new(struct{ _ byte })
-	this := r.pendingRelease
+	release := new(struct{ _ byte })
+	r.pendingRelease = release
+
 	l.pendingReleases.Go(func() {
 		awaitAnnouncements(expected, now-announcementLead)
 		l.Post(func() {
-			if r.pendingRelease == this { // it has not become active again
+			// The router may have become active again meanwhile, which cancels this release.
+			if r.pendingRelease == release {
 				r.releaseAddresses(l)
 				r.reportFailoverOutcome()
 			}
@@ -290,18 +334,18 @@ func (r *virtualRouter) releaseAfterTakeover(l *eventLoop, now time.Duration) {
 func (r *virtualRouter) releaseAddresses(l *eventLoop) {
 	r.pendingRelease = nil
 	r.lastAdvert.Store(0)
+
 	w := *r.desired.Load()
-	w.active, w.quiet = false, false
-	r.desired.Store(&w)
-	l.reconciler.wake()
+	w.active = false
+	w.quiet = false
+	r.setDesired(l, &w)
 }
 
 // stopAnnouncing suppresses the announcements, because another router is about to announce the addresses.
 func (r *virtualRouter) stopAnnouncing(l *eventLoop) {
 	if w := *r.desired.Load(); w.active && !w.quiet {
 		w.quiet = true
-		r.desired.Store(&w)
-		l.reconciler.wake()
+		r.setDesired(l, &w)
 	}
 }
 
@@ -310,36 +354,57 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	if r.changesAdverts(in) {
 		r.mismatches.clearWarnings()
 	}
+
 	r.addresses = addrs(in.addresses)
 	r.transport = in.transport
 	r.authentication.configure(in)
 	r.ignoresLink.Store(in.ignoresLink)
+
 	r.listenerState = r.moveListener(r.port, in.port, r.listenerState, in.params)
 	r.virtualListenerState = r.moveListener(r.virtualPort, in.virtualPort, r.virtualListenerState, in.params)
 	r.port, r.virtualPort = in.port, in.virtualPort
-	if w := r.desired.Load(); !slices.Equal(w.addresses, in.placedVIPs) || !slices.Equal(w.routes, in.routes) ||
-		!slices.Equal(w.rules, in.rules) || w.garp != in.garp ||
-		w.virtual != in.virtualLink {
-		changed := *w
-		changed.addresses, changed.routes, changed.garp = in.placedVIPs, in.routes, in.garp
-		changed.virtual, changed.rules = in.virtualLink, in.rules
-		r.desired.Store(&changed)
-		l.reconciler.wake()
-	}
+
+	r.configureAddresses(l, &in)
+
+	// Neighbors keep sending to an interface's previous MAC until the addresses are announced again.
 	if w := r.desired.Load(); w.active && !w.quiet && r.hasNewMAC(in.interfaces) {
 		r.announce(l)
 	}
+
 	r.interfaces = in.interfaces
-	r.fault, r.hold, r.hookTimeout = in.fault, in.hold, in.hookTimeout
+	r.fault = in.fault
+	r.hold = in.hold
+	r.hookTimeout = in.hookTimeout
 	r.groupSize = in.groupSize
 	l.groups.move(r, in.group)
+
 	r.step(l, now, election.Configure{Parameters: in.params})
 	l.updateBatchPause()
+
+	// Neither event has an effect if it is repeated, so the previous input does not matter.
 	if in.fault != "" {
 		r.step(l, now, election.Fault{})
 	} else {
 		r.step(l, now, election.Startup{})
 	}
+}
+
+// configureAddresses updates the desired state if the input changes it. Whether the addresses are wanted stays the same.
+func (r *virtualRouter) configureAddresses(l *eventLoop, in *instanceInput) {
+	w := r.desired.Load()
+	sameVIPs := slices.Equal(w.addresses, in.placedVIPs) && w.virtual == in.virtualLink
+	sameRouting := slices.Equal(w.routes, in.routes) && slices.Equal(w.rules, in.rules)
+	if sameVIPs && sameRouting && w.garp == in.garp {
+		return
+	}
+
+	changed := *w
+	changed.addresses = in.placedVIPs
+	changed.virtual = in.virtualLink
+	changed.routes = in.routes
+	changed.rules = in.rules
+	changed.garp = in.garp
+	r.setDesired(l, &changed)
 }
 
 // hasNewMAC reports whether the MAC of one of the interfaces has changed.
@@ -355,15 +420,15 @@ func (r *virtualRouter) hasNewMAC(interfaces map[interfaceFamily]monitoredInterf
 // changesAdverts reports whether the new configuration changes what other routers' adverts are compared with.
 func (r *virtualRouter) changesAdverts(in instanceInput) bool {
 	was := r.machine.Parameters()
-	return !slices.Equal(r.addresses, addrs(in.addresses)) || !r.transport.equal(&in.transport) ||
-		was.Version != in.params.Version || was.Interval != in.params.Interval
+	sameHeader := was.Version == in.params.Version && was.Interval == in.params.Interval
+	return !sameHeader || !slices.Equal(r.addresses, addrs(in.addresses)) || !r.transport.equal(&in.transport)
 }
 
 // moveListener moves the router from one port to another; both may be nil. The listener state stays if the port does.
 // Another router may have taken the VRID on the old port.
-func (r *virtualRouter) moveListener(from, to *port, h *listenerState, own election.Parameters) *listenerState {
+func (r *virtualRouter) moveListener(from, to *port, state *listenerState, own election.Parameters) *listenerState {
 	if from != to {
-		h = &listenerState{limit: rateLimit{}}
+		state = &listenerState{limit: rateLimit{}}
 		if from != nil && from.routers[r.vrid] == r {
 			delete(from.routers, r.vrid)
 			from.listeners[r.vrid].Store(nil)
@@ -372,12 +437,18 @@ func (r *virtualRouter) moveListener(from, to *port, h *listenerState, own elect
 			to.routers[r.vrid] = r
 		}
 	}
+
 	if to != nil {
-		to.listeners[r.vrid].Store(
-			&listener{router: r, own: own, transport: r.transport, addresses: r.addresses, keys: auth.NewKeys(r.transport.hmac), listenerState: h},
-		)
+		to.listeners[r.vrid].Store(&listener{
+			router:        r,
+			own:           own,
+			transport:     r.transport,
+			addresses:     r.addresses,
+			keys:          auth.NewKeys(r.transport.hmac),
+			listenerState: state,
+		})
 	}
-	return h
+	return state
 }
 
 // resumeAfterKill makes the router resume as active if an earlier process was active and sent its last advert so recently
@@ -385,10 +456,12 @@ func (r *virtualRouter) moveListener(from, to *port, h *listenerState, own elect
 func (r *virtualRouter) resumeAfterKill(now time.Duration) {
 	last := time.Duration(r.lastAdvert.Load())
 	p := r.machine.Parameters()
-	if last == 0 || last > now || now-last >= p.ActiveDownInterval(p.Interval) {
+	activeInThisBoot := last != 0 && last <= now
+	if !activeInThisBoot || now-last >= p.ActiveDownInterval(p.Interval) {
 		r.lastAdvert.Store(0)
 		return
 	}
+
 	r.machine.Step(now, election.Resume{})
 	w := *r.desired.Load()
 	w.active = true
@@ -435,11 +508,7 @@ func (r *virtualRouter) evicted(addresses []netip.Prefix) {
 	if r.publish != nil {
 		r.publish(addressesEvicted(r.name(), addresses)...)
 	}
-	r.log().Warn(
-		"removed virtual addresses from this director, which is not active",
-		"addresses",
-		addresses,
-	)
+	r.log().Warn("removed virtual addresses from this director, which is not active", "addresses", addresses)
 }
 
 func (r *virtualRouter) warn(what string, err error) { r.log().Warn("unable to "+what, "error", err) }
@@ -450,19 +519,9 @@ func (r *virtualRouter) updateState() (from spec.InstanceState, changed bool) {
 		State:             r.machine.State(),
 		EffectivePriority: int(r.machine.Parameters().Priority),
 		Failover:          r.machine.FailedOver(),
+		Reason:            r.stateReason(),
 	}
-	switch next.State {
-	case spec.InstanceFault:
-		next.Reason = r.fault
-	case spec.InstanceBackup:
-		if next.Reason = cmp.Or(r.hold, r.unready); next.Reason == "" && r.machine.Unheard() {
-			next.Reason = awaitsForwardingReason
-		}
-	case spec.InstanceInitialize:
-		if r.machine.FailingOver() {
-			next.Reason = r.resigning
-		}
-	}
+
 	switch {
 	case r.group == "":
 	case r.groupSize > 1:
@@ -473,6 +532,7 @@ func (r *virtualRouter) updateState() (from spec.InstanceState, changed bool) {
 	if a := r.machine.ActiveRouter(); a.IsValid() {
 		next.ActiveRouter = r.activeRouterName(a)
 	}
+
 	old := r.state.Load()
 	if old != nil {
 		next.Since = old.Since
@@ -481,13 +541,35 @@ func (r *virtualRouter) updateState() (from spec.InstanceState, changed bool) {
 		}
 		from = old.State
 	}
+
 	changed = old == nil || old.State != next.State
 	if changed {
 		next.Since = time.Now().Round(0)
 	}
+
 	shown := next // a copy, so that next itself does not escape to the heap for every advert
 	r.state.Store(&shown)
 	return from, changed
+}
+
+// stateReason returns why the router is not active, or "" if there is nothing to explain.
+func (r *virtualRouter) stateReason() string {
+	switch r.machine.State() {
+	case spec.InstanceFault:
+		return r.fault
+	case spec.InstanceBackup:
+		if reason := cmp.Or(r.hold, r.unready); reason != "" {
+			return reason
+		}
+		if r.machine.Unheard() {
+			return awaitsForwardingReason
+		}
+	case spec.InstanceInitialize:
+		if r.machine.FailingOver() {
+			return r.resigning
+		}
+	}
+	return ""
 }
 
 // activeRouterName formats an address, but not again for every advert.

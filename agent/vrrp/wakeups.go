@@ -49,6 +49,7 @@ func (w *wakeups) take(now time.Duration) bool {
 	if w.timeout(now) != 0 {
 		return false
 	}
+
 	if w.pending == soon {
 		w.next = now + duplicateGap
 	}
