@@ -24,9 +24,11 @@ func (a *Announcer) TryScripts(ctx context.Context, name string, scripts []strin
 		a.passing.Lock()
 		candidate := a.inForce.AnycastAddresses[name]
 		a.passing.Unlock()
+
 		if len(without(scripts, candidate.TrackScripts)) == 0 {
 			return "", false
 		}
+
 		candidate.TrackScripts = scripts
 		return a.regression(name, candidate)
 	})
@@ -41,19 +43,27 @@ func (a *Announcer) TryScripts(ctx context.Context, name string, scripts []strin
 func (a *Announcer) regression(name string, candidate spec.AnycastAddress) (reason string, pending bool) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
-	current, state := a.inForce.AnycastAddresses[name], a.verdicts[name].state
+
+	current := a.inForce.AnycastAddresses[name]
+	verdict := a.verdicts[name]
 	peers, _ := a.Status()
+
+	// An address that no router has learned cannot get worse, so a fix can be applied during an outage.
 	reachable := slices.DeleteFunc(slices.Clone(current.Addresses), func(vip netip.Addr) bool {
 		reason, _ := unadvertisedReasonOf(a.inForce, vip, current.Peers, peers)
 		return current.AdvertiseBy == spec.AdvertiseByBGP && reason != ""
 	})
-	if !state.Serves() || len(reachable) == 0 {
+	if !verdict.state.Serves() || len(reachable) == 0 {
 		return "", false
 	}
-	fit := state == spec.AnycastAdvertised || a.verdicts[name].hold != notHeld
-	if reason, pending = a.lostRoute(current, candidate, reachable, peers); reason == "" && fit {
+
+	// A failing tracker is a regression only for an address that is fit now. A demoted one is fit apart from its sessions.
+	fit := verdict.state == spec.AnycastAdvertised || verdict.demotion != notDemoted
+	reason, pending = a.lostRoute(current, candidate, reachable, peers)
+	if reason == "" && fit {
 		reason, pending = a.failingTracker(current, candidate)
 	}
+
 	if reason == "" {
 		return "", false
 	}
@@ -68,16 +78,20 @@ func (a *Announcer) lostRoute(current, candidate spec.AnycastAddress, reachable 
 	if candidate.AdvertiseBy != spec.AdvertiseByBGP {
 		return "", false
 	}
+
 	renumbers := len(current.Renumbered(candidate)) > 0
 	for _, vip := range candidate.Addresses {
-		if slices.Contains(reachable, vip) || renumbers && !slices.Contains(current.Addresses, vip) {
+		isReplacement := renumbers && !slices.Contains(current.Addresses, vip)
+		if isReplacement || slices.Contains(reachable, vip) {
 			if reason, pending := unadvertisedReasonOf(a.inForce, vip, candidate.Peers, peers); reason != "" {
 				return reason, pending
 			}
 		}
 	}
+
 	established := func(name string) bool { return peers[name].State == spec.PeerEstablished }
-	if slices.ContainsFunc(without(current.Peers, candidate.Peers), established) {
+	dropsWorkingPeer := slices.ContainsFunc(without(current.Peers, candidate.Peers), established)
+	if dropsWorkingPeer {
 		for _, name := range without(candidate.Peers, current.Peers) {
 			if is, exists := peers[name]; exists && !established(name) {
 				return fmt.Sprintf("BGP peer %s: %s", name, is.Reason), is.State == spec.PeerConnecting
@@ -89,9 +103,11 @@ func (a *Announcer) lostRoute(current, candidate spec.AnycastAddress, reachable 
 
 // failingTracker reports a script or virtual server that only the candidate depends on, and that does not pass.
 func (a *Announcer) failingTracker(current, candidate spec.AnycastAddress) (reason string, pending bool) {
-	if reason, pending := failingScript(without(candidate.TrackScripts, current.TrackScripts), a.Scripts.Scripts()); reason != "" {
+	newScripts := without(candidate.TrackScripts, current.TrackScripts)
+	if reason, pending := failingScript(newScripts, a.Scripts.Scripts()); reason != "" {
 		return reason, pending
 	}
+
 	for _, name := range without(candidate.TrackVirtualServers, current.TrackVirtualServers) {
 		if up, known := a.Services.Service(name); !up {
 			return fmt.Sprintf("virtual server %s is down; if this apply creates its real servers, list them in depends_on or apply again", name), !known
@@ -100,8 +116,11 @@ func (a *Announcer) failingTracker(current, candidate spec.AnycastAddress) (reas
 			return fmt.Sprintf("virtual server %s is failing open", name), false
 		}
 	}
-	if len(current.TrackVirtualServers) > 0 && len(candidate.TrackVirtualServers) == 0 {
-		if a.countUp(slices.Concat(servicesAt(a.inForce, current), servicesAt(a.inForce, candidate))) == 0 {
+
+	stopsTracking := len(current.TrackVirtualServers) > 0 && len(candidate.TrackVirtualServers) == 0
+	if stopsTracking {
+		services := slices.Concat(servicesAt(a.inForce, current), servicesAt(a.inForce, candidate))
+		if a.countUp(services) == 0 {
 			return "without track_virtual_servers it needs a virtual server at one of its addresses, and none is up", false
 		}
 	}

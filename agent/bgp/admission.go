@@ -8,6 +8,10 @@ import (
 )
 
 // candidate is an address that could be announced, and has not been since the agent started.
+//
+// An address becomes a candidate when it is first fit, or again through Yield. It is admitted once its reason is empty, and
+// then stays admitted whatever its health. A candidate that becomes unfit starts over. No address is both a candidate and
+// admitted, and only a candidate can be yielded.
 type candidate struct {
 	since time.Time
 	// reason is why it has to wait, or "".
@@ -18,6 +22,7 @@ type candidate struct {
 func (a *Announcer) Joining() map[string]time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	all := map[string]time.Duration{}
 	for name, c := range a.candidates {
 		all[name] = time.Since(c.since)
@@ -29,6 +34,7 @@ func (a *Announcer) Joining() map[string]time.Duration {
 func (a *Announcer) SetReadiness(name, reason string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if c, joining := a.candidates[name]; joining && c.reason != reason {
 		a.candidates[name] = candidate{c.since, reason}
 		a.wakeRun()
@@ -41,43 +47,75 @@ func (a *Announcer) Yield(name, reason string) {
 	defer a.passing.Unlock()
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if a.admitted[name] {
-		a.admitted[name], a.yielded[name], a.candidates[name] = false, true, candidate{time.Now(), reason}
+		a.admitted[name] = false
+		a.yielded[name] = true
+		a.candidates[name] = candidate{since: time.Now(), reason: reason}
 		a.wakeRun()
 	}
 }
 
-// admit holds back the first announcement of addresses until the director is ready. The caller holds passing.
+// admit delays the first announcement of addresses until the director is ready. The caller holds passing.
 func (a *Announcer) admit(desired spec.Desired, verdicts map[string]verdict) (waits bool) {
-	admitted := map[string]bool{}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
+	admitted := map[string]bool{}
 	before := maps.Clone(a.candidates)
 	clear(a.candidates)
+
 	for name, v := range verdicts {
-		if admitted[name] = a.admitted[name] || a.admitted[desired.RenamedFrom(spec.KindAnycastAddress, name)] || a.inheritsRoutes; admitted[name] {
+		// Routers already have the routes that a handover passes on, so those are not first announcements.
+		wasAdmitted := a.admitted[name] || a.admitted[desired.RenamedFrom(spec.KindAnycastAddress, name)]
+		admitted[name] = wasAdmitted || a.inheritsRoutes
+		if admitted[name] || v.state != spec.AnycastAdvertised {
 			continue
 		}
-		if v.state != spec.AnycastAdvertised {
-			continue
-		}
+
 		c, known := before[name]
 		if !known && a.OnJoining != nil && a.OnJoining() {
-			c = candidate{time.Now(), "it is querying the other directors"}
+			c = candidate{since: time.Now(), reason: "it is querying the other directors"}
 		}
-		if admitted[name] = c.reason == ""; admitted[name] {
+		if c.reason == "" {
+			admitted[name] = true
 			continue
 		}
-		a.candidates[name], waits = c, true
-		v = verdict{state: spec.AnycastWithdrawn, reason: "not ready to announce: " + c.reason, waits: true}
-		// A last resort takes no traffic from a working director, and routers switch to it without delay.
-		if address := desired.AnycastAddresses[name]; a.yielded[name] || address.FailureAction() == spec.Prepend &&
-			(time.Since(c.since) >= longestWait || a.verdicts[name].state == spec.AnycastLastResort) {
-			v.state = spec.AnycastLastResort
+
+		waits = true
+		a.candidates[name] = c
+		verdicts[name] = verdict{
+			state:  a.stateWhileJoining(name, desired.AnycastAddresses[name], c),
+			reason: "not ready to announce: " + c.reason,
+			waits:  true,
 		}
-		verdicts[name] = v
 	}
-	maps.DeleteFunc(a.yielded, func(name string, _ bool) bool { _, waits := a.candidates[name]; return !waits })
-	a.admitted, a.inheritsRoutes = admitted, false
+
+	for name := range a.yielded {
+		if _, joining := a.candidates[name]; !joining {
+			delete(a.yielded, name)
+		}
+	}
+
+	a.admitted = admitted
+	a.inheritsRoutes = false
 	return waits
+}
+
+// stateWhileJoining returns whether a candidate is withdrawn or a last resort. A last resort takes no traffic from a
+// working director, and routers switch to it without delay.
+func (a *Announcer) stateWhileJoining(name string, address spec.AnycastAddress, c candidate) spec.AnycastState {
+	if a.yielded[name] {
+		return spec.AnycastLastResort
+	}
+	if address.FailureAction() != spec.Prepend {
+		return spec.AnycastWithdrawn
+	}
+
+	overdue := time.Since(c.since) >= longestWait
+	wasLastResort := a.verdicts[name].state == spec.AnycastLastResort
+	if overdue || wasLastResort {
+		return spec.AnycastLastResort
+	}
+	return spec.AnycastWithdrawn
 }

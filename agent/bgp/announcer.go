@@ -58,6 +58,15 @@ type Config struct {
 }
 
 // Announcer announces anycast addresses while this director can serve them. It is safe for concurrent use.
+//
+// Each pass derives all routes from the desired state and the current health. The announcer moves through these phases:
+//
+//   - Idle, before Begin and after Leave or Suspend. A pass does nothing.
+//   - Begun. The host accepts packets for the addresses, but no session starts.
+//   - Settled, once no address is waiting or StartupHold has passed. Sessions run, even if an address has to wait again.
+//   - Leaving. All addresses are withdrawn, and the host keeps serving them.
+//
+// The locks are taken in the order deciding, passing, mu.
 type Announcer struct {
 	Config
 	wake  chan struct{}
@@ -73,29 +82,36 @@ type Announcer struct {
 	begun bool
 	// leaving withdraws all addresses.
 	leaving bool
+
 	// away has the addresses that Failover has withdrawn.
 	away map[string]bool
 	// standsIn is the subset of away that no other director announces.
 	standsIn map[string]bool
+
 	// deadline limits the wait for the first check results. settled is set once no address is waiting. Sessions start only
 	// then, because a router drops the routes that this process does not announce immediately.
 	deadline time.Time
 	settled  bool
+
 	// returning has the addresses whose services were all down, with the deadline for the remaining services to recover.
 	returning map[string]time.Time
 	// reconnected has the addresses that lost all sessions, and when the first came back. That is zero until then.
 	reconnected map[string]time.Time
-	failure     string
+	// failure is the text of the last pass's error, or "".
+	failure string
+
 	// inForce is the desired state of the last pass, including what is retained, and verdicts are its decisions.
 	inForce  spec.Desired
 	verdicts map[string]verdict
 	retained retention
 	trial    *peerTrial
+
 	// admitted has the addresses that need no SetReadiness. inheritsRoutes admits those of the next pass. yielded has those
 	// that are a last resort until they are admitted again.
 	admitted, yielded map[string]bool
 	inheritsRoutes    bool
 
+	// mu guards the fields below, so that Set and Status do not wait for a pass.
 	mu         longlock.Mutex
 	desired    spec.Desired
 	peers      map[string]spec.BGPPeerState
@@ -108,20 +124,35 @@ type Announcer struct {
 
 // NewAnnouncer returns an Announcer that does nothing before Begin.
 func NewAnnouncer(c Config) *Announcer {
-	return &Announcer{Config: c, wake: make(chan struct{}, 1), began: time.Now(), away: map[string]bool{}, standsIn: map[string]bool{}, yielded: map[string]bool{},
-		returning: map[string]time.Time{},
-		trialSlot: make(chan struct{}, 1), retained: newRetention(), candidates: map[string]candidate{}}
+	return &Announcer{
+		Config:     c,
+		wake:       make(chan struct{}, 1),
+		began:      time.Now(),
+		trialSlot:  make(chan struct{}, 1),
+		away:       map[string]bool{},
+		standsIn:   map[string]bool{},
+		returning:  map[string]time.Time{},
+		retained:   newRetention(),
+		yielded:    map[string]bool{},
+		candidates: map[string]candidate{},
+	}
 }
 
 // Set stores the desired state, which Run applies asynchronously.
 func (a *Announcer) Set(d spec.Desired) {
 	a.mu.Lock()
-	idle := a.isIdle()
-	a.desired = spec.Desired{BGPPeers: d.BGPPeers, AnycastAddresses: d.AnycastAddresses, VirtualServers: d.VirtualServers,
-		RealServers: d.RealServers, Ownerships: d.Ownerships}
-	idle = idle && a.isIdle()
+	wasIdle := a.isIdle()
+	a.desired = spec.Desired{
+		BGPPeers:         d.BGPPeers,
+		AnycastAddresses: d.AnycastAddresses,
+		VirtualServers:   d.VirtualServers,
+		RealServers:      d.RealServers,
+		Ownerships:       d.Ownerships,
+	}
+	staysIdle := wasIdle && a.isIdle()
 	a.mu.Unlock()
-	if !idle {
+
+	if !staysIdle {
 		a.wakeRun()
 	}
 }
@@ -136,6 +167,7 @@ func (a *Announcer) Trigger() {
 	a.mu.Lock()
 	idle := a.isIdle()
 	a.mu.Unlock()
+
 	if !idle {
 		a.wakeRun()
 	}
@@ -150,6 +182,7 @@ func (a *Announcer) Run(ctx context.Context) error {
 	const resyncInterval = 30 * time.Second
 	next := time.NewTimer(resyncInterval)
 	defer next.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -157,6 +190,7 @@ func (a *Announcer) Run(ctx context.Context) error {
 		case <-a.wake:
 		case <-next.C:
 		}
+
 		again := a.pass()
 		if again <= 0 {
 			again = resyncInterval
@@ -168,8 +202,11 @@ func (a *Announcer) Run(ctx context.Context) error {
 // Begin enables the announcer. Call it once the IPVS table is programmed.
 func (a *Announcer) Begin() {
 	a.passing.Lock()
-	a.begun, a.settled, a.deadline = true, false, time.Now().Add(a.StartupHold)
+	a.begun = true
+	a.settled = false
+	a.deadline = time.Now().Add(a.StartupHold)
 	a.passing.Unlock()
+
 	a.Sync()
 }
 
@@ -182,6 +219,7 @@ func (a *Announcer) Sync() {
 // Leave withdraws all addresses, waits for the withdrawals to propagate, and closes the sessions. The host keeps serving.
 func (a *Announcer) Leave(ctx context.Context) {
 	a.withdrawAll(ctx)
+
 	a.passing.Lock()
 	defer a.passing.Unlock()
 	a.begun = false
@@ -192,18 +230,20 @@ func (a *Announcer) Leave(ctx context.Context) {
 // restart, it withdraws all routes first.
 func (a *Announcer) Suspend(ctx context.Context) {
 	a.mu.Lock()
-	keeps := true
+	graceful := true
 	for _, v := range a.desired.BGPPeers {
-		keeps = keeps && v.GracefulRestart > 0
+		graceful = graceful && v.GracefulRestart > 0
 	}
 	a.mu.Unlock()
-	if !keeps {
+
+	if !graceful {
 		a.withdrawAll(ctx)
 	}
+
 	a.passing.Lock()
 	defer a.passing.Unlock()
 	a.begun = false
-	a.Speaker.Stop(keeps)
+	a.Speaker.Stop(graceful)
 }
 
 // Continue undoes Suspend.
@@ -218,6 +258,7 @@ func (a *Announcer) Continue() {
 func (a *Announcer) Status() (map[string]spec.BGPPeerState, map[string]spec.AnycastAddressState) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	addresses := maps.Clone(a.addresses)
 	if is, ok := addresses[a.aboutToLeave]; ok {
 		is.Failover = true
@@ -237,11 +278,15 @@ func (a *Announcer) withdrawAll(ctx context.Context) {
 	a.mu.Lock()
 	names := slices.Collect(maps.Keys(a.addresses))
 	a.mu.Unlock()
+
+	// The delay depends on what is announced, so it has to be read before the withdrawal.
 	delay := a.withdrawDelay(names...)
+
 	a.passing.Lock()
 	a.leaving = true
 	a.passing.Unlock()
 	a.pass()
+
 	if delay > 0 {
 		a.Log.Info("withdrew the anycast addresses; serving briefly until routers converge", "within", delay)
 		wait(ctx, delay)
@@ -252,9 +297,11 @@ func (a *Announcer) withdrawAll(ctx context.Context) {
 func (a *Announcer) withdrawDelay(names ...string) (delay time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	for _, name := range names {
 		v := a.desired.AnycastAddresses[name]
-		if a.addresses[name].State.Serves() && v.AdvertiseBy != spec.AdvertiseByNobody && !a.Unheard {
+		announced := a.addresses[name].State.Serves() && v.AdvertiseBy != spec.AdvertiseByNobody
+		if announced && !a.Unheard {
 			delay = max(delay, v.WithdrawDelay.Std())
 		}
 	}
@@ -275,6 +322,7 @@ func (a *Announcer) pass() (again time.Duration) {
 	if !a.begun {
 		return 0
 	}
+
 	a.mu.Lock()
 	desired := a.desired
 	a.mu.Unlock()
@@ -285,14 +333,18 @@ func (a *Announcer) pass() (again time.Duration) {
 
 	a.applyRenames(desired)
 	verdicts, again := a.judge(desired, failure)
-	a.inForce, a.verdicts = desired, verdicts
+	a.inForce = desired
+	a.verdicts = verdicts
+
 	wanted, routes := plan(desired, verdicts)
 	if a.settled {
 		failure = errors.Join(failure, a.Speaker.Set(a.trial.applyTo(wanted)))
 	}
 	failure = errors.Join(failure, a.Routes.SetAnnounced(routes))
+
 	a.logFailure(failure)
 	a.observe(desired, verdicts, a.retained.warnings())
+
 	if failure != nil {
 		again = time.Second
 	}
@@ -305,6 +357,7 @@ func (a *Announcer) logFailure(failure error) {
 	if failure != nil {
 		text = failure.Error()
 	}
+
 	switch text {
 	case a.failure:
 	case "":
@@ -323,13 +376,15 @@ func plan(desired spec.Desired, verdicts map[string]verdict) (wanted Wanted, rou
 		if !is.state.Serves() {
 			continue
 		}
+
 		switch v.AdvertiseBy {
 		case spec.AdvertiseByKernelRoute:
 			routes = append(routes, v.Addresses...)
 		case spec.AdvertiseByBGP:
 			route := Route{Peers: v.Peers, LastResort: is.state == spec.AnycastLastResort}
 			for _, text := range v.Communities {
-				if community, err := spec.ParseCommunity(text); err == nil { // validated
+				// The communities have been validated.
+				if community, err := spec.ParseCommunity(text); err == nil {
 					route.Communities = append(route.Communities, community)
 				}
 			}
@@ -338,6 +393,7 @@ func plan(desired spec.Desired, verdicts map[string]verdict) (wanted Wanted, rou
 			}
 		}
 	}
+
 	slices.SortFunc(routes, netip.Addr.Compare)
 	return wanted, routes
 }

@@ -23,14 +23,17 @@ func (n *neighbor) startBFD() {
 	if v.BFD == nil {
 		return
 	}
-	err := n.network.StartBFD(v, n.config.Restarting && v.GracefulRestart > 0, func() {
+
+	resume := n.config.Restarting && v.GracefulRestart > 0
+	err := n.network.StartBFD(v, resume, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if n.state.Established {
 			n.reset(errBFDDown)
 		}
 	})
-	if err != nil { // BGP works without it, and the status reports that BFD is down
+	if err != nil {
+		// BGP works without BFD, and the status reports that it is down.
 		n.config.Log.Warn("cannot start BFD", "address", v.Router(), "error", err)
 	}
 }
@@ -41,6 +44,7 @@ func (n *neighbor) watchBFD(ctx context.Context) {
 	if v.BFD == nil {
 		return
 	}
+
 	for wait(ctx, bfdPoll); ctx.Err() == nil; wait(ctx, bfdPoll) {
 		state := Session{Established: true}
 		if !n.network.BFDUp(v.Router()) {

@@ -2,8 +2,6 @@ package bgp
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"time"
 )
 
@@ -17,8 +15,11 @@ const (
 // acknowledgment: the speaker needs only the router's KEEPALIVE, which also comes if the router drops the speaker's. FRR
 // does that with TTL security, which it applies to a connection after accepting it.
 func (n *neighbor) confirm(ctx context.Context, conn Conn) (confirmed bool) {
-	for since, pause := time.Now(), minConfirmPoll; ; pause = min(2*pause, maxConfirmPoll) {
-		switch wait(ctx, pause); {
+	since := time.Now()
+	for pause := minConfirmPoll; ; pause = min(2*pause, maxConfirmPoll) {
+		wait(ctx, pause)
+
+		switch {
 		case ctx.Err() != nil:
 			return false
 		case conn.Acknowledged():
@@ -34,15 +35,22 @@ func (n *neighbor) confirm(ctx context.Context, conn Conn) (confirmed bool) {
 // acknowledge them, so such a session may carry traffic that the trial has to protect.
 func (a *Announcer) awaitConfirmation(ctx context.Context) {
 	confirming := func() bool {
-		return slices.ContainsFunc(slices.Collect(maps.Values(a.Speaker.Peers())), func(s Session) bool { return s.confirming })
+		for _, s := range a.Speaker.Peers() {
+			if s.confirming {
+				return true
+			}
+		}
+		return false
 	}
 	if !confirming() {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	for confirming() && ctx.Err() == nil {
 		wait(ctx, trialPoll)
 	}
+
 	a.Sync()
 }

@@ -13,6 +13,7 @@ func (a *Announcer) advertise(desired spec.Desired, v spec.AnycastAddress) verdi
 	if a.LastResort == nil || v.FailureAction() != spec.Prepend {
 		return verdict{state: spec.AnycastAdvertised}
 	}
+
 	services, enough := requiredServices(desired, v)
 	var open []string
 	for _, name := range services {
@@ -20,10 +21,13 @@ func (a *Announcer) advertise(desired spec.Desired, v spec.AnycastAddress) verdi
 			open = append(open, name)
 		}
 	}
+
 	if len(open) == 0 || a.countUp(services)-len(open) >= enough {
 		return verdict{state: spec.AnycastAdvertised}
 	}
-	return verdict{state: spec.AnycastLastResort, reason: fmt.Sprintf("virtual server %s is failing open", strings.Join(open, ", "))}
+
+	reason := fmt.Sprintf("virtual server %s is failing open", strings.Join(open, ", "))
+	return verdict{state: spec.AnycastLastResort, reason: reason}
 }
 
 func (a *Announcer) countUp(services []string) (n int) {

@@ -28,6 +28,7 @@ func (a *Announcer) FailoverIf(ctx context.Context, name string, mayLeave func(s
 func (a *Announcer) leaveIf(name string, mayLeave func(spec.AnycastState) error) (left bool, err error) {
 	a.deciding.Lock()
 	defer a.deciding.Unlock()
+
 	a.mu.Lock()
 	is := a.addresses[name]
 	a.aboutToLeave = name
@@ -37,10 +38,14 @@ func (a *Announcer) leaveIf(name string, mayLeave func(spec.AnycastState) error)
 		defer a.mu.Unlock()
 		a.aboutToLeave = ""
 	}()
+
+	// An address that has already left has met the condition.
 	if !is.Failover {
-		err = mayLeave(is.State)
+		if err := mayLeave(is.State); err != nil {
+			return false, err
+		}
 	}
-	return err == nil && a.setAway(name, true), err
+	return a.setAway(name, true), nil
 }
 
 // EndFailover announces an address again.
@@ -50,6 +55,7 @@ func (a *Announcer) EndFailover(name string) { a.setAway(name, false) }
 func (a *Announcer) StandIn(name string, needed bool) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
+
 	if a.away[name] && a.standsIn[name] != needed {
 		a.standsIn[name] = needed
 		a.wakeRun()
@@ -83,6 +89,7 @@ func (a *Announcer) setAway(name string, away bool) bool {
 		delete(a.away, name)
 	}
 	a.passing.Unlock()
+
 	if changes {
 		is := spec.EventFailoverEnded
 		if away {
@@ -100,6 +107,7 @@ func (a *Announcer) applyRenames(desired spec.Desired) {
 		if _, stays := desired.AnycastAddresses[former]; stays {
 			continue
 		}
+
 		delete(a.away, former)
 		for name := range desired.AnycastAddresses {
 			if desired.RenamedFrom(spec.KindAnycastAddress, name) == former {

@@ -16,6 +16,7 @@ func (s *Server) identifier(peers map[string]spec.BGPPeer) netip.Addr {
 	if id := spec.RouterID(peers); id.IsValid() {
 		return id
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
 		v := peers[name]
 		if v.SourceAddress.Is4() {
@@ -27,10 +28,12 @@ func (s *Server) identifier(peers map[string]spec.BGPPeer) netip.Addr {
 			}
 		}
 	}
+
 	host, _ := os.Hostname() // an empty name also works
 	var source netip.Addr
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
-		if source = s.network.SourceFor(peers[name].Router()); source.IsValid() {
+		source = s.network.SourceFor(peers[name].Router())
+		if source.IsValid() {
 			break
 		}
 	}
@@ -39,13 +42,22 @@ func (s *Server) identifier(peers map[string]spec.BGPPeer) netip.Addr {
 
 // hashedIdentifier derives an identifier that is a unicast address, which routers without RFC 6286 require.
 func hashedIdentifier(host string, source netip.Addr) netip.Addr {
-	const firstMulticast = 224
 	sum := fnv.New32a()
 	for input := append([]byte(host), source.AsSlice()...); ; input = []byte{1} {
 		_, _ = sum.Write(input) // it never fails
 		id := netip.AddrFrom4([4]byte(sum.Sum(nil))).Next()
-		if id.IsValid() && !id.IsLoopback() && id.As4()[0] != 0 && id.As4()[0] < firstMulticast {
+		if isUnicast(id) {
 			return id
 		}
 	}
+}
+
+func isUnicast(id netip.Addr) bool {
+	if !id.IsValid() || id.IsLoopback() {
+		return false
+	}
+
+	const firstMulticast = 224
+	firstOctet := id.As4()[0]
+	return firstOctet != 0 && firstOctet < firstMulticast
 }

@@ -24,6 +24,10 @@ const (
 var errDeconfigured error = &session.Notification{Code: bgp.BGP_ERROR_CEASE, Subcode: bgp.BGP_ERROR_SUB_PEER_DECONFIGURED}
 
 // neighbor maintains the BGP and BFD sessions with one router.
+//
+// Its session begins, is confirming after the OPEN exchange, and is established once the router has acknowledged it. After
+// a failure it is down with a reason, and the neighbor connects again until stop. The peer's settings never change: new
+// ones need a new neighbor.
 type neighbor struct {
 	config  session.Config
 	network Network
@@ -38,6 +42,7 @@ type neighbor struct {
 	// closes the connection, as routers do for a while after an error. Only run's goroutine uses it.
 	explained bool
 
+	// mu guards the fields below.
 	mu     sync.Mutex
 	routes session.Routes
 	state  Session
@@ -47,8 +52,17 @@ type neighbor struct {
 
 func startNeighbor(c session.Config, routes session.Routes, network Network, changed func()) *neighbor {
 	ctx, cancel := context.WithCancelCause(context.Background())
-	n := &neighbor{config: c, network: network, changed: changed, started: time.Now(), cancel: cancel,
-		newRoutes: make(chan struct{}, 1), routes: routes, state: Session{Begins: true}}
+	n := &neighbor{
+		config:    c,
+		network:   network,
+		changed:   changed,
+		started:   time.Now(),
+		cancel:    cancel,
+		newRoutes: make(chan struct{}, 1),
+		routes:    routes,
+		state:     Session{Begins: true},
+	}
+
 	n.startBFD()
 	n.running.Go(func() { n.run(ctx) })
 	return n
@@ -60,6 +74,7 @@ func (n *neighbor) stop(graceful bool) {
 	if restart := n.config.Peer.GracefulRestart; graceful && restart > 0 {
 		cause, silence = context.Canceled, restart.Std()
 	}
+
 	n.cancel(cause)
 	n.running.Wait()
 	n.network.StopBFD(n.config.Peer.Router(), silence)
@@ -71,6 +86,7 @@ func (n *neighbor) run(ctx context.Context) {
 			pause = maxRetry
 		}
 		wait(ctx, pause-rand.N(pause/4)) // jitter: RFC 4271 §10
+
 		conn, err := dial(ctx, n.network, n.config.Peer)
 		switch {
 		case err == nil:
@@ -87,22 +103,26 @@ func (n *neighbor) run(ctx context.Context) {
 // serve runs a session until it fails or ctx is done, and closes the connection.
 func (n *neighbor) serve(ctx context.Context, conn Conn) {
 	n.config.NextHop = localAddress(conn)
-	s, v := session.New(conn, n.config), n.config.Peer
+	v := n.config.Peer
+	s := session.New(conn, n.config)
 	terms, err := n.establish(ctx, s, conn)
 	if err != nil {
 		s.Close(err)
 		return
 	}
-	n.config.Restarting, n.explained = false, true
+	n.config.Restarting = false
+	n.explained = true
 
 	ctx, reset := context.WithCancelCause(ctx)
 	defer reset(nil)
 	n.mu.Lock()
 	n.reset = reset
 	n.mu.Unlock()
+
 	// This precedes the routes, so that a trial never overlooks a session that carries traffic.
 	before := n.status()
 	n.report(Session{Begins: before.Begins, Reason: before.Reason, confirming: true})
+
 	stopWatching := inBackground(ctx, func(ctx context.Context) {
 		if !terms.AcceptsFamily {
 			n.report(Session{Reason: whyNoFamily(v), rejected: true})
@@ -113,8 +133,9 @@ func (n *neighbor) serve(ctx context.Context, conn Conn) {
 	err = s.Run(ctx, n.currentRoutes, n.newRoutes)
 	stopWatching()
 
+	// If the router was dropping this director's packets, that is the cause of whichever timer expired.
 	reason := whyEnded(err, v)
-	if is := n.status(); !is.confirming && is.Reason == whyUnconfirmed(v) { // the cause of whichever timer expired
+	if is := n.status(); !is.confirming && is.Reason == whyUnconfirmed(v) {
 		reason = whyUnconfirmed(v)
 	}
 	n.report(Session{Reason: reason, rejected: rejectsOpen(err)})
@@ -125,12 +146,14 @@ func (n *neighbor) serve(ctx context.Context, conn Conn) {
 func (n *neighbor) establish(ctx context.Context, s *session.Session, conn Conn) (session.Terms, error) {
 	v := n.config.Peer
 	stopWatching := inBackground(ctx, func(ctx context.Context) {
-		if wait(ctx, dialTimeout); ctx.Err() == nil {
+		wait(ctx, dialTimeout)
+		if ctx.Err() == nil {
 			n.attemptFailed(whyStalled(conn.Acknowledged(), v), false)
 		}
 	})
 	terms, err := s.Establish(ctx)
 	stopWatching()
+
 	switch notification, notified := errors.AsType[*session.Notification](err); {
 	case err == nil:
 	case notified && notification.Code == bgp.BGP_ERROR_HOLD_TIMER_EXPIRED:
@@ -148,6 +171,7 @@ func (n *neighbor) attemptFailed(reason string, rejected bool) (reported bool) {
 	if !rejected && n.status().Begins && time.Since(n.started) < startupGrace {
 		return false
 	}
+
 	n.report(Session{Reason: reason, rejected: rejected})
 	return true
 }
@@ -157,6 +181,7 @@ func (n *neighbor) report(state Session) {
 	differs := n.state != state
 	n.state = state
 	n.mu.Unlock()
+
 	if differs {
 		n.changed()
 	}

@@ -31,16 +31,20 @@ func (a *Announcer) TryPeer(ctx context.Context, name string, candidate spec.BGP
 	if _, atRisk := a.sessionsAtRisk(name, candidate); len(atRisk) == 0 {
 		return func() {}, nil
 	}
+
 	select {
 	case a.trialSlot <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	peers, atRisk := a.sessionsAtRisk(name, candidate) // the previous trial may have changed them
+
+	// A trial that ran during the wait may have changed the sessions.
+	peers, atRisk := a.sessionsAtRisk(name, candidate)
 	end := func() {
 		a.setTrial(nil)
 		<-a.trialSlot
 	}
+
 	if err := a.runTrial(ctx, peerTrial{name: name, candidate: candidate}, peers, atRisk); err != nil {
 		end()
 		// The caller may turn to another director next. If a session stays down, the status reports why.
@@ -54,10 +58,13 @@ func (a *Announcer) TryPeer(ctx context.Context, name string, candidate spec.BGP
 func (a *Announcer) sessionsAtRisk(name string, candidate spec.BGPPeer) (peers map[string]spec.BGPPeer, atRisk []string) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
-	peers, sessions := a.inForce.BGPPeers, a.Speaker.Peers()
-	return peers, slices.DeleteFunc(spec.SessionsReset(peers, name, candidate), func(peer string) bool {
+
+	peers = a.inForce.BGPPeers
+	sessions := a.Speaker.Peers()
+	carriesNothing := func(peer string) bool {
 		return !sessions[peer].Established || len(a.inForce.Advertisers(peer)) == 0
-	})
+	}
+	return peers, slices.DeleteFunc(spec.SessionsReset(peers, name, candidate), carriesNothing)
 }
 
 func (a *Announcer) runTrial(ctx context.Context, t peerTrial, peers map[string]spec.BGPPeer, atRisk []string) error {
@@ -71,10 +78,14 @@ func (a *Announcer) runTrial(ctx context.Context, t peerTrial, peers map[string]
 		if result.rejection != "" {
 			return &spec.Regression{Reason: "the BGP session would go down: " + result.rejection}
 		}
+
+		// A session with another router can come up before the old one closes, so no route is lost in between.
 		if next.Router() != peers[name].Router() && !result.collides {
-			t.alongside, awaited[i] = true, trialPeer
+			t.alongside = true
+			awaited[i] = trialPeer
 		}
 	}
+
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -91,18 +102,24 @@ func (a *Announcer) setTrial(t *peerTrial) {
 
 // awaitSessions waits until the sessions have been established for settleTime.
 func (a *Announcer) awaitSessions(ctx context.Context, names []string) error {
-	lastDown, reason := time.Now(), "the router did not respond"
+	lastDown := time.Now()
+	reason := "the router did not respond"
+
 	return await(ctx, func() (problem string, pending bool) {
 		sessions := a.Speaker.Peers()
 		for _, name := range names {
 			if is := sessions[name]; !is.Established {
-				lastDown, reason, pending = time.Now(), cmp.Or(is.Reason, reason), true
+				lastDown = time.Now()
+				reason = cmp.Or(is.Reason, reason)
+				pending = true
 				if is.rejected {
 					return "the router rejected the new BGP session: " + reason, false
 				}
 			}
 		}
-		if !pending && (a.Unheard || time.Since(lastDown) >= settleTime) {
+
+		stable := a.Unheard || time.Since(lastDown) >= settleTime
+		if !pending && stable {
 			return "", false
 		}
 		return fmt.Sprintf("no stable BGP session within %s: %s", trialTimeout, reason), true
@@ -145,13 +162,17 @@ func (t *peerTrial) applyTo(w Wanted) Wanted {
 	if t == nil {
 		return w
 	}
+
 	tried := Wanted{Peers: map[string]spec.BGPPeer{}, Routes: maps.Clone(w.Routes)}
 	for name := range w.Peers {
 		tried.Peers[name] = t.settingsFor(w.Peers, name)
 	}
+
 	if previous, exists := w.Peers[t.name]; exists && t.alongside {
 		previous.RouterID = tried.Peers[t.name].RouterID
-		tried.Peers[t.name], tried.Peers[trialPeer] = previous, tried.Peers[t.name]
+		tried.Peers[trialPeer] = tried.Peers[t.name]
+		tried.Peers[t.name] = previous
+
 		for vip, route := range w.Routes {
 			if slices.Contains(route.Peers, t.name) {
 				route.Peers = append(slices.Clone(route.Peers), trialPeer)

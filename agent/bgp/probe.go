@@ -32,16 +32,12 @@ type probeResult struct {
 // session, and a router resolves a collision in favor of the established one (RFC 4271 §6.8).
 func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer) probeResult {
 	sameEndpoints := candidate.Router() == established.Router() && s.sourceOf(candidate) == s.sourceOf(established)
-	switch {
-	case !sameEndpoints:
-	case candidate.RemoteAS != established.RemoteAS:
-		return probeResult{rejection: wrongRemoteAS(established.RemoteAS, candidate)}
-	case candidate.LocalAS != established.LocalAS && established.GracefulRestart > 0:
-		return unconfirmedAS(established, candidate) // a second connection would end the session (RFC 4724 §5)
-	case candidate.MinTTL() > established.MinTTL(): // only the router's packets show whether they pass
-	case candidate.LocalAS == established.LocalAS && candidate.Password == established.Password && candidate.RouterID == established.RouterID:
-		return probeResult{collides: true} // only timers change
+	if sameEndpoints {
+		if result, known := predictProbe(established, candidate); known {
+			return result
+		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	connection, err := dial(ctx, s.network, candidate)
@@ -53,6 +49,7 @@ func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer)
 	s.setting.Lock()
 	id := cmp.Or(candidate.RouterID, s.routerID)
 	s.setting.Unlock()
+
 	result, responded := exchangeOpen(ctx, connection, candidate, id)
 	switch {
 	case responded:
@@ -65,6 +62,32 @@ func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer)
 		return unconfirmedAS(established, candidate) // some routers close a second connection unread
 	}
 	return probeResult{collides: true}
+}
+
+// predictProbe returns the result for a candidate with the endpoints of the established session, if a second connection is
+// unnecessary or unsafe.
+func predictProbe(established, candidate spec.BGPPeer) (result probeResult, known bool) {
+	sameAS := candidate.LocalAS == established.LocalAS
+	sameIdentity := sameAS && candidate.Password == established.Password && candidate.RouterID == established.RouterID
+
+	switch {
+	case candidate.RemoteAS != established.RemoteAS:
+		// The established session proves which AS the router is in.
+		return probeResult{rejection: wrongRemoteAS(established.RemoteAS, candidate)}, true
+
+	case !sameAS && established.GracefulRestart > 0:
+		// A second connection would end the session (RFC 4724 §5).
+		return unconfirmedAS(established, candidate), true
+
+	case candidate.MinTTL() > established.MinTTL():
+		// Only the router's packets show whether they pass the stricter limit.
+		return probeResult{}, false
+
+	case sameIdentity:
+		// Only timers change.
+		return probeResult{collides: true}, true
+	}
+	return probeResult{}, false
 }
 
 // hasExpired reports whether a context's deadline has passed. A read with that deadline can fail before the context is
@@ -87,6 +110,7 @@ func unconfirmedAS(established, candidate spec.BGPPeer) probeResult {
 func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id netip.Addr) (result probeResult, responded bool) {
 	v.GracefulRestart = 0 // the router must not take the probe for a restart
 	config := session.Config{Peer: v, ID: id}
+
 	var once sync.Once
 	sendOpen := func(theirs *bgp.BGPOpen) {
 		once.Do(func() {
@@ -96,11 +120,13 @@ func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id n
 		})
 	}
 	defer time.AfterFunc(session.DelayOpen, func() { sendOpen(nil) }).Stop()
+
 	for opened := false; ; opened = true {
 		message, err := readMessage(ctx, connection)
 		if err != nil {
 			return probeResult{}, false
 		}
+
 		switch body := message.Body.(type) {
 		case *bgp.BGPOpen:
 			if _, err := config.Negotiate(body); err != nil {
@@ -114,7 +140,8 @@ func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id n
 			return probeResult{collides: true}, opened
 		default:
 			// A Cease keeps the router from counting the close as an error. The result is valid without it.
-			_ = session.Write(connection, bgp.NewBGPNotificationMessage(bgp.BGP_ERROR_CEASE, bgp.BGP_ERROR_SUB_CONNECTION_COLLISION_RESOLUTION, nil))
+			cease := bgp.NewBGPNotificationMessage(bgp.BGP_ERROR_CEASE, bgp.BGP_ERROR_SUB_CONNECTION_COLLISION_RESOLUTION, nil)
+			_ = session.Write(connection, cease)
 			return probeResult{}, true
 		}
 	}

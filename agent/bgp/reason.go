@@ -25,6 +25,7 @@ func whyEnded(err error, v spec.BGPPeer) string {
 	if wrong, ok := errors.AsType[*session.WrongASError](err); ok {
 		return wrongRemoteAS(wrong.Actual, v)
 	}
+
 	switch n, notified := errors.AsType[*session.Notification](err); {
 	case !notified:
 		return fmt.Sprintf("the connection to %s was lost", v.Router())
@@ -44,8 +45,14 @@ func whyEnded(err error, v spec.BGPPeer) string {
 // whyNotified explains a NOTIFICATION message from a router.
 func whyNotified(n *session.Notification, v spec.BGPPeer) string {
 	type code struct{ major, minor uint8 }
-	const open, cease, bfdDown = bgp.BGP_ERROR_OPEN_MESSAGE_ERROR, bgp.BGP_ERROR_CEASE, 10 // RFC 9384
-	switch family := spec.FamilyOf(v.Address); (code{n.Code, n.Subcode}) {
+	const (
+		open    = bgp.BGP_ERROR_OPEN_MESSAGE_ERROR
+		cease   = bgp.BGP_ERROR_CEASE
+		bfdDown = 10 // RFC 9384
+	)
+
+	family := spec.FamilyOf(v.Address)
+	switch (code{n.Code, n.Subcode}) {
 	case code{open, bgp.BGP_ERROR_SUB_BAD_PEER_AS}:
 		return fmt.Sprintf("%s rejects this director's AS %d: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
 	case code{open, bgp.BGP_ERROR_SUB_BAD_BGP_IDENTIFIER}:
@@ -71,14 +78,18 @@ func whyDialFailed(err error, v spec.BGPPeer) string {
 	if errs := v.LacksInterface(); errs != nil {
 		return errs[0].Detail
 	}
+
 	on := fmt.Sprintf("TCP port %d", portBGP)
-	var timeout net.Error
+	netErr, isNetErr := errors.AsType[net.Error](err)
+	timedOut := isNetErr && netErr.Timeout()
+	unknownZone := errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENODEV)
+
 	switch {
 	case errors.Is(err, unix.EHOSTUNREACH):
 		return fmt.Sprintf("no host responds at %s: check that it is the router's address, that it is on a network of this director, and that the router is up", v.Router())
 	case errors.Is(err, unix.ENETUNREACH):
 		return fmt.Sprintf("this director has no route to %s: fix the address, or add a route", v.Router())
-	case v.Interface != "" && (errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENODEV)):
+	case v.Interface != "" && unknownZone:
 		return fmt.Sprintf("this director has no interface %q: fix interface", v.Interface)
 	case errors.Is(err, unix.EADDRNOTAVAIL) && !v.SourceAddress.IsValid():
 		return fmt.Sprintf("this director has no address from which to reach %s: check the addresses of its interface", v.Router())
@@ -86,11 +97,11 @@ func whyDialFailed(err error, v spec.BGPPeer) string {
 		return fmt.Sprintf("%s is no longer an address of this director: fix source_addresses", v.SourceAddress)
 	case errors.Is(err, unix.ECONNREFUSED):
 		return fmt.Sprintf("%s refuses %s: check that BGP is running and listening there", v.Router(), on)
-	case errors.As(err, &timeout) && timeout.Timeout() && v.TTLSecurity:
+	case timedOut && v.TTLSecurity:
 		return whySilent(v) + "; if it does, check the password and firewalls"
-	case errors.As(err, &timeout) && timeout.Timeout() && v.Password != "":
+	case timedOut && v.Password != "":
 		return fmt.Sprintf("%s does not respond on %s: check that it has the same password for this director, and that no firewall drops the packets", v.Router(), on)
-	case errors.As(err, &timeout) && timeout.Timeout():
+	case timedOut:
 		return fmt.Sprintf("%s does not respond on %s: check that it requires no password for this director, and that no firewall drops the packets", v.Router(), on)
 	}
 	return fmt.Sprintf("cannot connect to %s on %s: %s", v.Router(), on, err)

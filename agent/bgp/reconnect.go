@@ -7,51 +7,63 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// holdReconnecting makes an address a last resort from the loss of its last session until its health checks have caught up.
+// demoteReconnecting makes an address a last resort from the loss of its last session until its health checks have caught up.
 // They may have lost the same link, and they fail and recover later than BGP does. The route must be prepended before a
 // session is back, because the speaker sends it right away. It is never withdrawn: when a router restarts, all directors
 // reconnect together.
 //
-// It returns when a hold has to be reevaluated, or 0. The caller holds passing.
-func (a *Announcer) holdReconnecting(desired spec.Desired, verdicts map[string]verdict) (again time.Duration) {
-	sessions, before := a.Speaker.Peers(), a.reconnected
+// It returns when a demotion has to be reevaluated, or 0. The caller holds passing.
+func (a *Announcer) demoteReconnecting(desired spec.Desired, verdicts map[string]verdict) (again time.Duration) {
+	sessions := a.Speaker.Peers()
+	before := a.reconnected
 	a.reconnected = map[string]time.Time{}
+
 	for name, v := range desired.AnycastAddresses {
-		since, held := before[knownAs(before, desired, spec.KindAnycastAddress, name)]
-		connected, lost := connectivity(v, sessions)
-		if v.AdvertiseBy != spec.AdvertiseByBGP || !held && !lost {
+		if v.AdvertiseBy != spec.AdvertiseByBGP {
 			continue
 		}
-		if lost {
+
+		since, wasDemoted := before[knownAs(before, desired, spec.KindAnycastAddress, name)]
+		connected, lost := connectivity(v, sessions)
+		switch {
+		case lost:
 			since = time.Time{}
-		} else if connected && since.IsZero() {
+		case !wasDemoted:
+			continue
+		case connected && since.IsZero():
 			since = time.Now()
 		}
-		hold := verdict{state: spec.AnycastLastResort, reason: "it has no BGP session", hold: disconnected}
+
+		demoted := verdict{state: spec.AnycastLastResort, reason: "it has no BGP session", demotion: disconnected}
 		if !since.IsZero() {
 			reason, left := a.catchingUp(desired, v, time.Since(since))
 			if reason == "" {
 				continue
 			}
-			hold.reason, hold.hold, hold.waits = "its BGP session is back, but "+reason, reconnected, true
-			if again == 0 || left < again {
-				again = left
-			}
+
+			demoted.reason = "its BGP session is back, but " + reason
+			demoted.demotion = reconnected
+			demoted.waits = true
+			again = sooner(again, left)
 		}
+
+		// An address that is unfit keeps its own verdict, which is at least as strict.
 		a.reconnected[name] = since
 		if verdicts[name].state == spec.AnycastAdvertised {
-			verdicts[name] = hold
+			verdicts[name] = demoted
 		}
 	}
 	return again
 }
 
-// holdPhase is why holdReconnecting has demoted an address that is otherwise fit.
-type holdPhase int
+// demotion is why demoteReconnecting has made a last resort of an address that is otherwise fit.
+type demotion int
 
 const (
-	notHeld holdPhase = iota
+	notDemoted demotion = iota
+	// disconnected lasts from the loss of the last session until one is established.
 	disconnected
+	// reconnected lasts until the health checks have caught up, or the sessions are lost again.
 	reconnected
 )
 
@@ -63,7 +75,9 @@ func connectivity(v spec.AnycastAddress, sessions map[string]Session) (connected
 		if session.Established {
 			return true, false
 		}
-		lost = lost || exists && !session.Begins
+		if exists && !session.Begins {
+			lost = true
+		}
 	}
 	return false, lost
 }
@@ -78,8 +92,10 @@ func (a *Announcer) catchingUp(desired spec.Desired, v spec.AnycastAddress, elap
 		if a.Recovered != nil && !a.Recovered(name) {
 			problem, limit = "virtual server %s has not recovered yet", inFlight+recovery
 		}
+
 		if remaining := min(limit, longestWait) - elapsed; remaining > left {
-			reason, left = fmt.Sprintf(problem, name), remaining
+			reason = fmt.Sprintf(problem, name)
+			left = remaining
 		}
 	}
 	return reason, left
@@ -91,7 +107,8 @@ func checkTimes(desired spec.Desired, name string) (inFlight, recovery time.Dura
 	service := desired.VirtualServers[name]
 	for _, server := range desired.RealServers[name] {
 		if c := service.Resolve(server).HealthCheck; c != nil {
-			inFlight, recovery = max(inFlight, c.Timeout.Std()), max(recovery, c.RecoveryTime())
+			inFlight = max(inFlight, c.Timeout.Std())
+			recovery = max(recovery, c.RecoveryTime())
 		}
 	}
 	return inFlight, recovery

@@ -14,6 +14,10 @@ import (
 const retentionLimit = time.Hour
 
 // retention keeps the peers and VIPs that the desired state has dropped but traffic still needs. Its maps hold deadlines.
+//
+// A peer is retained only if its session is established when it is deleted, and a VIP only if it was announced. An entry ends
+// at its deadline, which is never extended, or when the object is desired again. A peer's also ends when no address needs
+// it. The announcer's passing guards the maps.
 type retention struct {
 	// peers were deleted. They stay connected while an address names them and has no other session, because Terraform
 	// destroys a replaced peer before it updates the address.
@@ -34,6 +38,7 @@ func (a *Announcer) ExpectReplacement(peer string) (done func()) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
 	a.retained.replaced[peer] = true
+
 	return func() {
 		a.passing.Lock()
 		defer a.passing.Unlock()
@@ -45,28 +50,37 @@ func (a *Announcer) ExpectReplacement(peer string) (done func()) {
 
 // extendPeers returns the peers of d, plus those of the previous pass that are retained.
 func (r *retention) extendPeers(d spec.Desired, previous map[string]spec.BGPPeer, sessions map[string]Session) map[string]spec.BGPPeer {
-	peers, deadlines := d.BGPPeers, map[string]time.Time{}
+	peers := d.BGPPeers
+	deadlines := map[string]time.Time{}
+
 	for name, v := range previous {
 		until, retained := r.peers[name]
 		if !retained && sessions[name].Established {
 			until = time.Now().Add(retentionLimit)
 		}
+
 		needsIt := func(address string) bool {
 			return r.replaced[name] || !hasSession(d, d.AnycastAddresses[address].Peers, v.Address, sessions)
 		}
-		if _, stored := d.BGPPeers[name]; stored || expired(until) || !slices.ContainsFunc(d.Advertisers(name), needsIt) {
+		_, stored := d.BGPPeers[name]
+		mayStay := !stored && !expired(until)
+		if !mayStay || !slices.ContainsFunc(d.Advertisers(name), needsIt) {
 			if retained {
 				delete(r.replaced, name)
 			}
 			continue
 		}
+
+		// A router allows only one session, so a new peer for the same router supplies the settings.
 		for _, successor := range d.BGPPeers {
-			if successor.Router() == v.Router() { // a router has one session
+			if successor.Router() == v.Router() {
 				v = successor
 			}
 		}
-		peers, deadlines[name] = spec.WithPeer(peers, name, v), until
+		peers = spec.WithPeer(peers, name, v)
+		deadlines[name] = until
 	}
+
 	r.peers = deadlines
 	return peers
 }
@@ -79,13 +93,16 @@ func (r *retention) localVIPs(d, previous spec.Desired, verdicts map[string]verd
 			local[vip] = true
 		}
 	}
+
 	for name, v := range previous.AnycastAddresses {
+		wasAnnounced := verdicts[name].state.Serves() && v.AdvertiseBy != spec.AdvertiseByNobody
 		for _, vip := range v.Addresses {
-			if !local[vip] && verdicts[name].state.Serves() && v.AdvertiseBy != spec.AdvertiseByNobody {
+			if wasAnnounced && !local[vip] {
 				r.withdrawn[vip] = time.Now().Add(v.WithdrawDelay.Std())
 			}
 		}
 	}
+
 	maps.DeleteFunc(r.withdrawn, func(vip netip.Addr, until time.Time) bool { return expired(until) || local[vip] })
 	for vip := range r.withdrawn {
 		local[vip] = true

@@ -46,14 +46,18 @@ func NewServerOn(network Network, log *slog.Logger, changed func()) *Server {
 func (s *Server) Set(w Wanted) error {
 	s.setting.Lock()
 	defer s.setting.Unlock()
+
 	s.mu.Lock()
 	s.names = w.Peers
 	s.mu.Unlock()
+
+	// All sessions share the BGP identifier, so a new one restarts them.
 	w = w.byAddress()
-	if len(w.Peers) > 0 && (len(s.neighbors) == 0 || s.changesRouterID(w.Peers)) {
+	if s.needsIdentifier(w.Peers) {
 		s.remove(s.neighbors, false)
 		s.routerID = s.identifier(w.Peers)
 	}
+
 	obsolete := maps.Clone(s.neighbors)
 	for _, v := range w.Peers {
 		if n := s.neighbors[v.Router()]; n != nil && n.config.Peer.SameSession(v) {
@@ -62,12 +66,19 @@ func (s *Server) Set(w Wanted) error {
 		}
 	}
 	s.remove(obsolete, false)
+
 	for _, v := range w.Peers {
 		if s.neighbors[v.Router()] == nil {
 			s.add(v, w.routesFor(v))
 		}
 	}
-	s.peers, s.succeeds = w.Peers, s.succeeds && len(w.Peers) == 0
+
+	s.peers = w.Peers
+
+	// Only the first sessions can continue those of the previous process.
+	if len(w.Peers) > 0 {
+		s.succeeds = false
+	}
 	return nil
 }
 
@@ -75,6 +86,7 @@ func (s *Server) Set(w Wanted) error {
 func (s *Server) Peers() map[string]Session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	all := map[string]Session{}
 	for name, v := range s.names {
 		all[name] = Session{Begins: true}
@@ -89,10 +101,19 @@ func (s *Server) Peers() map[string]Session {
 func (s *Server) Stop(graceful bool) {
 	s.setting.Lock()
 	defer s.setting.Unlock()
+
 	if len(s.neighbors) > 0 {
 		s.remove(s.neighbors, graceful)
 		s.succeeds = graceful
 	}
+}
+
+// needsIdentifier reports whether the BGP identifier has to be chosen, for the first session or because it changes.
+func (s *Server) needsIdentifier(peers map[string]spec.BGPPeer) bool {
+	if len(peers) == 0 {
+		return false
+	}
+	return len(s.neighbors) == 0 || s.changesRouterID(peers)
 }
 
 // changesRouterID reports whether the speaker must restart with another BGP identifier. Deleting the peer that
@@ -110,6 +131,7 @@ func (s *Server) add(v spec.BGPPeer, routes session.Routes) {
 	hostname, _ := os.Hostname() // it is optional
 	config := session.Config{Peer: v, ID: s.routerID, Hostname: hostname, Restarting: s.succeeds, Log: s.log}
 	n := startNeighbor(config, routes, s.network, s.changed)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.neighbors[v.Router()] = n
@@ -124,5 +146,6 @@ func (s *Server) remove(neighbors map[netip.Addr]*neighbor, graceful bool) {
 		stopping.Go(func() { n.stop(graceful) })
 	}
 	s.mu.Unlock()
+
 	stopping.Wait()
 }

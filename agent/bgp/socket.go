@@ -27,7 +27,11 @@ const (
 type hostNetwork struct{ bfd bfd.Sessions }
 
 func (*hostNetwork) Dial(ctx context.Context, v spec.BGPPeer) (Conn, error) {
-	dialer := net.Dialer{KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error { return prepare(c, v) }}
+	dialer := net.Dialer{
+		KeepAlive: -1,
+		Control:   func(_, _ string, c syscall.RawConn) error { return prepare(c, v) },
+	}
+
 	conn, err := dialer.DialTCP(ctx, "tcp", netip.AddrPortFrom(v.Source(), 0), netip.AddrPortFrom(v.Router(), portBGP))
 	if err != nil {
 		return nil, err
@@ -41,6 +45,7 @@ func (*hostNetwork) SourceFor(a netip.Addr) netip.Addr {
 		return netip.Addr{}
 	}
 	defer func() { _ = connection.Close() }()
+
 	if local, ok := connection.LocalAddr().(*net.UDPAddr); ok {
 		return local.AddrPort().Addr().Unmap()
 	}
@@ -76,6 +81,7 @@ func prepare(socket syscall.RawConn, v spec.BGPPeer) (err error) {
 		if v.Password != "" {
 			err = unix.SetsockoptTCPMD5Sig(int(fd), unix.IPPROTO_TCP, unix.TCP_MD5SIG, signature(v))
 		}
+
 		level, ttl, minTTL := unix.IPPROTO_IP, unix.IP_TTL, unix.IP_MINTTL
 		if v.Address.Is6() {
 			level, ttl, minTTL = unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, unix.IPV6_MINHOPCOUNT
@@ -91,9 +97,12 @@ func prepare(socket syscall.RawConn, v spec.BGPPeer) (err error) {
 
 // signature is the key for segments to and from a router (RFC 2385).
 func signature(v spec.BGPPeer) *unix.TCPMD5Sig {
-	const afterPort, afterFlow = 2, 6 // where an address begins in struct sockaddr_in and sockaddr_in6, behind the family
+	// These are the offsets of the address in struct sockaddr_in and sockaddr_in6, counted from the end of the family.
+	const afterPort, afterFlow = 2, 6
+
 	key := &unix.TCPMD5Sig{Keylen: uint16(len(v.Password))}
 	copy(key.Key[:], v.Password)
+
 	if v.Address.Is4() {
 		key.Addr.Family = unix.AF_INET
 		copy(key.Addr.Data[afterPort:], v.Address.AsSlice())

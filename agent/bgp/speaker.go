@@ -52,6 +52,7 @@ func (w Wanted) byAddress() Wanted {
 	for _, v := range w.Peers {
 		is.Peers[v.Router().String()] = v
 	}
+
 	for a, r := range w.Routes {
 		var peers []string
 		for _, name := range r.Peers {
@@ -68,7 +69,8 @@ func (w Wanted) byAddress() Wanted {
 
 // routesFor returns the routes that name a peer and are in its address family. w must come from byAddress.
 func (w Wanted) routesFor(v spec.BGPPeer) session.Routes {
-	routes, name := session.Routes{}, v.Router().String()
+	routes := session.Routes{}
+	name := v.Router().String()
 	for vip, r := range w.Routes {
 		if vip.Is4() == v.Address.Is4() && slices.Contains(r.Peers, name) {
 			routes[vip] = session.Attributes{Communities: r.Communities, LastResort: r.LastResort}
@@ -98,6 +100,7 @@ func (m *Memory) Set(w Wanted) error {
 func (m *Memory) Peers() map[string]Session {
 	w := <-m.wanted
 	m.wanted <- w
+
 	all := map[string]Session{}
 	for name := range w.Peers {
 		all[name] = Session{Established: true}

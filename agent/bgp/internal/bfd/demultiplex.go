@@ -36,11 +36,14 @@ func (m *machine) recipientOf(d datagram, hops int, host func() hostFacts) recip
 	case !near && d.YourDiscriminator == 0 && m.state == wire.StateUp:
 		return discard // any host could have forged it, and the detection time covers a real failure
 	}
+
 	facts := host()
-	switch resumes := m.resumable && d.YourDiscriminator>>randomBits == agentMark; {
+	resumes := m.resumable && d.YourDiscriminator>>randomBits == agentMark
+	namesOtherSession := d.YourDiscriminator != 0 && !resumes
+	switch {
 	case facts.source.IsValid() && d.to != facts.source:
 		return discard
-	case facts.hasDaemon && d.YourDiscriminator != 0 && !resumes:
+	case facts.hasDaemon && namesOtherSession:
 		return daemon
 	}
 	return agent

@@ -25,8 +25,10 @@ func readHostFacts(c Config) hostFacts {
 	if f.source.IsValid() {
 		return f
 	}
+
 	// Connecting selects the source address, and sends nothing.
-	if conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(c.Router, Port(c.Hops)))); err == nil {
+	router := net.UDPAddrFromAddrPort(netip.AddrPortFrom(c.Router, Port(c.Hops)))
+	if conn, err := net.DialUDP("udp", nil, router); err == nil {
 		f.source = addressOf(conn.LocalAddr().(*net.UDPAddr).IP)
 		_ = conn.Close()
 	}
@@ -39,6 +41,7 @@ func isBound(port uint16) bool {
 	if err != nil {
 		return false
 	}
+
 	v4, _ := proc.NetUDP() // a disabled address family has no table
 	v6, _ := proc.NetUDP6()
 	for _, socket := range append(v4, v6...) {

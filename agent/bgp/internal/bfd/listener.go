@@ -44,6 +44,7 @@ func listen(key listenerKey) (*listener, error) {
 	if key.ipv4 {
 		network, skipHeader = "ip4:17", bpf.LoadMemShift{}
 	}
+
 	filter, err := bpf.Assemble([]bpf.Instruction{
 		skipHeader,
 		bpf.LoadIndirect{Off: udpPortOffset, Size: 2},
@@ -54,10 +55,12 @@ func listen(key listenerKey) (*listener, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	conn, err := net.ListenIP(network, nil)
 	if err != nil {
 		return nil, fmt.Errorf("open a raw socket, which requires CAP_NET_RAW: %w", err)
 	}
+
 	if key.ipv4 {
 		err = ipv4.NewPacketConn(conn).SetBPF(filter)
 	} else {
@@ -76,6 +79,7 @@ func (l *listener) read() (d datagram, err error) {
 	if err != nil {
 		return d, err
 	}
+
 	d.from = addressOf(from.IP).WithZone(from.Zone)
 	udp := l.data[:n]
 	if l.ipv4 {
@@ -83,18 +87,23 @@ func (l *listener) read() (d datagram, err error) {
 		if err := header.Parse(udp); err != nil {
 			return d, err
 		}
-		d.to, d.ttl, udp = addressOf(header.Dst), header.TTL, udp[header.Len:]
+		d.to = addressOf(header.Dst)
+		d.ttl = header.TTL
+		udp = udp[header.Len:]
 	} else {
 		var control ipv6.ControlMessage
 		if err := control.Parse(l.control[:controlBytes]); err != nil {
 			return d, err
 		}
-		d.to, d.ttl = addressOf(control.Dst), control.HopLimit
+		d.to = addressOf(control.Dst)
+		d.ttl = control.HopLimit
 	}
+
 	// Packets to other ports can arrive before the filter is attached.
 	if len(udp) <= udpHeaderLength+lengthOffset || binary.BigEndian.Uint16(udp[udpPortOffset:]) != l.port {
 		return d, wire.ErrInvalidHeader
 	}
+
 	payload := udp[udpHeaderLength:]
 	err = d.UnmarshalBinary(payload[:min(len(payload), int(payload[lengthOffset]))]) // padding may follow
 	return d, err

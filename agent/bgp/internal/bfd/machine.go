@@ -15,6 +15,9 @@ import (
 const slowInterval = time.Second
 
 // machine is the state machine of one session. It does no I/O and keeps no time.
+//
+// It starts Down, goes to Init when the router reports Down, and is Up once the router has confirmed it (RFC 5880 §6.2). It
+// returns to Down when the router reports a failure or falls silent. It enters AdminDown only when the session ends.
 type machine struct {
 	interval   time.Duration
 	multiplier uint8
@@ -32,26 +35,58 @@ type machine struct {
 
 // receive processes a packet as in RFC 5880 §6.8.6, and reports whether it was accepted.
 func (m *machine) receive(p wire.BFDHeader) bool {
-	if p.Version != 1 || p.Multipoint || p.AuthPresent || p.DetectTimeMultiplier == 0 || p.MyDiscriminator == 0 {
+	unsupported := p.Version != 1 || p.Multipoint || p.AuthPresent
+	malformed := p.DetectTimeMultiplier == 0 || p.MyDiscriminator == 0
+	if unsupported || malformed {
 		return false
 	}
-	down := p.State == wire.StateDown || p.State == wire.StateAdminDown
+
+	// The router is still up with the previous process. With that process's discriminator, this packet leads from Init to Up.
 	if m.resumable && p.State == wire.StateUp && p.YourDiscriminator != 0 {
-		m.own, m.state = p.YourDiscriminator, wire.StateInit
+		m.own = p.YourDiscriminator
+		m.state = wire.StateInit
 	}
-	if p.YourDiscriminator != m.own && (p.YourDiscriminator != 0 || !down) {
+
+	// Only a router that is down may omit this session's discriminator.
+	down := p.State == wire.StateDown || p.State == wire.StateAdminDown
+	firstContact := down && p.YourDiscriminator == 0
+	if p.YourDiscriminator != m.own && !firstContact {
 		return false
 	}
-	m.remote, m.resumable, m.polling = p, false, m.polling && !p.Final
-	switch {
-	case p.State == wire.StateAdminDown && m.state != wire.StateDown, down && m.state == wire.StateUp:
-		m.enter(wire.StateDown, wire.DiagnosticNeighborSignaledSessionDown)
-	case p.State == wire.StateDown && m.state == wire.StateDown:
-		m.enter(wire.StateInit, wire.DiagnosticNoDiagnostic)
-	case p.State == wire.StateInit && m.state != wire.StateUp, p.State == wire.StateUp && m.state == wire.StateInit:
-		m.enter(wire.StateUp, wire.DiagnosticNoDiagnostic)
+
+	m.remote = p
+	m.resumable = false
+	if p.Final {
+		m.polling = false
 	}
+
+	m.followRouter(p.State)
 	return true
+}
+
+// followRouter makes the transition for the state that the router reports.
+func (m *machine) followRouter(remote wire.StateType) {
+	switch remote {
+	case wire.StateAdminDown:
+		if m.state != wire.StateDown {
+			m.enter(wire.StateDown, wire.DiagnosticNeighborSignaledSessionDown)
+		}
+	case wire.StateDown:
+		switch m.state {
+		case wire.StateUp:
+			m.enter(wire.StateDown, wire.DiagnosticNeighborSignaledSessionDown)
+		case wire.StateDown:
+			m.enter(wire.StateInit, wire.DiagnosticNoDiagnostic)
+		}
+	case wire.StateInit:
+		if m.state != wire.StateUp {
+			m.enter(wire.StateUp, wire.DiagnosticNoDiagnostic)
+		}
+	case wire.StateUp:
+		if m.state == wire.StateInit {
+			m.enter(wire.StateUp, wire.DiagnosticNoDiagnostic)
+		}
+	}
 }
 
 // expire records that the detection time has passed without a packet.
@@ -63,12 +98,17 @@ func (m *machine) expire() {
 }
 
 func (m *machine) enter(state wire.StateType, why wire.DiagnosticType) {
-	m.state, m.diagnostic, m.polling = state, why, state == wire.StateUp
+	m.state = state
+	m.diagnostic = why
+
+	// Coming up changes the transmit interval, which requires a poll sequence (RFC 5880 §6.8.3).
+	m.polling = state == wire.StateUp
 }
 
 // stretch makes the router's detection time at least this long.
 func (m *machine) stretch(silence time.Duration) {
-	m.multiplier, m.polling = math.MaxUint8, true
+	m.multiplier = math.MaxUint8
+	m.polling = true
 	m.interval = max(m.interval, silence/math.MaxUint8+time.Millisecond)
 }
 
@@ -94,9 +134,16 @@ func (m *machine) detectionTime() time.Duration {
 // packet returns a periodic packet, or the response to a poll.
 func (m *machine) packet(final bool) wire.BFDHeader {
 	return wire.BFDHeader{
-		Version: 1, State: m.state, Diagnostic: m.diagnostic, Poll: m.polling && !final, Final: final,
-		DetectTimeMultiplier: m.multiplier, MyDiscriminator: m.own, YourDiscriminator: m.remote.MyDiscriminator,
-		DesiredMinTxInterval: uint32(m.desiredInterval().Microseconds()), RequiredMinRxInterval: uint32(m.interval.Microseconds()),
+		Version:               1,
+		State:                 m.state,
+		Diagnostic:            m.diagnostic,
+		Poll:                  m.polling && !final,
+		Final:                 final,
+		DetectTimeMultiplier:  m.multiplier,
+		MyDiscriminator:       m.own,
+		YourDiscriminator:     m.remote.MyDiscriminator,
+		DesiredMinTxInterval:  uint32(m.desiredInterval().Microseconds()),
+		RequiredMinRxInterval: uint32(m.interval.Microseconds()),
 	}
 }
 

@@ -38,7 +38,7 @@ const (
 	suspendPolls, suspendPollInterval = 10, 50 * time.Millisecond
 )
 
-// session is a running session.
+// session is a running session. Its state belongs to run's goroutine; others use only config, up and the channels.
 type session struct {
 	config  Config
 	socket  *net.UDPConn
@@ -57,53 +57,53 @@ type session struct {
 
 func newSession(c Config, socket *net.UDPConn) *session {
 	return &session{
-		config: c, socket: socket, packets: make(chan datagram, 16), stop: make(chan time.Duration, 1), done: make(chan struct{}),
-		machine: machine{interval: c.Interval, multiplier: c.Multiplier, state: wire.StateDown, resumable: c.Resume,
-			own: newDiscriminator()},
+		config:  c,
+		socket:  socket,
+		packets: make(chan datagram, 16),
+		stop:    make(chan time.Duration, 1),
+		done:    make(chan struct{}),
+		machine: machine{
+			interval:   c.Interval,
+			multiplier: c.Multiplier,
+			state:      wire.StateDown,
+			resumable:  c.Resume,
+			own:        newDiscriminator(),
+		},
 	}
 }
 
 func (s *session) run() {
 	defer close(s.done)
 	defer func() { _ = s.socket.Close() }()
+
 	m := &s.machine
 	transmit, detect := time.NewTimer(0), time.NewTimer(0)
 	detect.Stop()
-	if s.observing = s.host().hasDaemon; s.observing || s.config.Resume {
+	s.observing = s.host().hasDaemon
+	if s.observing || s.config.Resume {
 		transmit.Reset(max(resumeWait, 2*s.config.Interval))
 	}
+
 	var sent time.Time
 	var share float64
 	for {
-		before, due := m.state, false
+		before := m.state
+		due := false
+
 		select {
 		case silence := <-s.stop:
 			s.end(silence)
 			return
+
 		case p := <-s.packets:
-			to := m.recipientOf(p, s.config.Hops, s.host)
-			if to == daemon && (p.State == wire.StateInit || p.State == wire.StateUp) {
-				transmit.Stop()
-				detect.Reset(s.observe(p.BFDHeader))
+			accepted := s.handlePacket(p, transmit, detect)
+			if !accepted {
 				continue
 			}
-			if to != discard && s.daemonGrace > 0 {
-				s.up.Store(false)
-				if s.daemonGrace--; s.daemonGrace == 0 {
-					transmit.Reset(0)
-				}
-				continue
-			}
-			daemonMayRespond := s.observing && p.YourDiscriminator == 0
-			if to != agent || daemonMayRespond || !m.receive(p.BFDHeader) {
-				continue
-			}
-			detect.Reset(m.detectionTime())
-			if p.Poll {
-				s.send(m.packet(true))
-			}
+
 		case <-detect.C:
-			if len(s.packets) > 0 { // this process was stalled, not the router
+			// Unread packets mean that this process was stalled, and not the router.
+			if len(s.packets) > 0 {
 				detect.Reset(m.interval)
 				continue
 			}
@@ -112,22 +112,77 @@ func (s *session) run() {
 				continue
 			}
 			m.expire()
+
 		case <-transmit.C:
-			due, m.resumable = true, false
+			due = true
+			m.resumable = false
 		}
+
 		s.observing = false
-		s.up.Store(m.state == wire.StateUp)
-		if before == wire.StateUp && m.state != wire.StateUp && (m.remote.MyDiscriminator == 0 || m.remote.State != wire.StateAdminDown) {
-			go s.config.Lost()
-		}
+		s.reportState(before)
+
 		if due || m.state != before {
 			s.send(m.packet(false))
-			sent, share = time.Now(), 0.75+0.15*rand.Float64() // jitter: RFC 5880 §6.8.7
+			sent = time.Now()
+			share = 0.75 + 0.15*rand.Float64() // jitter: RFC 5880 §6.8.7
 		}
+
 		transmit.Stop()
 		if interval := m.transmitInterval(); interval > 0 {
 			transmit.Reset(time.Until(sent.Add(time.Duration(share * float64(interval)))))
 		}
+	}
+}
+
+// handlePacket processes a packet from the router, and reports whether the state machine has accepted it.
+func (s *session) handlePacket(p datagram, transmit, detect *time.Timer) (accepted bool) {
+	m := &s.machine
+	to := m.recipientOf(p, s.config.Hops, s.host)
+
+	// The router has a session with a routing daemon, which the agent's packets could reset.
+	routerHasSession := p.State == wire.StateInit || p.State == wire.StateUp
+	if to == daemon && routerHasSession {
+		transmit.Stop()
+		detect.Reset(s.observe(p.BFDHeader))
+		return false
+	}
+
+	// The daemon's session is down. The agent takes over only if the daemon keeps ignoring the router.
+	if to != discard && s.daemonGrace > 0 {
+		s.up.Store(false)
+		s.daemonGrace--
+		if s.daemonGrace == 0 {
+			transmit.Reset(0)
+		}
+		return false
+	}
+
+	daemonMayRespond := s.observing && p.YourDiscriminator == 0
+	if to != agent || daemonMayRespond {
+		return false
+	}
+
+	accepted = m.receive(p.BFDHeader)
+	if !accepted {
+		return false
+	}
+
+	detect.Reset(m.detectionTime())
+	if p.Poll {
+		s.send(m.packet(true))
+	}
+	return true
+}
+
+// reportState publishes the state after an event, and calls Config.Lost if the session has failed.
+func (s *session) reportState(before wire.StateType) {
+	m := &s.machine
+	s.up.Store(m.state == wire.StateUp)
+
+	wentDown := before == wire.StateUp && m.state != wire.StateUp
+	shutDownByRouter := m.remote.MyDiscriminator != 0 && m.remote.State == wire.StateAdminDown
+	if wentDown && !shutDownByRouter {
+		go s.config.Lost()
 	}
 }
 
@@ -142,9 +197,13 @@ func (s *session) host() hostFacts {
 // router closes the BGP session. observe returns how long that state is valid.
 func (s *session) observe(p wire.BFDHeader) time.Duration {
 	s.machine.expire()
-	s.observing, s.machine.resumable, s.daemonGrace = true, false, daemonGracePackets
+	s.machine.resumable = false
+	s.observing = true
+	s.daemonGrace = daemonGracePackets
 	s.up.Store(p.State == wire.StateUp)
-	return max(resumeWait, time.Duration(p.DetectTimeMultiplier)*max(s.config.Interval, fromMicroseconds(p.DesiredMinTxInterval)))
+
+	interval := max(s.config.Interval, fromMicroseconds(p.DesiredMinTxInterval))
+	return max(resumeWait, time.Duration(p.DetectTimeMultiplier)*interval)
 }
 
 // end leaves the router up for a time of silence, or shuts the session down.
@@ -156,16 +215,20 @@ func (s *session) end(silence time.Duration) {
 	if silence > 0 && m.resumable {
 		return // the router still waits, as the previous process requested
 	}
+
 	if silence == 0 || m.state != wire.StateUp {
 		m.enter(wire.StateAdminDown, wire.DiagnosticAdministrativelyDown)
 		s.send(m.packet(false))
 		return
 	}
+
 	m.stretch(silence)
 	for i := 0; i < suspendPolls && m.polling; i++ {
+		// The router keeps sending at the usual rate, because the next process must receive a packet soon.
 		p := m.packet(false)
-		p.RequiredMinRxInterval = uint32(s.config.Interval.Microseconds()) // the next process must receive a packet from the router soon
+		p.RequiredMinRxInterval = uint32(s.config.Interval.Microseconds())
 		s.send(p)
+
 		select {
 		case p := <-s.packets:
 			if m.recipientOf(p, s.config.Hops, s.host) == agent {

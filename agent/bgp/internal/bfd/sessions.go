@@ -2,7 +2,6 @@ package bfd
 
 import (
 	"errors"
-	"maps"
 	"net"
 	"net/netip"
 	"sync"
@@ -20,9 +19,12 @@ type Sessions struct {
 func (s *Sessions) Start(c Config) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.byRouter == nil {
-		s.byRouter, s.listeners = map[netip.Addr]*session{}, map[listenerKey]*listener{}
+		s.byRouter = map[netip.Addr]*session{}
+		s.listeners = map[listenerKey]*listener{}
 	}
+
 	if key := (listenerKey{c.Router.Is4(), Port(c.Hops)}); s.listeners[key] == nil {
 		listener, err := listen(key)
 		if err != nil {
@@ -31,6 +33,7 @@ func (s *Sessions) Start(c Config) error {
 		s.listeners[key] = listener
 		go s.receive(listener)
 	}
+
 	socket, err := openSender(c.Router, c.Source)
 	if err != nil {
 		return err
@@ -53,10 +56,16 @@ func (s *Sessions) Stop(router netip.Addr, silence time.Duration) {
 		one.stop <- silence
 		<-one.done
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if delete(s.byRouter, router); len(s.byRouter) == 0 {
-		maps.DeleteFunc(s.listeners, func(_ listenerKey, l *listener) bool { _ = l.Close(); return true })
+
+	delete(s.byRouter, router)
+	if len(s.byRouter) == 0 {
+		for _, l := range s.listeners {
+			_ = l.Close()
+		}
+		clear(s.listeners)
 	}
 }
 
@@ -73,7 +82,11 @@ func (s *Sessions) receive(l *listener) {
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
-		if one := s.find(d.from); err == nil && one != nil && Port(one.config.Hops) == l.port {
+		if err != nil {
+			continue
+		}
+
+		if one := s.find(d.from); one != nil && Port(one.config.Hops) == l.port {
 			select {
 			case one.packets <- d:
 			default:

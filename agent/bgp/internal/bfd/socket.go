@@ -43,10 +43,13 @@ func openSender(router, source netip.Addr) (socket *net.UDPConn, err error) {
 	if router.Is4() {
 		hops = socketOption{unix.IPPROTO_IP, unix.IP_TTL, hopLimit}
 	}
+
 	// The source address may appear later.
 	freeBind := socketOption{unix.IPPROTO_IP, unix.IP_FREEBIND, 1}
+
 	for p := lastSourcePort - 16*int(router.As16()[15]); p >= firstSourcePort; p-- {
-		if socket, err = open(networkOf(router), source, p, hops, freeBind); !errors.Is(err, unix.EADDRINUSE) {
+		socket, err = open(networkOf(router), source, p, hops, freeBind)
+		if !errors.Is(err, unix.EADDRINUSE) {
 			break
 		}
 	}
@@ -62,7 +65,9 @@ func open(network string, address netip.Addr, port int, options ...socketOption)
 		})
 		return errors.Join(controlErr, err)
 	}}
-	socket, err := config.ListenPacket(context.Background(), network, (&net.UDPAddr{IP: address.AsSlice(), Zone: address.Zone(), Port: port}).String())
+
+	local := net.UDPAddr{IP: address.AsSlice(), Zone: address.Zone(), Port: port}
+	socket, err := config.ListenPacket(context.Background(), network, local.String())
 	if err != nil {
 		return nil, fmt.Errorf("open a BFD socket: %w", err)
 	}

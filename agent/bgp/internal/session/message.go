@@ -28,6 +28,7 @@ func (n *Notification) Error() string {
 	if n.Received {
 		direction = "received"
 	}
+
 	text := fmt.Sprintf("%s notification %s", direction, bgp.NewNotificationErrorCode(n.Code, n.Subcode))
 	if n.Detail != "" {
 		text += ": " + n.Detail
@@ -37,9 +38,13 @@ func (n *Notification) Error() string {
 
 // Communication returns the text that an operator attached to a shutdown or reset (RFC 9003), or "". It is untrusted.
 func (n *Notification) Communication() string {
-	administrative := n.Code == bgp.BGP_ERROR_CEASE &&
-		(n.Subcode == bgp.BGP_ERROR_SUB_ADMINISTRATIVE_SHUTDOWN || n.Subcode == bgp.BGP_ERROR_SUB_ADMINISTRATIVE_RESET)
-	if !administrative || len(n.Data) == 0 || int(n.Data[0]) >= len(n.Data) {
+	administrative := n.Subcode == bgp.BGP_ERROR_SUB_ADMINISTRATIVE_SHUTDOWN || n.Subcode == bgp.BGP_ERROR_SUB_ADMINISTRATIVE_RESET
+	if n.Code != bgp.BGP_ERROR_CEASE || !administrative {
+		return ""
+	}
+
+	// The first octet is the length of the text.
+	if len(n.Data) == 0 || int(n.Data[0]) >= len(n.Data) {
 		return ""
 	}
 	return string(n.Data[1:][:n.Data[0]])
@@ -64,15 +69,18 @@ func Read(r io.Reader) (*bgp.BGPMessage, error) {
 	if err := header.DecodeFromBytes(head[:]); err != nil {
 		return nil, protocolError(err)
 	}
+
 	length := int(header.Len) - len(head)
 	if header.Type == bgp.BGP_MSG_UPDATE {
 		_, err := io.CopyN(io.Discard, r, int64(length))
 		return &bgp.BGPMessage{Header: header}, err
 	}
+
 	body := make([]byte, length)
 	if _, err := io.ReadFull(r, body); err != nil {
 		return nil, err
 	}
+
 	if header.Type == bgp.BGP_MSG_OPEN && length > openFixedLength {
 		open, err := decodeOpen(body)
 		return &bgp.BGPMessage{Header: header, Body: open}, protocolError(err)

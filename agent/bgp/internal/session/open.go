@@ -51,12 +51,14 @@ func (c Config) Open() (*bgp.BGPMessage, error) {
 	if c.Hostname != "" {
 		offered = append(offered, bgp.NewCapFQDN(c.Hostname, ""))
 	}
+
 	if c.Peer.GracefulRestart > 0 {
 		// The kernel forwards without a session. A NOTIFICATION must still remove the routes, so RFC 8538 is not offered.
 		const keptForwarding, survivesNotification = true, false
 		offered = append(offered, bgp.NewCapGracefulRestart(c.Restarting, survivesNotification, seconds(c.Peer.GracefulRestart),
 			[]*bgp.CapGracefulRestartTuple{bgp.NewCapGracefulRestartTuple(c.family(), keptForwarding)}))
 	}
+
 	return bgp.NewBGPOpenMessage(c.twoOctetAS(), seconds(c.Peer.HoldTime), c.ID,
 		[]bgp.OptionParameterInterface{bgp.NewOptionParameterCapability(offered)})
 }
@@ -90,6 +92,7 @@ func (c Config) Negotiate(open *bgp.BGPOpen) (Terms, error) {
 	if int64(as) != c.Peer.RemoteAS {
 		return Terms{}, &WrongASError{Actual: int64(as)}
 	}
+
 	terms := Terms{holdTime: min(c.Peer.HoldTime.Std(), time.Duration(open.HoldTime)*time.Second)}
 	families := map[bgp.Family]bool{}
 	for _, capability := range capabilities(open) {
@@ -102,8 +105,10 @@ func (c Config) Negotiate(open *bgp.BGPOpen) (Terms, error) {
 			terms.extendedMessages = true
 		}
 	}
+
 	// A router without multiprotocol extensions takes IPv4.
-	terms.AcceptsFamily = families[c.family()] || len(families) == 0 && c.Peer.Address.Is4()
+	impliesFamily := len(families) == 0 && c.Peer.Address.Is4()
+	terms.AcceptsFamily = families[c.family()] || impliesFamily
 	return terms, nil
 }
 

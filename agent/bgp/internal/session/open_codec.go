@@ -31,6 +31,7 @@ func (c Config) EncodeOpen(theirs *bgp.BGPOpen) ([]byte, error) {
 	if err != nil || theirs == nil || !slices.Contains(theirs.OptParams, extendedMarker) {
 		return data, err
 	}
+
 	// The message has one parameter. Its value follows the total length, its type and its length.
 	const fixed, markerLength = bgp.BGP_HEADER_LENGTH + openFixedLength, 16
 	b := cryptobyte.NewBuilder(append(slices.Clone(data[:fixed]), extendedParameters, extendedParameters))
@@ -38,6 +39,7 @@ func (c Config) EncodeOpen(theirs *bgp.BGPOpen) ([]byte, error) {
 		b.AddUint8(bgp.BGP_OPT_CAPABILITY)
 		b.AddUint16LengthPrefixed(func(b *cryptobyte.Builder) { b.AddBytes(data[fixed+3:]) })
 	})
+
 	extended, err := b.Bytes()
 	if err == nil {
 		binary.BigEndian.PutUint16(extended[markerLength:], uint16(len(extended)))
@@ -52,15 +54,21 @@ func decodeOpen(body []byte) (*bgp.BGPOpen, error) {
 	if err := open.DecodeFromBytes(append(slices.Clone(body[:openFixedLength]), 0)); err != nil {
 		return nil, err
 	}
-	rest, readValue := cryptobyte.String(body[openFixedLength:]), (*cryptobyte.String).ReadUint8LengthPrefixed
-	if len(rest) > 1 && rest[0] != 0 && rest[1] == extendedParameters {
-		rest, readValue = rest[2:], (*cryptobyte.String).ReadUint16LengthPrefixed
+
+	rest := cryptobyte.String(body[openFixedLength:])
+	readValue := (*cryptobyte.String).ReadUint8LengthPrefixed
+	hasParameters := len(rest) > 1 && rest[0] != 0
+	if hasParameters && rest[1] == extendedParameters {
+		rest = rest[2:]
+		readValue = (*cryptobyte.String).ReadUint16LengthPrefixed
 		open.OptParams = append(open.OptParams, extendedMarker)
 	}
+
 	var parameters cryptobyte.String
 	if !readValue(&rest, &parameters) {
 		return nil, errMalformedOpen
 	}
+
 	for !parameters.Empty() {
 		var kind uint8
 		var value cryptobyte.String
@@ -70,6 +78,7 @@ func decodeOpen(body []byte) (*bgp.BGPOpen, error) {
 		if kind != bgp.BGP_OPT_CAPABILITY {
 			continue
 		}
+
 		used, err := decodeCapabilities(value)
 		if err != nil {
 			return nil, err
@@ -88,6 +97,7 @@ func decodeCapabilities(data cryptobyte.String) (used []bgp.ParameterCapabilityI
 		if !data.ReadUint8(&code) || !data.ReadUint8LengthPrefixed(&value) {
 			return nil, errMalformedOpen
 		}
+
 		switch bgp.BGPCapabilityCode(code) {
 		case bgp.BGP_CAP_MULTIPROTOCOL, bgp.BGP_CAP_FOUR_OCTET_AS_NUMBER, bgp.BGP_CAP_EXTENDED_MESSAGE:
 			capability, err := bgp.DecodeCapability(start[:len(start)-len(data)])

@@ -67,13 +67,17 @@ func (s *Session) Establish(ctx context.Context) (Terms, error) {
 	if !ok {
 		return Terms{}, unexpected(response, bgp.BGP_ERROR_SUB_RECEIVE_UNEXPECTED_MESSAGE_IN_OPENSENT_STATE)
 	}
-	if s.Terms, err = s.Negotiate(theirs); err != nil {
+
+	s.Terms, err = s.Negotiate(theirs)
+	if err != nil {
 		return Terms{}, err
 	}
+
 	if err = s.send(ctx, bgp.NewBGPKeepAliveMessage()); err != nil {
 		return Terms{}, err
 	}
-	if response, err = s.receive(ctx, cmp.Or(s.holdTime, responseTimeout)); err != nil {
+	response, err = s.receive(ctx, cmp.Or(s.holdTime, responseTimeout))
+	if err != nil {
 		return Terms{}, err
 	}
 	if response.Header.Type != bgp.BGP_MSG_KEEPALIVE {
@@ -92,6 +96,7 @@ func (s *Session) exchangeOpen(ctx context.Context) (*bgp.BGPMessage, error) {
 	} else if !errors.Is(err, ErrHoldTimer) {
 		return nil, err
 	}
+
 	open, err := s.EncodeOpen(theirs)
 	if err == nil {
 		err = s.write(ctx, open)
@@ -99,6 +104,7 @@ func (s *Session) exchangeOpen(ctx context.Context) (*bgp.BGPMessage, error) {
 	if err != nil || first != nil {
 		return first, err
 	}
+
 	return s.receive(ctx, responseTimeout)
 }
 
@@ -130,13 +136,17 @@ func unexpected(message *bgp.BGPMessage, subcode uint8) error {
 func (s *Session) Run(ctx context.Context, routes func() Routes, changed <-chan struct{}) error {
 	err := s.announce(ctx, routes(), false)
 	if err == nil && s.AcceptsFamily {
-		err = s.send(ctx, bgp.NewEndOfRib(s.family())) // the router now drops the stale routes of a graceful restart
+		// End-of-RIB makes the router drop the stale routes of a graceful restart.
+		err = s.send(ctx, bgp.NewEndOfRib(s.family()))
 	}
+
 	var keepalive, expired <-chan time.Time
-	hold := time.NewTimer(s.holdTime)
+	holdTimer := time.NewTimer(s.holdTime)
 	if s.holdTime > 0 {
-		keepalive, expired = time.Tick(s.holdTime/3), hold.C
+		keepalive = time.Tick(s.holdTime / 3)
+		expired = holdTimer.C
 	}
+
 	for err == nil {
 		select {
 		case <-ctx.Done():
@@ -152,7 +162,7 @@ func (s *Session) Run(ctx context.Context, routes func() Routes, changed <-chan 
 			if !ok {
 				return s.readErr
 			}
-			hold.Reset(s.holdTime)
+			holdTimer.Reset(s.holdTime)
 			err = s.handle(ctx, message)
 		}
 	}
@@ -176,8 +186,10 @@ func (s *Session) announce(ctx context.Context, routes Routes, resend bool) erro
 	if !s.AcceptsFamily {
 		return nil
 	}
+
 	data := s.updates(s.sent, routes, resend)
-	if s.sent = routes; len(data) == 0 {
+	s.sent = routes
+	if len(data) == 0 {
 		return nil
 	}
 	return s.write(ctx, data)
@@ -196,10 +208,12 @@ func (s *Session) send(ctx context.Context, message *bgp.BGPMessage) error {
 func (s *Session) write(ctx context.Context, data []byte) error {
 	s.limitWrites(cmp.Or(s.holdTime, responseTimeout))
 	defer context.AfterFunc(ctx, func() { s.limitWrites(closeTimeout) })()
+
 	_, err := s.conn.Write(data)
 	if err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		return err
 	}
+
 	// The connection is broken, but the router may have given a reason first.
 	s.drain()
 	if n, ok := errors.AsType[*Notification](s.readErr); ok && n.Received {
@@ -230,6 +244,7 @@ func (s *Session) Close(cause error) {
 		// and keep the routes.
 		s.drain()
 	}
+
 	_ = s.conn.Close()
 	s.drain()
 }

@@ -19,6 +19,10 @@ type Attributes struct {
 	LastResort bool
 }
 
+func (a Attributes) equal(other Attributes) bool {
+	return a.LastResort == other.LastResort && slices.Equal(a.Communities, other.Communities)
+}
+
 const (
 	// lastResortPrepends is how many extra copies of the local AS a last resort has in its path.
 	lastResortPrepends = 3
@@ -46,11 +50,12 @@ func (e encoder) updates(from, to Routes, resend bool) (data []byte) {
 
 	byAttributes := map[string][]netip.Addr{}
 	for vip, a := range to {
-		if was, sent := from[vip]; resend || !sent || was.LastResort != a.LastResort || !slices.Equal(was.Communities, a.Communities) {
+		if was, sent := from[vip]; resend || !sent || !was.equal(a) {
 			key := fmt.Sprint(a)
 			byAttributes[key] = append(byAttributes[key], vip)
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(byAttributes)) {
 		vips := byAttributes[key]
 		data = e.pack(data, vips, prefixesPerUpdate, func(prefixes []bgp.PathNLRI) (*bgp.BGPMessage, error) {
@@ -89,6 +94,7 @@ func (e encoder) encode(vips []netip.Addr, build builder) ([]byte, error) {
 		}
 		prefixes[i].NLRI = prefix
 	}
+
 	message, err := build(prefixes)
 	if err != nil {
 		return nil, err
@@ -100,6 +106,7 @@ func (e encoder) withdrawal(prefixes []bgp.PathNLRI) (*bgp.BGPMessage, error) {
 	if e.Peer.Address.Is4() {
 		return bgp.NewBGPUpdateMessage(prefixes, nil, nil), nil
 	}
+
 	unreachable, err := bgp.NewPathAttributeMpUnreachNLRI(e.family(), prefixes)
 	if err != nil {
 		return nil, err
@@ -112,6 +119,7 @@ func (e encoder) announcement(prefixes []bgp.PathNLRI, a Attributes) (*bgp.BGPMe
 	if len(a.Communities) > 0 {
 		attributes = append(attributes, bgp.NewPathAttributeCommunities(a.Communities))
 	}
+
 	var nextHop bgp.PathAttributeInterface
 	var err error
 	if e.Peer.Address.Is4() {
@@ -123,6 +131,7 @@ func (e encoder) announcement(prefixes []bgp.PathNLRI, a Attributes) (*bgp.BGPMe
 	if err != nil {
 		return nil, err
 	}
+
 	attributes = append(attributes, nextHop)
 	slices.SortFunc(attributes, func(a, b bgp.PathAttributeInterface) int { return int(a.GetType()) - int(b.GetType()) })
 	return bgp.NewBGPUpdateMessage(nil, attributes, prefixes), nil
@@ -135,16 +144,19 @@ func (e encoder) preference(lastResort bool) []bgp.PathAttributeInterface {
 	if lastResort {
 		length, localPref = 1+lastResortPrepends, 0
 	}
+
 	asPath := func(segments ...bgp.AsPathParamInterface) []bgp.PathAttributeInterface {
 		return []bgp.PathAttributeInterface{bgp.NewPathAttributeAsPath(segments)}
 	}
 	if !e.Peer.External() {
 		return append(asPath(), bgp.NewPathAttributeLocalPref(localPref))
 	}
+
 	wide := bgp.NewAs4PathParam(bgp.BGP_ASPATH_ATTR_TYPE_SEQ, slices.Repeat([]uint32{uint32(e.Peer.LocalAS)}, length))
 	if e.fourOctetAS {
 		return asPath(wide)
 	}
+
 	narrow := asPath(bgp.NewAsPathParam(bgp.BGP_ASPATH_ATTR_TYPE_SEQ, slices.Repeat([]uint16{e.twoOctetAS()}, length)))
 	if int64(e.twoOctetAS()) == e.Peer.LocalAS {
 		return narrow
