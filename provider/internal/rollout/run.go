@@ -44,7 +44,7 @@ type Step struct {
 	Hold time.Duration
 	// Lock, if set, is held during the step, to exclude the disruptive steps of other resources.
 	Lock sync.Locker
-	// Before and after are optional checks around the change on each director. An error stops the rollout.
+	// Before and After are optional checks around the change on each director. An error stops the rollout.
 	Before, After func(context.Context, *cluster.Director) error
 }
 
@@ -61,7 +61,8 @@ type Writer[Spec any] struct {
 	Writable func(context.Context, *cluster.Director) error
 }
 
-// Result records how far a rollout got. A director that it did not reach has no outcome.
+// Result records how far a rollout got. A director that it did not reach has no outcome, and neither has one whose
+// successful write was undone. Otherwise the outcome is that of the director's last step.
 type Result[Spec any] struct {
 	Written  cluster.Outcomes[Spec]
 	Removed  cluster.Outcomes[spec.KeptReason]
@@ -82,50 +83,76 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 	if plan.Uninterruptible {
 		ctx = context.WithoutCancel(ctx)
 	}
+
 	result.Warnings = plan.Warnings
-	holds := map[string]time.Duration{}
-	var attempted []*cluster.Director
-	for _, step := range plan.Steps {
-		if step.Deletes {
-			maps.Copy(result.Removed, runStep(ctx, step, w.Delete))
-		} else {
-			maps.Copy(result.Written, runStep(ctx, step, func(ctx context.Context, d *cluster.Director) (Spec, error) {
-				return w.Put(ctx, d, step)
-			}))
-		}
-		for _, d := range step.Directors {
-			if !step.Deletes && !slices.Contains(attempted, d) {
-				attempted = append(attempted, d)
-			}
-			if step.Deletes || step.Hold > 0 || result.Written[d.Name].Err == nil {
-				holds[d.Name] = step.Hold
-			}
-		}
-		if len(result.Written.Errs())+len(result.Removed.Errs()) > 0 {
-			break
-		}
-	}
+	attempted, holds := result.runSteps(ctx, plan.Steps, w)
 	if plan.Report != nil {
 		result.Warnings.Append(plan.Report()...)
 	}
 
-	maps.DeleteFunc(holds, func(_ string, hold time.Duration) bool { return hold == 0 })
+	// A complete rollout lifts every hold, so one that remains means that the directors may not accept each other's adverts.
 	failures := slices.Collect(maps.Values(result.Written.Errs()))
 	stoppedTraffic := slices.ContainsFunc(failures, client.IsRolledBack)
-	separated := len(holds) > 0 || plan.MustAgree && len(failures) > 0
-	if w.Undo != nil && (stoppedTraffic || separated) {
-		for _, name := range result.restore(context.WithoutCancel(ctx), attempted, holds, w.Undo, plan.Hears) {
+	disagree := plan.MustAgree && len(failures) > 0
+	mustRestore := stoppedTraffic || disagree || len(holds) > 0
+
+	if mustRestore && w.Undo != nil {
+		restored := result.restore(context.WithoutCancel(ctx), attempted, holds, w.Undo, plan.Hears)
+		for _, name := range restored {
 			delete(holds, name)
 		}
 	}
-	maps.DeleteFunc(holds, func(name string, _ time.Duration) bool { return result.Written[name].Err != nil })
-	if held := slices.Sorted(maps.Keys(holds)); held != nil {
-		result.Warnings.AddWarning("Backups Are Held Back",
-			fmt.Sprintf("%s: the change was applied there but not on the active director, whose adverts are now dropped. "+
-				"Apply again within %s: the changed directors stay backup until then, and afterward become active too, "+
-				"causing a split brain.", diagnostic.JoinNames(held), holds[held[0]].Round(time.Second)))
-	}
+
+	result.warnOfHolds(holds)
 	return result
+}
+
+// runSteps runs steps until one fails. It returns the directors that it tried to write to, in order, and the holds that may
+// still be in effect.
+func (r *Result[Spec]) runSteps(ctx context.Context, steps []Step,
+	w Writer[Spec],
+) (attempted []*cluster.Director, holds map[string]time.Duration) {
+	holds = map[string]time.Duration{}
+	for _, step := range steps {
+		if step.Deletes {
+			maps.Copy(r.Removed, runStep(ctx, step, w.Delete))
+		} else {
+			put := func(ctx context.Context, d *cluster.Director) (Spec, error) { return w.Put(ctx, d, step) }
+			maps.Copy(r.Written, runStep(ctx, step, put))
+		}
+
+		for _, d := range step.Directors {
+			if !step.Deletes && !slices.Contains(attempted, d) {
+				attempted = append(attempted, d)
+			}
+
+			// A failed write may or may not have been stored, so it counts as setting a hold, but not as lifting one.
+			switch {
+			case step.Hold > 0:
+				holds[d.Name] = step.Hold
+			case step.Deletes, r.Written[d.Name].Err == nil:
+				delete(holds, d.Name)
+			}
+		}
+
+		if len(r.Written.Errs())+len(r.Removed.Errs()) > 0 {
+			break
+		}
+	}
+	return attempted, holds
+}
+
+// warnOfHolds warns of the directors that stay held back, except for those that already have an error.
+func (r *Result[Spec]) warnOfHolds(holds map[string]time.Duration) {
+	heldBack := slices.DeleteFunc(slices.Sorted(maps.Keys(holds)), func(name string) bool { return r.Written[name].Err != nil })
+	if len(heldBack) == 0 {
+		return
+	}
+
+	r.Warnings.AddWarning("Backups Are Held Back",
+		fmt.Sprintf("%s: the change was applied there but not on the active director, whose adverts are now dropped. "+
+			"Apply again within %s: the changed directors stay backup until then, and afterward become active too, "+
+			"causing a split brain.", diagnostic.JoinNames(heldBack), holds[heldBack[0]].Round(time.Second)))
 }
 
 // unwritable returns the directors that would keep the others separated from them, because their write would wait for the
@@ -144,40 +171,66 @@ func (p Plan) unwritable(ctx context.Context, writable func(context.Context, *cl
 			}
 		}
 	}
+
 	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
 		return struct{}{}, writable(ctx, d)
 	}).Errs()
 }
 
-// restore undoes the writes, the last one first, and returns the directors that have their previous form again. If a
-// director keeps the change, so do the held ones, which would otherwise be separated from it. One that did not respond may have it.
+// restore undoes the writes, the last one first, and returns the directors that have their previous form again. It omits
+// any undo that would separate a held director from the active one. It removes from holds the directors that turn out to
+// receive adverts.
 func (r *Result[Spec]) restore(ctx context.Context, attempted []*cluster.Director, holds map[string]time.Duration,
 	undo func(context.Context, *cluster.Director) error, hears func(context.Context, *cluster.Director) bool,
 ) (restored []string) {
+	// kept has the directors that keep the change. activeUnknown means that one without a hold did not respond, and may have it.
 	var kept []string
-	var uncertain bool
-	// A held director that is gone returns with the change, so the active one has to keep it.
-	stranded := slices.ContainsFunc(attempted, func(d *cluster.Director) bool {
+	var activeUnknown bool
+
+	heldIsGone := slices.ContainsFunc(attempted, func(d *cluster.Director) bool {
 		return holds[d.Name] > 0 && client.IsUnreachable(r.Written[d.Name].Err)
 	})
+
 	for _, d := range slices.Backward(attempted) {
 		failure := r.Written[d.Name].Err
+		hasChange := failure == nil
+		heldBack := holds[d.Name] > 0
+
 		switch {
-		case client.IsRolledBack(failure), holds[d.Name] > 0 && kept != nil:
+		case client.IsRolledBack(failure):
+		// The director has restored itself.
+
+		case heldBack && kept != nil:
+		// An undo would separate it from the director that keeps the change.
+
 		case client.IsUnreachable(failure):
-			uncertain = uncertain || holds[d.Name] == 0
-		case holds[d.Name] > 0 && uncertain && hears(ctx, d):
+			if !heldBack {
+				activeUnknown = true
+			}
+
+		case heldBack && activeUnknown && hears(ctx, d):
+			// The adverts show that the active director has the change, and that only its response was lost.
 			delete(holds, d.Name)
-		case stranded && holds[d.Name] == 0 && failure == nil:
+
+		case heldIsGone && !heldBack && hasChange:
+			// A held director that is gone returns with the change, so the active one has to keep it.
 			kept = append(kept, d.Name)
-		case undo(ctx, d) == nil:
-			if restored = append(restored, d.Name); failure == nil {
+
+		default:
+			if err := undo(ctx, d); err != nil {
+				if hasChange {
+					kept = append(kept, d.Name)
+				}
+				continue
+			}
+
+			restored = append(restored, d.Name)
+			if hasChange {
 				delete(r.Written, d.Name)
 			}
-		case failure == nil:
-			kept = append(kept, d.Name)
 		}
 	}
+
 	if kept != nil {
 		r.Warnings.AddWarning("Change Remains on Some Directors", fmt.Sprintf("%s could not be restored. Correct the "+
 			"configuration and apply again before a failover.", diagnostic.JoinNames(slices.Sorted(slices.Values(kept)))))
@@ -190,13 +243,16 @@ func runStep[T any](ctx context.Context, step Step, change func(context.Context,
 		step.Lock.Lock()
 		defer step.Lock.Unlock()
 	}
+
 	return cluster.InParallel(ctx, step.Directors, func(ctx context.Context, d *cluster.Director) (value T, err error) {
 		if step.Before != nil {
 			if err := step.Before(ctx, d); err != nil {
 				return value, err
 			}
 		}
-		if value, err = change(ctx, d); err != nil || step.After == nil {
+
+		value, err = change(ctx, d)
+		if err != nil || step.After == nil {
 			return value, err
 		}
 		return value, step.After(ctx, d)

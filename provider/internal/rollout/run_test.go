@@ -134,27 +134,29 @@ func TestRolloutRestoresTheDirectorsThatItHasChanged(t *testing.T) {
 	for name, test := range map[string]struct {
 		steps   []Step
 		failure error
-		// stuck is the director whose undo fails, or "heard" if the backup receives adverts.
+		// undoFails names a director, and hears means that the backup director receives adverts.
+		undoFails string
+		hears     bool
 		// want has the undo calls, the directors that keep the change, and the warnings.
-		stuck, want string
+		want string
 	}{
-		"a rollback":              {plain, rolledBack, "", "[backup] [] []"},
-		"another failure":         {plain, errors.New("disk full"), "", "[] [backup] []"},
-		"an older backup":         {plain, rolledBack, "backup", "[backup] [backup] [Change Remains on Some Directors]"},
-		"no adverts":              {held, nil, "", "[active backup] [] []"},
-		"the active one is gone":  {held, &client.UnreachableError{}, "", "[backup] [] []"},
-		"its response was lost":   {held, &client.UnreachableError{}, "heard", "[] [backup] []"},
-		"the active one keeps it": {held, nil, "active", "[active] [active] [Change Remains on Some Directors]"},
+		"a rollback":              {steps: plain, failure: rolledBack, want: "[backup] [] []"},
+		"another failure":         {steps: plain, failure: errors.New("disk full"), want: "[] [backup] []"},
+		"an older backup":         {steps: plain, failure: rolledBack, undoFails: "backup", want: "[backup] [backup] [Change Remains on Some Directors]"},
+		"no adverts":              {steps: held, want: "[active backup] [] []"},
+		"the active one is gone":  {steps: held, failure: &client.UnreachableError{}, want: "[backup] [] []"},
+		"its response was lost":   {steps: held, failure: &client.UnreachableError{}, hears: true, want: "[] [backup] []"},
+		"the active one keeps it": {steps: held, undoFails: "active", want: "[active] [active] [Change Remains on Some Directors]"},
 	} {
 		var undone, warnings []string
-		hears := func(context.Context, *cluster.Director) bool { return test.stuck == "heard" }
+		hears := func(context.Context, *cluster.Director) bool { return test.hears }
 		result := Run(t.Context(), Plan{Steps: test.steps, Hears: hears}, Writer[int]{
 			Put: func(_ context.Context, to *cluster.Director, _ Step) (int, error) {
 				return 0, map[string]error{"active": test.failure}[to.Name]
 			},
 			Undo: func(_ context.Context, on *cluster.Director) error {
 				undone = append(undone, on.Name)
-				return map[string]error{test.stuck: errors.New("not found")}[on.Name]
+				return map[string]error{test.undoFails: errors.New("not found")}[on.Name]
 			},
 		})
 		for _, w := range result.Warnings {

@@ -60,8 +60,14 @@ func ActiveLast(idle, active []*cluster.Director) [][]*cluster.Director {
 func (c Change[Spec]) ByTraffic(ctx context.Context, carries TrafficTest) (idle, active []*cluster.Director) {
 	carrying := cluster.InParallel(ctx, c.Keep, func(ctx context.Context, d *cluster.Director) (bool, error) {
 		s, err := d.FreshSnapshot(ctx)
-		return err == nil && (carries(s, c.ID.Key) || carries(s, d.KeyOf(c.ID))), err
+		if err != nil {
+			return false, err
+		}
+
+		// The director may still have the object under its name before a rename.
+		return carries(s, c.ID.Key) || carries(s, d.KeyOf(c.ID)), nil
 	}).Values()
+
 	for _, d := range c.Keep {
 		if carrying[d.Name] {
 			active = append(active, d)
