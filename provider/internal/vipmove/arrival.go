@@ -22,24 +22,28 @@ const (
 
 // awaitArrival waits until the new objects serve these addresses as well as the old ones do.
 func awaitArrival(ctx context.Context, c *cluster.Cluster, moves []move) (obstacle error) {
-	for began := time.Now(); len(moves) > 0; {
+	began := time.Now()
+	for len(moves) > 0 {
 		now := serving.Cluster(c.CurrentSnapshots(ctx))
 		if ctx.Err() != nil {
 			return cmp.Or(obstacle, context.Cause(ctx))
 		}
+
 		moves = slices.DeleteFunc(slices.Clone(moves), func(m move) bool { return notArrived(now, m.VIPMove) == "" })
 		if len(moves) == 0 {
 			break
 		}
+
 		m := moves[0]
 		obstacle = fmt.Errorf("%s stays in %s %q, because %s %q does not serve it: %s. Fix that, or revert the move, and apply again",
 			m.Address, m.From.Kind, m.From.Name, m.To.Kind, m.To.Name, notArrived(now, m.VIPMove))
-		if time.Since(began) > election(now, m.To)+arrivalMargin {
+		if time.Since(began) > electionTime(now, m.To)+arrivalMargin {
 			if !c.Verify {
 				return nil
 			}
 			return obstacle
 		}
+
 		time.Sleep(arrivalPoll)
 	}
 	return nil
@@ -50,14 +54,20 @@ func notArrived(c serving.Cluster, m spec.VIPMove) string {
 	if len(c) == 0 {
 		return "no director responds"
 	}
+
 	before, _ := holders(c, m.From, m.Address)
 	after, reason := holders(c, m.To, m.Address)
 	if len(before) > 0 && len(after) == 0 {
 		return cmp.Or(reason, "no reachable director has it")
 	}
+
 	for _, from := range before {
 		for _, to := range after {
-			if service := serving.Lost(c[from], c[to], []netip.Addr{m.Address}); service != "" && !slices.Contains(before, to) {
+			// Clients lose nothing on a director that already receives the traffic.
+			if slices.Contains(before, to) {
+				continue
+			}
+			if service := serving.Lost(c[from], c[to], []netip.Addr{m.Address}); service != "" {
 				return fmt.Sprintf("director %s cannot serve virtual server %q", to, service)
 			}
 		}
@@ -68,24 +78,35 @@ func notArrived(c serving.Cluster, m spec.VIPMove) string {
 // holders returns the directors that receive the traffic of an address through an object, and the state of another one.
 func holders(c serving.Cluster, object spec.Subject, vip netip.Addr) (directors []string, other string) {
 	for _, d := range slices.Sorted(maps.Keys(c)) {
-		instance, anycast := c[d].VRRPInstances[object.Name], c[d].AnycastAddresses[object.Name]
-		vips, serves, state := instance.Spec.VIPs(), instance.Status.State == spec.InstanceActive, cmp.Or(instance.Status.Reason, "it is "+string(instance.Status.State))
+		var vips []netip.Addr
+		var serves bool
+		var state string
 		if object.Kind == spec.KindAnycastAddress {
-			vips, serves, state = anycast.Spec.Addresses, anycast.Status.State.Serves(), anycast.Status.Summary()
+			anycast := c[d].AnycastAddresses[object.Name]
+			vips = anycast.Spec.Addresses
+			serves = anycast.Status.State.Serves()
+			state = anycast.Status.Summary()
+		} else {
+			instance := c[d].VRRPInstances[object.Name]
+			vips = instance.Spec.VIPs()
+			serves = instance.Status.State == spec.InstanceActive
+			state = cmp.Or(instance.Status.Reason, "it is "+string(instance.Status.State))
 		}
-		switch {
-		case !slices.Contains(vips, vip):
-		case serves:
+
+		if !slices.Contains(vips, vip) {
+			continue
+		}
+		if serves {
 			directors = append(directors, d)
-		default:
+		} else {
 			other = "on " + d + ", " + state
 		}
 	}
 	return directors, other
 }
 
-// election returns how long a new VRRP instance can take to become active.
-func election(c serving.Cluster, object spec.Subject) (longest time.Duration) {
+// electionTime returns how long a new VRRP instance can take to become active.
+func electionTime(c serving.Cluster, object spec.Subject) (longest time.Duration) {
 	const lowestPriority = 1
 	for _, s := range c {
 		if v, exists := s.VRRPInstances[object.Name]; exists && object.Kind == spec.KindVRRPInstance {

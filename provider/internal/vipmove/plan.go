@@ -19,7 +19,10 @@ type Plan struct {
 	directors map[*cluster.Director]*directorPlan
 }
 
+// directorPlan has the moves on one director. Plan.mu guards it. A destroy is announced only if another object takes one of
+// its addresses, so whichever of the two is planned second sends that note.
 type directorPlan struct {
+	// present has the objects before the plan, and sources lists them by address. Neither changes.
 	present spec.Desired
 	sources map[netip.Addr][]spec.Subject
 	// destroyed has the objects that the plan destroys, and taken the addresses that it gives to another object.
@@ -46,9 +49,11 @@ func (p *Plan) Record(ctx context.Context, c *cluster.Cluster, d *cluster.Direct
 	if err != nil || !snapshot.SharesVIPs {
 		return nil //nolint:nilerr // another step reports the director, or it may be skipped
 	}
+
 	for _, n := range p.notes(d, snapshot, change) {
 		intent := spec.PlanIntent{Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, VIP: &n.half}
-		if _, err := d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: n.about.Kind, Key: n.about.Name, PlanIntent: intent}); err != nil {
+		request := spec.PlanNoteRequest{Kind: n.about.Kind, Key: n.about.Name, PlanIntent: intent}
+		if _, err := d.Client.AddPlanNote(ctx, request); err != nil {
 			return err
 		}
 	}
@@ -58,25 +63,35 @@ func (p *Plan) Record(ctx context.Context, c *cluster.Cluster, d *cluster.Direct
 func (p *Plan) notes(d *cluster.Director, s *spec.Snapshot, c Change) (notes []note) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.directors == nil {
 		p.directors = map[*cluster.Director]*directorPlan{}
 	}
 	if p.directors[d] == nil {
 		p.directors[d] = newDirectorPlan(s)
 	}
-	on, planned, destroys := p.directors[d], c.After.VIPsOf(c.Planned), c.Planned == spec.Subject{}
+	on := p.directors[d]
+
+	planned := c.After.VIPsOf(c.Planned)
+	destroys := c.Planned == spec.Subject{}
 	on.destroyed[c.Present] = destroys
+
+	// Announce the addresses that the object gives up.
 	for _, vip := range on.present.VIPsOf(c.Present) {
 		// An update does not learn the ID of its plan, so even a plain removal needs a note to distinguish it from a move.
-		if !slices.Contains(planned, vip) && (!destroys || on.taken[vip]) {
+		needsNote := !destroys || on.taken[vip]
+		if needsNote && !slices.Contains(planned, vip) {
 			notes = append(notes, note{c.Present, spec.PlannedVIP{Address: vip}})
 		}
 	}
+
+	// Announce those that it takes from other objects.
 	for _, vip := range planned {
 		for _, from := range on.sources[vip] {
 			if from == c.Present || !on.canPass(vip, from, c) {
 				continue
 			}
+
 			on.taken[vip] = true
 			notes = append(notes, note{from, spec.PlannedVIP{Address: vip, To: c.Planned}})
 			if on.destroyed[from] {
@@ -92,13 +107,23 @@ func (p *directorPlan) canPass(vip netip.Addr, from spec.Subject, c Change) bool
 	if from.Kind != spec.KindVRRPInstance || c.Planned.Kind != spec.KindVRRPInstance {
 		return true
 	}
-	a, b := p.present.VRRPInstances[from.Name], c.After.VRRPInstances[c.Planned.Name]
-	return a.Collides(b, vip) && (a.Interface != b.Interface || a.VirtualRouterID != b.VirtualRouterID || a.Family() != b.Family())
+
+	source, target := p.present.VRRPInstances[from.Name], c.After.VRRPInstances[c.Planned.Name]
+	sameRouter := source.Interface == target.Interface &&
+		source.VirtualRouterID == target.VirtualRouterID &&
+		source.Family() == target.Family()
+
+	return source.Collides(target, vip) && !sameRouter
 }
 
 func newDirectorPlan(s *spec.Snapshot) *directorPlan {
-	p := &directorPlan{sources: map[netip.Addr][]spec.Subject{}, destroyed: map[spec.Subject]bool{}, taken: map[netip.Addr]bool{}}
-	p.present = spec.Desired{VRRPInstances: spec.Specs(s.VRRPInstances), AnycastAddresses: spec.Specs(s.AnycastAddresses)}
+	p := &directorPlan{
+		present:   spec.Desired{VRRPInstances: spec.Specs(s.VRRPInstances), AnycastAddresses: spec.Specs(s.AnycastAddresses)},
+		sources:   map[netip.Addr][]spec.Subject{},
+		destroyed: map[spec.Subject]bool{},
+		taken:     map[netip.Addr]bool{},
+	}
+
 	for _, object := range p.present.VIPObjects() {
 		for _, vip := range p.present.VIPsOf(object) {
 			p.sources[vip] = append(p.sources[vip], object)

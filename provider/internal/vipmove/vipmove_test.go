@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -60,45 +61,57 @@ func TestPlanAnnouncesBothHalvesInEitherOrder(t *testing.T) {
 	})
 }
 
-// moveOf returns the move of a VIP from the source to the target, with these JSON members.
-func moveOf(vip byte, flags ...string) spec.VIPMove {
-	m := st.Decode[spec.VIPMove](flags...)
-	m.Address, m.From, m.To = st.VIP(vip), source, target
+// The VIPs of the tests. The source starts with the first.
+var firstVIP, secondVIP = st.VIP(100), st.VIP(101)
+
+// moveOf completes a move of a VIP from the source to the target.
+func moveOf(vip netip.Addr, m spec.VIPMove) spec.VIPMove {
+	m.Address = vip
+	m.From = source
+	m.To = target
 	return m
 }
 
-const planned, shared = `"planned":true`, `"shared":true`
-
 // begin starts the write of an object. Without VIPs, it is a delete.
-func begin(t *testing.T, a *Apply, c *cluster.Cluster, object spec.Subject, vips ...byte) (*Write, error) {
-	o := Object{ID: cluster.ObjectID{Kind: object.Kind, Key: object.Name}, Deletes: vips == nil}
+func begin(t *testing.T, a *Apply, c *cluster.Cluster, object spec.Subject, vips ...netip.Addr) (*Write, error) {
+	o := Object{ID: cluster.ObjectID{Kind: object.Kind, Key: object.Name}, VIPs: vips, Deletes: vips == nil}
 	o.Directors, _ = c.Find(c.DirectorNames())
-	for _, n := range vips {
-		o.VIPs = append(o.VIPs, st.VIP(n))
-	}
 	return a.Begin(t.Context(), c, o)
+}
+
+// reportMoves sets the moves that a director reports.
+func reportMoves(t *testing.T, d *clusterstub.Director, moves ...spec.VIPMove) {
+	clusterstub.Respond(t, d, "vip-moves", spec.VIPMoves{Moves: moves})
 }
 
 func TestOldObjectKeepsAVIPUntilTheNewOneServesIt(t *testing.T) {
 	type test struct {
 		move   spec.VIPMove
 		object spec.Subject
-		vips   []byte
+		vips   []netip.Addr
 		want   string
 	}
+
+	planned := moveOf(firstVIP, spec.VIPMove{Planned: true})
+	contested := moveOf(firstVIP, spec.VIPMove{Planned: true, Contested: true})
+	ambiguous := moveOf(firstVIP, spec.VIPMove{Planned: true, Ambiguous: true})
+	shared := moveOf(firstVIP, spec.VIPMove{Shared: true})
+	moving, other := []netip.Addr{firstVIP}, []netip.Addr{secondVIP}
+
 	clusterstub.Run(t, map[string]test{
-		"new object":                    {moveOf(100, planned), target, []byte{100}, "takes"},
-		"contested":                     {moveOf(100, planned, `"contested":true`), target, []byte{100}, ""},
-		"new object omits the VIP":      {moveOf(100, planned), target, []byte{101}, ""},
-		"namesake of another kind":      {moveOf(100, planned), spec.KindAnycastAddress.Named("new"), []byte{100}, ""},
-		"old object first":              {moveOf(100, planned), source, []byte{101}, "keeps"},
-		"old object is destroyed first": {moveOf(100, planned, `"ambiguous":true`), source, nil, "ambiguous keeps"},
-		"old object retains the VIP":    {moveOf(100, planned), source, []byte{100}, ""},
-		"new object never serves":       {moveOf(100, shared), source, []byte{101}, "fails"},
-		"unplanned destroy":             {moveOf(100, shared), source, nil, ""},
+		"new object":                    {move: planned, object: target, vips: moving, want: "takes"},
+		"contested":                     {move: contested, object: target, vips: moving},
+		"new object omits the VIP":      {move: planned, object: target, vips: other},
+		"namesake of another kind":      {move: planned, object: spec.KindAnycastAddress.Named("new"), vips: moving},
+		"old object first":              {move: planned, object: source, vips: other, want: "keeps"},
+		"old object is destroyed first": {move: ambiguous, object: source, want: "ambiguous keeps"},
+		"old object retains the VIP":    {move: planned, object: source, vips: moving},
+		"new object never serves":       {move: shared, object: source, vips: other, want: "fails"},
+		"unplanned destroy":             {move: shared, object: source},
 	}, func(t *testing.T, c test) {
 		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "vi"), nil)
-		clusterstub.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{c.move}})
+		reportMoves(t, directors[0], c.move)
+
 		w, err := begin(t, &Apply{}, cluster, c.object, c.vips...)
 		w.End()
 		if got := st.Flags(map[string]bool{"takes": w.Takes != nil, "keeps": w.Keeps != nil, "ambiguous": w.Ambiguous, "fails": err != nil}); got != c.want {
@@ -113,12 +126,13 @@ func TestOldObjectKeepsAVIPThatOneDirectorHasNotMoved(t *testing.T) {
 		keeps  bool
 	}
 	clusterstub.Run(t, map[string]test{
-		"it missed the update": {st.State(st.Instance("new", 101, `"virtual_router_id":2`)), true},
-		"it is no member":      {st.State(), false},
+		"it missed the update": {behind: st.State(st.Instance("new", 101, `"virtual_router_id":2`)), keeps: true},
+		"it is no member":      {behind: st.State()},
 	}, func(t *testing.T, c test) {
 		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "new"), st.Snapshot(c.behind))
-		clusterstub.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned, shared)}})
-		clusterstub.Respond(t, directors[1], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned)}})
+		reportMoves(t, directors[0], moveOf(firstVIP, spec.VIPMove{Planned: true, Shared: true}))
+		reportMoves(t, directors[1], moveOf(firstVIP, spec.VIPMove{Planned: true}))
+
 		w, err := begin(t, &Apply{}, cluster, source)
 		w.End()
 		if (w.Keeps != nil) != c.keeps || err != nil {
@@ -129,24 +143,28 @@ func TestOldObjectKeepsAVIPThatOneDirectorHasNotMoved(t *testing.T) {
 
 func TestSecondWriteCompletesTheMove(t *testing.T) {
 	type test struct {
-		flags string
-		takes []byte
-		want  string
+		orphaned bool
+		takes    []netip.Addr
+		want     string
 	}
 	clusterstub.Run(t, map[string]test{
-		"all VIPs":                 {"", []byte{100, 101}, "released"},
-		"one VIP is outstanding":   {`"orphaned":true`, []byte{100}, ""},
-		"old object was destroyed": {`"orphaned":true`, []byte{100, 101}, "DELETE vrrp-instances/vi released"},
+		"all VIPs":                 {takes: []netip.Addr{firstVIP, secondVIP}, want: "released"},
+		"one VIP is outstanding":   {orphaned: true, takes: []netip.Addr{firstVIP}},
+		"old object was destroyed": {orphaned: true, takes: []netip.Addr{firstVIP, secondVIP}, want: "DELETE vrrp-instances/vi released"},
 	}, func(t *testing.T, c test) {
 		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "vi", "new"))
-		clusterstub.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned, c.flags), moveOf(101, planned, c.flags)}})
+		planned := spec.VIPMove{Planned: true, Orphaned: c.orphaned}
+		reportMoves(t, directors[0], moveOf(firstVIP, planned), moveOf(secondVIP, planned))
+
 		a, effects := &Apply{}, map[string]bool{}
 		first, err1 := begin(t, a, cluster, source)
 		first.Defer(func(context.Context) error { effects["released"] = true; return nil })
 		first.End()
+
 		second, err2 := begin(t, a, cluster, target, c.takes...)
 		defer second.End()
 		err := errors.Join(err1, err2, second.Await(t.Context()), second.Finish(t.Context()))
+
 		for _, w := range directors[0].Writes() {
 			effects[w.Method+" "+w.Path] = true
 		}
@@ -157,21 +175,22 @@ func TestSecondWriteCompletesTheMove(t *testing.T) {
 }
 
 func TestOrphanIsDeletedOnceOnEachDirector(t *testing.T) {
-	const orphaned = `"orphaned":true`
 	clusterstub.Run(t, map[string]bool{"deletes succeed": false, "a delete fails": true}, func(t *testing.T, fails bool) {
 		both := st.Snapshot(st.State(arrived), "vi", "new")
 		cluster, directors := clusterstub.New(t, both, both)
-		clusterstub.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned, orphaned)}})
-		w, err := begin(t, &Apply{}, cluster, target, 100) // d2 has missed the plan
+		reportMoves(t, directors[0], moveOf(firstVIP, spec.VIPMove{Planned: true, Orphaned: true}))
+		w, err := begin(t, &Apply{}, cluster, target, firstVIP) // d2 has missed the plan
 		defer w.End()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, d := range directors {
-			clusterstub.Respond(t, d, "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, shared, orphaned)}})
+			reportMoves(t, d, moveOf(firstVIP, spec.VIPMove{Shared: true, Orphaned: true}))
 		}
 		directors[1].RejectWrites(fails)
 		err = w.Finish(t.Context())
+
 		got, want := fmt.Sprint(len(directors[0].Writes()), len(directors[1].Writes()), len(w.Missed), err != nil), "1 1 0 false"
 		if fails {
 			want = "1 0 1 true"
@@ -186,7 +205,7 @@ func TestWriteFailsIfNoDirectorReportsTheMoves(t *testing.T) {
 	clusterstub.Run(t, map[string]spec.Subject{"old object": source, "new object": target}, func(t *testing.T, object spec.Subject) {
 		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "vi"))
 		clusterstub.Respond(t, directors[0], "vip-moves", "not a list of moves")
-		if _, err := begin(t, &Apply{}, cluster, object, 101); err == nil {
+		if _, err := begin(t, &Apply{}, cluster, object, secondVIP); err == nil {
 			t.Error("the write proceeds")
 		}
 	})
@@ -212,7 +231,7 @@ func TestArrival(t *testing.T) {
 	}, func(t *testing.T, c test) {
 		cluster, directors := clusterstub.New(t, c.d1, c.d2)
 		defer time.AfterFunc(time.Minute, func() { clusterstub.Respond(t, directors[1], "snapshot", c.later) }).Stop()
-		m := moveOf(100)
+		m := moveOf(firstVIP, spec.VIPMove{})
 		m.To = cmp.Or(c.to, m.To)
 		if err := awaitArrival(t.Context(), cluster, []move{{VIPMove: m}}); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%v, want %q", err, c.want)
@@ -225,7 +244,7 @@ func TestMoveOfAnOrphanExtendsToDirectorsThatHaveReleasedIt(t *testing.T) {
 	released.Ownerships = st.State(st.Owned(source.Kind, source.Name, spec.Ownership{Released: true})).OwnershipReports()
 	cluster, _ := clusterstub.New(t, released, released, st.Snapshot(st.State()))
 	w := Write{cluster: cluster}
-	more := w.onOtherDirectors(t.Context(), []move{{moveOf(100, `"orphaned":true`), cluster.Directors["d1"]}})
+	more := w.onOtherDirectors(t.Context(), []move{{moveOf(firstVIP, spec.VIPMove{Orphaned: true}), cluster.Directors["d1"]}})
 	if len(more) != 1 || more[0].on.Name != "d2" {
 		t.Errorf("%v, want one move on d2", more)
 	}
