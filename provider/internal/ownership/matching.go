@@ -9,7 +9,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
-// directorTransfers holds the transfers at one director.
+// directorTransfers has the transfers on one director. Entries are never removed, and each transfer is reported once, when
+// the second of its two resources is planned. The lock of the planned state guards it.
 type directorTransfers struct {
 	*plan.Director
 	// singles lists the wanted real servers by virtual server.
@@ -28,18 +29,19 @@ type transfer struct {
 
 // detectRename detects whether the virtual server of an endpoint is renamed. It returns the leaving objects that may pass on
 // with it.
-func (e *directorTransfers) detectRename(endpoint string) []cluster.ObjectID {
-	before, after := e.formerNames[endpoint], e.newNames[endpoint]
+func (t *directorTransfers) detectRename(endpoint string) []cluster.ObjectID {
+	before, after := t.formerNames[endpoint], t.newNames[endpoint]
 	if before == "" || after == "" || before == after {
 		return nil
 	}
-	e.SetName(plan.Service(before), plan.Name{Key: after, Succeeds: true})
-	return e.leavingWith(before)
+
+	t.SetName(plan.Service(before), plan.Name{Key: after, Succeeds: true})
+	return t.leavingWith(before)
 }
 
 // leavingWith returns the leaving objects of a virtual server.
-func (e *directorTransfers) leavingWith(service string) (ids []cluster.ObjectID) {
-	for id := range e.Leaving {
+func (t *directorTransfers) leavingWith(service string) (ids []cluster.ObjectID) {
+	for id := range t.Leaving {
 		if id.Key == service || strings.HasPrefix(id.Key, service+"/") {
 			ids = append(ids, id)
 		}
@@ -48,19 +50,20 @@ func (e *directorTransfers) leavingWith(service string) (ids []cluster.ObjectID)
 }
 
 // predecessors returns the objects that a wanted one may replace.
-func (e *directorTransfers) predecessors(id cluster.ObjectID) (ids []cluster.ObjectID) {
+func (t *directorTransfers) predecessors(id cluster.ObjectID) (ids []cluster.ObjectID) {
 	service, rest, _ := strings.Cut(id.Key, "/")
 	names := []string{service}
-	if before := e.PresentName(plan.Service(service)).Key; before != "" && before != service {
+	if before := t.PresentName(plan.Service(service)).Key; before != "" && before != service {
 		names = append(names, before)
 	}
+
 	for _, name := range names {
 		ids = append(ids, cluster.ObjectID{Kind: id.Kind, Key: cluster.JoinKey(name, rest)})
 		switch id.Kind {
 		case spec.KindRealServer:
 			ids = append(ids, cluster.ObjectID{Kind: spec.KindRealServerGroup, Key: name})
 		case spec.KindRealServerGroup:
-			for other := range e.Leaving {
+			for other := range t.Leaving {
 				if other.Kind == spec.KindRealServer && strings.HasPrefix(other.Key, name+"/") {
 					ids = append(ids, other)
 				}
@@ -71,21 +74,24 @@ func (e *directorTransfers) predecessors(id cluster.ObjectID) (ids []cluster.Obj
 }
 
 // successors returns the objects that may replace a leaving one.
-func (e *directorTransfers) successors(id cluster.ObjectID) []cluster.ObjectID {
+func (t *directorTransfers) successors(id cluster.ObjectID) []cluster.ObjectID {
 	heirs := []cluster.ObjectID{id}
 	if !slices.Contains([]spec.Kind{spec.KindVirtualServer, spec.KindRealServer, spec.KindRealServerGroup}, id.Kind) {
 		return heirs
 	}
+
 	service, rest, _ := strings.Cut(id.Key, "/")
 	names := []string{service}
-	if after := e.PlannedName(plan.Service(service)).Key; after != "" {
-		heirs, names = append(heirs, cluster.ObjectID{Kind: id.Kind, Key: cluster.JoinKey(after, rest)}), append(names, after)
+	if after := t.PlannedName(plan.Service(service)).Key; after != "" {
+		heirs = append(heirs, cluster.ObjectID{Kind: id.Kind, Key: cluster.JoinKey(after, rest)})
+		names = append(names, after)
 	}
+
 	for _, name := range names {
 		switch {
 		case id.Kind == spec.KindRealServerGroup:
-			heirs = append(heirs, e.singles[name]...)
-		case id.Kind == spec.KindRealServer && !e.Leaving[id].Grouped:
+			heirs = append(heirs, t.singles[name]...)
+		case id.Kind == spec.KindRealServer && !t.Leaving[id].Grouped:
 			heirs = append(heirs, cluster.ObjectID{Kind: spec.KindRealServerGroup, Key: name})
 		}
 	}
@@ -94,21 +100,33 @@ func (e *directorTransfers) successors(id cluster.ObjectID) []cluster.ObjectID {
 
 // match returns the new transfers of a leaving object. A group has one for each single server that replaces it, since
 // any of them may be created first.
-func (e *directorTransfers) match(id cluster.ObjectID) (found []spec.PlanNoteRequest) {
-	from, leaves := e.Leaving[id]
+func (t *directorTransfers) match(id cluster.ObjectID) (found []spec.PlanNoteRequest) {
+	from, leaves := t.Leaving[id]
 	if !leaves {
 		return nil
 	}
-	for _, next := range e.successors(id) {
-		to, wanted := e.Wanted[next]
-		if !wanted || e.matched[transfer{id, to}] {
+
+	for _, next := range t.successors(id) {
+		to, wanted := t.Wanted[next]
+		if !wanted || t.matched[transfer{id, to}] {
 			continue
 		}
-		e.matched[transfer{id, to}], e.transferred[id], e.transferred[next] = true, true, true
-		intent := spec.PlanIntent{Destroys: true, Owner: from.ID, Keeps: true, Creates: to.Creates,
-			Ungroup: id.Kind == spec.KindRealServerGroup && next.Kind != id.Kind}
+
+		t.matched[transfer{id, to}] = true
+		t.transferred[id] = true
+		t.transferred[next] = true
+
+		intent := spec.PlanIntent{
+			Destroys: true,
+			Owner:    from.ID,
+			Keeps:    true,
+			Creates:  to.Creates,
+			Ungroup:  id.Kind == spec.KindRealServerGroup && next.Kind != id.Kind,
+		}
+
+		// A resource of another kind need not be named, because it always writes the object, even after an import.
 		if next.Kind == id.Kind && !from.Grouped {
-			intent.To = to.ID // a resource of another kind always writes the object, even after an import
+			intent.To = to.ID
 		}
 		found = append(found, NewNote(id, intent))
 	}

@@ -13,17 +13,23 @@ func NewNote(id cluster.ObjectID, intent spec.PlanIntent) spec.PlanNoteRequest {
 }
 
 // sendTransfer translates a note for an agent that has only POST /v1/transfers.
-func sendTransfer(ctx context.Context, d *cluster.Director, s *spec.Snapshot, n spec.PlanNoteRequest) (response spec.PlanNoteResponse, err error) {
-	is, t := s.Ownerships.Get(n.Kind, n.Key), spec.PlannedTransfer{Plan: n.Plan, Kind: n.Kind, Key: n.Key}
+func sendTransfer(ctx context.Context, d *cluster.Director, s *spec.Snapshot,
+	n spec.PlanNoteRequest,
+) (response spec.PlanNoteResponse, err error) {
+	current := s.Ownerships.Get(n.Kind, n.Key)
+	request := spec.PlannedTransfer{Plan: n.Plan, Kind: n.Kind, Key: n.Key}
+
 	switch {
 	case !n.Destroys:
-		response.Transferred = len(is.Transfers) > 0
+		response.Transferred = len(current.Transfers) > 0
 	case n.Keeps:
-		t.Owner, t.To, t.Ungroup = n.Owner, n.To, n.Ungroup
-		err = d.Client.PlanTransfer(ctx, t)
-	case is.Owner == "":
-		t.To = n.Owner
-		err = d.Client.PlanTransfer(ctx, t)
+		request.Owner = n.Owner
+		request.To = n.To
+		request.Ungroup = n.Ungroup
+		err = d.Client.PlanTransfer(ctx, request)
+	case current.Owner == "":
+		request.To = n.Owner
+		err = d.Client.PlanTransfer(ctx, request)
 	}
 	return response, err
 }
@@ -34,13 +40,18 @@ func (p *Transfers) SendNote(ctx context.Context, d *cluster.Director, n spec.Pl
 	if err != nil {
 		return err
 	}
-	n.Plan, n.Run, n.Workspace = p.cluster.PlanID(), p.cluster.Origin.Run, p.cluster.Origin.Workspace
+
+	n.Plan = p.cluster.PlanID()
+	n.Run = p.cluster.Origin.Run
+	n.Workspace = p.cluster.Origin.Workspace
+
 	var response spec.PlanNoteResponse
 	if s.PlanNotes {
 		response, err = d.Client.AddPlanNote(ctx, n)
 	} else {
 		response, err = sendTransfer(ctx, d, s, n)
 	}
+
 	if response.Transferred {
 		p.AddTransferred(d.Name, cluster.ObjectID{Kind: n.Kind, Key: n.Key})
 	}

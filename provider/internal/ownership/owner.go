@@ -17,6 +17,8 @@ import (
 
 // Owner identifies a resource to the directors. It lives in the resource's private state. While an object moves from
 // one resource to another, both refer to it, and a director deletes it only for its owner.
+//
+// The ID is generated once and never changes. The other fields are cleared by the first update that reaches every director.
 type Owner struct {
 	ID string
 	// ImportedFrom has the owners that an import found, and those of Inherited. The resource acts for them until its next
@@ -67,10 +69,13 @@ func (o Owner) Save(ctx context.Context, diags *diag.Diagnostics, p private.Stat
 // CurrentOwners returns the owners that an object has on these directors.
 func CurrentOwners(ctx context.Context, directors []*cluster.Director, id cluster.ObjectID) (owners []string) {
 	for _, d := range directors {
-		if s, err := d.Snapshot(ctx); err == nil {
-			if is := s.OwnershipOf(id.Kind, id.Key); is.Owner != "" && !slices.Contains(owners, is.Owner) {
-				owners = append(owners, is.Owner)
-			}
+		s, err := d.Snapshot(ctx)
+		if err != nil {
+			continue
+		}
+
+		if owner := s.OwnershipOf(id.Kind, id.Key).Owner; owner != "" && !slices.Contains(owners, owner) {
+			owners = append(owners, owner)
 		}
 	}
 	return owners
@@ -84,6 +89,7 @@ func (o Owner) Inherited(ctx context.Context, all, behind []*cluster.Director, i
 			owners = append(owners, owner)
 		}
 	}
+
 	if owners == nil || !slices.Contains(CurrentOwners(ctx, all, id), o.ID) {
 		return nil
 	}

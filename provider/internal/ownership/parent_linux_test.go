@@ -32,3 +32,9 @@ func TestStatFieldSkipsTheProgramName(t *testing.T) {
 		t.Errorf("an unreadable status has the parent %q", got)
 	}
 }
+
+func TestTruncatedStatHasNoField(t *testing.T) {
+	if got := statField("7 (terraform) S", statParent); got != "" {
+		t.Errorf("the parent is %q, want none", got)
+	}
+}

@@ -21,7 +21,7 @@ type Transfers struct {
 	byDirector map[string]*directorTransfers
 	// changed is closed and replaced whenever another transfer is found.
 	changed chan struct{}
-	// deadline is when the plan stops waiting for resources that give objects away.
+	// deadline is when the plan stops waiting for resources that give objects away. The first wait sets it for all.
 	deadline time.Time
 }
 
@@ -33,8 +33,12 @@ const maxTransferWait = time.Second
 
 // NewTransfers returns the transfers of a plan that has not begun.
 func NewTransfers(c *cluster.Cluster, state *plan.State) *Transfers {
-	return &Transfers{cluster: c, state: state, byDirector: map[string]*directorTransfers{},
-		changed: make(chan struct{})}
+	return &Transfers{
+		cluster:    c,
+		state:      state,
+		byDirector: map[string]*directorTransfers{},
+		changed:    make(chan struct{}),
+	}
 }
 
 // AddLeaving records that the plan destroys the resource of an object on a director. servers are the keys of its real servers. It
@@ -42,18 +46,19 @@ func NewTransfers(c *cluster.Cluster, state *plan.State) *Transfers {
 func (p *Transfers) AddLeaving(director string, id cluster.ObjectID, owner, endpoint string,
 	servers []string,
 ) []spec.PlanNoteRequest {
-	return p.update(director, func(e *directorTransfers) []cluster.ObjectID {
-		e.Leaving[id] = plan.FormerOwner{ID: owner}
+	return p.update(director, func(t *directorTransfers) []cluster.ObjectID {
+		t.Leaving[id] = plan.FormerOwner{ID: owner}
 		ids := []cluster.ObjectID{id}
 		for _, key := range servers {
 			if server := (cluster.ObjectID{Kind: spec.KindRealServer, Key: key}); server != id {
-				e.Leaving[server] = plan.FormerOwner{ID: owner, Grouped: true}
+				t.Leaving[server] = plan.FormerOwner{ID: owner, Grouped: true}
 				ids = append(ids, server)
 			}
 		}
+
 		if endpoint != "" {
-			e.formerNames[endpoint] = id.Key
-			return append(e.detectRename(endpoint), id)
+			t.formerNames[endpoint] = id.Key
+			return append(t.detectRename(endpoint), id)
 		}
 		return ids
 	})
@@ -61,45 +66,58 @@ func (p *Transfers) AddLeaving(director string, id cluster.ObjectID, owner, endp
 
 // AddWanted records that an object exists on a director after the plan. It returns the transfers that this completes.
 func (p *Transfers) AddWanted(director string, id cluster.ObjectID, by Heir, endpoint string) []spec.PlanNoteRequest {
-	return p.update(director, func(e *directorTransfers) []cluster.ObjectID {
-		e.Wanted[id] = by
+	return p.update(director, func(t *directorTransfers) []cluster.ObjectID {
+		t.Wanted[id] = by
 		if id.Kind == spec.KindRealServer {
-			e.singles[cluster.NameIn(id.Key)] = append(e.singles[cluster.NameIn(id.Key)], id)
+			service := cluster.NameIn(id.Key)
+			t.singles[service] = append(t.singles[service], id)
 		}
+
+		// Only a new resource can take a virtual server over under another name.
 		if endpoint != "" && by.ID == "" {
-			e.newNames[endpoint] = id.Key
-			return append(e.detectRename(endpoint), id)
+			t.newNames[endpoint] = id.Key
+			return append(t.detectRename(endpoint), id)
 		}
-		return e.predecessors(id)
+		return t.predecessors(id)
 	})
 }
 
 // WantedBy reports whether the resource with this ID was planned to keep an object.
 func (p *Transfers) WantedBy(director string, id cluster.ObjectID, resource string) (wanted bool) {
-	p.state.Update(func(all plan.Directors) { wanted = resource != "" && all.On(director).Wanted[id].ID == resource })
+	p.state.Update(func(all plan.Directors) {
+		wanted = resource != "" && all.On(director).Wanted[id].ID == resource
+	})
 	return wanted
 }
 
 // AddTransferred records a transfer that needs no matching.
 func (p *Transfers) AddTransferred(director string, id cluster.ObjectID) {
-	p.update(director, func(e *directorTransfers) []cluster.ObjectID {
-		e.transferred[id] = true
+	p.update(director, func(t *directorTransfers) []cluster.ObjectID {
+		t.transferred[id] = true
 		return nil
 	})
 }
 
+// update calls change under the lock, and returns the new transfers of the objects that change lists. It wakes the callers
+// of AwaitTransfer if there are any.
 func (p *Transfers) update(director string, change func(*directorTransfers) []cluster.ObjectID) (found []spec.PlanNoteRequest) {
 	p.state.Update(func(all plan.Directors) {
 		if p.byDirector[director] == nil {
 			p.byDirector[director] = &directorTransfers{
-				Director: all.On(director), singles: map[string][]cluster.ObjectID{}, matched: map[transfer]bool{},
-				transferred: map[cluster.ObjectID]bool{}, formerNames: map[string]string{}, newNames: map[string]string{},
+				Director:    all.On(director),
+				singles:     map[string][]cluster.ObjectID{},
+				matched:     map[transfer]bool{},
+				transferred: map[cluster.ObjectID]bool{},
+				formerNames: map[string]string{},
+				newNames:    map[string]string{},
 			}
 		}
-		e := p.byDirector[director]
-		for _, id := range change(e) {
-			found = append(found, e.match(id)...)
+
+		t := p.byDirector[director]
+		for _, id := range change(t) {
+			found = append(found, t.match(id)...)
 		}
+
 		if found != nil {
 			close(p.changed)
 			p.changed = make(chan struct{})
@@ -111,11 +129,12 @@ func (p *Transfers) update(director string, change func(*directorTransfers) []cl
 // AddRename records that an object is renamed in place, and returns the transfers that this completes. Only the real
 // servers of a virtual server can be affected, because their keys contain its name.
 func (p *Transfers) AddRename(director string, former cluster.ObjectID, name string) []spec.PlanNoteRequest {
-	return p.update(director, func(e *directorTransfers) []cluster.ObjectID {
-		if e.SetName(former, plan.Name{Key: name}); former.Kind != spec.KindVirtualServer {
+	return p.update(director, func(t *directorTransfers) []cluster.ObjectID {
+		t.SetName(former, plan.Name{Key: name})
+		if former.Kind != spec.KindVirtualServer {
 			return nil
 		}
-		return e.leavingWith(former.Key)
+		return t.leavingWith(former.Key)
 	})
 }
 
@@ -124,22 +143,26 @@ func (p *Transfers) AddRename(director string, former cluster.ObjectID, name str
 // why the wait is short.
 func (p *Transfers) AwaitTransfer(director string, ids ...cluster.ObjectID) bool {
 	for {
-		var passed bool
-		var news <-chan struct{}
+		var transferred bool
+		var changed <-chan struct{}
 		var deadline time.Time
 		p.state.Update(func(plan.Directors) {
 			if p.deadline.IsZero() {
 				p.deadline = time.Now().Add(maxTransferWait)
 			}
-			e := p.byDirector[director]
-			passed = e != nil && slices.ContainsFunc(ids, func(id cluster.ObjectID) bool { return e.transferred[id] })
-			news, deadline = p.changed, p.deadline
+			deadline = p.deadline
+			changed = p.changed
+
+			if t := p.byDirector[director]; t != nil {
+				transferred = slices.ContainsFunc(ids, func(id cluster.ObjectID) bool { return t.transferred[id] })
+			}
 		})
-		if passed {
+		if transferred {
 			return true
 		}
+
 		select {
-		case <-news:
+		case <-changed:
 		case <-time.After(time.Until(deadline)):
 			return false
 		}

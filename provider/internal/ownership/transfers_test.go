@@ -164,3 +164,28 @@ func TestWantedBy(t *testing.T) {
 		}
 	}
 }
+
+func TestEndpointImpliesARenameOnlyBetweenTwoNames(t *testing.T) {
+	for name, c := range map[string]struct {
+		destroyed, created string
+		renamed            bool
+	}{
+		"two names":      {destroyed: "web", created: "shop", renamed: true},
+		"the same name":  {destroyed: "web", created: "web"},
+		"only destroyed": {destroyed: "web"},
+		"only created":   {created: "shop"},
+	} {
+		state := &planned.State{}
+		p := NewTransfers(nil, state)
+		if c.destroyed != "" {
+			p.AddLeaving("d1", service(c.destroyed), "old", ":80", nil)
+		}
+		if c.created != "" {
+			p.AddWanted("d1", service(c.created), Heir{}, ":80")
+		}
+
+		if got := state.PresentName("d1", service(c.created)); got.Succeeds != c.renamed {
+			t.Errorf("%s: the present name is %+v, want a rename: %t", name, got, c.renamed)
+		}
+	}
+}

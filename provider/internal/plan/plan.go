@@ -21,7 +21,7 @@ type State struct {
 // Directors has the planned state by director. The name "" represents Terraform's own state.
 type Directors map[string]*Director
 
-// Director is what the plan does on one director.
+// Director is what the plan does on one director. It may be used only inside State.Update.
 type Director struct {
 	// After has the objects whose specs are fully known, and Planned their IDs. Removed has those that a resource gives up.
 	After            spec.Desired
@@ -58,6 +58,7 @@ type Name struct {
 func (s *State) Update(use func(Directors)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.directors == nil {
 		s.directors = Directors{}
 	}
@@ -68,9 +69,12 @@ func (s *State) Update(use func(Directors)) {
 func (all Directors) On(director string) *Director {
 	if all[director] == nil {
 		all[director] = &Director{
-			Planned: map[cluster.ObjectID]bool{}, Removed: map[cluster.ObjectID]bool{},
-			Leaving: map[cluster.ObjectID]FormerOwner{}, Wanted: map[cluster.ObjectID]Heir{},
-			present: map[cluster.ObjectID]Name{}, planned: map[cluster.ObjectID]Name{},
+			Planned: map[cluster.ObjectID]bool{},
+			Removed: map[cluster.ObjectID]bool{},
+			Leaving: map[cluster.ObjectID]FormerOwner{},
+			Wanted:  map[cluster.ObjectID]Heir{},
+			present: map[cluster.ObjectID]Name{},
+			planned: map[cluster.ObjectID]Name{},
 		}
 	}
 	return all[director]
@@ -78,7 +82,8 @@ func (all Directors) On(director string) *Director {
 
 // Having returns the directors on which an object is planned, in order.
 func (all Directors) Having(id cluster.ObjectID) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(director string) bool { return !all[director].Planned[id] })
+	names := slices.Sorted(maps.Keys(all))
+	return slices.DeleteFunc(names, func(director string) bool { return !all[director].Planned[id] })
 }
 
 // RenamedTo returns the name that an object's own resource gives it, or "" if it keeps its name.
@@ -94,10 +99,13 @@ func (all Directors) RenamedTo(id cluster.ObjectID) string {
 // SetName records the name that an existing or new object has after the plan.
 func (d *Director) SetName(present cluster.ObjectID, to Name) {
 	planned := cluster.ObjectID{Kind: present.Kind, Key: to.Key}
-	if _, known := d.present[planned]; !known || planned != present {
-		d.present[planned] = Name{present.Key, to.Succeeds}
+	renames := planned != present
+
+	// A call without a rename does not erase one that is already recorded.
+	if _, known := d.present[planned]; !known || renames {
+		d.present[planned] = Name{Key: present.Key, Succeeds: to.Succeeds}
 	}
-	if planned != present {
+	if renames {
 		d.planned[present] = to
 	}
 }

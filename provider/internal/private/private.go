@@ -16,7 +16,12 @@ type State interface {
 
 // Get returns the value of a key, or "" if it has none.
 func Get(ctx context.Context, p State, key string) (value string) {
-	if data, diags := p.GetKey(ctx, key); diags.HasError() || json.Unmarshal(data, &value) != nil {
+	data, diags := p.GetKey(ctx, key)
+	if diags.HasError() {
+		return ""
+	}
+
+	if err := json.Unmarshal(data, &value); err != nil {
 		return ""
 	}
 	return value
