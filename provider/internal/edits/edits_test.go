@@ -39,12 +39,28 @@ func unknown(key string) resource {
 	return planned(RealServer, Change[spec.RealServer]{Key: key, Spec: &spec.RealServer{}, Unknown: true})
 }
 
-func group(servers string) resource {
-	return planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: new(st.Decode[spec.RealServerGroup](`"servers":` + servers))})
+// group plans a group of the servers with these numbers.
+func group(servers ...byte) resource {
+	g := spec.RealServerGroup{Servers: map[string]spec.RealServer{}}
+	for _, n := range servers {
+		g.Servers[st.Address(n).String()] = spec.DefaultRealServer()
+	}
+	return planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &g})
 }
 
-func instance(name string, vip byte, unknown bool) resource {
-	return planned(VRRPInstance, Change[spec.VRRPInstance]{Key: name, Spec: new(st.State(st.Instance(name, vip)).VRRPInstances[name]), Unknown: unknown})
+func instance(name string, vip byte) resource {
+	return planned(VRRPInstance, instanceChange(name, vip))
+}
+
+// partlyKnownInstance plans an instance that may get more VIPs than this one.
+func partlyKnownInstance(name string, vip byte) resource {
+	change := instanceChange(name, vip)
+	change.Unknown = true
+	return planned(VRRPInstance, change)
+}
+
+func instanceChange(name string, vip byte) Change[spec.VRRPInstance] {
+	return Change[spec.VRRPInstance]{Key: name, Spec: new(st.State(st.Instance(name, vip)).VRRPInstances[name])}
 }
 
 // announced merges the notes that a director has received: "-1" is a removed server, and "3=1" a weight.
@@ -88,9 +104,10 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 		"within the quorum":                   {given{st.Server(4)}, plan{destroy(1), put(3), put(2, `"weight":5`)}, ""},
 		"weight 0 for a spare server":         {nil, plan{put(1, `"weight":0`)}, "1=0"},
 		"replacement without a spare":         {nil, plan{destroy(1), put(3)}, "-1 3=1 compound"},
+		"replacement without weight":          {nil, plan{destroy(1), put(3, `"weight":0`)}, ""},
 		"while another edit is planned":       {given{otherPlan}, plan{destroy(1)}, "-1"},
 		"during a stage":                      {given{st.Stage(st.State()), st.Delete(1), st.Delete(2)}, plan{put(3)}, "3=1 compound"},
-		"nothing to lose":                     {given{st.Delete(1), st.Delete(2)}, plan{web(check), put(3), group(`{}`)}, ""},
+		"nothing to lose":                     {given{st.Delete(1), st.Delete(2)}, plan{web(check), put(3), group()}, ""},
 		"all destroyed":                       {nil, plan{destroy(1), destroy(2)}, ""},
 		"all replaced":                        {nil, plan{destroy(1), destroy(2), put(3)}, "-1 -2 3=1 compound"},
 		"dead and drained servers stay":       {given{st.Server(90), st.Drain(2)}, plan{destroy(1), put(3)}, "-1 3=1 compound"},
@@ -105,19 +122,19 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 		"higher quorum":                       {nil, plan{web(`"quorum":{"weight":2,"hysteresis":1}`), put(3)}, "3=1 compound updates"},
 		"lower quorum":                        {given{st.Web(quorum2)}, plan{web(), destroy(1)}, "-1 compound updates"},
 		"port":                                {nil, plan{web(`"port":81`), destroy(1)}, "-1 compound updates"},
-		"group is one write":                  {given{st.Grouped(), st.Server(90)}, plan{group(`{"@3":{},"@90":{}}`)}, "-1 -2 3=1"},
-		"group replaces single servers":       {nil, plan{destroy(1), destroy(2), group(`{"@1":{},"@3":{}}`)}, "-1 -2 1=1 3=1 compound"},
+		"group is one write":                  {given{st.Grouped(), st.Server(90)}, plan{group(3, 90)}, "-1 -2 3=1"},
+		"group replaces single servers":       {nil, plan{destroy(1), destroy(2), group(1, 3)}, "-1 -2 1=1 3=1 compound"},
 		"group is destroyed":                  {given{st.Grouped()}, plan{groupMovesTo("")}, ""},
 		"typo in the service's name":          {given{st.Grouped()}, plan{groupMovesTo("wbe")}, "-1 -2 compound unknown"},
-		"unrelated VIP":                       {nil, plan{web(check), instance("new", 101, false), instance("vi", 100, false)}, "updates"},
-		"VIP is removed":                      {nil, plan{instance("vi", 101, false)}, "vip-"},
-		"service moves with its VIP":          {nil, plan{instance("vi", 101, false), web(newVIP)}, "compound moves updates vip+ vip-"},
-		"VIP follows a staged move":           {given{st.Stage(st.State()), st.Web(newVIP)}, plan{instance("vi", 101, false), web(newVIP)}, "compound vip+"},
-		"service moves to the wrong VIP":      {nil, plan{instance("new", 102, false), web(newVIP)}, "moves updates"},
-		"service moves to an unknown VIP":     {nil, plan{instance("vi", 100, true), web(newVIP)}, "compound moves updates vip+"},
-		"service moves to an unknown address": {nil, plan{instance("new", 101, false), web(`"address":""`)}, "compound moves updates vip+"},
-		"service and VIP are destroyed":       {nil, plan{instance("vi", 101, false), planned(VirtualServer, Change[spec.VirtualServer]{Key: "web"})}, "compound destroys vip-"},
-		"VIP moves to anycast": {nil, plan{instance("vi", 101, false),
+		"unrelated VIP":                       {nil, plan{web(check), instance("new", 101), instance("vi", 100)}, "updates"},
+		"VIP is removed":                      {nil, plan{instance("vi", 101)}, "vip-"},
+		"service moves with its VIP":          {nil, plan{instance("vi", 101), web(newVIP)}, "compound moves updates vip+ vip-"},
+		"VIP follows a staged move":           {given{st.Stage(st.State()), st.Web(newVIP)}, plan{instance("vi", 101), web(newVIP)}, "compound vip+"},
+		"service moves to the wrong VIP":      {nil, plan{instance("new", 102), web(newVIP)}, "moves updates"},
+		"service moves to an unknown VIP":     {nil, plan{partlyKnownInstance("vi", 100), web(newVIP)}, "compound moves updates vip+"},
+		"service moves to an unknown address": {nil, plan{instance("new", 101), web(`"address":""`)}, "compound moves updates vip+"},
+		"service and VIP are destroyed":       {nil, plan{instance("vi", 101), planned(VirtualServer, Change[spec.VirtualServer]{Key: "web"})}, "compound destroys vip-"},
+		"VIP moves to anycast": {nil, plan{instance("vi", 101),
 			planned(AnycastAddress, Change[spec.AnycastAddress]{Key: "a", Spec: &spec.AnycastAddress{Addresses: []netip.Addr{st.VIP(100)}}})}, "compound vip+ vip-"},
 	}, func(t *testing.T, c test) {
 		for first := range c.plan {

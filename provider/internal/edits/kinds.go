@@ -15,6 +15,7 @@ func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
 	if c.Spec != nil {
 		d.state.SetName(d.name, plan.Service(c.Key), plan.Name{Key: c.PlannedKey})
 	}
+
 	s := d.edit(c.Key)
 	if s == nil {
 		return
@@ -23,6 +24,7 @@ func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
 		s.edit.Destroys = true
 		return
 	}
+
 	was := s.present.Spec
 	s.planned = *c.Spec
 	s.edit.Moves = s.planned.Address != was.Address
@@ -33,21 +35,29 @@ func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
 			s.result = spec.Fingerprint(s.planned.EditTag())
 		}
 	}
+
 	for key, server := range s.present.RealServers {
 		address, err := netip.ParseAddrPort(key)
-		s.misfits = s.misfits || err == nil && len(s.planned.Admit(address, server.Spec)) > 0
+		if err == nil && !s.misfits {
+			s.misfits = len(s.planned.Admit(address, server.Spec)) > 0
+		}
 	}
 }
 
 // RealServer is the Recorder of single real servers.
 func RealServer(d *Director, c Change[spec.RealServer]) {
 	s := d.edit(cluster.NameIn(c.Key))
+	if s == nil {
+		return
+	}
+
 	key, err := spec.ParseServerKey(c.Key)
 	switch {
-	case s == nil:
 	case c.Unknown || err != nil:
 		s.edit.AddsUnknown = true
-		if err == nil && s.presentWeight(key.Address) > 0 { // its new weight may be 0
+
+		// The new weight of an existing server may turn out to be 0.
+		if err == nil && s.presentWeight(key.Address) > 0 {
 			s.lower(key.Address, 0)
 		}
 	case c.Spec == nil:
@@ -68,6 +78,7 @@ func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
 	if c.Spec == nil {
 		d.guardMove(s, c.PlannedKey)
 	}
+
 	var planned map[string]spec.RealServer
 	switch {
 	case c.Spec != nil && !c.Unknown && keepsServers(s.present.Discovery, c.Spec.Discovery):
@@ -77,15 +88,22 @@ func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
 	case c.Spec != nil:
 		planned = c.Spec.Servers
 	}
+
 	for key := range s.present.RealServers {
 		address, err := netip.ParseAddrPort(key)
 		if _, stays := planned[key]; !stays && err == nil {
 			s.remove(address)
 		}
 	}
+
 	for key, server := range planned {
 		address, err := netip.ParseAddrPort(key)
-		if err == nil && (!s.present.RealServerGroup || spec.ETag(server) != s.present.RealServers[key].ETag) {
+		if err != nil {
+			continue
+		}
+
+		// A group that replaces single servers announces all of its own, because their destroys are announced as removals.
+		if !s.present.RealServerGroup || spec.ETag(server) != s.present.RealServers[key].ETag {
 			s.put(address, server)
 		}
 	}
@@ -118,7 +136,11 @@ func (record Recorder[Spec]) After(deletes []spec.MissedChange) Recorder[Spec] {
 // probably a typo, and Terraform destroys them before their create fails.
 func (d *Director) guardMove(from *service, plannedKey string) {
 	to := cluster.NameIn(plannedKey)
-	if _, exists := d.snapshot.VirtualServers[to]; to != "" && !exists && d.state.PresentName(d.name, plan.Service(to)).Key == "" {
+	if _, exists := d.snapshot.VirtualServers[to]; to == "" || exists {
+		return
+	}
+
+	if planned := d.state.PresentName(d.name, plan.Service(to)).Key != ""; !planned {
 		from.edit.AddsUnknown = true
 		from.resources++
 	}
@@ -138,6 +160,7 @@ func AnycastAddress(d *Director, c Change[spec.AnycastAddress]) {
 	}
 }
 
+// changeVIPs records the addresses that an object gains and loses. An added one may complete the edit of any service.
 func (d *Director) changeVIPs(present, planned []netip.Addr, unknown bool) {
 	if unknown {
 		planned = append(slices.Clip(planned), netip.Addr{})
@@ -148,6 +171,7 @@ func (d *Director) changeVIPs(present, planned []netip.Addr, unknown bool) {
 			maps.Copy(d.touched, d.services)
 		}
 	}
+
 	for name, service := range d.snapshot.VirtualServers {
 		if vip := service.Spec.Address; slices.Contains(present, vip) && !slices.Contains(planned, vip) {
 			if s := d.edit(name); s != nil {

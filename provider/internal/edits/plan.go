@@ -27,6 +27,7 @@ type Director struct {
 	name  string
 	state *plan.State
 
+	// mu guards the remaining fields and the services. It is held while notes are sent.
 	mu       longlock.Mutex
 	snapshot *spec.Snapshot
 	// services are those that exist before the plan, by their present name.
@@ -58,20 +59,26 @@ type Recorder[Spec any] func(*Director, Change[Spec])
 func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Cluster, d *cluster.Director, change Change[Spec]) error {
 	snapshot, err := d.Snapshot(ctx)
 	if err != nil || !snapshot.PlanNotes {
-		return nil // another step reports the director, or it may be skipped
+		// Another step reports an unreachable director, or it may be skipped.
+		return nil
 	}
+
 	edits := p.of(d, snapshot)
 	edits.mu.Lock()
 	defer edits.mu.Unlock()
 	record(edits, change)
+
 	var optional error
 	for name, s := range edits.touched {
 		delete(edits.touched, name)
-		err := s.announce(edits.addedVIPs, spec.IsNamedRun(c.Origin.Run), func(edit spec.PlannedEdit) error {
-			_, err := d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: spec.KindVirtualServer, Key: name, PlanIntent: spec.PlanIntent{
-				Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, Edit: &edit, Creates: s.result}})
+
+		send := func(edit spec.PlannedEdit) error {
+			intent := spec.PlanIntent{Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, Edit: &edit, Creates: s.result}
+			_, err := d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: spec.KindVirtualServer, Key: name, PlanIntent: intent})
 			return err
-		})
+		}
+
+		err := s.announce(edits.addedVIPs, spec.IsNamedRun(c.Origin.Run), send)
 		if _, ok := errors.AsType[OptionalNoteError](err); ok {
 			optional = err
 		} else if err != nil {
@@ -84,12 +91,19 @@ func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Clu
 func (p *Plan) of(d *cluster.Director, s *spec.Snapshot) *Director {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.directors == nil {
 		p.directors = map[*cluster.Director]*Director{}
 	}
 	if p.directors[d] == nil {
-		p.directors[d] = &Director{name: d.Name, state: p.State, snapshot: s, services: map[string]*service{},
-			touched: map[string]*service{}, addedVIPs: map[netip.Addr]bool{}}
+		p.directors[d] = &Director{
+			name:      d.Name,
+			state:     p.State,
+			snapshot:  s,
+			services:  map[string]*service{},
+			touched:   map[string]*service{},
+			addedVIPs: map[netip.Addr]bool{},
+		}
 	}
 	return p.directors[d]
 }
@@ -99,10 +113,12 @@ func (d *Director) edit(name string) *service {
 	if former := d.state.PresentName(d.name, plan.Service(name)); former.Key != "" && !former.Succeeds {
 		name = former.Key
 	}
+
 	present := d.snapshot.VirtualServers[name]
 	if len(present.RealServers) == 0 && present.Status.StagedUntil.IsZero() {
 		return nil
 	}
+
 	if d.services[name] == nil {
 		d.services[name] = newService(present)
 	}

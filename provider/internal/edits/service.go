@@ -8,7 +8,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// service has the edits of one virtual server on one director.
+// service has the edits of one virtual server on one director. Director.mu guards it.
+//
+// Each planned resource adds to it: weights in floor only fall, and an edit that has become compound stays compound. Once
+// any part of the edit has been announced, every later part is announced too.
 type service struct {
 	present spec.VirtualServerSnapshot
 	// planned is the virtual server after the plan. Its address is zero while unknown.
@@ -16,7 +19,8 @@ type service struct {
 	// result is the EditTag of planned, if the plan updates the virtual server and knows all of its values.
 	result spec.Fingerprint
 	// edit has the flags so far, and the servers that have not been announced yet.
-	edit      spec.PlannedEdit
+	edit spec.PlannedEdit
+	// resources counts the resources that take part in the edit.
 	resources int
 
 	// floor has the lowest weight that each healthy server has during the apply, and worst is their sum.
@@ -42,8 +46,10 @@ type service struct {
 func newService(present spec.VirtualServerSnapshot) *service {
 	s := &service{present: present, planned: present.Spec, floor: map[netip.AddrPort]int{}}
 	s.edit.Weights = map[netip.AddrPort]int{}
+
 	for key, server := range present.RealServers {
-		if address, err := netip.ParseAddrPort(key); err == nil && server.Status.Healthy && server.Status.Drain == nil {
+		inService := server.Status.Healthy && server.Status.Drain == nil
+		if address, err := netip.ParseAddrPort(key); err == nil && inService {
 			s.floor[address] = server.Spec.PrimaryWeight()
 			s.worst += s.floor[address]
 		}
@@ -52,7 +58,8 @@ func newService(present spec.VirtualServerSnapshot) *service {
 }
 
 func (s *service) remove(address netip.AddrPort) {
-	s.edit.Removes, s.removes = append(s.edit.Removes, address), true
+	s.edit.Removes = append(s.edit.Removes, address)
+	s.removes = true
 	s.lower(address, 0)
 }
 
@@ -61,11 +68,13 @@ func (s *service) put(address netip.AddrPort, server spec.RealServer) {
 	if _, exists := s.present.RealServers[address.String()]; !exists && server.PrimaryWeight() > 0 {
 		s.adds = true
 	}
+
 	s.reroutes = s.reroutes || s.changesReach(address, server)
 	s.reweighs = s.reweighs || server.PrimaryWeight() != s.presentWeight(address)
 	if server.PrimaryWeight() == 0 && s.presentWeight(address) > 0 {
 		s.quiesces = true
 	}
+
 	s.lower(address, server.PrimaryWeight())
 }
 
@@ -80,7 +89,8 @@ func (s *service) recheck(address netip.AddrPort, server spec.RealServer) {
 func (s *service) lower(address netip.AddrPort, weight int) {
 	s.shrinks = s.shrinks || weight < s.presentWeight(address)
 	if lost := s.floor[address] - weight; lost > 0 {
-		s.floor[address], s.worst = weight, s.worst-lost
+		s.floor[address] = weight
+		s.worst -= lost
 	}
 }
 
@@ -93,6 +103,10 @@ func (s *service) changesReach(address netip.AddrPort, server spec.RealServer) b
 	return exists && !present.Spec.SameReach(server)
 }
 
+// isStaged reports whether an earlier apply has left a staged edit.
+func (s *service) isStaged() bool { return !s.present.Status.StagedUntil.IsZero() }
+
+// belowQuorum reports whether the worst order of the writes leaves too little weight for the present or the planned quorum.
 func (s *service) belowQuorum() bool {
 	was, is := s.present.Spec.Quorum, s.planned.Quorum
 	return s.shrinks && s.worst < max(was.Weight+was.Hysteresis, is.Weight+is.Hysteresis)
@@ -104,6 +118,7 @@ func (s *service) replacesWithoutSpare() bool {
 	if !s.removes || !s.adds {
 		return false
 	}
+
 	heaviest := 0
 	for _, weight := range s.floor {
 		heaviest = max(heaviest, weight)
@@ -113,14 +128,43 @@ func (s *service) replacesWithoutSpare() bool {
 
 // mayBeRejected reports whether the plan has a write that would stop the service if it is a mistake.
 func (s *service) mayBeRejected() bool {
-	return s.edit.Updates != "" || s.edit.RemovesVIP || s.reroutes || s.belowQuorum() && (s.reweighs || s.edit.AddsUnknown)
+	writesWeights := s.reweighs || s.edit.AddsUnknown
+	risksQuorum := writesWeights && s.belowQuorum()
+
+	return s.edit.Updates != "" || s.edit.RemovesVIP || s.reroutes || risksQuorum
 }
 
 // compound reports whether some order of the writes passes through a state that cannot serve.
 func (s *service) compound() bool {
-	e, was, is := s.edit, s.present.Spec.Quorum, s.planned.Quorum
-	servers := s.resources > 1 && (s.misfits || s.replacesWithoutSpare() || s.belowQuorum() && (s.reweighs || e.Rechecks || e.AddsUnknown || was != is))
-	return servers || e.AddsVIP || e.RemovesVIP && (e.Moves || e.Destroys) || !s.present.Status.StagedUntil.IsZero()
+	// The VIP belongs to another resource, so it can arrive after the service or leave before it.
+	leavesAddress := s.edit.Moves || s.edit.Destroys
+	leavesWithVIP := leavesAddress && s.edit.RemovesVIP
+
+	return s.serversDependOnOrder() || s.edit.AddsVIP || leavesWithVIP || s.isStaged()
+}
+
+// serversDependOnOrder reports whether some order of the writes can leave the service without enough suitable servers.
+func (s *service) serversDependOnOrder() bool {
+	if s.resources <= 1 {
+		return false
+	}
+	if s.misfits || s.replacesWithoutSpare() {
+		return true
+	}
+
+	// A plan that only destroys servers is an explicit request, and has no other write to wait for.
+	changesQuorum := s.present.Spec.Quorum != s.planned.Quorum
+	mayRegainQuorum := s.reweighs || s.edit.Rechecks || s.edit.AddsUnknown || changesQuorum
+
+	return s.belowQuorum() && mayRegainQuorum
+}
+
+// mayGetVIP reports whether the planned address is among the added VIPs. An unknown address on either side matches any.
+func (s *service) mayGetVIP(added map[netip.Addr]bool) bool {
+	if !s.planned.Address.IsValid() {
+		return len(added) > 0
+	}
+	return added[s.planned.Address] || added[netip.Addr{}]
 }
 
 // announce sends what is new about a compound edit. A simple edit is announced if its apply could be mistaken for
@@ -128,8 +172,10 @@ func (s *service) compound() bool {
 // weight of 0. named is set if the plan has a plan_id.
 func (s *service) announce(addedVIPs map[netip.Addr]bool, named bool, send func(spec.PlannedEdit) error) error {
 	e := &s.edit
-	if vip := s.planned.Address; e.Moves || e.RemovesVIP || !s.present.Status.StagedUntil.IsZero() { // an earlier apply may have moved it
-		e.AddsVIP = addedVIPs[vip] || addedVIPs[netip.Addr{}] || !vip.IsValid() && len(addedVIPs) > 0
+
+	// A staged service may also lack its VIP, because an earlier apply may have moved it.
+	if e.Moves || e.RemovesVIP || s.isStaged() {
+		e.AddsVIP = s.mayGetVIP(addedVIPs)
 	}
 	e.Compound = e.Compound || s.compound()
 
@@ -152,8 +198,12 @@ func (s *service) announce(addedVIPs map[netip.Addr]bool, named bool, send func(
 			return OptionalNoteError{err}
 		}
 	}
+
 	// After a failure these are sent again, because a later resource may make the edit compound.
-	s.sent, e.Removes, e.Weights = spec.ETag(flags), nil, map[netip.AddrPort]int{}
+	s.sent = spec.ETag(flags)
+	e.Removes = nil
+	e.Weights = map[netip.AddrPort]int{}
+
 	return nil
 }
 
@@ -178,6 +228,7 @@ func (s *service) parts(flags spec.PlannedEdit) (parts []spec.PlannedEdit) {
 		part.Removes = removes
 		parts = append(parts, part)
 	}
+
 	for addresses := range slices.Chunk(slices.Collect(maps.Keys(s.edit.Weights)), spec.MaxServersPerEdit) {
 		part := flags
 		part.Weights = map[netip.AddrPort]int{}
@@ -186,6 +237,7 @@ func (s *service) parts(flags spec.PlannedEdit) (parts []spec.PlannedEdit) {
 		}
 		parts = append(parts, part)
 	}
+
 	if parts == nil && spec.ETag(flags) != s.sent {
 		parts = append(parts, flags)
 	}
