@@ -28,9 +28,12 @@ func (p *Plan) connections(ctx context.Context, director string, of *pool, addre
 	if status == nil {
 		return 0
 	}
+
 	service := status.VirtualServers[of.name]
 	server := service.RealServers[address]
-	if service.Identity.Protocol == spec.UDP || service.Identity.Protocol == "" { // the kernel counts UDP flows as inactive
+
+	// The kernel counts UDP flows as inactive.
+	if service.Identity.Protocol == spec.UDP || service.Identity.Protocol == "" {
 		return server.ActiveConnections + server.InactiveConnections
 	}
 	return server.ActiveConnections
@@ -43,15 +46,19 @@ func (p *Plan) newDrains() map[string]uint64 {
 		if len(one.released) == 0 {
 			continue
 		}
+
 		// With connection sync, every director counts all connections. Without it, each active one counts its own.
 		status := p.statuses[id.director]
-		own := status != nil && status.IPVSSettings.Backup == nil && serving.Carries(one.snapshot, one.name)
+		unsynced := status != nil && status.IPVSSettings.Backup == nil
+		countsOwn := unsynced && serving.Carries(one.snapshot, one.name)
+
 		for address, n := range one.released {
 			key := cluster.JoinKey(one.name, address)
 			if _, stays := one.weights[address]; stays || p.drained[key] {
 				continue
 			}
-			if own {
+
+			if countsOwn {
 				sum[key] += n
 			}
 			most[key] = max(most[key], sum[key], n)
@@ -68,6 +75,7 @@ func (p *Plan) drainWarning() (diags diag.Diagnostics) {
 	if connections == 0 {
 		return nil
 	}
+
 	keys := slices.Sorted(maps.Keys(servers))
 	what := fmt.Sprintf("%d Servers", len(keys))
 	if len(keys) == 1 {
@@ -75,12 +83,14 @@ func (p *Plan) drainWarning() (diags diag.Diagnostics) {
 	} else if len(p.drained) > 0 {
 		what = fmt.Sprintf("%d More Servers (%d in Total)", len(keys), len(keys)+len(p.drained))
 	}
+
 	for _, key := range keys {
 		p.drained[key] = true
 	}
 	if more := len(keys) - maxListed; more > 0 {
 		keys = append(keys[:maxListed], fmt.Sprintf("%d more", more))
 	}
+
 	summary := fmt.Sprintf("This Plan Drains %s With %d Connection", what, connections)
 	if connections > 1 {
 		summary += "s"

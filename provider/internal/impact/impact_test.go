@@ -20,25 +20,42 @@ import (
 // resource plans one resource on all directors.
 type resource func(context.Context, *Plan, map[string]*spec.Snapshot) diag.Diagnostics
 
-// servers plans a group. Its arguments are JSON objects, or "" if it does not exist.
-func servers(service, before, after string, known bool) resource {
+// weights has the weight of each server of a group, by the number of its address.
+type weights map[byte]int
+
+func (w weights) group() spec.RealServerGroup {
+	group := spec.RealServerGroup{Servers: map[string]spec.RealServer{}}
+	for n, weight := range w {
+		group.Servers[st.Address(n).String()] = spec.RealServer{Weight: weight}
+	}
+	return group
+}
+
+// groupChange changes the group of the virtual server "web". before is nil for a create, and after for a destroy.
+type groupChange struct {
+	before, after weights
+	renamedTo     string
+	unknown       bool
+}
+
+func servers(g groupChange) resource {
 	return func(ctx context.Context, p *Plan, snapshots map[string]*spec.Snapshot) diag.Diagnostics {
 		type group = spec.RealServerGroup
-		c := Change[group]{Key: service, Snapshots: snapshots, Before: map[string]Present[group]{}, After: map[string]group{}}
+		c := Change[group]{Key: cmp.Or(g.renamedTo, "web"), Snapshots: snapshots, Before: map[string]Present[group]{}, After: map[string]group{}}
 		for d := range snapshots {
-			if before != "" {
-				c.Before[d] = Present[group]{"web", st.Decode[group](`"servers":` + before)}
+			if g.before != nil {
+				c.Before[d] = Present[group]{"web", g.before.group()}
 			}
-			if after != "" {
-				c.After[d] = st.Decode[group](`"servers":` + after)
+			if g.after != nil {
+				c.After[d] = g.after.group()
 			}
 		}
-		return p.AddServers(ctx, c, known)
+		return p.AddServers(ctx, c, !g.unknown)
 	}
 }
 
-func destroy(before string) resource { return servers("web", before, "", true) }
-func create(after string) resource   { return servers("web", "", after, true) }
+func destroy(before weights) resource { return servers(groupChange{before: before}) }
+func create(after weights) resource   { return servers(groupChange{after: after}) }
 
 // service plans the virtual server on d1, given its names before and after.
 func service(before, after string) resource {
@@ -55,7 +72,10 @@ func service(before, after string) resource {
 	}
 }
 
-func drain(n byte, drains bool) resource {
+func drain(n byte) resource    { return maintenance(n, true) }
+func endDrain(n byte) resource { return maintenance(n, false) }
+
+func maintenance(n byte, drains bool) resource {
 	return func(_ context.Context, p *Plan, snapshots map[string]*spec.Snapshot) diag.Diagnostics {
 		return p.AddMaintenance(snapshots, spec.ServerKey{VirtualServer: "web", Address: st.Address(n)}, drains)
 	}
@@ -77,10 +97,13 @@ func warnings(t *testing.T, p *Plan, gap time.Duration, resources ...resource) s
 	return strings.Join(summaries, "; ")
 }
 
-const (
-	one, two, both = `{"@1":{}}`, `{"@2":{}}`, `{"@1":{},"@2":{}}`
-	soon           = 100 * time.Millisecond
+var (
+	one  = weights{1: 1}
+	two  = weights{2: 1}
+	both = weights{1: 1, 2: 1}
 )
+
+const soon = 100 * time.Millisecond
 
 type changes = []resource
 
@@ -95,19 +118,19 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 	clusterstub.Run(t, map[string]test{
 		"one stays":                         {nil, changes{destroy(one)}, ""},
 		"all destroyed":                     {nil, changes{service("web", "web"), destroy(one), destroy(two)}, warns},
-		"weight 0":                          {nil, changes{servers("web", both, `{"@1":{"weight":0},"@2":{"weight":0}}`, true)}, warns},
+		"weight 0":                          {nil, changes{servers(groupChange{before: both, after: weights{1: 0, 2: 0}})}, warns},
 		"unusable servers stay":             {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, changes{destroy(one)}, warns},
 		"fails open":                        {given{st.Web(`"fail_open":{}`), st.Server(90)}, changes{destroy(both)}, ""},
 		"already down":                      {given{st.Drain(1), st.Weight(2, 0), st.Server(90)}, changes{destroy(one)}, ""},
-		"replacement is planned later":      {nil, changes{destroy(both), create(`{"@3":{}}`)}, ""},
-		"replacement without weight":        {nil, changes{destroy(both), create(`{"@3":{"weight":0}}`)}, warns},
-		"unknown replacement":               {nil, changes{destroy(both), servers("web", "", "{}", false)}, ""},
+		"replacement is planned later":      {nil, changes{destroy(both), create(weights{3: 1})}, ""},
+		"replacement without weight":        {nil, changes{destroy(both), create(weights{3: 0})}, warns},
+		"unknown replacement":               {nil, changes{destroy(both), servers(groupChange{after: weights{}, unknown: true})}, ""},
 		"another resource takes over":       {nil, changes{destroy(both), create(one)}, ""},
 		"service is destroyed":              {nil, changes{destroy(both), service("web", "")}, ""},
-		"service is renamed":                {nil, changes{service("web", "shop"), servers("shop", both, both, true)}, ""},
+		"service is renamed":                {nil, changes{service("web", "shop"), servers(groupChange{before: both, after: both, renamedTo: "shop"})}, ""},
 		"service passes on without servers": {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, warns},
-		"drains":                            {nil, changes{drain(1, true), drain(2, true), drain(2, true)}, warns},
-		"drain moves on":                    {given{st.Drain(1)}, changes{drain(1, false), drain(2, true)}, ""},
+		"drains":                            {nil, changes{drain(1), drain(2), drain(2)}, warns},
+		"drain moves on":                    {given{st.Drain(1)}, changes{endDrain(1), drain(2)}, ""},
 	}, func(t *testing.T, c test) {
 		cluster, _ := clusterstub.New(t, st.Snapshot(st.State(c.given...), "vi"))
 		p := NewPlan(cluster, &plan.State{})
@@ -131,11 +154,11 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 		"two active":           {bothActive: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections"},
 		"two active with sync": {bothActive: true, synced: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
 		"UDP flows":            {service: `"protocol":"udp"`, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 11 Connections"},
-		"no connections":       {plan: changes{destroy(`{"@3":{}}`)}},
+		"no connections":       {plan: changes{destroy(weights{3: 1})}},
 		"taken over":           {plan: changes{destroy(one), create(one)}},
-		"unknown update":       {plan: changes{servers("web", both, "{}", false)}},
+		"unknown update":       {plan: changes{servers(groupChange{before: both, after: weights{}, unknown: true})}},
 		"one warning for all":  {plan: changes{destroy(one), destroy(two)}, want: "2 Servers With 2 Connections"},
-		"slow plan": {gap: time.Minute, plan: changes{destroy(one), destroy(`{"@2":{},"@3":{}}`)},
+		"slow plan": {gap: time.Minute, plan: changes{destroy(one), destroy(weights{2: 1, 3: 1})},
 			want: "Server web/10.0.0.1:80 With 1 Connection; 2 More Servers (3 in Total) With 1 Connection"},
 	}, func(t *testing.T, c test) {
 		d := st.State(st.Web(c.service), st.Server(3))

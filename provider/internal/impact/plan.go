@@ -20,14 +20,16 @@ type Plan struct {
 	cluster *cluster.Cluster
 	state   *plan.State
 
+	// mu guards the remaining fields and the pools.
 	mu       longlock.Mutex
 	pools    map[poolID]*pool
 	statuses map[string]*spec.Status
 	// drained and emptied are the servers and services that were reported.
 	drained, emptied map[string]bool
 	refreshed        bool
-	collecting       bool
-	lastActivity     time.Time
+	// collecting is set while a resource waits in collect, without mu. At most one does.
+	collecting   bool
+	lastActivity time.Time
 	// quiet is the pause that ends a collection. It halves each time, which bounds the idle time of a plan.
 	quiet time.Duration
 }
@@ -39,8 +41,15 @@ const (
 
 // NewPlan returns a plan without changes.
 func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
-	return &Plan{cluster: c, pools: map[poolID]*pool{}, state: state, statuses: map[string]*spec.Status{},
-		drained: map[string]bool{}, emptied: map[string]bool{}, quiet: firstQuiet}
+	return &Plan{
+		cluster:  c,
+		state:    state,
+		pools:    map[poolID]*pool{},
+		statuses: map[string]*spec.Status{},
+		drained:  map[string]bool{},
+		emptied:  map[string]bool{},
+		quiet:    firstQuiet,
+	}
 }
 
 // Cluster returns all directors, including those that a change does not touch.
@@ -75,12 +84,14 @@ func (p *Plan) collect(ctx context.Context) diag.Diagnostics {
 	}
 	p.collecting = true
 	defer func() { p.collecting = false }()
+
 	for p.hasNews() {
 		left := p.quiet - time.Since(p.lastActivity)
 		if left <= 0 || ctx.Err() != nil {
 			p.quiet /= 2
 			return append(p.drainWarning(), p.emptyWarnings()...)
 		}
+
 		p.mu.Unlock()
 		time.Sleep(min(left, collectPoll))
 		p.mu.Lock()

@@ -18,6 +18,7 @@ import (
 type poolID struct{ director, service string }
 
 // pool is what a plan does to the real servers of one service on one director. Its maps are by address and port.
+// Its flags are only ever set, because the resources are planned in any order.
 type pool struct {
 	snapshot *spec.Snapshot
 	name     string
@@ -36,8 +37,13 @@ type pool struct {
 func (p *Plan) pool(director string, s *spec.Snapshot, service string) *pool {
 	id := poolID{director, cmp.Or(p.state.PresentName(director, plan.Service(service)).Key, service)}
 	if p.pools[id] == nil {
-		p.pools[id] = &pool{snapshot: s, name: id.service,
-			released: map[string]uint64{}, weights: map[string]int{}, maintenance: map[string]bool{}}
+		p.pools[id] = &pool{
+			snapshot:    s,
+			name:        id.service,
+			released:    map[string]uint64{},
+			weights:     map[string]int{},
+			maintenance: map[string]bool{},
+		}
 	}
 	return p.pools[id]
 }
@@ -45,14 +51,18 @@ func (p *Plan) pool(director string, s *spec.Snapshot, service string) *pool {
 // AddService records the change of a virtual server.
 func (p *Plan) AddService(c Change[spec.VirtualServer]) {
 	defer p.touch()()
+
 	for director, s := range c.Snapshots {
 		before, existed := c.Before[director]
 		after, stays := c.After[director]
-		if existed && (!stays || c.Replaces) {
+		givenUp := !stays || c.Replaces
+
+		if existed && givenUp {
 			p.pool(director, s, before.Key).destroyed = true
 		} else if stays {
+			// A new resource may take a service over under a new name.
 			if !existed {
-				before.Key = serviceAt(s, after.Identity()) // a new resource may take a service over under a new name
+				before.Key = serviceAt(s, after.Identity())
 			}
 			p.state.SetName(director, plan.Service(cmp.Or(before.Key, c.Key)), plan.Name{Key: c.Key, Succeeds: !existed})
 			p.pool(director, s, c.Key).kept = true
@@ -73,6 +83,7 @@ func serviceAt(s *spec.Snapshot, identity spec.Identity) string {
 // false if c.After may lack servers or weights.
 func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], known bool) diag.Diagnostics {
 	defer p.touch()()
+
 	due := false
 	for director, s := range c.Snapshots {
 		after, stays := c.After[director]
@@ -83,10 +94,14 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 				to.weights[address] = server.Weight
 			}
 		}
+
+		// An update with unknown values may keep every server.
 		before, existed := c.Before[director]
-		if !existed || stays && !known && !c.Replaces {
+		unknownUpdate := stays && !known && !c.Replaces
+		if !existed || unknownUpdate {
 			continue
 		}
+
 		from := p.pool(director, s, cluster.NameIn(before.Key))
 		for address, server := range before.Spec.Servers {
 			weight, planned := from.weights[address]
@@ -94,10 +109,15 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 				from.released[address] = p.connections(ctx, director, from, address)
 				due = due || from.released[address] > 0
 			}
-			from.shrinks = from.shrinks || server.Weight > 0 && weight == 0 && p.refreshed
+
+			losesAllWeight := server.Weight > 0 && weight == 0
+			if losesAllWeight && p.refreshed {
+				from.shrinks = true
+			}
 		}
 		due = due || from.becomesEmpty()
 	}
+
 	if !due {
 		return nil
 	}
@@ -108,14 +128,17 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 // that takes the last server out, even if a later action undoes it.
 func (p *Plan) AddMaintenance(snapshots map[string]*spec.Snapshot, key spec.ServerKey, drains bool) (diags diag.Diagnostics) {
 	defer p.touch()()
+
 	var empty []string
 	for director, s := range snapshots {
 		of := p.pool(director, s, key.VirtualServer)
-		of.maintenance[key.Address.String()], of.shrinks = drains, of.shrinks || drains
+		of.maintenance[key.Address.String()] = drains
+		of.shrinks = of.shrinks || drains
 		if drains && of.becomesEmpty() {
 			empty = append(empty, director)
 		}
 	}
+
 	if empty != nil && !p.emptied[key.VirtualServer] {
 		diags.Append(p.emptyWarning(key.VirtualServer, empty))
 	}
@@ -124,10 +147,13 @@ func (p *Plan) AddMaintenance(snapshots map[string]*spec.Snapshot, key spec.Serv
 
 // becomesEmpty reports whether the service has a server that takes connections now, and none after the plan.
 func (p *pool) becomesEmpty() bool {
-	if !p.shrinks || p.open || p.destroyed && !p.kept {
+	serviceGoes := p.destroyed && !p.kept
+	if !p.shrinks || p.open || serviceGoes {
 		return false
 	}
-	service, had := p.snapshot.VirtualServers[p.name], false
+
+	service := p.snapshot.VirtualServers[p.name]
+	servesNow := false
 	for address, server := range service.RealServers {
 		weight, planned := p.weights[address]
 		if _, released := p.released[address]; !planned && !released {
@@ -137,18 +163,24 @@ func (p *pool) becomesEmpty() bool {
 		if !planned {
 			drained = server.Status.Drain != nil
 		}
+
 		usable := server.Status.Healthy || service.Spec.FailOpen != nil
-		if weight > 0 && !drained && (usable || server.Status.Phase() == spec.CheckPending) {
+		mayBeUsable := usable || server.Status.Phase() == spec.CheckPending
+		if mayBeUsable && weight > 0 && !drained {
 			return false
 		}
-		had = had || usable && server.Spec.Weight > 0 && server.Status.Drain == nil
+		if usable && server.Spec.Weight > 0 && server.Status.Drain == nil {
+			servesNow = true
+		}
 	}
+
+	// A new server has not been checked yet, and counts as usable.
 	for address, weight := range p.weights {
 		if _, exists := service.RealServers[address]; !exists && weight > 0 {
 			return false
 		}
 	}
-	return had
+	return servesNow
 }
 
 // newlyEmpty returns the services that lose their last server and were not reported yet, with their directors.
