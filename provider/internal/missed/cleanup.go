@@ -25,22 +25,28 @@ func (l *Log) PlanCleanup(ctx context.Context, diags *diag.Diagnostics, keepers 
 	if l.planned {
 		return nil
 	}
+
 	leftovers := map[string]string{}
 	returned := l.returned(ctx)
 	for _, name := range slices.Sorted(maps.Keys(returned)) {
-		var lines []string
 		s := returned[name]
-		deletes := catchup.Deletes(slices.DeleteFunc(l.of(name), func(m spec.MissedChange) bool { return !m.Pending(s) }))
+		pending := slices.DeleteFunc(l.of(name), func(m spec.MissedChange) bool { return !m.Pending(s) })
+		deletes := catchup.Deletes(pending)
+
+		var lines []string
 		for _, m := range deletes {
-			lines = append(lines, "  "+m.Object())
+			line := "  " + m.Object()
 			if s.ETagOf(m.Kind, m.Key) != m.ETag {
-				lines[len(lines)-1] += " (changed since, so it needs `lvs-agent catch-up --force`)"
+				line += " (changed since, so it needs `lvs-agent catch-up --force`)"
 			}
+			lines = append(lines, line)
 		}
 		if lines == nil {
 			continue
 		}
-		l.planned, leftovers[name] = true, fmt.Sprintf("%s still has the destroyed %s", name, spec.DescribeMissed(deletes))
+
+		l.planned = true
+		leftovers[name] = fmt.Sprintf("%s still has the destroyed %s", name, spec.DescribeMissed(deletes))
 		diags.AddWarning("Director "+name+" Has Destroyed Objects", fmt.Sprintf("These were destroyed while %[1]s was "+
 			"unreachable:\n\n%[2]s\n\nThe apply deletes them there. You can also run `lvs-agent catch-up` on "+
 			"%[1]s.", name, strings.Join(lines, "\n")))
@@ -55,6 +61,7 @@ func (l *Log) Leftovers(ctx context.Context, d *cluster.Director) []spec.MissedC
 	if len(deletes) == 0 || l.listed[d.Name] {
 		return nil
 	}
+
 	l.listed[d.Name] = true
 	s, err := d.Snapshot(ctx)
 	return slices.DeleteFunc(deletes, func(m spec.MissedChange) bool { return err != nil || !m.Pending(s) })
@@ -76,41 +83,62 @@ func (l *Log) CleanUp(ctx context.Context, diags *diag.Diagnostics, keepers []*c
 	for name, s := range l.returned(ctx) {
 		if !l.swept[name] {
 			l.swept[name] = true
-			l.forget(ctx, slices.DeleteFunc(l.of(name), func(m spec.MissedChange) bool { return m.Pending(s) })...)
+			settled := slices.DeleteFunc(l.of(name), func(m spec.MissedChange) bool { return m.Pending(s) })
+			l.forget(ctx, settled...)
 		}
+
 		l.cleanUp(ctx, diags, l.cluster.Directors[name], s)
 	}
 }
 
 func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.Director, s *spec.Snapshot) {
 	changes := l.of(d.Name)
-	incomplete := slices.ContainsFunc(changes, func(m spec.MissedChange) bool { return !m.Deleted })
+	lacksWrites := slices.ContainsFunc(changes, func(m spec.MissedChange) bool { return !m.Deleted })
+
 	var done []spec.MissedChange
-	checked := false
+	waited := false
 	for _, m := range catchup.Deletes(changes) {
-		busy := CarriesTraffic(s, cluster.ObjectID{Kind: m.Kind, Key: m.Key})
-		if l.spared[m.ID()] || busy && (incomplete || l.hasHeir(m) || l.isStagedElsewhere(ctx, m)) {
+		if l.spared[m.ID()] {
 			continue
 		}
-		if busy && !checked {
-			checked = true
-			awaitFirstChecks(ctx, d)
+
+		// An object with traffic stays until whatever may replace it has been written and checked.
+		if CarriesTraffic(s, cluster.ObjectID{Kind: m.Kind, Key: m.Key}) {
+			if lacksWrites || l.hasHeir(m) || l.isStagedElsewhere(ctx, m) {
+				continue
+			}
+			if !waited {
+				waited = true
+				awaitFirstChecks(ctx, d)
+			}
 		}
-		// A delete that this apply has skipped is still part of its plan, whose other writes may be yet to come.
-		options := client.DeleteOptions{IfMatch: m.ETag, Verify: l.recorded[m.ID()] && l.cluster.Verify}
-		if l.recorded[m.ID()] || slices.ContainsFunc(slices.Collect(maps.Values(l.keepers)), func(keeper *spec.Snapshot) bool { return awaitsHeir(keeper, m) }) {
-			options.Plan, options.Origin = spec.AnyPlan, l.cluster.Origin // the plan's notes keep it here too
-		}
-		if err := catchup.Delete(ctx, d.Client, s, m, options); err != nil {
+
+		if err := catchup.Delete(ctx, d.Client, s, m, l.deleteOptions(m)); err != nil {
 			l.spared[m.ID()] = true
-			diags.AddWarning("Destroyed Object Remains on Director "+
-				d.Name, fmt.Sprintf("%s was destroyed while %s was unreachable, and "+
-				"was not deleted now: %v. To delete it, run `lvs-agent catch-up --force` on %[2]s.", m.Object(), d.Name, err))
+			diags.AddWarning("Destroyed Object Remains on Director "+d.Name,
+				fmt.Sprintf("%s was destroyed while %s was unreachable, and "+
+					"was not deleted now: %v. To delete it, run `lvs-agent catch-up --force` on %[2]s.", m.Object(), d.Name, err))
 			continue
 		}
 		done = append(done, m)
 	}
+
 	l.forget(ctx, done...)
+}
+
+// deleteOptions returns the options of a missed delete. It needs mu.
+func (l *Log) deleteOptions(m spec.MissedChange) client.DeleteOptions {
+	// A delete that this apply has skipped is still part of its plan, whose other writes may be yet to come.
+	ofThisApply := l.recorded[m.ID()]
+	options := client.DeleteOptions{IfMatch: m.ETag, Verify: ofThisApply && l.cluster.Verify}
+
+	// If the plan's notes keep the object on the other directors, they keep it on this one too.
+	keepsForHeir := func(keeper *spec.Snapshot) bool { return awaitsHeir(keeper, m) }
+	if ofThisApply || slices.ContainsFunc(slices.Collect(maps.Values(l.keepers)), keepsForHeir) {
+		options.Plan = spec.AnyPlan
+		options.Origin = l.cluster.Origin
+	}
+	return options
 }
 
 // CarriesTraffic reports whether clients may depend on an object until its replacement exists. That does not apply to the
@@ -144,6 +172,7 @@ func awaitsHeir(s *spec.Snapshot, m spec.MissedChange) bool {
 			}
 		}
 	}
+
 	return s.OwnershipOf(m.Kind, m.Key).Released
 }
 
@@ -155,7 +184,10 @@ func (l *Log) isStagedElsewhere(ctx context.Context, m spec.MissedChange) bool {
 		if name == m.Director || s.VirtualServers[service].Status.StagedUntil.IsZero() {
 			continue
 		}
-		if now, err := l.cluster.Directors[name].Client.VirtualServers().Get(ctx, service); err == nil && !now.Status.StagedUntil.IsZero() {
+
+		// The stage may have ended since the snapshot.
+		now, err := l.cluster.Directors[name].Client.VirtualServers().Get(ctx, service)
+		if err == nil && !now.Status.StagedUntil.IsZero() {
 			return true
 		}
 	}
@@ -166,6 +198,7 @@ func (l *Log) isStagedElsewhere(ctx context.Context, m spec.MissedChange) bool {
 func awaitFirstChecks(ctx context.Context, d *cluster.Director) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
+
 	for ctx.Err() == nil {
 		if s, err := d.Client.Snapshot(ctx); err != nil || !serving.Starting(s) {
 			return

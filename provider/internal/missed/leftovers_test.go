@@ -34,7 +34,9 @@ func TestDeleteWaitsForAStageOnAnotherDirector(t *testing.T) {
 		staged, want bool
 	}
 	clusterstub.Run(t, map[string]test{
-		"staged": {"d1", true, true}, "ended since": {"d1", false, false}, "its own stage": {"d2", true, false},
+		"staged":        {keeper: "d1", staged: true, want: true},
+		"ended since":   {keeper: "d1"},
+		"its own stage": {keeper: "d2", staged: true},
 	}, func(t *testing.T, c test) {
 		snapshot := func(staged bool) *spec.Snapshot {
 			s := st.Snapshot(st.State())

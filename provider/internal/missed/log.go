@@ -20,10 +20,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
 
-// Log is one provider instance's view of the missed changes.
+// Log is one provider instance's view of the missed changes. A director that stores them is a keeper.
+//
+// Each keeper is read once. From then on, every change that is added or forgotten here is also sent to the keepers. There
+// is at most one change for each director and object, and it names the revision that the director has kept.
 type Log struct {
 	cluster *cluster.Cluster
 
+	// mu guards the remaining fields. It is held during requests to the directors.
 	mu longlock.Mutex
 	// keepers are the snapshots that the changes were read from, by director.
 	keepers map[string]*spec.Snapshot
@@ -43,19 +47,27 @@ type Log struct {
 // NewLog returns a Log that has read nothing yet.
 func NewLog(c *cluster.Cluster) *Log {
 	return &Log{
-		cluster: c, keepers: map[string]*spec.Snapshot{}, changes: map[string]spec.MissedChange{},
-		spared: map[string]bool{}, swept: map[string]bool{}, listed: map[string]bool{}, recorded: map[string]bool{},
+		cluster:  c,
+		keepers:  map[string]*spec.Snapshot{},
+		changes:  map[string]spec.MissedChange{},
+		spared:   map[string]bool{},
+		swept:    map[string]bool{},
+		recorded: map[string]bool{},
+		listed:   map[string]bool{},
 	}
 }
 
 // lock reads what these directors remember, unless that was done before, and takes the mutex.
 func (l *Log) lock(ctx context.Context, directors []*cluster.Director) (unlock func()) {
 	snapshots := cluster.Snapshots(ctx, directors).Values()
+
 	l.mu.Lock()
 	for name, s := range snapshots {
-		if l.keepers[name] != nil || s.MissedChanges == nil { // an older agent
+		olderAgent := s.MissedChanges == nil
+		if l.keepers[name] != nil || olderAgent {
 			continue
 		}
+
 		l.keepers[name] = s
 		for _, m := range s.MissedChanges {
 			m.Director = l.localName(s, m.Director)
@@ -72,21 +84,23 @@ func (l *Log) lock(ctx context.Context, directors []*cluster.Director) (unlock f
 func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (remembered bool) {
 	others, _ := l.cluster.Find(cluster.Without(l.cluster.DirectorNames(), []string{m.Director}))
 	defer l.lock(ctx, others)()
-	moved := false
+
+	changesOwner := false
 	if earlier, again := l.changes[m.ID()]; again {
-		moved = slices.ContainsFunc(earlier.Owners, func(id string) bool { return !slices.Contains(m.Owners, id) })
-		if m.Deleted && !earlier.Deleted && !sharesOwner(earlier, m) { // the resource that takes it over was applied first
-			m.Deleted, m.ETag = false, cmp.Or(earlier.ETag, m.ETag)
-		} else {
-			m.ETag = earlier.ETag
-		}
-		m.Owners = slices.Compact(slices.Sorted(slices.Values(slices.Concat(earlier.Owners, m.Owners))))
+		changesOwner = slices.ContainsFunc(earlier.Owners, func(id string) bool { return !slices.Contains(m.Owners, id) })
+		m = merge(earlier, m)
 	}
-	if result == m.ETag && (!moved || result == "") { // the director happens to be right
+
+	// The director has missed nothing if it happens to have the resulting revision, unless it has it under the wrong owner.
+	wrongOwner := changesOwner && result != ""
+	if result == m.ETag && !wrongOwner {
 		l.forget(ctx, m)
 		return true
 	}
-	l.changes[m.ID()], l.recorded[m.ID()] = m, true
+
+	l.changes[m.ID()] = m
+	l.recorded[m.ID()] = true
+
 	remembered, err := l.send(ctx, m.Director, spec.MissedChanges{Remember: []spec.MissedChange{m}})
 	if !remembered && err == nil {
 		err = errors.New("no other director is reachable and recent enough to record it")
@@ -95,6 +109,20 @@ func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (r
 		warnOfUnrecorded(&l.failures, m, remembered, err)
 	}
 	return remembered
+}
+
+// merge combines two changes of one object that a director has missed in a row.
+func merge(earlier, later spec.MissedChange) spec.MissedChange {
+	merged := later
+	merged.ETag = earlier.ETag
+	merged.Owners = slices.Compact(slices.Sorted(slices.Values(slices.Concat(earlier.Owners, later.Owners))))
+
+	// A destroy does not delete the object if the resource that takes it over was applied first.
+	if later.Deleted && !earlier.Deleted && !sharesOwner(earlier, later) {
+		merged.Deleted = false
+		merged.ETag = cmp.Or(earlier.ETag, later.ETag)
+	}
+	return merged
 }
 
 // AddWarnings reports the records that could not be stored or removed since the last call.
@@ -108,12 +136,14 @@ func (l *Log) AddWarnings(diags *diag.Diagnostics) {
 // warnOfUnrecorded adds no error, because the write has succeeded: Terraform would taint a new resource, or stop a
 // replacement halfway.
 func warnOfUnrecorded(diags *diag.Diagnostics, m spec.MissedChange, partly bool, err error) {
-	when, fix := "When it returns", "apply again"
+	when := "When it returns"
+	fix := "apply again"
 	if partly {
 		when = "If it returns while the directors that have the record are unreachable"
 	} else if m.Deleted {
 		fix = "delete the object through its API"
 	}
+
 	// Terraform merges warnings with the same summary, so the summary names the object.
 	diags.AddWarning("Missed Change to "+m.Key+" Was Not Recorded", fmt.Sprintf("Director %s missed the change to %s. %s, it "+
 		"may take traffic with its old configuration, so %s as soon as it is back.\n\n%v", m.Director, m.Object(), when, fix, err))
@@ -144,6 +174,7 @@ func (l *Log) forget(ctx context.Context, changes ...spec.MissedChange) {
 			known = append(known, changeOf(m.Director, cluster.ObjectID{Kind: m.Kind, Key: m.Key}))
 		}
 	}
+
 	const perRequest = 1000
 	for some := range slices.Chunk(known, perRequest) {
 		// A limited token may not remove the records of other objects. The directors do that themselves.
@@ -161,8 +192,10 @@ func (l *Log) send(ctx context.Context, about string, request spec.MissedChanges
 	keepers, _ := l.cluster.Find(cluster.Without(slices.Collect(maps.Keys(l.keepers)), []string{about}))
 	sent := cluster.InParallel(ctx, keepers, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
 		d.TellPartners(ctx)
-		return struct{}{}, d.Client.UpdateMissedChanges(ctx, withDirector(request, l.remoteName(l.keepers[d.Name], about)))
+		translated := withDirector(request, l.remoteName(l.keepers[d.Name], about))
+		return struct{}{}, d.Client.UpdateMissedChanges(ctx, translated)
 	})
+
 	for _, name := range slices.Sorted(maps.Keys(sent)) {
 		err = errors.Join(err, sent[name].Err)
 	}
@@ -170,13 +203,16 @@ func (l *Log) send(ctx context.Context, about string, request spec.MissedChanges
 }
 
 // Pending returns the change of an object that a reachable director still lacks. keepers may remember it.
-func (l *Log) Pending(ctx context.Context, keepers []*cluster.Director, d *cluster.Director, id cluster.ObjectID) (m spec.MissedChange, pending bool) {
+func (l *Log) Pending(ctx context.Context, keepers []*cluster.Director, d *cluster.Director,
+	id cluster.ObjectID,
+) (m spec.MissedChange, pending bool) {
 	unlock := l.lock(ctx, keepers)
 	m, pending = l.changes[changeOf(d.Name, id).ID()]
 	unlock()
 	if !pending {
 		return m, false
 	}
+
 	s, err := d.Snapshot(ctx)
 	return m, err == nil && m.Pending(s)
 }
@@ -194,6 +230,7 @@ func (l *Log) returned(ctx context.Context) map[string]*spec.Snapshot {
 	for _, m := range l.changes {
 		names[m.Director] = true
 	}
+
 	directors, _ := l.cluster.Find(slices.Collect(maps.Keys(names)))
 	return cluster.Snapshots(ctx, directors).Values()
 }

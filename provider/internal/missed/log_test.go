@@ -82,10 +82,10 @@ func TestUnstoredRecordIsAWarning(t *testing.T) {
 	}
 	up := st.Snapshot(st.State())
 	clusterstub.Run(t, map[string]test{
-		"no keeper":         {nil, nil, false, "no other director is reachable"},
-		"older agent":       {&spec.Snapshot{Version: "old"}, nil, false, "recent enough"},
-		"rejected":          {up, nil, false, "409"},
-		"one keeper of two": {up, up, true, "If it returns while"},
+		"no keeper":         {want: "no other director is reachable"},
+		"older agent":       {d1: &spec.Snapshot{Version: "old"}, want: "recent enough"},
+		"rejected":          {d1: up, want: "409"},
+		"one keeper of two": {d1: up, d3: up, remembered: true, want: "If it returns while"},
 	}, func(t *testing.T, c test) {
 		cluster, directors := clusterstub.New(t, c.d1, nil, c.d3)
 		directors[0].RejectWrites(true)
