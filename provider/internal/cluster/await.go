@@ -36,9 +36,11 @@ func (e *NotReadyError) Error() string {
 
 // Await waits for the agent of a new director. All resources share one deadline and its result.
 func (d *Director) Await(ctx context.Context, limit time.Duration) error {
+	// The write reports any other error.
 	if _, err := d.Snapshot(ctx); !client.MayBeStarting(err) {
-		return nil // the write reports any other error
+		return nil
 	}
+
 	d.mu.Lock()
 	if d.awaitedSince.IsZero() {
 		d.awaitedSince = time.Now()
@@ -57,12 +59,18 @@ func (d *Director) Await(ctx context.Context, limit time.Duration) error {
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if err == nil {
-		d.hasRead = d.hasRead && d.readErr == nil // discard the shared failure
+		// The director is up, so the next caller must not get the shared failure.
+		if d.readErr != nil {
+			d.hasRead = false
+		}
 		return nil
 	}
-	failed = &NotReadyError{d.Name, phase, time.Since(since), err}
-	if ctx.Err() == nil { // a resource's own timeout does not apply to the others
+
+	// A resource's own timeout does not apply to the others.
+	failed = &NotReadyError{Director: d.Name, Phase: phase, Waited: time.Since(since), Err: err}
+	if ctx.Err() == nil {
 		d.notReady = failed
 	}
 	return failed

@@ -12,6 +12,9 @@ import (
 )
 
 // Director is one director of a cluster. It keeps one snapshot, which serves all reads of this provider instance.
+//
+// The first call of Snapshot fixes the result, even a failure. Only FreshSnapshot replaces a snapshot, and only Await
+// clears a failure. The snapshot is shared, so writes and renames are recorded next to it instead of in it.
 type Director struct {
 	Name   string
 	Client *client.Client // nil while its endpoint or credentials are unknown
@@ -27,6 +30,7 @@ type Director struct {
 	// partnersErr is a failure to send Partners that has not been reported yet.
 	partnersErr atomic.Pointer[error]
 
+	// mu guards the remaining fields. It is held while a snapshot is read, so that concurrent callers share one request.
 	mu      longlock.Mutex
 	hasRead bool
 	read    *spec.Snapshot
@@ -39,7 +43,7 @@ type Director struct {
 	notReady     *NotReadyError
 	// written holds what this provider instance has written since the snapshot: a spec, or nil for a deleted object.
 	written map[ObjectID]any
-	// names maps the new key of each object with a pending rename to its current key.
+	// names maps the new key of each object with a pending rename to its current key, and to "" once it is renamed.
 	names map[ObjectID]string
 }
 
@@ -60,6 +64,7 @@ func (d *Director) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 	if !d.Determined() {
 		return nil, UndeterminedError{d.Name}
 	}
+
 	if !d.hasRead {
 		d.read, d.etag, d.readErr = d.Client.SnapshotIfChanged(ctx, "")
 		d.readAt = time.Now()
@@ -84,15 +89,18 @@ func (d *Director) FreshSnapshot(ctx context.Context) (*spec.Snapshot, error) {
 	if s, err := d.Snapshot(ctx); err != nil {
 		return s, err
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.written) == 0 || time.Since(d.readAt) < maxSnapshotAge {
 		return d.read, nil
 	}
+
 	s, etag, err := d.Client.SnapshotIfChanged(ctx, d.etag)
 	if err != nil {
 		return nil, err
 	}
+
 	if s != nil {
 		d.read, d.etag = s, etag
 	}

@@ -31,6 +31,7 @@ func NameIn(key string) string {
 func (d *Director) KeyOf(id ObjectID) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	key := d.names[id]
 	if id.Kind == spec.KindRealServer || id.Kind == spec.KindRealServerGroup {
 		// Its virtual server may have been renamed since.
@@ -45,8 +46,10 @@ func (d *Director) KeyOf(id ObjectID) string {
 func (d *Director) SetKey(id ObjectID, key string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
+	// After the rename, the old key can only come from a stale snapshot.
 	if was, known := d.names[id]; known && was == "" {
-		return // already renamed; the snapshot is stale
+		return
 	}
 	if key != id.Key {
 		d.names[id] = key

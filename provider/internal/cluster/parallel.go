@@ -21,6 +21,7 @@ func InParallel[T any](ctx context.Context, directors []*Director,
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	result := Outcomes[T]{}
+
 	for _, d := range directors {
 		wg.Go(func() {
 			var value T
@@ -28,11 +29,13 @@ func InParallel[T any](ctx context.Context, directors []*Director,
 			if d.Determined() {
 				value, err = call(ctx, d)
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			result[d.Name] = Outcome[T]{value, err}
 		})
 	}
+
 	wg.Wait()
 	return result
 }

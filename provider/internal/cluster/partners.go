@@ -11,8 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A director shows what the others do, so it has to know where they are. That is no part of what Terraform manages: no
-// plan has it, and no object depends on it.
+// A director reports the status of its partners, so it needs their endpoints. Terraform does not manage that list: no plan
+// shows it, and no object depends on it.
 
 // Introduce has each director know the others of the cluster, once all of them are known.
 func (c *Cluster) Introduce() {
@@ -21,6 +21,7 @@ func (c *Cluster) Introduce() {
 			return
 		}
 	}
+
 	for name, d := range c.Directors {
 		d.Partners = spec.Partners{}
 		for other, partner := range c.Directors {
@@ -39,18 +40,26 @@ const introductionTimeout = 2 * time.Second
 func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
 	ctx, cancel := context.WithTimeout(ctx, introductionTimeout)
 	defer cancel()
+
 	others, _ := c.Find(Without(c.DirectorNames(), placedOn))
 	sent := InParallel(ctx, others, func(ctx context.Context, d *Director) (none struct{}, _ error) {
 		if d.Partners == nil || d.introduced.Swap(true) {
 			return none, nil
 		}
+
 		// The shared snapshot would keep a failure for resources that need this director later in the apply.
 		s, err := d.Client.Snapshot(ctx)
-		if err != nil || s.Partners == nil || len(s.Partners) > 0 {
+		if err != nil {
 			return none, err
+		}
+
+		olderAgent := s.Partners == nil
+		if olderAgent || len(s.Partners) > 0 {
+			return none, nil
 		}
 		return none, d.Client.TellPartners(ctx, d.Partners)
 	})
+
 	for _, err := range sent.Errs() {
 		tflog.Warn(ctx, "failed to send the list of partners: "+err.Error())
 	}
@@ -66,10 +75,17 @@ func (d *Director) TellPartners(ctx context.Context) {
 
 func (d *Director) sendPartners(ctx context.Context) {
 	s, err := d.Snapshot(ctx)
-	if err == nil && s.Partners != nil && !s.Limited && !maps.Equal(s.Partners, d.Partners) {
-		err = d.Client.TellPartners(ctx, d.Partners)
-	}
 	if err != nil {
+		d.partnersErr.Store(&err)
+		return
+	}
+
+	olderAgent := s.Partners == nil
+	if olderAgent || s.Limited || maps.Equal(s.Partners, d.Partners) {
+		return
+	}
+
+	if err := d.Client.TellPartners(ctx, d.Partners); err != nil {
 		d.partnersErr.Store(&err)
 	}
 }

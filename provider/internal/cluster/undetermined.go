@@ -40,6 +40,7 @@ func (c *Cluster) warnOfUndetermined(diags *diag.Diagnostics) {
 	if len(names) == 0 {
 		return
 	}
+
 	then := "The apply fails unless lvs-agent is reachable by then. To wait for it, set wait_for_directors in the provider."
 	if c.Wait > 0 {
 		then = fmt.Sprintf("The apply waits up to %s for lvs-agent, and checks the changes then.", c.Wait)

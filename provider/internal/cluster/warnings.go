@@ -16,6 +16,7 @@ func (c *Cluster) AddDirectorWarnings(diags *diag.Diagnostics, directors []*Dire
 	for _, w := range versionWarnings(directors) {
 		c.warnOnce(diags, "Directors Have Different Versions", w.String()+".")
 	}
+
 	for _, d := range directors {
 		for _, w := range d.warnings() {
 			c.warnOnce(diags, "Director Reports a Warning", fmt.Sprintf("director %s: %s", d.Name, w.Paragraph()))
@@ -31,11 +32,13 @@ func (d *Director) clientCertificateWarnings() spec.Warnings {
 	if !d.Determined() || d.Client.Certificate() == nil {
 		return nil
 	}
+
 	own := d.Client.Certificate()
 	when := spec.EndsSoon(own.NotBefore, own.NotAfter, time.Now())
 	if when == "" {
 		return nil
 	}
+
 	return spec.Warnings{{
 		Code: spec.WarningClientCertificateEnds, Fix: spec.RenewCertificate,
 		Message: fmt.Sprintf("The provider's client certificate %s, and directors reject it after expiry", when),
@@ -46,6 +49,7 @@ func (d *Director) clientCertificateWarnings() spec.Warnings {
 func (c *Cluster) warnOnce(diags *diag.Diagnostics, summary, text string) {
 	c.warned.mu.Lock()
 	defer c.warned.mu.Unlock()
+
 	if c.warned.texts == nil {
 		c.warned.texts = map[string]bool{}
 	}
@@ -63,6 +67,7 @@ func versionWarnings(directors []*Director) (all spec.Warnings) {
 		d.mu.Lock()
 		read := d.read
 		d.mu.Unlock()
+
 		switch {
 		case read == nil:
 		case version == "":

@@ -15,6 +15,7 @@ func anycastConflicts[Spec any](v view, o Object[Spec]) spec.FieldErrors {
 	errs := v.onAny(o.Directors, func(director string, after spec.Desired) spec.FieldErrors {
 		return after.AnycastConflicts(o.ID.Key, o.Spec(director))
 	})
+
 	for i, e := range errs {
 		errs[i].Pointer = o.Pointer("", e.Pointer)
 		if strings.HasPrefix(e.Pointer, spec.PointerToServers) {
@@ -29,7 +30,8 @@ func routerIDConflicts(v view, o Object[spec.BGPPeer]) (errs spec.FieldErrors) {
 	for _, director := range o.Directors {
 		id := o.Spec(director).RouterID
 		for name, other := range v.On(director).After.BGPPeers {
-			if name != o.ID.Key && id.IsValid() && other.RouterID.IsValid() && id != other.RouterID {
+			bothSet := id.IsValid() && other.RouterID.IsValid()
+			if name != o.ID.Key && bothSet && id != other.RouterID {
 				errs = append(errs, spec.FieldError{Pointer: o.Pointer(director, "/router_id"), Detail: fmt.Sprintf(
 					"another BGP peer sets the router ID of %s to %s: a director has only one", director, other.RouterID)})
 				break
@@ -43,7 +45,8 @@ func instanceConflicts(v view, o Object[spec.VRRPInstance]) (errs spec.FieldErro
 	for _, director := range o.Directors {
 		planned := spec.Desired{VRRPInstances: v.On(director).After.VRRPInstances}
 		for _, e := range planned.FitVRRPInstance(o.ID.Key, o.Spec(director)).Conflicts {
-			if e.Pointer = o.Pointer(director, e.Pointer); !slices.Contains(errs, e) {
+			e.Pointer = o.Pointer(director, e.Pointer)
+			if !slices.Contains(errs, e) {
 				errs = append(errs, e)
 			}
 		}
@@ -66,7 +69,8 @@ func lookalike[Spec any](v view, o Object[Spec], names func(spec.Desired) map[st
 
 func settingsSyncConflicts(v view, o Object[spec.IPVSSettings]) spec.FieldErrors {
 	return v.onAny(o.Directors, func(director string, after spec.Desired) spec.FieldErrors {
-		return spec.Desired{VirtualServers: after.VirtualServers, RealServers: after.RealServers}.FitIPVSSettings(o.Spec(director)).Conflicts
+		services := spec.Desired{VirtualServers: after.VirtualServers, RealServers: after.RealServers}
+		return services.FitIPVSSettings(o.Spec(director)).Conflicts
 	})
 }
 
@@ -83,11 +87,14 @@ func serverSyncConflicts(v view, o Object[spec.RealServer]) spec.FieldErrors {
 	if err != nil {
 		return spec.FieldErrors{{Pointer: "/address", Detail: err.Error()}}
 	}
+
 	return v.onAny(o.Directors, func(_ string, after spec.Desired) spec.FieldErrors {
 		service, planned := after.VirtualServers[key.VirtualServer]
 		if !planned {
 			return nil
 		}
+
+		// The rule for the virtual server covers its sorry server.
 		service.SorryServer = nil
 		return syncConflicts(after.IPVSSettings, spec.Desired{
 			VirtualServers: map[string]spec.VirtualServer{key.VirtualServer: service},
@@ -101,6 +108,7 @@ func syncConflicts(settings *spec.IPVSSettings, object spec.Desired, pointer str
 	if settings == nil {
 		return nil
 	}
+
 	var errs spec.FieldErrors
 	for _, e := range object.FitIPVSSettings(*settings).Conflicts {
 		errs = append(errs, spec.FieldError{Pointer: pointer, Detail: e.Detail})

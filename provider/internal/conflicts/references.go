@@ -32,6 +32,7 @@ func (o Object[Spec]) refersTo(v view, pointer string, kind spec.Kind, names ...
 		if name == "" {
 			continue
 		}
+
 		v.referrers[to] = cmp.Or(v.referrers[to], o.TypeName+" "+o.ID.Key)
 		if renamed := v.RenamedTo(to); renamed != "" && len(v.Having(to)) == 0 {
 			errs = append(errs, spec.FieldError{Pointer: pointer, Detail: fmt.Sprintf("this plan renames %s %q to %q: use %s here, so "+
@@ -55,6 +56,7 @@ func (p *Plan) checkFollow(o Object[spec.VirtualServer]) spec.FieldErrors {
 		having = v.Having(instanceID(instance))
 		deleted = slices.DeleteFunc(slices.Clone(o.Directors), func(d string) bool { return !v.On(d).Removed[instanceID(instance)] })
 	})
+
 	switch absent := cluster.Without(o.Directors, having); {
 	case len(having) > 0 && len(absent) > 0:
 		return spec.FieldErrors{{Pointer: "/directors", Detail: fmt.Sprintf(
@@ -84,16 +86,22 @@ func (p *Plan) removeInstance(name string, directors []string) spec.FieldErrors 
 			}
 		}
 	})
-	if slices.Sort(followers); len(followers) == 0 || p.staysElsewhere(name, directors) {
+
+	slices.Sort(followers)
+	if len(followers) == 0 || p.staysElsewhere(name, directors) {
 		return nil
 	}
+
 	return spec.FieldErrors{{Pointer: "/name",
 		Detail: fmt.Sprintf("virtual server %s: %s", diagnostic.JoinNames(slices.Compact(followers)), followsDeleted(name))}}
 }
 
 // staysElsewhere reports whether the instance passes to another resource of the same plan, and so is not deleted.
 func (p *Plan) staysElsewhere(instance string, directors []string) bool {
-	return !slices.ContainsFunc(directors, func(d string) bool {
-		return !p.transfers.AwaitTransfer(d, instanceID(instance))
-	})
+	for _, director := range directors {
+		if !p.transfers.AwaitTransfer(director, instanceID(instance)) {
+			return false
+		}
+	}
+	return true
 }

@@ -46,7 +46,15 @@ func (p *Plan) with(use func(view)) {
 
 // NewPlan returns a Plan. transfers distinguishes a moved object from a deleted one.
 func NewPlan(state *plan.State, transfers *ownership.Transfers) *Plan {
-	return &Plan{state, transfers, index{byEndpoint: map[string]string{}, serverResources: map[string]string{}, referrers: map[cluster.ObjectID]string{}}}
+	return &Plan{
+		state:     state,
+		transfers: transfers,
+		index: index{
+			byEndpoint:      map[string]string{},
+			serverResources: map[string]string{},
+			referrers:       map[cluster.ObjectID]string{},
+		},
+	}
 }
 
 // Object is an object that exists after the plan.
@@ -79,13 +87,17 @@ func (r Rules[Spec]) Add(p *Plan, o Object[Spec]) (errs spec.FieldErrors) {
 			errs = r.onAdd(v, o)
 		}
 		errs = append(errs, anycastConflicts(v, o)...)
+
 		for _, name := range o.Directors {
 			d := v.On(name)
 			d.Planned[o.ID] = true
-			_ = d.After.Set(spec.Change{Kind: o.ID.Kind, Key: o.ID.Key, Value: o.Spec(name)}) // validation reports an invalid key
+			// Set fails for an invalid key, which validation reports.
+			_ = d.After.Set(spec.Change{Kind: o.ID.Kind, Key: o.ID.Key, Value: o.Spec(name)})
 		}
+
 		errs = append(errs, v.abandonedName(o.ID, o.Directors)...)
 	})
+
 	if r.afterAdd != nil {
 		errs = append(errs, r.afterAdd(p, o)...)
 	}
@@ -133,9 +145,11 @@ func (r Rules[Spec]) Warnings(p *Plan, s *spec.Snapshot, o Object[Spec]) (all sp
 // nil if none remain.
 func (r Rules[Spec]) DropDeferred(s *spec.Snapshot, key string, err error) error {
 	apiErr, ok := errors.AsType[*client.Error](err)
-	if r.deferred == nil || !ok || apiErr.Problem.Status != http.StatusConflict || len(apiErr.Problem.Errors) == 0 {
+	listsConflicts := ok && apiErr.Problem.Status == http.StatusConflict && len(apiErr.Problem.Errors) > 0
+	if r.deferred == nil || !listsConflicts {
 		return err
 	}
+
 	apiErr.Problem.Errors = slices.DeleteFunc(apiErr.Problem.Errors, func(e spec.FieldError) bool { return r.deferred(s, key, e) })
 	if len(apiErr.Problem.Errors) == 0 {
 		return nil

@@ -21,7 +21,8 @@ type plannedService struct {
 
 // service returns a planned virtual server. A real server that refers to one is planned after it, and has to fit this form.
 func (v view) service(name string) (s plannedService, planned bool) {
-	if s.directors = v.Having(plan.Service(name)); len(s.directors) > 0 {
+	s.directors = v.Having(plan.Service(name))
+	if len(s.directors) > 0 {
 		s.spec, planned = v.On(s.directors[0]).After.VirtualServers[name]
 	}
 	return s, planned
@@ -29,7 +30,9 @@ func (v view) service(name string) (s plannedService, planned bool) {
 
 // endpointConflicts reports another virtual server that is planned for the same address and port.
 func endpointConflicts(v view, o Object[spec.VirtualServer]) (errs spec.FieldErrors) {
-	name, service := o.ID.Key, o.Spec("")
+	name := o.ID.Key
+	service := o.Spec("")
+
 	for _, director := range o.Directors {
 		at := director + " " + service.Endpoint()
 		if other, taken := v.byEndpoint[at]; taken && other != name {
@@ -43,12 +46,18 @@ func endpointConflicts(v view, o Object[spec.VirtualServer]) (errs spec.FieldErr
 		}
 		v.byEndpoint[at] = name
 	}
+
+	// Two services with different endpoints can overlap only if one of them has additional ports.
 	others := v.withAdditionalPorts
 	if service.HasAdditionalPorts() {
-		others, v.withAdditionalPorts = slices.Compact(slices.Sorted(maps.Values(v.byEndpoint))), append(v.withAdditionalPorts, name)
+		others = slices.Compact(slices.Sorted(maps.Values(v.byEndpoint)))
+		v.withAdditionalPorts = append(v.withAdditionalPorts, name)
 	}
+
 	for _, other := range others {
-		if s, _ := v.service(other); other != name && len(cluster.Without(o.Directors, s.directors)) < len(o.Directors) {
+		s, _ := v.service(other)
+		sharesDirector := slices.ContainsFunc(o.Directors, func(d string) bool { return slices.Contains(s.directors, d) })
+		if other != name && sharesDirector {
 			errs = append(errs, service.PortConflict(&s.spec, fmt.Sprintf("virtual server %q of this configuration", other))...)
 		}
 	}
@@ -58,7 +67,9 @@ func endpointConflicts(v view, o Object[spec.VirtualServer]) (errs spec.FieldErr
 // addServers records a resource that has real servers of a virtual server, and reports one of the other type.
 func addServers[Spec any](v view, o Object[Spec]) (errs spec.FieldErrors) {
 	service := cluster.NameIn(o.ID.Key)
-	if v.serverResources[service] = cmp.Or(v.serverResources[service], o.TypeName); v.serverResources[service] != o.TypeName {
+	v.serverResources[service] = cmp.Or(v.serverResources[service], o.TypeName)
+
+	if v.serverResources[service] != o.TypeName {
 		errs = spec.FieldErrors{{Pointer: "/virtual_server", Detail: fmt.Sprintf(
 			"virtual server %q has both lvs_real_server and lvs_real_server_group resources: a group owns all real "+
 				"servers, so use only one of the two", service)}}
@@ -75,6 +86,7 @@ func (v view) fit(name string, directors []string,
 	if !ok {
 		return nil, false
 	}
+
 	if absent := cluster.Without(directors, service.directors); len(absent) > 0 {
 		errs = append(errs, spec.FieldError{Pointer: "/directors", Detail: fmt.Sprintf(
 			"virtual server %q is not on %s: set directors = lvs_virtual_server.….directors, using the name of that "+
@@ -86,9 +98,13 @@ func (v view) fit(name string, directors []string,
 // concernsOwnedServer reports whether a conflict of a service is with a real server that has a resource. Terraform plans
 // that resource after the service, and its plan decides whether the two fit.
 func concernsOwnedServer(s *spec.Snapshot, service string, conflict spec.FieldError) bool {
-	server, is := strings.CutPrefix(conflict.Pointer, spec.PointerToServers)
-	return is && (s.Ownerships.Get(spec.KindRealServer, cluster.JoinKey(service, server)).Owner != "" ||
-		s.Ownerships.Get(spec.KindRealServerGroup, service).Owner != "")
+	server, concernsServer := strings.CutPrefix(conflict.Pointer, spec.PointerToServers)
+	if !concernsServer {
+		return false
+	}
+
+	return s.Ownerships.Get(spec.KindRealServer, cluster.JoinKey(service, server)).Owner != "" ||
+		s.Ownerships.Get(spec.KindRealServerGroup, service).Owner != ""
 }
 
 // loopWarnings warns of planned real servers that are a director of their virtual server, unless that follows a VRRP
@@ -100,12 +116,14 @@ func (v view) loopWarnings(s *spec.Snapshot, service, pointer string,
 	if !ok || len(planned.directors) < 2 {
 		return nil
 	}
+
 	byAddress := map[netip.AddrPort]spec.RealServer{}
 	for address, server := range servers {
 		if parsed, err := netip.ParseAddrPort(address); err == nil {
 			byAddress[parsed] = server
 		}
 	}
+
 	for _, server := range planned.spec.ReturnsTo(s.Addresses, byAddress) {
 		warnings = append(warnings, spec.Warning{
 			Code: spec.WarningForwardingLoop, Object: spec.KindVirtualServer.Named(service), Pointer: pointer,

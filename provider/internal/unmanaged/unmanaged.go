@@ -31,24 +31,34 @@ func Find(snapshots map[string]*spec.Snapshot) []Object {
 	bySubject := map[spec.Subject]Object{}
 	for _, director := range slices.Sorted(maps.Keys(snapshots)) {
 		for _, u := range snapshots[director].Unmanaged {
-			bySubject[u.Subject] = Object{"lvs_" + string(u.Kind), u.Name, append(bySubject[u.Subject].Directors, director), u.Creator}
+			bySubject[u.Subject] = Object{
+				Type:      "lvs_" + string(u.Kind),
+				ImportID:  u.Name,
+				Directors: append(bySubject[u.Subject].Directors, director),
+				CreatedBy: u.Creator,
+			}
 		}
 	}
+
 	all := []Object{}
 	for subject, o := range bySubject {
 		if !isOwnedThere(snapshots, subject, o.Directors) {
 			all = append(all, o)
 		}
 	}
-	slices.SortFunc(all, func(a, b Object) int { return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.ImportID, b.ImportID)) })
+
+	slices.SortFunc(all, func(a, b Object) int {
+		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.ImportID, b.ImportID))
+	})
 	return all
 }
 
 // isOwnedThere reports whether a director knows a resource that puts the object on these directors too.
 func isOwnedThere(snapshots map[string]*spec.Snapshot, subject spec.Subject, directors []string) bool {
 	for _, s := range snapshots {
-		if is := s.OwnershipOf(subject.Kind, subject.Name); is.Owner != "" &&
-			!slices.ContainsFunc(directors, func(d string) bool { return !is.BelongsOn(snapshots[d]) }) {
+		ownership := s.OwnershipOf(subject.Kind, subject.Name)
+		excludes := func(director string) bool { return !ownership.BelongsOn(snapshots[director]) }
+		if ownership.Owner != "" && !slices.ContainsFunc(directors, excludes) {
 			return true
 		}
 	}
@@ -56,17 +66,21 @@ func isOwnedThere(snapshots map[string]*spec.Snapshot, subject spec.Subject, dir
 }
 
 // Claim records on the directors that a resource manages an object that it has never written to, as after an import.
-func Claim(ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Director, id cluster.ObjectID, resource string, how spec.Management) {
+func Claim(ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Director, id cluster.ObjectID,
+	resource string, how spec.Management,
+) {
 	for _, d := range directors {
 		s, err := d.Snapshot(ctx)
 		if err != nil || s.Ownerships.Get(id.Kind, id.Key).Creator == "" {
 			continue
 		}
+
 		// A note replaces an equal one, so the IDs are constant. It stays until a resource writes to the object.
 		note := spec.PlanNoteRequest{Kind: id.Kind, Key: id.Key, PlanIntent: spec.PlanIntent{Plan: "import", Manages: how}}
 		if how == spec.ManagedInState {
 			note.Plan = resource
 		}
+
 		if _, err := d.Client.AddPlanNote(ctx, note); err != nil {
 			diags.AddWarning("Import Was Not Recorded", err.Error()+"\n\nPlans may report the object as unmanaged until a refresh succeeds.")
 		}
@@ -89,16 +103,22 @@ func (r *Reporter) Report(ctx context.Context, diags *diag.Diagnostics, policy c
 ) (drift string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if policy == cluster.UnmanagedIsIgnored || !slices.ContainsFunc(directors, func(d *cluster.Director) bool { return !r.reported[d.Name] }) {
+
+	anyUncovered := slices.ContainsFunc(directors, func(d *cluster.Director) bool { return !r.reported[d.Name] })
+	if policy == cluster.UnmanagedIsIgnored || !anyUncovered {
 		return ""
 	}
+
 	var lines, names []string
 	for _, o := range Find(cluster.Snapshots(ctx, directors).Values()) {
-		if (o.Type != "lvs_"+string(own.Kind) || o.ImportID != own.Key) && slices.ContainsFunc(o.Directors, func(d string) bool { return !r.reported[d] }) {
+		isOwn := o.Type == "lvs_"+string(own.Kind) && o.ImportID == own.Key
+		isNew := slices.ContainsFunc(o.Directors, func(d string) bool { return !r.reported[d] })
+		if isNew && !isOwn {
 			names = append(names, o.Type+" "+o.ImportID)
 			lines = append(lines, fmt.Sprintf("  %s %s on %s, created by %q", o.Type, o.ImportID, strings.Join(o.Directors, ", "), o.CreatedBy))
 		}
 	}
+
 	if r.reported == nil {
 		r.reported = map[string]bool{}
 	}
@@ -108,12 +128,14 @@ func (r *Reporter) Report(ctx context.Context, diags *diag.Diagnostics, policy c
 	if lines == nil {
 		return ""
 	}
+
 	if len(lines) > maxListed {
 		lines = append(lines[:maxListed], fmt.Sprintf("  and %d more: see the data source lvs_unmanaged_objects", len(names)-maxListed))
 	}
 	diags.AddWarning("Directors Have Unmanaged Objects", "These were created through the API, and no resource manages them:\n\n"+
 		strings.Join(lines, "\n")+"\n\nAn apply leaves them in service. Import them, or delete them through the API. "+
 		`If another tool manages them, set on_unmanaged = "ignore" in the provider.`)
+
 	if policy != cluster.UnmanagedIsDrift {
 		return ""
 	}
