@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -20,62 +19,46 @@ import (
 // preflight sends a dry run to all directors before writing to any. It returns those that accept the change, and the names
 // of unreachable ones that the plan allows to skip. prior is empty for a create.
 func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *diag.Diagnostics, schemaType attr.Type,
-	w *write[Spec], m M, prior *placement.Model,
-	verb string,
+	w *write[Spec], m M, prior *placement.Model, verb string,
 	targets []*cluster.Director, options func(*cluster.Director) client.PutOptions,
 ) (ready []*cluster.Director, skipped []string) {
-	key := m.Key()
-	r.missed.Spare(targets, r.kind.id(key))
+	r.missed.Spare(targets, r.kind.id(m.Key()))
 	r.missed.CleanUp(ctx, diags, targets)
-	down := r.unreachableDirectors(ctx, targets)
-	dryRun := func(ctx context.Context, d *cluster.Director) (unresolved bool, _ error) {
-		if err := down[d.Name]; err != nil {
-			return false, err
-		}
-		o := r.withElsewhere(ctx, d, m, w.options(d, options(d)))
-		o.DryRun = true
-		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
-			return false, err
-		}
-		object, err := r.kind.collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), w.want(d.Name), o)
-		if err == nil && len(object.Unresolved) > 0 {
-			return true, rejection(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
-		}
-		return false, err
-	}
-	dryRuns := cluster.InParallel(ctx, targets, dryRun)
-	if others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), m.Placement().DirectorNames())); hasConflict(dryRuns) && len(others) > 0 {
-		r.missed.CleanUp(ctx, diags, others) // only they may know that the other object was destroyed
-		dryRuns = cluster.InParallel(ctx, targets, dryRun)
-	}
-	if w.tripping = r.permitTrips(ctx, diags, key, dryRuns); w.tripping != nil {
-		tripping, _ := r.cluster.Find(w.tripping)
-		maps.Copy(dryRuns, cluster.InParallel(ctx, tripping, dryRun))
-	}
+
+	dryRuns := r.sendDryRuns(ctx, diags, w, m, targets, options)
+	anyAccepted := len(dryRuns.Values()) > 0
+
 	failed := map[string]error{}
-	accepted := len(dryRuns.Values()) > 0
 	var taken []*cluster.Director
 	for _, d := range targets {
-		switch err := dryRuns[d.Name].Err; {
+		err := dryRuns[d.Name].Err
+		unresolved := dryRuns[d.Name].Value
+
+		// A director may have returned since the plan, which therefore does not restore the objects that it missed.
+		outOfDate := unresolved && anyAccepted && !prior.StatusOn(d.Name).WasRead()
+
+		switch {
 		case err == nil:
 			ready = append(ready, d)
-		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
-			m.Placement().StatusUnknown(d.Name):
+
+		case r.maySkip(err) && m.Placement().StatusUnknown(d.Name):
 			diags.AddWarning("Director Unreachable",
 				fmt.Sprintf("director %s was skipped: %s", d.Name, diagnostic.UnreachableText(err)))
 			skipped = append(skipped, d.Name)
-		case dryRuns[d.Name].Value && accepted && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
-			!prior.StatusOn(d.Name).WasRead():
-			// The director may have returned since the plan, which therefore does not restore what it missed.
+
+		case outOfDate && r.skipsUnreachable():
 			diags.AddWarning("Director Is Out of Date", fmt.Sprintf("%v. The director was skipped. If it was unreachable during "+
 				"the plan, apply again to bring it up to date.", err))
 			skipped = append(skipped, d.Name)
+
 		case client.IsStatus(err, http.StatusPreconditionFailed):
 			taken = append(taken, d)
+
 		default:
 			failed[d.Name] = err
 		}
 	}
+
 	r.addErrors(diags, schemaType, m, verb, failed)
 	if len(taken) > 0 {
 		r.addExistsError(ctx, diags, m, verb, taken)
@@ -86,9 +69,50 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 	return ready, skipped
 }
 
-func hasConflict(dryRuns cluster.Outcomes[bool]) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(dryRuns.Errs())), func(err error) bool { return client.IsStatus(err, http.StatusConflict) })
+// sendDryRuns returns how each target responds to a dry run of the write, and sets w.tripping. The value of a failed outcome
+// is true if the director only lacks objects that the write refers to.
+func (r *clusterResource[Spec, State, M]) sendDryRuns(ctx context.Context, diags *diag.Diagnostics, w *write[Spec], m M,
+	targets []*cluster.Director, options func(*cluster.Director) client.PutOptions,
+) cluster.Outcomes[bool] {
+	key := m.Key()
+	down := r.unreachableDirectors(ctx, targets)
+
+	dryRun := func(ctx context.Context, d *cluster.Director) (unresolved bool, _ error) {
+		if err := down[d.Name]; err != nil {
+			return false, err
+		}
+
+		o := r.withElsewhere(ctx, d, m, w.options(d, options(d)))
+		o.DryRun = true
+		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
+			return false, err
+		}
+
+		object, err := r.kind.collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), w.want(d.Name), o)
+		if err == nil && len(object.Unresolved) > 0 {
+			return true, rejection(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
+		}
+		return false, err
+	}
+	dryRuns := cluster.InParallel(ctx, targets, dryRun)
+
+	// A conflict may be with a destroyed object, whose missed delete only the other directors have recorded.
+	others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), m.Placement().DirectorNames()))
+	if len(others) > 0 && anyError(dryRuns.Errs(), isConflict) {
+		r.missed.CleanUp(ctx, diags, others)
+		dryRuns = cluster.InParallel(ctx, targets, dryRun)
+	}
+
+	// A director that may let a tracker fail still has to accept the rest of the change.
+	w.tripping = r.permitTrips(ctx, diags, key, dryRuns)
+	if w.tripping != nil {
+		tripping, _ := r.cluster.Find(w.tripping)
+		maps.Copy(dryRuns, cluster.InParallel(ctx, tripping, dryRun))
+	}
+	return dryRuns
 }
+
+func isConflict(err error) bool { return client.IsStatus(err, http.StatusConflict) }
 
 // setWritten sets the model from the directors' responses, and returns the status of the object on each.
 func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spec,
@@ -97,6 +121,7 @@ func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spe
 	if len(written) > 0 {
 		m.FromSpecs(written)
 	}
+
 	statuses := map[string]*placement.Status{}
 	for name := range written {
 		statuses[name] = &placement.Status{State: placement.InSync}
@@ -104,21 +129,29 @@ func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spe
 	for _, name := range skipped {
 		statuses[name] = &placement.Status{State: placement.NotApplied}
 	}
+
 	m.Placement().SetStatuses(statuses)
 	return statuses
 }
 
+// putTo returns the function that writes the object to one director.
 func (r *clusterResource[Spec, State, M]) putTo(w *write[Spec], m M, want func(director string) Spec, o ownership.Owner,
 	options client.PutOptions,
 ) func(context.Context, *cluster.Director) (Spec, error) {
 	if names := m.Placement().DirectorNames(); len(names) < len(r.cluster.Directors) {
 		options.Directors = names
 	}
+
 	return func(ctx context.Context, d *cluster.Director) (Spec, error) {
-		v, warnings, err := r.kind.put(ctx, d, m.Key(), want(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, w.options(d, options))))
+		planned := want(d.Name)
+		forDirector := r.withElsewhere(ctx, d, m, w.options(d, options))
+		forDirector = r.putOptions(ctx, d, m.Key(), o, forDirector)
+
+		v, warnings, err := r.kind.put(ctx, d, m.Key(), planned, forDirector)
 		if err != nil {
 			return v, err
 		}
+
 		w.warnings.Store(d.Name, warnings)
 		return v, r.restoreMaintenance(ctx, d, m)
 	}
@@ -128,16 +161,25 @@ func (r *clusterResource[Spec, State, M]) putTo(w *write[Spec], m M, want func(d
 func (r *clusterResource[Spec, State, M]) putOptions(ctx context.Context, d *cluster.Director, key string, o ownership.Owner,
 	options client.PutOptions,
 ) client.PutOptions {
-	options.Owner, options.Origin, options.Verify = o.ID, r.cluster.Origin, r.cluster.Verify
+	options.Owner = o.ID
+	options.Origin = r.cluster.Origin
+	options.Verify = r.cluster.Verify
+
+	// An imported resource replaces the previous owner at its first write.
 	options.Adopt = r.cluster.AdoptExisting || r.actingID(ctx, d, key, o) != o.ID
+
+	// A new resource adopts an object of the same name whose delete the director has missed.
 	if r.isLeftOver(ctx, nil, d, key) {
-		options.Adopt, options.CreateOnly = true, false
+		options.Adopt = true
+		options.CreateOnly = false
 	}
 	return options
 }
 
 // withElsewhere adds the references that a director need not resolve to the options of a write.
-func (r *clusterResource[Spec, State, M]) withElsewhere(ctx context.Context, d *cluster.Director, m M, o client.PutOptions) client.PutOptions {
+func (r *clusterResource[Spec, State, M]) withElsewhere(ctx context.Context, d *cluster.Director, m M,
+	o client.PutOptions,
+) client.PutOptions {
 	if r.kind.Elsewhere != nil {
 		o.Elsewhere = r.kind.Elsewhere(ctx, r.cluster, m.ToSpec(d.Name))
 	}

@@ -34,13 +34,16 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 		return
 	}
 	copyWriteOnly(m, config)
+
 	ctx, _, end := r.withTimeout(ctx, &resp.Diagnostics, m, "Create", timeouts.Value.Create)
 	defer end()
+
 	schemaType := req.Plan.Schema.Type()
 	targets, _ := r.cluster.Find(m.Placement().DirectorNames())
 	if !r.awaitNewDirectors(ctx, &resp.Diagnostics, targets, &placement.Model{}) {
 		return
 	}
+
 	key := m.Key()
 	w := r.beginWrite(ctx, &resp.Diagnostics, "Create", m, targets)
 	defer w.move.End()
@@ -50,17 +53,25 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 
 	// Check all directors before writing to any.
 	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
-	options := client.PutOptions{CreateOnly: !r.cluster.AdoptExisting, IdempotencyKey: rand.Text(),
-		Creates: ownership.FingerprintOf(ctx, req.Config)}
-	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, w, m, r.model().Placement(), "Create", targets,
-		func(d *cluster.Director) client.PutOptions { return r.putOptions(ctx, d, key, o, options) })
+	options := client.PutOptions{
+		CreateOnly:     !r.cluster.AdoptExisting,
+		IdempotencyKey: rand.Text(),
+		Creates:        ownership.FingerprintOf(ctx, req.Config),
+	}
+	optionsFor := func(d *cluster.Director) client.PutOptions { return r.putOptions(ctx, d, key, o, options) }
+	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, w, m, r.model().Placement(), "Create", targets, optionsFor)
 	if resp.Diagnostics.HasError() {
 		return
 	}
 
 	// Write to all of them, and undo it if one fails.
 	written := r.createOn(ctx, ready, m, r.putTo(w, m, w.want, o, options))
-	if failed := written.Errs(); len(failed) > 0 || len(ready) == 0 || !r.awaitMove(ctx, &resp.Diagnostics, "Create", w.move) {
+	failed := written.Errs()
+	succeeded := len(failed) == 0 && len(ready) > 0
+	if succeeded {
+		succeeded = r.awaitMove(ctx, &resp.Diagnostics, "Create", w.move)
+	}
+	if !succeeded {
 		r.addErrors(&resp.Diagnostics, schemaType, m, "Create", failed)
 		if !r.cluster.AdoptExisting {
 			r.rollBack(ctx, &resp.Diagnostics, m, o, ready, failed)
@@ -68,12 +79,13 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 		return
 	}
 
-	// Store the directors' responses.
-	r.addWarnings(&resp.Diagnostics, w, m, false)
+	r.addWarnings(&resp.Diagnostics, w, m, "Create")
 	r.deferRelease(w, m, o, written)
 	r.recordMissedWrite(ctx, m, m, o, skipped, nil)
 	r.noteWritten(ctx, &resp.Diagnostics, targets, written, key)
 	r.cluster.IntroduceOthers(ctx, m.Placement().DirectorNames())
+
+	// Store the directors' responses.
 	r.setWritten(m, written.Values(), skipped)
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
 	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
@@ -86,6 +98,7 @@ func (r *clusterResource[Spec, State, M]) createOn(ctx context.Context, director
 	if r.kind.Creation == nil {
 		return cluster.InParallel(ctx, directors, put)
 	}
+
 	plan := r.kind.Creation(ctx, rollout.Change[Spec]{Cluster: r.cluster, ID: r.kind.id(m.Key()), Keep: directors, Want: m.ToSpec})
 	return rollout.Run(ctx, plan, rollout.Writer[Spec]{
 		Put: func(ctx context.Context, d *cluster.Director, _ rollout.Step) (Spec, error) { return put(ctx, d) },
@@ -105,10 +118,17 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 		if err != nil {
 			continue
 		}
-		if _, exists := r.kind.find(s, id.Key); exists && !r.isLeftOver(ctx, directors, d, id.Key) && !r.transfers.MayCreate(d, s, id) {
+
+		if _, exists := r.kind.find(s, id.Key); !exists {
+			continue
+		}
+
+		mayTakeOver := r.isLeftOver(ctx, directors, d, id.Key) || r.transfers.MayCreate(d, s, id)
+		if !mayTakeOver {
 			on = append(on, d.Name)
 		}
 	}
+
 	if on != nil {
 		// Terraform merges warnings of the same summary, so each object has its own.
 		resp.Diagnostics.AddWarning(fmt.Sprintf("%s %s Already Exists", r.kind.Title, id.Key), fmt.Sprintf(
@@ -122,10 +142,11 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, diags *diag.Diagnostics, m M, verb string,
 	taken []*cluster.Director,
 ) {
-	rivals := cluster.InParallel(ctx, taken, func(ctx context.Context, d *cluster.Director) (bool, error) {
+	ownedByAlternative := cluster.InParallel(ctx, taken, func(ctx context.Context, d *cluster.Director) (bool, error) {
 		seen, err := r.kind.read(ctx, d, m.Key())
 		return slices.ContainsFunc(seen.kernelDrift, func(d spec.Drift) bool { return d.Field == drift.OwnerField }), err
 	}).Values()
+
 	found := cluster.InParallel(ctx, taken, func(ctx context.Context, d *cluster.Director) (string, error) {
 		object, err := r.kind.collection(d.Client).Get(ctx, m.Key())
 		if err != nil {
@@ -136,6 +157,7 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 		}
 		return "identical to this configuration", nil
 	})
+
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s %q already exists, and this resource did not create it:\n", r.kind.specKind(), m.Key())
 	for _, name := range slices.Sorted(maps.Keys(found)) {
@@ -145,10 +167,11 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 		}
 		fmt.Fprintf(&text, "  on %s: %s\n", name, what)
 	}
+
 	text.WriteString("\nTwo owners would undo each other's changes. ")
 	if verb == "Create" {
 		text.WriteString(r.importBlock(m.Key()))
-		if slices.Contains(slices.Collect(maps.Values(rivals)), true) {
+		if slices.Contains(slices.Collect(maps.Values(ownedByAlternative)), true) {
 			fmt.Fprintf(&text, "In the same apply, remove this configuration's %[1]s resources from the state:\n\n"+
 				"removed {\n  from = %[1]s.NAME\n  lifecycle {\n    destroy = false\n  }\n}\n\n",
 				r.kind.Alternative)
@@ -175,13 +198,21 @@ func resourceLabel(key string) string {
 func (r *clusterResource[Spec, State, M]) rollBack(ctx context.Context, diags *diag.Diagnostics, m M, o ownership.Owner,
 	tried []*cluster.Director, failed map[string]error,
 ) {
-	mine := slices.DeleteFunc(slices.Clone(tried), func(d *cluster.Director) bool {
-		return client.IsStatus(failed[d.Name], http.StatusPreconditionFailed)
+	// A failed precondition means that the director already had an object of this name.
+	mine := selectDirectors(tried, func(d *cluster.Director) bool {
+		return !client.IsStatus(failed[d.Name], http.StatusPreconditionFailed)
 	})
+
 	undone := cluster.InParallel(context.WithoutCancel(ctx), mine, func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
-		return r.kind.delete(ctx, d, m.Key(),
-			client.DeleteOptions{IfMatch: spec.ETag(m.ToSpec(d.Name)), Owner: o.ID, Undo: true, Verify: r.cluster.Verify, Origin: r.cluster.Origin})
+		return r.kind.delete(ctx, d, m.Key(), client.DeleteOptions{
+			IfMatch: spec.ETag(m.ToSpec(d.Name)),
+			Owner:   o.ID,
+			Undo:    true,
+			Verify:  r.cluster.Verify,
+			Origin:  r.cluster.Origin,
+		})
 	})
+
 	for _, name := range slices.Sorted(maps.Keys(undone.Errs())) {
 		diags.AddError(r.unableTo("Undo")+" Creation",
 			fmt.Sprintf("the object may remain on director %s: delete or import it (%v)", name, undone[name].Err))

@@ -35,12 +35,12 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	if resp.Diagnostics.HasError() || !r.ready(&resp.Diagnostics, "Delete") {
 		return
 	}
+
 	ctx, limit, end := r.withTimeout(ctx, &resp.Diagnostics, m, "Delete", timeouts.Value.Delete)
 	defer end()
 
 	// Find the directors that have the object.
-	o, plan := ownership.Read(ctx, req.Private), private.Get(ctx, req.Private, privatePlan)
-	recreated := private.Get(ctx, req.Private, privateCreates) == m.Key()
+	o := ownership.Read(ctx, req.Private)
 	targets, _ := r.cluster.Find(m.Placement().DirectorNames())
 	targets = append(targets, r.renamedDirectors(ctx, m, o)...)
 	r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, m, nil, o)
@@ -48,61 +48,126 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 		return
 	}
 
-	// Delete it on all that are reachable.
 	down := r.unreachableDirectors(ctx, targets)
-	if r.rejectUnplannedDelete(ctx, &resp.Diagnostics, m, targets); resp.Diagnostics.HasError() {
+	r.rejectUnplannedDelete(ctx, &resp.Diagnostics, m, targets)
+	if resp.Diagnostics.HasError() {
 		return
 	}
+
+	// The object has to stay while another one is yet to take its VIPs.
 	r.followNames(ctx, targets, m, m.Key(), o)
+	plan := private.Get(ctx, req.Private, privatePlan)
 	move := r.beginMove(ctx, &resp.Diagnostics, "Delete", m, vipmove.Object{Directors: targets, Deletes: true, Plan: plan})
 	defer move.End()
 	if resp.Diagnostics.HasError() {
 		return
 	}
-	release := len(move.Keeps) > 0
-	remove := func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
-		o, err := o, down[d.Name]
-		if err == nil && o.ID == "" && plan != "" {
-			o, err = r.taintedOwner(ctx, d, m.Key(), plan, recreated)
-		}
-		if err != nil {
-			return "", err
-		}
-		return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Plan: plan, Release: release})
+
+	removed, blocked := r.deleteEverywhere(ctx, m, targets, deletion{
+		owner:     o,
+		plan:      plan,
+		recreated: private.Get(ctx, req.Private, privateCreates) == m.Key(),
+		release:   len(move.Keeps) > 0,
+		down:      down,
+	})
+	if blocked != nil {
+		r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Delete", removed.Errs())
+		r.addUnplannedError(&resp.Diagnostics, m, blocked, "may get the traffic")
+		return
 	}
-	// A director that missed the plan has no note of a transfer, so it follows the others.
-	unplanned := unplannedDirectors(m.Placement(), targets)
-	removed := cluster.InParallel(ctx, slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return slices.Contains(unplanned, d) }), remove)
-	if r.cluster.Verify && len(removed) > 0 && len(removed.Values()) == 0 { // it has none to follow, and is about to take over
-		if i := slices.IndexFunc(unplanned, func(d *cluster.Director) bool { return down[d.Name] == nil }); i >= 0 {
-			r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Delete", removed.Errs())
-			r.addUnplannedError(&resp.Diagnostics, m, unplanned[i], "may get the traffic")
-			return
-		}
-	}
-	release = release || slices.Contains(slices.Collect(maps.Values(removed.Values())), spec.KeptTransferred)
-	if len(removed.Values()) > 0 && plan != "" {
-		plan = rand.Text() // its notes belong to other plans, whose remaining writes it must not wait for
-	}
-	maps.Copy(removed, cluster.InParallel(ctx, unplanned, remove))
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
+
+	// Record which directors have missed the delete.
 	failed := r.skipDeletes(ctx, &resp.Diagnostics, m, o, removed.Errs())
 	r.missed.Written(ctx, slices.Collect(maps.Keys(removed.Values())), r.kind.id(m.Key()))
 	r.missed.CleanUp(ctx, &resp.Diagnostics, targets)
 	r.addBookkeepingWarnings(&resp.Diagnostics)
 
 	// Wait for connections that drain.
-	leaving := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return removed[d.Name].Err != nil })
+	leaving := selectDirectors(targets, func(d *cluster.Director) bool { return removed[d.Name].Err == nil })
 	maps.Copy(failed, r.awaitGone(ctx, m, leaving, limit))
 	r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Delete", failed)
 }
 
+// deletion has what the requests of one destroy share.
+type deletion struct {
+	owner ownership.Owner
+	// plan is the ID of the plan, or "" if it is not known.
+	plan string
+	// recreated means that the plan replaces the resource under the same key.
+	recreated bool
+	// release gives up ownership, but leaves the object in service.
+	release bool
+	// down has the directors that get no request, with the reason.
+	down map[string]error
+}
+
+// deleteEverywhere deletes the object on the directors that the plan reached, and then on the rest. Those have no plan notes,
+// so they do what the first ones did. If all of the first ones fail, it stops and returns a director that is blocked by that.
+func (r *clusterResource[Spec, State, M]) deleteEverywhere(ctx context.Context, m M, targets []*cluster.Director,
+	del deletion,
+) (removed cluster.Outcomes[spec.KeptReason], blocked *cluster.Director) {
+	unplanned := unplannedDirectors(m.Placement(), targets)
+	planned := selectDirectors(targets, func(d *cluster.Director) bool { return !slices.Contains(unplanned, d) })
+
+	removed = r.deleteOn(ctx, planned, m.Key(), del)
+	responses := slices.Collect(maps.Values(removed.Values()))
+
+	// A director that is about to take over must not lose an object that the plan may replace.
+	allFailed := len(removed) > 0 && len(responses) == 0
+	if allFailed && r.cluster.Verify {
+		for _, d := range unplanned {
+			if del.down[d.Name] == nil {
+				return removed, d
+			}
+		}
+	}
+
+	if slices.Contains(responses, spec.KeptTransferred) {
+		del.release = true
+	}
+
+	// Any notes on the remaining directors belong to other plans, whose writes they must not wait for. A new ID matches none.
+	if len(responses) > 0 && del.plan != "" {
+		del.plan = rand.Text()
+	}
+
+	maps.Copy(removed, r.deleteOn(ctx, unplanned, m.Key(), del))
+	return removed, nil
+}
+
+// deleteOn deletes an object on several directors in parallel.
+func (r *clusterResource[Spec, State, M]) deleteOn(ctx context.Context, directors []*cluster.Director, key string,
+	del deletion,
+) cluster.Outcomes[spec.KeptReason] {
+	tainted := del.owner.ID == "" && del.plan != ""
+
+	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (_ spec.KeptReason, err error) {
+		if err := del.down[d.Name]; err != nil {
+			return "", err
+		}
+
+		owner := del.owner
+		if tainted {
+			owner, err = r.taintedOwner(ctx, d, key, del)
+			if err != nil {
+				return "", err
+			}
+		}
+
+		return r.destroy(ctx, d, key, owner, client.DeleteOptions{Plan: del.plan, Release: del.release})
+	})
+}
+
 // rejectUnplannedDelete protects a director with traffic that was unreachable during the plan. It has no plan notes, so it
 // would not keep the object in service for its replacement.
-func (r *clusterResource[Spec, State, M]) rejectUnplannedDelete(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director) {
+func (r *clusterResource[Spec, State, M]) rejectUnplannedDelete(ctx context.Context, diags *diag.Diagnostics, m M,
+	targets []*cluster.Director,
+) {
 	if !r.cluster.Verify {
 		return
 	}
+
 	for _, d := range unplannedDirectors(m.Placement(), targets) {
 		if s := r.cluster.CurrentSnapshots(ctx)[d.Name]; s != nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {
 			r.addUnplannedError(diags, m, d, "has traffic")
@@ -117,9 +182,12 @@ func (r *clusterResource[Spec, State, M]) addUnplannedError(diags *diag.Diagnost
 
 // unplannedDirectors returns the targets that the last refresh did not reach.
 func unplannedDirectors(p *placement.Model, targets []*cluster.Director) []*cluster.Director {
-	return slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool {
+	return selectDirectors(targets, func(d *cluster.Director) bool {
 		status := p.StatusOn(d.Name)
-		return status == nil || status.State != placement.Unreachable && status.State != placement.Pending
+		if status == nil {
+			return false
+		}
+		return status.State == placement.Unreachable || status.State == placement.Pending
 	})
 }
 
@@ -148,11 +216,13 @@ func (r *clusterResource[Spec, State, M]) warnOfKept(diags *diag.Diagnostics, ke
 			directors[reason] = append(directors[reason], name)
 		}
 	}
+
 	for _, reason := range slices.Sorted(maps.Keys(directors)) {
 		explanation, known := keptExplanations[reason]
 		if !known {
 			explanation = fmt.Sprintf("The agent gives the reason %q.", reason)
 		}
+
 		// Terraform merges warnings with the same summary, so the summary names the object.
 		diags.AddWarning(fmt.Sprintf("%s %s %s", r.kind.Title, key, summary),
 			fmt.Sprintf("%s %q stays in service on %s. %s", r.kind.specKind(), key, diagnostic.JoinNames(directors[reason]), explanation))
@@ -167,6 +237,7 @@ func (r *clusterResource[Spec, State, M]) awaitGone(ctx context.Context, m M, di
 	if r.kind.Drains == nil {
 		return nil
 	}
+
 	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
 		return struct{}{}, r.kind.awaitGone(ctx, d, m.Key(), limit)
 	}).Errs()
@@ -176,28 +247,33 @@ func (r *clusterResource[Spec, State, M]) awaitGone(ctx context.Context, m M, di
 func (r *clusterResource[Spec, State, M]) destroy(ctx context.Context, d *cluster.Director, key string, o ownership.Owner,
 	options client.DeleteOptions,
 ) (spec.KeptReason, error) {
-	options.Owner, options.Origin, options.Verify = r.actingID(ctx, d, key, o), r.cluster.Origin, r.cluster.Verify
+	options.Owner = r.actingID(ctx, d, key, o)
+	options.Origin = r.cluster.Origin
+	options.Verify = r.cluster.Verify
+
+	// This instance's own ID means that Terraform planned the destroy again during the apply, and dropped the original ID.
 	if options.Plan == r.cluster.PlanID() {
-		options.Plan = spec.AnyPlan // Terraform planned this again during the apply, and dropped the original ID
+		options.Plan = spec.AnyPlan
 	}
+
 	return r.kind.delete(ctx, d, d.KeyOf(r.kind.id(key)), options)
 }
 
-// taintedOwner returns the owner to destroy a tainted resource with, since Terraform drops its private state. recreated
-// means that the replacement has the same key.
-func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *cluster.Director, key, plan string,
-	recreated bool,
+// taintedOwner returns the owner to destroy a tainted resource with, since Terraform drops its private state.
+func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *cluster.Director, key string,
+	del deletion,
 ) (ownership.Owner, error) {
 	s, err := d.FreshSnapshot(ctx)
 	if err != nil {
 		return ownership.Owner{}, err
 	}
+
 	o := ownership.Owner{ID: cmp.Or(s.Ownerships.Get(r.kind.specKind(), key).Owner, rand.Text())}
-	if recreated && !s.PlanNotes {
+	if del.recreated && !s.PlanNotes {
 		// Without the transfer, the object would be deleted and created again. That is unavoidable only with an agent
 		// that predates owners.
-		err := d.Client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: plan, Kind: r.kind.specKind(), Key: key, Owner: o.ID})
-		if err != nil && !client.IsStatus(err, http.StatusNotFound) && !client.IsStatus(err, http.StatusConflict) {
+		err := d.Client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: del.plan, Kind: r.kind.specKind(), Key: key, Owner: o.ID})
+		if err != nil && !client.IsStatus(err, http.StatusNotFound) && !isConflict(err) {
 			return o, err
 		}
 	}
@@ -218,6 +294,7 @@ func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, k
 			}
 			last = " (" + status.Leaving() + ")"
 		}
+
 		switch {
 		case client.IsStatus(err, http.StatusNotFound):
 			return nil

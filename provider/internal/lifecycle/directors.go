@@ -14,13 +14,40 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
+// selectDirectors returns the directors that match, in a new slice.
+func selectDirectors(directors []*cluster.Director, matches func(*cluster.Director) bool) (selected []*cluster.Director) {
+	for _, d := range directors {
+		if matches(d) {
+			selected = append(selected, d)
+		}
+	}
+	return selected
+}
+
+// skipsUnreachable reports whether on_unreachable lets plans and applies continue without a director.
+func (r *Run) skipsUnreachable() bool { return r.cluster.OnUnreachable == cluster.UnreachableIsWarning }
+
+// maySkip reports whether an error only means that a director is unreachable, and on_unreachable allows that.
+func (r *Run) maySkip(err error) bool { return client.IsUnreachable(err) && r.skipsUnreachable() }
+
+// anyError reports whether the failure of some director matches.
+func anyError(failed map[string]error, matches func(error) bool) bool {
+	for _, err := range failed {
+		if matches(err) {
+			return true
+		}
+	}
+	return false
+}
+
 // warnOfUnreachable turns failures of unreachable directors into warnings if on_unreachable allows it, and returns the others.
 func (r *clusterResource[Spec, State, M]) warnOfUnreachable(diags *diag.Diagnostics, failed map[string]error,
 	consequence string,
 ) map[string]error {
-	if r.cluster.OnUnreachable != cluster.UnreachableIsWarning {
+	if !r.skipsUnreachable() {
 		return failed
 	}
+
 	hard := map[string]error{}
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		if !client.IsUnreachable(failed[name]) {
@@ -44,9 +71,10 @@ func (r *clusterResource[Spec, State, M]) unreachableDirectors(ctx context.Conte
 			down[d.Name] = cluster.UndeterminedError{Director: d.Name}
 		}
 	}
-	if r.cluster.OnUnreachable != cluster.UnreachableIsWarning {
+	if !r.skipsUnreachable() {
 		return down
 	}
+
 	for name, err := range cluster.Snapshots(ctx, targets).Errs() {
 		if client.IsUnreachable(err) {
 			down[name] = err
@@ -79,14 +107,17 @@ func (r *clusterResource[Spec, State, M]) renamedDirectors(ctx context.Context, 
 	if _, gone := r.cluster.Find(before); len(gone) == 0 {
 		return nil
 	}
+
 	others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), before))
 	for _, d := range others {
 		s, err := d.Snapshot(ctx)
 		if err != nil {
 			continue
 		}
-		is := s.Ownerships.Get(r.kind.specKind(), prior.Key())
-		if _, exists := r.kind.find(s, prior.Key()); exists && (o.Owns(is) || is.Owner == "") {
+
+		current := s.Ownerships.Get(r.kind.specKind(), prior.Key())
+		ownOrUnowned := o.Owns(current) || current.Owner == ""
+		if _, exists := r.kind.find(s, prior.Key()); exists && ownOrUnowned {
 			directors = append(directors, d)
 		}
 	}

@@ -23,49 +23,72 @@ import (
 func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *resource.ModifyPlanResponse,
 	config tfsdk.Config, plan M, existed bool, targets []*cluster.Director,
 ) {
-	schemaType := config.Schema.Type()
 	if !specKnown(resp.Plan) {
 		return
 	}
+
 	errs, decided := r.kind.Rules.Check(r.conflicts, r.planned(plan))
 	if errs != nil {
 		r.addPlanErrors(resp, errs)
 		return
 	}
-	key := plan.Key()
-	owner, options := ownership.Read(ctx, resp.Private), r.kind.UpdateOptions
-	if !existed { // any ID will do for a new owner, and the notes of this plan count
-		options = client.PutOptions{Owner: r.cluster.PlanID(), Creates: ownership.FingerprintOf(ctx, config),
-			Origin: client.Origin{Workspace: r.cluster.Origin.Workspace}}
+
+	results := r.dryRunOn(ctx, targets, config, plan, existed, ownership.Read(ctx, resp.Private))
+
+	schemaType := config.Schema.Type()
+	r.missingSecrets(schemaType, plan, results.Values()).AddErrors(&resp.Diagnostics, r.unableTo("Plan"))
+	r.dryRunWarnings(schemaType, plan, results.Values()).AddWarnings(&resp.Diagnostics, r.kind.Title+mayBeUnintended, "")
+
+	conflict, other := splitConflicts(results.Errs())
+	failed := r.warnOfUnreachable(&resp.Diagnostics, other, "the change was not checked there")
+	r.addErrors(&resp.Diagnostics, schemaType, plan, "Plan", failed)
+
+	mayBeNewHost := !existed && anyError(other, client.MayBeStarting)
+	if mayBeNewHost && r.cluster.OnUnreachable == cluster.UnreachableIsError {
+		r.cluster.SuggestWaiting(&resp.Diagnostics)
 	}
-	results := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (dryRunResult, error) {
-		o := options
-		s, err := d.Snapshot(ctx) // shared, so a stalled director is waited for once and not for each object
+
+	// The directors know only the present form of the object's parent, so a check against its planned form overrules them.
+	if !decided {
+		conflicts := diagnostic.FromErrors(schemaType, plan.ConfigPointer, conflict)
+		conflicts.AddWarnings(&resp.Diagnostics, r.kind.Title+" Conflicts With Another Object", r.conflictHint())
+	}
+}
+
+// dryRunOn returns how each director would respond to the planned write.
+func (r *clusterResource[Spec, State, M]) dryRunOn(ctx context.Context, targets []*cluster.Director, config tfsdk.Config,
+	plan M, existed bool, owner ownership.Owner,
+) cluster.Outcomes[dryRunResult] {
+	key := plan.Key()
+	options := r.kind.UpdateOptions
+	if !existed {
+		// Any ID will do for a new owner. The origin has only the workspace, so that the notes of this plan count.
+		options = client.PutOptions{
+			Owner:   r.cluster.PlanID(),
+			Creates: ownership.FingerprintOf(ctx, config),
+			Origin:  client.Origin{Workspace: r.cluster.Origin.Workspace},
+		}
+	}
+
+	return cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (dryRunResult, error) {
+		// The snapshot is shared, so the plan waits for a stalled director once, and not for each object.
+		s, err := d.Snapshot(ctx)
 		if err != nil {
 			return dryRunResult{}, err
 		}
+
+		o := options
 		if !existed {
 			o.Ungroup = r.transfers.MayUngroup(d, s, r.kind.id(key))
 		}
 		if err := r.kind.checkRename(ctx, d, key, r.putOptions(ctx, d, key, owner, o)); err != nil {
 			return dryRunResult{}, err
 		}
+
 		result, err := r.kind.dryRun(ctx, d, s.Limited, key, plan.ToSpec(d.Name), o)
 		result.warnings = append(result.warnings, r.kind.Rules.Warnings(r.conflicts, s, r.planned(plan))...)
 		return result, r.kind.Rules.DropDeferred(s, key, err)
 	})
-	r.missingSecrets(schemaType, plan, results.Values()).AddErrors(&resp.Diagnostics, r.unableTo("Plan"))
-	r.dryRunWarnings(schemaType, plan, results.Values()).AddWarnings(&resp.Diagnostics, r.kind.Title+mayBeUnintended,
-		"")
-	conflict, other := splitConflicts(results.Errs())
-	r.addErrors(&resp.Diagnostics, schemaType, plan, "Plan", r.warnOfUnreachable(&resp.Diagnostics, other, "the change was not checked there"))
-	if !existed && r.cluster.OnUnreachable == cluster.UnreachableIsError && slices.ContainsFunc(slices.Collect(maps.Values(other)), client.MayBeStarting) {
-		r.cluster.SuggestWaiting(&resp.Diagnostics)
-	}
-	if !decided {
-		diagnostic.FromErrors(schemaType, plan.ConfigPointer, conflict).AddWarnings(&resp.Diagnostics, r.kind.Title+
-			" Conflicts With Another Object", r.conflictHint())
-	}
 }
 
 func (r *clusterResource[Spec, State, M]) conflictHint() string {
@@ -78,11 +101,11 @@ func (r *clusterResource[Spec, State, M]) conflictHint() string {
 
 // dryRunWarnings returns the warnings of a dry run, at the attributes that the directors named.
 func (r *clusterResource[Spec, State, M]) dryRunWarnings(schemaType attr.Type, m M,
-	messages map[string]dryRunResult,
+	results map[string]dryRunResult,
 ) diagnostic.List {
 	var c diagnostic.List
-	for _, director := range slices.Sorted(maps.Keys(messages)) {
-		for _, e := range r.kind.render(m, messages[director].warnings) {
+	for _, director := range slices.Sorted(maps.Keys(results)) {
+		for _, e := range r.kind.render(m, results[director].warnings) {
 			c.AddField(director, schemaType, m.ConfigPointer(director, e.Pointer), e)
 		}
 	}
@@ -92,18 +115,24 @@ func (r *clusterResource[Spec, State, M]) dryRunWarnings(schemaType attr.Type, m
 // missingSecrets returns omitted secrets that one director can keep and another one, which is new to the object, does
 // not have.
 func (r *clusterResource[Spec, State, M]) missingSecrets(schemaType attr.Type, m M,
-	messages map[string]dryRunResult,
+	results map[string]dryRunResult,
 ) diagnostic.List {
 	var c diagnostic.List
-	for _, director := range slices.Sorted(maps.Keys(messages)) {
-		for _, at := range slices.Sorted(maps.Keys(messages[director].secrets)) {
-			kept := func(other string) bool { return messages[other].secrets[at] == spec.SecretKept }
-			others := slices.DeleteFunc(slices.Sorted(maps.Keys(messages)), func(other string) bool { return !kept(other) })
-			if messages[director].secrets[at] == spec.SecretNone && len(others) > 0 {
-				c.AddField(director, schemaType, m.ConfigPointer(director, at), spec.FieldError{Pointer: at,
-					Detail: fmt.Sprintf("this director has no stored %[1]s, but %[2]s has one: set %[1]s",
-						at[strings.LastIndex(at, "/")+1:], diagnostic.JoinNames(others))})
+	for _, director := range slices.Sorted(maps.Keys(results)) {
+		for _, at := range slices.Sorted(maps.Keys(results[director].secrets)) {
+			if results[director].secrets[at] != spec.SecretNone {
+				continue
 			}
+
+			lacksSecret := func(other string) bool { return results[other].secrets[at] != spec.SecretKept }
+			others := slices.DeleteFunc(slices.Sorted(maps.Keys(results)), lacksSecret)
+			if len(others) == 0 {
+				continue
+			}
+
+			field := at[strings.LastIndex(at, "/")+1:]
+			detail := fmt.Sprintf("this director has no stored %[1]s, but %[2]s has one: set %[1]s", field, diagnostic.JoinNames(others))
+			c.AddField(director, schemaType, m.ConfigPointer(director, at), spec.FieldError{Pointer: at, Detail: detail})
 		}
 	}
 	return c
@@ -114,7 +143,7 @@ func (r *clusterResource[Spec, State, M]) missingSecrets(schemaType attr.Type, m
 func splitConflicts(failed map[string]error) (conflict, other map[string]error) {
 	conflict, other = map[string]error{}, map[string]error{}
 	for director, err := range failed {
-		if client.IsStatus(err, http.StatusConflict) {
+		if isConflict(err) {
 			conflict[director] = err
 		} else {
 			other[director] = err
@@ -141,14 +170,17 @@ type dryRunResult struct {
 func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, limited bool, key string, v Spec,
 	o client.PutOptions,
 ) (r dryRunResult, err error) {
-	if k.Fit == nil || limited || spec.SecretsLeftOut(&v) != nil { // only the director knows its secrets, and what a token allows
+	// Only the director knows its host, what a limited token allows, and its stored secrets.
+	needsDirector := k.Fit == nil || limited || spec.SecretsLeftOut(&v) != nil
+	if needsDirector {
 		o.DryRun = true
 		object, err := k.collection(d.Client).Put(ctx, d.KeyOf(k.id(key)), v, o)
 		if err != nil {
 			return r, err
 		}
-		return dryRunResult{object.WarningsOf(spec.Subject{}), object.Secrets}, nil
+		return dryRunResult{warnings: object.WarningsOf(spec.Subject{}), secrets: object.Secrets}, nil
 	}
+
 	s, err := d.FreshSnapshot(ctx)
 	if err != nil {
 		return r, err

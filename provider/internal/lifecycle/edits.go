@@ -21,18 +21,25 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 	if r.kind.Edits == nil || r.cluster.HasWritten() {
 		return
 	}
+
 	directors, _ := r.cluster.Find(m.Placement().DirectorNames())
 	deletes := plannedKey != m.Key()
 	unknown := !deletes && !specKnown(resp.Plan)
+
 	for _, d := range directors {
 		change := edits.Change[Spec]{Key: d.KeyOf(r.kind.id(m.Key())), PlannedKey: plannedKey, Unknown: unknown}
 		if !deletes {
 			change.Spec = new(m.ToSpec(d.Name))
 		}
+
 		recorder := r.kind.Edits.After(r.missed.Leftovers(ctx, d))
-		switch err := cmp.Or(recorder.Record(ctx, &r.edits, r.cluster, d, change), r.planMoves(ctx, d, change)); {
+		editErr := recorder.Record(ctx, &r.edits, r.cluster, d, change)
+		moveErr := r.planMoves(ctx, d, change)
+
+		switch err := cmp.Or(editErr, moveErr); {
 		case err == nil, client.IsStatus(err, http.StatusNotFound), !r.cluster.Verify:
-		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
+		// The note is stored, its object is gone, or the configuration does not ask for the protection.
+		case r.maySkip(err):
 			r.rejectLostNote(ctx, resp, d, m, err)
 		case errors.As(err, new(edits.OptionalNoteError)):
 			warnOfMissingNote(resp, err)
@@ -46,10 +53,13 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 // rejectLostNote fails a plan if a director with traffic responded to the refresh, and then missed a note that it needs. The
 // apply could not detect that, unlike in rejectUnplannedDelete. An apply plans again without a refresh, and only repeats
 // notes.
-func (r *clusterResource[Spec, State, M]) rejectLostNote(ctx context.Context, resp *resource.ModifyPlanResponse, d *cluster.Director, m M, lost error) {
+func (r *clusterResource[Spec, State, M]) rejectLostNote(ctx context.Context, resp *resource.ModifyPlanResponse,
+	d *cluster.Director, m M, lost error,
+) {
 	if !r.impact.IsRefreshed() || errors.As(lost, new(edits.OptionalNoteError)) {
 		return
 	}
+
 	if s, err := d.Snapshot(ctx); err == nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {
 		resp.Diagnostics.AddError(r.unableTo("Plan"), fmt.Sprintf("Director %s has traffic and stopped responding during the plan, so it "+
 			"could not apply this edit safely: %v. Plan again.", d.Name, lost))

@@ -78,6 +78,7 @@ func (r *clusterResource[Spec, State, M]) setIdentity(ctx context.Context, diags
 		diags.AddError(r.unableTo("Identify"), err.Error())
 		return
 	}
+
 	for name, value := range parts {
 		diags.Append(known.SetAttribute(ctx, path.Root(name), value)...)
 	}
@@ -89,7 +90,8 @@ func (r *clusterResource[Spec, State, M]) ImportState(ctx context.Context, req r
 ) {
 	parts, err := r.kind.Identity.Parts(req.ID)
 	if req.ID == "" {
-		parts, err = map[string]any{}, nil
+		parts = map[string]any{}
+		err = nil
 		for name := range r.kind.Identity.Attributes {
 			var value attr.Value
 			resp.Diagnostics.Append(req.Identity.GetAttribute(ctx, path.Root(name), &value)...)
@@ -101,6 +103,7 @@ func (r *clusterResource[Spec, State, M]) ImportState(ctx context.Context, req r
 			}
 		}
 	}
+
 	if only := r.kind.Identity.only; only != "" && parts["id"] != only {
 		err = fmt.Errorf("%q is not a valid ID: a director has one such object, and its ID is %q", parts["id"], only)
 	}
@@ -110,18 +113,26 @@ func (r *clusterResource[Spec, State, M]) ImportState(ctx context.Context, req r
 	if resp.Diagnostics.HasError() {
 		return
 	}
+
 	resp.Diagnostics.Append(r.kind.Identity.seedState(ctx, &resp.State, parts)...)
 	if req.ID == "" {
-		// The identity has to be canonical already: Read returns it so, and it must not change.
-		m := r.model()
-		resp.Diagnostics.Append(resp.State.Get(ctx, m)...)
-		// A key cannot hold every value: port 65616 would import port 80.
-		for _, e := range m.Validate("") {
-			if name := strings.TrimPrefix(e.Pointer, "/"); parts[name] != nil {
-				resp.Diagnostics.AddError(r.unableTo("Import"), name+": "+e.Detail)
-				return
-			}
-		}
-		r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
+		r.canonicalizeIdentity(ctx, resp)
 	}
+}
+
+// canonicalizeIdentity validates an identity that the configuration specifies, and sets it in the form that Read returns.
+// Terraform does not allow it to change after the import.
+func (r *clusterResource[Spec, State, M]) canonicalizeIdentity(ctx context.Context, resp *resource.ImportStateResponse) {
+	m := r.model()
+	resp.Diagnostics.Append(resp.State.Get(ctx, m)...)
+
+	// A key cannot hold every value: port 65616 would import port 80.
+	for _, e := range m.Validate("") {
+		if name := strings.TrimPrefix(e.Pointer, "/"); r.kind.Identity.Attributes[name] != nil {
+			resp.Diagnostics.AddError(r.unableTo("Import"), name+": "+e.Detail)
+			return
+		}
+	}
+
+	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
 }

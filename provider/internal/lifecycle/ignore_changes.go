@@ -32,7 +32,8 @@ type Ignorable[Spec any] struct {
 	Keep func(map[string]int)
 }
 
-// ignoredChanges detects ignore_changes by comparing validated values with planned ones.
+// ignoredChanges detects ignore_changes by comparing validated values with planned ones. Validation enters an object in
+// written, and only then can its plan enter it in ignored. mu guards both.
 type ignoredChanges struct {
 	mu      sync.Mutex
 	written map[cluster.ObjectID]types.Int64
@@ -42,8 +43,10 @@ type ignoredChanges struct {
 func (c *ignoredChanges) validated(id cluster.ObjectID, value types.Int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.written == nil {
-		c.written, c.ignored = map[cluster.ObjectID]types.Int64{}, map[cluster.ObjectID]bool{}
+		c.written = map[cluster.ObjectID]types.Int64{}
+		c.ignored = map[cluster.ObjectID]bool{}
 	}
 	c.written[id] = value
 }
@@ -68,6 +71,7 @@ func (r *clusterResource[Spec, State, M]) keepIgnored(ctx context.Context, m M, 
 	if a == nil || !r.ignored.has(r.kind.id(m.Key())) {
 		return false
 	}
+
 	values := map[string]int{}
 	for name, v := range r.kind.readAll(ctx, directors, m.Key()) {
 		values[name] = a.Of(v)
@@ -82,6 +86,7 @@ func (r *clusterResource[Spec, State, M]) isAsPlanned(ctx context.Context, m M, 
 	if !known || r.missed.Concerns(name) {
 		return false
 	}
+
 	seen, err := r.kind.read(ctx, d, m.Key())
 	return err == nil && seen.exists && drift.Describe(seen.spec, m.ToSpec(name), seen.kernelDrift) == ""
 }
@@ -116,19 +121,25 @@ func (a *Ignorable[Spec]) refresh(ctx context.Context, diags *diag.Diagnostics, 
 	if before.IsNull() {
 		return a.get()
 	}
+
 	applied, err := strconv.Atoi(private.Get(ctx, p, a.Name))
 	if err != nil {
 		applied = int(before.ValueInt64())
 	}
+
 	var others []int
 	for _, name := range slices.Sorted(maps.Keys(actual)) {
 		if value := a.Of(actual[name]); value != applied {
 			others = append(others, value)
 		}
 	}
-	if agreed := len(others) == len(actual) && slices.Min(others) == slices.Max(others); !agreed {
+
+	// Drift is measured against the last applied value, unless all directors agree on another one.
+	agreed := len(others) == len(actual) && slices.Min(others) == slices.Max(others)
+	if !agreed {
 		a.set(types.Int64Value(int64(applied)))
 	}
+
 	if len(others) == 0 {
 		a.forgetApplied(ctx, diags, p)
 		return a.get()

@@ -19,17 +19,26 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 	if r.kind.Impact == nil || r.cluster.HasWritten() || resp.Diagnostics.HasError() {
 		return
 	}
-	c := impact.Change[Spec]{Before: map[string]impact.Present[Spec]{}, After: map[string]Spec{}, Replaces: replaces,
-		Known: func(attributes ...string) bool { return attributesKnown(resp.Plan.Raw, attributes) }}
+
+	c := impact.Change[Spec]{
+		Before:   map[string]impact.Present[Spec]{},
+		After:    map[string]Spec{},
+		Replaces: replaces,
+		Known:    func(attributes ...string) bool { return attributesKnown(resp.Plan.Raw, attributes) },
+	}
+
 	var had, gets []string
 	if !req.State.Raw.IsNull() {
-		c.Key, had = prior.Key(), prior.Placement().DirectorNames()
+		c.Key = prior.Key()
+		had = prior.Placement().DirectorNames()
 	}
 	if !req.Plan.Raw.IsNull() {
-		c.Key, gets = plan.Key(), plan.Placement().DirectorNames()
+		c.Key = plan.Key()
+		gets = plan.Placement().DirectorNames()
 	}
 	directors, _ := r.cluster.Find(slices.Concat(had, cluster.Without(gets, had)))
 	c.Snapshots = cluster.Snapshots(ctx, directors).Values()
+
 	o := ownership.Read(ctx, resp.Private)
 	for name, s := range c.Snapshots {
 		stays := slices.Contains(gets, name)
@@ -39,16 +48,21 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 		if !slices.Contains(had, name) {
 			continue
 		}
-		key, inPlace := prior.Key(), stays && !replaces
+
+		key := prior.Key()
+		inPlace := stays && !replaces
 		if inPlace {
 			key = r.cluster.Directors[name].KeyOf(r.kind.id(c.Key))
 		}
+
 		// A destroy does not delete the object of another owner.
 		owner := s.OwnershipOf(r.kind.specKind(), key)
-		if v, exists := r.kind.find(s, key); exists && (inPlace || owner.Owner == "" || o.Owns(owner)) {
+		affected := inPlace || owner.Owner == "" || o.Owns(owner)
+		if v, exists := r.kind.find(s, key); exists && affected {
 			c.Before[name] = impact.Present[Spec]{Key: key, Spec: v}
 		}
 	}
+
 	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, c)...)
 }
 
@@ -58,8 +72,11 @@ func attributesKnown(object tftypes.Value, names []string) bool {
 	if err := object.As(&attributes); err != nil {
 		return false
 	}
-	return !slices.ContainsFunc(names, func(name string) bool {
-		v, has := attributes[name]
-		return has && !v.IsFullyKnown()
-	})
+
+	for _, name := range names {
+		if v, has := attributes[name]; has && !v.IsFullyKnown() {
+			return false
+		}
+	}
+	return true
 }

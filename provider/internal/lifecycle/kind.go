@@ -23,15 +23,18 @@ type Kind[Spec, State any] struct {
 	// TypeName is the name of the Terraform resource. Title is its name in summaries of diagnostics.
 	TypeName, Title string
 	Identity        Identity
+
 	// Rollout decides how an update reaches the directors.
 	Rollout rollout.Strategy[Spec]
 	// Creation orders the directors of a create that can interrupt traffic. If it is nil, all are written in parallel.
 	Creation rollout.Strategy[Spec]
 	// Elsewhere returns the value of client.PutOptions.Elsewhere for an object. It may be nil.
 	Elsewhere func(ctx context.Context, c *cluster.Cluster, v Spec) []string
+
 	// Fit checks an object against the others of a director. It is nil if the check depends on the host, so that only the
 	// director can run it.
 	Fit func(s *spec.Snapshot, key string, v Spec, o client.PutOptions) spec.Fit
+
 	// Warnings returns what a user should know about an object on a director although no plan can repair it. It is nil
 	// for kinds without warnings.
 	Warnings func(s *spec.Snapshot, key string) spec.Warnings
@@ -45,6 +48,7 @@ type Kind[Spec, State any] struct {
 	// Outage judges an object across its directors. condition completes the summary of the warning, as in "Is Down",
 	// and is empty if there is nothing to report. Outage may be nil.
 	Outage func(j *serving.Judge, key string) (condition string, w spec.Warning)
+
 	// Alternative is the type name of the resource that may have made the same object, or "".
 	Alternative string
 	// UpdateOptions are sent with every update, to make the resource the owner of the object.
@@ -52,6 +56,7 @@ type Kind[Spec, State any] struct {
 	// Drains returns the keys of the real servers that a delete of the object drains. It is nil for kinds that are deleted
 	// immediately.
 	Drains func(s *spec.Snapshot, key string) []string
+
 	// Edits records a planned change that may be one half of an edit of a service. It may be nil.
 	Edits edits.Recorder[Spec]
 	// VIPs is set for kinds that have VIPs.
@@ -61,6 +66,7 @@ type Kind[Spec, State any] struct {
 	AtStake func(s *spec.Snapshot, key string) []netip.Addr
 	// Election is set for kinds whose directors elect the holder of the VIPs.
 	Election *Election[Spec]
+
 	// Naming is set for kinds that can be renamed in place.
 	Naming Naming[Spec]
 	// Rules check the object against the other objects of the same plan.
@@ -75,7 +81,13 @@ func NewKind[Spec, State any](d *spec.Descriptor[Spec, State]) Kind[Spec, State]
 	for i, word := range words {
 		words[i] = strings.ToUpper(word[:1]) + word[1:]
 	}
-	return Kind[Spec, State]{descriptor: d, TypeName: "lvs_" + string(d.Kind), Title: strings.Join(words, " "), Identity: byName(d.Noun)}
+
+	return Kind[Spec, State]{
+		descriptor: d,
+		TypeName:   "lvs_" + string(d.Kind),
+		Title:      strings.Join(words, " "),
+		Identity:   byName(d.Noun),
+	}
 }
 
 func (k Kind[Spec, State]) specKind() spec.Kind { return k.descriptor.Kind }

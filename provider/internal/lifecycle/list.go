@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 )
@@ -41,12 +40,20 @@ func (r *clusterResource[Spec, State, M]) List(ctx context.Context, req fwlist.L
 ) {
 	var diags diag.Diagnostics
 	keys := r.allKeys(ctx, &diags)
+
 	stream.Results = func(push func(fwlist.ListResult) bool) {
-		if len(diags) > 0 && (!push(fwlist.ListResult{Diagnostics: diags}) || diags.HasError()) {
-			return
+		if len(diags) > 0 {
+			more := push(fwlist.ListResult{Diagnostics: diags})
+			if !more || diags.HasError() {
+				return
+			}
 		}
+
 		for i, key := range keys {
-			if int64(i) == req.Limit && req.Limit > 0 || !push(r.listResult(ctx, req, key)) {
+			if req.Limit > 0 && int64(i) == req.Limit {
+				return
+			}
+			if !push(r.listResult(ctx, req, key)) {
 				return
 			}
 		}
@@ -58,10 +65,9 @@ func (r *clusterResource[Spec, State, M]) allKeys(ctx context.Context, diags *di
 	if !r.ready(diags, "List") {
 		return nil
 	}
+
 	directors, _ := r.cluster.Find(r.cluster.DirectorNames())
-	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (*spec.Snapshot, error) {
-		return d.Snapshot(ctx)
-	})
+	seen := cluster.Snapshots(ctx, directors)
 	for name, err := range r.warnOfUnreachable(diags, seen.Errs(), "its objects are not listed") {
 		text := err.Error()
 		if client.IsUnreachable(err) {
@@ -69,6 +75,7 @@ func (r *clusterResource[Spec, State, M]) allKeys(ctx context.Context, diags *di
 		}
 		diags.AddError(r.unableTo("List"), text)
 	}
+
 	all := map[string]bool{}
 	for _, s := range seen.Values() {
 		for _, key := range r.kind.descriptor.SnapshotKeys(s) {
@@ -88,6 +95,7 @@ func (r *clusterResource[Spec, State, M]) listResult(ctx context.Context, req fw
 	if !req.IncludeResource || result.Diagnostics.HasError() {
 		return result
 	}
+
 	state := tfsdk.State{Raw: result.Resource.Raw, Schema: result.Resource.Schema}
 	parts, err := r.kind.Identity.Parts(key)
 	if err != nil {
@@ -95,6 +103,7 @@ func (r *clusterResource[Spec, State, M]) listResult(ctx context.Context, req fw
 		return result
 	}
 	result.Diagnostics.Append(r.kind.Identity.seedState(ctx, &state, parts)...)
+
 	read := resource.ReadResponse{State: state, Identity: result.Identity}
 	r.Read(ctx, resource.ReadRequest{State: state}, &read)
 	result.Diagnostics.Append(read.Diagnostics...)

@@ -18,31 +18,42 @@ func (r *clusterResource[Spec, State, M]) restoreMaintenance(ctx context.Context
 	if r.kind.Drains == nil {
 		return nil
 	}
+
 	directors, _ := r.cluster.Find(m.Placement().DirectorNames())
 	before := cluster.Snapshots(ctx, directors).Values()
+	if before[d.Name] == nil {
+		return nil
+	}
+
 	var servers []string
 	for _, s := range before {
 		servers = append(servers, r.kind.serversOf(s, m.Key())...)
 	}
-	servers = slices.DeleteFunc(servers, func(key string) bool { return before[d.Name] == nil || !isNewInMaintenance(before, d.Name, key) })
+	servers = slices.DeleteFunc(servers, func(key string) bool { return !isNewInMaintenance(before, d.Name, key) })
 	slices.Sort(servers)
+
 	var errs []error
 	for _, key := range slices.Compact(servers) {
-		if _, err := d.Client.Drain(ctx, key); !client.IsStatus(err, http.StatusNotFound) { // the write may have omitted it
+		// The server is not found if the write has omitted it.
+		if _, err := d.Client.Drain(ctx, key); !client.IsStatus(err, http.StatusNotFound) {
 			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
 }
 
+// isNewInMaintenance reports whether a director lacks a real server that is drained on every director that has it.
 func isNewInMaintenance(snapshots map[string]*spec.Snapshot, director, key string) (drained bool) {
 	service, address, _ := strings.Cut(key, "/")
 	for name, s := range snapshots {
 		server, has := s.VirtualServers[service].RealServers[address]
-		if has && (name == director || server.Status.Drain == nil) {
+		if !has {
+			continue
+		}
+		if name == director || server.Status.Drain == nil {
 			return false
 		}
-		drained = drained || has
+		drained = true
 	}
 	return drained
 }

@@ -38,6 +38,7 @@ func (s Suppressible) Attribute() schema.Attribute {
 		codes = append(codes, string(code))
 		described = append(described, fmt.Sprintf("`%s` (%s)", code, s[code]))
 	}
+
 	return schema.SetAttribute{
 		ElementType:         types.StringType,
 		Optional:            true,
@@ -52,6 +53,7 @@ func (k Kind[Spec, State]) render(m Model[Spec], warnings spec.Warnings) (shown 
 		if s, ok := m.(suppressor); ok && s.suppresses(w.Code) {
 			continue
 		}
+
 		text := w.Paragraph()
 		if _, ok := k.Suppressible[w.Code]; ok {
 			text = joinSentences(text, fmt.Sprintf("If this is intentional, set meant = [%q].", w.Code))

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
@@ -22,14 +21,20 @@ func (r *clusterResource[Spec, State, M]) missedChange(director, key string, o o
 }
 
 // recordMissedWrite has the other directors remember that some were skipped. had are the directors that have prior.
-func (r *clusterResource[Spec, State, M]) recordMissedWrite(ctx context.Context, m, prior M, o ownership.Owner, skipped, had []string) {
+func (r *clusterResource[Spec, State, M]) recordMissedWrite(ctx context.Context, m, prior M, o ownership.Owner,
+	skipped, had []string,
+) {
 	for _, name := range skipped {
-		change, result := r.missedChange(name, m.Key(), o), spec.ETag(m.ToSpec(name))
+		change := r.missedChange(name, m.Key(), o)
 		if slices.Contains(had, name) {
-			change.Key, change.ETag = prior.Key(), spec.ETag(prior.ToSpec(name))
+			change.Key = prior.Key()
+			change.ETag = spec.ETag(prior.ToSpec(name))
 		}
+
+		// A rename would have left no object under the key that the director has.
+		result := spec.ETag(m.ToSpec(name))
 		if change.Key != m.Key() {
-			result = "" // a rename
+			result = ""
 		}
 		r.missed.Record(ctx, change, result)
 	}
@@ -59,22 +64,30 @@ func (r *clusterResource[Spec, State, M]) skipDeletes(ctx context.Context, diags
 	remain := map[string]error{}
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		consequence := "the object remains there"
-		if client.IsUnreachable(failed[name]) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning {
+		if r.maySkip(failed[name]) {
+			// The director may have missed a rename too, and have the object under its former key.
 			for _, key := range slices.Compact([]string{prior.Key(), cmp.Or(o.FormerKey, prior.Key())}) {
 				change := r.missedChange(name, key, o)
-				if change.Deleted, change.ETag = true, spec.ETag(prior.ToSpec(name)); r.missed.Record(ctx, change, "") {
+				change.Deleted = true
+				change.ETag = spec.ETag(prior.ToSpec(name))
+
+				remembered := r.missed.Record(ctx, change, "")
+				if remembered {
 					consequence = "the object stays until the next apply or `lvs-agent catch-up` on that director"
 				}
 			}
 		}
 		maps.Copy(remain, r.warnOfUnreachable(diags, map[string]error{name: failed[name]}, consequence))
 	}
+
 	r.addBookkeepingWarnings(diags)
 	return remain
 }
 
 // isLeftOver reports whether a director has the object only because it missed the delete of an earlier resource.
-func (r *clusterResource[Spec, State, M]) isLeftOver(ctx context.Context, keepers []*cluster.Director, d *cluster.Director, key string) bool {
+func (r *clusterResource[Spec, State, M]) isLeftOver(ctx context.Context, keepers []*cluster.Director, d *cluster.Director,
+	key string,
+) bool {
 	change, pending := r.missed.Pending(ctx, keepers, d, r.kind.id(key))
 	return pending && change.Deleted
 }
@@ -83,17 +96,20 @@ func (r *clusterResource[Spec, State, M]) isLeftOver(ctx context.Context, keeper
 func (r *clusterResource[Spec, State, M]) showMissed(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director,
 	statuses map[string]*placement.Status,
 ) {
-	inSync := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return statuses[d.Name].State != placement.InSync })
+	inSync := selectDirectors(targets, func(d *cluster.Director) bool { return statuses[d.Name].State == placement.InSync })
 	for _, d := range inSync {
 		if _, pending := r.missed.Pending(ctx, targets, d, r.kind.id(m.Key())); pending {
 			statuses[d.Name] = &placement.Status{State: placement.Drifted, Drift: "it missed an apply"}
 		}
 	}
+
 	leftovers := r.missed.PlanCleanup(ctx, diags, targets)
 	for _, name := range slices.Sorted(maps.Keys(leftovers)) {
+		// If this resource is not on that director, the drift appears on one of its own.
 		at := name
-		if statuses[name] == nil { // this resource is not on that director
-			at = targets[max(0, slices.IndexFunc(targets, func(d *cluster.Director) bool { return statuses[d.Name].WasRead() }))].Name
+		if statuses[name] == nil {
+			firstRead := slices.IndexFunc(targets, func(d *cluster.Director) bool { return statuses[d.Name].WasRead() })
+			at = targets[max(0, firstRead)].Name
 		}
 		statuses[at] = statuses[at].WithDrift(leftovers[name])
 	}

@@ -24,22 +24,27 @@ func (r *Run) newDirectors(ctx context.Context, targets []*cluster.Director, pri
 	if r.cluster.Wait == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool {
+
+	return selectDirectors(targets, func(d *cluster.Director) bool {
 		if status := prior.StatusOn(d.Name); status != nil {
-			return status.State != placement.Pending
+			return status.State == placement.Pending
 		}
+
 		// A fix during an outage must not wait for the failed director.
-		return r.cluster.OnUnreachable == cluster.UnreachableIsWarning && r.cluster.IsMember(ctx, d.Name)
+		skippableMember := r.skipsUnreachable() && r.cluster.IsMember(ctx, d.Name)
+		return !skippableMember
 	})
 }
 
 // statusOfNewHost returns the refreshed status on a director whose new host cannot be read yet, and nil for any other error. The
 // status gives the apply an update to perform there.
 func (r *Run) statusOfNewHost(err error, before *placement.Status) *placement.Status {
-	stillBooting := before != nil && before.State == placement.Pending && client.MayBeStarting(err) &&
-		r.cluster.OnUnreachable == cluster.UnreachableIsError
+	wasPending := before != nil && before.State == placement.Pending
+	stillBooting := wasPending && client.MayBeStarting(err) && r.cluster.OnUnreachable == cluster.UnreachableIsError
+	notUpYet := stillBooting || cluster.IsUndetermined(err)
+
 	switch {
-	case r.cluster.Wait > 0 && (stillBooting || cluster.IsUndetermined(err)):
+	case notUpYet && r.cluster.Wait > 0:
 		return &placement.Status{State: placement.Pending}
 	case cluster.IsUndetermined(err):
 		return &placement.Status{State: placement.Unreachable}
@@ -48,7 +53,9 @@ func (r *Run) statusOfNewHost(err error, before *placement.Status) *placement.St
 }
 
 // bootingDirectors returns the new directors that do not respond yet. A plan treats them like those with an unknown endpoint.
-func (r *Run) bootingDirectors(ctx context.Context, diags *diag.Diagnostics, targets []*cluster.Director, prior *placement.Model) map[string]error {
+func (r *Run) bootingDirectors(ctx context.Context, diags *diag.Diagnostics, targets []*cluster.Director,
+	prior *placement.Model,
+) map[string]error {
 	booting := map[string]error{}
 	for name, err := range cluster.Snapshots(ctx, r.newDirectors(ctx, targets, prior)).Errs() {
 		if client.MayBeStarting(err) {
@@ -60,10 +67,14 @@ func (r *Run) bootingDirectors(ctx context.Context, diags *diag.Diagnostics, tar
 }
 
 // awaitNewDirectors waits for the new directors, and reports whether all of them came up.
-func (r *Run) awaitNewDirectors(ctx context.Context, diags *diag.Diagnostics, targets []*cluster.Director, prior *placement.Model) bool {
-	failed := cluster.InParallel(ctx, r.newDirectors(ctx, targets, prior), func(ctx context.Context, d *cluster.Director) (none struct{}, _ error) {
+func (r *Run) awaitNewDirectors(ctx context.Context, diags *diag.Diagnostics, targets []*cluster.Director,
+	prior *placement.Model,
+) bool {
+	awaited := r.newDirectors(ctx, targets, prior)
+	failed := cluster.InParallel(ctx, awaited, func(ctx context.Context, d *cluster.Director) (none struct{}, _ error) {
 		return none, d.Await(ctx, r.cluster.Wait)
 	}).Errs()
+
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		diags.AddError("New Director Is Not Ready", failed[name].Error())
 	}
@@ -74,30 +85,51 @@ func (r *Run) awaitNewDirectors(ctx context.Context, diags *diag.Diagnostics, ta
 // all of them, and bad user data one after another.
 func (r *Run) rejectReplacingLast(ctx context.Context, diags *diag.Diagnostics, object spec.Subject, prior *placement.Model) {
 	directors, _ := r.cluster.Find(prior.DirectorNames())
-	if !r.cluster.Verify || len(directors) < 2 || !slices.ContainsFunc(directors, func(d *cluster.Director) bool { return d.Replaced != nil }) {
+	anyReplaced := slices.ContainsFunc(directors, func(d *cluster.Director) bool { return d.Replaced != nil })
+	if !r.cluster.Verify || len(directors) < 2 || !anyReplaced {
 		return
 	}
+
 	var lost []string
 	var reasons strings.Builder
 	for _, d := range directors {
-		able, carries := serving.Answer{Verdict: serving.Unknown}, false
-		if s, err := cmp.Or(d.Replaced, d).Snapshot(ctx); err == nil {
-			able, carries = serving.Part(s, object)
-		} else if d.Replaced == nil || client.MayBeStarting(err) {
-			able = serving.Answer{Verdict: serving.No, Detail: "it cannot be read"}
+		able, carries := presentHostServes(ctx, d, object)
+		mayServe := able.Verdict != serving.No
+
+		if d.Replaced != nil {
+			if mayServe {
+				lost = append(lost, d.Name)
+			}
+			continue
 		}
-		switch {
-		case d.Replaced == nil && (carries || able.Verdict != serving.No):
+
+		// One working host that stays is enough.
+		if carries || mayServe {
 			return
-		case d.Replaced == nil:
-			fmt.Fprintf(&reasons, "Repair or replace %s first: %s.\n", d.Name, able.Detail)
-		case able.Verdict != serving.No:
-			lost = append(lost, d.Name)
 		}
+		fmt.Fprintf(&reasons, "Repair or replace %s first: %s.\n", d.Name, able.Detail)
 	}
-	if lost != nil {
-		const oneAtATime = "Add the changed attribute to ignore_changes in the VM resource, and replace one host per apply with -replace.\n"
-		diags.AddError("Plan Replaces the Last Working Director", fmt.Sprintf("The host_id of %s changes, and no other director can serve %s.\n\n%s\n%s",
+
+	// Replacing hosts that cannot serve anyway costs nothing.
+	if lost == nil {
+		return
+	}
+
+	const oneAtATime = "Add the changed attribute to ignore_changes in the VM resource, and replace one host per apply with -replace.\n"
+	diags.AddError("Plan Replaces the Last Working Director",
+		fmt.Sprintf("The host_id of %s changes, and no other director can serve %s.\n\n%s\n%s",
 			diagnostic.JoinNames(lost), object, cmp.Or(reasons.String(), oneAtATime), diagnostic.VerifyHint))
+}
+
+// presentHostServes reports whether the host that a director has before the apply can serve an object, and whether it has
+// the traffic.
+func presentHostServes(ctx context.Context, d *cluster.Director, object spec.Subject) (able serving.Answer, carries bool) {
+	s, err := cmp.Or(d.Replaced, d).Snapshot(ctx)
+	switch {
+	case err == nil:
+		return serving.Part(s, object)
+	case d.Replaced == nil || client.MayBeStarting(err):
+		return serving.Answer{Verdict: serving.No, Detail: "it cannot be read"}, false
 	}
+	return serving.Answer{Verdict: serving.Unknown}, false
 }

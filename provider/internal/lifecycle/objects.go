@@ -14,7 +14,7 @@ import (
 type observation[Spec any] struct {
 	spec   Spec
 	exists bool
-	// InKernel lists the differences between the director's kernel and its desired state.
+	// kernelDrift lists the differences between the director's kernel and its desired state.
 	kernelDrift []spec.Drift
 	// key is the object's key on the director, if it differs; see renames.go.
 	key string
@@ -30,6 +30,7 @@ func (k Kind[Spec, State]) read(ctx context.Context, d *cluster.Director, key st
 		v, exists := value.(Spec)
 		return observation[Spec]{spec: v, exists: exists}, nil
 	}
+
 	snapshot, err := d.Snapshot(ctx)
 	if err != nil {
 		return observation[Spec]{}, err
@@ -38,6 +39,7 @@ func (k Kind[Spec, State]) read(ctx context.Context, d *cluster.Director, key st
 	if !exists && k.Drains != nil {
 		return k.readDraining(ctx, d, key)
 	}
+
 	seen := observation[Spec]{spec: v, exists: exists, kernelDrift: drift.InKernel(snapshot, k.specKind(), key)}
 	if k.Warnings != nil {
 		seen.warnings = k.Warnings(snapshot, key)
@@ -50,9 +52,10 @@ func (k Kind[Spec, State]) read(ctx context.Context, d *cluster.Director, key st
 
 // readAll returns the specs of the directors that respond and have the object, by name.
 func (k Kind[Spec, State]) readAll(ctx context.Context, directors []*cluster.Director, key string) map[string]Spec {
-	return existingSpecs(cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (observation[Spec], error) {
+	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (observation[Spec], error) {
 		return k.read(ctx, d, key)
-	}).Values())
+	})
+	return existingSpecs(seen.Values())
 }
 
 func existingSpecs[Spec any](seen map[string]observation[Spec]) map[string]Spec {
@@ -75,6 +78,7 @@ func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director
 	if err != nil {
 		return observation[Spec]{}, err
 	}
+
 	leaving := spec.Drift{Kind: k.specKind(), Name: key, Field: "leaving", Actual: "true", Want: "false"}
 	return observation[Spec]{spec: object.Spec, exists: true, kernelDrift: []spec.Drift{leaving}}, nil
 }
@@ -86,10 +90,12 @@ func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key str
 	if err := k.rename(ctx, d, key, o); err != nil {
 		return v, nil, err
 	}
+
 	object, err := k.collection(d.Client).Put(ctx, key, v, o)
 	if err != nil {
 		return v, nil, err
 	}
+
 	d.RecordWrite(k.id(key), object.Spec)
 	d.TellPartners(ctx)
 	return object.Spec, object.WarningDetails, nil
@@ -100,6 +106,7 @@ func (k Kind[Spec, State]) undo(ctx context.Context, d *cluster.Director, key st
 	if err := k.collection(d.Client).Undo(ctx, key, origin); err != nil {
 		return err
 	}
+
 	if object, err := k.collection(d.Client).Get(ctx, key); err == nil {
 		d.RecordWrite(k.id(key), object.Spec)
 	} else if client.IsStatus(err, http.StatusNotFound) {
@@ -109,7 +116,9 @@ func (k Kind[Spec, State]) undo(ctx context.Context, d *cluster.Director, key st
 }
 
 // delete deletes an object, or returns why the director kept it. It succeeds if the object does not exist.
-func (k Kind[Spec, State]) delete(ctx context.Context, d *cluster.Director, key string, o client.DeleteOptions) (spec.KeptReason, error) {
+func (k Kind[Spec, State]) delete(ctx context.Context, d *cluster.Director, key string,
+	o client.DeleteOptions,
+) (spec.KeptReason, error) {
 	kept, err := k.collection(d.Client).Destroy(ctx, key, o)
 	if err == nil {
 		d.RecordWrite(k.id(key), nil)

@@ -31,10 +31,14 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 	if resp.Diagnostics.HasError() {
 		return
 	}
+
 	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
+
+	// Terraform also plans a destroy during the apply, for a resource that it has replaced.
 	if r.cluster.HasWritten() {
-		return // during the apply, Terraform plans the destroy of a resource that it has replaced
+		return
 	}
+
 	r.planRelease(ctx, resp, m, o, m.Placement().DirectorNames())
 	r.planEdit(ctx, resp, m, "")
 	r.warnOfImpact(ctx, req, resp, m, m, false)
@@ -43,39 +47,56 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 // planOwnership records on the directors which objects pass from one resource to another by this plan. The planned object
 // exists after it.
 func (r *clusterResource[Spec, State, M]) planOwnership(ctx context.Context, req resource.ModifyPlanRequest,
-	resp *resource.ModifyPlanResponse, prior, plan M, names []string, renames bool,
+	resp *resource.ModifyPlanResponse, p *planning[M],
 ) {
 	if !r.kind.identityKnown(resp.Plan) || r.cluster.HasWritten() {
 		return
 	}
-	object, former := r.kind.id(plan.Key()), ownership.Read(ctx, resp.Private)
-	var next ownership.Heir
-	if req.State.Raw.IsNull() {
-		next.Creates = ownership.FingerprintOf(ctx, req.Config)
-		private.Set(ctx, &resp.Diagnostics, resp.Private, privateCreates, object.Key)
-	} else {
-		o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
-		if prior.Key() != plan.Key() && !renames {
-			r.planRelease(ctx, resp, prior, o, prior.Placement().DirectorNames())
-			return // a replacement: Terraform plans it again, as a create
-		}
-		r.planRelease(ctx, resp, prior, o, cluster.Without(prior.Placement().DirectorNames(), names))
-		next.ID = o.ID
+
+	if !p.existed {
+		r.planNewOwner(ctx, req, resp, p.plan, p.targets)
+		return
 	}
-	directors, _ := r.cluster.Find(names)
+
+	// A replacement only gives its object up here, because Terraform plans the resource again as a create.
+	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
+	if p.replaces {
+		r.planRelease(ctx, resp, p.prior, o, p.before.DirectorNames())
+		return
+	}
+
+	r.planRelease(ctx, resp, p.prior, o, cluster.Without(p.before.DirectorNames(), p.names))
+
+	object := r.kind.id(p.plan.Key())
+	for _, d := range p.targets {
+		transfers := r.transfers.AddWanted(d.Name, object, ownership.Heir{ID: o.ID}, r.endpointOf(p.plan))
+		r.sendNotes(ctx, resp, p.plan, d, transfers...)
+	}
+}
+
+// planNewOwner records on the directors which existing objects a create takes over.
+func (r *clusterResource[Spec, State, M]) planNewOwner(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse, m M, directors []*cluster.Director,
+) {
+	object := r.kind.id(m.Key())
+	former := ownership.Read(ctx, resp.Private)
+	next := ownership.Heir{Creates: ownership.FingerprintOf(ctx, req.Config)}
+	private.Set(ctx, &resp.Diagnostics, resp.Private, privateCreates, object.Key)
+
 	for _, d := range directors {
-		if next.ID == "" && r.transfers.WantedBy(d.Name, object, former.ID) {
-			r.planSelfReplacement(ctx, resp, plan, d, former, next)
+		// If this resource has already been planned to keep the object, Terraform is now planning its replacement.
+		if r.transfers.WantedBy(d.Name, object, former.ID) {
+			r.planSelfReplacement(ctx, resp, m, d, former, next)
 			continue
 		}
-		transfers := r.transfers.AddWanted(d.Name, object, next, r.endpointOf(plan))
-		r.sendNotes(ctx, resp, plan, d, transfers...)
-		if next.ID == "" {
-			r.planCollisions(ctx, resp, plan, d, next, transfers)
-		}
+
+		transfers := r.transfers.AddWanted(d.Name, object, next, r.endpointOf(m))
+		r.sendNotes(ctx, resp, m, d, transfers...)
+		r.planCollisions(ctx, resp, m, d, next, transfers)
 	}
-	if next.ID == "" && !r.cluster.AdoptExisting {
-		r.warnOfExisting(ctx, resp, plan, directors)
+
+	if !r.cluster.AdoptExisting {
+		r.warnOfExisting(ctx, resp, m, directors)
 	}
 }
 
@@ -85,14 +106,21 @@ func (r *clusterResource[Spec, State, M]) planSelfReplacement(ctx context.Contex
 ) {
 	id := r.kind.id(m.Key())
 	r.sendNotes(ctx, resp, m, d, r.transfers.AddWanted(d.Name, id, next, "")...)
-	if s, err := d.Snapshot(ctx); err == nil {
-		// The same plan may rename the object, so the director has it under its old key.
-		if _, exists := r.kind.find(s, d.KeyOf(id)); exists {
-			r.transfers.AddTransferred(d.Name, id)
-			r.sendNotes(ctx, resp, m, d, ownership.NewNote(cluster.ObjectID{Kind: id.Kind, Key: d.KeyOf(id)}, spec.PlanIntent{
-				Destroys: true, Owner: r.actingID(ctx, d, id.Key, former), Keeps: true, Creates: next.Creates}))
-		}
+
+	s, err := d.Snapshot(ctx)
+	if err != nil {
+		return
 	}
+
+	// The same plan may rename the object, so the director has it under its old key.
+	present := r.kind.id(d.KeyOf(id))
+	if _, exists := r.kind.find(s, present.Key); !exists {
+		return
+	}
+
+	r.transfers.AddTransferred(d.Name, id)
+	intent := spec.PlanIntent{Destroys: true, Owner: r.actingID(ctx, d, id.Key, former), Keeps: true, Creates: next.Creates}
+	r.sendNotes(ctx, resp, m, d, ownership.NewNote(present, intent))
 }
 
 // planCollisions leaves a note on each existing object that a create would take over, unless it has one of the
@@ -103,11 +131,14 @@ func (r *clusterResource[Spec, State, M]) planCollisions(ctx context.Context, re
 ) {
 	s, err := d.Snapshot(ctx)
 	if err != nil {
-		return // another step reports it, or the director may be skipped
+		// Another step reports the failure, or the director may be skipped.
+		return
 	}
+
 	_, exists := r.kind.find(s, m.Key())
 	for _, note := range ownership.CollisionNotes(s, r.kind.id(m.Key()), exists, r.endpointOf(m), next) {
-		if !slices.ContainsFunc(transfers, func(n spec.PlanNoteRequest) bool { return n.Kind == note.Kind && n.Key == note.Key }) {
+		sameObject := func(n spec.PlanNoteRequest) bool { return n.Kind == note.Kind && n.Key == note.Key }
+		if !slices.ContainsFunc(transfers, sameObject) {
 			r.sendNotes(ctx, resp, m, d, note)
 		}
 	}
@@ -123,31 +154,43 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 	o ownership.Owner, names []string,
 ) {
 	directors, _ := r.cluster.Find(names)
-	id, kept := r.kind.id(m.Key()), map[string]spec.KeptReason{}
+	id := r.kind.id(m.Key())
+	kept := map[string]spec.KeptReason{}
+
 	for _, d := range directors {
 		s, err := d.Snapshot(ctx)
 		if err != nil {
-			continue // another step reports it, or the director may be skipped
+			// Another step reports the failure, or the director may be skipped.
+			continue
 		}
 		v, exists := r.kind.find(s, id.Key)
 		if !exists {
 			continue
 		}
-		is, acting := s.OwnershipOf(id.Kind, id.Key), r.actingID(ctx, d, id.Key, o)
-		if is.Owner == "" || !resp.Plan.Raw.IsNull() {
-			// A parent has to know that its unowned children follow it. And the delete of an update or a
-			// replacement may arrive without a plan ID, and must not use the transfer of another plan.
+
+		current := s.OwnershipOf(id.Kind, id.Key)
+		acting := r.actingID(ctx, d, id.Key, o)
+
+		// A parent has to know that its unowned children follow it. And the delete of an update or a replacement may arrive
+		// without a plan ID, and must not use the transfer of another plan.
+		plainDestroy := resp.Plan.Raw.IsNull()
+		if current.Owner == "" || !plainDestroy {
 			r.sendNotes(ctx, resp, m, d, ownership.NewNote(id, spec.PlanIntent{Destroys: true, Owner: acting}))
 		}
-		servers, endpoint := r.kind.serversOf(s, id.Key), ""
+
+		servers := r.kind.serversOf(s, id.Key)
+		var endpoint string
 		if r.kind.Naming.Endpoint != nil {
 			endpoint = r.kind.Naming.Endpoint(v)
 		}
 		r.sendNotes(ctx, resp, m, d, r.transfers.AddLeaving(d.Name, id, acting, endpoint, servers)...)
-		if is.Owner != "" && !o.Owns(is) && !r.transfers.AwaitTransfer(d.Name, id) {
+
+		ownedByOther := current.Owner != "" && !o.Owns(current)
+		if ownedByOther && !r.transfers.AwaitTransfer(d.Name, id) {
 			kept[d.Name] = spec.KeptOtherOwner
 		}
 	}
+
 	r.warnOfKept(&resp.Diagnostics, id.Key, "Will Not Be Deleted", kept)
 	r.addPlanErrors(resp, r.kind.Rules.Remove(r.conflicts, m.Key(), names))
 }
@@ -157,11 +200,15 @@ func (r *clusterResource[Spec, State, M]) actingID(ctx context.Context, d *clust
 	if len(o.ImportedFrom) == 0 {
 		return o.ID
 	}
-	if s, err := d.Snapshot(ctx); err == nil {
-		for _, key := range []string{key, r.ownedKey(s, key, o)} {
-			if is := s.OwnershipOf(r.kind.specKind(), key); slices.Contains(o.ImportedFrom, is.Owner) {
-				return is.Owner
-			}
+
+	s, err := d.Snapshot(ctx)
+	if err != nil {
+		return o.ID
+	}
+
+	for _, key := range []string{key, r.ownedKey(s, key, o)} {
+		if owner := s.OwnershipOf(r.kind.specKind(), key).Owner; slices.Contains(o.ImportedFrom, owner) {
+			return owner
 		}
 	}
 	return o.ID
@@ -173,11 +220,17 @@ func (r *clusterResource[Spec, State, M]) sendNotes(ctx context.Context, resp *r
 	d *cluster.Director, notes ...spec.PlanNoteRequest,
 ) {
 	for _, n := range notes {
-		switch err := r.transfers.SendNote(ctx, d, n); {
-		case err == nil:
-		case client.IsStatus(err, http.StatusConflict): // another resource owns it, so the destroy skips it
-		case client.IsStatus(err, http.StatusNotFound) && (!n.Destroys || !n.Keeps): // it was deleted since the snapshot
-		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
+		err := r.transfers.SendNote(ctx, d, n)
+		if err == nil || r.maySkip(err) {
+			continue
+		}
+
+		isTransfer := n.Destroys && n.Keeps
+		switch {
+		case isConflict(err):
+		// Another resource owns the object, so the destroy skips it.
+		case client.IsStatus(err, http.StatusNotFound) && !isTransfer:
+			// The object was deleted since the snapshot.
 		case !n.Keeps:
 			warnOfMissingNote(resp, err)
 		default:

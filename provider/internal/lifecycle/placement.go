@@ -18,9 +18,12 @@ func (r *clusterResource[Spec, State, M]) showStalePlacement(ctx context.Context
 ) {
 	want := m.Placement().DirectorNames()
 	targets, gone := r.cluster.Find(want)
+
+	// If a director has left the provider block, the plan has an update anyway.
 	if len(gone) > 0 {
-		return // the plan already changes directors
+		return
 	}
+
 	for _, d := range targets {
 		if statuses[d.Name].State != placement.InSync {
 			continue
@@ -29,12 +32,16 @@ func (r *clusterResource[Spec, State, M]) showStalePlacement(ctx context.Context
 		if err != nil || !s.RecordsPlacement() {
 			continue
 		}
-		is := s.OwnershipOf(r.kind.specKind(), m.Key())
-		if is.Owner != "" && is.Owner != r.actingID(ctx, d, m.Key(), o) {
-			continue // an update does not change another resource's record
+
+		// An update does not change another resource's record.
+		record := s.OwnershipOf(r.kind.specKind(), m.Key())
+		if record.Owner != "" && record.Owner != r.actingID(ctx, d, m.Key(), o) {
+			continue
 		}
-		expected := slices.DeleteFunc(r.cluster.DirectorNames(), is.Omits)
-		if len(cluster.Without(expected, want))+len(cluster.Without(want, expected)) > 0 {
+
+		recorded := slices.DeleteFunc(r.cluster.DirectorNames(), record.Omits)
+		extra, missing := cluster.Without(recorded, want), cluster.Without(want, recorded)
+		if len(extra) > 0 || len(missing) > 0 {
 			statuses[d.Name] = statuses[d.Name].WithDrift("it has not recorded that the object belongs on " + strings.Join(want, ", "))
 		}
 	}

@@ -3,7 +3,6 @@ package lifecycle
 import (
 	"context"
 	"maps"
-	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
@@ -24,128 +23,221 @@ import (
 func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse,
 ) {
-	if r.Run == nil { // the provider's configuration is not known yet
+	// The provider's configuration may not be known yet.
+	if r.Run == nil {
 		r.requireReplacement(ctx, req, resp)
 		return
 	}
+
 	private.Set(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.PlanID())
 	if req.Plan.Raw.IsNull() {
 		r.planDestroy(ctx, req, resp)
 		return
 	}
 
-	// Read the configuration, the plan and the prior state.
-	config, plan := r.model(), r.model()
-	resp.Diagnostics.Append(req.Config.Get(ctx, config)...)
-	resp.Diagnostics.Append(req.Plan.Get(ctx, plan)...)
-	var prior M // nil for a create
-	existed := !req.State.Raw.IsNull()
-	if existed {
-		prior = r.model()
-		resp.Diagnostics.Append(req.State.Get(ctx, prior)...)
-	}
+	p := r.readPlanRequest(ctx, req, resp)
 	if resp.Diagnostics.HasError() {
 		return
 	}
-	copyWriteOnly(plan, config)
-	plan.SetComputed()
 
 	// Find the directors that the configuration names.
-	names, known, errs := config.TargetDirectors(r.cluster.DirectorNames())
+	names, known, errs := p.config.TargetDirectors(r.cluster.DirectorNames())
 	r.addPlanErrors(resp, errs)
 	if !known || errs != nil {
 		r.requireReplacement(ctx, req, resp)
-		resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
+		resp.Diagnostics.Append(resp.Plan.Set(ctx, p.plan)...)
 		return
 	}
-	targets, _ := r.cluster.Find(names)
-	plan.Placement().SetDirectors(names)
-	before := &placement.Model{}
-	if existed {
-		before = prior.Placement()
-		r.rejectReplacingLast(ctx, &resp.Diagnostics, r.kind.specKind().Named(prior.Key()), before)
-		owner := ownership.Read(ctx, req.Private)
-		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, owner)
-		r.rejectStranding(ctx, &resp.Diagnostics, prior, plan, owner)
-	}
+	p.names = names
+	p.targets, _ = r.cluster.Find(names)
+	p.plan.Placement().SetDirectors(names)
 
-	// Plan the object as in sync everywhere. An unreachable director keeps its status, so that it does not cause a diff by itself.
-	down := r.unreachableDirectors(ctx, targets)
-	maps.Copy(down, r.bootingDirectors(ctx, &resp.Diagnostics, targets, before))
-	r.cluster.AddDirectorWarnings(&resp.Diagnostics, targets)
-	if a := config.Ignorable(); a != nil {
-		r.ignored.planned(r.kind.id(config.Key()), *a.Value)
+	if p.existed {
+		r.checkLeavingHosts(ctx, req, resp, p)
 	}
-	ignores := existed && r.keepIgnored(ctx, plan, targets)
-	expected := map[string]*placement.Status{}
-	for _, name := range names {
-		expected[name] = &placement.Status{State: placement.InSync}
-		switch err := down[name]; {
-		case cluster.IsUndetermined(err):
-			expected[name] = nil // the apply writes there, whatever it has
-		case err != nil && before.StatusOn(name).NeedsRepair():
-			expected[name] = nil // it failed after the refresh, and the repair is still part of the plan
-		case err != nil && existed, ignores && r.isAsPlanned(ctx, plan, name):
-			expected[name] = prior.Placement().StatusOn(name)
-		}
-	}
-	plan.Placement().SetStatuses(expected)
-	if !existed {
-		plan.Placement().DirectorStatus = types.MapUnknown(placement.StatusType()) // it would show in_sync in eight lines
-	}
-	resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
+	r.planStatuses(ctx, resp, p)
+	r.planIdentity(ctx, req, resp, p)
+	r.warnOfImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 
-	// Detect a rename, and record on the directors which objects move between resources.
-	renames := existed && r.kind.identityKnown(resp.Plan) && r.planRename(ctx, resp, prior, plan, targets)
-	if existed && !renames {
-		r.requireReplacement(ctx, req, resp)
-	}
-	r.planOwnership(ctx, req, resp, prior, plan, names, renames)
-	replaces := existed && !renames && prior.Key() != plan.Key()
-	r.warnOfImpact(ctx, req, resp, prior, plan, replaces)
+	// Even an object that does not change can conflict with the rest of the plan.
 	if resp.Diagnostics.HasError() || resp.Plan.Raw.Equal(req.State.Raw) {
-		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(plan))
+		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(p.plan))
 		r.addPlanErrors(resp, errs)
-		r.addPlanned(resp, plan)
+		r.addPlanned(resp, p.plan)
 		return
 	}
 
-	if replaces {
-		r.planEdit(ctx, resp, prior, plan.Key()) // a replacement: Terraform plans it again, as a create
-	} else {
-		r.planEdit(ctx, resp, plan, plan.Key())
+	r.planChange(ctx, req, resp, p)
+}
+
+// planning has what the steps of one ModifyPlan call share. They fill in the groups of fields from top to bottom.
+type planning[M any] struct {
+	// For a create, existed is false, prior is nil, and before is empty. Otherwise before is the placement of prior.
+	config, plan, prior M
+	existed             bool
+	before              *placement.Model
+
+	// names and targets are the directors that the configuration names.
+	names   []string
+	targets []*cluster.Director
+
+	// down has the targets that the plan skips.
+	down map[string]error
+	// ignores means that ignore_changes lists the model's Ignorable.
+	ignores bool
+	// statuses has the planned status on each target, or nil if it is not known until the apply.
+	statuses map[string]*placement.Status
+
+	// replaces means that the key changes, and that this is not a rename in place.
+	replaces bool
+}
+
+// readPlanRequest reads the configuration, the plan and the prior state. It returns nil if the response has an error.
+func (r *clusterResource[Spec, State, M]) readPlanRequest(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse,
+) *planning[M] {
+	p := &planning[M]{config: r.model(), plan: r.model(), existed: !req.State.Raw.IsNull(), before: &placement.Model{}}
+
+	resp.Diagnostics.Append(req.Config.Get(ctx, p.config)...)
+	resp.Diagnostics.Append(req.Plan.Get(ctx, p.plan)...)
+	if p.existed {
+		p.prior = r.model()
+		resp.Diagnostics.Append(req.State.Get(ctx, p.prior)...)
+		p.before = p.prior.Placement()
+	}
+	if resp.Diagnostics.HasError() {
+		return nil
 	}
 
-	// There is something to change, and only the apply determines which directors get it. With on_unreachable = "warn", any
-	// of them may fail or return until then.
-	open := ignores || r.cluster.OnUnreachable == cluster.UnreachableIsWarning
-	if existed && (len(down) > 0 || open) {
-		for _, name := range names {
-			if _, isDown := down[name]; isDown || open {
-				expected[name] = nil
+	copyWriteOnly(p.plan, p.config)
+	p.plan.SetComputed()
+	return p
+}
+
+// checkLeavingHosts reports what an existing object risks because hosts are replaced, or removed from the provider block.
+func (r *clusterResource[Spec, State, M]) checkLeavingHosts(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse, p *planning[M],
+) {
+	r.rejectReplacingLast(ctx, &resp.Diagnostics, r.kind.specKind().Named(p.prior.Key()), p.before)
+
+	owner := ownership.Read(ctx, req.Private)
+	r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, p.prior, p.names, owner)
+	r.rejectStranding(ctx, &resp.Diagnostics, p.prior, p.plan, owner)
+}
+
+// planStatuses finds the directors that the plan has to skip, and plans director_status.
+func (r *clusterResource[Spec, State, M]) planStatuses(ctx context.Context, resp *resource.ModifyPlanResponse, p *planning[M]) {
+	p.down = r.unreachableDirectors(ctx, p.targets)
+	maps.Copy(p.down, r.bootingDirectors(ctx, &resp.Diagnostics, p.targets, p.before))
+	r.cluster.AddDirectorWarnings(&resp.Diagnostics, p.targets)
+
+	if a := p.config.Ignorable(); a != nil {
+		r.ignored.planned(r.kind.id(p.config.Key()), *a.Value)
+	}
+	if p.existed {
+		p.ignores = r.keepIgnored(ctx, p.plan, p.targets)
+	}
+
+	p.statuses = map[string]*placement.Status{}
+	for _, name := range p.names {
+		p.statuses[name] = r.expectedStatus(ctx, p, name)
+	}
+	p.plan.Placement().SetStatuses(p.statuses)
+
+	// The plan of a create would spend eight lines on showing in_sync.
+	if !p.existed {
+		p.plan.Placement().DirectorStatus = types.MapUnknown(placement.StatusType())
+	}
+	resp.Diagnostics.Append(resp.Plan.Set(ctx, p.plan)...)
+}
+
+// expectedStatus returns the planned status on one director, or nil if it is not known until the apply.
+func (r *clusterResource[Spec, State, M]) expectedStatus(ctx context.Context, p *planning[M], director string) *placement.Status {
+	err := p.down[director]
+
+	switch {
+	case cluster.IsUndetermined(err):
+		// The apply writes to a new host, whatever that has.
+		return nil
+
+	case err != nil && p.before.StatusOn(director).NeedsRepair():
+		// The director failed after the refresh, and the repair is still part of the plan.
+		return nil
+
+	case err != nil && p.existed:
+		// An unreachable director must not cause a diff by itself.
+		return p.before.StatusOn(director)
+
+	case p.ignores && r.isAsPlanned(ctx, p.plan, director):
+		// Drift in an ignored attribute must not cause one either.
+		return p.before.StatusOn(director)
+	}
+	return &placement.Status{State: placement.InSync}
+}
+
+// planIdentity decides between an update and a replacement, and records on the directors which objects move between
+// resources.
+func (r *clusterResource[Spec, State, M]) planIdentity(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse, p *planning[M],
+) {
+	inPlace := false
+	if p.existed && r.kind.identityKnown(resp.Plan) {
+		inPlace = r.planRename(ctx, resp, p.prior, p.plan, p.targets)
+	}
+	if p.existed && !inPlace {
+		r.requireReplacement(ctx, req, resp)
+		p.replaces = p.prior.Key() != p.plan.Key()
+	}
+
+	r.planOwnership(ctx, req, resp, p)
+}
+
+// planChange announces a change to the directors, and checks it with a dry run. Of a replacement, it handles only the
+// delete, because Terraform plans the resource again as a create.
+func (r *clusterResource[Spec, State, M]) planChange(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse, p *planning[M],
+) {
+	if p.replaces {
+		r.planEdit(ctx, resp, p.prior, p.plan.Key())
+	} else {
+		r.planEdit(ctx, resp, p.plan, p.plan.Key())
+	}
+
+	// Only the apply determines which directors get the change. With on_unreachable = "warn", any of them may fail or return
+	// until then.
+	allUnknown := p.ignores || r.skipsUnreachable()
+	anyUnknown := allUnknown || len(p.down) > 0
+	if p.existed && anyUnknown {
+		for _, name := range p.names {
+			if allUnknown || p.down[name] != nil {
+				p.statuses[name] = nil
 			}
 		}
-		plan.Placement().SetStatuses(expected)
-		resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
+		p.plan.Placement().SetStatuses(p.statuses)
+		resp.Diagnostics.Append(resp.Plan.Set(ctx, p.plan)...)
 	}
 
-	// Send a dry run to the other directors. Write-only values exist only in the configuration, so it must be fully known.
+	// Write-only values exist only in the configuration, so it must be fully known for a dry run.
 	if req.Config.Raw.IsFullyKnown() {
-		if replaces {
-			return // a replacement: Terraform plans it again, as a create
+		if p.replaces {
+			return
 		}
-		r.dryRun(ctx, resp, req.Config, plan, existed, slices.DeleteFunc(targets, func(d *cluster.Director) bool {
-			_, isDown := down[d.Name]
-			return isDown
-		}))
+		reachable := selectDirectors(p.targets, func(d *cluster.Director) bool { return p.down[d.Name] == nil })
+		r.dryRun(ctx, resp, req.Config, p.plan, p.existed, reachable)
 	}
-	r.addPlanned(resp, plan)
+
+	r.addPlanned(resp, p.plan)
 }
 
 // planned describes a model to the rules that compare the objects of a plan.
 func (r *clusterResource[Spec, State, M]) planned(m M) conflicts.Object[Spec] {
-	return conflicts.Object[Spec]{ID: r.kind.id(m.Key()), TypeName: r.kind.TypeName, Directors: m.Placement().DirectorNames(),
-		Spec: m.ToSpec, Pointer: m.ConfigPointer}
+	return conflicts.Object[Spec]{
+		ID:        r.kind.id(m.Key()),
+		TypeName:  r.kind.TypeName,
+		Directors: m.Placement().DirectorNames(),
+		Spec:      m.ToSpec,
+		Pointer:   m.ConfigPointer,
+	}
 }
 
 // addPlanned records an object that is fully known, and reports its conflicts with those planned before.
@@ -167,6 +259,7 @@ func specKnown(plan tfsdk.Plan) bool {
 	if err := plan.Raw.As(&attributes); err != nil {
 		return false
 	}
+
 	for name, v := range attributes {
 		if name != "director_status" && !v.IsFullyKnown() {
 			return false

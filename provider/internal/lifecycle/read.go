@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -32,6 +33,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	if resp.Diagnostics.HasError() {
 		return
 	}
+
 	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
 	if r.Run == nil {
 		resp.Diagnostics.AddWarning(r.unableTo("Read"), "The provider's directors are not known until apply, so the "+
@@ -41,73 +43,38 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 
 	r.impact.Refreshed()
 
-	// Query the object's directors. An import does not specify them, so it queries all.
-	imported := m.Placement().Directors.IsNull()
-	names := m.Placement().DirectorNames()
-	if imported {
-		names = r.cluster.DirectorNames()
+	// A list result has no private state.
+	var owner ownership.Owner
+	if req.Private != nil {
+		owner = ownership.Read(ctx, req.Private)
 	}
-	targets, gone := r.cluster.Find(names)
-	key, o := m.Key(), ownership.Owner{}
-	if req.Private != nil { // a list result has no private state
-		o = ownership.Read(ctx, req.Private)
-	}
-	seen := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (observation[Spec], error) {
-		if imported {
-			return r.kind.read(ctx, d, key)
-		}
-		return r.readNamed(ctx, d, key, o)
-	})
 
-	// Separate failures from directors that on_unreachable allows to be absent.
-	statuses, failed := map[string]*placement.Status{}, map[string]error{}
-	for name, err := range seen.Errs() {
-		if status := r.statusOfNewHost(err, m.Placement().StatusOn(name)); status != nil {
-			statuses[name] = status
-			continue
-		}
-		if !client.IsUnreachable(err) || r.cluster.OnUnreachable == cluster.UnreachableIsError {
-			failed[name] = err
-			continue
-		}
-		statuses[name] = &placement.Status{State: placement.Unreachable}
-		if before := m.Placement().StatusOn(name); before != nil && before.State == placement.NotApplied {
-			statuses[name] = before // it still lacks the last change
-		}
-	}
-	r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Read", failed)
+	found := r.queryDirectors(ctx, m, owner)
+	statuses := r.statusesOfUnread(&resp.Diagnostics, req.State.Schema.Type(), m, found.seen.Errs())
 	if resp.Diagnostics.HasError() {
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(statuses)) {
-		if !client.IsUnreachable(seen[name].Err) {
-			continue
-		}
-		resp.Diagnostics.AddWarning("Director Unreachable",
-			fmt.Sprintf("director %s: %s", name, diagnostic.UnreachableText(seen[name].Err)))
+	allRead := len(statuses) == 0
+
+	// Warn of what no plan can repair. An object that fails on some directors may still work on an unreachable one.
+	r.addReadWarnings(&resp.Diagnostics, m, found.seen.Values())
+	if allRead {
+		r.addFailureWarning(&resp.Diagnostics, found.seen.Values())
 	}
 
-	// Warn of what no plan can repair.
-	r.addReadWarnings(&resp.Diagnostics, m, seen.Values())
-	if len(statuses) == 0 { // otherwise the object may work on an unreachable director
-		r.addFailureWarning(&resp.Diagnostics, seen.Values())
+	// The resource stays in the state while a director that was not read may have the object. For an import, Terraform
+	// reports that there is nothing to import.
+	actual := existingSpecs(found.seen.Values())
+	if len(actual) == 0 {
+		certainlyGone := allRead && len(found.removed) == 0
+		if certainlyGone || found.imported {
+			resp.State.RemoveResource(ctx)
+			return
+		}
 	}
 
 	// Set the attributes from what the directors have.
-	behind := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool {
-		before := m.Placement().StatusOn(d.Name)
-		return before == nil || before.State != placement.NotApplied
-	})
-	actual := existingSpecs(seen.Values())
-	if len(actual) == 0 && len(statuses) == 0 && len(gone) == 0 {
-		resp.State.RemoveResource(ctx)
-		return
-	}
-	if imported {
-		if len(actual) == 0 {
-			resp.State.RemoveResource(ctx) // Terraform reports that there is nothing to import
-			return
-		}
+	if found.imported {
 		m.PrepareImport(actual, r.cluster.DirectorNames())
 		m.Placement().SetDirectors(slices.Sorted(maps.Keys(actual)))
 	}
@@ -115,54 +82,142 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	if len(actual) > 0 {
 		m.FromSpecs(actual)
 		shown = m.Ignorable().refresh(ctx, &resp.Diagnostics, resp.Private, shown, actual)
-		r.followRename(m, seen.Values())
-		r.addOutageWarning(ctx, &resp.Diagnostics, m, targets, seen)
+		r.followRename(m, found.seen.Values())
+		r.addOutageWarning(ctx, &resp.Diagnostics, m, found.targets, found.seen)
 		r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
 	}
 
 	// Compare each director with these attributes.
-	for name, o := range seen.Values() {
-		switch {
-		case !o.exists && imported:
-			// The object is not on this director, and an import does not require it on any specific one.
-		case !o.exists:
-			statuses[name] = &placement.Status{State: placement.Missing}
-		default:
-			statuses[name] = &placement.Status{State: placement.InSync}
-			o.kernelDrift = append(r.nameDrift(cmp.Or(o.key, key), m.Key()), o.kernelDrift...)
-			if text := drift.Describe(o.spec, m.ToSpec(name), o.kernelDrift); text != "" {
-				statuses[name] = &placement.Status{State: placement.Drifted, Drift: text}
-			}
-		}
+	for name, seen := range found.seen.Values() {
+		statuses[name] = r.observedStatus(m, name, found.key, seen)
 	}
-	if !imported && len(actual) > 0 {
-		r.addAdvice(ctx, &resp.Diagnostics, m, targets)
-		r.showMissed(ctx, &resp.Diagnostics, m, targets, statuses)
-		r.showStalePlacement(ctx, m, o, statuses)
-		r.showUnmanaged(ctx, &resp.Diagnostics, m, targets, statuses)
+	if !found.imported && len(actual) > 0 {
+		r.addAdvice(ctx, &resp.Diagnostics, m, found.targets)
+		r.showMissed(ctx, &resp.Diagnostics, m, found.targets, statuses)
+		r.showStalePlacement(ctx, m, owner, statuses)
+		r.showUnmanaged(ctx, &resp.Diagnostics, m, found.targets, statuses)
 	}
-	for _, name := range gone {
+	for _, name := range found.removed {
 		statuses[name] = m.Placement().StatusOn(name)
 	}
 
-	// Make sure that the resource has an owner id. An import takes ownership at its first write.
-	if resp.Private != nil { // a list result has no private state
-		o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
-		unmanaged.Claim(ctx, &resp.Diagnostics, responding(targets, seen), r.kind.id(m.Key()), o.ID, management(imported))
-		if imported {
-			o.ImportedFrom = ownership.CurrentOwners(ctx, targets, r.kind.id(m.Key()))
-			o.Save(ctx, &resp.Diagnostics, resp.Private)
-		} else if inherited := o.Inherited(ctx, targets, behind, r.kind.id(m.Key())); inherited != nil {
-			o.ImportedFrom = append(o.ImportedFrom, inherited...)
-			o.Save(ctx, &resp.Diagnostics, resp.Private)
-		}
+	// An import does not require the object on any specific director.
+	if found.imported {
+		maps.DeleteFunc(statuses, func(name string, _ *placement.Status) bool {
+			_, exists := actual[name]
+			return !exists
+		})
 	}
-	if imported {
-		maps.DeleteFunc(statuses, func(name string, _ *placement.Status) bool { _, exists := actual[name]; return !exists })
+
+	if resp.Private != nil {
+		r.refreshOwner(ctx, resp, r.kind.id(m.Key()), found)
 	}
 	m.Placement().SetStatuses(statuses)
 	m.Ignorable().set(shown)
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
+}
+
+// reading is what a refresh finds on the directors of one object.
+type reading[Spec any] struct {
+	// key is the key in the prior state.
+	key      string
+	imported bool
+	// targets are the directors that were queried, and behind those of them that missed the resource's last write.
+	targets, behind []*cluster.Director
+	// removed names the directors in the state that the provider block no longer has.
+	removed []string
+	seen    cluster.Outcomes[observation[Spec]]
+}
+
+// queryDirectors reads an object from its directors. An import does not specify them, so it queries all.
+func (r *clusterResource[Spec, State, M]) queryDirectors(ctx context.Context, m M, o ownership.Owner) reading[Spec] {
+	found := reading[Spec]{key: m.Key(), imported: m.Placement().Directors.IsNull()}
+
+	names := m.Placement().DirectorNames()
+	if found.imported {
+		names = r.cluster.DirectorNames()
+	}
+	found.targets, found.removed = r.cluster.Find(names)
+	found.behind = selectDirectors(found.targets, func(d *cluster.Director) bool {
+		return missedLastWrite(m.Placement().StatusOn(d.Name))
+	})
+
+	found.seen = cluster.InParallel(ctx, found.targets, func(ctx context.Context, d *cluster.Director) (observation[Spec], error) {
+		if found.imported {
+			return r.kind.read(ctx, d, found.key)
+		}
+		return r.readNamed(ctx, d, found.key, o)
+	})
+	return found
+}
+
+func missedLastWrite(s *placement.Status) bool { return s != nil && s.State == placement.NotApplied }
+
+// statusesOfUnread returns the status on each director that could not be read but is allowed to be absent. It reports the
+// other failures as errors.
+func (r *clusterResource[Spec, State, M]) statusesOfUnread(diags *diag.Diagnostics, schemaType attr.Type, m M,
+	errs map[string]error,
+) map[string]*placement.Status {
+	statuses := map[string]*placement.Status{}
+	failed := map[string]error{}
+	for name, err := range errs {
+		before := m.Placement().StatusOn(name)
+		newHost := r.statusOfNewHost(err, before)
+
+		switch {
+		case newHost != nil:
+			statuses[name] = newHost
+		case !client.IsUnreachable(err) || r.cluster.OnUnreachable == cluster.UnreachableIsError:
+			failed[name] = err
+		case missedLastWrite(before):
+			// The state has to remember that the director lacks the last change.
+			statuses[name] = before
+		default:
+			statuses[name] = &placement.Status{State: placement.Unreachable}
+		}
+	}
+
+	r.addErrors(diags, schemaType, m, "Read", failed)
+	if diags.HasError() {
+		return nil
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(statuses)) {
+		if err := errs[name]; client.IsUnreachable(err) {
+			diags.AddWarning("Director Unreachable", fmt.Sprintf("director %s: %s", name, diagnostic.UnreachableText(err)))
+		}
+	}
+	return statuses
+}
+
+// observedStatus compares the object on one director with the model. priorKey is the key that it was looked up by.
+func (r *clusterResource[Spec, State, M]) observedStatus(m M, director, priorKey string, seen observation[Spec]) *placement.Status {
+	if !seen.exists {
+		return &placement.Status{State: placement.Missing}
+	}
+
+	outsideSpec := append(r.nameDrift(cmp.Or(seen.key, priorKey), m.Key()), seen.kernelDrift...)
+	if text := drift.Describe(seen.spec, m.ToSpec(director), outsideSpec); text != "" {
+		return &placement.Status{State: placement.Drifted, Drift: text}
+	}
+	return &placement.Status{State: placement.InSync}
+}
+
+// refreshOwner makes sure that the resource has an owner ID, and records the owners that its next write replaces. Only an
+// apply changes ownership on the directors.
+func (r *clusterResource[Spec, State, M]) refreshOwner(ctx context.Context, resp *resource.ReadResponse, id cluster.ObjectID,
+	found reading[Spec],
+) {
+	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
+	unmanaged.Claim(ctx, &resp.Diagnostics, responding(found.targets, found.seen), id, o.ID, management(found.imported))
+
+	if found.imported {
+		o.ImportedFrom = ownership.CurrentOwners(ctx, found.targets, id)
+		o.Save(ctx, &resp.Diagnostics, resp.Private)
+	} else if inherited := o.Inherited(ctx, found.targets, found.behind, id); inherited != nil {
+		o.ImportedFrom = append(o.ImportedFrom, inherited...)
+		o.Save(ctx, &resp.Diagnostics, resp.Private)
+	}
 }
 
 // addReadWarnings adds the warnings that the snapshots led to.
@@ -189,21 +244,27 @@ func (r *clusterResource[Spec, State, M]) addOutageWarning(ctx context.Context, 
 	if r.kind.Outage == nil {
 		return
 	}
+
 	snapshots := serving.Cluster{}
 	for name, s := range cluster.Snapshots(ctx, targets) {
 		snapshots[name] = s.Value
+
+		// After a partial rename, a director has the object under another key, and cannot be judged by this one.
 		if key := seen[name].Value.key; key != "" && key != m.Key() {
-			snapshots[name] = nil // a partial rename: the object exists under another key
+			snapshots[name] = nil
 		}
 	}
+
 	var condition string
 	var w spec.Warning
 	r.judge.use(snapshots, func(j *serving.Judge) { condition, w = r.kind.Outage(j, m.Key()) })
-	if condition != "" {
-		for _, shown := range r.kind.render(m, spec.Warnings{w}) {
-			// Terraform folds warnings with equal summaries, so the summary names the object.
-			diags.AddWarning(r.kind.Title+" "+m.Key()+" "+condition, shown.Detail)
-		}
+	if condition == "" {
+		return
+	}
+
+	// Terraform merges warnings with the same summary, so the summary names the object.
+	for _, shown := range r.kind.render(m, spec.Warnings{w}) {
+		diags.AddWarning(r.kind.Title+" "+m.Key()+" "+condition, shown.Detail)
 	}
 }
 
@@ -215,14 +276,16 @@ func (r *clusterResource[Spec, State, M]) addFailureWarning(diags *diag.Diagnost
 	var c diagnostic.List
 	var consequence string
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
-		switch o := seen[name]; {
-		case !o.exists:
-		case o.failure == "":
-			return
-		default:
-			c.Add(name, path.Empty(), o.failure)
-			consequence = o.consequence
+		o := seen[name]
+		if !o.exists {
+			continue
 		}
+		if o.failure == "" {
+			return
+		}
+
+		c.Add(name, path.Empty(), o.failure)
+		consequence = o.consequence
 	}
 	c.AddWarnings(diags, r.kind.Title+" Fails on Every Director", consequence)
 }

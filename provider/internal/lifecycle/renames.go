@@ -47,23 +47,36 @@ func (r *clusterResource[Spec, State, M]) endpointOf(m M) string {
 func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, prior, plan M, directors []*cluster.Director,
 	o ownership.Owner,
 ) bool {
-	if parent := r.kind.Naming.Parent; parent != "" {
-		before, after := cluster.NameIn(prior.Key()), cluster.NameIn(plan.Key())
-		if strings.TrimPrefix(prior.Key(), before) != strings.TrimPrefix(plan.Key(), after) {
-			return false // another object of the same parent
-		}
-		if r.state.RenamedTo(cluster.ObjectID{Kind: parent, Key: before}) == after {
-			return true
-		}
-		// An earlier apply may have renamed the parent. One director proves that, so the plan does not depend on which
-		// others are reachable.
-		return slices.ContainsFunc(directors, func(d *cluster.Director) bool {
-			s, err := d.Snapshot(ctx)
-			return err == nil && r.ownedKey(s, prior.Key(), o) == plan.Key()
-		})
+	if r.kind.Naming.Parent != "" {
+		return r.parentIsRenamed(ctx, prior.Key(), plan.Key(), directors, o)
 	}
-	return !slices.ContainsFunc(directors, func(d *cluster.Director) bool {
-		return !r.kind.Naming.Same(prior.ToSpec(d.Name), plan.ToSpec(d.Name))
+
+	for _, d := range directors {
+		if !r.kind.Naming.Same(prior.ToSpec(d.Name), plan.ToSpec(d.Name)) {
+			return false
+		}
+	}
+	return true
+}
+
+// parentIsRenamed reports whether an object's key changes only because its parent is renamed.
+func (r *clusterResource[Spec, State, M]) parentIsRenamed(ctx context.Context, priorKey, plannedKey string,
+	directors []*cluster.Director, o ownership.Owner,
+) bool {
+	before, after := cluster.NameIn(priorKey), cluster.NameIn(plannedKey)
+	sameChild := strings.TrimPrefix(priorKey, before) == strings.TrimPrefix(plannedKey, after)
+	if !sameChild {
+		return false
+	}
+	if r.state.RenamedTo(cluster.ObjectID{Kind: r.kind.Naming.Parent, Key: before}) == after {
+		return true
+	}
+
+	// An earlier apply may have renamed the parent. One director proves that, so the plan does not depend on which others
+	// are reachable.
+	return slices.ContainsFunc(directors, func(d *cluster.Director) bool {
+		s, err := d.Snapshot(ctx)
+		return err == nil && r.ownedKey(s, priorKey, o) == plannedKey
 	})
 }
 
@@ -76,17 +89,18 @@ func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, r
 	for _, d := range directors {
 		s, err := d.Snapshot(ctx)
 		if err != nil {
-			continue // another step reports it, or the director may be skipped
+			// Another step reports the failure, or the director may be skipped.
+			continue
 		}
 		if _, taken := r.kind.find(s, plan.Key()); taken && r.ownedKey(s, prior.Key(), o) != plan.Key() {
 			on = append(on, d.Name)
 		}
 	}
+
 	if on != nil {
-		resp.Diagnostics.AddAttributeError(path.Root(r.kind.Naming.Attribute), r.unableTo("Plan"), fmt.Sprintf("another "+
-			"%s has the name %q on %s: rename or delete it in an earlier apply, or use a different "+
-			"name", r.kind.specKind(), plan.Key(),
-			diagnostic.JoinNames(on)))
+		resp.Diagnostics.AddAttributeError(path.Root(r.kind.Naming.Attribute), r.unableTo("Plan"),
+			fmt.Sprintf("another %s has the name %q on %s: rename or delete it in an earlier apply, or use a different name",
+				r.kind.specKind(), plan.Key(), diagnostic.JoinNames(on)))
 	}
 }
 
@@ -98,18 +112,22 @@ func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *
 	if r.kind.Naming.Attribute == "" {
 		return prior.Key() == plan.Key()
 	}
+
 	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
 	if prior.Key() != plan.Key() && !r.renamesInPlace(ctx, prior, plan, directors, o) {
 		return false
 	}
+
 	r.followNames(ctx, directors, plan, prior.Key(), o)
 	if !r.kind.Naming.ownName() {
 		return true
 	}
+
 	if prior.Key() != plan.Key() {
 		r.checkNameIsFree(ctx, resp, prior, plan, directors, o)
 	}
 	r.setName(r.kind.id(prior.Key()), plan.Key())
+
 	for _, d := range directors {
 		former := r.kind.id(d.KeyOf(r.kind.id(plan.Key())))
 		if former.Key != plan.Key() {
@@ -126,6 +144,7 @@ func (r *clusterResource[Spec, State, M]) requireReplacement(ctx context.Context
 	if r.kind.Naming.Attribute == "" || req.State.Raw.IsNull() || req.Plan.Raw.IsNull() {
 		return
 	}
+
 	at := path.Root(r.kind.Naming.Attribute)
 	var before, after types.String
 	resp.Diagnostics.Append(req.State.GetAttribute(ctx, at, &before)...)
@@ -140,6 +159,7 @@ func (r *clusterResource[Spec, State, M]) requireReplacement(ctx context.Context
 func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, key string, o ownership.Owner) string {
 	name, address, _ := strings.Cut(key, "/")
 	named := cmp.Or(r.kind.Naming.Parent, r.kind.specKind())
+
 	unowned := []string{o.FormerKey}
 	for scope, all := range s.Ownerships {
 		kind, other, _ := strings.Cut(scope, " ")
@@ -152,6 +172,7 @@ func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, key string,
 			}
 		}
 	}
+
 	for _, key := range unowned {
 		if _, exists := r.kind.find(s, key); exists && s.OwnershipOf(r.kind.specKind(), key).Owner == "" {
 			return key
@@ -168,22 +189,27 @@ func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, direc
 	if r.kind.Naming.Attribute == "" {
 		return
 	}
+
 	id := r.kind.id(m.Key())
 	for _, d := range directors {
-		s, err := d.Snapshot(ctx)
-		if err != nil {
-			continue
+		if s, err := d.Snapshot(ctx); err == nil {
+			d.SetKey(id, r.presentKey(s, id.Key, former, o))
 		}
-		key := id.Key
-		if _, exists := r.kind.find(s, key); !exists {
-			if owned := r.ownedKey(s, key, o); owned != "" {
-				key = owned
-			} else if _, exists := r.kind.find(s, former); exists && s.Ownerships.Get(id.Kind, former).Owner == "" {
-				key = former
-			}
-		}
-		d.SetKey(id, key)
 	}
+}
+
+// presentKey returns the key under which a director has the object of a resource, or planned if it lacks the object.
+func (r *clusterResource[Spec, State, M]) presentKey(s *spec.Snapshot, planned, former string, o ownership.Owner) string {
+	if _, exists := r.kind.find(s, planned); exists {
+		return planned
+	}
+	if owned := r.ownedKey(s, planned, o); owned != "" {
+		return owned
+	}
+	if _, exists := r.kind.find(s, former); exists && s.Ownerships.Get(r.kind.specKind(), former).Owner == "" {
+		return former
+	}
+	return planned
 }
 
 // rename renames an object on a director that still has it under a different name.
@@ -192,6 +218,7 @@ func (k Kind[Spec, State]) rename(ctx context.Context, d *cluster.Director, key 
 	if !k.Naming.ownName() || d.KeyOf(id) == key {
 		return nil
 	}
+
 	if err := k.collection(d.Client).Rename(ctx, d.KeyOf(id), key, renamingOwner(o), false); err != nil {
 		return err
 	}
@@ -223,6 +250,7 @@ func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *clus
 	if err != nil || seen.exists || r.kind.Naming.Attribute == "" {
 		return seen, err
 	}
+
 	s, err := d.Snapshot(ctx)
 	if err != nil {
 		return seen, err
@@ -231,6 +259,7 @@ func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *clus
 	if another == "" {
 		return seen, nil
 	}
+
 	seen, err = r.kind.read(ctx, d, another)
 	seen.key = another
 	return seen, err
@@ -244,11 +273,15 @@ func (r *clusterResource[Spec, State, M]) followRename(m M, seen map[string]obse
 		if !o.exists {
 			continue
 		}
-		if o.key == "" || another != "" && o.key != another {
+
+		renamed := o.key != ""
+		agrees := another == "" || o.key == another
+		if !renamed || !agrees {
 			return
 		}
 		another = o.key
 	}
+
 	if another != "" {
 		m.SetName(cluster.NameIn(another))
 	}
@@ -259,6 +292,12 @@ func (r *clusterResource[Spec, State, M]) nameDrift(on, want string) []spec.Drif
 	if on == "" || on == want {
 		return nil
 	}
-	return []spec.Drift{{Kind: r.kind.specKind(), Name: want, Field: r.kind.Naming.Attribute, Actual: cluster.NameIn(on),
-		Want: cluster.NameIn(want)}}
+
+	return []spec.Drift{{
+		Kind:   r.kind.specKind(),
+		Name:   want,
+		Field:  r.kind.Naming.Attribute,
+		Actual: cluster.NameIn(on),
+		Want:   cluster.NameIn(want),
+	}}
 }

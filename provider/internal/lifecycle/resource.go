@@ -47,9 +47,11 @@ func (r *clusterResource[Spec, State, M]) Metadata(_ context.Context, _ resource
 func (r *clusterResource[Spec, State, M]) Configure(_ context.Context, req resource.ConfigureRequest,
 	resp *resource.ConfigureResponse,
 ) {
+	// Terraform validates before it configures the provider.
 	if req.ProviderData == nil {
-		return // Terraform validates before it configures the provider
+		return
 	}
+
 	run, ok := req.ProviderData.(*Run)
 	if !ok {
 		resp.Diagnostics.AddError("Unable to Configure Resource",
@@ -71,26 +73,30 @@ func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, re
 	if resp.Diagnostics.HasError() {
 		return
 	}
+
 	copyWriteOnly(m, m)
 	if a := m.Ignorable(); a != nil && r.Run != nil {
 		r.ignored.validated(r.kind.id(m.Key()), *a.Value)
 	}
-	var c diagnostic.List
+
+	var invalid diagnostic.List
 	for _, director := range m.DirectorsToValidate() {
 		for _, e := range m.Validate(director) {
 			at := attribute.Path(req.Config.Schema.Type(), m.ConfigPointer(director, e.Pointer))
 			if attribute.KnownAndValid(ctx, req.Config, at) && !attribute.IsOmittedSecret(ctx, req.Config, at) {
-				c.Add(director, at, attribute.NameIfAbsent(ctx, req.Config, at)+e.Detail)
+				invalid.Add(director, at, attribute.NameIfAbsent(ctx, req.Config, at)+e.Detail)
 			}
 		}
 	}
-	c.AddErrors(&resp.Diagnostics, r.unableTo("Validate"))
+	invalid.AddErrors(&resp.Diagnostics, r.unableTo("Validate"))
+
 	for _, e := range r.kind.render(m, m.ConfigWarnings()) {
-		resp.Diagnostics.AddAttributeWarning(attribute.Path(req.Config.Schema.Type(), e.Pointer), r.kind.Title+
-			mayBeUnintended, e.Detail)
+		at := attribute.Path(req.Config.Schema.Type(), e.Pointer)
+		resp.Diagnostics.AddAttributeWarning(at, r.kind.Title+mayBeUnintended, e.Detail)
 	}
 }
 
+// ready reports whether the provider is configured, and adds an error if it is not.
 func (r *clusterResource[Spec, State, M]) ready(diags *diag.Diagnostics, verb string) bool {
 	if r.Run == nil {
 		diags.AddError(r.unableTo(verb), "the provider has no directors: its configuration depends on a value that is "+
@@ -103,7 +109,7 @@ func (r *clusterResource[Spec, State, M]) unableTo(verb string) string {
 	return "Unable to " + verb + " " + r.kind.Title
 }
 
-// AddErrors reports failures of directors, at the attribute whose field a director named.
+// addErrors reports failures of directors, at the attribute whose field a director named.
 func (r *clusterResource[Spec, State, M]) addErrors(diags *diag.Diagnostics, schemaType attr.Type, m M, verb string,
 	failed map[string]error,
 ) {

@@ -18,6 +18,8 @@ import (
 
 // Run is what the resources of one provider instance share. Terraform starts an instance for each plan and each
 // apply, and presents one resource at a time, so anything that concerns two resources is collected here.
+//
+// Terraform calls resources concurrently. The fields are never reassigned, and each one does its own locking.
 type Run struct {
 	cluster      *cluster.Cluster
 	state        *plan.State
@@ -38,15 +40,23 @@ type Run struct {
 func NewRun(c *cluster.Cluster) *Run {
 	state := &plan.State{}
 	transfers := ownership.NewTransfers(c, state)
-	return &Run{cluster: c, state: state, transfers: transfers, conflicts: conflicts.NewPlan(state, transfers), edits: edits.Plan{State: state},
-		impact: impact.NewPlan(c, state), missed: missed.NewLog(c)}
+
+	return &Run{
+		cluster:   c,
+		state:     state,
+		transfers: transfers,
+		conflicts: conflicts.NewPlan(state, transfers),
+		edits:     edits.Plan{State: state},
+		impact:    impact.NewPlan(c, state),
+		missed:    missed.NewLog(c),
+	}
 }
 
 // Impact returns what the plan costs clients. Actions add to it too.
 func (r *Run) Impact() *impact.Plan { return r.impact }
 
 // sharedJudge lets the resources of a plan share one judgment of the snapshots, because a service's redundancy depends on
-// all others on its VIP.
+// all others on its VIP. The judge is replaced when a resource presents other snapshots, and is used only under mu.
 type sharedJudge struct {
 	mu    sync.Mutex
 	judge *serving.Judge
@@ -55,6 +65,7 @@ type sharedJudge struct {
 func (s *sharedJudge) use(snapshots serving.Cluster, use func(*serving.Judge)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.judge == nil || !maps.Equal(s.judge.Cluster, snapshots) {
 		s.judge = snapshots.NewJudge()
 	}

@@ -53,9 +53,12 @@ func (r *clusterResource[Spec, State, M]) withTimeout(ctx context.Context, diags
 	of, attribute := m.OperationTimeouts()
 	limit, problems := timeout(of, ctx, defaultTimeout)
 	diags.Append(problems...)
+
+	// A configured timeout also replaces the time for which a write waits for new real servers.
 	if explicit, _ := timeout(of, ctx, 0); explicit > 0 {
 		ctx = client.WithStartupWait(ctx, explicit)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	return ctx, limit, func() {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && diags.HasError() {

@@ -2,7 +2,6 @@ package lifecycle
 
 import (
 	"context"
-	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -15,15 +14,17 @@ import (
 func (r *clusterResource[Spec, State, M]) showUnmanaged(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director,
 	statuses map[string]*placement.Status,
 ) {
-	read := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return !statuses[d.Name].WasRead() })
-	if drift := r.unmanaged.Report(ctx, diags, r.cluster.OnUnmanaged, read, r.kind.id(m.Key())); drift != "" {
+	read := selectDirectors(targets, func(d *cluster.Director) bool { return statuses[d.Name].WasRead() })
+
+	drift := r.unmanaged.Report(ctx, diags, r.cluster.OnUnmanaged, read, r.kind.id(m.Key()))
+	if drift != "" {
 		statuses[read[0].Name] = statuses[read[0].Name].WithDrift(drift)
 	}
 }
 
 // responding returns the directors that were read.
 func responding[T any](targets []*cluster.Director, seen cluster.Outcomes[T]) []*cluster.Director {
-	return slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return seen[d.Name].Err != nil })
+	return selectDirectors(targets, func(d *cluster.Director) bool { return seen[d.Name].Err == nil })
 }
 
 func management(imported bool) spec.Management {

@@ -29,14 +29,17 @@ type VIPs[Spec any] struct {
 // planMoves announces the VIPs that a change takes or gives up. A replacement gives up none, because its create may need
 // the identity of the old object.
 func (r *clusterResource[Spec, State, M]) planMoves(ctx context.Context, d *cluster.Director, c edits.Change[Spec]) (err error) {
-	if r.kind.VIPs == nil || c.Key == "" || c.Spec == nil && c.PlannedKey != "" {
+	replaces := c.Spec == nil && c.PlannedKey != ""
+	if r.kind.VIPs == nil || c.Key == "" || replaces {
 		return nil
 	}
+
 	kind := r.kind.specKind()
 	change := vipmove.Change{Present: kind.Named(c.Key)}
 	if c.Spec != nil {
 		change.Planned = kind.Named(c.PlannedKey)
-		if change.After, err = change.After.With(spec.Change{Kind: kind, Key: c.PlannedKey, Value: *c.Spec}); err != nil {
+		change.After, err = change.After.With(spec.Change{Kind: kind, Key: c.PlannedKey, Value: *c.Spec})
+		if err != nil {
 			return err
 		}
 	}
@@ -44,19 +47,25 @@ func (r *clusterResource[Spec, State, M]) planMoves(ctx context.Context, d *clus
 }
 
 // beginMove returns the part that a write or delete plays in moving VIPs. The caller calls its End.
-func (r *clusterResource[Spec, State, M]) beginMove(ctx context.Context, diags *diag.Diagnostics, verb string, m M, o vipmove.Object) *vipmove.Write {
+func (r *clusterResource[Spec, State, M]) beginMove(ctx context.Context, diags *diag.Diagnostics, verb string, m M,
+	o vipmove.Object,
+) *vipmove.Write {
 	if r.kind.VIPs == nil {
 		return &vipmove.Write{}
 	}
+
 	o.ID = r.kind.id(m.Key())
-	if o.Plan == r.cluster.PlanID() {
-		o.Plan = "" // Terraform planned this again during the apply
-	}
-	for _, d := range o.Directors {
-		if !o.Deletes {
+	if !o.Deletes {
+		for _, d := range o.Directors {
 			o.VIPs = append(o.VIPs, r.kind.VIPs.Of(m.ToSpec(d.Name))...)
 		}
 	}
+
+	// This instance's own ID means that Terraform planned the change again during the apply, and dropped the original ID.
+	if o.Plan == r.cluster.PlanID() {
+		o.Plan = ""
+	}
+
 	move, err := r.moves.Begin(ctx, r.cluster, o)
 	switch {
 	case err != nil:
@@ -70,15 +79,19 @@ func (r *clusterResource[Spec, State, M]) beginMove(ctx context.Context, diags *
 }
 
 // awaitMove reports whether a written object serves the VIPs that it takes, and if so removes them from their old objects.
-func (r *clusterResource[Spec, State, M]) awaitMove(ctx context.Context, diags *diag.Diagnostics, verb string, move *vipmove.Write) bool {
+func (r *clusterResource[Spec, State, M]) awaitMove(ctx context.Context, diags *diag.Diagnostics, verb string,
+	move *vipmove.Write,
+) bool {
 	if err := move.Await(ctx); err != nil {
 		diags.AddError(r.unableTo(verb), err.Error())
 		return false
 	}
+
 	if err := move.Finish(context.WithoutCancel(ctx)); err != nil {
 		// An error would taint a new object that now has the traffic.
 		diags.AddWarning("A Moved VIP Remains in Its Old Object", fmt.Sprintf("Two directors may hold the VIP until you apply again: %v", err))
 	}
+
 	for _, change := range move.Missed {
 		r.missed.Record(context.WithoutCancel(ctx), change, "")
 	}
@@ -92,13 +105,17 @@ func (r *clusterResource[Spec, State, M]) deferRelease(w *write[Spec], m M, o ow
 	if len(w.move.Keeps) == 0 {
 		return
 	}
+
 	final := map[string]Spec{}
 	for name, v := range written.Values() {
-		final[name], written[name] = m.ToSpec(name), cluster.Outcome[Spec]{Value: r.kind.VIPs.Drop(v, w.move.Keeps)}
+		final[name] = m.ToSpec(name)
+		written[name] = cluster.Outcome[Spec]{Value: r.kind.VIPs.Drop(v, w.move.Keeps)}
 	}
+
 	directors, _ := r.cluster.Find(slices.Collect(maps.Keys(final)))
 	put := r.putTo(w, m, func(director string) Spec { return final[director] }, o, client.PutOptions{})
 	w.move.Defer(func(ctx context.Context) error {
-		return errors.Join(slices.Collect(maps.Values(cluster.InParallel(ctx, directors, put).Errs()))...)
+		failed := cluster.InParallel(ctx, directors, put).Errs()
+		return errors.Join(slices.Collect(maps.Values(failed))...)
 	})
 }

@@ -9,15 +9,18 @@ import (
 func VIPOutage(kind spec.Kind, failure failureFunc) func(*serving.Judge, string) (string, spec.Warning) {
 	return func(c *serving.Judge, name string) (string, spec.Warning) {
 		verdict := c.VIP(kind.Named(name))
+		reason := verdict.Redundant.Reason
+		shownAsDrift := reason == serving.Stale || reason == serving.NotConfigured
+
 		for _, w := range verdict.Problems {
-			switch reason := verdict.Redundant.Reason; {
+			switch {
 			case w.Code == spec.WarningSplitBrain:
 				return "Has a Split Brain", w
 			case w.Code == spec.WarningMultiplePrimaries:
 				return "Has Multiple Primaries", w
 			case w.Code == spec.WarningNotServed && !failsEverywhere(c.Cluster, kind.Named(name), failure):
 				return "Is Down", w
-			case w.Code == spec.WarningNotRedundant && reason != serving.Stale && reason != serving.NotConfigured:
+			case w.Code == spec.WarningNotRedundant && !shownAsDrift:
 				return "Is Not Redundant", w
 			}
 		}

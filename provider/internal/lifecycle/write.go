@@ -14,7 +14,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
 
-// write has what the requests of one create or update share.
+// write has what the requests of one create or update share. beginWrite sets want and move, and preflight sets tripping.
+// From then on, the concurrent requests change only warnings.
 type write[Spec any] struct {
 	// want returns the spec that a director gets.
 	want func(director string) Spec
@@ -26,7 +27,9 @@ type write[Spec any] struct {
 }
 
 // beginWrite prepares a create or an update. The caller calls move.End.
-func (r *clusterResource[Spec, State, M]) beginWrite(ctx context.Context, diags *diag.Diagnostics, verb string, m M, targets []*cluster.Director) *write[Spec] {
+func (r *clusterResource[Spec, State, M]) beginWrite(ctx context.Context, diags *diag.Diagnostics, verb string, m M,
+	targets []*cluster.Director,
+) *write[Spec] {
 	w := &write[Spec]{want: m.ToSpec, move: r.beginMove(ctx, diags, verb, m, vipmove.Object{Directors: targets})}
 	if len(w.move.Keeps) > 0 {
 		previous := r.kind.readAll(ctx, targets, m.Key())
@@ -39,22 +42,28 @@ func (r *clusterResource[Spec, State, M]) beginWrite(ctx context.Context, diags 
 
 // options completes the options of a request to one director.
 func (w *write[Spec]) options(d *cluster.Director, o client.PutOptions) client.PutOptions {
-	o.SharedVIPs, o.TrackersMayFail = w.move.Takes, slices.Contains(w.tripping, d.Name)
+	o.SharedVIPs = w.move.Takes
+	o.TrackersMayFail = slices.Contains(w.tripping, d.Name)
 	return o
 }
 
 // addWarnings reports the warnings in the directors' responses. That a change had no witness is shown only for an update,
 // and only by resources that can suppress it.
-func (r *clusterResource[Spec, State, M]) addWarnings(diags *diag.Diagnostics, w *write[Spec], m M, updated bool) {
+func (r *clusterResource[Spec, State, M]) addWarnings(diags *diag.Diagnostics, w *write[Spec], m M, verb string) {
 	_, suppressible := r.kind.Suppressible[spec.WarningUnconfirmed]
 	for director, warnings := range w.warnings.Range {
 		for _, warning := range warnings.(spec.Warnings) {
-			switch shown := r.kind.render(m, spec.Warnings{warning}); {
-			case len(shown) == 0:
+			shown := r.kind.render(m, spec.Warnings{warning})
+			if len(shown) == 0 {
+				continue
+			}
+
+			switch {
 			case warning.Code != spec.WarningUnconfirmed:
 				diags.AddWarning(r.kind.Title+" Needs Attention", fmt.Sprintf("On %s: %s", director, shown[0].Detail))
-			case suppressible && updated:
-				diags.AddWarning("Change Is Unconfirmed", shown[0].Detail) // Terraform groups equal summaries
+			case suppressible && verb == "Update":
+				// The summary names no object, so that Terraform merges these warnings.
+				diags.AddWarning("Change Is Unconfirmed", shown[0].Detail)
 			}
 		}
 	}
