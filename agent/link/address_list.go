@@ -23,6 +23,7 @@ func openAddressLister() (*addressLister, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// Kernels before 4.20 ignore it and list all.
 	_ = unix.SetsockoptInt(s.GetFd(), unix.SOL_NETLINK, unix.NETLINK_GET_STRICT_CHK, 1)
 	return &addressLister{&nl.SocketHandle{Socket: s}}, nil
@@ -37,11 +38,13 @@ func (l *addressLister) list(index, family int) (all []address, err error) {
 		six, err6 := l.list(index, netlink.FAMILY_V6)
 		return append(four, six...), errors.Join(err4, err6)
 	}
+
 	r := nl.NewNetlinkRequest(unix.RTM_GETADDR, unix.NLM_F_DUMP)
 	r.Sockets = map[int]*nl.SocketHandle{unix.NETLINK_ROUTE: l.socket}
 	head := nl.NewIfAddrmsg(family)
 	head.Index = uint32(index)
 	r.AddData(head)
+
 	messages, err := r.Execute(unix.NETLINK_ROUTE, unix.RTM_NEWADDR)
 	for _, m := range messages {
 		head := nl.DeserializeIfAddrmsg(m)
@@ -87,6 +90,7 @@ func addressOf(head *nl.IfAddrmsg, attributes []syscall.NetlinkRouteAttr) addres
 			a.marked = attr.Value[0] == protocolMark
 		}
 	}
+
 	a.prefix = netip.PrefixFrom(peer, int(head.Prefixlen))
 	if local.IsValid() && local != peer {
 		a.prefix = netip.PrefixFrom(local, local.BitLen())

@@ -26,8 +26,10 @@ func (k *Kernel) Announce(iface string, addresses []netip.Addr) error {
 	if len(l.Attrs().HardwareAddr) != 6 {
 		return nil
 	}
+
 	k.announcersMu.Lock()
 	defer k.announcersMu.Unlock()
+
 	var errs []error
 	for _, address := range addresses {
 		if err := k.announce(l.Attrs(), address); err != nil {
@@ -60,12 +62,15 @@ func (k *Kernel) announce(attrs *netlink.LinkAttrs, address netip.Addr) error {
 		if key.family == spec.IPv6 {
 			open = openNDP
 		}
+
 		var err error
-		if a, err = open(ifi); err != nil {
+		a, err = open(ifi)
+		if err != nil {
 			return err
 		}
 		k.announcers[key] = a
 	}
+
 	if err := a.announce(attrs.HardwareAddr, address); err != nil {
 		delete(k.announcers, key)
 		return errors.Join(err, a.Close())
@@ -85,6 +90,7 @@ func (k *Kernel) closeStaleAnnouncers() {
 		}
 	}
 	k.announcersMu.Unlock()
+
 	for _, a := range gone {
 		_ = a.Close() // nothing is buffered
 	}
@@ -93,6 +99,7 @@ func (k *Kernel) closeStaleAnnouncers() {
 func (k *Kernel) closeAnnouncers() error {
 	k.announcersMu.Lock()
 	defer k.announcersMu.Unlock()
+
 	var errs []error
 	for key, a := range k.announcers {
 		errs = append(errs, a.Close())
@@ -132,6 +139,7 @@ func (a arpAnnouncer) announce(mac net.HardwareAddr, address netip.Addr) error {
 		if err != nil {
 			return err
 		}
+
 		f := &ethernet.Frame{
 			Destination: ethernet.Broadcast, Source: mac, EtherType: ethernet.EtherTypeARP, Payload: message,
 		}
@@ -139,6 +147,7 @@ func (a arpAnnouncer) announce(mac net.HardwareAddr, address netip.Addr) error {
 		if err != nil {
 			return err
 		}
+
 		if _, err := a.WriteTo(frame, &packet.Addr{HardwareAddr: ethernet.Broadcast}); err != nil {
 			return err
 		}
@@ -163,6 +172,7 @@ func openNDP(ifi *net.Interface) (announcer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open an ICMPv6 socket: %w", err)
 	}
+
 	// The socket is only for sending, so it receives nothing.
 	var nothing unix.ICMPv6Filter
 	for i := range nothing.Data {
@@ -175,6 +185,7 @@ func openNDP(ifi *net.Interface) (announcer, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("prepare an ICMPv6 socket: %w", err), unix.Close(fd))
 	}
+
 	return &ndpAnnouncer{
 		fd,
 		unix.SockaddrInet6{Addr: netip.IPv6LinkLocalAllNodes().As16(), ZoneId: uint32(ifi.Index)},

@@ -38,6 +38,7 @@ func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error 
 			if r.Type != kind || r.Table != table {
 				continue
 			}
+
 			if slices.Contains(addresses, a) {
 				existing[a] = true
 			} else if err := d.handle.RouteDel(&r); err != nil && !errors.Is(err, unix.ESRCH) {
@@ -45,11 +46,13 @@ func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error 
 			}
 		}
 	}
+
 	for _, a := range addresses {
 		if existing[a] {
 			continue
 		}
 		existing[a] = true // a VIP that is moving is listed twice
+
 		route := &netlink.Route{
 			Dst:  &net.IPNet{IP: a.AsSlice(), Mask: net.CIDRMask(a.BitLen(), a.BitLen())},
 			Type: kind, Table: table, Protocol: anycastMark,
@@ -59,8 +62,10 @@ func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error 
 			if err != nil {
 				return errors.Join(append(errs, err)...)
 			}
-			route.LinkIndex, route.Scope = loopback.Attrs().Index, netlink.SCOPE_HOST
+			route.LinkIndex = loopback.Attrs().Index
+			route.Scope = netlink.SCOPE_HOST
 		}
+
 		if err := d.handle.RouteAdd(route); err != nil && !errors.Is(err, unix.EEXIST) {
 			errs = append(errs, fmt.Errorf("add the route to anycast address %s: %w", a, err))
 		}

@@ -42,12 +42,14 @@ func openBatcher() (*batcher, error) {
 func (b *batcher) do(requests []*nl.NetlinkRequest) []error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	outcomes := make([]error, 0, len(requests))
 	for chunk := range slices.Chunk(requests, batchSize) {
 		batch := b.conn.NewRequest()
 		for _, r := range chunk {
 			batch.Add(r.Type, r.Flags, func(out []byte) []byte { return append(out, r.Serialize()[unix.NLMSG_HDRLEN:]...) })
 		}
+
 		results, err := b.conn.Batch(context.Background(), batch)
 		for _, result := range results {
 			outcomes = append(outcomes, cmp.Or(result, err))
@@ -61,15 +63,20 @@ func addressRequest(kind, flags, index int, a *netlink.Addr) *nl.NetlinkRequest 
 	family := nl.GetIPFamily(a.IP)
 	head := nl.NewIfAddrmsg(family)
 	bits, _ := a.Mask.Size()
-	head.Index, head.Prefixlen, head.Scope = uint32(index), uint8(bits), uint8(a.Scope)
+	head.Index = uint32(index)
+	head.Prefixlen = uint8(bits)
+	head.Scope = uint8(a.Scope)
+
 	ip := []byte(a.IP.To4())
 	if family == unix.AF_INET6 {
 		ip = a.IP.To16()
 	}
+
 	r := nl.NewNetlinkRequest(kind, flags)
 	r.AddData(head)
 	r.AddData(nl.NewRtAttr(unix.IFA_LOCAL, ip))
 	r.AddData(nl.NewRtAttr(unix.IFA_ADDRESS, ip))
+
 	if kind == unix.RTM_NEWADDR {
 		r.AddData(nl.NewRtAttr(ifaProto, []byte{protocolMark}))
 	}

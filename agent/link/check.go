@@ -39,15 +39,13 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 			},
 		}
 	}
+
 	errs := append(k.claims.Check(v), checkMTU(v, l.Attrs().MTU)...)
 	errs = append(errs, checkFeatures(v)...)
 	errs = append(errs, k.checkOtherInterfaces(v, known)...)
 	if v.Unicasts() {
 		if err := k.CheckSource(v.Interface, v.UnicastSource); err != nil {
-			errs = append(
-				errs,
-				spec.FieldError{Pointer: "/unicast_source", Detail: err.Error() + ": adverts cannot be sent from it"},
-			)
+			errs = append(errs, spec.FieldError{Pointer: "/unicast_source", Detail: err.Error() + ": adverts cannot be sent from it"})
 		}
 	}
 	return errs
@@ -93,17 +91,15 @@ func checkMTU(v spec.VRRPInstance, mtu int) spec.FieldErrors {
 	if v.AuthHMAC != nil {
 		overhead += spec.HMACTrailerLen
 	}
+
 	most := (mtu - overhead) / size
 	if len(v.VirtualAddresses) <= most {
 		return nil
 	}
-	return spec.FieldErrors{{Pointer: "/virtual_addresses", Detail: fmt.Sprintf(
-		"%d addresses do not fit in an advert on %s, whose MTU is %d: use at most %d",
-		len(v.VirtualAddresses),
-		v.Interface,
-		mtu,
-		most,
-	)}}
+
+	detail := fmt.Sprintf("%d addresses do not fit in an advert on %s, whose MTU is %d: use at most %d",
+		len(v.VirtualAddresses), v.Interface, mtu, most)
+	return spec.FieldErrors{{Pointer: "/virtual_addresses", Detail: detail}}
 }
 
 // checkOtherInterfaces checks the tracked interfaces, and those of addresses and virtual routes.
@@ -117,6 +113,7 @@ func (k *Kernel) checkOtherInterfaces(v spec.VRRPInstance, known func(iface stri
 			errs = append(errs, spec.FieldError{Pointer: pointer, Detail: k.missingInterface(iface)})
 		}
 	}
+
 	for _, iface := range slices.Sorted(maps.Keys(v.TrackInterfaces)) {
 		checkInterface("/track_interfaces/"+iface, iface)
 	}
@@ -146,30 +143,25 @@ func (c *claims) Check(v spec.VRRPInstance, _ ...map[string]spec.VRRPInstance) s
 	if v.Priority == spec.OwnerPriority && !v.VirtualMAC {
 		return nil
 	}
+
 	var errs spec.FieldErrors
 	own := map[string][]netip.Prefix{}
 	for iface, addresses := range v.AddressesOn() {
 		var err error
-		if own[iface], err = c.ownAddresses(iface, addresses); err != nil {
+		own[iface], err = c.ownAddresses(iface, addresses)
+		if err != nil {
 			return spec.FieldErrors{{Pointer: "/interface", Detail: err.Error()}}
 		}
 	}
+
 	report := func(iface string, p netip.Prefix, pointer, alternative string) {
 		if slices.Contains(own[iface], p) {
-			errs = append(
-				errs,
-				spec.FieldError{
-					Pointer: pointer,
-					Detail: fmt.Sprintf(
-						"%s is %s's own address: use an unused address%s",
-						p.Addr(),
-						iface,
-						alternative+c.removalAdvice(iface, p.Addr()),
-					),
-				},
-			)
+			advice := alternative + c.removalAdvice(iface, p.Addr())
+			detail := fmt.Sprintf("%s is %s's own address: use an unused address%s", p.Addr(), iface, advice)
+			errs = append(errs, spec.FieldError{Pointer: pointer, Detail: detail})
 		}
 	}
+
 	for i, p := range v.VirtualAddresses {
 		report(v.InterfaceOf(p), p, fmt.Sprintf("/virtual_addresses/%d", i), ", or priority 255 here")
 	}

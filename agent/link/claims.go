@@ -33,7 +33,11 @@ type device interface {
 	preferOwnAddresses(iface string, ours func(netip.Prefix) bool) error
 }
 
-// claims tracks address ownership for Kernel and Memory. It adds and removes only addresses that are in its ledger.
+// claims tracks the agent's addresses for Kernel and Memory. It adds and removes only addresses that are in its ledger, or
+// that have an agent's mark.
+//
+// An address is recorded in the ledger before it is first added, and forgotten only after it has been removed. After a
+// crash at any point, the ledger therefore covers every address that the agent may have left.
 type claims struct {
 	device device
 	ledger Ledger
@@ -53,9 +57,10 @@ func readClaims(d device, l Ledger) (*claims, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the list of managed addresses: %w", err)
 	}
+
 	c := &claims{device: d, ledger: l, claimed: map[ClaimedAddress]bool{}}
-	for _, h := range entries {
-		c.claimed[h] = true
+	for _, claim := range entries {
+		c.claimed[claim] = true
 	}
 	c.markAll()
 	return c, nil
@@ -65,15 +70,15 @@ func readClaims(d device, l Ledger) (*claims, error) {
 // is lost.
 func (c *claims) markAll() {
 	interfaces := map[string]bool{}
-	for h := range c.claimed {
-		interfaces[h.Interface] = true
+	for claim := range c.claimed {
+		interfaces[claim.Interface] = true
 	}
+
 	for iface := range interfaces {
 		present, _ := c.device.addresses(iface)
-		present = slices.DeleteFunc(
-			present,
-			func(a address) bool { return a.marked || !c.claimed[ClaimedAddress{iface, a.prefix}] },
-		)
+		present = slices.DeleteFunc(present, func(a address) bool {
+			return a.marked || !c.claimed[ClaimedAddress{iface, a.prefix}]
+		})
 		if len(present) > 0 {
 			_ = c.device.mark(iface, prefixesOf(present))
 		}
@@ -110,27 +115,32 @@ func (c *claims) claim(
 ) error {
 	c.ledgerMu.Lock()
 	defer c.ledgerMu.Unlock()
+
 	fresh := c.unclaimed(iface, addresses)
 	if len(fresh) == 0 {
 		return nil
 	}
+
 	own, err := c.ownAddresses(iface, fresh)
 	if err != nil {
 		return err
 	}
 	if len(own) > 0 {
-		if fresh, err = decide(fresh, own); len(fresh) == 0 {
+		fresh, err = decide(fresh, own)
+		if len(fresh) == 0 {
 			return err
 		}
 	}
+
 	entries := claimsOn(iface, fresh)
 	if err := c.ledger.Record(entries...); err != nil {
 		return fmt.Errorf("record the addresses on %s as managed: %w", iface, err)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, h := range entries {
-		c.claimed[h] = true
+	for _, claim := range entries {
+		c.claimed[claim] = true
 	}
 	return nil
 }
@@ -139,6 +149,7 @@ func (c *claims) claim(
 func (c *claims) unclaimed(iface string, addresses []netip.Prefix) []netip.Prefix {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var fresh []netip.Prefix
 	for _, p := range addresses {
 		if !c.claimed[ClaimedAddress{iface, p}] {
@@ -155,17 +166,25 @@ func (c *claims) ownAddresses(iface string, addresses []netip.Prefix) ([]netip.P
 	if err != nil && !interrupted {
 		return nil, fmt.Errorf("list the addresses of %s: %w", iface, err)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	hostOwned := map[netip.Addr]bool{} // whether each listed address belongs to the host
 	for _, a := range present {
 		ip := a.prefix.Addr()
-		hostOwned[ip] = hostOwned[ip] || !a.marked && !c.claimed[ClaimedAddress{iface, a.prefix}]
+		addedByAgent := a.marked || c.claimed[ClaimedAddress{iface, a.prefix}]
+		hostOwned[ip] = hostOwned[ip] || !addedByAgent
 	}
+
 	var own []netip.Prefix
 	for _, p := range addresses {
-		is, listed := hostOwned[p.Addr()]
-		if is || !listed && interrupted && c.device.hasAddress(iface, p.Addr()) {
+		// An interrupted list may lack an address that exists.
+		isOwn, listed := hostOwned[p.Addr()]
+		if !listed && interrupted {
+			isOwn = c.device.hasAddress(iface, p.Addr())
+		}
+		if isOwn {
 			own = append(own, p)
 		}
 	}
@@ -184,13 +203,11 @@ func (c *claims) removalAdvice(iface string, ip netip.Addr) string {
 	if at < 0 || len(present) == 1 {
 		return ""
 	}
+
 	remove := fmt.Sprintf("ip address del %s dev %s", present[at].prefix, iface)
-	if ip.Is4() { // otherwise other addresses of the subnet would be removed, too
-		remove = fmt.Sprintf(
-			"sysctl -w net.ipv4.conf.%s.promote_secondaries=1 && %s",
-			strings.ReplaceAll(iface, ".", "/"),
-			remove,
-		)
+	if ip.Is4() {
+		// Without promote_secondaries, the other addresses of the subnet would be removed too.
+		remove = fmt.Sprintf("sysctl -w net.ipv4.conf.%s.promote_secondaries=1 && %s", strings.ReplaceAll(iface, ".", "/"), remove)
 	}
 	return "; if it is not the host's own, but was left by keepalived or by an agent that lost its state, remove it: " + remove
 }
@@ -200,10 +217,12 @@ func (c *claims) removalAdvice(iface string, ip netip.Addr) string {
 func (c *claims) Retain(addresses map[string][]netip.Prefix) error {
 	c.ledgerMu.Lock()
 	defer c.ledgerMu.Unlock()
+
 	gone, err := c.removeOthers(addresses)
 	if len(gone) == 0 {
 		return err
 	}
+
 	if bad := c.ledger.Forget(gone...); bad != nil {
 		err = errors.Join(err, fmt.Errorf("delete the records of removed addresses: %w", bad))
 	}
@@ -213,6 +232,7 @@ func (c *claims) Retain(addresses map[string][]netip.Prefix) error {
 func (c *claims) removeOthers(addresses map[string][]netip.Prefix) (gone []ClaimedAddress, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	wanted := make(map[ClaimedAddress]bool, len(c.claimed))
 	for iface, prefixes := range addresses {
 		for _, p := range prefixes {
@@ -220,32 +240,36 @@ func (c *claims) removeOthers(addresses map[string][]netip.Prefix) (gone []Claim
 		}
 	}
 	others := map[ClaimedAddress]bool{}
-	for h := range c.claimed {
-		if !wanted[h] {
-			others[h] = true
+	for claim := range c.claimed {
+		if !wanted[claim] {
+			others[claim] = true
 		}
 	}
+
+	// If an earlier agent's ledger was lost, only the marks identify its addresses.
 	var errs []error
 	if !c.foundMarked {
 		marked, err := c.device.markedAddresses()
 		errs = append(errs, err)
 		c.foundMarked = err == nil
-		for _, h := range marked {
-			if !wanted[h] {
-				others[h] = true
+		for _, claim := range marked {
+			if !wanted[claim] {
+				others[claim] = true
 			}
 		}
 	}
+
 	byInterface := map[string][]netip.Prefix{}
-	for _, h := range sorted(others) {
-		byInterface[h.Interface] = append(byInterface[h.Interface], h.Prefix)
+	for _, claim := range sorted(others) {
+		byInterface[claim.Interface] = append(byInterface[claim.Interface], claim.Prefix)
 	}
+
 	for _, iface := range slices.Sorted(maps.Keys(byInterface)) {
 		removed, err := c.device.remove(iface, byInterface[iface])
 		errs = append(errs, err)
-		for _, h := range claimsOn(iface, removed) {
-			delete(c.claimed, h)
-			gone = append(gone, h)
+		for _, claim := range claimsOn(iface, removed) {
+			delete(c.claimed, claim)
+			gone = append(gone, claim)
 		}
 	}
 	return gone, errors.Join(errs...)
@@ -255,14 +279,15 @@ func (c *claims) removeOthers(addresses map[string][]netip.Prefix) (gone []Claim
 func (c *claims) Present() ([]ClaimedAddress, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var present []ClaimedAddress
-	for _, h := range sorted(c.claimed) {
-		all, err := c.device.addresses(h.Interface)
+	for _, claim := range sorted(c.claimed) {
+		all, err := c.device.addresses(claim.Interface)
 		if err != nil {
-			return nil, fmt.Errorf("list the addresses of %s: %w", h.Interface, err)
+			return nil, fmt.Errorf("list the addresses of %s: %w", claim.Interface, err)
 		}
-		if slices.ContainsFunc(all, func(a address) bool { return a.prefix == h.Prefix }) {
-			present = append(present, h)
+		if slices.ContainsFunc(all, func(a address) bool { return a.prefix == claim.Prefix }) {
+			present = append(present, claim)
 		}
 	}
 	return present, nil
@@ -279,11 +304,12 @@ func sorted(addresses map[ClaimedAddress]bool) []ClaimedAddress {
 func (c *claims) Ensure(iface string, addresses []netip.Prefix) (added []netip.Prefix, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var ours []netip.Prefix
 	var errs []error
 	for _, p := range addresses {
-		h := ClaimedAddress{iface, p}
-		if !c.claimed[h] {
+		claim := ClaimedAddress{iface, p}
+		if !c.claimed[claim] {
 			if !c.device.hasAddress(iface, p.Addr()) {
 				errs = append(errs, fmt.Errorf("add %s to %s: the address is not claimed", p, iface))
 			}
@@ -291,18 +317,15 @@ func (c *claims) Ensure(iface string, addresses []netip.Prefix) (added []netip.P
 		}
 		ours = append(ours, p)
 	}
+
 	if len(ours) > 0 {
 		added, err = c.device.add(iface, ours)
 		errs = append(errs, err)
 	}
-	if hasSubnet(ours) || slices.ContainsFunc(ours, func(p netip.Prefix) bool { return p.Addr().Is6() }) {
-		errs = append(
-			errs,
-			c.device.preferOwnAddresses(
-				iface,
-				func(p netip.Prefix) bool { return c.claimed[ClaimedAddress{iface, p}] },
-			),
-		)
+
+	if hasSubnet(ours) || hasIPv6(ours) {
+		isClaimed := func(p netip.Prefix) bool { return c.claimed[ClaimedAddress{iface, p}] }
+		errs = append(errs, c.device.preferOwnAddresses(iface, isClaimed))
 	}
 	return added, errors.Join(errs...)
 }
@@ -311,6 +334,7 @@ func (c *claims) Ensure(iface string, addresses []netip.Prefix) (added []netip.P
 func (c *claims) Remove(iface string, addresses []netip.Prefix) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var ours []netip.Prefix
 	for _, p := range addresses {
 		if c.claimed[ClaimedAddress{iface, p}] {
@@ -320,6 +344,7 @@ func (c *claims) Remove(iface string, addresses []netip.Prefix) error {
 	if len(ours) == 0 {
 		return nil
 	}
+
 	_, err := c.device.remove(iface, ours)
 	return err
 }
@@ -331,14 +356,17 @@ func (c *claims) Evict(iface string, addresses []netip.Prefix) (evicted []netip.
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses of %s: %w", iface, err)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	ours := map[netip.Addr]bool{}
 	for _, p := range addresses {
 		if c.claimed[ClaimedAddress{iface, p}] {
 			ours[p.Addr()] = true
 		}
 	}
+
 	present = slices.DeleteFunc(present, func(a address) bool { return !ours[a.prefix.Addr()] })
 	if len(present) == 0 {
 		return nil, nil

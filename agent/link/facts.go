@@ -16,6 +16,7 @@ func Facts() (spec.Facts, error) {
 	if err := unix.Uname(&name); err != nil {
 		return spec.Facts{}, fmt.Errorf("read the kernel's release: %w", err)
 	}
+
 	interfaces, err := InterfaceFacts()
 	return spec.Facts{KernelRelease: unix.ByteSliceToString(name.Release[:]), Interfaces: interfaces}, err
 }
@@ -32,12 +33,14 @@ func InterfaceFacts() (map[string]spec.NetworkInterface, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses: %w", err)
 	}
+
 	on := map[int][]netip.Prefix{}
 	for _, a := range addresses {
 		ip, _ := netip.AddrFromSlice(a.IP)
 		bits, _ := a.Mask.Size()
 		on[a.LinkIndex] = append(on[a.LinkIndex], netip.PrefixFrom(ip.Unmap(), bits))
 	}
+
 	interfaces := map[string]spec.NetworkInterface{}
 	for _, l := range links {
 		flags := l.Attrs().RawFlags

@@ -19,11 +19,13 @@ func (n *interfaceIndexes) set(name string, index int, leave func(index int) err
 	n.mu.Lock()
 	old, known := n.byName[name]
 	n.mu.Unlock()
+
 	if known && old != index {
 		if err := leave(old); err != nil {
 			return err
 		}
 	}
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.byName[name] = index
@@ -35,6 +37,7 @@ func (n *interfaceIndexes) set(name string, index int, leave func(index int) err
 func (n *interfaceIndexes) candidates(name string, now int) []int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	both := map[int]bool{now: true, n.byName[name]: true}
 	delete(both, 0)
 	return slices.Sorted(maps.Keys(both))

@@ -46,46 +46,26 @@ func NewKernel(l Ledgers) (*Kernel, error) {
 	if err != nil {
 		return nil, err
 	}
-	handle, err := netlink.NewHandle(unix.NETLINK_ROUTE)
+
+	d, err := openKernelDevice(virtual)
 	if err != nil {
-		return nil, fmt.Errorf("open a netlink socket: %w", err)
-	}
-	filtering, err := netlink.NewHandle(unix.NETLINK_ROUTE)
-	if err != nil {
-		handle.Close()
-		return nil, fmt.Errorf("open a netlink socket: %w", err)
-	}
-	_ = filtering.SetStrictCheck(true) // kernels before 4.20 list everything, which is only slower
-	d := kernelDevice{
-		handle:    handle,
-		filtering: filtering,
-		virtual:   virtual,
-		indexes:   &interfaceIndexes{byName: map[string]int{}},
-		labels:    &labels{},
-		lifetimes: &lifetimes{},
-	}
-	if d.lister, err = openAddressLister(); err != nil {
-		handle.Close()
-		filtering.Close()
-		return nil, fmt.Errorf("open a netlink socket: %w", err)
-	}
-	if d.batch, err = openBatcher(); err != nil {
-		handle.Close()
-		filtering.Close()
-		d.lister.close()
 		return nil, err
 	}
-	if links, err := retryInterrupted(handle.LinkList); err == nil { // otherwise the next start recognizes them
+
+	// If the interfaces cannot be listed, the next start recognizes them.
+	if links, err := retryInterrupted(d.handle.LinkList); err == nil {
 		virtual.recognize(links, func(l netlink.Link) bool {
 			list, _ := d.list(l)
 			return slices.ContainsFunc(list, func(a address) bool { return a.marked })
 		})
 	}
+
 	c, err := readClaims(d, l.Addresses)
 	if err != nil {
 		d.close()
 		return nil, err
 	}
+
 	return &Kernel{
 		claims:   c,
 		netlink:  d,
@@ -96,6 +76,47 @@ func NewKernel(l Ledgers) (*Kernel, error) {
 		},
 		sources:    map[sourceKey]netip.Addr{},
 		announcers: map[announcerKey]announcer{},
+	}, nil
+}
+
+// openKernelDevice opens the netlink sockets. After an error, none of them is open.
+func openKernelDevice(virtual *virtualLinks) (kernelDevice, error) {
+	handle, err := netlink.NewHandle(unix.NETLINK_ROUTE)
+	if err != nil {
+		return kernelDevice{}, fmt.Errorf("open a netlink socket: %w", err)
+	}
+
+	filtering, err := netlink.NewHandle(unix.NETLINK_ROUTE)
+	if err != nil {
+		handle.Close()
+		return kernelDevice{}, fmt.Errorf("open a netlink socket: %w", err)
+	}
+	_ = filtering.SetStrictCheck(true) // kernels before 4.20 list everything, which is only slower
+
+	lister, err := openAddressLister()
+	if err != nil {
+		handle.Close()
+		filtering.Close()
+		return kernelDevice{}, fmt.Errorf("open a netlink socket: %w", err)
+	}
+
+	batch, err := openBatcher()
+	if err != nil {
+		handle.Close()
+		filtering.Close()
+		lister.close()
+		return kernelDevice{}, err
+	}
+
+	return kernelDevice{
+		handle:    handle,
+		filtering: filtering,
+		lister:    lister,
+		batch:     batch,
+		virtual:   virtual,
+		indexes:   &interfaceIndexes{byName: map[string]int{}},
+		labels:    &labels{},
+		lifetimes: &lifetimes{},
 	}, nil
 }
 
@@ -136,7 +157,8 @@ const dumpAttempts = 5
 // that single entry (isLocal), or fails and tries again later.
 func retryInterrupted[T any](list func() (T, error)) (v T, err error) {
 	for range dumpAttempts {
-		if v, err = list(); !errors.Is(err, netlink.ErrDumpInterrupted) {
+		v, err = list()
+		if !errors.Is(err, netlink.ErrDumpInterrupted) {
 			return v, err
 		}
 	}
@@ -176,6 +198,7 @@ func (d kernelDevice) addresses(iface string) ([]address, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	list, err := d.list(l)
 	if isAbsent(err) { // the interface was just removed
 		return nil, nil
@@ -188,6 +211,7 @@ func (d kernelDevice) hasAddress(iface string, ip netip.Addr) bool {
 	if err != nil {
 		return false
 	}
+
 	list, _ := d.list(l)
 	return slices.ContainsFunc(list, func(a address) bool { return a.prefix.Addr() == ip }) ||
 		d.isLocal(l.Attrs().Index, ip)
@@ -198,6 +222,7 @@ func (d kernelDevice) markedAddresses() (all []ClaimedAddress, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the interfaces: %w", err)
 	}
+
 	for _, l := range links {
 		list, err := d.list(l)
 		if err != nil {
@@ -215,12 +240,18 @@ func (d kernelDevice) markedAddresses() (all []ClaimedAddress, err error) {
 // mark replaces the addresses with marked copies.
 func (d kernelDevice) mark(iface string, addresses []netip.Prefix) error {
 	l, err := d.link(iface)
-	if isAbsent(err) || err == nil && d.virtual.isOurs(l) { // a virtual interface is recognized by its name
+	if isAbsent(err) {
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("inspect interface %s: %w", iface, err)
 	}
+
+	// A virtual interface is recognized by its name.
+	if d.virtual.isOurs(l) {
+		return nil
+	}
+
 	for i, err := range d.requestEach(unix.RTM_NEWADDR, unix.NLM_F_REPLACE, l, addresses) {
 		if err != nil {
 			return fmt.Errorf("mark %s on %s: %w", addresses[i], iface, err)
@@ -237,15 +268,19 @@ func (d kernelDevice) add(iface string, addresses []netip.Prefix) (added []netip
 	if err != nil {
 		return nil, fmt.Errorf("add addresses to %s: %w", iface, err)
 	}
-	if err := d.indexes.set(iface, l.Attrs().Index, func(index int) error {
+
+	err = d.indexes.set(iface, l.Attrs().Index, func(index int) error {
 		_, err := d.removeFrom(index, iface, addresses)
 		return err
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, fmt.Errorf("clean up the interface that was previously named %s: %w", iface, err)
 	}
+
 	if d.virtual.isOurs(l) {
 		return d.putIntoService(l, addresses)
 	}
+
 	if len(addresses) >= listThreshold {
 		present, err := allowPartial(d.addresses(iface))
 		if err != nil {
@@ -253,6 +288,7 @@ func (d kernelDevice) add(iface string, addresses []netip.Prefix) (added []netip
 		}
 		addresses = missing(addresses, prefixesOf(present))
 	}
+
 	outcomes := d.requestEach(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_EXCL, l, addresses)
 	var errs []error
 	for i, p := range addresses {
@@ -263,6 +299,7 @@ func (d kernelDevice) add(iface string, addresses []netip.Prefix) (added []netip
 			errs = append(errs, fmt.Errorf("add %s to %s: %w", p, iface, err))
 		}
 	}
+
 	d.awaitSolicitedNodeGroups(l, added)
 	return added, errors.Join(errs...)
 }
@@ -273,9 +310,10 @@ func (d kernelDevice) add(iface string, addresses []netip.Prefix) (added []netip
 // A kernel worker joins the solicited-node group of each address and then creates its local route (addrconf_dad_work).
 // The route shows that the worker has finished. If that takes too long, the address is used anyway.
 func (d kernelDevice) awaitSolicitedNodeGroups(l netlink.Link, added []netip.Prefix) {
-	if !slices.ContainsFunc(added, func(p netip.Prefix) bool { return p.Addr().Is6() }) {
+	if !hasIPv6(added) {
 		return
 	}
+
 	for deadline := time.Now().Add(localRouteTimeout); time.Now().Before(deadline); time.Sleep(localRoutePoll) {
 		unrouted, err := d.withoutLocalRoute6(l)
 		if errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -310,6 +348,7 @@ func (d kernelDevice) remove(iface string, addresses []netip.Prefix) (gone []net
 	if err == nil {
 		now = l.Attrs().Index
 	}
+
 	gone = addresses
 	var errs []error
 	for _, index := range d.indexes.candidates(iface, now) {
@@ -326,12 +365,14 @@ func (d kernelDevice) removeFrom(index int, iface string, addresses []netip.Pref
 	for i, p := range addresses {
 		requests[i] = addressRequest(unix.RTM_DELADDR, 0, index, addrOf(p))
 	}
+
 	var outcomes []error
 	if hasSubnet(addresses) {
 		outcomes = d.removeKeepingOthers(index, requests)
 	} else {
 		outcomes = d.batch.do(requests)
 	}
+
 	var errs []error
 	for i, p := range addresses {
 		switch err := outcomes[i]; {
@@ -350,9 +391,17 @@ func (d kernelDevice) removeFrom(index int, iface string, addresses []netip.Pref
 func (d kernelDevice) requestEach(kind, flags int, l netlink.Link, addresses []netip.Prefix) []error {
 	requests := make([]*nl.NetlinkRequest, len(addresses))
 	for i, p := range addresses {
-		requests[i] = addressRequest(kind, flags, l.Attrs().Index, d.lifetimes.limit(d.labels.addrOf(l.Attrs().Name, p)))
+		a := d.lifetimes.limit(d.labels.addrOf(l.Attrs().Name, p))
+		requests[i] = addressRequest(kind, flags, l.Attrs().Index, a)
 	}
 	return d.batch.do(requests)
+}
+
+// isUp reports whether an interface is administratively up.
+func isUp(l netlink.Link) bool { return l.Attrs().RawFlags&unix.IFF_UP != 0 }
+
+func hasIPv6(addresses []netip.Prefix) bool {
+	return slices.ContainsFunc(addresses, func(p netip.Prefix) bool { return p.Addr().Is6() })
 }
 
 func isAbsent(err error) bool {
@@ -367,9 +416,12 @@ func addrOf(p netip.Prefix) *netlink.Addr {
 		// The address comes from another director, so duplicate address detection would only delay it by a second. It is
 		// deprecated from the start (a preferred lifetime of 0, without expiry), so that this host's own connections do not
 		// use it as their source.
-		a.Flags, a.ValidLft, a.PreferedLft = unix.IFA_F_NODAD, math.MaxUint32, 0
+		a.Flags = unix.IFA_F_NODAD
+		a.ValidLft = math.MaxUint32
+		a.PreferedLft = 0
 		return a
 	}
+
 	// The library would add a broadcast address. Host prefixes and point-to-point interfaces have none, and for the
 	// others the kernel derives it.
 	a.Broadcast = net.IPv4zero

@@ -41,6 +41,7 @@ type lifetimes struct {
 func (k *Kernel) SetAddressLifetime(valid time.Duration, log *slog.Logger) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	*k.netlink.lifetimes = lifetimes{
 		valid: valid, inherited: k.anyClaimExpires(), log: log, inService: map[string]map[netip.Prefix]bool{},
 	}
@@ -54,10 +55,12 @@ func (k *Kernel) anyClaimExpires() bool {
 			continue
 		}
 		listed[claim.Interface] = true
-		list, err := k.netlink.addresses(claim.Interface)
-		if err != nil || slices.ContainsFunc(list, func(a address) bool {
+
+		expires := func(a address) bool {
 			return a.flags&unix.IFA_F_PERMANENT == 0 && k.claimed[ClaimedAddress{claim.Interface, a.prefix}]
-		}) {
+		}
+		list, err := k.netlink.addresses(claim.Interface)
+		if err != nil || slices.ContainsFunc(list, expires) {
 			return true
 		}
 	}
@@ -68,23 +71,28 @@ func (k *Kernel) anyClaimExpires() bool {
 // that is neither claimed nor the host's own is an error, which does not affect the others.
 func (k *Kernel) Ensure(iface string, addresses []netip.Prefix) (added []netip.Prefix, err error) {
 	added, err = k.claims.Ensure(iface, addresses)
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	t := k.netlink.lifetimes
 	if t.valid == 0 && !t.inherited {
 		return added, err
 	}
+
 	if t.inService[iface] == nil {
 		t.inService[iface] = map[netip.Prefix]bool{}
 	}
 	for _, p := range added {
 		delete(t.inService[iface], p)
 	}
+
 	// A renewal causes an address event and thereby another Ensure, which must not renew again.
 	var fresh []netip.Prefix
 	for _, p := range addresses {
 		if k.claimed[ClaimedAddress{iface, p}] && !t.inService[iface][p] {
-			t.inService[iface][p], fresh = true, append(fresh, p)
+			t.inService[iface][p] = true
+			fresh = append(fresh, p)
 		}
 	}
 	if len(fresh) > 0 {
@@ -122,6 +130,7 @@ func (k *Kernel) scheduleRenewal() {
 func (k *Kernel) renewAll() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	t := k.netlink.lifetimes
 	if t.timer != nil {
 		t.timer.Stop()
@@ -130,6 +139,7 @@ func (k *Kernel) renewAll() {
 	if t.suspended || t.valid == 0 {
 		return
 	}
+
 	for iface, addresses := range t.inService {
 		maps.DeleteFunc(addresses, func(p netip.Prefix, _ bool) bool { return !k.claimed[ClaimedAddress{iface, p}] })
 		k.renew(iface, slices.Collect(maps.Keys(addresses)))
@@ -144,6 +154,7 @@ func (k *Kernel) renew(iface string, addresses []netip.Prefix) {
 	if err != nil {
 		t.log.Warn("cannot renew the lifetime of virtual addresses", "interface", iface, "error", err)
 	}
+
 	for _, p := range gone {
 		delete(t.inService[iface], p)
 	}
@@ -155,12 +166,16 @@ func (k *Kernel) renew(iface string, addresses []netip.Prefix) {
 // renew skips and returns the addresses that are out of service, because NLM_F_REPLACE would add a missing one.
 func (d kernelDevice) renew(iface string, addresses []netip.Prefix) (gone []netip.Prefix, err error) {
 	l, err := d.link(iface)
-	if isAbsent(err) || err == nil && d.virtual.isOurs(l) && l.Attrs().RawFlags&unix.IFF_UP == 0 {
+	if isAbsent(err) {
 		return addresses, nil
 	}
 	if err != nil {
 		return nil, err
 	}
+	if onStandby := d.virtual.isOurs(l) && !isUp(l); onStandby {
+		return addresses, nil
+	}
+
 	index := l.Attrs().Index
 	list, err := d.list(l)
 	gone = missing(addresses, prefixesOf(list))
@@ -169,18 +184,26 @@ func (d kernelDevice) renew(iface string, addresses []netip.Prefix) (gone []neti
 	} else if err != nil {
 		return nil, err
 	}
+
 	describe := d.labels.addrOf
 	if d.virtual.isOurs(l) {
 		describe = d.labels.virtualAddrOf
 	}
+
 	var requests []*nl.NetlinkRequest
 	routed := map[netip.Prefix]bool{}
 	for _, p := range missing(addresses, gone) {
-		if subnet := p.Masked(); d.lifetimes.valid > 0 && p.Addr().Is6() && !p.IsSingleIP() && !routed[subnet] {
-			routed[subnet], requests = true, append(requests, d.lifetimes.subnetRouteRequest(l, subnet))
+		// An expiring IPv6 address gets no route to its subnet from the kernel; see limit.
+		needsRoute := d.lifetimes.valid > 0 && p.Addr().Is6() && !p.IsSingleIP()
+		if subnet := p.Masked(); needsRoute && !routed[subnet] {
+			routed[subnet] = true
+			requests = append(requests, d.lifetimes.subnetRouteRequest(l, subnet))
 		}
-		requests = append(requests, addressRequest(unix.RTM_NEWADDR, unix.NLM_F_REPLACE, index, d.lifetimes.limit(describe(iface, p))))
+
+		renewed := d.lifetimes.limit(describe(iface, p))
+		requests = append(requests, addressRequest(unix.RTM_NEWADDR, unix.NLM_F_REPLACE, index, renewed))
 	}
+
 	for _, err := range d.batch.do(requests) {
 		if err != nil && !errors.Is(err, unix.EEXIST) {
 			return gone, fmt.Errorf("netlink: %w", err)
@@ -194,11 +217,13 @@ func (t *lifetimes) limit(a *netlink.Addr) *netlink.Addr {
 	if t.valid == 0 {
 		return a
 	}
+
 	a.ValidLft = int(t.valid.Seconds())
 	if a.IP.To4() != nil {
 		a.PreferedLft = a.ValidLft
 		return a
 	}
+
 	// All IPv6 addresses of a subnet share one route, which a renewal would give this lifetime unless it is permanent. The
 	// host would then lose its own subnet along with the VIP. subnetRouteRequest adds a separate route instead.
 	a.Flags |= unix.IFA_F_NOPREFIXROUTE
@@ -211,6 +236,7 @@ func (t *lifetimes) subnetRouteRequest(l netlink.Link, subnet netip.Prefix) *nl.
 	if vrfOf(l) != 0 {
 		table = localTableOf(l) // a VRF has only one table
 	}
+
 	r := nl.NewNetlinkRequest(unix.RTM_NEWROUTE, unix.NLM_F_CREATE)
 	r.AddData(&nl.RtMsg{RtMsg: unix.RtMsg{
 		Family: unix.AF_INET6, Dst_len: uint8(subnet.Bits()), Type: unix.RTN_UNICAST, Protocol: unix.RTPROT_KERNEL,

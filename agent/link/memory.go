@@ -72,6 +72,7 @@ func (d *memoryDevice) interfaceNamed(iface string) *memoryInterface {
 func (d *memoryDevice) addresses(iface string) (all []address, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	i := d.interfaceNamed(iface)
 	if i.own.IsValid() {
 		all = append(all, address{prefix: i.own})
@@ -95,13 +96,16 @@ func (*memoryDevice) mark(string, []netip.Prefix) error { return nil }
 func (d *memoryDevice) add(iface string, addresses []netip.Prefix) (added []netip.Prefix, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	i := d.interfaceNamed(iface)
 	if i.failure != "" {
 		return nil, errors.New(i.failure)
 	}
+
 	added = i.addAddresses(addresses)
 	if i.down {
-		i.down, added = false, addresses
+		i.down = false
+		added = addresses
 	}
 	d.writes += len(added)
 	return added, nil
@@ -110,7 +114,8 @@ func (d *memoryDevice) add(iface string, addresses []netip.Prefix) (added []neti
 func (i *memoryInterface) addAddresses(addresses []netip.Prefix) (added []netip.Prefix) {
 	for _, p := range addresses {
 		if !slices.Contains(i.virtual, p) {
-			i.virtual, added = append(i.virtual, p), append(added, p)
+			i.virtual = append(i.virtual, p)
+			added = append(added, p)
 		}
 	}
 	return added
@@ -119,10 +124,12 @@ func (i *memoryInterface) addAddresses(addresses []netip.Prefix) (added []netip.
 func (d *memoryDevice) remove(iface string, addresses []netip.Prefix) (gone []netip.Prefix, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	i, exists := d.interfaces[iface]
 	if !exists {
 		return addresses, nil
 	}
+
 	before := len(i.virtual)
 	i.virtual = slices.DeleteFunc(i.virtual, func(p netip.Prefix) bool { return slices.Contains(addresses, p) })
 	d.writes += before - len(i.virtual)
@@ -148,6 +155,7 @@ func (m *Memory) Source(iface string, family spec.Family) (index int, primary ne
 func (m *Memory) SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error) {
 	m.host.mu.Lock()
 	defer m.host.mu.Unlock()
+
 	i := m.host.interfaceNamed(iface)
 	if own := i.own.Addr(); spec.FamilyOf(own) == family {
 		return i.index, own, nil
@@ -261,16 +269,15 @@ func (m *Memory) change(iface string, change func(*memoryInterface)) {
 func (m *Memory) String() string {
 	m.host.mu.Lock()
 	defer m.host.mu.Unlock()
+
 	var b strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(m.host.interfaces)) {
 		i := m.host.interfaces[name]
 		state := "UP"
-		if i.failure != "" {
+		if i.failure != "" || i.down {
 			state = "DOWN"
 		}
-		if i.down {
-			state = "DOWN"
-		}
+
 		if l, virtual := m.host.links[name]; virtual {
 			fmt.Fprintf(&b, "%s@%s %s %s", name, l.Parent, state, l.MAC)
 		} else {
@@ -281,6 +288,7 @@ func (m *Memory) String() string {
 		}
 		b.WriteByte('\n')
 	}
+
 	for _, a := range m.host.dropped {
 		fmt.Fprintf(&b, "daddr %s drop\n", a)
 	}
@@ -329,12 +337,15 @@ func (m *Memory) EnsureLink(l spec.VirtualLink, addresses []netip.Prefix) (index
 	if len(own) > 0 {
 		return 0, fmt.Errorf("%s is an address of %s itself", own[0].Addr(), l.Parent)
 	}
+
 	m.host.mu.Lock()
 	defer m.host.mu.Unlock()
+
 	m.host.interfaceNamed(l.Parent) // so that the parent gets the lower index
 	i := m.host.interfaceNamed(l.Name)
 	if _, exists := m.host.links[l.Name]; !exists {
-		i.own, i.down = netip.Prefix{}, true
+		i.own = netip.Prefix{}
+		i.down = true
 		m.host.links[l.Name] = l
 	}
 	if i.down {

@@ -20,6 +20,7 @@ func RoutesOf(protocol int) (all []spec.VirtualRoute, err error) {
 	}
 	defer handle.Close()
 	_ = handle.SetStrictCheck(true) // kernels before 4.20 list everything, which is only slower
+
 	links, err := retryInterrupted(handle.LinkList)
 	if err != nil {
 		return nil, fmt.Errorf("list the network interfaces: %w", err)
@@ -28,6 +29,7 @@ func RoutesOf(protocol int) (all []spec.VirtualRoute, err error) {
 	for _, l := range links {
 		names[l.Attrs().Index] = l.Attrs().Name
 	}
+
 	four, err := routesOf(handle, netlink.FAMILY_V4, protocol)
 	six, err6 := routesOf(handle, netlink.FAMILY_V6, protocol)
 	for _, r := range append(four, six...) {
@@ -62,6 +64,7 @@ func observedRoute(r netlink.Route, names map[int]string) spec.VirtualRoute {
 	if v.Type != "" {
 		return v
 	}
+
 	v.Interface = names[r.LinkIndex]
 	if via, ok := netip.AddrFromSlice(r.Gw); ok {
 		v.Via = via.Unmap()

@@ -18,15 +18,21 @@ func (d kernelDevice) preferOwnSource(r spec.VirtualRoute, route *netlink.Route)
 	if err != nil || len(current) == 0 || !current[0].Src.Equal(vip.AsSlice()) {
 		return err
 	}
+
 	all, err := d.addresses(r.Interface)
 	own := slices.IndexFunc(all, func(a address) bool {
-		return a.prefix.Addr().Is4() && a.prefix.Addr() != vip && !a.marked && a.scope == unix.RT_SCOPE_UNIVERSE
+		globalIPv4 := a.prefix.Addr().Is4() && a.scope == unix.RT_SCOPE_UNIVERSE
+		isVIP := a.prefix.Addr() == vip || a.marked
+		return globalIPv4 && !isVIP
 	})
 	if own < 0 {
 		return err
 	}
+
+	// Without NLM_F_APPEND, the kernel puts the route before its own.
 	route.Src = all[own].prefix.Addr().AsSlice()
-	if err = d.handle.RouteAddEcmp(route); errors.Is(err, unix.EEXIST) { // without NLM_F_APPEND, the kernel prepends
+	err = d.handle.RouteAddEcmp(route)
+	if errors.Is(err, unix.EEXIST) {
 		return nil
 	}
 	return err

@@ -55,9 +55,11 @@ func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
 	a := k.filter
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if len(addresses) == 0 && a.empty {
 		return nil
 	}
+
 	exists, err := a.hasTable()
 	if err != nil && len(addresses) == 0 {
 		return nil // a kernel without nftables drops nothing
@@ -68,6 +70,7 @@ func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
 	if err != nil {
 		return fmt.Errorf("add nftables rules that drop packets to addresses with accept_mode = false: %w", kmod.Explain(err, "nf_tables"))
 	}
+
 	a.empty = len(addresses) == 0
 	return nil
 }
@@ -75,10 +78,12 @@ func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
 // hasTable reports whether our table exists.
 func (f *packetFilter) hasTable() (exists bool, err error) {
 	if f.conn == nil {
-		if f.conn, err = f.connect(); err != nil {
+		f.conn, err = f.connect()
+		if err != nil {
 			return false, err
 		}
 	}
+
 	tables, err := f.conn.ListTablesOfFamily(nftables.TableFamilyINet)
 	return slices.ContainsFunc(tables, func(t *nftables.Table) bool { return t.Name == filterTable }), err
 }
@@ -92,6 +97,7 @@ func (f *packetFilter) replaceTable(addresses []netip.Addr, exists bool) error {
 		}
 		f.conn.DelTable(table)
 	}
+
 	if len(addresses) > 0 {
 		if err := f.addTable(table, addresses); err != nil {
 			return err
@@ -106,6 +112,7 @@ func (f *packetFilter) droppedAddresses(table *nftables.Table) (all []netip.Addr
 	if err != nil || len(rules) != len(filterRules()) {
 		return nil
 	}
+
 	for _, r := range familyFilters() {
 		elements, err := f.conn.GetSetElements(&nftables.Set{Table: table, Name: r.set})
 		if err != nil {
@@ -133,8 +140,14 @@ func (f *packetFilter) addTable(table *nftables.Table, addresses []netip.Addr) e
 			return err
 		}
 	}
-	chain := f.conn.AddChain(&nftables.Chain{Name: filterChain, Table: table, Type: nftables.ChainTypeFilter,
-		Hooknum: nftables.ChainHookInput, Priority: nftables.ChainPriorityFilter})
+
+	chain := f.conn.AddChain(&nftables.Chain{
+		Name:     filterChain,
+		Table:    table,
+		Type:     nftables.ChainTypeFilter,
+		Hooknum:  nftables.ChainHookInput,
+		Priority: nftables.ChainPriorityFilter,
+	})
 	for _, exprs := range filterRules() {
 		f.conn.AddRule(&nftables.Rule{Table: table, Chain: chain, Exprs: exprs})
 	}
@@ -150,6 +163,7 @@ func (f *packetFilter) addTable(table *nftables.Table, addresses []netip.Addr) e
 func filterRules() [][]expr.Any {
 	lo := make([]byte, unix.IFNAMSIZ)
 	copy(lo, "lo")
+
 	const solicitation, advertisement = 135, 136
 	rules := [][]expr.Any{
 		append(equals(expr.MetaKeyIIFNAME, lo), &expr.Verdict{Kind: expr.VerdictAccept}),
@@ -168,6 +182,7 @@ func filterRules() [][]expr.Any {
 			},
 		),
 	}
+
 	all := familyFilters()
 	for _, r := range []familyFilter{all[spec.IPv4], all[spec.IPv6]} {
 		rules = append(rules, append(equals(expr.MetaKeyNFPROTO, []byte{r.family}),

@@ -58,6 +58,7 @@ func (k *Kernel) RetainRoutes(routes []spec.VirtualRoute) error {
 	for i, r := range routes {
 		wanted[i] = routeKey(r.Destination, r.Metric, r.Table)
 	}
+
 	four, err := k.netlink.routes(netlink.FAMILY_V4)
 	six, err6 := k.netlink.routes(netlink.FAMILY_V6)
 	errs := []error{err, err6} // still remove the routes that were listed
@@ -97,18 +98,31 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 	if r.OwnSource {
 		return d.preferOwnSource(r, route)
 	}
+
 	err = d.handle.RouteAdd(route)
-	if r.AnyInterface && (errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH) || errors.Is(err, unix.ENETDOWN)) {
+	if r.AnyInterface && isUnreachable(err) {
+		// The gateway is not on the instance's interface, so the kernel chooses one.
 		route.LinkIndex = 0
 		err = d.handle.RouteAdd(route)
 	}
 	if !errors.Is(err, unix.EEXIST) {
 		return err
 	}
+
+	return d.correctRoute(r, route)
+}
+
+func isUnreachable(err error) bool {
+	return errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH) || errors.Is(err, unix.ENETDOWN)
+}
+
+// correctRoute replaces the existing route with the same key if it is ours and differs.
+func (d kernelDevice) correctRoute(r spec.VirtualRoute, route *netlink.Route) error {
 	family := netlink.FAMILY_V4
 	if r.Destination.Addr().Is6() {
 		family = netlink.FAMILY_V6
 	}
+
 	ours, err := d.routes(family)
 	key := routeKey(r.Destination, r.Metric, r.Table)
 	for _, o := range ours {
@@ -120,6 +134,7 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 		}
 		return d.handle.RouteReplace(route)
 	}
+
 	if err != nil {
 		return err // the route may be missing in an interrupted list
 	}
@@ -132,11 +147,16 @@ func sameNextHop(a, b netlink.Route, withSource bool) bool {
 	if a.Type != b.Type {
 		return false
 	}
-	if a.Type != unix.RTN_UNICAST { // IPv6 puts such routes on the loopback interface
+
+	// Other types have no next hop, although IPv6 reports them on the loopback interface.
+	if a.Type != unix.RTN_UNICAST {
 		return true
 	}
-	return (a.LinkIndex == b.LinkIndex || b.LinkIndex == 0) && a.Gw.Equal(b.Gw) && (!withSource || a.Src.Equal(b.Src)) &&
-		a.Flags&unix.RTNH_F_ONLINK == b.Flags&unix.RTNH_F_ONLINK
+
+	sameInterface := a.LinkIndex == b.LinkIndex || b.LinkIndex == 0
+	sameGateway := a.Gw.Equal(b.Gw) && a.Flags&unix.RTNH_F_ONLINK == b.Flags&unix.RTNH_F_ONLINK
+	sameSource := !withSource || a.Src.Equal(b.Src)
+	return sameInterface && sameGateway && sameSource
 }
 
 func (d kernelDevice) removeRoute(r spec.VirtualRoute) error {
@@ -147,10 +167,12 @@ func (d kernelDevice) removeRoute(r spec.VirtualRoute) error {
 	if err != nil {
 		return err
 	}
+
 	if r.AnyInterface {
 		route.LinkIndex = 0
 	}
-	if err = d.handle.RouteDel(route); errors.Is(err, syscall.ESRCH) {
+	err = d.handle.RouteDel(route)
+	if errors.Is(err, syscall.ESRCH) {
 		return nil
 	}
 	return err
@@ -168,16 +190,22 @@ func (d kernelDevice) routeOf(r spec.VirtualRoute) (*netlink.Route, error) {
 	if r.Type != "" {
 		return route, nil
 	}
+
 	l, err := d.link(r.Interface)
 	if err != nil {
 		return nil, err
 	}
-	route.LinkIndex, route.Gw, route.Src, route.Scope = l.Attrs().Index, r.Via.AsSlice(), r.Source.AsSlice(), scopeOf(r)
+
+	route.LinkIndex = l.Attrs().Index
+	route.Gw = r.Via.AsSlice()
+	route.Src = r.Source.AsSlice()
+	route.Scope = scopeOf(r)
 	if r.OnLink {
 		route.Flags = unix.RTNH_F_ONLINK
 	}
 	if r.OwnSource {
-		route.Type, route.Scope = unix.RTN_LOCAL, netlink.SCOPE_HOST
+		route.Type = unix.RTN_LOCAL
+		route.Scope = netlink.SCOPE_HOST
 	}
 	return route, nil
 }
@@ -211,6 +239,7 @@ func destinationOf(r netlink.Route) netip.Prefix {
 		}
 		return netip.PrefixFrom(netip.IPv4Unspecified(), 0)
 	}
+
 	ip, _ := netip.AddrFromSlice(r.Dst.IP)
 	bits, size := r.Dst.Mask.Size()
 	if size == 32 {

@@ -44,23 +44,30 @@ func (k *Kernel) removeRules(unwanted func(spec.VirtualRule) bool) error {
 	if err != nil || !slices.ContainsFunc(before, unwanted) {
 		return err
 	}
+
 	listed := before
 	for range before {
 		i := slices.IndexFunc(listed, unwanted)
 		if i < 0 {
 			break
 		}
-		if err = k.netlink.handle.RuleDel(kernelRule(listed[i])); err != nil && !errors.Is(err, unix.ENOENT) {
+
+		err = k.netlink.handle.RuleDel(kernelRule(listed[i]))
+		if err != nil && !errors.Is(err, unix.ENOENT) {
 			err = fmt.Errorf("remove the rule with priority %d: %w", listed[i].Priority, err)
 			break
 		}
-		if listed, err = k.netlink.rules(); err != nil {
+
+		listed, err = k.netlink.rules()
+		if err != nil {
 			break
 		}
 	}
-	return errors.Join(err, k.EnsureRules(slices.DeleteFunc(before, func(r spec.VirtualRule) bool {
+
+	removedByMistake := slices.DeleteFunc(before, func(r spec.VirtualRule) bool {
 		return unwanted(r) || slices.Contains(listed, r)
-	})))
+	})
+	return errors.Join(err, k.EnsureRules(removedByMistake))
 }
 
 // rules returns our policy rules.
@@ -72,6 +79,7 @@ func (d kernelDevice) rules() (ours []spec.VirtualRule, _ error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the policy rules: %w", err)
 	}
+
 	for _, r := range all {
 		if r.Protocol == protocolMark {
 			ours = append(ours, observedRule(r))
@@ -82,10 +90,14 @@ func (d kernelDevice) rules() (ours []spec.VirtualRule, _ error) {
 
 func kernelRule(r spec.VirtualRule) *netlink.Rule {
 	rule := netlink.NewRule()
-	rule.Protocol, rule.Priority, rule.Table, rule.Family = protocolMark, r.Priority, r.Table, netlink.FAMILY_V4
+	rule.Protocol = protocolMark
+	rule.Priority = r.Priority
+	rule.Table = r.Table
+	rule.Family = netlink.FAMILY_V4
 	if r.Family == spec.IPv6 {
 		rule.Family = netlink.FAMILY_V6
 	}
+
 	rule.Src, rule.Dst = ruleNetwork(r.From), ruleNetwork(r.To)
 	rule.IifName, rule.OifName = r.InputInterface, r.OutputInterface
 	if r.FirewallMask != 0 {
@@ -96,8 +108,14 @@ func kernelRule(r spec.VirtualRule) *netlink.Rule {
 
 func observedRule(rule netlink.Rule) spec.VirtualRule {
 	r := spec.VirtualRule{
-		Priority: rule.Priority, Table: rule.Table, Family: spec.IPv4, From: rulePrefix(rule.Src), To: rulePrefix(rule.Dst),
-		FirewallMark: int(rule.Mark), InputInterface: rule.IifName, OutputInterface: rule.OifName,
+		Priority:        rule.Priority,
+		Table:           rule.Table,
+		Family:          spec.IPv4,
+		From:            rulePrefix(rule.Src),
+		To:              rulePrefix(rule.Dst),
+		FirewallMark:    int(rule.Mark),
+		InputInterface:  rule.IifName,
+		OutputInterface: rule.OifName,
 	}
 	if rule.Family == netlink.FAMILY_V6 {
 		r.Family = spec.IPv6

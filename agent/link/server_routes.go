@@ -46,17 +46,22 @@ type RouteProblem struct{ Reason, Fix string }
 func (s *ServerRoutes) Problem(server netip.Addr, direct bool) RouteProblem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	route := s.lookUp(server)
 	i := slices.IndexFunc(s.inVRFs, func(v vrfSubnet) bool { return v.prefix.Contains(server) })
 	if i >= 0 {
 		l := s.inVRFs[i].link
-		if detour := !slices.Contains([]int{0, l.Attrs().Index, vrfOf(l)}, route.viaRouter); route.missing || direct && detour {
+		leadsIntoVRF := route.viaRouter == l.Attrs().Index || route.viaRouter == vrfOf(l)
+		takesDetour := route.viaRouter != 0 && !leadsIntoVRF
+		breaksDirectRouting := direct && takesDetour
+		if route.missing || breaksDirectRouting {
 			return RouteProblem{
 				Reason: fmt.Sprintf("%s is on %s, which is in a VRF, and IPVS uses only routes outside of VRFs", server, l.Attrs().Name),
 				Fix:    fmt.Sprintf("add the route %s dev %s to the main table, also at boot", s.inVRFs[i].prefix, l.Attrs().Name),
 			}
 		}
 	}
+
 	if route.missing {
 		return RouteProblem{Reason: fmt.Sprintf("there is no route to %s", server), Fix: "fix the address, or add a route to the main table"}
 	}
@@ -68,6 +73,7 @@ func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
 	if route, cached := s.routes[server]; cached && !expired {
 		return route
 	}
+
 	if s.handle == nil {
 		handle, err := netlink.NewHandle(unix.NETLINK_ROUTE)
 		if err != nil {
@@ -76,8 +82,11 @@ func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
 		s.handle = handle
 	}
 	if expired {
-		s.began, s.routes, s.inVRFs = time.Now(), map[netip.Addr]serverRoute{}, vrfSubnets(s.handle)
+		s.began = time.Now()
+		s.routes = map[netip.Addr]serverRoute{}
+		s.inVRFs = vrfSubnets(s.handle)
 	}
+
 	found, err := s.handle.RouteGet(server.AsSlice())
 	// These are the errors for no route, and for the types unreachable, prohibit and blackhole.
 	route.missing = slices.ContainsFunc([]error{unix.ENETUNREACH, unix.EHOSTUNREACH, unix.EACCES, unix.EINVAL},
@@ -85,6 +94,7 @@ func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
 	if len(found) > 0 && found[0].Gw != nil {
 		route.viaRouter = found[0].LinkIndex
 	}
+
 	s.routes[server] = route
 	return route
 }

@@ -21,6 +21,7 @@ type Setting struct {
 }
 
 // settings manages the sysctls that virtual links need. The parent's old values are recorded before the first change.
+// They are restored when its last virtual link is removed. Kernel.linksMu guards the settings.
 type settings struct {
 	ledger LedgerOf[Setting]
 	saved  []Setting
@@ -39,25 +40,25 @@ func (s *settings) configure(l spec.VirtualLink) error {
 	if err := checkGlobalSettings(); err != nil {
 		return err
 	}
-	for _, p := range []struct {
-		name string
-		want func(now int) int
-	}{
-		// The parent must not reply to ARP for addresses of the virtual link. 1, 2 and 8 prevent that.
-		{"arp_ignore", func(now int) int {
-			if now == 0 || now == 3 {
-				return 1
-			}
-			return now
-		}},
-		// The parent must not use one of those addresses as the sender of ARP requests: neighbors would learn its MAC for
-		// the address.
-		{"arp_announce", func(now int) int { return max(now, 2) }},
-	} {
-		if err := s.change(l.Parent, sysctl.IPv4Conf(l.Parent, p.name), p.want); err != nil {
-			return err
+
+	// The parent must not reply to ARP for addresses of the virtual link. 1, 2 and 8 prevent that.
+	ignoreVIPs := func(now int) int {
+		if now == 0 || now == 3 {
+			return 1
 		}
+		return now
 	}
+	if err := s.change(l.Parent, sysctl.IPv4Conf(l.Parent, "arp_ignore"), ignoreVIPs); err != nil {
+		return err
+	}
+
+	// The parent must not use one of those addresses as the sender of ARP requests: neighbors would learn its MAC for
+	// the address.
+	useOwnAddress := func(now int) int { return max(now, 2) }
+	if err := s.change(l.Parent, sysctl.IPv4Conf(l.Parent, "arp_announce"), useOwnAddress); err != nil {
+		return err
+	}
+
 	return configureVirtualLink(l)
 }
 
@@ -71,6 +72,7 @@ func (s *settings) change(iface string, key sysctl.Key, want func(now int) int) 
 	if to == now {
 		return nil
 	}
+
 	saved := slices.ContainsFunc(s.saved, func(o Setting) bool { return o.Path == string(key) })
 	if !saved {
 		before := Setting{Interface: iface, Path: string(key), Value: strconv.Itoa(now)}
@@ -79,6 +81,7 @@ func (s *settings) change(iface string, key sysctl.Key, want func(now int) int) 
 		}
 		s.saved = append(s.saved, before)
 	}
+
 	return writeSetting(key, to)
 }
 
@@ -89,6 +92,7 @@ func (s *settings) retain(links []spec.VirtualLink) error {
 		if slices.ContainsFunc(links, func(l spec.VirtualLink) bool { return l.Parent == before.Interface }) {
 			continue
 		}
+
 		value, err := strconv.Atoi(before.Value)
 		if err == nil {
 			err = writeSetting(sysctl.Key(before.Path), value)
@@ -97,6 +101,7 @@ func (s *settings) retain(links []spec.VirtualLink) error {
 			errs = append(errs, err)
 			continue
 		}
+
 		if err := s.ledger.Forget(before); err != nil {
 			errs = append(errs, fmt.Errorf("delete the record of the original value of %s: %w", before.Path, err))
 			continue
@@ -109,7 +114,7 @@ func (s *settings) retain(links []spec.VirtualLink) error {
 // checkGlobalSettings reports values for all interfaces that would break virtual links. Settings of a single interface
 // cannot override them.
 func checkGlobalSettings() error {
-	for _, no := range []struct {
+	for _, limit := range []struct {
 		name string
 		most int
 		why  string
@@ -117,19 +122,13 @@ func checkGlobalSettings() error {
 		{"arp_ignore", 1, "an interface with a virtual MAC would not answer ARP, or its parent would"},
 		{"arp_filter", 0, "an interface with a virtual MAC would not answer ARP"},
 	} {
-		key := sysctl.IPv4Conf("all", no.name)
+		key := sysctl.IPv4Conf("all", limit.name)
 		now, err := key.Int()
 		if err != nil {
 			return err
 		}
-		if now > no.most {
-			return fmt.Errorf(
-				"%s is %d, so %s: set it to %d, or omit virtual_mac",
-				key,
-				now,
-				no.why,
-				no.most,
-			)
+		if now > limit.most {
+			return fmt.Errorf("%s is %d, so %s: set it to %d, or omit virtual_mac", key, now, limit.why, limit.most)
 		}
 	}
 	return nil
@@ -148,10 +147,12 @@ func configureVirtualLink(l spec.VirtualLink) error {
 		// through the parent. 2 only requires a route back.
 		reverse = 2
 	}
+
 	forwarding, err := sysctl.IPv4Conf(l.Parent, "forwarding").Int()
 	if err != nil {
 		return err
 	}
+
 	for _, own := range []struct {
 		key  sysctl.Key
 		want int

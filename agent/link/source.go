@@ -39,17 +39,23 @@ func (k *Kernel) sourceOn(l netlink.Link, iface string, family spec.Family) (ind
 	if err != nil && !interrupted {
 		return index, netip.Addr{}, fmt.Errorf("list the addresses of %s: %w", iface, err)
 	}
+
 	find, what := k.primary, "IPv4"
 	if family == spec.IPv6 {
 		find, what = k.linkLocal, "link-local IPv6"
 	}
+
+	// An interrupted list may lack the address, so the last one stays in use while the kernel still has it.
 	key := sourceKey{iface, family}
 	if last := k.lastSource(key); interrupted && last.IsValid() && k.netlink.isLocal(index, last) {
 		return index, last, nil
 	}
-	if primary = find(iface, list); !primary.IsValid() {
+
+	primary = find(iface, list)
+	if !primary.IsValid() {
 		return index, netip.Addr{}, fmt.Errorf("interface %s has no %s address", iface, what)
 	}
+
 	k.setLastSource(key, primary)
 	return index, primary, nil
 }
@@ -102,6 +108,7 @@ func (k *Kernel) upLink(iface string) (netlink.Link, error) {
 	if err != nil {
 		return nil, fmt.Errorf("inspect interface %s: %w", iface, err)
 	}
+
 	switch flags := l.Attrs().RawFlags; {
 	case flags&unix.IFF_UP == 0:
 		return l, fmt.Errorf("interface %s is down", iface)
@@ -128,7 +135,8 @@ func (k *Kernel) primary(iface string, list []address) netip.Addr {
 func (k *Kernel) linkLocal(iface string, list []address) (found netip.Addr) {
 	for _, a := range list {
 		p := a.prefix
-		if p.Addr().Is6() && p.Addr().IsLinkLocalUnicast() && usable(a) && !k.ours(iface, a) {
+		isLinkLocal := p.Addr().Is6() && p.Addr().IsLinkLocalUnicast()
+		if isLinkLocal && usable(a) && !k.ours(iface, a) {
 			found = p.Addr()
 		}
 	}
@@ -145,16 +153,20 @@ func (k *Kernel) CheckSource(iface string, ip netip.Addr) error {
 	if err != nil {
 		return fmt.Errorf("inspect interface %s: %w", iface, err)
 	}
+
 	list, err := k.netlink.list(l)
 	interrupted := errors.Is(err, netlink.ErrDumpInterrupted)
 	if err != nil && !interrupted {
 		return fmt.Errorf("list the addresses of %s: %w", iface, err)
 	}
+
 	for _, a := range list {
 		if a.prefix.Addr() == ip && usable(a) && !k.ours(iface, a) {
 			return nil
 		}
 	}
+
+	// An interrupted list may lack an address that exists.
 	listed := slices.ContainsFunc(list, func(a address) bool { return a.prefix.Addr() == ip })
 	if interrupted && !listed && k.netlink.isLocal(l.Attrs().Index, ip) {
 		return nil
@@ -168,6 +180,7 @@ func (k *Kernel) interfaceNames() ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the interfaces: %w", err)
 	}
+
 	var names []string
 	for _, l := range links {
 		if multicasts(l) && !k.netlink.virtual.isOurName(l.Attrs().Name) {

@@ -27,6 +27,7 @@ func (d kernelDevice) removeKeepingOthers(index int, requests []*nl.NetlinkReque
 	if promotes || err != nil { // without the interface, the requests fail with the right error
 		return d.batch.do(requests)
 	}
+
 	all := make([]*nl.NetlinkRequest, 0, len(requests)+2)
 	all = append(all, promoteRequest(index, 1))
 	all = append(all, requests...)
@@ -38,12 +39,16 @@ func (d kernelDevice) removeKeepingOthers(index int, requests []*nl.NetlinkReque
 // adds them again. IPv6 addresses are deprecated for the same purpose.
 func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) bool) error {
 	l, err := d.link(iface)
-	if isAbsent(err) || err == nil && d.virtual.isOurs(l) {
+	if isAbsent(err) {
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("inspect interface %s: %w", iface, err)
 	}
+	if d.virtual.isOurs(l) {
+		return nil
+	}
+
 	list, err := d.list(l)
 	if errors.Is(err, netlink.ErrDumpInterrupted) || isAbsent(err) {
 		return nil // the next call finds the first address
@@ -51,7 +56,9 @@ func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) b
 	if err != nil {
 		return fmt.Errorf("list the addresses of %s: %w", iface, err)
 	}
+
 	d.deprecate(l, list, ours, addrOf)
+
 	var requests []*nl.NetlinkRequest
 	for _, p := range precedingOwn(list, ours) {
 		requests = append(requests,
@@ -62,10 +69,13 @@ func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) b
 	if len(requests) == 0 {
 		return nil
 	}
+
 	outcomes := d.removeKeepingOthers(l.Attrs().Index, requests)
 	d.retryNeighbors(l.Attrs().Index)
+
 	var errs []error
-	for i := 1; i < len(outcomes); i += 2 { // the results of adding
+	// Each address has two outcomes: that of removing it, and that of adding it again.
+	for i := 1; i < len(outcomes); i += 2 {
 		if outcomes[i] != nil && !errors.Is(outcomes[i], unix.EEXIST) {
 			errs = append(errs, fmt.Errorf("reorder a virtual address after %s's own: %w", iface, outcomes[i]))
 		}
@@ -83,11 +93,10 @@ func (d kernelDevice) deprecate(
 ) {
 	var requests []*nl.NetlinkRequest
 	for _, a := range list {
-		if a.prefix.Addr().Is6() && a.flags&unix.IFA_F_DEPRECATED == 0 && ours(a.prefix) {
-			requests = append(
-				requests,
-				addressRequest(unix.RTM_NEWADDR, unix.NLM_F_REPLACE, l.Attrs().Index, d.lifetimes.limit(as(a.prefix))),
-			)
+		preferred := a.prefix.Addr().Is6() && a.flags&unix.IFA_F_DEPRECATED == 0
+		if preferred && ours(a.prefix) {
+			deprecated := d.lifetimes.limit(as(a.prefix))
+			requests = append(requests, addressRequest(unix.RTM_NEWADDR, unix.NLM_F_REPLACE, l.Attrs().Index, deprecated))
 		}
 	}
 	d.batch.do(requests)
@@ -130,10 +139,12 @@ func (l *addressLister) promotes(index int) (bool, error) {
 	head := nl.NewIfInfomsg(unix.AF_UNSPEC)
 	head.Index = int32(index)
 	r.AddData(head)
+
 	messages, err := r.Execute(unix.NETLINK_ROUTE, 0)
 	if err != nil {
 		return false, err
 	}
+
 	for _, m := range messages {
 		values := nestedAttribute(m[nl.DeserializeIfInfomsg(m).Len():], unix.IFLA_AF_SPEC, unix.AF_INET, iflaInetConf)
 		if at := 4 * devconfPromoteSecondary0; len(values) >= at+4 {
@@ -166,6 +177,7 @@ func promoteRequest(index int, value uint32) *nl.NetlinkRequest {
 	families := nl.NewRtAttr(unix.IFLA_AF_SPEC, nil)
 	settings := families.AddRtAttr(unix.AF_INET, nil).AddRtAttr(iflaInetConf, nil)
 	settings.AddRtAttr(devconfPromoteSecondary, nl.Uint32Attr(value))
+
 	r := nl.NewNetlinkRequest(unix.RTM_SETLINK, 0)
 	r.AddData(head)
 	r.AddData(families)

@@ -33,6 +33,7 @@ import (
 func (k *Kernel) EnsureLink(l spec.VirtualLink, addresses []netip.Prefix) (index int, err error) {
 	k.linksMu.Lock()
 	defer k.linksMu.Unlock()
+
 	own, err := k.ownAddresses(l.Parent, addresses)
 	if err != nil {
 		return 0, err
@@ -45,6 +46,7 @@ func (k *Kernel) EnsureLink(l spec.VirtualLink, addresses []netip.Prefix) (index
 			k.removalAdvice(l.Parent, own[0].Addr()),
 		)
 	}
+
 	made, err := k.netlink.ensureLink(l)
 	if err != nil {
 		return 0, fmt.Errorf("create interface %s with the virtual MAC on %s: %w", l.Name, l.Parent, err)
@@ -60,13 +62,15 @@ func (k *Kernel) addStandbyAddresses(l netlink.Link, addresses []netip.Prefix) e
 	if k.netlink.virtual.hasStandby(l.Attrs().Name, l.Attrs().Index, addresses) {
 		return nil
 	}
+
 	k.mu.Lock() // keep the link from entering service concurrently
 	defer k.mu.Unlock()
+
 	l, err := k.netlink.link(l.Attrs().Name)
 	if err != nil {
 		return err
 	}
-	if l.Attrs().RawFlags&unix.IFF_UP != 0 {
+	if isUp(l) {
 		return nil
 	}
 	return k.netlink.addStandbyAddresses(l, addresses)
@@ -82,30 +86,44 @@ func (d kernelDevice) ensureLink(l spec.VirtualLink) (netlink.Link, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	existing, err := d.link(l.Name)
 	switch {
-	case err == nil && !d.virtual.isOurName(l.Name):
+	case isAbsent(err):
+		return d.createLink(l, parent, mac)
+	case err != nil:
+		return nil, err
+
+	case !d.virtual.isOurName(l.Name):
 		return nil, errors.New("an unmanaged interface has that name: remove or rename it")
-	case err == nil && !isVirtual(existing, parent):
+	case !isVirtual(existing, parent):
 		return nil, errors.New("an unmanaged interface has replaced the agent's: remove or rename it")
-	case err == nil && vrfOf(existing) != vrfOf(parent): // a move would leave its local routes in an unknown state
+
+	case vrfOf(existing) != vrfOf(parent):
+		// Moving the link to another VRF would leave its local routes in an unknown state.
 		if err := d.handle.LinkDel(existing); err != nil {
 			return nil, fmt.Errorf("remove it from its previous VRF: %w", err)
 		}
-	case err == nil && existing.Attrs().HardwareAddr.String() != mac.String():
+		return d.createLink(l, parent, mac)
+	case existing.Attrs().HardwareAddr.String() != mac.String():
 		return existing, d.handle.LinkSetHardwareAddr(existing, mac)
-	case err == nil && existing.Attrs().RawFlags&unix.IFF_NOARP != 0: // after an interrupted cycleLink
+	case existing.Attrs().RawFlags&unix.IFF_NOARP != 0:
+		// An interrupted cycleLink leaves ARP off.
 		return existing, d.handle.LinkSetARPOn(existing)
-	case err == nil:
-		return existing, nil
-	case !isAbsent(err):
-		return nil, err
 	}
+	return existing, nil
+}
+
+// createLink records the macvlan in the ledger, and then creates it.
+func (d kernelDevice) createLink(l spec.VirtualLink, parent netlink.Link, mac net.HardwareAddr) (netlink.Link, error) {
 	if err := d.virtual.record(l); err != nil {
 		return nil, err
 	}
+
 	attrs := netlink.NewLinkAttrs()
-	attrs.Name, attrs.ParentIndex, attrs.HardwareAddr = l.Name, parent.Attrs().Index, mac
+	attrs.Name = l.Name
+	attrs.ParentIndex = parent.Attrs().Index
+	attrs.HardwareAddr = mac
 	attrs.MasterIndex = vrfOf(parent)
 	if err := d.handle.LinkAdd(&netlink.Macvlan{LinkAttrs: attrs, Mode: netlink.MACVLAN_MODE_PRIVATE}); err != nil {
 		return nil, fmt.Errorf("add a macvlan: %w", kmod.Explain(err, "macvlan"))
@@ -122,18 +140,15 @@ func isVirtual(l, parent netlink.Link) bool {
 // because the kernel removes them whenever a link goes down (addrconf_ifdown).
 func (d kernelDevice) addStandbyAddresses(l netlink.Link, addresses []netip.Prefix) error {
 	name := l.Attrs().Name
-	list, err := allowPartial(d.list(l)) // the kernel rejects addresses that are missing in the list
+
+	// A partial list is enough, because the kernel rejects an address that exists already.
+	list, err := allowPartial(d.list(l))
 	if err != nil {
 		return fmt.Errorf("list the addresses of %s: %w", name, err)
 	}
-	present := make([]netip.Prefix, len(list))
-	for i, a := range list {
-		present[i] = a.prefix
-	}
-	fresh := slices.DeleteFunc(
-		missing(addresses, present),
-		func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() },
-	)
+	fresh := missing(addresses, prefixesOf(list))
+	fresh = slices.DeleteFunc(fresh, func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() })
+
 	// The request after each address removes its route, so that the host never accepts packets to it.
 	requests := make([]*nl.NetlinkRequest, 0, 2*len(fresh))
 	for _, p := range fresh {
@@ -142,20 +157,25 @@ func (d kernelDevice) addStandbyAddresses(l netlink.Link, addresses []netip.Pref
 				d.labels.virtualAddrOf(name, p)),
 			removeLocalRouteRequest(l, p.Addr())) // IPv6 routes, too, which exist until cycleLink
 	}
+
 	outcomes := d.batch.do(requests)
 	for i, p := range fresh {
 		if err := outcomes[2*i]; err != nil && !errors.Is(err, unix.EEXIST) {
 			return fmt.Errorf("add %s to %s: %w", p, name, err)
 		}
 	}
-	if slices.ContainsFunc(fresh, func(p netip.Prefix) bool { return p.Addr().Is6() }) {
+
+	if hasIPv6(fresh) {
 		if err := d.cycleLink(l); err != nil {
 			return fmt.Errorf("bring %s up and down: %w", name, err)
 		}
-		if err := d.removeLocalRoutes(l); err != nil { // cycleLink has restored those of IPv4
+
+		// Bringing the link up has restored the local routes of its IPv4 addresses.
+		if err := d.removeLocalRoutes(l); err != nil {
 			return err
 		}
 	}
+
 	d.virtual.setStandby(name, l.Attrs().Index, addresses)
 	return nil
 }
@@ -167,6 +187,7 @@ func (d kernelDevice) cycleLink(l netlink.Link) error {
 	if _, err := d.awaitLocalRoutes6(l); err != nil {
 		return err
 	}
+
 	for _, step := range []func(netlink.Link) error{
 		d.handle.LinkSetARPOff, d.handle.LinkSetUp, d.handle.LinkSetDown, d.handle.LinkSetARPOn,
 	} {
@@ -180,24 +201,31 @@ func (d kernelDevice) cycleLink(l netlink.Link) error {
 // putIntoService brings a virtual link up with all addresses. It returns those that were not in service before.
 func (d kernelDevice) putIntoService(l netlink.Link, addresses []netip.Prefix) (added []netip.Prefix, err error) {
 	name := l.Attrs().Name
-	up := l.Attrs().RawFlags&unix.IFF_UP != 0
+	wasUp := isUp(l)
 	d.virtual.setStandingBy(name, 0)
-	if !up {
+	if !wasUp {
 		if err := d.handle.LinkSetUp(l); err != nil {
 			return nil, fmt.Errorf("bring %s up: %w", name, err)
 		}
 	}
-	list, err := allowPartial(d.list(l)) // the kernel rejects addresses that are missing in the list
+
+	// A partial list is enough, because the kernel rejects an address that exists already.
+	list, err := allowPartial(d.list(l))
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses of %s: %w", name, err)
 	}
 	d.deprecate(l, list, func(p netip.Prefix) bool { return slices.Contains(addresses, p) }, virtualAddrOf)
+
+	// A link that was just brought up is only now getting its routes, so a missing one is no defect there.
 	var unrouted []netip.Prefix
-	if up { // a link that was just brought up gets its routes now
-		if unrouted, err = d.awaitLocalRoutes6(l); err != nil {
+	if wasUp {
+		unrouted, err = d.awaitLocalRoutes6(l)
+		if err != nil {
 			return nil, err
 		}
 	}
+
+	// An address that does not work, or has the wrong label, is removed and added again.
 	ready := make([]netip.Prefix, 0, len(list))
 	var unusable []netip.Prefix
 	for _, a := range list {
@@ -209,16 +237,23 @@ func (d kernelDevice) putIntoService(l netlink.Link, addresses []netip.Prefix) (
 		}
 	}
 	d.requestEach(unix.RTM_DELADDR, 0, l, unusable)
-	fresh := missing(addresses, ready)
+
+	added, err = d.addInService(l, missing(addresses, ready))
+	if !wasUp {
+		added = addresses
+	}
+	return added, err
+}
+
+// addInService adds addresses to a virtual link that is up, and returns those that were new.
+func (d kernelDevice) addInService(l netlink.Link, fresh []netip.Prefix) (added []netip.Prefix, err error) {
+	name := l.Attrs().Name
 	requests := make([]*nl.NetlinkRequest, len(fresh))
 	for i, p := range fresh {
-		requests[i] = addressRequest(
-			unix.RTM_NEWADDR,
-			unix.NLM_F_CREATE|unix.NLM_F_EXCL,
-			l.Attrs().Index,
-			d.lifetimes.limit(d.labels.virtualAddrOf(name, p)),
-		)
+		a := d.lifetimes.limit(d.labels.virtualAddrOf(name, p))
+		requests[i] = addressRequest(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_EXCL, l.Attrs().Index, a)
 	}
+
 	outcomes := d.batch.do(requests)
 	var errs []error
 	for i, p := range fresh {
@@ -229,11 +264,10 @@ func (d kernelDevice) putIntoService(l netlink.Link, addresses []netip.Prefix) (
 			errs = append(errs, fmt.Errorf("add %s to %s: %w", p, name, err))
 		}
 	}
-	if d.lifetimes.valid > 0 { // a link on standby keeps only permanent IPv6 addresses
+
+	// A link on standby keeps only permanent IPv6 addresses, so those with a lifetime are new to the kernel.
+	if d.lifetimes.valid > 0 {
 		d.awaitSolicitedNodeGroups(l, added)
-	}
-	if !up {
-		added = addresses
 	}
 	return added, errors.Join(errs...)
 }
@@ -251,10 +285,14 @@ func (d kernelDevice) awaitLocalRoutes6(l netlink.Link) (unrouted []netip.Prefix
 	for deadline := time.Now().Add(localRouteTimeout); ; time.Sleep(localRoutePoll) {
 		unrouted, err = d.withoutLocalRoute6(l)
 		late := time.Now().After(deadline)
-		if errors.Is(err, netlink.ErrDumpInterrupted) && late {
-			return nil, nil // no address is known to have no route
-		}
-		if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) || err == nil && len(unrouted) == 0 || late {
+
+		switch {
+		case errors.Is(err, netlink.ErrDumpInterrupted):
+			// An interrupted list does not prove that any route is missing.
+			if late {
+				return nil, nil
+			}
+		case err != nil, len(unrouted) == 0, late:
 			return unrouted, err
 		}
 	}
@@ -271,6 +309,7 @@ func (d kernelDevice) withoutLocalRoute6(l netlink.Link) (unrouted []netip.Prefi
 	if len(list) == 0 {
 		return nil, nil
 	}
+
 	routes, err := retryInterrupted(func() ([]netlink.Route, error) {
 		return d.filtering.RouteListFiltered(netlink.FAMILY_V6,
 			&netlink.Route{Table: int(localTableOf(l)), LinkIndex: l.Attrs().Index, Type: unix.RTN_LOCAL},
@@ -279,6 +318,7 @@ func (d kernelDevice) withoutLocalRoute6(l netlink.Link) (unrouted []netip.Prefi
 	if err != nil {
 		return nil, fmt.Errorf("list the local routes of %s: %w", l.Attrs().Name, err)
 	}
+
 	existing := make(map[netip.Addr]bool, len(routes))
 	for _, r := range routes {
 		existing[destinationOf(r).Addr()] = true
@@ -296,6 +336,7 @@ func (d kernelDevice) withoutLocalRoute6(l netlink.Link) (unrouted []netip.Prefi
 func (k *Kernel) StandBy(name string) (wasUp bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	l, err := k.netlink.link(name)
 	if isAbsent(err) {
 		return false, nil
@@ -303,10 +344,16 @@ func (k *Kernel) StandBy(name string) (wasUp bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("inspect interface %s: %w", name, err)
 	}
-	wasUp = l.Attrs().RawFlags&unix.IFF_UP != 0
-	if !k.netlink.virtual.isOurs(l) || !wasUp && k.netlink.virtual.isStandingBy(name, l.Attrs().Index) {
+	if !k.netlink.virtual.isOurs(l) {
 		return false, nil
 	}
+
+	// A link that is merely down may still have its local routes.
+	wasUp = isUp(l)
+	if !wasUp && k.netlink.virtual.isStandingBy(name, l.Attrs().Index) {
+		return false, nil
+	}
+
 	if wasUp {
 		if _, err := k.netlink.awaitLocalRoutes6(l); err != nil {
 			return true, err
@@ -318,6 +365,7 @@ func (k *Kernel) StandBy(name string) (wasUp bool, err error) {
 	if err := k.netlink.removeLocalRoutes(l); err != nil {
 		return wasUp, err
 	}
+
 	k.netlink.virtual.setStandingBy(name, l.Attrs().Index)
 	return wasUp, nil
 }
@@ -328,6 +376,7 @@ func (d kernelDevice) removeLocalRoutes(l netlink.Link) error {
 	if err != nil {
 		return fmt.Errorf("list the addresses of %s: %w", l.Attrs().Name, err)
 	}
+
 	requests := make([]*nl.NetlinkRequest, len(list))
 	for i, a := range list {
 		requests[i] = removeLocalRouteRequest(l, a.prefix.Addr())
@@ -344,6 +393,7 @@ func (d kernelDevice) removeLocalRoutes(l netlink.Link) error {
 func (k *Kernel) RetainLinks(links []spec.VirtualLink) error {
 	k.linksMu.Lock()
 	defer k.linksMu.Unlock()
+
 	var errs []error
 	for _, l := range k.netlink.virtual.others(links) {
 		if err := k.netlink.removeLink(l); err != nil {
@@ -384,8 +434,10 @@ func removeLocalRouteRequest(l netlink.Link, a netip.Addr) *nl.NetlinkRequest {
 		Family: unix.AF_INET, Dst_len: uint8(a.BitLen()), Type: unix.RTN_LOCAL, Scope: unix.RT_SCOPE_HOST,
 	}}
 	if a.Is6() {
-		head.Family, head.Scope = unix.AF_INET6, unix.RT_SCOPE_UNIVERSE
+		head.Family = unix.AF_INET6
+		head.Scope = unix.RT_SCOPE_UNIVERSE
 	}
+
 	r := nl.NewNetlinkRequest(unix.RTM_DELROUTE, 0)
 	r.AddData(head)
 	r.AddData(nl.NewRtAttr(unix.RTA_DST, a.AsSlice()))

@@ -35,6 +35,7 @@ func readVirtualLinks(ledger LedgerOf[spec.VirtualLink]) (*virtualLinks, error) 
 	if err != nil {
 		return nil, fmt.Errorf("read the list of managed interfaces: %w", err)
 	}
+
 	v := &virtualLinks{
 		ledger:     ledger,
 		ours:       map[string]spec.VirtualLink{},
@@ -54,11 +55,13 @@ func (v *virtualLinks) recognize(all []netlink.Link, marked func(netlink.Link) b
 	for _, l := range all {
 		names[l.Attrs().Index] = l.Attrs().Name
 	}
+
 	for _, l := range all {
 		mac := l.Attrs().HardwareAddr
 		if l.Type() != "macvlan" || len(mac) != 6 {
 			continue
 		}
+
 		for _, family := range []spec.Family{spec.IPv4, spec.IPv6} {
 			ours := spec.VirtualLinkOf(names[l.Attrs().ParentIndex], int(mac[5]), family)
 			if ours.Name == l.Attrs().Name && ours.MAC == mac.String() && marked(l) {
@@ -90,6 +93,7 @@ func (v *virtualLinks) record(l spec.VirtualLink) error {
 	if err := v.ledger.Record(l); err != nil {
 		return fmt.Errorf("record interface %s as managed: %w", l.Name, err)
 	}
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.ours[l.Name] = l
@@ -102,6 +106,7 @@ func (v *virtualLinks) forget(l spec.VirtualLink) error {
 	delete(v.standby, l.Name)
 	delete(v.standingBy, l.Name)
 	v.mu.Unlock()
+
 	if err := v.ledger.Forget(l); err != nil {
 		return fmt.Errorf("delete the record of removed interface %s: %w", l.Name, err)
 	}
@@ -112,6 +117,7 @@ func (v *virtualLinks) forget(l spec.VirtualLink) error {
 func (v *virtualLinks) others(links []spec.VirtualLink) (all []spec.VirtualLink) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	for _, l := range v.ours {
 		if !slices.Contains(links, l) {
 			all = append(all, l)

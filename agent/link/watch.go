@@ -36,29 +36,36 @@ func (k *Kernel) Watch(ctx context.Context, changed func()) error {
 func (k *Kernel) subscribe(ctx context.Context, changed func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	links := make(chan netlink.LinkUpdate, watchQueue)
 	if err := netlink.LinkSubscribe(links, ctx.Done()); err != nil {
 		return fmt.Errorf("subscribe to changes of interfaces: %w", err)
 	}
+
 	addresses := make(chan netlink.AddrUpdate, watchQueue)
 	if err := netlink.AddrSubscribe(addresses, ctx.Done()); err != nil {
 		cancel()
 		drain(links)
 		return fmt.Errorf("subscribe to changes of addresses: %w", err)
 	}
-	changed()                // while there was no subscription
-	k.closeStaleAnnouncers() // for interfaces whose deletion was missed
+
+	// Interfaces may have changed or been deleted while there was no subscription.
+	changed()
+	k.closeStaleAnnouncers()
+
 	for open := true; open; {
 		var l netlink.LinkUpdate
 		select {
 		case l, open = <-links:
 		case _, open = <-addresses:
 		}
+
 		changed()
 		if l.Header.Type == unix.RTM_DELLINK {
 			k.closeStaleAnnouncers()
 		}
 	}
+
 	cancel()
 	drain(links)
 	drain(addresses)
