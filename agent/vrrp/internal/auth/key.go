@@ -40,6 +40,7 @@ func NewKeys(a *spec.AuthHMAC) Keys {
 	if a == nil {
 		return nil
 	}
+
 	keys := make(Keys, len(a.Keys))
 	for name, key := range a.Keys {
 		id, _ := strconv.Atoi(name)
@@ -63,6 +64,7 @@ func (k *Key) Sign(advert []byte, source netip.Addr, s Sequence) []byte {
 		copy(k.head[4:], address[:])
 	}
 	copy(k.head[pseudoHeaderLen:], advert[:checksumOffset])
+
 	k.mac.Reset()
 	k.mac.Write(k.head[:])
 	k.mac.Write(advert[packet.HeaderLen:])
@@ -73,6 +75,7 @@ func (k *Key) Sign(advert []byte, source netip.Addr, s Sequence) []byte {
 
 // Verify reports whether one of the keys has signed the advert, and returns its sequence number.
 func (keys Keys) Verify(advert, trailer []byte, source netip.Addr) (_ Sequence, ok bool) {
-	k, s := keys[trailer[keyOffset]], Sequence(binary.BigEndian.Uint64(trailer[sequenceOffset:]))
+	k := keys[trailer[keyOffset]]
+	s := Sequence(binary.BigEndian.Uint64(trailer[sequenceOffset:]))
 	return s, k != nil && hmac.Equal(k.Sign(advert, source, s), trailer)
 }

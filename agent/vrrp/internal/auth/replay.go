@@ -44,32 +44,50 @@ const maxSenders = 32
 // compares only sequence numbers.
 func (h *History) Check(m Mark, now time.Time, window time.Duration) Verdict {
 	clock := SequenceAt(now)
-	inWindow := func(s Sequence) bool { return window == 0 || s.distance(clock) <= window }
-	from := h.find(m.Source)
-	if from == nil {
-		if !inWindow(m.Sequence) {
+	if from := h.find(m.Source); from != nil {
+		verdict := from.advance(m, clock, window)
+		if verdict != Fresh {
+			return verdict
+		}
+	} else {
+		if !m.Sequence.within(window, clock) {
 			return Stale
 		}
 		h.Restore(m)
-	} else {
-		last := Sequence(from.sequence.Load())
-		// An advert that is newer than one that has just arrived cannot be a replay, whatever the clocks show.
-		continues := m.Sequence.after(last) && m.At-time.Duration(from.at.Load()) <= window
-		switch {
-		case m.Sequence == last:
-			return Duplicate
-		case !inWindow(m.Sequence) && !continues:
-			return Stale
-		case !m.Sequence.after(last) && inWindow(last): // a mark outside the window is from a clock that was corrected since
-			return Replayed
-		case !from.sequence.CompareAndSwap(uint64(last), uint64(m.Sequence)):
-			return Duplicate // another thread is handling an advert of this sender
-		}
-		from.at.Store(int64(m.At))
 	}
+
 	if window != 0 && m.Sequence.distance(clock) > max(window/2, time.Second) {
 		return Skewed
 	}
+	return Fresh
+}
+
+// advance compares an advert with the sender's last one, and records it if it is Fresh.
+func (s *sender) advance(m Mark, clock Sequence, window time.Duration) Verdict {
+	last := Sequence(s.sequence.Load())
+	if m.Sequence == last {
+		return Duplicate
+	}
+
+	// An advert that is newer than one that has just arrived cannot be a replay, whatever the clocks show.
+	newer := m.Sequence.after(last)
+	continues := newer && m.At-time.Duration(s.at.Load()) <= window
+	if !m.Sequence.within(window, clock) && !continues {
+		return Stale
+	}
+
+	// A mark outside the window is from a clock that has been corrected since, so it does not prove a replay.
+	if !newer && last.within(window, clock) {
+		return Replayed
+	}
+
+	// The swap fails if another thread is handling an advert of this sender.
+	swapped := s.sequence.CompareAndSwap(uint64(last), uint64(m.Sequence))
+	if !swapped {
+		return Duplicate
+	}
+
+	s.at.Store(int64(m.At))
 	return Fresh
 }
 
@@ -89,13 +107,18 @@ func (h *History) Restore(m Mark) {
 	added := &sender{source: m.Source}
 	added.sequence.Store(uint64(m.Sequence))
 	added.at.Store(int64(m.At))
+
 	for {
-		old, all := h.senders.Load(), []*sender{added}
+		all := []*sender{added}
+		old := h.senders.Load()
 		if old != nil {
-			all = append(all, slices.DeleteFunc(slices.Clone(*old), func(s *sender) bool { return s.source == m.Source })...)
+			others := slices.DeleteFunc(slices.Clone(*old), func(s *sender) bool { return s.source == m.Source })
+			all = append(all, others...)
 		}
+
 		slices.SortStableFunc(all, func(a, b *sender) int { return cmp.Compare(b.at.Load(), a.at.Load()) })
-		if all = all[:min(len(all), maxSenders)]; h.senders.CompareAndSwap(old, &all) {
+		all = all[:min(len(all), maxSenders)]
+		if h.senders.CompareAndSwap(old, &all) {
 			return
 		}
 	}

@@ -11,7 +11,9 @@ type Sequence uint64
 
 // SequenceAt returns the first sequence number of a time.
 func SequenceAt(t time.Time) Sequence {
-	return Sequence(t.Unix())<<32 | Sequence(t.Nanosecond())<<16/Sequence(time.Second)<<16
+	seconds := Sequence(t.Unix())
+	fraction := (Sequence(t.Nanosecond()) << 16) / Sequence(time.Second)
+	return seconds<<32 | fraction<<16
 }
 
 func (s Sequence) after(o Sequence) bool { return int64(s-o) > 0 }
@@ -21,15 +23,25 @@ func (s Sequence) distance(o Sequence) time.Duration {
 	return (time.Duration(int32(s>>32-o>>32)) * time.Second).Abs()
 }
 
+// within reports whether s is at most window away from the clock. A window of 0 is unlimited.
+func (s Sequence) within(window time.Duration, clock Sequence) bool {
+	return window == 0 || s.distance(clock) <= window
+}
+
 // Next returns the sequence number for an advert, and stores it in last, which another process may share. The number keeps
 // growing if the clock steps back. It returns to the clock only if it is more than window ahead, since receivers would
 // then reject it. A window of 0 is unlimited.
 func Next(last *atomic.Int64, now time.Time, window time.Duration) Sequence {
-	for clock := SequenceAt(now); ; {
-		previous, next := Sequence(last.Load()), clock
-		if previous != 0 && !clock.after(previous) && (window == 0 || previous.distance(clock) <= window) {
+	clock := SequenceAt(now)
+	for {
+		previous := Sequence(last.Load())
+		clockLags := previous != 0 && !clock.after(previous)
+
+		next := clock
+		if clockLags && previous.within(window, clock) {
 			next = previous + 1
 		}
+
 		if last.CompareAndSwap(int64(previous), int64(next)) {
 			return next
 		}

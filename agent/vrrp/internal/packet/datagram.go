@@ -41,9 +41,11 @@ func AppendHeader(b []byte, source, destination netip.Addr, ttl uint8, length in
 		b = append(b, Protocol, ttl)
 		return appendAddr(appendAddr(b, source), destination)
 	}
+
 	start := len(b)
 	b = append(b, 4<<4|IPv4HeaderLen/4, trafficClass, 0, 0, 0, 0, 0, 0, ttl, Protocol, 0, 0)
 	b = appendAddr(appendAddr(b, source), destination)
+
 	header := b[start:]
 	binary.BigEndian.PutUint16(header[2:], uint16(IPv4HeaderLen+length))
 	binary.BigEndian.PutUint16(header[10:], ^fold(sum(header)))
@@ -56,6 +58,7 @@ func AppendDatagram(b []byte, source, destination netip.Addr, ttl uint8, p Packe
 	if p.Version == Version2 {
 		length += authenticationLen
 	}
+
 	b = AppendHeader(b, source, destination, ttl, length)
 	return p.AppendTo(b, source, destination, preferred)
 }
@@ -66,6 +69,7 @@ func ParseDatagram(b []byte) (Datagram, DropReason) {
 	if len(b) == 0 {
 		return Datagram{}, DropIPHeader
 	}
+
 	switch b[0] >> 4 {
 	case 4:
 		return parseIPv4(b)
@@ -80,10 +84,13 @@ func parseIPv4(b []byte) (Datagram, DropReason) {
 	if len(b) < IPv4HeaderLen || b[9] != Protocol {
 		return Datagram{}, DropIPHeader
 	}
-	header, total := int(b[0]&0x0f)*4, int(binary.BigEndian.Uint16(b[2:]))
+
+	header := int(b[0]&0x0f) * 4
+	total := int(binary.BigEndian.Uint16(b[2:]))
 	if header < IPv4HeaderLen || total < header || total > len(b) {
 		return Datagram{}, DropIPHeader
 	}
+
 	return Datagram{
 		Source:      netip.AddrFrom4([4]byte(b[12:])),
 		Destination: netip.AddrFrom4([4]byte(b[16:])),
@@ -97,10 +104,12 @@ func parseIPv6(b []byte) (Datagram, DropReason) {
 	if len(b) < IPv6HeaderLen || b[6] != Protocol {
 		return Datagram{}, DropIPHeader
 	}
+
 	total := IPv6HeaderLen + int(binary.BigEndian.Uint16(b[4:]))
 	if total > len(b) {
 		return Datagram{}, DropIPHeader
 	}
+
 	return Datagram{
 		Source:      netip.AddrFrom16([16]byte(b[8:])),
 		Destination: netip.AddrFrom16([16]byte(b[24:])),

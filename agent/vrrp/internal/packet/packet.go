@@ -75,7 +75,10 @@ func PasswordAuthentication(password string) (a Authentication) {
 
 // Matches reports whether a router with authentication a accepts an advert with authentication other (RFC 3768 §7.1).
 func (a Authentication) Matches(other Authentication) bool {
-	return a.Type == other.Type && (a.Type == AuthenticationNone || a.Data == other.Data)
+	if a.Type != other.Type {
+		return false
+	}
+	return a.Type == AuthenticationNone || a.Data == other.Data
 }
 
 // AppendTo appends the VRRP message for a datagram from source to destination. preferred is the checksum for version 3
@@ -89,12 +92,14 @@ func (p Packet) AppendTo(b []byte, source, destination netip.Addr, preferred Che
 		b = binary.BigEndian.AppendUint16(b, uint16(p.Interval/intervalUnit)&intervalMask)
 	}
 	b = append(b, 0, 0)
+
 	for _, a := range p.Addresses {
 		b = appendAddr(b, a)
 	}
 	if p.Version == Version2 {
 		b = append(b, p.Authentication.Data[:]...)
 	}
+
 	message := b[start:]
 	s := sum(message)
 	if checksumFor(p.Version, destination, preferred) == ChecksumPseudoHeader {
@@ -128,12 +133,20 @@ func ParseInto(
 	if message[0]&0x0f != typeAdvertisement {
 		return Packet{}, 0, DropType
 	}
-	count, size := int(message[3]), source.BitLen()/8
+
+	count := int(message[3])
+	size := source.BitLen() / 8
 	end := HeaderLen + count*size
-	if len(message) < end || version == Version2 && len(message) < end+authenticationLen {
+	required := end
+	if version == Version2 {
+		required += authenticationLen
+	}
+	if len(message) < required {
 		return Packet{}, 0, DropLength
 	}
-	if source.Is4() { // see AppendTrailer
+
+	// In IPv4, the checksum does not cover an authentication trailer.
+	if source.Is4() {
 		message, _ = SplitTrailer(message, size)
 	}
 	checksum := verify(message, version, source, destination)
@@ -143,6 +156,7 @@ func ParseInto(
 	if count == 0 && !mayBeEmpty {
 		return Packet{}, 0, DropCount
 	}
+
 	p := Packet{
 		Version:         version,
 		VirtualRouterID: message[1],
@@ -157,6 +171,7 @@ func ParseInto(
 			Data: [authenticationLen]byte(message[end:]),
 		}
 	}
+
 	if p.Interval == 0 {
 		return Packet{}, 0, DropInterval
 	}
@@ -171,6 +186,7 @@ func AddressesIn(message []byte, size int, room []netip.Addr) []netip.Addr {
 	if len(message) < HeaderLen || len(message) < HeaderLen+int(message[3])*size {
 		return nil
 	}
+
 	all := slices.Grow(room[:0], int(message[3]))[:message[3]]
 	for i := range all {
 		// The length is always 4 or 16.

@@ -15,6 +15,7 @@ func SplitTrailer(message []byte, addressSize int) (advert, trailer []byte) {
 	if len(message) < HeaderLen {
 		return message, nil
 	}
+
 	end := HeaderLen + int(message[3])*addressSize
 	if message[0]>>4 == Version2 {
 		end += authenticationLen
@@ -40,9 +41,11 @@ func AppendTrailer(datagram, trailer []byte) []byte {
 	datagram = append(datagram, trailer...)
 	message := MessageOf(datagram)
 	AppendHeader(datagram[:0], d.Source, d.Destination, d.TTL, len(message))
+
 	if d.Source.Is6() {
 		clear(message[6:8])
-		binary.BigEndian.PutUint16(message[6:], ^fold(sum(message)+pseudoHeader(len(message), d.Source, d.Destination)))
+		s := sum(message) + pseudoHeader(len(message), d.Source, d.Destination)
+		binary.BigEndian.PutUint16(message[6:], ^fold(s))
 	}
 	return datagram
 }

@@ -59,6 +59,7 @@ func (w *kernelWaiter) Poll(sources []Source, timeout time.Duration) (woken bool
 	for _, s := range sources {
 		w.polls = append(w.polls, unix.PollFd{Fd: int32(s.FD()), Events: unix.POLLIN})
 	}
+
 	ts := unix.NsecToTimespec(int64(timeout))
 	limit := &ts
 	if timeout == Forever {
@@ -67,7 +68,9 @@ func (w *kernelWaiter) Poll(sources []Source, timeout time.Duration) (woken bool
 	if _, err := unix.Ppoll(w.polls, limit, nil); err != nil && err != unix.EINTR {
 		return false, err
 	}
-	if woken = w.polls[0].Revents != 0; woken {
+
+	woken = w.polls[0].Revents != 0
+	if woken {
 		w.clearWakeup()
 	}
 	return woken, nil

@@ -70,16 +70,27 @@ func latencyWarnings(v spec.VRRPInstance, late time.Duration) spec.Warnings {
 	if late < interval {
 		return nil
 	}
-	enough := 10 * time.Millisecond
-	for step := 0; enough <= late; step++ {
-		enough = enough * []time.Duration{2, 5, 2}[step%3] / []time.Duration{1, 2, 1}[step%3] // 10, 20, 50, 100, ...
+
+	return spec.Warnings{{
+		Code:    spec.WarningIntervalTooShort,
+		Pointer: "/advertisement_interval",
+		Message: fmt.Sprintf(
+			"this director has woken up as much as %s late in the last %s, and other directors take over after three intervals without an advert: under such load, unwanted failovers are possible at %s",
+			late.Round(100*time.Microsecond), spec.Duration(latencyWindow), v.AdvertisementInterval,
+		),
+		Fix: "use at least " + spec.Duration(roundIntervalAbove(late)).String(),
+	}}
+}
+
+// roundIntervalAbove returns the first of 10 ms, 20 ms, 50 ms, 100 ms and so on that is longer than d.
+func roundIntervalAbove(d time.Duration) time.Duration {
+	for decade := 10 * time.Millisecond; ; decade *= 10 {
+		for _, interval := range []time.Duration{decade, 2 * decade, 5 * decade} {
+			if interval > d {
+				return interval
+			}
+		}
 	}
-	return spec.Warnings{{Code: spec.WarningIntervalTooShort, Pointer: "/advertisement_interval", Message: fmt.Sprintf(
-		"this director has woken up as much as %s late in the last %s, and other directors take over after three intervals without an advert: under such load, unwanted failovers are possible at %s",
-		late.Round(100*time.Microsecond),
-		spec.Duration(latencyWindow),
-		v.AdvertisementInterval,
-	), Fix: "use at least " + spec.Duration(enough).String()}}
 }
 
 // recentLatency is the maximum over a sliding window. It forgets whole slots.
@@ -94,7 +105,8 @@ func (j *recentLatency) observe(at, late time.Duration) {
 	of := at.Truncate(latencySlot)
 	slot := &j.slots[of/latencySlot%time.Duration(len(j.slots))]
 	if slot.of.Load() != int64(of) {
-		slot.worst.Store(0) // first, or a reader would take the old value for a recent one
+		// The maximum is reset first, or a reader would take the old value for a recent one.
+		slot.worst.Store(0)
 		slot.of.Store(int64(of))
 	}
 	slot.worst.Store(max(slot.worst.Load(), int64(late)))

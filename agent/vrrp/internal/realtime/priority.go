@@ -25,6 +25,7 @@ func inRealtime(priority uint32, onDenied func(error), work func() error) error 
 	if err != nil {
 		former = &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}
 	}
+
 	if err := requestRealtime(priority); err != nil {
 		onDenied(err)
 	}
@@ -33,6 +34,7 @@ func inRealtime(priority uint32, onDenied func(error), work func() error) error 
 			runtime.UnlockOSThread()
 		}
 	}()
+
 	return work()
 }
 

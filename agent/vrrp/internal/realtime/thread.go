@@ -61,6 +61,7 @@ func (t *Thread) RunPosted() {
 	posted := t.posted
 	t.posted = nil
 	t.mu.Unlock()
+
 	for _, f := range posted {
 		f()
 	}

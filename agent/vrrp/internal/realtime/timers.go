@@ -82,6 +82,7 @@ func (w *timerWaiter) Sleep(r *rawsys.Repeater, until time.Duration) error {
 	for i := range r.Datagrams {
 		until = min(until, r.Datagrams[i].Next)
 	}
+
 	timeout := Forever
 	if until != rawsys.Never {
 		timeout = max(until-w.timers.Now(), 0)
@@ -100,6 +101,7 @@ func (w *timerWaiter) Poll(sources []Source, timeout time.Duration) (woken bool,
 	} else {
 		w.timer.Reset(timeout)
 	}
+
 	select {
 	case <-w.wakeup:
 		woken = true
@@ -108,6 +110,7 @@ func (w *timerWaiter) Poll(sources []Source, timeout time.Duration) (woken bool,
 	case <-arrival:
 	case <-w.timer.C:
 	}
+
 	for d := w.timers.remainingStall(); d > 0; d = w.timers.remainingStall() {
 		time.Sleep(d)
 	}

@@ -38,6 +38,7 @@ func openGratuitousARP(iface string, index int) (Announcements, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open a packet socket for ARP on %s: %w", iface, err)
 	}
+
 	for _, s := range []setupStep{
 		{"set the filter for announcements", func() error {
 			return sockfilter.Attach(fd,
@@ -60,6 +61,7 @@ func openGratuitousARP(iface string, index int) (Announcements, error) {
 			)
 		}
 	}
+
 	return gratuitousARP{os.NewFile(uintptr(fd), "ARP on "+iface)}, nil
 }
 
@@ -96,6 +98,7 @@ func openNeighborAdverts(iface string, index int) (Announcements, error) {
 	if err != nil {
 		return nil, fmt.Errorf("look up %s: %w", iface, err)
 	}
+
 	fd, err := openRaw(unix.AF_INET6, unix.IPPROTO_ICMPV6, iface, index, func(fd, _ int) []setupStep {
 		return []setupStep{{"set the filter for neighbor advertisements", func() error {
 			var blocked unix.ICMPv6Filter
@@ -109,6 +112,7 @@ func openNeighborAdverts(iface string, index int) (Announcements, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return neighborAdverts{os.NewFile(uintptr(fd), "neighbor advertisements on "+iface), link.HardwareAddr}, nil
 }
 
@@ -119,8 +123,9 @@ func (a neighborAdverts) Next() (netip.Addr, error) {
 		if err != nil {
 			return netip.Addr{}, err
 		}
-		isOwn := n == neighborAdvertLen && message[neighborAdvertOption] == targetLinkLayer &&
-			bytes.Equal(message[neighborAdvertOption+2:], a.own)
+
+		hasMAC := n == neighborAdvertLen && message[neighborAdvertOption] == targetLinkLayer
+		isOwn := hasMAC && bytes.Equal(message[neighborAdvertOption+2:], a.own)
 		if n >= neighborAdvertOption && !isOwn {
 			return netip.AddrFrom16([16]byte(message[neighborAdvertTarget:])), nil
 		}

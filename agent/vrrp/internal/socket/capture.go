@@ -25,11 +25,13 @@ func OpenCapture(iface string) (*Capture, error) {
 	if err != nil {
 		return nil, fmt.Errorf("look up %s: %w", iface, err)
 	}
+
 	// The protocol is set by bind, after the filter. Otherwise the socket would fill up with other traffic.
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open a packet socket on %s: %w", iface, err)
 	}
+
 	err = sockfilter.Attach(fd, onlyVRRP()...)
 	if err == nil {
 		// Only a socket for all protocols gets what this host sends (packet(7)).
@@ -60,10 +62,12 @@ func onlyVRRP() []bpf.Instruction {
 func (c *Capture) Next(ctx context.Context) (datagram []byte, sent bool, err error) {
 	stop := context.AfterFunc(ctx, func() { _ = c.file.SetReadDeadline(time.Unix(1, 0)) }) // unblocks Read
 	defer stop()
+
 	raw, err := c.file.SyscallConn()
 	if err != nil {
 		return nil, false, err
 	}
+
 	var room [1 << 16]byte
 	for {
 		var n int
@@ -78,6 +82,7 @@ func (c *Capture) Next(ctx context.Context) (datagram []byte, sent bool, err err
 		if err := errors.Join(waited, err); err != nil && !errors.Is(err, unix.EINTR) {
 			return nil, false, fmt.Errorf("read adverts: %w", err)
 		}
+
 		if n > 0 {
 			link, _ := from.(*unix.SockaddrLinklayer)
 			return room[:n], link != nil && link.Pkttype == unix.PACKET_OUTGOING, nil

@@ -61,10 +61,13 @@ func (n *Memory) send(from *memoryConn, destination netip.Addr, data []byte) {
 	n.mu.Lock()
 	conns, delivery := n.conns[from.on], n.delivery
 	n.mu.Unlock()
+
 	for _, to := range conns {
-		if to == from || from.host != "" && to.host == from.host {
+		sameHost := from.host != "" && to.host == from.host
+		if to == from || sameHost {
 			continue
 		}
+
 		delay, deliver := time.Duration(0), true
 		if delivery != nil {
 			delay, deliver = delivery(from.host, to.host, from.on.iface, destination)
@@ -99,14 +102,20 @@ type memoryConn struct {
 func (c *memoryConn) enqueue(data []byte, delay time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.closed || len(c.queue) == memoryQueueLength {
 		return
 	}
-	arrival, i := time.Now().Add(delay), len(c.queue)
+
+	arrival := time.Now().Add(delay)
+	i := len(c.queue)
 	for i > 0 && c.queue[i-1].arrival.After(arrival) {
 		i--
 	}
-	c.queue, c.spare = slices.Insert(c.queue, i, queuedDatagram{append(c.spare[:0], data...), arrival}), nil
+	queued := queuedDatagram{data: append(c.spare[:0], data...), arrival: arrival}
+	c.spare = nil
+	c.queue = slices.Insert(c.queue, i, queued)
+
 	if delay <= 0 {
 		c.updateReadiness()
 		return
@@ -148,12 +157,14 @@ func (c *memoryConn) FD() int {
 func (c *memoryConn) Receive(buf []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.closed {
 		return 0, os.ErrClosed
 	}
 	if !c.readable() {
 		return 0, nil
 	}
+
 	n := copy(buf, c.queue[0].data)
 	c.spare = c.queue[0].data
 	c.queue = slices.Delete(c.queue, 0, 1)
@@ -162,10 +173,13 @@ func (c *memoryConn) Receive(buf []byte) (int, error) {
 }
 
 func (c *memoryConn) Send(datagram []byte) error {
-	var destination netip.Addr // a truncated datagram has none, and is left to the receiver's checks
-	if len(datagram) >= packet.IPv6HeaderLen || len(datagram) >= packet.IPv4HeaderLen && datagram[0]>>4 == 4 {
+	// A truncated datagram has no destination, and is left to the receiver's checks.
+	var destination netip.Addr
+	hasIPv4Header := len(datagram) >= packet.IPv4HeaderLen && datagram[0]>>4 == 4
+	if hasIPv4Header || len(datagram) >= packet.IPv6HeaderLen {
 		destination = packet.DestinationOf(datagram)
 	}
+
 	c.network.send(c, destination, datagram)
 	return nil
 }
@@ -178,9 +192,13 @@ func (c *memoryConn) Close() error {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	fd := c.fd
-	c.closed, c.queue, c.fd = true, nil, -1
+	c.closed = true
+	c.queue = nil
+	c.fd = -1
 	c.notify()
+
 	if fd < 0 {
 		return nil
 	}

@@ -19,15 +19,20 @@ func Open(iface string, index int, family spec.Family) (_ Conn, err error) {
 	if family == spec.IPv6 {
 		domain, in, out = unix.AF_INET6, receivingIPv6, sendingIPv6
 	}
+
 	var s sockets
-	if s.in, err = openRaw(domain, packet.Protocol, iface, index, in); err != nil {
+	s.in, err = openRaw(domain, packet.Protocol, iface, index, in)
+	if err != nil {
 		return nil, err
 	}
+
 	// A socket with IPPROTO_RAW gets complete IP headers from us and receives nothing (raw(7)). So no adverts pile up
 	// in it.
-	if s.out, err = openRaw(domain, unix.IPPROTO_RAW, iface, index, out); err != nil {
+	s.out, err = openRaw(domain, unix.IPPROTO_RAW, iface, index, out)
+	if err != nil {
 		return nil, errors.Join(err, unix.Close(s.in))
 	}
+
 	var c Conn = &rawConn4{sockets: s}
 	if family == spec.IPv6 {
 		c = &rawConn6{sockets: s, index: index, oob: make([]byte, 128)}
@@ -137,7 +142,8 @@ func (c *rawConn4) Send(datagram []byte) error {
 }
 
 func (c *rawConn4) Prepare(call *rawsys.Datagram, datagram []byte) {
-	call.FD, call.Data = c.out, append(call.Data[:0], datagram...)
+	call.FD = c.out
+	call.Data = append(call.Data[:0], datagram...)
 	call.ToIP(netip.AddrPortFrom(packet.DestinationOf(datagram), 0), 0)
 }
 
@@ -151,9 +157,11 @@ type rawConn6 struct {
 // Receive restores the IPv6 header, as far as it is needed.
 func (c *rawConn6) Receive(buf []byte) (int, error) {
 	n, control, _, from, err := unix.Recvmsg(c.in, buf[packet.IPv6HeaderLen:], c.oob, 0)
-	if n, err = readResult(n, err); n == 0 {
+	n, err = readResult(n, err)
+	if n == 0 {
 		return 0, err
 	}
+
 	sender, ok := from.(*unix.SockaddrInet6)
 	if !ok {
 		return 0, fmt.Errorf("an advert came from a %T", from)
@@ -162,6 +170,7 @@ func (c *rawConn6) Receive(buf []byte) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	// The header fits into the space that was left in front of the message.
 	packet.AppendHeader(buf[:0], netip.AddrFrom16(sender.Addr), destination, hopLimit, n)
 	return packet.IPv6HeaderLen + n, nil
@@ -176,6 +185,7 @@ func (c *rawConn6) control(oob []byte) (hopLimit uint8, destination netip.Addr, 
 			return 0, netip.Addr{}, fmt.Errorf("parse the control messages of an advert: %w", err)
 		}
 		oob = rest
+
 		switch {
 		case header.Level != unix.IPPROTO_IPV6:
 		case header.Type == unix.IPV6_HOPLIMIT && len(data) >= 4:
@@ -193,11 +203,14 @@ func (c *rawConn6) Send(datagram []byte) error {
 }
 
 func (c *rawConn6) Prepare(call *rawsys.Datagram, datagram []byte) {
-	destination, scope := packet.DestinationOf(datagram), 0
+	destination := packet.DestinationOf(datagram)
+	scope := 0
 	if destination.IsLinkLocalUnicast() || destination.IsLinkLocalMulticast() {
 		scope = c.index
 	}
-	call.FD, call.Data = c.out, append(call.Data[:0], datagram...)
+
+	call.FD = c.out
+	call.Data = append(call.Data[:0], datagram...)
 	call.ToIP(netip.AddrPortFrom(destination, 0), scope)
 }
 

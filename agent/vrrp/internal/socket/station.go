@@ -34,13 +34,19 @@ func awaitFrame(ctx context.Context, iface string, index int, filter []bpf.Instr
 	if err != nil {
 		return err
 	}
+
 	on := net.Interface{Name: iface, Index: index}
 	conn, err := packet.Listen(&on, packet.Datagram, unix.ETH_P_ALL, &packet.Config{Filter: program})
 	if err != nil {
 		return fmt.Errorf("open a packet socket on %s: %w", iface, err)
 	}
-	defer context.AfterFunc(ctx, func() { _ = conn.SetReadDeadline(time.Unix(1, 0)) })()
-	if _, _, err = conn.ReadFrom(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
+
+	// A deadline in the past unblocks the read.
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetReadDeadline(time.Unix(1, 0)) })
+	defer stop()
+
+	_, _, err = conn.ReadFrom(make([]byte, 1))
+	if errors.Is(err, os.ErrDeadlineExceeded) {
 		err = nil
 	}
 	return errors.Join(err, conn.Close())

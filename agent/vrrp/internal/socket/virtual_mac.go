@@ -26,14 +26,17 @@ func OpenVirtual(l spec.VirtualLink, parent, index int, family spec.Family) (Con
 	if err != nil || len(mac) != 6 {
 		return nil, fmt.Errorf("open a packet socket for VRRP on %s: %q is not a MAC", l.Name, l.MAC)
 	}
+
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open a packet socket for VRRP on %s: %w", l.Name, err)
 	}
+
 	c := &frameConn{fd: fd, mac: [6]byte(mac), etherType: unix.ETH_P_IP, parent: parent}
 	if family == spec.IPv6 {
 		c.etherType = unix.ETH_P_IPV6
 	}
+
 	for _, s := range []setupStep{
 		setPriority(fd),
 		{"set the filter for adverts from the virtual MAC", c.filter},
@@ -87,7 +90,9 @@ func (c *frameConn) Prepare(call *rawsys.Datagram, datagram []byte) {
 	frame := appendGroupMAC(call.Data[:0], packet.DestinationOf(datagram))
 	frame = append(frame, c.mac[:]...)
 	frame = binary.BigEndian.AppendUint16(frame, c.etherType)
-	call.FD, call.Data = c.fd, append(frame, datagram...)
+
+	call.FD = c.fd
+	call.Data = append(frame, datagram...)
 	call.ToInterface(c.parent)
 }
 
@@ -109,6 +114,7 @@ func (c *frameConn) filter() error {
 	if c.etherType == unix.ETH_P_IPV6 {
 		protocol = ethernetHeaderLen + 6
 	}
+
 	return sockfilter.Attach(c.fd,
 		bpf.LoadAbsolute{Off: 6, Size: 4},
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: binary.BigEndian.Uint32(c.mac[:]), SkipTrue: 5},
