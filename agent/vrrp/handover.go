@@ -74,6 +74,12 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 			in.setHold("")
 		}
 
+		// The input was prepared before the holds were known. Without its hold, a backup that receives no adverts would
+		// become active immediately.
+		if reason := e.holds.reason(name); reason != "" && !in.params.Hold {
+			in.setHold(reason)
+		}
+
 		r := e.newRouter(name, inst)
 		was.Machine = MachineState(election.MachineState(was.Machine).AfterPause(h.At.Std(), now))
 		r.restore(was)

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -290,4 +291,44 @@ func TestEngine_HandoverKeepsAdvertsAuthenticated(t *testing.T) {
 			t.Errorf("marks after the handover: %v, %v", h.Senders, err)
 		}
 	})
+}
+
+// The backup receives no adverts, so only the hold keeps it from becoming active.
+func TestEngine_HandoverKeepsABackupHeldBack(t *testing.T) {
+	t.Parallel()
+	for name, hold := range map[string]func(*vrrp.Engine, string, time.Duration) error{
+		"on request":            (*vrrp.Engine).Hold,
+		"against a split brain": (*vrrp.Engine).PreventSplitBrain,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				const atMost = 10 * time.Second
+				d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
+				if err := hold(d.engine, "web", atMost); err != nil {
+					t.Fatal(err)
+				}
+				d.set(web(instance(100)))
+				time.Sleep(outlastsTimeout * interval)
+
+				next := d.successor(web(instance(100)))
+				h, err := d.engine.Suspend()
+				if err != nil {
+					t.Fatal(err)
+				}
+				finish, err := next.engine.TakeOver(h)
+				if err != nil {
+					t.Fatal(err)
+				}
+				synctest.Wait()
+				finish()
+
+				time.Sleep(atMost / 2)
+				if got := next.status().State; got != spec.InstanceBackup {
+					t.Fatalf("it is %s during the hold", got)
+				}
+				eventually(t, "it is active after the hold", next.is(spec.InstanceActive))
+			})
+		})
+	}
 }
