@@ -463,3 +463,22 @@ func TestAnnouncer_SkipsTheWithdrawDelayWithoutRouters(t *testing.T) {
 		}
 	})
 }
+
+func TestAnnouncer_IsIdleAfterARecoveringAddressIsDeleted(t *testing.T) {
+	onBench(t, func(b *bench) {
+		b.desired.VirtualServers["mail"] = spec.VirtualServer{Address: vip}
+		b.up = false
+		b.begin()
+
+		b.up = true
+		b.down = "mail"
+		b.again()
+
+		b.Set(spec.Desired{BGPPeers: b.desired.BGPPeers})
+		time.Sleep(2 * b.StartupHold)
+
+		if again := b.pass(); again != 0 {
+			t.Errorf("the next pass is due in %s, want none", again)
+		}
+	})
+}

@@ -37,6 +37,7 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 	}
 	c.scripts = a.Scripts.Scripts()
 
+	a.forgetExpiredRecoveries()
 	verdicts = map[string]verdict{}
 	waits := c.unprepared != ""
 	for name := range desired.AnycastAddresses {
@@ -227,6 +228,14 @@ func (a *Announcer) isRecovering(name string, up, down int) bool {
 		delete(a.returning, name)
 	}
 	return false
+}
+
+// forgetExpiredRecoveries discards the waits that are over. isRecovering never sees an address that is deleted or has a
+// failing script, and its expired deadline would schedule one pass after another.
+func (a *Announcer) forgetExpiredRecoveries() {
+	maps.DeleteFunc(a.returning, func(_ string, until time.Time) bool {
+		return !until.IsZero() && expired(until)
+	})
 }
 
 // requiredServices returns the virtual servers that an address depends on, and how many of them must be up.
