@@ -8,17 +8,14 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/missed"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
@@ -191,58 +188,6 @@ func unplannedDirectors(p *placement.Model, targets []*cluster.Director) []*clus
 	})
 }
 
-// keptExplanations describes why a destroy leaves an object in service, and how to delete it.
-var keptExplanations = map[spec.KeptReason]string{
-	spec.KeptOtherOwner: "Another Terraform resource owns it: that resource imported, adopted or replaced it, or this " +
-		"state is older than the last apply. If no configuration manages it, import it and destroy it again.",
-	spec.KeptUnknownPlan: "A saved plan moves it to another resource, and Terraform does not report which plan it is " +
-		"applying. If this configuration no longer has the object, import it and destroy it again. To " +
-		"identify saved plans, set plan_id in the provider block.",
-	spec.KeptStaged: "Several plans contain this destroy, and the director follows one with further writes, so the previous " +
-		"configuration still serves. If this apply does not make them, the change takes effect after 10 minutes, and only if the " +
-		"service can do without the server. To identify saved plans, set plan_id in the provider block.",
-	spec.KeptHasServers: "It still has real servers of other Terraform resources. The director deletes it when the " +
-		"last of them is destroyed.",
-}
-
-// warnOfKept reports an object that outlasts its resource, unless the plan gives it to another one. kept has the
-// reason of each director.
-func (r *clusterResource[Spec, State, M]) warnOfKept(diags *diag.Diagnostics, key, summary string,
-	kept map[string]spec.KeptReason,
-) {
-	directors := map[spec.KeptReason][]string{}
-	for _, name := range slices.Sorted(maps.Keys(kept)) {
-		if reason := kept[name]; reason != "" && reason != spec.KeptTransferred {
-			directors[reason] = append(directors[reason], name)
-		}
-	}
-
-	for _, reason := range slices.Sorted(maps.Keys(directors)) {
-		explanation, known := keptExplanations[reason]
-		if !known {
-			explanation = fmt.Sprintf("The agent gives the reason %q.", reason)
-		}
-
-		// Terraform merges warnings with the same summary, so the summary names the object.
-		diags.AddWarning(fmt.Sprintf("%s %s %s", r.kind.Title, key, summary),
-			fmt.Sprintf("%s %q stays in service on %s. %s", r.kind.specKind(), key, diagnostic.JoinNames(directors[reason]), explanation))
-	}
-}
-
-// awaitGone waits until a deleted object is gone from the directors, or serves again for another resource, and returns the
-// failures. The context bounds the wait; limit is for the message.
-func (r *clusterResource[Spec, State, M]) awaitGone(ctx context.Context, m M, directors []*cluster.Director,
-	limit time.Duration,
-) map[string]error {
-	if r.kind.Drains == nil {
-		return nil
-	}
-
-	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
-		return struct{}{}, r.kind.awaitGone(ctx, d, m.Key(), limit)
-	}).Errs()
-}
-
 // destroy deletes the object of a resource from a director, and returns why the director kept it.
 func (r *clusterResource[Spec, State, M]) destroy(ctx context.Context, d *cluster.Director, key string, o ownership.Owner,
 	options client.DeleteOptions,
@@ -278,32 +223,4 @@ func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *c
 		}
 	}
 	return o, nil
-}
-
-// drainPoll is the polling interval while waiting for a deleted object to drain.
-const drainPoll = 500 * time.Millisecond
-
-func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, key string, limit time.Duration) error {
-	last := ""
-	for {
-		object, err := k.collection(d.Client).Get(ctx, key)
-		if err == nil {
-			status, leaves := any(object.Status).(interface{ Leaving() string })
-			if !leaves || status.Leaving() == "" {
-				return nil
-			}
-			last = " (" + status.Leaving() + ")"
-		}
-
-		switch {
-		case client.IsStatus(err, http.StatusNotFound):
-			return nil
-		case ctx.Err() != nil:
-			return fmt.Errorf("director %s: %s %q still exists after %s%s: run the destroy again to keep waiting, or "+
-				"raise timeouts.delete", d.Name, k.specKind(), key, limit, last)
-		case err != nil:
-			return err
-		}
-		goroutine.Sleep(ctx, drainPoll)
-	}
 }

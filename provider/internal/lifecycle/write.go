@@ -11,6 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
 
@@ -67,4 +69,76 @@ func (r *clusterResource[Spec, State, M]) addWarnings(diags *diag.Diagnostics, w
 			}
 		}
 	}
+}
+
+// setWritten sets the model from the directors' responses, and returns the status of the object on each.
+func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spec,
+	skipped []string,
+) map[string]*placement.Status {
+	if len(written) > 0 {
+		m.FromSpecs(written)
+	}
+
+	statuses := map[string]*placement.Status{}
+	for name := range written {
+		statuses[name] = &placement.Status{State: placement.InSync}
+	}
+	for _, name := range skipped {
+		statuses[name] = &placement.Status{State: placement.NotApplied}
+	}
+
+	m.Placement().SetStatuses(statuses)
+	return statuses
+}
+
+// putTo returns the function that writes the object to one director.
+func (r *clusterResource[Spec, State, M]) putTo(w *write[Spec], m M, want func(director string) Spec, o ownership.Owner,
+	options client.PutOptions,
+) func(context.Context, *cluster.Director) (Spec, error) {
+	if names := m.Placement().DirectorNames(); len(names) < len(r.cluster.Directors) {
+		options.Directors = names
+	}
+
+	return func(ctx context.Context, d *cluster.Director) (Spec, error) {
+		planned := want(d.Name)
+		forDirector := r.withElsewhere(ctx, d, m, w.options(d, options))
+		forDirector = r.putOptions(ctx, d, m.Key(), o, forDirector)
+
+		v, warnings, err := r.kind.put(ctx, d, m.Key(), planned, forDirector)
+		if err != nil {
+			return v, err
+		}
+
+		w.warnings.Store(d.Name, warnings)
+		return v, r.restoreMaintenance(ctx, d, m)
+	}
+}
+
+// putOptions adds the identity of the resource to the options of a write.
+func (r *clusterResource[Spec, State, M]) putOptions(ctx context.Context, d *cluster.Director, key string, o ownership.Owner,
+	options client.PutOptions,
+) client.PutOptions {
+	options.Owner = o.ID
+	options.Origin = r.cluster.Origin
+	options.Verify = r.cluster.Verify
+
+	// An imported resource replaces the previous owner at its first write.
+	options.Adopt = r.cluster.AdoptExisting || r.actingID(ctx, d, key, o) != o.ID
+
+	// A new resource adopts an object of the same name whose delete the director has missed.
+	if r.isLeftOver(ctx, nil, d, key) {
+		options.Adopt = true
+		options.CreateOnly = false
+	}
+	return options
+}
+
+// withElsewhere adds the references that a director need not resolve to the options of a write.
+func (r *clusterResource[Spec, State, M]) withElsewhere(ctx context.Context, d *cluster.Director, m M,
+	o client.PutOptions,
+) client.PutOptions {
+	if r.kind.Elsewhere != nil {
+		o.Elsewhere = r.kind.Elsewhere(ctx, r.cluster, m.ToSpec(d.Name))
+	}
+	return o
 }
