@@ -1,7 +1,6 @@
 package vrrp
 
 import (
-	"cmp"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -170,33 +169,6 @@ func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election
 	r.reportFailoverOutcome()
 }
 
-// publishStep publishes the state after an event, with the events and log lines that belong to the change.
-func (r *virtualRouter) publishStep(l *eventLoop, now time.Duration, ev election.Event) {
-	r.following.Store(r.machine.Following())
-	r.notePreemption(now)
-
-	before := r.state.Load()
-	from, changed := r.updateState()
-	after := r.state.Load()
-	if after.State == spec.InstanceActive {
-		r.noteElection(now, ev, changed)
-	}
-
-	if after.Failover && !before.Failover {
-		l.log(r.failoverEntry(spec.EventFailoverBegun))
-	}
-	if changed {
-		l.log(logEntry{transition: true, events: []spec.Event{r.stateChanged(from)}})
-	}
-	splitBrainEnded := r.rivalry.step(now, ev, after.State, r.machine.Parameters().Interval, r.hookTimeout)
-	if splitBrainEnded {
-		l.log(r.rivalryEnded())
-	}
-	if before.Failover && !after.Failover {
-		l.log(r.failoverEntry(spec.EventFailoverEnded))
-	}
-}
-
 // send sends an advert to the multicast group, or to every unicast peer.
 func (r *virtualRouter) send(l *eventLoop, priority uint8) {
 	if !r.canSend() {
@@ -270,85 +242,6 @@ func (r *virtualRouter) sendTo(l *eventLoop, conn Conn, destination netip.Addr, 
 	}
 }
 
-// acquireAddresses requests that the addresses are added and announced. It cancels a pending release.
-func (r *virtualRouter) acquireAddresses(l *eventLoop) {
-	r.becameActive.Add(1)
-	r.pendingRelease = nil
-
-	w := *r.desired.Load()
-	w.active = true
-	w.quiet = false
-	w.announcements++
-	r.setDesired(l, &w)
-}
-
-// setDesired passes a new desired state to the reconciler.
-func (r *virtualRouter) setDesired(l *eventLoop, w *desired) {
-	r.desired.Store(w)
-	l.reconciler.wake()
-}
-
-// announce requests another announcement of the addresses.
-func (r *virtualRouter) announce(l *eventLoop) {
-	w := *r.desired.Load()
-	w.quiet = false
-	w.announcements++
-	r.setDesired(l, &w)
-}
-
-// releaseAfterTakeover keeps the addresses until the new active router has announced them, and stops announcing them here.
-// Neighbors send packets here until then. There is nothing to wait for with a virtual MAC, which stays the same, or if
-// announcements cannot be received.
-func (r *virtualRouter) releaseAfterTakeover(l *eventLoop, now time.Duration) {
-	r.lastAdvert.Store(0)
-
-	expected := map[*announcementListener][]netip.Addr{}
-	w := r.desired.Load()
-	for _, p := range w.addresses {
-		if on := r.interfaces[p.on()].announcements; on != nil {
-			expected[on] = append(expected[on], p.prefix.Addr())
-		}
-	}
-	if len(expected) == 0 || w.virtual != "" {
-		r.releaseAddresses(l)
-		return
-	}
-
-	r.stopAnnouncing(l)
-	release := new(struct{ _ byte })
-	r.pendingRelease = release
-
-	l.pendingReleases.Go(func() {
-		awaitAnnouncements(expected, now-announcementLead)
-		l.Post(func() {
-			// The router may have become active again meanwhile, which cancels this release.
-			if r.pendingRelease == release {
-				r.releaseAddresses(l)
-				r.reportFailoverOutcome()
-			}
-		})
-	})
-}
-
-// releaseAddresses requests that the addresses are removed.
-func (r *virtualRouter) releaseAddresses(l *eventLoop) {
-	r.pendingRelease = nil
-	r.lastAdvert.Store(0)
-
-	w := *r.desired.Load()
-	w.active = false
-	w.quiet = false
-	r.setDesired(l, &w)
-}
-
-// stopAnnouncing suppresses the announcements, because another router is about to announce the addresses.
-func (r *virtualRouter) stopAnnouncing(l *eventLoop) {
-	if w := *r.desired.Load(); w.active && !w.quiet {
-		w.quiet = true
-		r.setDesired(l, &w)
-	}
-}
-
 // apply changes the configuration.
 func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput) {
 	if r.changesAdverts(in) {
@@ -387,24 +280,6 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	} else {
 		r.step(l, now, election.Startup{})
 	}
-}
-
-// configureAddresses updates the desired state if the input changes it. Whether the addresses are wanted stays the same.
-func (r *virtualRouter) configureAddresses(l *eventLoop, in *instanceInput) {
-	w := r.desired.Load()
-	sameVIPs := slices.Equal(w.addresses, in.placedVIPs) && w.virtual == in.virtualLink
-	sameRouting := slices.Equal(w.routes, in.routes) && slices.Equal(w.rules, in.rules)
-	if sameVIPs && sameRouting && w.garp == in.garp {
-		return
-	}
-
-	changed := *w
-	changed.addresses = in.placedVIPs
-	changed.virtual = in.virtualLink
-	changed.routes = in.routes
-	changed.rules = in.rules
-	changed.garp = in.garp
-	r.setDesired(l, &changed)
 }
 
 // hasNewMAC reports whether the MAC of one of the interfaces has changed.
@@ -487,113 +362,4 @@ func (r *virtualRouter) actsOnSilence(now time.Duration) bool {
 		return false
 	}
 	return r.machine.State() != spec.InstanceActive || now-deadline > r.machine.Parameters().Interval
-}
-
-func (r *virtualRouter) desiredState() *desired { return r.desired.Load() }
-
-func (r *virtualRouter) failed(err error) {
-	r.onAddressFailure(r, err)
-}
-
-func (r *virtualRouter) restored(addresses []netip.Prefix) {
-	r.restoredAddresses.Add(uint64(len(addresses)))
-	if r.publish != nil {
-		r.publish(addressesRestored(r.name(), addresses)...)
-	}
-	r.log().Warn("restored missing virtual addresses", "addresses", addresses)
-}
-
-func (r *virtualRouter) evicted(addresses []netip.Prefix) {
-	r.evictedAddresses.Add(uint64(len(addresses)))
-	if r.publish != nil {
-		r.publish(addressesEvicted(r.name(), addresses)...)
-	}
-	r.log().Warn("removed virtual addresses from this director, which is not active", "addresses", addresses)
-}
-
-func (r *virtualRouter) warn(what string, err error) { r.log().Warn("unable to "+what, "error", err) }
-
-// updateState publishes the state for other goroutines. It allocates only if something changed.
-func (r *virtualRouter) updateState() (from spec.InstanceState, changed bool) {
-	next := spec.VRRPInstanceState{
-		State:             r.machine.State(),
-		EffectivePriority: int(r.machine.Parameters().Priority),
-		Failover:          r.machine.FailedOver(),
-		Reason:            r.stateReason(),
-	}
-
-	switch {
-	case r.group == "":
-	case r.groupSize > 1:
-		next.SyncGroup = spec.SyncGroupComplete
-	default:
-		next.SyncGroup = spec.SyncGroupIncomplete
-	}
-	if a := r.machine.ActiveRouter(); a.IsValid() {
-		next.ActiveRouter = r.activeRouterName(a)
-	}
-
-	old := r.state.Load()
-	if old != nil {
-		next.Since = old.Since
-		if *old == next {
-			return old.State, false
-		}
-		from = old.State
-	}
-
-	changed = old == nil || old.State != next.State
-	if changed {
-		next.Since = time.Now().Round(0)
-	}
-
-	shown := next // a copy, so that next itself does not escape to the heap for every advert
-	r.state.Store(&shown)
-	return from, changed
-}
-
-// stateReason returns why the router is not active, or "" if there is nothing to explain.
-func (r *virtualRouter) stateReason() string {
-	switch r.machine.State() {
-	case spec.InstanceFault:
-		return r.fault
-	case spec.InstanceBackup:
-		if reason := cmp.Or(r.hold, r.unready); reason != "" {
-			return reason
-		}
-		if r.machine.Unheard() {
-			return awaitsForwardingReason
-		}
-	case spec.InstanceInitialize:
-		if r.machine.FailingOver() {
-			return r.resigning
-		}
-	}
-	return ""
-}
-
-// activeRouterName formats an address, but not again for every advert.
-func (r *virtualRouter) activeRouterName(a netip.Addr) string {
-	if old := r.state.Load(); old != nil && old.ActiveRouter != "" {
-		if same, err := netip.ParseAddr(old.ActiveRouter); err == nil && same == a {
-			return old.ActiveRouter
-		}
-	}
-	return a.String()
-}
-
-// status may be called from any goroutine.
-func (r *virtualRouter) status(now time.Duration) spec.VRRPInstanceStatus {
-	return spec.VRRPInstanceStatus{
-		VRRPInstanceState: *r.state.Load(),
-		AdvertsSent:       r.sent.Load(),
-		AdvertsReceived:   r.received.Load(),
-		BecameActive:      r.becameActive.Load(),
-		Drops:             r.drops.counts(),
-		AdvertsUnsent:     r.unsent.Load(),
-		Oddities:          r.mismatches.counts(),
-		WarningFields:     r.mismatches.warnings(now).About(spec.KindVRRPInstance.Named(r.name())).Fields(),
-		AddressesRestored: r.restoredAddresses.Load(),
-		AddressesEvicted:  r.evictedAddresses.Load(),
-	}
 }
