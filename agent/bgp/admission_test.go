@@ -16,10 +16,10 @@ func TestAnnouncer_OnlyTheFirstAnnouncementNeedsReadiness(t *testing.T) {
 		synctest.Wait()
 		b.wants("while it is not ready", spec.AnycastWithdrawn, "not ready to announce: it is stale", nil)
 		time.Sleep(2 * longestWait)
-		b.wants("after a long wait", spec.AnycastLastResort, "not ready to announce: it is stale", announced(true))
+		b.wants("after a long wait", spec.AnycastLastResort, "not ready to announce: it is stale", lastResortRoute())
 		b.SetReadiness("web", "")
 		synctest.Wait()
-		b.wants("when it is ready", spec.AnycastAdvertised, "", announced(false))
+		b.wants("when it is ready", spec.AnycastAdvertised, "", preferredRoute())
 		for _, b.up = range []bool{false, true} {
 			b.again()
 		}
@@ -35,6 +35,6 @@ func TestTakeOver_NeedsNoReadiness(t *testing.T) {
 		b.OnJoining = func() bool { return true }
 		b.TakeOver(nil)
 		b.begin()
-		b.wants("after an upgrade", spec.AnycastAdvertised, "", announced(false))
+		b.wants("after an upgrade", spec.AnycastAdvertised, "", preferredRoute())
 	})
 }

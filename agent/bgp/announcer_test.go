@@ -158,17 +158,23 @@ func (b *bench) wants(when string, state spec.AnycastState, reason string, route
 	}
 }
 
-func announced(lastResort bool) map[netip.Addr]Route {
-	return map[netip.Addr]Route{vip: {Peers: []string{"router"}, Communities: []uint32{65000<<16 | 100}, LastResort: lastResort}}
+func preferredRoute() map[netip.Addr]Route {
+	return map[netip.Addr]Route{vip: {Peers: []string{"router"}, Communities: []uint32{65000<<16 | 100}}}
+}
+
+func lastResortRoute() map[netip.Addr]Route {
+	route := preferredRoute()[vip]
+	route.LastResort = true
+	return map[netip.Addr]Route{vip: route}
 }
 
 func TestAnnouncer_FollowsHealth(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.begin()
-		b.wants("while the service is up", spec.AnycastAdvertised, "", announced(false))
+		b.wants("while the service is up", spec.AnycastAdvertised, "", preferredRoute())
 		b.up = false
 		b.again()
-		b.wants("with the service down", spec.AnycastLastResort, "virtual server web is down", announced(true))
+		b.wants("with the service down", spec.AnycastLastResort, "virtual server web is down", lastResortRoute())
 		v := b.desired.AnycastAddresses["web"]
 		v.OnFailure = spec.Withdraw
 		b.desired.AnycastAddresses = map[string]spec.AnycastAddress{"web": v}
@@ -177,7 +183,7 @@ func TestAnnouncer_FollowsHealth(t *testing.T) {
 		b.wants("with on_failure = withdraw", spec.AnycastWithdrawn, "virtual server web is down", nil)
 		b.up = true
 		b.again()
-		b.wants("with the service up again", spec.AnycastAdvertised, "", announced(false))
+		b.wants("with the service up again", spec.AnycastAdvertised, "", preferredRoute())
 		if diff := cmp.Diff([]string{"bgp_peer  -> established", "anycast_address  -> advertised", "anycast_address advertised -> last_resort",
 			"anycast_address last_resort -> withdrawn", "anycast_address withdrawn -> advertised"}, b.happened); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
@@ -191,19 +197,19 @@ func TestAnnouncer_ComesBackWithAllServices(t *testing.T) {
 		b.desired.VirtualServers["mail"] = spec.VirtualServer{Address: vip}
 		b.down = "mail"
 		b.begin()
-		b.wants("with one service of two", spec.AnycastAdvertised, "", announced(false))
+		b.wants("with one service of two", spec.AnycastAdvertised, "", preferredRoute())
 		for name, wait := range map[string]func(){
 			"when the other one is back":            func() { b.down = ""; b.again() },
 			"when it has stayed down for that long": func() { time.Sleep(5 * time.Second); synctest.Wait() },
 		} {
 			b.up = false
 			b.again()
-			b.wants("with none", spec.AnycastLastResort, "virtual server mail, web is down", announced(true))
+			b.wants("with none", spec.AnycastLastResort, "virtual server mail, web is down", lastResortRoute())
 			b.up, b.down = true, "mail"
 			b.again()
-			b.wants("with the first one back", spec.AnycastLastResort, "virtual server mail has not recovered yet, although others have", announced(true))
+			b.wants("with the first one back", spec.AnycastLastResort, "virtual server mail has not recovered yet, although others have", lastResortRoute())
 			wait()
-			b.wants(name, spec.AnycastAdvertised, "", announced(false))
+			b.wants(name, spec.AnycastAdvertised, "", preferredRoute())
 		}
 	})
 }
@@ -230,7 +236,7 @@ func TestAnnouncer_HasNoSessionBeforeItCanServe(t *testing.T) {
 		}
 		b.lacks = ""
 		b.again()
-		b.wants("after that", spec.AnycastAdvertised, "", announced(false))
+		b.wants("after that", spec.AnycastAdvertised, "", preferredRoute())
 	})
 }
 
@@ -240,7 +246,7 @@ func TestAnnouncer_WaitsForFirstChecksNoLongerThanStartupHold(t *testing.T) {
 		b.begin()
 		time.Sleep(6 * time.Second)
 		synctest.Wait()
-		b.wants("after startup_hold", spec.AnycastLastResort, "virtual server web is down", announced(true))
+		b.wants("after startup_hold", spec.AnycastLastResort, "virtual server web is down", lastResortRoute())
 	})
 }
 
@@ -248,7 +254,7 @@ func TestAnnouncer_ReportsAnUnadvertisedAddress(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.unresponsive = true
 		b.begin()
-		b.wants("with a router that does not answer", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
+		b.wants("with a router that does not answer", spec.AnycastNoPeer, "BGP peer router: it does not answer", lastResortRoute())
 	})
 }
 
@@ -257,10 +263,10 @@ func TestAnnouncer_WaitsForTheSessionBeforeReportingItDown(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.begins = true
 		b.begin()
-		b.wants("while the session begins", spec.AnycastWithdrawn, "BGP peer router: the session is starting", announced(false))
+		b.wants("while the session begins", spec.AnycastWithdrawn, "BGP peer router: the session is starting", preferredRoute())
 		b.begins, b.unresponsive = false, true
 		b.again()
-		b.wants("when the router has not answered", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
+		b.wants("when the router has not answered", spec.AnycastNoPeer, "BGP peer router: it does not answer", lastResortRoute())
 		if diff := cmp.Diff([]string{"anycast_address  -> withdrawn", "bgp_peer  -> down", "anycast_address withdrawn -> no_peer"}, b.happened); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
@@ -327,7 +333,7 @@ func TestSuspend_KeepsTheRoutesWithGracefulRestart(t *testing.T) {
 			t.Errorf("the address was %s before the session ended", is)
 		}
 		b.Continue()
-		b.wants("after a failed upgrade", spec.AnycastAdvertised, "", announced(false))
+		b.wants("after a failed upgrade", spec.AnycastAdvertised, "", preferredRoute())
 	})
 }
 
@@ -377,7 +383,7 @@ func TestFailover_LeavesTheAddressToOthers(t *testing.T) {
 			t.Errorf("what the next process is told (-want +got):\n%s", diff)
 		}
 		b.EndFailover("other")
-		route := announced(false)[vip]
+		route := preferredRoute()[vip]
 		route.Peers = []string{"peer-of-other"}
 		b.wants("after its end", spec.AnycastAdvertised, "", map[netip.Addr]Route{vip: route})
 		if diff := cmp.Diff([]string{"failover_begun", "anycast_address advertised -> withdrawn", "failover_ended",

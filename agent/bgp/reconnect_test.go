@@ -28,7 +28,7 @@ func (b *bench) beginChecked() {
 		HealthCheck: &spec.HealthCheck{Interval: spec.Duration(10 * time.Second), Timeout: spec.Duration(checkTimeout), Rise: 2}}
 	b.desired.RealServers = spec.Servers[spec.RealServer]{"mail": {netip.MustParseAddrPort("192.0.2.21:25"): {}}}
 	b.begin()
-	b.wants("at first", spec.AnycastAdvertised, "", announced(false))
+	b.wants("at first", spec.AnycastAdvertised, "", preferredRoute())
 }
 
 // reconnect loses the session, and gets it back after a while.
@@ -36,7 +36,7 @@ func (b *bench) reconnect() {
 	b.t.Helper()
 	b.unresponsive = true
 	b.again()
-	b.wants("without a session", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
+	b.wants("without a session", spec.AnycastNoPeer, "BGP peer router: it does not answer", lastResortRoute())
 	if _, addresses := b.Status(); !addresses[b.name()].IsTrouble() {
 		b.t.Error("an address without a session is not reported as trouble")
 	}
@@ -56,15 +56,15 @@ func TestReconnect_WaitsForChecksInFlight(t *testing.T) {
 		b.beginChecked()
 		b.reconnect()
 		elapse(checkTimeout - time.Millisecond)
-		b.wants("while a check may time out", spec.AnycastLastResort, mayTimeOut, announced(true))
+		b.wants("while a check may time out", spec.AnycastLastResort, mayTimeOut, lastResortRoute())
 		if _, addresses := b.Status(); addresses["web"].IsTrouble() {
 			t.Error("the wait is reported as trouble")
 		}
 		elapse(time.Millisecond)
-		b.wants("after the timeout", spec.AnycastAdvertised, "", announced(false))
+		b.wants("after the timeout", spec.AnycastAdvertised, "", preferredRoute())
 		b.down = "mail"
 		b.again()
-		b.wants("when one service fails later", spec.AnycastAdvertised, "", announced(false))
+		b.wants("when one service fails later", spec.AnycastAdvertised, "", preferredRoute())
 	})
 }
 
@@ -84,11 +84,11 @@ func TestReconnect_WaitsUntilEveryServiceRecovers(t *testing.T) {
 				fail(b)
 				b.again()
 				elapse(checkRecovery / 2)
-				b.wants("before it recovers", spec.AnycastLastResort, notRecovered, announced(true))
+				b.wants("before it recovers", spec.AnycastLastResort, notRecovered, lastResortRoute())
 				b.again()
 				b.down, b.lastResort, b.recovering = "", "", ""
 				b.again()
-				b.wants("when it has recovered", spec.AnycastAdvertised, "", announced(false))
+				b.wants("when it has recovered", spec.AnycastAdvertised, "", preferredRoute())
 			})
 		})
 	}
@@ -103,7 +103,7 @@ func TestReconnect_NeverWithdrawsAndIsBounded(t *testing.T) {
 		b.reconnect()
 		b.rename("www")
 		elapse(checkTimeout + checkRecovery - time.Millisecond)
-		route := announced(true)[vip]
+		route := lastResortRoute()[vip]
 		route.Peers = b.desired.AnycastAddresses["www"].Peers
 		b.wants("within the recovery time", spec.AnycastLastResort, notRecovered, map[netip.Addr]Route{vip: route})
 		elapse(time.Millisecond)
@@ -117,7 +117,7 @@ func TestReconnect_DoesNotWaitWithoutHealthChecks(t *testing.T) {
 		b.begin()
 		b.happened = nil
 		b.reconnect()
-		b.wants("when the session is back", spec.AnycastAdvertised, "", announced(false))
+		b.wants("when the session is back", spec.AnycastAdvertised, "", preferredRoute())
 		want := []string{"bgp_peer established -> down", "anycast_address advertised -> no_peer",
 			"bgp_peer down -> established", "anycast_address no_peer -> advertised"}
 		if diff := cmp.Diff(want, b.happened); diff != "" {
@@ -133,7 +133,7 @@ func TestReconnect_IgnoresASessionThatTheAgentRestarts(t *testing.T) {
 		for _, b.begins = range []bool{true, false} {
 			b.again()
 		}
-		b.wants("after the restart", spec.AnycastAdvertised, "", announced(false))
+		b.wants("after the restart", spec.AnycastAdvertised, "", preferredRoute())
 	})
 }
 

@@ -46,14 +46,21 @@ func (b *bench) editAddress(edit func(*spec.AnycastAddress)) error {
 	return err
 }
 
-func (b *bench) wantsVIPs(when string, announced, local []netip.Addr, warnings int) {
+// vipState has the VIPs that routers learn, those that the host accepts, and the number of warnings.
+type vipState struct {
+	announced, local []netip.Addr
+	warnings         int
+}
+
+func (b *bench) wantsVIPs(when string, want vipState) {
 	b.t.Helper()
 	synctest.Wait()
 	b.passing.Lock()
 	defer b.passing.Unlock()
 	got := slices.SortedFunc(maps.Keys(b.routers.current().Routes), netip.Addr.Compare)
-	if !slices.Equal(got, announced) || !slices.Equal(b.local, local) || len(b.Warnings()) != warnings {
-		b.t.Errorf("%s: announces %v, accepts %v, warns %v; want %v, %v, %d warnings", when, got, b.local, b.Warnings(), announced, local, warnings)
+	if !slices.Equal(got, want.announced) || !slices.Equal(b.local, want.local) || len(b.Warnings()) != want.warnings {
+		b.t.Errorf("%s: announces %v, accepts %v, warns %v; want %v, %v, %d warnings",
+			when, got, b.local, b.Warnings(), want.announced, want.local, want.warnings)
 	}
 }
 
@@ -79,7 +86,7 @@ func TestTryPeer_RestoresTheSession(t *testing.T) {
 		typo.LocalAS = wrongAS
 		_, err := b.TryPeer(b.t.Context(), "router", typo)
 		wantRegression(b.t, err, "bad AS")
-		b.wants("after a rejection", spec.AnycastAdvertised, "", announced(false))
+		b.wants("after a rejection", spec.AnycastAdvertised, "", preferredRoute())
 
 		ctx, cancel := context.WithTimeout(b.t.Context(), time.Second)
 		defer cancel()
@@ -87,7 +94,7 @@ func TestTryPeer_RestoresTheSession(t *testing.T) {
 			b.t.Errorf("error = %v, want that of the context", err)
 		}
 		synctest.Wait()
-		b.wants("after the client has gone", spec.AnycastAdvertised, "", announced(false))
+		b.wants("after the client has gone", spec.AnycastAdvertised, "", preferredRoute())
 	})
 }
 
@@ -162,7 +169,7 @@ func TestTryAddress_RejectsRegressions(t *testing.T) {
 				b.desired.BGPPeers["broken"] = spec.BGPPeer{Address: otherRouter.Address.Next(), LocalAS: wrongAS}
 				b.begin()
 				wantRegression(b.t, b.editAddress(edit), reason)
-				b.wants("after the rejection", spec.AnycastAdvertised, "", announced(false))
+				b.wants("after the rejection", spec.AnycastAdvertised, "", preferredRoute())
 				if err := b.editAddress(func(v *spec.AnycastAddress) { v.Peers = []string{"broken", "router"} }); err != nil {
 					b.t.Errorf("adding a router that is not ready: %v", err)
 				}
@@ -176,12 +183,12 @@ func TestRemovedDirectorWithdrawsBeforeItDropsPackets(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.begin()
 		b.store(spec.Change{Kind: spec.KindBGPPeer, Key: "router"})
-		b.wants("without its last peer", spec.AnycastAdvertised, "", announced(false))
-		b.wantsVIPs("without its last peer", []netip.Addr{vip}, []netip.Addr{vip}, 1)
+		b.wants("without its last peer", spec.AnycastAdvertised, "", preferredRoute())
+		b.wantsVIPs("without its last peer", vipState{announced: []netip.Addr{vip}, local: []netip.Addr{vip}, warnings: 1})
 		b.store(spec.Change{Kind: spec.KindAnycastAddress, Key: "web"})
-		b.wantsVIPs("during withdraw_delay", nil, []netip.Addr{vip}, 0)
+		b.wantsVIPs("during withdraw_delay", vipState{local: []netip.Addr{vip}})
 		time.Sleep(5 * time.Second)
-		b.wantsVIPs("after withdraw_delay", nil, nil, 0)
+		b.wantsVIPs("after withdraw_delay", vipState{})
 		b.wantsSessions("at the end")
 	})
 }
@@ -191,14 +198,14 @@ func TestAnnouncer_WaitingWithdrawsNoRoute(t *testing.T) {
 		b.begin()
 		b.lacks = "learning connections"
 		b.again()
-		b.wants("when connection sync starts", spec.AnycastAdvertised, "", announced(false))
+		b.wants("when connection sync starts", spec.AnycastAdvertised, "", preferredRoute())
 		v := b.desired.AnycastAddresses["web"]
 		v.TrackScripts = []string{"new"}
 		b.store(spec.Change{Kind: spec.KindAnycastAddress, Key: "web", Value: v})
-		b.wants("before a script's first result", spec.AnycastAdvertised, "check script new has not finished yet", announced(false))
+		b.wants("before a script's first result", spec.AnycastAdvertised, "check script new has not finished yet", preferredRoute())
 		b.up = false
 		b.again()
-		b.wants("when the service fails meanwhile", spec.AnycastLastResort, "virtual server web is down", announced(true))
+		b.wants("when the service fails meanwhile", spec.AnycastLastResort, "virtual server web is down", lastResortRoute())
 	})
 }
 

@@ -35,7 +35,7 @@ func TestEngine_AnnouncesWhenARouterWhoseAdvertsItDropsIsGone(t *testing.T) {
 				former := start(t, network.Host("d2"), "192.0.2.12/24", &link.MemoryLedger{})
 				member.set(unicastMember(150, "192.0.2.11", "192.0.2.13"))
 				former.set(unicastMember(100, "192.0.2.12", "192.0.2.11"))
-				eventually(t, "both are active", func() bool { return member.holds() && former.holds() })
+				eventually(t, "both are active", func() bool { return member.hasVIP() && former.hasVIP() })
 
 				time.Sleep(10 * time.Second)
 				synctest.Wait()

@@ -23,7 +23,7 @@ func (d *director) noteRoles(active map[string]bool) {
 	d.roles.mu.Lock()
 	defer d.roles.mu.Unlock()
 	for name, is := range active {
-		d.roles.reported = append(d.roles.reported, fmt.Sprintf("%s active=%t address=%t", name, is, d.holds()))
+		d.roles.reported = append(d.roles.reported, fmt.Sprintf("%s active=%t address=%t", name, is, d.hasVIP()))
 	}
 }
 

@@ -86,6 +86,10 @@ func (s *scripts) forget(name string) {
 	delete(s.verdicts, name)
 }
 
+func (s *scripts) pass(name string) { s.set(name, true) }
+
+func (s *scripts) fail(name string) { s.set(name, false) }
+
 func (s *scripts) set(name string, passing bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -175,11 +179,11 @@ func web(v spec.VRRPInstance) map[string]spec.VRRPInstance {
 
 func (d *director) status() spec.VRRPInstanceStatus { return d.engine.Status()["web"] }
 
-// holds reports whether the host has the virtual address.
-func (d *director) holds() bool { return strings.Contains(d.machine.String(), "192.0.2.100/24") }
+// hasVIP reports whether the host has the virtual address.
+func (d *director) hasVIP() bool { return strings.Contains(d.machine.String(), "192.0.2.100/24") }
 
 func (d *director) is(state spec.InstanceState) func() bool {
-	return func() bool { return d.status().State == state && d.holds() == (state == spec.InstanceActive) }
+	return func() bool { return d.status().State == state && d.hasVIP() == (state == spec.InstanceActive) }
 }
 
 func eventually(t *testing.T, what string, is func() bool) {
@@ -217,7 +221,7 @@ func TestEngine_BecomesActiveWithoutPeersAndAddsTheAddress(t *testing.T) {
 			t.Errorf("%d adverts were %s late together", late.Count, late.Sum)
 		}
 		d.stop()
-		if d.holds() || d.status().State != spec.InstanceInitialize {
+		if d.hasVIP() || d.status().State != spec.InstanceInitialize {
 			t.Errorf("after stopping: %s, %s", d.status().State, d.machine)
 		}
 	})
@@ -264,7 +268,7 @@ func TestEngine_StopKeepsTheAddressUntilAnotherDirectorIsActive(t *testing.T) {
 		d1.stop()
 		// If d2 had taken over because of a missing advert, d1 would still have the address: it waits for d2.
 		eventually(t, "d2 is active", d2.is(spec.InstanceActive))
-		if d1.holds() {
+		if d1.hasVIP() {
 			t.Error("d1 kept the address")
 		}
 	})
@@ -392,7 +396,7 @@ func TestEngine_RenameKeepsStateHoldAndTimes(t *testing.T) {
 		for _, each := range []*director{d, backup} {
 			each.set(map[string]spec.VRRPInstance{"outside": map[*director]spec.VRRPInstance{d: v, backup: steady(100)}[each]})
 		}
-		if is := d.engine.Status()["outside"]; is.State != spec.InstanceActive || is.BecameActive != 1 || !d.holds() {
+		if is := d.engine.Status()["outside"]; is.State != spec.InstanceActive || is.BecameActive != 1 || !d.hasVIP() {
 			t.Errorf("it left its role: %+v", is)
 		}
 		if is := backup.engine.Status()["outside"]; !strings.Contains(is.Reason, "held back on request") {
@@ -453,7 +457,7 @@ func TestEngine_AddressMovesBetweenInstances(t *testing.T) {
 		peer.set(map[string]spec.VRRPInstance{"elsewhere": other})
 		eventually(t, "here is active and elsewhere is not", func() bool {
 			s := d.engine.Status()
-			return s["here"].State == spec.InstanceActive && s["elsewhere"].ActiveRouter == "192.0.2.12" && d.holds()
+			return s["here"].State == spec.InstanceActive && s["elsewhere"].ActiveRouter == "192.0.2.12" && d.hasVIP()
 		})
 		here.VirtualAddresses, elsewhere.VirtualAddresses = elsewhere.VirtualAddresses, here.VirtualAddresses
 		d.set(map[string]spec.VRRPInstance{"here": here, "elsewhere": elsewhere})
@@ -476,13 +480,13 @@ func TestEngine_TrackedScriptsChangeThePriority(t *testing.T) {
 		if got := d1.status().Reason; got != `check script "must" has not run yet` {
 			t.Errorf("reason %q", got)
 		}
-		d1.scripts.set("must", true)
+		d1.scripts.pass("must")
 		d1.engine.Trigger()
 		eventually(t, "d1 is active", d1.is(spec.InstanceActive))
 		d2.set(web(instance(100)))
 		eventually(t, "d2 is backup", d2.is(spec.InstanceBackup))
 
-		d1.scripts.set("gateway", false)
+		d1.scripts.fail("gateway")
 		d1.engine.Trigger()
 		eventually(
 			t,
@@ -492,7 +496,7 @@ func TestEngine_TrackedScriptsChangeThePriority(t *testing.T) {
 		if got := d1.status().EffectivePriority; got != 90 {
 			t.Errorf("effective priority %d, want 90", got)
 		}
-		d1.scripts.set("gateway", true)
+		d1.scripts.pass("gateway")
 		d1.engine.Trigger()
 		eventually(
 			t,
@@ -500,7 +504,7 @@ func TestEngine_TrackedScriptsChangeThePriority(t *testing.T) {
 			func() bool { return d1.is(spec.InstanceActive)() && d2.is(spec.InstanceBackup)() },
 		)
 
-		d1.scripts.set("must", false)
+		d1.scripts.fail("must")
 		d1.engine.Trigger()
 		eventually(t, "d1 is in fault", func() bool { return d1.is(spec.InstanceFault)() && d2.is(spec.InstanceActive)() })
 		if got := d1.status().Reason; got != `check script "must" fails` {
@@ -590,7 +594,7 @@ func TestEngine_40_72_OwnerIsActiveImmediatelyAndKeepsItsAddress(t *testing.T) {
 		v := instance(255)
 		v.Preempt = false
 		v.TrackScripts = map[string]spec.Track{"gateway": {Weight: -60}}
-		owner.scripts.set("gateway", false)
+		owner.scripts.fail("gateway")
 		owner.set(web(v))
 		eventually(t, "the owner is active", func() bool { return owner.status().State == spec.InstanceActive })
 		if got := owner.status().EffectivePriority; got != 255 {
@@ -641,7 +645,7 @@ func TestEngine_RestoresARemovedAddress(t *testing.T) {
 		eventually(t, "it is active", d.is(spec.InstanceActive))
 		d.machine.RemoveExternally("eth0", netip.MustParsePrefix("192.0.2.100/24"))
 		eventually(t, "the address is back and announced", func() bool {
-			return d.holds() && len(d.machine.Announced()) == 2
+			return d.hasVIP() && len(d.machine.Announced()) == 2
 		})
 		if got := d.status(); got.BecameActive != 1 {
 			t.Errorf("it left its role: %+v", got)

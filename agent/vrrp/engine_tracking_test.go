@@ -96,7 +96,7 @@ func TestEngine_FailOpenLowersThePriorityWithoutFault(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
-		d.services.set("web", true)
+		d.services.pass("web")
 		d.services.set("web fails open", true)
 		for weight, want := range map[int]int{0: 1, -60: 90, 20: 150} {
 			v := instance(150)
@@ -127,9 +127,9 @@ func TestEngine_UsesTrackResultsOfThePreviousProcess(t *testing.T) {
 		v.TrackScripts = map[string]spec.Track{"gateway": {}, "disk": {Weight: -30}}
 		v.TrackVirtualServers = map[string]spec.Track{"mail": {Weight: -20}}
 		d := begin()
-		d.scripts.set("gateway", true)
-		d.scripts.set("disk", false)
-		d.services.set("mail", false)
+		d.scripts.pass("gateway")
+		d.scripts.fail("disk")
+		d.services.fail("mail")
 		d.set(web(v))
 		eventually(t, "it is active", d.is(spec.InstanceActive))
 		d.stop()
@@ -140,8 +140,8 @@ func TestEngine_UsesTrackResultsOfThePreviousProcess(t *testing.T) {
 		if got := d.status(); got.State == spec.InstanceFault || got.EffectivePriority != 100 {
 			t.Errorf("%s (%s) with priority %d, want backup with 100", got.State, got.Reason, got.EffectivePriority)
 		}
-		d.scripts.set("gateway", false)
-		d.scripts.set("disk", true)
+		d.scripts.fail("gateway")
+		d.scripts.pass("disk")
 		d.engine.Trigger()
 		eventually(t, "the next verdicts count", func() bool {
 			got := d.status()

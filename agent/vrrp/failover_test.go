@@ -26,8 +26,8 @@ func TestFailover_ReturnsWhenAnotherDirectorIsActiveAndTheAddressRemoved(t *test
 			t.Fatal(err)
 		}
 		if got := d1.status(); got.State != spec.InstanceBackup || !got.Failover || got.ActiveRouter != "192.0.2.12" ||
-			d1.holds() {
-			t.Errorf("when it returned: %+v, holds the address: %t", got, d1.holds())
+			d1.hasVIP() {
+			t.Errorf("when it returned: %+v, holds the address: %t", got, d1.hasVIP())
 		}
 		eventually(t, "d2 is active", d2.is(spec.InstanceActive))
 		received := d1.status().AdvertsReceived

@@ -149,7 +149,7 @@ func TestEngine_HandoverOfAnActiveInstanceIsInvisibleToOthers(t *testing.T) {
 		if diff := cmp.Diff(before.VRRPInstanceState, after.VRRPInstanceState); diff != "" {
 			t.Errorf("its state (-before +after):\n%s", diff)
 		}
-		if got := d.machine.Writes(); got != writes || !d.holds() {
+		if got := d.machine.Writes(); got != writes || !d.hasVIP() {
 			t.Errorf("%d writes to the machine's addresses, which are now\n%s", got-writes, d.machine)
 		}
 		if got := d.events.of(spec.EventStateChanged); len(got) > 0 {
@@ -226,7 +226,7 @@ func TestEngine_ContinuesAfterAFailedHandover(t *testing.T) {
 			t.Fatal(err)
 		}
 		next.stop()
-		if !d.holds() {
+		if !d.hasVIP() {
 			t.Fatalf("a successor that took nothing over took the address away:\n%s", d.machine)
 		}
 		d.engine.Continue()

@@ -43,7 +43,7 @@ func TestEngine_PollsOnlyForWhatTheKernelDoesNotReport(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
-				d.scripts.set("ok", true)
+				d.scripts.pass("ok")
 				d.machine.SetFailure("missing", "no such interface")
 				v := steady(100)
 				tt.change(&v)

@@ -65,11 +65,11 @@ func TestMemoryNetwork_BackupCoversAStallUntilTheAddressIsAnnounced(t *testing.T
 			t.Fatalf("d2 is %s during the stall", d2.status().State)
 		}
 		eventually(t, "d2 yields", func() bool { return d2.status().State == spec.InstanceBackup })
-		if synctest.Wait(); !d2.holds() {
+		if synctest.Wait(); !d2.hasVIP() {
 			t.Error("d2 released the address before d1 announced it")
 		}
 		first.Announce("eth0", []netip.Addr{netip.MustParseAddr("192.0.2.100")})
-		if synctest.Wait(); d2.holds() {
+		if synctest.Wait(); d2.hasVIP() {
 			t.Error("d2 kept the address after d1 announced it")
 		}
 	})

@@ -68,9 +68,11 @@ func TestReceiver_ReadsFrequentAdvertsInBatches(t *testing.T) {
 	}
 }
 
-// waiting returns a backup whose deadline has passed. An advert that moves the deadline is in the socket, behind some
+const noGarbage = 0
+
+// overdueBackup returns a backup whose deadline has passed. An advert that moves the deadline is in the socket, behind some
 // garbage. Nothing was read yet.
-func waiting(t *testing.T, garbage int) (l *eventLoop, e *receiver, r *virtualRouter) {
+func overdueBackup(t *testing.T, garbage int) (l *eventLoop, e *receiver, r *virtualRouter) {
 	t.Helper()
 	const interval = time.Second
 	l, e, other := loopWithReceiver(t, interval, time.Hour)
@@ -93,7 +95,7 @@ func waiting(t *testing.T, garbage int) (l *eventLoop, e *receiver, r *virtualRo
 func TestEventLoop_74_ReadsWaitingAdvertsBeforeTakingOver(t *testing.T) {
 	t.Parallel()
 	for _, garbage := range []int{0, maxReadBatch} {
-		l, _, r := waiting(t, garbage)
+		l, _, r := overdueBackup(t, garbage)
 		for again := true; again; again = l.moreToRead {
 			l.runOnce()
 		}
@@ -106,7 +108,7 @@ func TestEventLoop_74_ReadsWaitingAdvertsBeforeTakingOver(t *testing.T) {
 // The scheduler may suspend the receiver between reading an advert and passing it on.
 func TestEventLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
 	t.Parallel()
-	l, e, r := waiting(t, 0)
+	l, e, r := overdueBackup(t, noGarbage)
 	p := l.ports[0]
 	p.mu.Lock()
 	l.runOnce()
@@ -130,7 +132,7 @@ func TestEventLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
 // The receiver wakes an event loop that waited for it, even if it has read nothing.
 func TestEventLoop_47_TakesOverWhenTheReceiverHasFinished(t *testing.T) {
 	t.Parallel()
-	l, e, r := waiting(t, 0)
+	l, e, r := overdueBackup(t, noGarbage)
 	p := l.ports[0]
 	buf := make([]byte, 2048)
 	if n, err := p.conn.Receive(buf); n == 0 || err != nil {
@@ -159,7 +161,7 @@ func (e endless) Receive(buf []byte) (int, error) { return copy(buf, e.datagram)
 
 func TestEventLoop_TakesOverDuringAFlood(t *testing.T) {
 	t.Parallel()
-	l, _, r := waiting(t, 0)
+	l, _, r := overdueBackup(t, noGarbage)
 	l.ports[0].conn = endless{l.ports[0].conn, []byte("not even an advert")}
 	rounds := 0
 	for again := true; again; again = l.moreToRead {
@@ -210,7 +212,7 @@ func TestReceiver_FloodForOneRouterDropsNoAdvertsOfOthers(t *testing.T) {
 // Otherwise every advert would wake the event loop, which has nothing to do but to wait again.
 func TestReceiver_RepeatedAdvertsDoNotWakeTheEventLoop(t *testing.T) {
 	t.Parallel()
-	l, e, r := waiting(t, 0)
+	l, e, r := overdueBackup(t, noGarbage)
 	p := l.ports[0]
 	advert := packet.Packet{
 		Version:         packet.Version3,

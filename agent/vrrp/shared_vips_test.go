@@ -25,7 +25,7 @@ func TestSharedAddressStaysOnTheInterfaceAndIsAnnouncedByItsNewInstance(t *testi
 			t.Fatal(err)
 		}
 		eventually(t, "it announces again", func() bool { return len(d.machine.Announced()) >= 3 })
-		if got := d.machine.Writes() - writes; got != 0 || !d.holds() {
+		if got := d.machine.Writes() - writes; got != 0 || !d.hasVIP() {
 			t.Errorf("%d changes of the interface, want none:\n%s", got, d.machine)
 		}
 	})

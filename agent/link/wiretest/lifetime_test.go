@@ -24,10 +24,19 @@ func openWithLifetime(t *testing.T, h *lab.Host, ledger link.Ledger, valid time.
 	return k
 }
 
-func wantLocal(t *testing.T, h *lab.Host, addresses []netip.Prefix, want bool) {
+// locality is whether a host accepts packets to an address.
+type locality bool
+
+const (
+	isLocal  locality = true
+	notLocal locality = false
+)
+
+func wantLocality(t *testing.T, h *lab.Host, addresses []netip.Prefix, want locality) {
 	t.Helper()
 	for _, p := range addresses {
-		if route, _ := h.Output(t.Context(), "ip", "route", "get", p.Addr().String()); strings.HasPrefix(route, "local ") != want {
+		route, _ := h.Output(t.Context(), "ip", "route", "get", p.Addr().String())
+		if locality(strings.HasPrefix(route, "local ")) != want {
 			t.Errorf("%s: want local = %t, got route %q", p, want, route)
 		}
 	}
@@ -48,8 +57,8 @@ func TestLifetime_OnlyVIPsExpireAndOnlyWithoutRenewal(t *testing.T) {
 	resume := k.SuspendRenewal() // as in a failed upgrade
 	resume()
 	time.Sleep(pastExpiry)
-	wantLocal(t, h, kept, true)
-	wantLocal(t, h, removed, false)
+	wantLocality(t, h, kept, isLocal)
+	wantLocality(t, h, removed, notLocal)
 	run(t, h, "ip", "route", "get", "2001:db8:1::1")
 
 	k.SuspendRenewal()
@@ -102,7 +111,7 @@ func TestLifetime_VirtualMAC(t *testing.T) {
 		if added, err := k.Ensure(l.Name, vips); err != nil || len(added) != want {
 			t.Fatalf("added %v, want %d addresses: %v", added, want, err)
 		}
-		wantLocal(t, h, vips, true)
+		wantLocality(t, h, vips, isLocal)
 	}
 	ensure(len(vips))
 	time.Sleep(pastExpiry)
@@ -111,7 +120,7 @@ func TestLifetime_VirtualMAC(t *testing.T) {
 		t.Fatal(err)
 	}
 	time.Sleep(lifetime / 2)
-	wantLocal(t, h, vips, false)
+	wantLocality(t, h, vips, notLocal)
 	ensure(len(vips))
 
 	k.SuspendRenewal()
