@@ -61,7 +61,7 @@ type Config struct {
 //
 // Each pass derives all routes from the desired state and the current health. The announcer moves through these phases:
 //
-//   - Idle, before Begin and after Leave or Suspend. A pass does nothing.
+//   - Stopped, before Begin and after Leave or Suspend. A pass does nothing.
 //   - Begun. The host accepts packets for the addresses, but no session starts.
 //   - Settled, once no address is waiting or StartupHold has passed. Sessions run, even if an address has to wait again.
 //   - Leaving. All addresses are withdrawn, and the host keeps serving them.

@@ -10,10 +10,10 @@
 //	checks.go              each datagram is accepted, or dropped for a reason
 //	event_loop.go          another thread steps the state machines and sends adverts
 //	internal/election      the state machine of RFC 9568 §6.4, without clock, socket or goroutine
-//	virtual_router.go      carries out the resulting actions, and logs a change of state
+//	virtual_router.go      carries out the resulting actions; virtual_router_status.go logs a change of state
 //	address_reconciler.go  adds the VIPs to interfaces, and announces them
 //
-// Configuration comes in through Engine.Set (engine.go, instances.go).
+// Configuration comes in through Engine.Set (engine.go, instances.go). Engine.Run (run.go) starts and stops the threads.
 //
 // Nothing may delay an advert. So the event loop only decides and sends; the kernel's address tables, gratuitous ARP, log
 // lines and callbacks are the work of other goroutines.
