@@ -38,7 +38,7 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 
 		switch err := cmp.Or(editErr, moveErr); {
 		case err == nil, client.IsStatus(err, http.StatusNotFound), !r.cluster.Verify:
-		// The note is stored, its object is gone, or the configuration does not ask for the protection.
+			// The note is stored, its object is gone, or the configuration does not ask for the protection.
 		case r.maySkip(err):
 			r.rejectLostNote(ctx, resp, d, m, err)
 		case errors.As(err, new(edits.OptionalNoteError)):

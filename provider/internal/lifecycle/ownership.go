@@ -228,7 +228,7 @@ func (r *clusterResource[Spec, State, M]) sendNotes(ctx context.Context, resp *r
 		isTransfer := n.Destroys && n.Keeps
 		switch {
 		case isConflict(err):
-		// Another resource owns the object, so the destroy skips it.
+			// Another resource owns the object, so the destroy skips it.
 		case client.IsStatus(err, http.StatusNotFound) && !isTransfer:
 			// The object was deleted since the snapshot.
 		case !n.Keeps:

@@ -198,10 +198,10 @@ func (r *Result[Spec]) restore(ctx context.Context, attempted []*cluster.Directo
 
 		switch {
 		case client.IsRolledBack(failure):
-		// The director has restored itself.
+			// The director has restored itself.
 
 		case heldBack && kept != nil:
-		// An undo would separate it from the director that keeps the change.
+			// An undo would separate it from the director that keeps the change.
 
 		case client.IsUnreachable(failure):
 			if !heldBack {
