@@ -78,6 +78,9 @@ type Config struct {
 
 // Balancer reconciles the kernel's table with the desired services and their health. It is safe for concurrent use, whether
 // or not Run is running.
+//
+// Only one pass runs at a time. A pass may lock mu, but does not keep it locked while it calls the kernel. Requests are
+// numbered, and a pass serves all that were made before it began.
 type Balancer struct {
 	kernel   Kernel
 	checks   Checks
@@ -104,10 +107,10 @@ type Balancer struct {
 	// writesUnread is set if the last writes were not read back, so a difference from lastApplied need not be drift.
 	writesUnread bool
 	// loaded has the schedulers and engines that were preloaded for services on standby.
-	loaded map[[2]string]bool
+	loaded map[moduleSet]bool
 	// tookOver is set if a previous process programmed the table, until the kernel loses it.
-	tookOver  bool
-	ownership ownership
+	tookOver bool
+	ledger   ledgerCache
 	// adopted has the services that were created externally, with the time until which they keep their unconfigured
 	// servers.
 	adopted   map[ipvs.ServiceKey]time.Time
@@ -155,16 +158,34 @@ func New(c Config) *Balancer {
 	if c.EndsConnections == nil {
 		c.EndsConnections = func() bool { return false }
 	}
-	b := &Balancer{
-		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, full: c.Full, drains: &boundedDrains{disk: c.Drains}, log: c.Log,
-		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, expiresConnections: c.EndsConnections,
-		places: places{disk: c.Places}, prepareReset: c.PrepareReset, expiring: c.Expiring, barred: c.Barred,
 
-		passing: make(chan struct{}, 1), policy: c.DriftPolicy,
-		ownership: ownership{ledger: c.Ledger}, adopted: map[ipvs.ServiceKey]time.Time{}, retiring: retiring{},
+	b := &Balancer{
+		kernel:   c.Kernel,
+		checks:   c.Checks,
+		weights:  c.Weights,
+		full:     c.Full,
+		drains:   &boundedDrains{disk: c.Drains},
+		log:      c.Log,
+		interval: c.ResyncInterval,
+		publish:  c.Publish,
+		modules:  c.Modules,
+
+		expiresConnections: c.EndsConnections,
+		prepareReset:       c.PrepareReset,
+		expiring:           c.Expiring,
+		barred:             c.Barred,
+		places:             places{disk: c.Places},
+
+		passing:  make(chan struct{}, 1),
+		policy:   c.DriftPolicy,
+		ledger:   ledgerCache{disk: c.Ledger},
+		adopted:  map[ipvs.ServiceKey]time.Time{},
+		retiring: retiring{},
 		failure: drift.Failure{
-			Log: c.Log, Begins: "cannot update the IPVS table; retrying",
-			Ends: "the IPVS table matches the desired state again", Summarize: summary,
+			Log:       c.Log,
+			Begins:    "cannot update the IPVS table; retrying",
+			Ends:      "the IPVS table matches the desired state again",
+			Summarize: summary,
 		},
 		cleanupFailure: drift.Failure{
 			Log:    c.Log,
@@ -189,8 +210,10 @@ func (b *Balancer) SetDesired(d spec.Desired, changed ...string) {
 			b.log.Warn("cannot store the places of servers with weight 0; after a reboot, mh may hash clients differently", "error", err)
 		}
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.desired == nil {
 		changed = nil
 	}
@@ -198,6 +221,14 @@ func (b *Balancer) SetDesired(d spec.Desired, changed ...string) {
 	b.recordFollowed(d, changed)
 	b.forgetRoles(d)
 	b.pending.add(request{changed: namedOrAll(changed)})
+}
+
+// latestDesired returns the desired state, or nil before SetDesired. It may be newer than that of the running pass, and
+// must not be modified.
+func (b *Balancer) latestDesired() *spec.Desired {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.desired
 }
 
 // Set is SetDesired for a caller that does not wait: Run does the work.
@@ -231,10 +262,13 @@ func (b *Balancer) Resync(ctx context.Context) error { return b.sync(ctx, reques
 func (b *Balancer) sync(ctx context.Context, r request) error {
 	number := b.request(r)
 	defer b.wakeRun() // Run handles new drains, retries and abandoned requests
+
 	if err := b.beginPass(ctx); err != nil {
 		return err
 	}
 	defer b.endPass()
+
+	// Another caller's pass may have served the request during the wait.
 	if b.served >= number {
 		return b.failure.Err()
 	}
@@ -265,14 +299,19 @@ func (b *Balancer) runPass(ctx context.Context, cause drift.Cause) (o drift.Outc
 		return o
 	}
 	defer b.endPass()
+
 	if cause != drift.Requested || b.served < b.requests.Load() {
 		began := time.Now()
 		b.filling = false
 		_ = b.serve(ctx, request{wholeTable: cause == drift.Resync}) // serve logs failures
-		if o.Passed = true; !b.filling {
+		o.Passed = true
+
+		// A pause would delay the services that are still waiting for their first server.
+		if !b.filling {
 			o.Pause = pauseAfter(time.Since(began))
 		}
 	}
+
 	o.Failed = b.failure.Err() != nil || b.cleanupFailure.Err() != nil
 	o.NextStep = b.nextStep(time.Now(), o.Failed)
 	return o
@@ -317,9 +356,11 @@ func (b *Balancer) Release(ctx context.Context) error {
 		return err
 	}
 	defer b.endPass()
-	if err := b.ownership.load(); err != nil || len(b.ownership.ours) == 0 {
+
+	if err := b.ledger.load(); err != nil || len(b.ledger.ours) == 0 {
 		return err
 	}
+
 	table, _, err := b.readTable(ctx, nil)
 	if errors.Is(err, ipvs.ErrUnavailable) {
 		return nil
@@ -327,13 +368,16 @@ func (b *Balancer) Release(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("release our services: %w", err)
 	}
-	writes, failure := b.kernel.Apply(ctx, ipvs.Diff(b.ownership.partOf(table), nil))
+
+	writes, failure := b.kernel.Apply(ctx, ipvs.Diff(b.ledger.partOf(table), nil))
 	b.counters.Wrote(writes)
 	if failure == nil {
 		b.log.Info("released our services", "writes", writes)
 	}
-	if table, _, err = b.readTable(ctx, table); err != nil {
+
+	table, _, err = b.readTable(ctx, table)
+	if err != nil {
 		return fmt.Errorf("release our services: %w", errors.Join(failure, err))
 	}
-	return errors.Join(failure, b.ownership.forgetGone(b.ownership.services(), nil, table))
+	return errors.Join(failure, b.ledger.forgetGone(b.ledger.services(), nil, table))
 }

@@ -23,12 +23,14 @@ func (d *boundedDrains) End(ended map[spec.ServerKey]spec.Drain) error {
 	if d.writing.Swap(true) {
 		return errDiskBusy
 	}
+
 	result := make(chan error, 1)
 	go func() {
 		err := d.disk.End(ended)
 		d.writing.Store(false)
 		result <- err
 	}()
+
 	select {
 	case err := <-result:
 		return err

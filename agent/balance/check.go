@@ -21,17 +21,20 @@ func (b *Balancer) Check(ctx context.Context, v spec.VirtualServer) spec.FieldEr
 		}
 		return spec.FieldErrors{{Detail: "this director cannot balance: " + err.Error()}}
 	}
+
 	modules, err := b.modules()
 	if err != nil {
 		b.log.Warn("cannot determine the IPVS features of this kernel", "error", err)
 		return nil
 	}
+
 	var errs spec.FieldErrors
 	if !modules.Has(v.Scheduler) {
 		errs = append(errs, spec.FieldError{Pointer: "/scheduler", Detail: fmt.Sprintf(
 			"the kernel of this director has no scheduler %q: use one of %s, or install its module ip_vs_%s",
 			v.Scheduler, strings.Join(Schedulers(modules), ", "), v.Scheduler)})
 	}
+
 	if p := v.Persistence; p != nil && p.Engine != "" && !modules.Has("pe_"+p.Engine) {
 		errs = append(errs, spec.FieldError{Pointer: "/persistence/engine", Detail: fmt.Sprintf(
 			"the kernel of this director has no persistence engine %q: omit it, or install its module ip_vs_pe_%s",

@@ -34,18 +34,23 @@ func Compute(desired spec.Desired, s states) ipvs.Table {
 		}
 		table[serviceKey(v)] = service
 	}
+
 	for name, servers := range desired.RealServers {
 		if v, ok := desired.VirtualServers[name]; ok {
 			addServers(table, name, v, servers, desired.Drains[name], s)
 		}
 	}
+
 	for key, drain := range s.drains.All() {
 		v, ok := desired.VirtualServers[key.VirtualServer]
 		if drain.ended || !ok {
 			continue
 		}
-		quiesce(table, v, key.Address, destination(&v, *desired.Drains[key.VirtualServer][key.Address].Server))
+
+		server := *desired.Drains[key.VirtualServer][key.Address].Server
+		quiesce(table, v, key.Address, destination(&v, server))
 	}
+
 	return table
 }
 
@@ -54,45 +59,70 @@ func addServers(
 	table ipvs.Table, name string, v spec.VirtualServer, servers map[netip.AddrPort]spec.RealServer,
 	drains map[netip.AddrPort]spec.Drain, s states,
 ) {
-	service, known, starting := table[serviceKey(v)], s.servers[name], s.slowStarts[name]
+	service := table[serviceKey(v)]
 	pool := s.services[name]
+	serverStates := s.servers[name]
+	slowStarts := s.slowStarts[name]
+
 	for address, server := range servers {
-		state := known[address]
-		health := state.tableHealth()
-		if state.health == spec.Unhealthy && v.KeepsPlaces() {
-			health = spec.Unhealthy // it gets its hash slots from the start
-		}
-		if pool.forces(server, state) {
-			health = spec.Healthy
-		}
+		state := serverStates[address]
 		_, drained := drains[address]
-		finishes := (drained || server.Weight == 0) && !v.Fences(server) // requested explicitly, regardless of any fallback
-		if health == spec.Healthy && !finishes && pool.excludes(&v, server) {
-			health = spec.Unhealthy // treat its connections like those of an unhealthy server
-		}
+		health := effectiveHealth(&v, pool, server, state, drained)
 		destination := destination(&v, server)
+
 		switch {
 		case health == spec.HealthUnknown:
-			continue
+		// The server may be dead, so it stays out until it passes a check.
+
 		case health == spec.Unhealthy:
 			if action, _ := v.FailureAction(server); action == spec.Remove {
 				continue
 			}
 			keepPlace(service, address, destination)
 			destination.Weight = 0
-		case drained, destination.Weight == 0: // a check script can set weight 0 where validation would reject it
+			service.Destinations[address] = destination
+
+		case drained, destination.Weight == 0:
+			// A check script can set weight 0 under a scheduler for which validation rejects it, so that weight needs the
+			// same precautions as a drain.
 			quiesce(table, v, address, destination)
-			continue
-		case state.full && pool.hasRoom && v.CanDrain(): // its open sessions work, so it is never removed
+
+		case state.full && pool.hasRoom && v.CanDrain():
+			// The open sessions of a full server work. It keeps its weight where quiescing would remove it.
 			quiesce(table, v, address, destination)
-			continue
+
 		default:
-			if start, starts := starting[address]; starts {
+			if start, ramping := slowStarts[address]; ramping {
 				destination.Weight = uint32(start.weight)
 			}
+			service.Destinations[address] = destination
 		}
-		service.Destinations[address] = destination
 	}
+}
+
+// effectiveHealth returns the health by which a server is put into the table: its own, unless its pool overrides that.
+func effectiveHealth(v *spec.VirtualServer, pool poolState, server spec.RealServer, state serverState, drained bool) spec.Health {
+	if state.health != spec.Healthy && !pool.forces(server, state) {
+		// A server that has never had traffic has no connections to finish, so it stays out like an unchecked one. With
+		// mh-fallback it needs its hash slots from the start, or directors would hash clients differently.
+		if !state.joined && !v.KeepsPlaces() {
+			return spec.HealthUnknown
+		}
+		return state.health
+	}
+
+	// A drain and weight 0 are explicit requests to let connections finish, whichever servers the pool is using. Only
+	// fencing overrides them.
+	windsDown := drained || server.Weight == 0
+	if windsDown && !v.Fences(server) {
+		return spec.Healthy
+	}
+
+	// The connections of a server that the pool has stopped using are treated like those of an unhealthy server.
+	if pool.excludes(v, server) {
+		return spec.Unhealthy
+	}
+	return spec.Healthy
 }
 
 // quiesce puts a server with weight 0 into its service: it gets no new connections and may finish existing ones. sh and mh
@@ -102,10 +132,12 @@ func quiesce(table ipvs.Table, v spec.VirtualServer, address netip.AddrPort, d i
 	if !v.CanDrain() {
 		return
 	}
+
 	service := table[serviceKey(v)]
 	keepPlace(service, address, d)
 	d.Weight = 0
 	service.Destinations[address] = d
+
 	service.Flags |= fallback(v.Scheduler)
 	table[serviceKey(v)] = service
 }
@@ -136,19 +168,24 @@ func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) 
 		if _, wanted := seen.desired[key]; !wanted {
 			continue // it is on standby
 		}
+
 		service, inTable := seen.table[key]
 		until, adopted := b.adopted[key]
-		if inTable && !adopted && !b.ownership.has(key) {
-			until, adopted = now.Add(v.DrainTimeout.Std()), true
+		isForeign := inTable && !b.ledger.has(key)
+		if isForeign && !adopted {
+			adopted = true
+			until = now.Add(v.DrainTimeout.Std())
 			b.adopted[key] = until
 		}
 		if !adopted {
 			continue
 		}
+
 		if !inTable || !now.Before(until) {
 			delete(b.adopted, key)
 			continue
 		}
+
 		keepUndecided(seen.desired[key], service, v.SorryServer, func(address netip.AddrPort) bool {
 			server := spec.ServerKey{VirtualServer: name, Address: address}
 			_, wanted := desired.RealServers.Get(server)
@@ -160,7 +197,7 @@ func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) 
 
 // forgetAdopted forgets services that are no longer ours. If one is recreated externally, it is adopted again.
 func (b *Balancer) forgetAdopted() {
-	maps.DeleteFunc(b.adopted, func(key ipvs.ServiceKey, _ time.Time) bool { return !b.ownership.has(key) })
+	maps.DeleteFunc(b.adopted, func(key ipvs.ServiceKey, _ time.Time) bool { return !b.ledger.has(key) })
 }
 
 // keepUndecided copies the existing destinations for which decided is false into the desired service. While there are any,
@@ -172,6 +209,7 @@ func keepUndecided(desired, actual ipvs.Service, sorry *spec.SorryServer, decide
 			desired.Destinations[address] = destination
 		}
 	}
+
 	if sorry == nil || len(desired.Destinations) == before {
 		return
 	}
@@ -210,6 +248,7 @@ func options(v spec.VirtualServer) ipvs.Options {
 	if v.OnePacket {
 		o.Flags |= ipvs.OnePacket
 	}
+
 	if p := v.Persistence; p != nil {
 		o.Persistence = ipvs.Persistence{
 			Timeout: uint32(p.Timeout.Std() / time.Second), PrefixLength: uint8(p.PrefixLength), Engine: p.Engine,
@@ -221,6 +260,7 @@ func options(v spec.VirtualServer) ipvs.Options {
 			}
 		}
 	}
+
 	return o
 }
 
@@ -282,11 +322,13 @@ func tunnel(o spec.TunnelOptions) ipvs.TunnelOptions {
 	case spec.GRE:
 		t.Type = ipvs.GRE
 	}
+
 	switch o.Checksum {
 	case spec.Checksum:
 		t.Checksum = ipvs.Checksum
 	case spec.RemoteChecksum:
 		t.Checksum = ipvs.RemoteChecksum
 	}
+
 	return t
 }

@@ -15,10 +15,12 @@ func (b *Balancer) Connections(ctx context.Context, name string) (map[netip.Addr
 		return nil, err
 	}
 	defer b.endPass()
+
 	desired, _, ok := b.currentOf(name)
 	if !ok {
 		return nil, nil
 	}
+
 	key := serviceKey(desired.VirtualServers[name])
 	_, stats, err := b.kernel.ReadServices(ctx, key)
 	counts := map[netip.AddrPort]uint64{}
@@ -40,6 +42,7 @@ func (b *Balancer) Scheduled(ctx context.Context, services map[string]spec.Virtu
 	for _, v := range services {
 		keys = append(keys, serviceKey(v))
 	}
+
 	var stats ipvs.Stats
 	var err error
 	if reader, ok := b.kernel.(trafficReader); ok {
@@ -47,6 +50,7 @@ func (b *Balancer) Scheduled(ctx context.Context, services map[string]spec.Virtu
 	} else {
 		_, stats, err = b.kernel.ReadServices(ctx, keys...)
 	}
+
 	counts := map[string]uint64{}
 	for name, v := range services {
 		if service, exists := stats[serviceKey(v)]; exists {

@@ -24,6 +24,10 @@ const (
 )
 
 // drainState tracks a real server that is being removed.
+//
+// A drain begins when it appears in the desired state, is quiesced once the kernel reports weight 0, and then ends: see
+// nextDrains. Compute omits the server of a drain that has ended, and endDrains deletes the record only after the server
+// has left the table. A record with another start time is a new drain.
 type drainState struct {
 	since    time.Time // identifies the drain
 	deadline time.Time // by the clock of this process
@@ -32,32 +36,51 @@ type drainState struct {
 }
 
 // nextDrains advances the drains with a new reading of the kernel's table. A drain completes when its last connection
-// closes, or at its deadline. It completes immediately if the server is not in the table, as after a reboot, or if weight 0
-// would not keep clients away from it. It also completes when such clients would go to a server that has failed.
+// closes or at its deadline, unless waiting is useless or harmful.
 func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spec.Health, r reading) spec.Servers[drainState] {
 	next := spec.Servers[drainState]{}
 	for key, d := range desired.Drains.All() {
 		if !d.Removes() {
 			continue
 		}
+
 		drain, known := s.drains.Get(key)
 		if !known || !drain.since.Equal(d.Since) {
 			drain = drainState{since: d.Since, deadline: deadline(d, r.at)}
 		}
+
 		v, served := desired.VirtualServers[key.VirtualServer]
 		destination, inTable := r.table[serviceKey(v)].Destinations[key.Address]
 		if inTable && destination.Weight == 0 && drain.quiesced.IsZero() {
 			drain.quiesced = r.at
 		}
-		if !served || !inTable || !v.CanDrain() || !r.at.Before(drain.deadline) || v.KeepsClientsOn(*d.Server) && health(key) == spec.Unhealthy {
+
+		switch {
+		case !served, !inTable:
+			// There is nothing to drain, as after a reboot.
 			drain.ended = true
-		} else if !drain.quiesced.IsZero() {
+
+		case !v.CanDrain():
+			// Weight 0 would not keep new clients away from the server.
+			drain.ended = true
+
+		case !r.at.Before(drain.deadline):
+			drain.ended = true
+
+		case v.KeepsClientsOn(*d.Server) && health(key) == spec.Unhealthy:
+			// UDP flows and persistent clients would keep reaching a server that has failed.
+			drain.ended = true
+
+		case !drain.quiesced.IsZero():
+			// The count means nothing before the weight is 0, because new connections could still arrive.
 			connections := r.stats[serviceKey(v)].Destinations[key.Address].Connections
 			lingered := connections.Inactive == 0 || r.at.Sub(drain.quiesced) >= drainLinger
 			drain.ended = connectionsLeft(v, connections) == 0 && lingered
 		}
+
 		next.Put(key, drain)
 	}
+
 	return next
 }
 
@@ -85,6 +108,7 @@ func drainingServices(desired spec.Desired) []ipvs.ServiceKey {
 			services = append(services, serviceKey(v))
 		}
 	}
+
 	slices.SortFunc(services, ipvs.ServiceKey.Compare)
 	return services
 }
@@ -106,6 +130,7 @@ func (b *Balancer) drainEnded(desired spec.Desired) bool {
 	if len(before.drains) == 0 {
 		return false
 	}
+
 	now := reading{table: b.observed.table, stats: b.observed.stats, at: time.Now()}
 	for key, drain := range before.nextDrains(desired, b.health, now).All() {
 		if was, _ := before.drains.Get(key); drain.ended && !was.ended {
@@ -127,11 +152,21 @@ func (b *Balancer) endDrains(desired spec.Desired, table ipvs.Table) error {
 	if len(ended) == 0 {
 		return nil
 	}
+
 	if err := b.drains.End(ended); err != nil {
 		return err
 	}
+
+	b.forgetDrains(ended)
+	return nil
+}
+
+// forgetDrains removes drains from the desired state. That may have changed during the pass, so it keeps a drain that has
+// been restarted since.
+func (b *Balancer) forgetDrains(ended map[spec.ServerKey]spec.Drain) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	left := *b.desired
 	left.Drains = left.Drains.Clone()
 	for key, gone := range ended {
@@ -140,29 +175,33 @@ func (b *Balancer) endDrains(desired spec.Desired, table ipvs.Table) error {
 		}
 	}
 	b.desired = &left
-	return nil
 }
 
 // nextStep returns when a drain, a slow start or a former endpoint needs a pass, or zero if none does. After a failure it
 // is not sooner than drainPoll, because the failing write may be that of a completed drain.
 func (b *Balancer) nextStep(now time.Time, failed bool) time.Time {
-	wait, waits := drainPoll, len(b.observed.states.slowStarts) > 0
-	if waits {
+	needed := false
+	wait := drainPoll
+
+	if len(b.observed.states.slowStarts) > 0 {
+		needed = true
 		wait = slowStartStep
 	}
 	for _, drain := range b.observed.states.drains.All() {
 		if !drain.ended {
-			waits = true
+			needed = true
 			wait = min(wait, max(0, drain.deadline.Sub(now)))
 		}
 	}
 	if expiry, retires := b.retiring.next(); retires {
-		waits, wait = true, min(wait, max(0, expiry.Sub(now)))
+		needed = true
+		wait = min(wait, max(0, expiry.Sub(now)))
 	}
-	switch {
-	case !waits:
+
+	if !needed {
 		return time.Time{}
-	case failed:
+	}
+	if failed {
 		wait = max(wait, drainPoll)
 	}
 	return now.Add(wait)

@@ -18,7 +18,6 @@ const fieldPresent = "present"
 // differences lists, field by field and in order, how the actual table differs from the desired one. It ignores foreign
 // services. names maps services to virtual servers; a service without a name is identified by its key.
 func differences(actual, desired ipvs.Table, names map[ipvs.ServiceKey]string) []spec.Drift {
-	found := []spec.Drift{}
 	var differ []ipvs.ServiceKey
 	for key, ours := range desired {
 		if is, exists := actual[key]; !exists || !is.Equal(ours) {
@@ -26,30 +25,23 @@ func differences(actual, desired ipvs.Table, names map[ipvs.ServiceKey]string) [
 		}
 	}
 	slices.SortFunc(differ, ipvs.ServiceKey.Compare)
+
+	found := []spec.Drift{}
 	for _, key := range differ {
 		d := fields{found: &found, drift: spec.Drift{Kind: spec.KindVirtualServer, Name: names[key]}}
 		if d.drift.Name == "" {
 			d.drift.Name = key.String()
 		}
-		is, exists := actual[key]
-		ours := desired[key]
+
+		service, exists := actual[key]
 		if !exists {
 			d.present(exists, true)
 			continue
 		}
-		d.options(is.Options, ours.Options)
-		d.drift.Kind = spec.KindRealServer
-		for _, server := range differing(is, ours) {
-			d.drift.Server = server.String()
-			actualServer, exists := is.Destinations[server]
-			our, wanted := ours.Destinations[server]
-			if exists != wanted {
-				d.present(exists, wanted)
-				continue
-			}
-			d.destination(actualServer, our)
-		}
+		d.options(service.Options, desired[key].Options)
+		d.servers(service, desired[key])
 	}
+
 	return found
 }
 
@@ -96,6 +88,21 @@ func (d fields) options(actual, want ipvs.Options) {
 	d.field("scheduler_flags", flagNames(actual), flagNames(want))
 	d.field("one_packet", onePacket(actual), onePacket(want))
 	d.field("persistence", persistence(actual.Persistence), persistence(want.Persistence))
+}
+
+func (d fields) servers(actual, want ipvs.Service) {
+	d.drift.Kind = spec.KindRealServer
+	for _, address := range differing(actual, want) {
+		d.drift.Server = address.String()
+		actualServer, exists := actual.Destinations[address]
+		wantedServer, wanted := want.Destinations[address]
+
+		if exists != wanted {
+			d.present(exists, wanted)
+			continue
+		}
+		d.destination(actualServer, wantedServer)
+	}
 }
 
 func (d fields) destination(actual, want ipvs.Destination) {
@@ -166,13 +173,16 @@ func keepForeignInService(lastApplied, actual, desired ipvs.Service) ipvs.Servic
 	if !lastApplied.Equal(desired) {
 		goal.Placement = desired.Placement
 	}
+
 	servers := maps.Clone(actual.Destinations)
 	maps.Copy(servers, desired.Destinations)
 	for server := range servers {
 		was, known := lastApplied.Destinations[server]
 		destination, wanted := desired.Destinations[server]
 		is, exists := actual.Destinations[server]
-		switch unchanged := known == wanted && was == destination; {
+
+		unchanged := known == wanted && was == destination
+		switch {
 		case unchanged && exists:
 			goal.Destinations[server] = is
 		case !unchanged && wanted:
@@ -189,12 +199,16 @@ func appliedPart(before, actual, desired ipvs.Service) ipvs.Service {
 	if actual.Options == desired.Options {
 		applied.Options = desired.Options
 	}
+
 	servers := maps.Clone(before.Destinations)
 	maps.Copy(servers, desired.Destinations)
 	for server := range servers {
 		was, known := before.Destinations[server]
 		is, exists := actual.Destinations[server]
-		if destination, wanted := desired.Destinations[server]; exists == wanted && is == destination {
+		destination, wanted := desired.Destinations[server]
+
+		written := exists == wanted && is == destination
+		if written {
 			was, known = destination, wanted
 		}
 		if known {

@@ -22,16 +22,22 @@ type announced struct {
 func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation) {
 	first := b.announced.services == nil
 	if first {
-		b.announced.services, b.announced.servers = map[string]spec.VirtualServerState{}, spec.Servers[string]{}
+		b.announced.services = map[string]spec.VirtualServerState{}
+		b.announced.servers = spec.Servers[string]{}
 	}
-	var ofServers, ofServices []spec.Event
-	change := func(e spec.Event, from, to string) []spec.Event {
-		if first || from == to {
-			return nil
-		}
-		e.Type, e.State = spec.EventStateChanged, &spec.StateChange{From: from, To: to}
-		return []spec.Event{e}
-	}
+
+	ofServices := b.announceServices(desired, seen, first)
+	ofServers := b.announceServers(desired, seen, first)
+	b.forgetAnnounced(s, desired)
+
+	// A service changes because of its servers, so their events come first.
+	inOrder(ofServers)
+	inOrder(ofServices)
+	b.publish(append(ofServers, ofServices...)...)
+}
+
+// announceServices records the states of the virtual servers, and returns their changes unless this is the first pass.
+func (b *Balancer) announceServices(desired spec.Desired, seen observation, first bool) (events []spec.Event) {
 	for name, v := range desired.VirtualServers {
 		from, known := b.announced.services[name]
 		if !known {
@@ -39,18 +45,33 @@ func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation
 		}
 		to := serviceState(name, v, seen)
 		b.announced.services[name] = to
-		ofServices = append(ofServices, change(spec.Event{Kind: spec.KindVirtualServer, Name: name}, from.State, to.State)...)
-		if !first {
-			ofServices = append(ofServices, fallbackEvents(name, from, to)...)
+		if first {
+			continue
 		}
+
+		if from.State != to.State {
+			events = append(events, spec.Event{
+				Type: spec.EventStateChanged, Kind: spec.KindVirtualServer, Name: name,
+				State: &spec.StateChange{From: from.State, To: to.State},
+			})
+		}
+		events = append(events, fallbackEvents(name, from, to)...)
 	}
+
+	return events
+}
+
+// announceServers is announceServices for the real servers.
+func (b *Balancer) announceServers(desired spec.Desired, seen observation, first bool) (events []spec.Event) {
 	for key, server := range desired.RealServers.All() {
 		v, ok := desired.VirtualServers[key.VirtualServer]
 		if !ok {
 			continue
 		}
+
 		to := spec.ServerUnhealthy
 		from, _ := b.announced.servers.Get(key)
+
 		// Use the state from this pass. A first check result that arrived since would make a healthy server appear
 		// unhealthy here.
 		state := seen.states.server(key)
@@ -63,17 +84,21 @@ func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation
 		if from == to {
 			continue
 		}
+
 		b.announced.servers.Put(key, to)
-		reason := b.serverStatuses(key.VirtualServer, v, &seen)(key.Address, server).Reason
-		event := spec.Event{
-			Kind: spec.KindRealServer, Name: key.VirtualServer, Server: key.Address.String(), Reason: reason,
+		if first {
+			continue
 		}
-		ofServers = append(ofServers, change(event, from, to)...)
+
+		statusOf := b.serverStatuses(key.VirtualServer, v, &seen)
+		events = append(events, spec.Event{
+			Type: spec.EventStateChanged, Kind: spec.KindRealServer, Name: key.VirtualServer, Server: key.Address.String(),
+			Reason: statusOf(key.Address, server).Reason,
+			State:  &spec.StateChange{From: from, To: to},
+		})
 	}
-	b.forgetAnnounced(s, desired)
-	inOrder(ofServers)
-	inOrder(ofServices)
-	b.publish(append(ofServers, ofServices...)...) // a service changes because of its servers
+
+	return events
 }
 
 // fallbackEvents reports that a virtual server started or stopped using its backup servers, or failing open.
@@ -83,6 +108,7 @@ func fallbackEvents(name string, from, to spec.VirtualServerState) (events []spe
 			events = append(events, spec.Event{Type: t, Kind: spec.KindVirtualServer, Name: name})
 		}
 	}
+
 	add(from.FailingOpen && !to.FailingOpen, spec.EventFailOpenEnded)
 	add(from.BackupsActive && !to.BackupsActive, spec.EventBackupsEnded)
 	add(!from.BackupsActive && to.BackupsActive, spec.EventBackupsBegun)
@@ -97,6 +123,7 @@ func (b *Balancer) forgetAnnounced(s scope, desired spec.Desired) {
 			delete(b.announced.services, name)
 		}
 	}
+
 	for name, servers := range within(s, b.announced.servers) {
 		for address := range servers {
 			if _, wanted := desired.RealServers[name][address]; !wanted {
@@ -108,13 +135,12 @@ func (b *Balancer) forgetAnnounced(s scope, desired spec.Desired) {
 
 // publishDrains publishes the start and completion of the drains in the scope.
 func (b *Balancer) publishDrains(s scope) {
-	b.mu.Lock()
-	desired := *b.desired
-	b.mu.Unlock()
+	desired := b.latestDesired()
 	first := b.announced.drains == nil
 	if first {
 		b.announced.drains = spec.Servers[spec.Drain]{}
 	}
+
 	var events []spec.Event
 	addEvent := func(t spec.EventType, key spec.ServerKey, d spec.Drain, reason string) {
 		events = append(events, spec.Event{
@@ -122,6 +148,8 @@ func (b *Balancer) publishDrains(s scope) {
 			Reason: reason, Drain: d.State(),
 		})
 	}
+
+	// Ends come first, because one drain may have replaced another on the same server.
 	for name, drains := range within(s, b.announced.drains) {
 		for address, d := range drains {
 			key := spec.ServerKey{VirtualServer: name, Address: address}
@@ -129,6 +157,7 @@ func (b *Balancer) publishDrains(s scope) {
 			if ongoing && now.Since.Equal(d.Since) {
 				continue
 			}
+
 			b.announced.drains.Delete(key)
 			reason := "removed"
 			if _, back := desired.RealServers.Get(key); back {
@@ -139,18 +168,21 @@ func (b *Balancer) publishDrains(s scope) {
 			addEvent(spec.EventDrainEnded, key, d, reason)
 		}
 	}
+
 	for name, drains := range within(s, desired.Drains) {
 		for address, d := range drains {
 			key := spec.ServerKey{VirtualServer: name, Address: address}
 			if _, known := b.announced.drains.Get(key); known {
 				continue
 			}
+
 			b.announced.drains.Put(key, d)
 			if !first {
 				addEvent(spec.EventDrainBegun, key, d, "")
 			}
 		}
 	}
+
 	inOrder(events)
 	b.publish(events...)
 }

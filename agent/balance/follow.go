@@ -18,12 +18,14 @@ import (
 func (b *Balancer) SetRoles(active map[string]bool) (services []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	changed := map[string]bool{}
 	for instance, is := range active {
 		was, known := b.roles[instance]
 		changed[instance] = !known || was != is
 	}
 	services = b.followersOf(changed)
+
 	// Passes read the map without the lock.
 	b.roles = maps.Clone(b.roles)
 	if b.roles == nil {
@@ -74,13 +76,19 @@ func (b *Balancer) SyncRoles(ctx context.Context, services ...string) {
 func (b *Balancer) SetInstances(d spec.Desired, instances ...string) (followers []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	changed := map[string]bool{}
 	for _, name := range instances {
 		changed[name] = true
 	}
+
+	// The instances may gain or lose VIPs, which affects other virtual servers before the change than after it.
 	followers = b.followersOf(changed)
 	b.desired = &d
-	followers = slices.Compact(slices.Sorted(slices.Values(append(followers, b.followersOf(changed)...))))
+	followers = append(followers, b.followersOf(changed)...)
+	slices.Sort(followers)
+	followers = slices.Compact(followers)
+
 	b.forgetRoles(d)
 	b.pending.add(request{changed: named(followers...)})
 	return followers
@@ -94,9 +102,13 @@ func (b *Balancer) Followers() (following, waiting, all int) {
 	if b.desired == nil {
 		return 0, 0, 0
 	}
+
 	holdsVIP := vipTest(b.desired, b.roles)
 	for name, instance := range b.followed {
-		if active, known := b.roles[instance]; (known && !active || !hasInstance(b.desired, instance)) && !holdsVIP(name) {
+		active, started := b.roles[instance]
+		inactive := started && !active
+		lacksRole := inactive || !hasInstance(b.desired, instance)
+		if lacksRole && !holdsVIP(name) {
 			waiting++
 		}
 	}
@@ -115,26 +127,31 @@ func (b *Balancer) Role(instance string) (active, known, followed bool) {
 	return active, known, followed
 }
 
+// moduleSet names the kernel modules that a service needs. engine is its persistence engine, or "".
+type moduleSet struct{ scheduler, engine string }
+
 // loadModules preloads the kernel modules of virtual servers that follow VRRP instances. A takeover must not wait for a
 // module, or fail because a kernel upgrade has removed the running kernel's modules.
 func (b *Balancer) loadModules(ctx context.Context, desired spec.Desired) {
 	b.mu.Lock()
 	followed := slices.Sorted(maps.Keys(b.followed))
 	b.mu.Unlock()
+
 	for _, name := range followed {
 		v, exists := desired.VirtualServers[name]
-		need := [2]string{v.Scheduler}
+		need := moduleSet{scheduler: v.Scheduler}
 		if v.Persistence != nil {
-			need[1] = v.Persistence.Engine
+			need.engine = v.Persistence.Engine
 		}
 		if !exists || b.loaded[need] {
 			continue
 		}
+
 		if b.loaded == nil {
-			b.loaded = map[[2]string]bool{}
+			b.loaded = map[moduleSet]bool{}
 		}
 		b.loaded[need] = true
-		if err := b.kernel.Load(ctx, need[0], need[1]); err != nil {
+		if err := b.kernel.Load(ctx, need.scheduler, need.engine); err != nil {
 			b.log.Warn("a virtual server cannot follow its VRRP instance", "virtual_server", name, "error", err)
 		}
 	}
@@ -157,6 +174,7 @@ func (b *Balancer) recordFollowed(d spec.Desired, changed []string) {
 		}
 		return
 	}
+
 	for _, name := range changed {
 		if v := d.VirtualServers[name]; v.Follow != "" {
 			b.followed[name] = v.Follow
@@ -173,6 +191,7 @@ func (b *Balancer) forgetRoles(d spec.Desired) {
 		if _, exists := d.VRRPInstances[name]; exists {
 			continue
 		}
+
 		roles := maps.Clone(b.roles)
 		for renamed := range d.VRRPInstances {
 			if _, known := roles[renamed]; !known && d.RenamedFrom(spec.KindVRRPInstance, renamed) == name {
@@ -190,17 +209,22 @@ type standby map[ipvs.ServiceKey]string
 // standingBy returns the services whose instance is not active here. While that is not known, after a start, a service
 // stays in the table or out of it: an active director that restarts must not lose its services for a moment.
 func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) standby {
-	s, holdsVIP := standby{}, vipTest(&desired, roles)
+	s := standby{}
+	holdsVIP := vipTest(&desired, roles)
+
 	for name, v := range desired.VirtualServers {
 		if v.Follow == "" {
 			continue
 		}
+
 		key := serviceKey(v)
 		_, inTable := actual[key]
 		_, exists := desired.VRRPInstances[v.Follow]
 		active, known := roles[v.Follow]
+
 		switch {
 		case exists && active, holdsVIP(name):
+			// Clients reach this director, so it needs the service.
 		case !exists:
 			s[key] = fmt.Sprintf("this director has no VRRP instance %q, which the service follows", v.Follow)
 		case known && !active:

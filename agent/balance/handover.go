@@ -26,6 +26,7 @@ func (b *Balancer) Suspend(ctx context.Context) (Handover, error) {
 	if err := b.beginPass(ctx); err != nil {
 		return Handover{}, err
 	}
+
 	h := Handover{SlowStarts: map[string]time.Time{}, Adopted: maps.Clone(b.adopted)}
 	if b.policy == drift.Report {
 		h.LastApplied = b.lastApplied
@@ -44,7 +45,9 @@ func (b *Balancer) Continue() {
 
 // TakeOver continues the work of another process, which has already programmed the table. Call it before Run.
 func (b *Balancer) TakeOver(h Handover) {
-	b.tookOver, b.lastApplied = true, h.LastApplied
+	b.tookOver = true
+	b.lastApplied = h.LastApplied
+
 	starts := spec.Servers[slowStart]{}
 	for name, since := range h.SlowStarts {
 		if key, err := spec.ParseServerKey(name); err == nil {

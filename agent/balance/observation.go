@@ -43,6 +43,7 @@ func (s *observation) part(of scope, desired spec.Desired) observation {
 	if of.all {
 		return s.clone()
 	}
+
 	p := observation{version: s.version, reason: s.reason, at: s.at, degraded: s.degraded, scope: of}
 	names := of.sorted()
 	for _, name := range names {
@@ -56,10 +57,14 @@ func (s *observation) part(of scope, desired spec.Desired) observation {
 	}
 	slices.SortFunc(p.services, ipvs.ServiceKey.Compare)
 	p.services = slices.Compact(p.services)
-	p.table, p.stats = pick(s.table, p.services), pick(s.stats, p.services)
-	p.desired, p.names = pick(s.desired, p.services), pick(s.names, p.services)
+
+	p.table = pick(s.table, p.services)
+	p.stats = pick(s.stats, p.services)
+	p.desired = pick(s.desired, p.services)
+	p.names = pick(s.names, p.services)
 	p.standby = pick(s.standby, p.services)
-	p.keys, p.states = pick(s.keys, names), s.states.part(names)
+	p.keys = pick(s.keys, names)
+	p.states = s.states.part(names)
 	return p
 }
 
@@ -69,12 +74,16 @@ func (s *observation) merge(p observation) {
 		*s = p
 		return
 	}
-	s.version, s.reason, s.degraded = p.version, p.reason, p.degraded
+
+	s.version, s.reason = p.version, p.reason
+	s.degraded = p.degraded
+
 	replace(s.table, p.table, p.services)
 	replace(s.stats, p.stats, p.services)
 	replace(s.desired, p.desired, p.services)
 	replace(s.names, p.names, p.services)
 	replace(s.standby, p.standby, p.services)
+
 	names := p.scope.sorted()
 	replace(s.keys, p.keys, names)
 	s.states.merge(p.states, names)
@@ -93,16 +102,26 @@ func (s *observation) of(table ipvs.Table) ipvs.Table {
 // clone returns a copy that no pass writes to.
 func (s *observation) clone() observation {
 	c := *s
-	c.table, c.stats = maps.Clone(s.table), maps.Clone(s.stats)
-	c.desired, c.names, c.keys = maps.Clone(s.desired), maps.Clone(s.names), maps.Clone(s.keys)
-	c.standby, c.states = maps.Clone(s.standby), s.states.clone()
+	c.table = maps.Clone(s.table)
+	c.stats = maps.Clone(s.stats)
+	c.desired = maps.Clone(s.desired)
+	c.names = maps.Clone(s.names)
+	c.keys = maps.Clone(s.keys)
+	c.standby = maps.Clone(s.standby)
+	c.states = s.states.clone()
 	return c
 }
 
 // unreadable records that the table could not be read.
 func (s *observation) unreadable(err error) {
-	s.version, s.reason, s.at = "", err.Error(), time.Now()
-	s.table, s.stats = nil, nil
+	s.version, s.reason = "", err.Error()
+	s.setTable(nil, nil)
+}
+
+// setTable records a reading of the whole table that was taken just now.
+func (s *observation) setTable(table ipvs.Table, stats ipvs.Stats) {
+	s.table, s.stats = table, stats
+	s.at = time.Now()
 }
 
 // withServices returns the observation with services that were read just now.
@@ -115,7 +134,9 @@ func (s observation) withServices(services []ipvs.ServiceKey, table ipvs.Table, 
 
 // withDesired returns the observation with another desired state, and the states and the table that follow from it.
 func (s observation) withDesired(desired spec.Desired, states states, table ipvs.Table) observation {
-	s.desired, s.states = table, states
+	s.desired = table
+	s.states = states
+
 	s.names = make(map[ipvs.ServiceKey]string, len(desired.VirtualServers))
 	s.keys = make(map[string]ipvs.ServiceKey, len(desired.VirtualServers))
 	for name, v := range desired.VirtualServers {
@@ -138,19 +159,26 @@ func (s *observation) repaired(d spec.Drift) bool {
 	key, known := s.keys[d.Name]
 	service, inTable := s.table[key]
 	desired, wanted := s.desired[key]
+
+	// The only repair of a service on standby is its removal.
 	if _, waits := s.standby[key]; known && waits {
 		return !inTable && d.Server == "" && d.Field == fieldPresent
 	}
+
 	if !known || !inTable || !wanted {
 		return false
 	}
 	if d.Server == "" {
 		return true
 	}
+
 	server := netip.MustParseAddrPort(d.Server)
 	_, has := service.Destinations[server]
 	_, wants := desired.Destinations[server]
-	return has == wants && (has || d.Field == fieldPresent)
+	if wants {
+		return has
+	}
+	return !has && d.Field == fieldPresent
 }
 
 // foreign returns the sorted services in the table that belong to no virtual server. Any that the agent owns are about to

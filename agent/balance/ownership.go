@@ -19,69 +19,76 @@ type Ledger interface {
 	Forget(...ipvs.ServiceKey) error
 }
 
-// ownership tracks which services the agent owns. It is the ledger's only writer, so it reads the ledger once.
-type ownership struct {
-	ledger Ledger
+// ledgerCache tracks which services the agent owns. It is the ledger's only writer, so it reads the ledger once.
+//
+// A service is recorded before it enters the table, and forgotten after it has left, so that a crash never orphans one.
+// Entries are added and deleted only after the disk has accepted the change. Balancer.passing guards the cache.
+type ledgerCache struct {
+	disk Ledger
 	// ours has the ledger's entries, and is nil until it is read. An entry is false while it only reserves a service on
 	// standby, so that a takeover needs no disk. Until then, such a service in the table is another program's.
 	ours map[ipvs.ServiceKey]bool
 }
 
 // load reads the ledger on the first call. Call it before all other methods.
-func (o *ownership) load() error {
-	if o.ours != nil {
+func (l *ledgerCache) load() error {
+	if l.ours != nil {
 		return nil
 	}
-	entries, err := o.ledger.Entries()
+
+	entries, err := l.disk.Entries()
 	if err != nil {
 		return fmt.Errorf("read the list of managed services: %w", err)
 	}
-	o.ours = make(map[ipvs.ServiceKey]bool, len(entries))
+
+	l.ours = make(map[ipvs.ServiceKey]bool, len(entries))
 	for _, key := range entries {
-		o.ours[key] = true
+		l.ours[key] = true
 	}
 	return nil
 }
 
 // record makes all services of a table ours, and reserves those on standby. After an error, only those that were
 // already in the ledger are ours.
-func (o *ownership) record(desired ipvs.Table, waiting standby) error {
+func (l *ledgerCache) record(desired ipvs.Table, waiting standby) error {
 	var more []ipvs.ServiceKey
 	for key := range desired {
-		if _, recorded := o.ours[key]; recorded {
-			o.ours[key] = true
+		if _, recorded := l.ours[key]; recorded {
+			l.ours[key] = true
 		} else if waiting[key] == "" {
 			more = append(more, key)
 		}
 	}
 	for key := range waiting {
-		if _, recorded := o.ours[key]; !recorded {
+		if _, recorded := l.ours[key]; !recorded {
 			more = append(more, key)
 		}
 	}
 	if len(more) == 0 {
 		return nil
 	}
+
 	slices.SortFunc(more, ipvs.ServiceKey.Compare)
-	if err := o.ledger.Record(more...); err != nil {
+	if err := l.disk.Record(more...); err != nil {
 		return fmt.Errorf("record the service as managed: %w", err)
 	}
+
 	for _, key := range more {
-		_, o.ours[key] = desired[key]
+		_, l.ours[key] = desired[key]
 	}
 	return nil
 }
 
-func (o *ownership) has(key ipvs.ServiceKey) bool { return o.ours[key] }
+func (l *ledgerCache) has(key ipvs.ServiceKey) bool { return l.ours[key] }
 
 // services returns those that are ours or reserved.
-func (o *ownership) services() []ipvs.ServiceKey { return slices.Collect(maps.Keys(o.ours)) }
+func (l *ledgerCache) services() []ipvs.ServiceKey { return slices.Collect(maps.Keys(l.ours)) }
 
 // partOf returns the services of a table that are ours. They are shared with the table.
-func (o *ownership) partOf(table ipvs.Table) ipvs.Table {
+func (l *ledgerCache) partOf(table ipvs.Table) ipvs.Table {
 	part := ipvs.Table{}
 	for key, service := range table {
-		if o.ours[key] {
+		if l.ours[key] {
 			part[key] = service
 		}
 	}
@@ -90,36 +97,41 @@ func (o *ownership) partOf(table ipvs.Table) ipvs.Table {
 
 // keepReserved returns the services that are not on standby. The others stay in the ledger, and are only reserved once
 // they have left the table.
-func (o *ownership) keepReserved(services []ipvs.ServiceKey, waiting standby, actual ipvs.Table) (rest []ipvs.ServiceKey) {
+func (l *ledgerCache) keepReserved(services []ipvs.ServiceKey, waiting standby, actual ipvs.Table) (rest []ipvs.ServiceKey) {
 	for _, key := range services {
 		if waiting[key] == "" {
 			rest = append(rest, key)
-		} else if o.ours[key] {
-			_, o.ours[key] = actual[key]
+		} else if l.ours[key] {
+			_, l.ours[key] = actual[key]
 		}
 	}
 	return rest
 }
 
 // forgetGone removes from the ledger those of these services that are no longer desired and gone from the table.
-func (o *ownership) forgetGone(services []ipvs.ServiceKey, desired, actual ipvs.Table) error {
+func (l *ledgerCache) forgetGone(services []ipvs.ServiceKey, desired, actual ipvs.Table) error {
 	var gone []ipvs.ServiceKey
 	for _, key := range services {
 		_, wanted := desired[key]
 		_, inTable := actual[key]
-		if ours, recorded := o.ours[key]; recorded && !wanted && (!inTable || !ours) {
+		ours, recorded := l.ours[key]
+
+		// A service that is in the table but only reserved is another program's.
+		stillToRemove := ours && inTable
+		if recorded && !wanted && !stillToRemove {
 			gone = append(gone, key)
 		}
 	}
 	if len(gone) == 0 {
 		return nil
 	}
+
 	slices.SortFunc(gone, ipvs.ServiceKey.Compare)
-	if err := o.ledger.Forget(gone...); err != nil {
+	if err := l.disk.Forget(gone...); err != nil {
 		return fmt.Errorf("delete the records of removed services: %w", err)
 	}
 	for _, key := range gone {
-		delete(o.ours, key)
+		delete(l.ours, key)
 	}
 	return nil
 }

@@ -36,22 +36,23 @@ func (r *request) add(other request) {
 // does not interrupt it: half of a change is no better than none, and calls to the kernel have deadlines of their own.
 func (b *Balancer) serve(ctx context.Context, r request) error {
 	b.mu.Lock()
-	served, desired := b.requests.Load(), b.desired
+	served := b.requests.Load()
+	desired := b.desired
 	r.add(b.pending)
 	b.pending = request{}
 	b.mu.Unlock()
+
 	if desired == nil {
 		return nil
 	}
+
 	ctx = context.WithoutCancel(ctx)
 	err := b.reconcile(ctx, *desired, r)
 	if err == nil && b.drainEnded(*desired) {
 		// A server without connections is removed immediately, so that the removal is complete when the request returns.
-		b.mu.Lock()
-		desired = b.desired
-		b.mu.Unlock()
-		err = b.reconcile(ctx, *desired, request{})
+		err = b.reconcile(ctx, *b.latestDesired(), request{})
 	}
+
 	if err != nil {
 		b.counters.Failed()
 	}
@@ -66,7 +67,7 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	if err != nil {
 		return b.unavailable(desired, err)
 	}
-	if err := b.ownership.load(); err != nil {
+	if err := b.ledger.load(); err != nil {
 		return err
 	}
 
@@ -79,6 +80,7 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 		return b.unavailable(desired, err)
 	}
 	seen.version = version
+
 	if b.tookOver && b.lastApplied == nil && b.policy == drift.Report {
 		// The previous agent had the same desired state, so any difference is drift.
 		b.lastApplied = maps.Clone(seen.desired)
@@ -88,23 +90,16 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	// Record which services are ours before they are in the table. After a crash in between, the next agent still knows
 	// them as its own. Services that cannot be recorded are not written.
 	ours := b.toRecord(seen, r.undo)
-	unrecorded := b.ownership.record(ours, seen.standby)
-	goal := seen.desired.Part(services...)
-	if b.policy == drift.Report && !r.undo.all {
-		goal = b.withForeignChanges(seen, services, r.undo)
-	}
-	now := time.Now()
-	b.retiring.update(b.observed.keys, seen, desired, now)
-	b.retiring.keep(goal, seen.table, services, now)
+	recordErr := b.ledger.record(ours, seen.standby)
 
 	// Write and read back.
-	seen, left, err := b.write(ctx, seen, services, b.ownership.partOf(goal))
-	if unrecorded != nil {
+	goal := b.goalOf(desired, seen, services, r.undo)
+	seen, left, err := b.write(ctx, seen, services, goal)
+	if recordErr != nil {
 		for _, key := range services {
-			if _, should := ours[key]; should && !b.ownership.has(key) {
+			if _, needed := ours[key]; needed && !b.ledger.has(key) {
 				left[key] = true
-				of := &spec.ObjectError{Kind: spec.KindVirtualServer, Name: seen.names[key], Err: unrecorded}
-				err = errors.Join(err, of)
+				err = errors.Join(err, &spec.ObjectError{Kind: spec.KindVirtualServer, Name: seen.names[key], Err: recordErr})
 			}
 		}
 	}
@@ -116,28 +111,65 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	b.watch.Passed(func(d spec.Drift) bool { return r.changed.has(d.Name) }, seen.drift(), seen.repaired)
 	b.publishStates(r.changed, part, seen)
 
-	// Remove deleted services from the ledger.
-	gone := seen.services
-	if !seen.isPart() {
-		gone = b.ownership.services()
-	}
-	cleanupFailure := b.ownership.forgetGone(b.ownership.keepReserved(gone, seen.standby, seen.table), seen.desired, seen.table)
-	b.cleanupFailure.Set(errors.Join(cleanupFailure, b.endDrains(desired, seen.table)))
-	b.forgetAdopted()
+	b.cleanUp(desired, seen)
 	b.publishDrains(r.changed)
 	b.loadModules(ctx, desired)
 	return err
 }
 
-// widen adds to a request what every pass examines: services that failed, drains and slow starts. If the last pass failed
-// for a reason other than individual services, or a former endpoint has expired, the pass compares the whole table.
-func (b *Balancer) widen(r *request, desired spec.Desired) {
-	failed := !onlyObjectErrors(b.failure.Err()) || b.cleanupFailure.Err() != nil
-	unknown := b.lastApplied == nil || b.writesUnread || b.observed.version == ""
-	expiry, retires := b.retiring.next()
-	if r.wholeTable || failed || unknown || retires && !time.Now().Before(expiry) {
-		r.wholeTable, r.changed = true, scope{all: true}
+// goalOf returns what to write of these services: their desired form, with the external changes that the drift policy
+// preserves and the former endpoints that are still retiring. It notes the endpoints that begin or cease to retire.
+func (b *Balancer) goalOf(desired spec.Desired, seen observation, services []ipvs.ServiceKey, undo scope) ipvs.Table {
+	goal := seen.desired.Part(services...)
+	if b.policy == drift.Report && !undo.all {
+		goal = b.withForeignChanges(seen, services, undo)
 	}
+
+	now := time.Now()
+	b.retiring.update(b.observed.keys, seen, desired, now)
+	b.retiring.keep(goal, seen.table, services, now)
+
+	return b.ledger.partOf(goal)
+}
+
+// cleanUp deletes the records of the services and drained servers that have left the table.
+func (b *Balancer) cleanUp(desired spec.Desired, seen observation) {
+	candidates := seen.services
+	if !seen.isPart() {
+		candidates = b.ledger.services()
+	}
+	candidates = b.ledger.keepReserved(candidates, seen.standby, seen.table)
+
+	ledgerErr := b.ledger.forgetGone(candidates, seen.desired, seen.table)
+	drainsErr := b.endDrains(desired, seen.table)
+	b.cleanupFailure.Set(errors.Join(ledgerErr, drainsErr))
+	b.forgetAdopted()
+}
+
+// needsWholeTable reports whether a pass must compare the whole table, whatever was requested.
+func (b *Balancer) needsWholeTable() bool {
+	// Such a failure does not name the virtual servers that have to be retried.
+	if !onlyObjectErrors(b.failure.Err()) || b.cleanupFailure.Err() != nil {
+		return true
+	}
+
+	// A partial pass decides by the last observation, which must therefore match the kernel's table.
+	if b.lastApplied == nil || b.writesUnread || b.observed.version == "" {
+		return true
+	}
+
+	// A former endpoint belongs to no virtual server, so no partial pass would remove it when it expires.
+	expiry, retires := b.retiring.next()
+	return retires && !time.Now().Before(expiry)
+}
+
+// widen adds to a request what every pass examines: services that failed, drains and slow starts.
+func (b *Balancer) widen(r *request, desired spec.Desired) {
+	if r.wholeTable || b.needsWholeTable() {
+		r.wholeTable = true
+		r.changed = scope{all: true}
+	}
+
 	r.retry.add(named(slices.Collect(maps.Keys(b.observed.degraded))...))
 	r.changed.add(r.retry)
 	r.changed.add(r.undo)
@@ -155,6 +187,7 @@ func (b *Balancer) observe(
 		if err != nil {
 			return observation{}, nil, err
 		}
+
 		seen = b.decide(desired, observation{table: table, stats: stats, at: time.Now(), states: b.observed.states})
 		all := maps.Clone(table)
 		maps.Copy(all, seen.desired)
@@ -171,6 +204,7 @@ func (b *Balancer) observe(
 		}
 		last = last.withServices(draining, read, stats)
 	}
+
 	seen = b.decide(desired, last)
 	services = r.toWrite(last.of(b.lastApplied), seen)
 	if len(services) == 0 {
@@ -186,6 +220,7 @@ func (b *Balancer) observe(
 	if err != nil {
 		return observation{}, nil, err
 	}
+
 	if maps.EqualFunc(read, last.table.Part(services...), ipvs.Service.Equal) {
 		return seen.withServices(services, read, stats), services, nil
 	}
@@ -198,18 +233,23 @@ func (r request) toWrite(lastApplied ipvs.Table, seen observation) []ipvs.Servic
 	services := map[ipvs.ServiceKey]bool{}
 	for key, service := range seen.desired {
 		name := seen.names[key]
-		if was, known := lastApplied[key]; !known || !was.Equal(service) || r.undo.has(name) || r.retry.has(name) {
+		was, known := lastApplied[key]
+		changed := !known || !was.Equal(service)
+		if changed || r.undo.has(name) || r.retry.has(name) {
 			services[key] = true
 		}
 	}
+
 	for key := range lastApplied {
 		if _, wanted := seen.desired[key]; !wanted {
 			services[key] = true
 		}
 	}
+
 	for key := range seen.standby.strays(seen.table) {
 		services[key] = true
 	}
+
 	return slices.SortedFunc(maps.Keys(services), ipvs.ServiceKey.Compare)
 }
 
@@ -217,21 +257,20 @@ func (r request) toWrite(lastApplied ipvs.Table, seen observation) []ipvs.Servic
 // was wrongly considered deleted would be recreated without its servers. So services that are desired, owned or in the last
 // table are also looked up by key.
 func (b *Balancer) readTable(ctx context.Context, last ipvs.Table) (ipvs.Table, ipvs.Stats, error) {
-	expected := maps.Clone(b.ownership.ours)
+	expected := maps.Clone(b.ledger.ours)
 	if expected == nil {
 		expected = map[ipvs.ServiceKey]bool{}
 	}
+
 	for key := range last {
 		expected[key] = true
 	}
-	b.mu.Lock()
-	desired := b.desired
-	b.mu.Unlock()
-	if desired != nil {
+	if desired := b.latestDesired(); desired != nil {
 		for _, v := range desired.VirtualServers {
 			expected[serviceKey(v)] = true
 		}
 	}
+
 	return b.kernel.Read(ctx, slices.Collect(maps.Keys(expected))...)
 }
 
@@ -240,17 +279,21 @@ func (b *Balancer) readTable(ctx context.Context, last ipvs.Table) (ipvs.Table, 
 func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	now := time.Now()
 	desired = b.withScriptWeights(desired, last.table)
-	states := last.states.next(desired, b.health, reading{last.table, last.stats, now})
+	states := last.states.next(desired, b.health, reading{table: last.table, stats: last.stats, at: now})
 	states.markFull(desired, b.full)
+
 	table := Compute(desired, states)
 	b.places.fill(table)
 	b.keepOrder(table)
+
+	// Services on standby have states too, so that a director already knows its servers when it takes over.
 	b.mu.Lock()
 	roles := b.roles
 	b.mu.Unlock()
 	waiting := standingBy(desired, roles, last.table)
 	waiting.addBarred(desired, b.barred)
 	maps.DeleteFunc(table, func(key ipvs.ServiceKey, _ ipvs.Service) bool { return waiting[key] != "" })
+
 	seen := last.withDesired(desired, states, table)
 	seen.standby = waiting
 	b.adopt(seen, desired, now)
@@ -283,17 +326,24 @@ func (b *Balancer) reportDrift(seen observation, services []ipvs.ServiceKey) {
 	if b.lastApplied == nil || unread {
 		return
 	}
+
 	strays := seen.standby.strays(seen.table.Part(services...))
+
 	fromApplied := differences(seen.table, b.lastApplied.Part(services...), seen.names)
+	fromApplied = append(fromApplied, strayDrift(strays, b.lastApplied, seen.names)...)
+
 	fromDesired := differences(seen.table, seen.desired.Part(services...), seen.names)
-	b.watch.Notice(append(fromApplied, strayDrift(strays, b.lastApplied, seen.names)...),
-		append(fromDesired, strayDrift(strays, nil, seen.names)...), b.policy)
+	fromDesired = append(fromDesired, strayDrift(strays, nil, seen.names)...)
+
+	b.watch.Notice(fromApplied, fromDesired, b.policy)
 }
 
 // withForeignChanges returns what to write of these services under the policy drift.Report: foreign changes stay,
 // except in the virtual servers in undo.
 func (b *Balancer) withForeignChanges(seen observation, services []ipvs.ServiceKey, undo scope) ipvs.Table {
-	goal := keepForeign(b.lastApplied, b.ownership.partOf(seen.table).Part(services...), seen.desired.Part(services...))
+	actual := b.ledger.partOf(seen.table).Part(services...)
+	goal := keepForeign(b.lastApplied, actual, seen.desired.Part(services...))
+
 	for _, key := range services {
 		if service, wanted := seen.desired[key]; wanted && undo.has(seen.names[key]) {
 			goal[key] = service
@@ -314,13 +364,16 @@ func (b *Balancer) recordApplied(seen observation, services []ipvs.ServiceKey, l
 			}
 		}
 	}
+
 	for _, key := range services {
 		service, wanted := seen.desired[key]
 		was, known := b.lastApplied[key]
+
 		switch {
 		case left[key] && wanted && known:
 			b.lastApplied[key] = appliedPart(was, seen.table[key], service)
 		case left[key]:
+			// The service is still to be added or deleted, so its entry stays as it was.
 		case wanted:
 			b.lastApplied[key] = service
 		default:

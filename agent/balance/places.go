@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
@@ -38,7 +39,9 @@ type places struct {
 func (p *places) concern(d spec.Desired, changed []string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.zero) > 0 || slices.ContainsFunc(changed, func(name string) bool { return placement(d.VirtualServers[name]) != nil })
+
+	usesMH := func(name string) bool { return placement(d.VirtualServers[name]) != nil }
+	return len(p.zero) > 0 || slices.ContainsFunc(changed, usesMH)
 }
 
 // update takes a new desired state. It writes to the disk only if a server has changed to or from weight 0.
@@ -47,8 +50,11 @@ func (p *places) update(d spec.Desired) (err error) {
 	if p.weights == nil {
 		err = p.load()
 	}
-	before, stored := p.weights, p.zero
-	p.weights, p.zero = map[ipvs.ServiceKey]map[netip.AddrPort]uint32{}, nil
+
+	before := p.weights
+	stored := p.zero
+	p.weights = map[ipvs.ServiceKey]map[netip.AddrPort]uint32{}
+	p.zero = nil
 	for name, v := range d.VirtualServers {
 		if placement(v) != nil {
 			p.add(serviceKey(v), d.RealServers[name], d.Drains[name], before[serviceKey(v)])
@@ -56,6 +62,7 @@ func (p *places) update(d spec.Desired) (err error) {
 	}
 	zero := p.zero
 	p.mu.Unlock()
+
 	if p.disk != nil && !maps.Equal(placeSet(zero), placeSet(stored)) {
 		return p.disk.Set(zero...)
 	}
@@ -75,6 +82,7 @@ func (p *places) load() (err error) {
 	if p.disk != nil {
 		p.zero, err = p.disk.Entries()
 	}
+
 	for _, e := range p.zero {
 		if p.weights[e.Service] == nil {
 			p.weights[e.Service] = map[netip.AddrPort]uint32{}
@@ -97,16 +105,16 @@ func (p *places) add(key ipvs.ServiceKey, servers map[netip.AddrPort]spec.RealSe
 	for address, server := range servers {
 		weights[address] = uint32(server.Weight)
 	}
+
 	highest := slices.Max(slices.AppendSeq([]uint32{1}, maps.Values(weights)))
 	for address, weight := range weights {
 		if weight != 0 {
 			continue
 		}
-		if weights[address] = before[address]; before[address] == 0 {
-			weights[address] = highest
-		}
-		p.zero = append(p.zero, Place{key, address, weights[address]})
+		weights[address] = cmp.Or(before[address], highest)
+		p.zero = append(p.zero, Place{Service: key, Server: address, Weight: weights[address]})
 	}
+
 	p.weights[key] = weights
 }
 
@@ -114,6 +122,7 @@ func (p *places) add(key ipvs.ServiceKey, servers map[netip.AddrPort]spec.RealSe
 func (p *places) fill(table ipvs.Table) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for key, service := range table {
 		if service.Placement == nil {
 			continue

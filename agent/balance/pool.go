@@ -9,6 +9,10 @@ import (
 
 // poolState records which servers of a virtual server get traffic. The order of preference is healthy primary servers,
 // healthy backup servers, failing servers (fail open), and the sorry server.
+//
+// Each pass computes it anew from a count of the servers, in next. The previous state decides only within a quorum's
+// hysteresis and while first checks are pending. At most one tier fails open. While the sorry server is in use, none does,
+// and no backup server is active.
 type poolState struct {
 	// Each quorum has its own hysteresis. primaries counts the healthy primary servers, passing adds the backup servers
 	// in use, and health adds the servers that fail open. health is the state of the virtual server.
@@ -52,43 +56,66 @@ func (p poolState) usesSorryServer(v *spec.VirtualServer) bool {
 
 // excludes reports whether a server gets no traffic even if it is healthy.
 func (p poolState) excludes(v *spec.VirtualServer, server spec.RealServer) bool {
-	return p.usesSorryServer(v) || server.Backup && !p.backupsActive
+	isUnusedBackup := server.Backup && !p.backupsActive
+	return isUnusedBackup || p.usesSorryServer(v)
 }
 
 // forces reports whether a server gets traffic even if it is unhealthy.
 func (p poolState) forces(server spec.RealServer, state serverState) bool {
-	return p.open == tierOf(server) && !state.idle && (!state.newcomer || p.onlyNewcomers)
+	// Failing open overrides only the check, and not a drain or weight 0.
+	if p.open != tierOf(server) || state.idle {
+		return false
+	}
+
+	// A newcomer failed while other servers passed the same check, so the check is probably right about it.
+	return !state.newcomer || p.onlyNewcomers
 }
 
 // next returns the state of the pool for a new count of its servers.
 func (p poolState) next(v *spec.VirtualServer, c poolCount) poolState {
 	next := poolState{primaries: c.primary.weights.health(v.Quorum, p.primaries)}
+
+	// Backup servers count only while the primary servers are known to be below quorum.
 	var backups quorumCount
 	if next.primaries == spec.Unhealthy {
 		backups = c.backup.weights
 	}
-	inUse := quorumCount{c.primary.weights.healthy + backups.healthy, c.primary.weights.unknown + backups.unknown}
+	inUse := quorumCount{
+		healthy: c.primary.weights.healthy + backups.healthy,
+		unknown: c.primary.weights.unknown + backups.unknown,
+	}
 	next.passing = inUse.health(v.Quorum, p.passing)
 	next.health = next.passing
 
 	// Backup servers that restore the quorum are better than failing servers. They fail open themselves only when
 	// there is no primary server to send to.
 	primary, backup := c.primary.candidates(), c.backup.candidates()
-	restored := backups != quorumCount{} && next.passing != spec.Unhealthy
+	backupsRestoreQuorum := backups != quorumCount{} && next.passing != spec.Unhealthy
 	switch {
 	case primary.servers == 0 && backup.failsOpen(v.FailOpen, p.open == backupTier):
-		next.open, next.onlyNewcomers = backupTier, c.backup.established.servers == 0
+		next.open = backupTier
+		next.onlyNewcomers = c.backup.established.servers == 0
 		next.health = quorumCount{healthy: backup.totalWeight}.health(v.Quorum, p.health)
-	case !restored && primary.failsOpen(v.FailOpen, p.open == primaryTier):
-		next.open, next.onlyNewcomers = primaryTier, c.primary.established.servers == 0
+
+	case !backupsRestoreQuorum && primary.failsOpen(v.FailOpen, p.open == primaryTier):
+		next.open = primaryTier
+		next.onlyNewcomers = c.primary.established.servers == 0
 		next.health = quorumCount{healthy: primary.totalWeight + backups.healthy}.health(v.Quorum, p.health)
 	}
 	next.backupsActive = backups.healthy > 0 || next.open == backupTier
+
+	// If all of these together miss the quorum, the sorry server replaces them.
 	if next.usesSorryServer(v) {
-		next.open, next.backupsActive = noTier, false
+		next.open = noTier
+		next.backupsActive = false
 	}
+
+	// After a restart, servers that were failing open count as healthy because they are in the table. So the quorum by
+	// itself does not show that any check passes.
 	next.anyPasses = primary.passing+backup.passing > 0
-	next.lastResort = next.failingOpen() && next.health == spec.Healthy && (next.passing != spec.Healthy || !next.anyPasses)
+	upByChecks := next.passing == spec.Healthy && next.anyPasses
+	next.lastResort = next.failingOpen() && next.health == spec.Healthy && !upByChecks
+
 	return next
 }
 
@@ -96,11 +123,15 @@ func (p poolState) next(v *spec.VirtualServer, c poolCount) poolState {
 func poolInTable(v spec.VirtualServer, servers map[netip.AddrPort]spec.RealServer, actual ipvs.Service) poolState {
 	health := serviceHealthInTable(v, actual)
 	p := poolState{primaries: health, passing: health, health: health}
+
+	// A backup server has a weight only while the primary servers are below quorum.
 	for address, destination := range actual.Destinations {
 		if destination.Weight > 0 && servers[address].Backup {
-			p.primaries, p.backupsActive = spec.Unhealthy, true
+			p.primaries = spec.Unhealthy
+			p.backupsActive = true
 		}
 	}
+
 	return p
 }
 
@@ -125,10 +156,12 @@ func (c *poolCount) add(of tier, weight int, state serverState) {
 	if weight == 0 {
 		return
 	}
+
 	t := &c.primary
 	if of == backupTier {
 		t = &c.backup
 	}
+
 	t.weights = t.weights.add(weight, state.health)
 	if state.newcomer {
 		t.newcomers.add(weight, state)
@@ -143,6 +176,7 @@ type serverCount struct{ servers, passing, unknown, totalWeight int }
 func (t *serverCount) add(weight int, state serverState) {
 	t.totalWeight += weight
 	t.servers++
+
 	switch {
 	case state.health == spec.HealthUnknown:
 		t.unknown++
@@ -152,8 +186,8 @@ func (t *serverCount) add(weight int, state serverState) {
 }
 
 // failsOpen reports whether too few servers pass. While that depends on pending first checks, the result is unchanged.
-func (t serverCount) failsOpen(f *spec.FailOpen, before bool) bool {
-	if before {
+func (t serverCount) failsOpen(f *spec.FailOpen, wasOpen bool) bool {
+	if wasOpen {
 		return f.Applies(t.passing, t.servers)
 	}
 	return f.Applies(t.passing+t.unknown, t.servers)
@@ -179,6 +213,7 @@ func (c quorumCount) health(q spec.Quorum, before spec.Health) spec.Health {
 	if before == spec.Healthy {
 		needed = max(1, q.Weight-q.Hysteresis)
 	}
+
 	switch {
 	case c.healthy >= needed:
 		return spec.Healthy
@@ -202,6 +237,7 @@ func serviceHealthInTable(v spec.VirtualServer, actual ipvs.Service) spec.Health
 	if v.SorryServer != nil && actual.Destinations[v.SorryServer.AddrPort()].Weight > 0 {
 		return spec.Unhealthy
 	}
+
 	for _, destination := range actual.Destinations {
 		if destination.Weight > 0 {
 			return spec.Healthy

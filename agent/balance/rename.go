@@ -11,17 +11,21 @@ import (
 func (b *Balancer) applyRenames(s scope, desired spec.Desired) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for name := range within(s, desired.VirtualServers) {
 		former := b.formerName(name)
 		if former == "" {
 			continue
 		}
+
 		key := b.observed.keys[former]
 		b.observed.keys[name], b.observed.names[key] = key, name
 		delete(b.observed.keys, former)
 		b.observed.states.rename(former, name)
+
 		b.observed.degraded = maps.Clone(b.observed.degraded) // readers share it
 		moveKey(b.observed.degraded, former, name)
+
 		moveKey(b.announced.services, former, name)
 		moveKey(b.announced.servers, former, name)
 		moveKey(b.announced.drains, former, name)
@@ -33,6 +37,7 @@ func (b *Balancer) formerName(name string) string {
 	if _, known := b.observed.keys[name]; known || b.desired == nil {
 		return ""
 	}
+
 	former := b.desired.RenamedFrom(spec.KindVirtualServer, name)
 	if _, known := b.observed.keys[former]; !known {
 		return ""

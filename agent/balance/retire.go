@@ -25,9 +25,13 @@ func (r retiring) update(before map[string]ipvs.ServiceKey, seen observation, de
 			r[former] = now.Add(desired.AnycastAddresses[anycast].WithdrawDelay.Std())
 		}
 	}
+
 	maps.DeleteFunc(r, func(key ipvs.ServiceKey, until time.Time) bool {
+		inUseAgain := seen.names[key] != ""
+
 		// Only a pass that reads the whole table can remove an expired endpoint.
-		return seen.names[key] != "" || !seen.isPart() && !now.Before(until)
+		removable := !seen.isPart() && !now.Before(until)
+		return inUseAgain || removable
 	})
 }
 

@@ -11,6 +11,9 @@ import (
 )
 
 // states holds the state of services and real servers between passes. The zero value is empty.
+//
+// Each pass derives new states from the previous ones with next, and publishes them as part of its observation. From then
+// on readers share the inner maps, so a virtual server's entries are only ever replaced as a whole.
 type states struct {
 	servers spec.Servers[serverState]
 	// services has the health of each service, and which of its servers get traffic.
@@ -22,6 +25,10 @@ type states struct {
 }
 
 // serverState is the state of a real server between passes.
+//
+// It starts as firstState, and changes with each check result in after. Three changes are final: a known health never
+// becomes unknown, a server that has joined stays joined, and one that has passed is never a newcomer again. A healthy
+// server has always joined.
 type serverState struct {
 	// health is spec.Healthy or spec.Unhealthy by the last check that decided, or by what the kernel's table implied.
 	// It is spec.HealthUnknown before both.
@@ -59,15 +66,19 @@ func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Heal
 		services:   make(map[string]poolState, len(desired.VirtualServers)),
 		slowStarts: spec.Servers[slowStart]{},
 	}
+
 	counts := make(map[string]poolCount, len(desired.VirtualServers))
 	for name, servers := range desired.RealServers {
 		next.servers[name], counts[name] = s.nextOf(name, servers, desired, health, r, next.slowStarts)
 	}
+
+	// A server that is being removed keeps its state, in case it is configured again before it is gone.
 	for key, drain := range next.drains.All() {
 		if state, known := s.servers.Get(key); known && !drain.ended {
-			next.servers.Put(key, state) // for a server that comes back before it is gone
+			next.servers.Put(key, state)
 		}
 	}
+
 	for name, v := range desired.VirtualServers {
 		was, known := s.services[name]
 		if !known {
@@ -76,6 +87,7 @@ func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Heal
 		next.services[name] = was.next(&v, counts[name])
 		next.joinForced(name, desired.RealServers[name])
 	}
+
 	return next
 }
 
@@ -85,6 +97,7 @@ func (s states) joinForced(name string, servers map[netip.AddrPort]spec.RealServ
 	if !pool.failingOpen() {
 		return
 	}
+
 	for address, server := range servers {
 		if state := s.servers[name][address]; pool.forces(server, state) {
 			state.joined = true
@@ -99,72 +112,81 @@ func (s states) nextOf(
 	name string, servers map[netip.AddrPort]spec.RealServer, desired spec.Desired, health func(spec.ServerKey) spec.Health,
 	r reading, slowStarts spec.Servers[slowStart],
 ) (next map[netip.AddrPort]serverState, count poolCount) {
-	next = make(map[netip.AddrPort]serverState, len(servers))
 	v := desired.VirtualServers[name]
-	before, starting, drains := s.servers[name], s.slowStarts[name], desired.Drains[name]
+	drains := desired.Drains[name]
+	previous := s.servers[name]
+	previousStarts := s.slowStarts[name]
 	pool, serviceKnown := s.services[name]
 	service, inTable := r.table[serviceKey(v)]
-	working := pool.anyPasses || !serviceKnown && serviceHealthInTable(v, service) == spec.Healthy
+
+	history := serviceHistory{actual: service, inherited: inTable && !serviceKnown, working: pool.anyPasses}
+	if !serviceKnown {
+		history.working = serviceHealthInTable(v, service) == spec.Healthy
+	}
+
+	next = make(map[netip.AddrPort]serverState, len(servers))
 	for address, server := range servers {
 		key := spec.ServerKey{VirtualServer: name, Address: address}
 		checked := checkedHealth(&v, server, key, health)
-		state, known := before[address]
-		if !known {
-			state = firstState(v, server, service, inTable, address, serviceKnown)
-			state.newcomer = working && !hasServed(&v, service, address)
-			if inTable && !serviceKnown && state.health == spec.HealthUnknown && checked == spec.AssumedHealthy {
-				state.health = spec.Unhealthy // the previous process had a reason to omit it
-			}
-		}
-
-		// A slow start begins when the server becomes healthy or takes connections again. One that was failing open
-		// already carries its full load.
 		weight := server.Weight
 		if _, drained := drains[address]; drained {
 			weight = 0
 		}
-		start, starts := starting[address]
-		wasIdle := state.idle
+
+		was, known := previous[address]
+		if !known {
+			was = history.firstState(&v, address, server, checked)
+		}
+		state := was.after(checked)
 		state.idle = weight == 0
-		recovers := checked == spec.Healthy && state.health != spec.Healthy
-		if recovers && !pool.forces(server, state) || wasIdle && !state.idle {
-			start, starts = slowStart{since: r.at}, true
-		}
-		state = state.after(checked)
 		next[address] = state
-		if starts && state.health == spec.Healthy {
-			if start, starts = start.grow(r.at, v.Resolve(server).SlowStart.Std(), server.Weight); starts {
-				slowStarts.Put(key, start)
-			}
-		}
 		count.add(tierOf(server), weight, state)
+
+		// A slow start begins when the server becomes healthy or takes connections again. One that was failing open
+		// already carries its full load.
+		becomesHealthy := checked == spec.Healthy && was.health != spec.Healthy
+		carriesLoad := pool.forces(server, was) && !state.idle
+		recovers := becomesHealthy && !carriesLoad
+		resumes := was.idle && !state.idle
+
+		start, ramping := previousStarts[address]
+		if recovers || resumes {
+			start, ramping = slowStart{since: r.at}, true
+		}
+		if !ramping || state.health != spec.Healthy {
+			continue
+		}
+		if grown, ongoing := start.grow(r.at, v.Resolve(server).SlowStart.Std(), server.Weight); ongoing {
+			slowStarts.Put(key, grown)
+		}
 	}
+
 	return next, count
 }
 
 // after returns the state after a check result.
 func (s serverState) after(checked spec.Health) serverState {
-	s.checked, s.suspected = checked != spec.HealthUnknown, checked == spec.SuspectedUnhealthy
-	s.newcomer = s.newcomer && checked != spec.Healthy && checked != spec.AssumedHealthy
+	s.checked = checked != spec.HealthUnknown
+	s.suspected = checked == spec.SuspectedUnhealthy
+	if checked == spec.Healthy || checked == spec.AssumedHealthy {
+		s.newcomer = false
+	}
+
+	// A suspicion or an assumption decides only if nothing else is known. It must not overturn what the kernel's table
+	// implied, or one lost packet after a restart would remove a working server.
 	switch {
 	case checked == spec.Healthy, checked == spec.Unhealthy:
 		s.health = checked
 	case checked == spec.SuspectedUnhealthy && s.health == spec.HealthUnknown:
-		s.health = spec.Unhealthy // otherwise it is unchanged
+		s.health = spec.Unhealthy
 	case checked == spec.AssumedHealthy && s.health == spec.HealthUnknown:
 		s.health = spec.Healthy
 	}
-	s.joined = s.joined || s.health == spec.Healthy
-	return s
-}
 
-// tableHealth returns the health from which the table is computed. A server that has never been healthy is not added as an
-// unhealthy one.
-func (s serverState) tableHealth() spec.Health {
-	if s.health == spec.Unhealthy && !s.joined {
-		return spec.HealthUnknown
+	if s.health == spec.Healthy {
+		s.joined = true
 	}
-	return s.health
+	return s
 }
 
 // checkedHealth returns the result of a server's check. A server without a check is healthy.
@@ -177,30 +199,54 @@ func checkedHealth(
 	return health(key)
 }
 
-// firstState returns the state of a new server until its check has a result: its state in the kernel's table, or else its
-// initial state. If the service is also new to this process, a server that is missing from the table was removed by the
-// previous process, and stays out regardless of its initial state.
-func firstState(
-	v spec.VirtualServer, server spec.RealServer, service ipvs.Service, inTable bool, address netip.AddrPort,
-	serviceKnown bool,
-) serverState {
-	if destination, in := service.Destinations[address]; in {
-		return stateInTable(v, server, destination)
+// serviceHistory is what is known about a service when one of its servers is seen for the first time.
+type serviceHistory struct {
+	// actual is the service in the kernel's table, or the zero value.
+	actual ipvs.Service
+	// inherited is set if the service is in the table but new to this process, as after a restart or an adoption.
+	inherited bool
+	// working is set if a server passed its check in the last pass or, without such a pass, has a weight in the table.
+	working bool
+}
+
+// firstState returns the state of a new server before its check result is counted: what the kernel's table implies, or
+// else its configured initial state.
+func (h serviceHistory) firstState(v *spec.VirtualServer, address netip.AddrPort, server spec.RealServer, checked spec.Health) serverState {
+	var state serverState
+	destination, inTable := h.actual.Destinations[address]
+
+	switch {
+	case inTable:
+		state = stateInTable(v, server, destination)
+
+	case h.inherited:
+		// The previous process had a reason to omit the server. Neither its initial state nor an assumption brings it
+		// back.
+		if checked == spec.AssumedHealthy {
+			state.health = spec.Unhealthy
+		}
+
+	case v.Resolve(server).InitialState == spec.InitialUp:
+		state = serverState{health: spec.Healthy, joined: true}
 	}
-	if v.Resolve(server).InitialState == spec.InitialUp && (serviceKnown || !inTable) {
-		return serverState{health: spec.Healthy, joined: true}
-	}
-	return serverState{}
+
+	state.newcomer = h.working && !hasServed(v, h.actual, address)
+	return state
 }
 
 // hasServed reports whether the kernel's table shows that a server gets traffic, or once did.
 func hasServed(v *spec.VirtualServer, service ipvs.Service, address netip.AddrPort) bool {
-	destination, in := service.Destinations[address]
-	return destination.Weight > 0 || in && !v.KeepsPlaces()
+	destination, inTable := service.Destinations[address]
+
+	// With mh-fallback, even a server that has failed from the start is in the table.
+	if v.KeepsPlaces() {
+		return destination.Weight > 0
+	}
+	return inTable
 }
 
 // stateInTable returns what a destination in the kernel's table implies of its server.
-func stateInTable(v spec.VirtualServer, server spec.RealServer, destination ipvs.Destination) serverState {
+func stateInTable(v *spec.VirtualServer, server spec.RealServer, destination ipvs.Destination) serverState {
 	// Weight 0 means unhealthy where unhealthy servers are quiesced. A configured weight of 0 looks the same, but then it
 	// makes no difference.
 	if action, _ := v.FailureAction(server); destination.Weight == 0 && action == spec.Quiesce {
@@ -248,13 +294,15 @@ type slowStart struct {
 // slowStartStep is the interval between weight updates in a slow start.
 const slowStartStep = time.Second
 
-// grow advances a slow start. The weight rises linearly from 1 to the full weight, at which point starts is false.
-func (s slowStart) grow(now time.Time, duration time.Duration, full int) (_ slowStart, starts bool) {
-	passed := now.Sub(s.since)
-	if full <= 1 || passed >= duration {
+// grow advances a slow start. The weight rises linearly from 1 to the full weight, at which point ongoing is false.
+func (s slowStart) grow(now time.Time, duration time.Duration, full int) (_ slowStart, ongoing bool) {
+	elapsed := now.Sub(s.since)
+	if full <= 1 || elapsed >= duration {
 		return slowStart{}, false
 	}
-	s.weight = 1 + int(int64(full-1)*int64(max(0, passed)/time.Millisecond)/int64(duration/time.Millisecond))
+
+	gained := int64(full-1) * max(0, elapsed).Milliseconds() / duration.Milliseconds()
+	s.weight = 1 + int(gained)
 	return s, true
 }
 
@@ -269,44 +317,64 @@ func (b *Balancer) withScriptWeights(desired spec.Desired, table ipvs.Table) spe
 	if b.weights == nil {
 		return desired
 	}
-	all, shared := desired.RealServers, true
+
+	// The maps of the desired state are shared, so they are copied on the first change.
+	copied := false
 	for name, v := range desired.VirtualServers {
-		var servers map[netip.AddrPort]spec.RealServer // copied on the first change
-		for address, server := range desired.RealServers[name] {
-			weight := server.Weight
-			if hasScriptWeight(v, server) {
-				actual := table[serviceKey(v)].Destinations[address]
-				weight = b.scriptWeight(spec.ServerKey{VirtualServer: name, Address: address}, weight, actual)
-			}
-			if weight == server.Weight {
-				continue
-			}
-			if servers == nil {
-				servers = maps.Clone(desired.RealServers[name])
-			}
-			server.Weight = weight
-			servers[address] = server
+		servers := b.reweighted(name, v, desired.RealServers[name], table)
+		if servers == nil {
+			continue
 		}
-		if servers != nil {
-			if shared {
-				all, shared = maps.Clone(all), false
-			}
-			all[name] = servers
+
+		if !copied {
+			desired.RealServers = maps.Clone(desired.RealServers)
+			copied = true
 		}
+		desired.RealServers[name] = servers
 	}
-	desired.RealServers = all
+
 	return desired
 }
 
-func (b *Balancer) scriptWeight(key spec.ServerKey, own int, actual ipvs.Destination) int {
-	healthy := b.health(key) == spec.Healthy // read before the weight, because a first result sets both
+// reweighted returns a copy of a virtual server's real servers with the weights from their check scripts, or nil if all
+// have their configured weights.
+func (b *Balancer) reweighted(
+	name string, v spec.VirtualServer, servers map[netip.AddrPort]spec.RealServer, table ipvs.Table,
+) (changed map[netip.AddrPort]spec.RealServer) {
+	for address, server := range servers {
+		if !hasScriptWeight(v, server) {
+			continue
+		}
+
+		actual := table[serviceKey(v)].Destinations[address]
+		weight := b.scriptWeight(spec.ServerKey{VirtualServer: name, Address: address}, server.Weight, actual)
+		if weight == server.Weight {
+			continue
+		}
+
+		if changed == nil {
+			changed = maps.Clone(servers)
+		}
+		server.Weight = weight
+		changed[address] = server
+	}
+
+	return changed
+}
+
+// scriptWeight returns the weight of a server whose check script may set one.
+func (b *Balancer) scriptWeight(key spec.ServerKey, configured int, actual ipvs.Destination) int {
+	// A first result sets both the health and the weight. If it arrived between the two reads in the opposite order, the
+	// script would seem to have passed without setting a weight.
+	healthy := b.health(key) == spec.Healthy
 	if weight, ok := b.weights(key); ok {
 		return weight
 	}
+
 	if !healthy && actual.Weight > 0 {
 		return int(actual.Weight)
 	}
-	return own
+	return configured
 }
 
 // hasScriptWeight reports whether a server's check script sets its weight.

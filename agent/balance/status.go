@@ -61,7 +61,9 @@ func (b *Balancer) ServerStatus(key spec.ServerKey) (_ spec.VirtualServerStatus,
 	if !ok {
 		return spec.VirtualServerStatus{}, false
 	}
-	desired.RealServers, desired.Drains = onlyServer(desired.RealServers, key), onlyServer(desired.Drains, key)
+
+	desired.RealServers = onlyServer(desired.RealServers, key)
+	desired.Drains = onlyServer(desired.Drains, key)
 	return b.serviceStatuses(desired, seen)[key.VirtualServer], true
 }
 
@@ -97,6 +99,7 @@ func (b *Balancer) Recovered(name string) bool {
 	if !ok || seen.degraded[name] != "" {
 		return false
 	}
+
 	v := desired.VirtualServers[name]
 	for address, server := range desired.RealServers[name] {
 		key := spec.ServerKey{VirtualServer: name, Address: address}
@@ -114,6 +117,7 @@ func (b *Balancer) currentPool(name string) poolState {
 	if !ok {
 		return poolState{}
 	}
+
 	desired = b.withScriptWeights(desired, seen.table)
 	v := desired.VirtualServers[name]
 	var count poolCount
@@ -122,6 +126,7 @@ func (b *Balancer) currentPool(name string) poolState {
 		state := seen.states.server(key).after(checkedHealth(&v, server, key, b.health))
 		count.add(tierOf(server), activeWeight(desired, key, server), state)
 	}
+
 	return seen.states.services[name].next(&v, count)
 }
 
@@ -129,12 +134,11 @@ func (b *Balancer) currentPool(name string) poolState {
 // considers all virtual servers, because hooks may move any address. Before the desired state is set, it returns no names
 // and awaited is true.
 func (b *Balancer) Awaited(addresses []netip.Addr) (virtualServers []string, awaited bool) {
-	b.mu.Lock()
-	desired := b.desired
-	b.mu.Unlock()
+	desired := b.latestDesired()
 	if desired == nil {
 		return nil, true
 	}
+
 	for name, v := range desired.VirtualServers {
 		if len(addresses) == 0 || slices.Contains(addresses, v.Address) {
 			if _, known := b.Service(name); !known {
@@ -142,6 +146,7 @@ func (b *Balancer) Awaited(addresses []netip.Addr) (virtualServers []string, awa
 			}
 		}
 	}
+
 	slices.Sort(virtualServers)
 	return virtualServers, len(virtualServers) > 0
 }
@@ -160,10 +165,13 @@ func (b *Balancer) currentOf(name string) (of spec.Desired, seen observation, ok
 	if b.desired == nil {
 		return spec.Desired{}, observation{}, false
 	}
+
 	of = b.desired.Of(name)
 	_, ok = of.VirtualServers[name]
 	seen = b.observed.part(named(name), of)
-	if former := b.formerName(name); former != "" { // no pass has processed the rename yet
+
+	// Until a pass has processed a rename, the states are under the former name.
+	if former := b.formerName(name); former != "" {
 		seen.states = b.observed.states.part([]string{former})
 		seen.states.rename(former, name)
 	}
@@ -178,27 +186,38 @@ func (b *Balancer) Refresh(ctx context.Context) {
 	default:
 		return
 	}
+
 	b.mu.Lock()
 	seen := b.observed
 	b.mu.Unlock()
 	if time.Since(seen.at) < maxAge {
 		return
 	}
-	version, err := b.kernel.Info(ctx)
-	if err == nil {
-		var table ipvs.Table
-		var stats ipvs.Stats
-		if table, stats, err = b.readTable(ctx, seen.table); err == nil {
-			seen.version, seen.reason, seen.table, seen.stats, seen.at = version, "", table, stats, time.Now()
-		}
-	}
-	if err != nil {
+
+	if err := b.reread(ctx, &seen); err != nil {
+		// A canceled request shows nothing about the kernel.
 		if ctx.Err() != nil {
 			return
 		}
 		seen.unreadable(err)
 	}
 	b.setObserved(seen)
+}
+
+// reread reads the whole table into an observation, which is unchanged after an error.
+func (b *Balancer) reread(ctx context.Context, seen *observation) error {
+	version, err := b.kernel.Info(ctx)
+	if err != nil {
+		return err
+	}
+	table, stats, err := b.readTable(ctx, seen.table)
+	if err != nil {
+		return err
+	}
+
+	seen.version, seen.reason = version, ""
+	seen.setTable(table, stats)
+	return nil
 }
 
 func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[string]spec.VirtualServerStatus {
@@ -216,14 +235,19 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 			Traffic:            traffic(seen.stats[serviceKey(v)].Traffic),
 			RealServers:        make(map[string]spec.RealServerStatus, len(desired.RealServers[name])),
 		}
+
 		statusOf := b.serverStatuses(name, v, &seen)
+		primariesDown := seen.states.services[name].primaries == spec.Unhealthy
 		for address, wanted := range desired.RealServers[name] {
 			server := statusOf(address, wanted)
 			service.RealServers[address.String()] = server
-			if server.Healthy && (!wanted.Backup || seen.states.services[name].primaries == spec.Unhealthy) {
+
+			countsForQuorum := !wanted.Backup || primariesDown
+			if server.Healthy && countsForQuorum {
 				service.LiveWeight += activeWeight(desired, spec.ServerKey{VirtualServer: name, Address: address}, wanted)
 			}
 		}
+
 		for address, d := range desired.Drains[name] {
 			server := service.RealServers[address.String()]
 			if d.Removes() {
@@ -233,6 +257,7 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 			server.ConnectionsLeft = connectionsLeft(v, seen.stats[serviceKey(v)].Destinations[address].Connections)
 			service.RealServers[address.String()] = server
 		}
+
 		services[name] = service
 	}
 	return services
@@ -244,12 +269,16 @@ func serviceState(name string, v spec.VirtualServer, seen observation) spec.Virt
 	state := spec.VirtualServerState{State: spec.ServiceDown, FailingOpen: pool.failingOpen(), BackupsActive: pool.backupsActive}
 	service, exists := seen.table[serviceKey(v)]
 	state.Standby = seen.standby[serviceKey(v)]
-	if (exists || state.Standby != "") && pool.health == spec.Healthy {
+
+	// A service on standby is absent from the table on purpose.
+	applied := exists || state.Standby != ""
+	if applied && pool.health == spec.Healthy {
 		state.State = spec.ServiceUp
 	}
 	if why := seen.degraded[name]; why != "" {
 		state.State, state.Reason = spec.ServiceDegraded, why
 	}
+
 	if v.SorryServer != nil {
 		state.SorryServer = service.Destinations[v.SorryServer.AddrPort()].Weight > 0
 	}
@@ -276,19 +305,25 @@ func fallbackWarnings(s spec.VirtualServerState) (all spec.Warnings) {
 // serverStatuses returns a function that reports the servers of one service, so that the service is looked up only once.
 func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *observation) func(netip.AddrPort, spec.RealServer) spec.RealServerStatus {
 	key := serviceKey(v)
-	destinations, counters := seen.table[key].Destinations, seen.stats[key].Destinations
-	pool, servers := seen.states.services[name], seen.states.servers[name]
+	destinations := seen.table[key].Destinations
+	counters := seen.stats[key].Destinations
+	pool := seen.states.services[name]
+	servers := seen.states.servers[name]
+
 	return func(address netip.AddrPort, wanted spec.RealServer) spec.RealServerStatus {
 		checked, reason := spec.Healthy, ""
 		if v.Resolve(wanted).HealthCheck != nil {
 			checked, reason = b.checks.Server(spec.ServerKey{VirtualServer: name, Address: address})
 		}
-		state, counted := servers[address].after(checked), counters[address]
+
+		state := servers[address].after(checked)
 		if state.health == spec.Unhealthy && !pool.forces(wanted, state) {
 			if action, why := v.FailureAction(wanted); action == spec.Remove {
 				reason = strings.TrimPrefix(reason+"; ", "; ") + "taken out of the table: " + why
 			}
 		}
+
+		counted := counters[address]
 		return spec.RealServerStatus{
 			RealServerState: spec.RealServerState{
 				Healthy: state.health == spec.Healthy, Weight: int(destinations[address].Weight), Reason: reason, Backup: wanted.Backup,
@@ -308,6 +343,7 @@ func (b *Balancer) Table(ctx context.Context) (spec.IPVSTable, error) {
 	if seen.version == "" {
 		return spec.IPVSTable{}, errors.New(seen.reason)
 	}
+
 	t := spec.IPVSTable{Services: make(map[string]spec.KernelService, len(seen.table))}
 	for key, reason := range seen.standby {
 		if t.Standby == nil {
@@ -315,6 +351,7 @@ func (b *Balancer) Table(ctx context.Context) (spec.IPVSTable, error) {
 		}
 		t.Standby[key.String()] = spec.StandbyService{VirtualServer: seen.names[key], Reason: reason}
 	}
+
 	for key, is := range seen.table {
 		counted := seen.stats[key]
 		service := spec.KernelService{
@@ -331,6 +368,7 @@ func (b *Balancer) Table(ctx context.Context) (spec.IPVSTable, error) {
 		}
 		t.Services[key.String()] = service
 	}
+
 	return t, nil
 }
 

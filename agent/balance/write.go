@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
@@ -22,35 +21,44 @@ func (b *Balancer) write(
 	ctx context.Context, seen observation, services []ipvs.ServiceKey, goal ipvs.Table,
 ) (_ observation, left map[ipvs.ServiceKey]bool, failure error) {
 	const attempts = 2
-	ops := ipvs.Diff(b.ownership.partOf(seen.table.Part(services...)), goal)
+
+	ops := ipvs.Diff(b.ledger.partOf(seen.table.Part(services...)), goal)
 	for range attempts {
 		if len(ops) == 0 {
 			return seen, map[ipvs.ServiceKey]bool{}, nil
 		}
+
 		if b.log.Enabled(ctx, slog.LevelDebug) {
 			for _, op := range ops {
 				b.log.Debug("write to the kernel's table", "command", op.String())
 			}
 		}
+
 		b.filling = b.filling || addsFirstServer(ops, seen.table)
+
 		var writes int
 		writes, failure = b.applyOps(ctx, ops, seen.names)
 		failpoint.Reach(failpoint.Applied)
 		b.counters.Wrote(writes)
 		b.log.Info("changed the kernel's table", "writes", writes)
+
 		changed := servicesOf(ops)
 		keys := slices.Collect(maps.Keys(changed))
 		var err error
-		if seen, err = b.readBack(ctx, seen, keys); err != nil {
+		seen, err = b.readBack(ctx, seen, keys)
+		if err != nil {
 			b.writesUnread = true
 			return seen, changed, errors.Join(attribute(failure, seen.names), err)
 		}
-		still := ipvs.Diff(b.ownership.partOf(seen.table.Part(keys...)), goal.Part(keys...))
-		if slices.Equal(still, ops) {
+
+		// If the same writes are still outstanding, another attempt would only repeat this one.
+		outstanding := ipvs.Diff(b.ledger.partOf(seen.table.Part(keys...)), goal.Part(keys...))
+		if slices.Equal(outstanding, ops) {
 			break
 		}
-		ops = still
+		ops = outstanding
 	}
+
 	return seen, servicesOf(ops), attribute(errors.Join(failure, unexplained(ops, failure)), seen.names)
 }
 
@@ -59,10 +67,11 @@ func (b *Balancer) readBack(ctx context.Context, seen observation, services []ip
 	if !seen.isPart() && 2*len(services) > len(seen.table) {
 		table, stats, err := b.readTable(ctx, seen.table)
 		if err == nil {
-			seen.table, seen.stats, seen.at = table, stats, time.Now()
+			seen.setTable(table, stats)
 		}
 		return seen, err
 	}
+
 	read, stats, err := b.kernel.ReadServices(ctx, services...)
 	if err != nil {
 		return seen, err
@@ -92,16 +101,21 @@ func (b *Balancer) unavailable(desired spec.Desired, err error) error {
 	b.mu.Lock()
 	b.observed.unreadable(err)
 	b.mu.Unlock()
+
 	if !ipvs.Unusable(err) {
 		return err
 	}
 
 	needed := len(desired.VirtualServers) > 0
 	if errors.Is(err, ipvs.ErrUnavailable) {
-		b.lastApplied, b.tookOver = nil, false // the module was unloaded, and the table with it
-	} else if b.ownership.load() != nil || len(b.ownership.ours) > 0 {
-		needed = true // a forbidden table may still have services that we have to remove
+		// The module was unloaded, and the table with it.
+		b.lastApplied = nil
+		b.tookOver = false
+	} else if b.ledger.load() != nil || len(b.ledger.ours) > 0 {
+		// A table that the agent may not access can still have services that it has to remove.
+		needed = true
 	}
+
 	if !needed {
 		return nil
 	}
@@ -119,6 +133,7 @@ func unexplained(left []ipvs.Op, failure error) error {
 			explained[of.Op.Service] = true
 		}
 	}
+
 	var errs []error
 	for _, op := range left {
 		if !explained[op.Service] {
@@ -166,16 +181,20 @@ func onlyObjectErrors(failure error) bool {
 // each iterates over all errors that were joined, at any depth. A nil error has none.
 func each(failure error) iter.Seq[error] {
 	return func(yield func(error) bool) {
-		switch joined, ok := failure.(interface{ Unwrap() []error }); {
-		case failure == nil:
-		case !ok:
+		if failure == nil {
+			return
+		}
+
+		joined, ok := failure.(interface{ Unwrap() []error })
+		if !ok {
 			yield(failure)
-		default:
-			for _, part := range joined.Unwrap() {
-				for err := range each(part) {
-					if !yield(err) {
-						return
-					}
+			return
+		}
+
+		for _, part := range joined.Unwrap() {
+			for err := range each(part) {
+				if !yield(err) {
+					return
 				}
 			}
 		}
@@ -186,6 +205,7 @@ func each(failure error) iter.Seq[error] {
 func summary(failure error) string {
 	const most = 5
 	all := slices.Collect(each(failure))
+
 	var lines []string
 	for _, err := range all[:min(len(all), most)] {
 		lines = append(lines, err.Error())
