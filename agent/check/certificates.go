@@ -27,7 +27,10 @@ func (e *expiry) rejectedFrom() time.Time { return e.notAfter.Add(-e.minValidity
 
 // before reports whether e is rejected sooner than other. A nil expiry is never rejected.
 func (e *expiry) before(other *expiry) bool {
-	return e != nil && (other == nil || e.rejectedFrom().Before(other.rejectedFrom()))
+	if e == nil {
+		return false
+	}
+	return other == nil || e.rejectedFrom().Before(other.rejectedFrom())
 }
 
 // imminentExpiry returns nil unless the certificate needs a warning.
@@ -35,8 +38,11 @@ func imminentExpiry(c *x509.Certificate, check spec.TLSCheck, now time.Time) *ex
 	if !check.Verify && check.MinValidity == 0 {
 		return nil // the check ignores the dates
 	}
+
 	e := &expiry{notAfter: c.NotAfter, minValidity: check.MinValidity.Std()}
-	if e.rejectedFrom().Sub(now) > min(certificateNotice, c.NotAfter.Sub(c.NotBefore)/noticeShare) {
+	lifetime := c.NotAfter.Sub(c.NotBefore)
+	notice := min(certificateNotice, lifetime/noticeShare)
+	if e.rejectedFrom().Sub(now) > notice {
 		return nil
 	}
 	return e
@@ -62,6 +68,7 @@ func traceExpiry(ctx context.Context, e *expiry) {
 	if !ok {
 		return
 	}
+
 	trace.mu.Lock()
 	defer trace.mu.Unlock()
 	if e.before(trace.earliest) {
@@ -88,7 +95,10 @@ func clientCertificate(v *spec.HealthCheck) (first *x509.Certificate) {
 
 // firstToExpire returns one of two certificates, either of which may be nil.
 func firstToExpire(a, b *x509.Certificate) *x509.Certificate {
-	if a == nil || b != nil && b.NotAfter.Before(a.NotAfter) {
+	if a == nil {
+		return b
+	}
+	if b != nil && b.NotAfter.Before(a.NotAfter) {
 		return b
 	}
 	return a

@@ -48,22 +48,26 @@ type Config struct {
 
 // Checker runs the checks that Set configures, and tracks the health of each target.
 type Checker struct {
-	prober          Prober
-	files           *Files
-	units           *Units
-	log             *slog.Logger
-	changed         func(virtualServers ...string)
-	publish         func(...spec.Event)
-	rivals          func(ctx context.Context, script string) []Rival
-	localFull       func(port uint16)
-	limit           int
-	jitter          func() float64
-	presence        Presence
-	starter         Starter        // Run sleeps in it
-	presenceChanged chan struct{}  // virtual addresses may have moved
-	presenceUpdate  chan struct{}  // holds a token during an update
-	rounds          sync.WaitGroup // current rounds
+	prober    Prober
+	files     *Files
+	units     *Units
+	log       *slog.Logger
+	changed   func(virtualServers ...string)
+	publish   func(...spec.Event)
+	rivals    func(ctx context.Context, script string) []Rival
+	localFull func(port uint16)
+	limit     int
+	jitter    func() float64
+	presence  Presence
 
+	// starter is also where Run sleeps.
+	starter Starter
+	// presenceChanged signals that virtual addresses may have moved. presenceUpdate has a token during an update.
+	presenceChanged, presenceUpdate chan struct{}
+	// rounds counts the rounds in progress, and the goroutines that watch for changes between them.
+	rounds sync.WaitGroup
+
+	// mu guards the fields below, and all targets and series. It is released before calls to changed, rivals and presence.
 	mu      sync.Mutex
 	servers spec.Servers[*target]
 	// configured is the last configuration of the server targets, by virtual server.
@@ -73,12 +77,14 @@ type Checker struct {
 	series  map[probeKey]*series
 	// tried has the rounds that passed in recent trials.
 	tried map[probeKey]result
+
 	// inactiveAddresses are the virtual addresses that were not active here at the last update. presenceStale is set if
 	// they may have changed since.
 	inactiveAddresses map[netip.Addr]bool
 	presenceStale     bool
 	// presenceMatters is set once any check has depended on an address being active here.
 	presenceMatters bool
+
 	// unscheduled are new series. first are those that wait for their first round, in the order in which they start.
 	// waiting are those between two rounds. running are those in a round, including series without targets whose last
 	// round has not ended.
@@ -88,8 +94,9 @@ type Checker struct {
 	nextWakeup         time.Time // when Run wakes up by itself
 	// firstOver is when there is room for firstBurst first rounds again, even if none of the current ones finishes.
 	firstOver time.Time
-	counts    checkCounts
-	handover  Handover // state from another process, until the first Set
+
+	counts   checkCounts
+	handover Handover // state from another process, until the first Set
 	// localErrorLogged is when a local error was last logged.
 	localErrorLogged time.Time
 }
@@ -120,6 +127,7 @@ func New(c Config) *Checker {
 	if c.Jitter == nil {
 		c.Jitter = rand.Float64
 	}
+
 	return &Checker{
 		prober:          c.Prober,
 		files:           c.Files,
@@ -151,8 +159,10 @@ func New(c Config) *Checker {
 func (c *Checker) Set(d spec.Desired, changed ...string) {
 	c.recordPresence(d, changed)
 	c.updatePresence()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	p := newPlanner(d)
 	if len(changed) > 0 {
 		for _, name := range changed {
@@ -167,6 +177,7 @@ func (c *Checker) Set(d spec.Desired, changed ...string) {
 		}
 		c.setAll(d, p)
 	}
+
 	c.wake()
 }
 
@@ -177,6 +188,7 @@ func (c *Checker) applyRename(d spec.Desired, name string) {
 	if _, exists := d.VirtualServers[name]; !exists || !known || c.servers[name] != nil {
 		return
 	}
+
 	for _, t := range servers {
 		t.id.server.VirtualServer = name
 	}
@@ -198,8 +210,10 @@ func (c *Checker) forgetScripts(d spec.Desired) {
 		if _, wanted := d.CheckScripts[name]; wanted {
 			continue
 		}
+
 		c.stopChecks(t)
-		if t.holdHealth(); !tracked(d, name) {
+		t.markDeleted()
+		if !tracked(d, name) {
 			delete(c.scripts, name)
 		}
 	}
@@ -210,24 +224,42 @@ func (c *Checker) setAll(d spec.Desired, p planner) {
 	for name := range d.CheckScripts {
 		c.scripts[name] = c.configure(c.scripts[name], targetID{script: name}, p.script(name))
 	}
+
 	for name := range c.servers {
 		c.setServers(d, p, name, configured{})
 	}
 	for name := range d.RealServers {
 		c.setServers(d, p, name, configured{})
 	}
-	c.handover = Handover{} // later targets are new
+
+	// A target that is added later is new, even if the previous process had one of that name.
+	c.handover = Handover{}
 }
 
 // configured holds the settings, other than scripts, that determine the checks of a virtual server's real servers.
 type configured struct {
+	service serviceSettings
+	servers map[netip.AddrPort]spec.RealServer
+}
+
+// serviceSettings are the settings of a virtual server that affect the checks of all its real servers.
+type serviceSettings struct {
 	check      *spec.HealthCheck
 	address    netip.Addr
 	forwarding forwarding
 	// onFailure and drainTimeout decide which servers are fenced.
 	onFailure    spec.FailureAction
 	drainTimeout spec.Duration
-	servers      map[netip.AddrPort]spec.RealServer
+}
+
+func settingsOf(v *spec.VirtualServer) serviceSettings {
+	return serviceSettings{
+		check:        v.HealthCheck,
+		address:      v.Address,
+		forwarding:   forwardingOf(v),
+		onFailure:    v.OnFailure,
+		drainTimeout: v.DrainTimeout,
+	}
 }
 
 // setServers configures the checks of a virtual server's real servers. There may be thousands, so it skips unchanged ones.
@@ -237,10 +269,12 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 	if !exists {
 		members = nil
 	}
-	if was.check != service.HealthCheck || was.address != service.Address || was.forwarding != forwardingOf(&service) ||
-		was.onFailure != service.OnFailure || was.drainTimeout != service.DrainTimeout {
+
+	settings := settingsOf(&service)
+	if was.service != settings {
 		was = configured{}
 	}
+
 	targets := c.servers[name]
 	if targets == nil {
 		targets = make(map[netip.AddrPort]*target, len(members))
@@ -250,10 +284,12 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 		if before, known := was.servers[address]; known && t != nil && before == server {
 			continue
 		}
+
 		key := spec.ServerKey{VirtualServer: name, Address: address}
 		targets[address] = c.configure(t, targetID{server: key}, p.server(key, &service, server, targets))
 		targets[address].fenced = service.Fences(server)
 	}
+
 	for address, t := range targets {
 		if len(targets) == len(members) {
 			break // none is left to remove
@@ -263,8 +299,9 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 			delete(targets, address)
 		}
 	}
+
 	c.servers[name] = targets
-	c.configured[name] = configured{service.HealthCheck, service.Address, forwardingOf(&service), service.OnFailure, service.DrainTimeout, members}
+	c.configured[name] = configured{service: settings, servers: members}
 	if len(targets) == 0 {
 		delete(c.servers, name)
 		delete(c.configured, name)
@@ -273,28 +310,34 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 
 // configure configures a target, and creates it if t is nil.
 func (c *Checker) configure(t *target, of targetID, want *plan) *target {
-	var was TargetHandover
-	handed := false
-	if t == nil {
-		t = &target{id: of}
-		was, handed = c.takeHandover(of)
-	} else if t.want.equal(want) {
+	if t != nil && t.want.equal(want) {
 		return t
 	}
+
+	var was TargetHandover
+	var handedOver bool
+	if t == nil {
+		t = &target{id: of}
+		was, handedOver = c.takeHandover(of)
+	}
+
 	t.configure(want)
-	if handed = handed && want != nil; handed {
+	if want != nil && handedOver {
 		t.restore(was)
 	}
 	if want != nil && c.inactiveAddresses[want.activeAddress] {
 		t.pause()
 	}
+
+	// A change that leaves the rounds as they are, such as one of rise or fall, keeps their schedule.
 	if t.series != nil && t.run != nil && t.series.key() == t.run.key() {
 		return t
 	}
+
 	c.stopChecks(t)
 	switch {
 	case t.run == nil:
-	case handed:
+	case handedOver:
 		c.resumeChecks(t, was.Due)
 	default:
 		c.startChecks(t)
@@ -312,23 +355,34 @@ func (c *Checker) startChecks(t *target) {
 		c.series[key] = s
 		c.unscheduled = append(c.unscheduled, s)
 	}
+
 	before := t.counter.health
-	if s.join(t) {
+	changed := s.join(t)
+	if changed {
 		c.reportHealth(t, before)
 	}
-	if waiting := s.end == nil && !s.due.IsZero(); waiting && s.retries() {
-		c.advance(s, s.round.retryInterval) // the other targets may be unhealthy already
+
+	// If the other targets are unhealthy already, the next round was scheduled without the retry interval.
+	betweenRounds := s.end == nil && !s.due.IsZero()
+	if betweenRounds && s.retries() {
+		c.advance(s, s.round.retryInterval)
 	}
 }
 
 // stopChecks removes the target from its series. A round without other targets is canceled.
 func (c *Checker) stopChecks(t *target) {
 	s := t.series
-	if s == nil || !s.leave(t) {
+	if s == nil {
 		return
 	}
+	abandoned := s.leave(t)
+	if !abandoned {
+		return
+	}
+
 	delete(c.series, s.key())
 	s.stopWatching()
+
 	switch {
 	case s.end != nil:
 		s.end(context.Canceled)
@@ -396,6 +450,7 @@ func (c *Checker) ScriptState(name string) spec.CheckScriptState {
 func (c *Checker) Scripts() map[string]spec.CheckScriptStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	all := make(map[string]spec.CheckScriptStatus, len(c.scripts))
 	for name, t := range c.scripts {
 		all[name] = spec.CheckScriptStatus{
@@ -428,5 +483,6 @@ func defaultLimit() int {
 }
 
 func limitOf(descriptors uint64) int {
-	return max(minLimit, (int(min(descriptors, 1<<20))-reservedDescriptors)/descriptorsPerRound)
+	available := int(min(descriptors, 1<<20)) - reservedDescriptors
+	return max(minLimit, available/descriptorsPerRound)
 }

@@ -72,7 +72,8 @@ type Connector struct {
 	// attempts are the pending connections by number. Unlike descriptors, numbers are never reused: an event may belong
 	// to a connection that was closed already.
 	attempts map[uint64]attempt
-	last     uint64 // number; 0 is that of wakeup
+	// last is the number of the latest attempt. 0 is reserved for wakeup.
+	last uint64
 }
 
 // attempt is a pending connection.
@@ -88,17 +89,18 @@ func NewConnector() (*Connector, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create an epoll instance for health checks: %w", err)
 	}
-	bell, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
+	eventfd, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("create an eventfd for health checks: %w", err), unix.Close(epoll))
 	}
+
 	c := &Connector{
 		epoll:    epoll,
-		wakeup:   os.NewFile(uintptr(bell), "eventfd"),
+		wakeup:   os.NewFile(uintptr(eventfd), "eventfd"),
 		events:   make([]unix.EpollEvent, 256),
 		attempts: map[uint64]attempt{},
 	}
-	if err := c.watch(bell, unix.EPOLLIN, 0); err != nil {
+	if err := c.watch(eventfd, unix.EPOLLIN, 0); err != nil {
 		return nil, errors.Join(fmt.Errorf("watch an eventfd for health checks: %w", err), c.Close())
 	}
 	return c, nil
@@ -112,13 +114,15 @@ func (c *Connector) Start(check ServerCheck, onResult func(at time.Time, err err
 	if !check.onlyConnects() {
 		return nil, false
 	}
+
 	to := probeAddress(check.Server.Address, check.TCP.Address, check.TCP.Port)
 	return c.connect(to, socket{source: check.Source, mark: check.FirewallMark}, onResult), true
 }
 
 // Wake implements Starter.
 func (c *Connector) Wake() {
-	_, _ = c.wakeup.Write([]byte{1, 0, 0, 0, 0, 0, 0, 0}) // either byte order of 1 works
+	// An eventfd takes any nonzero number, so the byte order does not matter.
+	_, _ = c.wakeup.Write([]byte{1, 0, 0, 0, 0, 0, 0, 0})
 }
 
 // maxEpollWait is how long a thread may block in epoll_wait. After 10 ms Go's monitor thread (sysmon) takes away the
@@ -131,21 +135,27 @@ func (c *Connector) Wait(d time.Duration) error {
 	if d > maxEpollWait && c.idle() {
 		return c.park(d)
 	}
-	for n := len(c.events); n == len(c.events); d = 0 {
-		var err error
-		n, err = unix.EpollWait(c.epoll, c.events, milliseconds(d))
+
+	for {
+		n, err := unix.EpollWait(c.epoll, c.events, milliseconds(d))
 		switch {
 		case errors.Is(err, unix.EINTR):
 			return nil
 		case err != nil:
 			return fmt.Errorf("wait for connections of health checks: %w", err)
 		}
+
 		now := time.Now()
 		for _, event := range c.events[:n] {
 			c.finish(event, now)
 		}
+
+		// If the buffer was full, more results may be ready. They are collected without waiting.
+		if n < len(c.events) {
+			return nil
+		}
+		d = 0
 	}
-	return nil
 }
 
 func (c *Connector) idle() bool {
@@ -180,6 +190,7 @@ func (c *Connector) finish(event unix.EpollEvent, now time.Time) {
 	if !waiting {
 		return
 	}
+
 	err := a.result(event.Events)
 	_ = unix.Close(a.fd) // a close error does not affect the result
 	a.done(now, err)
@@ -193,11 +204,13 @@ func (c *Connector) connect(to netip.AddrPort, how socket, onResult func(at time
 		go onResult(time.Now(), err)
 		return func(error) {}
 	}
+
 	c.mu.Lock()
 	c.last++
 	id := c.last
-	c.attempts[id] = attempt{fd, to, onResult}
+	c.attempts[id] = attempt{fd: fd, to: to, done: onResult}
 	c.mu.Unlock()
+
 	end = func(cause error) {
 		if a, waiting := c.remove(id); waiting {
 			_ = unix.Close(a.fd)
@@ -239,10 +252,12 @@ func dial(to netip.AddrPort, how socket) (fd int, err error) {
 	if to.Addr().Is6() {
 		family = unix.AF_INET6
 	}
+
 	fd, err = unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return -1, err
 	}
+
 	if err := how.connect(fd, to); err != nil {
 		_ = unix.Close(fd)
 		return -1, err
@@ -255,11 +270,13 @@ func (s socket) connect(fd int, to netip.AddrPort) error {
 	if err := s.prepare(fd, "tcp"); err != nil {
 		return err
 	}
+
 	if source, err := netip.ParseAddr(s.source); err == nil {
 		if err := unix.Bind(fd, sockaddr(netip.AddrPortFrom(source, 0))); err != nil {
 			return setupError{"the source " + s.source, err}
 		}
 	}
+
 	switch err := unix.Connect(fd, sockaddr(to)); err {
 	case nil, unix.EINPROGRESS, unix.EINTR:
 		return nil
@@ -283,6 +300,7 @@ func (a attempt) result(events uint32) error {
 	if events&(unix.EPOLLERR|unix.EPOLLHUP) == 0 {
 		return a.checkSelfConnect()
 	}
+
 	errno, err := unix.GetsockoptInt(a.fd, unix.SOL_SOCKET, unix.SO_ERROR)
 	if err == nil && errno != 0 {
 		err = syscall.Errno(errno)
@@ -296,7 +314,9 @@ func (a attempt) checkSelfConnect() error {
 	if a.to.Port() < firstEphemeral {
 		return nil
 	}
-	local, err := syscall.Getsockname(a.fd) // unix.Getsockname needs another system call for the protocol
+
+	// unix.Getsockname would make another system call, for the protocol.
+	local, err := syscall.Getsockname(a.fd)
 	if err == nil && addrPort(local) == a.to {
 		err = unix.ECONNREFUSED
 	}

@@ -45,14 +45,15 @@ type databaseState struct {
 var errReconnect = errors.New("the check needs another connection")
 
 // Probe implements probe.
-func (p databaseProbe) Probe(ctx context.Context, server netip.AddrPort) (err error) {
+func (p databaseProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	server = probeAddress(server, p.check.Address, p.check.Port)
 	session := databaseSession{DatabaseCheck: p.check}
 	if p.check.TLS != nil {
-		if session.tls, err = tlsConfig(ctx, *p.check.TLS, "", server.Addr()); err != nil {
+		config, err := tlsConfig(ctx, *p.check.TLS, "", server.Addr())
+		if err != nil {
 			return err
 		}
-		session.tls = allowLegacyServers(session.tls)
+		session.tls = allowLegacyServers(config)
 	}
 
 	state, err := p.connectAndQuery(ctx, server, session)
@@ -78,11 +79,13 @@ func (p databaseProbe) connectAndQuery(ctx context.Context, server netip.AddrPor
 	defer func() { _ = conn.Close() }() // a driver may have closed it
 	defer endWithContext(ctx, conn)()
 
+	// Drivers trust their server and may panic on a malformed response. A wrong port must not stop the agent.
 	defer func() {
-		if cause := recover(); cause != nil { // drivers trust their server, and a wrong port must not stop the agent
+		if cause := recover(); cause != nil {
 			err = rejection{message: "the response is malformed: " + fmt.Sprint(cause)}
 		}
 	}()
+
 	session.conn = &limitedConn{Conn: conn, left: maxDatabaseResponse}
 	return p.query(ctx, session)
 }

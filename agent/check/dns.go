@@ -30,6 +30,7 @@ func (p dnsProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	}
 	defer func() { _ = conn.Close() }() // the exchange is complete
 	defer endWithContext(ctx, conn)()
+
 	question := new(dns.Msg).SetQuestion(dns.Fqdn(p.check.Name), dns.StringToType[p.check.Type])
 	response, err := queryDNS(conn, question)
 	if notDNS, ok := errors.AsType[*dns.Error](err); ok {
@@ -38,6 +39,7 @@ func (p dnsProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if err != nil {
 		return networkReason(ctx, err)
 	}
+
 	if got := response.Rcode; got != dns.StringToRcode[p.check.ExpectedRcode] {
 		return fmt.Errorf("response code %s, want %s", rcode(got), p.check.ExpectedRcode)
 	}
@@ -50,6 +52,7 @@ func queryDNS(conn net.Conn, question *dns.Msg) (*dns.Msg, error) {
 	if err := exchange.WriteMsg(question); err != nil {
 		return nil, err
 	}
+
 	for {
 		response, err := exchange.ReadMsg()
 		if err != nil {
@@ -68,6 +71,7 @@ func (p dnsProbe) records(response *dns.Msg) error {
 		if err != nil {
 			return err
 		}
+
 		switch {
 		case hasRecord(response.Answer, want):
 		case response.Truncated:

@@ -61,17 +61,22 @@ func (f *Files) probe(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
+
 	f.watchDirectory(file)
 	changed := f.nextChange(path)
 	value, err := readFileValue(path)
 	if err != nil {
 		return err
 	}
+
 	nonzero := file.nonzero.Load()
-	if held := value == fileOutOfRange || value == fileEmpty && nonzero && f.rewriting(ctx, file, changed); !held {
+	emptied := value == fileEmpty && nonzero
+	midRewrite := emptied && f.rewriting(ctx, file, changed)
+	if value != fileOutOfRange && !midRewrite {
 		nonzero = value == fileNonzero
 		file.nonzero.Store(nonzero)
 	}
+
 	if nonzero {
 		return fmt.Errorf("%s contains a nonzero number", path)
 	}
@@ -85,6 +90,7 @@ func (f *Files) rewriting(ctx context.Context, file *trackedFile, changed <-chan
 	case <-time.After(truncationDelay):
 	case <-ctx.Done():
 	}
+
 	f.readEvents()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -116,12 +122,14 @@ func readRegularFile(path string, limit int64) ([]byte, error) {
 	if err := regular(os.Lstat(path)); err != nil {
 		return nil, err
 	}
+
 	// The flags and the second test cover a file that was replaced in the meantime.
 	file, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_NOCTTY, 0)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = file.Close() }() // it was only read
+
 	if err := regular(file.Stat()); err != nil {
 		return nil, err
 	}
@@ -136,10 +144,12 @@ func parseFileValue(text []byte) fileValue {
 	if len(text) == 0 {
 		return fileEmpty
 	}
+
 	number := leadingNumber.FindSubmatch(text)
 	if number == nil {
 		return fileZero
 	}
+
 	switch n, err := strconv.ParseInt(string(number[1]), 0, 64); {
 	case err != nil, n < math.MinInt32, n > math.MaxInt32+1:
 		return fileOutOfRange

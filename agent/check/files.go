@@ -44,15 +44,19 @@ func NewFiles(allowed []string) *Files {
 func (f *Files) Allow(paths []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	before, watched := f.allowed, map[int]bool{}
+
+	before := f.allowed
+	watched := map[int]bool{}
 	f.allowed = make(map[string]*trackedFile, len(paths))
 	for _, path := range paths {
 		file := before[path]
 		if file == nil {
 			file = &trackedFile{path: path, changed: make(chan struct{})}
 		}
-		f.allowed[path], watched[file.watch] = file, true
+		f.allowed[path] = file
+		watched[file.watch] = true
 	}
+
 	for path, file := range before {
 		if slices.Contains(paths, path) {
 			continue
@@ -69,8 +73,10 @@ func (f *Files) Allow(paths []string) {
 func (f *Files) Close() error {
 	f.mu.Lock()
 	inotify := f.inotify
-	f.inotify, f.closed = nil, true
+	f.inotify = nil
+	f.closed = true
 	f.mu.Unlock()
+
 	if inotify == nil {
 		return nil
 	}
@@ -95,6 +101,7 @@ func (f *Files) nextChange(path string) <-chan struct{} {
 	if f == nil || path == "" {
 		return nil
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if file := f.allowed[path]; file != nil {
@@ -105,23 +112,27 @@ func (f *Files) nextChange(path string) <-chan struct{} {
 
 func (t *trackedFile) notify() {
 	close(t.changed)
-	t.changed, t.writing = make(chan struct{}), false
+	t.changed = make(chan struct{})
+	t.writing = false
 }
 
 // watchDirectory watches the directory of a file. Every round calls it, since the directory may be new.
 func (f *Files) watchDirectory(file *trackedFile) {
 	const events = unix.IN_MODIFY | unix.IN_CLOSE_WRITE | unix.IN_ATTRIB | unix.IN_MOVE | unix.IN_DELETE |
 		unix.IN_ONLYDIR | unix.IN_EXCL_UNLINK
+
 	watch := 0
 	control(f.open(), func(fd int) {
 		if added, err := unix.InotifyAddWatch(fd, filepath.Dir(file.path), events); err == nil {
 			watch = added
 		}
 	})
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if file.watch != watch {
-		file.watch, file.writing = watch, false
+		file.watch = watch
+		file.writing = false
 	}
 }
 
@@ -132,14 +143,20 @@ func (f *Files) open() *os.File {
 	if f.inotify != nil || f.closed {
 		return f.inotify
 	}
+
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
 		return nil
 	}
 	f.inotify = os.NewFile(uintptr(fd), "inotify")
+
 	if conn, err := f.inotify.SyscallConn(); err == nil {
 		f.reading.Go(func() {
-			_ = conn.Read(func(uintptr) bool { f.readEvents(); return false }) // returns on Close
+			// The callback never reports that it is done, so Read returns only on Close.
+			_ = conn.Read(func(uintptr) bool {
+				f.readEvents()
+				return false
+			})
 		})
 	}
 	return f.inotify
@@ -149,19 +166,32 @@ func (f *Files) open() *os.File {
 func (f *Files) readEvents() {
 	const longestEvent = unix.SizeofInotifyEvent + unix.NAME_MAX + 1
 	var buffer [16 * longestEvent]byte
-	for full := true; full; {
+
+	for {
 		n := 0
 		f.mu.Lock()
 		control(f.inotify, func(fd int) { n, _ = unix.Read(fd, buffer[:]) }) // -1 if there are none
-		for rest := buffer[:max(n, 0)]; len(rest) > 0; {
-			// struct inotify_event has wd, mask, cookie and len, followed by the name.
-			watch, mask := binary.NativeEndian.Uint32(rest), binary.NativeEndian.Uint32(rest[4:])
-			name := rest[unix.SizeofInotifyEvent:][:binary.NativeEndian.Uint32(rest[12:])]
-			f.handleEvent(int(watch), mask, string(bytes.TrimRight(name, "\x00")))
-			rest = rest[unix.SizeofInotifyEvent+len(name):]
-		}
+		f.handleEvents(buffer[:max(n, 0)])
 		f.mu.Unlock()
-		full = n > len(buffer)-longestEvent
+
+		// If any further event would have fit, the queue is empty.
+		if n+longestEvent <= len(buffer) {
+			return
+		}
+	}
+}
+
+// handleEvents decodes and handles what was read from inotify. The caller holds the lock.
+func (f *Files) handleEvents(events []byte) {
+	for len(events) > 0 {
+		// struct inotify_event has wd, mask, cookie and len, followed by the name.
+		watch := binary.NativeEndian.Uint32(events)
+		mask := binary.NativeEndian.Uint32(events[4:])
+		length := binary.NativeEndian.Uint32(events[12:])
+		name := events[unix.SizeofInotifyEvent:][:length]
+
+		f.handleEvent(int(watch), mask, string(bytes.TrimRight(name, "\x00")))
+		events = events[unix.SizeofInotifyEvent+len(name):]
 	}
 }
 
@@ -170,8 +200,10 @@ func (f *Files) handleEvent(watch int, mask uint32, name string) {
 	for _, file := range f.allowed {
 		switch {
 		case mask&unix.IN_Q_OVERFLOW != 0:
+			// Events were lost, so any file may have changed.
 			file.notify()
 		case file.watch != watch || filepath.Base(file.path) != name:
+			// The event concerns another file.
 		case mask&unix.IN_MODIFY != 0:
 			file.writing = true
 		default:

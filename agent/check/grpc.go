@@ -41,29 +41,19 @@ func (p grpcProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		}
 		secure = credentials.NewTLS(config)
 	}
+
 	requestCtx, done := context.WithCancel(ctx)
 	defer done()
-	dial := dialUntil(requestCtx, p.dial)
+
 	var connError firstError
-	// passthrough and a dialer prevent name lookups and proxies from the environment.
-	client, err := grpc.NewClient("passthrough:///"+server.String(),
-		grpc.WithUserAgent(userAgent),
-		grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(), grpc.WithDisableHealthCheck(),
-		grpc.WithMaxHeaderListSize(maxHeader),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxGRPCResponse)),
-		grpc.WithTransportCredentials(recordingCredentials{secure, &connError}),
-		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-			conn, err := dial(ctx, "tcp", address)
-			return conn, connError.record(err)
-		}))
+	client, err := newGRPCClient(server, dialUntil(requestCtx, p.dial), secure, &connError)
 	if err != nil {
 		return errors.New(oneLine(err.Error()))
 	}
 	defer func() { _ = client.Close() }() // the call is complete
-	response, err := grpc_health_v1.NewHealthClient(client).Check(
-		ctx,
-		&grpc_health_v1.HealthCheckRequest{Service: p.check.Service},
-	)
+
+	request := &grpc_health_v1.HealthCheckRequest{Service: p.check.Service}
+	response, err := grpc_health_v1.NewHealthClient(client).Check(ctx, request)
 	if err != nil {
 		return p.reason(ctx, connError.get(), err)
 	}
@@ -71,6 +61,28 @@ func (p grpcProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		return fmt.Errorf("status %s, want SERVING", s)
 	}
 	return nil
+}
+
+// newGRPCClient returns a client for one call. It records a failure to connect, or of the handshake, in connError.
+func newGRPCClient(
+	server netip.AddrPort, dial dialFunc, secure credentials.TransportCredentials, connError *firstError,
+) (*grpc.ClientConn, error) {
+	connect := func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := dial(ctx, "tcp", address)
+		return conn, connError.record(err)
+	}
+
+	// The passthrough scheme and a custom dialer prevent name lookups, and proxies from the environment.
+	return grpc.NewClient("passthrough:///"+server.String(),
+		grpc.WithUserAgent(userAgent),
+		grpc.WithDisableServiceConfig(),
+		grpc.WithDisableRetry(),
+		grpc.WithDisableHealthCheck(),
+		grpc.WithMaxHeaderListSize(maxHeader),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxGRPCResponse)),
+		grpc.WithTransportCredentials(recordingCredentials{secure, connError}),
+		grpc.WithContextDialer(connect),
+	)
 }
 
 // reason turns the error of a call into a reason for the user. The call's error contains the connection's error only as
@@ -82,6 +94,7 @@ func (p grpcProbe) reason(ctx context.Context, connection, call error) error {
 	if connection != nil || ctx.Err() != nil {
 		return networkReason(ctx, errors.Join(connection, context.Cause(ctx)))
 	}
+
 	switch s := status.Convert(call); s.Code() {
 	case codes.DeadlineExceeded:
 		return networkReason(ctx, context.DeadlineExceeded)
@@ -104,6 +117,7 @@ func transportReason(ctx context.Context, text string) error {
 	for _, where := range []string{"closing transport due to: ", "error reading from server: "} {
 		text = strings.TrimPrefix(text, where)
 	}
+
 	switch {
 	case strings.HasSuffix(text, "EOF"):
 		return networkReason(ctx, io.EOF)

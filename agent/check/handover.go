@@ -54,6 +54,7 @@ type InconclusiveHandover struct {
 func (c *Checker) Snapshot() Handover {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	h := Handover{Servers: map[string]TargetHandover{}, Scripts: map[string]TargetHandover{}}
 	for key, t := range c.servers.All() {
 		h.Servers[key.String()] = t.snapshot()
@@ -75,9 +76,10 @@ func (c *Checker) TakeOver(h Handover) {
 // takeHandover returns the state of a target from another process, and removes it.
 func (c *Checker) takeHandover(of targetID) (was TargetHandover, ok bool) {
 	all, name := c.handover.Servers, of.server.String()
-	if of.script != "" {
+	if of.isScript() {
 		all, name = c.handover.Scripts, of.script
 	}
+
 	was, ok = all[name]
 	delete(all, name)
 	return was, ok
@@ -96,20 +98,28 @@ func (t *target) snapshot() TargetHandover {
 		Flaps:         t.flaps,
 		At:            t.last.at,
 		Took:          spec.Duration(t.last.took),
-		Standby:       t.verdict.standby,
-		Stopped:       t.verdict.stopped,
+		Standby:       t.lastConclusive.standby,
+		Stopped:       t.lastConclusive.stopped,
 	}
+
 	if e := t.last.inconclusive; e != nil {
 		h.Inconclusive = &InconclusiveHandover{
-			VerdictAt: t.verdict.at, VerdictFailed: t.verdict.failed, Kept: t.kept, FullPort: e.fullPort, HidesRole: e.hidesRole,
+			VerdictAt:     t.lastConclusive.at,
+			VerdictFailed: t.lastConclusive.failed,
+			Kept:          t.healthKept,
+			FullPort:      e.fullPort,
+			HidesRole:     e.hidesRole,
 		}
 	}
 	if t.last.err != nil {
 		h.Failure, h.Local = t.last.err.Error(), t.last.local
 	}
+
 	if s := t.series; s != nil {
 		h.Due = s.due
-		if s.end != nil { // the result of the current round will be lost
+
+		// The result of a round in progress will be lost, so the next process repeats it.
+		if s.end != nil {
 			h.Due = s.lastDue
 		}
 	}
@@ -118,21 +128,31 @@ func (t *target) snapshot() TargetHandover {
 
 // restore sets the state of a new target.
 func (t *target) restore(was TargetHandover) {
-	t.counter.health, t.counter.settled, t.counter.contradicting = was.Health, was.Settled, was.Contradicting
-	t.reason, t.weight, t.changed, t.flaps = was.Reason, was.Weight, was.Changed, was.Flaps
+	t.counter.health = was.Health
+	t.counter.settled = was.Settled
+	t.counter.contradicting = was.Contradicting
+	t.reason = was.Reason
+	t.weight = was.Weight
+	t.changed = was.Changed
+	t.flaps = was.Flaps
 	t.runs, t.failures = was.Runs, was.Failures
+
 	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight}
 	if was.Failure != "" {
-		t.last.err, t.last.local = errors.New(was.Failure), was.Local
+		t.last.err = errors.New(was.Failure)
+		t.last.local = was.Local
 	}
 
 	switch e := was.Inconclusive; {
 	case e != nil && t.last.err != nil:
 		t.last.inconclusive = &inconclusiveError{error: t.last.err, fullPort: e.FullPort, hidesRole: e.HidesRole}
-		t.verdict, t.kept = verdict{at: e.VerdictAt, failed: e.VerdictFailed, standby: was.Standby, stopped: was.Stopped}, e.Kept
+		t.lastConclusive = conclusiveRound{at: e.VerdictAt, failed: e.VerdictFailed, standby: was.Standby, stopped: was.Stopped}
+		t.healthKept = e.Kept
+
 	case was.Settled && !was.Local:
+		// The last round is itself the last conclusive one.
 		t.last.standby, t.last.stopped = was.Standby, was.Stopped
-		t.verdict = verdictOf(t.last)
+		t.lastConclusive = conclusiveRoundOf(t.last)
 	}
 }
 
@@ -147,11 +167,14 @@ func (c *Checker) resumeChecks(t *target, due time.Time) {
 			c.unscheduled = append(c.unscheduled, s)
 		} else {
 			c.waiting.add(s)
+
+			// A file or a unit is watched only from its first round in this process, so that round cannot wait.
 			if file, unit := s.round.watched(); file != "" || unit != "" {
-				c.advance(s, 0) // it is watched from its first round in this process
+				c.advance(s, 0)
 			}
 		}
 	}
+
 	s.targets = append(s.targets, t)
 	t.series = s
 }

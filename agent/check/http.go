@@ -55,6 +55,7 @@ func (p httpProbe) request(ctx context.Context, server netip.AddrPort, of spec.H
 	if err != nil {
 		return fmt.Errorf("the path %q cannot be requested", oneLine(of.Path))
 	}
+
 	requestCtx, done := context.WithCancel(ctx)
 	defer done()
 	transport, err := p.transport(requestCtx, server, of)
@@ -62,11 +63,13 @@ func (p httpProbe) request(ctx context.Context, server netip.AddrPort, of spec.H
 		return err
 	}
 	defer transport.CloseIdleConnections()
+
 	response, err := p.send(transport, request)
 	if err != nil {
 		return httpReason(ctx, err)
 	}
 	defer func() { _ = response.Body.Close() }() // it was only read
+
 	if p.check.Version == spec.HTTP2 && response.ProtoMajor != 2 {
 		return errNotHTTP2
 	}
@@ -82,10 +85,12 @@ var errNotHTTP2 = errors.New("the server does not speak HTTP/2")
 // leaves no goroutines.
 func (p httpProbe) transport(ctx context.Context, server netip.AddrPort, of spec.HTTPRequest) (*http.Transport, error) {
 	dial := dialUntil(ctx, p.dial)
+
 	var versions http.Protocols
 	versions.SetHTTP1(p.check.Version != spec.HTTP2)
 	versions.SetHTTP2(p.check.Version == spec.HTTP2 && p.check.TLS != nil)
 	versions.SetUnencryptedHTTP2(p.check.Version == spec.HTTP2 && p.check.TLS == nil)
+
 	transport := &http.Transport{
 		// Redirects are followed on the same server, because that is the one to check.
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -103,6 +108,7 @@ func (p httpProbe) transport(ctx context.Context, server netip.AddrPort, of spec
 	if p.check.TLS == nil {
 		return transport, nil
 	}
+
 	config, err := tlsConfig(ctx, *p.check.TLS, of.Host, server.Addr())
 	if err != nil {
 		return nil, err
@@ -111,6 +117,7 @@ func (p httpProbe) transport(ctx context.Context, server netip.AddrPort, of spec
 		transport.TLSClientConfig = config
 		return transport, nil
 	}
+
 	config = allowLegacyServers(config)
 	transport.DialTLSContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		conn, err := dialTLS(ctx, dial, server.String(), config)
@@ -136,15 +143,18 @@ func (p httpProbe) send(transport *http.Transport, request *http.Request) (*http
 // The check's URL has the server's address, and a redirect usually the host's name. net/http treats these as different
 // hosts and drops the credentials, so checkRedirect restores them.
 func checkRedirect(next *http.Request, before []*http.Request) error {
-	if first := before[0]; strings.EqualFold(next.URL.Hostname(), (&url.URL{Host: first.Host}).Hostname()) {
+	first := before[0]
+	firstHost := (&url.URL{Host: first.Host}).Hostname()
+	if strings.EqualFold(next.URL.Hostname(), firstHost) {
 		for _, name := range []string{"Authorization", "Cookie"} {
 			if had := first.Header.Values(name); had != nil {
 				next.Header[name] = had
 			}
 		}
 	}
+
 	switch {
-	case next.URL.Scheme != before[0].URL.Scheme:
+	case next.URL.Scheme != first.URL.Scheme:
 		return redirectError{
 			fmt.Sprintf("the server redirects to %s://, which this check does not follow", oneLine(next.URL.Scheme)),
 		}
@@ -164,6 +174,7 @@ func (p httpProbe) newRequest(ctx context.Context, server netip.AddrPort, of spe
 	if p.check.TLS != nil {
 		scheme = "https://"
 	}
+
 	request, err := http.NewRequestWithContext(
 		ctx,
 		of.Method,
@@ -173,6 +184,7 @@ func (p httpProbe) newRequest(ctx context.Context, server netip.AddrPort, of spe
 	if err != nil {
 		return nil, err
 	}
+
 	request.Host = of.Host // "" uses the host of the URL
 	request.Header.Set("User-Agent", userAgent)
 	if auth := p.check.BasicAuth; auth != nil {
@@ -199,6 +211,7 @@ func httpReason(ctx context.Context, err error) error {
 	if reason := tlsReason(err); reason != nil {
 		return reason
 	}
+
 	switch text := err.Error(); {
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return errors.New("the response is not TLS: first record does not look like a TLS handshake")

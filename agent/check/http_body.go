@@ -25,19 +25,25 @@ func checkBody(ctx context.Context, of spec.HTTPRequest, body io.Reader) error {
 	if digest != nil {
 		body = io.TeeReader(body, digest)
 	}
+
 	var kept bytes.Buffer
 	to := io.Discard
 	if of.ExpectsBody() {
 		to = &kept
 	}
-	switch n, err := io.Copy(to, body); {
+
+	n, err := io.Copy(to, body)
+	switch {
 	case err != nil:
 		return httpReason(ctx, err)
 	case limited && n > maxBody:
 		return fmt.Errorf("the response is longer than %d KiB: check a path with a shorter response", maxBody>>10)
 	}
+
 	if digest != nil {
-		if got, want := hex.EncodeToString(digest.Sum(nil)), strings.ToLower(string(of.ExpectedDigest)); got != want {
+		got := hex.EncodeToString(digest.Sum(nil))
+		want := strings.ToLower(string(of.ExpectedDigest))
+		if got != want {
 			return fmt.Errorf("body digest %s, want %s", got, want)
 		}
 	}
@@ -49,6 +55,7 @@ func checkText(of spec.HTTPRequest, body []byte) error {
 	if !bytes.Contains(body, []byte(of.ExpectedBody)) {
 		return fmt.Errorf("the response does not contain the expected %q", oneLine(of.ExpectedBody))
 	}
+
 	for _, m := range []struct {
 		pattern string
 		want    bool
@@ -67,5 +74,6 @@ func checkText(of spec.HTTPRequest, body []byte) error {
 			return fmt.Errorf("%s %q", m.reason, oneLine(m.pattern))
 		}
 	}
+
 	return checkJSON(of.ExpectedJSON, body)
 }

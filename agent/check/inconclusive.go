@@ -28,35 +28,54 @@ func asInconclusive(err error) *inconclusiveError {
 	return nil
 }
 
-// verdict is what the last conclusive round of a target showed. It is the zero value until the present check has had
-// one, so the result of an earlier check never excuses a new one, such as one with a wrong password.
-type verdict struct {
+// conclusiveRound is what a round showed that passed, or that failed because of the target. A target has the zero value
+// until its present check has had such a round. So the result of an earlier check never excuses a new one, such as one
+// with a wrong password.
+type conclusiveRound struct {
 	at                       time.Time
 	failed, standby, stopped bool
 }
 
-func verdictOf(r result) verdict {
-	return verdict{at: r.at, failed: r.err != nil, standby: r.standby, stopped: r.stopped}
+func conclusiveRoundOf(r result) conclusiveRound {
+	return conclusiveRound{at: r.at, failed: r.err != nil, standby: r.standby, stopped: r.stopped}
 }
+
+func (r conclusiveRound) exists() bool { return !r.at.IsZero() }
 
 // keepsHealth reports whether the target's health stands after an inconclusive round. Otherwise the round counts as a
 // failure.
 func (t *target) keepsHealth(e *inconclusiveError) bool {
 	switch {
-	case t.verdict.at.IsZero():
+	case !t.lastConclusive.exists():
 		// The agent may have restarted during a peak. A full server stays in or out of the table, unless it must be
 		// known to be healthy. A tracker has no earlier state to keep.
-		mustBeVerified := t.fenced || e.hidesRole || t.id.script != ""
-		return e.fullPort != 0 && !mustBeVerified
+		isFull := e.fullPort != 0
+		mustBeVerified := t.fenced || e.hidesRole || t.id.isScript()
+		return isFull && !mustBeVerified
+
 	case t.counter.health != spec.Healthy:
-		return t.verdict.failed && t.counter.health == spec.Unhealthy
+		// The last result stands only if it explains the health. It does not for a target that is merely suspected, or
+		// that is unhealthy although its last conclusive round passed.
+		return t.lastConclusive.failed && t.counter.health == spec.Unhealthy
+
+	case e.hidesRole:
+		// The role of a writer may change unseen, so it stands only while no other server can have gained it.
+		return !t.roleDoubt.exists()
 	}
-	return !e.hidesRole || t.objection.reason == ""
+
+	return true
+}
+
+// forgetEvidence discards all that keepsHealth knows from earlier rounds.
+func (t *target) forgetEvidence() {
+	t.lastConclusive = conclusiveRound{}
+	t.roleDoubt = roleDoubt{}
+	t.healthKept = false
 }
 
 // keepsRole reports whether the target is healthy only because a role that cannot be verified still stands.
 func (t *target) keepsRole() bool {
-	return t.kept && t.counter.health == spec.Healthy && t.last.inconclusive.hidesRole
+	return t.healthKept && t.counter.health == spec.Healthy && t.last.inconclusive.hidesRole
 }
 
 // full reports whether the last round of a running check found no free connection slot.

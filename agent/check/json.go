@@ -18,10 +18,12 @@ func checkJSON(expected map[string]string, response []byte) error {
 	if len(expected) == 0 {
 		return nil
 	}
+
 	found, err := jsonValues(expected, response)
 	if err != nil {
 		return err
 	}
+
 	for _, at := range slices.Sorted(maps.Keys(expected)) {
 		switch got, ok := found[at]; {
 		case !ok:
@@ -45,6 +47,7 @@ func jsonValues(expected map[string]string, response []byte) (map[string]string,
 		case err != nil:
 			return nil, fmt.Errorf("the response is not JSON: %s", oneLine(strings.TrimPrefix(err.Error(), "jsontext: ")))
 		}
+
 		if isName(decoder) {
 			continue
 		}
@@ -52,6 +55,7 @@ func jsonValues(expected map[string]string, response []byte) (map[string]string,
 		if _, ok := expected[at]; !ok {
 			continue
 		}
+
 		switch token.Kind() {
 		case '{':
 			found[at] = "an object"

@@ -26,6 +26,7 @@ func isLocal(err error) bool {
 	if _, marked := errors.AsType[localError](err); marked || errors.Is(err, sandbox.ErrSupervisorLost) {
 		return true
 	}
+
 	switch errno, _ := errors.AsType[syscall.Errno](err); errno {
 	case unix.EMFILE, unix.ENFILE, unix.ENOMEM, unix.ENOBUFS,
 		unix.EAGAIN,     // fork: no process slot; connect: no free UDP port
@@ -42,6 +43,7 @@ func addressNotAvailable(ctx context.Context, dial dialFunc, to netip.AddrPort) 
 	if to.Addr().Unmap().Is4() {
 		return errNoFreePort
 	}
+
 	conn, err := dial(ctx, "udp", to.String())
 	switch {
 	case err == nil:

@@ -23,7 +23,11 @@ func queryMySQL(ctx context.Context, s databaseSession) (databaseState, error) {
 	}
 
 	config := mysql.NewConfig()
-	config.User, config.Passwd, config.DBName, config.TLS = s.User, string(s.Password), s.Database, s.tls
+	config.User = s.User
+	config.Passwd = string(s.Password)
+	config.DBName = s.Database
+	config.TLS = s.tls
+
 	conn, err := connectMySQL(ctx, s.conn, config)
 	if err != nil {
 		notes.distrusted.Store(s.tls != nil && abortedForTLS(err))
@@ -59,9 +63,11 @@ func queryRows(ctx context.Context, conn driver.Conn, query string) (all [][]str
 
 	for {
 		values := make([]driver.Value, len(rows.Columns()))
-		if err := rows.Next(values); errors.Is(err, io.EOF) {
+		err := rows.Next(values)
+		if errors.Is(err, io.EOF) {
 			return all, nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
 

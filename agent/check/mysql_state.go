@@ -76,7 +76,9 @@ func usesGalera(variables map[string]string) bool {
 
 // galeraRejection returns why a Galera node rejects queries on tables, or "". status is nil for other servers.
 func galeraRejection(variables, status map[string]string) string {
-	component, rejects := status["wsrep_cluster_status"], variables["wsrep_reject_queries"]
+	component := status["wsrep_cluster_status"]
+	rejects := variables["wsrep_reject_queries"]
+
 	switch {
 	case len(status) == 0:
 		return ""

@@ -30,24 +30,26 @@ var errOldTLS = errors.New("the server does not support the minimum_version of T
 func inspectMySQLTLS(ctx context.Context, s databaseSession) error {
 	var seen *tls.ConnectionState
 	lenient := s.tls.Clone()
-	lenient.InsecureSkipVerify, lenient.MinVersion, lenient.Certificates = true, tls.VersionTLS12, nil
+	lenient.InsecureSkipVerify = true
+	lenient.MinVersion = tls.VersionTLS12
+	lenient.Certificates = nil
 	lenient.VerifyConnection = func(state tls.ConnectionState) error {
 		seen = &state
 		return nil
 	}
 
 	config := mysql.NewConfig()
-	config.User, config.TLS, config.AllowFallbackToPlaintext = inspectionUser, lenient, true
+	config.User = inspectionUser
+	config.TLS = lenient
+	config.AllowFallbackToPlaintext = true
+
 	conn, err := connectMySQL(ctx, s.conn, config)
 	if err == nil {
 		_ = conn.Close() // the server has an anonymous user
 	}
 
 	// Any other error, such as that of a blocked host, comes before the server has said whether it offers TLS.
-	const accessDenied, accessDeniedWithoutPassword = 1045, 1698
-	response, responded := errors.AsType[*mysql.MySQLError](err)
-	loginDenied := responded && (response.Number == accessDenied || response.Number == accessDeniedWithoutPassword)
-	completedHandshake := err == nil || loginDenied
+	completedHandshake := err == nil || isAccessDenied(err)
 
 	switch {
 	case seen != nil:
@@ -56,6 +58,16 @@ func inspectMySQLTLS(ctx context.Context, s databaseSession) error {
 		return mysql.ErrNoTLS
 	}
 	return err
+}
+
+func isAccessDenied(err error) bool {
+	const accessDenied, accessDeniedWithoutPassword = 1045, 1698
+
+	response, responded := errors.AsType[*mysql.MySQLError](err)
+	if !responded {
+		return false
+	}
+	return response.Number == accessDenied || response.Number == accessDeniedWithoutPassword
 }
 
 // verifyConnection applies the checks that crypto/tls would have made with a configuration from tlsConfig.

@@ -31,6 +31,7 @@ func (p pingProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if to.Is6() {
 		how = echoOverIPv6()
 	}
+
 	conn, err := p.dial(ctx, how.network, to.String())
 	if errors.Is(err, unix.EPERM) {
 		return errors.New("the agent may not send an echo request: give it CAP_NET_RAW")
@@ -40,6 +41,7 @@ func (p pingProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	}
 	defer func() { _ = conn.Close() }() // nothing is buffered
 	defer endWithContext(ctx, conn)()
+
 	raw, ok := conn.(*net.IPConn)
 	if !ok {
 		return fmt.Errorf("a %T sends no echo request", conn)
@@ -63,7 +65,7 @@ type echo struct {
 }
 
 func echoOverIPv4() echo {
-	return echo{"ip4:1", 1, ipv4.ICMPTypeEcho, ipv4.ICMPTypeEchoReply, func(conn *net.IPConn) error {
+	filter := func(conn *net.IPConn) error {
 		var f ipv4.ICMPFilter
 		f.SetAll(true)
 		f.Accept(ipv4.ICMPTypeEchoReply)
@@ -71,11 +73,13 @@ func echoOverIPv4() echo {
 			ipv4.NewPacketConn(conn).SetICMPFilter(&f),
 			setOption(conn, unix.IPPROTO_IP, unix.IP_RECVERR, 1),
 		)
-	}}
+	}
+
+	return echo{network: "ip4:1", protocol: 1, request: ipv4.ICMPTypeEcho, reply: ipv4.ICMPTypeEchoReply, filter: filter}
 }
 
 func echoOverIPv6() echo {
-	return echo{"ip6:58", 58, ipv6.ICMPTypeEchoRequest, ipv6.ICMPTypeEchoReply, func(conn *net.IPConn) error {
+	filter := func(conn *net.IPConn) error {
 		var f ipv6.ICMPFilter
 		f.SetAll(true)
 		f.Accept(ipv6.ICMPTypeEchoReply)
@@ -83,7 +87,9 @@ func echoOverIPv6() echo {
 			ipv6.NewPacketConn(conn).SetICMPFilter(&f),
 			setOption(conn, unix.IPPROTO_IPV6, unix.IPV6_RECVERR, 1),
 		)
-	}}
+	}
+
+	return echo{network: "ip6:58", protocol: 58, request: ipv6.ICMPTypeEchoRequest, reply: ipv6.ICMPTypeEchoReply, filter: filter}
 }
 
 // echo sends a request and waits for its reply. The socket also receives replies to other requests to the same server.
@@ -92,6 +98,7 @@ func (e echo) echo(conn *net.IPConn) error {
 	data := make([]byte, 16)
 	_, _ = rand.Read(data) // never fails
 	id := int(binary.BigEndian.Uint16(data))
+
 	// The kernel adds the checksum for ICMPv6.
 	request, err := (&icmp.Message{Type: e.request, Body: &icmp.Echo{ID: id, Seq: 1, Data: data}}).Marshal(nil)
 	if err != nil {
@@ -100,6 +107,7 @@ func (e echo) echo(conn *net.IPConn) error {
 	if _, err := conn.Write(request); err != nil {
 		return err
 	}
+
 	packet := make([]byte, 1500)
 	for {
 		n, _, err := conn.ReadFrom(packet) // without the IPv4 header
@@ -110,8 +118,10 @@ func (e echo) echo(conn *net.IPConn) error {
 		if err != nil {
 			continue
 		}
-		if body, ok := message.Body.(*icmp.Echo); ok && message.Type == e.reply && body.ID == id &&
-			bytes.Equal(body.Data, data) {
+
+		body, isEcho := message.Body.(*icmp.Echo)
+		isReply := isEcho && message.Type == e.reply
+		if isReply && body.ID == id && bytes.Equal(body.Data, data) {
 			return nil
 		}
 	}

@@ -18,9 +18,11 @@ type targetID struct {
 	script string // "" for a real server
 }
 
+func (i targetID) isScript() bool { return i.script != "" }
+
 // compare sorts scripts first, because VRRP waits for them.
 func (i targetID) compare(other targetID) int {
-	if (i.script == "") != (other.script == "") {
+	if i.isScript() != other.isScript() {
 		return strings.Compare(other.script, i.script)
 	}
 	return cmp.Or(
@@ -29,6 +31,8 @@ func (i targetID) compare(other targetID) int {
 		i.server.Address.Compare(other.server.Address),
 	)
 }
+
+func compareTargets(a, b *target) int { return a.id.compare(b.id) }
 
 // plan is how to check a target. A nil plan is that of a real server without a health check, which is always healthy.
 type plan struct {
@@ -75,16 +79,25 @@ func (r round) canonical() string {
 		File, Unit                       string
 		Probes                           spec.Probes
 	}{
-		spec.Duration(r.interval), spec.Duration(r.retryInterval), spec.Duration(r.timeout), nil,
-		r.script.Command, r.script.Content, r.script.Processes, r.script.File, r.script.Unit, r.script.Probes,
+		Interval:      spec.Duration(r.interval),
+		RetryInterval: spec.Duration(r.retryInterval),
+		Timeout:       spec.Duration(r.timeout),
+		Command:       r.script.Command,
+		Content:       r.script.Content,
+		Processes:     r.script.Processes,
+		File:          r.script.File,
+		Unit:          r.script.Unit,
+		Probes:        r.script.Probes,
 	}
 	if r.server != nil {
 		kinds := *r.server
 		kinds.Server = spec.ServerKey{}
 		what.Server = &kinds
 	}
+
 	text, err := spec.EncodeWithSecrets(what)
-	if err != nil { // invalid text, which validation has excluded
+	if err != nil {
+		// Only invalid text fails to encode, and validation has excluded it.
 		return fmt.Sprintf("%p: %v", r.server, err)
 	}
 	return string(text)
@@ -116,11 +129,27 @@ func (p *plan) serverCheck() ServerCheck {
 	return check
 }
 
+// serverScript returns the script of a real server's check, or nil. The plan may be nil.
+func (p *plan) serverScript() *ServerScript {
+	if p == nil || p.round.server == nil {
+		return nil
+	}
+	return p.round.server.Script
+}
+
+// setsWeight reports whether a script sets the server's weight. The plan may be nil.
+func (p *plan) setsWeight() bool {
+	script := p.serverScript()
+	return script != nil && script.DynamicWeight
+}
+
 // probe runs a round until the context's deadline. before are the processes that the last round found, or nil.
 func (p *plan) probe(ctx context.Context, prober Prober, before *RunningProcesses) error {
 	if p.round.server != nil {
 		return prober.Server(ctx, p.serverCheck())
 	}
+
+	// Scanning /proc is expensive, and unnecessary while the processes of the last round still run.
 	if before != nil && len(before.processes) > 0 && before.stillRunning() {
 		return *before
 	}
@@ -129,7 +158,8 @@ func (p *plan) probe(ctx context.Context, prober Prober, before *RunningProcesse
 
 // counter returns the counter for this plan.
 func (p *plan) counter(before counter) counter {
-	return before.redefined(p.rise, p.fall, p.round.server == nil)
+	isScript := p.round.server == nil
+	return before.redefined(p.rise, p.fall, isScript)
 }
 
 func (p *plan) equal(other *plan) bool {
@@ -140,8 +170,12 @@ func (p *plan) equal(other *plan) bool {
 }
 
 func (m *method) equal(other *method) bool {
-	return m == other || m.canonical == other.canonical && m.rise == other.rise && m.fall == other.fall &&
-		m.damped == other.damped && m.activeAddress == other.activeAddress
+	if m == other {
+		return true
+	}
+
+	sameCounting := m.rise == other.rise && m.fall == other.fall && m.damped == other.damped
+	return sameCounting && m.activeAddress == other.activeAddress && m.canonical == other.canonical
 }
 
 // with returns the plan with another ServerCheck.
@@ -154,11 +188,14 @@ func (p *plan) with(check ServerCheck) *plan {
 
 // lostScript reports whether next is the same plan after the deletion of its script.
 func (p *plan) lostScript(next *plan) bool {
-	if p == nil || next == nil || p.round.server == nil || next.round.server == nil ||
-		p.round.server.Script == nil || next.round.server.Script == nil ||
-		p.round.server.Script.missing() || !next.round.server.Script.missing() {
+	before, after := p.serverScript(), next.serverScript()
+	if before == nil || after == nil {
 		return false
 	}
+	if before.missing() || !after.missing() {
+		return false
+	}
+
 	lost := *p.round.server
 	lost.Script = &ServerScript{Name: lost.Script.Name, DynamicWeight: lost.Script.DynamicWeight}
 	return p.with(lost).equal(next)
@@ -201,7 +238,8 @@ func (p planner) server(key spec.ServerKey, service *spec.VirtualServer, server 
 	if v == nil {
 		return nil
 	}
-	of := checkOf{v, service.Address, service.VIPPath(server)}
+
+	of := checkOf{check: v, address: service.Address, vip: service.VIPPath(server)}
 	m, known := p.methods[of]
 	if !known {
 		m = p.method(of)
@@ -213,14 +251,21 @@ func (p planner) server(key spec.ServerKey, service *spec.VirtualServer, server 
 		}
 		p.methods[of] = m
 	}
+
 	return &plan{key, m}
 }
 
 // method returns the method of a health check.
 func (p planner) method(of checkOf) *method {
 	v := of.check
-	m := &method{rise: v.Rise, fall: v.Fall, damped: v.FlapDamping, clientCertificate: clientCertificate(v),
-		round: round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: newServerCheck(v, p.scripts)}}
+	m := &method{
+		rise:              v.Rise,
+		fall:              v.Fall,
+		damped:            v.FlapDamping,
+		clientCertificate: clientCertificate(v),
+		round:             round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: newServerCheck(v, p.scripts)},
+	}
+
 	m.round.server.VIP = of.vip
 	if v.RetryInterval != nil {
 		m.round.retryInterval = v.RetryInterval.Std()
@@ -228,6 +273,7 @@ func (p planner) method(of checkOf) *method {
 	if v.OnlyWhenActive {
 		m.activeAddress = of.address
 	}
+
 	m.canonical = m.round.canonical()
 	return m
 }

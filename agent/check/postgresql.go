@@ -49,7 +49,8 @@ func queryPostgreSQL(ctx context.Context, s databaseSession) (databaseState, err
 	}
 
 	// An error proves nothing here: other databases speak this protocol, and lack these functions.
-	switch lacksStandby, atWraparound, _ := queryTwoValues(ctx, conn, postgreSQLWriteQuery); {
+	lacksStandby, atWraparound, _ := queryTwoValues(ctx, conn, postgreSQLWriteQuery)
+	switch {
 	case lacksStandby == "t":
 		state.writeBlock = "commits wait for a synchronous standby, and none is connected"
 	case atWraparound == "t":
@@ -64,8 +65,12 @@ func postgreSQLConfig(s databaseSession) (*pgconn.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.User, config.Password, config.Database = s.User, string(s.Password), cmp.Or(s.Database, "postgres")
-	config.TLSConfig, config.RuntimeParams = s.tls, map[string]string{"application_name": "lvs-agent"}
+
+	config.User = s.User
+	config.Password = string(s.Password)
+	config.Database = cmp.Or(s.Database, "postgres")
+	config.TLSConfig = s.tls
+	config.RuntimeParams = map[string]string{"application_name": "lvs-agent"}
 
 	build := config.BuildFrontend
 	config.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
@@ -76,7 +81,9 @@ func postgreSQLConfig(s databaseSession) (*pgconn.Config, error) {
 
 	var dialed atomic.Bool
 	config.DialFunc = func(context.Context, string, string) (net.Conn, error) {
-		if dialed.Swap(true) { // for a cancel request, which the closed connection makes unnecessary
+		// The driver dials again only for a cancel request, which closing the connection makes unnecessary.
+		dialedBefore := dialed.Swap(true)
+		if dialedBefore {
 			return nil, net.ErrClosed
 		}
 		return s.conn, nil

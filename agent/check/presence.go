@@ -29,13 +29,16 @@ func (c *Checker) recordPresence(d spec.Desired, virtualServers []string) {
 	if len(virtualServers) > 0 {
 		d = d.Of(virtualServers...)
 	}
+
+	onlyWhenActive := func(check *spec.HealthCheck) bool { return check != nil && check.OnlyWhenActive }
 	matters := false
 	for _, v := range d.VirtualServers {
-		matters = matters || v.HealthCheck != nil && v.HealthCheck.OnlyWhenActive
+		matters = matters || onlyWhenActive(v.HealthCheck)
 	}
-	for _, v := range d.RealServers.All() {
-		matters = matters || v.HealthCheck != nil && v.HealthCheck.OnlyWhenActive
+	for _, server := range d.RealServers.All() {
+		matters = matters || onlyWhenActive(server.HealthCheck)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.presenceMatters = c.presenceMatters || matters
@@ -59,15 +62,20 @@ func (c *Checker) followPresence(ctx context.Context) {
 func (c *Checker) updatePresence() {
 	c.presenceUpdate <- struct{}{}
 	defer func() { <-c.presenceUpdate }()
+
 	c.mu.Lock()
 	moved := c.presenceStale && c.presenceMatters && c.presence != nil
-	c.presenceStale = c.presenceStale && !moved
+	if moved {
+		c.presenceStale = false
+	}
 	c.mu.Unlock()
 	if !moved {
 		return
 	}
+
 	// Do not hold the lock: the call may wait for a goroutine that is calling the Checker.
 	inactive := c.presence.Inactive()
+
 	var changes healthChanges
 	c.mu.Lock()
 	if !maps.Equal(inactive, c.inactiveAddresses) {
@@ -78,14 +86,20 @@ func (c *Checker) updatePresence() {
 		c.wake()
 	}
 	c.mu.Unlock()
+
 	changes.notify(c)
 }
 
 // pauseOrResume pauses or resumes the checks of a server.
-func (c *Checker) pauseOrResume(t *target, n *healthChanges) {
-	if t.want == nil || !t.want.activeAddress.IsValid() || t.paused == c.inactiveAddresses[t.want.activeAddress] {
+func (c *Checker) pauseOrResume(t *target, changes *healthChanges) {
+	if t.want == nil || !t.want.activeAddress.IsValid() {
 		return
 	}
+	shouldPause := c.inactiveAddresses[t.want.activeAddress]
+	if t.paused == shouldPause {
+		return
+	}
+
 	before := t.health()
 	if t.paused {
 		t.resume()
@@ -94,7 +108,8 @@ func (c *Checker) pauseOrResume(t *target, n *healthChanges) {
 		c.stopChecks(t)
 		t.pause()
 	}
+
 	if t.health() != before {
-		n.add(t.id)
+		changes.add(t.id)
 	}
 }

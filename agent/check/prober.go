@@ -72,8 +72,12 @@ func checkOfProbes(p spec.Probes) ServerCheck {
 
 // onlyConnects reports whether the check is only a TCP connection.
 func (c ServerCheck) onlyConnects() bool {
-	return c.TCP != nil && c.TCP.Send == "" && c.TCP.Expect == "" &&
-		c == ServerCheck{Server: c.Server, TCP: c.TCP, Source: c.Source, FirewallMark: c.FirewallMark}
+	if c.TCP == nil || c.TCP.Send != "" || c.TCP.Expect != "" {
+		return false
+	}
+
+	onlyTCP := ServerCheck{Server: c.Server, TCP: c.TCP, Source: c.Source, FirewallMark: c.FirewallMark}
+	return c == onlyTCP
 }
 
 // ServerScript is the check script of a health check.
@@ -92,7 +96,9 @@ type ServerScript struct {
 
 // missing reports whether the script does not exist.
 func (s *ServerScript) missing() bool {
-	return len(s.Command) == 0 && s.Content == "" && s.Processes.Process == "" && s.File == "" && s.Unit == "" && !s.Probes.HasProbes()
+	runsProgram := len(s.Command) > 0 || s.Content != ""
+	watchesHost := s.Processes.Process != "" || s.File != "" || s.Unit != ""
+	return !runsProgram && !watchesHost && !s.Probes.HasProbes()
 }
 
 // Spec returns what the script does, without its timing.
@@ -141,6 +147,7 @@ func (n Network) Script(ctx context.Context, script spec.CheckScript) error {
 		check.Server.Address = netip.AddrPortFrom(spec.LocalAddress(), 0) // each probe has a port
 		return n.runProbes(ctx, check)
 	}
+
 	command := sandbox.Command{Line: script.Command, Content: script.Content}
 	return scriptReason(n.Sandbox.Run(ctx, command), command)
 }
@@ -159,23 +166,36 @@ func (n Network) runProbes(ctx context.Context, check ServerCheck) error {
 	if len(probes) == 0 {
 		return errors.New("the health check names nothing to check")
 	}
+
 	results := make([]error, len(probes))
 	var round sync.WaitGroup
 	for i, p := range probes {
-		round.Go(func() { results[i] = check.withoutPasswords(p.Probe(ctx, check.Server.Address)) })
+		round.Go(func() {
+			err := p.Probe(ctx, check.Server.Address)
+			results[i] = check.withoutPasswords(err)
+		})
 	}
 	round.Wait()
+
 	if len(probes) == 1 {
 		return results[0]
 	}
-	var pass error // a success with more information; only a script returns one
+	return combineResults(probes, results)
+}
+
+// combineResults returns the result of a round with several probes. It overwrites results.
+func combineResults(probes []namedProbe, results []error) error {
+	// Only a script returns a success with more information, so there is at most one.
+	var pass error
 	for i, err := range results {
 		if passes(err) {
-			pass, results[i] = err, nil
+			pass = err
+			results[i] = nil
 		} else if err != nil {
 			results[i] = fmt.Errorf("%s: %w", probes[i].kind, err)
 		}
 	}
+
 	if err := joinErrors(results); err != nil {
 		return err
 	}
@@ -195,6 +215,7 @@ type namedProbe struct {
 // probes returns the probes of a check.
 func (n Network) probes(check ServerCheck) []namedProbe {
 	dial := n.dialer(socket{source: check.Source, mark: check.FirewallMark})
+
 	var named []namedProbe
 	if check.TCP != nil {
 		named = append(named, namedProbe{"tcp", tcpProbe{dial: dial, check: *check.TCP}})
@@ -217,6 +238,7 @@ func (n Network) probes(check ServerCheck) []namedProbe {
 	if check.Ping != nil {
 		named = append(named, namedProbe{"ping", pingProbe{dial: dial, check: *check.Ping}})
 	}
+
 	if check.PostgreSQL != nil {
 		named = append(named, namedProbe{"postgresql", databaseProbe{dial, *check.PostgreSQL, queryPostgreSQL}})
 	}
@@ -226,6 +248,7 @@ func (n Network) probes(check ServerCheck) []namedProbe {
 	if check.Redis != nil {
 		named = append(named, namedProbe{"redis", databaseProbe{dial, *check.Redis, queryRedis}})
 	}
+
 	if check.Script != nil {
 		named = append(named, namedProbe{"script", scriptProbe{network: n, service: check.Server.VirtualServer, script: *check.Script}})
 	}

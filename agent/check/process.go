@@ -41,12 +41,14 @@ func findProcesses(wanted spec.Processes) error {
 	if err != nil {
 		return fmt.Errorf("look for processes: %w", err)
 	}
+
 	var alike string // the command line of a process with the same name
 	for _, proc := range all {
 		p, matches, line, err := inspectProcess(proc, wanted)
 		if isLocal(err) {
 			return fmt.Errorf("look for processes: %w", err)
 		}
+
 		if matches {
 			found.processes = append(found.processes, p)
 			if len(found.processes) == wanted.Needed() {
@@ -56,9 +58,11 @@ func findProcesses(wanted spec.Processes) error {
 			alike = fmt.Sprintf("; process %d has another command line: %s", proc.PID, oneLine(line))
 		}
 	}
+
 	if hidden := ProcessesVisible(); hidden != nil {
 		return errors.New(hidden[0].Detail)
 	}
+
 	what := strings.Join(append([]string{wanted.Process}, wanted.Arguments...), " ")
 	if n := len(found.processes); n > 0 {
 		return fmt.Errorf("%d of %d processes %s are running%s", n, wanted.Needed(), what, alike)
@@ -70,18 +74,22 @@ func findProcesses(wanted spec.Processes) error {
 // usually means that the process has exited.
 func inspectProcess(proc procfs.Proc, wanted spec.Processes) (p process, matches bool, line string, err error) {
 	wantedName := truncateName(path.Base(wanted.Process))
+
 	// Comm is cheaper than Stat and rules out most processes, but it trims white space.
 	if name, err := proc.Comm(); err != nil || name != strings.TrimSpace(wantedName) {
 		return p, false, "", err
 	}
+
 	name, start, alive, err := readStat(proc)
 	if !alive || name != wantedName {
 		return p, false, "", err
 	}
+
 	p = process{proc, start}
 	if name == wanted.Process && len(wanted.Arguments) == 0 {
 		return p, true, "", nil
 	}
+
 	arguments, err := proc.CmdLine()
 	// CmdLine drops trailing empty arguments, which must not fail a check that lists them.
 	padded := slices.Concat(arguments, make([]string, len(wanted.Arguments)))
@@ -96,22 +104,30 @@ func truncateName(name string) string { return name[:min(len(name), longestName)
 // readStat returns the name and start time of a process. alive is false if it has exited, even if it is still a zombie.
 func readStat(proc procfs.Proc) (name string, start uint64, alive bool, err error) {
 	stat, err := proc.Stat()
-	return stat.Comm, stat.Starttime, err == nil && !strings.ContainsAny(stat.State, "ZXx"), err
+	alive = err == nil && !strings.ContainsAny(stat.State, "ZXx")
+	return stat.Comm, stat.Starttime, alive, err
 }
 
 // matchesCommandLine compares a command line with the wanted one. The command line of a script starts with its
 // interpreter.
 func matchesCommandLine(line []string, wanted spec.Processes) bool {
-	program := slices.IndexFunc(line[:min(len(line), 2)], func(argument string) bool {
-		return argument == wanted.Process ||
-			!strings.Contains(wanted.Process, "/") && path.Base(argument) == wanted.Process
-	})
-	if program < 0 && (strings.Contains(wanted.Process, "/") || len(wanted.Process) > longestName) {
+	isPath := strings.Contains(wanted.Process, "/")
+	isProgram := func(argument string) bool {
+		if isPath {
+			return argument == wanted.Process
+		}
+		return argument == wanted.Process || path.Base(argument) == wanted.Process
+	}
+
+	// The caller has compared the kernel's name of the process, which has no directory and may be truncated.
+	nameSuffices := !isPath && len(wanted.Process) <= longestName
+	if !nameSuffices && !slices.ContainsFunc(line[:min(len(line), 2)], isProgram) {
 		return false
 	}
+
 	for i := range line {
-		if rest := line[i:]; len(rest) >= len(wanted.Arguments) &&
-			slices.Equal(rest[:len(wanted.Arguments)], wanted.Arguments) {
+		end := i + len(wanted.Arguments)
+		if end <= len(line) && slices.Equal(line[i:end], wanted.Arguments) {
 			return true
 		}
 	}
@@ -140,6 +156,7 @@ func (r RunningProcesses) wait(ctx context.Context) bool {
 			continue // kernels before 5.3 have no pidfd: the next round finds out
 		}
 		defer func() { _ = file.Close() }() // also stops the goroutine below
+
 		go func() {
 			conn, err := file.SyscallConn()
 			if err == nil && conn.Read(hasEnded) == nil {
@@ -147,6 +164,7 @@ func (r RunningProcesses) wait(ctx context.Context) bool {
 			}
 		}()
 	}
+
 	select {
 	case <-ended:
 		return true
@@ -158,8 +176,10 @@ func (r RunningProcesses) wait(ctx context.Context) bool {
 // open returns a descriptor that becomes readable when the process exits.
 func (p process) open() (*os.File, error) {
 	fd, err := unix.PidfdOpen(p.proc.PID, unix.O_NONBLOCK)
-	if errors.Is(err, unix.EINVAL) { // before Linux 5.10
-		if fd, err = unix.PidfdOpen(p.proc.PID, 0); err == nil {
+	if errors.Is(err, unix.EINVAL) {
+		// Before Linux 5.10, pidfd_open accepts no flags.
+		fd, err = unix.PidfdOpen(p.proc.PID, 0)
+		if err == nil {
 			err = unix.SetNonblock(fd, true)
 		}
 	}
@@ -167,7 +187,11 @@ func (p process) open() (*os.File, error) {
 		return nil, err
 	}
 	file := os.NewFile(uintptr(fd), "pidfd")
-	if _, start, alive, err := readStat(p.proc); !isLocal(err) && (!alive || start != p.start) {
+
+	// The PID may belong to another process by now. A local error does not show that the process has exited.
+	_, start, alive, err := readStat(p.proc)
+	sameProcess := alive && start == p.start
+	if !sameProcess && !isLocal(err) {
 		_ = file.Close()
 		return nil, unix.ESRCH
 	}

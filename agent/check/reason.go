@@ -34,6 +34,7 @@ func networkReason(ctx context.Context, err error) error {
 	if local, ok := errors.AsType[localError](err); ok {
 		return local
 	}
+
 	var errno syscall.Errno
 	switch {
 	case errors.As(err, &errno):
@@ -63,18 +64,19 @@ func expired(err error) bool {
 func oneLine(text string) string { return spec.OneLine(text) }
 
 // joinErrors returns all errors in one line, or nil if there are none. The result is local or inconclusive only if all
-// errors are: one probe that really failed is a verdict on the server. It is a standbyError or a stoppedError if any is.
+// errors are: one probe that really failed is conclusive. It is a standbyError or a stoppedError if any is.
 func joinErrors(results []error) error {
 	var failed []string
 	var inconclusive inconclusiveError
-	allLocal, anyVerdict := true, false
+	allLocal, anyConclusive := true, false
 	for _, err := range results {
 		if err == nil {
 			continue
 		}
+
 		failed = append(failed, err.Error())
 		allLocal = allLocal && isLocal(err)
-		anyVerdict = anyVerdict || isVerdict(err)
+		anyConclusive = anyConclusive || isConclusive(err)
 		if e := asInconclusive(err); e != nil {
 			inconclusive.fullPort = cmp.Or(inconclusive.fullPort, e.fullPort)
 			inconclusive.hidesRole = inconclusive.hidesRole || e.hidesRole
@@ -88,7 +90,7 @@ func joinErrors(results []error) error {
 	switch {
 	case allLocal:
 		return localError{joined}
-	case !anyVerdict:
+	case !anyConclusive:
 		inconclusive.error = joined
 		return inconclusive
 	case slices.ContainsFunc(results, isStandby):
@@ -99,5 +101,5 @@ func joinErrors(results []error) error {
 	return joined
 }
 
-// isVerdict reports whether a failure is known to be that of the server.
-func isVerdict(failure error) bool { return !isLocal(failure) && asInconclusive(failure) == nil }
+// isConclusive reports whether a failure is known to be that of the server.
+func isConclusive(failure error) bool { return !isLocal(failure) && asInconclusive(failure) == nil }

@@ -25,13 +25,7 @@ func queryRedis(ctx context.Context, s databaseSession) (databaseState, error) {
 	}
 	c := redisClient{s.conn, bufio.NewReader(s.conn)}
 
-	var err error
-	switch {
-	case s.User != "":
-		err = c.call("+OK", "AUTH", s.User, string(s.Password))
-	case s.Password != "":
-		err = c.call("+OK", "AUTH", string(s.Password))
-	}
+	err := c.authenticate(s.User, string(s.Password))
 	if err == nil {
 		err = c.call("+PONG", "PING") // unlike ROLE, it fails while the data is loading
 	}
@@ -43,8 +37,10 @@ func queryRedis(ctx context.Context, s databaseSession) (databaseState, error) {
 	if err != nil {
 		return databaseState{}, err
 	}
-	state := databaseState{replica: role != "master", readOnly: role != "master"}
-	if hasRole := state.replica != s.SelectsWriter(); !hasRole {
+	isReplica := role != "master"
+	state := databaseState{replica: isReplica, readOnly: isReplica}
+	wantsReplica := !s.SelectsWriter()
+	if isReplica != wantsReplica {
 		return state, nil
 	}
 
@@ -52,7 +48,9 @@ func queryRedis(ctx context.Context, s databaseSession) (databaseState, error) {
 	if s.SelectsWriter() {
 		command = []string{"SET", redisKey, ""}
 	}
-	switch rejected := c.rehearse(command); redisErrorCode(rejected.message) {
+
+	rejected := c.rehearse(command)
+	switch redisErrorCode(rejected.message) {
 	case "CLUSTERDOWN", "MASTERDOWN":
 		return databaseState{}, rejected
 	case "NOREPLICAS", "OOM", "MISCONF":
@@ -101,12 +99,24 @@ type redisClient struct {
 	responses *bufio.Reader
 }
 
+// authenticate logs in, unless the check has no credentials.
+func (c redisClient) authenticate(user, password string) error {
+	switch {
+	case user != "":
+		return c.call("+OK", "AUTH", user, password)
+	case password != "":
+		return c.call("+OK", "AUTH", password)
+	}
+	return nil
+}
+
 // call sends a command, and requires the first line of the response to have a prefix.
 func (c redisClient) call(want string, command ...string) error {
 	request := fmt.Appendf(nil, "*%d\r\n", len(command))
 	for _, word := range command {
 		request = fmt.Appendf(request, "$%d\r\n%s\r\n", len(word), word)
 	}
+
 	if _, err := c.conn.Write(request); err != nil {
 		return err
 	}
@@ -116,9 +126,12 @@ func (c redisClient) call(want string, command ...string) error {
 
 func (c redisClient) line(want string) (string, error) {
 	line, err := c.responses.ReadString('\n')
-	switch line = strings.TrimRight(line, "\r\n"); {
-	case err != nil:
+	if err != nil {
 		return "", err
+	}
+
+	line = strings.TrimRight(line, "\r\n")
+	switch {
 	case strings.HasPrefix(line, "-"):
 		return "", rejection{line[1:], redisCause(line[1:])}
 	case !strings.HasPrefix(line, want):
@@ -132,6 +145,7 @@ func (c redisClient) role() (string, error) {
 	if _, err := io.WriteString(c.conn, "*1\r\n$4\r\nROLE\r\n"); err != nil {
 		return "", err
 	}
+
 	words, err := c.value("*")
 	if err != nil {
 		return "", err
@@ -158,7 +172,8 @@ func (c redisClient) value(want string) (words []string, _ error) {
 		case kind == '*':
 			missing += min(max(length, 0), maxDatabaseResponse)
 		case kind == '$' && length >= 0:
-			if line, err = c.line(""); err != nil {
+			line, err = c.line("")
+			if err != nil {
 				return nil, err
 			}
 			words = append(words, line)

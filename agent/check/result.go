@@ -29,22 +29,32 @@ type result struct {
 	running *RunningProcesses
 }
 
+// newResult classifies what a Prober has returned. Two types of error are successes with more information.
 func newResult(at time.Time, took time.Duration, err error) result {
 	r := result{at: at, took: took}
 	weight, weighs := errors.AsType[Weight](err)
 	running, runs := errors.AsType[RunningProcesses](err)
+
 	switch {
 	case weighs:
-		w := int(weight)
-		r.weight = &w
+		r.weight = new(int(weight))
 	case runs:
 		r.running = &running
 	case err != nil:
-		r.err, r.local, r.inconclusive = err, isLocal(err), asInconclusive(err)
-		r.standby, r.stopped = isStandby(err), isStopped(err)
+		r.err = err
+		r.local = isLocal(err)
+		r.inconclusive = asInconclusive(err)
+		r.standby = isStandby(err)
+		r.stopped = isStopped(err)
 	}
 	return r
 }
+
+// conclusive reports whether the round passed, or failed because of the target.
+func (r result) conclusive() bool { return r.inconclusive == nil && !r.local }
+
+// hidesRole reports whether the round could not verify that a database still accepts writes.
+func (r result) hidesRole() bool { return r.inconclusive != nil && r.inconclusive.hidesRole }
 
 // full reports whether the round found a database without a free connection slot.
 func (r result) full() bool { return r.inconclusive != nil && r.inconclusive.fullPort != 0 }

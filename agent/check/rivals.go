@@ -20,54 +20,71 @@ type Rival struct {
 	Check   spec.CheckFacts
 }
 
-// objection is why a role that cannot be verified does not stand. The zero value means that it does.
-type objection struct {
+// roleDoubt is why a role that cannot be verified does not stand. The zero value means that it does.
+//
+// With a mere doubt, inconclusive rounds count toward fall. A known promotion makes the target unhealthy immediately.
+type roleDoubt struct {
 	reason string
-	// promoted is set if another server is known to have taken the role, and not only cannot be ruled out.
+	// promoted is set if another server is known to have taken the role. Otherwise that only cannot be ruled out.
 	promoted bool
 }
 
-// objectionTo returns the strongest objection to a role that was last verified some time ago.
-func objectionTo(last verdict, now time.Time, rivals []Rival) (strongest objection) {
+func (d roleDoubt) exists() bool { return d.reason != "" }
+
+// strongestDoubt returns the doubt about a role that was last verified some time ago: a known promotion, or else the
+// first doubt of any kind.
+func strongestDoubt(last conclusiveRound, now time.Time, rivals []Rival) (strongest roleDoubt) {
 	if last.stopped {
 		strongest.reason = "the server may have another role after its restart"
 	}
 
 	for _, rival := range rivals {
-		switch o := rival.objection(now.Sub(last.at)); {
-		case o.promoted:
-			return o
-		case strongest.reason == "":
-			strongest = o
+		doubt := rival.doubt(now.Sub(last.at))
+		if doubt.promoted {
+			return doubt
+		}
+		if !strongest.exists() {
+			strongest = doubt
 		}
 	}
 	return strongest
 }
 
-// objection returns the zero value if the rival cannot have gained the role within some time.
-func (r Rival) objection(within time.Duration) objection {
+// doubt returns the doubt that the rival casts on a role that has been unverified for some time. It is the zero value if
+// the rival cannot have gained the role meanwhile.
+func (r Rival) doubt(unverifiedFor time.Duration) roleDoubt {
 	// Both times are from the clock of the rival's director, so that clocks need not agree.
-	hadRoleBefore := r.Healthy && r.Check.At.Sub(r.Check.Changed) >= within
-
-	unknown := func(why string) objection {
-		return objection{reason: fmt.Sprintf("%s may have been promoted (%s)", r.Name, why)}
-	}
+	hadRoleBefore := r.Healthy && r.Check.At.Sub(r.Check.Changed) >= unverifiedFor
+	stillServes := r.Check.Passed || r.Check.Full
 
 	switch {
 	case r.Unknown != "":
-		return unknown(r.Unknown)
+		return r.possiblePromotion(r.Unknown)
+
 	case r.Check.At.IsZero():
-		return unknown(notYet)
-	case hadRoleBefore && (r.Check.Passed || r.Check.Full):
-		return objection{} // several servers accept writes, and a peak may fill all of them
+		return r.possiblePromotion(notYet)
+
+	case hadRoleBefore && stillServes:
+		// Several servers accept writes, and a peak may fill all of them.
+		return roleDoubt{}
+
 	case r.Check.Passed:
-		return objection{reason: r.Name + " has been promoted", promoted: true}
+		return roleDoubt{reason: r.Name + " has been promoted", promoted: true}
+
 	case r.Check.Inconclusive:
-		return unknown(r.Check.Reason) // a broken login replicates
+		// A change that breaks the check's login replicates to the rival, and would hide its promotion too.
+		return r.possiblePromotion(r.Check.Reason)
+
 	case r.Check.Standby, r.Check.Stopped:
-		return objection{}
+		return roleDoubt{}
 	}
-	return unknown(r.Check.Reason) // a server that times out may only be cut off from this director
+
+	// A server that times out may only be cut off from this director.
+	return r.possiblePromotion(r.Check.Reason)
+}
+
+func (r Rival) possiblePromotion(why string) roleDoubt {
+	return roleDoubt{reason: fmt.Sprintf("%s may have been promoted (%s)", r.Name, why)}
 }
 
 // rivalsOf returns the other checked servers of a real server's virtual server, in order. The caller holds the lock.
@@ -78,7 +95,7 @@ func (c *Checker) rivalsOf(t *target, now time.Time) []Rival {
 			others = append(others, other)
 		}
 	}
-	slices.SortFunc(others, func(a, b *target) int { return a.id.compare(b.id) })
+	slices.SortFunc(others, compareTargets)
 
 	rivals := make([]Rival, len(others))
 	for i, other := range others {
@@ -91,12 +108,12 @@ func (t *target) asRival(now time.Time) Rival {
 	return Rival{Name: "real server " + t.id.server.Address.String(), Healthy: t.counter.health == spec.Healthy, Check: t.facts(now)}
 }
 
-// readRivals asks the other directors about each passing check script of a series. The caller does not hold the lock.
+// readRivals queries the partners about each passing check script of a series. The caller does not hold the lock.
 func (c *Checker) readRivals(ctx context.Context, s *series) map[string][]Rival {
 	c.mu.Lock()
 	var scripts []string
 	for _, t := range s.targets {
-		if t.id.script != "" && t.counter.health == spec.Healthy {
+		if t.id.isScript() && t.counter.health == spec.Healthy {
 			scripts = append(scripts, t.id.script)
 		}
 	}
@@ -109,18 +126,19 @@ func (c *Checker) readRivals(ctx context.Context, s *series) map[string][]Rival 
 	return rivals
 }
 
-// reviewRole decides whether a healthy target may keep its role after a round. The caller holds the lock.
+// reviewRole updates the doubt about a healthy target's role, before the target records a result that hides the role. The
+// caller holds the lock.
 func (c *Checker) reviewRole(t *target, r result) {
-	roleIsHidden := r.inconclusive != nil && r.inconclusive.hidesRole
-	if !roleIsHidden || t.counter.health != spec.Healthy || t.verdict.at.IsZero() {
+	hasRoleToKeep := t.counter.health == spec.Healthy && t.lastConclusive.exists()
+	if !r.hidesRole() || !hasRoleToKeep {
 		return
 	}
 
 	rivals := r.rivals[t.id.script]
-	if t.id.script == "" {
+	if !t.id.isScript() {
 		rivals = c.rivalsOf(t, r.at)
 	}
-	t.objection = objectionTo(t.verdict, r.at, rivals)
+	t.roleDoubt = strongestDoubt(t.lastConclusive, r.at, rivals)
 }
 
 // supersede fails the real servers that only keep their role, when another server of their virtual server starts to
@@ -130,22 +148,30 @@ func (c *Checker) supersede(promoted *target, now time.Time, changes *healthChan
 		if !t.keepsRole() {
 			continue
 		}
-		if o := promoted.asRival(now).objection(now.Sub(t.verdict.at)); o.promoted {
-			t.loseRole(o, now)
+
+		doubt := promoted.asRival(now).doubt(now.Sub(t.lastConclusive.at))
+		if doubt.promoted {
+			t.loseRole(doubt, now)
 			changes.add(t.id)
 		}
 	}
 }
 
 // loseRole makes a target that has kept its role unhealthy, between two of its rounds.
-func (t *target) loseRole(o objection, now time.Time) {
-	t.objection, t.kept = o, false
+func (t *target) loseRole(doubt roleDoubt, now time.Time) {
+	t.roleDoubt = doubt
+	t.healthKept = false
 	t.reason = t.failureReason(t.last)
+
 	t.counter = t.counter.decided(spec.Unhealthy)
-	t.changed, t.flaps = now, t.flaps.add(now)
+	t.changed = now
+	t.flaps = t.flaps.add(now)
 }
 
 // checksDatabase reports whether the round logs in to the database of a real server.
 func (r round) checksDatabase() bool {
-	return r.server != nil && (r.server.PostgreSQL != nil || r.server.MySQL != nil || r.server.Redis != nil)
+	if r.server == nil {
+		return false
+	}
+	return r.server.PostgreSQL != nil || r.server.MySQL != nil || r.server.Redis != nil
 }

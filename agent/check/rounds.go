@@ -42,6 +42,7 @@ func (c *Checker) Run(ctx context.Context) error {
 	defer stop()
 	following.Go(func() { c.followPresence(ctx) })
 	defer context.AfterFunc(ctx, c.starter.Wake)()
+
 	for polledAt := time.Now(); ctx.Err() == nil; {
 		wait := c.startDueRounds(ctx, polledAt)
 		polledAt = time.Now()
@@ -49,6 +50,7 @@ func (c *Checker) Run(ctx context.Context) error {
 			return err
 		}
 	}
+
 	c.stopRounds()
 	return nil
 }
@@ -63,6 +65,7 @@ func (c *Checker) stopRounds() {
 		s.stopWatching()
 	}
 	c.mu.Unlock()
+
 	over := make(chan struct{})
 	go func() {
 		c.rounds.Wait()
@@ -92,42 +95,64 @@ func (c *Checker) startDueRounds(ctx context.Context, polledAt time.Time) time.D
 		c.handleTimeout(s, now, &changes)
 	}
 
-	// Start first rounds and those that are due, as far as the limit allows.
-	free := func() bool { return c.inFlight() < c.limit }
 	c.queueFirstRounds()
-	for len(c.first) > 0 && !c.firstFrom().After(now) && free() {
+	for len(c.first) > 0 && !c.firstFrom().After(now) && c.belowLimit() {
 		c.startFirstRound(ctx, now)
 	}
-	begun := 0
-	isDue := func(s *series) bool {
-		early := earlyStart
-		if begun > 0 && begun < batchSize {
-			early = batchStart
-		}
-		return s != nil && s.due.Sub(now) <= min(early, s.gap()/16)
-	}
-	for s := c.waiting.next(); isDue(s) && free() && begun < roundsPerTurn; s = c.waiting.next() {
-		c.waiting.remove(s)
-		c.startRound(ctx, s, now)
-		begun++
-	}
+	c.startBatch(ctx, now)
 
-	// Compute the next wakeup.
-	c.nextWakeup = now.Add(maxSleep)
-	if s := c.running.next(); s != nil && s.due.Before(c.nextWakeup) {
-		c.nextWakeup = s.due
-	}
-	if s := c.waiting.next(); s != nil && free() && s.due.Before(c.nextWakeup) {
-		c.nextWakeup = s.due
-	}
-	if len(c.first) > 0 && free() && c.firstFrom().Before(c.nextWakeup) {
-		c.nextWakeup = c.firstFrom()
-	}
+	c.nextWakeup = c.nextEvent(now)
 	wait := c.nextWakeup.Sub(now)
 	c.mu.Unlock()
+
 	changes.notify(c)
 	return wait
 }
+
+// startBatch starts the rounds of the waiting series that are due, or nearly so.
+func (c *Checker) startBatch(ctx context.Context, now time.Time) {
+	for started := range roundsPerTurn {
+		s := c.waiting.next()
+		if s == nil || !c.belowLimit() {
+			return
+		}
+
+		// Once a round has started, others join it early to save their own wakeups.
+		early := earlyStart
+		if started > 0 && started < batchSize {
+			early = batchStart
+		}
+		if s.due.Sub(now) > min(early, s.gap()/16) {
+			return
+		}
+
+		c.waiting.remove(s)
+		c.startRound(ctx, s, now)
+	}
+}
+
+// nextEvent returns when the next round times out or can start.
+func (c *Checker) nextEvent(now time.Time) time.Time {
+	next := now.Add(maxSleep)
+	if s := c.running.next(); s != nil && s.due.Before(next) {
+		next = s.due
+	}
+
+	// At the limit no round can start until one finishes, which wakes Run.
+	if !c.belowLimit() {
+		return next
+	}
+
+	if s := c.waiting.next(); s != nil && s.due.Before(next) {
+		next = s.due
+	}
+	if len(c.first) > 0 && c.firstFrom().Before(next) {
+		next = c.firstFrom()
+	}
+	return next
+}
+
+func (c *Checker) belowLimit() bool { return c.inFlight() < c.limit }
 
 // inFlight returns the number of current rounds, except for those that hang.
 func (c *Checker) inFlight() int { return len(c.running) - c.stuck }
@@ -137,6 +162,7 @@ func (c *Checker) queueFirstRounds() {
 	if len(c.unscheduled) == 0 {
 		return
 	}
+
 	abandoned := func(s *series) bool { return len(s.targets) == 0 }
 	c.first = interleave(slices.DeleteFunc(append(c.first, c.unscheduled...), abandoned))
 	c.unscheduled = nil
@@ -152,10 +178,12 @@ func (c *Checker) startFirstRound(ctx context.Context, now time.Time) {
 	if len(s.targets) == 0 {
 		return
 	}
+
 	if c.firstOver.Before(now) {
 		c.firstOver = now
 	}
 	c.firstOver = c.firstOver.Add(firstStep)
+
 	s.due = now
 	c.startRound(ctx, s, now)
 }
@@ -164,13 +192,16 @@ func (c *Checker) startFirstRound(ctx context.Context, now time.Time) {
 // healthy server early.
 func interleave(all []*series) []*series {
 	slices.SortFunc(all, func(a, b *series) int { return a.targets[0].id.compare(b.targets[0].id) })
-	turns, next := make(map[*series]int, len(all)), map[string]int{}
+
+	turns := make(map[*series]int, len(all))
+	next := map[string]int{}
 	for _, s := range all {
-		if id := s.targets[0].id; id.script == "" {
+		if id := s.targets[0].id; !id.isScript() {
 			next[id.server.VirtualServer]++
 			turns[s] = next[id.server.VirtualServer]
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b *series) int { return cmp.Compare(turns[a], turns[b]) })
 	return all
 }
@@ -181,7 +212,10 @@ func (c *Checker) startRound(ctx context.Context, s *series, now time.Time) {
 	s.changed = c.nextChange(s.round)
 	c.counts.begun(now.Sub(s.due), s.round.interval)
 	s.lastDue = s.due
-	if s.needsTimeout = c.startWithoutGoroutine(s, now); s.needsTimeout {
+
+	// A round in a goroutine times out through its context, so Run only has to notice if it hangs.
+	s.needsTimeout = c.startWithoutGoroutine(s, now)
+	if s.needsTimeout {
 		s.due = now.Add(s.round.timeout)
 	} else {
 		s.due = now.Add(s.round.timeout + stuckGrace)
@@ -195,6 +229,7 @@ func (c *Checker) startWithoutGoroutine(s *series, now time.Time) (started bool)
 	if s.round.server == nil {
 		return false
 	}
+
 	c.rounds.Add(1)
 	s.end, started = c.starter.Start(s.serverCheck(), func(at time.Time, err error) {
 		defer c.rounds.Done()
@@ -210,7 +245,10 @@ func (c *Checker) startWithoutGoroutine(s *series, now time.Time) (started bool)
 func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) {
 	ctx, cancel := withTimeout(ctx, s.round.timeout)
 	s.end = func(error) { cancel() }
-	run, before := s.plan, s.last.running
+
+	// The goroutine runs without the lock, so it gets copies of what it needs from the series.
+	run := s.plan
+	before := s.last.running
 	notes := &roundNotes{}
 	notes.distrusted.Store(s.last.distrusted)
 
@@ -221,15 +259,18 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 
 		at := time.Now()
 		r := newResult(at, at.Sub(now), err)
-		r.expiry, r.distrusted, r.writeBlock = trace.result(), notes.distrusted.Load(), notes.writeBlock.Load()
+		r.expiry = trace.result()
+		r.distrusted = notes.distrusted.Load()
+		r.writeBlock = notes.writeBlock.Load()
 
 		isScript := run.round.server == nil
 		if isScript && r.full() {
 			c.localFull(r.inconclusive.fullPort)
 		}
-		if isScript && r.inconclusive != nil && r.inconclusive.hidesRole {
+		if isScript && r.hidesRole() {
 			r.rivals = c.readRivals(ctx, s)
 		}
+
 		c.finishRound(s, r, errors.Is(ctx.Err(), context.Canceled))
 	})
 }
@@ -237,43 +278,46 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 // handleTimeout cancels a round that has timed out. If it has been canceled already and still hangs, it counts as a failure
 // in every interval, and no longer toward the limit. For example, the kernel cannot kill a script that waits for a broken
 // disk.
-func (c *Checker) handleTimeout(s *series, now time.Time, n *healthChanges) {
+func (c *Checker) handleTimeout(s *series, now time.Time, changes *healthChanges) {
 	if s.needsTimeout {
 		s.needsTimeout = false
 		c.running.put(s, now.Add(stuckGrace))
 		s.end(timeoutError{s.round.timeout})
 		return
 	}
+
 	if !s.stuck {
 		s.stuck = true
 		c.stuck++
 		c.counts.stuck++
 	}
 	if len(s.targets) > 0 {
-		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck}, n)
+		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck}, changes)
 	}
 	c.running.put(s, now.Add(s.gap()))
 }
 
 // finishRound records the result of a round, unless the round was canceled, and schedules the next one.
-func (c *Checker) finishRound(s *series, r result, stopped bool) {
+func (c *Checker) finishRound(s *series, r result, canceled bool) {
 	c.mu.Lock()
 	c.running.remove(s)
 	s.end = nil
-	counted := s.stuck && r.err != nil // as a failure, at its timeout
+
+	// handleTimeout has already counted a stuck round as a failure.
+	counted := s.stuck && r.err != nil
 	if s.stuck {
 		s.stuck = false
 		c.stuck--
 	}
 
-	// Record the result and schedule the next round, unless the series has no targets left.
-	first := s.last.at.IsZero()
-	if first {
+	// A first round makes room for the next one. Its series then moves to a random phase of the interval.
+	if s.last.at.IsZero() {
 		c.firstOver = c.firstOver.Add(-firstStep)
 		s.offset = time.Duration(math.Mod(1.5-c.jitter(), 1) * float64(s.round.interval))
 	}
+
 	var changes healthChanges
-	if len(s.targets) > 0 && !stopped {
+	if len(s.targets) > 0 && !canceled {
 		if !counted {
 			c.recordResult(s, r, &changes)
 		}
@@ -282,26 +326,34 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 	}
 
 	// Run sleeps until nextWakeup, and does not know of a free slot or an earlier round.
-	if c.inFlight() == c.limit-1 || c.waiting.next() == s && s.due.Before(c.nextWakeup) ||
-		len(c.first) > 0 && c.nextWakeup.After(r.at) {
+	wasAtLimit := c.inFlight() == c.limit-1
+	dueBeforeWakeup := c.waiting.next() == s && s.due.Before(c.nextWakeup)
+	firstRoundsWait := len(c.first) > 0 && c.nextWakeup.After(r.at)
+	if wasAtLimit || dueBeforeWakeup || firstRoundsWait {
 		c.nextWakeup = r.at
 		c.wake()
 	}
 	c.mu.Unlock()
+
 	changes.notify(c)
 }
 
 // scheduleNext schedules the round after one that has ended now.
 func (c *Checker) scheduleNext(s *series, now time.Time) {
-	switch gap := s.round.interval; {
+	interval := s.round.interval
+	mayOutlastInterval := s.round.retryInterval > 0 && s.round.timeout >= interval
+
+	switch {
 	case s.retries():
 		s.due = now.Add(s.round.retryInterval)
-	case s.round.retryInterval > 0 && s.round.timeout >= gap && now.Sub(s.lastDue) >= gap:
-		s.due = now.Add(gap) // the round was allowed to outlast the interval, so none was skipped
+	case mayOutlastInterval && now.Sub(s.lastDue) >= interval:
+		// The round was allowed to take this long, so none counts as skipped.
+		s.due = now.Add(interval)
 	default:
-		gap -= s.shift(now)
+		gap := interval - s.shift(now)
 		c.counts.skipped += uint64(s.schedule(now, gap))
 	}
+
 	c.waiting.add(s)
 }
 
@@ -312,7 +364,9 @@ func (s *series) shift(now time.Time) time.Duration {
 	if step > s.round.interval/2 {
 		step /= 2
 	}
-	step = max(0, min(step, s.lastDue.Add(s.round.interval).Sub(now)))
+
+	untilNextRound := s.lastDue.Add(s.round.interval).Sub(now)
+	step = max(0, min(step, untilNextRound))
 	s.offset -= step
 	return step
 }
@@ -326,32 +380,45 @@ func (c *Checker) advance(s *series, delay time.Duration) {
 }
 
 // recordResult passes a result to all targets of a series.
-func (c *Checker) recordResult(s *series, r result, n *healthChanges) {
+func (c *Checker) recordResult(s *series, r result, changes *healthChanges) {
 	c.counts.rounds++
 	s.last = r
 	if r.local {
 		c.reportLocalError(s, r)
 	}
-	for _, t := range s.targets {
-		before, startsToPass := t.counter.health, r.err == nil && !t.lastPassed()
-		if t.setWeight(r) || t.last.full() != r.full() {
-			n.add(t.id)
-		}
-		if r.inconclusive != nil && t.last.inconclusive == nil && t.id.script != "" {
-			c.logOf(t).Warn("check is inconclusive", "reason", r.err)
-		}
 
-		c.reviewRole(t, r)
-		if t.record(r) {
-			c.reportHealth(t, before)
-			n.add(t.id)
-		} else if r.err != nil && c.log.Enabled(context.Background(), slog.LevelDebug) {
-			c.logOf(t).Debug("check failed", "reason", r.err)
-		}
+	for _, t := range s.targets {
+		startsToPass := r.err == nil && !t.lastPassed()
+		c.recordForTarget(t, r, changes)
 
 		if startsToPass && s.round.checksDatabase() {
-			c.supersede(t, r.at, n)
+			c.supersede(t, r.at, changes)
 		}
+	}
+}
+
+// recordForTarget passes a result to one target, and reports what it changes.
+func (c *Checker) recordForTarget(t *target, r result, changes *healthChanges) {
+	// Both change the server's weight in the table, even if its health stays the same.
+	weightChanged := t.setWeight(r)
+	fullChanged := t.last.full() != r.full()
+	if weightChanged || fullChanged {
+		changes.add(t.id)
+	}
+
+	becomesInconclusive := r.inconclusive != nil && t.last.inconclusive == nil
+	if becomesInconclusive && t.id.isScript() {
+		c.logOf(t).Warn("check is inconclusive", "reason", r.err)
+	}
+
+	before := t.counter.health
+	c.reviewRole(t, r)
+	healthChanged := t.record(r)
+	if healthChanged {
+		c.reportHealth(t, before)
+		changes.add(t.id)
+	} else if r.err != nil && c.log.Enabled(context.Background(), slog.LevelDebug) {
+		c.logOf(t).Debug("check failed", "reason", r.err)
 	}
 }
 
@@ -367,9 +434,10 @@ func (c *Checker) reportLocalError(s *series, r result) {
 // reportHealth publishes a change of a script's health. The balancer publishes those of servers, because their state
 // depends on more than health.
 func (c *Checker) reportHealth(t *target, before spec.Health) {
-	if t.id.script == "" {
+	if !t.id.isScript() {
 		return
 	}
+
 	change := &spec.StateChange{To: t.counter.health.String()}
 	if before != spec.HealthUnknown {
 		change.From = before.String()
@@ -384,7 +452,7 @@ func (c *Checker) reportHealth(t *target, before spec.Health) {
 }
 
 func (c *Checker) logOf(t *target) *slog.Logger {
-	if t.id.script != "" {
+	if t.id.isScript() {
 		return c.log.With("check_script", t.id.script)
 	}
 	return c.log.With("virtual_server", t.id.server.VirtualServer, "real_server", t.id.server.Address.String())
@@ -398,7 +466,7 @@ type healthChanges struct {
 
 func (n *healthChanges) add(of targetID) {
 	switch name := of.server.VirtualServer; {
-	case of.script != "":
+	case of.isScript():
 		n.script = true
 	case !slices.Contains(n.services, name):
 		n.services = append(n.services, name)
@@ -417,6 +485,15 @@ func (n *healthChanges) notify(c *Checker) {
 
 // series is the sequence of rounds of one check. Targets with equal checks share it, and each counts the results by its
 // own rise and fall. The Checker's lock protects it.
+//
+// A series is in exactly one of the Checker's queues:
+//
+//	unscheduled, then first   before its first round   due is zero
+//	running                   during a round           end is not nil
+//	waiting                   between two rounds       due is set, and end is nil
+//
+// It alternates between the last two until its last target leaves. It is then never scheduled again, but stays in running
+// until the canceled round has ended.
 type series struct {
 	*plan   // the plan of one target; all targets run the same round
 	targets []*target
@@ -462,6 +539,7 @@ func (s *series) join(t *target) (changed bool) {
 	if s.last.at.IsZero() {
 		return false
 	}
+
 	t.setWeight(s.last)
 	return t.record(s.last)
 }
@@ -476,6 +554,7 @@ func (s *series) leave(t *target) (abandoned bool) {
 			break
 		}
 	}
+
 	t.series = nil
 	return len(s.targets) == 0
 }

@@ -34,17 +34,22 @@ func (p scriptProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if p.script.missing() {
 		return fmt.Errorf("check script %q does not exist on this director", p.script.Name)
 	}
-	if len(p.script.Command) == 0 && p.script.Content == "" { // only a program learns which server is checked
+
+	// Only a program learns which server is checked.
+	if len(p.script.Command) == 0 && p.script.Content == "" {
 		return p.network.Script(ctx, p.script.Spec())
 	}
+
 	command := sandbox.Command{Content: p.script.Content, Environment: []string{
 		EnvVirtualServer + "=" + p.service,
 		EnvServerAddress + "=" + server.Addr().String(),
 		fmt.Sprintf("%s=%d", EnvServerPort, server.Port()),
 	}}
 	if command.Content == "" {
-		command.Line, command.Written = spec.CommandFor(p.script.Command, server), p.script.Command
+		command.Line = spec.CommandFor(p.script.Command, server)
+		command.Written = p.script.Command
 	}
+
 	err := p.network.Sandbox.Run(ctx, command)
 	if shellCannotFork(err) {
 		return localError{scriptReason(err, command)}
@@ -61,12 +66,14 @@ var forkFailure = regexp.MustCompile(
 	`^\S+: (\d+: Cannot fork|(line \d+: )?(can't )?fork: (retry: )?(Resource temporarily unavailable|Cannot allocate memory))$`)
 
 // shellCannotFork reports whether a script started but could not run its commands. Its exit status is then the shell's,
-// and neither a verdict nor a weight.
+// and neither the script's result nor a weight.
 func shellCannotFork(err error) bool {
 	if exit, ok := errors.AsType[*sandbox.ExitError](err); ok {
 		return forkFailure.MatchString(exit.Line)
 	}
-	ended, ok := errors.AsType[*sandbox.EndedError](err) // bash retries until the timeout
+
+	// bash keeps retrying until it is killed at the timeout.
+	ended, ok := errors.AsType[*sandbox.EndedError](err)
 	return ok && forkFailure.MatchString(ended.Line)
 }
 
@@ -80,6 +87,7 @@ func scriptReason(err error, c sandbox.Command) error {
 		ended.Cause = fmt.Errorf("killed after the timeout of %s", timeout.after)
 		return ended
 	}
+
 	if exit, ok := errors.AsType[*sandbox.ExitError](err); ok && !exit.MaySignalOthers() && signalsOthers(exit, c) {
 		remedy := `a script cannot signal the processes of other users: to check that one is running, use process = "NAME" instead of the command`
 		if exit.Remedy != "" {
@@ -109,11 +117,13 @@ func signalsOthers(exit *sandbox.ExitError, c sandbox.Command) bool {
 	if c.Content != "" {
 		return signalsNothing.MatchString(c.Content)
 	}
+
 	file, err := os.Open(c.Line[0])
 	if err != nil {
 		return false
 	}
 	defer func() { _ = file.Close() }()
+
 	text, err := io.ReadAll(io.LimitReader(file, maxScript))
 	return err == nil && signalsNothing.Match(text)
 }

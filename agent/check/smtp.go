@@ -32,6 +32,7 @@ func (p smtpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	}
 	defer func() { _ = conn.Close() }() // a close error does not affect the result
 	defer endWithContext(ctx, conn)()
+
 	conn = &limitedConn{Conn: conn, left: maxSMTPResponse}
 	if p.check.TLS != nil {
 		config, err := tlsConfig(ctx, *p.check.TLS, "", server.Addr())
@@ -40,6 +41,7 @@ func (p smtpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		}
 		conn = tls.Client(conn, allowLegacyServers(config))
 	}
+
 	if err := p.converse(ctx, conn, server.Addr()); err != nil {
 		return smtpReason(ctx, err)
 	}
@@ -53,6 +55,7 @@ func (p smtpProbe) converse(ctx context.Context, conn net.Conn, server netip.Add
 			return err
 		}
 	}
+
 	client, err := smtp.NewClient(conn, server.String())
 	if err != nil {
 		return smtpError{"the greeting", err}
@@ -60,6 +63,7 @@ func (p smtpProbe) converse(ctx context.Context, conn net.Conn, server netip.Add
 	if err := client.Hello(p.check.Hello); err != nil {
 		return smtpError{"the response to EHLO", err}
 	}
+
 	if p.check.STARTTLS != nil {
 		if offered, _ := client.Extension("STARTTLS"); !offered {
 			return errors.New("the server does not offer STARTTLS")
@@ -72,7 +76,9 @@ func (p smtpProbe) converse(ctx context.Context, conn net.Conn, server netip.Add
 			return smtpError{"the response to STARTTLS", err}
 		}
 	}
-	_ = client.Quit() // a courtesy: the check has already passed
+
+	// The check has already passed, so QUIT is only a courtesy.
+	_ = client.Quit()
 	return nil
 }
 
@@ -94,6 +100,7 @@ func smtpReason(ctx context.Context, err error) error {
 	if errors.Is(err, errTooMuch) {
 		return fmt.Errorf("the server sent more than %d KiB", maxSMTPResponse>>10)
 	}
+
 	at := "the conversation"
 	if s, ok := errors.AsType[smtpError](err); ok {
 		at = s.at
@@ -120,6 +127,7 @@ func (b *limitedConn) Read(p []byte) (int, error) {
 	if b.left <= 0 {
 		return 0, errTooMuch
 	}
+
 	n, err := b.Conn.Read(p[:min(len(p), b.left)])
 	b.left -= n
 	return n, err

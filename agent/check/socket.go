@@ -28,8 +28,10 @@ func (n Network) dialer(how socket) dialFunc {
 		// Keep-alive probes are useless for such short connections.
 		d := &net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: false}, KeepAlive: -1}
 		if how != (socket{}) {
-			d.LocalAddr, d.Control = how.local(network), how.control
+			d.LocalAddr = how.local(network)
+			d.Control = how.control
 		}
+
 		dial := (*net.Dialer).DialContext
 		if n.Dial != nil {
 			dial = n.Dial
@@ -45,6 +47,7 @@ func (n Network) dialError(ctx context.Context, s socket, err error) error {
 	if !ok || !errors.Is(err, unix.EADDRNOTAVAIL) {
 		return err
 	}
+
 	if call, ok := errors.AsType[*os.SyscallError](err); ok && call.Syscall == "bind" {
 		return setupError{"the source " + s.source, err}
 	}
@@ -60,6 +63,7 @@ func (s socket) local(network string) net.Addr {
 	if err != nil {
 		return nil
 	}
+
 	switch from := netip.AddrPortFrom(source, 0); {
 	case strings.HasPrefix(network, "tcp"):
 		return net.TCPAddrFromAddrPort(from)
@@ -82,9 +86,12 @@ func (s socket) prepare(fd int, network string) error {
 			return setupError{fmt.Sprintf("the firewall mark %d", s.mark), err}
 		}
 	}
-	switch _, err := netip.ParseAddr(s.source); {
+
+	_, parseErr := netip.ParseAddr(s.source)
+	isAddress := parseErr == nil
+	switch {
 	case s.source == "":
-	case err != nil:
+	case !isAddress:
 		if err := unix.BindToDevice(fd, s.source); err != nil {
 			return setupError{"the source " + s.source, err}
 		}
@@ -104,8 +111,8 @@ type setupError struct {
 func (e setupError) Unwrap() error { return e.err }
 
 func (e setupError) Error() string {
-	var errno syscall.Errno
-	switch errors.As(e.err, &errno); errno {
+	errno, _ := errors.AsType[syscall.Errno](e.err)
+	switch errno {
 	case unix.ENODEV:
 		return e.what + " is not an interface of this director"
 	case unix.EADDRNOTAVAIL:
@@ -143,6 +150,7 @@ func setOption(conn net.Conn, level, option, value int) error {
 	if err != nil {
 		return err
 	}
+
 	var failed error
 	err = raw.Control(func(fd uintptr) { failed = unix.SetsockoptInt(int(fd), level, option, value) })
 	if err != nil {

@@ -8,108 +8,158 @@ import (
 )
 
 // target is a real server or a check script, with its current health. The Checker's lock protects it.
+//
+// Consumers act only on the health, which is in counter. The result of each round affects it in one of these ways:
+//
+//   - A pass or a failure is conclusive. It counts toward rise or fall.
+//   - A database in another role is conclusive too, and makes the target unhealthy immediately.
+//   - A local error of the director leaves the health unchanged if excuses allows it, and is otherwise a failure.
+//   - An inconclusive result leaves the health unchanged if keepsHealth allows it, and is otherwise a failure.
+//
+// Two more records serve that last decision. lastConclusive is what the target itself last showed, which may differ from
+// its health until rise or fall is reached. roleDoubt is why a writer's role may have moved since. Both apply only while
+// the same rounds keep running, and are forgotten when those change or stop. The health outlasts them.
 type target struct {
-	id     targetID
-	want   *plan   // the configured check
-	run    *plan   // the part of it that runs, or nil
-	series *series // the series that runs it, or nil
+	id targetID
+	// fenced is set if the server must be known to be healthy: see spec.VirtualServer.Fences.
+	fenced bool
 
-	counter        counter
-	reason         string // why the last round failed, or why the target is unhealthy
-	missingScript  string // a deleted script, whose last result still counts
-	weight         *int   // from the last successful round, or nil for the configured weight
-	paused         bool   // until the virtual address is active here
-	fenced         bool   // see spec.VirtualServer.Fences
+	// want is the configured check. It is nil for a server without one, and for a deleted script.
+	want *plan
+	// run is the part of want that runs, and series runs it. Both are nil if nothing does.
+	run    *plan
+	series *series
+	// missingScript is a deleted script whose last result still counts, or "".
+	missingScript string
+	// paused is set while the check waits for its virtual address to be active here.
+	paused bool
+
+	counter counter
+	// reason is why the last round failed, or why the target is unhealthy.
+	reason string
+	// changed is when the health last changed.
+	changed time.Time
+	flaps   flaps
+	// weight is from the last successful round, or nil for the configured weight.
+	weight *int
+
+	// last is the last result, of any kind.
+	last           result
 	runs, failures uint64
-	last           result    // the last result that was counted
-	changed        time.Time // when the health changed last
-	flaps          flaps
 
-	verdict verdict
-	// kept is set if the last round was inconclusive, and did not count as a failure.
-	kept bool
-	// objection is why inconclusive rounds count as failures. The next conclusive round clears it.
-	objection objection
+	// healthKept is set if the last round was inconclusive and did not count as a failure. last.inconclusive is then not nil.
+	healthKept     bool
+	lastConclusive conclusiveRound
+	// roleDoubt is updated by each round that cannot verify a healthy target's role, and cleared by a conclusive one.
+	roleDoubt roleDoubt
 }
 
-// configure sets the check and reports whether it has changed. An equal check keeps its counters.
-func (t *target) configure(want *plan) (changed bool) {
+// configure sets the check. An equal check keeps its counters.
+func (t *target) configure(want *plan) {
 	before := t.want
 	if before != nil && before.equal(want) {
-		return false
+		return
 	}
+
 	if !t.runsAs(want) {
-		t.forgetVerdict()
+		t.forgetEvidence()
 	}
-	t.want, t.run, t.missingScript, t.paused = want, want, "", false
-	if want == nil || want.round.server == nil || want.round.server.Script == nil ||
-		!want.round.server.Script.DynamicWeight {
+	if !want.setsWeight() {
 		t.weight = nil
 	}
+
+	t.want, t.run = want, want
+	t.missingScript = ""
+	t.paused = false
+
 	switch {
 	case want == nil:
-		t.counter, t.reason = counter{health: spec.Healthy}, ""
+		t.counter = counter{health: spec.Healthy}
+		t.reason = ""
+
 	case t.counter.health == spec.Healthy && before.lostScript(want):
 		// In one apply, Terraform deletes a script before it changes the health check with the script. Until then the
 		// other probes decide. A server that was not healthy stays out.
-		t.run, t.missingScript = want.withoutScript(), want.round.server.Script.Name
+		t.run = want.withoutScript()
+		t.missingScript = want.serverScript().Name
+
 	default:
 		t.counter = want.counter(t.counter)
 	}
-	return true
 }
 
-// holdHealth keeps the last result of a deleted script, because the priority of an instance depends on it.
-func (t *target) holdHealth() {
-	t.want, t.run, t.missingScript = nil, nil, t.id.script
-	t.forgetVerdict()
+// markDeleted stops checking a deleted script. It keeps its health, because the priority of an instance depends on it.
+func (t *target) markDeleted() {
+	t.want, t.run = nil, nil
+	t.missingScript = t.id.script
+	t.forgetEvidence()
 }
 
 // pause stops checking the server, and keeps its health.
 func (t *target) pause() {
-	t.run, t.paused, t.missingScript = nil, true, ""
-	t.forgetVerdict() // anything may happen to the server meanwhile
-}
+	t.run = nil
+	t.paused = true
+	t.missingScript = ""
 
-func (t *target) forgetVerdict() { t.verdict, t.kept, t.objection = verdict{}, false, objection{} }
+	// Anything may happen to the server while it is not checked.
+	t.forgetEvidence()
+}
 
 // resume starts checking the server again. It keeps its health until there are new results.
 func (t *target) resume() {
-	t.run, t.paused = t.want, false
+	t.run = t.want
+	t.paused = false
 	t.counter = t.want.counter(t.counter)
 }
 
-// health returns the effective health.
+// health returns the health that consumers get. It is the counter's, except that a paused server is assumed to be healthy
+// if no results have decided. The director would otherwise take over with an empty table.
 func (t *target) health() spec.Health {
-	if v := t.counter.health; !t.paused || v == spec.Healthy || v == spec.Unhealthy {
-		return v
+	counted := t.counter.health
+	decided := counted == spec.Healthy || counted == spec.Unhealthy
+	if t.paused && !decided {
+		return spec.AssumedHealthy
 	}
-	return spec.AssumedHealthy
+	return counted
 }
 
-// record counts a result and reports whether the health has changed.
+// record takes the result of a round, and reports whether the health has changed.
 func (t *target) record(r result) (changed bool) {
 	before := t.counter.health
 	t.counter.rise = t.passesNeeded(r.at)
 	t.last = r
 	t.runs++
-	t.kept = r.inconclusive != nil && t.keepsHealth(r.inconclusive)
+	t.healthKept = r.inconclusive != nil && t.keepsHealth(r.inconclusive)
 
-	if t.kept {
-		t.counter.contradicting = 0 // the server or its unit may well work, so failures are no longer in a row
-	}
-	if t.kept || t.excuses(r) {
+	switch {
+	case t.healthKept:
+		// The server or its unit may well work, so earlier failures and later ones are not in a row.
+		t.counter.contradicting = 0
 		t.counter = t.counter.unverified()
-		return t.counter.health != before
+	case t.excuses(r):
+		t.counter = t.counter.unverified()
+	default:
+		t.count(r)
 	}
 
-	if r.inconclusive == nil && !r.local {
-		t.verdict, t.objection = verdictOf(r), objection{}
+	return t.counter.health != before
+}
+
+// count counts a result as a pass or a failure.
+func (t *target) count(r result) {
+	if r.conclusive() {
+		t.lastConclusive = conclusiveRoundOf(r)
+		t.roleDoubt = roleDoubt{}
 	}
+
+	before := t.counter.health
 	t.counter = t.counter.after(healthAfter(r.err))
-	if r.standby || t.objection.promoted { // the role is known, so further rounds would only send it more clients
+
+	// The role is known to be wrong, so waiting for fall would only send the server more clients.
+	if r.standby || t.roleDoubt.promoted {
 		t.counter = t.counter.decided(spec.Unhealthy)
 	}
+
 	if r.err != nil {
 		t.failures++
 		t.reason = t.failureReason(r)
@@ -117,22 +167,20 @@ func (t *target) record(r result) (changed bool) {
 		t.reason = ""
 	}
 
-	if t.counter.health == before {
-		return false
+	if t.counter.health != before {
+		t.changed = r.at
+		if before == spec.Healthy {
+			t.flaps = t.flaps.add(r.at)
+		}
 	}
-	t.changed = r.at
-	if before == spec.Healthy {
-		t.flaps = t.flaps.add(r.at)
-	}
-	return true
 }
 
 // failureReason explains why a round counts as a failure.
 func (t *target) failureReason(r result) string {
-	if t.objection.reason == "" {
+	if !t.roleDoubt.exists() {
 		return r.err.Error()
 	}
-	return fmt.Sprintf("%v; its role cannot be verified, and %s", r.err, t.objection.reason)
+	return fmt.Sprintf("%v; its role cannot be verified, and %s", r.err, t.roleDoubt.reason)
 }
 
 // lastPassed reports whether there has been a round, and the last one passed.
@@ -140,29 +188,38 @@ func (t *target) lastPassed() bool { return !t.last.at.IsZero() && t.last.err ==
 
 // isStandby reports whether the last result that counts is that of a database in another role.
 func (t *target) isStandby() bool {
-	if t.kept {
-		return t.verdict.standby
+	if t.healthKept {
+		return t.lastConclusive.standby
 	}
 	return t.last.standby
 }
 
 // excuses reports whether a result is a local error that must not affect the target's health. One does count against a
 // fenced server, which must be known to be healthy, and against a tracked script, which judges the director itself.
-func (t *target) excuses(r result) bool { return r.local && !t.fenced && t.id.script == "" }
+func (t *target) excuses(r result) bool { return r.local && !t.fenced && !t.id.isScript() }
+
+// cannotRun reports whether the check should be running, but its last round ended in a local error that was excused.
+func (t *target) cannotRun() bool { return t.run != nil && t.excuses(t.last) }
 
 // failing reports whether the last round counted as a failure, but there have not been enough to make the target unhealthy.
 func (t *target) failing() bool {
-	return t.last.err != nil && !t.kept && !t.excuses(t.last) && t.counter.health != spec.Unhealthy
+	countedAsFailure := t.last.err != nil && !t.healthKept && !t.excuses(t.last)
+	return countedAsFailure && t.counter.health != spec.Unhealthy
 }
 
 // setWeight takes over the weight from a result and reports whether it has changed.
 func (t *target) setWeight(r result) (changed bool) {
+	// After a failure, the weight stays for existing connections, and for when the server is healthy again.
 	if r.err != nil {
-		return false // the weight stays for existing connections, and for when the server is healthy again
+		return false
 	}
+
 	before := t.weight
 	t.weight = r.weight
-	return (before == nil) != (r.weight == nil) || before != nil && *before != *r.weight
+	if before == nil || r.weight == nil {
+		return before != r.weight
+	}
+	return *before != *r.weight
 }
 
 // passesNeeded returns the number of successful rounds in a row after which the target is healthy again.
@@ -179,17 +236,19 @@ func (t *target) passesNeeded(now time.Time) int {
 // facts returns the API's view of the check.
 func (t *target) facts(now time.Time) spec.CheckFacts {
 	f := spec.CheckFacts{
-		At: t.last.at, Latency: spec.Duration(t.last.took), Passed: t.lastPassed(),
-		Changed: t.changed, Flaps: t.flaps.recent(now), PassesNeeded: t.passesNeeded(now), LocalError: t.last.local,
-		Standby: t.isStandby(), Phase: spec.CheckRunning,
-		Inconclusive: t.last.inconclusive != nil, Full: t.last.full(), Stopped: t.last.stopped,
-	}
-	switch {
-	case t.missingScript != "":
-	case t.paused:
-		f.Phase = spec.CheckPaused
-	case t.counter.health == spec.HealthUnknown && (t.run == nil || !t.excuses(t.last)):
-		f.Phase = spec.CheckPending
+		Phase:        t.phase(),
+		Changed:      t.changed,
+		Flaps:        t.flaps.recent(now),
+		PassesNeeded: t.passesNeeded(now),
+
+		At:           t.last.at,
+		Latency:      spec.Duration(t.last.took),
+		Passed:       t.lastPassed(),
+		LocalError:   t.last.local,
+		Inconclusive: t.last.inconclusive != nil,
+		Full:         t.last.full(),
+		Standby:      t.isStandby(),
+		Stopped:      t.last.stopped,
 	}
 	if t.last.err != nil {
 		f.Reason = t.last.err.Error()
@@ -197,8 +256,28 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 	return f
 }
 
+// phase returns the phase of the check. Its cases have the same precedence as those of explain.
+func (t *target) phase() spec.CheckPhase {
+	switch {
+	case t.missingScript != "":
+		return spec.CheckRunning
+	case t.paused:
+		return spec.CheckPaused
+	case t.cannotRun():
+		return spec.CheckRunning
+	case t.counter.health == spec.HealthUnknown:
+		return spec.CheckPending
+	}
+	return spec.CheckRunning
+}
+
 func (t *target) scriptState() spec.CheckScriptState {
-	return spec.CheckScriptState{Passing: t.counter.health == spec.Healthy, Standby: t.isStandby(), Inconclusive: t.kept, Reason: t.explain()}
+	return spec.CheckScriptState{
+		Passing:      t.counter.health == spec.Healthy,
+		Standby:      t.isStandby(),
+		Inconclusive: t.healthKept,
+		Reason:       t.explain(),
+	}
 }
 
 // explain returns the reason for the health, for the user, or "".
@@ -208,9 +287,9 @@ func (t *target) explain() string {
 		return fmt.Sprintf("check script %q is missing: its last result is kept", t.missingScript)
 	case t.paused:
 		return elsewhere
-	case t.run != nil && t.excuses(t.last):
+	case t.cannotRun():
 		return "the check cannot run on this director: " + t.last.err.Error()
-	case t.kept:
+	case t.healthKept:
 		return "the check is inconclusive, so its last result stands: " + t.last.err.Error()
 	case t.counter.health == spec.HealthUnknown:
 		return notYet
@@ -232,44 +311,64 @@ const (
 //
 // A first failure only makes a server suspected until there are fall failures in a row: one lost packet must not remove a
 // server that was in use before this director or agent started. With firstDecides a first failure is decisive too.
+//
+//	From             After                               To
+//	any, unsettled   one pass                            Healthy
+//	HealthUnknown    one failure or unverified round     SuspectedUnhealthy
+//	any              fall failures in a row              Unhealthy
+//	Unhealthy        rise passes in a row                Healthy
+//
+// A settled counter is Healthy or Unhealthy, and only redefined unsettles it. The health never becomes unknown again.
 type counter struct {
-	rise, fall    int  // in a row; 0 and 1 are the same
-	firstDecides  bool // the first result decides, even if it is a failure
-	health        spec.Health
-	settled       bool // results of the current check have decided
-	contradicting int  // results in a row that contradict the health
+	// rise and fall are numbers of results in a row. 0 means the same as 1.
+	rise, fall int
+	// firstDecides is set if the first result decides even if it is a failure.
+	firstDecides bool
+
+	health spec.Health
+	// settled is set once results of the current check have decided or confirmed the health.
+	settled bool
+	// contradicting counts the results in a row that contradict the health.
+	contradicting int
 }
 
 // redefined returns the counter for a changed check. The health stays until the new check has results.
-func (c counter) redefined(rise, fall int, decisive bool) counter {
-	return counter{rise: rise, fall: fall, firstDecides: decisive, health: c.health}
+func (c counter) redefined(rise, fall int, firstDecides bool) counter {
+	return counter{rise: rise, fall: fall, firstDecides: firstDecides, health: c.health}
 }
 
 // after returns the counter after one more result, which is spec.Healthy or spec.Unhealthy.
 func (c counter) after(result spec.Health) counter {
-	if !c.settled && (result == spec.Healthy || c.firstDecides) {
-		return c.decided(result)
-	}
 	if result == c.health {
-		c.settled, c.contradicting = true, 0
-		return c
-	}
-	c.contradicting++
-	needed := c.rise
-	if result == spec.Unhealthy {
-		needed = c.fall
-	}
-	switch {
-	case c.contradicting >= needed:
 		return c.decided(result)
-	case c.health == spec.HealthUnknown:
+	}
+
+	c.contradicting++
+	if c.contradicting >= c.needed(result) {
+		return c.decided(result)
+	}
+
+	if c.health == spec.HealthUnknown {
 		c.health = spec.SuspectedUnhealthy
 	}
 	return c
 }
 
-// unverified returns the counter after a round without a verdict. A server with no result yet becomes suspected: it stays
-// in or out of the table, and nothing waits for its first check any longer.
+// needed returns how many such results in a row change the health.
+func (c counter) needed(result spec.Health) int {
+	decisiveAtFirst := result == spec.Healthy || c.firstDecides
+
+	switch {
+	case !c.settled && decisiveAtFirst:
+		return 1
+	case result == spec.Unhealthy:
+		return c.fall
+	}
+	return c.rise
+}
+
+// unverified returns the counter after a round that counts as neither a pass nor a failure. A server with no result yet
+// becomes suspected: it stays in or out of the table, and nothing waits for its first check any longer.
 func (c counter) unverified() counter {
 	if c.health == spec.HealthUnknown {
 		c.health = spec.SuspectedUnhealthy
@@ -277,8 +376,11 @@ func (c counter) unverified() counter {
 	return c
 }
 
+// decided returns the counter settled on a health, regardless of rise and fall.
 func (c counter) decided(health spec.Health) counter {
-	c.settled, c.health, c.contradicting = true, health, 0
+	c.health = health
+	c.settled = true
+	c.contradicting = 0
 	return c
 }
 
@@ -306,7 +408,8 @@ type flaps []time.Time
 
 // add returns the flaps with a new one and without those that are too old.
 func (f flaps) add(at time.Time) flaps {
-	kept := append(f[len(f)-f.recent(at):], at)
+	tooOld := len(f) - f.recent(at)
+	kept := append(f[tooOld:], at)
 	return kept[max(0, len(kept)-maxFlaps):]
 }
 
@@ -322,5 +425,6 @@ func (f flaps) recent(now time.Time) int {
 
 // dampedRise returns the number of successes needed after so many flaps.
 func dampedRise(rise, flaps int) int {
-	return rise << max(0, min(flaps-freeFlaps, maxDoublings))
+	doublings := max(0, min(flaps-freeFlaps, maxDoublings))
+	return rise << doublings
 }

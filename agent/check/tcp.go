@@ -29,11 +29,13 @@ func (p tcpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	}
 	defer func() { _ = conn.Close() }() // a close error does not affect the result
 	defer endWithContext(ctx, conn)()
+
 	if p.check.Send != "" {
 		if _, err := io.WriteString(conn, p.check.Send); err != nil {
 			return networkReason(ctx, err)
 		}
 	}
+
 	if p.check.Expect == "" {
 		return nil
 	}
@@ -47,6 +49,7 @@ func (p tcpProbe) readExpected(ctx context.Context, conn net.Conn) error {
 	for {
 		n, err := conn.Read(piece)
 		response = append(response, piece[:n]...)
+
 		switch {
 		case bytes.Contains(response[:min(len(response), maxTCPResponse)], []byte(p.check.Expect)):
 			return nil

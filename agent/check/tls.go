@@ -22,7 +22,8 @@ func tlsConfig(ctx context.Context, check spec.TLSCheck, host string, server net
 		MinVersion:         tls.VersionTLS12,
 		InsecureSkipVerify: !check.Verify, // requested with verify = false
 		VerifyConnection: func(state tls.ConnectionState) error {
-			leaf, now := state.PeerCertificates[0], time.Now()
+			leaf := state.PeerCertificates[0]
+			now := time.Now()
 			traceExpiry(ctx, imminentExpiry(leaf, check, now))
 			return checkValidity(leaf, check.MinValidity.Std(), now)
 		},
@@ -30,6 +31,7 @@ func tlsConfig(ctx context.Context, check spec.TLSCheck, host string, server net
 	if check.MinimumVersion == spec.TLS13 {
 		config.MinVersion = tls.VersionTLS13
 	}
+
 	if check.ClientCertPEM != "" {
 		certificate, err := pemfile.KeyPair([]byte(check.ClientCertPEM), []byte(check.ClientKeyPEM))
 		if err != nil {
@@ -37,6 +39,7 @@ func tlsConfig(ctx context.Context, check spec.TLSCheck, host string, server net
 		}
 		config.Certificates = []tls.Certificate{certificate}
 	}
+
 	if check.CACertPEM != "" {
 		authorities, err := pemfile.Pool([]byte(check.CACertPEM))
 		if err != nil {
@@ -46,6 +49,7 @@ func tlsConfig(ctx context.Context, check spec.TLSCheck, host string, server net
 	} else if check.Verify {
 		config.RootCAs = truststore.Pool()
 	}
+
 	return config, nil
 }
 

@@ -15,7 +15,8 @@ import (
 // allowLegacyServers adds the TLS 1.2 features that OpenSSL's clients accept and Go's defaults omit: RSA key exchange,
 // AES-CBC with SHA-256, and renegotiation to request a client certificate. HTTP/2 forbids them (RFC 9113 §9.2).
 func allowLegacyServers(config *tls.Config) *tls.Config {
-	config.CipherSuites, config.Renegotiation = compatibleSuites(), tls.RenegotiateOnceAsClient
+	config.CipherSuites = compatibleSuites()
+	config.Renegotiation = tls.RenegotiateOnceAsClient
 	return config
 }
 
@@ -35,13 +36,17 @@ func dialTLS(ctx context.Context, dial dialFunc, address string, config *tls.Con
 	if err != nil {
 		return nil, err
 	}
+
 	secure := tls.Client(conn, config)
 	rejection := secure.HandshakeContext(ctx)
 	if !isHandshakeFailure(rejection) || config.MinVersion > tls.VersionTLS12 {
 		return secure, rejection
 	}
-	_ = conn.Close() // a server may handle only one connection at a time
-	if conn, err = dial(ctx, "tcp", address); err != nil {
+
+	// A server may handle only one connection at a time.
+	_ = conn.Close()
+	conn, err = dial(ctx, "tcp", address)
+	if err != nil {
 		return nil, rejection
 	}
 	return handshakeAES256CBC(ctx, conn, config)
@@ -59,6 +64,7 @@ var enableAES256CBC = sync.OnceFunc(utls.EnableWeakCiphers)
 // handshakeAES256CBC negotiates TLS 1.2 with AES-256-CBC and a SHA-2 MAC.
 func handshakeAES256CBC(ctx context.Context, conn net.Conn, config *tls.Config) (net.Conn, error) {
 	enableAES256CBC()
+
 	converted := &utls.Config{
 		ServerName: config.ServerName, RootCAs: config.RootCAs, InsecureSkipVerify: config.InsecureSkipVerify,
 		VerifyConnection: func(state utls.ConnectionState) error {
@@ -68,8 +74,23 @@ func handshakeAES256CBC(ctx context.Context, conn net.Conn, config *tls.Config) 
 	for _, c := range config.Certificates {
 		converted.Certificates = append(converted.Certificates, utls.Certificate{Certificate: c.Certificate, PrivateKey: c.PrivateKey})
 	}
+
 	secure := utls.UClient(conn, converted, utls.HelloCustom)
-	err := secure.ApplyPreset(&utls.ClientHelloSpec{
+	err := secure.ApplyPreset(helloAES256CBC())
+	if err == nil {
+		err = secure.HandshakeContext(ctx)
+	}
+
+	// tlsReason knows only the errors of crypto/tls.
+	if bad, ok := errors.AsType[*utls.CertificateVerificationError](err); ok {
+		err = &tls.CertificateVerificationError{Err: bad.Err}
+	}
+	return secure, err
+}
+
+// helloAES256CBC returns a ClientHello that offers only the cipher suites that crypto/tls lacks.
+func helloAES256CBC() *utls.ClientHelloSpec {
+	return &utls.ClientHelloSpec{
 		TLSVersMin: utls.VersionTLS12, TLSVersMax: utls.VersionTLS12,
 		CipherSuites: []uint16{
 			utls.DISABLED_TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA384, utls.DISABLED_TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA384,
@@ -84,12 +105,5 @@ func handshakeAES256CBC(ctx context.Context, conn net.Conn, config *tls.Config) 
 				utls.PSSWithSHA256, utls.PKCS1WithSHA256, utls.PKCS1WithSHA384, utls.PKCS1WithSHA512,
 			}},
 		},
-	})
-	if err == nil {
-		err = secure.HandshakeContext(ctx)
 	}
-	if bad, ok := errors.AsType[*utls.CertificateVerificationError](err); ok {
-		err = &tls.CertificateVerificationError{Err: bad.Err}
-	}
-	return secure, err
 }

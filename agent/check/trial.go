@@ -43,13 +43,20 @@ func (c *Checker) tryServers(ctx context.Context, d spec.Desired, name string, f
 				return
 			}
 		}
-		service, passed := d.VirtualServers[name], map[*plan]result{}
+
+		service := d.VirtualServers[name]
+		passed := map[*plan]result{}
 		defer c.keepTrial(passed)
+
 		for p, r := range c.tryPlans(ctx, unknown) {
-			if r.err == nil && !fresh && !service.Fences(d.RealServers[name][p.server.Address]) {
+			// A fenced server must be known to be healthy, and may be demoted between the trial and the write.
+			reusable := r.err == nil && !fresh
+			if reusable && !service.Fences(d.RealServers[name][p.server.Address]) {
 				passed[p] = r
 			}
-			if !yield(p.server.Address, spec.TrialResult{Err: r.err, Inconclusive: r.local || r.inconclusive != nil, Probed: true, Weight: r.weight}) {
+
+			outcome := spec.TrialResult{Err: r.err, Inconclusive: !r.conclusive(), Probed: true, Weight: r.weight}
+			if !yield(p.server.Address, outcome) {
 				return
 			}
 		}
@@ -60,26 +67,50 @@ func (c *Checker) tryServers(ctx context.Context, d spec.Desired, name string, f
 func (c *Checker) planTrial(d spec.Desired, name string, fresh bool) (known map[netip.AddrPort]spec.TrialResult, unknown []*plan) {
 	c.recordPresence(d, []string{name})
 	c.updatePresence()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
+	service := d.VirtualServers[name]
+	planner := newPlanner(d)
+	inactive := c.inactiveAddresses[c.configured[name].service.address]
+
 	known = map[netip.AddrPort]spec.TrialResult{}
-	service, planner, inactive := d.VirtualServers[name], newPlanner(d), c.inactiveAddresses[c.configured[name].address]
 	for address, server := range d.RealServers[name] {
-		p, t := planner.server(spec.ServerKey{VirtualServer: name, Address: address}, &service, server, nil), c.servers[name][address]
-		unchanged := t.runsAs(p) && (!fresh && t.counter.settled || t.missingScript != "")
+		p := planner.server(spec.ServerKey{VirtualServer: name, Address: address}, &service, server, nil)
+		t := c.servers[name][address]
+		healthApplies := t.healthAppliesTo(p, fresh)
+
 		switch {
-		case p == nil, p.activeAddress.IsValid() && inactive: // the active director decides about the latter
+		case p == nil:
 			known[address] = spec.TrialResult{}
-		case unchanged && t.health() == spec.Healthy:
+		case p.activeAddress.IsValid() && inactive:
+			// The check runs only on the active director, which decides.
+			known[address] = spec.TrialResult{}
+		case healthApplies && t.health() == spec.Healthy:
 			known[address] = spec.TrialResult{Weight: t.weight}
-		case unchanged && t.health() == spec.Unhealthy:
+		case healthApplies && t.health() == spec.Unhealthy:
 			known[address] = spec.TrialResult{Err: errors.New(t.explain())}
 		default:
 			unknown = append(unknown, p)
 		}
 	}
+
 	slices.SortFunc(unknown, func(a, b *plan) int { return a.server.Compare(b.server) })
 	return known, unknown
+}
+
+// healthAppliesTo reports whether a trial of a plan can use the target's present health instead of a round. Either may be nil.
+func (t *target) healthAppliesTo(p *plan, fresh bool) bool {
+	if !t.runsAs(p) {
+		return false
+	}
+
+	// A deleted script cannot run again, and its last result still counts.
+	if t.missingScript != "" {
+		return true
+	}
+	return t.counter.settled && !fresh
 }
 
 // runsAs reports whether a target has the same rounds as a plan. Either may be nil.
@@ -93,26 +124,38 @@ func (c *Checker) tryPlans(ctx context.Context, plans []*plan) iter.Seq2[*plan, 
 		plan   *plan
 		result result
 	}
+
 	return func(yield func(*plan, result) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		results, step := make(chan finished, len(plans)), time.NewTicker(firstStep)
+
+		results := make(chan finished, len(plans))
+		step := time.NewTicker(firstStep)
 		defer step.Stop()
-		for started, ended, room := 0, 0, firstBurst; ended < len(plans); {
+
+		var started, ended int
+		room := firstBurst
+		for ended < len(plans) {
 			for ; started < len(plans) && started-ended < room; started++ {
 				p := plans[started]
 				go func() { results <- finished{p, c.tryPlan(ctx, p)} }()
 			}
+
 			if started == len(plans) {
 				step.Stop()
 			}
+
 			select {
 			case <-ctx.Done():
 				return
 			case <-step.C:
-				room = max(room, min(room+1, c.limit/4)) // regular rounds need descriptors too
+				// Regular rounds need descriptors too, so a trial grows to only a part of the limit.
+				if room < c.limit/4 {
+					room++
+				}
 			case f := <-results:
-				if ended++; !yield(f.plan, f.result) {
+				ended++
+				if !yield(f.plan, f.result) {
 					return
 				}
 			}
@@ -123,6 +166,7 @@ func (c *Checker) tryPlans(ctx context.Context, plans []*plan) iter.Seq2[*plan, 
 func (c *Checker) tryPlan(ctx context.Context, p *plan) result {
 	ctx, cancel := withTimeout(ctx, p.round.timeout)
 	defer cancel()
+
 	began := time.Now()
 	err := p.probe(ctx, c.prober, nil)
 	return newResult(time.Now(), time.Since(began), err)
@@ -134,6 +178,7 @@ func (c *Checker) keepTrial(passed map[*plan]result) {
 	if len(passed) == 0 {
 		return
 	}
+
 	c.mu.Lock()
 	if c.tried == nil {
 		c.tried = map[probeKey]result{}
@@ -141,11 +186,18 @@ func (c *Checker) keepTrial(passed map[*plan]result) {
 	var changes healthChanges
 	for p, r := range passed {
 		c.tried[p.key()] = r
-		if t, _ := c.servers.Get(p.server); t.runsAs(p) && c.useTrial(t) {
+
+		t, _ := c.servers.Get(p.server)
+		if !t.runsAs(p) {
+			continue
+		}
+		changed := c.useTrial(t)
+		if changed {
 			changes.add(t.id)
 		}
 	}
 	c.mu.Unlock()
+
 	changes.notify(c)
 	time.AfterFunc(trialLifetime, func() {
 		c.mu.Lock()
@@ -154,13 +206,14 @@ func (c *Checker) keepTrial(passed map[*plan]result) {
 	})
 }
 
-// useTrial gives a target that has no verdict from its present check the result of a trial, and reports whether its
-// health changed. The caller holds the lock.
+// useTrial gives the result of a trial to a target whose present check has not decided its health, and reports whether
+// that changed. The caller holds the lock.
 func (c *Checker) useTrial(t *target) bool {
 	r, tried := c.tried[t.want.key()]
 	if !tried || t.counter.settled {
 		return false
 	}
+
 	t.setWeight(r)
 	return t.record(r)
 }

@@ -27,6 +27,7 @@ func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		return networkReason(ctx, err)
 	}
 	defer func() { _ = conn.Close() }() // nothing is buffered
+
 	if err := receiveICMPErrors(conn); err != nil {
 		return networkReason(ctx, err)
 	}
@@ -35,14 +36,18 @@ func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		_ = conn.SetReadDeadline(time.Now().Add(p.responseTimeout(time.Until(deadline))))
 	}
 	defer endWithContext(ctx, conn)()
+
 	if _, err := conn.Write(p.check.Payload()); err != nil {
 		return networkReason(ctx, err)
 	}
+
 	datagram := make([]byte, maxDatagram)
 	n, err := conn.Read(datagram)
 	want := p.check.Expected()
+	silent := expired(err) && ctx.Err() == nil
+
 	switch {
-	case err != nil && expired(err) && len(want) == 0 && ctx.Err() == nil:
+	case silent && len(want) == 0:
 		return nil
 	case err != nil:
 		return networkReason(ctx, err)

@@ -99,9 +99,11 @@ func (u *Units) findProcesses(ctx context.Context, name string, unit dbus.BusObj
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.processes == nil {
-		u.processes, u.renewed = map[string]unitProcesses{}, map[string]bool{}
+		u.processes = map[string]unitProcesses{}
+		u.renewed = map[string]bool{}
 	}
-	u.processes[name], u.renewed[name] = processes, true
+	u.processes[name] = processes
+	u.renewed[name] = true
 }
 
 func (u *Units) processesOf(name string) unitProcesses {
@@ -120,6 +122,7 @@ func (u *Units) state(ctx context.Context, name string) (unitState, error) {
 	if err != nil {
 		return unitState{}, err
 	}
+
 	var units []struct {
 		Name, Description, Load, Active, Sub, Following string
 		Path                                            dbus.ObjectPath
@@ -127,18 +130,22 @@ func (u *Units) state(ctx context.Context, name string) (unitState, error) {
 		JobType                                         string
 		JobPath                                         dbus.ObjectPath
 	}
-	err = conn.Object(systemdService, systemdPath).CallWithContext(ctx, systemdManager+".ListUnitsByNames", 0, []string{name}).Store(&units)
+	manager := conn.Object(systemdService, systemdPath)
+	err = manager.CallWithContext(ctx, systemdManager+".ListUnitsByNames", 0, []string{name}).Store(&units)
 	switch {
 	case err != nil:
+		// Requests to a frozen bus would fill the socket, and a blocked write ignores the timeout.
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			_ = conn.Close() // requests to a frozen bus would fill the socket, and a blocked write ignores the timeout
+			_ = conn.Close()
 		}
 		return unitState{}, fmt.Errorf("systemd cannot be queried: %w", networkReason(ctx, err))
 	case len(units) != 1:
 		return unitState{load: "not-found"}, nil
 	}
-	u.remember(units[0].Path, name)
-	return unitState{units[0].Load, units[0].Active, units[0].Sub, conn.Object(systemdService, units[0].Path)}, nil
+
+	unit := units[0]
+	u.remember(unit.Path, name)
+	return unitState{load: unit.Load, active: unit.Active, sub: unit.Sub, object: conn.Object(systemdService, unit.Path)}, nil
 }
 
 // connect returns the connection, and replaces one that the bus has closed.
@@ -154,6 +161,7 @@ func (u *Units) connect(ctx context.Context) (*dbus.Conn, error) {
 	if u.conn != nil && u.conn.Connected() {
 		return u.conn, nil
 	}
+
 	conn, err := u.subscribe(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("the system bus cannot be reached: %w", networkReason(ctx, err))
@@ -171,21 +179,15 @@ func (u *Units) subscribe(ctx context.Context) (*dbus.Conn, error) {
 	if err != nil {
 		return nil, errors.Join(err, socket.Close())
 	}
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // the handshake takes no context
-	err = conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Geteuid()))})
-	if err == nil {
-		err = conn.Hello()
-	}
-	if err == nil {
-		err = conn.AddMatchSignal(dbus.WithMatchSender(systemdService), dbus.WithMatchInterface(busProperties), dbus.WithMatchArg(0, systemdUnit))
-	}
-	if err == nil {
-		err = conn.Object(systemdService, systemdPath).Call(systemdManager+".Subscribe", 0).Err
-	}
-	if err != nil {
+
+	// The handshake takes no context, so only closing the connection interrupts it.
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+	if err := requestUnitSignals(conn); err != nil {
 		_ = conn.Close()
 		return nil, err
 	}
+
 	signals := make(chan *dbus.Signal, 64)
 	conn.Signal(signals)
 	go func() {
@@ -194,6 +196,22 @@ func (u *Units) subscribe(ctx context.Context) (*dbus.Conn, error) {
 		}
 	}()
 	return conn, nil
+}
+
+// requestUnitSignals logs in to the bus, and has systemd report the changes of all units.
+func requestUnitSignals(conn *dbus.Conn) error {
+	if err := conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Geteuid()))}); err != nil {
+		return err
+	}
+	if err := conn.Hello(); err != nil {
+		return err
+	}
+
+	err := conn.AddMatchSignal(dbus.WithMatchSender(systemdService), dbus.WithMatchInterface(busProperties), dbus.WithMatchArg(0, systemdUnit))
+	if err != nil {
+		return err
+	}
+	return conn.Object(systemdService, systemdPath).Call(systemdManager+".Subscribe", 0).Err
 }
 
 func (u *Units) remember(path dbus.ObjectPath, name string) {
@@ -224,6 +242,7 @@ func (u *Units) nextChange(name string) <-chan struct{} {
 	if u == nil {
 		return nil
 	}
+
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.changed == nil {

@@ -35,14 +35,18 @@ func forwardingOf(v *spec.VirtualServer) forwarding {
 func (n Network) serverWithVIP(ctx context.Context, check ServerCheck) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	onVIP := make(chan error, 1)
 	go func() { onVIP <- n.probeVIP(ctx, check) }()
+
 	result := n.runProbes(ctx, check)
-	if result != nil && !passes(result) && isVerdict(result) {
+	failed := result != nil && !passes(result)
+	if failed && isConclusive(result) {
 		cancel()
 		<-onVIP
 		return result
 	}
+
 	if err := <-onVIP; err != nil {
 		return err
 	}
@@ -53,14 +57,17 @@ func (n Network) probeVIP(ctx context.Context, check ServerCheck) error {
 	if n.VIPs == nil {
 		return errors.New("this director cannot probe the VIP")
 	}
+
 	var err error
 	if check.VIP.Port == 0 {
 		err = n.pingVIP(ctx, check)
 	} else {
 		err = n.VIPs.Probe(ctx, check.Server.Address.Addr(), check.VIP)
 	}
-	switch _, verdict := errors.AsType[spec.VIPError](err); {
-	case err == nil, verdict:
+
+	_, serverFailed := errors.AsType[spec.VIPError](err)
+	switch {
+	case err == nil, serverFailed:
 		return err
 	case errors.Is(err, unix.EPERM):
 		return errors.New("the agent may not probe the VIP: give it CAP_NET_RAW and CAP_NET_ADMIN, and check the director's output firewall")
@@ -74,11 +81,15 @@ func (n Network) pingVIP(ctx context.Context, check ServerCheck) error {
 	deadline, _ := ctx.Deadline()
 	first, cancel := context.WithTimeout(ctx, time.Until(deadline)*2/3)
 	defer cancel()
+
 	err := n.VIPs.Probe(first, check.Server.Address.Addr(), check.VIP)
 	if _, silent := errors.AsType[spec.VIPError](err); !silent {
 		return err
 	}
-	switch own := (pingProbe{dial: n.dialer(socket{})}).Probe(ctx, check.Server.Address); {
+
+	ping := pingProbe{dial: n.dialer(socket{})}
+	own := ping.Probe(ctx, check.Server.Address)
+	switch {
 	case own == nil:
 		return err
 	case isLocal(own):

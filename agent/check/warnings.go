@@ -16,6 +16,7 @@ import (
 func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var blocked, expiring, inconclusive, unwritable []*target
 	var client *x509.Certificate
 	for _, t := range c.servers[virtualServer] {
@@ -25,10 +26,11 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 		if t.run == nil {
 			continue // its last result is stale
 		}
+
 		if t.last.local {
 			blocked = append(blocked, t)
 		}
-		if t.kept {
+		if t.healthKept {
 			inconclusive = append(inconclusive, t)
 		}
 		if t.last.writeBlock != nil {
@@ -38,8 +40,14 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 			expiring = append(expiring, t)
 		}
 	}
-	all := slices.Concat(localErrorWarning(blocked), inconclusiveWarning(inconclusive), writeBlockWarning(unwritable),
-		serverCertificateWarning(expiring), clientCertificateWarning(client, time.Now()))
+
+	all := slices.Concat(
+		localErrorWarning(blocked),
+		inconclusiveWarning(inconclusive),
+		writeBlockWarning(unwritable),
+		serverCertificateWarning(expiring),
+		clientCertificateWarning(client, time.Now()),
+	)
 	return all.About(spec.KindVirtualServer.Named(virtualServer))
 }
 
@@ -47,11 +55,12 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 func (c *Checker) ScriptWarnings() (all spec.Warnings) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for _, name := range slices.Sorted(maps.Keys(c.scripts)) {
 		var warnings spec.Warnings
 		switch t := c.scripts[name]; {
 		case t.run == nil: // its last result is stale
-		case t.kept:
+		case t.healthKept:
 			warnings = inconclusiveWarning([]*target{t})
 		case t.last.writeBlock != nil:
 			warnings = writeBlockWarning([]*target{t})
@@ -65,7 +74,7 @@ func inconclusiveWarning(kept []*target) spec.Warnings {
 	if len(kept) == 0 {
 		return nil
 	}
-	first := slices.MinFunc(kept, func(a, b *target) int { return a.id.compare(b.id) })
+	first := slices.MinFunc(kept, compareTargets)
 
 	fix := "correct the check's login, or its account on the server"
 	if _, unit := first.run.round.watched(); unit != "" {
@@ -85,7 +94,7 @@ func writeBlockWarning(blocked []*target) spec.Warnings {
 	if len(blocked) == 0 {
 		return nil
 	}
-	first := slices.MinFunc(blocked, func(a, b *target) int { return a.id.compare(b.id) })
+	first := slices.MinFunc(blocked, compareTargets)
 	return spec.Warnings{{
 		Code: spec.WarningPrimaryCannotWrite, Fix: "repair the database, which keeps its clients because it still serves reads",
 		Message: fmt.Sprintf("%s finds a primary that cannot commit writes: %s", nameChecks(first, len(blocked)), oneLine(*first.last.writeBlock)),
@@ -94,7 +103,7 @@ func writeBlockWarning(blocked []*target) spec.Warnings {
 
 // nameChecks names a check script, or the health check of the first of n servers.
 func nameChecks(first *target, n int) string {
-	if first.id.script != "" {
+	if first.id.isScript() {
 		return fmt.Sprintf("check script %q", first.id.script)
 	}
 	return "the health check of " + nameServers(first, n)
@@ -104,11 +113,13 @@ func localErrorWarning(blocked []*target) spec.Warnings {
 	if len(blocked) == 0 {
 		return nil
 	}
-	first := slices.MinFunc(blocked, func(a, b *target) int { return a.id.compare(b.id) })
+
+	first := slices.MinFunc(blocked, compareTargets)
 	effect := "the last known health applies"
 	if first.fenced {
 		effect = "a fenced server counts as failing"
 	}
+
 	return spec.Warnings{{
 		Code:    spec.WarningCheckCannotRun,
 		Message: fmt.Sprintf("the director cannot check %s (%v), so %s", nameServers(first, len(blocked)), first.last.err, effect),
@@ -120,10 +131,12 @@ func serverCertificateWarning(expiring []*target) spec.Warnings {
 	if len(expiring) == 0 {
 		return nil
 	}
+
 	first := slices.MinFunc(expiring, func(a, b *target) int {
 		return cmp.Or(a.last.expiry.rejectedFrom().Compare(b.last.expiry.rejectedFrom()), a.id.compare(b.id))
 	})
 	e := first.last.expiry
+
 	w := spec.Warning{
 		Code: spec.WarningServerCertificateExpires, Fix: "renew the certificate",
 		Message: fmt.Sprintf("certificate expiry fails the health check of %s, starting at %s",

@@ -40,10 +40,12 @@ func (c *Checker) watch(s *series, found *RunningProcesses) {
 func (c *Checker) advanceAfter(s *series, delay time.Duration, wait func(context.Context) bool) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancelWatch = cancel
+
 	c.rounds.Go(func() {
 		if !wait(ctx) {
 			return
 		}
+
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if ctx.Err() == nil { // otherwise that round has started, or there will be none
