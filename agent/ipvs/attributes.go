@@ -62,6 +62,7 @@ func (e *encoder) key(k ServiceKey) {
 		e.uint32(serviceMark, k.FirewallMark)
 		return
 	}
+
 	e.uint16(serviceProtocol, uint16(k.Protocol))
 	e.address(serviceAddress, k.Address.Addr())
 	e.port(servicePort, k.Address.Port())
@@ -70,6 +71,7 @@ func (e *encoder) key(k ServiceKey) {
 // options encodes all attributes of a service except its key.
 func (e *encoder) options(o Options, f Family) {
 	e.text(serviceScheduler, o.Scheduler)
+
 	flags := uint32(o.Flags)
 	if o.Persistence != (Persistence{}) {
 		flags |= flagPersistent
@@ -78,6 +80,7 @@ func (e *encoder) options(o Options, f Family) {
 	binary.NativeEndian.PutUint32(raw[:], flags)
 	binary.NativeEndian.PutUint32(raw[4:], uint32(settableFlags)|flagPersistent)
 	e.bytes(serviceFlags, raw[:]...)
+
 	e.uint32(serviceTimeout, o.Persistence.Timeout)
 	e.uint32(serviceNetmask, netmask(o.Persistence, f))
 	if o.Persistence.Engine != "" {
@@ -124,6 +127,7 @@ func prefixLength(mask uint32, f Family) uint8 {
 	if f == IPv6 {
 		return uint8(min(mask, 128))
 	}
+
 	var raw [4]byte
 	binary.NativeEndian.PutUint32(raw[:], mask)
 	return uint8(bits.LeadingZeros32(^binary.BigEndian.Uint32(raw[:])))
@@ -136,6 +140,7 @@ func decodeService(message []byte) (ServiceKey, Options, Traffic, error) {
 		return ServiceKey{}, Options{}, Traffic{}, fmt.Errorf("decode service: %w", err)
 	}
 	r := newReader(body)
+
 	family := Family(r.uint16(serviceFamily))
 	var key ServiceKey
 	if mark := r.uint32(serviceMark); mark != 0 {
@@ -144,6 +149,7 @@ func decodeService(message []byte) (ServiceKey, Options, Traffic, error) {
 		address := netip.AddrPortFrom(r.address(serviceAddress, family), r.port(servicePort))
 		key = AddressKey(Protocol(r.uint16(serviceProtocol)), address)
 	}
+
 	flags := r.uint32(serviceFlags)
 	options := Options{Scheduler: r.text(serviceScheduler), Flags: Flags(flags) & settableFlags}
 	if flags&flagPersistent != 0 {
@@ -153,6 +159,7 @@ func decodeService(message []byte) (ServiceKey, Options, Traffic, error) {
 			Engine:       r.text(serviceEngine),
 		}
 	}
+
 	traffic := r.traffic(serviceStats, serviceStats64)
 	if r.err != nil {
 		return ServiceKey{}, Options{}, Traffic{}, fmt.Errorf("decode service: %w", r.err)
@@ -168,11 +175,13 @@ func decodeDestination(message []byte, service Family) (netip.AddrPort, Destinat
 		return netip.AddrPort{}, Destination{}, DestinationStats{}, fmt.Errorf("decode destination: %w", err)
 	}
 	r := newReader(body)
+
 	family := service
 	if f := Family(r.uint16(destinationFamily)); f != 0 {
 		family = f
 	}
 	server := netip.AddrPortFrom(r.address(destinationAddress, family), r.port(destinationPort))
+
 	d := Destination{
 		Forwarding:     Forwarding(r.uint32(destinationForwarding)) & forwardingMask,
 		Weight:         r.uint32(destinationWeight),
@@ -186,6 +195,7 @@ func decodeDestination(message []byte, service Family) (netip.AddrPort, Destinat
 			Checksum: TunnelChecksum(r.uint16(destinationTunnelChecksum)),
 		}
 	}
+
 	stats := DestinationStats{
 		Connections: Connections{
 			Active: r.uint32(destinationActive), Inactive: r.uint32(destinationInactive),
@@ -206,6 +216,7 @@ func (r *reader) traffic(kind, kind64 uint16) Traffic {
 		counts := r.nested(kind64)
 		return r.counted(&counts, counts.uint64, counts.uint64, counts.uint64)
 	}
+
 	counts := r.nested(kind)
 	narrow := func(kind uint16) uint64 { return uint64(counts.uint32(kind)) }
 	return r.counted(&counts, narrow, counts.uint64, narrow)
@@ -234,6 +245,7 @@ func decodeInfo(message []byte) (version string, err error) {
 	if len(message) < headerLength {
 		return "", errShort
 	}
+
 	r := newReader(message[headerLength:])
 	v := r.uint32(infoVersion)
 	if r.err != nil {

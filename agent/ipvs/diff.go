@@ -15,53 +15,65 @@ import (
 // So a service that has destinations before and after is never without one in between, and a service that moves to another
 // address is added before the old one is deleted.
 func Diff(actual, desired Table) []Op {
+	// Whole services are what makes the list long, so room for them is reserved.
 	missing := 0
 	for key, want := range desired {
 		if _, exists := actual[key]; !exists {
 			missing += 1 + len(want.Destinations)
 		}
 	}
-	additions := make([]Op, 0, missing)
-	var quiesces, deletions []Op
+	ops := phases{additions: make([]Op, 0, missing)}
+
 	for _, key := range desired.Keys() {
 		want := desired[key]
 		have, exists := actual[key]
 		lifted := want.outOfOrder(have)
+
 		switch {
-		case exists && have.Equal(want) && len(lifted) == 0:
-			continue
 		case !exists:
-			additions = append(additions, Op{Action: AddService, Service: key, Options: want.Options})
+			ops.additions = append(ops.additions, Op{Action: AddService, Service: key, Options: want.Options})
+		case have.Equal(want) && len(lifted) == 0:
+			continue
 		case have.Options != want.Options:
-			additions = append(additions, Op{Action: EditService, Service: key, Options: want.Options})
+			ops.additions = append(ops.additions, Op{Action: EditService, Service: key, Options: want.Options})
 		}
-		for _, server := range want.differing(have, lifted) {
-			_, exists := have.Destinations[server]
-			op := Op{Action: AddDestination, Service: key, Server: server, Destination: want.Destinations[server]}
-			switch {
-			case !exists:
-				additions = append(additions, want.addition(key, server)...)
-			case lifted[server]:
-				additions = append(additions, Op{Action: LiftDestination, Service: key, Server: server})
-				additions = append(additions, want.addition(key, server)...)
-			case op.Destination.Weight == 0:
-				op.Action = EditDestination
-				quiesces = append(quiesces, op)
-			default:
-				op.Action = EditDestination
-				additions = append(additions, op)
-			}
-		}
-		for _, server := range have.missingIn(want) {
-			deletions = append(deletions, Op{Action: DeleteDestination, Service: key, Server: server})
-		}
+		ops.diffDestinations(key, have, want, lifted)
 	}
+
 	for _, key := range actual.Keys() {
 		if _, wanted := desired[key]; !wanted {
-			deletions = append(deletions, Op{Action: DeleteService, Service: key})
+			ops.deletions = append(ops.deletions, Op{Action: DeleteService, Service: key})
 		}
 	}
-	return append(append(additions, quiesces...), deletions...)
+
+	return append(append(ops.additions, ops.quiesces...), ops.deletions...)
+}
+
+// phases collects operations in the three groups that Diff describes.
+type phases struct{ additions, quiesces, deletions []Op }
+
+// diffDestinations adds the operations for the destinations of one service. lifted has those to remove and add again.
+func (p *phases) diffDestinations(key ServiceKey, have, want Service, lifted map[netip.AddrPort]bool) {
+	for _, server := range want.differing(have, lifted) {
+		_, exists := have.Destinations[server]
+		edit := Op{Action: EditDestination, Service: key, Server: server, Destination: want.Destinations[server]}
+
+		switch {
+		case !exists:
+			p.additions = append(p.additions, want.addition(key, server)...)
+		case lifted[server]:
+			p.additions = append(p.additions, Op{Action: LiftDestination, Service: key, Server: server})
+			p.additions = append(p.additions, want.addition(key, server)...)
+		case edit.Destination.Weight == 0:
+			p.quiesces = append(p.quiesces, edit)
+		default:
+			p.additions = append(p.additions, edit)
+		}
+	}
+
+	for _, server := range have.missingIn(want) {
+		p.deletions = append(p.deletions, Op{Action: DeleteDestination, Service: key, Server: server})
+	}
 }
 
 // differing returns the sorted destinations that are lifted, or are missing or different in other. There are usually few.

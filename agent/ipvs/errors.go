@@ -21,8 +21,11 @@ func Unusable(err error) bool {
 	if _, ofOperation := errors.AsType[*Error](err); ofOperation {
 		return false
 	}
+
+	// A file that may not be opened shows nothing about the permission to use IPVS.
 	_, ofFile := errors.AsType[*fs.PathError](err)
-	return errors.Is(err, ErrUnavailable) || errors.Is(err, fs.ErrPermission) && !ofFile
+	forbidden := errors.Is(err, fs.ErrPermission) && !ofFile
+	return forbidden || errors.Is(err, ErrUnavailable)
 }
 
 // Error is an operation that failed, with the kernel's error. That is only an errno, which can have several causes.
@@ -50,6 +53,7 @@ func (e *Error) Unwrap() error { return e.Err }
 // hint explains the error numbers of net/netfilter/ipvs/ip_vs_ctl.c.
 func hint(op Op, err error) string {
 	service := op.Action == AddService || op.Action == EditService
+
 	switch {
 	case errors.Is(err, syscall.EPERM):
 		return "changing the table requires CAP_NET_ADMIN in the network namespace"

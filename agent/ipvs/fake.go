@@ -55,6 +55,7 @@ func (f *Fake) Read(_ context.Context, expected ...ServiceKey) (Table, Stats, er
 	if f.broken != nil {
 		return nil, nil, f.broken
 	}
+
 	table := f.table.Clone()
 	maps.DeleteFunc(table, func(key ServiceKey, _ Service) bool {
 		return f.omitted != nil && f.omitted(key) && !slices.Contains(expected, key)
@@ -70,6 +71,7 @@ func (f *Fake) ReadServices(_ context.Context, keys ...ServiceKey) (Table, Stats
 	if f.broken != nil {
 		return nil, nil, f.broken
 	}
+
 	f.reads += len(keys)
 	part := f.table.Part(keys...)
 	return part.Clone(), f.count(part), nil
@@ -96,6 +98,7 @@ func (f *Fake) Apply(_ context.Context, ops []Op) (writes int, err error) {
 	if f.broken != nil {
 		return 0, f.broken
 	}
+
 	return applyAll(ops, func(ops []Op) (results []error, _ error) {
 		for _, op := range ops {
 			results = append(results, f.do(op))
@@ -191,15 +194,14 @@ func (f *Fake) do(op Op) error {
 // apply executes an operation as the kernel would, with the kernel's errors (ip_vs_ctl.c).
 func (t Table) apply(op Op) error {
 	service, exists := t[op.Service]
-	_, holds := service.Destinations[op.Server]
-	switch op.Action {
-	case AddService:
+	if op.Action == AddService {
 		if exists {
 			return syscall.EEXIST
 		}
 		t[op.Service] = Service{Options: op.Options, Destinations: map[netip.AddrPort]Destination{}}
 		return nil
 	}
+
 	if !exists {
 		return syscall.ESRCH
 	}
@@ -209,8 +211,20 @@ func (t Table) apply(op Op) error {
 		t[op.Service] = service
 	case DeleteService:
 		delete(t, op.Service)
+	default:
+		return t.applyToDestination(op)
+	}
+	return nil
+}
+
+// applyToDestination is the part of apply for the destinations of an existing service.
+func (t Table) applyToDestination(op Op) error {
+	service := t[op.Service]
+	_, exists := service.Destinations[op.Server]
+
+	switch op.Action {
 	case AddDestination:
-		if holds {
+		if exists {
 			return syscall.EEXIST
 		}
 		if service.Destinations == nil {
@@ -219,18 +233,21 @@ func (t Table) apply(op Op) error {
 		service.Order = append(slices.Clip(service.Order), op.Server)
 		service.Destinations[op.Server] = op.Destination
 		t[op.Service] = service
+
 	case EditDestination:
-		if !holds {
+		if !exists {
 			return syscall.ENOENT
 		}
 		service.Destinations[op.Server] = op.Destination
+
 	case DeleteDestination, LiftDestination:
-		if !holds {
+		if !exists {
 			return syscall.ENOENT
 		}
 		service.Order = slices.DeleteFunc(slices.Clone(service.Order), func(a netip.AddrPort) bool { return a == op.Server })
 		delete(service.Destinations, op.Server)
 		t[op.Service] = service
+
 	default:
 		return errors.ErrUnsupported
 	}

@@ -18,6 +18,7 @@ func (k ServiceKey) flag() string {
 		}
 		return mark
 	}
+
 	switch k.Protocol {
 	case TCP:
 		return "-t " + k.Address.String()
@@ -48,6 +49,7 @@ func (o Options) SchedulerFlags() []string {
 	if o.Scheduler == "sh" || o.Scheduler == "mh" {
 		names[0], names[1] = o.Scheduler+"-fallback", o.Scheduler+"-port"
 	}
+
 	var set []string
 	for i, flag := range [3]Flags{SchedulerF1, SchedulerF2, SchedulerF3} {
 		if o.Flags&flag != 0 {
@@ -93,6 +95,7 @@ func (t TunnelOptions) flags() string {
 	if t.Type == GUE {
 		s += fmt.Sprintf(" --tun-port %d", t.Port)
 	}
+
 	switch {
 	case t.Type == IPIP:
 	case t.Checksum == NoChecksum:

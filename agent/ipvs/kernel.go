@@ -119,6 +119,7 @@ func (k *Kernel) Apply(ctx context.Context, ops []Op) (writes int, err error) {
 	if len(ops) == 0 {
 		return 0, nil
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err := k.connect(ctx); err != nil {
@@ -134,6 +135,7 @@ func (k *Kernel) Load(ctx context.Context, scheduler, engine string) error {
 	const tooLong = 129
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	op := Op{
 		Action: AddService, Service: AddressKey(TCP, netip.AddrPortFrom(netip.IPv6Loopback(), 1)),
 		Options: Options{Scheduler: scheduler, Persistence: Persistence{Timeout: 1, PrefixLength: tooLong, Engine: engine}},
@@ -142,8 +144,10 @@ func (k *Kernel) Load(ctx context.Context, scheduler, engine string) error {
 	if err == nil {
 		err = results[0]
 	}
+
 	switch {
 	case err == nil:
+		// The kernel has accepted the invalid service after all.
 		op.Action = DeleteService
 		_, err = k.send(ctx, []Op{op})
 		return err
@@ -160,13 +164,16 @@ const batchBytes = 32 << 10
 func (k *Kernel) send(ctx context.Context, ops []Op) (results []error, err error) {
 	for len(ops) > 0 {
 		var part []error
-		if err := k.withSocket(ctx, func(ctx context.Context) error {
+		err := k.withSocket(ctx, func(ctx context.Context) (err error) {
 			part, err = k.socket.write(ctx, ops)
 			return err
-		}); err != nil {
+		})
+		if err != nil {
 			return results, err
 		}
-		results, ops = append(results, part...), ops[len(part):]
+
+		results = append(results, part...)
+		ops = ops[len(part):]
 		if slices.ContainsFunc(part, func(err error) bool { return errors.Is(err, syscall.EPERM) }) {
 			break
 		}
@@ -179,11 +186,13 @@ func (k *Kernel) send(ctx context.Context, ops []Op) (results []error, err error
 func (k *Kernel) read(ctx context.Context, do func(context.Context) error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	err := k.withSocket(ctx, do)
 	if errors.Is(err, syscall.ENOENT) {
 		k.disconnect()
 		err = k.withSocket(ctx, do)
 	}
+
 	if errors.Is(err, syscall.EPERM) {
 		return fmt.Errorf("%w: %s", err, forbiddenHint)
 	}
@@ -196,6 +205,7 @@ func (k *Kernel) withSocket(ctx context.Context, do func(context.Context) error)
 	if err := k.connect(ctx); err != nil {
 		return err
 	}
+
 	err := do(ctx)
 	if _, replied := errors.AsType[syscall.Errno](err); err != nil && !replied {
 		k.disconnect()
@@ -208,14 +218,17 @@ func (k *Kernel) connect(ctx context.Context) error {
 	if k.socket != nil {
 		return nil
 	}
+
 	namespace := netns.None()
 	if k.namespace != "" {
 		var err error
-		if namespace, err = netns.GetFromPath(k.namespace); err != nil {
+		namespace, err = netns.GetFromPath(k.namespace)
+		if err != nil {
 			return fmt.Errorf("open network namespace %s: %w", k.namespace, err)
 		}
 		defer func() { _ = namespace.Close() }()
 	}
+
 	s, err := openSocket(ctx, namespace, k.timeout)
 	if err != nil {
 		return err

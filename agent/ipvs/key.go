@@ -118,6 +118,7 @@ func (k *ServiceKey) UnmarshalText(text []byte) error {
 	if parsed.String() != string(text) {
 		return fmt.Errorf("read service key %q: its canonical form is %s", text, parsed)
 	}
+
 	*k = parsed
 	return nil
 }
@@ -134,6 +135,7 @@ func parseKey(kind, rest string) (ServiceKey, error) {
 		}
 		return MarkKey(uint32(mark), IPv4), nil
 	}
+
 	for _, p := range []Protocol{TCP, UDP, SCTP} {
 		if p.String() != kind {
 			continue

@@ -41,23 +41,29 @@ func (m *LocalModules) Read() (Modules, error) {
 func (m *LocalModules) in(root fs.FS, release string) Modules {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	var listed [2]time.Time
 	for i, list := range kmod.Lists(release) {
 		if file, err := fs.Stat(root, list); err == nil {
 			listed[i] = file.ModTime()
 		}
 	}
+
 	if listed != m.listed {
-		m.read, m.listed = modulesIn(root, release), listed
+		m.read = modulesIn(root, release)
+		m.listed = listed
 	}
 	return m.read
 }
 
 func modulesIn(root fs.FS, release string) Modules {
-	files, all := kmod.Files(root, release), Modules{}
+	files := kmod.Files(root, release)
 	if files == nil {
 		return nil
 	}
+
+	// The result is not nil even if it is empty, because nil means unknown.
+	all := Modules{}
 	for module := range files {
 		if name, isIPVS := strings.CutPrefix(module, "ip_vs_"); isIPVS {
 			all = append(all, strings.Clone(name)) // a substring would keep the whole list in memory

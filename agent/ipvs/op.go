@@ -98,6 +98,7 @@ func (o Op) encode(e *encoder) {
 			e.options(o.Options, o.Service.Family())
 		}
 	})
+
 	switch o.Action {
 	case AddDestination, EditDestination, DeleteDestination, LiftDestination:
 		e.nested(attrDestination, func() {

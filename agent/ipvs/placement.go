@@ -18,19 +18,25 @@ type Placement struct {
 
 // outOfOrder returns the destinations to re-add so that all are in address order.
 func (s Service) outOfOrder(actual Service) map[netip.AddrPort]bool {
-	if s.Placement == nil || !s.Placement.Reorder || len(actual.Order) != len(actual.Destinations) {
+	reorders := s.Placement != nil && s.Placement.Reorder
+	orderKnown := len(actual.Order) == len(actual.Destinations)
+	if !reorders || !orderKnown {
 		return nil
 	}
+
 	position := make(map[netip.AddrPort]int, len(actual.Order))
 	for i, server := range actual.Order {
 		position[server] = i
 	}
+
 	// Additions are appended, so only a prefix of the desired order can stay.
-	last, inOrder := -1, true
+	last := -1
+	inPrefix := true
 	out := map[netip.AddrPort]bool{}
 	for _, server := range s.Addresses() {
 		at, present := position[server]
-		if inOrder = inOrder && present && at > last; inOrder {
+		inPrefix = inPrefix && present && at > last
+		if inPrefix {
 			last = at
 		} else if present {
 			out[server] = true
@@ -46,6 +52,7 @@ func (s Service) addition(key ServiceKey, server netip.AddrPort) []Op {
 	if s.Placement == nil || op.Destination.Weight != 0 || s.Placement.Weights[server] == 0 {
 		return []Op{op}
 	}
+
 	quiesced := op
 	quiesced.Action = EditDestination
 	op.Destination.Weight = s.Placement.Weights[server]

@@ -25,11 +25,13 @@ func (c *socket) readTable(ctx context.Context, expected []ServiceKey) (table Ta
 	if err != nil {
 		return nil, nil, fmt.Errorf("read services: %w", err)
 	}
+
 	for key := range table {
 		if err := c.readDestinations(ctx, key, table, stats); err != nil {
 			return nil, nil, fmt.Errorf("read destinations of %s: %w", key, err)
 		}
 	}
+
 	for _, key := range expected {
 		if _, present := table[key]; present || !multipart {
 			continue
@@ -38,11 +40,14 @@ func (c *socket) readTable(ctx context.Context, expected []ServiceKey) (table Ta
 			return nil, nil, fmt.Errorf("read %s: %w", key, err)
 		}
 	}
+
+	// The cache must not keep the destinations of deleted services.
 	for key := range c.read {
 		if _, present := table[key]; !present {
 			delete(c.read, key)
 		}
 	}
+
 	return table, stats, nil
 }
 
@@ -56,7 +61,7 @@ func (c *socket) readService(ctx context.Context, key ServiceKey, table Table, s
 
 // readOptions is readService without the destinations.
 func (c *socket) readOptions(ctx context.Context, key ServiceKey, table Table, stats Stats) (exists bool, _ error) {
-	message, err := c.get(ctx, commandGetService, func(e *encoder) { e.nested(attrService, func() { e.key(key) }) })
+	message, err := c.get(ctx, commandGetService, selectService(key))
 	if errors.Is(err, syscall.ESRCH) {
 		delete(c.read, key)
 		return false, nil
@@ -67,13 +72,22 @@ func (c *socket) readOptions(ctx context.Context, key ServiceKey, table Table, s
 	return true, addService(message, table, stats)
 }
 
+// selectService returns the attributes of a request about one service.
+func selectService(key ServiceKey) func(*encoder) {
+	return func(e *encoder) {
+		e.nested(attrService, func() { e.key(key) })
+	}
+}
+
 // addService decodes a reply to IPVS_CMD_GET_SERVICE into the table.
 func addService(message []byte, table Table, stats Stats) error {
 	key, options, traffic, err := decodeService(message)
 	if err != nil {
 		return err
 	}
-	table[key], stats[key] = Service{Options: options}, ServiceStats{Traffic: traffic}
+
+	table[key] = Service{Options: options}
+	stats[key] = ServiceStats{Traffic: traffic}
 	return nil
 }
 
@@ -85,26 +99,38 @@ func (c *socket) readDestinations(ctx context.Context, key ServiceKey, table Tab
 		if err != nil {
 			return err
 		}
+
 		last, known := c.read[key]
-		whole := !multipart || known && last.allIn(c.rows)
+		complete := !multipart
+		if multipart && known {
+			complete = last.allIn(c.rows)
+		}
+
+		// This overwrites the rows of last, so it has to follow the comparison.
 		now := last.updated(c.rows)
 		c.read[key] = now
-		if whole {
-			service, numbers := table[key], stats[key]
-			service.Destinations, numbers.Destinations = now.destinations, now.stats
-			service.Order = now.order
-			table[key], stats[key] = service, numbers
-			return nil
+		if !complete {
+			continue
 		}
+
+		service := table[key]
+		service.Destinations = now.destinations
+		service.Order = now.order
+		table[key] = service
+
+		counters := stats[key]
+		counters.Destinations = now.stats
+		stats[key] = counters
+		return nil
 	}
+
 	return netlink.ErrDumpInterrupted
 }
 
 // dumpDestinations dumps a service's destinations into c.rows.
 func (c *socket) dumpDestinations(ctx context.Context, key ServiceKey) (multipart bool, err error) {
 	restart := func() { c.rows = c.rows[:0] }
-	of := func(e *encoder) { e.nested(attrService, func() { e.key(key) }) }
-	return c.dump(ctx, commandGetDestination, of, restart, func(message []byte) error {
+	return c.dump(ctx, commandGetDestination, selectService(key), restart, func(message []byte) error {
 		server, is, counted, err := decodeDestination(message, key.Family())
 		c.rows = append(c.rows, destinationRow{server, is, counted})
 		return err
@@ -127,11 +153,20 @@ type destinationRow struct {
 	stats       DestinationStats
 }
 
+func sameServer(a, b destinationRow) bool { return a.server == b.server }
+
+func sameDestination(a, b destinationRow) bool {
+	return a.server == b.server && a.destination == b.destination
+}
+
+func sameStats(a, b destinationRow) bool { return a.server == b.server && a.stats == b.stats }
+
 // allIn reports whether the rows have all of the destinations.
 func (d destinations) allIn(rows []destinationRow) bool {
-	if slices.EqualFunc(d.rows, rows, func(a, b destinationRow) bool { return a.server == b.server }) {
+	if slices.EqualFunc(d.rows, rows, sameServer) {
 		return true
 	}
+
 	present := make(map[netip.AddrPort]bool, len(rows))
 	for _, row := range rows {
 		present[row.server] = true
@@ -141,29 +176,27 @@ func (d destinations) allIn(rows []destinationRow) bool {
 
 // updated returns the destinations of the rows. The rows themselves are overwritten by the next reading.
 func (d destinations) updated(rows []destinationRow) destinations {
-	same := func(equal func(a, b *destinationRow) bool) bool {
-		return slices.EqualFunc(d.rows, rows, func(a, b destinationRow) bool {
-			return a.server == b.server && equal(&a, &b)
-		})
-	}
-	if !same(func(*destinationRow, *destinationRow) bool { return true }) {
+	if !slices.EqualFunc(d.rows, rows, sameServer) {
 		d.order = make([]netip.AddrPort, len(rows))
 		for i := range rows {
 			d.order[len(rows)-1-i] = rows[i].server
 		}
 	}
-	if d.destinations == nil || !same(func(a, b *destinationRow) bool { return a.destination == b.destination }) {
+
+	if d.destinations == nil || !slices.EqualFunc(d.rows, rows, sameDestination) {
 		d.destinations = make(map[netip.AddrPort]Destination, len(rows))
 		for i := range rows {
 			d.destinations[rows[i].server] = rows[i].destination
 		}
 	}
-	if d.stats == nil || !same(func(a, b *destinationRow) bool { return a.stats == b.stats }) {
+
+	if d.stats == nil || !slices.EqualFunc(d.rows, rows, sameStats) {
 		d.stats = make(map[netip.AddrPort]DestinationStats, len(rows))
 		for i := range rows {
 			d.stats[rows[i].server] = rows[i].stats
 		}
 	}
+
 	d.rows = append(d.rows[:0], rows...)
 	return d
 }

@@ -40,8 +40,10 @@ func (k *Kernel) Settings(ctx context.Context) (s Settings, err error) {
 
 func (c *socket) readDaemons(ctx context.Context) (Settings, error) {
 	var s Settings
+	restart := func() { s.Master, s.Backup = nil, nil }
+
 	// There are at most two daemons, so the dump has one part and is complete.
-	_, err := c.dump(ctx, commandGetDaemons, nil, func() { s.Master, s.Backup = nil, nil }, func(message []byte) error {
+	_, err := c.dump(ctx, commandGetDaemons, nil, restart, func(message []byte) error {
 		d, err := decodeSyncDaemon(message)
 		if err != nil {
 			return err
@@ -91,12 +93,15 @@ func (k *Kernel) StopDaemon(ctx context.Context, d SyncDaemon) error {
 func (k *Kernel) change(ctx context.Context, command uint8, attributes func(*encoder)) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	return k.withSocket(ctx, func(ctx context.Context) error {
 		r := k.socket.NewRequest()
 		r.Add(k.socket.family, 0, generic(command, familyVersion, attributes))
+
 		// Stopping a daemon whose thread has not run yet succeeds with EINTR, for which netlink sends no reply at all.
 		// So the acknowledgment is requested for a message after the command.
 		r.Add(syscall.NLMSG_NOOP, 0, func(b []byte) []byte { return b })
+
 		results, err := k.socket.Batch(ctx, r)
 		return errors.Join(append(results, err)...)
 	})

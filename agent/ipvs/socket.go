@@ -56,8 +56,10 @@ func openSocket(ctx context.Context, namespace netns.NsHandle, timeout time.Dura
 	if err != nil {
 		return nil, err
 	}
+
 	c := &socket{Conn: conn, read: map[ServiceKey]destinations{}}
-	if c.family, err = c.findFamily(ctx); err != nil {
+	c.family, err = c.findFamily(ctx)
+	if err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -70,6 +72,7 @@ func (c *socket) findFamily(ctx context.Context) (uint16, error) {
 	r.Add(nl.GENL_ID_CTRL, 0, generic(nl.GENL_CTRL_CMD_GETFAMILY, nl.GENL_CTRL_VERSION, func(e *encoder) {
 		e.text(nl.GENL_CTRL_ATTR_FAMILY_NAME, familyName)
 	}))
+
 	var id uint16
 	err := c.Exchange(ctx, r, func(a nlbatch.Reply) (bool, error) {
 		if len(a.Body) < headerLength {
@@ -79,6 +82,7 @@ func (c *socket) findFamily(ctx context.Context) (uint16, error) {
 		id = r.uint16(nl.GENL_CTRL_ATTR_FAMILY_ID)
 		return true, a.Err()
 	})
+
 	switch {
 	case errors.Is(err, unix.ENOENT):
 		return 0, ErrUnavailable
@@ -116,6 +120,7 @@ func (c *socket) dump(
 		multipart = false
 		r := c.NewRequest()
 		r.Add(c.family, unix.NLM_F_DUMP, generic(command, familyVersion, attributes))
+
 		interrupted := false
 		err = c.Exchange(ctx, r, func(a nlbatch.Reply) (bool, error) {
 			interrupted = interrupted || a.Flags&unix.NLM_F_DUMP_INTR != 0
@@ -129,5 +134,6 @@ func (c *socket) dump(
 			return multipart, err
 		}
 	}
+
 	return multipart, netlink.ErrDumpInterrupted
 }

@@ -75,6 +75,7 @@ func (d SyncDaemon) encode(e *encoder) {
 		if d.MaxLength != 0 {
 			e.uint16(daemonMaxLength, d.MaxLength)
 		}
+
 		group := uint16(daemonGroup)
 		if !d.Group.Is4() {
 			group = daemonGroup6
@@ -91,6 +92,7 @@ func decodeSyncDaemon(message []byte) (SyncDaemon, error) {
 	if err != nil {
 		return SyncDaemon{}, fmt.Errorf("decode sync daemon: %w", err)
 	}
+
 	r := newReader(body)
 	d := SyncDaemon{
 		State:     SyncState(r.uint32(daemonState)),
@@ -104,6 +106,7 @@ func decodeSyncDaemon(message []byte) (SyncDaemon, error) {
 	if r.has(daemonGroup6) {
 		d.Group = r.address(daemonGroup6, IPv6)
 	}
+
 	if r.err != nil {
 		return SyncDaemon{}, fmt.Errorf("decode sync daemon: %w", r.err)
 	}

@@ -17,6 +17,7 @@ type Timeouts struct{ TCP, TCPFin, UDP time.Duration }
 func (k *Kernel) SetTimeouts(ctx context.Context, t Timeouts) error {
 	ctx, cancel := context.WithTimeout(ctx, k.timeout)
 	defer cancel()
+
 	err := t.check()
 	if err == nil {
 		err = mobyipvs.SetTimeouts(ctx, k.namespace, mobyipvs.Timeouts(t))
@@ -33,9 +34,11 @@ func (k *Kernel) SetTimeouts(ctx context.Context, t Timeouts) error {
 func (k *Kernel) timeouts(ctx context.Context) (t Timeouts, err error) {
 	ctx, cancel := context.WithTimeout(ctx, k.timeout)
 	defer cancel()
+
 	if t, err := mobyipvs.GetTimeouts(ctx, k.namespace); !errors.Is(err, mobyipvs.ErrUnusable) {
 		return Timeouts(t), err
 	}
+
 	err = k.read(ctx, func(ctx context.Context) error {
 		message, err := k.socket.get(ctx, commandGetTimeouts, nil)
 		if err == nil {
@@ -57,6 +60,7 @@ func decodeTimeouts(message []byte) (Timeouts, error) {
 	if len(message) < headerLength {
 		return Timeouts{}, fmt.Errorf("decode timeouts: %w", errShort)
 	}
+
 	r := newReader(message[headerLength:])
 	seconds := func(kind uint16) time.Duration { return time.Duration(r.uint32(kind)) * time.Second }
 	t := Timeouts{TCP: seconds(attrTimeoutTCP), TCPFin: seconds(attrTimeoutTCPFin), UDP: seconds(attrTimeoutUDP)}

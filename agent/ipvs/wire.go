@@ -110,10 +110,14 @@ func attributes(b []byte) iter.Seq2[uint16, []byte] {
 			if length < attributeHeader || length > len(b) {
 				return
 			}
-			if !yield(binary.NativeEndian.Uint16(b[2:])&typeMask, b[attributeHeader:length]) {
+
+			kind := binary.NativeEndian.Uint16(b[2:]) & typeMask
+			if !yield(kind, b[attributeHeader:length]) {
 				return
 			}
-			b = b[min((length+alignment-1)&^(alignment-1), len(b)):]
+
+			padded := (length + alignment - 1) &^ (alignment - 1)
+			b = b[min(padded, len(b)):]
 		}
 	}
 }
