@@ -15,22 +15,28 @@ func (r *Reconciler) Check(ctx context.Context, v spec.IPVSSettings) spec.FieldE
 	if err != nil {
 		return spec.FieldErrors{{Detail: "IPVS is not available on this director: " + err.Error()}}
 	}
+
 	var errs spec.FieldErrors
 	for _, f := range requested(&v).fields() {
 		if _, present := actual.numbers[f]; !present {
 			errs = append(errs, spec.FieldError{Pointer: f.pointer(), Detail: f.missing()})
 		}
 	}
-	if s := v.Sysctls; s != nil && s.IPv6Forward != nil && *s.IPv6Forward && actual.numbers[sysctlIPv6Forward] == 0 {
+
+	wantsIPv6Forwarding := v.Sysctls != nil && v.Sysctls.IPv6Forward != nil && *v.Sysctls.IPv6Forward
+	if wantsIPv6Forwarding && actual.numbers[sysctlIPv6Forward] == 0 {
 		if err := r.checkAdvertisedRoutes(); err != nil {
 			errs = append(errs, spec.FieldError{Pointer: sysctlIPv6Forward.pointer(), Detail: err.Error()})
 		}
 	}
+
 	if s := v.ConnectionSync; s != nil {
-		if _, err := r.syncInterface(*syncDaemons(*s, RoleActive, daemons{}).master); err != nil {
+		master := syncDaemons(*s, RoleActive, daemons{}).master
+		if _, err := r.syncInterface(*master); err != nil {
 			errs = append(errs, spec.FieldError{Pointer: "/connection_sync/interface", Detail: err.Error()})
 		}
 	}
+
 	return errs
 }
 
@@ -41,6 +47,7 @@ func (r *Reconciler) checkAdvertisedRoutes() error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		if accepts, err := r.Machine.Sysctl(acceptRAKey(name)); err == nil && accepts == 1 {
 			return fmt.Errorf("%s gets its default route from router advertisements, which a forwarding host ignores: set %s = 2 in "+
@@ -65,6 +72,7 @@ func (r *Reconciler) syncInterface(d ipvs.SyncDaemon) (index int, err error) {
 	if !d.Group.Is4() {
 		return i.Index, nil
 	}
+
 	for _, a := range i.Addresses {
 		if a.Is4() {
 			return i.Index, nil

@@ -33,16 +33,27 @@ type daemons struct{ master, backup *ipvs.SyncDaemon }
 // slots returns both in a fixed order, so that those of two states can be compared by index.
 func (d daemons) slots() [2]*ipvs.SyncDaemon { return [2]*ipvs.SyncDaemon{d.master, d.backup} }
 
+// hasSync reports whether connection sync is configured. v may be nil.
+func hasSync(v *spec.IPVSSettings) bool { return v != nil && v.ConnectionSync != nil }
+
+// syncFollowsInstance reports whether the sync daemons depend on the state of a VRRP instance. v may be nil.
+func syncFollowsInstance(v *spec.IPVSSettings) bool {
+	return hasSync(v) && v.ConnectionSync.Follow != ""
+}
+
 // desiredSettings computes the desired settings. A setting that is no longer configured reverts to its original value.
 // Foreign daemons are preserved unless connection sync is configured.
 func desiredSettings(v *spec.IPVSSettings, o originals, role Role, configured numbers, actual settings) settings {
 	desired := settings{numbers: o.numbers(), daemons: actual.daemons}
-	if actual.noIPVS != nil { // the module was unloaded, and its settings with it
+
+	// The settings of an unloaded module are gone, and cannot be restored.
+	if actual.noIPVS != nil {
 		desired.numbers = desired.numbers.hostWide()
 	}
 	maps.Copy(desired.numbers, configured)
+
 	switch {
-	case v != nil && v.ConnectionSync != nil:
+	case hasSync(v):
 		desired.daemons = syncDaemons(*v.ConnectionSync, role, actual.daemons)
 	case o.ownDaemons():
 		desired.daemons = daemons{}
@@ -59,15 +70,16 @@ func syncDaemons(v spec.ConnectionSync, role Role, actual daemons) daemons {
 			Group: v.Group, Port: uint16(v.Port), TTL: uint8(v.TTL), MaxLength: uint16(v.MaxLength),
 		}
 	}
-	both := daemons{master: daemon(ipvs.SyncMaster), backup: daemon(ipvs.SyncBackup)}
+	wasActive := actual.master != nil && actual.backup == nil
+
 	switch {
 	case v.Follow == "":
-	case role == RoleActive, role == RoleUnknown && actual.master != nil && actual.backup == nil:
-		both.backup = nil
-	default:
-		both.master = nil
+		// Directors that are active for different VIPs have to sync in both directions.
+		return daemons{master: daemon(ipvs.SyncMaster), backup: daemon(ipvs.SyncBackup)}
+	case role == RoleActive, role == RoleUnknown && wasActive:
+		return daemons{master: daemon(ipvs.SyncMaster)}
 	}
-	return both
+	return daemons{backup: daemon(ipvs.SyncBackup)}
 }
 
 // keepForeign returns the settings to write under the policy drift.Report. It is a three-way merge: it applies the desired
@@ -82,6 +94,7 @@ func keepForeign(lastApplied *settings, actual, desired settings) settings {
 			goal.numbers[f] = value
 		}
 	}
+
 	goal.daemons.master = keepForeignDaemon(lastApplied.daemons.master, actual.daemons.master, desired.daemons.master)
 	goal.daemons.backup = keepForeignDaemon(lastApplied.daemons.backup, actual.daemons.backup, desired.daemons.backup)
 	return goal
@@ -100,6 +113,7 @@ func appliedPart(before *settings, actual, desired settings) *settings {
 	if before == nil {
 		before = &settings{}
 	}
+
 	applied := settings{numbers: numbers{}, daemons: before.daemons}
 	for f, value := range desired.numbers {
 		was, known := before.numbers[f]
@@ -110,6 +124,7 @@ func appliedPart(before *settings, actual, desired settings) *settings {
 			applied.numbers[f] = was
 		}
 	}
+
 	if runsAs(actual.daemons.master, desired.daemons.master) {
 		applied.daemons.master = desired.daemons.master
 	}
@@ -120,7 +135,10 @@ func appliedPart(before *settings, actual, desired settings) *settings {
 }
 
 func sameDaemon(a, b *ipvs.SyncDaemon) bool {
-	return a == nil && b == nil || a != nil && b != nil && *a == *b
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
 }
 
 // runsAs reports whether a daemon matches its desired state. nil means stopped.

@@ -62,8 +62,8 @@ func (f field) isHostWide() bool { return hostWide[f] != "" }
 
 // needsIPVS reports whether a specification has more than host-wide sysctls.
 func needsIPVS(v *spec.IPVSSettings) bool {
-	return v != nil && v.ConnectionSync != nil ||
-		slices.ContainsFunc(requested(v).fields(), func(f field) bool { return !f.isHostWide() })
+	belongsToIPVS := func(f field) bool { return !f.isHostWide() }
+	return hasSync(v) || slices.ContainsFunc(requested(v).fields(), belongsToIPVS)
 }
 
 // name returns the last part of the field: conntrack.
@@ -129,29 +129,48 @@ func requested(v *spec.IPVSSettings) numbers {
 	if v == nil {
 		return n
 	}
+
 	if t := v.Timeouts; t != nil {
-		for f, d := range map[field]*spec.Duration{timeoutTCP: t.TCP, timeoutTCPFin: t.TCPFin, timeoutUDP: t.UDP} {
-			if d != nil {
-				n[f] = int(d.Std() / time.Second)
-			}
-		}
+		n.setSeconds(timeoutTCP, t.TCP)
+		n.setSeconds(timeoutTCPFin, t.TCPFin)
+		n.setSeconds(timeoutUDP, t.UDP)
 	}
+
 	if s := v.Sysctls; s != nil {
-		for f, on := range map[field]*bool{
-			sysctlExpireNodestConn: s.ExpireNodestConn, sysctlExpireQuiescentTemplate: s.ExpireQuiescentTemplate,
-			sysctlSloppyTCP: s.SloppyTCP, sysctlConntrack: s.Conntrack, sysctlIPForward: s.IPForward,
-			sysctlIPv6Forward: s.IPv6Forward, sysctlScheduleICMP: s.ScheduleICMP,
-			sysctlIPNonlocalBind: s.IPNonlocalBind, sysctlIPv6NonlocalBind: s.IPv6NonlocalBind, sysctlAcceptLocal: s.AcceptLocal,
-		} {
-			if on != nil {
-				n[f] = map[bool]int{true: 1}[*on]
-			}
-		}
+		n.setFlag(sysctlExpireNodestConn, s.ExpireNodestConn)
+		n.setFlag(sysctlExpireQuiescentTemplate, s.ExpireQuiescentTemplate)
+		n.setFlag(sysctlSloppyTCP, s.SloppyTCP)
+		n.setFlag(sysctlScheduleICMP, s.ScheduleICMP)
+		n.setFlag(sysctlConntrack, s.Conntrack)
+		n.setFlag(sysctlIPForward, s.IPForward)
+		n.setFlag(sysctlIPv6Forward, s.IPv6Forward)
+		n.setFlag(sysctlIPNonlocalBind, s.IPNonlocalBind)
+		n.setFlag(sysctlIPv6NonlocalBind, s.IPv6NonlocalBind)
+		n.setFlag(sysctlAcceptLocal, s.AcceptLocal)
 		if s.ConnReuseMode != nil {
 			n[sysctlConnReuseMode] = *s.ConnReuseMode
 		}
 	}
+
 	return n
+}
+
+// setSeconds sets a timeout if it is configured.
+func (n numbers) setSeconds(f field, d *spec.Duration) {
+	if d != nil {
+		n[f] = int(d.Std() / time.Second)
+	}
+}
+
+// setFlag sets a Boolean sysctl if it is configured.
+func (n numbers) setFlag(f field, on *bool) {
+	switch {
+	case on == nil:
+	case *on:
+		n[f] = 1
+	default:
+		n[f] = 0
+	}
 }
 
 // timeouts returns the timeouts among numbers, with 0 for a missing one.

@@ -33,44 +33,34 @@ type needs struct {
 	sourceNAT bool
 }
 
-// implied returns the sysctls that other configuration requires, if the host supports them. A director that is not active
-// gets packets from the active one, as a real server, and has to leave them to the local server:
-//
-//   - The kernel keeps the connections of a service that has left the table, and drops their packets. With
-//     expire_nodest_conn it expires them.
-//   - A backup sync daemon adds connection entries. With backup_only the kernel ignores them, so they need not expire and
-//     are available at the next takeover. It must be off where a service is in the table, because together with a backup
-//     daemon it disables all balancing.
-//
-// With an anycast address, the director receives connections that began at another director, and ICMP errors about them.
-// Source NAT works on conntrack entries, which IPVS otherwise discards.
+// implied returns the sysctls that other configuration requires. It omits those that are configured explicitly, and those
+// that the host does not support.
 func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
-	n, f := numbers{}, needed.followers
+	n := impliedByFollowers(v, needed.followers)
+
+	// With an anycast address, the director receives connections that began at another director, and ICMP errors about
+	// them.
 	if needed.anycast {
-		n[sysctlSloppyTCP], n[sysctlScheduleICMP] = 1, 1
+		n[sysctlSloppyTCP] = 1
+		n[sysctlScheduleICMP] = 1
 	}
+
+	// Source NAT works on conntrack entries, which IPVS otherwise discards.
 	if needed.sourceNAT {
 		n[sysctlConntrack] = 1
 	}
-	sync := v != nil && v.ConnectionSync != nil
-	if f == FollowersDiffer || f != NoFollowers && !sync {
-		n[sysctlExpireNodestConn] = 1
-	}
-	switch {
-	case !sync:
-	case f == FollowersWait:
-		n[sysctlBackupOnly] = 1
-	case f != NoFollowers || v.ConnectionSync.Follow == "":
-		n[sysctlBackupOnly] = 0
-	}
-	if sync {
+
+	if hasSync(v) {
 		refresh := defaultRefresh
 		if v.ConnectionSync.Refresh != nil {
 			refresh = v.ConnectionSync.Refresh.Std()
 		}
-		// The refresh period is the only criterion only if the kernel does not count packets (ip_vs_sync_conn_needed).
-		n[sysctlSyncPeriod], n[sysctlSyncRefresh] = 0, int(refresh/time.Second)
+		n[sysctlSyncRefresh] = int(refresh / time.Second)
+
+		// The refresh period decides by itself only if the kernel does not count packets (ip_vs_sync_conn_needed).
+		n[sysctlSyncPeriod] = 0
 	}
+
 	configured := requested(v)
 	maps.DeleteFunc(n, func(f field, _ int) bool {
 		_, explicit := configured[f]
@@ -78,4 +68,35 @@ func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
 		return explicit || !present
 	})
 	return n
+}
+
+// impliedByFollowers returns the sysctls with which a backup director works as a real server. It gets packets from the
+// active director, and has to leave them to the local server. The kernel, however, keeps the connections of a service that
+// has left the table, and drops their packets. Either of two sysctls prevents that:
+//
+//   - With expire_nodest_conn, the kernel expires these connections.
+//   - With backup_only and a backup sync daemon, it ignores them, so they are available at the next takeover. This
+//     disables all balancing on the host.
+func impliedByFollowers(v *spec.IPVSSettings, followers Followers) numbers {
+	switch {
+	case !hasSync(v) && followers == NoFollowers:
+		return numbers{}
+
+	case !hasSync(v):
+		return numbers{sysctlExpireNodestConn: 1}
+
+	case followers == FollowersWait:
+		return numbers{sysctlBackupOnly: 1}
+
+	case followers == FollowersDiffer:
+		// Other services are in the table and have to be balanced.
+		return numbers{sysctlBackupOnly: 0, sysctlExpireNodestConn: 1}
+
+	case followers == NoFollowers && syncFollowsInstance(v):
+		// The active director runs no backup daemon, so the host's own value of backup_only does not affect it.
+		return numbers{}
+	}
+
+	// Services are in the table, and a backup daemon may be running.
+	return numbers{sysctlBackupOnly: 0}
 }

@@ -10,11 +10,15 @@ import (
 // Forwarding reports whether the host forwards packets of an address family now, and whether it would with these
 // settings. A value that cannot be read counts as enabled.
 func (r *Reconciler) Forwarding(family spec.Family, v *spec.IPVSSettings) (now, then bool) {
-	f, now := forwardingField(family), r.Forwards(family)
+	now = r.Forwards(family)
+
+	f := forwardingField(family)
 	if value, set := requested(v)[f]; set {
 		return now, value != 0
 	}
-	originals, _, _ := readOriginals(r.Ledger, r.Identity) // without them, nothing is restored
+
+	// If the original values cannot be read, a pass cannot restore them either.
+	originals, _, _ := readOriginals(r.Ledger, r.Identity)
 	if original, restored := originals[f]; restored {
 		return now, original.Value != 0
 	}
@@ -30,7 +34,14 @@ func (r *Reconciler) Forwards(family spec.Family) bool {
 // ForwardsFrom reports whether the host forwards the packets of an address family that arrive on one of these interfaces. IPv4
 // can be enabled for each one.
 func (r *Reconciler) ForwardsFrom(family spec.Family, interfaces []string) bool {
-	return r.Forwards(family) || family == spec.IPv4 && slices.ContainsFunc(interfaces, func(name string) bool {
+	if r.Forwards(family) {
+		return true
+	}
+	if family != spec.IPv4 {
+		return false
+	}
+
+	return slices.ContainsFunc(interfaces, func(name string) bool {
 		value, _ := r.Machine.Sysctl(sysctl.IPv4Conf(name, "forwarding").String()) // an interface may be gone
 		return value != 0
 	})

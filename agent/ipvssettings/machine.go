@@ -63,6 +63,7 @@ func readSysctl(key string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	numbers := strings.Fields(data)
 	if len(numbers) == 0 {
 		return nil, fmt.Errorf("%s is empty", key)
@@ -88,16 +89,19 @@ func (LocalMachine) Interface(name string) (Interface, error) {
 	if err != nil {
 		return Interface{}, fmt.Errorf("look for the interface %s: %w", name, err)
 	}
-	i := Interface{Index: found.Attrs().Index}
+
 	var addresses []netlink.Addr
 	for range addressAttempts {
-		if addresses, err = netlink.AddrList(found, netlink.FAMILY_ALL); !errors.Is(err, netlink.ErrDumpInterrupted) {
+		addresses, err = netlink.AddrList(found, netlink.FAMILY_ALL)
+		if !errors.Is(err, netlink.ErrDumpInterrupted) {
 			break
 		}
 	}
 	if err != nil {
 		return Interface{}, fmt.Errorf("read the addresses of %s: %w", name, err)
 	}
+
+	i := Interface{Index: found.Attrs().Index}
 	for _, a := range addresses {
 		if address, ok := netip.AddrFromSlice(a.IP); ok {
 			i.Addresses = append(i.Addresses, address.Unmap())
@@ -113,6 +117,7 @@ func (LocalMachine) AdvertisedRoutes() ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the IPv6 routes: %w", err)
 	}
+
 	var names []string
 	for _, route := range routes {
 		if prefix := route.Dst; prefix != nil && !prefix.IP.IsUnspecified() {

@@ -29,23 +29,27 @@ type Ledger interface {
 const fieldSync field = "connection_sync"
 
 // originals are the entries of this boot, by field.
+//
+// An entry is recorded before its setting is first changed, and is not updated afterward. It is forgotten once the setting
+// is no longer configured and has that value again. Each pass reads its own copy from the ledger.
 type originals map[field]Original
 
-// readOriginals reads the ledger. void has the entries of other boots.
-func readOriginals(l Ledger, identity string) (own originals, void []Original, err error) {
+// readOriginals reads the ledger. It separates the entries of this boot from those of others.
+func readOriginals(l Ledger, identity string) (own originals, otherBoots []Original, err error) {
 	entries, err := l.Entries()
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the original settings: %w", err)
 	}
+
 	own = originals{}
 	for _, e := range entries {
 		if e.Machine == identity {
 			own[field(e.Field)] = e
 		} else {
-			void = append(void, e)
+			otherBoots = append(otherBoots, e)
 		}
 	}
-	return own, void, nil
+	return own, otherBoots, nil
 }
 
 // record stores the current values of settings that are about to be changed for the first time. After an error none of
@@ -64,6 +68,7 @@ func (o originals) record(l Ledger, identity string, actual, requested numbers, 
 	if len(first) == 0 {
 		return nil
 	}
+
 	if err := l.Record(first...); err != nil {
 		return fmt.Errorf("record the original settings: %w", err)
 	}
@@ -76,13 +81,17 @@ func (o originals) record(l Ledger, identity string, actual, requested numbers, 
 // recordOriginals is record, except that the entries of the previous boot stand in for those that cannot be written.
 // Otherwise a director that boots with a full disk would neither forward nor sync connections.
 func (r *Reconciler) recordOriginals(o originals, previous []Original, actual, requested numbers, sync bool) error {
+	// For a setting that was changed without a record, the kernel no longer has the original value.
 	before := numbers{}
 	maps.Copy(before, actual)
 	maps.Copy(before, r.unsaved)
+	r.unsaved = numbers{}
+
 	err := o.record(r.Ledger, r.Identity, before, requested, sync)
-	if r.unsaved = (numbers{}); err == nil {
+	if err == nil {
 		return nil
 	}
+
 	for _, e := range previous {
 		f := field(e.Field)
 		if _, known := o[f]; !known {
@@ -103,6 +112,7 @@ func (o originals) recorded(actual, goal settings) settings {
 			part.numbers[f] = value
 		}
 	}
+
 	if !o.ownDaemons() {
 		part.daemons = actual.daemons
 	}
@@ -111,21 +121,25 @@ func (o originals) recorded(actual, goal settings) settings {
 
 // forgetRestored removes from the ledger the entries of other boots, and those of settings that are no longer configured
 // and have their original values again.
-func (o originals) forgetRestored(l Ledger, void []Original, actual settings, requested numbers, sync bool) error {
-	entries := void
+func (o originals) forgetRestored(l Ledger, otherBoots []Original, actual settings, requested numbers, sync bool) error {
+	entries := otherBoots
 	for f, e := range o {
 		_, wanted := requested[f]
 		value, present := actual.numbers[f]
-		switch {
-		case f == fieldSync && !sync && actual.daemons == daemons{}:
-			entries = append(entries, e)
-		case f != fieldSync && !wanted && (!present || value == e.Value):
+		restored := !present || value == e.Value
+		if f == fieldSync {
+			wanted = sync
+			restored = actual.daemons == daemons{}
+		}
+
+		if restored && !wanted {
 			entries = append(entries, e)
 		}
 	}
 	if len(entries) == 0 {
 		return nil
 	}
+
 	if err := l.Forget(entries...); err != nil {
 		return fmt.Errorf("delete the record of the original settings: %w", err)
 	}

@@ -32,23 +32,26 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 	if r.suspended {
 		return nil
 	}
+
 	r.mu.Lock()
-	v, known, stopping, releasing := r.desired, r.known, r.stopping, r.releasing
+	v, known := r.desired, r.known
+	stopping, releasing := r.stopping, r.releasing
 	r.mu.Unlock()
 	if !known {
 		return nil
 	}
+
 	role := RoleInactive
-	if v != nil && v.ConnectionSync != nil && v.ConnectionSync.Follow != "" && !stopping {
+	if syncFollowsInstance(v) && !stopping {
 		role = r.Roles.Role(v.ConnectionSync.Follow)
 	}
-	followers := NoFollowers
-	if r.Followers != nil && !releasing {
-		followers = r.Followers()
+
+	var needed needs
+	if !releasing {
+		needed = r.currentNeeds()
 	}
-	anycast := r.Anycast != nil && !releasing && r.Anycast()
-	sourceNAT := r.SourceNAT != nil && !releasing && r.SourceNAT()
-	err := r.converge(context.WithoutCancel(ctx), v, role, needs{followers, anycast, sourceNAT}, e)
+
+	err := r.converge(context.WithoutCancel(ctx), v, role, needed, e)
 	if err != nil {
 		r.counters.Failed()
 		err = &spec.ObjectError{Kind: spec.KindIPVSSettings, Name: spec.IPVSSettingsKey, Err: err}
@@ -57,14 +60,26 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 	return err
 }
 
+// currentNeeds returns what the virtual servers require of the settings now.
+func (r *Reconciler) currentNeeds() needs {
+	needed := needs{followers: NoFollowers}
+	if r.Followers != nil {
+		needed.followers = r.Followers()
+	}
+	needed.anycast = r.Anycast != nil && r.Anycast()
+	needed.sourceNAT = r.SourceNAT != nil && r.SourceNAT()
+	return needed
+}
+
 // converge reads, decides, writes and reads back.
 func (r *Reconciler) converge(
 	ctx context.Context, v *spec.IPVSSettings, role Role, needed needs, e extent,
 ) error {
-	originals, void, err := readOriginals(r.Ledger, r.Identity)
+	originals, otherBoots, err := readOriginals(r.Ledger, r.Identity)
 	if err != nil {
 		return err
 	}
+
 	actual, err := r.read(ctx, v)
 	if err != nil {
 		return r.unavailable(err)
@@ -73,13 +88,15 @@ func (r *Reconciler) converge(
 		r.forgetModule()
 	}
 
-	// Compute the desired state, and report external changes.
+	// Compute the desired state.
 	configured := requested(v)
 	maps.Copy(configured, implied(v, needed, actual.numbers))
 	desired := desiredSettings(v, originals, role, configured, actual)
 	if e == ownSysctls {
 		desired.daemons = actual.daemons
 	}
+
+	// Report external changes.
 	if r.tookOver && r.lastApplied == nil && r.DriftPolicy == drift.Report {
 		r.lastApplied = appliedByPredecessor(v, actual, desired)
 	}
@@ -88,14 +105,18 @@ func (r *Reconciler) converge(
 	}
 
 	// Record the original values first: a setting that cannot be recorded could never be restored, so it is not changed.
-	sync := v != nil && v.ConnectionSync != nil
-	unrecorded := r.recordOriginals(originals, void, actual.numbers, configured, sync)
+	sync := hasSync(v)
+	unrecorded := r.recordOriginals(originals, otherBoots, actual.numbers, configured, sync)
+
 	goal := desired
 	if r.DriftPolicy == drift.Report && e != allDifferences {
 		goal = keepForeign(r.lastApplied, actual, desired)
 	}
 	if unrecorded != nil {
-		goal, void = originals.recorded(actual, goal), nil
+		goal = originals.recorded(actual, goal)
+
+		// The entries of the previous boot stand in for the missing ones, so they have to stay in the ledger.
+		otherBoots = nil
 	}
 
 	// Write, and read back.
@@ -104,6 +125,7 @@ func (r *Reconciler) converge(
 	for _, f := range implied(v, needed, actual.forbidden).fields() {
 		failure = errors.Join(failure, fmt.Errorf("the virtual servers need %s, which the agent may not read: give it access to /proc/sys/net", f.key()))
 	}
+
 	if failure == nil {
 		r.lastApplied = &desired
 	} else {
@@ -113,7 +135,7 @@ func (r *Reconciler) converge(
 	// Report the result, and drop the records of restored settings.
 	r.watch.Passed(always, differences(actual, desired), always)
 	r.observe(actual, desired, failure)
-	r.cleanupFailure.Set(originals.forgetRestored(r.Ledger, void, actual, configured, sync))
+	r.cleanupFailure.Set(originals.forgetRestored(r.Ledger, otherBoots, actual, configured, sync))
 	return failure
 }
 
@@ -124,7 +146,7 @@ func always(spec.Drift) bool { return true }
 // difference is drift. Daemons that follow a VRRP instance are exempt, because its state may have changed during the
 // handover.
 func appliedByPredecessor(v *spec.IPVSSettings, actual, desired settings) *settings {
-	if v != nil && v.ConnectionSync != nil && v.ConnectionSync.Follow != "" {
+	if syncFollowsInstance(v) {
 		desired.daemons = actual.daemons
 	}
 	return &desired
@@ -132,7 +154,8 @@ func appliedByPredecessor(v *spec.IPVSSettings, actual, desired settings) *setti
 
 // read returns the current settings. What is missing or forbidden is an error only if v needs it.
 func (r *Reconciler) read(ctx context.Context, v *spec.IPVSSettings) (settings, error) {
-	kernel, err := r.IPVS.Settings(ctx) // first, because it loads the module that has the sysctls
+	// This comes first because it loads the module that has the sysctls.
+	kernel, err := r.IPVS.Settings(ctx)
 	actual := settings{daemons: daemons{kernel.Master, kernel.Backup}, numbers: numbers{
 		timeoutTCP:    int(kernel.Timeouts.TCP / time.Second),
 		timeoutTCPFin: int(kernel.Timeouts.TCPFin / time.Second),
@@ -151,6 +174,7 @@ func (r *Reconciler) read(ctx context.Context, v *spec.IPVSSettings) (settings, 
 		if actual.noIPVS != nil && !f.isHostWide() {
 			continue
 		}
+
 		_, isConfigured := configured[f]
 		switch value, err := r.Machine.Sysctl(f.key()); {
 		case err == nil:
@@ -175,8 +199,10 @@ func (r *Reconciler) write(ctx context.Context, v *spec.IPVSSettings, actual, go
 	if writes == 0 {
 		return actual, err
 	}
+
 	r.counters.Wrote(writes)
 	r.Log.Info("changed the IPVS settings", "writes", writes)
+
 	after, unread := r.read(ctx, v)
 	if unread != nil {
 		return actual, errors.Join(err, unread)
@@ -192,13 +218,15 @@ func (r *Reconciler) writeSysctls(actual, goal numbers, writes *int) error {
 	for _, f := range sysctls() {
 		value, wanted := goal[f]
 		is, present := actual[f]
-		switch {
-		case !wanted || present && is == value:
+		upToDate := present && is == value
+		if !wanted || upToDate {
 			continue
-		case !present:
+		}
+		if !present {
 			errs = append(errs, errors.New(f.missing()))
 			continue
 		}
+
 		r.Log.Debug("write to the kernel", "command", fmt.Sprintf("sysctl -w %s=%d", f.key(), value))
 		*writes++
 		if err := r.Machine.SetSysctl(f.key(), value); err != nil {
@@ -218,6 +246,7 @@ func (r *Reconciler) writeTimeouts(ctx context.Context, actual, goal numbers, wr
 	if len(changed) == 0 {
 		return nil
 	}
+
 	*writes++
 	r.Log.Debug("write to the kernel", "command", changed.timeouts().String())
 	return r.IPVS.SetTimeouts(ctx, changed.timeouts())
@@ -232,6 +261,7 @@ func (r *Reconciler) writeDaemons(ctx context.Context, actual, goal daemons, wri
 			errs = append(errs, r.ensureDaemon(ctx, slot, actual.slots()[slot], *want, writes))
 		}
 	}
+
 	for slot, is := range actual.slots() {
 		if is != nil && goal.slots()[slot] == nil {
 			r.syncInterfaces[slot] = 0
@@ -250,21 +280,25 @@ func (r *Reconciler) ensureDaemon(
 	if err != nil {
 		return fmt.Errorf("run the %s sync daemon: %w", want.State, err)
 	}
+
 	otherInterface := r.syncInterfaces[slot] != 0 && r.syncInterfaces[slot] != index
 	if runsAs(is, &want) && !otherInterface {
 		r.syncInterfaces[slot] = index
 		return nil
 	}
+
 	if is != nil {
 		if err := r.stopDaemon(ctx, *is, writes); err != nil {
 			return err
 		}
 	}
+
 	r.Log.Debug("write to the kernel", "command", want.String())
 	*writes++
 	if err := r.IPVS.StartDaemon(ctx, want); err != nil {
 		return err
 	}
+
 	r.syncInterfaces[slot] = index
 	if want.State == ipvs.SyncBackup {
 		r.learn()
@@ -278,7 +312,7 @@ func (r *Reconciler) ensureDaemon(
 func (r *Reconciler) learn() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if v := r.desired; v != nil && v.ConnectionSync != nil && v.ConnectionSync.Refresh != nil {
+	if v := r.desired; hasSync(v) && v.ConnectionSync.Refresh != nil {
 		r.learned = time.Now().Add(v.ConnectionSync.Refresh.Std() * 3 / 2)
 	}
 }
@@ -297,6 +331,7 @@ func (r *Reconciler) unavailable(err error) error {
 	r.mu.Lock()
 	r.observed = observation{reason: err.Error(), at: time.Now()}
 	r.mu.Unlock()
+
 	if errors.Is(err, ipvs.ErrUnavailable) {
 		r.forgetModule()
 	}
@@ -305,7 +340,8 @@ func (r *Reconciler) unavailable(err error) error {
 
 // forgetModule forgets what was applied to an IPVS module that is not loaded now, so that its defaults are not drift.
 func (r *Reconciler) forgetModule() {
-	r.tookOver, r.syncInterfaces = false, [2]int{}
+	r.tookOver = false
+	r.syncInterfaces = [2]int{}
 	if r.lastApplied != nil {
 		r.lastApplied = &settings{numbers: r.lastApplied.numbers.hostWide()}
 	}

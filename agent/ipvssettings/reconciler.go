@@ -96,6 +96,7 @@ func New(c Config) *Reconciler {
 	if c.Publish == nil {
 		c.Publish = func(...spec.Event) {}
 	}
+
 	r := &Reconciler{Config: c, wake: make(chan struct{}, 1)}
 	r.watch = drift.Watch{
 		Counters: &r.counters, Log: c.Log, Publish: c.Publish, Message: "drift detected in an IPVS setting",
@@ -116,6 +117,7 @@ func (r *Reconciler) Set(v *spec.IPVSSettings) {
 	changed := !r.known || !spec.Equal(r.desired, v)
 	r.desired, r.known = v, true
 	r.mu.Unlock()
+
 	if changed {
 		r.Trigger()
 	}
@@ -168,8 +170,9 @@ func (r *Reconciler) Run(ctx context.Context) error {
 func (r *Reconciler) BecomeBackup(ctx context.Context) error {
 	r.mu.Lock()
 	r.stopping = true
-	follows := r.desired != nil && r.desired.ConnectionSync != nil && r.desired.ConnectionSync.Follow != ""
+	follows := syncFollowsInstance(r.desired)
 	r.mu.Unlock()
+
 	if !follows {
 		return nil
 	}

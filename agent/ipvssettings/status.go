@@ -22,6 +22,7 @@ const maxAge = time.Second
 func (r *Reconciler) observe(actual, desired settings, failure error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.observed = observation{readable: true, actual: actual, desired: desired, at: time.Now()}
 	if failure != nil {
 		r.observed.reason = failure.Error()
@@ -34,26 +35,34 @@ func (r *Reconciler) Status(ctx context.Context) (spec.IPVSSettingsState, []spec
 	r.mu.Lock()
 	o := r.observed
 	r.mu.Unlock()
+
 	if o.actual.noIPVS != nil && len(o.desired.numbers) == 0 {
-		o.readable, o.reason = false, o.actual.noIPVS.Error()
+		o.readable = false
+		o.reason = o.actual.noIPVS.Error()
 	}
 	if !o.readable {
 		return spec.IPVSSettingsState{Reason: o.reason, Sysctls: map[string]int{}}, []spec.Drift{}
 	}
+
 	state := spec.IPVSSettingsState{
-		Master: daemonState(o.actual.daemons.master), Backup: daemonState(o.actual.daemons.backup),
+		Master: daemonState(o.actual.daemons.master),
+		Backup: daemonState(o.actual.daemons.backup),
 		Timeouts: spec.IPVSTimeouts{
-			TCP: o.actual.numbers.timeout(timeoutTCP), TCPFin: o.actual.numbers.timeout(timeoutTCPFin),
-			UDP: o.actual.numbers.timeout(timeoutUDP),
+			TCP:    o.actual.numbers.timeout(timeoutTCP),
+			TCPFin: o.actual.numbers.timeout(timeoutTCPFin),
+			UDP:    o.actual.numbers.timeout(timeoutUDP),
 		},
 		Sysctls: map[string]int{},
 		Reason:  o.reason,
 	}
+
 	for _, f := range sysctls() {
-		if value, present := o.actual.numbers[f]; present && f != sysctlSyncPeriod { // one of two numbers
+		// The sync period is only one of the two numbers of its sysctl, so it cannot be reported as that sysctl's value.
+		if value, present := o.actual.numbers[f]; present && f != sysctlSyncPeriod {
 			state.Sysctls[f.key()] = value
 		}
 	}
+
 	return state, differences(o.actual, o.desired)
 }
 
@@ -63,6 +72,7 @@ func (r *Reconciler) refresh(ctx context.Context) {
 		return
 	}
 	defer r.pass.Unlock()
+
 	r.mu.Lock()
 	v := r.desired
 	old := r.known && time.Since(r.observed.at) >= maxAge
@@ -70,10 +80,12 @@ func (r *Reconciler) refresh(ctx context.Context) {
 	if !old {
 		return
 	}
+
 	actual, err := r.read(ctx, v)
 	if err != nil && ctx.Err() != nil {
 		return
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.observed.at = time.Now()
