@@ -15,17 +15,24 @@ type Failure struct {
 
 // Set records the result of the last pass.
 func (f *Failure) Set(err error) {
-	switch {
-	case err == nil && f.err != nil && f.Ends != "":
-		f.Log.Info(f.Ends)
-	case err != nil && (f.err == nil || err.Error() != f.err.Error()):
-		text := err.Error()
-		if f.Summarize != nil {
-			text = f.Summarize(err)
-		}
-		f.Log.Error(f.Begins, "error", text)
-	}
+	previous := f.err
 	f.err = err
+
+	if err == nil {
+		if previous != nil && f.Ends != "" {
+			f.Log.Info(f.Ends)
+		}
+		return
+	}
+
+	text := err.Error()
+	if previous != nil && previous.Error() == text {
+		return
+	}
+	if f.Summarize != nil {
+		text = f.Summarize(err)
+	}
+	f.Log.Error(f.Begins, "error", text)
 }
 
 // Err returns the error of the last pass, or nil.

@@ -48,7 +48,12 @@ func (l Loop) Run(ctx context.Context) error {
 	defer retry.Stop()
 	defer step.Stop()
 	defer pause.Stop()
-	wake, wait, retrying := l.Wake, FirstRetry, false
+
+	// wake is nil during a pause, which leaves requests pending until it ends.
+	wake := l.Wake
+	backoff := FirstRetry
+	retrying := false
+
 	for {
 		cause := Resync
 		select {
@@ -64,6 +69,7 @@ func (l Loop) Run(ctx context.Context) error {
 		case <-step.C:
 			cause = StepDue
 		}
+
 		o := l.Pass(ctx, cause)
 		if o.Pause > 0 {
 			wake = nil
@@ -72,14 +78,17 @@ func (l Loop) Run(ctx context.Context) error {
 		if !o.NextStep.IsZero() {
 			step.Reset(time.Until(o.NextStep))
 		}
+
 		switch {
 		case !o.Failed:
-			wait, retrying = FirstRetry, false
+			backoff = FirstRetry
+			retrying = false
 			retry.Stop()
 		case o.Passed || !retrying:
+			// A call that had nothing to do only repeats the last failure, and must not postpone a scheduled retry.
 			retrying = true
-			retry.Reset(wait)
-			wait = min(2*wait, l.Interval)
+			retry.Reset(backoff)
+			backoff = min(2*backoff, l.Interval)
 		}
 	}
 }

@@ -28,23 +28,36 @@ func (w *Watch) Notice(fromApplied, fromDesired []spec.Drift, policy Policy) {
 	for _, d := range fromApplied {
 		changed[place(d)] = true
 	}
+
 	for _, d := range fromDesired {
 		if !changed[place(d)] || slices.Contains(w.left, d) {
 			continue
 		}
-		w.open = append(slices.DeleteFunc(w.open, func(old spec.Drift) bool { return place(old) == place(d) }), d)
-		w.Counters.Drifted(d.Field)
-		w.Publish(d.Event(spec.EventDriftNoticed))
-		w.Log.LogAttrs(context.Background(), slog.LevelWarn, w.Message, append(spec.LogAttrs(d.Kind, d.Name, d.Server),
-			slog.String("field", d.Field), slog.String("actual", d.Actual), slog.String("want", d.Want),
-			slog.String("drift_policy", string(policy)))...)
+
+		w.open = slices.DeleteFunc(w.open, func(old spec.Drift) bool { return place(old) == place(d) })
+		w.open = append(w.open, d)
+		w.report(d, policy)
 	}
+}
+
+func (w *Watch) report(d spec.Drift, policy Policy) {
+	w.Counters.Drifted(d.Field)
+	w.Publish(d.Event(spec.EventDriftNoticed))
+
+	attrs := append(spec.LogAttrs(d.Kind, d.Name, d.Server),
+		slog.String("field", d.Field),
+		slog.String("actual", d.Actual),
+		slog.String("want", d.Want),
+		slog.String("drift_policy", string(policy)),
+	)
+	w.Log.LogAttrs(context.Background(), slog.LevelWarn, w.Message, attrs...)
 }
 
 // Passed records the drift that remains in the objects that a pass examined. For reported drift that has disappeared,
 // repaired distinguishes a repair, by any process, from drift that no longer applies.
 func (w *Watch) Passed(examined func(spec.Drift) bool, left []spec.Drift, repaired func(spec.Drift) bool) {
 	w.left = append(slices.DeleteFunc(w.left, examined), left...)
+
 	w.open = slices.DeleteFunc(w.open, func(d spec.Drift) bool {
 		gone := !slices.ContainsFunc(w.left, func(other spec.Drift) bool { return place(other) == place(d) })
 		if gone && repaired(d) {

@@ -41,6 +41,7 @@ func (t concurrency) acquire(ctx context.Context, v spec.Hook, failing bool) (en
 	case failing:
 		slots = t.failingPrograms
 	}
+
 	select {
 	case slots <- struct{}{}:
 		return func() { <-slots }, nil

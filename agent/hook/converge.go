@@ -27,12 +27,13 @@ type completedRun struct {
 
 // isCurrent reports whether the hook does not have to run again yet.
 func (r completedRun) isCurrent(v spec.Hook, state string) bool {
-	return r.state == state && (v.Repeat == 0 || time.Since(r.at) < v.Repeat.Std()) && spec.Equal(r.hook, v)
+	repeatDue := v.Repeat != 0 && time.Since(r.at) >= v.Repeat.Std()
+	return r.state == state && !repeatDue && spec.Equal(r.hook, v)
 }
 
 // noteConverging updates the list of converging hooks for an object that was written or deleted.
 func (h *Hooks) noteConverging(o object, desired spec.Desired) {
-	h.converging = slices.DeleteFunc(h.converging, func(id spec.HookID) bool { return id.Kind == o.kind && id.Object == o.name })
+	h.converging = slices.DeleteFunc(h.converging, o.hasHook)
 	for name, v := range desired.Hooks(o.kind, o.name) {
 		if v.Converges() && h.State != nil {
 			h.converging = append(h.converging, spec.HookID{Kind: o.kind, Object: o.name, Name: name})
@@ -43,13 +44,16 @@ func (h *Hooks) noteConverging(o object, desired spec.Desired) {
 // stateChanged clears the results of an object's converging hooks, and cancels their retries. The caller holds mu.
 func (h *Hooks) stateChanged(o object) {
 	for _, id := range h.converging {
-		if q := h.queues[id]; q != nil && id.Kind == o.kind && id.Object == o.name {
-			q.completed = completedRun{}
-			if q.failing {
-				q.retryNow()
-			} else {
-				q.reason = ""
-			}
+		q := h.queues[id]
+		if q == nil || !o.hasHook(id) {
+			continue
+		}
+
+		q.completed = completedRun{}
+		if q.failing {
+			q.retryNow()
+		} else {
+			q.reason = ""
 		}
 	}
 }
@@ -59,6 +63,7 @@ func (h *Hooks) converge(d *deliveries) <-chan time.Time {
 	if len(h.converging) == 0 {
 		return nil
 	}
+
 	desired := h.Desired()
 	for _, id := range h.converging {
 		v, _ := desired.Hook(id)
@@ -67,14 +72,17 @@ func (h *Hooks) converge(d *deliveries) <-chan time.Time {
 			continue
 		}
 		state.From = state.To
+
 		h.mu.Lock()
-		if q := h.queue(id); len(q.waiting) == 0 && !q.completed.isCurrent(v, state.To) {
+		q := h.queue(id)
+		if len(q.waiting) == 0 && !q.completed.isCurrent(v, state.To) {
 			e := spec.Event{Time: time.Now().Round(0), Type: spec.EventStateChanged, Kind: id.Kind, Name: id.Object, State: state}
 			q.add(h.notification(id, e, desired))
 			d.start(q)
 		}
 		h.mu.Unlock()
 	}
+
 	return time.After(convergeInterval)
 }
 
@@ -83,6 +91,7 @@ func (h *Hooks) isObsolete(id spec.HookID, a attempt) bool {
 	if !a.hook.Converges() || h.State == nil || a.notification.Event.State == nil {
 		return false
 	}
+
 	now := cmp.Or(h.State(id.Kind.Named(id.Object)), &spec.StateChange{To: finalState(id.Kind)})
 	return now.To != a.notification.Event.State.To
 }
@@ -100,6 +109,7 @@ func finalState(kind spec.Kind) string {
 func (h *Hooks) Outcome(id spec.HookID) (succeeded bool, failure string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	q := h.queues[id]
 	if q == nil {
 		return false, ""

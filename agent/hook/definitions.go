@@ -28,6 +28,8 @@ type object struct {
 	name string
 }
 
+func (o object) hasHook(id spec.HookID) bool { return id.Kind == o.kind && id.Object == o.name }
+
 func newHookDefinitions() *hookDefinitions {
 	return &hookDefinitions{previous: map[object]spec.Desired{}, until: map[object]time.Time{}}
 }
@@ -77,6 +79,7 @@ func (d *hookDefinitions) objects() []object {
 func (d *hookDefinitions) expire() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	now := time.Now()
 	for o, until := range d.until {
 		if !now.Before(until) {
@@ -89,16 +92,19 @@ func (d *hookDefinitions) expire() {
 func (d *hookDefinitions) find(o object, desired spec.Desired) spec.Desired {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.knowsNewer(o, desired) {
 		return d.previous[o]
 	}
 	if exists(o, desired) || !exists(o, d.previous[o]) {
 		return desired
 	}
+
+	// The object was deleted. It has no expiry time yet if the event of its deletion is still unread.
 	if until, gone := d.until[o]; gone && !time.Now().Before(until) {
 		return desired
 	}
-	return d.previous[o] // even if the deletion event has not been read yet
+	return d.previous[o]
 }
 
 // exists reports whether the state has the object.

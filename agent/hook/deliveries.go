@@ -44,21 +44,27 @@ func (d *deliveries) wait(stop func()) {
 
 // deliverAll delivers the notifications of a queue in order.
 func (d *deliveries) deliverAll(q *hookQueue) {
-	h, pause := d.hooks, firstRetryDelay
+	h := d.hooks
+	pause := firstRetryDelay
+
 	for {
 		next, ok := h.next(q)
 		if !ok {
 			return
 		}
+
 		result, err := d.deliver(q.id, next)
-		if h.finishAttempt(q, next, result, err) {
+		done := h.finishAttempt(q, next, result, err)
+		if done {
 			pause = firstRetryDelay
 			continue
 		}
+
 		if !d.waitForRetry(q, pause) {
 			return
 		}
-		if pause = min(2*pause, maxRetryDelay); next.hook.Converges() {
+		pause = min(2*pause, maxRetryDelay)
+		if next.hook.Converges() {
 			pause = min(pause, maxConvergeDelay)
 		}
 	}
@@ -73,13 +79,17 @@ type attempt struct {
 
 // deliver makes an attempt when there is a free slot.
 func (d *deliveries) deliver(id spec.HookID, a attempt) (Result, error) {
-	d.hooks.journal.sync(diskTimeout) // so that a crash loses no notification, and repeats at most the last one
+	// With the journal on disk, a crash loses no notification and repeats at most the last one.
+	d.hooks.journal.sync(diskTimeout)
+
 	d.hooks.awaitTurn(d.ctx, id, a)
 	end, err := d.hooks.concurrency.acquire(d.ctx, a.hook, a.failing)
 	if err != nil {
 		return Undelivered, err
 	}
 	defer end()
+
+	// The state may have changed during these waits, and may change again during the attempt.
 	if d.hooks.isObsolete(id, a) {
 		return Rejected, errObsolete
 	}
@@ -96,6 +106,7 @@ var errObsolete = errors.New("the state is over")
 func (d *deliveries) waitForRetry(q *hookQueue, pause time.Duration) bool {
 	timer := time.NewTimer(pause/2 + rand.N(pause/2))
 	defer timer.Stop()
+
 	select {
 	case <-d.stopping:
 		return false
@@ -110,19 +121,16 @@ func (h *Hooks) next(q *hookQueue) (a attempt, ok bool) {
 	desired := h.Desired()
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	v, ok := h.definitions.find(object{q.id.Kind, q.id.Object}, desired).Hook(q.id)
 	if !ok && len(q.waiting) > 0 {
-		h.Log.Info(
-			"a hook was removed, and its pending notifications were discarded",
-			"hook",
-			q.id.String(),
-			"notifications",
-			len(q.waiting),
-		)
+		h.Log.Info("a hook was removed, and its pending notifications were discarded",
+			"hook", q.id.String(), "notifications", len(q.waiting))
 		h.forget(q.id, q.waiting...)
 		q.waiting = nil
 		h.noteProgress()
 	}
+
 	if len(q.waiting) == 0 {
 		q.delivering = false
 		if _, wanted := desired.Hook(q.id); !wanted {
@@ -137,12 +145,14 @@ func (h *Hooks) next(q *hookQueue) (a attempt, ok bool) {
 func (h *Hooks) finishAttempt(q *hookQueue, a attempt, result Result, err error) bool {
 	h.mu.Lock()
 	h.noteProgress()
+
 	if errors.Is(err, errObsolete) {
-		first := q.skip()
+		first := q.removeFirst()
 		h.mu.Unlock()
 		h.forget(q.id, first)
 		return true
 	}
+
 	if result == Undelivered {
 		changed := q.retry(err)
 		h.mu.Unlock()
@@ -151,13 +161,15 @@ func (h *Hooks) finishAttempt(q *hookQueue, a attempt, result Result, err error)
 		}
 		return false
 	}
+
 	before := q.reason
 	first := q.delivered(result, err)
 	if state := first.Event.State; a.hook.Converges() && state != nil && len(q.waiting) == 0 {
-		q.completed = completedRun{state.To, a.hook, time.Now()}
+		q.completed = completedRun{state: state.To, hook: a.hook, at: time.Now()}
 	}
 	h.mu.Unlock()
 	h.forget(q.id, first)
+
 	log := h.Log.With("hook", q.id.String(), "revision", first.Event.Revision)
 	switch {
 	case result == Rejected:
@@ -171,7 +183,8 @@ func (h *Hooks) finishAttempt(q *hookQueue, a attempt, result Result, err error)
 }
 
 func (h *Hooks) forget(id spec.HookID, all ...spec.Notification) {
-	if len(all) == 1 && all[0].Event.Revision == 0 { // a run without an event, which is not stored
+	// A converging hook also runs without an event, and such a notification is not stored.
+	if len(all) == 1 && all[0].Event.Revision == 0 {
 		return
 	}
 	h.journal.change(nil, map[spec.HookID][]spec.Notification{id: all})

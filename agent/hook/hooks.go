@@ -134,6 +134,7 @@ func (h *Hooks) Run(ctx context.Context) error {
 	// Deliveries may outlive ctx by stopGrace.
 	delivering, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
+
 	d := &deliveries{hooks: h, ctx: delivering, stopping: ctx.Done()}
 	after := h.LastRevision()
 	h.catchUp()
@@ -142,21 +143,27 @@ func (h *Hooks) Run(ctx context.Context) error {
 	if err := h.resumeDeliveries(d); err != nil {
 		h.Log.Error("the pending hook notifications of the previous agent are lost", "error", err)
 	}
+
 	for {
 		events, more, ok := h.Events.Read(after)
 		switch {
 		case !ok:
+			// The log has dropped events that were not read yet.
 			now := h.Events.Status()
 			events = []spec.Event{lostEvents(after, now.Compacted)}
 			after = now.Compacted
 			h.catchUp()
+
 		case len(events) > 0:
 			after = events[len(events)-1].Revision
-		case ctx.Err() != nil: // all events have been read
+
+		case ctx.Err() != nil:
+			// All events have been read, so only their deliveries remain.
 			d.wait(stop)
 			h.journal.sync(stopGrace)
 			h.ContinueAfter(after)
 			return nil
+
 		default:
 			select {
 			case <-more:
@@ -198,6 +205,7 @@ func lostEvents(after, until uint64) spec.Event {
 // resumeDeliveries resumes the notifications that the previous agent left pending.
 func (h *Hooks) resumeDeliveries(d *deliveries) error {
 	kept, err := h.Store.Notifications()
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for id, waiting := range kept {
@@ -216,7 +224,9 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.definitions.expire()
-	keep, forget := map[spec.HookID][]spec.Notification{}, map[spec.HookID][]spec.Notification{}
+
+	keep := map[spec.HookID][]spec.Notification{}
+	forget := map[spec.HookID][]spec.Notification{}
 	for _, e := range events {
 		if e.Type == spec.EventSpecChanged {
 			h.changed(e, desired)
@@ -224,6 +234,7 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 		if e.Type == spec.EventStateChanged {
 			h.stateChanged(objectOf(e))
 		}
+
 		defined := h.definitions.find(objectOf(e), desired)
 		for _, id := range defined.HooksFor(e) {
 			n := h.notification(id, e, defined)
@@ -238,6 +249,7 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 	if len(keep) == 0 {
 		return
 	}
+
 	h.journal.change(keep, forget)
 	for id := range keep {
 		d.start(h.queues[id])
@@ -256,6 +268,7 @@ func (h *Hooks) notification(id spec.HookID, e spec.Event, d spec.Desired) spec.
 func (h *Hooks) changed(e spec.Event, desired spec.Desired) {
 	h.definitions.changed(objectOf(e), desired)
 	h.noteConverging(objectOf(e), desired)
+
 	for id, q := range h.queues {
 		if id.Kind != e.Kind || id.Object != e.Name {
 			continue
@@ -290,6 +303,7 @@ func (h *Hooks) Status() map[string]spec.HookStatus {
 	desired := h.Desired()
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	all := map[string]spec.HookStatus{}
 	for id, q := range h.queues {
 		if _, wanted := desired.Hook(id); wanted {

@@ -11,6 +11,9 @@ import (
 const diskTimeout = time.Second
 
 // journal writes changes to the NotificationStore in order, and without blocking its callers.
+//
+// Changes collect in one batch while the previous one is written. At most one goroutine writes, and it runs exactly while
+// writingSince is set.
 type journal struct {
 	*Config
 
@@ -31,37 +34,40 @@ type batch struct {
 func (j *journal) change(keep, forget map[spec.HookID][]spec.Notification) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+
 	if j.next == nil {
-		j.next = &batch{map[spec.HookID][]spec.Notification{}, map[spec.HookID][]spec.Notification{}, make(chan struct{})}
+		j.next = &batch{
+			keep:    map[spec.HookID][]spec.Notification{},
+			forget:  map[spec.HookID][]spec.Notification{},
+			written: make(chan struct{}),
+		}
 		j.last = j.next
 	}
+
+	// The disk may never come back, so a batch is bounded. The limit on removals covers all notifications that are stored
+	// or about to be.
 	for id, all := range keep {
-		if len(j.next.keep[id]) < 2*Capacity { // the disk may never come back
+		if len(j.next.keep[id]) < 2*Capacity {
 			j.next.keep[id] = append(j.next.keep[id], all...)
 		}
 	}
 	for id, all := range forget {
-		if len(j.next.forget[id]) < 4*Capacity { // enough for all that are stored or about to be
+		if len(j.next.forget[id]) < 4*Capacity {
 			j.next.forget[id] = append(j.next.forget[id], all...)
 		}
 	}
+
 	if j.writingSince.IsZero() {
 		j.writingSince = time.Now()
 		go j.write()
 	}
 }
 
+// write stores batches until none is left.
 func (j *journal) write() {
-	for {
-		j.mu.Lock()
-		b := j.next
-		if j.next, j.writingSince = nil, time.Now(); b == nil {
-			j.writingSince = time.Time{}
-			j.mu.Unlock()
-			return
-		}
-		j.mu.Unlock()
-		switch err := j.Store.Change(b.keep, b.forget); {
+	for b := j.takeBatch(); b != nil; b = j.takeBatch() {
+		err := j.Store.Change(b.keep, b.forget)
+		switch {
 		case err != nil && len(b.keep) > 0:
 			j.Log.Error("cannot store hook notifications; they are lost if the agent exits before delivery", "error", err)
 		case err != nil:
@@ -73,14 +79,32 @@ func (j *journal) write() {
 	}
 }
 
+// takeBatch returns the next batch to write. If it returns nil, the writer must exit, and the next change starts a new one.
+func (j *journal) takeBatch() *batch {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	b := j.next
+	if b == nil {
+		j.writingSince = time.Time{}
+		return nil
+	}
+
+	j.next = nil
+	j.writingSince = time.Now()
+	return b
+}
+
 // sync returns when all changes so far are written, or when a write has taken this long.
 func (j *journal) sync(timeout time.Duration) {
 	j.mu.Lock()
-	last, since := j.last, j.writingSince
+	last := j.last
+	since := j.writingSince
 	j.mu.Unlock()
 	if since.IsZero() {
 		return
 	}
+
 	select {
 	case <-last.written:
 	case <-time.After(timeout - time.Since(since)):

@@ -45,8 +45,7 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 	if err != nil {
 		return Rejected, err
 	}
-	limited, cancel := context.WithTimeoutCause(ctx, v.Timeout.Std(), timeoutError(v.Timeout))
-	defer cancel()
+
 	command := sandbox.Command{
 		Line:        v.Command,
 		Added:       arguments(v.Style, n),
@@ -58,10 +57,19 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 	if v.Secret != nil {
 		command.Environment = append(command.Environment, EnvSecret+"="+string(v.Secret.Value))
 	}
+
+	limited, cancel := context.WithTimeoutCause(ctx, v.Timeout.Std(), timeoutError(v.Timeout))
+	defer cancel()
 	err = w.sandbox.Run(limited, command)
-	_, unstarted := errors.AsType[*sandbox.StartError](err)
-	_, succeeded := errors.AsType[*sandbox.LeftoverError](err)
-	if unstarted || err != nil && (ctx.Err() != nil || v.Retry && !succeeded) {
+	if err == nil {
+		return Delivered, nil
+	}
+
+	_, neverStarted := errors.AsType[*sandbox.StartError](err)
+	_, succeededWithLeftovers := errors.AsType[*sandbox.LeftoverError](err)
+	interrupted := ctx.Err() != nil
+	needsRetry := v.Retry && !succeededWithLeftovers
+	if neverStarted || interrupted || needsRetry {
 		return Undelivered, err
 	}
 	return Delivered, err

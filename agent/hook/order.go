@@ -13,11 +13,13 @@ func (h *Hooks) awaitTurn(ctx context.Context, id spec.HookID, a attempt) {
 	if a.hook.Webhook != nil || a.notification.Event.State == nil {
 		return
 	}
+
 	for {
 		progress := h.precedingProgram(id, a.notification.Event)
 		if progress == nil {
 			return
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -27,24 +29,46 @@ func (h *Hooks) awaitTurn(ctx context.Context, id spec.HookID, a attempt) {
 }
 
 // precedingProgram returns a channel that is closed after the next attempt of any hook, or nil if no program has to run
-// before this event. It ignores programs that also receive this event, and programs that cannot be started.
+// before this event.
 func (h *Hooks) precedingProgram(id spec.HookID, e spec.Event) <-chan struct{} {
 	desired := h.Desired()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	defined := h.definitions.find(object{id.Kind, id.Object}, desired)
+
+	owner := object{id.Kind, id.Object}
+	defined := h.definitions.find(owner, desired)
 	for other, q := range h.queues {
-		if other.Kind != id.Kind || other.Object != id.Object || !q.hasEarlier(e) {
+		if !owner.hasHook(other) || !q.hasEarlier(e) {
 			continue
 		}
-		if v, ok := defined.Hook(other); ok && (!q.failing || v.Converges()) && v.Webhook == nil && len(v.States) > 0 && !slices.Contains(v.States, e.State.To) {
-			if h.progress == nil {
-				h.progress = make(chan struct{})
-			}
-			return h.progress
+		if v, ok := defined.Hook(other); !ok || !q.precedes(v, e.State.To) {
+			continue
 		}
+
+		if h.progress == nil {
+			h.progress = make(chan struct{})
+		}
+		return h.progress
 	}
+
 	return nil
+}
+
+// precedes reports whether programs for a state have to wait for the earlier events in this queue, whose hook is v.
+func (q *hookQueue) precedes(v spec.Hook, state string) bool {
+	if v.Webhook != nil {
+		return false
+	}
+
+	// A program that cannot be started would block the others indefinitely. A converging one does not, because it is
+	// not retried for a past state.
+	if q.failing && !v.Converges() {
+		return false
+	}
+
+	// A program that also receives the new state ends in that state anyway.
+	receivesState := len(v.States) == 0 || slices.Contains(v.States, state)
+	return !receivesState
 }
 
 // noteProgress wakes awaitTurn. The caller holds mu.

@@ -33,6 +33,7 @@ func environment(n spec.Notification) []string {
 			all = append(all, name+"="+value)
 		}
 	}
+
 	e := n.Event
 	set(EnvDirector, n.Director)
 	set(EnvRevision, strconv.FormatUint(e.Revision, 10))
@@ -49,6 +50,7 @@ func environment(n spec.Notification) []string {
 	set(EnvSyncGroup, n.SyncGroup)
 	set(EnvReason, spec.OneLine(e.Reason))
 	set(EnvLost, unlessZero(n.Lost))
+
 	return all
 }
 
@@ -66,6 +68,7 @@ func arguments(style spec.HookStyle, n spec.Notification) []string {
 	if e.State == nil {
 		return nil
 	}
+
 	switch style {
 	case spec.HookKeepalived:
 		return []string{"INSTANCE", e.Name, keepalivedState(e.State.To), strconv.Itoa(e.State.EffectivePriority)}

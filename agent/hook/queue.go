@@ -6,6 +6,9 @@ import (
 )
 
 // hookQueue has the pending notifications of a hook, in order, and its statistics. The lock of Hooks protects it.
+//
+// At most one goroutine delivers from a queue. The first notification stays in place during its attempts, until it is
+// delivered, rejected or obsolete. One that is dropped or rejected is counted in the Lost field of the next one waiting.
 type hookQueue struct {
 	id      spec.HookID
 	waiting []spec.Notification
@@ -31,6 +34,7 @@ func (q *hookQueue) add(n spec.Notification) (dropped, changed *spec.Notificatio
 	if len(q.waiting) <= Capacity {
 		return nil, nil
 	}
+
 	at := 0
 	if q.delivering {
 		at = 1
@@ -38,6 +42,8 @@ func (q *hookQueue) add(n spec.Notification) (dropped, changed *spec.Notificatio
 	oldest, next := q.waiting[at], q.waiting[at+1]
 	next.Lost += oldest.Lost + 1
 	q.lost++
+
+	// The gap is closed from the front, which moves at most the notification that is being delivered.
 	copy(q.waiting[1:at+1], q.waiting[:at])
 	q.waiting = q.waiting[1:]
 	q.waiting[at] = next
@@ -56,16 +62,17 @@ func (q *hookQueue) hasEarlier(e spec.Event) bool {
 
 // delivered removes the first notification after it was delivered or rejected.
 func (q *hookQueue) delivered(r Result, err error) (first spec.Notification) {
-	first, q.waiting = q.waiting[0], q.waiting[1:]
-	q.reason, q.failing, q.retrying = "", false, false
+	first = q.removeFirst()
 	if err != nil {
 		q.failures++
 		q.reason = err.Error()
 	}
+
 	if r == Delivered {
 		q.deliveredCount++
 		return first
 	}
+
 	q.lost++
 	if len(q.waiting) > 0 {
 		q.waiting[0].Lost += first.Lost + 1
@@ -73,10 +80,13 @@ func (q *hookQueue) delivered(r Result, err error) (first spec.Notification) {
 	return first
 }
 
-// skip removes the first notification, which has become obsolete, along with its failure.
-func (q *hookQueue) skip() (first spec.Notification) {
-	first, q.waiting = q.waiting[0], q.waiting[1:]
-	q.reason, q.failing, q.retrying = "", false, false
+// removeFirst removes the first notification, along with its failure.
+func (q *hookQueue) removeFirst() spec.Notification {
+	first := q.waiting[0]
+	q.waiting = q.waiting[1:]
+
+	q.reason = ""
+	q.failing, q.retrying = false, false
 	return first
 }
 

@@ -32,13 +32,16 @@ func (w *Network) post(ctx context.Context, id spec.HookID, v spec.Hook, n spec.
 	if err != nil {
 		return Rejected, err
 	}
+
 	ctx, cancel := context.WithTimeoutCause(ctx, v.Timeout.Std(), timeoutError(v.Timeout))
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, v.Webhook.URL, bytes.NewReader(body))
 	if err != nil {
 		return Rejected, err
 	}
-	message, now := messageID(id, n), time.Now()
+
+	message := messageID(id, n)
+	now := time.Now()
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", "lvs-agent")
 	request.Header.Set("Webhook-Id", message)
@@ -46,11 +49,13 @@ func (w *Network) post(ctx context.Context, id spec.HookID, v spec.Hook, n spec.
 	if key := v.Webhook.Key(); len(key) > 0 {
 		request.Header.Set("Webhook-Signature", signature(key, message, now, body))
 	}
+
 	response, err := w.clientFor(request.URL, v.Webhook.CACertPEM).Do(request)
 	if err != nil {
 		return Undelivered, requestReason(ctx, err)
 	}
 	defer func() { _ = response.Body.Close() }() // nothing can be done about an error
+
 	return webhookResult(response)
 }
 
@@ -60,13 +65,16 @@ func webhookResult(response *http.Response) (Result, error) {
 	if response.StatusCode/100 == 2 {
 		return Delivered, nil
 	}
+
 	reason := response.Status
 	if line := spec.OneLine(string(text)); line != "" {
 		reason += ": " + line
 	}
+
 	switch response.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
-		return Rejected, errors.New(reason) // a retry would be rejected too, and would block the queue
+		// A retry would be rejected too, and would block the queue.
+		return Rejected, errors.New(reason)
 	}
 	return Undelivered, errors.New(reason)
 }
@@ -105,14 +113,19 @@ func (w *Network) clientFor(endpoint *url.URL, caPEM string) *http.Client {
 		}
 		return newClient(pool, false)
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	pool := w.systemCAs
 	if endpoint.Scheme == "https" {
 		pool = truststore.Pool()
 	}
-	if w.client == nil || pool != w.systemCAs { // the previous client's idle connections time out
-		w.client, w.systemCAs = newClient(pool, true), pool
+
+	// The previous client needs no cleanup, because its idle connections time out.
+	if w.client == nil || pool != w.systemCAs {
+		w.client = newClient(pool, true)
+		w.systemCAs = pool
 	}
 	return w.client
 }
