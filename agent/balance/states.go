@@ -3,7 +3,6 @@ package balance
 import (
 	"maps"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -283,105 +282,4 @@ func (s states) clone() states {
 		servers: maps.Clone(s.servers), services: maps.Clone(s.services),
 		drains: maps.Clone(s.drains), slowStarts: maps.Clone(s.slowStarts),
 	}
-}
-
-// slowStart tracks the weight ramp of a real server that recently became healthy.
-type slowStart struct {
-	since  time.Time
-	weight int // the current weight
-}
-
-// slowStartStep is the interval between weight updates in a slow start.
-const slowStartStep = time.Second
-
-// grow advances a slow start. The weight rises linearly from 1 to the full weight, at which point ongoing is false.
-func (s slowStart) grow(now time.Time, duration time.Duration, full int) (_ slowStart, ongoing bool) {
-	elapsed := now.Sub(s.since)
-	if full <= 1 || elapsed >= duration {
-		return slowStart{}, false
-	}
-
-	gained := int64(full-1) * max(0, elapsed).Milliseconds() / duration.Milliseconds()
-	s.weight = 1 + int(gained)
-	return s, true
-}
-
-// inSlowStart returns the virtual servers that have servers in slow start.
-func (b *Balancer) inSlowStart() scope {
-	return named(slices.Collect(maps.Keys(b.observed.states.slowStarts))...)
-}
-
-// withScriptWeights returns the desired state with the weights that check scripts have set. Until a script has a result,
-// its server keeps its weight in the table, so a restart changes nothing.
-func (b *Balancer) withScriptWeights(desired spec.Desired, table ipvs.Table) spec.Desired {
-	if b.weights == nil {
-		return desired
-	}
-
-	// The maps of the desired state are shared, so they are copied on the first change.
-	copied := false
-	for name, v := range desired.VirtualServers {
-		servers := b.reweighted(name, v, desired.RealServers[name], table)
-		if servers == nil {
-			continue
-		}
-
-		if !copied {
-			desired.RealServers = maps.Clone(desired.RealServers)
-			copied = true
-		}
-		desired.RealServers[name] = servers
-	}
-
-	return desired
-}
-
-// reweighted returns a copy of a virtual server's real servers with the weights from their check scripts, or nil if all
-// have their configured weights.
-func (b *Balancer) reweighted(
-	name string, v spec.VirtualServer, servers map[netip.AddrPort]spec.RealServer, table ipvs.Table,
-) (changed map[netip.AddrPort]spec.RealServer) {
-	for address, server := range servers {
-		if !hasScriptWeight(v, server) {
-			continue
-		}
-
-		actual := table[serviceKey(v)].Destinations[address]
-		weight := b.scriptWeight(spec.ServerKey{VirtualServer: name, Address: address}, server.Weight, actual)
-		if weight == server.Weight {
-			continue
-		}
-
-		if changed == nil {
-			changed = maps.Clone(servers)
-		}
-		server.Weight = weight
-		changed[address] = server
-	}
-
-	return changed
-}
-
-// scriptWeight returns the weight of a server whose check script may set one.
-func (b *Balancer) scriptWeight(key spec.ServerKey, configured int, actual ipvs.Destination) int {
-	// A first result sets both the health and the weight. If it arrived between the two reads in the opposite order, the
-	// script would seem to have passed without setting a weight.
-	healthy := b.health(key) == spec.Healthy
-	if weight, ok := b.weights(key); ok {
-		return weight
-	}
-
-	if !healthy && actual.Weight > 0 {
-		return int(actual.Weight)
-	}
-	return configured
-}
-
-// hasScriptWeight reports whether a server's check script sets its weight.
-func hasScriptWeight(v spec.VirtualServer, server spec.RealServer) bool {
-	check := v.HealthCheck
-	if server.HealthCheck != nil {
-		check = server.HealthCheck
-	}
-	return check != nil && check.Script != nil && check.Script.DynamicWeight
 }

@@ -1,0 +1,79 @@
+package check
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// facts returns the API's view of the check.
+func (t *target) facts(now time.Time) spec.CheckFacts {
+	f := spec.CheckFacts{
+		Phase:        t.phase(),
+		Changed:      t.changed,
+		Flaps:        t.flaps.recent(now),
+		PassesNeeded: t.passesNeeded(now),
+
+		At:           t.last.at,
+		Latency:      spec.Duration(t.last.took),
+		Passed:       t.lastPassed(),
+		LocalError:   t.last.local,
+		Inconclusive: t.last.inconclusive != nil,
+		Full:         t.last.full(),
+		Standby:      t.isStandby(),
+		Stopped:      t.last.stopped,
+	}
+	if t.last.err != nil {
+		f.Reason = t.last.err.Error()
+	}
+	return f
+}
+
+// phase returns the phase of the check. Its cases have the same precedence as those of explain.
+func (t *target) phase() spec.CheckPhase {
+	switch {
+	case t.missingScript != "":
+		return spec.CheckRunning
+	case t.paused:
+		return spec.CheckPaused
+	case t.cannotRun():
+		return spec.CheckRunning
+	case t.counter.health == spec.HealthUnknown:
+		return spec.CheckPending
+	}
+	return spec.CheckRunning
+}
+
+func (t *target) scriptState() spec.CheckScriptState {
+	return spec.CheckScriptState{
+		Passing:      t.counter.health == spec.Healthy,
+		Standby:      t.isStandby(),
+		Inconclusive: t.healthKept,
+		Reason:       t.explain(),
+	}
+}
+
+// explain returns the reason for the health, for the user, or "".
+func (t *target) explain() string {
+	switch {
+	case t.missingScript != "":
+		return fmt.Sprintf("check script %q is missing: its last result is kept", t.missingScript)
+	case t.paused:
+		return elsewhere
+	case t.cannotRun():
+		return "the check cannot run on this director: " + t.last.err.Error()
+	case t.healthKept:
+		return "the check is inconclusive, so its last result stands: " + t.last.err.Error()
+	case t.counter.health == spec.HealthUnknown:
+		return notYet
+	case t.weight != nil && t.counter.health == spec.Healthy && t.reason == "":
+		return Weight(*t.weight).Error()
+	}
+	return t.reason
+}
+
+const (
+	notYet    = spec.NotCheckedYet
+	elsewhere = spec.NotCheckedHere
+)
