@@ -181,8 +181,8 @@ type ledger struct {
 	full   bool // nothing can be written
 }
 
-// fill makes the disk full, or gives it room again.
-func (l *ledger) fill(full bool) {
+// setFull makes the disk full, or gives it room again.
+func (l *ledger) setFull(full bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.full = full
@@ -233,28 +233,31 @@ const (
 	b = "192.0.2.22:80"
 )
 
-// web is a service that has health checks, with servers in pairs of address and weight.
-func web(servers ...any) spec.Desired {
+// weights lists real servers by address and port.
+type weights map[string]int
+
+// web is a service that has health checks.
+func web(servers weights) spec.Desired {
 	check := spec.DefaultHealthCheck()
 	check.TCP = &spec.TCPCheck{}
 	return desired(spec.VirtualServer{
 		Address: netip.MustParseAddr("192.0.2.100"), Port: 80, Protocol: spec.TCP, Scheduler: "wrr",
 		ForwardingMethod: spec.DirectRouting, HealthCheck: &check,
-	}, servers...)
+	}, servers)
 }
 
 // plain is the same without health checks.
-func plain(servers ...any) spec.Desired {
-	return with(web(servers...), func(v *spec.VirtualServer) { v.HealthCheck = nil })
+func plain(servers weights) spec.Desired {
+	return with(web(servers), func(v *spec.VirtualServer) { v.HealthCheck = nil })
 }
 
-func desired(v spec.VirtualServer, servers ...any) spec.Desired {
+func desired(v spec.VirtualServer, servers weights) spec.Desired {
 	d := spec.Desired{
 		VirtualServers: map[string]spec.VirtualServer{"web": v},
 		RealServers:    spec.Servers[spec.RealServer]{},
 	}
-	for i := 0; i < len(servers); i += 2 {
-		d.RealServers.Put(server(servers[i].(string)), spec.RealServer{Weight: servers[i+1].(int)})
+	for address, weight := range servers {
+		d.RealServers.Put(server(address), spec.RealServer{Weight: weight})
 	}
 	return d
 }
@@ -274,7 +277,7 @@ func with(d spec.Desired, change func(*spec.VirtualServer)) spec.Desired {
 
 func TestServer_JoinsAfterItsFirstPassedCheckAndIsQuiescedWhenItFails(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
-		d.Set(web(a, 3, b, 1))
+		d.Set(web(weights{a: 3, b: 1}))
 		d.wants("-A -t 192.0.2.100:80 -s wrr")
 		for _, step := range []struct {
 			results spec.Health
@@ -294,11 +297,11 @@ func TestServer_JoinsAfterItsFirstPassedCheckAndIsQuiescedWhenItFails(t *testing
 
 func TestSync_SameStateAgainWritesNothing(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.writes(0, func() {
 			for range 3 {
-				d.Set(plain(a, 1, b, 1))
+				d.Set(plain(weights{a: 1, b: 1}))
 				d.sync()
 				d.Trigger()
 			}
@@ -312,10 +315,10 @@ func TestSync_SameStateAgainWritesNothing(t *testing.T) {
 
 func TestSync_OneChangeIsOneWrite(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
-		d.writes(1, func() { d.Set(plain(a, 1, b, 5)) })
-		d.writes(1, func() { d.Set(plain(b, 5)) })
+		d.writes(1, func() { d.Set(plain(weights{a: 1, b: 5})) })
+		d.writes(1, func() { d.Set(plain(weights{b: 5})) })
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 5")
 	})
 }
@@ -326,16 +329,16 @@ func TestRestart_WritesNothing(t *testing.T) {
 		desired spec.Desired
 		verdict spec.Health // of server b; a is up
 	}{
-		"up":                          {web(a, 1, b, 2), spec.Healthy},
-		"one is down":                 {web(a, 1, b, 2), spec.Unhealthy},
-		"one is at rest":              {web(a, 1, b, 0), spec.Healthy},
-		"one is at rest and down":     {web(a, 1, b, 0), spec.Unhealthy},
-		"one never was up":            {web(a, 1, b, 2), spec.HealthUnknown},
-		"one is down and taken out":   {with(web(a, 1, b, 2), func(v *spec.VirtualServer) { v.Scheduler = "sh" }), spec.Unhealthy},
-		"one at rest, down takes out": {with(web(a, 1, b, 0), func(v *spec.VirtualServer) { v.Scheduler = "sh" }), spec.Healthy},
-		"no checks":                   {plain(a, 1, b, 2), spec.HealthUnknown},
-		"quorum is lost":              {with(web(a, 1, b, 2), sorry(3, 0)), spec.Unhealthy},
-		"between the thresholds":      {with(web(a, 2, b, 2), sorry(3, 1)), spec.Unhealthy},
+		"up":                          {web(weights{a: 1, b: 2}), spec.Healthy},
+		"one is down":                 {web(weights{a: 1, b: 2}), spec.Unhealthy},
+		"one is at rest":              {web(weights{a: 1, b: 0}), spec.Healthy},
+		"one is at rest and down":     {web(weights{a: 1, b: 0}), spec.Unhealthy},
+		"one never was up":            {web(weights{a: 1, b: 2}), spec.HealthUnknown},
+		"one is down and taken out":   {with(web(weights{a: 1, b: 2}), func(v *spec.VirtualServer) { v.Scheduler = "sh" }), spec.Unhealthy},
+		"one at rest, down takes out": {with(web(weights{a: 1, b: 0}), func(v *spec.VirtualServer) { v.Scheduler = "sh" }), spec.Healthy},
+		"no checks":                   {plain(weights{a: 1, b: 2}), spec.HealthUnknown},
+		"quorum is lost":              {with(web(weights{a: 1, b: 2}), sorry(spec.Quorum{Weight: 3})), spec.Unhealthy},
+		"between the thresholds":      {with(web(weights{a: 2, b: 2}), sorry(spec.Quorum{Weight: 3, Hysteresis: 1})), spec.Unhealthy},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onDirector(t, drift.Repair, func(t *testing.T, d *director) {
@@ -372,7 +375,7 @@ func TestRestart_WritesNothing(t *testing.T) {
 func TestServer_KeepsItsHealthUntilANewCheckHasEnded(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
-		d.Set(web(a, 1))
+		d.Set(web(weights{a: 1}))
 		d.sync()
 		d.writes(0, func() {
 			d.checks.set(a, spec.HealthUnknown)
@@ -387,7 +390,7 @@ func TestForeignServices_AreNeverTouched(t *testing.T) {
 			table[tcp("192.0.2.200:80")] = ipvs.Service{Options: ipvs.Options{Scheduler: "lc"}, Destinations: map[netip.AddrPort]ipvs.Destination{}}
 			table[ipvs.MarkKey(5, ipvs.IPv6)] = ipvs.Service{Options: ipvs.Options{Scheduler: "lc"}}
 		})
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		d.sync()
 		d.Set(spec.Desired{})
 		d.sync()
@@ -419,7 +422,7 @@ func TestAdoptedService_IsEditedInPlace(t *testing.T) {
 		})
 		var seen []string
 		d.table.Refuse(func(op ipvs.Op) error { seen = append(seen, op.String()); return nil })
-		d.Set(web(a, 1, b, 1)) // no verdict yet: a stays in
+		d.Set(web(weights{a: 1, b: 1})) // no verdict yet: a stays in
 		d.sync()
 		want := []string{"ipvsadm -E -t 192.0.2.100:80 -s wrr", "ipvsadm -d -t 192.0.2.100:80 -r 192.0.2.99:80"}
 		if diff := cmp.Diff(want, seen); diff != "" {
@@ -448,11 +451,11 @@ func TestAdoptedService_KeepsItsServersUntilTheyAreConfigured(t *testing.T) {
 					})
 				}
 				const service, kept = "-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.99:80 -g -w 5"
-				d.Set(adopt(web()))
+				d.Set(adopt(web(weights{})))
 				d.syncServices("web")
 				d.wants(service, "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 5", kept)
 				time.Sleep(10 * time.Second)
-				d.Set(adopt(web(a, 1, b, 1)))
+				d.Set(adopt(web(weights{a: 1, b: 1})))
 				d.syncServices("web")
 				d.wants(service, first1, kept) // b is not in before it passes
 				if drift := d.drift(); len(drift) != 0 {
@@ -470,7 +473,7 @@ func TestAdoptedService_KeepsItsServersUntilTheyAreConfigured(t *testing.T) {
 							Options: ipvs.Options{Scheduler: "lc"}, Destinations: map[netip.AddrPort]ipvs.Destination{netip.MustParseAddrPort(a): five},
 						}
 					})
-					d.Set(adopt(web()))
+					d.Set(adopt(web(weights{})))
 					d.sync()
 					d.wants(service, "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 5")
 					d.Set(spec.Desired{})
@@ -485,11 +488,11 @@ func TestAdoptedService_KeepsItsServersUntilTheyAreConfigured(t *testing.T) {
 
 func TestService_ThatMovesIsAddedBeforeTheOldOneIsRemoved(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		d.sync()
 		var seen []string
 		d.table.Refuse(func(op ipvs.Op) error { seen = append(seen, op.String()); return nil })
-		d.Set(with(plain(a, 1), func(v *spec.VirtualServer) { v.Protocol = spec.UDP }))
+		d.Set(with(plain(weights{a: 1}), func(v *spec.VirtualServer) { v.Protocol = spec.UDP }))
 		d.sync()
 		want := []string{
 			"ipvsadm -A -u 192.0.2.100:80 -s wrr", "ipvsadm -a -u 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1",
@@ -512,7 +515,7 @@ func TestLedger_HasAServiceBeforeTheKernel(t *testing.T) {
 			}
 			return nil
 		})
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		d.sync()
 	})
 }
@@ -520,7 +523,7 @@ func TestLedger_HasAServiceBeforeTheKernel(t *testing.T) {
 func TestLedger_ServiceThatCannotBeRecordedIsNotAdded(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.ledger.broken = syscall.ENOSPC
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		if err := d.Sync(t.Context()); !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("error is %v, want %v", err, syscall.ENOSPC)
 		}
@@ -533,7 +536,7 @@ func TestLedger_ServiceOfAnEarlierProcessIsRemoved(t *testing.T) {
 	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
 		t.Run(string(policy), func(t *testing.T) {
 			onDirector(t, policy, func(t *testing.T, d *director) {
-				d.Set(plain(a, 1))
+				d.Set(plain(weights{a: 1}))
 				d.sync()
 				d.restart(policy)
 				d.Set(spec.Desired{})
@@ -548,7 +551,7 @@ func TestLedger_ServiceOfAnEarlierProcessIsRemoved(t *testing.T) {
 
 func TestLedger_HasAServiceUntilItIsGoneFromTheKernel(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		d.sync()
 		d.table.Refuse(func(ipvs.Op) error { return syscall.ENOMEM })
 		d.Set(spec.Desired{})
@@ -565,7 +568,7 @@ func TestLedger_HasAServiceUntilItIsGoneFromTheKernel(t *testing.T) {
 func TestRun_RetriesAFailureBeforeTheNextResync(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.table.Refuse(func(ipvs.Op) error { return syscall.ENOMEM })
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		if err := d.Sync(t.Context()); !errors.Is(err, syscall.ENOMEM) {
 			t.Errorf("error is %v, want %v", err, syscall.ENOMEM)
 		}
@@ -578,7 +581,7 @@ func TestRun_RetriesAFailureBeforeTheNextResync(t *testing.T) {
 
 func TestRelease_RemovesOurServicesOnly(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		d.sync()
 		if err := d.Release(t.Context()); err != nil {
 			t.Error(err)
@@ -592,7 +595,7 @@ func TestRelease_RemovesOurServicesOnly(t *testing.T) {
 
 func TestDrift_IsRepairedWithinAResyncAndCounted(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.operator("192.0.2.100:80", b, 9)
 		d.writes(1, func() { time.Sleep(drift.DefaultResyncInterval) })
@@ -611,14 +614,14 @@ func TestDrift_IsRepairedWithinAResyncAndCounted(t *testing.T) {
 func TestDrift_OwnChangesAreIgnored(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
-		d.Set(web(a, 1))
+		d.Set(web(weights{a: 1}))
 		d.sync()
 		d.checks.set(a, spec.Unhealthy)
 		time.Sleep(drift.DefaultResyncInterval) // a health change without a Trigger
-		d.Set(with(web(a, 7), func(v *spec.VirtualServer) { v.Scheduler = "rr" }))
+		d.Set(with(web(weights{a: 7}), func(v *spec.VirtualServer) { v.Scheduler = "rr" }))
 		d.sync()
 		d.table.Refuse(func(ipvs.Op) error { return syscall.EINVAL })
-		d.Set(web(a, 3, b, 1))
+		d.Set(web(weights{a: 3, b: 1}))
 		time.Sleep(time.Hour)
 		d.table.Refuse(nil)
 		time.Sleep(time.Hour)
@@ -632,7 +635,7 @@ func TestPolicyReport_DriftStaysWhileOwnChangesAreWritten(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		d.Set(web(a, 1, b, 1))
+		d.Set(web(weights{a: 1, b: 1}))
 		d.sync()
 		d.operator("192.0.2.100:80", b, 9)
 		d.writes(0, func() { time.Sleep(10 * drift.DefaultResyncInterval) })
@@ -658,10 +661,10 @@ func TestPolicyReport_DriftStaysWhileOwnChangesAreWritten(t *testing.T) {
 // A failed change is retried even without other writes.
 func TestPolicyReport_FailedWriteIsRepeated(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		d.sync()
 		d.table.Refuse(func(ipvs.Op) error { return syscall.ENOMEM })
-		d.Set(plain(a, 2))
+		d.Set(plain(weights{a: 2}))
 		if err := d.Sync(t.Context()); !errors.Is(err, syscall.ENOMEM) {
 			t.Errorf("error is %v, want %v", err, syscall.ENOMEM)
 		}
@@ -674,7 +677,7 @@ func TestPolicyReport_FailedWriteIsRepeated(t *testing.T) {
 func TestKernelThatFails_IsLoggedOnceAndTriedAgain(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.table.FailWith(ipvs.ErrUnavailable)
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		if err := d.Sync(t.Context()); !errors.Is(err, ipvs.ErrUnavailable) {
 			t.Errorf("error is %v, want %v", err, ipvs.ErrUnavailable)
 		}
@@ -718,7 +721,7 @@ func TestKernelWithoutIPVS_IsNotAnErrorWithoutVirtualServers(t *testing.T) {
 
 func TestFailedService_DoesNotStopTheOthers(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		want := plain(a, 1)
+		want := plain(weights{a: 1})
 		bad := want.VirtualServers["web"]
 		bad.Port, bad.Scheduler = 79, "twos"
 		want.VirtualServers["bad"] = bad
@@ -752,7 +755,7 @@ func TestStatus_HasStatesWeightsReasonsAndCounters(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		d.Set(web(a, 3, b, 1))
+		d.Set(web(weights{a: 3, b: 1}))
 		d.sync()
 		d.checks.set(b, spec.Unhealthy)
 		d.sync()
@@ -793,7 +796,7 @@ func TestSync_CallsDuringAPassAreServedTogether(t *testing.T) {
 		d.kernel = slow
 		var all sync.WaitGroup
 		for i := range 50 {
-			d.Set(plain(a, i+1))
+			d.Set(plain(weights{a: i + 1}))
 			all.Go(func() {
 				if err := d.Sync(t.Context()); err != nil {
 					t.Error(err)
@@ -833,8 +836,8 @@ func TestSync_CanBeCanceledDuringAnotherPass(t *testing.T) {
 }
 
 // crowd is n services with the servers of web.
-func crowd(n int, servers ...any) spec.Desired {
-	one := plain(servers...)
+func crowd(n int, servers weights) spec.Desired {
+	one := plain(servers)
 	d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{}, RealServers: spec.Servers[spec.RealServer]{}}
 	for i := range n {
 		name, v := fmt.Sprintf("web%d", i), one.VirtualServers["web"]
@@ -865,7 +868,7 @@ func (d *director) weights(service string) (a1, b1 uint32) {
 func TestSyncServices_ReadsOnlyTheChangedService(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		const many = 100
-		all := crowd(many, a, 1, b, 1)
+		all := crowd(many, weights{a: 1, b: 1})
 		d.Set(all)
 		d.sync()
 		before := d.table.Reads()
@@ -891,7 +894,7 @@ func TestSyncServices_RepairsOnlyTheNamedService(t *testing.T) {
 	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
 		t.Run(string(policy), func(t *testing.T) {
 			onDirector(t, policy, func(t *testing.T, d *director) {
-				d.Set(crowd(3, a, 1, b, 1))
+				d.Set(crowd(3, weights{a: 1, b: 1}))
 				d.sync()
 				d.operator("192.0.2.100:1001", a, 5)
 				d.operator("192.0.2.100:1002", a, 6)
@@ -917,7 +920,7 @@ func TestSyncServices_RepairsOnlyTheNamedService(t *testing.T) {
 // Sooner than at the next resync.
 func TestSyncServices_ComparesTheWholeTableAfterAFailure(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		all := crowd(20, a, 1, b, 1)
+		all := crowd(20, weights{a: 1, b: 1})
 		d.Set(all)
 		d.sync()
 		d.operator("192.0.2.100:1003", a, 5)
@@ -945,7 +948,7 @@ func TestSyncServices_AdoptsAnExistingService(t *testing.T) {
 			}}
 		})
 		d.writes(0, func() {
-			d.Set(web(a, 3)) // no result yet, so the table decides
+			d.Set(web(weights{a: 3})) // no result yet, so the table decides
 			d.syncServices("web")
 		})
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3")

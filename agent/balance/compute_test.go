@@ -24,29 +24,29 @@ func TestCompute_FollowsServiceAndHealth(t *testing.T) {
 		verdict spec.Health
 		want    string
 	}{
-		{"a server that is up has its weight", web(a, 3), spec.Healthy, "-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3\n"},
-		{"one that is down has none", web(a, 3), spec.Unhealthy, "-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0\n"},
-		{"one that is unknown is absent", web(a, 3), spec.HealthUnknown, "-A -t 192.0.2.100:80 -s wrr\n"},
-		{"without a check it is up", plain(a, 3), spec.Healthy, "-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3\n"},
-		{"dh would go on sending", with(web(a, 3), scheduler("dh")), spec.Unhealthy, "-A -t 192.0.2.100:80 -s dh\n"},
-		{"sh would go on sending", with(web(a, 3), scheduler("sh")), spec.Unhealthy, "-A -t 192.0.2.100:80 -s sh\n"},
-		{"mh would go on sending", with(web(a, 3), scheduler("mh")), spec.Unhealthy, "-A -t 192.0.2.100:80 -s mh\n"},
+		{"a server that is up has its weight", web(weights{a: 3}), spec.Healthy, "-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3\n"},
+		{"one that is down has none", web(weights{a: 3}), spec.Unhealthy, "-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0\n"},
+		{"one that is unknown is absent", web(weights{a: 3}), spec.HealthUnknown, "-A -t 192.0.2.100:80 -s wrr\n"},
+		{"without a check it is up", plain(weights{a: 3}), spec.Healthy, "-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3\n"},
+		{"dh would go on sending", with(web(weights{a: 3}), scheduler("dh")), spec.Unhealthy, "-A -t 192.0.2.100:80 -s dh\n"},
+		{"sh would go on sending", with(web(weights{a: 3}), scheduler("sh")), spec.Unhealthy, "-A -t 192.0.2.100:80 -s sh\n"},
+		{"mh would go on sending", with(web(weights{a: 3}), scheduler("mh")), spec.Unhealthy, "-A -t 192.0.2.100:80 -s mh\n"},
 		{
-			"UDP flows would stay", with(web(a, 3), func(v *spec.VirtualServer) { v.Protocol = spec.UDP }), spec.Unhealthy,
+			"UDP flows would stay", with(web(weights{a: 3}), func(v *spec.VirtualServer) { v.Protocol = spec.UDP }), spec.Unhealthy,
 			"-A -u 192.0.2.100:80 -s wrr\n",
 		},
 		{
-			"SCTP associations may finish", with(web(a, 3), func(v *spec.VirtualServer) { v.Protocol = spec.SCTP }), spec.Unhealthy,
+			"SCTP associations may finish", with(web(weights{a: 3}), func(v *spec.VirtualServer) { v.Protocol = spec.SCTP }), spec.Unhealthy,
 			"-A --sctp-service 192.0.2.100:80 -s wrr\n-a --sctp-service 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0\n",
 		},
 		{
-			"a tunnel of IPv6", with(plain("[2001:db8::21]:80", 1), func(v *spec.VirtualServer) {
+			"a tunnel of IPv6", with(plain(weights{"[2001:db8::21]:80": 1}), func(v *spec.VirtualServer) {
 				v.Address, v.ForwardingMethod = netip.MustParseAddr("2001:db8::100"), spec.Tunnel
 			}), spec.Healthy,
 			"-A -t [2001:db8::100]:80 -s wrr\n-a -t [2001:db8::100]:80 -r [2001:db8::21]:80 -i -w 1 --tun-type ipip\n",
 		},
 		{
-			"translation to another port", with(plain("192.0.2.21:8080", 1), func(v *spec.VirtualServer) { v.ForwardingMethod = spec.NAT }), spec.Healthy,
+			"translation to another port", with(plain(weights{"192.0.2.21:8080": 1}), func(v *spec.VirtualServer) { v.ForwardingMethod = spec.NAT }), spec.Healthy,
 			"-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:8080 -m -w 1\n",
 		},
 	} {

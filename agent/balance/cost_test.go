@@ -3,7 +3,6 @@ package balance
 import (
 	"context"
 	"log/slog"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,11 +16,11 @@ import (
 
 // checkedCrowd is n services of ten servers each, all of which are checked.
 func checkedCrowd(n int) spec.Desired {
-	var servers []any
+	servers := weights{}
 	for i := range 10 {
-		servers = append(servers, netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(21 + i)}), 80).String(), 1)
+		servers[poolServer(i)] = 1
 	}
-	d := crowd(n, servers...)
+	d := crowd(n, servers)
 	check := spec.DefaultHealthCheck()
 	check.TCP = &spec.TCPCheck{}
 	for name, v := range d.VirtualServers {
@@ -90,7 +89,7 @@ func BenchmarkOneWeightAmongThousandServices(b *testing.B) {
 func TestCost_HealthOfOneServerReadsItsServiceOnly(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
-		all := crowd(100, a, 1, b, 1)
+		all := crowd(100, weights{a: 1, b: 1})
 		alone := all.VirtualServers["web7"]
 		alone.HealthCheck = &spec.HealthCheck{Probes: spec.Probes{TCP: &spec.TCPCheck{}}}
 		all.VirtualServers["web7"] = alone

@@ -71,10 +71,10 @@ func inMaintenance(d spec.Desired) spec.Desired {
 
 func TestRemoval_WaitsForTheLastConnection(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 2, Inactive: 5})
-		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout))
 		d.sync()
 		d.wants(service, first1, second0)
 		status, _, _ := d.Status(t.Context())
@@ -100,11 +100,11 @@ func TestRemoval_WaitsForTheLastConnection(t *testing.T) {
 // A request runs its own pass, so Run has to continue the drain that it starts.
 func TestRemoval_StartedByARequestCompletesWithTheLastConnection(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		time.Sleep(time.Millisecond) // Run has nothing left to do
 		d.connect(ipvs.Connections{Active: 2})
-		d.SetDesired(removing(t, plain(a, 1, b, 1), testDrainTimeout), "web")
+		d.SetDesired(removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout), "web")
 		if err := d.SyncServices(t.Context(), "web"); err != nil {
 			t.Fatal(err)
 		}
@@ -117,11 +117,11 @@ func TestRemoval_StartedByARequestCompletesWithTheLastConnection(t *testing.T) {
 
 func TestRemoval_WithoutConnectionsCompletesSynchronously(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		var seen []string
 		d.table.Refuse(func(op ipvs.Op) error { seen = append(seen, op.String()); return nil })
-		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout))
 		d.sync()
 		d.wantsEnded(b)
 		// Set weight 0 before counting connections, because a client may have just connected.
@@ -134,10 +134,10 @@ func TestRemoval_WithoutConnectionsCompletesSynchronously(t *testing.T) {
 
 func TestRemoval_CompletesAtItsDeadline(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout))
 		time.Sleep(29900 * time.Millisecond)
 		d.wants(service, first1, second0)
 		time.Sleep(200 * time.Millisecond)
@@ -149,10 +149,10 @@ func TestRemoval_CompletesAtItsDeadline(t *testing.T) {
 // The last packets of a connection may be in flight when the kernel no longer counts it as active.
 func TestRemoval_LingersForTheLastPackets(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.connect(ipvs.Connections{Inactive: 1})
-		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout))
 		d.sync()
 		d.wants(service, first1, second0)
 		time.Sleep(2 * drainLinger)
@@ -162,7 +162,7 @@ func TestRemoval_LingersForTheLastPackets(t *testing.T) {
 
 func TestRemoval_OverUDPWaitsForInactiveConnectionsToo(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		udp := with(plain(a, 1, b, 1), func(v *spec.VirtualServer) { v.Protocol = spec.UDP })
+		udp := with(plain(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.Protocol = spec.UDP })
 		d.Set(udp)
 		d.sync()
 		key := ipvs.AddressKey(ipvs.UDP, netip.MustParseAddrPort("192.0.2.100:80"))
@@ -178,7 +178,7 @@ func TestRemoval_OverUDPWaitsForInactiveConnectionsToo(t *testing.T) {
 
 func TestRemoval_IsImmediateWhereWeight0DoesNotKeepClientsAway(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		hashed := with(plain(a, 1, b, 1), func(v *spec.VirtualServer) { v.Scheduler = "dh" })
+		hashed := with(plain(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.Scheduler = "dh" })
 		d.Set(hashed)
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
@@ -192,7 +192,7 @@ func TestRemoval_IsImmediateWhereWeight0DoesNotKeepClientsAway(t *testing.T) {
 func TestRemoval_HashingSchedulerFallsBackMeanwhile(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		for _, scheduler := range []string{"sh", "mh"} {
-			hashed := with(plain(a, 1, b, 1), func(v *spec.VirtualServer) { v.Scheduler = scheduler })
+			hashed := with(plain(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.Scheduler = scheduler })
 			strict, lent := "-A -t 192.0.2.100:80 -s "+scheduler, "-A -t 192.0.2.100:80 -s "+scheduler+" -b "+scheduler+"-fallback"
 			d.Set(hashed)
 			d.sync()
@@ -216,14 +216,14 @@ func TestRemoval_ServerThatComesBackTakesConnectionsImmediately(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		d.Set(web(a, 1, b, 1))
+		d.Set(web(weights{a: 1, b: 1}))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		d.Set(removing(t, web(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, web(weights{a: 1, b: 1}), testDrainTimeout))
 		time.Sleep(5 * time.Second)
 		d.wants(service, first1, second0)
 		d.checks.set(b, spec.HealthUnknown) // not checked since
-		d.Set(web(a, 1, b, 1))
+		d.Set(web(weights{a: 1, b: 1}))
 		d.wants(service, first1, second1)
 		time.Sleep(time.Minute)
 		d.wants(service, first1, second1)
@@ -235,12 +235,12 @@ func TestRemoval_ServerThatComesBackLaterIsCheckedFirst(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		d.Set(web(a, 1, b, 1))
+		d.Set(web(weights{a: 1, b: 1}))
 		d.sync()
-		d.Set(removing(t, web(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, web(weights{a: 1, b: 1}), testDrainTimeout))
 		d.wants(service, first1)
 		d.checks.set(b, spec.HealthUnknown)
-		d.Set(web(a, 1, b, 1))
+		d.Set(web(weights{a: 1, b: 1}))
 		d.wants(service, first1)
 	})
 }
@@ -248,7 +248,7 @@ func TestRemoval_ServerThatComesBackLaterIsCheckedFirst(t *testing.T) {
 // Check results do not affect a server that is being removed.
 func TestRemoval_IsNotChangedByHealthChecks(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		removed := with(web(a, 1, b, 1), func(v *spec.VirtualServer) { v.OnFailure = spec.Remove })
+		removed := with(web(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.OnFailure = spec.Remove })
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
 		d.Set(removed)
@@ -269,10 +269,10 @@ func TestRemoval_IsNotChangedByHealthChecks(t *testing.T) {
 
 func TestRemoval_KeepsItsDeadlineThroughARestart(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		leaving := removing(t, plain(a, 1, b, 1), testDrainTimeout)
+		leaving := removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout)
 		d.Set(leaving)
 		d.sync()
 		time.Sleep(20 * time.Second)
@@ -289,7 +289,7 @@ func TestRemoval_KeepsItsDeadlineThroughARestart(t *testing.T) {
 // on_stop = "release" takes the service away, and with it what a drain waits for. Maintenance is the operator's.
 func TestServerPutAgain_CancelsItsRemovalButNotItsMaintenance(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		both := plain(a, 1, b, 1)
+		both := plain(weights{a: 1, b: 1})
 		d.Set(both)
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
@@ -320,10 +320,10 @@ func TestServerPutAgain_CancelsItsRemovalButNotItsMaintenance(t *testing.T) {
 
 func TestRemoval_IsNotLongerAfterTheClockJumpedBack(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		leaving := removing(t, plain(a, 1, b, 1), testDrainTimeout)
+		leaving := removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout)
 		drain, _ := leaving.Drains.Get(server(b))
 		drain.Since = drain.Since.Add(time.Hour)
 		leaving.Drains.Put(server(b), drain)
@@ -349,7 +349,7 @@ func TestDeadline_IsMonotonic(t *testing.T) {
 
 func TestRemoval_IsImmediateForAServerThatIsNotInTheTable(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout))
 		d.wants(service, first1)
 		d.wantsEnded(b)
 	})
@@ -357,10 +357,10 @@ func TestRemoval_IsImmediateForAServerThatIsNotInTheTable(t *testing.T) {
 
 func TestRemoval_CompletesWithItsService(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		leaving := removing(t, plain(a, 1, b, 1), testDrainTimeout)
+		leaving := removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout)
 		d.Set(leaving)
 		d.sync()
 		gone := leaving.Clone()
@@ -374,10 +374,10 @@ func TestRemoval_CompletesWithItsService(t *testing.T) {
 
 func TestRemoval_ContinuesUnderThePolicyReport(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})
-		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout))
 		d.wants(service, first1, second0)
 		d.operator("192.0.2.100:80", b, 5) // it remains, and is reported
 		time.Sleep(31 * time.Second)
@@ -388,7 +388,7 @@ func TestRemoval_ContinuesUnderThePolicyReport(t *testing.T) {
 
 func TestRemoval_CompletesOnlyWhenTheServerIsGoneFromTheTable(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.table.Refuse(func(op ipvs.Op) error {
 			if strings.HasPrefix(op.String(), "ipvsadm -d") {
@@ -396,7 +396,7 @@ func TestRemoval_CompletesOnlyWhenTheServerIsGoneFromTheTable(t *testing.T) {
 			}
 			return nil
 		})
-		d.Set(removing(t, plain(a, 1, b, 1), testDrainTimeout))
+		d.Set(removing(t, plain(weights{a: 1, b: 1}), testDrainTimeout))
 		if err := d.Sync(t.Context()); !errors.Is(err, syscall.ENOMEM) {
 			t.Errorf("error is %v, want %v", err, syscall.ENOMEM)
 		}
@@ -409,7 +409,7 @@ func TestRemoval_CompletesOnlyWhenTheServerIsGoneFromTheTable(t *testing.T) {
 
 func TestMaintenance_TakesAServerOutOfTheQuorumUntilItIsUndone(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		want := with(web(a, 1, b, 1), func(v *spec.VirtualServer) { v.Quorum.Weight = 2 })
+		want := with(web(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.Quorum.Weight = 2 })
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
 		d.Set(want)
@@ -441,7 +441,7 @@ func TestMaintenance_TakesAServerOutOfTheQuorumUntilItIsUndone(t *testing.T) {
 
 func TestRemoval_SeveralEndIndependently(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		want := plain(a, 1, b, 1)
+		want := plain(weights{a: 1, b: 1})
 		d.Set(want)
 		d.sync()
 		d.connect(ipvs.Connections{Active: 1})

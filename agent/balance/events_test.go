@@ -55,7 +55,7 @@ func TestEvents_ReportStatesOfServersAndTheirService(t *testing.T) {
 			do   func()
 			want string
 		}{
-			{"not checked yet", func() { d.Set(web(a, 1, b, 1)) }, ""},
+			{"not checked yet", func() { d.Set(web(weights{a: 1, b: 1})) }, ""},
 			{"first passes", func() { d.checks.set(a, spec.Healthy); d.checks.set(b, spec.Healthy) },
 				"state_changed real server web 192.0.2.21:80:  -> healthy\nstate_changed real server web 192.0.2.22:80:  -> healthy\n" +
 					"state_changed virtual server web: down -> up"},
@@ -64,7 +64,10 @@ func TestEvents_ReportStatesOfServersAndTheirService(t *testing.T) {
 				"state_changed real server web 192.0.2.21:80: healthy -> unhealthy"},
 			{"the other, too", func() { d.checks.set(b, spec.Unhealthy) },
 				"state_changed real server web 192.0.2.22:80: healthy -> unhealthy\nstate_changed virtual server web: up -> down"},
-			{"one never was well", func() { d.Set(web(a, 1, b, 1, "192.0.2.23:80", 1)); d.checks.set("192.0.2.23:80", spec.Unhealthy) },
+			{"one never was well", func() {
+				d.Set(web(weights{a: 1, b: 1, "192.0.2.23:80": 1}))
+				d.checks.set("192.0.2.23:80", spec.Unhealthy)
+			},
 				"state_changed real server web 192.0.2.23:80:  -> unhealthy"},
 			{"all go", func() { d.Set(spec.Desired{}) }, ""},
 		} {
@@ -83,7 +86,7 @@ func TestEvents_FirstResultDuringAPassIsNotReportedAsUnhealthy(t *testing.T) {
 		d.Set(spec.Desired{})
 		d.sync()
 		d.table.Refuse(func(ipvs.Op) error { d.checks.set(a, spec.Healthy); return nil })
-		d.Set(web(a, 1))
+		d.Set(web(weights{a: 1}))
 		_, after := d.happened(0)
 		d.Trigger("web")
 		published, _ := d.happened(0)
@@ -95,7 +98,7 @@ func TestEvents_FirstResultDuringAPassIsNotReportedAsUnhealthy(t *testing.T) {
 
 func TestEvents_ReportStartAndEndOfDrains(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		both := plain(a, 1, b, 1)
+		both := plain(weights{a: 1, b: 1})
 		const begun, ended = "drain_begun real server web 192.0.2.22:80", "drain_ended real server web 192.0.2.22:80"
 		var after uint64
 		for _, step := range []struct {
@@ -125,10 +128,10 @@ func TestEvents_ReportStartAndEndOfDrains(t *testing.T) {
 func TestEvents_RestartReportsNoStateChange(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
-		d.Set(web(a, 1))
+		d.Set(web(weights{a: 1}))
 		d.sync()
 		d.restart(drift.Repair)
-		d.Set(web(a, 1))
+		d.Set(web(weights{a: 1}))
 		d.sync()
 		if got, _ := d.happened(0); got != "" {
 			t.Errorf("told of %s", got)
@@ -140,7 +143,7 @@ func TestEvents_RestartReportsNoStateChange(t *testing.T) {
 func TestEvents_DriftOfDeletedObjectsIsNotReportedAsRepaired(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
 		const at = "real server web 192.0.2.21:80: weight=9, want 1"
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		_, after := d.happened(0)
 		for _, step := range []struct {
@@ -170,7 +173,7 @@ func TestEvents_ReportDriftWhenNoticedAndWhenRepaired(t *testing.T) {
 		t.Run(string(policy), func(t *testing.T) {
 			onDirector(t, policy, func(t *testing.T, d *director) {
 				const at = "real server web 192.0.2.21:80: weight="
-				d.Set(plain(a, 1))
+				d.Set(plain(weights{a: 1}))
 				d.sync()
 				_, after := d.happened(0)
 				d.operator("192.0.2.100:80", a, 9)

@@ -52,7 +52,7 @@ func TestFailedService_LeavesDriftOfTheOthersToThePolicy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onDirector(t, c.policy, func(t *testing.T, d *director) {
 				d.table.Refuse(rejectTwos)
-				want := plain(a, 1, b, 1)
+				want := plain(weights{a: 1, b: 1})
 				if c.before {
 					d.Set(want)
 					d.sync()
@@ -89,7 +89,7 @@ func TestFailedService_LeavesDriftOfTheOthersToThePolicy(t *testing.T) {
 // The successful part of a partially rejected write is not drift.
 func TestFailedService_PartlyWrittenChangeIsNotDrift(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		d.table.Refuse(func(op ipvs.Op) error {
 			if op.Server == netip.MustParseAddrPort(b) {
@@ -98,7 +98,7 @@ func TestFailedService_PartlyWrittenChangeIsNotDrift(t *testing.T) {
 			return nil
 		})
 		for weight := range 5 {
-			d.Set(plain(a, 2+weight, b, 2+weight))
+			d.Set(plain(weights{a: 2 + weight, b: 2 + weight}))
 			time.Sleep(drift.DefaultResyncInterval)
 		}
 		if a1, b1 := d.weights("192.0.2.100:80"); a1 != 6 || b1 != 1 {
@@ -115,10 +115,10 @@ func TestFailedService_PartlyWrittenChangeIsNotDrift(t *testing.T) {
 // Without the capability no service is written, and each must report that.
 func TestKernelThatRejectsAllWrites_DegradesEachService(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(crowd(3, a, 1))
+		d.Set(crowd(3, weights{a: 1}))
 		d.sync()
 		d.table.Refuse(func(ipvs.Op) error { return syscall.EPERM })
-		d.SetDesired(crowd(3, a, 2))
+		d.SetDesired(crowd(3, weights{a: 2}))
 		err := d.SyncServices(t.Context(), "web1")
 		status, _, _ := d.Status(t.Context())
 		for _, name := range []string{"web0", "web1", "web2"} {
@@ -163,7 +163,7 @@ func (m *meddled) ReadServices(ctx context.Context, keys ...ipvs.ServiceKey) (ip
 
 func TestServiceThatAnotherProgramKeepsWriting_DoesNotFailOthers(t *testing.T) {
 	t.Parallel()
-	want := crowd(2, a, 1)
+	want := crowd(2, weights{a: 1})
 	table := &meddled{Fake: ipvs.NewFake()}
 	balancer := settled(t, table, want)
 	meddle := func() {
@@ -241,7 +241,7 @@ func TestFailedService_DoesNotMakeChangesReadAllServices(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		table := ipvs.NewFake()
-		want := crowd(100, a, 1, b, 1)
+		want := crowd(100, weights{a: 1, b: 1})
 		bad := want.VirtualServers["web3"]
 		bad.Port, bad.Scheduler = 79, "twos"
 		want.VirtualServers["bad"] = bad
@@ -277,7 +277,7 @@ func TestFailedService_DoesNotMakeChangesReadAllServices(t *testing.T) {
 // This also holds if its desired state is unchanged.
 func TestFailedService_StaysDegradedWhileItCannotBeRepaired(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(crowd(2, a, 1))
+		d.Set(crowd(2, weights{a: 1}))
 		d.sync()
 		d.operator("192.0.2.100:1000", a, 9)
 		d.table.Refuse(func(op ipvs.Op) error {
@@ -299,11 +299,11 @@ func TestFailedService_StaysDegradedWhileItCannotBeRepaired(t *testing.T) {
 // A request is applied even if its client has disconnected.
 func TestSync_AbandonedRequestIsServedByRun(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		time.Sleep(maxPause)
 		synctest.Wait()
 		d.passing <- struct{}{}
-		d.SetDesired(plain(a, 2), "web")
+		d.SetDesired(plain(weights{a: 2}), "web")
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
 		if err := d.SyncServices(ctx, "web"); !errors.Is(err, context.DeadlineExceeded) {
@@ -319,7 +319,7 @@ func TestRemoval_ThatCannotBeWrittenIsRetriedAtABoundedRate(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		table := &meddled{Fake: ipvs.NewFake()}
-		want := plain(a, 1, b, 1)
+		want := plain(weights{a: 1, b: 1})
 		balancer := settled(t, table, want)
 		defer running(t, balancer)()
 		table.SetConnections(ipvs.DestinationKey{Service: tcp("192.0.2.100:80"), Address: netip.MustParseAddrPort(b)}, ipvs.Connections{Active: 1})

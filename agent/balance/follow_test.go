@@ -21,7 +21,7 @@ func following(d spec.Desired) spec.Desired {
 	return d
 }
 
-func (d *director) role(active bool) {
+func (d *director) setActive(active bool) {
 	d.SyncRoles(d.t.Context(), d.SetRoles(map[string]bool{"outside": active})...)
 }
 
@@ -39,17 +39,17 @@ func TestFollow_ServiceIsInTheTableWhileTheInstanceIsActive(t *testing.T) {
 			onDirector(t, policy, func(t *testing.T, d *director) {
 				d.checks.set(a, spec.Healthy)
 				d.checks.set(b, spec.Healthy)
-				d.role(false)
-				d.Set(following(web(a, 1, b, 5)))
+				d.setActive(false)
+				d.Set(following(web(weights{a: 1, b: 5})))
 				d.wants(nothing...)
 				// The table must be complete when SyncRoles returns, because the VIPs are added next.
-				d.role(true)
+				d.setActive(true)
 				if got := d.table.String(); got == "" {
 					t.Error("SyncRoles returned before the service was in the table")
 				}
 				d.wants(served...)
-				d.writes(0, func() { d.role(true); time.Sleep(time.Minute) })
-				d.role(false)
+				d.writes(0, func() { d.setActive(true); time.Sleep(time.Minute) })
+				d.setActive(false)
 				d.wants(nothing...)
 				if len(d.ledger.disk) != 1 {
 					t.Errorf("the ledger has %v, want the service reserved for the next takeover", d.ledger.disk)
@@ -58,7 +58,7 @@ func TestFollow_ServiceIsInTheTableWhileTheInstanceIsActive(t *testing.T) {
 				d.checks.set(a, spec.Unhealthy)
 				d.Trigger("web")
 				d.wants(nothing...)
-				d.role(true)
+				d.setActive(true)
 				d.wants(served[0], "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0", served[2])
 				if got := d.Metrics().Drift; len(got) > 0 {
 					t.Errorf("drift was counted: %v", got)
@@ -70,7 +70,7 @@ func TestFollow_ServiceIsInTheTableWhileTheInstanceIsActive(t *testing.T) {
 
 // A restart, and an upgrade, change nothing until the VRRP state is known.
 func TestFollow_UnknownRoleKeepsTheTableAsItIs(t *testing.T) {
-	want := following(web(a, 1, b, 5))
+	want := following(web(weights{a: 1, b: 5}))
 	for name, next := range map[string]func(*director){
 		"restart": func(d *director) { d.restart(drift.Repair); d.Set(want) },
 		"upgrade": func(d *director) { d.succeed(drift.Repair, want) },
@@ -81,12 +81,12 @@ func TestFollow_UnknownRoleKeepsTheTableAsItIs(t *testing.T) {
 					d.checks.set(a, spec.Healthy)
 					d.checks.set(b, spec.Healthy)
 					d.Set(want)
-					d.role(role)
+					d.setActive(role)
 					d.wants(table...)
 					d.writes(0, func() { next(d); time.Sleep(time.Minute) })
 					d.wants(table...)
-					d.writes(0, func() { d.role(role) })
-					d.role(!role)
+					d.writes(0, func() { d.setActive(role) })
+					d.setActive(!role)
 					d.wants(map[bool][]string{true: served, false: nothing}[!role]...)
 				})
 			})
@@ -121,12 +121,12 @@ func TestFollow_StatusExplainsWhyTheServiceIsNotInTheTable(t *testing.T) {
 				t.Errorf("the table says %q, want %q", got, standby)
 			}
 		}
-		want := following(web(a, 1))
+		want := following(web(weights{a: 1}))
 		d.Set(want)
 		wantStatus(spec.ServiceUp, early)
-		d.role(false)
+		d.setActive(false)
 		wantStatus(spec.ServiceUp, backup)
-		d.role(true)
+		d.setActive(true)
 		wantStatus(spec.ServiceUp, "")
 		gone := want.Clone()
 		delete(gone.VRRPInstances, "outside")
@@ -154,7 +154,7 @@ func TestFollow_ForeignServiceOnABackup(t *testing.T) {
 	onBackup := func(policy drift.Policy, test func(*testing.T, *director)) func(*testing.T) {
 		return func(t *testing.T) {
 			onDirector(t, policy, func(t *testing.T, d *director) {
-				d.role(false)
+				d.setActive(false)
 				test(t, d)
 			})
 		}
@@ -163,16 +163,16 @@ func TestFollow_ForeignServiceOnABackup(t *testing.T) {
 		add(d)
 		d.Set(spec.Desired{})
 		d.sync()
-		d.SetDesired(following(plain(a, 1)))
-		d.role(false)
+		d.SetDesired(following(plain(weights{a: 1})))
+		d.setActive(false)
 		if err := d.SyncServices(d.t.Context(), "web"); err != nil {
 			d.t.Error(err)
 		}
 		d.wants(nothing...)
 	}))
 	t.Run("is drift that is repaired", onBackup(drift.Repair, func(t *testing.T, d *director) {
-		d.Set(following(plain(a, 1)))
-		d.role(false)
+		d.Set(following(plain(weights{a: 1})))
+		d.setActive(false)
 		synctest.Wait()
 		add(d)
 		time.Sleep(drift.DefaultResyncInterval)
@@ -185,8 +185,8 @@ func TestFollow_ForeignServiceOnABackup(t *testing.T) {
 		}
 	}))
 	t.Run("is drift that is reported", onBackup(drift.Report, func(t *testing.T, d *director) {
-		d.Set(following(plain(a, 1)))
-		d.role(false)
+		d.Set(following(plain(weights{a: 1})))
+		d.setActive(false)
 		synctest.Wait()
 		add(d)
 		time.Sleep(drift.DefaultResyncInterval)
@@ -202,8 +202,8 @@ func TestFollow_ForeignServiceOnABackup(t *testing.T) {
 // A takeover does not wait for a slow pass. The state change is applied afterward.
 func TestSyncRoles_ReturnsWhenTheContextIsDone(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(following(plain(a, 1)))
-		d.role(false)
+		d.Set(following(plain(weights{a: 1})))
+		d.setActive(false)
 		if _, err := d.Suspend(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -223,12 +223,12 @@ func TestSyncRoles_ReturnsWhenTheContextIsDone(t *testing.T) {
 // A takeover does not wait for a kernel module.
 func TestServiceOnStandbyHasItsModulesLoaded(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		v := following(plain(a, 1))
+		v := following(plain(weights{a: 1}))
 		web := v.VirtualServers["web"]
 		web.Scheduler, web.Persistence = "sed", &spec.Persistence{Timeout: spec.Duration(time.Minute), Engine: "sip"}
 		v.VirtualServers["web"] = web
 		d.Set(v)
-		d.role(false)
+		d.setActive(false)
 		d.sync()
 		if diff := cmp.Diff([]string{"sed sip"}, d.table.Loaded()); diff != "" {
 			t.Errorf("loaded (-want +got):\n%s", diff)
@@ -240,17 +240,17 @@ func TestFollow_TakeoverNeedsNoDisk(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		d.role(false)
-		d.Set(following(web(a, 1, b, 5)))
+		d.setActive(false)
+		d.Set(following(web(weights{a: 1, b: 5})))
 		d.wants(nothing...)
-		d.ledger.fill(true)
+		d.ledger.setFull(true)
 		for range 2 {
-			d.role(true)
+			d.setActive(true)
 			d.wants(served...)
-			d.role(false)
+			d.setActive(false)
 			d.wants(nothing...)
 		}
-		d.ledger.fill(false)
+		d.ledger.setFull(false)
 		d.Set(spec.Desired{})
 		if d.wants(nothing...); len(d.ledger.disk) > 0 {
 			t.Errorf("after the delete, the ledger has %v", d.ledger.disk)
@@ -262,9 +262,9 @@ func TestFollow_ServiceGoesWithAVIPThatMovesToAnotherInstance(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		want := following(web(a, 1, b, 5))
+		want := following(web(weights{a: 1, b: 5}))
 		want.VRRPInstances["next"] = spec.VRRPInstance{VirtualAddresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24")}}
-		d.role(false)
+		d.setActive(false)
 		d.Set(want)
 		d.wants(nothing...)
 		d.SyncRoles(t.Context(), d.SetRoles(map[string]bool{"next": true})...)
@@ -272,7 +272,7 @@ func TestFollow_ServiceGoesWithAVIPThatMovesToAnotherInstance(t *testing.T) {
 		if _, waiting, _ := d.Followers(); waiting != 0 {
 			t.Error("the service counts as waiting, so backup_only would stop it")
 		}
-		d.SyncRoles(t.Context(), d.SetInstances(following(web(a, 1, b, 5)), "next")...)
+		d.SyncRoles(t.Context(), d.SetInstances(following(web(weights{a: 1, b: 5})), "next")...)
 		d.wants(nothing...)
 	})
 }

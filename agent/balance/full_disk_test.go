@@ -16,11 +16,11 @@ func TestFullDisk_OnlyNewServicesWait(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		want := web(a, 1, b, 1)
+		want := web(weights{a: 1, b: 1})
 		d.Set(want)
 		d.sync()
 
-		d.ledger.fill(true)
+		d.ledger.setFull(true)
 		want = want.Clone()
 		more := want.VirtualServers["web"]
 		more.Port = 81
@@ -43,7 +43,7 @@ func TestFullDisk_OnlyNewServicesWait(t *testing.T) {
 			t.Errorf("more is %s (%s), web is %s", more.State, more.Reason, web.State)
 		}
 
-		d.ledger.fill(false)
+		d.ledger.setFull(false)
 		time.Sleep(drift.DefaultResyncInterval)
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 0",
 			"-A -t 192.0.2.100:81 -s wrr")
@@ -52,16 +52,16 @@ func TestFullDisk_OnlyNewServicesWait(t *testing.T) {
 
 func TestFullDisk_DeletedServiceIsForgottenWhenThereIsRoom(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		d.sync()
-		d.ledger.fill(true)
+		d.ledger.setFull(true)
 		d.Set(spec.Desired{})
 		d.sync()
 		d.wants()
 		if log := d.log.String(); !strings.Contains(log, "could not be deleted from the state file") || strings.Contains(log, "cannot update the IPVS table") {
 			t.Errorf("the log is\n%s", log)
 		}
-		d.ledger.fill(false)
+		d.ledger.setFull(false)
 		time.Sleep(drift.DefaultResyncInterval)
 		d.wants()
 		if len(d.ledger.disk) != 0 {

@@ -27,7 +27,7 @@ func TestFullServerGetsNoNewConnectionsWhileAnotherHasRoom(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		d.Set(with(byScript(web(a, 3, b, 1)), func(v *spec.VirtualServer) { v.OnFailure, v.Quorum.Weight = spec.Remove, 3 }))
+		d.Set(with(byScript(web(weights{a: 3, b: 1})), func(v *spec.VirtualServer) { v.OnFailure, v.Quorum.Weight = spec.Remove, 3 }))
 
 		d.fill(a)
 		d.wants(service, serverA+"0", serverB+"1") // not removed, so its sessions stay

@@ -37,7 +37,7 @@ func (d *director) succeed(policy drift.Policy, want spec.Desired) {
 
 func TestTakeOver_SlowStartContinues(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		want := with(web(a, 100, b, 100), slowly)
+		want := with(web(weights{a: 100, b: 100}), slowly)
 		d.Set(want)
 		synctest.Wait()
 		d.checks.set(a, spec.Healthy)
@@ -65,7 +65,7 @@ func TestTakeOver_SlowStartContinues(t *testing.T) {
 // Under the policy Report, a fresh start reverts external changes, but a handover preserves them.
 func TestTakeOver_ReportedDriftIsPreserved(t *testing.T) {
 	onDirector(t, drift.Report, func(_ *testing.T, d *director) {
-		want := web(a, 1)
+		want := web(weights{a: 1})
 		d.checks.set(a, spec.Healthy)
 		d.Set(want)
 		synctest.Wait()
@@ -82,7 +82,7 @@ func TestTakeOver_ReportedDriftIsPreserved(t *testing.T) {
 // A table that was lost with the kernel module is not drift.
 func TestTakeOver_LostTableIsWrittenAgain(t *testing.T) {
 	onDirector(t, drift.Report, func(_ *testing.T, d *director) {
-		want := plain(a, 1)
+		want := plain(weights{a: 1})
 		d.Set(want)
 		synctest.Wait()
 		d.succeed(drift.Report, want)
@@ -101,7 +101,7 @@ func TestTakeOver_ServerThatFailedMeanwhileIsTakenOut(t *testing.T) {
 	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
 		t.Run(string(policy), func(t *testing.T) {
 			onDirector(t, policy, func(_ *testing.T, d *director) {
-				want := web(a, 1, b, 1)
+				want := web(weights{a: 1, b: 1})
 				d.checks.set(a, spec.Healthy)
 				d.checks.set(b, spec.Healthy)
 				d.Set(want)
@@ -116,7 +116,7 @@ func TestTakeOver_ServerThatFailedMeanwhileIsTakenOut(t *testing.T) {
 
 func TestSuspend_NothingIsWrittenUntilContinue(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(web(a, 1))
+		d.Set(web(weights{a: 1}))
 		synctest.Wait()
 		if _, err := d.Suspend(t.Context()); err != nil {
 			t.Fatal(err)

@@ -16,7 +16,7 @@ func poolServer(i int) string { return fmt.Sprintf("192.0.2.%d:80", 21+i) }
 
 // poolOf returns a service with a server of weight 2 for each letter: p is primary, b backup, d drained, and z has weight 0.
 func poolOf(roles string, options ...func(*spec.VirtualServer)) spec.Desired {
-	d := web()
+	d := web(weights{})
 	for _, option := range options {
 		d = with(d, option)
 	}
@@ -34,7 +34,7 @@ func poolOf(roles string, options ...func(*spec.VirtualServer)) spec.Desired {
 	return d
 }
 
-func failOpen(percent int) func(*spec.VirtualServer) {
+func failOpenBelow(percent int) func(*spec.VirtualServer) {
 	return func(v *spec.VirtualServer) { v.FailOpen = &spec.FailOpen{BelowPercent: percent} }
 }
 
@@ -77,8 +77,8 @@ func (d *director) describePool(n int) string {
 
 func TestPool_ChoosesTheServersThatGetTraffic(t *testing.T) {
 	t.Parallel()
-	quorum := func(weight, hysteresis int) func(*spec.VirtualServer) {
-		return func(v *spec.VirtualServer) { v.Quorum = spec.Quorum{Weight: weight, Hysteresis: hysteresis} }
+	quorum := func(q spec.Quorum) func(*spec.VirtualServer) {
+		return func(v *spec.VirtualServer) { v.Quorum = q }
 	}
 	remove := func(v *spec.VirtualServer) { v.OnFailure, v.DrainTimeout = spec.Remove, spec.DefaultDrainTimeout }
 	slow := func(v *spec.VirtualServer) { v.SlowStart = spec.Duration(time.Hour) }
@@ -87,29 +87,29 @@ func TestPool_ChoosesTheServersThatGetTraffic(t *testing.T) {
 		// steps are "restart", or the input of setResults and the expected output of describePool.
 		steps []string
 	}{
-		"open when none passes":         {poolOf("pp", failOpen(0)), []string{"++ 22 up", "+- 20 up", "-- 22 up open last", "-+ 02 up"}},
-		"open below a share":            {poolOf("pppp", failOpen(50)), []string{"++-- 22.. up", "+--- 2222 up open", "++-- 2200 up"}},
-		"open restores removed servers": {poolOf("pp", failOpen(0), remove), []string{"+- 2. up", "-- 22 up open last", "+- 2. up"}},
-		"open ignores idle servers":     {poolOf("pdz", failOpen(50)), []string{"+++ 200 up", "+-- 200 up", "-++ 200 up open last", "--- 200 up open last"}},
-		"open needs a server":           {poolOf("dz", failOpen(0), sorry(1, 0)), []string{"-- .. down sorry"}},
-		"open after a reboot":           {poolOf("pp", failOpen(0)), []string{"?? .. down", "~? .. down", "~~ 22 up open last"}},
-		"open across a restart": {poolOf("pp", failOpen(0)),
+		"open when none passes":         {poolOf("pp", failOpenBelow(0)), []string{"++ 22 up", "+- 20 up", "-- 22 up open last", "-+ 02 up"}},
+		"open below a share":            {poolOf("pppp", failOpenBelow(50)), []string{"++-- 22.. up", "+--- 2222 up open", "++-- 2200 up"}},
+		"open restores removed servers": {poolOf("pp", failOpenBelow(0), remove), []string{"+- 2. up", "-- 22 up open last", "+- 2. up"}},
+		"open ignores idle servers":     {poolOf("pdz", failOpenBelow(50)), []string{"+++ 200 up", "+-- 200 up", "-++ 200 up open last", "--- 200 up open last"}},
+		"open needs a server":           {poolOf("dz", failOpenBelow(0), sorry(spec.Quorum{Weight: 1})), []string{"-- .. down sorry"}},
+		"open after a reboot":           {poolOf("pp", failOpenBelow(0)), []string{"?? .. down", "~? .. down", "~~ 22 up open last"}},
+		"open across a restart": {poolOf("pp", failOpenBelow(0)),
 			[]string{"-- 22 up open last", "restart", "?? 22 up", "~~ 22 up open last", "-~ 22 up open last"}},
-		"open precedes the sorry server": {poolOf("ppp", failOpen(50), sorry(6, 0)), []string{"+++ 222 up", "++- 000 down sorry", "+-- 222 up open last"}},
-		"open cannot reach the quorum":   {poolOf("pd", failOpen(0), sorry(4, 0)), []string{"-- .. down sorry"}},
-		"no slow start after open":       {poolOf("pp", failOpen(100), slow), []string{"-- 22 up open last", "+- 22 up open"}},
+		"open precedes the sorry server": {poolOf("ppp", failOpenBelow(50), sorry(spec.Quorum{Weight: 6})), []string{"+++ 222 up", "++- 000 down sorry", "+-- 222 up open last"}},
+		"open cannot reach the quorum":   {poolOf("pd", failOpenBelow(0), sorry(spec.Quorum{Weight: 4})), []string{"-- .. down sorry"}},
+		"no slow start after open":       {poolOf("pp", failOpenBelow(100), slow), []string{"-- 22 up open last", "+- 22 up open"}},
 
 		"backups take over and yield":     {poolOf("pbb"), []string{"++- 20. up", "-+- 02. up backups", "--- 00. down", "+++ 200 up"}},
 		"backups wait for first checks":   {poolOf("pb"), []string{"?+ .0 down", "~+ .2 up backups"}},
 		"backups replace drained servers": {poolOf("db"), []string{"++ 02 up backups"}},
 		"idle backups follow on_failure":  {poolOf("pb", remove), []string{"++ 2. up", "-+ .2 up backups", "++ 2. up"}},
-		"backups have hysteresis across restarts": {poolOf("pppb", quorum(4, 1)), []string{
+		"backups have hysteresis across restarts": {poolOf("pppb", quorum(spec.Quorum{Weight: 4, Hysteresis: 1})), []string{
 			"++++ 2220 up", "++-+ 2200 up", "restart", "???? 2200 up", "+--+ 2002 up backups", "++-+ 2202 up backups",
 			"restart", "???? 2202 up backups", "++++ 2220 up"}},
-		"backups precede the sorry server": {poolOf("ppb", sorry(4, 0)), []string{"+-+ 2.2 up backups", "--+ 0.0 down sorry"}},
-		"backups precede open":             {poolOf("pb", failOpen(0)), []string{"-? .. down", "-+ .2 up backups", "-- 20 up open last", "-+ 02 up backups"}},
-		"too few backups":                  {poolOf("ppb", failOpen(0), quorum(4, 0)), []string{"--+ 222 up backups open last"}},
-		"backups open without primaries":   {poolOf("db", failOpen(0)), []string{"+- 02 up backups open last"}},
+		"backups precede the sorry server": {poolOf("ppb", sorry(spec.Quorum{Weight: 4})), []string{"+-+ 2.2 up backups", "--+ 0.0 down sorry"}},
+		"backups precede open":             {poolOf("pb", failOpenBelow(0)), []string{"-? .. down", "-+ .2 up backups", "-- 20 up open last", "-+ 02 up backups"}},
+		"too few backups":                  {poolOf("ppb", failOpenBelow(0), quorum(spec.Quorum{Weight: 4})), []string{"--+ 222 up backups open last"}},
+		"backups open without primaries":   {poolOf("db", failOpenBelow(0)), []string{"+- 02 up backups open last"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onDirector(t, drift.Repair, func(t *testing.T, d *director) {
@@ -135,7 +135,7 @@ func TestFailOpen_IgnoresAddedServersUntilTheyPass(t *testing.T) {
 		step := func(roles, results, want string) {
 			t.Helper()
 			d.setResults(results)
-			d.Set(poolOf(roles, failOpen(50)))
+			d.Set(poolOf(roles, failOpenBelow(50)))
 			if got := d.describePool(len(roles)); got != want {
 				t.Fatalf("%s with results %s: got %q, want %q", roles, results, got, want)
 			}
@@ -166,7 +166,7 @@ func TestPool_ReportsFallbacks(t *testing.T) {
 			{"+-", "fail_open_ended virtual server web", "", 2},
 		} {
 			d.setResults(step.results)
-			d.Set(poolOf("pb", failOpen(0)))
+			d.Set(poolOf("pb", failOpenBelow(0)))
 			var events string
 			if events, revision = d.happened(revision); !strings.HasSuffix(events, step.events) {
 				t.Errorf("%s: the events are\n%s\nwant them to end with\n%s", step.results, events, step.events)

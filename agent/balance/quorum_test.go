@@ -13,9 +13,9 @@ import (
 )
 
 // sorry gives a service a sorry server and a quorum.
-func sorry(weight, hysteresis int) func(*spec.VirtualServer) {
+func sorry(q spec.Quorum) func(*spec.VirtualServer) {
 	return func(v *spec.VirtualServer) {
-		v.Quorum = spec.Quorum{Weight: weight, Hysteresis: hysteresis}
+		v.Quorum = q
 		v.SorryServer = &spec.SorryServer{Address: netip.MustParseAddr("192.0.2.99"), Port: 80}
 	}
 }
@@ -57,7 +57,7 @@ func TestSorryServer_ReplacesAllServersWhileTheQuorumIsLost(t *testing.T) {
 	const service, rsA, rsB, apology = "-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w %d",
 		"-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w %d", "-a -t 192.0.2.100:80 -r 192.0.2.99:80 -g -w 1"
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(with(web(a, 2, b, 2), sorry(3, 1)))
+		d.Set(with(web(weights{a: 2, b: 2}), sorry(spec.Quorum{Weight: 3, Hysteresis: 1})))
 		d.wants(service) // no results yet
 		d.checks.set(a, spec.Healthy)
 		d.Trigger()
@@ -68,7 +68,7 @@ func TestSorryServer_ReplacesAllServersWhileTheQuorumIsLost(t *testing.T) {
 		d.checks.set(b, spec.Unhealthy)
 		d.Trigger()
 		d.wants(service, fmt.Sprintf(rsA, 2), fmt.Sprintf(rsB, 0)) // 2 is not below 3-1
-		d.Set(with(web(a, 1, b, 2), sorry(3, 1)))
+		d.Set(with(web(weights{a: 1, b: 2}), sorry(spec.Quorum{Weight: 3, Hysteresis: 1})))
 		d.wants(service, fmt.Sprintf(rsA, 0), fmt.Sprintf(rsB, 0), apology)
 		d.sync()
 		status, _, _ := d.Status(t.Context())
@@ -81,7 +81,7 @@ func TestSorryServer_ReplacesAllServersWhileTheQuorumIsLost(t *testing.T) {
 		d.checks.set(b, spec.Healthy)
 		d.Trigger()
 		d.wants(service, fmt.Sprintf(rsA, 0), fmt.Sprintf(rsB, 0), apology) // 3 is not 3+1 yet
-		d.Set(with(web(a, 2, b, 2), sorry(3, 1)))
+		d.Set(with(web(weights{a: 2, b: 2}), sorry(spec.Quorum{Weight: 3, Hysteresis: 1})))
 		d.wants(service, fmt.Sprintf(rsA, 2), fmt.Sprintf(rsB, 2))
 	})
 }
@@ -90,7 +90,7 @@ func TestQuorum_LostWithoutSorryServerChangesNoServer(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Unhealthy)
-		d.Set(with(web(a, 1, b, 1), func(v *spec.VirtualServer) { v.Quorum.Weight = 2 }))
+		d.Set(with(web(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.Quorum.Weight = 2 }))
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1")
 		if up, known := d.Service("web"); up || !known {
 			t.Errorf("to those who track it: up %t, known %t, want down and known", up, known)
@@ -100,7 +100,7 @@ func TestQuorum_LostWithoutSorryServerChangesNoServer(t *testing.T) {
 
 func TestSorryServer_HasItsOwnForwardingMethod(t *testing.T) {
 	t.Parallel()
-	want := with(web(a, 1), sorry(1, 0))
+	want := with(web(weights{a: 1}), sorry(spec.Quorum{Weight: 1}))
 	v := want.VirtualServers["web"]
 	v.Scheduler = "sh"
 	v.SorryServer.Port, v.SorryServer.ForwardingMethod = 8080, spec.NAT
@@ -117,7 +117,7 @@ func TestSorryServer_HasItsOwnForwardingMethod(t *testing.T) {
 
 func TestServiceHealthInTable_FollowsWeightsAndSorryServer(t *testing.T) {
 	t.Parallel()
-	v := with(web(), sorry(1, 0)).VirtualServers["web"]
+	v := with(web(weights{}), sorry(spec.Quorum{Weight: 1})).VirtualServers["web"]
 	serving := ipvs.Service{Destinations: map[netip.AddrPort]ipvs.Destination{netip.MustParseAddrPort(a): {Weight: 1}}}
 	quiesced := ipvs.Service{Destinations: map[netip.AddrPort]ipvs.Destination{netip.MustParseAddrPort(a): {}}}
 	apologising := ipvs.Service{Destinations: map[netip.AddrPort]ipvs.Destination{v.SorryServer.AddrPort(): {Weight: 1}}}

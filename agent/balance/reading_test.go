@@ -21,7 +21,7 @@ func TestIncompleteListing_DoesNotRemoveServices(t *testing.T) {
 	up := func(d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		d.Set(web(a, 1, b, 1))
+		d.Set(web(weights{a: 1, b: 1}))
 		d.sync()
 		d.wants(live...)
 		d.table.OmitFromList(everything)
@@ -46,7 +46,7 @@ func TestIncompleteListing_DoesNotRemoveServices(t *testing.T) {
 			d.checks.set(a, spec.HealthUnknown) // its checks restart
 			d.checks.set(b, spec.HealthUnknown)
 			d.restart(drift.Repair)
-			d.writes(0, func() { d.Set(web(a, 1, b, 1)) })
+			d.writes(0, func() { d.Set(web(weights{a: 1, b: 1})) })
 			d.wants(live...)
 		})
 	})
@@ -57,7 +57,7 @@ func TestIncompleteListing_DoesNotRemoveServices(t *testing.T) {
 			d.checks.set(b, spec.HealthUnknown)
 			d.ledger = &ledger{}
 			d.restart(drift.Repair)
-			d.writes(0, func() { d.Set(web(a, 1, b, 1)) })
+			d.writes(0, func() { d.Set(web(weights{a: 1, b: 1})) })
 			d.wants(live...)
 		})
 	})
@@ -75,14 +75,14 @@ func TestIncompleteListing_DoesNotRemoveServices(t *testing.T) {
 // The agent's own unconfirmed writes are not drift.
 func TestDrift_OwnUnreadWritesAreIgnored(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1, b, 1))
+		d.Set(plain(weights{a: 1, b: 1}))
 		d.sync()
 		silent := &meddled{Fake: d.table, written: func() { d.table.FailWith(syscall.ETIME) }}
 		d.kernel = silent
-		d.Set(plain(a, 5, b, 1))
+		d.Set(plain(weights{a: 5, b: 1}))
 		synctest.Wait()
 		silent.written = nil
-		d.Set(plain(a, 7, b, 1))
+		d.Set(plain(weights{a: 7, b: 1}))
 		d.table.FailWith(nil)
 		time.Sleep(drift.DefaultResyncInterval)
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 7", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1")

@@ -12,7 +12,7 @@ import (
 // anycastAt is the plain service at an endpoint of an anycast address with a withdraw_delay of 5 seconds.
 func anycastAt(endpoint string) spec.Desired {
 	at := netip.MustParseAddrPort(endpoint)
-	d := with(plain(a, 1), func(v *spec.VirtualServer) { v.Address, v.Port = at.Addr(), int(at.Port()) })
+	d := with(plain(weights{a: 1}), func(v *spec.VirtualServer) { v.Address, v.Port = at.Addr(), int(at.Port()) })
 	address := spec.DefaultAnycastAddress()
 	address.Addresses = []netip.Addr{at.Addr()}
 	d.AnycastAddresses = map[string]spec.AnycastAddress{"web": address}
@@ -70,8 +70,8 @@ func TestMovedAnycastService_CanMoveBack(t *testing.T) {
 
 func TestMovedService_LeavesItsFormerEndpointImmediatelyWithoutAnycast(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
-		d.moveTo(plain(a, 1))
-		d.moveTo(with(plain(a, 1), func(v *spec.VirtualServer) { v.Port = 81 }))
+		d.moveTo(plain(weights{a: 1}))
+		d.moveTo(with(plain(weights{a: 1}), func(v *spec.VirtualServer) { v.Port = 81 }))
 		d.wants(tableOf("192.0.2.100:81")...)
 	})
 }

@@ -18,7 +18,7 @@ func byScript(d spec.Desired) spec.Desired {
 
 func TestScriptWeight_ReplacesTheServersOwn(t *testing.T) {
 	onDirector(t, drift.Report, func(t *testing.T, d *director) {
-		d.Set(with(byScript(web(a, 3, b, 1)), func(v *spec.VirtualServer) { v.Quorum.Weight = 10 }))
+		d.Set(with(byScript(web(weights{a: 3, b: 1})), func(v *spec.VirtualServer) { v.Quorum.Weight = 10 }))
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
 		d.Trigger()
@@ -50,7 +50,7 @@ func TestScriptWeight_0KeepsClientsAway(t *testing.T) {
 				d.checks.set(a, spec.Healthy)
 				d.checks.set(b, spec.Healthy)
 				d.checks.weigh(a, 0)
-				d.Set(with(byScript(web(a, 3, b, 1)), func(v *spec.VirtualServer) { v.Scheduler = scheduler }))
+				d.Set(with(byScript(web(weights{a: 3, b: 1})), func(v *spec.VirtualServer) { v.Scheduler = scheduler }))
 				d.wants(want...)
 			})
 		})
@@ -60,7 +60,7 @@ func TestScriptWeight_0KeepsClientsAway(t *testing.T) {
 // A starting agent has no script results yet.
 func TestScriptWeight_StaysThroughARestartUntilTheScriptHasRun(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
-		d.Set(byScript(web(a, 3)))
+		d.Set(byScript(web(weights{a: 3})))
 		d.checks.set(a, spec.Healthy)
 		d.checks.weigh(a, 10)
 		d.Trigger()
@@ -68,7 +68,7 @@ func TestScriptWeight_StaysThroughARestartUntilTheScriptHasRun(t *testing.T) {
 		d.wants(weight10...)
 		*d.checks = fakeChecks{results: map[string]spec.Health{}}
 		d.restart(drift.Repair)
-		d.Set(byScript(web(a, 3)))
+		d.Set(byScript(web(weights{a: 3})))
 		d.wants(weight10...)
 		d.checks.set(a, spec.Healthy)
 		d.Trigger()

@@ -49,7 +49,7 @@ func TestSlowStart_BeginsWhenAServerBecomesHealthy(t *testing.T) {
 			}
 		})
 		d.checks.set(a, spec.Healthy)
-		d.Set(with(web(a, 100, b, 100), slowly))
+		d.Set(with(web(weights{a: 100, b: 100}), slowly))
 		synctest.Wait()
 		if got := weightOf(d, a); got != 100 {
 			t.Errorf("a server that was in when the agent started has weight %d", got)
@@ -94,7 +94,7 @@ func TestSlowStart_BeginsAfterMaintenance(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		want := with(web(a, 1, b, 100), slowly)
+		want := with(web(weights{a: 1, b: 100}), slowly)
 		d.Set(want)
 		time.Sleep(time.Minute)
 		weight := func(want uint32, when string) {
@@ -124,7 +124,7 @@ func TestSlowStart_BeginsAfterMaintenance(t *testing.T) {
 
 func TestSlowStart_ServerOverridesItsService(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
-		want := with(web(a, 100, b, 100), slowly)
+		want := with(web(weights{a: 100, b: 100}), slowly)
 		none := spec.Duration(0)
 		want.RealServers.Put(server(a), spec.RealServer{Weight: 100, SlowStart: &none})
 		d.checks.set(a, spec.Healthy)

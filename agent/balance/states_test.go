@@ -25,7 +25,7 @@ func TestSuspectedServer_KeepsItsState(t *testing.T) {
 		})
 		d.checks.set(a, spec.SuspectedUnhealthy)
 		d.checks.set(b, spec.SuspectedUnhealthy)
-		d.writes(0, func() { d.Set(web(a, 1, b, 1)) })
+		d.writes(0, func() { d.Set(web(weights{a: 1, b: 1})) })
 		d.checks.set(a, spec.Unhealthy)
 		d.Trigger()
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0")
@@ -35,19 +35,19 @@ func TestSuspectedServer_KeepsItsState(t *testing.T) {
 func TestInitialStateUp_ServerIsInTheTableUntilItFails(t *testing.T) {
 	const service, first, second = "-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1"
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
-		d.Set(with(web(a, 1), initially(spec.InitialUp)))
+		d.Set(with(web(weights{a: 1}), initially(spec.InitialUp)))
 		d.wants(service, first)
 		d.checks.set(a, spec.SuspectedUnhealthy)
 		d.Trigger()
 		d.wants(service, first)
-		d.Set(with(web(a, 1, b, 1), initially(spec.InitialUp))) // one that comes later
+		d.Set(with(web(weights{a: 1, b: 1}), initially(spec.InitialUp))) // one that comes later
 		d.wants(service, first, second)
 		d.checks.set(a, spec.Unhealthy)
 		d.Trigger()
 		d.wants(service, "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0", second)
 
 		// A restart does not add a server that was out of the table.
-		down := with(web(a, 1, b, 1), func(v *spec.VirtualServer) { v.InitialState, v.OnFailure = spec.InitialUp, spec.Remove })
+		down := with(web(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.InitialState, v.OnFailure = spec.InitialUp, spec.Remove })
 		d.Set(down)
 		d.wants(service, second)
 		d.checks.set(a, spec.HealthUnknown)
@@ -59,7 +59,7 @@ func TestInitialStateUp_ServerIsInTheTableUntilItFails(t *testing.T) {
 
 func TestServer_OverridesItsServicesInitialState(t *testing.T) {
 	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
-		want := web(a, 1, b, 1)
+		want := web(weights{a: 1, b: 1})
 		want.RealServers.Put(server(a), spec.RealServer{Weight: 1, InitialState: spec.InitialUp, OnFailure: spec.Remove})
 		d.Set(want)
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1")
@@ -75,7 +75,7 @@ func TestServer_OverridesItsServicesInitialState(t *testing.T) {
 // A server with a check of its own is checked though its service has none.
 func TestServer_OwnCheckCountsWhereTheServiceHasNone(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		want := plain(a, 1, b, 1)
+		want := plain(weights{a: 1, b: 1})
 		want.RealServers.Put(server(b), spec.RealServer{Weight: 1, HealthCheck: &spec.HealthCheck{Probes: spec.Probes{TCP: &spec.TCPCheck{}}}})
 		d.Set(want)
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1")
@@ -90,7 +90,7 @@ func TestServer_OwnCheckCountsWhereTheServiceHasNone(t *testing.T) {
 func TestServerAssumedHealthy_IsHealthyUnlessItWasUnhealthyBefore(t *testing.T) {
 	const service, first, second = "-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1"
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		removing := with(web(a, 1, b, 1), func(v *spec.VirtualServer) { v.OnFailure = spec.Remove })
+		removing := with(web(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.OnFailure = spec.Remove })
 		d.checks.set(a, spec.AssumedHealthy)
 		d.checks.set(b, spec.AssumedHealthy)
 		d.Set(removing)

@@ -60,7 +60,7 @@ func TestService_CountsTheWeightsOfCheckScripts(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
-		d.Set(with(byScript(web(a, 1, b, 1)), func(v *spec.VirtualServer) { v.Quorum.Weight = 2 }))
+		d.Set(with(byScript(web(weights{a: 1, b: 1})), func(v *spec.VirtualServer) { v.Quorum.Weight = 2 }))
 		d.sync()
 		for _, weight := range []int{1, 0, 3} {
 			d.checks.weigh(a, weight)
@@ -84,7 +84,7 @@ func TestRecovered_WaitsForEveryServerAndForTheKernel(t *testing.T) {
 		wants("without the service", false)
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Unhealthy)
-		d.Set(web(a, 1, b, 1))
+		d.Set(web(weights{a: 1, b: 1}))
 		d.sync()
 		synctest.Wait()
 		wants("with one server of two", false)

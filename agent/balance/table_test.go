@@ -15,7 +15,7 @@ import (
 
 func TestTable_HasAllServicesOfTheKernel(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.Set(plain(a, 1))
+		d.Set(plain(weights{a: 1}))
 		d.sync()
 		mark, server := ipvs.MarkKey(5, ipvs.IPv6), netip.MustParseAddrPort("[2001:db8::1]:0")
 		d.table.Edit(func(table ipvs.Table) {

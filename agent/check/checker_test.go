@@ -206,8 +206,11 @@ func (b bench) wantServer(key spec.ServerKey, v spec.Health, reason string) {
 	}
 }
 
-func (b bench) wantScript(name string, passing, known bool) {
+func (b bench) wantScript(name string, want spec.Health) {
 	b.t.Helper()
+	passing := want == spec.Healthy
+	known := want != spec.HealthUnknown
+
 	gotPassing, gotKnown := b.Script(name)
 	if gotPassing != passing || gotKnown != known {
 		b.t.Errorf("script %s: passing %t, known %t, want %t and %t", name, gotPassing, gotKnown, passing, known)
@@ -720,8 +723,8 @@ func TestScriptHealth(t *testing.T) {
 		b.prober.slow("/gateway", 100*time.Millisecond)
 		b.Set(scripted(spec.Desired{}, "gateway"))
 		b.pass(50 * time.Millisecond)
-		b.wantScript("gateway", false, false)
-		b.wantScript("none", false, false)
+		b.wantScript("gateway", spec.HealthUnknown)
+		b.wantScript("none", spec.HealthUnknown)
 		want := map[string]spec.CheckScriptStatus{
 			"gateway": {
 				CheckScriptState: spec.CheckScriptState{Reason: "not checked yet"},
@@ -732,11 +735,11 @@ func TestScriptHealth(t *testing.T) {
 			b.t.Errorf("scripts (-want +got):\n%s", diff)
 		}
 		b.pass(500 * time.Millisecond)
-		b.wantScript("gateway", true, true)
+		b.wantScript("gateway", spec.Healthy)
 		b.prober.set("/gateway", errors.New("exit status 1"))
 		b.pass(2 * time.Second)
 		at := time.Now().Add(-450 * time.Millisecond)
-		b.wantScript("gateway", false, true)
+		b.wantScript("gateway", spec.Unhealthy)
 		want = map[string]spec.CheckScriptStatus{"gateway": {
 			CheckScriptState: spec.CheckScriptState{Reason: "exit status 1"},
 			Runs:             3,
@@ -780,13 +783,13 @@ func TestDeletedScriptKeepsItsResultWhileTracked(t *testing.T) {
 	all := tracking(scripted(spec.Desired{}, "gateway"), "gateway")
 	onBench(t, all, func(b bench) {
 		b.pass(500 * time.Millisecond)
-		b.wantScript("gateway", true, true)
+		b.wantScript("gateway", spec.Healthy)
 		b.prober.times("/gateway")
 		b.prober.set("/gateway", errRefused)
 		for range 2 {
 			b.Set(without(all, "gateway"))
 			b.pass(5 * time.Second)
-			b.wantScript("gateway", true, true)
+			b.wantScript("gateway", spec.Healthy)
 			b.wantTimes("/gateway")
 			want := `check script "gateway" is missing: its last result is kept`
 			if diff := cmp.Diff(want, b.Scripts()["gateway"].Reason); diff != "" {
@@ -795,12 +798,12 @@ func TestDeletedScriptKeepsItsResultWhileTracked(t *testing.T) {
 		}
 		b.prober.slow("/gateway", 50*time.Millisecond)
 		b.Set(all) // the script is back, and its first result decides
-		b.wantScript("gateway", true, true)
+		b.wantScript("gateway", spec.Healthy)
 		b.pass(100 * time.Millisecond)
-		b.wantScript("gateway", false, true)
+		b.wantScript("gateway", spec.Unhealthy)
 
 		b.Set(spec.Desired{}) // no instance tracks it anymore
-		b.wantScript("gateway", false, false)
+		b.wantScript("gateway", spec.HealthUnknown)
 		if got := b.Scripts(); len(got) != 0 {
 			b.t.Errorf("scripts: %v", got)
 		}

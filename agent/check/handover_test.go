@@ -23,7 +23,7 @@ func TestCheckerContinuesFromASnapshot(t *testing.T) {
 		b.pass(600 * time.Millisecond)
 		b.wantServer(key(one), spec.Healthy, errRefused.Error())
 		b.wantServer(key(two), spec.Healthy, "")
-		b.wantScript("gateway", true, true)
+		b.wantScript("gateway", spec.Healthy)
 
 		data, err := spec.Encode(b.Snapshot())
 		if err != nil {
@@ -41,7 +41,7 @@ func TestCheckerContinuesFromASnapshot(t *testing.T) {
 		next.TakeOver(handed)
 		next.Set(want)
 		next.wantServer(key(one), spec.Healthy, errRefused.Error())
-		next.wantScript("gateway", true, true)
+		next.wantScript("gateway", spec.Healthy)
 		before, _ := b.Facts(key(one))
 		after, _ := next.Facts(key(one))
 		if diff := cmp.Diff(before.Reason, after.Reason); diff != "" || !before.At.Equal(after.At) {
@@ -55,7 +55,7 @@ func TestCheckerContinuesFromASnapshot(t *testing.T) {
 		next.pass(time.Second)
 		next.wantServer(key(one), spec.Unhealthy, errRefused.Error())
 		next.wantServer(key(two), spec.Healthy, "")
-		next.wantScript("gateway", false, true)
+		next.wantScript("gateway", spec.Unhealthy)
 		next.wantTimes(ofOne, was[len(was)-1]+time.Second)
 		cancel()
 		if err := <-ended; err != nil {

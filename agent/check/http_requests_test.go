@@ -19,9 +19,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+type encryption int
+
+const (
+	withoutTLS encryption = iota
+	withTLS
+)
+
 // inVersion2 returns a server that only supports HTTP/2, with or without TLS.
-func inVersion2(t *testing.T, overTLS bool, handler http.Handler) *httptest.Server {
+func inVersion2(t *testing.T, e encryption, handler http.Handler) *httptest.Server {
 	t.Helper()
+	overTLS := e == withTLS
 	web := httptest.NewUnstartedServer(handler)
 	web.Config.ErrorLog = log.New(io.Discard, "", 0)
 	web.Config.Protocols = new(http.Protocols)
@@ -40,7 +48,7 @@ func inVersion2(t *testing.T, overTLS bool, handler http.Handler) *httptest.Serv
 func TestHTTPVersion2(t *testing.T) {
 	t.Parallel()
 	proto := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Proto) })
-	open, secure := inVersion2(t, false, proto), inVersion2(t, true, proto)
+	open, secure := inVersion2(t, withoutTLS, proto), inVersion2(t, withTLS, proto)
 	old, oldSecure := httptest.NewServer(proto), httptest.NewUnstartedServer(proto)
 	oldSecure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	oldSecure.StartTLS()

@@ -89,7 +89,7 @@ func TestInconclusiveRoundIsNeverAFirstPass(t *testing.T) {
 
 		b.wantHealth(one, spec.Unhealthy)
 		b.wantHealth(two, spec.SuspectedUnhealthy) // it stays as the table has it, which matters after a restart
-		b.wantScript("db", false, true)
+		b.wantScript("db", spec.Unhealthy)
 	})
 }
 

@@ -64,28 +64,33 @@ func TestLoop_Passes(t *testing.T) {
 		want     []pass
 	}{
 		"on request and at every interval": {
-			250 * time.Second, false, func(int) Outcome { return Outcome{Passed: true} },
-			[]pass{{0, Requested}, {100 * time.Second, Resync}, {200 * time.Second, Resync}},
+			howLong: 250 * time.Second,
+			outcome: func(int) Outcome { return Outcome{Passed: true} },
+			want:    []pass{{0, Requested}, {100 * time.Second, Resync}, {200 * time.Second, Resync}},
 		},
 		"after a failure at longer and longer intervals": {
-			50 * time.Second, false, func(int) Outcome { return Outcome{Passed: true, Failed: true} },
-			[]pass{
+			howLong: 50 * time.Second,
+			outcome: func(int) Outcome { return Outcome{Passed: true, Failed: true} },
+			want: []pass{
 				{0, Requested}, {time.Second, Resync}, {3 * time.Second, Resync}, {7 * time.Second, Resync},
 				{15 * time.Second, Resync}, {31 * time.Second, Resync},
 			},
 		},
 		"once for all requests during a pause": {
-			5*time.Second + time.Millisecond, true, func(int) Outcome { return Outcome{Passed: true, Pause: 2 * time.Second} },
-			[]pass{{0, Requested}, {2 * time.Second, Requested}, {4 * time.Second, Requested}},
+			howLong:  5*time.Second + time.Millisecond,
+			requests: true,
+			outcome:  func(int) Outcome { return Outcome{Passed: true, Pause: 2 * time.Second} },
+			want:     []pass{{0, Requested}, {2 * time.Second, Requested}, {4 * time.Second, Requested}},
 		},
 		"when the next step is due": {
-			50 * time.Second, false, func(n int) Outcome {
+			howLong: 50 * time.Second,
+			outcome: func(n int) Outcome {
 				if n > 2 {
 					return Outcome{Passed: true}
 				}
 				return Outcome{Passed: true, NextStep: time.Now().Add(3 * time.Second)}
 			},
-			[]pass{{0, Requested}, {3 * time.Second, StepDue}, {6 * time.Second, StepDue}},
+			want: []pass{{0, Requested}, {3 * time.Second, StepDue}, {6 * time.Second, StepDue}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -132,7 +132,7 @@ func TestConvergingHookRunsIfTheEventOfItsCreationIsLost(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		b := newBatching(t, 1)
-		b.commit(t, instanceWith("web", moveHook(true, 0)))
+		b.commit(t, instanceWith("web", moveHook(noRepeat)))
 		b.commit(t, instanceWith("other", nil))
 		b.flush()
 

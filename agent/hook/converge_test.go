@@ -20,15 +20,27 @@ type cloud struct {
 
 	mu    sync.Mutex
 	state string
-	down  bool
+	api   apiState
 	calls int
 }
 
+type apiState int
+
+const (
+	apiUp apiState = iota
+	apiDown
+)
+
 var move = spec.HookID{Kind: spec.KindVRRPInstance, Object: "web", Name: "move"}
 
-func moveHook(retry bool, repeat time.Duration) map[string]spec.Hook {
+const noRepeat time.Duration = 0
+
+// moveHook returns a hook for the active state that is retried until it succeeds.
+func moveHook(repeat time.Duration) map[string]spec.Hook {
 	return map[string]spec.Hook{"move": script(func(v *spec.Hook) {
-		v.States, v.Retry, v.Repeat = []string{"active"}, retry, spec.Duration(repeat)
+		v.States = []string{"active"}
+		v.Retry = true
+		v.Repeat = spec.Duration(repeat)
 	})}
 }
 
@@ -52,32 +64,41 @@ func newCloud(t *testing.T, state string, notify map[string]spec.Hook) *cloud {
 func (c *cloud) Notify(context.Context, spec.HookID, spec.Hook, spec.Notification) (Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.calls++; c.down {
+	c.calls++
+	if c.api == apiDown {
 		return Undelivered, errors.New("status 503")
 	}
 	return Delivered, nil
 }
 
-func (c *cloud) set(state string, down bool) {
+func (c *cloud) set(state string, api apiState) {
 	c.mu.Lock()
 	changed := c.state != state
-	c.state, c.down = state, down
+	c.state = state
+	c.api = api
 	c.mu.Unlock()
 	if changed {
 		c.log.Publish(instanceBecame(state))
 	}
 }
 
+// activity is how often the hook is called in a period, and its outcome afterward.
+type activity struct {
+	minCalls, maxCalls int
+	succeeded          bool
+	failure            string
+}
+
 // expect lets time pass, and checks the number of calls since the last expect, and the outcome.
-func (c *cloud) expect(t *testing.T, d time.Duration, least, most int, succeeded bool, failure string) {
+func (c *cloud) expect(t *testing.T, d time.Duration, want activity) {
 	t.Helper()
 	time.Sleep(d)
 	synctest.Wait()
 	gotSuccess, gotFailure := c.hooks.Outcome(move)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.calls < least || c.calls > most || gotSuccess != succeeded || gotFailure != failure {
-		t.Errorf("%d calls, succeeded %t, failure %q; want %d to %d, %t, %q", c.calls, gotSuccess, gotFailure, least, most, succeeded, failure)
+	if c.calls < want.minCalls || c.calls > want.maxCalls || gotSuccess != want.succeeded || gotFailure != want.failure {
+		t.Errorf("%d calls, succeeded %t, failure %q; want %+v", c.calls, gotSuccess, gotFailure, want)
 	}
 	c.calls = 0
 }
@@ -85,20 +106,20 @@ func (c *cloud) expect(t *testing.T, d time.Duration, least, most int, succeeded
 func TestRetryStopsOnSuccessOrStateChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := newCloud(t, "backup", moveHook(true, 0))
-		c.expect(t, time.Minute, 0, 0, false, "")
-		c.set("active", true)
-		c.expect(t, 10*time.Minute, 40, 90, false, "status 503")
-		c.set("active", false)
-		c.expect(t, maxConvergeDelay, 1, 1, true, "")
-		c.expect(t, time.Hour, 0, 0, true, "")
+		c := newCloud(t, "backup", moveHook(noRepeat))
+		c.expect(t, time.Minute, activity{maxCalls: 0})
+		c.set("active", apiDown)
+		c.expect(t, 10*time.Minute, activity{minCalls: 40, maxCalls: 90, failure: "status 503"})
+		c.set("active", apiUp)
+		c.expect(t, maxConvergeDelay, activity{minCalls: 1, maxCalls: 1, succeeded: true})
+		c.expect(t, time.Hour, activity{maxCalls: 0, succeeded: true})
 
-		c.set("backup", true)
-		c.expect(t, time.Second, 0, 0, false, "")
-		c.set("active", true)
-		c.expect(t, 100*time.Millisecond, 1, 1, false, "status 503")
-		c.set("backup", false)
-		c.expect(t, time.Hour, 0, 0, false, "")
+		c.set("backup", apiDown)
+		c.expect(t, time.Second, activity{maxCalls: 0})
+		c.set("active", apiDown)
+		c.expect(t, 100*time.Millisecond, activity{minCalls: 1, maxCalls: 1, failure: "status 503"})
+		c.set("backup", apiUp)
+		c.expect(t, time.Hour, activity{maxCalls: 0})
 		if status := c.hooks.Status()[move.String()]; status.Waiting != 0 || status.Reason != "" || status.Lost != 0 {
 			t.Errorf("on the backup, the status is %+v", status)
 		}
@@ -108,13 +129,13 @@ func TestRetryStopsOnSuccessOrStateChange(t *testing.T) {
 func TestRepeatLastsAsLongAsTheState(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := newCloud(t, "active", moveHook(true, time.Minute)) // as after an upgrade, without an event
-		c.expect(t, time.Second, 1, 1, true, "")
-		c.expect(t, 10*time.Minute, 9, 10, true, "")
-		c.set("active", true)
-		c.expect(t, 2*time.Minute, 2, 20, true, "status 503")
-		c.set("fault", false)
-		c.expect(t, time.Hour, 0, 0, false, "")
+		c := newCloud(t, "active", moveHook(time.Minute)) // as after an upgrade, without an event
+		c.expect(t, time.Second, activity{minCalls: 1, maxCalls: 1, succeeded: true})
+		c.expect(t, 10*time.Minute, activity{minCalls: 9, maxCalls: 10, succeeded: true})
+		c.set("active", apiDown)
+		c.expect(t, 2*time.Minute, activity{minCalls: 2, maxCalls: 20, succeeded: true, failure: "status 503"})
+		c.set("fault", apiUp)
+		c.expect(t, time.Hour, activity{maxCalls: 0})
 	})
 }
 
@@ -122,13 +143,13 @@ func TestChangedHookRunsAgain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCloud(t, "active", nil)
-		notify := moveHook(true, 0)
+		notify := moveHook(noRepeat)
 		c.put(t, notify)
-		c.expect(t, time.Minute, 1, 1, true, "")
+		c.expect(t, time.Minute, activity{minCalls: 1, maxCalls: 1, succeeded: true})
 		c.put(t, notify)
-		c.expect(t, time.Minute, 0, 0, true, "")
-		c.put(t, moveHook(true, time.Hour))
-		c.expect(t, time.Minute, 1, 1, true, "")
+		c.expect(t, time.Minute, activity{maxCalls: 0, succeeded: true})
+		c.put(t, moveHook(time.Hour))
+		c.expect(t, time.Minute, activity{minCalls: 1, maxCalls: 1, succeeded: true})
 	})
 }
 
