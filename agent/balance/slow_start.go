@@ -17,12 +17,13 @@ const slowStartStep = time.Second
 
 // grow advances a slow start. The weight rises linearly from 1 to the full weight, at which point ongoing is false.
 func (s slowStart) grow(now time.Time, duration time.Duration, full int) (_ slowStart, ongoing bool) {
-	elapsed := now.Sub(s.since)
+	// After a handover, since is wall time, and a backward clock step can put it in the future.
+	elapsed := max(0, now.Sub(s.since))
 	if full <= 1 || elapsed >= duration {
 		return slowStart{}, false
 	}
 
-	gained := int64(full-1) * max(0, elapsed).Milliseconds() / duration.Milliseconds()
+	gained := int64(full-1) * elapsed.Milliseconds() / duration.Milliseconds()
 	s.weight = 1 + int(gained)
 	return s, true
 }

@@ -133,3 +133,15 @@ func TestSlowStart_ServerOverridesItsService(t *testing.T) {
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 100", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1")
 	})
 }
+
+// After a handover the start of a ramp is wall time, so a backward clock step can put it in the future.
+func TestSlowStart_EndsWhenItIsTurnedOffAfterAClockStep(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	start := slowStart{since: now.Add(time.Minute)}
+
+	const turnedOff, weight = 0, 100
+	if _, ongoing := start.grow(now, turnedOff, weight); ongoing {
+		t.Error("the slow start continues")
+	}
+}
