@@ -12,8 +12,11 @@ import (
 type observation struct {
 	readable        bool
 	actual, desired settings
-	reason          string // why the desired state is not applied, or empty
-	at              time.Time
+	// reason is why the last pass did not apply the desired state, or empty.
+	reason string
+	// refreshErr is why the latest read since that pass failed, or nil. While it lasts, it is reported instead of reason.
+	refreshErr error
+	at         time.Time
 }
 
 // maxAge is how long the status may use a cached observation. The agent's own changes appear immediately.
@@ -36,6 +39,9 @@ func (r *Reconciler) Status(ctx context.Context) (spec.IPVSSettingsState, []spec
 	o := r.observed
 	r.mu.Unlock()
 
+	if o.refreshErr != nil {
+		o.reason = o.refreshErr.Error()
+	}
 	if o.actual.noIPVS != nil && len(o.desired.numbers) == 0 {
 		o.readable = false
 		o.reason = o.actual.noIPVS.Error()
@@ -89,11 +95,11 @@ func (r *Reconciler) refresh(ctx context.Context) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.observed.at = time.Now()
-	if err != nil {
-		r.observed.readable, r.observed.reason = false, err.Error()
-		return
+	r.observed.refreshErr = err
+	r.observed.readable = err == nil
+	if err == nil {
+		r.observed.actual = actual
 	}
-	r.observed.readable, r.observed.actual = true, actual
 }
 
 func (n numbers) timeout(f field) *spec.Duration {
