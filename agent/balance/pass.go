@@ -92,9 +92,18 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	ours := b.toRecord(seen, r.undo)
 	recordErr := b.ledger.record(ours, seen.standby)
 
+	// The goal is the desired table, with the external changes that the drift policy preserves and the former endpoints
+	// that are still retiring.
+	goal := seen.desired.Part(services...)
+	if b.policy == drift.Report && !r.undo.all {
+		goal = b.withForeignChanges(seen, services, r.undo)
+	}
+	now := time.Now()
+	b.retiring.update(b.observed.keys, seen, desired, now)
+	b.retiring.keep(goal, seen.table, services, now)
+
 	// Write and read back.
-	goal := b.goalOf(desired, seen, services, r.undo)
-	seen, left, err := b.write(ctx, seen, services, goal)
+	seen, left, err := b.write(ctx, seen, services, b.ledger.partOf(goal))
 	if recordErr != nil {
 		for _, key := range services {
 			if _, needed := ours[key]; needed && !b.ledger.has(key) {
@@ -115,21 +124,6 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	b.publishDrains(r.changed)
 	b.loadModules(ctx, desired)
 	return err
-}
-
-// goalOf returns what to write of these services: their desired form, with the external changes that the drift policy
-// preserves and the former endpoints that are still retiring. It notes the endpoints that begin or cease to retire.
-func (b *Balancer) goalOf(desired spec.Desired, seen observation, services []ipvs.ServiceKey, undo scope) ipvs.Table {
-	goal := seen.desired.Part(services...)
-	if b.policy == drift.Report && !undo.all {
-		goal = b.withForeignChanges(seen, services, undo)
-	}
-
-	now := time.Now()
-	b.retiring.update(b.observed.keys, seen, desired, now)
-	b.retiring.keep(goal, seen.table, services, now)
-
-	return b.ledger.partOf(goal)
 }
 
 // cleanUp deletes the records of the services and drained servers that have left the table.
