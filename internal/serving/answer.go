@@ -132,8 +132,27 @@ func (a Answer) on(director string) Answer {
 
 // and returns the worse of two answers, or the receiver if they are equally good.
 func (a Answer) and(b Answer) Answer {
-	if a.Verdict != No && b.Verdict == No || a.Verdict == Yes && b.Verdict == Unknown || a.Reason == OK && b.Reason != OK {
+	if b.severity() > a.severity() {
 		return b
 	}
 	return a
+}
+
+// severity orders answers from best to worst. A qualified Yes is worse than a plain one, so its detail is reported.
+func (a Answer) severity() int {
+	switch {
+	case a.Verdict == No:
+		return 3
+	case a.Verdict == Unknown:
+		return 2
+	case a.Reason != OK:
+		return 1
+	}
+	return 0
+}
+
+// preventsTakeover reports whether a result of CanServe counts against a director that would take over. Paused checks
+// do not, because they resume only after the takeover.
+func (a Answer) preventsTakeover() bool {
+	return a.Verdict != Yes && a.Reason != ChecksPaused
 }

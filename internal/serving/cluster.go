@@ -50,6 +50,7 @@ func (c Cluster) SplitBrain(name string) string {
 	if len(active) < 2 {
 		return ""
 	}
+
 	return v.Address.String() + " is active on " + spec.FirstFew(active)
 }
 
@@ -60,27 +61,35 @@ func (c Cluster) find(name string) (v spec.VirtualServer, having []string) {
 		if c[d] == nil {
 			continue
 		}
-		if service, ok := c[d].VirtualServers[name]; ok {
-			if having == nil || Carries(c[d], name) {
-				v = service.Spec
-			}
-			having = append(having, d)
+		service, exists := c[d].VirtualServers[name]
+		if !exists {
+			continue
 		}
+
+		if having == nil || Carries(c[d], name) {
+			v = service.Spec
+		}
+		having = append(having, d)
 	}
+
 	return v, having
 }
 
 // strongest returns the strongest claim on the traffic of a service, and the reachable directors in that role.
 func (c Cluster) strongest(v spec.VirtualServer) (best claim, directors []string) {
 	for _, d := range c.names() {
+		if c[d] == nil {
+			continue
+		}
+
 		switch own := claimFor(c[d], v); {
-		case c[d] == nil:
 		case own.role > best.role:
 			best, directors = own, []string{d}
 		case own.role == best.role:
 			directors = append(directors, d)
 		}
 	}
+
 	return best, directors
 }
 

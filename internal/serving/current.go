@@ -17,6 +17,7 @@ func (c Cluster) Missed(director string) []spec.MissedChange {
 			remembered = append(remembered, c[d].RecordsFor(c[director])...)
 		}
 	}
+
 	return c[director].Missed(remembered)
 }
 
@@ -65,23 +66,33 @@ func (c Cluster) Gap(director string, vip netip.Addr) (gap Gap) {
 		if d == director || !Holds(c[d], vip) {
 			continue
 		}
-		for g := range gapsBetween(own, c[d], c.judge(CanServe).movingWith(spec.VirtualServer{Address: vip})) {
-			if gap = g; !g.Intended {
-				return g
+
+		services := c.judge(CanServe).servicesOn(vip)
+		for gap = range gapsBetween(own, c[d], services) {
+			if !gap.Intended {
+				return gap
 			}
 		}
 	}
+
 	return gap
 }
 
+// gapsBetween yields the IPVS settings and the real servers of some services that only the holder has.
 func gapsBetween(own, holder *spec.Snapshot, services []string) iter.Seq[Gap] {
 	lacks := func(kind spec.Kind, key string) Gap {
-		return Gap{fmt.Sprintf("%s %s", kind, key), !holder.OwnershipOf(kind, key).BelongsOn(own)}
+		return Gap{
+			What:     fmt.Sprintf("%s %s", kind, key),
+			Intended: !holder.OwnershipOf(kind, key).BelongsOn(own),
+		}
 	}
+
 	return func(yield func(Gap) bool) {
-		if holder.IPVSSettings != nil && own.IPVSSettings == nil && !yield(lacks(spec.KindIPVSSettings, spec.IPVSSettingsKey)) {
+		lacksSettings := holder.IPVSSettings != nil && own.IPVSSettings == nil
+		if lacksSettings && !yield(lacks(spec.KindIPVSSettings, spec.IPVSSettingsKey)) {
 			return
 		}
+
 		for _, name := range services {
 			there, here := holder.VirtualServers[name], own.VirtualServers[name]
 			for _, address := range onlyIn(there, here) {
@@ -100,10 +111,12 @@ func Starting(s *spec.Snapshot) bool {
 			return true
 		}
 	}
+
 	for _, peer := range s.BGPPeers {
 		if peer.Status.State == spec.PeerConnecting {
 			return true
 		}
 	}
+
 	return false
 }

@@ -14,6 +14,7 @@ func (c Cluster) difference(name, reference, other string) string {
 	if c[other] == nil || !c.isIntendedFor(name, reference, other) {
 		return ""
 	}
+
 	want := c[reference].VirtualServers[name]
 	got, has := c[other].Service(name)
 	switch {
@@ -22,6 +23,7 @@ func (c Cluster) difference(name, reference, other string) string {
 	case got.Spec.Endpoint() != want.Spec.Endpoint():
 		return fmt.Sprintf("it serves %s, and %s serves %s", got.Spec.Endpoint(), reference, want.Spec.Endpoint())
 	}
+
 	var parts []string
 	if lacking := serversLacking(name, c[reference], c[other]); lacking != nil {
 		parts = append(parts, fmt.Sprintf("it lacks real servers that %s has: %s", reference, spec.FirstFew(lacking)))
@@ -45,13 +47,21 @@ func serversLacking(name string, from, on *spec.Snapshot) (lacking []string) {
 // onlyIn returns the sorted real servers that one form of a service has and another lacks. It omits those on which the
 // directors are still converging by themselves.
 func onlyIn(service, other spec.VirtualServerSnapshot) (addresses []string) {
-	converging := service.Discovery.SameSource(other.Discovery)
-	for address := range service.RealServers {
-		if _, has := other.RealServers[address]; !has &&
-			(!converging || !service.Status.Discovery.MayDiffer(address) && !other.Status.Discovery.MayDiffer(address)) {
-			addresses = append(addresses, address)
-		}
+	sameSource := service.Discovery.SameSource(other.Discovery)
+	mayDiffer := func(address string) bool {
+		return service.Status.Discovery.MayDiffer(address) || other.Status.Discovery.MayDiffer(address)
 	}
+
+	for address := range service.RealServers {
+		if _, has := other.RealServers[address]; has {
+			continue
+		}
+		if sameSource && mayDiffer(address) {
+			continue
+		}
+		addresses = append(addresses, address)
+	}
+
 	slices.Sort(addresses)
 	return addresses
 }
@@ -67,16 +77,24 @@ func (c Cluster) differenceReason(name, reference, other string) Reason {
 
 // isIntendedFor reports whether the configuration puts a service of the reference, and its VIP, on another director too.
 func (c Cluster) isIntendedFor(name, reference, other string) bool {
-	s, address := c[reference], c[reference].VirtualServers[name].Spec.Address
+	s := c[reference]
+	address := s.VirtualServers[name].Spec.Address
+
+	// An object belongs on the other director if it is placed there, or already exists there.
 	belongs := func(kind spec.Kind, key string) bool {
-		return s.OwnershipOf(kind, key).BelongsOn(c[other]) || c[other] != nil && c[other].ETagOf(kind, key) != ""
+		if s.OwnershipOf(kind, key).BelongsOn(c[other]) {
+			return true
+		}
+		return c[other] != nil && c[other].ETagOf(kind, key) != ""
 	}
+
 	if !belongs(spec.KindVirtualServer, name) {
 		return false
 	}
 	if Manages(c[other], address) {
 		return true
 	}
+
 	for key, instance := range s.VRRPInstances {
 		if includes(instance.Spec, address) {
 			return belongs(spec.KindVRRPInstance, key)
@@ -87,6 +105,8 @@ func (c Cluster) isIntendedFor(name, reference, other string) bool {
 			return belongs(spec.KindAnycastAddress, key)
 		}
 	}
+
+	// Neither director manages the VIP.
 	return true
 }
 
@@ -96,11 +116,12 @@ func (c Cluster) partialDrain(name string) (address, detail string) {
 	for _, d := range c.names() {
 		service, _ := c[d].Service(name)
 		for address, server := range service.RealServers {
-			if server.Status.Drain != nil && server.Status.Drain.Kind == spec.DrainMaintenance {
+			if inMaintenance(server) {
 				drained[address] = append(drained[address], d)
 			}
 		}
 	}
+
 	for _, address := range slices.Sorted(maps.Keys(drained)) {
 		others := slices.DeleteFunc(c.names(), func(d string) bool {
 			service, _ := c[d].Service(name)
@@ -108,8 +129,10 @@ func (c Cluster) partialDrain(name string) (address, detail string) {
 			return !has || server.Status.Drain != nil
 		})
 		if len(others) > 0 {
-			return address, fmt.Sprintf("real server %s is drained on %s, but not on %s", address, spec.FirstFew(drained[address]), spec.FirstFew(others))
+			return address, fmt.Sprintf("real server %s is drained on %s, but not on %s",
+				address, spec.FirstFew(drained[address]), spec.FirstFew(others))
 		}
 	}
+
 	return "", ""
 }

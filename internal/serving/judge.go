@@ -8,15 +8,17 @@ import (
 )
 
 // judge answers any number of questions about one set of snapshots, and shares the work between the services of a VIP.
+// Its caches are filled on first use and never invalidated, so the snapshots must not change. It is not safe for
+// concurrent use.
 type judge struct {
 	Cluster
 	canServe func(s *spec.Snapshot, name string) Answer
 	// excuses makes a director ready without the services that the configuration keeps off it.
 	excuses bool
-	// byVIP is built on first use.
-	byVIP     map[vipKey][]string
-	readiness map[readinessKey]Answer
-	// byEndpoint is the cache of nameOn.
+
+	// These are the caches of movingWith, ready and nameOn.
+	byVIP      map[vipKey][]string
+	readiness  map[readinessKey]Answer
 	byEndpoint map[*spec.Snapshot]map[string]string
 }
 
@@ -48,25 +50,25 @@ func (c Cluster) standbyJudge(canServe func(*spec.Snapshot, string) Answer) *jud
 	return j
 }
 
+// served implements Cluster.Served.
 func (j *judge) served(name string) Answer {
 	c := j.Cluster
 	v, having := c.find(name)
 	best, strongest := c.strongest(v)
-	located := best.role != unmanaged && (v.Address.IsValid() || v.Follow != "")
+
+	// A firewall mark may match any VIP, so the roles show where its traffic arrives only if it follows an instance.
+	tiedToVIP := v.Address.IsValid() || v.Follow != ""
+	located := tiedToVIP && best.role != unmanaged
 	if len(having) > 0 && located && best.carries() {
-		answer := yes()
-		for _, d := range strongest {
-			answer = answer.and(j.serves(d, name))
-			// In a split brain, what seems to intercept the probes is the other active director.
-			if path := j.servicePath(d, name); len(strongest) == 1 || path.Reason != spec.ReasonIntercepted {
-				answer = answer.and(witnessed(path, d))
-			}
-		}
-		return answer
+		return j.servedBy(strongest, name)
 	}
-	if carrying := slices.DeleteFunc(slices.Clone(having), func(d string) bool { return !Carries(c[d], name) }); len(carrying) > 0 {
+
+	carrying := slices.DeleteFunc(slices.Clone(having), func(d string) bool { return !Carries(c[d], name) })
+	if len(carrying) > 0 {
 		return j.unanimous(carrying, name)
 	}
+
+	// No reachable director is known to have the traffic.
 	if missing := c.Unreachable(); len(missing) > 0 {
 		return unreachable().on(missing[0])
 	}
@@ -76,15 +78,34 @@ func (j *judge) served(name string) Answer {
 	if !located {
 		return j.servedUnmanaged(v, name, having)
 	}
+
 	switch answer := j.unanimous(having, name); {
 	case best.role == backup && c.followsForeignRouter(v):
 		return unknown(HeldElsewhere, best.detail+", and the active router is not a known director").on(strongest[0])
-	case best.role != ineligible: // an election is under way
+	case best.role != ineligible:
+		// An election is in progress.
 		return unknown(HolderUnknown, best.detail).on(strongest[0])
-	case answer.Verdict == No: // the likely cause of the fault or the withdrawal
+	case answer.Verdict == No:
+		// The service's failure is the likely cause of the fault or the withdrawal.
 		return answer
 	}
 	return no(NoHolder, best.detail).on(strongest[0])
+}
+
+// servedBy returns the worst answer among the holders of a service's VIP and their witnesses.
+func (j *judge) servedBy(holders []string, name string) Answer {
+	answer := yes()
+	for _, d := range holders {
+		answer = answer.and(j.serves(d, name))
+
+		// In a split brain, what seems to intercept the probes is the other active director.
+		path := j.servicePath(d, name)
+		if len(holders) == 1 || path.Reason != spec.ReasonIntercepted {
+			answer = answer.and(witnessed(path, d))
+		}
+	}
+
+	return answer
 }
 
 // servedUnmanaged judges a service whose VIP the agents do not manage, by the directors whose hosts have it.
@@ -93,12 +114,16 @@ func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []stri
 	managed := func(d string) bool { return Manages(j.Cluster[d], j.Cluster[d].VirtualServers[name].Spec.Address) }
 	if local := slices.DeleteFunc(j.withAddress(having, name), managed); len(local) > 0 {
 		answer := j.unanimous(local, name)
-		staged := !j.Cluster[local[0]].VirtualServers[name].Status.StagedUntil.IsZero() // it still runs on its previous VIP
-		if (v.FirewallMark != 0 || staged) && answer.Verdict == Yes && !slices.ContainsFunc(local, func(d string) bool { return !isDeserted(j.Cluster[d]) }) {
+
+		// A firewall mark may match a managed VIP, and a staged service still runs on its previous VIP.
+		staged := !j.Cluster[local[0]].VirtualServers[name].Status.StagedUntil.IsZero()
+		mayNeedVRRP := v.FirewallMark != 0 || staged
+		if mayNeedVRRP && answer.Verdict == Yes && j.allDeserted(local) {
 			return unknown(HolderUnknown, "no router is active for any VRRP instance").on(local[0])
 		}
 		return answer
 	}
+
 	answer := j.unanimous(having, name)
 	switch {
 	case answer.Verdict == No:
@@ -109,6 +134,15 @@ func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []stri
 	return no(NoHolder, "no director with this virtual server has its VIP "+v.Address.String())
 }
 
+func (c Cluster) allDeserted(directors []string) bool {
+	for _, d := range directors {
+		if !isDeserted(c[d]) {
+			return false
+		}
+	}
+	return true
+}
+
 // isDeserted reports whether a director has VRRP instances, and knows of no router that holds any of its VIPs.
 func isDeserted(s *spec.Snapshot) bool {
 	for _, v := range s.VRRPInstances {
@@ -116,6 +150,7 @@ func isDeserted(s *spec.Snapshot) bool {
 			return false
 		}
 	}
+
 	return len(s.VRRPInstances) > 0 && !HoldsAny(s)
 }
 
@@ -129,8 +164,12 @@ func (c Cluster) followsForeignRouter(v spec.VirtualServer) bool {
 	for _, s := range c {
 		for name, instance := range s.VRRPInstances {
 			router, err := netip.ParseAddr(instance.Status.ActiveRouter)
-			if err == nil && instance.Status.State == spec.InstanceBackup && (name == v.Follow || includes(instance.Spec, v.Address)) &&
-				!c.isDirector(router) {
+			if err != nil || instance.Status.State != spec.InstanceBackup {
+				continue
+			}
+
+			hasService := name == v.Follow || includes(instance.Spec, v.Address)
+			if hasService && !c.isDirector(router) {
 				return true
 			}
 		}
@@ -138,27 +177,35 @@ func (c Cluster) followsForeignRouter(v spec.VirtualServer) bool {
 	return false
 }
 
+// redundant implements Cluster.Redundant. It returns the best answer among the other directors.
 func (j *judge) redundant(name string) Answer {
 	if served := j.served(name); served.Verdict != Yes {
 		return served
 	}
+
 	v, first := j.reference(name)
 	answer := no(NoStandby, "no other director has the virtual server")
 	for _, d := range j.names() {
-		if _, has := j.Cluster[d].Service(name); d == first || j.Cluster[d] != nil && !has {
+		_, has := j.Cluster[d].Service(name)
+		knownToLack := j.Cluster[d] != nil && !has
+		if d == first || knownToLack {
 			continue
 		}
+
 		ready := j.ready(d, v)
 		if difference := j.difference(name, first, d); difference != "" && ready.Verdict == Yes {
 			ready = no(j.differenceReason(name, first, d), difference).on(d)
 		}
-		switch {
-		case ready.Verdict == Yes:
+		if ready.Verdict == Yes {
 			return ready
-		case answer.Reason == NoStandby, answer.Verdict == No && ready.Verdict == Unknown:
+		}
+
+		isFirstStandby := answer.Reason == NoStandby
+		if isFirstStandby || ready.severity() < answer.severity() {
 			answer = ready
 		}
 	}
+
 	return answer
 }
 
@@ -169,7 +216,13 @@ func (c Cluster) reference(name string) (spec.VirtualServer, string) {
 	if local := c.withAddress(having, name); len(local) > 0 {
 		having = local
 	}
-	return v, having[max(0, slices.IndexFunc(having, func(d string) bool { return slices.Contains(strongest, d) }))]
+
+	for _, d := range having {
+		if slices.Contains(strongest, d) {
+			return v, d
+		}
+	}
+	return v, having[0]
 }
 
 // ready is Cluster.Ready for the traffic of v, and of the services that move with it.
@@ -181,6 +234,7 @@ func (j *judge) ready(director string, v spec.VirtualServer) Answer {
 	if answer, known := j.readiness[key]; known {
 		return answer
 	}
+
 	best, holders := j.strongest(v)
 	answer := j.current(director)
 	for _, name := range j.movingWith(v) {
@@ -209,6 +263,11 @@ func (j *judge) ready(director string, v spec.VirtualServer) Answer {
 	return j.readiness[key]
 }
 
+// servicesOn returns the services of all directors whose traffic moves with a VIP.
+func (j *judge) servicesOn(vip netip.Addr) []string {
+	return j.movingWith(spec.VirtualServer{Address: vip})
+}
+
 // movingWith returns the services that have the VIP or the firewall mark of v, or follow the VIP's instance.
 func (j *judge) movingWith(v spec.VirtualServer) []string {
 	if j.byVIP == nil {
@@ -219,18 +278,24 @@ func (j *judge) movingWith(v spec.VirtualServer) []string {
 			}
 		}
 	}
+
 	return slices.Compact(slices.Sorted(slices.Values(j.byVIP[keyOf(v)])))
 }
 
+// index adds a director's services to byVIP.
 func (j *judge) index(s *spec.Snapshot) {
 	for name, service := range s.VirtualServers {
-		keys, followed := []vipKey{keyOf(service.Spec)}, s.VRRPInstances[service.Spec.Follow].Spec
+		keys := []vipKey{keyOf(service.Spec)}
+		followed := s.VRRPInstances[service.Spec.Follow].Spec
 		for _, vip := range followed.VIPs() {
 			keys = append(keys, vipKey{address: vip})
 		}
+
+		// Clients use the previous VIP for as long as an edit is staged.
 		if previous, err := netip.ParseAddr(service.Status.StagedAddress); err == nil {
-			keys = append(keys, vipKey{address: previous}) // clients still use it
+			keys = append(keys, vipKey{address: previous})
 		}
+
 		for _, key := range keys {
 			j.byVIP[key] = append(j.byVIP[key], name)
 		}
@@ -249,12 +314,15 @@ func (j *judge) serves(director, name string) Answer {
 
 // unanimous returns the verdict of canServe if these directors agree on it.
 func (j *judge) unanimous(directors []string, name string) Answer {
-	worst, agree := j.canServe(j.Cluster[directors[0]], name).on(directors[0]), true
+	worst := j.canServe(j.Cluster[directors[0]], name).on(directors[0])
+	agree := true
 	for _, d := range directors[1:] {
 		answer := j.canServe(j.Cluster[d], name).on(d)
 		agree = agree && answer.Verdict == worst.Verdict
 		worst = worst.and(answer)
 	}
+
+	// The traffic may not arrive at the director that fails.
 	if !agree && worst.Verdict == No {
 		worst.Verdict, worst.Reason = Unknown, HolderUnknown
 	}

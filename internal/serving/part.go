@@ -8,16 +8,19 @@ func Part(s *spec.Snapshot, object spec.Subject) (able Answer, carries bool) {
 	switch object.Kind {
 	case spec.KindVirtualServer:
 		return CanServe(s, object.Name), Carries(s, object.Name)
+
 	case spec.KindVRRPInstance, spec.KindAnycastAddress:
 		members := Cluster{"": s}.vipOf(object).members
 		if len(members) == 0 {
 			return no(NotConfigured, "it lacks the "+object.String()), false
 		}
+
 		m := members[0]
 		if m.role == ineligible {
 			return no(Ineligible, m.detail), false
 		}
 		return m.service(), m.carries()
+
 	default:
 		return yes(), false
 	}

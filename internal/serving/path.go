@@ -39,6 +39,7 @@ func unverifiedNotes(report *spec.Serving) (notes []string) {
 			}
 		}
 	}
+
 	for _, why := range slices.Sorted(maps.Keys(names)) {
 		notes = append(notes, fmt.Sprintf("the clients' path to %s is unverified: %s", spec.FirstFew(slices.Compact(names[why])), why))
 	}

@@ -16,15 +16,19 @@ func (c Cluster) MultiplePrimaries(name string) (_ spec.Warning, found bool) {
 		var primaries []string
 		for address, server := range service.RealServers {
 			// A server is healthy without a reason only after a round that passed.
-			if check := service.Spec.Resolve(server.Spec).HealthCheck; server.Status.Healthy && server.Status.Reason == "" &&
-				check != nil && check.SelectsPrimary() {
+			passed := server.Status.Healthy && server.Status.Reason == ""
+			check := service.Spec.Resolve(server.Spec).HealthCheck
+			if passed && check != nil && check.SelectsPrimary() {
 				primaries = append(primaries, address)
 			}
 		}
-		if slices.Sort(primaries); len(primaries) > 1 {
+
+		if len(primaries) > 1 {
+			slices.Sort(primaries)
 			return primariesWarning(spec.KindVirtualServer.Named(name), "real servers", primaries), true
 		}
 	}
+
 	return spec.Warning{}, false
 }
 
@@ -33,11 +37,14 @@ func (v vip) multiplePrimaries() (_ spec.Warning, found bool) {
 	passing := map[string][]string{}
 	for _, m := range v.members {
 		for _, name := range m.scripts {
-			if script := v.Cluster[m.director].CheckScripts[name]; script.Status.Passing && script.Status.Reason == "" && script.Spec.SelectsPrimary() {
+			script := v.Cluster[m.director].CheckScripts[name]
+			passed := script.Status.Passing && script.Status.Reason == ""
+			if passed && script.Spec.SelectsPrimary() {
 				passing[name] = append(passing[name], m.director)
 			}
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(passing)) {
 		if len(passing[name]) > 1 {
 			return primariesWarning(v.subject, "the databases on", passing[name]), true

@@ -12,6 +12,7 @@ func Unprotected(s *spec.Snapshot, object spec.Subject) spec.Warnings {
 	if object.Kind == spec.KindVirtualServer {
 		return unprotectedService(s.VirtualServers[object.Name]).About(object)
 	}
+
 	instance, exists := s.VRRPInstances[object.Name]
 	if !exists {
 		return nil
@@ -22,8 +23,11 @@ func Unprotected(s *spec.Snapshot, object spec.Subject) spec.Warnings {
 func unprotectedService(service spec.VirtualServerSnapshot) spec.Warnings {
 	for _, server := range service.RealServers {
 		if len(service.RealServers) > 1 && service.Spec.Resolve(server.Spec).HealthCheck == nil {
-			return spec.Warnings{{Code: spec.WarningNoHealthCheck, Message: "a real server that fails keeps its share of the clients",
-				Fix: "set health_check in lvs_virtual_server, such as health_check = { tcp = {} }"}}
+			return spec.Warnings{{
+				Code:    spec.WarningNoHealthCheck,
+				Message: "a real server that fails keeps its share of the clients",
+				Fix:     "set health_check in lvs_virtual_server, such as health_check = { tcp = {} }",
+			}}
 		}
 	}
 	return nil
@@ -31,27 +35,44 @@ func unprotectedService(service spec.VirtualServerSnapshot) spec.Warnings {
 
 func unprotectedInstance(s *spec.Snapshot, name string, v spec.VRRPInstance) (all spec.Warnings) {
 	if len(s.VirtualServers) == 0 && len(v.TrackScripts)+len(v.TrackInterfaces) == 0 {
-		return spec.Warnings{{Code: spec.WarningNoTracker, Message: "the VIPs stay on a director whose own service has failed",
-			Fix: "add an lvs_check_script for that service, and name it in track_scripts"}}
+		return spec.Warnings{{
+			Code:    spec.WarningNoTracker,
+			Message: "the VIPs stay on a director whose own service has failed",
+			Fix:     "add an lvs_check_script for that service, and name it in track_scripts",
+		}}
 	}
-	var balances, connects bool
+
+	var tracksFlows, hasConnections bool
 	for _, service := range s.VirtualServers {
-		if is := service.Spec; is.Follow == name || includes(v, is.Address) || !is.Address.IsValid() && is.Follow == "" {
-			balances, connects = balances || !is.OnePacket, connects || is.Protocol != spec.UDP
+		// A firewall mark that follows no instance may match any VIP.
+		matchesAnyVIP := !service.Spec.Address.IsValid() && service.Spec.Follow == ""
+		if matchesAnyVIP || service.Spec.Follow == name || includes(v, service.Spec.Address) {
+			tracksFlows = tracksFlows || !service.Spec.OnePacket
+			hasConnections = hasConnections || service.Spec.Protocol != spec.UDP
 		}
 	}
+
 	var settings spec.IPVSSettings
 	if s.IPVSSettings != nil {
 		settings = s.IPVSSettings.Spec
 	}
-	if connects && settings.ConnectionSync == nil {
-		all = append(all, spec.Warning{Code: spec.WarningNoConnectionSync, Message: "open connections break at a failover",
-			Fix: fmt.Sprintf("set connection_sync = { interface = %q, sync_id = %d } in lvs_ipvs_settings", v.Interface, v.VirtualRouterID)})
+
+	if hasConnections && settings.ConnectionSync == nil {
+		all = append(all, spec.Warning{
+			Code:    spec.WarningNoConnectionSync,
+			Message: "open connections break at a failover",
+			Fix:     fmt.Sprintf("set connection_sync = { interface = %q, sync_id = %d } in lvs_ipvs_settings", v.Interface, v.VirtualRouterID),
+		})
 	}
-	if balances && (settings.Sysctls == nil || settings.Sysctls.ExpireNodestConn == nil) {
-		all = append(all, spec.Warning{Code: spec.WarningPortReuse,
+
+	expiryUnset := settings.Sysctls == nil || settings.Sysctls.ExpireNodestConn == nil
+	if tracksFlows && expiryUnset {
+		all = append(all, spec.Warning{
+			Code:    spec.WarningPortReuse,
 			Message: "clients that reuse their source port, such as NFS and busy proxies, stay on a failed real server for minutes",
-			Fix:     "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings"})
+			Fix:     "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings",
+		})
 	}
+
 	return all
 }

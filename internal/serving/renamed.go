@@ -8,6 +8,7 @@ func (j *judge) nameOn(s *spec.Snapshot, name string) string {
 	if _, has := s.Service(name); has || s == nil {
 		return name
 	}
+
 	names := j.byEndpoint[s]
 	if names == nil {
 		names = map[string]string{}
@@ -16,6 +17,7 @@ func (j *judge) nameOn(s *spec.Snapshot, name string) string {
 		}
 		j.byEndpoint[s] = names
 	}
+
 	if v, having := j.find(name); having != nil && names[v.Endpoint()] != "" {
 		return names[v.Endpoint()]
 	}

@@ -14,57 +14,115 @@ const maxListed = 10
 
 // Report judges every virtual server and VIP of a cluster. Status, doctor, the page, the metrics and /servedz all show it.
 func Report(directors []spec.ClusterDirector) *spec.Serving {
-	c, report := Cluster{}, &spec.Serving{Services: map[string]spec.ServiceVerdict{}}
-	var unreachable spec.Warnings
+	r := reporter{
+		report:   &spec.Serving{Services: map[string]spec.ServiceVerdict{}},
+		problems: map[spec.WarningCode]spec.Warnings{},
+	}
+
+	j := r.addDirectors(directors).standbyJudge(servesClients)
+	r.addServices(j)
+	r.addVIPs(j)
+
+	return r.finish()
+}
+
+// reporter builds one report. Services are added before VIPs, because a VIP omits the problems that its services have too.
+type reporter struct {
+	report *spec.Serving
+	// problems has those of the services and VIPs, and unreachable those of the directors.
+	problems    map[spec.WarningCode]spec.Warnings
+	unreachable spec.Warnings
+	// elsewhere names the objects whose VIP seems to be on a host outside the cluster. elsewhereDetail explains the first.
+	elsewhere       []string
+	elsewhereDetail string
+}
+
+// addDirectors lists the services of all directors, notes the directors without a snapshot, and returns the cluster.
+func (r *reporter) addDirectors(directors []spec.ClusterDirector) Cluster {
+	c := Cluster{}
 	for _, d := range directors {
 		if _, taken := c[d.Name]; taken {
 			d.Name += " at " + d.Endpoint
 		}
-		switch c[d.Name] = d.Snapshot; {
+		c[d.Name] = d.Snapshot
+
+		switch {
 		case d.Snapshot != nil:
 			for name := range d.Snapshot.VirtualServers {
-				report.Services[name] = spec.ServiceVerdict{}
+				r.report.Services[name] = spec.ServiceVerdict{}
 			}
 		case d.NoAccess:
-			report.Notes = append(report.Notes, fmt.Sprintf("director %s: %s", d.Name, d.Error))
+			r.report.Notes = append(r.report.Notes, fmt.Sprintf("director %s: %s", d.Name, d.Error))
 		default:
-			unreachable = append(unreachable, spec.Warning{Code: spec.WarningDirectorUnreachable,
-				Object: spec.Subject{Name: "director " + d.Name}, Message: "it cannot be reached: " + d.Error})
+			r.unreachable = append(r.unreachable, spec.Warning{
+				Code:    spec.WarningDirectorUnreachable,
+				Object:  spec.Subject{Name: "director " + d.Name},
+				Message: "it cannot be reached: " + d.Error,
+			})
 		}
 	}
-	j, byCode, elsewhere, detail := c.standbyJudge(servesClients), map[spec.WarningCode]spec.Warnings{}, []string{}, ""
-	for _, name := range slices.Sorted(maps.Keys(report.Services)) {
+
+	return c
+}
+
+func (r *reporter) addServices(j *judge) {
+	for _, name := range slices.Sorted(maps.Keys(r.report.Services)) {
 		verdict, problems := j.report(name)
 		for _, w := range problems {
 			verdict.Problems = append(verdict.Problems, w.Code)
-			byCode[w.Code] = append(byCode[w.Code], w)
+			r.problems[w.Code] = append(r.problems[w.Code], w)
 		}
-		if report.Services[name] = verdict; verdict.Served.Reason == string(HeldElsewhere) {
-			elsewhere, detail = append(elsewhere, name), cmp.Or(detail, verdict.Served.Detail)
+		r.report.Services[name] = verdict
+
+		if verdict.Served.Reason == string(HeldElsewhere) {
+			r.noteElsewhere(name, verdict.Served.Detail)
 		}
 	}
-	for _, object := range c.vipObjects() {
-		verdict := j.reportVIP(object, func(service string) []spec.WarningCode { return report.Services[service].Problems })
+}
+
+func (r *reporter) addVIPs(j *judge) {
+	problemsOf := func(service string) []spec.WarningCode { return r.report.Services[service].Problems }
+	onlyVIPs := len(r.report.Services) == 0
+
+	for _, object := range j.vipObjects() {
+		verdict := j.reportVIP(object, problemsOf)
 		for _, w := range verdict.Problems {
-			byCode[w.Code] = append(byCode[w.Code], w)
+			r.problems[w.Code] = append(r.problems[w.Code], w)
 		}
-		report.Advice = append(report.Advice, verdict.Advice...)
-		addVIP(report, object, verdict)
-		if verdict.Served.Reason == HeldElsewhere && !slices.Contains(elsewhere, object.Name) && len(report.Services) == 0 {
-			elsewhere, detail = append(elsewhere, object.Name), cmp.Or(detail, verdict.Served.String())
+		r.report.Advice = append(r.report.Advice, verdict.Advice...)
+		addVIP(r.report, object, verdict)
+
+		if onlyVIPs && verdict.Served.Reason == HeldElsewhere && !slices.Contains(r.elsewhere, object.Name) {
+			r.noteElsewhere(object.Name, verdict.Served.String())
 		}
 	}
-	report.Advice = report.Advice[:min(maxListed, len(report.Advice))]
+}
+
+func (r *reporter) noteElsewhere(name, detail string) {
+	r.elsewhere = append(r.elsewhere, name)
+	r.elsewhereDetail = cmp.Or(r.elsewhereDetail, detail)
+}
+
+// finish orders and truncates the findings, and returns the report.
+func (r *reporter) finish() *spec.Serving {
+	report := r.report
+	report.Advice = truncated(report.Advice)
+
 	for _, kind := range spec.ServingProblems() {
-		report.Problems = append(report.Problems, byCode[kind.Code][:min(maxListed, len(byCode[kind.Code]))]...)
+		report.Problems = append(report.Problems, truncated(r.problems[kind.Code])...)
 	}
-	report.Problems = append(report.Problems, unreachable...)
-	if len(elsewhere) > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("whether clients reach %s: %s", spec.FirstFew(elsewhere), detail))
+	report.Problems = append(report.Problems, r.unreachable...)
+
+	if len(r.elsewhere) > 0 {
+		note := fmt.Sprintf("whether clients reach %s: %s", spec.FirstFew(r.elsewhere), r.elsewhereDetail)
+		report.Notes = append(report.Notes, note)
 	}
 	report.Notes = append(report.Notes, unverifiedNotes(report)...)
+
 	return report
 }
+
+func truncated(all spec.Warnings) spec.Warnings { return all[:min(maxListed, len(all))] }
 
 // vipObjects returns the VRRP instances and anycast addresses of all directors, in order.
 func (c Cluster) vipObjects() []spec.Subject {
@@ -80,7 +138,10 @@ func (c Cluster) vipObjects() []spec.Subject {
 			found[spec.KindAnycastAddress.Named(name)] = true
 		}
 	}
-	return slices.SortedFunc(maps.Keys(found), func(a, b spec.Subject) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
+
+	return slices.SortedFunc(maps.Keys(found), func(a, b spec.Subject) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+	})
 }
 
 func addVIP(report *spec.Serving, object spec.Subject, verdict VIPVerdict) {
@@ -91,6 +152,7 @@ func addVIP(report *spec.Serving, object spec.Subject, verdict VIPVerdict) {
 	for _, w := range verdict.Problems {
 		v.Problems = append(v.Problems, w.Code)
 	}
+
 	into := &report.VRRPInstances
 	if object.Kind == spec.KindAnycastAddress {
 		into = &report.AnycastAddresses
@@ -120,14 +182,16 @@ func servesClients(s *spec.Snapshot, name string) Answer {
 func isUnverified(service spec.VirtualServerSnapshot) bool {
 	unverified := false
 	for _, server := range service.RealServers {
-		switch takesConnections := server.Status.Healthy && server.Status.Weight > 0; {
-		case !takesConnections:
-		case !server.Status.Inconclusive:
-			return false
-		default:
-			unverified = true
+		takesConnections := server.Status.Healthy && server.Status.Weight > 0
+		if !takesConnections {
+			continue
 		}
+		if !server.Status.Inconclusive {
+			return false
+		}
+		unverified = true
 	}
+
 	return unverified
 }
 
@@ -137,17 +201,26 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	add := func(code spec.WarningCode, message, fix string) {
 		problems = append(problems, spec.Warning{Code: code, Object: object, Message: message, Fix: fix})
 	}
+
 	v, first := j.reference(name)
 	served := j.served(name)
-	if best, _ := j.strongest(v); len(j.Cluster) == 1 && best.role == ineligible && served.Verdict == No {
-		served.Verdict = Unknown // a director that this one does not know may have taken over
+	best, _ := j.strongest(v)
+	if len(j.Cluster) == 1 && best.role == ineligible && served.Verdict == No {
+		// A director that this one does not know may have taken over.
+		served.Verdict = Unknown
 	}
-	standby := j.canServe(j.Cluster[first], name).on(first)
+	verdict.Served = served.forAPI()
 	verdict.Path = j.servicePath(first, name)
-	verdict.Served, problems = served.forAPI(), notServed(object, served)
-	if served.Verdict == No && served.Reason == NotConfigured && !j.isIntendedFor(name, first, served.Director) {
+	problems = notServed(object, served)
+
+	// No apply adds a service to a holder on which it is not placed, so the usual fix does not help.
+	holderLacksService := served.Verdict == No && served.Reason == NotConfigured
+	if holderLacksService && !j.isIntendedFor(name, first, served.Director) {
 		problems[0].Fix = "unless the VIP moves within a minute, add " + served.Director + " to the virtual server's directors"
 	}
+
+	// While a host outside the cluster holds the VIP, the reference director is its standby.
+	standby := j.canServe(j.Cluster[first], name).on(first)
 	if served.Reason == HeldElsewhere && standby.Verdict == No {
 		problems = append(problems, notRedundant(object, standby))
 	}
@@ -159,23 +232,30 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 		problems = append(problems, w)
 	}
 
-	var redundant Answer
-	if slices.ContainsFunc(j.names(), func(d string) bool { return d != first && j.isIntendedFor(name, first, d) }) {
-		redundant = j.redundant(name)
+	isIntendedStandby := func(d string) bool { return d != first && j.isIntendedFor(name, first, d) }
+	if slices.ContainsFunc(j.names(), isIntendedStandby) {
+		redundant := j.redundant(name)
 		verdict.Redundant = new(redundant.forAPI())
-		if served.Verdict == Yes && redundant.Verdict != Yes && redundant.Reason != Unreachable {
+
+		lacksStandby := redundant.Verdict != Yes && redundant.Reason != Unreachable
+		if served.Verdict == Yes && lacksStandby {
 			problems = append(problems, notRedundant(object, redundant))
 		}
 	}
+
+	// A difference is reported only if the service has no other problem so far.
 	for _, d := range j.names() {
 		if difference := j.difference(name, first, d); difference != "" && problems == nil {
-			add(spec.WarningDirectorsDiffer, "director "+d+" differs: "+difference, fixFor(Answer{Reason: j.differenceReason(name, first, d)}))
+			fix := fixFor(Answer{Reason: j.differenceReason(name, first, d)})
+			add(spec.WarningDirectorsDiffer, "director "+d+" differs: "+difference, fix)
 		}
 	}
+
 	if address, detail := j.partialDrain(name); address != "" {
 		add(spec.WarningPartialDrain, detail, spec.FixByRunning("to drain it everywhere (or nowhere, with --undo), run",
 			fmt.Sprintf("lvs-agent drain --cluster %s %s", name, address)))
 	}
+
 	return verdict, problems
 }
 

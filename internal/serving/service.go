@@ -18,10 +18,15 @@ func CanServe(s *spec.Snapshot, name string) Answer {
 	if !ok {
 		return no(NotConfigured, "the virtual server does not exist")
 	}
+
 	p := poolOf(service)
 	for _, d := range s.Drift {
-		p.drifted = p.drifted || d.Name == name && (d.Kind == spec.KindVirtualServer || d.Kind == spec.KindRealServer)
+		affectsTable := d.Kind == spec.KindVirtualServer || d.Kind == spec.KindRealServer
+		if affectsTable && d.Name == name {
+			p.drifted = true
+		}
 	}
+
 	return p.judge(service.Spec, service.Status)
 }
 
@@ -29,7 +34,8 @@ func CanServe(s *spec.Snapshot, name string) Answer {
 func Service(v spec.VirtualServer, status spec.VirtualServerStatus) Answer {
 	var p pool
 	for address, server := range status.RealServers {
-		p.add(address, server.RealServerState, true) // a status does not show configured weights
+		// A status does not show configured weights, so every server counts as weighted.
+		p.add(address, server.RealServerState, true)
 	}
 	return p.judge(v, status.VirtualServerState)
 }
@@ -38,9 +44,16 @@ func unreachable() Answer { return unknown(Unreachable, "the agent is unreachabl
 
 // pool counts the real servers of a service.
 type pool struct {
-	total, serving, failing, paused, standby int
-	// unchecked includes servers that count as healthy until their first result, and absent does not.
-	unchecked, absent int
+	total int
+	// serving servers are healthy and have weight in the IPVS table.
+	serving int
+
+	// A server with a configured weight and no drain is in at most one of these. An unchecked one awaits its first result.
+	// The others are unhealthy: the check is paused, selects another database role, or fails.
+	unchecked, paused, standby, failing int
+	// absent counts the unchecked servers that are out of service until their first result.
+	absent int
+
 	// sample is the failing server that sorts first, and failure the reason of its check.
 	sample, failure string
 	// drifted means that the IPVS table is known to differ from what the agent wrote.
@@ -50,10 +63,14 @@ type pool struct {
 func poolOf(service spec.VirtualServerSnapshot) (p pool) {
 	for address, server := range service.RealServers {
 		absent := p.absent
-		if p.add(address, server.Status, server.Spec.Weight > 0); service.Status.Discovery.IsSettling(address) {
-			p.absent = absent // it is as new on the other directors
+		p.add(address, server.Status, server.Spec.Weight > 0)
+
+		// A server that was just discovered is equally new on the other directors, so it does not count against this one.
+		if service.Status.Discovery.IsSettling(address) {
+			p.absent = absent
 		}
 	}
+
 	return p
 }
 
@@ -62,10 +79,13 @@ func (p *pool) add(address string, s spec.RealServerState, weighted bool) {
 	if s.Healthy && s.Weight > 0 {
 		p.serving++
 	}
+
 	switch {
 	case s.Drain != nil || !weighted:
+		// The server is out of service on request, so its health does not matter.
 	case s.Phase() == spec.CheckPending:
-		if p.unchecked++; !s.Healthy {
+		p.unchecked++
+		if !s.Healthy {
 			p.absent++
 		}
 	case s.Healthy:
@@ -81,11 +101,16 @@ func (p *pool) add(address string, s spec.RealServerState, weighted bool) {
 	}
 }
 
+// judge returns whether the pool can serve its service.
 func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer {
 	// The weights of the listed servers do not show the table of a service that is on standby or staged.
-	standby := state.Standby != "" || !state.StagedUntil.IsZero()
+	weightsHidden := state.Standby != "" || !state.StagedUntil.IsZero()
+	hasHiddenWeight := weightsHidden && state.LiveWeight > 0
+	hasServer := p.serving > 0 || hasHiddenWeight
+
 	fallback, replaced := fallbackOf(v, state)
-	serves := !replaced && (p.serving > 0 || standby && state.LiveWeight > 0)
+	serves := hasServer && !replaced
+
 	switch {
 	case serves && state.NotForwarded != "":
 		return no(NotForwarded, state.NotForwarded)
@@ -95,9 +120,14 @@ func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer
 		return Answer{Verdict: Yes, Reason: BelowQuorum, Detail: p.shortage(v, state)}
 	case serves:
 		return yes()
+	}
+
+	// No healthy primary server takes the connections. A result that may still arrive comes before a definite failure.
+	switch {
 	case state.State == spec.ServiceDegraded:
 		return no(NotProgrammed, state.Reason)
-	case p.unchecked > 0, state.State == "": // a service has no state until the agent has applied it
+	case p.unchecked > 0, state.State == "":
+		// A service has no state until the agent has applied it.
 		return unknown(ChecksPending, "the first health checks have not finished")
 	case p.paused > 0:
 		return unknown(ChecksPaused, "health checks run only on the active director")
@@ -118,8 +148,11 @@ func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer
 
 // fallbackOf returns what takes connections instead of the healthy primary servers, if anything does.
 func fallbackOf(v spec.VirtualServer, state spec.VirtualServerState) (_ Answer, replaced bool) {
+	// A service on standby is judged by the table that it would get.
+	wouldUseSorryServer := state.Standby != "" && v.SorryServer != nil && state.State == spec.ServiceDown
+
 	switch {
-	case state.SorryServer, state.Standby != "" && v.SorryServer != nil && state.State == spec.ServiceDown:
+	case state.SorryServer, wouldUseSorryServer:
 		return no(SorryServer, "the sorry server takes all connections"), true
 	case state.FailingOpen:
 		return no(FailOpen, "the service fails open"), true
@@ -143,5 +176,7 @@ func (p *pool) shortage(v spec.VirtualServer, state spec.VirtualServerState) str
 	case state.LiveWeight == 0:
 		return "every real server is drained or has weight 0"
 	}
-	return fmt.Sprintf("the healthy real servers have weight %d, and the quorum needs %d", state.LiveWeight, v.Quorum.Weight+v.Quorum.Hysteresis)
+
+	quorum := v.Quorum.Weight + v.Quorum.Hysteresis
+	return fmt.Sprintf("the healthy real servers have weight %d, and the quorum needs %d", state.LiveWeight, quorum)
 }

@@ -25,12 +25,14 @@ const OwnService = ""
 
 // Shortfalls returns a function that judges a reachable director. Its calls share their work.
 func (c Cluster) Shortfalls() func(director string, vips []netip.Addr) Shortfall {
-	j, outdated := c.judge(CanServe), map[string]string{}
+	j := c.judge(CanServe)
+	outdated := map[string]string{}
 	for d, s := range c {
 		if s != nil {
 			outdated[d] = c.outdated(d)
 		}
 	}
+
 	return func(director string, vips []netip.Addr) Shortfall {
 		short := Shortfall{Services: map[string]Answer{}, Outdated: outdated[director]}
 		for _, other := range c.names() {
@@ -44,39 +46,66 @@ func (c Cluster) Shortfalls() func(director string, vips []netip.Addr) Shortfall
 	}
 }
 
-// addShortfall compares a director with another one. What only a stale director has may have been removed on purpose.
+// addShortfall adds what a director lacks for one VIP, compared with one other director.
 func (j *judge) addShortfall(short *Shortfall, director, other string, vip netip.Addr, otherIsStale bool) {
 	own, theirs := j.Cluster[director], j.Cluster[other]
-	// Hooks run only on the holder.
-	if here := claimOn(own, vip).service(); here.Verdict == No && here.Reason != spec.ReasonHookFails && claimOn(theirs, vip).service().Verdict != No {
-		short.Services[OwnService] = here
+
+	// Hooks run only on the holder, so counting their failures would make the result depend on who holds the VIP.
+	local := claimOn(own, vip).service()
+	failsLocally := local.Verdict == No && local.Reason != spec.ReasonHookFails
+	if failsLocally && claimOn(theirs, vip).service().Verdict != No {
+		short.Services[OwnService] = local
 	}
-	for _, name := range j.movingWith(spec.VirtualServer{Address: vip}) {
-		here, remote := own.VirtualServers[j.nameOn(own, name)], theirs.VirtualServers[j.nameOn(theirs, name)]
-		if can := j.canServe(own, name); can.Verdict != Yes && can.Reason != ChecksPaused && j.canServe(theirs, name).Verdict == Yes {
-			if wanted, fenced := compareServers(here, remote); !otherIsStale || wanted && !fenced {
-				can.Detail = "virtual server " + name + ": " + can.Detail
-				short.Services[name] = can
-				if can.Reason == NotConfigured && !theirs.OwnershipOf(spec.KindVirtualServer, j.nameOn(theirs, name)).BelongsOn(own) {
-					short.Excluded = append(short.Excluded, name)
-				}
+
+	for _, name := range j.servicesOn(vip) {
+		theirName := j.nameOn(theirs, name)
+		here, there := own.VirtualServers[j.nameOn(own, name)], theirs.VirtualServers[theirName]
+
+		why, lacks := j.lacks(director, other, name)
+		if lacks && otherIsStale {
+			// What only a stale director has may have been removed or fenced on purpose.
+			wanted, fenced := compareServers(here, there)
+			lacks = wanted && !fenced
+		}
+		if lacks {
+			short.Services[name] = why
+			if why.Reason == NotConfigured && !theirs.OwnershipOf(spec.KindVirtualServer, theirName).BelongsOn(own) {
+				short.Excluded = append(short.Excluded, name)
 			}
 		}
-		if server := missedDrain(here, remote); server != "" && short.Outdated == "" && !otherIsStale {
-			short.Outdated = fmt.Sprintf("it lacks the drain of real server %s/%s: run lvs-agent drain --cluster, with or without --undo", name, server)
+
+		if short.Outdated != "" || otherIsStale {
+			continue
+		}
+		if server := missedDrain(here, there); server != "" {
+			short.Outdated = fmt.Sprintf(
+				"it lacks the drain of real server %s/%s: run lvs-agent drain --cluster, with or without --undo", name, server)
 		}
 	}
 }
 
-// missedDrain returns a real server that gets clients here and is in maintenance there, or "".
+// lacks reports whether a director cannot serve a service that another one can, and why.
+func (j *judge) lacks(director, other, service string) (why Answer, lacks bool) {
+	why = j.canServe(j.Cluster[director], service)
+	if !why.preventsTakeover() || j.canServe(j.Cluster[other], service).Verdict != Yes {
+		return Answer{}, false
+	}
+
+	why.Detail = "virtual server " + service + ": " + why.Detail
+	return why, true
+}
+
+// missedDrain returns the first real server that gets clients here and is in maintenance there, or "".
 func missedDrain(here, there spec.VirtualServerSnapshot) (first string) {
 	for address, server := range there.RealServers {
-		own := here.RealServers[address]
-		if drain := server.Status.Drain; drain != nil && drain.Kind == spec.DrainMaintenance && own.Spec.Weight > 0 && own.Status.Drain == nil &&
-			(first == "" || address < first) {
+		if !inMaintenance(server) || !isEnabled(here.RealServers[address]) {
+			continue
+		}
+		if first == "" || address < first {
 			first = address
 		}
 	}
+
 	return first
 }
 
@@ -87,33 +116,62 @@ func (c Cluster) Fenced(director string) (keys []string) {
 		if other == director || c[other] == nil {
 			continue
 		}
-		for _, m := range own.Missed(c[other].RecordsFor(own)) {
-			name, only, _ := strings.Cut(m.Key, "/")
-			if m.Kind != spec.KindRealServer && m.Kind != spec.KindRealServerGroup && (m.Kind != spec.KindVirtualServer || !m.Deleted) {
-				continue
-			}
-			here, remote := own.VirtualServers[name], c[other].VirtualServers[name]
-			for address, server := range here.RealServers {
-				now := remote.RealServers[address].Spec
-				if (only == "" || only == address) && (here.Spec.Fences(server.Spec) || remote.Spec.Fences(server.Spec)) &&
-					(now.Weight == 0 && server.Spec.Weight > 0 || now.Backup && !server.Spec.Backup) {
-					keys = append(keys, name+"/"+address)
-				}
-			}
+		for _, change := range own.Missed(c[other].RecordsFor(own)) {
+			keys = append(keys, fencedBy(change, own, c[other])...)
 		}
 	}
+
 	slices.Sort(keys)
 	return slices.Compact(keys)
+}
+
+// fencedBy returns the fenced real servers of a stale director that a missed change has removed or demoted on a current one.
+func fencedBy(change spec.MissedChange, stale, current *spec.Snapshot) (keys []string) {
+	changesServers := change.Kind == spec.KindRealServer || change.Kind == spec.KindRealServerGroup
+	deletesService := change.Kind == spec.KindVirtualServer && change.Deleted
+	if !changesServers && !deletesService {
+		return nil
+	}
+
+	name, onlyServer, _ := strings.Cut(change.Key, "/")
+	here, there := stale.VirtualServers[name], current.VirtualServers[name]
+	for address, server := range here.RealServers {
+		affected := onlyServer == "" || onlyServer == address
+		if !affected {
+			continue
+		}
+		if !here.Spec.Fences(server.Spec) && !there.Spec.Fences(server.Spec) {
+			continue
+		}
+
+		// A deleted server has the zero spec, and therefore weight 0.
+		before, after := server.Spec, there.RealServers[address].Spec
+		removed := before.Weight > 0 && after.Weight == 0
+		demoted := !before.Backup && after.Backup
+		if removed || demoted {
+			keys = append(keys, name+"/"+address)
+		}
+	}
+
+	return keys
 }
 
 // Troubled returns a function that reports whether a director fails a service on a VIP that another director might serve.
 func Troubled(s *spec.Snapshot) func(vip netip.Addr) bool {
 	j := Cluster{"": s}.judge(CanServe)
+	fails := func(service string) bool {
+		switch can := CanServe(s, service); can.Reason {
+		case BelowQuorum:
+			return true
+		case NoServers, NoWeight:
+			// Removing and draining servers are explicit requests.
+			return false
+		default:
+			return can.Verdict == No
+		}
+	}
+
 	return func(vip netip.Addr) bool {
-		return claimOn(s, vip).service().Reason == NotForwarded ||
-			slices.ContainsFunc(j.movingWith(spec.VirtualServer{Address: vip}), func(name string) bool {
-				can := CanServe(s, name)
-				return can.Reason == BelowQuorum || can.Verdict == No && can.Reason != NoServers && can.Reason != NoWeight
-			})
+		return claimOn(s, vip).service().Reason == NotForwarded || slices.ContainsFunc(j.servicesOn(vip), fails)
 	}
 }

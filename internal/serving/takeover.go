@@ -11,11 +11,14 @@ import (
 // Lost returns a service on these VIPs that a takeover would stop or send to a fenced server, or "".
 func Lost(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 	for _, name := range ServicesOn(holder, vips) {
-		_, fenced := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name])
-		if can := CanServe(candidate, name); fenced || CanServe(holder, name).Verdict == Yes && can.Verdict != Yes && can.Reason != ChecksPaused {
+		if _, fenced := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name]); fenced {
+			return name
+		}
+		if CanServe(candidate, name).preventsTakeover() && CanServe(holder, name).Verdict == Yes {
 			return name
 		}
 	}
+
 	return ""
 }
 
@@ -25,12 +28,14 @@ func Rescued(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 	if Lost(holder, candidate, vips) != "" {
 		return ""
 	}
+
 	for _, name := range ServicesOn(holder, vips) {
 		current, _ := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name])
 		if current && CanServe(holder, name).Verdict == No && CanServe(candidate, name).Verdict == Yes {
 			return name
 		}
 	}
+
 	return ""
 }
 
@@ -41,18 +46,25 @@ func Unsettled(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 		if poolOf(here).absent > 0 {
 			return "the first health checks of virtual server " + name + " have not finished"
 		}
+
 		for _, address := range slices.Sorted(maps.Keys(here.RealServers)) {
 			own, other := here.RealServers[address].Status, remote.RealServers[address]
-			switch {
-			case own.Phase() == spec.CheckPaused:
-			case own.Healthy && own.Weight > 0 && own.Reason != "" && other.Status.Reason != "" && !passes(remote, other):
-				// With initial_state = "up", a server is in service from the candidate's start.
+			if own.Phase() == spec.CheckPaused {
+				continue
+			}
+
+			// With initial_state = "up", a server is in service from the candidate's start.
+			inServiceUnproven := own.Healthy && own.Weight > 0 && own.Reason != ""
+			if inServiceUnproven && other.Status.Reason != "" && !passes(remote, other) {
 				return "real server " + name + "/" + address + " is in service here, but has not passed its health check"
-			case own.IsTrouble() && passes(remote, other) && other.Status.Weight > 0:
+			}
+
+			if own.IsTrouble() && passes(remote, other) && other.Status.Weight > 0 {
 				return "real server " + name + "/" + address + " has not passed its health check here yet"
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -65,33 +77,55 @@ func Unchecked(s *spec.Snapshot, vips []netip.Addr) bool {
 func Proven(s *spec.Snapshot, name string) bool {
 	service := s.VirtualServers[name]
 	for _, server := range service.RealServers {
-		if server.Spec.Weight > 0 && server.Status.Drain == nil && passes(service, server) {
+		if isEnabled(server) && passes(service, server) {
 			return true
 		}
 	}
 	return false
 }
 
-// passes reports whether a server's latest check passed. Only a script that reports a weight gives a reason then.
-func passes(service spec.VirtualServerSnapshot, server spec.Object[spec.RealServer, spec.RealServerState]) bool {
+type realServer = spec.Object[spec.RealServer, spec.RealServerState]
+
+// isEnabled reports whether a server should get new connections while it is healthy. It is false for the zero value.
+func isEnabled(server realServer) bool {
+	return server.Spec.Weight > 0 && server.Status.Drain == nil
+}
+
+func inMaintenance(server realServer) bool {
+	return server.Status.Drain != nil && server.Status.Drain.Kind == spec.DrainMaintenance
+}
+
+// passes reports whether a server's latest check passed.
+func passes(service spec.VirtualServerSnapshot, server realServer) bool {
+	if !server.Status.Healthy {
+		return false
+	}
+
+	// Only a script that reports a weight gives a reason when it passes.
 	check := service.Spec.Resolve(server.Spec).HealthCheck
-	return server.Status.Healthy && (server.Status.Reason == "" || check != nil && check.Script != nil && check.Script.DynamicWeight)
+	reportsWeight := check != nil && check.Script != nil && check.Script.DynamicWeight
+	return server.Status.Reason == "" || reportsWeight
 }
 
 // compareServers examines the servers that the candidate would use. current reports whether the holder's configuration
 // gives traffic to one of them, and fenced whether it may have fenced one.
 func compareServers(holder, candidate spec.VirtualServerSnapshot) (current, fenced bool) {
 	for address, server := range candidate.RealServers {
-		if !server.Status.Healthy || server.Status.Drain != nil || server.Spec.Weight == 0 {
+		if !server.Status.Healthy || !isEnabled(server) {
 			continue
 		}
+
 		there := holder.RealServers[address]
-		wanted := there.Spec.Weight > 0 && there.Status.Drain == nil
+		wanted := isEnabled(there)
 		current = current || wanted
+
+		// Any change to a fenced server or to its service may have demoted the server.
 		if holder.Spec.Fences(there.Spec) || candidate.Spec.Fences(server.Spec) {
-			fenced = fenced || !wanted || there.ETag != server.ETag || holder.ETag != candidate.ETag
+			changed := there.ETag != server.ETag || holder.ETag != candidate.ETag
+			fenced = fenced || !wanted || changed
 		}
 	}
+
 	return current, fenced
 }
 
@@ -99,7 +133,7 @@ func compareServers(holder, candidate spec.VirtualServerSnapshot) (current, fenc
 func ServicesOn(s *spec.Snapshot, vips []netip.Addr) (names []string) {
 	j := Cluster{"": s}.judge(CanServe)
 	for _, vip := range vips {
-		names = append(names, j.movingWith(spec.VirtualServer{Address: vip})...)
+		names = append(names, j.servicesOn(vip)...)
 	}
 	return names
 }

@@ -12,12 +12,12 @@ import (
 type role int
 
 const (
-	unmanaged role = iota
-	ineligible
-	waiting
-	backup
-	lastResort
-	holder
+	unmanaged  role = iota // no VRRP instance or anycast address has the VIP
+	ineligible             // in fault, or withdrawn
+	waiting                // starting, or held back
+	backup                 // a VRRP backup that would take over
+	lastResort             // announces a demoted route
+	holder                 // active, or announces a normal route
 )
 
 // claim is a role with its explanation.
@@ -32,7 +32,8 @@ func (c claim) carries() bool { return c.role >= lastResort }
 
 // or returns the stronger claim. Ties are broken by text, so that map order does not show.
 func (c claim) or(other claim) claim {
-	if other.role > c.role || other.role == c.role && other.detail < c.detail {
+	winsTie := other.role == c.role && other.detail < c.detail
+	if other.role > c.role || winsTie {
 		return other
 	}
 	return c
@@ -58,7 +59,8 @@ func Carries(s *spec.Snapshot, name string) bool {
 	return ok && claimFor(s, service.Spec).carries()
 }
 
-// claimFor returns a director's claim on the traffic of a service.
+// claimFor returns a director's claim on the traffic of a service. The instance that the service follows counts only if
+// the director does not manage the service's own VIP.
 func claimFor(s *spec.Snapshot, v spec.VirtualServer) claim {
 	if s != nil && v.Follow != "" && !Manages(s, v.Address) {
 		if instance, ok := s.VRRPInstances[v.Follow]; ok {
@@ -73,6 +75,7 @@ func claimOn(s *spec.Snapshot, vip netip.Addr) (c claim) {
 	if s == nil {
 		return c
 	}
+
 	for name, instance := range s.VRRPInstances {
 		if !vip.IsValid() || includes(instance.Spec, vip) {
 			c = c.or(instanceClaim(name, instance.Status))
@@ -83,6 +86,7 @@ func claimOn(s *spec.Snapshot, vip netip.Addr) (c claim) {
 			c = c.or(anycastClaim(name, anycast.Status))
 		}
 	}
+
 	return c
 }
 
@@ -115,6 +119,7 @@ func anycastClaim(name string, s spec.AnycastAddressState) claim {
 	case s.Waits:
 		c.role = waiting
 	}
+
 	c.detail = fmt.Sprintf("anycast address %s: %s", name, s.Summary())
 	return c
 }

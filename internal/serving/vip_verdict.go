@@ -53,37 +53,47 @@ func (j *judge) reportVIP(object spec.Subject, problemsOf func(service string) [
 	if len(v.members) == 0 {
 		return VIPVerdict{Served: no(NotConfigured, "no director has it")}
 	}
+
 	verdict = v.judge()
 	if verdict.Problems == nil && verdict.Advice == nil {
 		return verdict
 	}
+
 	var reported []spec.WarningCode
 	for _, address := range v.addresses {
-		for _, service := range j.movingWith(spec.VirtualServer{Address: address}) {
+		for _, service := range j.servicesOn(address) {
 			reported = append(reported, problemsOf(service)...)
 		}
 	}
+
 	isReported := func(w spec.Warning) bool { return slices.Contains(reported, w.Code) }
-	verdict.Problems, verdict.Advice = slices.DeleteFunc(verdict.Problems, isReported), slices.DeleteFunc(verdict.Advice, isReported)
+	verdict.Problems = slices.DeleteFunc(verdict.Problems, isReported)
+	verdict.Advice = slices.DeleteFunc(verdict.Advice, isReported)
 	return verdict
 }
 
+// vipOf finds an object on all directors. The first director that has it under this name is the reference.
 func (c Cluster) vipOf(object spec.Subject) vip {
 	v := vip{Cluster: c, subject: object}
 	reference := slices.IndexFunc(c.names(), func(d string) bool { return c[d] != nil && has(c[d], object) })
 	if reference < 0 {
 		return v
 	}
+
 	s := c[c.names()[reference]]
-	if v.addresses = s.AnycastAddresses[object.Name].Spec.Addresses; object.Kind == spec.KindVRRPInstance {
+	if object.Kind == spec.KindVRRPInstance {
 		v.addresses = s.VRRPInstances[object.Name].Spec.VIPs()
+	} else {
+		v.addresses = s.AnycastAddresses[object.Name].Spec.Addresses
 	}
+
 	for _, d := range slices.Concat(c.names()[reference:], c.names()[:reference]) {
 		if m, found := v.memberOn(c[d], s); found {
 			m.director = d
 			v.members = append(v.members, m)
 		}
 	}
+
 	return v
 }
 
@@ -101,24 +111,37 @@ func (v vip) memberOn(s, reference *spec.Snapshot) (_ member, found bool) {
 	if s == nil {
 		return member{}, false
 	}
-	shares := func(addresses []netip.Addr) bool {
-		return slices.ContainsFunc(addresses, func(a netip.Addr) bool { return !a.IsLinkLocalUnicast() && slices.Contains(v.addresses, a) })
-	}
+
 	if v.subject.Kind == spec.KindAnycastAddress {
-		name, found := lookUp(s.AnycastAddresses, v.subject.Name, func(a spec.AnycastAddress, named bool) bool { return named || shares(a.Addresses) })
+		name, found := lookUp(s.AnycastAddresses, v.subject.Name, func(a spec.AnycastAddress, named bool) bool {
+			return named || v.sharesAddress(a.Addresses)
+		})
 		a := s.AnycastAddresses[name]
 		return member{claim: anycastClaim(name, a.Status), scripts: a.Spec.TrackScripts}, found
 	}
+
 	id := reference.VRRPInstances[v.subject.Name].Spec.VirtualRouterID
 	name, found := lookUp(s.VRRPInstances, v.subject.Name, func(i spec.VRRPInstance, named bool) bool {
-		return named && i.VirtualRouterID == id || shares(i.VIPs()) // two pairs may each have an instance of one name
+		// The name is not enough, because two pairs of directors may each have an instance of that name.
+		sameInstance := named && i.VirtualRouterID == id
+		return sameInstance || v.sharesAddress(i.VIPs())
 	})
+
 	i := s.VRRPInstances[name]
 	m := member{claim: instanceClaim(name, i.Status), path: i.Status.Path, scripts: slices.Sorted(maps.Keys(i.Spec.TrackScripts))}
 	if i.Status.State == spec.InstanceBackup {
-		m.activeRouter, _ = netip.ParseAddr(i.Status.ActiveRouter) // empty before the first advert
+		// The address is empty, and stays invalid, before the first advert.
+		m.activeRouter, _ = netip.ParseAddr(i.Status.ActiveRouter)
 	}
+
 	return m, found
+}
+
+// sharesAddress reports whether the VIP has one of some addresses. Link-local ones are not unique, so they do not count.
+func (v vip) sharesAddress(addresses []netip.Addr) bool {
+	return slices.ContainsFunc(addresses, func(a netip.Addr) bool {
+		return !a.IsLinkLocalUnicast() && slices.Contains(v.addresses, a)
+	})
 }
 
 // lookUp returns the object of a name if it matches, and otherwise the first other one that does.
@@ -126,6 +149,7 @@ func lookUp[Spec, State any](all map[string]spec.Object[Spec, State], name strin
 	if o, exists := all[name]; exists && matches(o.Spec, true) {
 		return name, true
 	}
+
 	for _, other := range slices.Sorted(maps.Keys(all)) {
 		if matches(all[other].Spec, false) {
 			return other, true
@@ -148,35 +172,48 @@ func (v vip) strongestMembers() []member {
 	return slices.DeleteFunc(slices.Clone(v.members), func(m member) bool { return m.role != best.role })
 }
 
+// served returns the worst answer among the holders and their witnesses.
 func (v vip) served() Answer {
 	strongest := v.strongestMembers()
 	best := strongest[0]
 	if !best.carries() {
 		return v.withoutHolder(best)
 	}
-	answer, holders := yes(), []string{}
+
+	answer := yes()
+	var holders []string
 	for _, m := range strongest {
-		answer, holders = answer.and(m.service().on(m.director)).and(witnessed(m.path, m.director)), append(holders, m.director)
+		answer = answer.and(m.service().on(m.director))
+		answer = answer.and(witnessed(m.path, m.director))
+		holders = append(holders, m.director)
 	}
-	if slices.Sort(holders); len(holders) > 1 && v.subject.Kind == spec.KindVRRPInstance {
+
+	// Only an anycast address may have several holders.
+	if len(holders) > 1 && v.subject.Kind == spec.KindVRRPInstance {
+		slices.Sort(holders)
 		return no(TwoHolders, "it is active on "+spec.FirstFew(holders))
 	}
 	return answer
 }
 
+// withoutHolder judges a VIP that no reachable director holds. It returns No only if no other host may hold it.
 func (v vip) withoutHolder(best member) Answer {
 	if missing := v.Unreachable(); len(missing) > 0 {
 		return unreachable().on(missing[0])
 	}
+
 	for _, m := range v.members {
 		if m.activeRouter.IsValid() && !v.isDirector(m.activeRouter) {
 			return unknown(HeldElsewhere, m.detail+", and the active router is not a known director").on(m.director)
 		}
 	}
+
 	switch {
-	case best.role != ineligible: // an election is under way
+	case best.role != ineligible:
+		// An election is in progress.
 		return unknown(HolderUnknown, best.detail).on(best.director)
-	case len(v.Cluster) == 1: // a director that this one does not know may have taken over
+	case len(v.Cluster) == 1:
+		// A director that this one does not know may have taken over.
 		return unknown(HeldElsewhere, best.detail+", and no other director is known").on(best.director)
 	}
 	return no(NoHolder, best.detail).on(best.director)
@@ -192,34 +229,44 @@ func (v vip) redundant() (best Answer) {
 	rank := map[Verdict]int{No: 1, Unknown: 2, Yes: 3}
 	holder := v.strongestMembers()[0].director
 	placement := v.Cluster[v.members[0].director].OwnershipOf(v.subject.Kind, v.subject.Name)
+
 	for _, d := range v.names() {
 		var answer Answer
 		switch i := slices.IndexFunc(v.members, func(m member) bool { return m.director == d }); {
 		case d == holder:
+			continue
 		case i >= 0:
 			answer = v.couldServe(v.members[i])
 		case !placement.BelongsOn(v.Cluster[d]):
+			continue
 		case v.Cluster[d] == nil:
 			answer = unreachable().on(d)
 		case placement.Directors != "":
+			// Only a recorded placement proves that the director should have the VIP.
 			answer = no(NotConfigured, "it lacks the "+v.subject.String()).on(d)
 		}
+
 		if rank[answer.Verdict] > rank[best.Verdict] {
 			best = answer
 		}
 	}
+
 	return best
 }
 
 // couldServe judges a director that does not hold the VIP, or is one of several that announce it.
 func (v vip) couldServe(m member) Answer {
-	service := m.service().on(m.director)
-	switch outdated := v.outdated(m.director); {
-	case outdated != "":
+	if outdated := v.outdated(m.director); outdated != "" {
 		return no(Stale, outdated).on(m.director)
+	}
+
+	service := m.service().on(m.director)
+	switch {
 	case service.Reason == Standby:
+		// A standby database can be promoted, so the VIP is redundant.
 		service.Verdict = Yes
 	case service.Verdict != Yes:
+		return service
 	case m.role == ineligible, m.role == lastResort:
 		return no(Ineligible, m.detail).on(m.director)
 	case m.role == waiting:
@@ -234,15 +281,22 @@ func (v vip) judge() VIPVerdict {
 	if w, found := v.multiplePrimaries(); found {
 		verdict.Problems = append(verdict.Problems, w)
 	}
+
 	switch redundant := verdict.Redundant; {
 	case redundant.Verdict == "":
+		// Only one director should have the VIP.
 	case verdict.Served.Verdict != Yes:
 		verdict.Redundant = verdict.Served
 	case redundant.Verdict == No:
 		verdict.Problems = append(verdict.Problems, notRedundant(v.subject, redundant))
 	case redundant.Reason == TrackerUnproven:
-		verdict.Advice = spec.Warnings{{Code: spec.WarningNotRedundant, Object: v.subject, Message: "it may not be redundant: " + redundant.String(),
-			Fix: "set proves_service on the tracker: true if that director cannot serve now, or false if the tracker only selects a role"}}
+		verdict.Advice = spec.Warnings{{
+			Code:    spec.WarningNotRedundant,
+			Object:  v.subject,
+			Message: "it may not be redundant: " + redundant.String(),
+			Fix:     "set proves_service on the tracker: true if that director cannot serve now, or false if the tracker only selects a role",
+		}}
 	}
+
 	return verdict
 }
