@@ -25,8 +25,12 @@ func losePriority(s *spec.Snapshot) {
 	editInstance(s, func(v *instanceObject) { v.Status.EffectivePriority -= 60 })
 }
 
-func setServer(s *spec.Snapshot, address string, weight int, state *spec.RealServerState) {
-	s.VirtualServers["shop"].RealServers[address] = spec.NewObject(spec.RealServer{Weight: weight}, *state)
+func setServer(s *spec.Snapshot, address string, state *spec.RealServerState) {
+	s.VirtualServers["shop"].RealServers[address] = spec.NewObject(spec.RealServer{Weight: 1}, *state)
+}
+
+func setServerWithoutWeight(s *spec.Snapshot, address string, state *spec.RealServerState) {
+	s.VirtualServers["shop"].RealServers[address] = spec.NewObject(spec.RealServer{Weight: 0}, *state)
 }
 
 func sourcesOf(own, other *spec.Snapshot, connections connsync.State) Sources {
@@ -88,24 +92,24 @@ func TestStaleDirectorTakesOverOnlyFromAFailingHolder(t *testing.T) {
 			editInstance(holder, func(v *instanceObject) { v.Spec.SyncGroup = "both" })
 			holder.VRRPInstances["inside"] = instanceObject{Spec: spec.VRRPInstance{Priority: 40, SyncGroup: "both"}}
 		}, never},
-		"holder cannot reach the servers": {func(_, holder *spec.Snapshot) { setServer(holder, first, 1, failing) }, recovery},
+		"holder cannot reach the servers": {func(_, holder *spec.Snapshot) { setServer(holder, first, failing) }, recovery},
 		"anycast holder cannot reach the servers": {func(own, holder *spec.Snapshot) {
 			announcing(own)
-			setServer(announcing(holder), first, 1, failing)
+			setServer(announcing(holder), first, failing)
 		}, recovery},
-		"server has weight 0 on purpose": {func(_, holder *spec.Snapshot) { setServer(holder, first, 0, failing) }, never},
+		"server has weight 0 on purpose": {func(_, holder *spec.Snapshot) { setServerWithoutWeight(holder, first, failing) }, never},
 		"service was destroyed":          {func(_, holder *spec.Snapshot) { holder.VirtualServers = nil }, never},
 		"takeover would lose another service": {func(_, holder *spec.Snapshot) {
-			setServer(holder, first, 1, failing)
-			holder.VirtualServers["api"] = director(spec.InstanceActive, 100, 0, healthy).VirtualServers["shop"]
+			setServer(holder, first, failing)
+			holder.VirtualServers["api"] = director(setup{state: spec.InstanceActive, priority: 100, server: healthy}).VirtualServers["shop"]
 		}, never},
 		"takeover would use a fenced server": {func(own, holder *spec.Snapshot) {
-			setServer(holder, first, 1, failing)
+			setServer(holder, first, failing)
 			fenced := spec.RealServer{Weight: 1, OnFailure: "remove", DrainTimeout: new(spec.Duration)}
 			own.VirtualServers["shop"].RealServers[second] = spec.NewObject(fenced, *healthy)
 		}, never},
 	} {
-		own, holder := director(spec.InstanceBackup, 150, -60, healthy), director(spec.InstanceActive, 100, -60, healthy)
+		own, holder := director(setup{state: spec.InstanceBackup, priority: 150, trackerWeight: -60, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, trackerWeight: -60, server: healthy})
 		c.change(own, holder)
 		holder.MissedChanges = missedUpdate("d1", own)
 		if got := admittedAfter(t, sourcesOf(own, holder, connsync.State{})); got != c.waits {
@@ -123,7 +127,7 @@ func TestStaleDirectorTakesOverOnlyFromAFailingHolder(t *testing.T) {
 
 func TestBlockedSyncDoesNotWaitForeverForAnUnreadableHolder(t *testing.T) {
 	t.Parallel()
-	own := director(spec.InstanceBackup, 150, 0, healthy)
+	own := director(setup{state: spec.InstanceBackup, priority: 150, server: healthy})
 	if got := admittedAfter(t, sourcesOf(own, nil, connsync.State{BlockedIn: true})); got != maxUncertain {
 		t.Errorf("waits for %s, want %s", got, maxUncertain)
 	}
@@ -131,7 +135,7 @@ func TestBlockedSyncDoesNotWaitForeverForAnUnreadableHolder(t *testing.T) {
 
 func TestInstanceIsHeldUntilItReceivesAdverts(t *testing.T) {
 	t.Parallel()
-	own, holder := director(spec.InstanceBackup, 150, 0, nil), director(spec.InstanceActive, 100, 0, nil)
+	own, holder := director(setup{state: spec.InstanceBackup, priority: 150}), director(setup{state: spec.InstanceActive, priority: 100})
 	editInstance(holder, func(v *instanceObject) { v.Spec.Interface, v.Status.ActiveRouter = "ens3", "192.0.2.12" })
 	missed := []spec.MissedChange{{Director: "d1", Kind: spec.KindVRRPInstance, Key: "web", ETag: own.ETagOf(spec.KindVRRPInstance, "web")}}
 	m := &Monitor{Sources: sourcesOf(own, holder, connsync.State{})}
@@ -156,7 +160,7 @@ func TestAnycastFailoverAbandonsNothing(t *testing.T) {
 	t.Parallel()
 	const advertised, lastResort, withdrawn = spec.AnycastAdvertised, spec.AnycastLastResort, spec.AnycastWithdrawn
 	in := func(state spec.AnycastState, failover bool, server *spec.RealServerState) *spec.Snapshot {
-		s := announcing(director(spec.InstanceActive, 0, 0, server))
+		s := announcing(director(setup{state: spec.InstanceActive, server: server}))
 		a := s.AnycastAddresses["web"]
 		a.Status = spec.AnycastAddressState{State: state, Failover: failover, Reason: "so"}
 		s.AnycastAddresses["web"] = a

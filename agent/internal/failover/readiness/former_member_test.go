@@ -32,7 +32,7 @@ func TestMonitorHoldsAStartingDirectorThatIsNoLongerAUnicastPeer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				own := unicast(backupDirector(100, healthy), "192.0.2.11", "192.0.2.12")
-				other := unicast(director(c.otherState, 150, 0, healthy), "192.0.2.12", c.otherPeer)
+				other := unicast(director(setup{state: c.otherState, priority: 150, server: healthy}), "192.0.2.12", c.otherPeer)
 				var held atomic.Bool
 				m := &Monitor{
 					Sources:  sourcesOf(own, other, connsync.State{}),

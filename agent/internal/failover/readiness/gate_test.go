@@ -27,7 +27,7 @@ func TestPreemptionWaitsForAHandoverOnlyIfTheWholeGroupIsReady(t *testing.T) {
 		"holder has lost priority":    {"g", healthy, 150, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			own, holder := director(spec.InstanceBackup, 150, 0, c.server), director(spec.InstanceActive, c.holderPriority, 0, healthy)
+			own, holder := director(setup{state: spec.InstanceBackup, priority: 150, server: c.server}), director(setup{state: spec.InstanceActive, priority: c.holderPriority, server: healthy})
 			for _, s := range []*spec.Snapshot{own, holder} {
 				editInstance(s, func(v *instanceObject) { v.Spec.SyncGroup = c.group })
 				inside := s.VRRPInstances["web"]
@@ -95,7 +95,7 @@ func TestOnlyWhatSharesTheVIPDelaysADirector(t *testing.T) {
 			announcing(other).MissedChanges = missedUpdate("d1", announcing(own))
 		}, 0},
 	} {
-		own, other := director(spec.InstanceBackup, 150, -60, failing), director(spec.InstanceActive, 100, -60, healthy)
+		own, other := director(setup{state: spec.InstanceBackup, priority: 150, trackerWeight: -60, server: failing}), director(setup{state: spec.InstanceActive, priority: 100, trackerWeight: -60, server: healthy})
 		c.change(own, other)
 		if got := admittedAfter(t, sourcesOf(own, other, connsync.State{})); got != c.waits {
 			t.Errorf("%s: waits for %s, want %s", name, got, c.waits)
@@ -106,13 +106,13 @@ func TestOnlyWhatSharesTheVIPDelaysADirector(t *testing.T) {
 func TestThirdAnycastDirectorExcusesNoStaleOne(t *testing.T) {
 	t.Parallel()
 	holder := func(server *spec.RealServerState) *spec.Snapshot {
-		return announcing(director(spec.InstanceActive, 0, 0, server))
+		return announcing(director(setup{state: spec.InstanceActive, server: server}))
 	}
 	for name, others := range map[string]serving.Cluster{
 		"unreachable": {"d2": holder(healthy), "d3": nil},
 		"failing":     {"d2": holder(failing), "d3": holder(healthy)},
 	} {
-		own := announcing(director(spec.InstanceBackup, 0, 0, healthy))
+		own := announcing(director(setup{state: spec.InstanceBackup, server: healthy}))
 		others["d2"].MissedChanges = missedUpdate("d1", own)
 		sources := sourcesOf(own, nil, connsync.State{})
 		sources.Others = func(context.Context) serving.Cluster { return others }
@@ -125,13 +125,13 @@ func TestThirdAnycastDirectorExcusesNoStaleOne(t *testing.T) {
 func TestPeerInAnotherSyncGroupIsNotSilent(t *testing.T) {
 	t.Parallel()
 	for offset, want := range []string{"d2", ""} {
-		own, peer := director(spec.InstanceBackup, 150, 0, nil), director(spec.InstanceActive, 100, 0, nil)
+		own, peer := director(setup{state: spec.InstanceBackup, priority: 150}), director(setup{state: spec.InstanceActive, priority: 100})
 		for _, s := range []*spec.Snapshot{own, peer} {
 			s.IPVSSettings = new(spec.NewObject(spec.IPVSSettings{ConnectionSync: new(spec.DefaultConnectionSync())}, spec.IPVSSettingsState{}))
 			s.MissedChanges = []spec.MissedChange{}
 		}
 		peer.IPVSSettings.Spec.ConnectionSync.Port += offset
-		if got := sourcesOf(own, peer, connsync.State{Alone: true}).facts(t.Context()).silentPeer(); got != want {
+		if got := sourcesOf(own, peer, connsync.State{Alone: true}).facts(t.Context()).silentPartner(); got != want {
 			t.Errorf("with ports %d apart, %q is silent", offset, got)
 		}
 	}

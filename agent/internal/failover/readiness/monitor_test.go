@@ -18,7 +18,7 @@ func TestMonitorHoldsABackupUntilAnExpectedAdvertArrives(t *testing.T) {
 		var adverts atomic.Uint64
 		var held atomic.Bool
 		m := &Monitor{
-			Sources:  sourcesOf(backupDirector(100, healthy), director(spec.InstanceActive, 150, 0, healthy), connsync.State{}),
+			Sources:  sourcesOf(backupDirector(100, healthy), director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), connsync.State{}),
 			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
 			Hold: func(string, time.Duration) { held.Store(true) }, Received: func(string) uint64 { return adverts.Load() },
 		}
@@ -86,7 +86,7 @@ func TestMissedChangeOfAServiceCoversOnlyItsServers(t *testing.T) {
 
 func TestMonitorAlertsTheHolderToAFirstResponseAndToMissedChanges(t *testing.T) {
 	t.Parallel()
-	own, current, ahead := director(spec.InstanceActive, 150, 0, healthy), backupDirector(100, healthy), backupDirector(100, healthy)
+	own, current, ahead := director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), backupDirector(100, healthy), backupDirector(100, healthy)
 	ahead.MissedChanges = missedUpdate("d1", own)
 	m := &Monitor{Sources: sourcesOf(own, nil, connsync.State{}), unqueried: spec.Partners{"d2": "there"}}
 	for i, step := range []struct {
@@ -110,7 +110,7 @@ func TestMonitorRenewsItsHoldsWhileTheDiskIsStalled(t *testing.T) {
 		own.MissedChanges = []spec.MissedChange{{Director: "retired", Kind: spec.KindCheckScript, Key: "gone", Deleted: true}}
 		var holds, writes atomic.Int64
 		m := &Monitor{
-			Sources:  sourcesOf(own, director(spec.InstanceActive, 150, 0, healthy), connsync.State{}),
+			Sources:  sourcesOf(own, director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), connsync.State{}),
 			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return true },
 			Hold: func(string, time.Duration) { holds.Add(1) }, Unauthenticated: func() []string { return []string{"web"} },
 			Forget: func([]spec.MissedChange) { writes.Add(1); <-t.Context().Done() },

@@ -37,7 +37,7 @@ func TestHolderYieldsForAServiceThatIsPlacedOnTheBackup(t *testing.T) {
 			holder.VirtualServers = map[string]spec.VirtualServerSnapshot{"api": api}
 		}, false},
 	} {
-		holder, backup := director(spec.InstanceActive, 150, -60, nil), backupDirector(100, c.server)
+		holder, backup := director(setup{state: spec.InstanceActive, priority: 150, trackerWeight: -60}), backupDirector(100, c.server)
 		holder.Partners = spec.Partners{"backup": "there"}
 		backup.Ownerships = spec.OwnershipReports{shopKey: {"": {Ownership: spec.Ownership{Directors: c.placement}}}}
 		if c.change != nil {

@@ -26,7 +26,7 @@ func TestHolderReviewsSoonerAfterAnElectionAndConfirmsEachMove(t *testing.T) {
 		"the other has just failed": {failing, healthy, time.Hour, false, maxPoll},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			own := director(spec.InstanceActive, 150, 0, c.server)
+			own := director(setup{state: spec.InstanceActive, priority: 150, server: c.server})
 			h := &Yielder{
 				Gate:      New(Config{Sources: sourcesOf(own, backupDirector(100, failing), connsync.State{})}),
 				Polled:    sourcesOf(own, backupDirector(100, c.polled), connsync.State{}),
@@ -54,7 +54,7 @@ func TestYieldedAddressWaitsOnlyWhileAnotherDirectorAnnounces(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			waits := !want
 			g := New(Config{
-				Sources:   sourcesOf(announcing(backupDirector(100, healthy)), announcing(director(other, 100, 0, healthy)), connsync.State{}),
+				Sources:   sourcesOf(announcing(backupDirector(100, healthy)), announcing(director(setup{state: other, priority: 100, server: healthy})), connsync.State{}),
 				Instances: Candidates{Waiting: func() map[string]time.Duration { return nil }},
 				Addresses: Candidates{
 					Waiting:      func() map[string]time.Duration { return map[string]time.Duration{"web": time.Minute} },

@@ -22,13 +22,13 @@ func randomDirector(random *rand.Rand, name string) *spec.Snapshot {
 		if random.IntN(3) == 0 {
 			state.Drain = &spec.DrainState{Kind: spec.DrainMaintenance}
 		}
-		setServer(s, "192.0.2.22:80", 1, &state)
+		setServer(s, "192.0.2.22:80", &state)
 	}
 	return s
 }
 
 func backupDirector(priority int, server *spec.RealServerState) *spec.Snapshot {
-	s := director(spec.InstanceBackup, priority, -60, server)
+	s := director(setup{state: spec.InstanceBackup, priority: priority, trackerWeight: -60, server: server})
 	editInstance(s, func(v *instanceObject) { v.Status.Reason, v.Spec.Preempt = "", true })
 	return s
 }
@@ -75,9 +75,9 @@ func TestRankingDependsNeitherOnTheHolderNorOnWhoComputesIt(t *testing.T) {
 
 func TestDirectorThatMissedADrainDoesNotPreempt(t *testing.T) {
 	t.Parallel()
-	own, holder := director(spec.InstanceBackup, 150, 0, healthy), director(spec.InstanceActive, 100, 0, healthy)
-	setServer(own, "192.0.2.22:80", 1, healthy)
-	setServer(holder, "192.0.2.22:80", 1, &spec.RealServerState{Healthy: true, Drain: &spec.DrainState{Kind: spec.DrainMaintenance}})
+	own, holder := director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy})
+	setServer(own, "192.0.2.22:80", healthy)
+	setServer(holder, "192.0.2.22:80", &spec.RealServerState{Healthy: true, Drain: &spec.DrainState{Kind: spec.DrainMaintenance}})
 	if got := admittedAfter(t, sourcesOf(own, holder, connsync.State{})); got != never {
 		t.Errorf("it preempts after %s", got)
 	}
@@ -85,7 +85,7 @@ func TestDirectorThatMissedADrainDoesNotPreempt(t *testing.T) {
 
 func TestServiceThatWasDestroyedIsNoReasonToKeepAStaleHolder(t *testing.T) {
 	t.Parallel()
-	own, holder := director(spec.InstanceBackup, 150, 0, nil), director(spec.InstanceActive, 100, 0, healthy)
+	own, holder := director(setup{state: spec.InstanceBackup, priority: 150}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy})
 	own.MissedChanges = []spec.MissedChange{{Director: "d2", Kind: spec.KindVirtualServer, Key: "shop", Deleted: true, ETag: holder.ETagOf(spec.KindVirtualServer, "shop")}}
 	if got := admittedAfter(t, sourcesOf(own, holder, connsync.State{})); got != 0 {
 		t.Errorf("the current director waits for %s", got)
@@ -94,8 +94,8 @@ func TestServiceThatWasDestroyedIsNoReasonToKeepAStaleHolder(t *testing.T) {
 
 func TestAnnouncementWaitsForTheSlowestCheckWithoutFacts(t *testing.T) {
 	t.Parallel()
-	own := announcing(director(spec.InstanceBackup, 0, 0, healthy))
-	setServer(own, "192.0.2.22:80", 1, pending)
+	own := announcing(director(setup{state: spec.InstanceBackup, server: healthy}))
+	setServer(own, "192.0.2.22:80", pending)
 	for name, others := range map[string]serving.Cluster{"unreachable": {"d2": nil}, "unknown": {}} {
 		f := facts{own: own, others: others, sinceFilled: maxBusy}
 		if early, late := f.announcementObstacle("web", maxUncertain-1), f.announcementObstacle("web", maxUncertain); early == "" || late != "" {

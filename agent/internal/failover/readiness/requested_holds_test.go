@@ -19,7 +19,9 @@ func (h *fakeHold) EndHold(string)   { h.ended.Store(true) }
 
 func TestRequestedHoldEndsOnlyIfNoDirectorIsLeftToServe(t *testing.T) {
 	t.Parallel()
-	changed := func(state spec.InstanceState) *spec.Snapshot { return director(state, 150, 0, healthy) }
+	changed := func(state spec.InstanceState) *spec.Snapshot {
+		return director(setup{state: state, priority: 150, server: healthy})
+	}
 	unchanged := func(state spec.InstanceState) *spec.Snapshot {
 		s := changed(state)
 		editInstance(s, func(v *instanceObject) { v.Spec.VirtualRouterID = 50 })

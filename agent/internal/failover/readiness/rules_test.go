@@ -23,22 +23,30 @@ var (
 	paused  = &spec.RealServerState{Healthy: true, Weight: 1, Reason: spec.NotCheckedHere}
 )
 
-// director has the instance web, and a service on its VIP with one server unless that is nil. A failed check takes 16 s
-// to recover.
-func director(state spec.InstanceState, priority, trackerWeight int, server *spec.RealServerState) *spec.Snapshot {
+// setup describes a director with the instance web.
+type setup struct {
+	state         spec.InstanceState
+	priority      int
+	trackerWeight int
+	// server is the only real server of the service shop. If it is nil, the director lacks the service.
+	server *spec.RealServerState
+}
+
+// director returns the snapshot of a setup. A failed check takes 16 s to recover.
+func director(d setup) *spec.Snapshot {
 	vip := netip.MustParsePrefix("192.0.2.100/24")
 	s := &spec.Snapshot{VRRPInstances: map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{"web": {
-		Spec: spec.VRRPInstance{VirtualRouterID: 51, Priority: priority, VirtualAddresses: []netip.Prefix{vip},
-			TrackScripts: map[string]spec.Track{"probe": {Weight: trackerWeight}}},
-		Status: spec.VRRPInstanceState{State: state, EffectivePriority: priority, Reason: "an earlier answer"},
+		Spec: spec.VRRPInstance{VirtualRouterID: 51, Priority: d.priority, VirtualAddresses: []netip.Prefix{vip},
+			TrackScripts: map[string]spec.Track{"probe": {Weight: d.trackerWeight}}},
+		Status: spec.VRRPInstanceState{State: d.state, EffectivePriority: d.priority, Reason: "an earlier answer"},
 	}}}
-	if server != nil {
+	if d.server != nil {
 		var service spec.VirtualServerSnapshot
 		service.Spec = spec.VirtualServer{Address: vip.Addr(), HealthCheck: &spec.HealthCheck{
 			Rise: 3, Interval: spec.Duration(5 * time.Second), Timeout: spec.Duration(time.Second)}}
 		service.Status.State = spec.ServiceUp
 		service.RealServers = map[string]spec.Object[spec.RealServer, spec.RealServerState]{
-			"192.0.2.21:80": {Spec: spec.RealServer{Weight: 1}, Status: *server}}
+			"192.0.2.21:80": {Spec: spec.RealServer{Weight: 1}, Status: *d.server}}
 		s.VirtualServers = map[string]spec.VirtualServerSnapshot{"shop": service}
 	}
 	return s
@@ -48,7 +56,7 @@ func TestObstacle(t *testing.T) {
 	t.Parallel()
 	const forever = 24 * time.Hour
 	holder := func(server *spec.RealServerState) *spec.Snapshot {
-		return director(spec.InstanceActive, 100, 0, server)
+		return director(setup{state: spec.InstanceActive, priority: 100, server: server})
 	}
 	for name, c := range map[string]struct {
 		facts   facts
@@ -71,7 +79,7 @@ func TestObstacle(t *testing.T) {
 		"passed here, suspected there": {own: healthy, peer: holder(suspect)},
 		"checked only when active":     {own: paused, peer: holder(suspect)},
 		"service is missing":           {peer: holder(healthy), waits: forever, reason: "virtual server shop"},
-		"peer's tracker fails":         {filling: true, own: failing, peer: director(spec.InstanceActive, 140, 20, healthy)},
+		"peer's tracker fails":         {filling: true, own: failing, peer: director(setup{state: spec.InstanceActive, priority: 140, trackerWeight: 20, server: healthy})},
 		"first apply is under way":     {filling: true, own: healthy, waits: maxBusy, reason: "still adding"},
 		"learning":                     {facts: facts{connections: connsync.State{Learning: true}}, own: healthy, waits: maxBusy, reason: "learning"},
 		"peer replays no connections":  {facts: facts{connections: connsync.State{Alone: true}}, own: healthy, waits: peerSearch, reason: "learning"},
@@ -80,7 +88,7 @@ func TestObstacle(t *testing.T) {
 		if !c.filling {
 			c.facts.sinceFilled = maxBusy
 		}
-		c.facts.own, c.facts.others = director(spec.InstanceBackup, 150, 0, c.own), serving.Cluster{"d2": c.peer}
+		c.facts.own, c.facts.others = director(setup{state: spec.InstanceBackup, priority: 150, server: c.own}), serving.Cluster{"d2": c.peer}
 		if got := c.facts.obstacle("web", c.waits-1); c.waits > 0 && !strings.Contains(got, c.reason) {
 			t.Errorf("%s: just before %s, the reason is %q, want %q", name, c.waits, got, c.reason)
 		}
@@ -92,7 +100,7 @@ func TestObstacle(t *testing.T) {
 
 func TestEmptyServiceWaitsOutAPauseOfTheFirstApply(t *testing.T) {
 	t.Parallel()
-	own := director(spec.InstanceBackup, 150, 0, healthy)
+	own := director(setup{state: spec.InstanceBackup, priority: 150, server: healthy})
 	clear(own.VirtualServers["shop"].RealServers)
 	for pause, waits := range map[time.Duration]bool{fillPause: true, maxUncertain - 1: true, maxUncertain: false} {
 		f := facts{sinceFilled: pause, own: own, others: serving.Cluster{"d2": nil}}
@@ -124,7 +132,7 @@ func TestOnlyTheFirstApplyCountsAsFilling(t *testing.T) {
 func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 	t.Parallel()
 	backup := func(server *spec.RealServerState) *spec.Snapshot {
-		s := director(spec.InstanceBackup, 100, 0, server)
+		s := director(setup{state: spec.InstanceBackup, priority: 100, server: server})
 		v := s.VRRPInstances["web"]
 		v.Status.Reason = ""
 		s.VRRPInstances["web"] = v
@@ -150,7 +158,9 @@ func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g, began := New(Config{Sources: Sources{
-				Self:        func(context.Context) *spec.Snapshot { return director(spec.InstanceActive, 150, 0, c.own) },
+				Self: func(context.Context) *spec.Snapshot {
+					return director(setup{state: spec.InstanceActive, priority: 150, server: c.own})
+				},
 				Others:      func(context.Context) serving.Cluster { return c.others },
 				Connections: func() connsync.State { return connsync.State{PeersBehind: c.behind} },
 			}}), time.Now()

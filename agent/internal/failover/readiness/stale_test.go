@@ -56,7 +56,7 @@ func TestStaleOrIncompleteDirectorStaysOutWithVRRPAndBGP(t *testing.T) {
 			own.VirtualServers["shop"].RealServers[second] = spec.NewObject(spec.RealServer{Weight: 1}, *pending)
 		}, maxBusy, "first health checks"},
 	} {
-		own, holder := director(spec.InstanceBackup, 150, 0, healthy), director(spec.InstanceActive, 100, 0, healthy)
+		own, holder := director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy})
 		own.Partners = spec.Partners{"d2": "there", "d3": "there"}
 		c.change(own, holder)
 		f := facts{own: own, others: serving.Cluster{"d2": holder}, sinceFilled: c.sinceFilled}
@@ -78,7 +78,7 @@ func TestStaleOrIncompleteDirectorStaysOutWithVRRPAndBGP(t *testing.T) {
 func TestMonitorReportsASilentPeerAndForgetsWhatItHasGot(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		own, peer := director(spec.InstanceBackup, 150, 0, healthy), director(spec.InstanceActive, 100, 0, healthy)
+		own, peer := director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy})
 		own.IPVSSettings = new(spec.NewObject(spec.IPVSSettings{ConnectionSync: new(spec.DefaultConnectionSync())}, spec.IPVSSettingsState{}))
 		peer.IPVSSettings, peer.MissedChanges = own.IPVSSettings, missedUpdate("d1", own)
 		own.MissedChanges = append(missedUpdate("d2", peer), spec.MissedChange{Director: "d2", Kind: spec.KindCheckScript, Key: "gone", Deleted: true})
@@ -119,7 +119,7 @@ func TestMonitorHoldsAnInstanceThatMissedANewVRID(t *testing.T) {
 	t.Parallel()
 	for vrid, want := range map[int]bool{51: false, 52: true} {
 		synctest.Test(t, func(t *testing.T) {
-			own, peer := director(spec.InstanceBackup, 150, 0, healthy), director(spec.InstanceActive, 100, 0, healthy)
+			own, peer := director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy})
 			changed := peer.VRRPInstances["web"]
 			changed.Spec.VirtualRouterID = vrid
 			peer.VRRPInstances["web"] = changed
@@ -148,7 +148,7 @@ func TestMonitorHoldsAnInstanceThatRejectsTheActiveDirector(t *testing.T) {
 	t.Parallel()
 	for state, want := range map[spec.InstanceState]bool{spec.InstanceActive: true, spec.InstanceFault: false} {
 		synctest.Test(t, func(t *testing.T) {
-			own, peer := director(spec.InstanceBackup, 100, 0, healthy), director(state, 150, 0, healthy)
+			own, peer := director(setup{state: spec.InstanceBackup, priority: 100, server: healthy}), director(setup{state: state, priority: 150, server: healthy})
 			var rejects, held atomic.Bool
 			wake := make(chan struct{})
 			m := &Monitor{
@@ -175,7 +175,7 @@ func TestMonitorHoldsAnInstanceThatRejectsTheActiveDirector(t *testing.T) {
 func TestMonitorQueriesUntilItIsKnownToBeCurrent(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		own, keeper := director(spec.InstanceBackup, 150, 0, healthy), director(spec.InstanceActive, 100, 0, healthy)
+		own, keeper := director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy})
 		editInstance(keeper, func(v *instanceObject) { v.Spec.Interface = "ens3" })
 		keeper.MissedChanges = []spec.MissedChange{{Director: "d1", Kind: spec.KindVRRPInstance, Key: "web", ETag: own.ETagOf(spec.KindVRRPInstance, "web")}}
 		var peer atomic.Pointer[spec.Snapshot]
@@ -194,7 +194,7 @@ func TestMonitorQueriesUntilItIsKnownToBeCurrent(t *testing.T) {
 			{"partner has not responded", nil, true, false, false},
 			{"partner has a record", keeper, true, true, true},
 			{"partner has failed", nil, true, true, false},
-			{"record is settled", director(spec.InstanceActive, 100, 0, healthy), false, false, false},
+			{"record is settled", director(setup{state: spec.InstanceActive, priority: 100, server: healthy}), false, false, false},
 		} {
 			peer.Store(step.peer)
 			time.Sleep(20 * time.Second)

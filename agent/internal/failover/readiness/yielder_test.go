@@ -101,9 +101,9 @@ func TestHolderYieldsOnlyToADirectorThatServesBetter(t *testing.T) {
 		"it is the owner": {failing, healthy, func(own, _ *spec.Snapshot) {
 			editInstance(own, func(v *instanceObject) { v.Spec.Priority, v.Status.EffectivePriority = 255, 255 })
 		}, time.Hour, never},
-		"its server has weight 0": {failing, healthy, func(own, _ *spec.Snapshot) { setServer(own, first, 0, failing) }, 0, never},
+		"its server has weight 0": {failing, healthy, func(own, _ *spec.Snapshot) { setServerWithoutWeight(own, first, failing) }, 0, never},
 		"the other lacks a service": {failing, healthy, func(own, _ *spec.Snapshot) {
-			own.VirtualServers["api"] = director(spec.InstanceActive, 100, 0, healthy).VirtualServers["shop"]
+			own.VirtualServers["api"] = director(setup{state: spec.InstanceActive, priority: 100, server: healthy}).VirtualServers["shop"]
 		}, time.Hour, never},
 		"anycast": {failing, healthy, func(own, other *spec.Snapshot) {
 			editInstance(other, func(v *instanceObject) { v.Status.State = spec.InstanceActive })
@@ -120,8 +120,8 @@ func TestHolderYieldsOnlyToADirectorThatServesBetter(t *testing.T) {
 		}, 0, never},
 		"it is stale, the other fails": {healthy, failing, stale, 0, never},
 		"it wins without a drain": {healthy, healthy, func(own, other *spec.Snapshot) {
-			setServer(own, second, 1, healthy)
-			setServer(other, second, 1, &spec.RealServerState{Healthy: true, Drain: &spec.DrainState{Kind: spec.DrainMaintenance}})
+			setServer(own, second, healthy)
+			setServer(other, second, &spec.RealServerState{Healthy: true, Drain: &spec.DrainState{Kind: spec.DrainMaintenance}})
 		}, 0, fillPause},
 		"it is stale, preempt is off": {healthy, healthy, func(own, other *spec.Snapshot) {
 			stale(own, other)
@@ -132,7 +132,7 @@ func TestHolderYieldsOnlyToADirectorThatServesBetter(t *testing.T) {
 			editInstance(other, func(v *instanceObject) { v.Spec.PreemptDelay = spec.Duration(time.Minute) })
 		}, 0, time.Minute},
 	} {
-		own, other := director(spec.InstanceActive, 150, -60, c.own), backupDirector(100, c.other)
+		own, other := director(setup{state: spec.InstanceActive, priority: 150, trackerWeight: -60, server: c.own}), backupDirector(100, c.other)
 		if c.change != nil {
 			c.change(own, other)
 		}
@@ -144,7 +144,7 @@ func TestHolderYieldsOnlyToADirectorThatServesBetter(t *testing.T) {
 
 func TestWinnerOfASplitBrainYieldsAsSoonAsItReadsTheOther(t *testing.T) {
 	t.Parallel()
-	run := runHolder(t, director(spec.InstanceActive, 150, 0, failing), 0, func(at time.Duration) *spec.Snapshot {
+	run := runHolder(t, director(setup{state: spec.InstanceActive, priority: 150, server: failing}), 0, func(at time.Duration) *spec.Snapshot {
 		return map[bool]*spec.Snapshot{true: backupDirector(100, healthy)}[at >= time.Minute]
 	})
 	if len(run.yields) == 0 || run.yields[0] > time.Minute+maxPoll {
@@ -154,7 +154,7 @@ func TestWinnerOfASplitBrainYieldsAsSoonAsItReadsTheOther(t *testing.T) {
 
 func TestRepeatedYieldsAreHeldDownEverLonger(t *testing.T) {
 	t.Parallel()
-	yields := runHolderFor(t, time.Hour, director(spec.InstanceActive, 150, 0, failing), time.Hour, always(backupDirector(100, healthy))).yields
+	yields := runHolderFor(t, time.Hour, director(setup{state: spec.InstanceActive, priority: 150, server: failing}), time.Hour, always(backupDirector(100, healthy))).yields
 	for i, want := 1, minHoldDown; i < 8; i, want = i+1, min(2*want, maxHoldDown) {
 		if gap := yields[i] - yields[i-1]; gap < want || gap > want+maxPoll {
 			t.Errorf("yield %d follows after %s, want %s", i, gap, want)
@@ -167,7 +167,7 @@ func TestYieldedInstancePreemptsAfterItsHoldDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reason := ""
 		g := New(Config{
-			Sources:        sourcesOf(director(spec.InstanceBackup, 150, 0, healthy), director(spec.InstanceActive, 100, 0, healthy), connsync.State{}),
+			Sources:        sourcesOf(director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy}), connsync.State{}),
 			ExpectHandover: func() time.Duration { return 0 }, Addresses: Candidates{Waiting: func() map[string]time.Duration { return nil }},
 			Instances: Candidates{
 				Waiting:      func() map[string]time.Duration { return map[string]time.Duration{"web": 0} },
@@ -192,7 +192,7 @@ func TestYieldedInstancePreemptsAfterItsHoldDown(t *testing.T) {
 
 func TestHolderStaysIfAnApplyReachesItDuringTheHandover(t *testing.T) {
 	t.Parallel()
-	own, other := director(spec.InstanceActive, 150, 0, healthy), backupDirector(100, healthy)
+	own, other := director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), backupDirector(100, healthy)
 	other.MissedChanges = missedUpdate("d1", own)
 	h := Yielder{
 		Gate:    New(Config{Sources: sourcesOf(own, other, connsync.State{})}),
@@ -206,19 +206,19 @@ func TestHolderStaysIfAnApplyReachesItDuringTheHandover(t *testing.T) {
 
 func TestHealthyHolderQueriesNoPartner(t *testing.T) {
 	t.Parallel()
-	if run := runHolder(t, director(spec.InstanceActive, 150, 0, healthy), time.Hour, always(backupDirector(100, healthy))); run.reads > 0 {
+	if run := runHolder(t, director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), time.Hour, always(backupDirector(100, healthy))); run.reads > 0 {
 		t.Errorf("it read its partner %d times", run.reads)
 	}
 }
 
 func TestWithdrawnDirectorStandsInWhileNoOtherAnnounces(t *testing.T) {
 	t.Parallel()
-	own := announcing(director(spec.InstanceBackup, 0, 0, healthy))
+	own := announcing(director(setup{state: spec.InstanceBackup, server: healthy}))
 	away := own.AnycastAddresses["web"]
 	away.Status.Failover = true
 	own.AnycastAddresses["web"] = away
 	for other, want := range map[*spec.Snapshot]bool{
-		announcing(director(spec.InstanceActive, 0, 0, healthy)): false, announcing(director(spec.InstanceBackup, 0, 0, healthy)): true, nil: true,
+		announcing(director(setup{state: spec.InstanceActive, server: healthy})): false, announcing(director(setup{state: spec.InstanceBackup, server: healthy})): true, nil: true,
 	} {
 		if got := runHolder(t, own, 0, always(other)).standIn; got != want {
 			t.Errorf("beside %+v, it stands in: %t", other, got)
