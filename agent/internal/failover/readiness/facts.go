@@ -56,29 +56,45 @@ type Sources struct {
 func (s Sources) facts(ctx context.Context) facts {
 	queryCtx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+
 	others := s.Others(queryCtx)
 	f := facts{others: others, own: s.Self(ctx), connections: s.Connections(), sinceFilled: maxBusy}
 	f.shortfall = f.cluster().Shortfalls()
 	return f
 }
 
-// silentPeer returns a director that shares a VIP and the sync group with this one, if no agent sends hellos on that group.
-func (f facts) silentPeer() string {
-	if !f.connections.Alone || f.own.IPVSSettings == nil || f.own.IPVSSettings.Spec.ConnectionSync == nil {
+// silentPartner returns a director that shares a VIP and the multicast group of connection sync with this one, if no agent
+// sends hellos on that group.
+func (f facts) silentPartner() string {
+	own := connectionSyncOf(f.own)
+	if !f.connections.Alone || own == nil {
 		return ""
 	}
-	own := f.own.IPVSSettings.Spec.ConnectionSync
+
 	for _, name := range slices.Sorted(maps.Keys(f.others)) {
 		s := f.others[name]
-		if s == nil || s.MissedChanges == nil || s.IPVSSettings == nil { // an older agent sends no hello
+		theirs := connectionSyncOf(s)
+
+		// An agent that does not report missed changes is too old to send hellos.
+		if theirs == nil || s.MissedChanges == nil {
 			continue
 		}
-		if v := s.IPVSSettings.Spec.ConnectionSync; v != nil && v.Group == own.Group && v.Port == own.Port && v.SyncID == own.SyncID &&
-			overlap(vipsOf(s), vipsOf(f.own)) {
+
+		sameGroup := theirs.Group == own.Group && theirs.Port == own.Port && theirs.SyncID == own.SyncID
+		if sameGroup && overlap(vipsOf(s), vipsOf(f.own)) {
 			return name
 		}
 	}
+
 	return ""
+}
+
+// connectionSyncOf returns nil for a director that is unreachable or has no connection sync.
+func connectionSyncOf(s *spec.Snapshot) *spec.ConnectionSync {
+	if s == nil || s.IPVSSettings == nil {
+		return nil
+	}
+	return s.IPVSSettings.Spec.ConnectionSync
 }
 
 func overlap(a, b []netip.Addr) bool {

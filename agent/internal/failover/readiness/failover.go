@@ -21,7 +21,8 @@ const successorWait = 15 * time.Second
 // AwaitSuccessor returns why a planned failover of an instance would cost traffic, or "". Missing information does not
 // block a failover.
 func (g *Gate) AwaitSuccessor(ctx context.Context, instance string) string {
-	for deadline := time.Now().Add(successorWait); ; {
+	deadline := time.Now().Add(successorWait)
+	for {
 		reason, mayPass := g.facts(ctx).withoutSuccessor(instance)
 		if !mayPass || time.Now().After(deadline) || !goroutine.Sleep(ctx, minPoll) {
 			return reason
@@ -34,33 +35,47 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 	r := f.rank(spec.KindVRRPInstance.Named(instance))
 	own, _ := r.own()
 	backups := r.others(func(s standing) bool { return s.Status.State == spec.InstanceBackup })
-	isBetter := func(s standing) bool {
-		rescued, _ := r.rescue(s, own)
-		return rescued != "" || own.failsUnlike(s.member) && serving.Lost(f.own, s.director, r.vips) == ""
-	}
+	isBetter := func(s standing) bool { return r.improvesOn(s, own) }
+
 	switch {
-	case !own.holds, slices.ContainsFunc(backups, isBetter):
+	case !own.active, slices.ContainsFunc(backups, isBetter):
 		return "", false
 	case f.unsyncedPeers() != "":
 		return f.unsyncedPeers(), true
 	case len(f.others.Unreachable()) > 0:
+		// The unreachable director may be ready.
 		return "", false
 	}
-	for _, s := range backups { // without any, the election shows that no router takes over
+
+	// Without any backup there is no obstacle here: the election shows that no router takes over.
+	for _, s := range backups {
 		obstacle := r.obstacleTo(s)
-		switch obstacle.Director = s.name; {
-		case obstacle.Verdict == "":
+		if obstacle.Verdict == "" {
 			return "", false
-		case reason == "" || obstacle.Verdict == serving.Unknown:
-			reason, mayPass = obstacle.String(), obstacle.Verdict == serving.Unknown
+		}
+
+		// Prefer a director that may still become ready, so that the caller waits for it.
+		temporary := obstacle.Verdict == serving.Unknown
+		if reason == "" || temporary {
+			obstacle.Director = s.name
+			reason, mayPass = obstacle.String(), temporary
 		}
 	}
+
 	return reason, mayPass
+}
+
+// improvesOn reports whether the holder is failing where a successor is not, and a move would lose no service.
+func (r ranking) improvesOn(successor, holder standing) bool {
+	if rescued, _ := r.rescue(successor, holder); rescued != "" {
+		return true
+	}
+	return holder.failsUnlike(successor.member) && serving.Lost(holder.director, successor.director, r.vips) == ""
 }
 
 // unsyncedPeers returns why the other directors may lack the open connections, or "".
 func (f facts) unsyncedPeers() string {
-	switch silent := f.silentPeer(); {
+	switch silent := f.silentPartner(); {
 	case f.connections.PeersBehind:
 		return "no other director has learned the open connections"
 	case silent != "":
@@ -91,37 +106,56 @@ func (r ranking) obstacleTo(successor standing) serving.Answer {
 func (g *Gate) WithdrawalObstacle(ctx context.Context, address string, state spec.AnycastState) string {
 	f := g.facts(ctx)
 	r := f.rank(spec.KindAnycastAddress.Named(address))
-	own, _ := r.own()
+
 	var reasons []string
 	for _, name := range slices.Sorted(maps.Keys(f.others)) {
 		if f.others[name] == nil {
 			reasons = append(reasons, name+" cannot be queried: see lvs-agent status --cluster")
-		} else if reason := withdrawalObstacle(r.others(func(s standing) bool { return s.name == name }), own, r.vips, state); reason != "" {
-			reasons = append(reasons, name+reason)
-		} else {
+			continue
+		}
+
+		reason := r.withdrawalObstacle(name, state)
+		if reason == "" {
 			return ""
 		}
+		reasons = append(reasons, name+reason)
 	}
+
 	return cmp.Or(strings.Join(reasons, "; "), "no other director is known here: run terraform apply, or set partners in agent.hcl")
 }
 
-// withdrawalObstacle completes a sentence about one other director, which is in the list if it has the address.
-func withdrawalObstacle(found []standing, own standing, vips []netip.Addr, state spec.AnycastState) string {
+// withdrawalObstacle completes a sentence that begins with a partner's name, or returns "" if that partner can take over.
+func (r ranking) withdrawalObstacle(partner string, ownState spec.AnycastState) string {
+	found := r.others(func(s standing) bool { return s.name == partner })
 	if len(found) == 0 {
 		return " does not have it"
 	}
-	for _, vip := range vips {
-		switch is, has := anycastState(found[0].director, vip); {
+	successor := found[0]
+
+	for _, vip := range r.vips {
+		theirs, has := anycastState(successor.director, vip)
+		announcesLess := ownState.Serves() && theirs.State != spec.AnycastAdvertised && theirs.State != ownState
+
+		switch {
 		case !has:
 			return " does not have " + vip.String()
-		case is.Failover && is.State.Serves():
+		case theirs.Failover && theirs.State.Serves():
 			return " is failing over at the same time"
-		case is.Failover || is.State != spec.AnycastAdvertised && is.State != state && state.Serves():
-			return fmt.Sprintf(": %s, %s", is.State, is.Reason)
+		case theirs.Failover, announcesLess:
+			return fmt.Sprintf(": %s, %s", theirs.State, theirs.Reason)
 		}
 	}
-	if found[0].Outdated = ""; state.Serves() && found[0].trails(own).Verdict != "" {
-		return ": " + found[0].trails(own).Detail
+
+	// A director without traffic has none to lose.
+	if !ownState.Serves() {
+		return ""
+	}
+
+	// Only the services count here. A missed change does not block a withdrawal.
+	successor.Outdated = ""
+	own, _ := r.own()
+	if lack := successor.trails(own); lack.Verdict != "" {
+		return ": " + lack.Detail
 	}
 	return ""
 }

@@ -35,6 +35,9 @@ type Config struct {
 }
 
 // Gate judges the candidates. It does no work while there are none.
+//
+// It also tracks a director's first apply, which begins with a write to an empty director. Each further write extends it,
+// and it ends after maxBusy without one.
 type Gate struct {
 	Config
 	wake chan struct{}
@@ -42,6 +45,7 @@ type Gate struct {
 	streaks   streaks
 	holdDowns holdDowns
 
+	// mu guards empty and filled.
 	mu sync.Mutex
 	// empty means that the director has no real server. filled is the last write of its first apply.
 	empty  bool
@@ -60,9 +64,12 @@ func (g *Gate) Trigger() {
 func (g *Gate) NoteServices(d spec.Desired, written bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if written && (g.empty || time.Since(g.filled) < maxBusy) {
+
+	inFirstApply := g.empty || time.Since(g.filled) < maxBusy
+	if written && inFirstApply {
 		g.filled = time.Now()
 	}
+
 	g.empty = true
 	for range d.RealServers.All() {
 		g.empty = false
@@ -83,6 +90,7 @@ func (g *Gate) Run(ctx context.Context) error {
 		if again := g.judge(ctx); again > 0 {
 			poll = time.After(again)
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -99,34 +107,66 @@ func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 	if len(instances)+len(addresses) == 0 {
 		return 0
 	}
+
 	f := g.facts(ctx)
-	f.sinceFilled, again = g.sinceFilled(), maxPoll
+	f.sinceFilled = g.sinceFilled()
 	f.lasted = func(c condition) time.Duration { return g.streaks.observe(c, time.Now()) }
-	reasons, urgent, blockedGroups := map[string]string{}, map[string]bool{}, map[string]bool{}
-	for name, waited := range instances {
-		if reasons[name], urgent[name] = f.preemption(name, waited); reasons[name] == "" && !urgent[name] {
+
+	return min(g.judgeInstances(f, instances), g.judgeAddresses(f, addresses))
+}
+
+// judgeInstances sets the readiness of the instances that want to preempt, and returns when to do so again.
+func (g *Gate) judgeInstances(f facts, waiting map[string]time.Duration) (again time.Duration) {
+	reasons := map[string]string{}
+	urgent := map[string]bool{}
+	blockedGroups := map[string]bool{}
+	for name, waited := range waiting {
+		reasons[name], urgent[name] = f.preemption(name, waited)
+
+		// A hold-down does not protect a failing holder.
+		if reasons[name] == "" && !urgent[name] {
 			reasons[name] = g.holdDowns.reason(groupOf(f.own, spec.KindVRRPInstance.Named(name)))
 		}
 		if group := f.own.VRRPInstances[name].Spec.SyncGroup; group != "" && reasons[name] != "" {
 			blockedGroups[group] = true
 		}
 	}
-	for name, waited := range instances {
+
+	again = maxPoll
+	for name, waited := range waiting {
 		reason := reasons[name]
+
+		// A sync group moves as a whole, so its move is announced only once all of its instances are ready.
 		moves := reason == "" && !blockedGroups[f.own.VRRPInstances[name].Spec.SyncGroup]
-		if moves && !urgent[name] && g.ExpectHandover() > 0 {
-			reason, again = "the active director is handing over its newest connections", minPoll
+		if moves && !urgent[name] {
+			left := g.ExpectHandover()
+			if left > 0 {
+				reason = "the active director is handing over its newest connections"
+				again = minPoll
+			}
 		}
+
 		g.Instances.SetReadiness(name, reason)
 		again = min(again, max(minPoll, waited/10))
 	}
-	for name, waited := range addresses {
-		object, reason := spec.KindAnycastAddress.Named(name), f.announcementObstacle(name, waited)
+
+	return again
+}
+
+// judgeAddresses sets the readiness of the anycast addresses that want to be announced, and returns when to do so again.
+func (g *Gate) judgeAddresses(f facts, waiting map[string]time.Duration) (again time.Duration) {
+	again = maxPoll
+	for name, waited := range waiting {
+		object := spec.KindAnycastAddress.Named(name)
+		reason := f.announcementObstacle(name, waited)
 		if reason == "" && len(f.rank(object).holders()) > 0 {
 			reason = g.holdDowns.reason(object)
 		}
 		g.Addresses.SetReadiness(name, reason)
-		again = min(again, max(minPoll, waited/60)) // no protocol notifies it that the other directors have failed
+
+		// Poll more often than for VRRP, because no protocol reports that the other directors have failed.
+		again = min(again, max(minPoll, waited/60))
 	}
+
 	return again
 }

@@ -21,9 +21,12 @@ type holdDowns struct {
 	all map[spec.Subject]holdDown
 }
 
+// holdDown runs for its duration, is then remembered so that the next one doubles, and is forgotten after calmFactor
+// times its duration.
 type holdDown struct {
-	since  time.Time
-	lasts  time.Duration
+	since time.Time
+	lasts time.Duration
+	// failed means that the director yielded because it could not serve.
 	failed bool
 }
 
@@ -31,15 +34,21 @@ type holdDown struct {
 func (h *holdDowns) begin(group spec.Subject, failed bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	maps.DeleteFunc(h.all, func(_ spec.Subject, d holdDown) bool { return time.Since(d.since) >= calmFactor*d.lasts })
 	last := h.all[group]
 	if time.Since(last.since) < last.lasts {
 		return false
 	}
+
 	if h.all == nil {
 		h.all = map[spec.Subject]holdDown{}
 	}
-	h.all[group] = holdDown{time.Now(), min(max(minHoldDown, 2*last.lasts), maxHoldDown), failed}
+	h.all[group] = holdDown{
+		since:  time.Now(),
+		lasts:  min(max(minHoldDown, 2*last.lasts), maxHoldDown),
+		failed: failed,
+	}
 	return true
 }
 
@@ -47,6 +56,7 @@ func (h *holdDowns) begin(group spec.Subject, failed bool) bool {
 func (h *holdDowns) reason(group spec.Subject) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if d := h.all[group]; d.failed && time.Since(d.since) < d.lasts {
 		return "it has just yielded, and waits until " + d.since.Add(d.lasts).UTC().Format(time.RFC3339)
 	}

@@ -20,22 +20,31 @@ func (f facts) preemption(instance string, waited time.Duration) (reason string,
 	object := spec.KindVRRPInstance.Named(instance)
 	r := f.rank(object)
 	own, exists := r.own()
-	holders := r.holders()
-	switch {
-	case !exists:
+	if !exists {
 		return "the instance is being changed", false
-	case len(holders) == 0:
+	}
+
+	// Without the holder's snapshot there is nothing to compare with, so this director judges only itself.
+	holders := r.holders()
+	if len(holders) == 0 {
+		// The holder may be failing, and waiting longer does not open the firewall.
 		if f.connections.BlockedIn && f.lasted(condition{candidate: object}) >= maxUncertain {
-			f.connections = connsync.State{} // the holder may be failing, and waiting does not open the firewall
+			f.connections = connsync.State{}
 		}
 		return cmp.Or(f.unsynced(waited), f.filling(waited), f.recovering(instance, waited)), false
-	case holders[0].bestPriority() >= own.bestPriority(), holders[0].failsUnlike(own.member):
-		// In the first case the holder has lost priority, even if its snapshot does not show it yet. A director that has
-		// missed a change may only lack the failing tracker.
+	}
+
+	// Readiness never protects a failing holder. One that normally has the higher priority can be preempted only because
+	// it has lost some, even if its snapshot does not show that yet.
+	holderLostPriority := holders[0].bestPriority() >= own.bestPriority()
+	if holderLostPriority || holders[0].failsUnlike(own.member) {
+		// A director that has missed a change may merely lack the failing tracker, so its move is not urgent.
 		return "", own.Outdated == ""
-	case f.endsOutage(object, r):
+	}
+	if f.endsOutage(object, r) {
 		return "", true
 	}
+
 	return cmp.Or(f.unsynced(waited), serving.SyncProblem(f.own), f.compare(r, waited)), false
 }
 
@@ -44,16 +53,21 @@ func (f facts) preemption(instance string, waited time.Duration) (reason string,
 func (f facts) announcementObstacle(name string, waited time.Duration) string {
 	object := spec.KindAnycastAddress.Named(name)
 	r := f.rank(object)
-	switch unknown := len(f.others.Unreachable()) > 0; {
-	case len(r.holders()) > 0 && f.endsOutage(object, r):
-		return ""
-	case len(r.holders()) > 0:
+	if len(r.holders()) > 0 {
+		if f.endsOutage(object, r) {
+			return ""
+		}
 		return f.compare(r, waited)
-	case !unknown && len(f.others) > 0:
+	}
+
+	someUnreachable := len(f.others.Unreachable()) > 0
+	switch {
+	case !someUnreachable && len(f.others) > 0:
+		// No director announces the address, so there is no traffic to protect.
 		return ""
 	case waited < maxUncertain && serving.Unchecked(f.own, r.vips):
 		return "its first health checks have not finished"
-	case unknown:
+	case someUnreachable:
 		return f.filling(waited)
 	}
 	return ""
@@ -69,32 +83,59 @@ func (f facts) endsOutage(object spec.Subject, r ranking) bool {
 // compare returns what a holder has or serves, and this director does not.
 func (f facts) compare(r ranking, waited time.Duration) string {
 	own, _ := r.own()
+	mayWaitForChecks := waited < maxUncertain
+
 	for _, holder := range r.holders() {
-		if lack := own.trails(holder); lack.Verdict == serving.No || lack.Verdict == serving.Unknown && waited < maxUncertain {
+		lack := own.trails(holder)
+		if lack.Verdict == serving.No {
 			return lack.Detail
 		}
-		if difference := serving.Unsettled(holder.director, f.own, r.vips); difference != "" && waited < maxUncertain {
+
+		// Only a definite shortfall keeps a director waiting without a limit.
+		if !mayWaitForChecks {
+			continue
+		}
+		if lack.Verdict == serving.Unknown {
+			return lack.Detail
+		}
+		if difference := serving.Unsettled(holder.director, f.own, r.vips); difference != "" {
 			return difference
 		}
 	}
+
+	return f.incomplete(r)
+}
+
+// incomplete returns what a holder has, and the first apply to this director has not added yet. Nothing records what a
+// reinstalled director lacks, so it compares itself with the holders for a while after its last write.
+func (f facts) incomplete(r ranking) string {
 	if f.sinceFilled >= maxBusy {
 		return ""
 	}
+
+	// A difference that may be intended counts only while the apply is still writing.
+	stillWriting := f.sinceFilled < fillPause
 	for _, vip := range r.vips {
-		if gap := f.cluster().Gap(self, vip); gap.What != "" && (!gap.Intended || f.sinceFilled < fillPause) {
+		gap := f.cluster().Gap(self, vip)
+		counts := stillWriting || !gap.Intended
+		if gap.What != "" && counts {
 			return "no apply has added " + gap.What + " here yet"
 		}
 	}
+
 	return ""
 }
 
 // unsynced returns why this director lacks the open connections, or "".
 func (f facts) unsynced(waited time.Duration) string {
 	c := f.connections
-	switch silent := f.silentPeer(); {
+	learning := c.Learning && waited < maxBusy
+	searchingForPeers := c.Alone && waited < peerSearch
+
+	switch silent := f.silentPartner(); {
 	case c.BlockedIn:
 		return "this director's firewall drops connection sync, so open connections would break"
-	case waited < maxBusy && c.Learning, c.Alone && waited < peerSearch:
+	case learning, searchingForPeers:
 		return "this director is learning the open connections"
 	case silent != "":
 		return fmt.Sprintf("the connection sync of director %s does not arrive, so open connections would break", silent)
@@ -118,18 +159,24 @@ func (f facts) recovering(instance string, waited time.Duration) string {
 	vips := own.VRRPInstances[instance].Spec.VIPs()
 	for _, name := range slices.Sorted(maps.Keys(own.VirtualServers)) {
 		service := own.VirtualServers[name]
-		if v := service.Spec; v.FirewallMark == 0 && v.Follow != instance && !slices.Contains(vips, v.Address) {
+		v := service.Spec
+		mayUseInstance := v.FirewallMark != 0 || v.Follow == instance || slices.Contains(vips, v.Address)
+		if !mayUseInstance {
 			continue
 		}
+
 		switch can := serving.CanServe(own, name); can.Reason {
 		case serving.ChecksFail, serving.ChecksPending, serving.FailOpen, serving.BackupServers, serving.SorryServer:
 			if waited < min(recoveryTime(service), maxUncertain) {
 				return fmt.Sprintf("virtual server %s: %s", name, can.Detail)
 			}
 		}
-		if len(service.RealServers) == 0 && f.sinceFilled < maxUncertain && waited < maxBusy {
+
+		applyMayContinue := f.sinceFilled < maxUncertain && waited < maxBusy
+		if len(service.RealServers) == 0 && applyMayContinue {
 			return "no apply has added a real server to virtual server " + name + " here yet"
 		}
 	}
+
 	return ""
 }

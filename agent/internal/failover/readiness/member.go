@@ -19,6 +19,7 @@ func memberOf(s *spec.Snapshot, v spec.VRRPInstance) (_ member, found bool) {
 	if s == nil {
 		return member{}, false
 	}
+
 	for _, other := range s.VRRPInstances {
 		if other.Spec.VirtualRouterID == v.VirtualRouterID && spec.SameVirtualRouter(v.VIPs(), other.Spec.VIPs()) {
 			return member{s, other}, true
@@ -60,6 +61,7 @@ func (m member) bestPriority() int {
 		}
 		best = min(best, priority)
 	}
+
 	return best
 }
 
@@ -72,10 +74,12 @@ func (m member) failsUnlike(other member) bool {
 	for _, v := range m.group() {
 		for name, t := range v.TrackScripts {
 			here, there := m.director.CheckScripts[name].Status, other.director.CheckScripts[name].Status
-			if here.Known() && there.Known() && t.PriorityChange(here.Passing) < t.PriorityChange(there.Passing) {
+			bothKnown := here.Known() && there.Known()
+			if bothKnown && t.PriorityChange(here.Passing) < t.PriorityChange(there.Passing) {
 				return true
 			}
 		}
 	}
+
 	return m.lostPriority() > other.lostPriority()
 }

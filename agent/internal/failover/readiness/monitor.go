@@ -17,11 +17,14 @@ import (
 // The monitor repeats a survey after a tenth of the time that a question has been open, within these limits.
 const minSurvey, maxSurvey = 3 * time.Second, time.Minute
 
-// holdLasts reaches the end of the next survey.
+// holdLasts is long enough that a hold does not expire before the next survey has finished.
 const holdLasts = minSurvey + queryTimeout + time.Second
 
 // Monitor detects what only a comparison with the other directors can show: that this one has missed changes, does not
 // get their connection sync, or has a service that the holder lacks. It queries them only while it has an open question.
+//
+// Each survey renews the holds that are still needed, and the others expire. Only a conclusive survey replaces missed
+// and fenced, so a director does not become current merely because its partners are unreachable.
 type Monitor struct {
 	Sources
 	// Partners returns the other directors.
@@ -45,18 +48,20 @@ type Monitor struct {
 	// Received returns how many adverts an instance has accepted. Only ExpectAdverts needs it.
 	Received func(instance string) uint64
 
-	// held has the instances that the last survey held back.
+	// held, fenced and unqueried belong to Run. held has the instances that the last survey held back.
 	held []string
 	// fenced has the real servers that are withheld.
 	fenced []string
 	// unqueried has the partners that have not responded since the agent started.
 	unqueried spec.Partners
+
 	// forgetting is set while a call of Forget is in progress.
 	forgetting atomic.Bool
 	// background has the goroutines that end with Run.
 	background sync.WaitGroup
 	requested  requestedHolds
 
+	// mu guards the remaining fields.
 	mu     sync.Mutex
 	missed []spec.MissedChange
 	// silent is a director that sends no hellos on the sync group, and confirmed means that two surveys have found that.
@@ -75,6 +80,7 @@ func (m *Monitor) ExpectAdverts(instance string, within time.Duration) {
 		if m.Received(instance) != before {
 			return
 		}
+
 		alert := m.alerts()
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -83,11 +89,14 @@ func (m *Monitor) ExpectAdverts(instance string, within time.Duration) {
 	})
 }
 
+// alerts returns the channel that requests an immediate survey. The first call also creates unheard.
 func (m *Monitor) alerts() chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.alert == nil {
-		m.alert, m.unheard = make(chan struct{}, 1), map[string]uint64{}
+		m.alert = make(chan struct{}, 1)
+		m.unheard = map[string]uint64{}
 	}
 	return m.alert
 }
@@ -97,15 +106,18 @@ func (m *Monitor) stillUnheard(own *spec.Snapshot) (instances []string) {
 	m.mu.Lock()
 	unheard := maps.Clone(m.unheard)
 	m.mu.Unlock()
+
 	for instance, before := range unheard {
 		if own.VRRPInstances[instance].Status.State == spec.InstanceBackup && m.Received(instance) == before {
 			instances = append(instances, instance)
 			continue
 		}
+
 		m.mu.Lock()
 		delete(m.unheard, instance)
 		m.mu.Unlock()
 	}
+
 	return instances
 }
 
@@ -119,6 +131,7 @@ func (m *Monitor) Missed() []spec.MissedChange {
 // Silent returns a director whose API responds and whose connection sync does not arrive, or "".
 func (m *Monitor) Silent() string {
 	alone := m.Connections().Alone
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !alone || !m.confirmed {
@@ -133,18 +146,26 @@ func (m *Monitor) Run(ctx context.Context) error {
 	m.background.Go(func() { m.watchHolds(ctx) })
 
 	m.unqueried = maps.Clone(m.Partners())
-	var lastSurvey time.Time
-	for open, last := time.Now(), [6]bool{}; ; {
-		questions := [6]bool{len(m.unqueried) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0,
-			m.exclusive()}
-		if questions != last || len(m.held) > 0 || len(m.fenced) > 0 {
-			open, last = time.Now(), questions
+	var (
+		previous   questions
+		openSince  = time.Now()
+		lastSurvey time.Time
+	)
+	for {
+		// Surveys slow down while the questions stay the same, unless an instance or a real server is being kept out.
+		open := m.openQuestions()
+		if open != previous || len(m.held) > 0 || len(m.fenced) > 0 {
+			previous = open
+			openSince = time.Now()
 		}
-		needsSurvey := (questions != [6]bool{} || len(m.held) > 0) && len(m.Partners()) > 0
-		if needsSurvey && time.Since(lastSurvey) >= min(time.Since(open)/10, maxSurvey) {
+
+		hasQuestion := open != questions{} || len(m.held) > 0
+		needsSurvey := hasQuestion && len(m.Partners()) > 0
+		if needsSurvey && time.Since(lastSurvey) >= min(time.Since(openSince)/10, maxSurvey) {
 			lastSurvey = time.Now()
 			m.survey(ctx)
 		}
+
 		next := housekeeping.Next(housekeeping.Interval)
 		if needsSurvey {
 			next = time.After(minSurvey)
@@ -157,6 +178,27 @@ func (m *Monitor) Run(ctx context.Context) error {
 			m.survey(ctx)
 		case <-next:
 		}
+	}
+}
+
+// questions are the reasons to survey the other directors.
+type questions struct {
+	unqueriedPartner       bool
+	missedChanges          bool
+	stalePartner           bool
+	noSyncPeer             bool
+	unauthenticatedAdverts bool
+	exclusiveService       bool
+}
+
+func (m *Monitor) openQuestions() questions {
+	return questions{
+		unqueriedPartner:       len(m.unqueried) > 0,
+		missedChanges:          len(m.Missed()) > 0,
+		stalePartner:           m.Remembers(),
+		noSyncPeer:             m.Connections().Alone,
+		unauthenticatedAdverts: len(m.unauthenticated()) > 0,
+		exclusiveService:       m.exclusive(),
 	}
 }
 
@@ -174,6 +216,7 @@ func (m *Monitor) requestReviews(ctx context.Context, f facts) {
 	if !m.exclusive() {
 		return
 	}
+
 	for _, holder := range f.excludedHolders() {
 		go func() {
 			ctx, cancel := context.WithTimeout(ctx, queryTimeout)
@@ -183,8 +226,16 @@ func (m *Monitor) requestReviews(ctx context.Context, f facts) {
 	}
 }
 
-// forget does not wait for the disk either. If that is still busy with an earlier call, a later survey finds the same changes.
-func (m *Monitor) forget(settled []spec.MissedChange) {
+// forgetSettled drops the records of changes that the partners no longer lack. Like requestReviews, it does not block. If
+// the disk is still busy with an earlier call, a later survey finds the same changes.
+func (m *Monitor) forgetSettled(f facts) {
+	settled := slices.DeleteFunc(slices.Clone(f.own.MissedChanges), func(c spec.MissedChange) bool {
+		return c.Outstanding(f.own, f.others[c.Director])
+	})
+	if len(settled) == 0 {
+		return
+	}
+
 	if m.forgetting.CompareAndSwap(false, true) {
 		m.background.Go(func() {
 			defer m.forgetting.Store(false)
@@ -193,42 +244,57 @@ func (m *Monitor) forget(settled []spec.MissedChange) {
 	}
 }
 
+// survey reads the other directors once, and acts on the comparison.
 func (m *Monitor) survey(ctx context.Context) {
 	f := m.facts(ctx)
-	unqueried := len(m.unqueried)
-	maps.DeleteFunc(m.unqueried, func(name, _ string) bool {
-		s, known := f.others[name]
-		return s != nil || !known
-	})
-	if settled := slices.DeleteFunc(slices.Clone(f.own.MissedChanges), func(c spec.MissedChange) bool {
-		return c.Outstanding(f.own, f.others[c.Director])
-	}); len(settled) > 0 {
-		m.forget(settled)
-	}
-	missed, silent := f.cluster().Missed(self), f.silentPeer()
-	if metPartner := len(m.unqueried) < unqueried; metPartner {
+	metPartner := m.markQueried(f)
+	m.forgetSettled(f)
+
+	missed := f.cluster().Missed(self)
+	if metPartner {
 		m.held = append(m.held, f.formerMemberships()...)
 	}
 	m.holdIsolatedInstances(f, missed)
 	m.requestReviews(ctx, f)
-	conclusive := missed != nil || len(f.others.Unreachable()) == 0 // an unreachable director may still remember
+
+	// An unreachable director may remember a missed change that the others do not.
+	conclusive := missed != nil || len(f.others.Unreachable()) == 0
 	if conclusive {
 		m.fenced = f.cluster().Fenced(self)
+	} else {
+		// An apply may bring this director up to date while the others are away.
+		m.fenced = slices.DeleteFunc(m.fenced, func(key string) bool { return !stillMissed(f.own, m.Missed(), key) })
 	}
-	// An apply may bring this director up to date while the others are away.
-	m.fenced = slices.DeleteFunc(m.fenced, func(key string) bool { return !conclusive && !stillMissed(f.own, m.Missed(), key) })
 	if m.Withhold != nil {
 		m.Withhold(slices.Clone(m.fenced))
 	}
-	if (missed != nil || len(m.unqueried) < unqueried) && m.Doubt != nil {
+
+	mayBeDemoted := missed != nil || metPartner
+	if mayBeDemoted && m.Doubt != nil {
 		m.Doubt()
 	}
+
+	silent := f.silentPartner()
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if conclusive {
 		m.missed = missed
 	}
-	m.silent, m.confirmed = silent, silent != "" && silent == m.silent
+	m.confirmed = silent != "" && silent == m.silent
+	m.silent = silent
+}
+
+// markQueried removes the directors that have responded, or are no longer partners, from unqueried. It reports whether
+// there were any.
+func (m *Monitor) markQueried(f facts) bool {
+	before := len(m.unqueried)
+	maps.DeleteFunc(m.unqueried, func(name, _ string) bool {
+		s, isPartner := f.others[name]
+		return s != nil || !isPartner
+	})
+
+	return len(m.unqueried) < before
 }
 
 // holdIsolatedInstances holds back the instances that would become active alongside another director. After a write an instance
@@ -241,12 +307,14 @@ func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
 		}
 	}
 	isolated := slices.DeleteFunc(suspects, func(instance string) bool { return !f.isIsolated(instance) })
+
 	// The API distinguishes a director with a wrong clock from a replay, and blocked adverts from a failure.
 	for _, instance := range append(m.unauthenticated(), m.stillUnheard(f.own)...) {
 		if len(f.activeElsewhere(instance)) > 0 {
 			isolated = append(isolated, instance)
 		}
 	}
+
 	slices.Sort(isolated)
 	m.held = slices.Compact(isolated)
 	for _, instance := range m.held {
@@ -257,12 +325,19 @@ func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
 // isIsolated reports whether an instance accepts no advert of its claimants. It would take the silence for a failure, and cause a
 // split brain.
 func (f facts) isIsolated(instance string) bool {
-	own, others := f.own.VRRPInstances[instance], f.claimants(instance)
-	return len(others) > 0 && !slices.ContainsFunc(others, func(other member) bool {
-		// Interfaces on one network may have different names.
+	own := f.own.VRRPInstances[instance]
+	claimants := f.claimants(instance)
+
+	for _, other := range claimants {
+		// Interfaces on one network may have different names, so a received advert is evidence too.
 		received := own.Status.ActiveRouter != "" && own.Status.ActiveRouter == other.Status.ActiveRouter
-		return own.Spec.Hears(&other.Spec) && (received || own.Spec.Interface == other.Spec.Interface)
-	})
+		sameNetwork := received || own.Spec.Interface == other.Spec.Interface
+		if sameNetwork && own.Spec.Hears(&other.Spec) {
+			return false
+		}
+	}
+
+	return len(claimants) > 0
 }
 
 // claimants returns the other directors' instances that hold an instance's VIPs. If none does and this director is stale,
@@ -271,8 +346,10 @@ func (f facts) claimants(instance string) []member {
 	if active := f.activeElsewhere(instance); len(active) > 0 || f.cluster().Missed(self) == nil {
 		return active
 	}
-	return f.elsewhere(instance, func(director string, is spec.VRRPInstanceState) bool {
-		return is.State == spec.InstanceBackup && !is.Failover && is.Reason == "" && f.cluster().Missed(director) == nil
+
+	return f.elsewhere(instance, func(director string, status spec.VRRPInstanceState) bool {
+		wouldTakeOver := status.State == spec.InstanceBackup && !status.Failover && status.Reason == ""
+		return wouldTakeOver && f.cluster().Missed(director) == nil
 	})
 }
 
@@ -282,21 +359,28 @@ func (f facts) activeElsewhere(instance string) []member {
 
 // elsewhere returns the matching instances of other directors that have the VIPs of an instance.
 func (f facts) elsewhere(instance string, match func(director string, is spec.VRRPInstanceState) bool) (found []member) {
-	own, exists := f.own.VRRPInstances[instance]
+	vips := f.own.VRRPInstances[instance].Spec.VIPs()
+	if len(vips) == 0 {
+		return nil
+	}
+
 	for director, s := range f.others {
-		if s == nil || !exists {
+		if s == nil {
 			continue
 		}
 		for _, other := range s.VRRPInstances {
-			if len(own.Spec.VIPs()) > 0 && spec.SameVirtualRouter(own.Spec.VIPs(), other.Spec.VIPs()) && match(director, other.Status) {
+			if spec.SameVirtualRouter(vips, other.Spec.VIPs()) && match(director, other.Status) {
 				found = append(found, member{s, other})
 			}
 		}
 	}
+
 	return found
 }
 
 // stillMissed reports whether a director lacks a remembered change to a real server, its group or its virtual server.
 func stillMissed(own *spec.Snapshot, remembered []spec.MissedChange, server string) bool {
-	return slices.ContainsFunc(own.Missed(remembered), func(c spec.MissedChange) bool { return c.Key == server || strings.HasPrefix(server, c.Key+"/") })
+	return slices.ContainsFunc(own.Missed(remembered), func(c spec.MissedChange) bool {
+		return c.Key == server || strings.HasPrefix(server, c.Key+"/")
+	})
 }

@@ -16,13 +16,18 @@ func Exclusive(d spec.Desired, states map[string]spec.InstanceState, partners sp
 		if !slices.ContainsFunc(others, d.OwnershipOf(spec.KindVirtualServer, name).Omits) {
 			continue
 		}
+
 		service := d.VirtualServers[name]
 		for instance, v := range d.VRRPInstances {
-			if states[instance] == spec.InstanceBackup && (service.Follow == instance || slices.Contains(v.VIPs(), service.Address)) {
+			if states[instance] != spec.InstanceBackup {
+				continue
+			}
+			if service.Follow == instance || slices.Contains(v.VIPs(), service.Address) {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -37,6 +42,7 @@ func (f facts) excludedHolders() (names []string) {
 			}
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }

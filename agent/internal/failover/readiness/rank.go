@@ -17,8 +17,8 @@ type standing struct {
 	// member has no instance for an anycast address.
 	member
 	serving.Shortfall
-	// holds means that the director gets traffic, and eligible that it could be given the traffic now.
-	holds, eligible bool
+	// active means that the director gets traffic, and eligible that it could be given the traffic now.
+	active, eligible bool
 	// demoted means that an eligible director lacks less, and its trackers do no worse.
 	demoted bool
 }
@@ -31,47 +31,63 @@ type ranking struct {
 
 // rank returns the ranking for one of this director's VRRP instances, with its sync group, or for an anycast address.
 func (f facts) rank(object spec.Subject) (r ranking) {
-	cluster, instance := f.cluster(), f.own.VRRPInstances[object.Name]
+	cluster := f.cluster()
 	r.vips = vipsOfObject(f.own, object)
 	if f.shortfall == nil {
 		f.shortfall = cluster.Shortfalls()
 	}
+
 	for name, snapshot := range cluster {
-		s, found := standing{}, false
+		var s standing
+		var found bool
 		if object.Kind == spec.KindVRRPInstance {
-			s, found = standingInVRRP(snapshot, instance.Spec)
+			s, found = standingInVRRP(snapshot, f.own.VRRPInstances[object.Name].Spec)
 		} else {
 			s, found = standingInBGP(snapshot, r.vips)
 		}
 		if found {
-			s.name, s.Shortfall = name, f.shortfall(name, r.vips)
+			s.name = name
+			s.Shortfall = f.shortfall(name, r.vips)
 			r.standings = append(r.standings, s)
 		}
 	}
+
 	for i, s := range r.standings {
 		r.standings[i].demoted = slices.ContainsFunc(r.standings, s.isDemotedBy)
 	}
-	slices.SortFunc(r.standings, func(a, b standing) int {
-		return cmp.Or(cmp.Compare(a.demotion(), b.demotion()), cmp.Compare(b.Status.EffectivePriority, a.Status.EffectivePriority),
-			cmp.Compare(a.director.Name, b.director.Name), cmp.Compare(a.name, b.name))
-	})
+	slices.SortFunc(r.standings, compareStandings)
+
 	return r
+}
+
+// compareStandings sorts the better director first. The name in a snapshot breaks a tie before the key in the cluster does,
+// because each director has itself under the key self.
+func compareStandings(a, b standing) int {
+	return cmp.Or(
+		cmp.Compare(a.demotion(), b.demotion()),
+		cmp.Compare(b.Status.EffectivePriority, a.Status.EffectivePriority),
+		cmp.Compare(a.director.Name, b.director.Name),
+		cmp.Compare(a.name, b.name),
+	)
 }
 
 func standingInVRRP(s *spec.Snapshot, v spec.VRRPInstance) (standing, bool) {
 	m, found := memberOf(s, v)
-	holds := m.Status.State == spec.InstanceActive
-	return standing{member: m, holds: holds, eligible: holds || m.Status.State == spec.InstanceBackup && !m.Status.Failover}, found
+	active := m.Status.State == spec.InstanceActive
+	wouldTakeOver := m.Status.State == spec.InstanceBackup && !m.Status.Failover
+
+	return standing{member: m, active: active, eligible: active || wouldTakeOver}, found
 }
 
 func standingInBGP(s *spec.Snapshot, vips []netip.Addr) (_ standing, found bool) {
 	if s == nil {
 		return standing{}, false
 	}
+
 	for _, a := range s.AnycastAddresses {
 		if overlap(a.Spec.Addresses, vips) {
-			holds := a.Status.State == spec.AnycastAdvertised && !a.Status.Failover
-			return standing{member: member{director: s}, holds: holds, eligible: holds}, true
+			active := a.Status.State == spec.AnycastAdvertised && !a.Status.Failover
+			return standing{member: member{director: s}, active: active, eligible: active}, true
 		}
 	}
 	return standing{}, false
@@ -89,6 +105,7 @@ func (s standing) isDemotedBy(other standing) bool {
 	return other.eligible && other.lack() < s.lack() && !other.failsUnlike(s.member)
 }
 
+// demotion is 0 for all directors that are not demoted, so that their priorities order them.
 func (s standing) demotion() int {
 	if s.demoted {
 		return s.lack()
@@ -123,16 +140,21 @@ func (r ranking) others(match func(standing) bool) []standing {
 	return slices.DeleteFunc(slices.Clone(r.standings), func(s standing) bool { return s.name == self || !match(s) })
 }
 
-func (r ranking) holders() []standing { return r.others(func(s standing) bool { return s.holds }) }
+// holders returns the other directors that get traffic, the best first.
+func (r ranking) holders() []standing {
+	return r.others(func(s standing) bool { return s.active })
+}
 
 // rescue returns a service that one director would restore by taking over from all of some others, and how long their checks
 // may take to notice a recovery that it happened to see first.
 func (r ranking) rescue(by standing, from ...standing) (service string, settle time.Duration) {
 	for _, holder := range from {
-		if service = serving.Rescued(holder.director, by.director, r.vips); service == "" {
+		service = serving.Rescued(holder.director, by.director, r.vips)
+		if service == "" {
 			return "", 0
 		}
 		settle = max(settle, recoveryTime(holder.director.VirtualServers[service]))
 	}
+
 	return service, min(settle, maxUncertain)
 }

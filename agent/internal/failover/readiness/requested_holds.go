@@ -22,7 +22,8 @@ type Holds interface {
 	EndHold(instance string)
 }
 
-// requestedHolds has the instances that may be held.
+// requestedHolds has the instances that may be held back. WatchHold adds one, and inForce removes it once its hold has ended.
+// mu guards the fields, which additions creates on first use.
 type requestedHolds struct {
 	mu        sync.Mutex
 	instances map[string]Holds
@@ -33,6 +34,7 @@ type requestedHolds struct {
 func (m *Monitor) WatchHold(instance string, holds Holds) {
 	r := &m.requested
 	added := r.additions()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.instances[instance] = holds
@@ -42,8 +44,10 @@ func (m *Monitor) WatchHold(instance string, holds Holds) {
 func (r *requestedHolds) additions() chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.added == nil {
-		r.added, r.instances = make(chan struct{}, 1), map[string]Holds{}
+		r.added = make(chan struct{}, 1)
+		r.instances = map[string]Holds{}
 	}
 	return r.added
 }
@@ -64,11 +68,13 @@ func (m *Monitor) watchHolds(ctx context.Context) {
 			return
 		case <-m.requested.additions():
 		}
+
 		for goroutine.Sleep(ctx, holdPoll) {
 			held := m.requested.inForce()
 			if len(held) == 0 {
 				break
 			}
+
 			f := m.facts(ctx)
 			for instance, holds := range held {
 				if f.isAbandoned(instance) {
@@ -85,7 +91,9 @@ func (f facts) isAbandoned(instance string) bool {
 	if len(f.others.Unreachable()) > 0 {
 		return false
 	}
-	own, failed := f.own.VRRPInstances[instance].Spec, false
+
+	own := f.own.VRRPInstances[instance].Spec
+	failed := false
 	for _, other := range f.elsewhere(instance, func(string, spec.VRRPInstanceState) bool { return true }) {
 		separated := !own.Hears(&other.Spec) || !other.Spec.Hears(&own)
 		switch state := other.Status.State; {
@@ -95,5 +103,6 @@ func (f facts) isAbandoned(instance string) bool {
 			return false
 		}
 	}
+
 	return failed
 }

@@ -13,11 +13,15 @@ type condition struct {
 	detail string
 }
 
-// streaks measures how long conditions have lasted without interruption. The zero value is ready to use.
+// streaks measures how long conditions have lasted without interruption. A streak ends with the first round that does not
+// observe its condition. Each round, including the first, begins with nextRound. It is not safe for concurrent use.
 type streaks struct{ previous, current map[condition]time.Time }
 
 // nextRound forgets the conditions that the last round did not observe.
-func (s *streaks) nextRound() { s.previous, s.current = s.current, map[condition]time.Time{} }
+func (s *streaks) nextRound() {
+	s.previous = s.current
+	s.current = map[condition]time.Time{}
+}
 
 // observe records that a condition is true in the round that began at a time, and returns for how long it has been.
 func (s *streaks) observe(c condition, at time.Time) time.Duration {

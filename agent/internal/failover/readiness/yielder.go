@@ -26,8 +26,11 @@ const (
 	standInPoll = 500 * time.Millisecond
 )
 
-// Yielder hands over the VIPs that this director holds although the ranking demotes it. It reads the other directors only
+// Yielder gives up the VIPs that this director holds although the ranking demotes it. It reads the other directors only
 // after an election or Doubt, and while this one is failing, outdated or away. All fields are required.
+//
+// A move starts when its reason has lasted long enough, fresh facts confirm it, and no hold-down is running. A review waits
+// for its moves, so two reviews never overlap.
 type Yielder struct {
 	// Gate supplies the facts that confirm a move, and Polled those that detect one.
 	Gate   *Gate
@@ -40,7 +43,7 @@ type Yielder struct {
 	Addresses func() map[string]spec.AnycastAddressState
 	// Prepare returns when an object can move without the loss of a connection. That stays so until done is called.
 	Prepare func(context.Context, spec.Subject) (done func())
-	// Yield hands an instance or an anycast address over.
+	// Yield moves the traffic of an instance or an anycast address to another director.
 	Yield func(ctx context.Context, object spec.Subject, reason string)
 	// StandIn sets whether an anycast address that was left to the others has to be announced.
 	StandIn func(address string, needed bool)
@@ -49,6 +52,7 @@ type Yielder struct {
 	initWake sync.Once
 	// doubted is when Doubt was last called, in Unix nanoseconds.
 	doubted atomic.Int64
+
 	// The rest belongs to Run. outdated means that the last round found a missed change.
 	streaks  streaks
 	outdated bool
@@ -80,7 +84,8 @@ func (y *Yielder) Run(ctx context.Context) error {
 		} else {
 			next = housekeeping.Next(reviewInterval * time.Duration(1+y.servers/serversPerReview))
 		}
-		// Among many services, some change all the time.
+
+		// Limit the rate of reviews, because among many services some change all the time.
 		pause := time.After(minPoll)
 		select {
 		case <-ctx.Done():
@@ -92,8 +97,8 @@ func (y *Yielder) Run(ctx context.Context) error {
 	}
 }
 
-// held returns what this director holds or has left to others, with the time since the last election.
-func (y *Yielder) held() map[spec.Subject]time.Duration {
+// objects returns what this director holds or has left to others, with the time since the last election.
+func (y *Yielder) objects() map[spec.Subject]time.Duration {
 	all := map[spec.Subject]time.Duration{}
 	for name, since := range y.Instances() {
 		all[spec.KindVRRPInstance.Named(name)] = since
@@ -109,64 +114,98 @@ func (y *Yielder) held() map[spec.Subject]time.Duration {
 // review judges what this director holds, and returns when to do so again, or 0.
 func (y *Yielder) review(ctx context.Context) (again time.Duration) {
 	y.streaks.nextRound()
-	held, doubts := y.held(), y.outdated || time.Since(time.Unix(0, y.doubted.Load())) < electionWindow
-	if y.outdated = false; len(held) == 0 || len(y.Partners()) == 0 {
+	doubts := y.outdated || time.Since(time.Unix(0, y.doubted.Load())) < electionWindow
+	y.outdated = false
+
+	objects := y.objectsToCompare(ctx, doubts)
+	if len(objects) == 0 {
 		return 0
 	}
-	own := y.Polled.Self(ctx)
-	y.servers = own.Servers()
-	troubled := serving.Troubled(own)
-	maps.DeleteFunc(held, func(object spec.Subject, since time.Duration) bool {
-		return !doubts && since >= electionWindow && !isAway(own, object) && !slices.ContainsFunc(vipsOfObject(own, object), troubled)
-	})
-	if len(held) == 0 {
-		return 0
-	}
+
 	began := time.Now()
 	f := y.Polled.facts(ctx)
-	f.lasted, again = func(c condition) time.Duration { return y.streaks.observe(c, began) }, maxPoll
-	var moves sync.WaitGroup
-	defer moves.Wait()
-	confirmed := sync.OnceValue(func() facts {
+	f.lasted = func(c condition) time.Duration { return y.streaks.observe(c, began) }
+	freshFacts := sync.OnceValue(func() facts {
 		fresh := y.Gate.facts(ctx)
 		fresh.lasted = f.lasted
 		return fresh
 	})
-	for object, since := range held {
+
+	var moves sync.WaitGroup
+	defer moves.Wait()
+
+	again = maxPoll
+	for object, sinceElection := range objects {
 		if isAway(f.own, object) {
 			y.StandIn(object.Name, len(f.rank(object).holders()) == 0)
 			again = min(again, standInPoll)
 			continue
 		}
-		m := f.yield(object, since)
-		if m.reason != "" && m.wait <= 0 {
-			m = confirmed().yield(object, since)
+
+		// The polled facts may be old, so they only detect a move.
+		m := f.yield(object, sinceElection)
+		if m.isDue() {
+			m = freshFacts().yield(object, sinceElection)
 		}
 		y.outdated = y.outdated || m.outdated
-		switch {
-		case m.reason != "" && m.wait <= 0 && y.Gate.holdDowns.begin(groupOf(f.own, object), m.urgent):
-			moves.Go(func() { y.yield(ctx, object, m) })
-		case m.wait > 0:
+
+		if m.isDue() {
+			permitted := y.Gate.holdDowns.begin(groupOf(f.own, object), m.urgent)
+			if permitted {
+				moves.Go(func() { y.yield(ctx, object, m) })
+			}
+		}
+
+		if m.wait > 0 {
 			again = min(again, max(minPoll, m.wait))
 		}
-		if since < electionWindow || doubts && !y.outdated {
-			again = min(again, max(minPoll, min(since, electionWindow)/4))
+		unconfirmedDoubt := doubts && !y.outdated
+		if sinceElection < electionWindow || unconfirmedDoubt {
+			again = min(again, max(minPoll, min(sinceElection, electionWindow)/4))
 		}
 	}
+
 	return again
 }
 
-// yield makes a move. An apply may update this director while a move that is not urgent is being prepared.
+// objectsToCompare returns the objects for which the other directors have to be read. It reads only this director.
+func (y *Yielder) objectsToCompare(ctx context.Context, doubts bool) map[spec.Subject]time.Duration {
+	objects := y.objects()
+	if len(objects) == 0 || len(y.Partners()) == 0 {
+		return nil
+	}
+
+	own := y.Polled.Self(ctx)
+	y.servers = own.Servers()
+	if doubts {
+		return objects
+	}
+
+	troubled := serving.Troubled(own)
+	maps.DeleteFunc(objects, func(object spec.Subject, sinceElection time.Duration) bool {
+		settled := sinceElection >= electionWindow && !isAway(own, object)
+		return settled && !slices.ContainsFunc(vipsOfObject(own, object), troubled)
+	})
+	return objects
+}
+
+// yield makes a move.
 func (y *Yielder) yield(ctx context.Context, object spec.Subject, m move) {
 	if !m.urgent {
-		defer y.Prepare(ctx, object)()
-		if own, _ := y.Gate.facts(ctx).rank(object).own(); own.Outdated == "" && own.Excluded == nil {
+		done := y.Prepare(ctx, object)
+		defer done()
+
+		// An apply may have updated this director during the preparation.
+		own, _ := y.Gate.facts(ctx).rank(object).own()
+		if own.Outdated == "" && own.Excluded == nil {
 			return
 		}
 	}
+
 	y.Yield(ctx, object, m.reason)
 }
 
+// isAway reports whether a director has left an anycast address to the others by a failover.
 func isAway(s *spec.Snapshot, object spec.Subject) bool {
 	return object.Kind == spec.KindAnycastAddress && s.AnycastAddresses[object.Name].Status.Failover
 }
