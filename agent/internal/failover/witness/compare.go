@@ -17,6 +17,7 @@ const confirmRounds = 4
 // Baseline has the endpoints that a witness reached before a write.
 type Baseline map[netip.AddrPort]reach
 
+// reach records which witness reached a target.
 type reach struct {
 	target
 	witness string
@@ -46,30 +47,40 @@ func (w *Witness) Before(ctx context.Context, s Scope, inherited Baseline) (_ Ba
 		unverified = cmp.Or(unverified, t.unfit)
 		return t.unfit != ""
 	})
+
 	// Waiting for an endpoint that is known to be silent would delay every write.
 	w.mu.Lock()
 	targets = slices.DeleteFunc(targets, func(t target) bool {
 		r := w.records[t.endpoint]
-		if r != nil && r.blocked {
+		blocked := r != nil && r.blocked
+		if blocked {
 			unverified = cmp.Or(unverified, r.path.Detail)
 		}
-		return r != nil && r.blocked
+		return blocked
 	})
 	w.mu.Unlock()
+
 	targets = targets[:min(len(targets), spec.MaxWitnessEndpoints)]
-	results := w.observe(ctx, targets, spec.MaxHandshakes, true)
+	results := w.observe(ctx, targets, spec.MaxHandshakes, responsivePartners)
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var gap string
 	for _, t := range targets {
 		switch seen := results[t.endpoint]; {
 		case seen.Answered > 0:
-			baseline[t.endpoint], gap = reach{t, seen.witness, seen.succeeded()}, cmp.Or(gap, seen.gap())
-			w.recordOf(t).proven[seen.witness] = w.recordOf(t).proven[seen.witness] || seen.succeeded()
+			baseline[t.endpoint] = reach{target: t, witness: seen.witness, complete: seen.succeeded()}
+			gap = cmp.Or(gap, seen.gap())
+
+			r := w.recordOf(t)
+			if seen.succeeded() {
+				r.proven[seen.witness] = true
+			}
 		case !seen.failed():
 			unverified = cmp.Or(unverified, seen.Reason)
 		}
 	}
+
 	if len(baseline) > 0 {
 		return baseline, gap
 	}
@@ -82,21 +93,30 @@ func (w *Witness) affected(s Scope) []target {
 	if s.Service != "" {
 		return slices.DeleteFunc(w.targets(running.Of(s.Service)), func(t target) bool { return !t.isService() })
 	}
-	targets, states := w.targets(running), w.director.States()
+
+	targets := w.targets(running)
+	states := w.director.States()
 	if !w.enabled() || len(w.director.Partners()) == 0 {
 		return targets
 	}
+
+	// The director's programs may also listen on ports that the running state does not name.
 	more := slices.DeleteFunc(w.targets(s.After), func(t target) bool { return t.isService() || t.unfit != "" })
 	for _, endpoint := range s.Busy {
-		if source := running.SourceOf(endpoint.Addr()); source != nil && source.Kind == spec.KindVRRPInstance && states[source.Name] == spec.InstanceActive {
+		source := running.SourceOf(endpoint.Addr())
+		isVRRP := source != nil && source.Kind == spec.KindVRRPInstance
+		if isVRRP && states[source.Name] == spec.InstanceActive {
 			more = append(more, target{endpoint: endpoint, object: source.Kind.Named(source.Name)})
 		}
 	}
+
 	for _, t := range more {
-		if running.SourceOf(t.endpoint.Addr()) != nil && !slices.ContainsFunc(targets, func(known target) bool { return known.endpoint == t.endpoint }) {
+		sameEndpoint := func(known target) bool { return known.endpoint == t.endpoint }
+		if running.SourceOf(t.endpoint.Addr()) != nil && !slices.ContainsFunc(targets, sameEndpoint) {
 			targets = append(targets, t)
 		}
 	}
+
 	slices.SortStableFunc(targets, func(a, b target) int { return -cmp.Compare(a.object.Kind, b.object.Kind) })
 	return targets
 }
@@ -106,27 +126,52 @@ func (w *Witness) affected(s Scope) []target {
 func (w *Witness) Lost(ctx context.Context, baseline Baseline) (evidence string) {
 	open := baseline
 	for round := 1; len(open) > 0; round++ {
-		began, targets := time.Now(), w.remaining(open)
-		results, failing := w.observe(ctx, targets, spec.MaxHandshakes, false), Baseline{}
-		for _, t := range targets {
-			before, seen := open[t.endpoint], results[t.endpoint]
-			if seen.failed() && seen.witness == before.witness && (before.complete || seen.Answered == 0) && !w.director.Excuses(t.object) {
-				failing[t.endpoint], evidence = before, seen.describe(t.endpoint, seen.Answered > 0)
-			}
+		began := time.Now()
+		open, evidence = w.regressions(ctx, open)
+		if len(open) == 0 {
+			break
 		}
-		if open = failing; len(open) > 0 && round == confirmRounds {
+
+		if round == confirmRounds {
 			return evidence
 		}
-		if len(open) > 0 && !goroutine.Sleep(ctx, time.Until(began.Add(retryPause))) {
+		if !goroutine.Sleep(ctx, time.Until(began.Add(retryPause))) {
 			break
 		}
 	}
+
 	return ""
+}
+
+// regressions probes a baseline once. It returns the endpoints that do worse, and describes one of them.
+func (w *Witness) regressions(ctx context.Context, baseline Baseline) (failing Baseline, evidence string) {
+	targets := w.remaining(baseline)
+	results := w.observe(ctx, targets, spec.MaxHandshakes, allPartners)
+
+	failing = Baseline{}
+	for _, t := range targets {
+		before, seen := baseline[t.endpoint], results[t.endpoint]
+
+		// A firewall may always have blocked another witness.
+		if !seen.failed() || seen.witness != before.witness {
+			continue
+		}
+
+		worse := before.complete || seen.Answered == 0
+		if worse && !w.director.Excuses(t.object) {
+			failing[t.endpoint] = before
+			evidence = seen.describe(t.endpoint, seen.Answered > 0)
+		}
+	}
+
+	return failing, evidence
 }
 
 // remaining returns the endpoints of a baseline that this director still holds.
 func (w *Witness) remaining(baseline Baseline) (targets []target) {
-	running, states := w.director.Running(), w.director.States()
+	running := w.director.Running()
+	states := w.director.States()
+
 	var services []string
 	for _, before := range baseline {
 		source := running.SourceOf(before.endpoint.Addr())
@@ -136,11 +181,13 @@ func (w *Witness) remaining(baseline Baseline) (targets []target) {
 			targets = append(targets, target{endpoint: before.endpoint, object: source.Kind.Named(source.Name)})
 		}
 	}
+
 	for _, t := range w.targets(running.Of(services...)) {
 		if _, known := baseline[t.endpoint]; known && t.isService() && t.unfit == "" {
 			targets = append(targets, t)
 		}
 	}
+
 	slices.SortFunc(targets, func(a, b target) int { return a.endpoint.Compare(b.endpoint) })
 	return targets
 }

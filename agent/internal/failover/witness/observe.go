@@ -21,10 +21,21 @@ const (
 	maxStalls = 2
 )
 
-// observe queries the other directors about some targets, until one of them has evidence. With hurry, it omits those whose
-// last request failed.
-func (w *Witness) observe(ctx context.Context, targets []target, handshakes int, hurry bool) map[netip.AddrPort]observation {
-	d, results, servers := w.director.Running(), map[netip.AddrPort]observation{}, 0
+// partnerChoice selects the partners that get a request.
+type partnerChoice int
+
+const (
+	allPartners partnerChoice = iota
+	// responsivePartners omits those whose last request failed, so that the caller does not wait for their timeouts.
+	responsivePartners
+)
+
+// observe queries the other directors about some targets, until one of them has evidence.
+func (w *Witness) observe(ctx context.Context, targets []target, handshakes int, choice partnerChoice) map[netip.AddrPort]observation {
+	d := w.director.Running()
+	results := map[netip.AddrPort]observation{}
+
+	servers := 0
 	var open []netip.AddrPort
 	for _, t := range targets {
 		if t.isService() {
@@ -36,16 +47,22 @@ func (w *Witness) observe(ctx context.Context, targets []target, handshakes int,
 		}
 		open = append(open, t.endpoint)
 	}
-	handshakes = min(handshakes, max(1, 2*servers), 1+spec.MaxWitnessEndpoints/max(1, len(open)))
+
+	// A series has at most two handshakes per real server, and is shorter if many endpoints share the request.
+	neededForPool := max(1, 2*servers)
+	shareOfRequest := 1 + spec.MaxWitnessEndpoints/max(1, len(open))
+	handshakes = min(handshakes, neededForPool, shareOfRequest)
+
 	for _, partner := range w.partners() {
 		if len(open) == 0 {
 			break
 		}
-		report := w.query(ctx, partner, spec.WitnessRequest{Endpoints: open, Handshakes: handshakes}, hurry)
+		report := w.query(ctx, partner, spec.WitnessRequest{Endpoints: open, Handshakes: handshakes}, choice)
+
 		w.mu.Lock()
 		open = slices.DeleteFunc(open, func(endpoint netip.AddrPort) bool {
 			seen := observation{Handshakes: report(endpoint), witness: partner}
-			counts := seen.succeeded() || seen.failed() && w.records[endpoint] != nil && w.records[endpoint].proven[partner]
+			counts := w.isEvidence(endpoint, seen)
 			if _, known := results[endpoint]; !known || counts || seen.failed() {
 				results[endpoint] = seen
 			}
@@ -53,37 +70,60 @@ func (w *Witness) observe(ctx context.Context, targets []target, handshakes int,
 		})
 		w.mu.Unlock()
 	}
+
 	return results
+}
+
+// isEvidence reports whether an observation makes other witnesses unnecessary. A failure does so only if its witness has
+// succeeded before, because a firewall may block that director and not the clients. The caller must hold w.mu.
+func (w *Witness) isEvidence(endpoint netip.AddrPort, seen observation) bool {
+	if seen.succeeded() {
+		return true
+	}
+
+	r := w.records[endpoint]
+	return seen.failed() && r != nil && r.proven[seen.witness]
 }
 
 // partners returns the other directors. Those that have responded come first.
 func (w *Witness) partners() []string {
 	names := slices.Sorted(maps.Keys(w.director.Partners()))
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(min(1, len(w.absent[a])), min(1, len(w.absent[b]))) })
+	rank := func(partner string) int {
+		if w.absent[partner] != "" {
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
 	return names
 }
 
 // query sends one request, and returns the lookup of its results.
-func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessRequest, hurry bool) func(netip.AddrPort) spec.Handshakes {
+func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessRequest, choice partnerChoice) func(netip.AddrPort) spec.Handshakes {
 	w.mu.Lock()
 	absent := w.absent[partner]
 	w.mu.Unlock()
+
 	var report spec.WitnessReport
-	if absent == "" || !hurry {
+	if absent == "" || choice == allPartners {
 		var err error
-		if report, err = w.askAdmitted(ctx, partner, r); err != nil {
+		report, err = w.askAdmitted(ctx, partner, r)
+		absent = ""
+		if err != nil {
 			absent = err.Error()
-		} else {
-			absent = ""
 		}
+
+		// A request that the caller has canceled shows nothing about the partner.
 		w.mu.Lock()
 		if ctx.Err() == nil {
 			w.absent[partner] = absent
 		}
 		w.mu.Unlock()
 	}
+
 	return func(endpoint netip.AddrPort) spec.Handshakes {
 		result, known := report.Results[endpoint]
 		if !known || result.Outcome == spec.HandshakeUnusable {
@@ -96,7 +136,8 @@ func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessReque
 
 // audit returns the connection counters of the services among some targets, and reports those that the kernel lacks.
 func (w *Witness) audit(ctx context.Context, targets []target) map[string]uint64 {
-	running, services := w.director.Running(), map[string]spec.VirtualServer{}
+	running := w.director.Running()
+	services := map[string]spec.VirtualServer{}
 	for _, t := range targets {
 		if v, exists := running.VirtualServers[t.object.Name]; exists && t.audited {
 			services[t.object.Name] = v
@@ -105,6 +146,7 @@ func (w *Witness) audit(ctx context.Context, targets []target) map[string]uint64
 	if len(services) == 0 {
 		return nil
 	}
+
 	counters, err := w.director.Scheduled(ctx, services)
 	for name := range services {
 		if _, exists := counters[name]; !exists && err == nil {
@@ -121,29 +163,66 @@ func (w *Witness) findInterceptions(targets []target, results map[netip.AddrPort
 	if len(targets) == 0 {
 		return
 	}
-	// A router may translate the witness's address, and a rule on this host the endpoint.
-	type portTo struct {
-		port     uint16
-		endpoint netip.AddrPort
-	}
-	clients, ports, read := map[netip.AddrPort]bool{}, map[portTo]bool{}, 0
-	for e := range w.director.Table() {
-		if read++; read > tableSample {
-			break
-		}
-		clients[e.Client], ports[portTo{e.Client.Port(), e.Virtual}] = true, true
-	}
+
+	table := w.sampleTable()
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, t := range targets {
-		r, seen := w.recordOf(t), results[t.endpoint]
+		r := w.recordOf(t)
 		count, known := counters[t.object.Name]
-		if r.stalls++; count != r.scheduled || !known {
-			r.scheduled, r.stalls = count, 0
+		if known && count == r.scheduled {
+			r.stalls++
+		} else {
+			r.scheduled = count
+			r.stalls = 0
 		}
-		// An empty table may be an unreadable one, and a counter of 0 one that the kernel does not update (run_estimation).
-		conclusive := read <= tableSample && (read > 0 || r.stalls > 0) || count > 0 && r.stalls >= maxStalls
-		seen.intercepted = conclusive && !clients[seen.Client] && !ports[portTo{seen.Client.Port(), t.endpoint}]
+
+		// An empty table may be an unreadable one, so the counter has to confirm it.
+		tableIsCredible := table.entries > 0 || r.stalls > 0
+		tableProves := !table.truncated && tableIsCredible
+		// A counter of 0 may be one that the kernel does not update (run_estimation).
+		counterProves := count > 0 && r.stalls >= maxStalls
+		conclusive := tableProves || counterProves
+
+		seen := results[t.endpoint]
+		seen.intercepted = conclusive && !table.has(seen.Client, t.endpoint)
 		results[t.endpoint] = seen
 	}
+}
+
+// sampledTable has the first tableSample entries of the connection table.
+type sampledTable struct {
+	entries   int
+	truncated bool
+	clients   map[netip.AddrPort]bool
+	ports     map[portTo]bool
+}
+
+// portTo identifies a connection without its client's address.
+type portTo struct {
+	clientPort uint16
+	endpoint   netip.AddrPort
+}
+
+func (w *Witness) sampleTable() sampledTable {
+	table := sampledTable{clients: map[netip.AddrPort]bool{}, ports: map[portTo]bool{}}
+	for e := range w.director.Table() {
+		if table.entries == tableSample {
+			table.truncated = true
+			break
+		}
+
+		table.entries++
+		table.clients[e.Client] = true
+		table.ports[portTo{e.Client.Port(), e.Virtual}] = true
+	}
+
+	return table
+}
+
+// has reports whether IPVS has an entry for a handshake. A partial match is enough, because a router may translate the
+// witness's address, and a rule on this host may translate the endpoint.
+func (t sampledTable) has(client, endpoint netip.AddrPort) bool {
+	return t.clients[client] || t.ports[portTo{client.Port(), endpoint}]
 }

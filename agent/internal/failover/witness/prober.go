@@ -33,27 +33,23 @@ type Prober struct {
 // Probe serves a request. It sends packets only to the VIPs of this director's VRRP instances.
 func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessReport {
 	stored, running := p.States()
-	interfaces, virtual := map[netip.Addr]string{}, map[netip.Addr]bool{}
-	for _, d := range []spec.Desired{stored, running} {
-		for _, instance := range d.VRRPInstances {
-			for iface, prefixes := range instance.AddressesOn() {
-				for _, vip := range prefixes {
-					interfaces[vip.Addr()], virtual[vip.Addr()] = iface, true
-				}
-			}
-		}
-	}
-	services, own := running.IndexServices(), p.Addresses()
+	interfaces, virtual := virtualAddresses(stored, running)
+	services := running.IndexServices()
+	own := p.Addresses()
 	isOwn := func(server netip.AddrPort) bool { return slices.Contains(own, server.Addr()) }
-	results, carriers := make([]spec.Handshakes, len(r.Endpoints)), map[string]error{}
+
 	enabled := p.Enabled()
 	admitted := enabled && p.await(ctx, len(r.Endpoints)*r.Handshakes)
+
+	results := make([]spec.Handshakes, len(r.Endpoints))
+	carriers := map[string]error{}
 	var probes sync.WaitGroup
 	for i, endpoint := range r.Endpoints {
 		iface := interfaces[endpoint.Addr()]
 		if _, known := carriers[iface]; !known && iface != "" {
 			carriers[iface] = p.Carrier(iface)
 		}
+
 		service, _ := services.Find(spec.TCP, endpoint)
 		switch {
 		case !enabled:
@@ -71,6 +67,7 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 		}
 	}
 	probes.Wait()
+
 	report := spec.WitnessReport{Results: make(map[netip.AddrPort]spec.Handshakes, len(results))}
 	for i, endpoint := range r.Endpoints {
 		report.Results[endpoint] = results[i]
@@ -78,8 +75,29 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	return report
 }
 
+// virtualAddresses returns the VIPs of the VRRP instances, with their interfaces and as a set. A later state takes precedence.
+func virtualAddresses(states ...spec.Desired) (map[netip.Addr]string, map[netip.Addr]bool) {
+	interfaces := map[netip.Addr]string{}
+	virtual := map[netip.Addr]bool{}
+	for _, d := range states {
+		for _, instance := range d.VRRPInstances {
+			for iface, prefixes := range instance.AddressesOn() {
+				for _, vip := range prefixes {
+					interfaces[vip.Addr()] = iface
+					virtual[vip.Addr()] = true
+				}
+			}
+		}
+	}
+
+	return interfaces, virtual
+}
+
 // await waits until the caller's rate allows some handshakes. It returns false if the caller would give up first.
 func (p *Prober) await(ctx context.Context, handshakes int) bool {
 	wait, ok := p.rate.Reserve(quota.AccountOf(ctx), handshakes, handshakeRate, requestTimeout)
-	return ok && (wait == 0 || goroutine.Sleep(ctx, wait))
+	if !ok {
+		return false
+	}
+	return wait == 0 || goroutine.Sleep(ctx, wait)
 }

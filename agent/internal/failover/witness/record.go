@@ -40,20 +40,27 @@ func (o observation) gap() string {
 
 // describe explains a failure. partial means that other handshakes were answered.
 func (o observation) describe(endpoint netip.AddrPort, partial bool) string {
-	subject, result := "connections", "get no response"
+	if o.intercepted {
+		return fmt.Sprintf("connections to %s bypass IPVS: something else responds, such as a container that publishes the port", endpoint)
+	}
+
+	subject := "connections"
 	if partial {
 		subject = "some connections"
 	}
-	switch {
-	case o.intercepted:
-		return fmt.Sprintf("connections to %s bypass IPVS: something else responds, such as a container that publishes the port", endpoint)
-	case o.Outcome == spec.HandshakeRefused:
+	result := "get no response"
+	if o.Outcome == spec.HandshakeRefused {
 		result = "are refused"
 	}
+
 	return fmt.Sprintf("%s from %s to %s %s", subject, o.witness, endpoint, result)
 }
 
-// record is the evidence about one endpoint.
+// record is the evidence about one endpoint. Witness.mu guards it.
+//
+// A credible failure that nothing excuses makes the endpoint suspect, and leaves its path as it was. After alarmRounds such
+// failures in a row, over at least alarmDelay, the alarm sets the path to No. Any other result ends the series and replaces
+// the path. Only proven survives when the VIP moves away.
 type record struct {
 	path spec.Answer
 	// proven has the witnesses that have succeeded. A firewall may block the others for good.
@@ -80,33 +87,50 @@ func (r *record) isSuspect() bool { return r.failures > 0 && r.path.Verdict != s
 // add takes in the result of a round, and reports whether it begins a failure.
 func (r *record) add(t target, seen observation, excused bool, now time.Time) (begins bool) {
 	failures := r.failures
-	r.failures, r.neverOpen, r.blocked = 0, false, false
+	r.failures = 0
+	r.neverOpen = false
+	r.blocked = false
+
 	switch {
-	case seen.succeeded() && seen.OneWay:
-		r.proven[seen.witness], r.path = true, unverified(seen.gap())
 	case seen.succeeded():
-		r.proven[seen.witness], r.path = true, spec.Answer{Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed}
+		r.proven[seen.witness] = true
+		r.path = spec.Answer{Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed}
+		if seen.OneWay {
+			r.path = unverified(seen.gap())
+		}
 	case !seen.failed():
 		r.path = unverified(seen.Reason)
 	case excused:
 		r.path = spec.Answer{}
-	case !r.proven[seen.witness] && !seen.intercepted && (!t.declared || seen.Outcome != spec.HandshakeRefused):
+	case !r.isCredible(t, seen):
 		r.path = unverified(seen.describe(t.endpoint, false) + ", and none has succeeded yet")
 		r.blocked = seen.Outcome == spec.HandshakeSilent
 	default:
-		if r.failures = failures + 1; failures == 0 {
+		r.failures = failures + 1
+		if failures == 0 {
 			r.since = now
 		}
 		if seen.Answered > 0 {
 			r.answered = now
 		}
+
 		if r.failures >= alarmRounds && now.Sub(r.since) >= alarmDelay {
-			r.raiseAlarm(t, seen, r.answered.After(r.since) && now.Sub(r.answered) < 4*period)
+			recentlyAnswered := r.answered.After(r.since) && now.Sub(r.answered) < 4*period
+			r.raiseAlarm(t, seen, recentlyAnswered)
 		}
 	}
+
 	return r.failures == 1
 }
 
+// isCredible reports whether a failure affects clients too. Otherwise a firewall may block only the witness, or the port
+// may never have been intended to be open.
+func (r *record) isCredible(t target, seen observation) bool {
+	declaredPortIsClosed := t.declared && seen.Outcome == spec.HandshakeRefused
+	return r.proven[seen.witness] || seen.intercepted || declaredPortIsClosed
+}
+
+// raiseAlarm sets the path to No. partial means that some handshakes are still answered.
 func (r *record) raiseAlarm(t target, seen observation, partial bool) {
 	r.path = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails, Detail: seen.describe(t.endpoint, partial)}
 	switch {
@@ -135,5 +159,6 @@ func pathOf(records []record) spec.Answer {
 		}
 		return 0
 	}
+
 	return slices.MaxFunc(records, func(a, b record) int { return cmp.Compare(rank(a), rank(b)) }).path
 }

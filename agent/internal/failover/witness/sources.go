@@ -22,15 +22,25 @@ func (w *Witness) askAdmitted(ctx context.Context, partner string, r spec.Witnes
 	w.admitting.Lock()
 	known := w.sources
 	w.admitting.Unlock()
+
 	report, err := w.askOnce(ctx, partner, r)
-	learned, silent := sources{}, false
+
+	learned := sources{}
+	silent := false
 	for _, endpoint := range r.Endpoints {
-		result, key := report.Results[endpoint], sourceKey{partner, endpoint.Addr()}
+		result := report.Results[endpoint]
+		key := sourceKey{partner, endpoint.Addr()}
 		if result.Client.IsValid() && known[key] != result.Client.Addr() {
-			learned[key], silent = result.Client.Addr(), silent || result.Outcome == spec.HandshakeSilent
+			learned[key] = result.Client.Addr()
+			silent = silent || result.Outcome == spec.HandshakeSilent
 		}
 	}
-	if len(learned) > 0 && w.admit(learned) && silent {
+	if len(learned) == 0 {
+		return report, err
+	}
+
+	filtered := w.admit(learned)
+	if filtered && silent {
 		return w.askOnce(ctx, partner, r)
 	}
 	return report, err
@@ -45,6 +55,7 @@ func (w *Witness) askOnce(ctx context.Context, partner string, r spec.WitnessReq
 // admit adds sources, forgets those of former partners, and returns the result of Admit.
 func (w *Witness) admit(learned sources) bool {
 	partners := w.director.Partners()
+
 	w.admitting.Lock()
 	defer w.admitting.Unlock()
 	for key, address := range w.sources {
@@ -53,5 +64,10 @@ func (w *Witness) admit(learned sources) bool {
 		}
 	}
 	w.sources = learned
-	return w.Admit != nil && w.Admit(slices.Compact(slices.SortedFunc(maps.Values(learned), netip.Addr.Compare)))
+
+	if w.Admit == nil {
+		return false
+	}
+	addresses := slices.SortedFunc(maps.Values(learned), netip.Addr.Compare)
+	return w.Admit(slices.Compact(addresses))
 }

@@ -34,16 +34,19 @@ func (w *Witness) targets(d spec.Desired) (all []target) {
 	if !w.enabled() {
 		return nil
 	}
+
 	states := w.director.States()
 	all = targetsOf(d, func(instance string) bool { return states[instance] == spec.InstanceActive })
 	if !w.balances {
 		all = slices.DeleteFunc(all, target.isService)
 	}
+
 	if len(all) > 0 && len(w.director.Partners()) == 0 {
 		for i := range all {
 			all[i].unfit = "no other director is known"
 		}
 	}
+
 	slices.SortFunc(all, func(a, b target) int {
 		return cmp.Or(a.endpoint.Compare(b.endpoint), cmp.Compare(a.object.Name, b.object.Name))
 	})
@@ -52,16 +55,18 @@ func (w *Witness) targets(d spec.Desired) (all []target) {
 
 // targetsOf returns the targets of the selected VRRP instances, and of all anycast addresses.
 func targetsOf(d spec.Desired, selected func(instance string) bool) (all []target) {
-	held, anycast, balanced := map[netip.Addr]bool{}, map[netip.Addr]bool{}, map[netip.AddrPort]bool{}
+	active := map[netip.Addr]bool{}
 	var instances []string
 	for name, instance := range d.VRRPInstances {
 		if selected(name) {
 			instances = append(instances, name)
 			for _, vip := range instance.VIPs() {
-				held[vip] = true
+				active[vip] = true
 			}
 		}
 	}
+
+	anycast := map[netip.Addr]bool{}
 	for _, a := range d.AnycastAddresses {
 		for _, vip := range a.Addresses {
 			anycast[vip] = true
@@ -70,11 +75,17 @@ func targetsOf(d spec.Desired, selected func(instance string) bool) (all []targe
 	if len(instances)+len(anycast) == 0 {
 		return nil
 	}
+
+	balanced := map[netip.AddrPort]bool{}
 	for name, v := range d.VirtualServers {
+		onStandby := v.Follow != "" && !selected(v.Follow)
+		lacksVIP := v.Address.IsValid() && !active[v.Address] && !anycast[v.Address]
+		if onStandby || lacksVIP {
+			continue
+		}
+
 		t := target{endpoint: endpointOf(v), object: spec.KindVirtualServer.Named(name), audited: true}
 		switch {
-		case v.Follow != "" && !selected(v.Follow), v.Address.IsValid() && !held[v.Address] && !anycast[v.Address]:
-			continue
 		case anycast[v.Address]:
 			t.unfit = "every director has an anycast address"
 		case v.Protocol != spec.TCP || v.Port == 0:
@@ -84,6 +95,7 @@ func targetsOf(d spec.Desired, selected func(instance string) bool) (all []targe
 		}
 		all = append(all, t)
 	}
+
 	for _, name := range instances {
 		all = append(all, localTargets(d, name, balanced)...)
 	}
@@ -92,8 +104,10 @@ func targetsOf(d spec.Desired, selected func(instance string) bool) (all []targe
 
 // localTargets returns the endpoints on which the director's own programs serve the VIPs of an instance.
 func localTargets(d spec.Desired, name string, balanced map[netip.AddrPort]bool) (all []target) {
-	instance, object := d.VRRPInstances[name], spec.KindVRRPInstance.Named(name)
+	instance := d.VRRPInstances[name]
+	object := spec.KindVRRPInstance.Named(name)
 	vips := slices.DeleteFunc(instance.VIPs(), netip.Addr.IsLinkLocalUnicast)
+
 	for _, port := range d.ServicePortsOf(name) {
 		for _, vip := range vips {
 			if endpoint := netip.AddrPortFrom(vip, uint16(port.Port)); port.Protocol == spec.TCP && !balanced[endpoint] {
@@ -101,6 +115,7 @@ func localTargets(d spec.Desired, name string, balanced map[netip.AddrPort]bool)
 			}
 		}
 	}
+
 	if all == nil && len(vips) > 0 && len(d.VirtualServers) == 0 {
 		return []target{{object: object, unfit: "a witness needs a TCP port in service_ports"}}
 	}
@@ -129,16 +144,22 @@ func (w *Witness) harm(ctx context.Context, d spec.Desired, service string) stri
 		if _, drained := d.Drains[service][address]; drained || server.Weight == 0 {
 			quiesced = true
 		} else if capacity < tightCapacity && !server.Backup {
-			capacity, serving[address] = capacity+uint64(cmp.Or(server.UpperThreshold, tightCapacity)), true
+			// A server without an upper threshold has enough capacity by itself.
+			capacity += uint64(cmp.Or(server.UpperThreshold, tightCapacity))
+			serving[address] = true
 		}
 	}
+
 	if quiesced && d.VirtualServers[service].Persistence != nil && !w.director.LeavesQuiesced() {
 		return "with persistence, probes could stay on a server that has weight 0; expire_quiescent_template prevents that"
 	}
+
 	if capacity >= tightCapacity || capacity == 0 {
 		return ""
 	}
-	connections, _ := w.director.Connections(ctx, service) // without them, it counts as idle
+
+	// A probe can take a client's place only while one is free. If the connections cannot be read, the service counts as idle.
+	connections, _ := w.director.Connections(ctx, service)
 	for address := range serving {
 		load += connections[address]
 	}

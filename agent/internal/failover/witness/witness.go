@@ -48,13 +48,17 @@ type Director interface {
 }
 
 // Witness has the evidence about the endpoints that this director holds.
+//
+// Each round adds to the records of the endpoints, and publish derives the paths of the objects from those records. Only
+// Run does either. Verified writes call Before and Lost concurrently with it, and never change a path.
 type Witness struct {
 	// Admit exempts probes from these addresses from the client filters, and reports whether there is a filter. It may be nil.
 	Admit func(sources []netip.Addr) bool
 
 	director Director
-	// enabled is false if the operator has turned probes off, and balances if IPVS has no effect on this host.
-	enabled  func() bool
+	// enabled returns false if the operator has turned probes off.
+	enabled func() bool
+	// balances is false if IPVS has no effect on this host.
 	balances bool
 	wake     chan struct{}
 	probes   atomic.Uint64
@@ -66,6 +70,7 @@ type Witness struct {
 	admitting sync.Mutex
 	sources   sources
 
+	// mu guards the remaining fields, and the contents of the records. It is never held during a request.
 	mu      sync.Mutex
 	records map[netip.AddrPort]*record
 	paths   map[spec.Subject]spec.Answer
@@ -75,8 +80,14 @@ type Witness struct {
 
 // New returns a Witness that knows nothing yet.
 func New(d Director, enabled func() bool, balances bool) *Witness {
-	return &Witness{director: d, enabled: enabled, balances: balances, wake: make(chan struct{}, 1),
-		records: map[netip.AddrPort]*record{}, absent: map[string]string{}}
+	return &Witness{
+		director: d,
+		enabled:  enabled,
+		balances: balances,
+		wake:     make(chan struct{}, 1),
+		records:  map[netip.AddrPort]*record{},
+		absent:   map[string]string{},
+	}
 }
 
 // Path returns the verdict on a virtual server or a VRRP instance, or the zero value if this director does not hold it.
@@ -97,16 +108,33 @@ func (w *Witness) Trigger() {
 // Run works until the context is done. It sleeps while this director holds nothing.
 func (w *Witness) Run(ctx context.Context) error {
 	for {
-		began, targets := time.Now(), w.targets(w.director.Running())
+		began := time.Now()
+		targets := w.targets(w.director.Running())
 		w.forget(targets)
 		w.round(ctx, w.nextBatch(targets), 1)
-		for last := began; w.publish() && time.Since(began) < 2*period && goroutine.Sleep(ctx, time.Until(last.Add(retryPause))); {
-			last = time.Now()
-			w.round(ctx, w.suspects(), spec.MaxHandshakes)
-		}
+		w.retrySuspects(ctx, began)
+
 		if !w.awaitRound(ctx, slices.ContainsFunc(targets, target.needsRounds)) {
 			return nil
 		}
+	}
+}
+
+// retrySuspects publishes the results of a round, and probes the failed endpoints again until each has recovered or raised
+// an alarm. It gives up two periods after that round began.
+func (w *Witness) retrySuspects(ctx context.Context, began time.Time) {
+	lastRound := began
+	for {
+		hasSuspects := w.publish()
+		if !hasSuspects || time.Since(began) >= 2*period {
+			return
+		}
+		if !goroutine.Sleep(ctx, time.Until(lastRound.Add(retryPause))) {
+			return
+		}
+
+		lastRound = time.Now()
+		w.round(ctx, w.suspects(), spec.MaxHandshakes)
 	}
 }
 
@@ -116,6 +144,7 @@ func (w *Witness) awaitRound(ctx context.Context, busy bool) bool {
 	if busy {
 		due = housekeeping.Next(period)
 	}
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -123,7 +152,8 @@ func (w *Witness) awaitRound(ctx context.Context, busy bool) bool {
 		case <-due:
 			return true
 		case <-w.wake:
-			if !goroutine.Sleep(ctx, retryPause/5) || !busy { // a bulk apply commits all the time
+			// The pause merges wake-ups, because a bulk apply commits all the time.
+			if !goroutine.Sleep(ctx, retryPause/5) || !busy {
 				return ctx.Err() == nil
 			}
 			w.publish()
@@ -137,6 +167,7 @@ func (w *Witness) nextBatch(targets []target) []target {
 	if len(targets) <= spec.MaxWitnessEndpoints {
 		return targets
 	}
+
 	next := max(0, slices.IndexFunc(targets, func(t target) bool { return t.endpoint.Compare(w.cursor) > 0 }))
 	batch := slices.Concat(targets[next:], targets[:next])[:spec.MaxWitnessEndpoints]
 	w.cursor = batch[len(batch)-1].endpoint
@@ -147,28 +178,34 @@ func (w *Witness) nextBatch(targets []target) []target {
 func (w *Witness) round(ctx context.Context, targets []target, handshakes int) {
 	counters := w.audit(ctx, targets)
 	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return t.unfit != "" })
+
+	// During an alarm, a single handshake could miss the failing server.
 	w.mu.Lock()
 	for _, t := range targets {
-		if w.recordOf(t).path.Verdict == spec.VerdictNo { // one handshake could miss the failing server
+		if w.recordOf(t).path.Verdict == spec.VerdictNo {
 			handshakes = spec.MaxHandshakes
 		}
 	}
 	w.mu.Unlock()
-	results := w.observe(ctx, targets, handshakes, false)
+
+	results := w.observe(ctx, targets, handshakes, allPartners)
 	w.findInterceptions(targets, results, counters)
+
 	for _, t := range targets {
 		seen := results[t.endpoint]
 		excused := seen.failed() && w.director.Excuses(t.object)
+
 		w.mu.Lock()
 		suspect := w.recordOf(t).add(t, seen, excused, time.Now())
 		w.mu.Unlock()
+
 		if suspect && ctx.Err() == nil {
 			w.director.Suspect(t.object)
 		}
 	}
 }
 
-// recordOf requires w.mu.
+// recordOf returns a target's record, which it creates if necessary. The caller must hold w.mu.
 func (w *Witness) recordOf(t target) *record {
 	if w.records[t.endpoint] == nil {
 		w.records[t.endpoint] = &record{proven: map[string]bool{}}
@@ -179,18 +216,21 @@ func (w *Witness) recordOf(t target) *record {
 // forget drops the results for endpoints that this director no longer holds. Which witnesses have succeeded is kept until
 // the VIP is no longer configured.
 func (w *Witness) forget(targets []target) {
-	held := map[netip.AddrPort]bool{}
+	probed := map[netip.AddrPort]bool{}
 	for _, t := range targets {
-		held[t.endpoint] = t.unfit == ""
+		probed[t.endpoint] = t.unfit == ""
 	}
 	configured := sync.OnceValue(func() map[netip.AddrPort]bool { return endpointsOf(w.director.Running()) })
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for endpoint, r := range w.records {
-		if held[endpoint] {
+		if probed[endpoint] {
 			continue
 		}
-		if *r = (record{proven: r.proven}); !configured()[endpoint] {
+
+		*r = record{proven: r.proven}
+		if !configured()[endpoint] {
 			delete(w.records, endpoint)
 		}
 	}
@@ -199,6 +239,7 @@ func (w *Witness) forget(targets []target) {
 // suspects returns the targets that have failed, but not yet for long enough to raise an alarm.
 func (w *Witness) suspects() []target {
 	targets := w.targets(w.director.Running())
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	targets = slices.DeleteFunc(targets, func(t target) bool { return t.unfit != "" || !w.recordOf(t).isSuspect() })
@@ -207,31 +248,37 @@ func (w *Witness) suspects() []target {
 
 // publish derives the path of each object from its endpoints, and reports whether any of them is suspect.
 func (w *Witness) publish() (suspects bool) {
-	targets, byObject := w.targets(w.director.Running()), map[spec.Subject][]record{}
+	targets := w.targets(w.director.Running())
 	w.forget(targets)
+
 	w.mu.Lock()
+	byObject := map[spec.Subject][]record{}
 	for _, t := range targets {
 		r := record{path: unverified(t.unfit)}
 		if t.unfit == "" {
 			r = *w.recordOf(t)
 		}
-		byObject[t.object], suspects = append(byObject[t.object], r), suspects || r.isSuspect()
+		byObject[t.object] = append(byObject[t.object], r)
+		suspects = suspects || r.isSuspect()
 	}
+
 	before, after := w.paths, make(map[spec.Subject]spec.Answer, len(byObject))
 	for object, records := range byObject {
 		after[object] = pathOf(records)
 	}
 	w.paths = after
 	w.mu.Unlock()
+
 	for object, path := range after {
 		if before[object] != path {
 			w.director.PathChanged(object, before[object], path)
 		}
 	}
 	for object, path := range before {
-		if _, held := after[object]; !held {
+		if _, remains := after[object]; !remains {
 			w.director.PathChanged(object, path, spec.Answer{})
 		}
 	}
+
 	return suspects
 }
