@@ -27,7 +27,9 @@ type Host struct {
 // tracker is the result of something that a VIP tracks.
 type tracker struct {
 	spec.Track
-	proves                  bool
+	// proves means that a director on which the tracker fails cannot serve.
+	proves bool
+	// passing is valid only if known. standby means that the check fails only because of its database's role.
 	passing, known, standby bool
 	// inconclusive means that passing is the result of an earlier round.
 	inconclusive bool
@@ -46,17 +48,21 @@ func (h Host) Instance(name string, state spec.VRRPInstanceState) spec.Answer {
 			}
 		}
 	}
+
+	// No tracker excuses a fault that the instance's own interface causes.
 	inFault := state.State == spec.InstanceFault
 	if inFault && v.TracksPrimaryInterface() && h.Carrier(v.Interface) != nil {
-		return spec.Answer{} // no tracker excuses this fault
+		return spec.Answer{}
 	}
+
 	answers := []spec.Answer{judge(trackers, inFault)}
 	if reason := h.Dropped(name); reason != "" {
-		answers = append(answers, spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonNotForwarded, Detail: reason})
+		answers = append(answers, no(spec.ReasonNotForwarded, reason))
 	}
 	if state.State == spec.InstanceActive {
 		answers = append(answers, h.hooks(spec.KindVRRPInstance, name, string(state.State)))
 	}
+
 	return worst(answers)
 }
 
@@ -66,6 +72,7 @@ func (h Host) Anycast(name string, state spec.AnycastAddressState) spec.Answer {
 	for _, script := range h.Desired.AnycastAddresses[name].TrackScripts {
 		trackers = append(trackers, h.script(script, spec.Track{}))
 	}
+
 	answers := []spec.Answer{judge(trackers, !state.State.Serves())}
 	if state.State.Serves() {
 		answers = append(answers, h.hooks(spec.KindAnycastAddress, name, string(state.State)))
@@ -76,9 +83,14 @@ func (h Host) Anycast(name string, state spec.AnycastAddressState) spec.Answer {
 func (h Host) script(name string, track spec.Track) tracker {
 	state := h.Script(name)
 	return tracker{
-		Track: track, proves: track.Proves(h.Desired.CheckScripts[name]),
-		passing: state.Passing, known: state.Known(), standby: state.Standby, inconclusive: state.Inconclusive,
-		what: "check script " + name, reason: state.Reason,
+		Track:        track,
+		proves:       track.Proves(h.Desired.CheckScripts[name]),
+		passing:      state.Passing,
+		known:        state.Known(),
+		standby:      state.Standby,
+		inconclusive: state.Inconclusive,
+		what:         "check script " + name,
+		reason:       state.Reason,
 	}
 }
 
@@ -86,56 +98,82 @@ func (h Host) trackersOf(v spec.VRRPInstance) (all []tracker) {
 	for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 		all = append(all, h.script(name, v.TrackScripts[name]))
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(v.TrackInterfaces)) {
 		track := v.TrackInterfaces[name]
 		t := tracker{Track: track, proves: track.Proves(spec.CheckScript{}), known: true, what: "interface " + name}
+
+		// A tracker that only changes the priority never affects the verdict, so its interface need not be read.
 		if !t.proves && t.Weight != 0 {
-			continue // saves reading the interface
+			continue
 		}
+
 		if err := h.Carrier(name); err != nil {
 			t.reason = err.Error()
 		}
 		t.passing = t.reason == ""
 		all = append(all, t)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(v.TrackVirtualServers)) {
 		track := v.TrackVirtualServers[name]
 		t := tracker{Track: track, proves: track.Proves(spec.CheckScript{}), what: "virtual server " + name, reason: "it is down"}
 		t.passing, t.known = h.Service(name)
 		all = append(all, t)
 	}
+
 	return all
 }
 
 // judge returns the worst verdict of some trackers. excluded means that the director stays out of the election.
 func judge(trackers []tracker, excluded bool) spec.Answer {
 	var answers []spec.Answer
-	add := func(verdict, reason, detail string) {
-		answers = append(answers, spec.Answer{Verdict: verdict, Reason: reason, Detail: detail})
-	}
 	for _, t := range trackers {
-		failure := fmt.Sprintf("%s fails: %s", t.what, t.reason)
-		if t.Inverse {
-			failure = t.what + " passes, with inverse = true"
-		}
-		switch {
-		case !t.known && t.proves:
-			add(spec.VerdictUnknown, spec.ReasonChecksPending, t.what+" has no result yet")
-		case t.inconclusive && t.proves && t.passing != t.Inverse:
-			add(spec.VerdictUnknown, spec.ReasonCheckInconclusive, t.what+": "+t.reason)
-		case !t.known, t.passing != t.Inverse:
-		case t.standby && !t.Inverse && (t.proves || excluded):
-			add(spec.VerdictNo, spec.ReasonStandby, t.what+": "+t.reason)
-		case t.proves:
-			add(spec.VerdictNo, spec.ReasonTrackerFails, failure)
-		case !excluded || t.Weight != 0:
-		case t.ProvesService != nil:
-			add(spec.VerdictNo, spec.ReasonStandby, failure)
-		default:
-			add(spec.VerdictUnknown, spec.ReasonTrackerUnproven, failure)
+		if answer := t.judge(excluded); answer.Verdict != "" {
+			answers = append(answers, answer)
 		}
 	}
+
 	return worst(answers)
+}
+
+// judge returns what a tracker shows about the local service, or the zero value if it shows no problem.
+func (t tracker) judge(excluded bool) spec.Answer {
+	satisfied := t.passing != t.Inverse
+	switch {
+	case t.proves && !t.known:
+		return unknown(spec.ReasonChecksPending, t.what+" has no result yet")
+	case t.proves && satisfied && t.inconclusive:
+		return unknown(spec.ReasonCheckInconclusive, t.what+": "+t.reason)
+	case !t.known, satisfied:
+		return spec.Answer{}
+	}
+
+	// The tracker counts against this director.
+	isStandby := t.standby && !t.Inverse
+	matters := t.proves || excluded
+	causesFault := excluded && t.Weight == 0
+	switch {
+	case isStandby && matters:
+		return no(spec.ReasonStandby, t.what+": "+t.reason)
+	case t.proves:
+		return no(spec.ReasonTrackerFails, t.failure())
+	case !causesFault:
+		return spec.Answer{}
+	case t.ProvesService != nil:
+		// With proves_service = false, the operator has declared that the tracker only selects a role.
+		return no(spec.ReasonStandby, t.failure())
+	}
+
+	// Nothing shows whether the tracker tests the service or expresses a preference.
+	return unknown(spec.ReasonTrackerUnproven, t.failure())
+}
+
+func (t tracker) failure() string {
+	if t.Inverse {
+		return t.what + " passes, with inverse = true"
+	}
+	return fmt.Sprintf("%s fails: %s", t.what, t.reason)
 }
 
 // hooks judges the hooks that have to succeed in a state.
@@ -146,16 +184,28 @@ func (h Host) hooks(kind spec.Kind, object, state string) spec.Answer {
 		if v := hooks[name]; !v.Retry || !v.Covers(state) {
 			continue
 		}
-		switch succeeded, failure := h.Hook(spec.HookID{Kind: kind, Object: object, Name: name}); {
-		case failure != "" && succeeded: // what it did before may still be in effect
-			answers = append(answers, spec.Answer{Verdict: spec.VerdictUnknown, Reason: spec.ReasonHookFails, Detail: "hook " + name + " fails: " + failure})
+
+		succeeded, failure := h.Hook(spec.HookID{Kind: kind, Object: object, Name: name})
+		switch {
+		case failure != "" && succeeded:
+			// What the hook did in its earlier run may still be in effect.
+			answers = append(answers, unknown(spec.ReasonHookFails, "hook "+name+" fails: "+failure))
 		case failure != "":
-			answers = append(answers, spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonHookFails, Detail: "hook " + name + " fails: " + failure})
+			answers = append(answers, no(spec.ReasonHookFails, "hook "+name+" fails: "+failure))
 		case !succeeded:
-			answers = append(answers, spec.Answer{Verdict: spec.VerdictUnknown, Reason: spec.ReasonHookPending, Detail: "hook " + name + " has not finished"})
+			answers = append(answers, unknown(spec.ReasonHookPending, "hook "+name+" has not finished"))
 		}
 	}
+
 	return worst(answers)
+}
+
+func no(reason, detail string) spec.Answer {
+	return spec.Answer{Verdict: spec.VerdictNo, Reason: reason, Detail: detail}
+}
+
+func unknown(reason, detail string) spec.Answer {
+	return spec.Answer{Verdict: spec.VerdictUnknown, Reason: reason, Detail: detail}
 }
 
 // worst ranks a failure above standby, and that above an unknown result.
@@ -171,5 +221,6 @@ func worst(answers []spec.Answer) spec.Answer {
 		}
 		return 3
 	}
+
 	return slices.MaxFunc(append(answers, spec.Answer{}), func(a, b spec.Answer) int { return cmp.Compare(rank(a), rank(b)) })
 }
