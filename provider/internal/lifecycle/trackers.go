@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -17,6 +16,9 @@ import (
 
 // trippedDirectors has the directors on which this apply makes a tracker fail. They cover for no other director, even
 // before their status shows the failure.
+//
+// The list only grows. mu is held from reading the snapshots until the decision is recorded, so that two resources cannot
+// each trip the director that the other one relies on.
 type trippedDirectors struct {
 	mu    longlock.Mutex
 	names []string
@@ -25,39 +27,62 @@ type trippedDirectors struct {
 // permitTrips returns the directors that rejected a dry run because a tracker would fail there, provided that others
 // accepted it and can serve the VIPs. Such a change is how an operator moves traffic off a sick director.
 func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags *diag.Diagnostics, key string, dryRuns cluster.Outcomes[bool]) []string {
-	tripping := slices.DeleteFunc(slices.Sorted(maps.Keys(dryRuns)), func(d string) bool { return !client.TripsTracker(dryRuns[d].Err) })
+	var tripping []string
+	for _, d := range slices.Sorted(maps.Keys(dryRuns)) {
+		if client.TripsTracker(dryRuns[d].Err) {
+			tripping = append(tripping, d)
+		}
+	}
 	if len(tripping) == 0 || r.kind.AtStake == nil {
 		return nil
 	}
+
 	r.tripped.mu.Lock()
 	defer r.tripped.mu.Unlock()
+
 	now := serving.Cluster(r.cluster.CurrentSnapshots(ctx))
-	others := slices.DeleteFunc(slices.Collect(maps.Keys(dryRuns.Values())), func(d string) bool {
-		return now[d] == nil || slices.Contains(r.tripped.names, d)
-	})
+	var successors []string
+	for d := range dryRuns.Values() {
+		if now[d] != nil && !slices.Contains(r.tripped.names, d) {
+			successors = append(successors, d)
+		}
+	}
+
 	directors, _ := r.cluster.Find(tripping)
 	for _, d := range directors {
-		if now[d.Name] == nil || !r.covered(now, d.Name, d.KeyOf(r.kind.id(key)), others) {
+		if now[d.Name] == nil || !r.covered(now, d.Name, d.KeyOf(r.kind.id(key)), successors) {
 			return nil
 		}
 	}
+
 	for _, d := range tripping {
-		diags.AddWarning(fmt.Sprintf("%s %s Trips a Tracker on %s", r.kind.Title, key, d), fmt.Sprintf("%v\n\nThe change is "+
-			"accepted because another director can serve the VIPs. Unless this is intended, repair %s to restore redundancy.", dryRuns[d].Err, d))
+		diags.AddWarning(
+			fmt.Sprintf("%s %s Trips a Tracker on %s", r.kind.Title, key, d),
+			fmt.Sprintf("%v\n\nThe change is accepted because another director can serve the VIPs. "+
+				"Unless this is intended, repair %s to restore redundancy.", dryRuns[d].Err, d),
+		)
 	}
 	r.tripped.names = append(r.tripped.names, tripping...)
 	return tripping
 }
 
-// covered reports whether each VIP that a director may lose has another director that is ready for it, and on which the
-// object is in the same state now.
-func (r *clusterResource[Spec, State, M]) covered(now serving.Cluster, director, key string, others []string) bool {
+// covered reports whether each VIP that a director may lose has a successor that is ready for it.
+func (r *clusterResource[Spec, State, M]) covered(now serving.Cluster, director, key string, successors []string) bool {
 	fails := func(d string) bool {
 		why, _ := r.kind.Failure(now[d], key)
 		return why != ""
 	}
+
 	vips := r.kind.AtStake(now[director], key)
-	return len(vips) > 0 && !slices.ContainsFunc(vips, func(vip netip.Addr) bool {
-		return !slices.ContainsFunc(others, func(d string) bool { return fails(d) == fails(director) && now.Ready(d, vip).Verdict == serving.Yes })
-	})
+	for _, vip := range vips {
+		// A dry run rejects only a regression, so its success is evidence only where the object starts in the same state.
+		covers := func(successor string) bool {
+			return fails(successor) == fails(director) && now.Ready(successor, vip).Verdict == serving.Yes
+		}
+		if !slices.ContainsFunc(successors, covers) {
+			return false
+		}
+	}
+
+	return len(vips) > 0
 }
