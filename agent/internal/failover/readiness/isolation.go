@@ -1,0 +1,140 @@
+package readiness
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// ExpectAdverts signals that a change may have separated a backup from the active director, for example through a firewall.
+// If it accepts no advert in time, it is held back for as long as another director is active.
+func (m *Monitor) ExpectAdverts(instance string, within time.Duration) {
+	before := m.Received(instance)
+	time.AfterFunc(within, func() {
+		if m.Received(instance) != before {
+			return
+		}
+
+		alert := m.alerts()
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.unheard[instance] = before
+		goroutine.Wake(alert)
+	})
+}
+
+// alerts returns the channel that requests an immediate survey. The first call also creates unheard.
+func (m *Monitor) alerts() chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	if m.alert == nil {
+		m.alert = make(chan struct{}, 1)
+		m.unheard = map[string]uint64{}
+	}
+	return m.alert
+}
+
+// stillUnheard returns the backups that have accepted no advert since ExpectAdverts, and forgets the others.
+func (m *Monitor) stillUnheard(own *spec.Snapshot) (instances []string) {
+	m.mu.Lock()
+	unheard := maps.Clone(m.unheard)
+	m.mu.Unlock()
+
+	for instance, before := range unheard {
+		if own.VRRPInstances[instance].Status.State == spec.InstanceBackup && m.Received(instance) == before {
+			instances = append(instances, instance)
+			continue
+		}
+
+		m.mu.Lock()
+		delete(m.unheard, instance)
+		m.mu.Unlock()
+	}
+
+	return instances
+}
+
+// holdIsolatedInstances holds back the instances that would become active alongside another director. After a write an instance
+// is no longer stale, but may still receive no adverts, so one that is held is examined again.
+func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
+	suspects := m.held
+	for _, c := range missed {
+		if c.Kind == spec.KindVRRPInstance {
+			suspects = append(suspects, c.Key)
+		}
+	}
+	isolated := slices.DeleteFunc(suspects, func(instance string) bool { return !f.isIsolated(instance) })
+
+	// The API distinguishes a director with a wrong clock from a replay, and blocked adverts from a failure.
+	for _, instance := range append(m.unauthenticated(), m.stillUnheard(f.own)...) {
+		if len(f.activeElsewhere(instance)) > 0 {
+			isolated = append(isolated, instance)
+		}
+	}
+
+	slices.Sort(isolated)
+	m.held = slices.Compact(isolated)
+	for _, instance := range m.held {
+		m.Hold(instance, holdLasts)
+	}
+}
+
+// isIsolated reports whether an instance accepts no advert of its claimants. It would take the silence for a failure, and cause a
+// split brain.
+func (f facts) isIsolated(instance string) bool {
+	own := f.own.VRRPInstances[instance]
+	claimants := f.claimants(instance)
+
+	for _, other := range claimants {
+		// Interfaces on one network may have different names, so a received advert is evidence too.
+		received := own.Status.ActiveRouter != "" && own.Status.ActiveRouter == other.Status.ActiveRouter
+		sameNetwork := received || own.Spec.Interface == other.Spec.Interface
+		if sameNetwork && own.Spec.Hears(&other.Spec) {
+			return false
+		}
+	}
+
+	return len(claimants) > 0
+}
+
+// claimants returns the other directors' instances that hold an instance's VIPs. If none does and this director is stale,
+// they are the current ones that are about to.
+func (f facts) claimants(instance string) []member {
+	if active := f.activeElsewhere(instance); len(active) > 0 || f.cluster().Missed(self) == nil {
+		return active
+	}
+
+	return f.elsewhere(instance, func(director string, status spec.VRRPInstanceState) bool {
+		wouldTakeOver := status.State == spec.InstanceBackup && !status.Failover && status.Reason == ""
+		return wouldTakeOver && f.cluster().Missed(director) == nil
+	})
+}
+
+func (f facts) activeElsewhere(instance string) []member {
+	return f.elsewhere(instance, func(_ string, is spec.VRRPInstanceState) bool { return is.State == spec.InstanceActive })
+}
+
+// elsewhere returns the matching instances of other directors that have the VIPs of an instance.
+func (f facts) elsewhere(instance string, match func(director string, is spec.VRRPInstanceState) bool) (found []member) {
+	vips := f.own.VRRPInstances[instance].Spec.VIPs()
+	if len(vips) == 0 {
+		return nil
+	}
+
+	for director, s := range f.others {
+		if s == nil {
+			continue
+		}
+		for _, other := range s.VRRPInstances {
+			if spec.SameVirtualRouter(vips, other.Spec.VIPs()) && match(director, other.Status) {
+				found = append(found, member{s, other})
+			}
+		}
+	}
+
+	return found
+}

@@ -1,0 +1,162 @@
+package serving
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// served implements Cluster.Served.
+func (j *judge) served(name string) Answer {
+	c := j.Cluster
+	v, having := c.find(name)
+	best, strongest := c.strongest(v)
+
+	// A firewall mark may match any VIP, so the roles show where its traffic arrives only if it follows an instance.
+	tiedToVIP := v.Address.IsValid() || v.Follow != ""
+	located := tiedToVIP && best.role != unmanaged
+	if len(having) > 0 && located && best.carries() {
+		return j.servedBy(strongest, name)
+	}
+
+	carrying := slices.DeleteFunc(slices.Clone(having), func(d string) bool { return !Carries(c[d], name) })
+	if len(carrying) > 0 {
+		return j.unanimous(carrying, name)
+	}
+
+	// No reachable director is known to have the traffic.
+	if missing := c.Unreachable(); len(missing) > 0 {
+		return unreachable().on(missing[0])
+	}
+	if len(having) == 0 {
+		return no(NotConfigured, "no director has the virtual server")
+	}
+	if !located {
+		return j.servedUnmanaged(v, name, having)
+	}
+
+	switch answer := j.unanimous(having, name); {
+	case best.role == backup && c.followsForeignRouter(v):
+		return unknown(HeldElsewhere, best.detail+", and the active router is not a known director").on(strongest[0])
+	case best.role != ineligible:
+		// An election is in progress.
+		return unknown(HolderUnknown, best.detail).on(strongest[0])
+	case answer.Verdict == No:
+		// The service's failure is the likely cause of the fault or the withdrawal.
+		return answer
+	}
+	return no(NoHolder, best.detail).on(strongest[0])
+}
+
+// servedBy returns the worst answer among the holders of a service's VIP and their witnesses.
+func (j *judge) servedBy(holders []string, name string) Answer {
+	answer := yes()
+	for _, d := range holders {
+		answer = answer.and(j.serves(d, name))
+
+		// In a split brain, what seems to intercept the probes is the other active director.
+		path := j.servicePath(d, name)
+		if len(holders) == 1 || path.Reason != spec.ReasonIntercepted {
+			answer = answer.and(witnessed(path, d))
+		}
+	}
+
+	return answer
+}
+
+// servedUnmanaged judges a service whose VIP the agents do not manage, by the directors whose hosts have it.
+func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []string) Answer {
+	// A director with another form of the service may manage that one's VIP. It does not hold it now.
+	managed := func(d string) bool { return Manages(j.Cluster[d], j.Cluster[d].VirtualServers[name].Spec.Address) }
+	if local := slices.DeleteFunc(j.withAddress(having, name), managed); len(local) > 0 {
+		answer := j.unanimous(local, name)
+
+		// A firewall mark may match a managed VIP, and a staged service still runs on its previous VIP.
+		staged := !j.Cluster[local[0]].VirtualServers[name].Status.StagedUntil.IsZero()
+		mayNeedVRRP := v.FirewallMark != 0 || staged
+		if mayNeedVRRP && answer.Verdict == Yes && j.allDeserted(local) {
+			return unknown(HolderUnknown, "no router is active for any VRRP instance").on(local[0])
+		}
+		return answer
+	}
+
+	answer := j.unanimous(having, name)
+	switch {
+	case answer.Verdict == No:
+		return answer
+	case len(j.Cluster) == 1 && !HoldsAny(j.Cluster[having[0]]):
+		return unknown(HeldElsewhere, v.Address.String()+" is not on this host, and no other director is known").on(having[0])
+	}
+	return no(NoHolder, "no director with this virtual server has its VIP "+v.Address.String())
+}
+
+func (c Cluster) allDeserted(directors []string) bool {
+	for _, d := range directors {
+		if !isDeserted(c[d]) {
+			return false
+		}
+	}
+	return true
+}
+
+// isDeserted reports whether a director has VRRP instances, and knows of no router that holds any of its VIPs.
+func isDeserted(s *spec.Snapshot) bool {
+	for _, v := range s.VRRPInstances {
+		if v.Status.State == spec.InstanceBackup && v.Status.ActiveRouter != "" {
+			return false
+		}
+	}
+
+	return len(s.VRRPInstances) > 0 && !HoldsAny(s)
+}
+
+// withAddress returns the directors that do not report the VIP of a service as missing.
+func (c Cluster) withAddress(directors []string, name string) []string {
+	return slices.DeleteFunc(slices.Clone(directors), func(d string) bool { return c[d].VirtualServers[name].Status.AddressMissing })
+}
+
+// followsForeignRouter reports whether a backup for the service receives adverts from a router that is not a director.
+func (c Cluster) followsForeignRouter(v spec.VirtualServer) bool {
+	for _, s := range c {
+		for name, instance := range s.VRRPInstances {
+			router, err := netip.ParseAddr(instance.Status.ActiveRouter)
+			if err != nil || instance.Status.State != spec.InstanceBackup {
+				continue
+			}
+
+			hasService := name == v.Follow || includes(instance.Spec, v.Address)
+			if hasService && !c.isDirector(router) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// serves is canServe for a director that receives the traffic now, so that a service on standby does not count.
+func (j *judge) serves(director, name string) Answer {
+	name = j.nameOn(j.Cluster[director], name)
+	answer := j.canServe(j.Cluster[director], name)
+	if standby := j.Cluster[director].VirtualServers[name].Status.Standby; standby != "" {
+		answer = answer.and(no(NotProgrammed, standby))
+	}
+	return answer.on(director)
+}
+
+// unanimous returns the verdict of canServe if these directors agree on it.
+func (j *judge) unanimous(directors []string, name string) Answer {
+	worst := j.canServe(j.Cluster[directors[0]], name).on(directors[0])
+	agree := true
+	for _, d := range directors[1:] {
+		answer := j.canServe(j.Cluster[d], name).on(d)
+		agree = agree && answer.Verdict == worst.Verdict
+		worst = worst.and(answer)
+	}
+
+	// The traffic may not arrive at the director that fails.
+	if !agree && worst.Verdict == No {
+		worst.Verdict, worst.Reason = Unknown, HolderUnknown
+	}
+	return worst
+}
