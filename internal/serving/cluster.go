@@ -2,7 +2,6 @@ package serving
 
 import (
 	"maps"
-	"net/netip"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -19,15 +18,8 @@ type Cluster map[string]*spec.Snapshot
 // the verdict is the one that all candidates share, and otherwise Unknown.
 func (c Cluster) Served(name string) Answer { return c.judge(CanServe).served(name) }
 
-// Ready reports whether a director could take the traffic of a VIP without loss: it is eligible and current, its
-// first health checks have finished, and it can serve every service on the VIP that a present holder serves. With VRRP,
-// snapshots do not show the progress of connection sync.
-func (c Cluster) Ready(director string, vip netip.Addr) Answer {
-	return c.judge(CanServe).ready(director, spec.VirtualServer{Address: vip})
-}
-
 // Redundant reports whether a service is served, and a second director with the same real servers is ready for it.
-func (c Cluster) Redundant(name string) Answer { return c.standbyJudge(CanServe).redundant(name) }
+func (c Cluster) Redundant(name string) Answer { return c.judge(CanServe).redundant(name) }
 
 // Judge is a Cluster whose Redundant shares its work between calls. It is not safe for concurrent use.
 type Judge struct {
@@ -36,7 +28,7 @@ type Judge struct {
 }
 
 // NewJudge returns a Judge of snapshots that do not change.
-func (c Cluster) NewJudge() *Judge { return &Judge{c, c.standbyJudge(CanServe)} }
+func (c Cluster) NewJudge() *Judge { return &Judge{c, c.judge(CanServe)} }
 
 // Redundant is Cluster.Redundant.
 func (j *Judge) Redundant(name string) Answer { return j.standby.redundant(name) }

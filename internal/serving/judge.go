@@ -13,10 +13,8 @@ import (
 type judge struct {
 	Cluster
 	canServe func(s *spec.Snapshot, name string) Answer
-	// excuses makes a director ready without the services that the configuration keeps off it.
-	excuses bool
 
-	// These are the caches of movingWith, ready and nameOn.
+	// These are the caches of movingWith, standsBy and nameOn.
 	byVIP      map[vipKey][]string
 	readiness  map[readinessKey]Answer
 	byEndpoint map[*spec.Snapshot]map[string]string
@@ -39,14 +37,6 @@ type readinessKey struct {
 func (c Cluster) judge(canServe func(*spec.Snapshot, string) Answer) *judge {
 	j := &judge{Cluster: c, readiness: map[readinessKey]Answer{}, byEndpoint: map[*spec.Snapshot]map[string]string{}}
 	j.canServe = func(s *spec.Snapshot, name string) Answer { return canServe(s, j.nameOn(s, name)) }
-	return j
-}
-
-// standbyJudge is the judge for redundancy, where an intended difference is not a fault. A takeover must not lose even those
-// services.
-func (c Cluster) standbyJudge(canServe func(*spec.Snapshot, string) Answer) *judge {
-	j := c.judge(canServe)
-	j.excuses = true
 	return j
 }
 

@@ -21,7 +21,7 @@ func (j *judge) redundant(name string) Answer {
 			continue
 		}
 
-		ready := j.ready(d, v)
+		ready := j.standsBy(d, v)
 		if difference := j.difference(name, first, d); difference != "" && ready.Verdict == Yes {
 			ready = no(j.differenceReason(name, first, d), difference).on(d)
 		}
@@ -54,40 +54,51 @@ func (c Cluster) reference(name string) (spec.VirtualServer, string) {
 	return v, having[0]
 }
 
-// ready is Cluster.Ready for the traffic of v, and of the services that move with it.
-func (j *judge) ready(director string, v spec.VirtualServer) Answer {
-	s, key := j.Cluster[director], readinessKey{keyOf(v), director, v.Follow}
+// standsBy reports whether a director provides redundancy for the traffic of v, and of the services that move with it.
+// Unlike Ready, it permits no move. It therefore accepts intended differences, and also judges VIPs that no agent manages.
+func (j *judge) standsBy(director string, v spec.VirtualServer) Answer {
+	s := j.Cluster[director]
 	if s == nil {
 		return unreachable().on(director)
 	}
+
+	key := readinessKey{keyOf(v), director, v.Follow}
 	if answer, known := j.readiness[key]; known {
 		return answer
 	}
 
+	own := claimFor(s, v)
 	best, holders := j.strongest(v)
+	if own.role == unmanaged && best.role != unmanaged {
+		return lacksVIP().on(director)
+	}
+
+	// Any director may have the traffic of an unmanaged VIP.
+	if !best.carries() && best.role != unmanaged {
+		holders = nil
+	}
+
 	answer := j.current(director)
 	for _, name := range j.movingWith(v) {
-		needed := (best.carries() || best.role == unmanaged) &&
-			slices.ContainsFunc(holders, func(d string) bool {
-				return j.serves(d, name).Verdict == Yes && (!j.excuses || j.isIntendedFor(name, d, director))
-			})
-		if can := j.canServe(s, name); needed && can.Verdict != Yes && can.Reason != ChecksPaused {
-			can.Detail = "virtual server " + name + ": " + can.Detail
-			answer = answer.and(can)
-		} else if poolOf(s.VirtualServers[name]).absent > 0 {
-			answer = answer.and(unknown(ChecksPending, "the first health checks of virtual server "+name+" have not finished"))
+		answer = answer.and(j.standsByFor(director, name, holders))
+	}
+	answer = answer.and(own.eligibility()).on(director)
+
+	j.readiness[key] = answer
+	return answer
+}
+
+// standsByFor is standsBy for one service. The director needs it only if a holder serves it now, and it is intended for both.
+func (j *judge) standsByFor(director, service string, holders []string) Answer {
+	for _, holder := range holders {
+		why, lacks := j.lacks(director, holder, service)
+		if lacks && j.serves(holder, service).Verdict == Yes && j.isIntendedFor(service, holder, director) {
+			return why
 		}
 	}
-	switch own := claimFor(s, v); {
-	case own.role == unmanaged && best.role != unmanaged:
-		answer = no(NotConfigured, "no VRRP instance or anycast address has the VIP")
-	case own.role == ineligible, own.role == lastResort:
-		answer = answer.and(no(Ineligible, own.detail))
-	case own.local.Verdict == spec.VerdictNo:
-		answer = answer.and(own.service())
-	case own.role == waiting:
-		answer = answer.and(unknown(Waiting, own.detail))
+
+	if poolOf(j.Cluster[director].VirtualServers[service]).absent > 0 {
+		return unknown(ChecksPending, "the first health checks of virtual server "+service+" have not finished")
 	}
-	j.readiness[key] = answer.on(director)
-	return j.readiness[key]
+	return yes()
 }

@@ -19,7 +19,7 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 		problems: map[spec.WarningCode]spec.Warnings{},
 	}
 
-	j := r.addDirectors(directors).standbyJudge(servesClients)
+	j := r.addDirectors(directors).judge(servesClients)
 	r.addServices(j)
 	r.addVIPs(j)
 

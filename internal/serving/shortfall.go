@@ -17,6 +17,10 @@ type Shortfall struct {
 	Excluded []string
 	// Outdated describes a missed apply or drain, or is "".
 	Outdated string
+
+	// snapshot and vips are what was judged.
+	snapshot *spec.Snapshot
+	vips     []netip.Addr
 }
 
 // OwnService is the key of Shortfall.Services for the programs that listen on the VIPs.
@@ -33,7 +37,7 @@ func (c Cluster) Shortfalls() func(director string, vips []netip.Addr) Shortfall
 	}
 
 	return func(director string, vips []netip.Addr) Shortfall {
-		short := Shortfall{Services: map[string]Answer{}, Outdated: outdated[director]}
+		short := Shortfall{Services: map[string]Answer{}, Outdated: outdated[director], snapshot: c[director], vips: vips}
 		for _, other := range c.names() {
 			for _, vip := range vips {
 				if other != director && Manages(c[other], vip) {

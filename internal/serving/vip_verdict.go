@@ -41,7 +41,7 @@ type VIPVerdict struct {
 
 // VIP judges a VRRP instance or an anycast address. It omits the problems that the virtual servers on it have too.
 func (c Cluster) VIP(object spec.Subject) VIPVerdict {
-	j := c.standbyJudge(servesClients)
+	j := c.judge(servesClients)
 	return j.reportVIP(object, func(service string) []spec.WarningCode {
 		verdict, _ := j.report(service)
 		return verdict.Problems

@@ -49,16 +49,16 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 
 	// Without any backup there is no obstacle here: the election shows that no router takes over.
 	for _, s := range backups {
-		obstacle := r.obstacleTo(s)
-		if obstacle.Verdict == "" {
+		answer := s.canTakeOver(own)
+		if answer.Verdict == serving.Yes {
 			return "", false
 		}
 
 		// Prefer a director that may still become ready, so that the caller waits for it.
-		temporary := obstacle.Verdict == serving.Unknown
+		temporary := answer.Verdict == serving.Unknown
 		if reason == "" || temporary {
-			obstacle.Director = s.name
-			reason, mayPass = obstacle.String(), temporary
+			answer.Director = s.name
+			reason, mayPass = answer.String(), temporary
 		}
 	}
 
@@ -84,21 +84,13 @@ func (f facts) unsyncedPeers() string {
 	return ""
 }
 
-// obstacleTo returns why another director cannot take this one's traffic without loss, or the zero value.
-func (r ranking) obstacleTo(successor standing) serving.Answer {
-	own, _ := r.own()
-	lack := successor.trails(own)
-	switch problem := serving.SyncProblem(successor.director); {
-	case lack.Verdict != "":
-		return lack
-	case problem != "":
-		return serving.Answer{Verdict: serving.No, Detail: problem}
-	case serving.Unchecked(successor.director, r.vips):
-		return serving.Answer{Verdict: serving.Unknown, Detail: "its first health checks have not finished"}
-	case successor.Status.Reason != "":
-		return serving.Answer{Verdict: serving.Unknown, Detail: successor.Status.Reason}
+// canTakeOver reports whether a director can take a holder's traffic without loss, and is not waiting for anything.
+func (s standing) canTakeOver(holder standing) serving.Answer {
+	answer := s.CanReplace(holder.Shortfall)
+	if answer.Verdict == serving.Yes && s.Status.Reason != "" {
+		return serving.Answer{Verdict: serving.Unknown, Reason: serving.Waiting, Detail: s.Status.Reason}
 	}
-	return serving.Answer{}
+	return answer
 }
 
 // WithdrawalObstacle returns why no other director would serve an anycast address as well as this one, or "". state is what
@@ -154,7 +146,7 @@ func (r ranking) withdrawalObstacle(partner string, ownState spec.AnycastState) 
 	// Only the services count here. A missed change does not block a withdrawal.
 	successor.Outdated = ""
 	own, _ := r.own()
-	if lack := successor.trails(own); lack.Verdict != "" {
+	if lack := successor.Trails(own.Shortfall); lack.Verdict != "" {
 		return ": " + lack.Detail
 	}
 	return ""

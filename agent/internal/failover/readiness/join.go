@@ -86,7 +86,7 @@ func (f facts) compare(r ranking, waited time.Duration) string {
 	mayWaitForChecks := waited < maxUncertain
 
 	for _, holder := range r.holders() {
-		lack := own.trails(holder)
+		lack := own.Trails(holder.Shortfall)
 		if lack.Verdict == serving.No {
 			return lack.Detail
 		}

@@ -1,10 +1,7 @@
 package readiness
 
 import (
-	"maps"
-	"net/netip"
-	"slices"
-
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -28,31 +25,10 @@ func memberOf(s *spec.Snapshot, v spec.VRRPInstance) (_ member, found bool) {
 	return member{}, false
 }
 
-// group returns the instances that move together with the member, including its own.
-func (m member) group() (all []spec.VRRPInstance) {
-	if m.Spec.SyncGroup == "" {
-		return []spec.VRRPInstance{m.Spec}
-	}
-	for _, name := range slices.Sorted(maps.Keys(m.director.VRRPInstances)) {
-		if v := m.director.VRRPInstances[name].Spec; v.SyncGroup == m.Spec.SyncGroup {
-			all = append(all, v)
-		}
-	}
-	return all
-}
-
-// vips returns the addresses of the member's group.
-func (m member) vips() (all []netip.Addr) {
-	for _, v := range m.group() {
-		all = append(all, v.VIPs()...)
-	}
-	return all
-}
-
 // bestPriority returns the effective priority with all trackers in the member's favor.
 func (m member) bestPriority() int {
 	best := spec.OwnerPriority - 1
-	for _, v := range m.group() {
+	for _, v := range serving.SyncGroup(m.director, m.Spec) {
 		priority := v.Priority
 		for _, tracks := range []map[string]spec.Track{v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers} {
 			for _, t := range tracks {
@@ -71,7 +47,7 @@ func (m member) lostPriority() int { return max(m.bestPriority()-m.Status.Effect
 // failsUnlike reports whether a tracker counts against the member but not against the other one. A tracker that fails
 // on both is no reason to move the VIPs.
 func (m member) failsUnlike(other member) bool {
-	for _, v := range m.group() {
+	for _, v := range serving.SyncGroup(m.director, m.Spec) {
 		for name, t := range v.TrackScripts {
 			here, there := m.director.CheckScripts[name].Status, other.director.CheckScripts[name].Status
 			bothKnown := here.Known() && there.Known()

@@ -2,7 +2,6 @@ package readiness
 
 import (
 	"cmp"
-	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -32,7 +31,7 @@ type ranking struct {
 // rank returns the ranking for one of this director's VRRP instances, with its sync group, or for an anycast address.
 func (f facts) rank(object spec.Subject) (r ranking) {
 	cluster := f.cluster()
-	r.vips = vipsOfObject(f.own, object)
+	r.vips = serving.VIPsOf(f.own, object)
 	if f.shortfall == nil {
 		f.shortfall = cluster.Shortfalls()
 	}
@@ -93,37 +92,16 @@ func standingInBGP(s *spec.Snapshot, vips []netip.Addr) (_ standing, found bool)
 	return standing{}, false
 }
 
-// lack orders shortfalls. A service that is not served outweighs a missed change.
-func (s standing) lack() int {
-	if s.Outdated != "" {
-		return 2*len(s.Services) + 1
-	}
-	return 2 * len(s.Services)
-}
-
 func (s standing) isDemotedBy(other standing) bool {
-	return other.eligible && other.lack() < s.lack() && !other.failsUnlike(s.member)
+	return other.eligible && other.Severity() < s.Severity() && !other.failsUnlike(s.member)
 }
 
 // demotion is 0 for all directors that are not demoted, so that their priorities order them.
 func (s standing) demotion() int {
 	if s.demoted {
-		return s.lack()
+		return s.Severity()
 	}
 	return 0
-}
-
-// trails returns what the director lacks and another one does not, or the zero value. A definite answer comes first.
-func (s standing) trails(other standing) (worst serving.Answer) {
-	if s.Outdated != "" && other.Outdated == "" {
-		return serving.Answer{Verdict: serving.No, Reason: serving.Stale, Detail: s.Outdated}
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.Services)) {
-		if _, shared := other.Services[name]; !shared && worst.Verdict != serving.No {
-			worst = s.Services[name]
-		}
-	}
-	return worst
 }
 
 // own returns this director's standing.

@@ -52,7 +52,7 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 		}
 
 		// The remaining reasons are not urgent, so the move must cost no traffic.
-		if r.obstacleTo(successor).Verdict != "" || f.unsyncedPeers() != "" {
+		if successor.canTakeOver(own).Verdict != serving.Yes || f.unsyncedPeers() != "" {
 			continue
 		}
 

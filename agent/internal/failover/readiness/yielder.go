@@ -3,7 +3,6 @@ package readiness
 import (
 	"context"
 	"maps"
-	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -184,7 +183,7 @@ func (y *Yielder) objectsToCompare(ctx context.Context, doubts bool) map[spec.Su
 	troubled := serving.Troubled(own)
 	maps.DeleteFunc(objects, func(object spec.Subject, sinceElection time.Duration) bool {
 		settled := sinceElection >= electionWindow && !isAway(own, object)
-		return settled && !slices.ContainsFunc(vipsOfObject(own, object), troubled)
+		return settled && !slices.ContainsFunc(serving.VIPsOf(own, object), troubled)
 	})
 	return objects
 }
@@ -208,11 +207,4 @@ func (y *Yielder) yield(ctx context.Context, object spec.Subject, m move) {
 // isAway reports whether a director has left an anycast address to the others by a failover.
 func isAway(s *spec.Snapshot, object spec.Subject) bool {
 	return object.Kind == spec.KindAnycastAddress && s.AnycastAddresses[object.Name].Status.Failover
-}
-
-func vipsOfObject(s *spec.Snapshot, object spec.Subject) []netip.Addr {
-	if object.Kind == spec.KindAnycastAddress {
-		return s.AnycastAddresses[object.Name].Spec.Addresses
-	}
-	return member{s, s.VRRPInstances[object.Name]}.vips()
 }

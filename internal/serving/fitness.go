@@ -1,0 +1,150 @@
+package serving
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// This file decides whether a director is fit for some VIPs, compared with another one. The agent's ranking and the
+// provider both use it. docs/decisions/readiness.md has the design.
+
+// Ready reports whether a director could take the traffic of a VIP without loss. It must be able to replace each present
+// holder, for all VIPs that move with this one. Whatever the state of the holders, it must also be current and eligible,
+// and its own programs must work. With VRRP, snapshots do not show the progress of connection sync.
+func (c Cluster) Ready(director string, vip netip.Addr) Answer {
+	s := c[director]
+	if s == nil {
+		return unreachable().on(director)
+	}
+	if !Manages(s, vip) {
+		return lacksVIP().on(director)
+	}
+
+	vips := c.vipsMovingWith(vip)
+	shortfallOf := c.Shortfalls()
+	own := shortfallOf(director, vips)
+
+	answer := c.current(director).and(own.prepared())
+	if best, holders := c.strongest(spec.VirtualServer{Address: vip}); best.carries() {
+		for _, holder := range holders {
+			answer = answer.and(own.CanReplace(shortfallOf(holder, vips)))
+		}
+	}
+
+	return answer.and(claimOn(s, vip).eligibility()).on(director)
+}
+
+// CanReplace reports whether the director could take a holder's traffic without loss. Unknown means that it may soon.
+func (s Shortfall) CanReplace(holder Shortfall) Answer {
+	if lack := s.Trails(holder); lack.Verdict != "" {
+		return lack
+	}
+	return s.prepared()
+}
+
+// prepared reports whether the director receives the open connections, and has its first check results.
+func (s Shortfall) prepared() Answer {
+	if problem := SyncProblem(s.snapshot); problem != "" {
+		return no(SyncBlocked, problem)
+	}
+	if Unchecked(s.snapshot, s.vips) {
+		return unknown(ChecksPending, "its first health checks have not finished")
+	}
+	return yes()
+}
+
+// Trails returns what the director lacks and another one does not, or the zero value. A definite answer comes first.
+func (s Shortfall) Trails(other Shortfall) (worst Answer) {
+	if s.Outdated != "" && other.Outdated == "" {
+		return no(Stale, s.Outdated)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(s.Services)) {
+		if _, shared := other.Services[name]; !shared && worst.Verdict != No {
+			worst = s.Services[name]
+		}
+	}
+	return worst
+}
+
+// Severity orders shortfalls, and is 0 for none. A service that is not served outweighs a missed change.
+func (s Shortfall) Severity() int {
+	severity := 2 * len(s.Services)
+	if s.Outdated != "" {
+		severity++
+	}
+	return severity
+}
+
+// SyncGroup returns the instances of a director that move together with one of them, including that one.
+func SyncGroup(s *spec.Snapshot, instance spec.VRRPInstance) (group []spec.VRRPInstance) {
+	if instance.SyncGroup == "" {
+		return []spec.VRRPInstance{instance}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
+		if v := s.VRRPInstances[name].Spec; v.SyncGroup == instance.SyncGroup {
+			group = append(group, v)
+		}
+	}
+	return group
+}
+
+// VIPsOf returns the VIPs that move with a director's anycast address, or with its VRRP instance and that one's sync group.
+func VIPsOf(s *spec.Snapshot, object spec.Subject) (vips []netip.Addr) {
+	if object.Kind == spec.KindAnycastAddress {
+		return s.AnycastAddresses[object.Name].Spec.Addresses
+	}
+
+	for _, v := range SyncGroup(s, s.VRRPInstances[object.Name].Spec) {
+		vips = append(vips, v.VIPs()...)
+	}
+	return vips
+}
+
+// vipsMovingWith returns a VIP, and those that a holder would give up together with it.
+func (c Cluster) vipsMovingWith(vip netip.Addr) []netip.Addr {
+	vips := []netip.Addr{vip}
+
+	// Unrelated instances may have the same link-local address.
+	if vip.IsLinkLocalUnicast() {
+		return vips
+	}
+
+	for _, s := range c {
+		if !Holds(s, vip) {
+			continue
+		}
+		for name, instance := range s.VRRPInstances {
+			if includes(instance.Spec, vip) {
+				vips = append(vips, VIPsOf(s, spec.KindVRRPInstance.Named(name))...)
+			}
+		}
+		for _, anycast := range s.AnycastAddresses {
+			if slices.Contains(anycast.Spec.Addresses, vip) {
+				vips = append(vips, anycast.Spec.Addresses...)
+			}
+		}
+	}
+
+	slices.SortFunc(vips, netip.Addr.Compare)
+	return slices.Compact(vips)
+}
+
+// eligibility reports whether a director's role and its own programs allow it to take a VIP.
+func (c claim) eligibility() Answer {
+	switch {
+	case c.role == ineligible, c.role == lastResort:
+		return no(Ineligible, c.detail)
+	case c.local.Verdict == spec.VerdictNo:
+		return c.service()
+	case c.role == waiting:
+		return unknown(Waiting, c.detail)
+	}
+	return yes()
+}
+
+func lacksVIP() Answer { return no(NotConfigured, "no VRRP instance or anycast address has the VIP") }
