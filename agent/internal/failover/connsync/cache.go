@@ -7,11 +7,14 @@ const MaxRecords = 500_000
 
 // cache has the latest record of each open connection. A record keeps its slot, so a peer can read the cache piece by
 // piece while it changes. Times count from the start of the session.
+//
+// Each slot either has a record and is in index, or is empty and in free. session.mu guards the cache.
 type cache struct {
 	limit int
 	slots []slot
 	index map[key]uint32
 	free  []uint32
+	// flows counts the records of UDP flows.
 	flows int
 	// overflowed is when a record last did not fit, or 0.
 	overflowed time.Duration
@@ -38,11 +41,17 @@ func (c *cache) observe(r record, now time.Duration) {
 	if c.isPastHandshake(r) {
 		return
 	}
+
 	k := r.key()
 	i, known := c.index[k]
-	if _, again := c.overtaken[k]; again || known && c.overtaken != nil && c.slots[i].replayed == c.round {
+
+	// The replayed record may reach the kernel after this newer one, which then has to be sent again.
+	_, alreadyOvertaken := c.overtaken[k]
+	justReplayed := known && c.overtaken != nil && c.slots[i].replayed == c.round
+	if alreadyOvertaken || justReplayed {
 		c.overtaken[k] = r
 	}
+
 	if known {
 		c.remove(k, i)
 	}
@@ -75,14 +84,19 @@ func (c *cache) replay(r record, now time.Duration) (news bool) {
 	if _, closed := c.closed[k]; closed || !r.isOpen() {
 		return false
 	}
+
 	if i, known := c.index[k]; known {
 		// The peer wins only if it has received an update for the connection while this director was cut off.
 		const skew = 3 * time.Second
-		if s := c.slots[i]; s.reported == c.round || s.replayed == c.round || now+r.timeout() < s.expires+skew {
+		s := c.slots[i]
+		seenThisRound := s.reported == c.round || s.replayed == c.round
+		peerIsNewer := now+r.timeout() >= s.expires+skew
+		if seenThisRound || !peerIsNewer {
 			return false
 		}
 		c.remove(k, i)
 	}
+
 	c.add(k, slot{record: r, expires: now + r.timeout(), replayed: c.round}, now)
 	return true
 }
@@ -106,18 +120,25 @@ func (c *cache) knows(r record) bool {
 }
 
 func (c *cache) add(k key, s slot, now time.Duration) {
-	if len(c.index) >= c.limit || s.record.isDatagramFlow() && c.flows >= c.limit/2 {
+	tooManyFlows := s.record.isDatagramFlow() && c.flows >= c.limit/2
+	if len(c.index) >= c.limit || tooManyFlows {
 		c.overflowed = max(now, 1)
 		return
 	}
+
 	if s.record.isDatagramFlow() {
 		c.flows++
 	}
+
 	if n := len(c.free); n > 0 {
-		c.index[k], c.slots[c.free[n-1]], c.free = c.free[n-1], s, c.free[:n-1]
+		i := c.free[n-1]
+		c.free = c.free[:n-1]
+		c.slots[i] = s
+		c.index[k] = i
 		return
 	}
-	c.index[k], c.slots = uint32(len(c.slots)), append(c.slots, s)
+	c.index[k] = uint32(len(c.slots))
+	c.slots = append(c.slots, s)
 }
 
 func (c *cache) remove(k key, i uint32) {
@@ -125,7 +146,8 @@ func (c *cache) remove(k key, i uint32) {
 		c.flows--
 	}
 	delete(c.index, k)
-	c.slots[i], c.free = slot{}, append(c.free, i)
+	c.slots[i] = slot{}
+	c.free = append(c.free, i)
 }
 
 // expire removes the records whose time is up.
@@ -135,8 +157,11 @@ func (c *cache) expire(now time.Duration) {
 			c.remove(s.record.key(), uint32(i))
 		}
 	}
-	if len(c.index) == 0 { // release the memory of a peak
-		c.slots, c.free, c.index = nil, nil, map[key]uint32{}
+
+	// Release the memory of a peak.
+	if len(c.index) == 0 {
+		c.slots, c.free = nil, nil
+		c.index = map[key]uint32{}
 	}
 }
 
@@ -145,6 +170,7 @@ func (c *cache) read(first uint32, now time.Duration) (records []byte, next uint
 	for next = first; int64(next) < int64(len(c.slots)); next++ {
 		switch s := c.slots[next]; {
 		case s.record == "" || s.expires <= now:
+			continue
 		case len(records)+len(s.record) > maxPayload:
 			return records, next
 		default:

@@ -52,9 +52,13 @@ func (c control) isHello() bool { return c.kind == hello || c.kind == helloBehin
 
 func (c control) encode(syncID uint8) []byte {
 	b := append(make([]byte, 0, controlHeader+len(c.records)), 0, syncID)
-	b = append(append(b, controlMagic...), byte(c.kind))
-	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, uint64(c.from)), uint64(c.to))
-	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, c.first), c.next)
+	b = append(b, controlMagic...)
+	b = append(b, byte(c.kind))
+	b = binary.BigEndian.AppendUint64(b, uint64(c.from))
+	b = binary.BigEndian.AppendUint64(b, uint64(c.to))
+	b = binary.BigEndian.AppendUint32(b, c.first)
+	b = binary.BigEndian.AppendUint32(b, c.next)
+
 	b = binary.BigEndian.AppendUint16(b, uint16(len(c.sourcePorts)))
 	for _, port := range c.sourcePorts {
 		b = binary.BigEndian.AppendUint16(b, port)
@@ -67,15 +71,22 @@ func parseControl(b []byte, syncID uint8) (_ control, ok bool) {
 	if len(b) < controlHeader || b[0] != 0 || b[1] != syncID || string(b[2:8]) != controlMagic {
 		return control{}, false
 	}
+
 	c := control{
-		kind: kind(b[8]), from: peerID(binary.BigEndian.Uint64(b[9:])), to: peerID(binary.BigEndian.Uint64(b[17:])),
-		first: binary.BigEndian.Uint32(b[25:]), next: binary.BigEndian.Uint32(b[29:]), records: b[controlHeader:],
+		kind:    kind(b[8]),
+		from:    peerID(binary.BigEndian.Uint64(b[9:])),
+		to:      peerID(binary.BigEndian.Uint64(b[17:])),
+		first:   binary.BigEndian.Uint32(b[25:]),
+		next:    binary.BigEndian.Uint32(b[29:]),
+		records: b[controlHeader:],
 	}
+
 	for range binary.BigEndian.Uint16(b[33:]) {
 		if len(c.records) < 2 {
 			return control{}, false
 		}
-		c.sourcePorts, c.records = append(c.sourcePorts, binary.BigEndian.Uint16(c.records)), c.records[2:]
+		c.sourcePorts = append(c.sourcePorts, binary.BigEndian.Uint16(c.records))
+		c.records = c.records[2:]
 	}
 	return c, true
 }

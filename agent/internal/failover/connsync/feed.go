@@ -22,6 +22,7 @@ func (s *sockets) Feed(ctx context.Context, messages [][]byte) error {
 	defer cancel()
 	s.feeding.Store(true)
 	defer s.feeding.Store(false)
+
 	before, err := s.awaitDrained(ctx)
 	for attempt := 0; err == nil && attempt < feedAttempts; attempt++ {
 		for _, m := range messages {
@@ -29,12 +30,16 @@ func (s *sockets) Feed(ctx context.Context, messages [][]byte) error {
 				return fmt.Errorf("send connections to the kernel: %w", err)
 			}
 		}
+
+		// The daemon has read every message if the count of drops is unchanged.
 		var after uint64
-		if after, err = s.awaitDrained(ctx); after == before {
+		after, err = s.awaitDrained(ctx)
+		if after == before {
 			return err
 		}
 		before = after
 	}
+
 	return errors.Join(errors.New("the kernel's backup daemon cannot keep up"), err)
 }
 
@@ -44,6 +49,7 @@ func (s *sockets) awaitDrained(ctx context.Context) (dropped uint64, _ error) {
 	if s.address.Is6() {
 		file += "6"
 	}
+
 	for {
 		table, err := os.ReadFile(file)
 		if err != nil {
@@ -53,6 +59,7 @@ func (s *sockets) awaitDrained(ctx context.Context) (dropped uint64, _ error) {
 		if queued == 0 {
 			return dropped, nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return dropped, ctx.Err()
@@ -70,7 +77,8 @@ func socketLoad(table string, port int) (queued, dropped uint64) {
 			_, unread, _ := strings.Cut(f[4], ":")
 			bytes, _ := strconv.ParseUint(unread, 16, 64)
 			drops, _ := strconv.ParseUint(f[12], 10, 64)
-			queued, dropped = queued+bytes, dropped+drops
+			queued += bytes
+			dropped += drops
 		}
 	}
 	return queued, dropped

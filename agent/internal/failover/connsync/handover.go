@@ -4,10 +4,12 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // The kernel's master daemon never reports a connection that is in its handshake, and buffers the others for up to 3 s.
-// A director that takes over would reset them. So for a planned handover, every agent reports each SYN that it forwards,
+// A director that takes over would reset them. So for a planned move, every agent reports each SYN that it forwards,
 // and resets no unknown connection.
 const (
 	// HandoverLead is the time after which the kernel has sent the connections that began before the reports did.
@@ -25,6 +27,7 @@ func (l *Learner) ExpectHandover() (left time.Duration) {
 	l.mu.Lock()
 	s := l.session
 	l.mu.Unlock()
+
 	if s == nil || s.state().Alone {
 		return 0
 	}
@@ -36,16 +39,18 @@ func (l *Learner) AwaitHandover(ctx context.Context) (done func()) {
 	renewing, done := context.WithCancel(context.WithoutCancel(ctx))
 	l.awaitPeers(ctx)
 	left := l.ExpectHandover()
+
 	go func() {
 		for sleep(renewing, handoverLease/2) {
 			l.ExpectHandover()
 		}
 	}()
+
 	sleep(ctx, left)
 	return done
 }
 
-// awaitPeers bridges a change of the settings: the old session first finishes a handover that it assists, and the new one
+// awaitPeers bridges a change of the settings: the old session first finishes a move that it assists, and the new one
 // has to rediscover the peers.
 func (l *Learner) awaitPeers(ctx context.Context) {
 	l.mu.Lock()
@@ -55,11 +60,12 @@ func (l *Learner) awaitPeers(ctx context.Context) {
 }
 
 // AwaitSuccessor returns when a peer is discovered, or should have been. One whose link has just come up is ready before
-// its first hello, and may even appear during the failover, so the handover is prepared without it.
+// its first hello, and may even appear during the failover, so the move is prepared without it.
 func (l *Learner) AwaitSuccessor(ctx context.Context) {
 	l.mu.Lock()
 	s := l.session
 	l.mu.Unlock()
+
 	if s != nil && s.state().Alone {
 		s.expectHandover()
 		l.awaitHello(ctx, time.Now().Add(HandoverLead))
@@ -68,8 +74,10 @@ func (l *Learner) AwaitSuccessor(ctx context.Context) {
 }
 
 func (l *Learner) awaitHello(ctx context.Context, deadline time.Time) {
-	for waiting := true; waiting && time.Now().Before(deadline) && l.State().Alone; {
-		waiting = sleep(ctx, Discovery/20)
+	for time.Now().Before(deadline) && l.State().Alone {
+		if !sleep(ctx, Discovery/20) {
+			return
+		}
 	}
 }
 
@@ -82,7 +90,8 @@ func sleep(ctx context.Context, d time.Duration) (whole bool) {
 	}
 }
 
-// handoverState has the times of a planned handover.
+// handoverState has the times of a planned move. Both deadlines are leases, so a move that is abandoned needs no cleanup.
+// session.mu guards it.
 type handoverState struct {
 	// This director announces one from since until announceUntil.
 	since, announceUntil time.Time
@@ -94,16 +103,18 @@ type handoverState struct {
 func (s *session) expectHandover() (left time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	h := &s.handover
 	begins := time.Now().After(h.announceUntil)
-	if h.announceUntil = time.Now().Add(handoverLease); begins {
+	h.announceUntil = time.Now().Add(handoverLease)
+	if begins {
 		h.since = time.Now()
 		s.announceHandover()
 	}
 	return max(0, HandoverLead-time.Since(h.since))
 }
 
-// announceHandover needs mu.
+// announceHandover notifies all directors while this one expects a move. The caller must hold s.mu.
 func (s *session) announceHandover() {
 	if time.Now().Before(s.handover.announceUntil) {
 		_ = s.network.Send(control{kind: handover, from: s.id}.encode(s.syncID)) // the next tick repeats it
@@ -111,13 +122,10 @@ func (s *session) announceHandover() {
 	}
 }
 
-// noteHandover needs mu.
+// noteHandover starts or extends this director's assistance with a move. The caller must hold s.mu.
 func (s *session) noteHandover() {
 	s.handover.assistUntil = time.Now().Add(Discovery)
-	select {
-	case s.handover.begun <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(s.handover.begun)
 }
 
 func (s *session) isAssisting() bool {
@@ -126,7 +134,7 @@ func (s *session) isAssisting() bool {
 	return time.Now().Before(s.handover.assistUntil)
 }
 
-// assist covers each planned handover, until the context is done.
+// assist covers each planned move, until the context is done.
 func (s *session) assist(ctx context.Context) {
 	for {
 		select {
@@ -146,6 +154,7 @@ func (s *session) assistOnce(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	reporting.Go(func() { s.reportOpenings(ctx) })
+
 	for warned := false; ; {
 		if err := s.network.DropStrays(s.Remote(), silenceLasts); err != nil && !warned {
 			warned = true

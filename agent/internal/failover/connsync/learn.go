@@ -33,14 +33,23 @@ func (s *session) seed(ctx context.Context) {
 			s.Log.Info("the connection table is too large to read; idle connections in the rest of it are known only to other directors")
 			break
 		}
-		if to, ok := servers(protocols[e.Protocol], e.Virtual, e.Server); ok && protocols[e.Protocol] != 0 && e.Client.Addr().Is4() == e.Server.Addr().Is4() {
-			s.mu.Lock()
-			if r := recordOf(e, to); !s.cache.knows(r) {
-				s.cache.observe(r, s.now())
-			}
-			s.mu.Unlock()
+
+		protocol := protocols[e.Protocol]
+		to, found := servers(protocol, e.Virtual, e.Server)
+
+		// A sync record has one address family for all of its addresses.
+		sameFamily := e.Client.Addr().Is4() == e.Server.Addr().Is4()
+		if !found || protocol == 0 || !sameFamily {
+			continue
 		}
+
+		s.mu.Lock()
+		if r := recordOf(e, to); !s.cache.knows(r) {
+			s.cache.observe(r, s.now())
+		}
+		s.mu.Unlock()
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.seeded = true
@@ -52,6 +61,7 @@ func (s *session) learn(ctx context.Context) {
 	if err := s.feedEarly(ctx); err != nil && ctx.Err() == nil {
 		s.Log.Warn("could not learn the connections that were reported during the start", "error", err)
 	}
+
 	for ctx.Err() == nil {
 		id, p, gaps := s.nextDue()
 		if p == nil {
@@ -61,6 +71,7 @@ func (s *session) learn(ctx context.Context) {
 			}
 			continue
 		}
+
 		s.awaitPrepared(ctx)
 		began := time.Now()
 		count, err := s.fetch(ctx, id)
@@ -71,8 +82,11 @@ func (s *session) learn(ctx context.Context) {
 		case count > 0:
 			s.Log.Info("learned the connections of another director", "connections", count, "took", time.Since(began).Round(time.Millisecond))
 		}
+
+		// A gap that appeared during the transfer stays open.
 		s.mu.Lock()
-		p.closed, s.learned = gaps, s.learned || err == nil
+		p.closed = gaps
+		s.learned = s.learned || err == nil
 		if err != nil {
 			p.retry = time.Now().Add(retryInterval)
 		}
@@ -86,10 +100,12 @@ func (s *session) feedEarly(ctx context.Context) error {
 	s.mu.Lock()
 	records := s.cache.replayOwn(s.early, s.now())
 	s.mu.Unlock()
+
 	err := s.feed(ctx, records)
 	if err == nil {
 		err = s.feedCorrections(ctx)
 	}
+
 	s.mu.Lock()
 	s.early = nil
 	s.mu.Unlock()
@@ -127,18 +143,24 @@ func (s *session) awaitPrepared(ctx context.Context) {
 func (s *session) fetch(ctx context.Context, from peerID) (count int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
+
 	for first, attempts := uint32(0), 0; first != endOfCache; {
 		w, next := s.fetchWindow(ctx, from, first)
-		if attempts++; next != first {
+		attempts++
+		if next != first {
 			first, attempts = next, 0
 		}
+
 		if err := cmp.Or(s.feed(ctx, w.news), s.translate(ctx, w.untranslated, w.entries)); err != nil {
 			return count, err
 		}
-		if count += len(w.news); attempts >= requestAttempts {
+		count += len(w.news)
+
+		if attempts >= requestAttempts {
 			return count, errors.New("it does not respond")
 		}
 	}
+
 	return count, s.feedCorrections(ctx)
 }
 
@@ -150,9 +172,11 @@ type fetched struct {
 
 // fetchWindow sends one request. It returns what has arrived up to the first lost chunk, and the slot to continue with.
 func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (w fetched, next uint32) {
-	_ = s.network.Send(control{kind: request, from: s.id, to: from, first: first}.encode(s.syncID)) // as if it was lost
+	// A request that cannot be sent times out like a lost one.
+	_ = s.network.Send(control{kind: request, from: s.id, to: from, first: first}.encode(s.syncID))
 	timeout := time.NewTimer(requestTimeout)
 	defer timeout.Stop()
+
 	for next = first; ; {
 		select {
 		case <-ctx.Done():
@@ -160,11 +184,15 @@ func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (w
 		case <-timeout.C:
 			return w, next
 		case c := <-s.chunks:
-			if c.from != from || c.first != next || c.next <= next {
+			inSequence := c.from == from && c.first == next && c.next > next
+			if !inSequence {
 				continue
 			}
-			w.untranslated, w.entries = append(w.untranslated, s.untranslated(ctx, c)...), append(w.entries, s.entriesIn(c)...)
+
+			w.untranslated = append(w.untranslated, s.untranslated(ctx, c)...)
+			w.entries = append(w.entries, s.entriesIn(c)...)
 			timeout.Reset(requestTimeout)
+
 			s.mu.Lock()
 			now := s.now()
 			for r := range recordsIn(c.records) {
@@ -173,7 +201,9 @@ func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (w
 				}
 			}
 			s.mu.Unlock()
-			if next = c.next; c.kind == lastChunk {
+
+			next = c.next
+			if c.kind == lastChunk {
 				return w, next
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -34,7 +35,7 @@ type Config struct {
 	// Table has the kernel's connections.
 	Table iter.Seq[conntable.Entry]
 	// Servers and Remote return ServersOf and RemoteServices for the present configuration. Servers is called for each
-	// new connection during a handover.
+	// new connection during a move.
 	Servers func() Servers
 	Remote  func() []netip.AddrPort
 	// Sources returns SourcesOf for the present configuration, and has to be cheap. Conntrack is used only with sources.
@@ -76,10 +77,13 @@ type group struct {
 }
 
 // Learner runs a session while connection sync is configured.
+//
+// At most one session runs. New settings end it and start another, and one that fails is reopened after reopenInterval.
 type Learner struct {
 	Config
 	changed chan struct{}
 
+	// mu guards the remaining fields. It is taken before the session's lock.
 	mu    sync.Mutex
 	group group
 	// leftPeers is when new settings last ended a session with peers.
@@ -96,27 +100,29 @@ func New(c Config) *Learner { return &Learner{Config: c, changed: make(chan stru
 func (l *Learner) Set(v *spec.ConnectionSync) {
 	var g group
 	if v != nil {
-		g = group{v.Interface, v.Group, v.Port, v.TTL, uint8(v.SyncID)}
+		g = group{iface: v.Interface, address: v.Group, port: v.Port, ttl: v.TTL, syncID: uint8(v.SyncID)}
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if g == l.group {
 		return
 	}
+
 	if l.session != nil && !l.session.state().Alone {
 		l.leftPeers = time.Now()
 	}
-	l.group, l.session, l.failed = g, nil, false
-	select {
-	case l.changed <- struct{}{}:
-	default:
-	}
+	l.group = g
+	l.session = nil
+	l.failed = false
+	goroutine.Wake(l.changed)
 }
 
 // State returns the current state.
 func (l *Learner) State() State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	switch {
 	case l.session != nil:
 		return l.session.state()
@@ -129,36 +135,45 @@ func (l *Learner) State() State {
 // Run works until the context is done.
 func (l *Learner) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		var reopen <-chan time.Time
 		ended, stop := l.start(ctx)
-		for waiting := true; waiting; {
-			select {
-			case <-ended:
-				ended, reopen = nil, time.After(reopenInterval)
-				continue
-			case <-ctx.Done():
-			case <-l.changed:
-			case <-reopen:
-			}
-			waiting = false
-		}
+		l.awaitRestart(ctx, ended)
 		stop()
 	}
 	return nil
+}
+
+// awaitRestart returns when the settings change, reopenInterval after the session has ended, or when the context is done.
+func (l *Learner) awaitRestart(ctx context.Context, ended <-chan struct{}) {
+	select {
+	case <-ctx.Done():
+		return
+	case <-l.changed:
+		return
+	case <-ended:
+	}
+
+	select {
+	case <-ctx.Done():
+	case <-l.changed:
+	case <-time.After(reopenInterval):
+	}
 }
 
 // start begins a session for the current group, if there is one. ended is closed if it fails.
 func (l *Learner) start(ctx context.Context) (ended <-chan struct{}, stop func()) {
 	l.mu.Lock()
 	select {
-	case <-l.changed: // this session has the change
+	case <-l.changed:
+		// The new session already has this change.
 	default:
 	}
 	g := l.group
 	l.mu.Unlock()
+
 	if g == (group{}) {
 		return nil, func() {}
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -169,10 +184,16 @@ func (l *Learner) start(ctx context.Context) (ended <-chan struct{}, stop func()
 			l.setSession(g, s)
 			err = errors.Join(s.run(ctx), n.Close())
 		}
-		if ctx.Err() == nil && l.setSession(g, nil) {
+
+		if ctx.Err() != nil {
+			return
+		}
+		firstFailure := l.setSession(g, nil)
+		if firstFailure {
 			l.Log.Warn("cannot exchange connections with other directors; trying again", "interface", g.iface, "error", err)
 		}
 	}()
+
 	return done, func() {
 		cancel()
 		<-done
@@ -194,7 +215,10 @@ func (l *Learner) setSession(g group, s *session) (changed bool) {
 	if g != l.group {
 		return false
 	}
-	changed = l.failed != (s == nil)
-	l.session, l.failed = s, s == nil
+
+	failed := s == nil
+	changed = l.failed != failed
+	l.session = s
+	l.failed = failed
 	return changed
 }

@@ -52,11 +52,15 @@ func synFilter() (filter []bpf.Instruction) {
 	for _, offset := range synOffsets {
 		load := func(at int) bpf.Instruction { return bpf.LoadAbsolute{Off: networkHeader + uint32(offset+at), Size: 1} }
 		filter = append(filter,
+			// Load the IP version.
 			load(0), bpf.ALUOpConstant{Op: bpf.ALUOpShiftRight, Val: 4},
+			// For TCP over IPv4, load the flags.
 			bpf.JumpIf{Val: 4, SkipFalse: 4},
 			load(9), bpf.JumpIf{Val: unix.IPPROTO_TCP, SkipFalse: 9}, load(ipv4Header+tcpFlagsAt), bpf.Jump{Skip: 4},
+			// For TCP over IPv6, load the flags.
 			bpf.JumpIf{Val: 6, SkipFalse: 6},
 			load(6), bpf.JumpIf{Val: unix.IPPROTO_TCP, SkipFalse: 4}, load(ipv6Header+tcpFlagsAt),
+			// Accept a SYN without ACK. Every mismatch continues with the next offset.
 			bpf.ALUOpConstant{Op: bpf.ALUOpAnd, Val: tcpSYN | tcpACK}, bpf.JumpIf{Val: tcpSYN, SkipFalse: 1},
 			bpf.RetConstant{Val: snapLength})
 	}
@@ -75,7 +79,9 @@ func (s *sockets) WatchOpenings(ctx context.Context, servers Servers, report fun
 		return err
 	}
 	defer func() { _ = f.Close() }()
+
 	m := synMatcher{servers: servers, neighbors: kernelNeighbors, pending: map[syn]netip.AddrPort{}, clients: map[uint32]netip.AddrPort{}}
+
 	// A busy agent lags behind the kernel. If it stops, the connections in the socket's queue are the ones that move.
 	return receiveAll(ctx, f, func(frame []byte, from unix.Sockaddr) {
 		if link, ok := from.(*unix.SockaddrLinklayer); ok {
@@ -98,6 +104,8 @@ type nextHop struct {
 	mac   string
 }
 
+// synMatcher pairs the SYNs that arrive with those that leave. A SYN that is never forwarded stays pending until maxPending
+// have accumulated, and then all are dropped. It is not safe for concurrent use.
 type synMatcher struct {
 	servers Servers
 	// pending has the destinations of the SYNs that have arrived.
@@ -110,21 +118,36 @@ type synMatcher struct {
 	read      time.Time
 }
 
+// see takes a captured packet, and returns the opening that it completes.
 func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ Opening, found bool) {
 	hop := nextHop{index: link.Ifindex}
 	if link.Hatype == unix.ARPHRD_ETHER && len(packet) >= ethernetHeader {
-		hop.mac, packet = string(packet[:6]), packet[ethernetHeader:]
+		hop.mac = string(packet[:6])
+		packet = packet[ethernetHeader:]
 	}
+
 	if link.Pkttype != unix.PACKET_OUTGOING {
-		if id, virtual, ok := parseSYN(packet); ok {
-			if len(m.pending) >= maxPending {
-				clear(m.pending)
-				clear(m.clients)
-			}
-			m.pending[id], m.clients[id.sequence] = virtual, id.client
-		}
+		m.noteIncoming(packet)
 		return Opening{}, false
 	}
+	return m.matchOutgoing(packet, hop)
+}
+
+func (m *synMatcher) noteIncoming(packet []byte) {
+	id, virtual, ok := parseSYN(packet)
+	if !ok {
+		return
+	}
+
+	if len(m.pending) >= maxPending {
+		clear(m.pending)
+		clear(m.clients)
+	}
+	m.pending[id] = virtual
+	m.clients[id.sequence] = id.client
+}
+
+func (m *synMatcher) matchOutgoing(packet []byte, hop nextHop) (_ Opening, found bool) {
 	for _, offset := range synOffsets {
 		id, to, ok := parseSYN(packet[min(offset, len(packet)):])
 		_, sameSource := m.pending[id]
@@ -137,18 +160,26 @@ func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ Opening
 		}
 		delete(m.pending, id)
 		delete(m.clients, id.sequence)
+
 		o := Opening{Client: id.client, Virtual: virtual}
 		switch {
 		case offset > 0:
+			// A tunnel has the server's address in the outer header.
 			_, outer, _ := parseIP(packet)
 			o.Destination, found = m.servers(unix.IPPROTO_TCP, virtual, netip.AddrPortFrom(outer, virtual.Port()))
 		case to != virtual:
+			// NAT has rewritten the destination.
 			o.Destination, found = m.servers(unix.IPPROTO_TCP, virtual, to)
 		default:
 			o.Destination, found = m.directlyRouted(virtual, hop)
 		}
-		return o, found && (sameSource || o.Translated) && o.Server.Addr().Is4() == virtual.Addr().Is4()
+
+		// Only source NAT explains another source, and a sync record has only one address family.
+		sourceMatches := sameSource || o.Translated
+		sameFamily := o.Server.Addr().Is4() == virtual.Addr().Is4()
+		return o, found && sourceMatches && sameFamily
 	}
+
 	return Opening{}, false
 }
 
@@ -157,10 +188,12 @@ func (m *synMatcher) directlyRouted(virtual netip.AddrPort, hop nextHop) (Destin
 	const reread = 100 * time.Millisecond
 	for {
 		for _, address := range m.known[hop] {
-			if d, ok := m.servers(unix.IPPROTO_TCP, virtual, netip.AddrPortFrom(address, virtual.Port())); ok && d.Method == spec.DirectRouting && address != virtual.Addr() {
+			d, found := m.servers(unix.IPPROTO_TCP, virtual, netip.AddrPortFrom(address, virtual.Port()))
+			if found && d.Method == spec.DirectRouting && address != virtual.Addr() {
 				return d, true
 			}
 		}
+
 		if time.Since(m.read) < reread {
 			return Destination{}, false
 		}
@@ -178,6 +211,7 @@ func kernelNeighbors() map[nextHop][]netip.Addr {
 			all[hop] = append(all[hop], address.Unmap())
 		}
 	}
+
 	for _, addresses := range all {
 		slices.SortFunc(addresses, netip.Addr.Compare)
 	}
@@ -195,6 +229,7 @@ func parseIP(p []byte) (from, to netip.Addr, segment []byte) {
 		from, to = netip.AddrFrom16([16]byte(p[8:])), netip.AddrFrom16([16]byte(p[ipv6DestinationAt:]))
 		protocol, segment = p[6], p[ipv6Header:]
 	}
+
 	if protocol != unix.IPPROTO_TCP {
 		segment = nil
 	}
@@ -206,6 +241,7 @@ func parseSYN(p []byte) (id syn, to netip.AddrPort, ok bool) {
 	if len(tcp) <= tcpFlagsAt || tcp[tcpFlagsAt]&(tcpSYN|tcpACK) != tcpSYN {
 		return syn{}, netip.AddrPort{}, false
 	}
+
 	id = syn{netip.AddrPortFrom(source, binary.BigEndian.Uint16(tcp)), binary.BigEndian.Uint32(tcp[4:])}
 	return id, netip.AddrPortFrom(destination, binary.BigEndian.Uint16(tcp[2:])), true
 }

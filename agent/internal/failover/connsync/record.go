@@ -23,10 +23,22 @@ const (
 	// maxMessage fits the smallest max_length and the smallest MTU of IPv6.
 	maxMessage = 1000
 
-	flagsAt, stateAt, portsAt, markAt, timeoutAt, addressesAt = 4, 8, 10, 16, 20, 24
+	// These are the offsets of a record's fields.
+	flagsAt     = 4
+	stateAt     = 8
+	portsAt     = 10
+	markAt      = 16
+	timeoutAt   = 20
+	addressesAt = 24
 
-	methodMask, flagInactive, flagTemplate          = 0x7, 0x100, 0x1000
-	tcpEstablished, tcpSYNReceived, sctpEstablished = 1, 3, 8
+	methodMask   = 0x7    // IP_VS_CONN_F_FWD_MASK
+	flagInactive = 0x100  // IP_VS_CONN_F_INACTIVE
+	flagTemplate = 0x1000 // IP_VS_CONN_F_TEMPLATE
+
+	// These are connection states, as IPVS numbers them.
+	tcpEstablished  = 1
+	tcpSYNReceived  = 3
+	sctpEstablished = 8
 )
 
 // record is one connection or persistence template, with its padding.
@@ -35,6 +47,8 @@ type record string
 func (r record) uint16At(i int) uint16 { return uint16(r[i])<<8 | uint16(r[i+1]) }
 
 func (r record) uint32At(i int) uint32 { return uint32(r.uint16At(i))<<16 | uint32(r.uint16At(i+2)) }
+
+func (r record) protocol() byte { return r[1] }
 
 func (r record) addressSize() int {
 	if r[0]&1 != 0 {
@@ -55,10 +69,10 @@ func (r record) endpoints() (client, virtual, server netip.AddrPort) {
 	return at(0), at(1), at(2)
 }
 
-func (r record) isDatagramFlow() bool { return r[1] == unix.IPPROTO_UDP && !r.isTemplate() }
+func (r record) isDatagramFlow() bool { return r.protocol() == unix.IPPROTO_UDP && !r.isTemplate() }
 
 func (r record) isHandshake() bool {
-	return r[1] == unix.IPPROTO_TCP && r.uint16At(stateAt) == tcpSYNReceived
+	return r.protocol() == unix.IPPROTO_TCP && r.uint16At(stateAt) == tcpSYNReceived
 }
 
 func (r record) timeout() time.Duration { return time.Duration(r.uint32At(timeoutAt)) * time.Second }
@@ -67,9 +81,9 @@ func (r record) timeout() time.Duration { return time.Duration(r.uint32At(timeou
 func (r record) isOpen() bool {
 	switch {
 	case r.isTemplate():
-	case r[1] == unix.IPPROTO_TCP:
+	case r.protocol() == unix.IPPROTO_TCP:
 		return r.uint16At(stateAt) == tcpEstablished || r.isHandshake()
-	case r[1] == unix.IPPROTO_SCTP:
+	case r.protocol() == unix.IPPROTO_SCTP:
 		return r.uint16At(stateAt) == sctpEstablished
 	}
 	return true
@@ -83,6 +97,7 @@ var keySeed = maphash.MakeSeed()
 func (r record) key() key {
 	var h maphash.Hash
 	h.SetSeed(keySeed)
+
 	size := r.addressSize()
 	_, _ = h.WriteString(string(r[:2]))
 	_, _ = h.WriteString(string(r[portsAt : portsAt+4]))
@@ -108,11 +123,13 @@ func (r record) withFlags(flags uint32) record {
 func recordsIn(b []byte) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		for len(b) >= addressesAt {
-			size := int(binary.BigEndian.Uint16(b[2:])) // a version other than 0 in the upper bits makes it too large
+			// The upper bits are a version. Any other than 0 makes the record too large.
+			size := int(binary.BigEndian.Uint16(b[2:]))
 			padded := (size + 3) &^ 3
 			if size > len(b) || padded > maxPayload {
 				return
 			}
+
 			r := record(string(b[:size]) + "\x00\x00\x00"[:padded-size])
 			if size < addressesAt || size < addressesAt+3*r.addressSize() || !yield(r) {
 				return
@@ -124,10 +141,17 @@ func recordsIn(b []byte) iter.Seq[record] {
 
 // kernelRecords returns the records of a message that a backup daemon with this ID would accept.
 func kernelRecords(message []byte, syncID uint8) iter.Seq[record] {
-	if len(message) < messageHeader || message[0] != 0 || message[5] != 1 || syncID != 0 && message[1] != syncID ||
-		int(binary.BigEndian.Uint16(message[2:])) != len(message) {
+	if len(message) < messageHeader {
 		return recordsIn(nil)
 	}
+
+	isVersion1 := message[0] == 0 && message[5] == 1
+	idMatches := syncID == 0 || message[1] == syncID
+	complete := int(binary.BigEndian.Uint16(message[2:])) == len(message)
+	if !isVersion1 || !idMatches || !complete {
+		return recordsIn(nil)
+	}
+
 	return recordsIn(message[messageHeader:])
 }
 
@@ -139,6 +163,7 @@ func kernelMessages(records []record, syncID uint8) (messages [][]byte) {
 			m = append(make([]byte, 0, maxMessage), 0, syncID, 0, 0, 0, 1, 0, 0)
 			messages = append(messages, nil)
 		}
+
 		m = append(m, r...)
 		m[4]++
 		binary.BigEndian.PutUint16(m[2:], uint16(len(m)))
@@ -155,17 +180,21 @@ var (
 
 // recordOf converts an entry of the connection table, which does not show the forwarding method or the mark.
 func recordOf(e conntable.Entry, to Destination) record {
-	flags, state := methodFlags[to.Method], established[e.Protocol]
+	flags := methodFlags[to.Method]
+	var state uint16
 	switch e.State {
 	case "ESTABLISHED":
+		state = established[e.Protocol]
 	case "SYN_RECV":
-		flags, state = flags|flagInactive, tcpSYNReceived
+		state = tcpSYNReceived
+		flags |= flagInactive
 	default:
-		flags, state = flags|flagInactive, 0
+		flags |= flagInactive
 	}
 	if e.IsTemplate() {
 		flags |= flagTemplate
 	}
+
 	b := []byte{0, protocols[e.Protocol], 0, 0}
 	if e.Client.Addr().Is6() {
 		b[0] = 1
@@ -174,8 +203,12 @@ func recordOf(e conntable.Entry, to Destination) record {
 	for _, n := range []uint16{state, e.Client.Port(), e.Virtual.Port(), to.Server.Port()} {
 		b = binary.BigEndian.AppendUint16(b, n)
 	}
-	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, to.Mark), uint32(e.Expires/time.Second))
-	b = append(append(append(b, e.Client.Addr().AsSlice()...), e.Virtual.Addr().AsSlice()...), to.Server.Addr().AsSlice()...)
+	b = binary.BigEndian.AppendUint32(b, to.Mark)
+	b = binary.BigEndian.AppendUint32(b, uint32(e.Expires/time.Second))
+	b = append(b, e.Client.Addr().AsSlice()...)
+	b = append(b, e.Virtual.Addr().AsSlice()...)
+	b = append(b, to.Server.Addr().AsSlice()...)
+
 	binary.BigEndian.PutUint16(b[2:], uint16(len(b)))
 	return record(b)
 }

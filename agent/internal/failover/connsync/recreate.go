@@ -39,13 +39,20 @@ func (s *session) untranslated(ctx context.Context, c control) (records []record
 	if len(c.sourcePorts) == 0 {
 		return nil
 	}
+
 	own, err := s.sourcePorts(ctx, c.records)
 	s.noteConntrackError(err)
+	if err != nil {
+		return nil
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, r := range slices.Collect(recordsIn(c.records)) {
 		at, known := s.cache.index[r.key()]
-		if known && err == nil && i < len(c.sourcePorts) && c.sourcePorts[i] != 0 && (own == nil || own[i] == 0) {
+		translatedThere := i < len(c.sourcePorts) && c.sourcePorts[i] != 0
+		translatedHere := i < len(own) && own[i] != 0
+		if known && translatedThere && !translatedHere {
 			records = append(records, s.cache.slots[at].record)
 		}
 	}
@@ -62,12 +69,14 @@ func (s *session) translate(ctx context.Context, stale []record, entries []connt
 		elsewhere := active[:serverPortAt] + record([]byte{active[serverPortAt] ^ 0x80}) + active[serverPortAt+1:]
 		records = append(records, elsewhere, active, r)
 	}
+
 	if len(records) > 0 {
 		if err := s.feed(ctx, records); err != nil {
 			return err
 		}
 		sleep(ctx, expiryDelay)
 	}
+
 	s.importEntries(ctx, entries)
 	return nil
 }

@@ -21,7 +21,7 @@ const (
 // reporter sends the connections that this director begins to forward to the other directors.
 type reporter struct {
 	*session
-	// unconfirmed has the reports to repeat, oldest first. It needs mu.
+	// unconfirmed has the reports to repeat, oldest first. session.mu guards it.
 	unconfirmed []sentReport
 }
 
@@ -37,6 +37,7 @@ func (s *session) reportOpenings(ctx context.Context) {
 	var repeating sync.WaitGroup
 	defer repeating.Wait()
 	defer watched()
+
 	repeating.Go(func() {
 		for sleep(watching, repeatInterval) {
 			r.repeat()
@@ -45,7 +46,9 @@ func (s *session) reportOpenings(ctx context.Context) {
 			time.Sleep(repeatInterval)
 		}
 	})
-	current := func(protocol byte, virtual, server netip.AddrPort) (Destination, bool) { // an apply may run meanwhile
+
+	// Look up the configuration for each connection, because an apply may run meanwhile.
+	current := func(protocol byte, virtual, server netip.AddrPort) (Destination, bool) {
 		return s.Servers()(protocol, virtual, server)
 	}
 	if err := s.network.WatchOpenings(ctx, current, r.report); ctx.Err() == nil {
@@ -55,14 +58,18 @@ func (s *session) reportOpenings(ctx context.Context) {
 
 func (r *reporter) report(o Opening) {
 	replacing, adding := o.records()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.cache.isPastHandshake(adding) {
 		return
 	}
+
 	r.send(replacing, adding)
 	r.cache.observe(adding, r.now())
-	r.unconfirmed = append(r.unconfirmed[max(0, len(r.unconfirmed)-maxRepeated+1):], sentReport{adding, time.Now()})
+
+	excess := max(0, len(r.unconfirmed)+1-maxRepeated)
+	r.unconfirmed = append(r.unconfirmed[excess:], sentReport{record: adding, at: time.Now()})
 }
 
 // repeat sends the unconfirmed reports again, and returns whether there were any.
@@ -72,6 +79,7 @@ func (r *reporter) repeat() bool {
 	r.unconfirmed = slices.DeleteFunc(r.unconfirmed, func(s sentReport) bool {
 		return time.Since(s.at) > repeatFor || !r.cache.isLatest(s.record)
 	})
+
 	records := make([]record, len(r.unconfirmed))
 	for i, s := range r.unconfirmed {
 		records[i] = s.record

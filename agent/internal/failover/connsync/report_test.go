@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// handingOver returns two directors in a planned handover, and a function that makes the first forward a SYN.
+// handingOver returns two directors in a planned move, and a function that makes the first forward a SYN.
 func handingOver(t *testing.T) (active, successor *host, forward func(n int)) {
 	active = serving(t, 0)
 	successor = active.lan.start(t)

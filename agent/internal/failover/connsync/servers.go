@@ -25,7 +25,8 @@ type Servers func(protocol byte, virtual, server netip.AddrPort) (_ Destination,
 // ServersOf returns the lookup for a configuration. A connection does not show its firewall mark, so the first such
 // service with the server counts.
 func ServersOf(d spec.Desired) Servers {
-	index, marked := d.IndexServices(), map[netip.Addr][]Destination{}
+	index := d.IndexServices()
+	marked := map[netip.Addr][]Destination{}
 	for _, name := range slices.Sorted(maps.Keys(d.VirtualServers)) {
 		v := d.VirtualServers[name]
 		if v.FirewallMark == 0 {
@@ -35,6 +36,7 @@ func ServersOf(d spec.Desired) Servers {
 			marked[at.Addr()] = append(marked[at.Addr()], Destination{Server: at, Method: server.Method(&v), Mark: v.Mark()})
 		}
 	}
+
 	return func(protocol byte, virtual, server netip.AddrPort) (Destination, bool) {
 		if name, exists := index.Find(protocolNames[protocol], virtual); exists {
 			v := d.VirtualServers[name]
@@ -42,6 +44,7 @@ func ServersOf(d spec.Desired) Servers {
 				return Destination{Server: server, Method: method, Mark: v.Mark(), Translated: v.SourceNAT != nil}, true
 			}
 		}
+
 		for _, to := range marked[server.Addr()] {
 			if to.Server.Port() == 0 || to.Server == server {
 				return Destination{Server: server, Method: to.Method, Mark: to.Mark}, true
@@ -87,19 +90,40 @@ func methodOf(d spec.Desired, service string, at netip.AddrPort) (_ spec.Forward
 // RemoteServices returns the TCP services whose packets never belong to a socket of this host, which has these addresses.
 func RemoteServices(d spec.Desired, own []netip.Addr) (services []netip.AddrPort) {
 	for name, v := range d.VirtualServers {
-		isLocal := func(a netip.Addr) bool { return a.IsLoopback() || a == v.Address || slices.Contains(own, a) }
-		local := v.Follow != "" || v.SorryServer != nil && isLocal(v.SorryServer.Address)
-		for at := range d.RealServers[name] {
-			local = local || isLocal(at.Addr())
+		if v.Protocol != spec.TCP || mayBeLocal(d, name, own) {
+			continue
 		}
-		for at := range d.Drains[name] {
-			local = local || isLocal(at.Addr())
-		}
+
 		for _, ports := range v.Ports() {
-			if !local && v.Protocol == spec.TCP && ports.First == ports.Last { // a range would take a policy for each port
+			// A range would need an XFRM policy for each port.
+			if ports.First == ports.Last {
 				services = append(services, netip.AddrPortFrom(v.Address, ports.First))
 			}
 		}
 	}
+
 	return services
+}
+
+// mayBeLocal reports whether a socket of this host may receive the packets of a service.
+func mayBeLocal(d spec.Desired, service string, own []netip.Addr) bool {
+	v := d.VirtualServers[service]
+	isLocal := func(a netip.Addr) bool { return a.IsLoopback() || a == v.Address || slices.Contains(own, a) }
+
+	hasLocalSorryServer := v.SorryServer != nil && isLocal(v.SorryServer.Address)
+	if v.Follow != "" || hasLocalSorryServer {
+		return true
+	}
+
+	for at := range d.RealServers[service] {
+		if isLocal(at.Addr()) {
+			return true
+		}
+	}
+	for at := range d.Drains[service] {
+		if isLocal(at.Addr()) {
+			return true
+		}
+	}
+	return false
 }

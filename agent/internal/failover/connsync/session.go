@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 const (
@@ -55,6 +57,9 @@ type Network interface {
 var errInterfaceGone = errors.New("the interface is gone")
 
 // session is the exchange with the other agents on one network.
+//
+// It first seeds its cache from the kernel's table, and then feeds the kernel the records that arrived early. After that,
+// it fetches a peer's cache whenever that peer's hellos show a gap. It counts as learning while any of these is pending.
 type session struct {
 	Config
 	network Network
@@ -65,6 +70,7 @@ type session struct {
 	due    chan struct{}
 	chunks chan control
 
+	// mu guards the remaining fields, and the contents of the cache and the peers.
 	mu       sync.Mutex
 	cache    *cache
 	peers    map[peerID]*peer
@@ -82,6 +88,7 @@ type session struct {
 	translations       translationQueue
 }
 
+// drops is a series of dropped hellos. A pause of Discovery ends the series.
 type drops struct{ first, last time.Time }
 
 func (d *drops) add() {
@@ -95,6 +102,8 @@ func (d *drops) persist() bool {
 	return time.Since(d.last) < Discovery && d.last.Sub(d.first) >= blockedAfter
 }
 
+// peer is another agent's session. It is alive while its hellos arrive, and due for a transfer while closed is less than
+// gaps. It is forgotten once it is neither.
 type peer struct {
 	lastHello time.Time
 	sequence  uint32
@@ -107,9 +116,17 @@ type peer struct {
 
 func newSession(c Config, n Network, syncID uint8) *session {
 	s := &session{
-		Config: c, network: n, syncID: syncID, id: peerID(rand.Uint64()), began: time.Now(),
-		due: make(chan struct{}, 1), chunks: make(chan control, 2*window), cache: newCache(MaxRecords), peers: map[peerID]*peer{},
-		early: map[key]struct{}{}, handover: handoverState{begun: make(chan struct{}, 1)},
+		Config:       c,
+		network:      n,
+		syncID:       syncID,
+		id:           peerID(rand.Uint64()),
+		began:        time.Now(),
+		due:          make(chan struct{}, 1),
+		chunks:       make(chan control, 2*window),
+		cache:        newCache(MaxRecords),
+		peers:        map[peerID]*peer{},
+		early:        map[key]struct{}{},
+		handover:     handoverState{begun: make(chan struct{}, 1)},
 		translations: translationQueue{wake: make(chan struct{}, 1)},
 	}
 	s.cache.beginLearning()
@@ -124,6 +141,9 @@ func (s *session) run(ctx context.Context) error {
 	defer tasks.Wait()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+
+	// The tasks stop in order. The last repeats of assist depend on what the kernels report, so the listener outlives it.
+	// The listener queues translations, so they are copied last.
 	listening, stopListening := context.WithCancel(context.WithoutCancel(ctx))
 	copying, stopCopying := context.WithCancel(context.WithoutCancel(ctx))
 	tasks.Go(func() {
@@ -131,12 +151,14 @@ func (s *session) run(ctx context.Context) error {
 		fail(s.network.Listen(listening, func(message []byte, how Arrival) { s.handle(listening, message, how) }))
 	})
 	tasks.Go(func() { s.copyTranslations(copying) })
+
 	s.seed(ctx)
 	tasks.Go(func() { s.learn(ctx) })
 	tasks.Go(func() {
-		defer stopListening() // the last repeats depend on what the kernels report
+		defer stopListening()
 		s.assist(ctx)
 	})
+
 	tick := time.NewTicker(helloInterval)
 	defer tick.Stop()
 	for {
@@ -154,13 +176,16 @@ func (s *session) run(ctx context.Context) error {
 func (s *session) tick() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.sequence++; s.sequence%expireEvery == 0 {
+
+	s.sequence++
+	if s.sequence%expireEvery == 0 {
 		s.cache.expire(s.now())
 		maps.DeleteFunc(s.peers, func(_ peerID, p *peer) bool { return !p.isAlive() && !p.isDue() })
 	}
 	if !s.isLearning() {
 		s.cache.endLearning()
 	}
+
 	s.announceHandover()
 	err := s.sendHello()
 	if errors.Is(err, syscall.EPERM) {
@@ -169,7 +194,7 @@ func (s *session) tick() error {
 	return err
 }
 
-// sendHello needs mu.
+// sendHello announces this director and whether it lacks connections. The caller must hold s.mu.
 func (s *session) sendHello() error {
 	c := control{kind: hello, from: s.id, first: s.sequence, next: uint32(len(s.cache.index))}
 	if s.isLearning() || s.incoming.persist() {
@@ -178,25 +203,50 @@ func (s *session) sendHello() error {
 	return s.network.Send(c.encode(s.syncID))
 }
 
+// handle processes a message. One from another host is seen twice: on the wire, and again if the firewall accepts it.
 func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	c, isControl := parseControl(message, s.syncID)
-	switch {
-	case !isControl && how != OnWire:
-		now, sources := s.now(), s.Sources()
-		for r := range kernelRecords(message, s.syncID) {
-			if how == Sent {
-				s.noteSent(r, sources)
-			}
-			if s.cache.observe(r, now); s.early != nil && how == Received && len(s.early) < MaxRecords {
-				s.early[r.key()] = struct{}{}
-			}
+	if !isControl {
+		if how != OnWire {
+			s.handleRecords(message, how)
 		}
-	case !isControl, c.from == s.id:
-	case c.isHello() && how == OnWire:
-		s.incoming.add() // until it is received
-	case how != Received:
+		return
+	}
+
+	switch {
+	case c.from == s.id:
+		return
+	case how == OnWire && c.isHello():
+		// The hello counts as dropped until it is received.
+		s.incoming.add()
+	case how == Received:
+		s.handleControl(ctx, c)
+	}
+}
+
+// handleRecords caches the records of a message in the kernel's format. The caller must hold s.mu.
+func (s *session) handleRecords(message []byte, how Arrival) {
+	now := s.now()
+	sources := s.Sources()
+	isEarly := s.early != nil && how == Received
+
+	for r := range kernelRecords(message, s.syncID) {
+		if how == Sent {
+			s.noteSent(r, sources)
+		}
+		s.cache.observe(r, now)
+		if isEarly && len(s.early) < MaxRecords {
+			s.early[r.key()] = struct{}{}
+		}
+	}
+}
+
+// handleControl processes another agent's message. The caller must hold s.mu.
+func (s *session) handleControl(ctx context.Context, c control) {
+	switch {
 	case c.isHello():
 		s.incoming = drops{}
 		s.handleHello(c)
@@ -205,13 +255,15 @@ func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 	case c.kind == translated:
 		s.noteTranslated(c)
 	case c.to != s.id || s.peers[c.from] == nil:
+		// Requests and chunks count only if a known peer addresses them to this director.
 	case c.kind == request:
 		s.respond(ctx, c)
 	default:
 		c.records = bytes.Clone(c.records)
 		select {
 		case s.chunks <- c:
-		default: // it is requested again
+		default:
+			// A dropped chunk is requested again.
 		}
 	}
 }
@@ -219,8 +271,8 @@ func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 // handleHello handles a hello. A new peer, or one whose hellos were lost, may have connections that this director lacks.
 func (s *session) handleHello(c control) {
 	p := s.peers[c.from]
-	const tolerated = 2
-	gap := p == nil || c.first-p.sequence > tolerated || !p.retry.IsZero() && time.Now().After(p.retry)
+	gap := p == nil || p.lostHellos(c.first) || p.needsRetry()
+
 	if p == nil {
 		if len(s.peers) >= maxPeers {
 			return
@@ -228,42 +280,50 @@ func (s *session) handleHello(c control) {
 		p = &peer{}
 		s.peers[c.from] = p
 	}
-	p.lastHello, p.sequence, p.behind = time.Now(), c.first, c.kind == helloBehind
+	p.lastHello = time.Now()
+	p.sequence = c.first
+	p.behind = c.kind == helloBehind
 	if !gap {
 		return
 	}
-	if p.retry = (time.Time{}); c.next == 0 {
+
+	p.retry = time.Time{}
+	if peerIsEmpty := c.next == 0; peerIsEmpty {
 		s.learned = true
 	} else {
 		s.noteGap(p)
 	}
-	if s.seeded && time.Since(s.greeted) >= helloInterval/10 { // the peer need not wait for the next one
+
+	// Send a hello out of turn, so that the peer need not wait for the next one.
+	if s.seeded && time.Since(s.greeted) >= helloInterval/10 {
 		s.greeted = time.Now()
 		_ = s.sendHello() // tick reports failures
 	}
 	s.Changed()
 }
 
-// noteGap has the connections of a peer fetched. It needs mu.
+// noteGap schedules a transfer of a peer's connections. The caller must hold s.mu.
 func (s *session) noteGap(p *peer) {
 	p.gaps++
 	s.cache.beginLearning()
-	select {
-	case s.due <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(s.due)
 }
 
+// respond sends up to window chunks of the cache for a request. The caller must hold s.mu.
 func (s *session) respond(ctx context.Context, c control) {
 	for i := 1; i <= window && c.first != endOfCache; i++ {
 		response := control{kind: chunk, from: s.id, to: c.from, first: c.first}
-		if response.records, response.next = s.cache.read(c.first, s.now()); i == window || response.next == endOfCache {
+		response.records, response.next = s.cache.read(c.first, s.now())
+		if i == window || response.next == endOfCache {
 			response.kind = lastChunk
 		}
+
 		var err error
-		if response.sourcePorts, err = s.sourcePorts(ctx, response.records); err != nil {
-			s.translations.failure, s.translations.failed = err, time.Now()
+		response.sourcePorts, err = s.sourcePorts(ctx, response.records)
+		if err != nil {
+			s.translations.fail(err)
 		}
+
 		if s.network.Send(response.encode(s.syncID)) != nil {
 			return // the peer retries
 		}
@@ -275,29 +335,45 @@ func (p *peer) isAlive() bool { return time.Since(p.lastHello) < Discovery }
 
 func (p *peer) isDue() bool { return p.closed < p.gaps }
 
-// isLearning needs mu.
+// lostHellos reports whether more than one hello is missing before the one with this sequence number.
+func (p *peer) lostHellos(sequence uint32) bool { return sequence-p.sequence > 2 }
+
+func (p *peer) needsRetry() bool { return !p.retry.IsZero() && time.Now().After(p.retry) }
+
+// isLearning returns State.Learning. The caller must hold s.mu.
 func (s *session) isLearning() bool {
 	for _, p := range s.peers {
 		if p.isDue() {
 			return true
 		}
 	}
-	return !s.seeded || len(s.early) > 0 || len(s.peers) == 0 && s.now() < Discovery
+
+	searchingForPeers := len(s.peers) == 0 && s.now() < Discovery
+	return !s.seeded || len(s.early) > 0 || searchingForPeers
 }
 
 func (s *session) state() State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	state := State{
-		Learning: s.isLearning(), Learned: s.learned, Alone: true, BlockedIn: s.incoming.persist(), BlockedOut: s.outgoing.persist(),
+		Learning:   s.isLearning(),
+		Learned:    s.learned,
+		Alone:      true,
+		BlockedIn:  s.incoming.persist(),
+		BlockedOut: s.outgoing.persist(),
 		Overflowed: s.cache.overflowed > 0 && s.now()-s.cache.overflowed < overflowMemory,
 	}
 	if time.Since(s.translations.failed) < errorMemory {
 		state.ConntrackError = s.translations.failure
 	}
+
 	caughtUp := false
 	for _, p := range s.peers {
-		state.Alone, caughtUp = state.Alone && !p.isAlive(), caughtUp || p.isAlive() && !p.behind
+		if p.isAlive() {
+			state.Alone = false
+			caughtUp = caughtUp || !p.behind
+		}
 	}
 	state.PeersBehind = !state.Alone && !caughtUp
 	return state

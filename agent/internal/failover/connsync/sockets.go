@@ -35,6 +35,7 @@ func openSockets(g group) (_ *sockets, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &sockets{group: g, index: iface.Index}
 	var errs [3]error
 	s.member, errs[0] = openSocket(s.family(), unix.SOCK_DGRAM, s.join)
@@ -44,6 +45,7 @@ func openSockets(g group) (_ *sockets, err error) {
 		_ = s.Close() // some are not open
 		return nil, fmt.Errorf("open a socket for connection sync: %w", err)
 	}
+
 	go loadXFRM()
 	return s, nil
 }
@@ -53,9 +55,12 @@ func openSocket(family, kind int, prepare func(fd int) error) (*os.File, error) 
 	if err != nil {
 		return nil, err
 	}
-	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, receiveBuffer) != nil { // not in a user namespace
+
+	// A process in a user namespace cannot force the size.
+	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, receiveBuffer) != nil {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, receiveBuffer)
 	}
+
 	if err := prepare(fd); err != nil {
 		return nil, errors.Join(err, unix.Close(fd))
 	}
@@ -96,18 +101,31 @@ func (s *sockets) sendWith(fd, ttl, loop int) error {
 	if s.address.Is6() {
 		level, ttlOption, loopOption = unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_HOPS, unix.IPV6_MULTICAST_LOOP
 	}
-	return errors.Join(unix.BindToDevice(fd, s.iface), unix.SetsockoptInt(fd, level, ttlOption, ttl), unix.SetsockoptInt(fd, level, loopOption, loop))
+
+	return errors.Join(
+		unix.BindToDevice(fd, s.iface),
+		unix.SetsockoptInt(fd, level, ttlOption, ttl),
+		unix.SetsockoptInt(fd, level, loopOption, loop),
+	)
 }
 
 // join binds to the group's address, as the kernel's daemon does, so that no unicast gets in.
 func (s *sockets) join(fd int) error {
-	if err := errors.Join(s.sendWith(fd, s.ttl, 0), unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Bind(fd, s.sockaddr())); err != nil {
+	err := errors.Join(
+		s.sendWith(fd, s.ttl, 0),
+		unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1),
+		unix.Bind(fd, s.sockaddr()),
+	)
+	if err != nil {
 		return err
 	}
+
 	if s.address.Is6() {
-		return unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP, &unix.IPv6Mreq{Multiaddr: s.address.As16(), Interface: uint32(s.index)})
+		membership := &unix.IPv6Mreq{Multiaddr: s.address.As16(), Interface: uint32(s.index)}
+		return unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP, membership)
 	}
-	return unix.SetsockoptIPMreqn(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP, &unix.IPMreqn{Multiaddr: s.address.As4(), Ifindex: int32(s.index)})
+	membership := &unix.IPMreqn{Multiaddr: s.address.As4(), Ifindex: int32(s.index)}
+	return unix.SetsockoptIPMreqn(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP, membership)
 }
 
 func (s *sockets) prepareFeeder(fd int) error {
@@ -118,6 +136,7 @@ func (s *sockets) prepareFeeder(fd int) error {
 	if err := errors.Join(s.sendWith(fd, 0, 1), unix.Bind(fd, anyPort), dropEverything(fd)); err != nil {
 		return err
 	}
+
 	own, err := unix.Getsockname(fd)
 	s.feederPort = portOf(own)
 	return err
@@ -128,7 +147,8 @@ func (s *sockets) Listen(ctx context.Context, handle func([]byte, Arrival)) erro
 	readers, ctx := errgroup.WithContext(ctx)
 	readers.Go(func() error {
 		return receive(ctx, s.member, func(message []byte, from unix.Sockaddr) {
-			if portOf(from) != s.feederPort || !s.feeding.Load() {
+			fromOwnFeeder := portOf(from) == s.feederPort && s.feeding.Load()
+			if !fromOwnFeeder {
 				handle(message, Received)
 			}
 		})
@@ -143,7 +163,10 @@ func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)
 	if err != nil {
 		return err
 	}
-	defer context.AfterFunc(ctx, func() { _ = f.SetReadDeadline(time.Now()) })()
+
+	stop := context.AfterFunc(ctx, func() { _ = f.SetReadDeadline(time.Now()) })
+	defer stop()
+
 	buffer := make([]byte, 1<<16)
 	var failure error
 	for failure == nil && err == nil {
@@ -160,6 +183,7 @@ func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)
 			return true
 		})
 	}
+
 	return cmp.Or(ctx.Err(), failure, err)
 }
 
@@ -174,6 +198,7 @@ func drain(f *os.File, handle func([]byte, unix.Sockaddr)) (failure error) {
 	if err != nil {
 		return err
 	}
+
 	err = raw.Control(func(fd uintptr) {
 		failure = dropEverything(int(fd))
 		for buffer := make([]byte, 1<<16); failure == nil; {
@@ -184,6 +209,7 @@ func drain(f *os.File, handle func([]byte, unix.Sockaddr)) (failure error) {
 			}
 		}
 	})
+
 	if errors.Is(failure, unix.EAGAIN) {
 		return nil
 	}
@@ -199,6 +225,7 @@ func (s *sockets) Send(message []byte) error {
 	if err == nil {
 		return nil
 	}
+
 	if iface, gone := net.InterfaceByName(s.iface); gone != nil || iface.Index != s.index {
 		return errInterfaceGone
 	}

@@ -13,7 +13,8 @@ import (
 
 // loadXFRM makes the kernel load the module for DropStrays. During a boot, that can take longer than HandoverLead.
 func loadXFRM() {
-	if fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_XFRM); err == nil { // DropStrays reports a failure
+	// DropStrays reports a failure.
+	if fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_XFRM); err == nil {
 		_ = unix.Close(fd)
 	}
 }
@@ -34,14 +35,17 @@ func (s *sockets) DropStrays(services []netip.AddrPort, lasts time.Duration) err
 			Dir: uint8(netlink.XFRM_DIR_IN), Action: uint8(netlink.XFRM_POLICY_BLOCK),
 			Priority: math.MaxUint32, // any IPsec policy comes first
 		}
-		if copy(policy.Sel.Daddr[:], at.Addr().AsSlice()); at.Addr().Is4() {
+		copy(policy.Sel.Daddr[:], at.Addr().AsSlice())
+		if at.Addr().Is4() {
 			policy.Sel.Family = unix.AF_INET
 		}
+
 		request := nl.NewNetlinkRequest(nl.XFRM_MSG_UPDPOLICY, unix.NLM_F_ACK)
 		request.AddData(policy)
 		if _, err := request.Execute(unix.NETLINK_XFRM, 0); err != nil {
 			return fmt.Errorf("add an XFRM policy for %s, which needs the module xfrm_user: %w", at, err)
 		}
 	}
+
 	return nil
 }

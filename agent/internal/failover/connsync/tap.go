@@ -21,12 +21,14 @@ func (s *sockets) prepareTap(fd int) error {
 	if s.address.Is6() {
 		etherType, at = unix.ETH_P_IPV6, ipv6DestinationAt
 	}
+
 	reject := bpf.RetConstant{Val: 0}
 	filter := []bpf.Instruction{bpf.LoadExtension{Num: bpf.ExtProto}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: etherType, SkipTrue: 1}, reject}
 	for address := s.address.AsSlice(); len(address) > 0; address, at = address[4:], at+4 {
 		filter = append(filter, bpf.LoadAbsolute{Off: at, Size: 4},
 			bpf.JumpIf{Cond: bpf.JumpEqual, Val: binary.BigEndian.Uint32(address), SkipTrue: 1}, reject)
 	}
+
 	if err := sockfilter.Attach(fd, append(filter, bpf.RetConstant{Val: 1 << 16})...); err != nil {
 		return err
 	}
@@ -47,6 +49,7 @@ func (s *sockets) listenOnTap(ctx context.Context, handle func([]byte, Arrival))
 		if link, ok := from.(*unix.SockaddrLinklayer); ok && link.Pkttype == unix.PACKET_OUTGOING {
 			how, datagrams = Sent, &outgoing
 		}
+
 		if d := datagrams.add(packet); len(d) >= udpHeader && int(binary.BigEndian.Uint16(d[2:])) == s.port {
 			handle(d[udpHeader:], how)
 		}
@@ -67,7 +70,9 @@ func (r *reassembly) add(packet []byte) []byte {
 	case offset != len(r.datagram):
 		return nil
 	}
-	if r.datagram = append(r.datagram, payload...); more {
+
+	r.datagram = append(r.datagram, payload...)
+	if more {
 		return nil
 	}
 	return r.datagram
@@ -77,8 +82,10 @@ func (r *reassembly) add(packet []byte) []byte {
 func udpFragment(p []byte) (payload []byte, offset int, more bool) {
 	switch {
 	case len(p) >= ipv4Header && p[0]>>4 == 4 && p[9] == unix.IPPROTO_UDP:
-		fragment, end := binary.BigEndian.Uint16(p[6:]), min(len(p), int(binary.BigEndian.Uint16(p[2:])))
-		return p[min(int(p[0]&0xf)*4, end):end], int(fragment&0x1fff) * 8, fragment&0x2000 != 0
+		fragment := binary.BigEndian.Uint16(p[6:])
+		end := min(len(p), int(binary.BigEndian.Uint16(p[2:])))
+		start := min(int(p[0]&0xf)*4, end)
+		return p[start:end], int(fragment&0x1fff) * 8, fragment&0x2000 != 0
 	case len(p) < ipv6Header+fragmentHeader || p[0]>>4 != 6:
 	case p[6] == unix.IPPROTO_UDP:
 		return p[ipv6Header:], 0, false

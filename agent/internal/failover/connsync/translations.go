@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntrack"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // A sync record lacks the source port that source NAT has chosen. So for each record that this host sends, the agent reads
@@ -24,7 +25,7 @@ type Conntrack interface {
 	Import(context.Context, []conntrack.Entry) error
 }
 
-// translationQueue keeps netlink calls away from the goroutines that receive. It needs mu.
+// translationQueue keeps netlink calls away from the goroutines that receive. session.mu guards it.
 type translationQueue struct {
 	outgoing []record
 	incoming []conntrack.Entry
@@ -34,11 +35,11 @@ type translationQueue struct {
 	failed  time.Time
 }
 
-func (q *translationQueue) trigger() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
+func (q *translationQueue) trigger() { goroutine.Wake(q.wake) }
+
+func (q *translationQueue) fail(err error) {
+	q.failure = err
+	q.failed = time.Now()
 }
 
 // entryOf returns the conntrack entry of a record, with source port 0. ok is false unless its service has source NAT.
@@ -46,15 +47,21 @@ func entryOf(r record, sources Sources) (_ conntrack.Entry, ok bool) {
 	if sources == nil || r.isTemplate() || !r.isNAT() {
 		return conntrack.Entry{}, false
 	}
+
 	client, virtual, server := r.endpoints()
-	source := sources(r[1], virtual)
+	source := sources(r.protocol(), virtual)
 	return conntrack.Entry{
-		Protocol: r[1], Client: client, Virtual: virtual, Server: server, Source: netip.AddrPortFrom(source, 0),
-		Timeout: r.timeout(), Closed: r[1] == unix.IPPROTO_TCP && !r.isOpen(),
+		Protocol: r.protocol(),
+		Client:   client,
+		Virtual:  virtual,
+		Server:   server,
+		Source:   netip.AddrPortFrom(source, 0),
+		Timeout:  r.timeout(),
+		Closed:   r.protocol() == unix.IPPROTO_TCP && !r.isOpen(),
 	}, source.IsValid()
 }
 
-// noteSent queues a record that this host has sent. It needs mu.
+// noteSent queues a record that this host has sent. The caller must hold s.mu.
 func (s *session) noteSent(r record, sources Sources) {
 	if _, ok := entryOf(r, sources); ok && len(s.translations.outgoing) < maxUntranslated {
 		s.translations.outgoing = append(s.translations.outgoing, r)
@@ -62,7 +69,7 @@ func (s *session) noteSent(r record, sources Sources) {
 	}
 }
 
-// noteTranslated queues the entries of a peer's message. It needs mu.
+// noteTranslated queues the entries of a peer's message. The caller must hold s.mu.
 func (s *session) noteTranslated(c control) {
 	if len(s.translations.incoming) < maxUntranslated {
 		s.translations.incoming = append(s.translations.incoming, s.entriesIn(c)...)
@@ -75,6 +82,7 @@ func (s *session) entriesIn(c control) (entries []conntrack.Entry) {
 	if len(c.sourcePorts) == 0 {
 		return nil
 	}
+
 	sources := s.Sources()
 	for i, r := range slices.Collect(recordsIn(c.records)) {
 		if e, ok := entryOf(r, sources); ok && i < len(c.sourcePorts) && c.sourcePorts[i] != 0 {
@@ -91,19 +99,24 @@ func (s *session) sourcePorts(ctx context.Context, records []byte) (ports []uint
 	if sources == nil {
 		return nil, nil
 	}
+
 	all := slices.Collect(recordsIn(records))
 	var entries []conntrack.Entry
 	var positions []int
 	for i, r := range all {
 		if e, ok := entryOf(r, sources); ok {
-			entries, positions = append(entries, e), append(positions, i)
+			entries = append(entries, e)
+			positions = append(positions, i)
 		}
 	}
+
 	if err := s.Conntrack.Export(ctx, entries); err != nil {
 		return nil, err
 	}
+
 	for i, e := range entries {
-		if e.Source.Addr() != sources(e.Protocol, e.Virtual) { // it is gone, or from before a change of the address
+		// Skip an entry that is gone, or that predates a change of the source address.
+		if e.Source.Addr() != sources(e.Protocol, e.Virtual) {
 			continue
 		}
 		if ports == nil {
@@ -122,16 +135,19 @@ func (s *session) copyTranslations(ctx context.Context) {
 			last = true
 		case <-s.translations.wake:
 		}
+
 		s.mu.Lock()
 		q := &s.translations
 		outgoing, incoming := q.outgoing, q.incoming
 		q.outgoing, q.incoming = nil, nil
 		s.mu.Unlock()
+
 		s.importEntries(context.WithoutCancel(ctx), incoming)
 		for _, message := range kernelMessages(latest(outgoing), s.syncID) {
 			c := control{kind: translated, from: s.id, records: message[messageHeader:]}
 			var err error
-			if c.sourcePorts, err = s.sourcePorts(context.WithoutCancel(ctx), c.records); c.sourcePorts != nil {
+			c.sourcePorts, err = s.sourcePorts(context.WithoutCancel(ctx), c.records)
+			if c.sourcePorts != nil {
 				_ = s.network.Send(c.encode(s.syncID)) // the next record of a connection repeats it
 			}
 			s.noteConntrackError(err)
@@ -145,6 +161,7 @@ func latest(records []record) (kept []record) {
 	for i, r := range records {
 		last[r.key()] = i
 	}
+
 	for i, r := range records {
 		if last[r.key()] == i {
 			kept = append(kept, r)
@@ -163,6 +180,6 @@ func (s *session) noteConntrackError(err error) {
 	if err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.translations.failure, s.translations.failed = err, time.Now()
+		s.translations.fail(err)
 	}
 }
