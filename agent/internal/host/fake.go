@@ -27,10 +27,16 @@ import (
 func Memory(c config.Config, s *store.Store) (*Host, error) {
 	links, err := link.NewMemory(LinkLedgers(s).Addresses)
 	files := check.NewFiles(c.TrackedFiles)
+
 	return &Host{
-		Network: noNetwork{}, Adverts: vrrp.NewMemoryNetwork(), Links: links, Table: ipvs.NewFake(),
+		Network:  noNetwork{},
+		Adverts:  vrrp.NewMemoryNetwork(),
+		Links:    links,
+		Table:    ipvs.NewFake(),
 		Settings: Settings{IPVS: ipvs.NewFakeSettings(), Machine: ipvssettings.NewFakeMachine()},
-		Prober:   check.AlwaysHealthy{}, Notifier: hook.Discard{}, Sources: discovery.HostSources(files.Read),
+		Prober:   check.AlwaysHealthy{},
+		Notifier: hook.Discard{},
+		Sources:  discovery.HostSources(files.Read),
 
 		CheckCommand:     NewSandbox(c).CheckPolicy,
 		CheckProcess:     func() spec.FieldErrors { return nil },
@@ -92,15 +98,29 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 		return nil, err
 	}
 	s.WrapWrites(sim.WriteToDisk)
-	h.Network, h.Forwards, h.Adverts, h.NewSpeaker, h.Prober = sim, true, sim.Adverts(), sim.Speaker, sim
-	h.Table, h.Modules, h.Settings, h.Connections = sim.Table(), sim.Modules, sim.Settings(), sim.Connections
-	h.Listen, h.Dial, h.OpenSync, h.Balances = sim.Listen, sim.Dial, sim.OpenSync, true
+
+	h.Network = sim
+	h.Forwards = true
+	h.Adverts = sim.Adverts()
+	h.NewSpeaker = sim.Speaker
+	h.Prober = sim
+
+	h.Balances = true
+	h.Table = sim.Table()
+	h.Modules = sim.Modules
+	h.Settings = sim.Settings()
+	h.Connections = sim.Connections
+
+	h.Listen = sim.Listen
+	h.Dial = sim.Dial
+	h.OpenSync = sim.OpenSync
 	h.Sources = sim.Sources()
 	h.SimulateFilters = sim.SetClientFilters
 	h.Facts = func() (f spec.Facts, err error) {
 		f.Interfaces, err = sim.Interfaces()
 		return f, err
 	}
+
 	h.Links, err = sim.Links(LinkLedgers(s).Addresses)
 	return h, err
 }

@@ -42,30 +42,60 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		return nil, fmt.Errorf("open the host's network interfaces: %w", err)
 	}
 	links.SetAddressLifetime(c.AddressLifetime, log)
+
 	timestamps, err := openTimestamps(c)
 	if err != nil {
 		log.Warn("if the agent is killed, it will restart as backup", "error", err)
 	}
+
 	balancing := openIPVS()
 	settings, err := KernelSettings(balancing.settings)
 	if err != nil {
 		return nil, err
 	}
+
 	connector, err := check.NewConnector()
 	if err != nil {
 		return nil, err
 	}
-	latency, routes, vips := &vrrp.WakeupLatency{}, &link.ServerRoutes{}, &vipprobe.Prober{}
-	programs, files, units, resetter := NewSandbox(c), check.NewFiles(c.TrackedFiles), &check.Units{}, connreset.New(log)
-	h := &Host{
-		Network: kernelNetwork{routes, vips}, Forwards: true, Balances: !balancing.inMemory, Netfilter: true,
-		Adverts: vrrp.RawNetwork{}, Timestamps: timestamps, WakeupLatency: latency, Links: links,
-		Table: balancing.table, Modules: balancing.modules, Settings: settings,
-		Connections: conntable.All, PrepareReset: resetter.Prepare, CloseSockets: sockdiag.Close,
-		Prober:  check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units},
-		Starter: connector, Files: files, Units: units, Notifier: hook.NewNetwork(programs), Sources: discovery.HostSources(files.Read),
 
-		CheckCommand: programs.Check, CheckProcess: check.ProcessesVisible, CheckFile: files.Check, CheckUnits: units.Check,
+	latency := &vrrp.WakeupLatency{}
+	routes := &link.ServerRoutes{}
+	vips := &vipprobe.Prober{}
+	programs := NewSandbox(c)
+	files := check.NewFiles(c.TrackedFiles)
+	units := &check.Units{}
+	resetter := connreset.New(log)
+
+	h := &Host{
+		Network:   kernelNetwork{routes, vips},
+		Forwards:  true,
+		Balances:  !balancing.inMemory,
+		Netfilter: true,
+
+		Adverts:       vrrp.RawNetwork{},
+		Timestamps:    timestamps,
+		WakeupLatency: latency,
+		Links:         links,
+
+		Table:        balancing.table,
+		Modules:      balancing.modules,
+		Settings:     settings,
+		Connections:  conntable.All,
+		PrepareReset: resetter.Prepare,
+		CloseSockets: sockdiag.Close,
+
+		Prober:   check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units},
+		Starter:  connector,
+		Files:    files,
+		Units:    units,
+		Notifier: hook.NewNetwork(programs),
+		Sources:  discovery.HostSources(files.Read),
+
+		CheckCommand:     programs.Check,
+		CheckProcess:     check.ProcessesVisible,
+		CheckFile:        files.Check,
+		CheckUnits:       units.Check,
 		IntervalWarnings: latency.IntervalWarnings,
 
 		NewSpeaker: func(changed func()) bgp.Speaker { return bgp.NewServer(log, changed) },
@@ -73,7 +103,8 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Facts: func() (spec.Facts, error) {
 			facts, err := link.Facts()
 			modules, unknown := balancing.modules()
-			facts.WakeUpJitter, facts.Schedulers = spec.Duration(latency.Worst()), balance.Schedulers(modules)
+			facts.WakeUpJitter = spec.Duration(latency.Worst())
+			facts.Schedulers = balance.Schedulers(modules)
 			return facts, errors.Join(err, unknown)
 		},
 		Close: func() error {
@@ -83,6 +114,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 			return errors.Join(programs.Close(), links.Close(), balancing.close(), connector.Close(), files.Close(), units.Close())
 		},
 	}
+
 	h.UsePrograms(programs)
 	return h, nil
 }

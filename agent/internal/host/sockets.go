@@ -37,6 +37,7 @@ func parseSockets(table io.Reader) (all []Socket) {
 		if len(fields) < 4 || fields[3] == synSent || fields[3] == synReceived {
 			continue
 		}
+
 		s := Socket{Local: socketAddress(fields[1])}
 		if fields[3] != listening {
 			s.Remote = socketAddress(fields[2])
@@ -45,6 +46,7 @@ func parseSockets(table io.Reader) (all []Socket) {
 			all = append(all, s)
 		}
 	}
+
 	return all
 }
 
@@ -56,6 +58,7 @@ func socketAddress(text string) netip.AddrPort {
 	if errAddress != nil || errPort != nil || len(words)%4 != 0 {
 		return netip.AddrPort{}
 	}
+
 	for word := range slices.Chunk(words, 4) {
 		binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
 	}

@@ -26,6 +26,7 @@ func openTimestamps(c config.Config) (*vrrp.Timestamps, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
+
 	timestamps, err := vrrp.OpenTimestamps(filepath.Join(dir, url.PathEscape(state)+".traces"))
 	if err != nil {
 		return nil, fmt.Errorf("keep timestamps for the next agent: %w", err)

@@ -33,6 +33,7 @@ type Cache struct {
 
 	invalidations atomic.Uint64
 
+	// mu guards last. It is held during a build, so that concurrent readers wait for one snapshot and share it.
 	mu   longlock.Mutex
 	last Entry
 }
@@ -75,11 +76,14 @@ func (c *Cache) Recent(ctx context.Context) Entry {
 func (c *Cache) ReadStatus(ctx context.Context) spec.Status {
 	e := Entry{begun: time.Now(), version: c.version()}
 	status := c.Status(ctx)
-	if !c.mu.TryLock() { // a stalled snapshot must not delay the status
+
+	// A stalled snapshot must not delay the status.
+	if !c.mu.TryLock() {
 		return status
 	}
 	defer c.mu.Unlock()
-	if ctx.Err() == nil && c.last.Body != nil && e.version == c.last.version && e.begun.After(c.last.begun) {
+
+	if ctx.Err() == nil && c.has(e.version) && e.begun.After(c.last.begun) {
 		c.build(e, status)
 	}
 	return status
@@ -93,13 +97,19 @@ func (c *Cache) version() version {
 	return v
 }
 
+// has reports whether the last snapshot exists and has a version. It requires c.mu.
+func (c *Cache) has(v version) bool { return c.last.Body != nil && c.last.version == v }
+
+// get returns a snapshot that was begun after a time. If nothing has changed, it may be older by the result of reuse.
 func (c *Cache) get(ctx context.Context, since time.Time, reuse func(Entry) time.Duration) Entry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	e := Entry{begun: time.Now(), version: c.version()}
-	reusable := reuse != nil && c.last.Body != nil && e.version == c.last.version && since.Sub(c.last.begun) <= reuse(c.last)
+	reusable := reuse != nil && c.has(e.version) && since.Sub(c.last.begun) <= reuse(c.last)
 	if !reusable && !c.last.begun.After(since) {
-		c.build(e, c.Status(context.WithoutCancel(ctx))) // other readers share the result
+		// Other readers share the result, so this one must not cancel it.
+		c.build(e, c.Status(context.WithoutCancel(ctx)))
 	}
 	return c.last
 }
@@ -112,13 +122,19 @@ func (c *Cache) build(e Entry, status spec.Status) {
 	if c.Partners != nil {
 		body.Partners = c.Partners()
 	}
-	e.Body, e.ETag, e.Events, e.servers = &body, c.last.ETag, status.Events.Revision, body.Servers()
-	if !reflect.DeepEqual(e.Body, c.last.Body) { // this skips the maps that the two share
+	e.Body = &body
+	e.Events = status.Events.Revision
+	e.servers = body.Servers()
+
+	// Comparing is cheaper than hashing, because it skips the maps that the two snapshots share.
+	e.ETag = c.last.ETag
+	if !reflect.DeepEqual(e.Body, c.last.Body) {
 		e.ETag = spec.ETag(body)
 	}
 	if e.ETag == c.last.ETag {
 		e.Body = c.last.Body
 	}
+
 	e.cost = time.Since(e.begun)
 	c.last = e
 }

@@ -59,12 +59,14 @@ func emitWitness(e metric.Emitter, handshakes uint64) {
 func emitReconcilers(e metric.Emitter, all ...drift.Metrics) {
 	var writes, failures uint64
 	for _, m := range all {
-		writes, failures = writes+m.Writes, failures+m.Failures
+		writes += m.Writes
+		failures += m.Failures
 		for field, n := range m.Drift { // no two reconcilers have a field in common
 			e.Counter("lvs_ipvs_drift_total", "Fields of the IPVS table, the IPVS settings or the agent's nftables rules that another program changed.",
 				n, "field", field)
 		}
 	}
+
 	e.Counter("lvs_ipvs_writes_total", "Writes to the kernel that changed its IPVS table, the IPVS settings or the agent's nftables rules.",
 		writes)
 	e.Counter("lvs_ipvs_failures_total", "Failed attempts to write the IPVS table, the IPVS settings or the agent's nftables rules.",

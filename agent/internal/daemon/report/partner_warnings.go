@@ -10,11 +10,14 @@ import (
 )
 
 func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
-	settings, state := r.Store.Desired().IPVSSettings, r.Learner.State()
+	settings := r.Store.Desired().IPVSSettings
+	state := r.Learner.State()
 	if settings == nil || settings.ConnectionSync == nil {
 		return nil
 	}
-	v, object := settings.ConnectionSync, spec.Subject{Name: "connection_sync"}
+
+	v := settings.ConnectionSync
+	object := spec.Subject{Name: "connection_sync"}
 	blocked := spec.Warning{
 		Code: spec.WarningSyncBlocked, Object: object,
 		Message: "this director's firewall drops sync messages, so a failover would break open connections",
@@ -22,11 +25,12 @@ func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
 	}
 	if state.BlockedIn || state.BlockedOut {
 		all = append(all, blocked)
-	} else if peer := r.Monitor.Silent(); peer != "" {
-		blocked.Message = fmt.Sprintf("the sync messages of director %s do not arrive, so a failover would break open connections", peer)
+	} else if partner := r.Monitor.Silent(); partner != "" {
+		blocked.Message = fmt.Sprintf("the sync messages of director %s do not arrive, so a failover would break open connections", partner)
 		blocked.Fix = fmt.Sprintf("allow multicast UDP to %s port %d in its firewall and in the network on %s", v.Group, v.Port, v.Interface)
 		all = append(all, blocked)
 	}
+
 	if state.ConntrackError != nil {
 		all = append(all, spec.Warning{
 			Code: spec.WarningSyncBlocked, Object: spec.Subject{Name: "conntrack"},
@@ -34,6 +38,7 @@ func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
 			Fix:     "raise net.netfilter.nf_conntrack_max if the table is full, and check that the module nf_conntrack_netlink can load",
 		})
 	}
+
 	if state.Overflowed {
 		all = append(all, spec.Warning{
 			Code: spec.WarningSyncIncomplete, Object: object,
@@ -42,6 +47,7 @@ func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
 			Fix: "set preempt = false so that it stays backup",
 		})
 	}
+
 	return all
 }
 
@@ -49,6 +55,7 @@ func (r *Reporter) staleWarnings() (all spec.Warnings) {
 	fix := func(director string) string {
 		return spec.FixByRunning("use lvs-agent catch-up on "+director+" if no resource is left, and otherwise run", "terraform apply")
 	}
+
 	if remembered := r.Monitor.Missed(); remembered != nil {
 		own := spec.NewSnapshot(r.Store.Desired(), spec.Status{})
 		own.Partners = r.Partners.Told()
@@ -59,6 +66,7 @@ func (r *Reporter) staleWarnings() (all spec.Warnings) {
 			})
 		}
 	}
+
 	byDirector := map[string][]spec.MissedChange{}
 	for _, m := range r.Store.Desired().MissedChanges() {
 		byDirector[m.Director] = append(byDirector[m.Director], m)
@@ -69,5 +77,6 @@ func (r *Reporter) staleWarnings() (all spec.Warnings) {
 			Message: fmt.Sprintf("director %s has missed changes to %s", name, spec.DescribeMissed(byDirector[name])),
 		})
 	}
+
 	return all
 }

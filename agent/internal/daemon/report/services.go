@@ -27,8 +27,16 @@ type serviceView struct {
 }
 
 func (r *Reporter) newServiceView(host spec.Status) *serviceView {
-	v := &serviceView{Reporter: r, stored: r.Store.Desired(), running: r.Running(), host: host, present: map[netip.Addr]bool{}, forwards: map[spec.Family]bool{},
-		starting: r.Verifier.StartupWarnings(time.Now()), states: sync.OnceValue(r.Engine.States)}
+	v := &serviceView{
+		Reporter: r,
+		stored:   r.Store.Desired(),
+		running:  r.Running(),
+		host:     host,
+		starting: r.Verifier.StartupWarnings(time.Now()),
+		states:   sync.OnceValue(r.Engine.States),
+		forwards: map[spec.Family]bool{},
+		present:  map[netip.Addr]bool{},
+	}
 	v.firewall = sync.OnceValues(func() (flows.Director, bool) { return r.FirewallNeeds(v.running) })
 	return v
 }
@@ -37,15 +45,18 @@ func (r *Reporter) newServiceView(host spec.Status) *serviceView {
 func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.VirtualServerStatus {
 	v.addFacts(name, &s)
 	warn(&s, v.Checker.Warnings(name)...)
+
 	discovery, warnings := v.Discovery.Status(name)
 	s.Discovery = discovery
 	warn(&s, warnings...)
+
 	v.addRouteProblem(name, &s)
 	v.addRuleProblem(name, &s)
 	v.addFirewallProblem(name, &s)
 	if !v.bypassed() {
 		warn(&s, v.stored.LoopWarnings(name, v.host.Addresses)...)
 	}
+
 	s.Path = v.pathOf(name)
 	s.AddressMissing = !v.isPresent(s.Identity.Address)
 	return s
@@ -62,20 +73,26 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 	if warning, starting := v.starting[name]; starting {
 		warn(s, warning)
 	}
+
 	if stage, staged := v.stored.Stages[name]; staged {
-		s.StagedUntil, s.StagedEndpoint, s.StagedMethod = stage.Deadline(), stage.Service.Endpoint(), stage.Service.ForwardingMethod
+		s.StagedUntil = stage.Deadline()
+		s.StagedEndpoint = stage.Service.Endpoint()
+		s.StagedMethod = stage.Service.ForwardingMethod
 		if stage.Service.Address.IsValid() {
 			s.StagedAddress = stage.Service.Address.String()
 		}
 		warn(s, staging.Warning(v.stored, name))
 	}
+
 	for server, status := range s.RealServers {
 		address, err := netip.ParseAddrPort(server)
 		if err != nil {
 			continue
 		}
 		if facts, ok := v.Checker.Facts(spec.ServerKey{VirtualServer: name, Address: address}); ok {
-			status.Check, status.CheckPhase, status.Standby = new(facts), facts.Phase, facts.Standby && !status.Healthy
+			status.Check = new(facts)
+			status.CheckPhase = facts.Phase
+			status.Standby = facts.Standby && !status.Healthy
 			status.Inconclusive = facts.Inconclusive && facts.Phase == spec.CheckRunning && status.Healthy
 			s.RealServers[server] = status
 		}
@@ -95,6 +112,6 @@ func (v *serviceView) isPresent(vip netip.Addr) bool {
 // bypassed reports whether a backup's kernel ignores its IPVS table: backup_only is set, and only backups run the backup sync daemon.
 func (v *serviceView) bypassed() bool {
 	configured := v.stored.IPVSSettings
-	return configured != nil && configured.ConnectionSync != nil && configured.ConnectionSync.Follow != "" &&
-		v.host.IPVSSettings.Sysctls["net.ipv4.vs.backup_only"] == 1
+	syncFollowsRole := configured != nil && configured.ConnectionSync != nil && configured.ConnectionSync.Follow != ""
+	return syncFollowsRole && v.host.IPVSSettings.Sysctls["net.ipv4.vs.backup_only"] == 1
 }

@@ -21,10 +21,12 @@ type Reporter struct{ *system.System }
 
 // Status returns the present status.
 func (r *Reporter) Status(ctx context.Context) spec.Status {
-	events := r.Events.Status() // first, so that a reader who follows events from here misses none
+	// Read the events first, so that a reader who follows them from this revision misses none.
+	events := r.Events.Status()
 	services, table, drift := r.Balancer.Status(ctx)
 	status := r.director(ctx, events, table, drift)
 	status.VirtualServers = services
+
 	view := r.newServiceView(status)
 	for name, service := range services {
 		services[name] = view.complete(name, service)
@@ -37,6 +39,7 @@ func (r *Reporter) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, 
 	events := r.Events.Status()
 	table, drift := r.Balancer.Overview(ctx)
 	status := r.director(ctx, events, table, drift)
+
 	return status, func(yield func(string, spec.VirtualServerStatus) bool) {
 		view := r.newServiceView(status)
 		for _, name := range slices.Sorted(maps.Keys(view.stored.VirtualServers)) {
@@ -51,11 +54,20 @@ func (r *Reporter) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, 
 func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table spec.IPVSStatus, drift []spec.Drift) spec.Status {
 	stored := r.Store.Desired()
 	settings, settingsDrift := r.Settings.Status(ctx)
+
 	status := spec.Status{
-		Name: r.Config.Name, Version: r.Version, Dataplane: r.Config.Dataplane, Revision: stored.Revision, Events: events,
-		IPVS: table, IPVSSettings: settings, VRRPInstances: r.Engine.Status(), CheckScripts: r.Checker.Scripts(), Hooks: r.Hooks.Status(),
-		Certificates: listener.TLSFiles(r.Config).Certificates(),
-		Drift:        slices.Concat(drift, settingsDrift, r.Rules.Drift(), repairedLately(r.Events)),
+		Name:          r.Config.Name,
+		Version:       r.Version,
+		Dataplane:     r.Config.Dataplane,
+		Revision:      stored.Revision,
+		Events:        events,
+		IPVS:          table,
+		IPVSSettings:  settings,
+		VRRPInstances: r.Engine.Status(),
+		CheckScripts:  r.Checker.Scripts(),
+		Hooks:         r.Hooks.Status(),
+		Certificates:  listener.TLSFiles(r.Config).Certificates(),
+		Drift:         slices.Concat(drift, settingsDrift, r.Rules.Drift(), repairedLately(r.Events)),
 	}
 	status.BGPPeers, status.AnycastAddresses = r.Announcer.Status()
 	if missed := stored.MissedChanges(); len(missed) > 0 {
@@ -110,17 +122,20 @@ func (r *Reporter) serviceStatus(ctx context.Context, kind spec.Kind, key string
 	if !ok {
 		return status
 	}
+
 	if stored := r.Store.Desired(); kind == spec.KindVirtualServer && stored.MayLoop(name) {
 		interfaces, _ := r.Host.Interfaces() // without addresses, no loop is reported
 		status.IPVSSettings, _ = r.Settings.Status(ctx)
 		status.Addresses = stored.OwnAddresses(interfaces)
 	}
+
 	view := r.newServiceView(status)
 	if kind == spec.KindVirtualServer {
 		service = view.complete(name, service)
 	} else {
 		view.addFacts(name, &service)
 	}
+
 	status.VirtualServers = map[string]spec.VirtualServerStatus{name: service}
 	return status
 }
@@ -141,6 +156,7 @@ func repairedLately(events *event.Log) []spec.Drift {
 			repaired = append(repaired, d)
 		}
 	}
+
 	slices.Reverse(repaired)
 	return repaired
 }

@@ -57,10 +57,12 @@ func (m servingMetrics) Collect(ch chan<- prometheus.Metric) {
 	if err != nil {
 		return
 	}
+
 	counts := map[spec.WarningCode]float64{spec.WarningDirectorUnreachable: 0}
 	for _, kind := range spec.ServingProblems() {
 		counts[kind.Code] = 0
 	}
+
 	for _, w := range report.Problems.OfKind("") {
 		counts[w.Code]++
 	}
@@ -72,6 +74,7 @@ func (m servingMetrics) Collect(ch chan<- prometheus.Metric) {
 			}
 		}
 	}
+
 	for code, n := range counts {
 		ch <- prometheus.MustNewConstMetric(problemsMetric, prometheus.GaugeValue, n, string(code))
 	}

@@ -19,6 +19,7 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		},
 		Dropped: func(instance string) string { return r.droppedServicePorts(d, instance) },
 	}
+
 	for name, v := range s.VRRPInstances {
 		v.VirtualAddresses = slices.Clone(d.VRRPInstances[name].VirtualAddresses)
 		for _, excluded := range d.VRRPInstances[name].ExcludedAddresses {
@@ -30,6 +31,7 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		}
 		s.VRRPInstances[name] = v
 	}
+
 	for name, v := range s.AnycastAddresses {
 		v.LocalService = host.Anycast(name, v)
 		s.AnycastAddresses[name] = v
@@ -42,11 +44,13 @@ func (r *Reporter) droppedServicePorts(d spec.Desired, instance string) string {
 	if services == nil {
 		return ""
 	}
+
 	director, filtered := r.FirewallNeeds(d)
+	if !filtered {
+		return ""
+	}
+
 	for _, s := range services {
-		if !filtered {
-			break
-		}
 		if drop := r.Firewall.Check(director, s); drop.Total {
 			return drop.Reason
 		}

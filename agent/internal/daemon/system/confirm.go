@@ -11,6 +11,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -38,40 +39,70 @@ func (o Observed) Before(ctx context.Context, s witness.Scope, inherited witness
 // Lost implements confirm.Director.
 func (o Observed) Lost(ctx context.Context, b witness.Baseline) string { return o.Witness.Lost(ctx, b) }
 
-// Traffic implements confirm.Director. The clients of dr and tunnel servers get no packets from a director.
+// Traffic implements confirm.Director.
 func (o Observed) Traffic() (flows []confirm.Flow, busy []netip.AddrPort) {
-	sockets, listening := o.Sockets(), map[uint16]bool{}
-	for _, s := range sockets {
-		listening[s.Local.Port()] = listening[s.Local.Port()] || !s.Remote.IsValid()
-	}
-	for _, s := range sockets {
-		if !s.Remote.IsValid() || s.Remote.Addr() == s.Local.Addr() {
-			continue
-		}
-		if flows = append(flows, confirm.Flow{From: s.Local.Addr(), To: s.Remote.Addr()}); listening[s.Local.Port()] && !slices.Contains(busy, s.Local) {
-			busy = append(busy, s.Local)
-		}
-	}
+	sockets := o.Sockets()
+	flows, busy = localTraffic(sockets)
+
 	d := o.Running()
 	if len(d.VirtualServers) == 0 || o.Host.Connections == nil {
 		return flows, busy
 	}
+
 	for key := range d.RealServers.All() {
-		if flows = append(flows, confirm.Flow{To: key.Address.Addr(), Server: true}); len(flows) >= len(sockets)+clientSample {
+		flows = append(flows, confirm.Flow{To: key.Address.Addr(), Server: true})
+		if len(flows) >= len(sockets)+clientSample {
 			break
 		}
 	}
-	services, read := d.IndexServices(), 0
+
+	return append(flows, o.natClients(d)...), busy
+}
+
+// localTraffic returns the flows of the host's own programs, and the endpoints on which those programs have clients.
+func localTraffic(sockets []host.Socket) (flows []confirm.Flow, busy []netip.AddrPort) {
+	listening := map[uint16]bool{}
+	for _, s := range sockets {
+		if !s.Remote.IsValid() {
+			listening[s.Local.Port()] = true
+		}
+	}
+
+	for _, s := range sockets {
+		if !s.Remote.IsValid() || s.Remote.Addr() == s.Local.Addr() {
+			continue
+		}
+
+		flows = append(flows, confirm.Flow{From: s.Local.Addr(), To: s.Remote.Addr()})
+		if listening[s.Local.Port()] && !slices.Contains(busy, s.Local) {
+			busy = append(busy, s.Local)
+		}
+	}
+
+	return flows, busy
+}
+
+// natClients samples the flows to the clients of nat servers. Those of dr and tunnel servers get no packets from a director.
+func (o Observed) natClients(d spec.Desired) (flows []confirm.Flow) {
+	services := d.IndexServices()
+	read := 0
 	for e := range o.Host.Connections() {
-		if read++; read > clientSample {
+		read++
+		if read > clientSample {
 			break
 		}
+		if !e.Local || e.IsTemplate() {
+			continue
+		}
+
 		name, _ := services.Find(spec.Protocol(strings.ToLower(e.Protocol)), e.Virtual)
-		if service, server := d.VirtualServers[name], d.RealServers[name][e.Server]; e.Local && !e.IsTemplate() && server.Method(&service) == spec.NAT {
+		service, server := d.VirtualServers[name], d.RealServers[name][e.Server]
+		if server.Method(&service) == spec.NAT {
 			flows = append(flows, confirm.Flow{To: e.Client.Addr()})
 		}
 	}
-	return flows, busy
+
+	return flows
 }
 
 // Instance implements confirm.Director.
@@ -100,25 +131,30 @@ func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evide
 	if len(added) == 0 {
 		return ""
 	}
-	name, d := added[0].VirtualServer, o.Running()
+
+	name := added[0].VirtualServer
+	d := o.Running()
 	inService := func(key spec.ServerKey) bool {
 		status, _ := o.Balancer.ServerStatus(key)
 		_, exists := d.RealServers.Get(key)
 		return exists && status.RealServers[key.Address.String()].Weight > 0
 	}
+
 	servers := d.ServersOf(name)
 	control := slices.IndexFunc(servers, func(key spec.ServerKey) bool { return !slices.Contains(added, key) && inService(key) })
 	if control < 0 {
 		return ""
 	}
-	await(ctx, newServerWait, func() bool {
-		return !slices.ContainsFunc(added, func(key spec.ServerKey) bool {
-			facts, checked := o.Checker.Facts(key)
-			return checked && facts.Phase == spec.CheckPending
-		})
-	})
+
+	// A new server may enter the table only after its first check.
+	isPending := func(key spec.ServerKey) bool {
+		facts, checked := o.Checker.Facts(key)
+		return checked && facts.Phase == spec.CheckPending
+	}
+	await(ctx, newServerWait, func() bool { return !slices.ContainsFunc(added, isPending) })
 	o.Balancer.Trigger(name)
 	_ = o.Balancer.SyncServices(ctx) // it has logged what failed
+
 	probe := func(key spec.ServerKey) error {
 		only := d.Of(name)
 		only.RealServers[name] = map[netip.AddrPort]spec.RealServer{key.Address: d.RealServers[name][key.Address]}
@@ -130,6 +166,7 @@ func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evide
 			probes.Go(func() error { return probe(key) })
 		}
 	}
+
 	if failure := probes.Wait(); failure != nil && probe(servers[control]) == nil {
 		return failure.Error()
 	}

@@ -12,16 +12,20 @@ import (
 // again.
 func (s *System) PreparedForOthers() (reason string, again time.Duration) {
 	for _, key := range []string{"net.ipv4.vs.sloppy_tcp", "net.ipv4.vs.schedule_icmp"} {
-		if value, err := s.Host.Settings.Machine.Sysctl(key); err == nil && value == 0 { // old kernels lack the second one
+		// An error is ignored, because old kernels lack schedule_icmp.
+		if value, err := s.Host.Settings.Machine.Sysctl(key); err == nil && value == 0 {
 			return key + " is not set yet", time.Second
 		}
 	}
+
 	const learning = "this director is learning the open connections"
 	connections := s.Learner.State()
 	if connections.Learning {
 		return learning, connsync.Discovery / 5
 	}
-	if left := s.Settings.Learning(); left > 0 && !connections.Learned { // no peer replays them
+
+	// If no peer has replayed the connections, the kernel's backup daemon needs time to learn them.
+	if left := s.Settings.Learning(); left > 0 && !connections.Learned {
 		return learning, left
 	}
 	return "", 0
@@ -31,7 +35,8 @@ func (s *System) PreparedForOthers() (reason string, again time.Duration) {
 func (s *System) PreparedToLearn(ctx context.Context) bool {
 	_, unchecked := s.Balancer.Awaited(nil)
 	settings, _ := s.Settings.Status(ctx)
-	return !unchecked && (settings.Backup != nil || settings.Master != nil)
+	syncDaemonRuns := settings.Backup != nil || settings.Master != nil
+	return !unchecked && syncDaemonRuns
 }
 
 // RemoteServices returns the TCP services whose packets never belong to a socket of this host.

@@ -12,14 +12,17 @@ import (
 // Publish publishes events, and logs those that are transitions: a line each, with the same keys whatever has changed.
 func (s *System) Publish(events ...spec.Event) {
 	s.Events.Publish(events...)
+
 	for _, e := range events {
 		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
 			s.Yielder.Trigger()
 		}
+
 		message, level, details := transition(e)
 		if message == "" {
 			continue // the publisher logs it, in more detail or less often
 		}
+
 		attrs := append(spec.LogAttrs(e.Kind, e.Name, e.Server), details...)
 		if e.Reason != "" {
 			attrs = append(attrs, slog.String("reason", e.Reason))
@@ -81,20 +84,26 @@ func outOfService(state string) bool {
 
 // SpecChanges returns the events of one write to the store.
 func SpecChanges(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) (events []spec.Event) {
-	author, edits := entry.Author, map[spec.Subject]*spec.EditSummary{}
+	author := entry.Author
+	edits := map[spec.Subject]*spec.EditSummary{}
 	for _, o := range entry.Objects {
+		// The history lists a drain under its real server, but the change has a kind of its own.
 		if o.Action == "drained" || o.Action == "undrained" {
-			o.Kind = spec.KindDrain // as in the change
+			o.Kind = spec.KindDrain
 		}
 		edits[o.Subject] = o.Summary()
 	}
+
 	for _, c := range changes {
 		if c.Kind == spec.KindOwnership || c.Kind == spec.KindPlanNote || c.Kind == spec.KindStage {
 			continue // the object is unchanged
 		}
+
 		object := c.Kind.Named(c.Key)
 		e := object.Event(spec.EventSpecChanged)
-		e.Spec, e.By, e.Edit = &spec.ObjectChange{Revision: d.Revision}, &author, edits[object]
+		e.Spec = &spec.ObjectChange{Revision: d.Revision}
+		e.By = &author
+		e.Edit = edits[object]
 		if c.Value != nil {
 			e.Spec.ETag = spec.ETag(c.Value)
 		}
@@ -103,5 +112,6 @@ func SpecChanges(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry)
 		}
 		events = append(events, e)
 	}
+
 	return events
 }

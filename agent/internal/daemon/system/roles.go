@@ -20,6 +20,7 @@ const FollowTimeout = time.Second
 func (s *System) SetRoles(active map[string]bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), FollowTimeout)
 	defer cancel()
+
 	services := s.Balancer.SetRoles(active)
 	if s.Followers() != ipvssettings.NoFollowers {
 		s.Settings.SyncFollowers(ctx)
@@ -46,10 +47,13 @@ func (s *System) Inactive() map[netip.Addr]bool {
 	states := s.Engine.States()
 	for name, v := range s.Running().VRRPInstances {
 		for _, vip := range v.VIPs() {
+			// A VIP that several instances share is inactive only if all of them are.
 			inactive, shared := elsewhere[vip]
-			elsewhere[vip] = states[name] != spec.InstanceActive && (inactive || !shared)
+			activeInAnother := shared && !inactive
+			elsewhere[vip] = states[name] != spec.InstanceActive && !activeInAnother
 		}
 	}
+
 	maps.DeleteFunc(elsewhere, func(_ netip.Addr, inactive bool) bool { return !inactive })
 	return elsewhere
 }
@@ -60,14 +64,21 @@ func (s *System) Role(instance string) ipvssettings.Role {
 	if s.Engine == nil {
 		return ipvssettings.RoleInactive
 	}
+
 	v, exists := s.Engine.InstanceStatus(instance)
 	if active, known, followed := s.Balancer.Role(instance); exists && followed && known {
-		return map[bool]ipvssettings.Role{true: ipvssettings.RoleActive, false: ipvssettings.RoleInactive}[active]
+		if active {
+			return ipvssettings.RoleActive
+		}
+		return ipvssettings.RoleInactive
 	}
+
 	settings := s.Store.Desired().IPVSSettings
+	syncFollowsAnother := settings != nil && settings.ConnectionSync != nil && settings.ConnectionSync.Follow != instance
 	switch {
-	case !exists && settings != nil && settings.ConnectionSync != nil && settings.ConnectionSync.Follow != instance:
-		return ipvssettings.RoleUnknown // the instance was renamed, and the settings are about to follow
+	case !exists && syncFollowsAnother:
+		// The instance was renamed, and the settings are about to follow.
+		return ipvssettings.RoleUnknown
 	case exists && v.State == spec.InstanceActive:
 		return ipvssettings.RoleActive
 	case exists && v.State == spec.InstanceInitialize:

@@ -59,21 +59,26 @@ func (o Observed) Excuses(object spec.Subject) bool {
 	d := o.Running()
 	if object.Kind == spec.KindVRRPInstance {
 		for name, track := range d.VRRPInstances[object.Name].TrackScripts {
-			if passing, known := o.Checker.Script(name); known && passing == track.Inverse && track.Proves(d.CheckScripts[name]) {
+			passing, known := o.Checker.Script(name)
+			fails := known && passing == track.Inverse
+			if fails && track.Proves(d.CheckScripts[name]) {
 				return true
 			}
 		}
 		return false
 	}
+
 	status, _ := o.Balancer.ServiceStatus(object.Name)
 	if status.LiveWeight == 0 || status.SorryServer || status.FailingOpen {
 		return true
 	}
+
 	var failing, passing bool
 	for address := range d.RealServers[object.Name] {
 		facts, checked := o.Checker.Facts(spec.ServerKey{VirtualServer: object.Name, Address: address})
 		if server := status.RealServers[address.String()]; server.Healthy && checked && facts.Phase == spec.CheckRunning {
-			failing, passing = failing || !facts.Passed, passing || facts.Passed
+			failing = failing || !facts.Passed
+			passing = passing || facts.Passed
 		}
 	}
 	return failing && passing
@@ -91,9 +96,12 @@ func (o Observed) Suspect(object spec.Subject) {
 // PathChanged implements witness.Director.
 func (o Observed) PathChanged(object spec.Subject, from, to spec.Answer) {
 	o.Invalidate()
-	switch event := (spec.Event{Kind: object.Kind, Name: object.Name}); {
+
+	event := spec.Event{Kind: object.Kind, Name: object.Name}
+	switch {
 	case to.Verdict == spec.VerdictNo && from.Verdict != spec.VerdictNo:
-		event.Type, event.Reason = spec.EventPathFailed, to.Detail
+		event.Type = spec.EventPathFailed
+		event.Reason = to.Detail
 		o.Publish(event)
 		o.Suspect(object)
 	case from.Verdict == spec.VerdictNo && to.Verdict != spec.VerdictNo:

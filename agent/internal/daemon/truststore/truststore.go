@@ -28,10 +28,12 @@ func Pool() *x509.CertPool { return system.current() }
 // are added to or removed from a directory.
 func Reload() { system.outdated.Store(true) }
 
+// store caches the CAs. pool is nil only before the first read, and is replaced but never modified.
 type store struct {
 	pool     atomic.Pointer[x509.CertPool]
 	outdated atomic.Bool
 
+	// mu guards the remaining fields, and is held while the files are read.
 	mu       sync.Mutex
 	polled   time.Time
 	versions []version
@@ -44,8 +46,10 @@ func (s *store) current() *x509.CertPool {
 		return pool // a slow disk delays only one caller
 	}
 	defer s.mu.Unlock()
+
 	if s.outdated.Swap(false) {
-		s.polled, s.versions = time.Time{}, nil
+		s.polled = time.Time{}
+		s.versions = nil
 	}
 	if time.Since(s.polled) >= pollInterval {
 		s.refresh()
@@ -61,8 +65,10 @@ func (s *store) refresh() {
 	if slices.Equal(versions, s.versions) {
 		return
 	}
+
 	pool, err := read(bundles, directories)
-	if s.pool.Load() == nil || err == nil && !pool.Equal(x509.NewCertPool()) {
+	usable := err == nil && !pool.Equal(x509.NewCertPool())
+	if usable || s.pool.Load() == nil {
 		s.pool.Store(pool)
 	}
 	if err == nil {
@@ -105,17 +111,20 @@ func read(bundles, directories []string) (pool *x509.CertPool, failure error) {
 	seen := map[string]bool{} // a directory has several links to each file
 	add := func(path string) bool {
 		data, err := readRegular(path)
-		if failure = cmp.Or(failure, transient(err)); !seen[string(data)] {
+		failure = cmp.Or(failure, transient(err))
+		if !seen[string(data)] {
 			seen[string(data)] = true
 			pool.AppendCertsFromPEM(data)
 		}
 		return err == nil
 	}
+
 	for _, bundle := range bundles {
 		if add(bundle) {
 			break
 		}
 	}
+
 	for _, directory := range directories {
 		entries, err := os.ReadDir(directory)
 		failure = cmp.Or(failure, transient(err))
@@ -123,6 +132,7 @@ func read(bundles, directories []string) (pool *x509.CertPool, failure error) {
 			add(filepath.Join(directory, entry.Name()))
 		}
 	}
+
 	return pool, failure
 }
 
