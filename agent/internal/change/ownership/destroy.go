@@ -20,41 +20,61 @@ func (r Resource) Destroy(d spec.Desired, kind spec.Kind, key string, now time.T
 	if r.ID == "" {
 		return Outcome{}
 	}
-	is := d.OwnershipOf(kind, key)
 	if r.Undo {
-		switch {
-		case is.Owner != r.ID:
-			return Outcome{Kept: spec.KeptOtherOwner}
-		case is.TakenOver:
-			return Outcome{spec.KeptTransferred, d.Release(kind, key)}
+		return r.undoCreate(d, kind, key)
+	}
+
+	ownedByGroup := kind == spec.KindRealServer && d.InGroup(key)
+	if ownedByGroup || r.Foreign(d, kind, key) {
+		// In a planned move, another owner only means that the create came first.
+		if r.Transfers(d, kind, key, now) {
+			return Outcome{Kept: spec.KeptTransferred}
+		}
+		return Outcome{Kept: spec.KeptOtherOwner}
+	}
+
+	return r.destroyOwn(d, kind, key, now)
+}
+
+// undoCreate decides about the rollback of a failed create, which must not delete an object that existed before it.
+func (r Resource) undoCreate(d spec.Desired, kind spec.Kind, key string) Outcome {
+	switch is := d.OwnershipOf(kind, key); {
+	case is.Owner != r.ID:
+		return Outcome{Kept: spec.KeptOtherOwner}
+	case is.TakenOver:
+		return Outcome{Kept: spec.KeptTransferred, Changes: d.Release(kind, key)}
+	}
+	return Outcome{}
+}
+
+// destroyOwn decides about an object that no other resource owns.
+func (r Resource) destroyOwn(d spec.Desired, kind spec.Kind, key string, now time.Time) Outcome {
+	heirs, certain := r.heirs(d, kind, key, now)
+	if len(heirs) == 0 {
+		if r.Releases {
+			return Outcome{Kept: spec.KeptTransferred, Changes: d.Release(kind, key)}
 		}
 		return Outcome{}
 	}
 
-	heirs, certain := r.heirs(d, kind, key, now)
-	reason := spec.KeptTransferred
+	// A group that dissolves is not kept, because each of its servers has its own outcome.
+	if kind == spec.KindRealServerGroup {
+		if _, grouped := d.Groups[key]; !grouped || slices.ContainsFunc(heirs, ungroups) {
+			return Outcome{}
+		}
+	}
+
+	// If the plan is in doubt, the object stays in service, and the provider warns about it.
 	if !certain {
-		reason = spec.KeptUnknownPlan
+		return Outcome{Kept: spec.KeptUnknownPlan, Changes: d.Release(kind, key)}
 	}
-	foreign := r.Foreign(d, kind, key) || kind == spec.KindRealServer && d.InGroup(key)
-	_, grouped := d.Groups[key]
-	switch {
-	case foreign && r.Transfers(d, kind, key, now):
-		return Outcome{Kept: spec.KeptTransferred} // the create came first
-	case foreign:
-		return Outcome{Kept: spec.KeptOtherOwner}
-	case len(heirs) == 0 && r.Releases:
-		return Outcome{spec.KeptTransferred, d.Release(kind, key)}
-	case len(heirs) == 0:
-		return Outcome{}
-	case kind == spec.KindRealServerGroup &&
-		(!grouped || slices.ContainsFunc(heirs, func(n spec.PlanNote) bool { return n.Ungroup })):
-		return Outcome{} // each of its servers has its own outcome
+
+	// An import may make no request during the apply, so the destroy passes the object on to it.
+	if heir := heirs[len(heirs)-1].To; heir != "" {
+		return Outcome{Kept: spec.KeptTransferred, Changes: d.SetOwner(kind, key, heir, true)}
 	}
-	if to := heirs[len(heirs)-1].To; to != "" && certain {
-		return Outcome{reason, d.SetOwner(kind, key, to, true)}
-	}
-	return Outcome{reason, d.Release(kind, key)}
+
+	return Outcome{Kept: spec.KeptTransferred, Changes: d.Release(kind, key)}
 }
 
 // Transfers reports whether the plan that destroys the resource gives an object to another resource.
@@ -71,15 +91,18 @@ func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string, now time.Tim
 	}
 
 	is := d.OwnershipOf(kind, key)
-	notes, basis := r.selectNotes(d, kind, key, func(n spec.PlanNote) bool { return r.knowsPlan() || r.mayBeDestroyedBy(n, is, now) })
+	notes, basis := r.selectNotes(d, kind, key, func(n spec.PlanNote) bool {
+		return r.knowsPlan() || r.mayBeDestroyedBy(n, is, now)
+	})
 
-	keeps := map[string]bool{} // by plan
+	planKeeps := map[string]bool{}
 	for _, n := range notes {
 		if n.Keeps {
-			heirs, keeps[n.Plan] = append(heirs, n), true
+			heirs = append(heirs, n)
+			planKeeps[n.Plan] = true
 		}
 	}
-	disputed := slices.ContainsFunc(notes, func(n spec.PlanNote) bool { return !keeps[n.Plan] })
+	disputed := slices.ContainsFunc(notes, func(n spec.PlanNote) bool { return !planKeeps[n.Plan] })
 
 	return heirs, basis != Presumed && !disputed
 }
@@ -101,7 +124,12 @@ func (r Resource) mayBeDestroyedBy(n spec.PlanNote, is spec.Ownership, now time.
 func (r Resource) ServersAreManaged(d spec.Desired, service string) bool {
 	managed := func(kind spec.Kind, key string) bool {
 		is := d.OwnershipOf(kind, key)
-		return is.Owner != "" || is.Released || r.planDestroys(d, kind, key) || r.managedByUnbound(d, kind, key)
+		if is.Owner != "" || is.Released {
+			return true
+		}
+
+		// An import leaves no owner, so only a note shows that the object has a resource.
+		return r.planDestroys(d, kind, key) || r.managedByUnbound(d, kind, key)
 	}
 
 	if _, grouped := d.Groups[service]; grouped {

@@ -1,6 +1,13 @@
 // Package ownership decides what a Terraform resource may do with an object: take it over, delete it, or leave it in
 // service for another resource. Its functions are pure and know nothing of HTTP. docs/decisions/ownership.md has the
 // design.
+//
+// Only an apply changes the ownership of an object:
+//
+//   - A create makes its resource the owner. If the object exists, the create needs MayTakeOver or Resource.Adopt.
+//   - An update makes its resource the owner, unless the object has another one and the update does not adopt it.
+//   - A destroy deletes the object, leaves it to another owner, passes it to the resource that its plan names, or releases it.
+//   - A released object has no owner. It stays in service, and any resource may take it over.
 package ownership
 
 import (
@@ -35,7 +42,11 @@ type Resource struct {
 
 // Owns reports whether the resource owns an object, or an older provider imported the object for it.
 func (r Resource) Owns(d spec.Desired, kind spec.Kind, key string) bool {
-	return r.ID != "" && (d.OwnershipOf(kind, key).Owner == r.ID || r.importedByUnbound(d, kind, key))
+	if r.ID == "" {
+		return false
+	}
+
+	return d.OwnershipOf(kind, key).Owner == r.ID || r.importedByUnbound(d, kind, key)
 }
 
 // Foreign reports whether another resource owns an object.
@@ -46,9 +57,11 @@ func (r Resource) Foreign(d spec.Desired, kind spec.Kind, key string) bool {
 // Put returns the changes that make the resource the owner of an object that it writes. An update takes no object
 // from another owner.
 func (r Resource) Put(d spec.Desired, kind spec.Kind, key string, exists, creates bool) []spec.Change {
-	if exists && !creates && !r.Adopt && r.Foreign(d, kind, key) {
+	isUpdate := exists && !creates
+	if isUpdate && !r.Adopt && r.Foreign(d, kind, key) {
 		return nil
 	}
+
 	return d.SetOwnerOn(kind, key, r.ID, r.Directors, exists)
 }
 
@@ -60,16 +73,31 @@ func (r Resource) MayTakeOver(d spec.Desired, kind spec.Kind, key string, unchan
 			return !r.MayTakeOver(d, spec.KindRealServer, server.String(), unchanged, now)
 		})
 	}
-	return r.ID != "" &&
-		(d.OwnershipOf(kind, key).Released || r.Owns(d, kind, key) || len(r.transfers(d, kind, key, unchanged, now)) > 0)
+
+	if r.ID == "" {
+		return false
+	}
+	if d.OwnershipOf(kind, key).Released || r.Owns(d, kind, key) {
+		return true
+	}
+
+	// Terraform may create the new resource of a move before it destroys the old one.
+	return len(r.transfers(d, kind, key, unchanged, now)) > 0
 }
 
 // MayUngroup reports whether the resource, a single real server, may dissolve the group of its virtual server.
 func (r Resource) MayUngroup(d spec.Desired, service string, now time.Time) bool {
-	return r.ID != "" && (d.OwnershipOf(spec.KindRealServerGroup, service).Released ||
-		slices.ContainsFunc(r.transfers(d, spec.KindRealServerGroup, service, false, now),
-			func(n spec.PlanNote) bool { return n.Ungroup }))
+	if r.ID == "" {
+		return false
+	}
+	if d.OwnershipOf(spec.KindRealServerGroup, service).Released {
+		return true
+	}
+
+	return slices.ContainsFunc(r.transfers(d, spec.KindRealServerGroup, service, false, now), ungroups)
 }
+
+func ungroups(n spec.PlanNote) bool { return n.Ungroup }
 
 // transfers returns the notes that give an object to the resource while its owner still exists.
 func (r Resource) transfers(d spec.Desired, kind spec.Kind, key string, unchanged bool, now time.Time) []spec.PlanNote {
@@ -86,5 +114,7 @@ func (r Resource) transfers(d spec.Desired, kind spec.Kind, key string, unchange
 		return n.Creates.Matches(r.Creates)
 	})
 
+	// A plan that creates the object without destroying its owner transfers nothing. Its note still takes part in the
+	// selection, so that its apply does not follow the note of another plan.
 	return slices.DeleteFunc(notes, func(n spec.PlanNote) bool { return !n.Destroys })
 }

@@ -39,11 +39,16 @@ func (r Resource) managedByUnbound(d spec.Desired, kind spec.Kind, key string) b
 func unboundPermitsCreate(n spec.PlanNote, kind spec.Kind, unchanged bool, now time.Time) bool {
 	isServer := kind == spec.KindRealServer || kind == spec.KindRealServerGroup
 	harmless := isServer && unchanged
+	trusted := !n.ReadOnly || harmless
 
-	return !n.Expired(now) && (!n.ReadOnly || harmless)
+	return trusted && !n.Expired(now)
 }
 
 // distrustedUnbound reports whether a note is unbound, and too weak to keep an object whose destroy names no plan.
 func distrustedUnbound(n spec.PlanNote, now time.Time) bool {
-	return n.Unbound && (n.ReadOnly || n.Expired(now))
+	if !n.Unbound {
+		return false
+	}
+
+	return n.ReadOnly || n.Expired(now)
 }
