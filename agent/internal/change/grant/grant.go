@@ -26,26 +26,39 @@ func New(services, networks []string) (*Limit, error) {
 	if len(services) == 0 || len(networks) == 0 {
 		return nil, errors.New("a limited token needs at least one virtual server and one network")
 	}
-	l := &Limit{services: services}
+
 	for _, name := range services {
 		if errs := spec.ValidateName(name); errs != nil {
 			return nil, errors.New(errs[0].Detail)
 		}
 	}
+
+	l := &Limit{services: services}
 	for _, text := range networks {
-		network, err := netip.ParsePrefix(text)
-		if address, notAddress := netip.ParseAddr(text); notAddress == nil {
-			network, err = address.Prefix(address.BitLen())
-		}
-		switch {
-		case err != nil:
-			return nil, fmt.Errorf("%q is not a network: use one such as 10.1.0.0/16", text)
-		case network != network.Masked():
-			return nil, fmt.Errorf("%s has host bits: use %s for the network, or %s for the host", network, network.Masked(), network.Addr())
+		network, err := parseNetwork(text)
+		if err != nil {
+			return nil, err
 		}
 		l.networks = append(l.networks, network)
 	}
 	return l, nil
+}
+
+// parseNetwork parses a prefix without host bits, or a single address.
+func parseNetwork(text string) (netip.Prefix, error) {
+	network, err := netip.ParsePrefix(text)
+	if address, notAddress := netip.ParseAddr(text); notAddress == nil {
+		network, err = address.Prefix(address.BitLen())
+	}
+
+	switch {
+	case err != nil:
+		return netip.Prefix{}, fmt.Errorf("%q is not a network: use one such as 10.1.0.0/16", text)
+	case network != network.Masked():
+		return netip.Prefix{}, fmt.Errorf("%s has host bits: use %s for the network, or %s for the host",
+			network, network.Masked(), network.Addr())
+	}
+	return network, nil
 }
 
 // Parse reads what String returns.
@@ -80,16 +93,17 @@ func (l *Limit) PermitsWrite(c spec.Change) error {
 	if !slices.Contains(l.services, service) {
 		return fmt.Errorf("it is limited to the real servers of %s", strings.Join(l.services, ", "))
 	}
-	if address, err := netip.ParseAddrPort(server); err == nil &&
-		!slices.ContainsFunc(l.networks, func(n netip.Prefix) bool { return n.Contains(address.Addr()) }) {
+	if address, err := netip.ParseAddrPort(server); err == nil && !l.covers(address.Addr()) {
 		return fmt.Errorf("real server %s is outside its networks: %s", address, l.networkList(", "))
 	}
+
 	switch v := c.Value.(type) {
 	case spec.RealServer:
 		if !isPlain(v) {
 			return fmt.Errorf("it cannot set health_check, initial_state, on_failure, drain_timeout, forwarding_method or tunnel "+
 				"of real server %s: set them on the virtual server", server)
 		}
+
 	case spec.RealServerGroup:
 		if v.Discovery != nil {
 			return errDiscovery
@@ -103,13 +117,23 @@ func (l *Limit) PermitsWrite(c spec.Change) error {
 	return nil
 }
 
+func (l *Limit) covers(address netip.Addr) bool {
+	return slices.ContainsFunc(l.networks, func(n netip.Prefix) bool { return n.Contains(address) })
+}
+
 // errDiscovery keeps a limited token from choosing which DNS servers and files the agent reads.
 var errDiscovery = errors.New("only a token with the scope write can set or remove discovery")
 
 // isPlain reports whether a server sets only the fields that are known to be harmless, so that new fields start as forbidden.
 func isPlain(v spec.RealServer) bool {
-	return v == spec.RealServer{Description: v.Description, Weight: v.Weight, Backup: v.Backup, UpperThreshold: v.UpperThreshold,
-		LowerThreshold: v.LowerThreshold, SlowStart: v.SlowStart}
+	return v == spec.RealServer{
+		Description:    v.Description,
+		Weight:         v.Weight,
+		Backup:         v.Backup,
+		UpperThreshold: v.UpperThreshold,
+		LowerThreshold: v.LowerThreshold,
+		SlowStart:      v.SlowStart,
+	}
 }
 
 // Permits checks everything that a request would change in a state.
@@ -136,6 +160,7 @@ func hasPrivilegedSettings(d spec.Desired, c spec.Change) bool {
 	return !isPlain(stored) || !isPlain(staged)
 }
 
+// permits checks one change. Whatever it does not list is forbidden.
 func (l *Limit) permits(d spec.Desired, c spec.Change) error {
 	switch c.Kind {
 	case spec.KindRealServer, spec.KindDrain:
@@ -143,25 +168,22 @@ func (l *Limit) permits(d spec.Desired, c spec.Change) error {
 			return fmt.Errorf("real server %s has settings that only a token with the scope write can change", c.Key)
 		}
 		return l.PermitsWrite(c)
+
 	case spec.KindStage:
 		if c.Value != nil || d.Ownerships.Get(spec.KindVirtualServer, c.Key).Released {
 			return l.PermitsWrite(c)
 		}
 		return l.permitsEndOfStage(d, c.Key)
-	case spec.KindRealServerGroup: // a group owns all servers of its service
-		if d.Groups[c.Key].Discovery != nil {
-			return errDiscovery
-		}
-		for _, key := range d.ServersOf(c.Key) {
-			if err := l.PermitsWrite(spec.Change{Kind: spec.KindRealServer, Key: key.String()}); err != nil {
-				return err
-			}
-		}
-		return l.PermitsWrite(c)
+
+	case spec.KindRealServerGroup:
+		return l.permitsGroup(d, c)
+
 	case spec.KindVirtualServer:
-		if c.Value == nil && d.Ownerships.Get(c.Kind, c.Key).Released { // its owner has destroyed it, and it goes with its last server
+		// A virtual server whose owner has destroyed it is deleted with its last real server.
+		if c.Value == nil && d.Ownerships.Get(c.Kind, c.Key).Released {
 			return l.PermitsWrite(c)
 		}
+
 	case spec.KindMissedChange:
 		missed, remembers := c.Value.(spec.MissedChange)
 		if !remembers {
@@ -170,8 +192,26 @@ func (l *Limit) permits(d spec.Desired, c spec.Change) error {
 		if missed.Kind == spec.KindRealServer || missed.Kind == spec.KindRealServerGroup {
 			return l.permits(d, spec.Change{Kind: missed.Kind, Key: missed.Key})
 		}
-	case spec.KindOwnership, spec.KindCreation, spec.KindPlanNote: // these follow from the object
+
+	case spec.KindOwnership, spec.KindCreation, spec.KindPlanNote:
+		// These records follow from a change of their object, which is checked itself.
 		return nil
 	}
+
 	return fmt.Errorf("it is limited to the real servers of %s", strings.Join(l.services, ", "))
+}
+
+// permitsGroup checks a change of a group. A group owns all servers of its virtual server, so the limit has to cover the
+// present ones too.
+func (l *Limit) permitsGroup(d spec.Desired, c spec.Change) error {
+	if d.Groups[c.Key].Discovery != nil {
+		return errDiscovery
+	}
+
+	for _, key := range d.ServersOf(c.Key) {
+		if err := l.PermitsWrite(spec.Change{Kind: spec.KindRealServer, Key: key.String()}); err != nil {
+			return err
+		}
+	}
+	return l.PermitsWrite(c)
 }

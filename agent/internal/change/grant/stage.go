@@ -10,10 +10,14 @@ import (
 // permitsEndOfStage checks every difference between the running and the stored form of a virtual server, because the end
 // of its stage puts them into effect.
 func (l *Limit) permitsEndOfStage(d spec.Desired, name string) error {
-	stage, stored := d.Stages[name], d.RealServers[name]
-	if !spec.Equal(stage.Service, d.VirtualServers[name]) || stage.VIP != nil && d.SourceOf(stage.Service.Address) == nil {
+	stage := d.Stages[name]
+	changesService := !spec.Equal(stage.Service, d.VirtualServers[name])
+	removesVIP := stage.VIP != nil && d.SourceOf(stage.Service.Address) == nil
+	if changesService || removesVIP {
 		return fmt.Errorf("it would end a staged change of virtual server %q", name)
 	}
+
+	stored := d.RealServers[name]
 	for _, servers := range []map[netip.AddrPort]spec.RealServer{stage.Servers, stored} {
 		for address := range servers {
 			key := spec.ServerKey{VirtualServer: name, Address: address}
