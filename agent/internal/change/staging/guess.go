@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A director that has to choose between plans says so whenever the choice affects the result.
+// A director that has to choose between plans reports that whenever the choice affects the result.
 
 // Write is a stored write, with the states before and after its own changes.
 type Write struct {
@@ -21,23 +21,25 @@ type Write struct {
 // Guesses returns a warning for each stage that waits for writes which the apply may never make: another plan accounts for
 // the write too, and would have completed or rejected it. current is the state after the write has been applied.
 func (w Write) Guesses(current spec.Desired) (warnings spec.Warnings) {
-	if w.By.Undo { // its apply has failed already
+	// The apply of an undo has already failed.
+	if w.By.Undo {
 		return nil
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(current.Stages)) {
-		if current.Stages[name].Blocked != "" { // it waits for its real servers, whatever the plan
+		// A blocked stage waits for its real servers, whatever the plan is.
+		if current.Stages[name].Blocked != "" {
 			continue
 		}
 
-		removesVIP := w.removesVIPOf(name)
-		if !removesVIP && !w.edits(name) {
+		losesVIP := removesVIP(w.Before, w.After, name)
+		if !losesVIP && !w.edits(name) {
 			continue
 		}
 
 		plan := PlanOf(w.Before, w.After, name, w.By)
 		guessed := plan.outlastsRival(w.After)
-		if removesVIP {
+		if losesVIP {
 			guessed = plan.disputesVIP(w.Before)
 		}
 
@@ -61,15 +63,11 @@ func (w Write) edits(service string) bool {
 	return name == service && slices.Contains(kinds, w.Object.Kind)
 }
 
-func (w Write) removesVIPOf(service string) bool {
-	vip := w.Before.VirtualServers[service].Address
-	return w.Before.SourceOf(vip) != nil && w.After.SourceOf(vip) == nil
-}
-
 // outlastsRival reports whether the plan expects more writes, while another candidate has made its last one.
 func (p *Plan) outlastsRival(after spec.Desired) bool {
 	return slices.ContainsFunc(p.candidates, func(rival *Plan) bool {
-		if rival.Awaits(after) { // its next write raises the question again
+		// A rival that also expects a write is compared again when that write arrives.
+		if rival.Awaits(after) {
 			return false
 		}
 

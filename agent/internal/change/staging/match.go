@@ -2,7 +2,6 @@ package staging
 
 import (
 	"cmp"
-	"maps"
 	"net/netip"
 	"slices"
 
@@ -14,7 +13,12 @@ import (
 // for the write. The result then exempts the write from verification only where all of them do.
 func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan {
 	matching := func(notes []spec.PlanNote) []*Plan {
-		return slices.DeleteFunc(plansIn(notes, name), func(p *Plan) bool { return !by.Undo && !p.accountsFor(before, after) })
+		plans := plansIn(notes, name)
+		if by.Undo {
+			// No plan lists the delete that undoes a failed create.
+			return plans
+		}
+		return slices.DeleteFunc(plans, func(p *Plan) bool { return !p.accountsFor(before, after) })
 	}
 	candidates, basis := ownership.SelectPlans(by, before, ownership.PlanQuery[*Plan]{
 		Kind: spec.KindVirtualServer, Key: name, Relevant: isEdit, Read: matching,
@@ -24,24 +28,42 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 	}
 
 	_, staged := before.Stages[name]
-	latest, takesOut := latestOfEachCaller(candidates), onlyTakesOut(before.RealServers[name], after.RealServers[name])
-	hasServer := slices.ContainsFunc(slices.Collect(maps.Values(after.RealServers[name])), func(s spec.RealServer) bool { return s.Weight > 0 })
+	takesOut := onlyTakesOut(before.RealServers[name], after.RealServers[name])
+
+	latest := latestOfEachCaller(candidates)
 	switch {
-	case hasServer: // a plan with more writes would put off the trial until after the apply
+	case hasWeight(after.RealServers[name]):
+		// A plan with more writes would put off the trial until after the apply.
 		latest = preferring(latest, func(p *Plan) bool { return p.isComplete(after) })
-	case staged && !takesOut: // no other plan may end the stage before its servers have arrived
+	case staged && !takesOut:
+		// No other plan may end the stage before its servers have arrived.
 		latest = preferring(latest, func(p *Plan) bool { return p.Awaits(after) })
 	}
-	chosen := mostCareful(latest, staged || takesOut)
+
+	needsRest := staged || takesOut
+	p := following(mostCareful(latest, needsRest), candidates, basis)
+
+	// Taking a server out is an explicit request, which neither a revised plan nor another directory may delay.
+	if takesOut {
+		p.Presumed = false
+		p.rivals = latest
+	}
+	return p
+}
+
+// following returns the plan of a write that follows one of its candidates, and records where the others disagree.
+func following(chosen *Plan, candidates []*Plan, basis ownership.Basis) Plan {
 	p := *chosen
 	if !p.Compound {
-		p = Plan{service: name, caller: p.caller, at: p.at}
+		// The writes of a simple plan are safe in any order, so each one is judged by itself.
+		p = Plan{service: p.service, caller: p.caller, at: p.at}
 	}
-	p.basis, p.candidates, p.rivals = basis, candidates, candidates
+
+	p.basis = basis
 	p.Presumed = basis == ownership.Presumed
-	if takesOut { // an explicit request, which neither a revised plan nor another directory may delay
-		p.Presumed, p.rivals = false, latest
-	}
+	p.candidates = candidates
+	p.rivals = candidates
+
 	for _, other := range candidates {
 		disagrees := other.Compound != chosen.Compound || other.Destroys != chosen.Destroys || other.AddsVIP != chosen.AddsVIP
 		p.Disputed = p.Disputed || disagrees
@@ -57,12 +79,13 @@ func plansIn(notes []spec.PlanNote, service string) (plans []*Plan) {
 	for _, n := range notes {
 		p := known[key{n.Plan, n.Caller}]
 		if p == nil {
-			p = &Plan{id: n.Plan, caller: n.Caller, service: service, removed: map[netip.AddrPort]bool{}, written: map[netip.AddrPort]bool{}}
-			p.Weights = map[netip.AddrPort]int{}
-			known[key{n.Plan, n.Caller}], plans = p, append(plans, p)
+			p = newPlan(n, service)
+			known[key{n.Plan, n.Caller}] = p
+			plans = append(plans, p)
 		}
 		p.add(n)
 	}
+
 	slices.SortStableFunc(plans, func(a, b *Plan) int { return b.at.Compare(a.at) })
 	return plans
 }
@@ -79,7 +102,8 @@ func latestOfEachCaller(newestFirst []*Plan) (latest []*Plan) {
 
 // isComplete reports whether the plan has no more writes that its result needs, and does more than take servers out.
 func (p *Plan) isComplete(d spec.Desired) bool {
-	return (p.WritesServers() || len(p.Weights) == 0) && !p.AddsUnknown && !p.Awaits(d)
+	onlyRemoves := len(p.Weights) > 0 && !p.WritesServers()
+	return !onlyRemoves && !p.AddsUnknown && !p.Awaits(d)
 }
 
 // preferring moves some plans to the front.
@@ -95,20 +119,42 @@ func preferring(plans []*Plan, preferred func(*Plan) bool) (ordered []*Plan) {
 	return append(ordered, rest...)
 }
 
-// mostCareful chooses the first of the most careful plans.
-// A simple one has the write verified immediately, which is the careful choice unless the
-// write would take effect without the rest of its edit. needsRest is set in that case.
+// care ranks plans by how well following them protects traffic.
+type care int
+
+const (
+	// mayDeferTrial is a compound plan, whose further writes may put off the trial of this one.
+	mayDeferTrial care = iota
+	// triesImmediately is a simple plan.
+	triesImmediately
+	// guardsWrite is a compound plan that prevents harm which a simple plan would allow.
+	guardsWrite
+)
+
+// mostCareful chooses the first of the most careful plans. needsRest is set if, under a simple plan, the write would take
+// effect without the rest of its edit.
 func mostCareful(plans []*Plan, needsRest bool) *Plan {
-	care := func(p *Plan) int {
+	careOf := func(p *Plan) care {
+		triesEachServer := p.Rechecks && p.Updates == ""
 		switch {
-		case p.Compound && (needsRest || p.Rechecks && p.Updates == ""): // each recheck gets a trial of its own
-			return 2
 		case !p.Compound:
-			return 1
+			return triesImmediately
+		case needsRest, triesEachServer:
+			return guardsWrite
 		}
-		return 0
+		return mayDeferTrial
 	}
-	return slices.MaxFunc(plans, func(a, b *Plan) int { return cmp.Compare(care(a), care(b)) })
+
+	return slices.MaxFunc(plans, func(a, b *Plan) int { return cmp.Compare(careOf(a), careOf(b)) })
+}
+
+func hasWeight(servers map[netip.AddrPort]spec.RealServer) bool {
+	for _, server := range servers {
+		if server.Weight > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // onlyTakesOut reports whether a write takes all weight from a server, and adds weight to none.
@@ -118,6 +164,7 @@ func onlyTakesOut(before, after map[netip.AddrPort]spec.RealServer) bool {
 			return false
 		}
 	}
+
 	for address, server := range before {
 		if server.PrimaryWeight() > 0 && after[address].PrimaryWeight() == 0 {
 			return true
@@ -128,8 +175,10 @@ func onlyTakesOut(before, after map[netip.AddrPort]spec.RealServer) bool {
 
 // certainlyTakesOut reports whether the apply takes a server out, whichever plan it belongs to.
 func (p *Plan) certainlyTakesOut(address netip.AddrPort) bool {
-	return !p.Presumed && !slices.ContainsFunc(p.rivals, func(c *Plan) bool {
-		weight, listed := c.Weights[address]
+	keepsServer := func(rival *Plan) bool {
+		weight, listed := rival.Weights[address]
 		return !listed || weight > 0
-	})
+	}
+
+	return !p.Presumed && !slices.ContainsFunc(p.rivals, keepsServer)
 }

@@ -14,6 +14,9 @@ import (
 
 // Plan is everything that one Terraform plan changes about a virtual server. What remains to be done follows from the
 // stored state, so no progress is recorded. The zero value is a write with no other half.
+//
+// PlanOf builds a Plan from the notes for each write, and nothing changes it afterward. Weights has an entry for every
+// server that the plan writes or removes. If the write follows a simple plan, PlannedEdit is empty.
 type Plan struct {
 	spec.PlannedEdit
 	// Presumed is set if the plan was made in another workspace, so the write may have nothing to do with it.
@@ -22,12 +25,14 @@ type Plan struct {
 	Disputed bool
 
 	id, caller string
+	service    string
+	// at is the time of the plan's last note.
+	at time.Time
 	// A server is both removed and written if it moves to another resource.
 	removed, written map[netip.AddrPort]bool
-	service          string
 	// result is the EditTag of the virtual server after the update, or "" if the plan did not know it.
 	result string
-	at     time.Time // of its last note
+
 	// candidates are all plans that the write may belong to, and rivals those that must agree on taking a server out.
 	candidates, rivals []*Plan
 	basis              ownership.Basis
@@ -35,11 +40,24 @@ type Plan struct {
 
 func isEdit(n spec.PlanNote) bool { return n.Edit != nil }
 
+// newPlan returns the plan that a note belongs to, without any edits.
+func newPlan(n spec.PlanNote, service string) *Plan {
+	return &Plan{
+		PlannedEdit: spec.PlannedEdit{Weights: map[netip.AddrPort]int{}},
+		id:          n.Plan,
+		caller:      n.Caller,
+		service:     service,
+		removed:     map[netip.AddrPort]bool{},
+		written:     map[netip.AddrPort]bool{},
+	}
+}
+
 // add merges a note into the plan. A removed server gets weight 0, unless another resource of the plan writes it.
 func (p *Plan) add(n spec.PlanNote) {
 	e := n.Edit
 	for address, weight := range e.Weights {
-		p.Weights[address], p.written[address] = weight, true
+		p.Weights[address] = weight
+		p.written[address] = true
 	}
 	for _, address := range e.Removes {
 		p.removed[address] = true
@@ -47,38 +65,88 @@ func (p *Plan) add(n spec.PlanNote) {
 			p.Weights[address] = 0
 		}
 	}
-	p.at, p.Updates, p.result = n.At, cmp.Or(e.Updates, p.Updates), cmp.Or(string(n.Creates), p.result)
-	p.Compound, p.AddsUnknown = p.Compound || e.Compound, p.AddsUnknown || e.AddsUnknown
-	p.Moves, p.Destroys, p.Rechecks = p.Moves || e.Moves, p.Destroys || e.Destroys, p.Rechecks || e.Rechecks
-	p.RemovesVIP, p.AddsVIP = p.RemovesVIP || e.RemovesVIP, p.AddsVIP || e.AddsVIP
+
+	p.at = n.At
+	p.Updates = cmp.Or(e.Updates, p.Updates)
+	p.result = cmp.Or(string(n.Creates), p.result)
+
+	p.Compound = p.Compound || e.Compound
+	p.AddsUnknown = p.AddsUnknown || e.AddsUnknown
+	p.Moves = p.Moves || e.Moves
+	p.Destroys = p.Destroys || e.Destroys
+	p.Rechecks = p.Rechecks || e.Rechecks
+	p.RemovesVIP = p.RemovesVIP || e.RemovesVIP
+	p.AddsVIP = p.AddsVIP || e.AddsVIP
 }
 
+// accountsFor reports whether the plan announces everything that a write changes about the virtual server.
 func (p *Plan) accountsFor(before, after spec.Desired) bool {
+	if !p.accountsForService(before, after) {
+		return false
+	}
+	if removesVIP(before, after, p.service) && !p.RemovesVIP {
+		return false
+	}
+
+	return p.accountsForServers(before.RealServers[p.service], after.RealServers[p.service])
+}
+
+// accountsForService reports whether the plan fits the virtual server itself, both before and after a write.
+func (p *Plan) accountsForService(before, after spec.Desired) bool {
 	was, is := before.VirtualServers[p.service], after.VirtualServers[p.service]
-	if tag := is.EditTag(); was.EditTag() != tag && (!p.UpdatePending(before) || p.result != "" && p.result != tag) {
-		return false
+	tag := is.EditTag()
+	isPlannedResult := p.result == "" || p.result == tag
+
+	if updated := was.EditTag() != tag; updated {
+		return p.UpdatePending(before) && isPlannedResult
 	}
-	if p.Updates != "" && p.result != "" && !p.UpdatePending(before) && p.result != was.EditTag() {
-		return false // another apply has changed the virtual server since
-	}
-	if before.SourceOf(was.Address) != nil && after.SourceOf(was.Address) == nil && !p.RemovesVIP {
-		return false
-	}
-	old, current := before.RealServers[p.service], after.RealServers[p.service]
-	for _, servers := range []map[netip.AddrPort]spec.RealServer{old, current} {
+
+	// If a planned update is neither done nor pending, another apply has changed the virtual server since the plan.
+	return p.Updates == "" || isPlannedResult || p.UpdatePending(before)
+}
+
+// removesVIP reports whether a write takes the address of a virtual server from the director.
+func removesVIP(before, after spec.Desired, service string) bool {
+	vip := before.VirtualServers[service].Address
+	return before.SourceOf(vip) != nil && after.SourceOf(vip) == nil
+}
+
+// accountsForServers reports whether the plan expects each change of a real server that can affect traffic.
+func (p *Plan) accountsForServers(before, after map[netip.AddrPort]spec.RealServer) bool {
+	for _, servers := range []map[netip.AddrPort]spec.RealServer{before, after} {
 		for address := range servers {
-			planned, listed := p.Weights[address]
-			weight := current[address].PrimaryWeight()
-			_, stays := current[address]
-			expected := listed && planned == weight && (!stays || p.written[address]) || !stays && p.removed[address] ||
-				p.AddsUnknown && (weight > 0 || !listed || p.removed[address])
-			changed := weight != old[address].PrimaryWeight() || weight > 0 && !old[address].SameReach(current[address])
-			if changed && !expected {
+			if affectsTraffic(before[address], after[address]) && !p.expects(address, after) {
 				return false
 			}
 		}
 	}
 	return true
+}
+
+// affectsTraffic reports whether a server gets another primary weight, or has one and is reached differently. A server that
+// does not exist is the zero value.
+func affectsTraffic(was, is spec.RealServer) bool {
+	if was.PrimaryWeight() != is.PrimaryWeight() {
+		return true
+	}
+
+	return is.PrimaryWeight() > 0 && !was.SameReach(is)
+}
+
+// expects reports whether the plan can leave a server as it is after a write.
+func (p *Plan) expects(address netip.AddrPort, after map[netip.AddrPort]spec.RealServer) bool {
+	server, exists := after[address]
+	weight := server.PrimaryWeight()
+
+	writtenAsPlanned := p.written[address] && p.Weights[address] == weight
+	removedAsPlanned := p.removed[address] && !exists
+	if writtenAsPlanned || removedAsPlanned {
+		return true
+	}
+
+	// Servers that the plan could not name explain any other change, except the loss of a server that it keeps.
+	losesKeptServer := weight == 0 && p.written[address] && !p.removed[address]
+	return p.AddsUnknown && !losesKeptServer
 }
 
 // UpdatePending reports whether the plan has yet to update the virtual server itself.
@@ -104,27 +172,44 @@ func (p *Plan) Awaits(d spec.Desired) bool {
 	service := d.VirtualServers[p.service]
 	for address, weight := range p.Weights {
 		server := d.RealServers[p.service][address]
-		if weight > server.PrimaryWeight() || weight > 0 && len(service.Admit(address, server)) > 0 {
+		if weight > server.PrimaryWeight() {
+			return true
+		}
+
+		// The server has its weight, but has yet to be adapted to the updated virtual server.
+		if weight > 0 && len(service.Admit(address, server)) > 0 {
 			return true
 		}
 	}
+
 	return p.UpdatePending(d)
 }
 
 // Outcome returns the virtual server's part of the state once the plan has lowered the weights that it is going to. A
 // server that the present write puts is final, whatever the plan knew.
 func (p *Plan) Outcome(d spec.Desired, written func(netip.AddrPort) bool) spec.Desired {
-	service, servers, replaces := d.VirtualServers[p.service], maps.Clone(d.RealServers[p.service]), p.WritesServers()
+	service := d.VirtualServers[p.service]
+	servers := maps.Clone(d.RealServers[p.service])
+	replaces := p.WritesServers()
+
 	for address, weight := range p.Weights {
-		if server := servers[address]; weight < server.PrimaryWeight() && !written(address) {
-			// Taking out a fenced server, or all servers, exempts a write from its trial.
-			if weight == 0 && (service.Fences(server) || !replaces) && !p.certainlyTakesOut(address) {
+		server := servers[address]
+		if weight >= server.PrimaryWeight() || written(address) {
+			continue
+		}
+
+		// Taking out a fenced server, or all servers, exempts a write from its trial. That must not rest on a guess.
+		if weight == 0 {
+			mayExempt := service.Fences(server) || !replaces
+			if mayExempt && !p.certainlyTakesOut(address) {
 				continue
 			}
-			server.Weight = weight
-			servers[address] = server
 		}
+
+		server.Weight = weight
+		servers[address] = server
 	}
+
 	d = d.Of(p.service)
 	d.RealServers[p.service] = servers
 	return d
@@ -136,13 +221,20 @@ func (p *Plan) Obsolete(d spec.Desired, by ownership.Resource, now time.Time) []
 	if p.Compound {
 		return nil
 	}
+
 	possible := map[string]bool{}
 	for _, c := range p.candidates {
 		possible[c.id] = true
 	}
+
 	return d.DeletePlanNotes(spec.KindVirtualServer, p.service, func(n spec.PlanNote) bool {
-		stale := n.Expired(now) || n.Workspace == by.Workspace && n.Caller == p.caller && !n.At.After(p.at)
-		return isEdit(n) && stale && !possible[n.Plan]
+		if !isEdit(n) || possible[n.Plan] {
+			return false
+		}
+
+		sameOrigin := n.Workspace == by.Workspace && n.Caller == p.caller
+		superseded := sameOrigin && !n.At.After(p.at)
+		return superseded || n.Expired(now)
 	})
 }
 
@@ -153,10 +245,19 @@ func Unplanned(conflicts spec.FieldErrors, d spec.Desired, name string, by owner
 	if err != nil {
 		return conflicts
 	}
+
 	plan := PlanOf(d, after, name, by)
+
+	// A plan cannot list discovered servers, because they may be found after it was made.
+	replacesDiscovered := plan.AddsUnknown && d.Groups[name].Discovery != nil
+
 	return slices.DeleteFunc(conflicts, func(e spec.FieldError) bool {
 		address, err := netip.ParseAddrPort(strings.TrimPrefix(e.Pointer, spec.PointerToServers))
+		if err != nil {
+			return false // the conflict is not about a real server
+		}
+
 		_, listed := plan.Weights[address]
-		return err == nil && (listed || plan.AddsUnknown && d.Groups[name].Discovery != nil) // it was found after the plan
+		return listed || replacesDiscovered
 	})
 }

@@ -1,5 +1,16 @@
 // Package staging keeps the previous form of a virtual server in service during an edit that takes several writes. Its
 // functions are pure. docs/decisions/applying-changes.md has the design.
+//
+// The store has the objects as they were written, and a spec.Stage with the previous form. Effective combines them into the
+// state that the director runs. A virtual server has at most one stage, which goes through these transitions:
+//
+//   - Begin creates it from the running form. Later writes keep that form and its start time.
+//   - BeginExcept and Release change single servers in it, for requests that must not wait for the edit.
+//   - Finish ends it, and puts the stored form into effect.
+//   - Expire ends it, and restores the stored objects from it.
+//   - A rollback restores it with RolledBack set, which keeps it from ending by itself until Resume.
+//
+// Each of these functions returns changes, which the caller stores in the transaction that provided the state.
 package staging
 
 import (
@@ -18,12 +29,16 @@ func Effective(stored spec.Desired) spec.Desired {
 	if len(stored.Stages) == 0 {
 		return stored
 	}
+
 	d := stored
-	d.VirtualServers, d.RealServers = maps.Clone(d.VirtualServers), spec.Servers[spec.RealServer]{}
+	d.VirtualServers = maps.Clone(stored.VirtualServers)
+	d.RealServers = spec.Servers[spec.RealServer]{}
 	maps.Copy(d.RealServers, stored.RealServers)
+
 	for _, name := range slices.Sorted(maps.Keys(stored.Stages)) {
 		stage := stored.Stages[name]
-		d.VirtualServers[name], d.RealServers[name] = stage.Service, runningServers(stored, name)
+		d.VirtualServers[name] = stage.Service
+		d.RealServers[name] = runningServers(stored, name)
 		keepVIP(&d, stage)
 	}
 	return d
@@ -36,6 +51,7 @@ func runningServers(stored spec.Desired, name string) map[netip.AddrPort]spec.Re
 	if !spec.Equal(stage.Service, stored.VirtualServers[name]) {
 		return stage.Servers
 	}
+
 	servers := map[netip.AddrPort]spec.RealServer{}
 	maps.Copy(servers, stage.Servers)
 	for address, server := range stored.RealServers[name] {
@@ -50,21 +66,28 @@ func runningServers(stored spec.Desired, name string) map[netip.AddrPort]spec.Re
 // keepVIP restores the VIP of a stage if the edit has removed it. VRRP gets an excluded address, so that adverts are as
 // configured.
 func keepVIP(d *spec.Desired, stage spec.Stage) {
-	source := stage.VIP
-	if source == nil || d.SourceOf(stage.Service.Address) != nil {
+	if !hasLostVIP(*d, stage) {
 		return
 	}
+	source := stage.VIP
+
 	if v, ok := d.VRRPInstances[source.Name]; ok && source.Kind == spec.KindVRRPInstance {
 		v.ExcludedAddresses = append(slices.Clip(v.ExcludedAddresses), source.Placement)
 		d.VRRPInstances = maps.Clone(d.VRRPInstances)
 		d.VRRPInstances[source.Name] = v
 	}
+
 	if v, ok := d.AnycastAddresses[source.Name]; ok && source.Kind == spec.KindAnycastAddress {
 		v.Addresses = append(slices.Clip(v.Addresses), stage.Service.Address)
 		slices.SortFunc(v.Addresses, netip.Addr.Compare)
 		d.AnycastAddresses = maps.Clone(d.AnycastAddresses)
 		d.AnycastAddresses[source.Name] = v
 	}
+}
+
+// hasLostVIP reports whether the edit has removed the VIP of a stage, so that only the stage keeps it.
+func hasLostVIP(d spec.Desired, stage spec.Stage) bool {
+	return stage.VIP != nil && d.SourceOf(stage.Service.Address) == nil
 }
 
 // Begin returns the changes that keep a virtual server running as it did before a write. blocked is for
@@ -78,32 +101,56 @@ func BeginExcept(before, after spec.Desired, name, blocked string, immediate []n
 	if _, exists := after.VirtualServers[name]; !exists {
 		return nil
 	}
-	stage, stored := before.Stages[name]
-	if !stored {
-		service := before.VirtualServers[name]
-		stage = spec.Stage{Service: service, Servers: before.RealServers[name], VIP: Effective(before).SourceOf(service.Address), Since: now}
+
+	stage, staged := before.Stages[name]
+	if !staged {
+		stage = newStage(before, name, now)
 	}
-	if restricted := stage.Service.RestrictedLike(after.VirtualServers[name]); !spec.Equal(restricted.Clients, stage.Service.Clients) {
-		stage.Service, stored = restricted, false
+
+	modified := !staged || stage.Blocked != blocked || len(immediate) > 0
+	stage.Blocked = blocked
+
+	// An access restriction is an explicit request, so it does not wait for the rest of the edit.
+	restricted := stage.Service.RestrictedLike(after.VirtualServers[name])
+	if !spec.Equal(restricted.Clients, stage.Service.Clients) {
+		stage.Service = restricted
+		modified = true
 	}
+
 	stage.Servers = withStoredWeights(stage, after.RealServers[name], immediate)
-	for address := range before.Drains[name] { // deleting a server must not end its maintenance
+
+	// Deleting a drained server must not end its maintenance.
+	for address := range before.Drains[name] {
 		_, stays := after.RealServers[name][address]
 		if server := stage.Servers[address]; server.Weight > 0 && !stays {
 			server.Weight = 0
-			stage.Servers[address], stored = server, false
+			stage.Servers[address] = server
+			modified = true
 		}
 	}
-	if !stored || stage.Blocked != blocked || len(immediate) > 0 {
-		stage.Blocked = blocked
+
+	if modified {
 		changes = append(changes, spec.Change{Kind: spec.KindStage, Key: name, Value: stage})
 	}
+
+	// A deleted server that the stage keeps starts to drain only when the stage ends.
 	for _, key := range after.Removing(name) {
-		if _, held := stage.Servers[key.Address]; held { // it drains when the stage ends
+		if _, kept := stage.Servers[key.Address]; kept {
 			changes = append(changes, spec.Change{Kind: spec.KindDrain, Key: key.String()})
 		}
 	}
 	return changes
+}
+
+// newStage returns a stage with the form that a virtual server has in a state.
+func newStage(d spec.Desired, name string, now time.Time) spec.Stage {
+	service := d.VirtualServers[name]
+	return spec.Stage{
+		Service: service,
+		Servers: d.RealServers[name],
+		VIP:     Effective(d).SourceOf(service.Address),
+		Since:   now,
+	}
 }
 
 // Resume returns the change that lets a stage which was rolled back end by itself again, or nil for any other stage.
@@ -112,6 +159,7 @@ func Resume(d spec.Desired, name string) []spec.Change {
 	if !stage.RolledBack {
 		return nil
 	}
+
 	stage.RolledBack = false
 	return []spec.Change{{Kind: spec.KindStage, Key: name, Value: stage}}
 }
@@ -120,6 +168,7 @@ func Resume(d spec.Desired, name string) []spec.Change {
 func withStoredWeights(stage spec.Stage, stored map[netip.AddrPort]spec.RealServer, addresses []netip.AddrPort) map[netip.AddrPort]spec.RealServer {
 	servers := map[netip.AddrPort]spec.RealServer{}
 	maps.Copy(servers, stage.Servers)
+
 	for _, address := range addresses {
 		running, runs := servers[address]
 		switch server, exists := stored[address]; {
@@ -139,21 +188,28 @@ func withStoredWeights(stage spec.Stage, stored map[netip.AddrPort]spec.RealServ
 // nil for any other server.
 func Release(d spec.Desired, key spec.ServerKey, now time.Time) []spec.Change {
 	stage := d.Stages[key.VirtualServer]
-	server, held := stage.Servers[key.Address]
-	if _, stored := d.RealServers.Get(key); stored || !held {
+	server, kept := stage.Servers[key.Address]
+	if _, stored := d.RealServers.Get(key); stored || !kept {
 		return nil
 	}
+
 	stage.Servers = withStoredWeights(stage, nil, []netip.AddrPort{key.Address})
 	drain := spec.Drain{Server: &server, Since: now, Timeout: *stage.Service.Resolve(server).DrainTimeout}
-	return []spec.Change{{Kind: spec.KindStage, Key: key.VirtualServer, Value: stage}, {Kind: spec.KindDrain, Key: key.String(), Value: drain}}
+
+	return []spec.Change{
+		{Kind: spec.KindStage, Key: key.VirtualServer, Value: stage},
+		{Kind: spec.KindDrain, Key: key.String(), Value: drain},
+	}
 }
 
-// Redundant reports whether a stage holds nothing that differs from the stored form.
+// Redundant reports whether a stage contains nothing that differs from the stored form.
 func Redundant(d spec.Desired, name string) bool {
 	stage := d.Stages[name]
+	sameServer := func(a, b spec.RealServer) bool { return spec.Equal(a, b) }
+
 	return spec.Equal(stage.Service, d.VirtualServers[name]) &&
-		maps.EqualFunc(stage.Servers, d.RealServers[name], func(a, b spec.RealServer) bool { return spec.Equal(a, b) }) &&
-		(stage.VIP == nil || d.SourceOf(stage.Service.Address) != nil)
+		maps.EqualFunc(stage.Servers, d.RealServers[name], sameServer) &&
+		!hasLostVIP(d, stage)
 }
 
 // Finish returns the changes that put the stored form of a virtual server into effect. Servers that only its stage had
@@ -163,17 +219,22 @@ func Finish(d spec.Desired, name string, now time.Time) (changes []spec.Change) 
 		changes = append(changes, d.RemoveServer(spec.ServerKey{VirtualServer: name, Address: address}, 0, now)...)
 	}
 	changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes))
+
 	stage, staged := d.Stages[name]
 	if !staged {
 		return changes
 	}
+
 	service := d.VirtualServers[name]
 	for address, server := range stage.Servers {
-		key, timeout := spec.ServerKey{VirtualServer: name, Address: address}, *service.Resolve(server).DrainTimeout
+		key := spec.ServerKey{VirtualServer: name, Address: address}
+		timeout := *service.Resolve(server).DrainTimeout
 		if _, stays := d.RealServers.Get(key); !stays && timeout > 0 {
-			changes = append(changes, spec.Change{Kind: spec.KindDrain, Key: key.String(), Value: spec.Drain{Server: &server, Since: now, Timeout: timeout}})
+			drain := spec.Drain{Server: &server, Since: now, Timeout: timeout}
+			changes = append(changes, spec.Change{Kind: spec.KindDrain, Key: key.String(), Value: drain})
 		}
 	}
+
 	return append(changes, spec.Change{Kind: spec.KindStage, Key: name})
 }
 
@@ -184,6 +245,7 @@ func Expire(d spec.Desired, name string, now time.Time) []spec.Change {
 	if !Reversible(d, name) {
 		return nil
 	}
+
 	stage := d.Stages[name]
 	changes := []spec.Change{{Kind: spec.KindVirtualServer, Key: name, Value: stage.Service}}
 	for address, server := range stage.Servers {
@@ -191,6 +253,7 @@ func Expire(d spec.Desired, name string, now time.Time) []spec.Change {
 			changes = append(changes, d.PutServer(spec.ServerKey{VirtualServer: name, Address: address}, server)...)
 		}
 	}
+
 	restored, _ := d.With(changes...) // stored keys and values are valid
 	return append(changes, Finish(restored, name, now)...)
 }
@@ -203,7 +266,7 @@ func Reversible(d spec.Desired, name string) bool {
 	}
 
 	// Restoring a destroyed object would leave it in service without a Terraform resource.
-	if stage.VIP != nil && d.SourceOf(stage.Service.Address) == nil {
+	if hasLostVIP(d, stage) {
 		return false
 	}
 	for address := range stage.Servers {
@@ -237,24 +300,29 @@ func Misfits(d spec.Desired, name string) (addresses []netip.AddrPort) {
 // Warning describes the stage of a virtual server to an operator.
 func Warning(d spec.Desired, name string) spec.Warning {
 	stage := d.Stages[name]
-	problem, outcome := "a change is incomplete", "the director keeps it for as long as the change cannot serve"
+	problem := "a change is incomplete"
+	outcome := "the director keeps it for as long as the change cannot serve"
 	if stage.RolledBack {
-		problem, outcome = "the last part of a change was rolled back", "the director keeps it until the next apply"
+		problem = "the last part of a change was rolled back"
+		outcome = "the director keeps it until the next apply"
 	}
 	if Reversible(d, name) {
 		outcome = "at " + stage.Deadline().UTC().Format("2006-01-02 15:04 MST") + " the change is rolled back"
 	}
 
 	w := spec.Warning{
-		Code: spec.WarningChangeStaged, Object: spec.KindVirtualServer.Named(name),
-		Message: fmt.Sprintf("%s, so the director still serves %s with the previous configuration; %s", problem, stage.Service.Endpoint(), outcome),
-		Fix:     "complete or revert the change, and apply again",
+		Code:   spec.WarningChangeStaged,
+		Object: spec.KindVirtualServer.Named(name),
+		Message: fmt.Sprintf("%s, so the director still serves %s with the previous configuration; %s",
+			problem, stage.Service.Endpoint(), outcome),
+		Fix: "complete or revert the change, and apply again",
 	}
 	if stage.RolledBack {
 		w.Fix += ". If the plan is empty and the stored configuration is right, put it into effect with DELETE /v1/virtual-servers/" +
 			name + "/stage on each director"
 	} else if stage.Blocked != "" {
-		w.Code, w.Fix = spec.WarningVIPNotAccepted, "the service moves as soon as its real servers accept the new VIP. "+stage.Blocked
+		w.Code = spec.WarningVIPNotAccepted
+		w.Fix = "the service moves as soon as its real servers accept the new VIP. " + stage.Blocked
 	}
 	return w
 }
