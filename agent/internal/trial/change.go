@@ -7,7 +7,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// change compares two forms of one virtual server.
+// change compares two forms of one virtual server. A real server that a form lacks counts as one with weight 0.
 type change struct {
 	name     string
 	from, to spec.Desired
@@ -20,13 +20,20 @@ func (c change) services() (from, to *spec.VirtualServer) {
 // mayHurt reports whether the change can affect the ability to serve.
 func (c change) mayHurt() bool {
 	was, is := c.services()
-	if was.Endpoint() != is.Endpoint() || was.Quorum != is.Quorum || was.Follow != is.Follow || !sameCheck(was.HealthCheck, is.HealthCheck) {
+	moves := was.Endpoint() != is.Endpoint() || was.Follow != is.Follow
+	if moves || was.Quorum != is.Quorum || !sameCheck(was.HealthCheck, is.HealthCheck) {
 		return true
 	}
+
 	for address, old := range c.from.RealServers[c.name] {
 		server := c.to.RealServers[c.name][address]
+
+		// A lower weight is harmless as long as the server reaches the quorum by itself.
 		lighter := server.Weight < min(old.Weight, is.Quorum.Weight+is.Quorum.Hysteresis)
-		if lighter || server.Backup != old.Backup || !sameCheck(old.HealthCheck, server.HealthCheck) || pathOf(was, old) != pathOf(is, server) {
+		if lighter || server.Backup != old.Backup {
+			return true
+		}
+		if !sameCheck(old.HealthCheck, server.HealthCheck) || pathOf(was, old) != pathOf(is, server) {
 			return true
 		}
 	}
@@ -44,14 +51,21 @@ type path struct {
 }
 
 func pathOf(service *spec.VirtualServer, server spec.RealServer) path {
-	return path{service.Address, server.Method(service), server.TunnelOptions(service), service.SourceAddress()}
+	return path{
+		vip:    service.Address,
+		method: server.Method(service),
+		tunnel: server.TunnelOptions(service),
+		source: service.SourceAddress(),
+	}
 }
 
 // takesOut reports whether the change removes a matching server, or takes all of its primary weight.
 func (c change) takesOut(matches func(spec.RealServer) bool) bool {
 	for address, old := range c.from.RealServers[c.name] {
 		server := c.to.RealServers[c.name][address]
-		if old.Weight > 0 && (server.Weight == 0 || server.Backup && !old.Backup) && matches(old) {
+		becomesBackupServer := server.Backup && !old.Backup
+		losesTraffic := server.Weight == 0 || becomesBackupServer
+		if old.Weight > 0 && losesTraffic && matches(old) {
 			return true
 		}
 	}
@@ -87,11 +101,13 @@ func (c change) onlyTakesOut() bool {
 	if !c.takesOut(anyServer) || c.addsServer() {
 		return false
 	}
+
 	remaining := maps.Clone(c.from.RealServers[c.name])
 	maps.DeleteFunc(remaining, func(address netip.AddrPort, _ spec.RealServer) bool {
 		return c.to.RealServers[c.name][address].Weight == 0
 	})
 	c.from.RealServers = spec.Servers[spec.RealServer]{c.name: remaining}
+
 	return !c.mayHurt()
 }
 
@@ -101,14 +117,34 @@ func (c change) strandsVIP() bool {
 	return is.Address.IsValid() && c.from.SourceOf(was.Address) != nil && c.to.SourceOf(is.Address) == nil
 }
 
+// serverScope specifies whether backup servers count.
+type serverScope int
+
+const (
+	onlyPrimaryServers serverScope = iota
+	withBackupServers
+)
+
+// eligibleAt returns the change with only the servers that count toward a level.
+func (c change) eligibleAt(keep level) change {
+	scope := withBackupServers
+	if keep == quorate {
+		scope = onlyPrimaryServers
+	}
+
+	return change{name: c.name, from: eligible(c.from, c.name, scope), to: eligible(c.to, c.name, scope)}
+}
+
 // eligible returns one virtual server with only the servers that may take connections.
-func eligible(d spec.Desired, name string, backups bool) spec.Desired {
+func eligible(d spec.Desired, name string, scope serverScope) spec.Desired {
 	d = d.Of(name)
 	servers := maps.Clone(d.RealServers[name])
 	maps.DeleteFunc(servers, func(address netip.AddrPort, server spec.RealServer) bool {
 		_, drained := d.Drains[name][address]
-		return drained || server.Weight == 0 || server.Backup && !backups
+		outOfScope := server.Backup && scope == onlyPrimaryServers
+		return drained || server.Weight == 0 || outOfScope
 	})
+
 	d.RealServers[name] = servers
 	return d
 }

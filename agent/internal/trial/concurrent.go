@@ -12,8 +12,11 @@ import (
 func sameForm(a, b spec.Desired, name string) bool {
 	_, inA := a.VirtualServers[name]
 	_, inB := b.VirtualServers[name]
-	return inA == inB && a.Stages[name].Since.Equal(b.Stages[name].Since) &&
-		(!inA || spec.Equal(a.VirtualServers[name], b.VirtualServers[name]))
+	if inA != inB || !a.Stages[name].Since.Equal(b.Stages[name].Since) {
+		return false
+	}
+
+	return !inA || spec.Equal(a.VirtualServers[name], b.VirtualServers[name])
 }
 
 // invalidatesTrial reports whether the change removes anything that a trial may have relied on. Added servers do not
@@ -22,10 +25,13 @@ func (c change) invalidatesTrial() bool {
 	for address := range c.from.RealServers[c.name] {
 		_, stays := c.to.RealServers[c.name][address]
 		_, wasDrained := c.from.Drains[c.name][address]
-		if _, drained := c.to.Drains[c.name][address]; !stays || drained && !wasDrained {
+		_, isDrained := c.to.Drains[c.name][address]
+		newlyDrained := isDrained && !wasDrained
+		if !stays || newlyDrained {
 			return true
 		}
 	}
+
 	return !sameForm(c.from, c.to, c.name) || c.mayHurt() || c.strandsVIP()
 }
 
@@ -34,13 +40,16 @@ func (s *serviceWrite) superseded(arrival spec.Desired) error {
 	if s.Deletes || s.By.Creates != "" {
 		return nil
 	}
+
 	name, before, after := s.stored.name, s.stored.from, s.stored.to
 	_, existed := arrival.VirtualServers[name]
 	if _, exists := before.VirtualServers[name]; existed && !exists {
 		return fmt.Errorf("virtual server %q: %w", name, ErrSuperseded)
 	}
+
 	for address, server := range arrival.RealServers[name] {
-		if server.Weight > 0 && before.RealServers[name][address].Weight == 0 && after.RealServers[name][address].Weight > 0 {
+		takenOut := server.Weight > 0 && before.RealServers[name][address].Weight == 0
+		if takenOut && after.RealServers[name][address].Weight > 0 {
 			return fmt.Errorf("real server %s: %w", address, ErrSuperseded)
 		}
 	}

@@ -57,7 +57,7 @@ func TestWritesOfOneServiceQueueForTheirTrials(t *testing.T) {
 
 func TestLockTakesAllServicesOrNone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var locks serviceLocks
+		var locks namedLocks
 		lock := func(want error, names ...string) func() {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
@@ -80,17 +80,40 @@ func TestTrialIsCheckedAgainWhenItIsStored(t *testing.T) {
 	const superseded = "error: a later request"
 	meanwhile := func(c spec.Change) step { return duringNextTrial(with(c)) }
 	scenarios{
-		"other server is deleted":      {meanwhile(st.Delete(2)), write(st.Server(1, typo), "rejected")},
-		"other server is drained":      {meanwhile(st.Drain(2)), write(st.Server(1, typo), "rejected")},
-		"other server gets weight 0":   {meanwhile(st.Weight(2, 0)), write(st.Server(1, typo), "rejected")},
-		"sorry server is added":        {with(st.Web(quorum2)), meanwhile(st.Web(quorum2, sorry)), write(st.Weight(1, 0), "rejected")},
-		"stage begins":                 {duringNextTrial(staged()), write(st.Web(newCheck), "runs 1 2"), probed(2)},
-		"new VIP is removed":           {with(st.Instance("new", 101)), meanwhile(st.Instance("new", 102)), write(st.Web(newVIP), "rejected")},
-		"added server repeats nothing": {with(st.Drain(2)), meanwhile(st.Server(3)), write(st.Web(newCheck), "runs 1 2 3"), probed(1)},
-		"same server is deleted":       {meanwhile(st.Delete(1)), write(st.Server(1, newCheck), superseded)},
-		"same server gets weight 0":    {meanwhile(st.Weight(1, 0)), write(st.Server(1, newCheck), superseded)},
-		"service is deleted":           {duringNextTrial(with(st.Delete(1), st.Delete(2), spec.Change{Kind: spec.KindVirtualServer, Key: "web"})), write(st.Web(newCheck), superseded)},
-		"create follows the destroy":   {meanwhile(st.Delete(1)), write(st.Server(1, newCheck), "runs 1 2", func(w *Write) { w.By.Creates = "hash" })},
+		"other server is deleted":    {meanwhile(st.Delete(2)), write(st.Server(1, typo), "rejected")},
+		"other server is drained":    {meanwhile(st.Drain(2)), write(st.Server(1, typo), "rejected")},
+		"other server gets weight 0": {meanwhile(st.Weight(2, 0)), write(st.Server(1, typo), "rejected")},
+		"sorry server is added": {
+			with(st.Web(quorum2)),
+			meanwhile(st.Web(quorum2, sorry)),
+			write(st.Weight(1, 0), "rejected"),
+		},
+		"stage begins": {
+			duringNextTrial(staged()),
+			write(st.Web(newCheck), "runs 1 2"),
+			probed(2),
+		},
+		"new VIP is removed": {
+			with(st.Instance("new", 101)),
+			meanwhile(st.Instance("new", 102)),
+			write(st.Web(newVIP), "rejected"),
+		},
+		"added server repeats nothing": {
+			with(st.Drain(2)),
+			meanwhile(st.Server(3)),
+			write(st.Web(newCheck), "runs 1 2 3"),
+			probed(1),
+		},
+		"same server is deleted":    {meanwhile(st.Delete(1)), write(st.Server(1, newCheck), superseded)},
+		"same server gets weight 0": {meanwhile(st.Weight(1, 0)), write(st.Server(1, newCheck), superseded)},
+		"service is deleted": {
+			duringNextTrial(with(st.Delete(1), st.Delete(2), spec.Change{Kind: spec.KindVirtualServer, Key: "web"})),
+			write(st.Web(newCheck), superseded),
+		},
+		"create follows the destroy": {
+			meanwhile(st.Delete(1)),
+			write(st.Server(1, newCheck), "runs 1 2", func(w *Write) { w.By.Creates = "hash" }),
+		},
 	}.run(t)
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 
@@ -18,19 +17,21 @@ const pathSample = 16
 // server, and only a direct-routed packet creates one that names the server as the next hop. If a packet of an older
 // connection fills the cache, the server receives no new connections from then on, although its checks pass.
 func (v *Verifier) tryDirectRouting(ctx context.Context, c change) error {
-	was, is := c.services()
-	switching := slices.DeleteFunc(slices.Collect(maps.Keys(c.from.RealServers[c.name])), func(address netip.AddrPort) bool {
-		server, stays := c.to.RealServers[c.name][address]
-		return !stays || pathOf(was, c.from.RealServers[c.name][address]).method == spec.DirectRouting || server.Method(is) != spec.DirectRouting
-	})
-	if len(switching) == 0 || was.Endpoint() != is.Endpoint() {
+	// A new endpoint is a new IPVS service, which has no connections.
+	if was, is := c.services(); was.Endpoint() != is.Endpoint() {
 		return nil
 	}
-	slices.SortFunc(switching, netip.AddrPort.Compare)
+
+	switching := c.switchingToDirectRouting()
+	if len(switching) == 0 {
+		return nil
+	}
+
 	connections, err := v.Services.Connections(ctx, c.name)
 	if err != nil {
 		return fmt.Errorf("count the connections of virtual server %q: %w", c.name, err)
 	}
+
 	for _, address := range switching {
 		if connections[address] > 0 {
 			return &spec.Regression{Reason: fmt.Sprintf("real server %s has connections, and IPVS can stop delivering to a server "+
@@ -39,6 +40,20 @@ func (v *Verifier) tryDirectRouting(ctx context.Context, c change) error {
 		}
 	}
 	return nil
+}
+
+// switchingToDirectRouting returns the servers whose forwarding method changes to direct routing, sorted.
+func (c change) switchingToDirectRouting() (addresses []netip.AddrPort) {
+	was, is := c.services()
+	for address, old := range c.from.RealServers[c.name] {
+		server, stays := c.to.RealServers[c.name][address]
+		if stays && old.Method(was) != spec.DirectRouting && server.Method(is) == spec.DirectRouting {
+			addresses = append(addresses, address)
+		}
+	}
+
+	slices.SortFunc(addresses, netip.AddrPort.Compare)
+	return addresses
 }
 
 // tryFirewall rejects a change after which the host's firewall would drop all connections.
@@ -51,44 +66,67 @@ func (v *Verifier) tryFirewall(c change) error {
 }
 
 // tryPath rejects a change after which packets take a new path to some servers or to all, and those drop them.
-// Some networks hide the replies from the director, so silence counts only if the running form does better.
 func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPort) error {
 	if err := cmp.Or(v.tryNAT(c), v.trySource(c), v.tryFirewall(c)); err != nil {
 		return err
 	}
-	was, is := c.services()
-	var running, rerouted []netip.AddrPort
-	partial := false
-	for address, old := range c.from.RealServers[c.name] {
-		running = append(running, address)
-		switch server, stays := c.to.RealServers[c.name][address]; {
-		case stays && pathOf(was, old) == pathOf(is, server):
-			partial = true
-		case stays:
-			rerouted = append(rerouted, address)
-		}
-	}
-	if partial {
+
+	// One server that responds passes the probe, so a server that keeps its path would hide a failure of the rerouted ones.
+	running, rerouted, someUnchanged := c.comparePaths()
+	if someUnchanged {
 		passing = v.withoutFailing(c.name, rerouted)
 		running = passing
 	}
 	if len(passing) == 0 {
 		return nil
 	}
+
 	err := v.Unforwardable(ctx, sample(c.to, c.name, passing))
-	if err == nil || v.Unforwardable(ctx, sample(c.from, c.name, running)) != nil || ctx.Err() != nil {
+	if err == nil {
 		return ctx.Err()
 	}
+
+	// Some networks hide the replies from the director, so silence counts only if the running form does better.
+	runningIsSilent := v.Unforwardable(ctx, sample(c.from, c.name, running)) != nil
+	if runningIsSilent || ctx.Err() != nil {
+		return ctx.Err()
+	}
+
+	was, is := c.services()
 	if was.Address != is.Address {
 		return vipIgnoredError{err}
 	}
+
 	regression := &spec.Regression{Reason: wouldStop(c.name, err.Error())}
-	if len(rerouted) == 0 { // all servers are new, and may configure their VIP or route late in their boot
-		regression.RetryFor, regression.Starting = startupWait, true
-	} else if usesNAT(c.to, c.name, is.AddressFamily()) {
-		regression.RetryFor = siblingWait // the same apply may add the gateway
+	switch {
+	case len(rerouted) == 0:
+		// All servers are new, and may configure their VIP or route late in their boot.
+		regression.RetryFor = startupWait
+		regression.Starting = true
+	case usesNAT(c.to, c.name, is.AddressFamily()):
+		// The same apply may add the gateway.
+		regression.RetryFor = siblingWait
 	}
 	return regression
+}
+
+// comparePaths returns the running servers, those among them that get a new path, and whether any keeps its path.
+func (c change) comparePaths() (running, rerouted []netip.AddrPort, someUnchanged bool) {
+	was, is := c.services()
+	for address, old := range c.from.RealServers[c.name] {
+		running = append(running, address)
+
+		server, stays := c.to.RealServers[c.name][address]
+		if !stays {
+			continue
+		}
+		if pathOf(was, old) == pathOf(is, server) {
+			someUnchanged = true
+		} else {
+			rerouted = append(rerouted, address)
+		}
+	}
+	return running, rerouted, someUnchanged
 }
 
 // withoutFailing removes the servers that fail their checks. One that cannot be probed would excuse the others.

@@ -31,64 +31,93 @@ const (
 // rejection always rechecks.
 func (v *Verifier) levelOf(running spec.Desired, name string) level {
 	status, applied := v.Services.ServiceStatus(name)
-	switch answer := serving.Service(running.VirtualServers[name], status); {
+	served := serving.Service(running.VirtualServers[name], status)
+
+	switch {
 	case !applied:
 		return down
-	case answer.Reason == serving.OK, answer.Verdict == serving.Unknown:
+	case served.Reason == serving.OK, served.Verdict == serving.Unknown:
 		return quorate
-	case answer.Reason == serving.BackupServers && status.State == spec.ServiceUp:
+	case served.Reason == serving.BackupServers && status.State == spec.ServiceUp:
 		return onBackups
-	case answer.Verdict == serving.Yes, answer.Reason == serving.BackupServers, answer.Reason == serving.FailOpen && status.LiveWeight > 0:
+	case served.Verdict == serving.Yes, served.Reason == serving.BackupServers:
 		return impaired
-	case answer.Reason == serving.FailOpen:
+	case served.Reason == serving.FailOpen && status.LiveWeight > 0:
+		// With below_percent, a service fails open while it still has healthy servers to lose.
+		return impaired
+	case served.Reason == serving.FailOpen:
 		return failingOpen
 	}
 	return down
 }
 
 // try returns a *spec.Regression if the new form of a virtual server cannot keep a level and the running form can.
-func (v *Verifier) try(ctx context.Context, c change, keep level) error {
+func (v *Verifier) try(ctx context.Context, whole change, keep level) error {
 	if keep <= failingOpen {
 		return nil
 	}
-	whole := c
-	c.from, c.to = eligible(c.from, c.name, keep < quorate), eligible(c.to, c.name, keep < quorate)
+
+	c := whole.eligibleAt(keep)
 	needed, neededNow := c.neededWeights(keep)
-	trial := count(v.Checks.TryServers(ctx, c.to, c.name), c.to.RealServers[c.name], needed, c.addsServer())
+	results := v.Checks.TryServers(ctx, c.to, c.name)
+	trial := count(results, c.to.RealServers[c.name], goal{weight: needed, wholeRound: c.addsServer()})
 	if trial.weight >= needed {
 		return v.tryPath(ctx, c, trial.passing)
 	}
-	if was, is := c.services(); was.Address != is.Address && trial.weight+trial.withoutVIP >= needed {
+
+	was, is := c.services()
+	lacksOnlyVIP := trial.weight+trial.withoutVIP >= needed
+	if was.Address != is.Address && lacksOnlyVIP {
 		return vipIgnoredError{errors.New(trial.explain(needed))}
 	}
-	// Servers that have just failed are not the change's fault. One lost packet must not excuse a mistake, though.
+
+	// Servers that have just failed are not the change's fault.
+	running, mayServe := v.recheckRunning(ctx, c, neededNow)
+	if !mayServe {
+		return ctx.Err()
+	}
+
+	regression := &spec.Regression{Reason: wouldStop(c.name, trial.explain(needed))}
+	checkIsSuspect := len(trial.rejected) > 0 && !running.inconclusive && !c.addsServer()
+	if checkIsSuspect {
+		regression.Reason += c.checkAdvice()
+	}
+	if v.mayBeStarting(whole, trial, needed) {
+		regression.RetryFor = startupWait
+		regression.Starting = true
+	}
+	return regression
+}
+
+// recheckRunning probes the running form, and reports whether it may still have the needed weight. It tries twice, because
+// one lost packet must not excuse a mistake.
+func (v *Verifier) recheckRunning(ctx context.Context, c change, needed int) (_ tally, mayServe bool) {
 	for range 2 {
-		now := count(v.Checks.RetryServers(ctx, c.from, c.name), c.from.RealServers[c.name], neededNow, false)
-		if ctx.Err() == nil && (now.weight >= neededNow || now.inconclusive) {
-			regression := &spec.Regression{Reason: wouldStop(c.name, trial.explain(needed))}
-			if len(trial.rejected) > 0 && !now.inconclusive && !c.addsServer() {
-				regression.Reason += c.checkAdvice()
-			}
-			if v.mayBeStarting(whole, trial, needed) {
-				regression.RetryFor, regression.Starting = startupWait, true
-			}
-			return regression
+		results := v.Checks.RetryServers(ctx, c.from, c.name)
+		running := count(results, c.from.RealServers[c.name], goal{weight: needed})
+
+		hasFailed := running.weight < needed && !running.inconclusive
+		if !hasFailed && ctx.Err() == nil {
+			return running, true
 		}
 	}
-	return ctx.Err()
+	return tally{}, false
 }
 
 // checkAdvice returns a sentence that names the changed attributes of the virtual server's health check, or "".
 func (c change) checkAdvice() string {
 	_, is := c.services()
+	update := spec.Change{Kind: spec.KindVirtualServer, Key: c.name, Value: *is}
+
 	var fields []string
-	for _, edit := range spec.NewHistoryEntry(c.from, []spec.Change{{Kind: spec.KindVirtualServer, Key: c.name, Value: *is}}).Objects {
+	for _, edit := range spec.NewHistoryEntry(c.from, []spec.Change{update}).Objects {
 		for _, f := range edit.Fields {
 			if strings.HasPrefix(f.Field, "health_check.") {
 				fields = append(fields, f.Field)
 			}
 		}
 	}
+
 	if fields == nil || c.from.VirtualServers[c.name].HealthCheck == nil {
 		return ""
 	}
@@ -104,6 +133,7 @@ func wouldStop(service, why string) string {
 func (c change) neededWeights(keep level) (to, from int) {
 	was, is := c.services()
 	from = max(1, was.Quorum.Weight-was.Quorum.Hysteresis)
+
 	switch {
 	case keep < onBackups:
 		return 1, 1
@@ -127,18 +157,23 @@ func (c change) levelToKeep(current level) level {
 
 // needsQuorum reports whether the healthy servers of a virtual server can lose their traffic below the quorum.
 func needsQuorum(d spec.Desired, name string) bool {
+	// A tracker without a weight puts its VRRP instance into fault.
 	for _, instance := range d.VRRPInstances {
 		if track, tracks := instance.TrackVirtualServers[name]; tracks && track.Weight == 0 && !track.Inverse {
 			return true
 		}
 	}
+
+	// An anycast address is withdrawn. Unless it lists virtual servers, it tracks those that use it.
 	service := d.VirtualServers[name]
 	for _, anycast := range d.AnycastAddresses {
-		if tracked := anycast.TrackVirtualServers; slices.Contains(tracked, name) ||
-			len(tracked) == 0 && slices.Contains(anycast.Addresses, service.Address) {
+		tracksByDefault := len(anycast.TrackVirtualServers) == 0 && slices.Contains(anycast.Addresses, service.Address)
+		if tracksByDefault || slices.Contains(anycast.TrackVirtualServers, name) {
 			return true
 		}
 	}
+
+	// A sorry server takes over from the remaining servers.
 	return service.SorryServer != nil
 }
 
@@ -147,57 +182,84 @@ type tally struct {
 	passing, failing []netip.AddrPort
 	// rejected are the failing servers that the trial has probed. The others were already unhealthy.
 	rejected []netip.AddrPort
-	weight   int
-	// withoutVIP is the weight of the servers that fail only on the VIP.
-	withoutVIP   int
-	inconclusive bool
-	// backups is set if weight includes a backup server.
+
+	// weight is the weight of the passing servers, and backups is set if they include a backup server.
+	weight  int
 	backups bool
-	// sample is the failing server that sorts first.
+	// withoutVIP is the weight of the servers that fail only on the VIP.
+	withoutVIP int
+
+	// inconclusive is set if any failure does not show whether its server works.
+	inconclusive bool
+	// sample is the failing server that sorts first, and failure is its error.
 	sample  netip.AddrPort
 	failure error
 }
 
-// count reads results until the needed weight passes. With wholeRound it finishes a round once one has begun, so that
-// the first new server does not get all traffic.
-func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[netip.AddrPort]spec.RealServer, needed int, wholeRound bool) (t tally) {
-	for address, r := range results {
-		if r.Err != nil {
-			t.failing, t.inconclusive = append(t.failing, address), t.inconclusive || r.Inconclusive
-			if r.Probed {
-				t.rejected = append(t.rejected, address)
-			}
-			if _, ok := errors.AsType[spec.VIPError](r.Err); ok {
-				t.withoutVIP += servers[address].Weight
-			}
-			if t.failure == nil || address.Compare(t.sample) < 0 {
-				t.sample, t.failure = address, r.Err
-			}
+// goal specifies when a trial has seen enough.
+type goal struct {
+	weight int
+	// wholeRound finishes a round of probes once one has begun, so that the first new server does not get all traffic.
+	wholeRound bool
+}
+
+// count reads results until they reach a goal.
+func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[netip.AddrPort]spec.RealServer, until goal) (t tally) {
+	for address, result := range results {
+		if result.Err != nil {
+			t.addFailing(address, servers[address], result)
 			continue
 		}
-		weight := servers[address].Weight
-		if r.Weight != nil {
-			weight = *r.Weight
-		}
-		t.passing, t.weight = append(t.passing, address), t.weight+weight
-		t.backups = t.backups || servers[address].Backup
-		if t.weight >= needed && (!wholeRound || !r.Probed) {
+		t.addPassing(address, servers[address], result)
+
+		finishesRound := until.wholeRound && result.Probed
+		if t.weight >= until.weight && !finishesRound {
 			break
 		}
 	}
 	return t
 }
 
-func (t tally) explain(needed int) string {
+func (t *tally) addPassing(address netip.AddrPort, server spec.RealServer, result spec.TrialResult) {
+	weight := server.Weight
+	if result.Weight != nil {
+		weight = *result.Weight
+	}
+
+	t.passing = append(t.passing, address)
+	t.weight += weight
+	t.backups = t.backups || server.Backup
+}
+
+func (t *tally) addFailing(address netip.AddrPort, server spec.RealServer, result spec.TrialResult) {
+	t.failing = append(t.failing, address)
+	t.inconclusive = t.inconclusive || result.Inconclusive
+
+	if result.Probed {
+		t.rejected = append(t.rejected, address)
+	}
+	if _, ok := errors.AsType[spec.VIPError](result.Err); ok {
+		t.withoutVIP += server.Weight
+	}
+	if t.failure == nil || address.Compare(t.sample) < 0 {
+		t.sample = address
+		t.failure = result.Err
+	}
+}
+
+// explain describes why the needed weight was not reached.
+func (t *tally) explain(needed int) string {
 	counted := "primary"
 	if t.backups {
 		counted = "primary and backup"
 	}
 	shortage := fmt.Sprintf("the healthy %s servers would have weight %d, and the quorum needs %d", counted, t.weight, needed)
+
 	failures := fmt.Sprintf("%d real servers fail the health check, such as %s: %v", len(t.failing), t.sample, t.failure)
 	if len(t.failing) == 1 {
 		failures = fmt.Sprintf("real server %s fails the health check: %v", t.sample, t.failure)
 	}
+
 	switch {
 	case len(t.failing) == 0:
 		return shortage

@@ -31,6 +31,7 @@ func (v *Verifier) serves(d spec.Desired, instance string) bool {
 			return v.isActive(instance)
 		}
 	}
+
 	for name, track := range d.VRRPInstances[instance].TrackScripts {
 		if passing, _ := v.Checks.Script(name); passing && track.Proves(d.CheckScripts[name]) {
 			return v.isActive(instance)
@@ -57,7 +58,8 @@ func (v *Verifier) tryInstance(ctx context.Context, w Write, before, after spec.
 		fault = v.addressFault(is)
 	}
 	if fault == nil && !w.TrackersMayFail {
-		if fault = v.trackerFault(ctx, was, is, before); fault != nil {
+		fault = v.trackerFault(ctx, was, is, before)
+		if fault != nil {
 			fault.TripsTracker = true
 		}
 	}
@@ -87,11 +89,15 @@ func (v *Verifier) moveFault(was, is spec.VRRPInstance) *spec.Regression {
 		if from == to || !slices.Contains(was.VirtualAddresses, vip) {
 			continue
 		}
+
 		if _, err := v.Links.Carrier(to); err != nil {
 			return &spec.Regression{Reason: err.Error()}
 		}
-		_, old, _ := v.Links.Source(from, is.Family())
-		if _, own, _ := v.Links.Source(to, is.Family()); vip.Contains(old) && !vip.Contains(own) {
+
+		_, oldPrimary, _ := v.Links.Source(from, is.Family())
+		_, newPrimary, _ := v.Links.Source(to, is.Family())
+		leavesSubnet := vip.Contains(oldPrimary) && !vip.Contains(newPrimary)
+		if leavesSubnet {
 			return &spec.Regression{Reason: fmt.Sprintf("the subnet of %s is on %s, not on %s", vip, from, to)}
 		}
 	}
@@ -113,7 +119,10 @@ func (v *Verifier) addressFault(is spec.VRRPInstance) *spec.Regression {
 
 	for _, iface := range slices.Sorted(maps.Keys(needsCarrier)) {
 		index, err := v.Links.Carrier(iface)
-		if missing := index == 0; err != nil && (missing || needsCarrier[iface]) {
+		if err == nil {
+			continue
+		}
+		if missing := index == 0; missing || needsCarrier[iface] {
 			return &spec.Regression{Reason: err.Error()}
 		}
 	}
@@ -122,28 +131,58 @@ func (v *Verifier) addressFault(is spec.VRRPInstance) *spec.Regression {
 
 // trackerFault waits for the first result of everything that an instance starts to track, and checks it.
 func (v *Verifier) trackerFault(ctx context.Context, was, is spec.VRRPInstance, d spec.Desired) *spec.Regression {
+	if fault := v.trackedInterfaceFault(was, is); fault != nil {
+		return fault
+	}
+	if fault := v.trackedScriptFault(ctx, was, is, d); fault != nil {
+		return fault
+	}
+	return v.trackedServiceFault(ctx, was, is, d)
+}
+
+func (v *Verifier) trackedInterfaceFault(was, is spec.VRRPInstance) *spec.Regression {
 	for _, iface := range newTrackers(was.TrackInterfaces, is.TrackInterfaces) {
-		if _, err := v.Links.Carrier(iface); faults(is.TrackInterfaces[iface], spec.CheckScript{}, err == nil) {
-			return &spec.Regression{Reason: fmt.Sprintf("it tracks interface %s, which is %s", iface, upOrDown(err == nil))}
+		_, err := v.Links.Carrier(iface)
+		up := err == nil
+		if faults(is.TrackInterfaces[iface], spec.CheckScript{}, up) {
+			return &spec.Regression{Reason: fmt.Sprintf("it tracks interface %s, which is %s", iface, upOrDown(up))}
 		}
 	}
+	return nil
+}
+
+func (v *Verifier) trackedScriptFault(ctx context.Context, was, is spec.VRRPInstance, d spec.Desired) *spec.Regression {
 	for _, name := range newTrackers(was.TrackScripts, is.TrackScripts) {
-		if script, exists := d.CheckScripts[name]; exists && faults(is.TrackScripts[name], script, await(ctx, name, v.Checks.Script)) {
-			result := "passes, with inverse = true"
-			if status := v.Checks.Scripts()[name]; !status.Passing {
-				result = "fails: " + status.Reason
-			}
-			return &spec.Regression{Reason: fmt.Sprintf("it tracks check script %q, which %s", name, result)}
+		script, exists := d.CheckScripts[name]
+		if !exists {
+			continue
 		}
+
+		passing := await(ctx, name, v.Checks.Script)
+		if !faults(is.TrackScripts[name], script, passing) {
+			continue
+		}
+
+		result := "passes, with inverse = true"
+		if status := v.Checks.Scripts()[name]; !status.Passing {
+			result = "fails: " + status.Reason
+		}
+		return &spec.Regression{Reason: fmt.Sprintf("it tracks check script %q, which %s", name, result)}
 	}
+	return nil
+}
+
+func (v *Verifier) trackedServiceFault(ctx context.Context, was, is spec.VRRPInstance, d spec.Desired) *spec.Regression {
 	for _, name := range newTrackers(was.TrackVirtualServers, is.TrackVirtualServers) {
 		if _, exists := d.VirtualServers[name]; !exists {
 			continue
 		}
+
 		up := await(ctx, name, v.Services.Service)
 		if !faults(is.TrackVirtualServers[name], spec.CheckScript{}, up) {
 			continue
 		}
+
 		fault := &spec.Regression{Reason: fmt.Sprintf("it tracks virtual server %q, which is %s", name, upOrDown(up))}
 		if len(d.RealServers[name]) == 0 {
 			fault.Reason += ". Add its real servers in an earlier apply, or list them in depends_on"
@@ -164,7 +203,10 @@ func newTrackers(was, is map[string]spec.Track) []string {
 
 // faults reports whether a result keeps the director from holding the VIPs, or from serving them.
 func faults(t spec.Track, script spec.CheckScript, passing bool) bool {
-	return (t.Weight == 0 || t.Proves(script)) && passing == t.Inverse
+	trips := passing == t.Inverse
+	isEssential := t.Weight == 0 || t.Proves(script)
+
+	return trips && isEssential
 }
 
 func upOrDown(up bool) string {
@@ -177,7 +219,8 @@ func upOrDown(up bool) string {
 // await returns the result of an object once it is known, or when the context is done.
 func await(ctx context.Context, name string, result func(string) (passing, known bool)) bool {
 	for {
-		if passing, known := result(name); known || !goroutine.Sleep(ctx, resultPoll) {
+		passing, known := result(name)
+		if known || !goroutine.Sleep(ctx, resultPoll) {
 			return passing
 		}
 	}

@@ -10,10 +10,6 @@ func (s *nameSet) has(name string) bool {
 	return ok
 }
 
-func (s *nameSet) set(name string, member bool) {
-	if member {
-		s.names.Store(name, true)
-	} else {
-		s.names.Delete(name)
-	}
-}
+func (s *nameSet) add(name string) { s.names.Store(name, true) }
+
+func (s *nameSet) remove(name string) { s.names.Delete(name) }

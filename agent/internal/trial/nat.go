@@ -17,19 +17,24 @@ func (v *Verifier) admitSettings(w Write) error {
 	if !w.Verify || w.Deletes || w.DryRun {
 		return nil
 	}
+
 	before, after, err := v.preview(w)
 	if err != nil {
 		return err
 	}
+
 	running := staging.Effective(before)
 	for _, family := range []spec.Family{spec.IPv4, spec.IPv6} {
-		if now, then := v.Forwarding(family, after.IPVSSettings); !now || then {
+		now, then := v.Forwarding(family, after.IPVSSettings)
+		if turnsOff := now && !then; !turnsOff {
 			continue
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(running.VirtualServers)) {
-			if usesNAT(eligible(running, name, true), name, family) && v.levelOf(running, name) != down {
-				return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(name, fmt.Sprintf("it uses nat, and the change turns IP "+
-					"forwarding off. Keep sysctls.%s = true, or change or destroy the virtual server in an earlier apply", spec.ForwardingSysctl(family)))}
+			if usesNAT(eligible(running, name, withBackupServers), name, family) && v.levelOf(running, name) != down {
+				why := fmt.Sprintf("it uses nat, and the change turns IP forwarding off. Keep sysctls.%s = true, or change or "+
+					"destroy the virtual server in an earlier apply", spec.ForwardingSysctl(family))
+				return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(name, why)}
 			}
 		}
 	}
@@ -40,14 +45,17 @@ func (v *Verifier) admitSettings(w Write) error {
 func (v *Verifier) tryNAT(c change) error {
 	_, service := c.services()
 	family := service.AddressFamily()
-	if !usesNAT(c.to, c.name, family) || usesNAT(c.from, c.name, family) {
+	switchesToNAT := usesNAT(c.to, c.name, family) && !usesNAT(c.from, c.name, family)
+	if !switchesToNAT {
 		return nil
 	}
 	if now, _ := v.Forwarding(family, nil); now {
 		return nil
 	}
-	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, fmt.Sprintf("nat needs IP forwarding, which is off. Set "+
-		"sysctls.%s = true in lvs_ipvs_settings, in an earlier apply or with depends_on", spec.ForwardingSysctl(family)))}
+
+	why := fmt.Sprintf("nat needs IP forwarding, which is off. Set sysctls.%s = true in lvs_ipvs_settings, in an earlier "+
+		"apply or with depends_on", spec.ForwardingSysctl(family))
+	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, why)}
 }
 
 func usesNAT(d spec.Desired, name string, family spec.Family) bool {
@@ -63,19 +71,29 @@ func usesNAT(d spec.Desired, name string, family spec.Family) bool {
 // trySource rejects a source NAT address that would not be where the VIP is.
 func (v *Verifier) trySource(c change) error {
 	was, is := c.services()
+	source := is.SourceAddress()
 	problem := c.to.SourceSeparation(is)
-	if problem == "" || was.SourceAddress() == is.SourceAddress() || c.to.SourceOf(is.SourceAddress()) == nil && v.IsLocal(is.SourceAddress()) {
+	if problem == "" || source == was.SourceAddress() {
 		return nil
 	}
+
+	// Unlike the VIP of another instance, the host's own address is here whenever this director has the traffic.
+	isHostAddress := c.to.SourceOf(source) == nil && v.IsLocal(source)
+	if isHostAddress {
+		return nil
+	}
+
 	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, problem+": "+spec.FixSourceSeparation)}
 }
 
 // tryAhead is the trial of a dry run. Only the active director sees the responses of NAT servers, and it is written
-// last, so it probes their return route before the backups change. It runs no health check.
+// last, so it probes their return route before the backup directors change. It runs no health check.
 func (v *Verifier) tryAhead(ctx context.Context, c change, keep level) error {
-	c.from, c.to = eligible(c.from, c.name, keep < quorate), eligible(c.to, c.name, keep < quorate)
+	c = c.eligibleAt(keep)
 	if _, service := c.services(); keep <= failingOpen || !usesNAT(c.to, c.name, service.AddressFamily()) {
 		return nil
 	}
-	return v.tryPath(ctx, c, v.withoutFailing(c.name, slices.Collect(maps.Keys(c.to.RealServers[c.name]))))
+
+	servers := slices.Collect(maps.Keys(c.to.RealServers[c.name]))
+	return v.tryPath(ctx, c, v.withoutFailing(c.name, servers))
 }

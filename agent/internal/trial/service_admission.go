@@ -9,29 +9,44 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// serviceAdmission takes a write of a virtual server or its real servers from its arrival to its transaction.
+// serviceAdmission takes a write of a virtual server or its real servers from its arrival to its transaction. It belongs to
+// one request, and its three phases run in sequence:
+//
+//  1. judge runs before the transaction, and may block. If the write needs a trial, it locks the service and runs that.
+//  2. amend runs inside the transaction, possibly more than once. It applies the rules again, and uses the result of the trial
+//     only if nothing that the trial relied on has changed.
+//  3. done runs after the write has been applied or has failed, and unlocks the service.
 type serviceAdmission struct {
 	verifier *Verifier
-	arrival  spec.Desired
+	// arrival is the stored state when the write arrived.
+	arrival spec.Desired
+	// unlock is never nil.
+	unlock func()
+
 	// judged is the write as it was evaluated. trial is nil if that needed no trial.
 	judged *serviceWrite
 	trial  *verdict
-	// final and result are the write and its verdict inside the transaction.
+
+	// final and result are the write and its verdict inside the transaction. final is nil until amend has reached a verdict.
 	final  *serviceWrite
 	result verdict
-	unlock func()
 }
 
+// admitService decides about a write of a virtual server or its real servers.
 func (v *Verifier) admitService(ctx context.Context, w Write, name string) (_ Admission, err error) {
-	if began := time.Now(); !w.DryRun {
+	if !w.DryRun {
+		began := time.Now()
 		defer func() { v.waits.record(name, w, began, err) }()
 	}
+
 	if needed, err := v.needsDecision(w, name); !needed || err != nil {
+		// The write needs a decision after all if a stage begins before its transaction.
 		return Admission{Valid: func(before spec.Desired) bool {
 			_, staged := before.Stages[name]
 			return !staged || w.DryRun
 		}}, err
 	}
+
 	a := &serviceAdmission{verifier: v, unlock: func() {}}
 	if err := a.judge(ctx, w, name); err != nil || w.DryRun {
 		a.unlock()
@@ -45,52 +60,79 @@ func (v *Verifier) needsDecision(w Write, name string) (bool, error) {
 	d := v.Store.Desired()
 	_, staged := d.Stages[name]
 	exists, _ := d.Has(w.Kind, w.Key)
+
+	verifiable := w.Verify && len(d.RealServers[name]) > 0
+	createsServer := w.Kind == spec.KindRealServer && !exists
+
 	switch {
-	case w.DryRun && (!w.Verify || len(d.RealServers[name]) == 0):
+	case w.DryRun && !verifiable:
 		return false, nil
-	case staged, w.Verify && d.EditPlanned(name):
+	case staged:
+		// Every write either ends the stage or continues it.
 		return true, nil
-	case !w.Verify, w.Deletes, len(d.RealServers[name]) == 0, w.Kind == spec.KindRealServer && !exists:
+	case w.Verify && d.EditPlanned(name):
+		// The write may be part of a compound edit.
+		return true, nil
+	case !verifiable:
+		return false, nil
+	case w.Deletes, createsServer:
+		// By itself, a delete is an explicit request, and a new server takes no healthy weight away.
 		return false, nil
 	}
+
 	before, after, err := v.preview(w)
-	return err == nil && change{name, before, after}.mayHurt(), err
+	if err != nil {
+		return false, err
+	}
+	return change{name, before, after}.mayHurt(), nil
 }
 
 // judge runs the trial of a write if it needs one. Only then does it wait for other writes.
 func (a *serviceAdmission) judge(ctx context.Context, w Write, name string) (err error) {
 	v := a.verifier
-	if a.judged, err = v.observe(w, name); err != nil {
+	a.judged, err = v.observe(w, name)
+	if err != nil {
 		return err
 	}
 	a.arrival = a.judged.stored.from
+
 	if a.judged.needsTrial() && !w.DryRun {
-		locks := &v.locks
-		if a.judged.stored.onlyTakesOut() && !a.judged.replaces() {
-			locks = &v.removalLocks
-		}
-		unlock, err := locks.lock(ctx, name)
+		unlock, err := v.queueOf(a.judged).lock(ctx, name)
 		if err != nil {
 			return err
 		}
 		a.unlock = unlock
-		if a.judged, err = v.observe(w, name); err != nil {
+
+		// The writes ahead in the queue may have changed the service.
+		a.judged, err = v.observe(w, name)
+		if err != nil {
 			return err
 		}
 	}
 	if !a.judged.needsTrial() {
 		return nil
 	}
+
 	result, err := v.tryWrite(ctx, a.judged)
 	a.trial = &result
 	return a.judged.explain(err)
 }
 
+// queueOf returns the locks on which a write waits for its trial.
+func (v *Verifier) queueOf(s *serviceWrite) *namedLocks {
+	if s.stored.onlyTakesOut() && !s.replaces() {
+		return &v.removalLocks
+	}
+	return &v.locks
+}
+
 // amend decides again on the state inside the transaction, and returns the changes of the stage.
 func (a *serviceAdmission) amend(before, after spec.Desired) ([]spec.Change, error) {
-	name, now := a.judged.stored.name, time.Now()
-	s := describe(a.judged.Write, change{name, before, after})
-	s.level, s.healthy = a.judged.level, a.judged.healthy
+	now := time.Now()
+	s := describe(a.judged.Write, change{a.judged.stored.name, before, after})
+	s.level = a.judged.level
+	s.healthy = a.judged.healthy
+
 	if err := s.superseded(a.arrival); err != nil {
 		return nil, err
 	}
@@ -98,52 +140,95 @@ func (a *serviceAdmission) amend(before, after spec.Desired) ([]spec.Change, err
 		a.final = s
 		return changes, nil
 	}
+
+	result, err := a.finalVerdict(s)
+	if err != nil {
+		return nil, err
+	}
+	a.final = s
+	a.result = result
+
+	if result.stage {
+		return s.changesToStage(result, now)
+	}
+	return s.changesToTakeEffect(now), nil
+}
+
+// finalVerdict returns the verdict of the write inside its transaction, or ErrStale if it has to be judged again.
+func (a *serviceAdmission) finalVerdict(s *serviceWrite) (verdict, error) {
+	if !sameForm(a.judged.stored.from, s.stored.from, s.stored.name) {
+		return verdict{}, ErrStale
+	}
+
 	result, decided := s.withoutTrial()
-	switch judged := a.judged; {
-	case !sameForm(judged.stored.from, before, name):
-		return nil, ErrStale
-	case decided:
-	case a.trial == nil, change{name, judged.stored.from, before}.invalidatesTrial(), judged.whole.strandsVIP() != s.whole.strandsVIP():
-		return nil, ErrStale
-	default:
+	if !decided {
+		if !a.hasValidTrial(s) {
+			return verdict{}, ErrStale
+		}
 		result = *a.trial
 	}
-	if !result.hold && s.staged && !s.mayFinish(after) {
-		result = s.withinStage(decided)
+
+	// A token's limits cover everything that it causes, and the end of a stage puts the whole edit into effect.
+	endsStage := s.staged && !result.stage
+	if endsStage && !s.mayFinish(s.stored.to) {
+		return s.withinStage(decided), nil
 	}
-	a.final, a.result = s, result
-	if result.hold {
-		return s.hold(result, now)
-	}
-	changes := s.plan.Obsolete(after, s.By, now)
-	if s.reshapes() {
-		changes = slices.Concat(changes, staging.Finish(after, name, now))
-	}
-	return changes, nil
+	return result, nil
 }
 
-// hold returns the changes that keep the previous form running. A write that does more than take servers out may be
-// correcting an edit that was rolled back.
-func (s *serviceWrite) hold(result verdict, now time.Time) ([]spec.Change, error) {
+// hasValidTrial reports whether the write had a trial whose result still applies inside the transaction.
+func (a *serviceAdmission) hasValidTrial(s *serviceWrite) bool {
+	if a.trial == nil {
+		return false
+	}
+
+	meanwhile := change{name: s.stored.name, from: a.judged.stored.from, to: s.stored.from}
+	return !meanwhile.invalidatesTrial() && a.judged.whole.strandsVIP() == s.whole.strandsVIP()
+}
+
+// changesToStage returns the changes that keep the previous form running.
+func (s *serviceWrite) changesToStage(result verdict, now time.Time) ([]spec.Change, error) {
 	name, before, after := s.stored.name, s.stored.from, s.stored.to
 	changes := staging.BeginExcept(before, after, name, result.blocked, result.immediate, now)
-	if !before.Stages[name].RolledBack || s.By.Undo || s.stored.onlyTakesOut() || !s.mayFinish(after) {
+	if !before.Stages[name].RolledBack {
 		return changes, nil
 	}
-	held, err := after.With(changes...)
-	return append(changes, staging.Resume(held, name)...), err
+
+	// A write that does more than take servers out may be correcting the edit that was rolled back, so the stage may end by
+	// itself again.
+	mayCorrect := !s.By.Undo && !s.stored.onlyTakesOut()
+	if !mayCorrect || !s.mayFinish(after) {
+		return changes, nil
+	}
+
+	staged, err := after.With(changes...)
+	return append(changes, staging.Resume(staged, name)...), err
 }
 
+// changesToTakeEffect returns the changes that put the stored form into effect, and delete obsolete plan notes.
+func (s *serviceWrite) changesToTakeEffect(now time.Time) []spec.Change {
+	changes := s.plan.Obsolete(s.stored.to, s.By, now)
+	if s.reshapes() {
+		changes = slices.Concat(changes, staging.Finish(s.stored.to, s.stored.name, now))
+	}
+	return changes
+}
+
+// done ends the stage if the write has completed it, and unlocks the service.
 func (a *serviceAdmission) done(ctx context.Context) {
 	defer a.unlock()
+
 	v, s := a.verifier, a.final
 	if s == nil {
 		return
 	}
 	v.afterWrite(s.stored.name, s.staged)
-	if s.plan.Awaits(s.stored.to) || s.expectsUnknown() { // another edit has begun
-		v.arrived.set(s.stored.name, false)
+
+	// If another edit has begun, the periodic review must not end the stage before that one has arrived too.
+	if awaitsMoreWrites(s) || s.expectsUnknown() {
+		v.arrived.remove(s.stored.name)
 	}
+
 	if a.result.review && s.mayFinish(s.stored.to) {
 		v.reviewArrived(ctx, s.stored.name)
 	}

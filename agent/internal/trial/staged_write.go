@@ -12,17 +12,32 @@ import (
 
 // replaces reports whether the write and its plan both take servers out and bring others in.
 func (s *serviceWrite) replaces() bool {
-	removes, adds := s.stored.takesOut(anyServer), s.stored.addsServer()
-	for address, weight := range s.plan.Weights {
-		removes = removes || weight == 0
-		adds = adds || weight > 0 && s.whole.from.RealServers[s.whole.name][address].PrimaryWeight() == 0
+	if s.plan.AddsUnknown {
+		return true
 	}
-	return removes && adds || s.plan.AddsUnknown
+
+	removes := s.stored.takesOut(anyServer)
+	adds := s.stored.addsServer()
+	running := s.whole.from.RealServers[s.whole.name]
+	for address, weight := range s.plan.Weights {
+		switch {
+		case weight == 0:
+			removes = true
+		case weight > 0 && running[address].PrimaryWeight() == 0:
+			adds = true
+		}
+	}
+	return removes && adds
 }
 
 // independent reports whether this is a write of servers during a stage, and depends on no other write.
 func (s *serviceWrite) independent() bool {
-	return s.staged && s.Kind != spec.KindVirtualServer && !s.By.Undo && s.plan.Updates == "" && !s.replaces()
+	if !s.staged || s.Kind == spec.KindVirtualServer {
+		return false
+	}
+
+	partOfEdit := s.By.Undo || s.plan.Updates != "" || s.replaces()
+	return !partOfEdit
 }
 
 // reweighed returns the running servers that the write deletes or gives another weight.
@@ -49,6 +64,7 @@ func (s *serviceWrite) removed() (addresses []netip.AddrPort) {
 // servesWith reports whether the running form still serves if these servers get their stored weights.
 func (s *serviceWrite) servesWith(addresses []netip.AddrPort) bool {
 	name, running := s.whole.name, s.whole.from
+
 	weights := map[netip.AddrPort]int{}
 	for address, server := range running.RealServers[name] {
 		weights[address] = server.Weight
@@ -56,23 +72,20 @@ func (s *serviceWrite) servesWith(addresses []netip.AddrPort) bool {
 	for _, address := range addresses {
 		weights[address] = s.stored.to.RealServers[name][address].Weight
 	}
+
 	total := 0
 	for _, address := range s.healthy {
 		if _, drained := running.Drains[name][address]; !drained {
 			total += weights[address]
 		}
 	}
-	quorum := running.VirtualServers[name].Quorum
-	return total > 0 && (total >= quorum.Weight-quorum.Hysteresis || !needsQuorum(running, name))
-}
-
-// shrinksStage reports whether the write only takes servers out of a stage that can serve without them.
-func (s *serviceWrite) shrinksStage() bool {
-	if !s.independent() || !s.stored.onlyTakesOut() {
+	if total == 0 {
 		return false
 	}
-	addresses := s.reweighed()
-	return len(addresses) > 0 && s.servesWith(addresses)
+
+	quorum := running.VirtualServers[name].Quorum
+	keepsQuorum := total >= quorum.Weight-quorum.Hysteresis
+	return keepsQuorum || !needsQuorum(running, name)
 }
 
 // removesSpareServers reports whether the write only takes out servers that the service can spare and the plan does not
@@ -82,12 +95,13 @@ func (s *serviceWrite) removesSpareServers() bool {
 }
 
 // release returns the changes that drain a server which an operator deletes after the staged edit has deleted it. It
-// returns nil for any other write, if the stage cannot spare the server, or if the stage holds nothing else.
+// returns nil for any other write, if the stage cannot spare the server, or if the stage keeps nothing else.
 func (s *serviceWrite) release(now time.Time) []spec.Change {
 	key, _ := spec.ParseServerKey(s.Key) // the key of another kind finds no server
-	if !s.Deletes || s.Verify || s.By.ID != "" || !s.servesWith([]netip.AddrPort{key.Address}) {
+	if !s.isManualDelete() || !s.servesWith([]netip.AddrPort{key.Address}) {
 		return nil
 	}
+
 	changes := staging.Release(s.stored.from, key, now)
 	if released, err := s.stored.from.With(changes...); err != nil || staging.Redundant(released, s.stored.name) {
 		return nil
@@ -95,14 +109,18 @@ func (s *serviceWrite) release(now time.Time) []spec.Change {
 	return changes
 }
 
-// held returns the verdict of a write that is staged after its trial.
-func (s *serviceWrite) held(blocked string) verdict {
-	result := verdict{hold: true, blocked: blocked}
-	if s.independent() {
+// stageVerdict returns the verdict that stages a write. The parts of it that need not wait take effect within the stage, if
+// that still serves afterward.
+func (s *serviceWrite) stageVerdict(blocked string) verdict {
+	result := verdict{stage: true, blocked: blocked}
+	switch {
+	case s.independent():
 		result.immediate = s.reweighed()
-	} else if blocked != "" && !s.replaces() { // only the VIP is missing, which is no reason to keep removed servers
+	case blocked != "" && !s.replaces():
+		// Only the VIP is missing, which is no reason to keep removed servers.
 		result.immediate = s.removed()
 	}
+
 	if !s.servesWith(result.immediate) {
 		result.immediate = nil
 	}
@@ -120,11 +138,12 @@ func (s *serviceWrite) withinStage(explicit bool) verdict {
 	name := s.stored.name
 	blocked := s.stored.from.Stages[name].Blocked
 	if !explicit {
-		result := s.held("")
+		result := s.stageVerdict("")
 		result.blocked = blocked
 		return result
 	}
-	result := verdict{hold: true, blocked: blocked, immediate: s.reweighed()}
+
+	result := verdict{stage: true, blocked: blocked, immediate: s.reweighed()}
 	for address := range s.stored.to.RealServers[name] {
 		if _, existed := s.stored.from.RealServers[name][address]; !existed {
 			result.immediate = append(result.immediate, address)

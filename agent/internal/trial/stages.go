@@ -32,10 +32,11 @@ func (v *Verifier) Run(ctx context.Context) error {
 // ReviewStages ends the stages that wait for no write and can serve, and rolls back those that have expired.
 func (v *Verifier) ReviewStages(ctx context.Context, now time.Time) {
 	for name, stage := range v.Store.Desired().Stages {
-		if stage.Blocked == "" && !v.arrived.has(name) && now.Sub(stage.Since).Abs() < abandonedAfter {
-			continue
+		awaitsWrite := stage.Blocked == "" && !v.arrived.has(name)
+		abandoned := now.Sub(stage.Since).Abs() >= abandonedAfter
+		if !awaitsWrite || abandoned {
+			v.review(ctx, name, now)
 		}
-		v.review(ctx, name, now)
 	}
 }
 
@@ -49,8 +50,12 @@ func previousForm(stored spec.Desired, name string) spec.Desired {
 // reviewArrived reviews a stage that awaits no more writes. Its apply is about to succeed, so if the servers happen to be
 // down or drained now, the periodic review takes over.
 func (v *Verifier) reviewArrived(ctx context.Context, name string) {
-	_, staged := v.Store.Desired().Stages[name]
-	v.arrived.set(name, staged)
+	if _, staged := v.Store.Desired().Stages[name]; staged {
+		v.arrived.add(name)
+	} else {
+		v.arrived.remove(name)
+	}
+
 	v.review(ctx, name, time.Now())
 }
 
@@ -68,6 +73,7 @@ func (v *Verifier) review(ctx context.Context, name string, now time.Time) {
 	}
 }
 
+// reviewOnce is one attempt of review. It returns ErrStale if the service has changed meanwhile.
 func (v *Verifier) reviewOnce(ctx context.Context, name string, now time.Time) error {
 	stored := v.Store.Desired()
 	stage, staged := stored.Stages[name]
@@ -77,19 +83,27 @@ func (v *Verifier) reviewOnce(ctx context.Context, name string, now time.Time) e
 
 	// What was rolled back had passed its trial, so only a write, which traffic confirms, may put it into effect again.
 	rejected := stage.RolledBack && !staging.Redundant(stored, name)
-	end := staging.Finish
-	if rejected || !v.complete(ctx, stored, name) {
-		if now.Before(stage.Deadline()) || !staging.Reversible(stored, name) {
-			return nil
-		}
-		end = staging.Expire
-		v.Log.Warn("staged change expired", "virtual_server", name)
+	if !rejected && v.complete(ctx, stored, name) {
+		return v.endStage(stored, name, staging.Finish)
 	}
 
+	// No timer may stop a served service, so a stage that cannot be rolled back stays beyond its deadline.
+	if now.Before(stage.Deadline()) || !staging.Reversible(stored, name) {
+		return nil
+	}
+
+	v.Log.Warn("staged change expired", "virtual_server", name)
+	return v.endStage(stored, name, staging.Expire)
+}
+
+// endStage stores the changes that end a stage, or returns ErrStale if the service is no longer as it was reviewed.
+func (v *Verifier) endStage(reviewed spec.Desired, name string, end func(spec.Desired, string, time.Time) []spec.Change) error {
 	stale := false
 	_, err := v.Store.Update(func(d spec.Desired) ([]spec.Change, error) {
-		if stale = (change{name, stored, d}).invalidatesTrial(); stale {
-			return nil, nil // unlike an error, this waits until the newer state is readable
+		stale = change{name, reviewed, d}.invalidatesTrial()
+		if stale {
+			// Unlike an error, an empty update waits until the newer state is readable.
+			return nil, nil
 		}
 		return end(d, name, time.Now()), nil
 	})
@@ -99,6 +113,7 @@ func (v *Verifier) reviewOnce(ctx context.Context, name string, now time.Time) e
 	case stale:
 		return ErrStale
 	}
+
 	v.afterWrite(name, true)
 	return nil
 }
@@ -116,19 +131,25 @@ func (v *Verifier) complete(ctx context.Context, stored spec.Desired, name strin
 		keep = max(keep, onBackups)
 	}
 
-	c.from, c.to = eligible(c.from, name, keep < quorate), eligible(c.to, name, keep < quorate)
+	c = c.eligibleAt(keep)
 	needed, _ := c.neededWeights(keep)
-	trial := count(v.Checks.TryServers(ctx, c.to, name), c.to.RealServers[name], needed, true)
-	return trial.weight >= needed && v.tryPath(ctx, c, trial.passing) == nil && v.tryDirectRouting(ctx, c) == nil
+	results := v.Checks.TryServers(ctx, c.to, name)
+	trial := count(results, c.to.RealServers[name], goal{weight: needed, wholeRound: true})
+	if trial.weight < needed || v.tryPath(ctx, c, trial.passing) != nil {
+		return false
+	}
+
+	// Clients may have connected during the trial.
+	return v.tryDirectRouting(ctx, c) == nil
 }
 
-// afterWrite logs the start or the end of a stage.
+// afterWrite logs the start or the end of a stage, and forgets one that has ended.
 func (v *Verifier) afterWrite(name string, wasStaged bool) {
 	switch _, staged := v.Store.Desired().Stages[name]; {
 	case staged && !wasStaged:
 		v.Log.Info("change staged", "virtual_server", name)
 	case wasStaged && !staged:
-		v.arrived.set(name, false)
+		v.arrived.remove(name)
 		v.Log.Info("staged change ended", "virtual_server", name)
 	}
 }

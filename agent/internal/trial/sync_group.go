@@ -16,6 +16,7 @@ func (v *Verifier) admitInstance(ctx context.Context, w Write) (Admission, error
 	if !w.Verify || w.Deletes || w.DryRun {
 		return v.admitVIPs(ctx, w)
 	}
+
 	before, after, err := v.preview(w)
 	if err != nil {
 		return Admission{}, err
@@ -36,14 +37,12 @@ func (v *Verifier) admitInstance(ctx context.Context, w Write) (Admission, error
 	}
 	v.builders.note(w, before)
 
-	done := admission.Done
-	admission.Done = func() {
+	locked := admission
+	locked.Done = func() {
 		defer unlock()
-		if done != nil {
-			done()
-		}
+		admission.release()
 	}
-	return admission, nil
+	return locked, nil
 }
 
 // tryNewMember rejects an instance that is new or in fault if it would put the sync group that it joins into fault. Any VIP
@@ -51,7 +50,7 @@ func (v *Verifier) admitInstance(ctx context.Context, w Write) (Admission, error
 func (v *Verifier) tryNewMember(ctx context.Context, w Write, before, after spec.Desired) error {
 	is := after.VRRPInstances[w.Key]
 	members := joinedMembers(before, w.Key, is)
-	i := slices.IndexFunc(members, v.isHeld)
+	i := slices.IndexFunc(members, v.hasHolder)
 	if i < 0 {
 		return nil
 	}
@@ -74,10 +73,12 @@ func (v *Verifier) tryNewMember(ctx context.Context, w Write, before, after spec
 	return fault
 }
 
-// isHeld reports whether an instance is active, or is the backup of an active router.
-func (v *Verifier) isHeld(instance string) bool {
+// hasHolder reports whether an instance is active, or is the backup of an active router.
+func (v *Verifier) hasHolder(instance string) bool {
 	status, _ := v.Instances.InstanceStatus(instance)
-	return status.State == spec.InstanceActive || status.State == spec.InstanceBackup && status.ActiveRouter != ""
+	activeElsewhere := status.State == spec.InstanceBackup && status.ActiveRouter != ""
+
+	return status.State == spec.InstanceActive || activeElsewhere
 }
 
 // advertFault returns why a new instance would be in fault for lack of an interface to send adverts from.
@@ -98,13 +99,16 @@ func (v *Verifier) withHarmfulTrackers(w Write, is spec.VRRPInstance, members []
 		return is
 	}
 
-	// A tracker may fail on a backup. It may also fail while one apply builds the group, whose service may come later.
+	// A tracker may fail on a backup director. It may also fail while one apply builds the group, whose service may come later.
 	protected := slices.ContainsFunc(members, func(member string) bool {
 		return v.isActive(member) && !v.builders.created(w, member)
 	})
+
+	// A tracker with a weight only changes the priority, which removes no VIP.
+	harmless := func(_ string, t spec.Track) bool { return !protected || t.Weight != 0 }
 	for _, trackers := range []*map[string]spec.Track{&is.TrackScripts, &is.TrackInterfaces, &is.TrackVirtualServers} {
 		*trackers = maps.Clone(*trackers)
-		maps.DeleteFunc(*trackers, func(_ string, t spec.Track) bool { return !protected || t.Weight != 0 }) // a weight removes no VIP
+		maps.DeleteFunc(*trackers, harmless)
 	}
 	return is
 }
@@ -115,6 +119,7 @@ func (v *Verifier) groupFault(group string, members []string) *spec.Regression {
 		if v.participates(member) {
 			continue
 		}
+
 		reason := fmt.Sprintf("%q in sync group %q is in fault", member, group)
 		if status, _ := v.Instances.InstanceStatus(member); status.Reason != "" {
 			reason += ": " + status.Reason
@@ -129,6 +134,7 @@ func joinedMembers(before spec.Desired, name string, is spec.VRRPInstance) (memb
 	if is.SyncGroup == "" || is.SyncGroup == before.VRRPInstances[name].SyncGroup {
 		return nil
 	}
+
 	for other, instance := range before.VRRPInstances {
 		if instance.SyncGroup == is.SyncGroup {
 			members = append(members, other)
@@ -138,16 +144,18 @@ func joinedMembers(before spec.Desired, name string, is spec.VRRPInstance) (memb
 	return members
 }
 
-// builders remembers which apply has created each member of a sync group with new VIPs. The zero value is empty.
+// builders remembers which apply has created each member of a sync group with new VIPs. All entries are of the same apply:
+// the first create of another one replaces them. mu guards the map, and the zero value is empty.
 type builders struct {
 	mu      sync.Mutex
-	applies map[string]string
+	applies map[string]string // by VRRP instance
 }
 
 // note takes an admitted write, and the state before it.
 func (b *builders) note(w Write, before spec.Desired) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	_, existed := before.VRRPInstances[w.Key]
 	if existed || len(w.SharedVIPs) > 0 {
 		return

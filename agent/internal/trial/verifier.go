@@ -52,6 +52,9 @@ type Links interface {
 }
 
 // Verifier admits, stages or rejects the writes of one director. All fields are required.
+//
+// It is safe for concurrent use. Its own state is only in memory, and each part of that has its own lock. A write takes the
+// lock of its sync group before those of virtual servers, and keeps its locks until Admission.Done.
 type Verifier struct {
 	Store     Store
 	Checks    Checks
@@ -71,13 +74,16 @@ type Verifier struct {
 	IsLocal func(netip.Addr) bool
 	Log     *slog.Logger
 
-	// Writes that only take servers out queue on removalLocks, so that they do not wait for the trials of other writes.
-	locks, removalLocks serviceLocks
+	// locks queues the trials of each virtual server, which would otherwise keep invalidating each other. Writes that only
+	// take servers out queue on removalLocks, so that they do not wait for the trials of other writes.
+	locks, removalLocks namedLocks
 	waits               startupWaits
-	// arrived has the stages whose last write has arrived, but which could not serve at that moment.
+	// arrived has the stages whose last write has arrived, but which could not serve at that moment. An entry is removed
+	// when its stage ends, or when another edit begins.
 	arrived nameSet
+
 	// groupLocks queues the writes of each sync group, and builders has the applies that created its members.
-	groupLocks serviceLocks
+	groupLocks namedLocks
 	builders   builders
 }
 

@@ -16,56 +16,100 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 	if !w.Verify || w.Deletes {
 		return Admission{}, nil
 	}
+
 	before, after, err := v.preview(w)
-	if err == nil && !w.TrackersMayFail {
-		v.awaitCorrectedScripts(ctx, w, before, after)
-	}
-	if err == nil && w.Kind == spec.KindVRRPInstance {
-		err = v.tryInstance(ctx, w, before, after)
-	}
-	if err == nil {
-		err = v.tryAddresses(ctx, w, before, after)
-	}
 	if err != nil {
 		return Admission{}, err
 	}
+	if err := v.tryVIPs(ctx, w, before, after); err != nil {
+		return Admission{}, err
+	}
+
 	affected := servicesOnChangedVIPs(w, before, after)
 	if affected == nil {
 		return Admission{}, nil
 	}
+
 	unlock, err := v.locks.lock(ctx, affected...)
 	if err != nil {
 		return Admission{}, err
 	}
-	var held []string
-	if before, after, err = v.preview(w); err == nil {
-		held, err = v.servicesToHold(w, before, after, affected)
-	}
-	if err != nil || w.DryRun {
+
+	a := &vipAdmission{verifier: v, write: w, affected: affected, unlock: unlock}
+	if err := a.judge(); err != nil || w.DryRun {
 		unlock()
 		return Admission{}, err
 	}
-	return Admission{
-		Valid: func(current spec.Desired) bool {
-			return !slices.ContainsFunc(affected, func(name string) bool { return !sameForm(before, current, name) })
-		},
-		Amend: func(before, after spec.Desired) (changes []spec.Change, _ error) {
-			for _, name := range held {
-				changes = append(changes, staging.Begin(before, after, name, "", time.Now())...)
-			}
-			return changes, nil
-		},
-		Done: func() {
-			defer unlock()
-			for _, name := range affected {
-				_, wasStaged := before.Stages[name]
-				v.afterWrite(name, wasStaged)
-				if plan := staging.PlanOf(before, after, name, w.By); !plan.Awaits(after) {
-					v.reviewArrived(ctx, name) // it may have been waiting for its new VIP
-				}
-			}
-		},
-	}, nil
+	return Admission{Valid: a.valid, Amend: a.amend, Done: func() { a.done(ctx) }}, nil
+}
+
+// tryVIPs runs the trials of the written object itself.
+func (v *Verifier) tryVIPs(ctx context.Context, w Write, before, after spec.Desired) error {
+	if !w.TrackersMayFail {
+		v.awaitCorrectedScripts(ctx, w, before, after)
+	}
+
+	if w.Kind == spec.KindVRRPInstance {
+		if err := v.tryInstance(ctx, w, before, after); err != nil {
+			return err
+		}
+	}
+	return v.tryAddresses(ctx, w, before, after)
+}
+
+// vipAdmission protects the virtual servers whose VIPs a write may change. It has the phases of a serviceAdmission, and the
+// affected virtual servers are locked throughout. Only judge changes it.
+type vipAdmission struct {
+	verifier *Verifier
+	write    Write
+	affected []string
+	unlock   func()
+
+	// before and after are the states that were judged, and toStage is a subset of affected.
+	before, after spec.Desired
+	toStage       []string
+}
+
+// judge previews the write again, because it may have waited for the locks, and selects the virtual servers to stage.
+func (a *vipAdmission) judge() (err error) {
+	a.before, a.after, err = a.verifier.preview(a.write)
+	if err != nil {
+		return err
+	}
+
+	a.toStage, err = a.verifier.servicesToStage(a.write, a.before, a.after, a.affected)
+	return err
+}
+
+// valid reports whether the affected virtual servers are still as they were judged. Writes without a trial take no lock.
+func (a *vipAdmission) valid(current spec.Desired) bool {
+	for _, name := range a.affected {
+		if !sameForm(a.before, current, name) {
+			return false
+		}
+	}
+	return true
+}
+
+func (a *vipAdmission) amend(before, after spec.Desired) (changes []spec.Change, _ error) {
+	for _, name := range a.toStage {
+		changes = append(changes, staging.Begin(before, after, name, "", time.Now())...)
+	}
+	return changes, nil
+}
+
+func (a *vipAdmission) done(ctx context.Context) {
+	defer a.unlock()
+
+	for _, name := range a.affected {
+		_, wasStaged := a.before.Stages[name]
+		a.verifier.afterWrite(name, wasStaged)
+
+		// The stage may have been waiting only for its new VIP.
+		if plan := staging.PlanOf(a.before, a.after, name, a.write.By); !plan.Awaits(a.after) {
+			a.verifier.reviewArrived(ctx, name)
+		}
+	}
 }
 
 // servicesOnChangedVIPs returns the virtual servers whose address a write adds or removes, and those that may be
@@ -74,37 +118,53 @@ func servicesOnChangedVIPs(w Write, before, after spec.Desired) (names []string)
 	was, is := before.Only(w.Kind, w.Key), after.Only(w.Kind, w.Key)
 	for name, service := range before.VirtualServers {
 		_, staged := before.Stages[name]
-		removed := was.SourceOf(service.Address) != nil && is.SourceOf(service.Address) == nil
-		if removed || staged && is.SourceOf(service.Address) != nil || before.EditPlanned(name) {
+		losesVIP := was.SourceOf(service.Address) != nil && is.SourceOf(service.Address) == nil
+		mayAwaitVIP := staged && is.SourceOf(service.Address) != nil
+		if losesVIP || mayAwaitVIP || before.EditPlanned(name) {
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
 
-// servicesToHold returns the virtual servers that keep a removed VIP until their plan moves them. It rejects a write
+// servicesToStage returns the virtual servers that keep a removed VIP until their plan moves them. It rejects a write
 // that would leave one behind.
-func (v *Verifier) servicesToHold(w Write, before, after spec.Desired, affected []string) (held []string, _ error) {
+func (v *Verifier) servicesToStage(w Write, before, after spec.Desired, affected []string) (names []string, _ error) {
 	running := staging.Effective(before)
 	for _, name := range affected {
-		if !(change{name, before, after}).strandsVIP() || v.levelOf(running, name) == down {
+		losesVIP := change{name, before, after}.strandsVIP()
+		if !losesVIP || v.levelOf(running, name) == down {
 			continue
 		}
-		switch plan := staging.PlanOf(before, after, name, w.By); {
+
+		// The VIP may go if it is no longer needed, or moves to another instance.
+		plan := staging.PlanOf(before, after, name, w.By)
+		releasesVIP := plan.Destroys || plan.AddsVIP
+
+		switch {
 		case plan.MayMove(before):
-			held = append(held, name)
-		case (plan.Destroys || plan.AddsVIP) && (plan.Presumed || plan.Disputed): // the other write may never come
-			held = append(held, name)
-		case plan.Destroys, plan.AddsVIP: // the VIP is no longer needed, or moves to another instance
-		default:
-			regression := &spec.Regression{Reason: wouldStop(name, fmt.Sprintf("the change removes its address %s. Move or "+
-				"destroy the virtual server in this apply or an earlier one", before.VirtualServers[name].Address)) + plan.Doubt()}
-			if plan.Disputed { // the apply may be destroying the service right now
-				regression.RetryFor = siblingWait
-			}
-			return nil, regression
+			names = append(names, name)
+		case !releasesVIP:
+			return nil, strandedRegression(before, name, &plan)
+		case plan.Presumed, plan.Disputed:
+			// The apply may follow another plan, so the write that justifies the removal may never come.
+			names = append(names, name)
 		}
 	}
-	return held, nil
+	return names, nil
+}
+
+// strandedRegression returns the rejection of a write that removes the address of a served virtual server.
+func strandedRegression(before spec.Desired, name string, plan *staging.Plan) *spec.Regression {
+	why := fmt.Sprintf("the change removes its address %s. Move or destroy the virtual server in this apply or an earlier one",
+		before.VirtualServers[name].Address)
+	regression := &spec.Regression{Reason: wouldStop(name, why) + plan.Doubt()}
+
+	// If the plans disagree, the apply may be destroying the service right now.
+	if plan.Disputed {
+		regression.RetryFor = siblingWait
+	}
+	return regression
 }

@@ -1,5 +1,10 @@
 // Package trial verifies a write before it is stored, so that a mistake in a configuration costs no traffic.
 // docs/decisions/applying-changes.md has the design.
+//
+// Verifier.Admit is the entry point. A write of a virtual server or its real servers takes effect, is staged, or is rejected.
+// The rules in rules.go decide that where they can, and a trial of the new health checks and forwarding path decides the rest.
+// The other kinds of object have their own admit methods. A method whose name starts with "try" checks for one way of
+// stopping traffic, and reports it as a *spec.Regression.
 package trial
 
 import (
@@ -54,28 +59,44 @@ type Admission struct {
 // And runs one more trial for an admitted write, on the states before and after it. If that fails, it releases the
 // admission.
 func (a Admission) And(before spec.Desired, w Write, try func(before, after spec.Desired) (done func(), err error)) (Admission, error) {
-	after, err := w.Preview(before)
-	if err == nil && a.Amend != nil {
-		var more []spec.Change
-		if more, err = a.Amend(before, after); err == nil {
-			after, err = after.With(more...)
-		}
-	}
-	var done func()
-	if err == nil {
-		done, err = try(before, after)
-	}
-	both := Admission{Valid: a.Valid, Amend: a.Amend, Done: func() {
-		for _, f := range []func(){done, a.Done} {
-			if f != nil {
-				f()
-			}
-		}
-	}}
+	after, err := a.preview(before, w)
 	if err != nil {
-		done = nil
-		both.Done()
+		a.release()
 		return Admission{}, err
 	}
+
+	done, err := try(before, after)
+	if err != nil {
+		a.release()
+		return Admission{}, err
+	}
+
+	both := a
+	both.Done = func() {
+		if done != nil {
+			done()
+		}
+		a.release()
+	}
 	return both, nil
+}
+
+// preview returns the state after a write and its amendments.
+func (a Admission) preview(before spec.Desired, w Write) (spec.Desired, error) {
+	after, err := w.Preview(before)
+	if err != nil || a.Amend == nil {
+		return after, err
+	}
+
+	amendments, err := a.Amend(before, after)
+	if err != nil {
+		return spec.Desired{}, err
+	}
+	return after.With(amendments...)
+}
+
+func (a Admission) release() {
+	if a.Done != nil {
+		a.Done()
+	}
 }
