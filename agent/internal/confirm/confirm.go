@@ -38,42 +38,62 @@ type Director interface {
 	Publish(...spec.Event)
 }
 
-// Writes has the recent verified writes of a director. It is in memory only.
+// Writes has the recent verified writes of a director. It is in memory only, so a restart confirms all of them.
 type Writes struct {
 	director Director
 
-	mu      sync.Mutex
+	// mu guards the maps. It is never locked during a call of the director.
+	mu sync.Mutex
+	// pending has the writes that need a confirmation, from Begin until End.
 	pending map[*Write]bool
+	// records has the last verified write of each object, until it is rolled back or its retention is over. A final write
+	// leaves its object without a record.
 	records map[spec.Subject]*record
-	// failed has the evidence of each rollback.
+	// failed has the evidence of each rollback, until its retention is over.
 	failed map[runScope]string
 }
 
 // runScope is the writes of one apply to a virtual server, or to the rest of the host.
 type runScope struct{ run, service string }
 
-// New returns a Writes without any.
+// New returns an empty Writes.
 func New(d Director) *Writes {
-	return &Writes{director: d, pending: map[*Write]bool{}, records: map[spec.Subject]*record{}, failed: map[runScope]string{}}
+	return &Writes{
+		director: d,
+		pending:  map[*Write]bool{},
+		records:  map[spec.Subject]*record{},
+		failed:   map[runScope]string{},
+	}
 }
 
-// Write is one verified write, from before its transaction until it is confirmed or rolled back.
+// Write is one verified write, from before its transaction until it is confirmed or rolled back. Its request takes it through
+// these phases, and skips to the last one after a failure:
+//
+//  1. Writes.Begin observes the traffic before the write.
+//  2. Storing records the previous form of everything that the transaction changes.
+//  3. Stored makes that record available for an undo.
+//  4. Confirm observes the traffic again, and rolls the write back if it does harm.
+//  5. End wakes the requests that await it.
+//
+// It needs no lock: other requests read only object, baseline and ended, which do not change once the write is pending.
 type Write struct {
 	writes *Writes
 	object spec.Subject
 	run    string
 	effect effect
+	ended  chan struct{}
+
 	// role is the previous state of the changed VRRP instance.
 	role       spec.InstanceState
 	baseline   witness.Baseline
 	hops       hops
 	unverified string
-	// held has the VRRP instances that were active, and that the write ties together in a sync group.
-	held map[string]spec.VRRPInstance
+	// activeMembers has the VRRP instances that were active, and that the write ties together in a sync group.
+	activeMembers map[string]spec.VRRPInstance
+
 	// before is the state inside the transaction, and record is nil if the write changed nothing.
 	before spec.Desired
 	record *record
-	ended  chan struct{}
 }
 
 // Await returns when an object has no unconfirmed write. A retry would otherwise succeed because it changes nothing.
@@ -97,61 +117,105 @@ func (all *Writes) unconfirmed() []*Write {
 // Begin observes the traffic that some changes may affect. run identifies their apply, and may be "". The caller calls End.
 func (all *Writes) Begin(ctx context.Context, object spec.Subject, run string, changes []spec.Change) (*Write, error) {
 	d := all.director.Desired()
-	w := &Write{writes: all, object: object, run: run, effect: effectOf(d, changes), ended: make(chan struct{})}
-	w.held = heldInJoinedGroup(all.director, d, changes)
+	w := &Write{
+		writes:        all,
+		object:        object,
+		run:           run,
+		effect:        effectOf(d, changes),
+		ended:         make(chan struct{}),
+		activeMembers: activeInJoinedGroup(all.director, d, changes),
+	}
 	if !w.needsConfirmation() {
 		return w, nil
 	}
-	all.mu.Lock()
-	earlier := all.failed[w.scope()]
-	all.mu.Unlock()
-	if earlier != "" { // each further attempt could cost traffic again
-		return nil, &spec.Regression{RolledBack: true, Reason: "the change was not made, because a related one in this apply was rolled back: " + earlier}
+
+	// After a rollback, each further attempt of the same apply could cost traffic again.
+	if evidence := all.earlierRollback(w.scope()); evidence != "" {
+		return nil, &spec.Regression{
+			RolledBack: true,
+			Reason:     "the change was not made, because a related one in this apply was rolled back: " + evidence,
+		}
 	}
-	scope, inherited := witness.Scope{Service: w.effect.service}, witness.Baseline{}
-	if w.effect.hostWide {
-		var flows []Flow
-		flows, scope.Busy = all.director.Traffic()
-		scope.After, _ = d.With(changes...) // the transaction reports invalid changes
-		w.hops, w.role = hopsOf(all.director, flows), all.director.Instance(w.effect.instance).State
-	}
-	for _, other := range all.unconfirmed() {
-		maps.Copy(inherited, other.baseline)
-	}
+
 	if w.effect.changesPath() {
-		w.baseline, w.unverified = all.director.Before(ctx, scope, inherited)
+		w.observeTraffic(ctx, d, changes)
 	}
+
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	all.pending[w] = true
 	return w, nil
 }
 
+// earlierRollback returns the evidence of a recent rollback, or "".
+func (all *Writes) earlierRollback(scope runScope) string {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.failed[scope]
+}
+
+// observeTraffic records what works before the write, because only a regression is rolled back.
+func (w *Write) observeTraffic(ctx context.Context, before spec.Desired, changes []spec.Change) {
+	d := w.writes.director
+
+	scope := witness.Scope{Service: w.effect.service}
+	if w.effect.hostWide {
+		flows, busy := d.Traffic()
+		scope.Busy = busy
+		scope.After, _ = before.With(changes...) // the transaction reports invalid changes
+
+		w.hops = hopsOf(d, flows)
+		w.role = d.Instance(w.effect.instance).State
+	}
+
+	// The write inherits the baselines of the unconfirmed ones, so that a second mistake cannot hide behind the first.
+	inherited := witness.Baseline{}
+	for _, other := range w.writes.unconfirmed() {
+		maps.Copy(inherited, other.baseline)
+	}
+
+	w.baseline, w.unverified = d.Before(ctx, scope, inherited)
+}
+
 func (w *Write) needsConfirmation() bool {
-	return !w.effect.final && (w.effect.changesPath() || len(w.held) > 0)
+	mayStopTraffic := w.effect.changesPath() || len(w.activeMembers) > 0
+	return mayStopTraffic && !w.effect.final
 }
 
 func (w *Write) scope() runScope { return runScope{w.run, w.effect.service} }
 
 // Storing is called inside the write's transaction, possibly more than once.
 func (w *Write) Storing(before spec.Desired, changes []spec.Change) {
-	if w.before, w.record = before, nil; len(changes) > 0 {
-		w.record, w.effect.final = newRecord(w.run, before, changes), effectOf(before, changes).final
+	w.before = before
+	w.record = nil
+	if len(changes) == 0 {
+		return
 	}
+
+	w.record = newRecord(w.run, before, changes)
+	w.effect.final = effectOf(before, changes).final
 }
 
 // Stored is called once the write is on disk and its stage has been reviewed. From then on a client can undo it.
 func (w *Write) Stored() {
-	all, object, r := w.writes, w.object, w.record
+	r := w.record
 	if r == nil {
 		return
 	}
+
+	all := w.writes
 	r.addEndOfStage(w.before, all.director.Desired(), w.effect.service)
+
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if delete(all.records, object); w.effect.final {
+
+	// A final write must stand, so the record of the write before it is dropped too.
+	object := w.object
+	if w.effect.final {
+		delete(all.records, object)
 		return
 	}
+
 	all.records[object] = r
 	time.AfterFunc(retention, func() {
 		all.mu.Lock()
@@ -171,7 +235,8 @@ func (w *Write) Confirm(ctx context.Context, restore func(context.Context, func(
 	if w.record == nil || !w.needsConfirmation() {
 		return nil
 	}
-	ctx, all := context.WithoutCancel(ctx), w.writes
+
+	ctx = context.WithoutCancel(ctx)
 	evidence := w.stoppedGroup(ctx)
 	if evidence == "" {
 		evidence = w.harm(ctx)
@@ -179,15 +244,13 @@ func (w *Write) Confirm(ctx context.Context, restore func(context.Context, func(
 	if evidence == "" {
 		return nil
 	}
+
 	if err := restore(ctx, w.record.inverse); err != nil {
 		return fmt.Errorf("the change stops traffic (%s), and could not be rolled back: %s", evidence, err.Error())
 	}
 	w.noteRollback(evidence)
-	event := spec.Event{Type: spec.EventRolledBack, Kind: w.object.Kind, Name: w.object.Name, Reason: evidence}
-	if event.Kind == spec.KindRealServer {
-		event.Name, event.Server, _ = strings.Cut(event.Name, "/")
-	}
-	all.director.Publish(event)
+	w.publishRollback(evidence)
+
 	regression := &spec.Regression{RolledBack: true, Reason: "the change was rolled back: " + evidence}
 	if w.harm(ctx) != "" {
 		regression.Reason += ". The failure continues, so it may have another cause: check lvs-agent status --cluster"
@@ -200,40 +263,68 @@ func (w *Write) harm(ctx context.Context) string {
 	if !w.effect.changesPath() {
 		return ""
 	}
+
 	d := w.writes.director
 	if w.effect.instance != "" {
 		d.Settle()
 	}
-	if len(w.baseline) > 0 && w.role == spec.InstanceActive {
+
+	// The change may have restarted the instance, whose VIPs return only after its election.
+	witnessed := len(w.baseline) > 0
+	if witnessed && w.role == spec.InstanceActive {
 		d.AwaitElection(ctx, w.effect.instance)
 		d.Settle()
 	}
-	if len(w.baseline) > 0 || w.unverified != "" { // this director has the traffic
+
+	// A server that joins working ones may pass its check and still ignore forwarded packets.
+	hasTraffic := witnessed || w.unverified != ""
+	if hasTraffic {
 		if evidence := d.TryServers(ctx, w.effect.added); evidence != "" {
 			return evidence
 		}
 	}
+
 	if evidence := w.hops.cutOff(ctx, d); evidence != "" {
 		return evidence
 	}
 	if evidence := d.Lost(ctx, w.baseline); evidence != "" {
 		return evidence
 	}
-	// A tracker's fault is the business of the trial, and may be intended.
+
 	tookPart := w.role == spec.InstanceActive || w.role == spec.InstanceBackup
-	if is := d.Instance(w.effect.instance); tookPart && is.State == spec.InstanceFault && is.LocalService.Verdict == "" {
+	if is := d.Instance(w.effect.instance); tookPart && hasOwnFault(is) {
 		return "the VRRP instance went into fault: " + is.Reason
 	}
 	return ""
 }
 
+// hasOwnFault reports whether a VRRP instance is in a fault that none of its trackers explains. A tracker's fault
+// is for the trial to judge, and may be intended.
+func hasOwnFault(is spec.VRRPInstanceState) bool {
+	return is.State == spec.InstanceFault && is.LocalService.Verdict == ""
+}
+
+func (w *Write) publishRollback(evidence string) {
+	event := spec.Event{Type: spec.EventRolledBack, Kind: w.object.Kind, Name: w.object.Name, Reason: evidence}
+	if event.Kind == spec.KindRealServer {
+		event.Name, event.Server, _ = strings.Cut(event.Name, "/")
+	}
+
+	w.writes.director.Publish(event)
+}
+
+// noteRollback forgets the record of the write, and stops the related writes of its apply.
 func (w *Write) noteRollback(evidence string) {
-	all, scope := w.writes, w.scope()
+	all := w.writes
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if delete(all.records, w.object); w.run == "" {
+
+	delete(all.records, w.object)
+	if w.run == "" {
 		return
 	}
+
+	scope := w.scope()
 	all.failed[scope] = evidence
 	time.AfterFunc(retention, func() {
 		all.mu.Lock()
@@ -246,6 +337,7 @@ func (w *Write) noteRollback(evidence string) {
 func (w *Write) End() {
 	w.writes.mu.Lock()
 	defer w.writes.mu.Unlock()
+
 	delete(w.writes.pending, w)
 	close(w.ended)
 }
@@ -254,6 +346,7 @@ func (w *Write) End() {
 func (all *Writes) Inverse(object spec.Subject, run string) (_ func(spec.Desired) []spec.Change, found bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
+
 	r := all.records[object]
 	if r == nil || r.run != run || run == "" {
 		return nil, false

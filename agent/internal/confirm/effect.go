@@ -28,15 +28,12 @@ func effectOf(before spec.Desired, changes []spec.Change) (e effect) {
 			is, _ := c.Value.(spec.RealServer)
 			e.addServer(before, key, is)
 		case spec.KindVirtualServer:
-			was, existed := before.VirtualServers[c.Key]
-			_, staged := before.Stages[c.Key]
-			if is, exists := c.Value.(spec.VirtualServer); existed && exists && (staged || !spec.Equal(servicePath(was), servicePath(is))) {
-				e.service = c.Key
+			if is, exists := c.Value.(spec.VirtualServer); exists {
+				e.addService(before, c.Key, is)
 			}
 		case spec.KindVRRPInstance:
-			was, existed := before.VRRPInstances[c.Key]
-			if is, exists := c.Value.(spec.VRRPInstance); existed && exists {
-				e.instance, e.hostWide, e.final = c.Key, !spec.Equal(instancePath(was), instancePath(is)), removesKey(was, is)
+			if is, exists := c.Value.(spec.VRRPInstance); exists {
+				e.addInstance(before, c.Key, is)
 			}
 		case spec.KindIPVSSettings:
 			e.hostWide = true
@@ -50,33 +47,100 @@ func (e *effect) addServer(before spec.Desired, key spec.ServerKey, is spec.Real
 	was, _ := before.RealServers.Get(key)
 	service := before.VirtualServers[key.VirtualServer]
 	_, staged := before.Stages[key.VirtualServer]
-	switch {
-	case was.Weight > 0 && (is.Weight == 0 || is.Backup && !was.Backup):
+
+	becomesBackupServer := is.Backup && !was.Backup
+	losesTraffic := is.Weight == 0 || becomesBackupServer
+	if was.Weight > 0 && losesTraffic {
 		e.final = e.final || service.Fences(was)
-	case is.Weight > 0 && (staged || serverPath(was) != serverPath(is)):
-		if e.service = key.VirtualServer; was.Weight == 0 {
+		return
+	}
+	if is.Weight == 0 {
+		return
+	}
+
+	// Even a harmless write may end a stage, which puts the whole edit into effect.
+	if staged || serverPath(was) != serverPath(is) {
+		e.service = key.VirtualServer
+		if was.Weight == 0 {
 			e.added = append(e.added, key)
 		}
 	}
 }
 
+// addService adds the put of a virtual server. A new one has no traffic to lose.
+func (e *effect) addService(before spec.Desired, name string, is spec.VirtualServer) {
+	was, existed := before.VirtualServers[name]
+	if !existed {
+		return
+	}
+
+	_, staged := before.Stages[name]
+	if staged || !spec.Equal(servicePath(was), servicePath(is)) {
+		e.service = name
+	}
+}
+
+// addInstance adds the put of a VRRP instance, if that is an update.
+func (e *effect) addInstance(before spec.Desired, name string, is spec.VRRPInstance) {
+	was, existed := before.VRRPInstances[name]
+	if !existed {
+		return
+	}
+
+	e.instance = name
+	e.hostWide = !spec.Equal(instancePath(was), instancePath(is))
+	e.final = removesKey(was, is)
+}
+
 // The following functions clear the fields that cannot change the path of a packet. Trials cover health checks and trackers.
 
 func serverPath(v spec.RealServer) string {
-	v.Description, v.HealthCheck, v.InitialState, v.OnFailure, v.DrainTimeout, v.SlowStart = "", nil, "", "", nil, nil
+	v.Description = ""
+	v.HealthCheck = nil
+	v.InitialState = ""
+	v.OnFailure = ""
+	v.DrainTimeout = nil
+	v.SlowStart = nil
+
 	return spec.ETag(v)
 }
 
 func servicePath(v spec.VirtualServer) spec.VirtualServer {
-	v.HealthCheck, v.InitialState, v.OnFailure, v.DrainTimeout, v.SlowStart, v.Notify = nil, "", "", 0, 0, nil
-	v.Clients = nil // a restriction is an explicit request
+	v.HealthCheck = nil
+	v.InitialState = ""
+	v.OnFailure = ""
+	v.DrainTimeout = 0
+	v.SlowStart = 0
+	v.Notify = nil
+
+	// An access restriction does stop traffic, but it is an explicit request.
+	v.Clients = nil
+
 	return v
 }
 
 func instancePath(v spec.VRRPInstance) spec.VRRPInstance {
-	v.Priority, v.Preempt, v.PreemptDelay, v.AdvertisementInterval, v.GARP = 0, false, 0, 0, spec.GARP{}
-	v.AuthPass, v.AuthPassVersion, v.AuthHMAC, v.ServicePorts, v.Notify = "", 0, nil, nil, nil
-	v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers, v.TrackPrimaryInterface, v.SyncGroup = nil, nil, nil, nil, ""
+	v.Priority = 0
+	v.Preempt = false
+	v.PreemptDelay = 0
+	v.AdvertisementInterval = 0
+	v.GARP = spec.GARP{}
+
+	v.AuthPass = ""
+	v.AuthPassVersion = 0
+	v.AuthHMAC = nil
+
+	v.ServicePorts = nil
+	v.Notify = nil
+
+	v.TrackScripts = nil
+	v.TrackInterfaces = nil
+	v.TrackVirtualServers = nil
+	v.TrackPrimaryInterface = nil
+
+	// Joining a sync group has its own confirmation in stoppedGroup.
+	v.SyncGroup = ""
+
 	return v
 }
 
@@ -84,6 +148,7 @@ func removesKey(was, is spec.VRRPInstance) bool {
 	if was.AuthHMAC == nil {
 		return false
 	}
+
 	for id := range was.AuthHMAC.Keys {
 		if is.AuthHMAC == nil || is.AuthHMAC.Keys[id] == nil {
 			return true

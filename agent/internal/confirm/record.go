@@ -8,6 +8,9 @@ import (
 )
 
 // record has the previous form of everything that one write has changed.
+//
+// It has one entry for each key, with the value before the write and the last value that the write stored. It grows until
+// Write.Stored shares it, and is read-only from then on.
 type record struct {
 	// run identifies the apply that made the write.
 	run     string
@@ -29,27 +32,36 @@ func (r *record) add(before spec.Desired, changes ...spec.Change) {
 	for i, e := range r.entries {
 		index[e.written.Kind.Named(e.written.Key)] = i
 	}
+
 	for _, c := range changes {
-		switch i, known := index[c.Kind.Named(c.Key)]; {
-		case c.Kind == spec.KindPlanNote, c.Kind == spec.KindMissedChange:
-		case known:
-			r.entries[i].written = c
-		default:
-			index[c.Kind.Named(c.Key)] = len(r.entries)
-			r.entries = append(r.entries, entry{c, before.Restoring(c.Kind, c.Key)})
+		// These kinds are bookkeeping, and not part of the configuration.
+		if c.Kind == spec.KindPlanNote || c.Kind == spec.KindMissedChange {
+			continue
 		}
+
+		object := c.Kind.Named(c.Key)
+		if i, known := index[object]; known {
+			r.entries[i].written = c
+			continue
+		}
+
+		index[object] = len(r.entries)
+		r.entries = append(r.entries, entry{written: c, previous: before.Restoring(c.Kind, c.Key)})
 	}
 }
 
 // addEndOfStage records the end of a stage that the write has completed after its own transaction.
 func (r *record) addEndOfStage(before, now spec.Desired, service string) {
-	stage, was := before.Stages[service]
-	if _, is := now.Stages[service]; is || !was {
+	stage, wasStaged := before.Stages[service]
+	_, isStaged := now.Stages[service]
+	if isStaged || !wasStaged {
 		return
 	}
+
 	ended := []spec.Change{now.Restoring(spec.KindStage, service)}
 	for address := range stage.Servers {
-		ended = append(ended, now.Restoring(spec.KindDrain, spec.ServerKey{VirtualServer: service, Address: address}.String()))
+		key := spec.ServerKey{VirtualServer: service, Address: address}
+		ended = append(ended, now.Restoring(spec.KindDrain, key.String()))
 	}
 	r.add(before, ended...)
 }
@@ -58,21 +70,25 @@ func (r *record) addEndOfStage(before, now spec.Desired, service string) {
 // it has deleted or drained does not return.
 func (r *record) inverse(d spec.Desired) (changes []spec.Change) {
 	for _, e := range r.entries {
-		c := e.written
-		if !spec.Equal(d.Restoring(c.Kind, c.Key).Value, c.Value) || spec.Equal(e.previous.Value, c.Value) || r.isOrphan(d, e.previous) {
+		written, previous := e.written, e.previous
+		changedSince := !spec.Equal(d.Restoring(written.Kind, written.Key).Value, written.Value)
+		if changedSince || spec.Equal(previous.Value, written.Value) || r.isOrphan(d, previous) {
 			continue
 		}
-		previous := e.previous
-		if stage, isStage := previous.Value.(spec.Stage); isStage && c.Value == nil {
-			stage.RolledBack = true // the earlier writes of the edit stay stored, and may be what stopped traffic
+
+		// If the write has ended a stage, the earlier writes of the edit stay stored, and may be what stopped traffic.
+		if stage, isStage := previous.Value.(spec.Stage); isStage && written.Value == nil {
+			stage.RolledBack = true
 			previous.Value = stage
 		}
+
 		changes = append(changes, r.keepingRestriction(d, previous))
 	}
 	return changes
 }
 
-// keepingRestriction gives the previous form of a virtual server the allowed clients that it has now.
+// keepingRestriction gives the previous form of a virtual server the allowed clients that it has now, because an access
+// restriction is never rolled back.
 func (r *record) keepingRestriction(d spec.Desired, c spec.Change) spec.Change {
 	switch previous := c.Value.(type) {
 	case spec.VirtualServer:
@@ -96,12 +112,19 @@ func (r *record) currentService(d spec.Desired, name string) spec.VirtualServer 
 
 // isOrphan reports whether a change would restore a part of a virtual server that a later request has deleted.
 func (r *record) isOrphan(d spec.Desired, c spec.Change) bool {
-	service, _, _ := strings.Cut(c.Key, "/")
-	if _, exists := d.VirtualServers[service]; exists || c.Value == nil ||
-		!slices.Contains([]spec.Kind{spec.KindRealServer, spec.KindRealServerGroup, spec.KindDrain, spec.KindStage}, c.Kind) {
+	partsOfService := []spec.Kind{spec.KindRealServer, spec.KindRealServerGroup, spec.KindDrain, spec.KindStage}
+	if c.Value == nil || !slices.Contains(partsOfService, c.Kind) {
 		return false
 	}
-	return !slices.ContainsFunc(r.entries, func(e entry) bool { // a rename
+
+	service, _, _ := strings.Cut(c.Key, "/")
+	_, exists := d.VirtualServers[service]
+	return !exists && !r.renames(service)
+}
+
+// renames reports whether the write itself has removed the name of a virtual server, which its inverse restores.
+func (r *record) renames(service string) bool {
+	return slices.ContainsFunc(r.entries, func(e entry) bool {
 		return e.written.Kind == spec.KindVirtualServer && e.written.Key == service && e.written.Value == nil
 	})
 }

@@ -38,22 +38,10 @@ type Routes interface {
 // hops has the next hop of each flow before a write.
 type hops map[Flow]vipprobe.Hop
 
-// hopsOf samples some flows. It begins with one for each network, so that many neighbors do not hide a remote client.
+// hopsOf looks up the next hops for a sample of some flows.
 func hopsOf(routes Routes, flows []Flow) hops {
-	var first, rest []Flow
-	networks := map[Flow]bool{}
-	for _, f := range flows {
-		network, _ := f.To.Prefix(f.To.BitLen() * 3 / 4) // the length is valid
-		switch key := (Flow{f.From, network.Addr(), f.Server}); {
-		case !f.To.IsGlobalUnicast():
-		case !networks[key]:
-			networks[key], first = true, append(first, f)
-		case len(rest) < flowSample && !slices.Contains(rest, f):
-			rest = append(rest, f)
-		}
-	}
-	all, sample := hops{}, append(first, rest...)
-	for _, f := range sample[:min(len(sample), flowSample)] {
+	all := hops{}
+	for _, f := range sampleFlows(flows) {
 		if hop, leaves := routes.NextHop(f.From, f.To); leaves && hop.Neighbor.IsValid() {
 			all[f] = hop
 		}
@@ -61,17 +49,48 @@ func hopsOf(routes Routes, flows []Flow) hops {
 	return all
 }
 
-// cutOff returns how a write has rerouted flows to next hops of which none responds, or "".
+// sampleFlows returns at most flowSample flows. It begins with one for each /24 or /96 network, so that many neighbors do not
+// hide a remote client.
+func sampleFlows(flows []Flow) []Flow {
+	var first, rest []Flow
+	networks := map[Flow]bool{}
+	for _, f := range flows {
+		if !f.To.IsGlobalUnicast() {
+			continue
+		}
+
+		network, _ := f.To.Prefix(f.To.BitLen() * 3 / 4) // the length is valid
+		key := Flow{From: f.From, To: network.Addr(), Server: f.Server}
+		switch {
+		case !networks[key]:
+			networks[key] = true
+			first = append(first, f)
+		case len(rest) < flowSample && !slices.Contains(rest, f):
+			rest = append(rest, f)
+		}
+	}
+
+	sample := append(first, rest...)
+	return sample[:min(len(sample), flowSample)]
+}
+
+// cutOff returns how a write has rerouted flows to next hops of which none responds, or "". The evidence describes the flow
+// with the lowest address.
 func (before hops) cutOff(ctx context.Context, routes Routes) (evidence string) {
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
+
 	var probes sync.WaitGroup
 	var responds atomic.Bool
-	for _, f := range slices.SortedFunc(maps.Keys(before), func(a, b Flow) int { return cmp.Or(b.To.Compare(a.To), b.From.Compare(a.From)) }) {
+	descending := func(a, b Flow) int { return cmp.Or(b.To.Compare(a.To), b.From.Compare(a.From)) }
+	for _, f := range slices.SortedFunc(maps.Keys(before), descending) {
 		hop, leaves := routes.NextHop(f.From, f.To)
-		if !leaves || hop == before[f] || hop.Rejected && !f.Server {
+		rerouted := leaves && hop != before[f]
+		restrictsAccess := hop.Rejected && !f.Server
+		if !rerouted || restrictsAccess {
 			continue
 		}
+
 		evidence = describeReroute(f.To, before[f], hop)
 		probes.Go(func() {
 			if routes.Responds(ctx, hop) {
@@ -80,7 +99,9 @@ func (before hops) cutOff(ctx context.Context, routes Routes) (evidence string) 
 			}
 		})
 	}
-	if probes.Wait(); responds.Load() {
+	probes.Wait()
+
+	if responds.Load() {
 		return ""
 	}
 	return evidence
@@ -93,7 +114,8 @@ func describeReroute(to netip.Addr, before, after vipprobe.Hop) string {
 	case after.Neighbor != to:
 		return fmt.Sprintf("it routes %s, which has traffic, through %s, which does not respond", to, after.Neighbor)
 	case before.Neighbor != to:
-		return fmt.Sprintf("%s has traffic through %s, and the change makes it a neighbor that does not respond (check the prefix lengths)", to, before.Neighbor)
+		return fmt.Sprintf("%s has traffic through %s, and the change makes it a neighbor that does not respond "+
+			"(check the prefix lengths)", to, before.Neighbor)
 	}
 	return fmt.Sprintf("it moves %s, which has traffic, to an interface where it does not respond", to)
 }

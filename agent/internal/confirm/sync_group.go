@@ -19,12 +19,13 @@ const (
 	takeoverMargin = time.Second
 )
 
-// heldInJoinedGroup returns the active instances among one that joins a sync group and the members of that group.
-func heldInJoinedGroup(director Director, before spec.Desired, changes []spec.Change) map[string]spec.VRRPInstance {
-	held := map[string]spec.VRRPInstance{}
+// activeInJoinedGroup returns the active instances among one that joins a sync group and the members of that group.
+func activeInJoinedGroup(director Director, before spec.Desired, changes []spec.Change) map[string]spec.VRRPInstance {
+	active := map[string]spec.VRRPInstance{}
 	for _, c := range changes {
 		is, isInstance := c.Value.(spec.VRRPInstance)
-		if !isInstance || is.SyncGroup == "" || is.SyncGroup == before.VRRPInstances[c.Key].SyncGroup {
+		joinsGroup := isInstance && is.SyncGroup != "" && is.SyncGroup != before.VRRPInstances[c.Key].SyncGroup
+		if !joinsGroup {
 			continue
 		}
 
@@ -33,35 +34,39 @@ func heldInJoinedGroup(director Director, before spec.Desired, changes []spec.Ch
 		if len(members) == 0 {
 			continue // a group of one has no effect
 		}
+
+		// An instance whose path changes too may restart, and the rest of the confirmation covers it.
 		if was, existed := before.VRRPInstances[c.Key]; existed && spec.Equal(instancePath(was), instancePath(is)) {
-			members[c.Key] = is // otherwise it may restart, and the rest of the confirmation covers it
+			members[c.Key] = is
 		}
 
 		for name, v := range members {
 			if director.Instance(name).State == spec.InstanceActive {
-				held[name] = v
+				active[name] = v
 			}
 		}
 	}
-	return held
+	return active
 }
 
 // stoppedGroup returns the evidence that a new member has left the VIPs of its sync group on no router, or "". A trial cannot
 // foresee that the kernel rejects the member's addresses, or that it follows a router which is not in the group.
 func (w *Write) stoppedGroup(ctx context.Context) string {
-	if len(w.held) == 0 {
+	if len(w.activeMembers) == 0 {
 		return ""
 	}
+
 	d := w.writes.director
 	d.AwaitElection(ctx, w.object.Name)
 	d.Settle()
 	goroutine.Sleep(ctx, groupLag)
 
-	for _, name := range slices.Sorted(maps.Keys(w.held)) {
+	for _, name := range slices.Sorted(maps.Keys(w.activeMembers)) {
 		is, lost := w.awaitHolder(ctx, name)
 		if !lost {
 			continue
 		}
+
 		reason := is.Reason
 		if rival := d.Instance(w.object.Name).ActiveRouter; is.State != spec.InstanceFault && rival != "" {
 			reason = fmt.Sprintf("%s is active for %q, but not for the rest of the group. Stop that router first", rival, w.object.Name)
@@ -74,7 +79,9 @@ func (w *Write) stoppedGroup(ctx context.Context) string {
 
 // awaitHolder waits until an instance that was active has an active router again, and reports whether it got none.
 func (w *Write) awaitHolder(ctx context.Context, name string) (is spec.VRRPInstanceState, lost bool) {
-	d, was := w.writes.director, w.held[name]
+	d := w.writes.director
+	was := w.activeMembers[name]
+
 	ctx, cancel := context.WithTimeout(ctx, 2*was.AdvertisementInterval.Std()+takeoverMargin)
 	defer cancel()
 	d.AwaitElection(ctx, name)
@@ -82,9 +89,10 @@ func (w *Write) awaitHolder(ctx context.Context, name string) (is spec.VRRPInsta
 	is = d.Instance(name)
 	switch {
 	case !spec.Equal(d.Desired().VRRPInstances[name], was):
-		return is, false // another write has changed it, and may have restarted it
+		// Another write has changed the instance, and may have restarted it.
+		return is, false
 	case is.State == spec.InstanceFault:
-		return is, is.LocalService.Verdict == "" // a tracker's fault is the business of the trial
+		return is, hasOwnFault(is)
 	}
 	return is, is.State != spec.InstanceActive && is.ActiveRouter == ""
 }
