@@ -22,8 +22,16 @@ type Admitter struct{ *system.System }
 // NewVerifier returns the verifier for System.Verifier. flush returns when all commits are applied.
 func (a *Admitter) NewVerifier(flush func(context.Context)) *trial.Verifier {
 	return &trial.Verifier{
-		Store: flushingStore{a.Store, flush}, Checks: a.Checker, Services: services{a.Balancer, a.Host}, Instances: a.Engine, Links: a.Host.Links,
-		AddressConflict: a.Host.AddressConflict, IsLocal: a.Host.IsLocal, Forwarding: a.forwarding, Dropped: a.dropped, Log: a.Log,
+		Store:           flushingStore{a.Store, flush},
+		Checks:          a.Checker,
+		Services:        services{a.Balancer, a.Host},
+		Instances:       a.Engine,
+		Links:           a.Host.Links,
+		AddressConflict: a.Host.AddressConflict,
+		IsLocal:         a.Host.IsLocal,
+		Forwarding:      a.forwarding,
+		Dropped:         a.dropped,
+		Log:             a.Log,
 		Unforwardable: func(ctx context.Context, d spec.Desired) error {
 			return a.Host.Unforwardable(ctx, d, a.Rules.Translates())
 		},
@@ -45,11 +53,15 @@ func (s services) Connections(ctx context.Context, name string) (map[netip.AddrP
 	if err != nil || s.host.Connections == nil {
 		return counts, err
 	}
-	endpoint, read := netip.AddrPortFrom(status.Identity.Address, uint16(status.Identity.Port)), 0
+
+	endpoint := netip.AddrPortFrom(status.Identity.Address, uint16(status.Identity.Port))
+	read := 0
 	for e := range s.host.Connections() {
-		if read++; read > resetSample {
+		read++
+		if read > resetSample {
 			break
 		}
+
 		if e.State == "CLOSE" && e.Virtual == endpoint && counts[e.Server] > 0 {
 			counts[e.Server]--
 		}
@@ -71,16 +83,40 @@ func (s flushingStore) Update(decide func(spec.Desired) ([]spec.Change, error)) 
 // Admit decides about a write before it is stored: first for the services that it affects, then for BGP.
 func (a *Admitter) Admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
 	a.prepareVIPMove(ctx, w)
+
 	admission, err := a.Verifier.Admit(ctx, w)
-	if err != nil || !w.Verify || w.Kind != spec.KindAnycastAddress && w.Kind != spec.KindBGPPeer {
+	if err != nil || !w.Verify {
 		return admission, err
 	}
-	switch {
-	case w.Kind == spec.KindAnycastAddress && !w.Deletes:
-		return admission.And(a.Store.Desired(), w, func(_, after spec.Desired) (func(), error) { return nil, a.tryAnycast(ctx, w, after) })
-	case w.Kind == spec.KindAnycastAddress, w.DryRun, w.Deletes && w.Cascade:
+
+	switch w.Kind {
+	case spec.KindAnycastAddress:
+		return a.admitAnycast(ctx, w, admission)
+	case spec.KindBGPPeer:
+		return a.admitPeer(ctx, w, admission)
+	}
+	return admission, nil
+}
+
+// admitAnycast adds the trial of an anycast address to its admission. A delete is an explicit request, and has none.
+func (a *Admitter) admitAnycast(ctx context.Context, w trial.Write, admission trial.Admission) (trial.Admission, error) {
+	if w.Deletes {
 		return admission, nil
 	}
+
+	return admission.And(a.Store.Desired(), w, func(_, after spec.Desired) (func(), error) {
+		return nil, a.tryAnycast(ctx, w, after)
+	})
+}
+
+// admitPeer adds the trial of a BGP peer to its admission. A deleted peer may be half of a replacement, unless it only
+// leaves this director.
+func (a *Admitter) admitPeer(ctx context.Context, w trial.Write, admission trial.Admission) (trial.Admission, error) {
+	leavesDirector := w.Deletes && w.Cascade
+	if w.DryRun || leavesDirector {
+		return admission, nil
+	}
+
 	return admission.And(a.Store.Desired(), w, func(_, after spec.Desired) (func(), error) {
 		if w.Deletes {
 			return a.Announcer.ExpectReplacement(w.Key), nil
@@ -94,6 +130,7 @@ func (a *Admitter) tryAnycast(ctx context.Context, w trial.Write, after spec.Des
 	if w.TrackersMayFail {
 		candidate.TrackScripts = nil
 	}
+
 	if w.DryRun {
 		return a.Announcer.TryScripts(ctx, w.Key, candidate.TrackScripts)
 	}
@@ -113,33 +150,54 @@ func (a *Admitter) dropped(d spec.Desired, service string) string {
 	if !filtered {
 		return ""
 	}
+
 	v := d.VirtualServers[service]
 	if v.SourceNAT != nil {
-		director.Tracks, director.Translates = true, true
+		director.Tracks = true
+		director.Translates = true
 	}
-	if drop := a.Firewall.Check(director, flows.Service{Name: service, Spec: v, Servers: d.RealServers[service]}); drop.Total {
+
+	drop := a.Firewall.Check(director, flows.Service{Name: service, Spec: v, Servers: d.RealServers[service]})
+	if drop.Total {
 		return drop.Reason
 	}
 	return ""
 }
 
 // prepareVIPMove delays a write that moves a VIP without the readiness gate, until the directors share their newest connections.
-// The handover lasts until a new instance can have won its election.
+// They keep sharing them until a new instance can have won its election.
 func (a *Admitter) prepareVIPMove(ctx context.Context, w trial.Write) {
 	if w.DryRun || w.Kind != spec.KindVRRPInstance {
 		return
 	}
+
 	before := a.Store.Desired().VRRPInstances[w.Key]
-	leaves := w.Deletes && w.Cascade                         // the other members stay
-	if !w.Deletes && a.Store.Desired().IPVSSettings != nil { // a backup treats a lower priority as a failure, and does not wait
-		after, err := w.Preview(a.Store.Desired())
-		leaves = err == nil && after.VRRPInstances[w.Key].Priority < before.Priority
-	}
-	takes := slices.ContainsFunc(w.SharedVIPs, func(vip netip.Addr) bool { return !slices.Contains(before.VIPs(), vip) && !a.Host.IsLocal(vip) })
-	if leaves && a.Engine.States()[w.Key] == spec.InstanceActive || takes {
-		time.AfterFunc(vipMoveHandover, a.Learner.AwaitHandover(ctx))
+	givesVIPs := a.stepsDown(w, before) && a.Engine.States()[w.Key] == spec.InstanceActive
+	takesVIP := slices.ContainsFunc(w.SharedVIPs, func(vip netip.Addr) bool {
+		return !slices.Contains(before.VIPs(), vip) && !a.Host.IsLocal(vip)
+	})
+
+	if givesVIPs || takesVIP {
+		time.AfterFunc(vipMoveWindow, a.Learner.AwaitHandover(ctx))
 	}
 }
 
-// vipMoveHandover covers an election with adverts that are up to 4 s apart, together with the handover's lease.
-const vipMoveHandover = 15 * time.Second
+// stepsDown reports whether a write of a VRRP instance may make another director take over from this one.
+func (a *Admitter) stepsDown(w trial.Write, before spec.VRRPInstance) bool {
+	// The other members stay if only this director leaves the instance.
+	if w.Deletes {
+		return w.Cascade
+	}
+
+	// Without IPVS settings, there is no connection sync to wait for.
+	if a.Store.Desired().IPVSSettings == nil {
+		return false
+	}
+
+	// A backup director treats a lower priority as a failure, and does not wait.
+	after, err := w.Preview(a.Store.Desired())
+	return err == nil && after.VRRPInstances[w.Key].Priority < before.Priority
+}
+
+// vipMoveWindow covers an election with adverts that are up to 4 s apart, together with the lease of the connection sync.
+const vipMoveWindow = 15 * time.Second

@@ -22,34 +22,53 @@ func cutOffWarnings(running spec.Desired, v spec.VirtualServer, table iter.Seq[c
 	if name == "" || v.Clients == nil || !removesNetwork(before, v.Clients) {
 		return nil
 	}
-	services, clients, read := running.IndexServices(), map[netip.Addr]bool{}, 0
-	for e := range table {
-		if read++; read > cutOffSample {
-			break
-		}
-		owner, found := services.Find(spec.Protocol(strings.ToLower(e.Protocol)), e.Virtual)
-		if !found && v.FirewallMark != 0 && spec.FamilyOf(e.Virtual.Addr()) == v.Family && hasServer(running.RealServers[name], e.Server) {
-			owner = name // the table does not show marks
-		}
-		if owner == name && !e.IsTemplate() && e.State != "CLOSE" && e.State != "SYN_RECV" { // a witness leaves these states
-			clients[e.Client.Addr()] = true
-		}
-	}
+
+	clients := recentClients(running, name, v, table)
 	maps.DeleteFunc(clients, func(client netip.Addr, _ bool) bool { return v.Clients.Allows(client) || !before.Allows(client) })
 	if len(clients) == 0 {
 		return nil
 	}
+
+	sorted := spec.Strings(slices.SortedFunc(maps.Keys(clients), netip.Addr.Compare))
 	return spec.Warnings{{
-		Code: spec.WarningClientsCutOff, Pointer: "/clients/allow", Fix: "add their networks if they still need the service",
-		Message: fmt.Sprintf("the change cuts off clients with open or recent connections (%s)",
-			spec.FirstN(spec.Strings(slices.SortedFunc(maps.Keys(clients), netip.Addr.Compare)), 5)),
+		Code:    spec.WarningClientsCutOff,
+		Pointer: "/clients/allow",
+		Message: fmt.Sprintf("the change cuts off clients with open or recent connections (%s)", spec.FirstN(sorted, 5)),
+		Fix:     "add their networks if they still need the service",
 	}}
+}
+
+// recentClients returns the clients of a running virtual server in a sample of the connection table. v is its new form.
+func recentClients(running spec.Desired, name string, v spec.VirtualServer, table iter.Seq[conntable.Entry]) map[netip.Addr]bool {
+	services := running.IndexServices()
+	clients := map[netip.Addr]bool{}
+	read := 0
+	for e := range table {
+		read++
+		if read > cutOffSample {
+			break
+		}
+
+		// The table does not show firewall marks, so the connections of such a service are recognized by their real server.
+		service, found := services.Find(spec.Protocol(strings.ToLower(e.Protocol)), e.Virtual)
+		mayBeMarked := !found && v.FirewallMark != 0 && spec.FamilyOf(e.Virtual.Addr()) == v.Family
+		if mayBeMarked && hasServer(running.RealServers[name], e.Server) {
+			service = name
+		}
+
+		mayBeWitness := e.State == "CLOSE" || e.State == "SYN_RECV"
+		if service == name && !e.IsTemplate() && !mayBeWitness {
+			clients[e.Client.Addr()] = true
+		}
+	}
+	return clients
 }
 
 // runningName returns the virtual server that has the same address and port, or firewall mark, or "".
 func runningName(running spec.Desired, v spec.VirtualServer) string {
 	for name, is := range running.VirtualServers {
-		if is.Identity() == v.Identity() || v.FirewallMark == 0 && is.Address == v.Address && is.Port == v.Port && is.Protocol == v.Protocol {
+		sameEndpoint := v.FirewallMark == 0 && is.Address == v.Address && is.Port == v.Port && is.Protocol == v.Protocol
+		if sameEndpoint || is.Identity() == v.Identity() {
 			return name
 		}
 	}

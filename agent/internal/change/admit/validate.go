@@ -40,21 +40,29 @@ func (a *Admitter) Check(ctx context.Context, object any) spec.FieldErrors {
 
 // DryRunWarnings reports the fields of an object that this host supports, but probably not well.
 func (a *Admitter) DryRunWarnings(object any) spec.Warnings {
-	if v, ok := object.(spec.VirtualServer); ok && v.Clients != nil && a.Host.Connections != nil {
-		return cutOffWarnings(a.Running(), v, a.Host.Connections())
+	switch v := object.(type) {
+	case spec.VirtualServer:
+		if v.Clients != nil && a.Host.Connections != nil {
+			return cutOffWarnings(a.Running(), v, a.Host.Connections())
+		}
+	case spec.VRRPInstance:
+		return a.instanceWarnings(v)
 	}
-	v, ok := object.(spec.VRRPInstance)
-	if !ok {
-		return nil
-	}
+	return nil
+}
+
+func (a *Admitter) instanceWarnings(v spec.VRRPInstance) spec.Warnings {
 	all := a.Host.IntervalWarnings(v)
 	interfaces, _ := a.Host.Interfaces() // without addresses, nothing is reported
 	if v.Unicasts() {
 		all = append(all, v.RoutedPeerWarnings(interfaces[v.Interface].Addresses)...)
 	}
-	return append(all, v.PrefixWarnings(func(iface string) []netip.Prefix {
-		return slices.DeleteFunc(slices.Clone(interfaces[iface].Addresses), func(p netip.Prefix) bool { return a.Running().SourceOf(p.Addr()) != nil })
-	})...)
+
+	isVIP := func(p netip.Prefix) bool { return a.Running().SourceOf(p.Addr()) != nil }
+	hostAddresses := func(iface string) []netip.Prefix {
+		return slices.DeleteFunc(slices.Clone(interfaces[iface].Addresses), isVIP)
+	}
+	return append(all, v.PrefixWarnings(hostAddresses)...)
 }
 
 func (a *Admitter) checkScript(ctx context.Context, v spec.CheckScript) spec.FieldErrors {
@@ -68,6 +76,7 @@ func (a *Admitter) checkScript(ctx context.Context, v spec.CheckScript) spec.Fie
 	case v.File != "":
 		return a.Host.CheckFile(v.File)
 	}
+
 	errs := a.Host.CheckCommand(sandbox.Command{Line: v.Command, Content: v.Content})
 	for i := range errs {
 		errs[i].Detail += check.SuggestProcess(v.Command)
@@ -89,13 +98,20 @@ func (a *Admitter) checkHooks(notify map[string]spec.Hook) spec.FieldErrors {
 
 // checkPeer reports an interface or a source address that this host does not have.
 func (a *Admitter) checkPeer(v spec.BGPPeer) spec.FieldErrors {
-	if errs := v.LacksInterface(); errs != nil || !v.SourceAddress.IsValid() && v.Interface == "" || !a.Host.Forwards {
+	if errs := v.LacksInterface(); errs != nil {
 		return errs
 	}
+
+	dependsOnHost := v.SourceAddress.IsValid() || v.Interface != ""
+	if !dependsOnHost || !a.Host.Forwards {
+		return nil
+	}
+
 	interfaces, err := a.Host.Interfaces()
 	if err != nil {
 		return spec.FieldErrors{{Detail: "cannot read this director's interfaces: " + err.Error()}}
 	}
+
 	if _, exists := interfaces[v.Interface]; v.Interface != "" && !exists {
 		return spec.FieldErrors{{Pointer: "/interface", Detail: fmt.Sprintf("this director has no interface %q: use one of %s",
 			v.Interface, strings.Join(slices.Sorted(maps.Keys(interfaces)), ", "))}}
@@ -103,6 +119,7 @@ func (a *Admitter) checkPeer(v spec.BGPPeer) spec.FieldErrors {
 	if !v.SourceAddress.IsValid() {
 		return nil
 	}
+
 	var own []netip.Addr
 	for _, i := range interfaces {
 		for _, p := range i.Addresses {
@@ -112,5 +129,7 @@ func (a *Admitter) checkPeer(v spec.BGPPeer) spec.FieldErrors {
 			own = append(own, p.Addr())
 		}
 	}
-	return spec.FieldErrors{{Pointer: "/source_address", Detail: fmt.Sprintf("%s is not an address of this director, which has %v", v.SourceAddress, own)}}
+
+	detail := fmt.Sprintf("%s is not an address of this director, which has %v", v.SourceAddress, own)
+	return spec.FieldErrors{{Pointer: "/source_address", Detail: detail}}
 }

@@ -24,6 +24,9 @@ import (
 const requestLead = 100 * time.Millisecond
 
 // Applier is the only writer of the running state.
+//
+// Each commit adds to the backlog, and each pass takes from it. Passes run one at a time, and publish their state before the
+// components get it. A commit never waits for a pass.
 type Applier struct {
 	sys  *system.System
 	wake chan struct{}
@@ -39,6 +42,7 @@ type Applier struct {
 	following ipvssettings.Followers
 	draining  drainChecks
 
+	// mu guards the next two fields. A pass locks it after passing, and only to take its work.
 	mu       sync.Mutex
 	backlog  backlog
 	withheld []string
@@ -121,15 +125,20 @@ func (a *Applier) Await(ctx context.Context, kind spec.Kind, key string) error {
 	if kind == spec.KindRealServer || kind == spec.KindRealServerGroup {
 		kind, key = spec.KindVirtualServer, serviceOf(key)
 	}
+
 	own := dirtyObject(kind, key)
 	if former := a.sys.Store.Desired().Ownerships.Get(kind, key).Formerly; former != "" {
 		own.add(dirtyObject(kind, former))
 	}
-	err := a.apply(ctx, own, kind == spec.KindVirtualServer || kind == "")
+
+	needsIPVS := kind == spec.KindVirtualServer || kind == ""
+	err := a.apply(ctx, own, needsIPVS)
+
 	switch kind {
 	case spec.KindIPVSSettings:
 		err = errors.Join(err, a.sys.Settings.Sync(ctx))
-	case spec.KindAnycastAddress, spec.KindBGPPeer: // the sysctls precede the announcements
+	case spec.KindAnycastAddress, spec.KindBGPPeer:
+		// The sysctls precede the announcements.
 		err = errors.Join(err, a.sys.Settings.Resync(ctx))
 		a.sys.Announcer.Sync()
 	}
@@ -154,15 +163,20 @@ func (a *Applier) apply(ctx context.Context, own dirty, needsIPVS bool) error {
 	if slices.ContainsFunc(done.services.list(), running.Tracked) {
 		a.sys.Engine.Trigger()
 	}
+
 	deletedWithItsLastDrain := slices.ContainsFunc(repair, func(name string) bool {
 		_, runs := running.VirtualServers[name]
 		_, stays := stored.VirtualServers[name]
 		return runs && !stays
 	})
-	if done.stageEnded && !done.all { // the service has moved, so its previous VIP can go
+
+	switch {
+	case done.stageEnded && !done.all:
+		// The service has moved, so a full pass can now remove its previous VIP.
 		own.all = true
-	} else if !deletedWithItsLastDrain {
-		return err
+		return a.apply(ctx, own, needsIPVS)
+	case deletedWithItsLastDrain:
+		return a.apply(ctx, own, needsIPVS)
 	}
-	return a.apply(ctx, own, needsIPVS)
+	return err
 }

@@ -31,9 +31,15 @@ func (n *names) add(other names) {
 func dirtyOf(changes []spec.Change) (d dirty) {
 	for _, c := range changes {
 		d.add(dirtyObject(c.Kind, c.Key))
-		d.stageEnded = d.stageEnded || c.Kind == spec.KindStage && c.Value == nil
+		if c.Kind == spec.KindStage && c.Value == nil {
+			d.stageEnded = true
+		}
 	}
-	d.all = d.all || len(d.services) > 0 && len(d.instances) > 0 // a rename, whose references must change together
+
+	// A rename changes both kinds in one commit, and its references must change together.
+	if len(d.services) > 0 && len(d.instances) > 0 {
+		d.all = true
+	}
 	return d
 }
 
@@ -57,7 +63,8 @@ func serviceOf(key string) string {
 func (d dirty) isEmpty() bool { return !d.all && len(d.services)+len(d.instances) == 0 }
 
 func (d *dirty) add(other dirty) {
-	d.all, d.stageEnded = d.all || other.all, d.stageEnded || other.stageEnded
+	d.all = d.all || other.all
+	d.stageEnded = d.stageEnded || other.stageEnded
 	d.services.add(other.services)
 	d.instances.add(other.instances)
 }
@@ -67,12 +74,16 @@ func (d *dirty) add(other dirty) {
 func (d *dirty) take(own dirty) (taken dirty) {
 	switch {
 	case d.all || own.all || own.isEmpty():
-		taken, *d = *d, dirty{}
+		taken = *d
+		*d = dirty{}
 	case len(own.services) > 0:
-		taken, *d = dirty{services: d.services, stageEnded: d.stageEnded}, dirty{instances: d.instances}
+		taken = dirty{services: d.services, stageEnded: d.stageEnded}
+		*d = dirty{instances: d.instances}
 	default:
-		taken.instances, d.instances = d.instances, nil
+		taken.instances = d.instances
+		d.instances = nil
 	}
+
 	taken.add(own)
 	return taken
 }

@@ -15,14 +15,16 @@ type drainChecks spec.Servers[*spec.HealthCheck]
 func (c drainChecks) update(before, after spec.Desired) {
 	previous := maps.Clone(c)
 	clear(c)
+
 	for name := range after.Drains {
-		known, checks := previous[name], map[netip.AddrPort]*spec.HealthCheck{}
 		was, is := before.VirtualServers[name], after.VirtualServers[name]
 		if is.Persistence == nil && is.Protocol != spec.UDP {
 			continue
 		}
+
+		checks := map[netip.AddrPort]*spec.HealthCheck{}
 		for _, key := range after.Removing(name) {
-			check := known[key.Address]
+			check := previous[name][key.Address]
 			if server, ran := before.RealServers.Get(key); ran {
 				check = was.Resolve(server).HealthCheck
 			}
@@ -41,17 +43,20 @@ func (c drainChecks) addTo(d spec.Desired) spec.Desired {
 	if len(c) == 0 {
 		return d
 	}
+
 	all := spec.Servers[spec.RealServer]{}
 	maps.Copy(all, d.RealServers)
 	for name, checks := range c {
 		all[name] = maps.Clone(all[name])
 		for address, check := range checks {
 			server := *d.Drains[name][address].Server
-			if server.HealthCheck = check; check.Script == nil || hasScript(d, check.Script.Name) {
+			server.HealthCheck = check
+			if check.Script == nil || hasScript(d, check.Script.Name) {
 				all.Put(spec.ServerKey{VirtualServer: name, Address: address}, server)
 			}
 		}
 	}
+
 	d.RealServers = all
 	return d
 }

@@ -34,6 +34,7 @@ func (a *Applier) pass(ctx context.Context, own dirty) (done passed, err error) 
 		_, _ = a.give(s, withheld) // the last step repeats the request's own objects, and reports their errors
 		a.settle(ctx, s)
 	}
+
 	done, err = a.give(last, withheld)
 	for _, s := range sealed {
 		done.add(dirty{services: s.services, stageEnded: s.stageEnded})
@@ -63,11 +64,13 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 	a.draining.update(a.Running(), d)
 	a.publish(d)
 	defer a.sys.Witness.Trigger()
+
 	if done.all {
 		defer a.sys.Settings.Trigger() // anycast addresses need sysctls
 		err = a.setServices(d)
 		return done, errors.Join(err, a.setInstances(d))
 	}
+
 	if len(done.services) > 0 {
 		err = a.setServices(d, done.services.list()...)
 	}
@@ -96,6 +99,7 @@ func without(d spec.Desired, servers []string) spec.Desired {
 // setServices passes on some virtual servers or, without names, everything but the VRRP instances and IPVS settings.
 func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 	s := a.sys
+
 	// The rules and source NAT's sysctl come first: without its marks, a service's clients would reach the director's own sockets.
 	translated := s.Rules.Translates()
 	err := s.Rules.Set(d, changed...)
@@ -104,15 +108,19 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 		defer cancel()
 		s.Settings.SyncFollowers(ctx)
 	}
+
 	a.setSources(d, changed...)
 	s.Gate.NoteServices(d, len(changed) > 0)
-	if len(changed) == 0 { // before any component checks whether the connections are learned
+
+	// The learner gets its settings before any component checks whether the connections are learned.
+	if len(changed) == 0 {
 		var sync *spec.ConnectionSync
 		if d.IPVSSettings != nil && s.Host.Forwards {
 			sync = d.IPVSSettings.ConnectionSync
 		}
 		s.Learner.Set(sync)
 	}
+
 	s.Checker.Set(a.draining.addTo(d), changed...)
 	s.Balancer.SetDesired(d, changed...)
 	s.Announcer.Set(d)
@@ -149,16 +157,27 @@ func (a *Applier) setSources(d spec.Desired, changed ...string) {
 		a.sources.Store(nil)
 		return
 	}
+
 	a.sources.Store(&natSources{d.VirtualServers, sync.OnceValue(func() connsync.Sources { return connsync.SourcesOf(d) })})
+
 	if len(changed) == 0 {
 		changed = d.SourceNATServices()
 	}
-	if before == nil || slices.ContainsFunc(changed, func(name string) bool {
-		was, is := before.services[name], d.VirtualServers[name]
-		return is.SourceNAT != nil && (was.SourceAddress() != is.SourceAddress() || was.Endpoint() != is.Endpoint() || !slices.Equal(was.Ports(), is.Ports()))
-	}) {
+	gainsSource := func(name string) bool { return hasNewSource(before.services[name], d.VirtualServers[name]) }
+	if before == nil || slices.ContainsFunc(changed, gainsSource) {
 		a.sys.Learner.Refetch()
 	}
+}
+
+// hasNewSource reports whether a virtual server applies source NAT with another address, or to other connections, than before.
+func hasNewSource(was, is spec.VirtualServer) bool {
+	if is.SourceNAT == nil {
+		return false
+	}
+
+	return was.SourceAddress() != is.SourceAddress() ||
+		was.Endpoint() != is.Endpoint() ||
+		!slices.Equal(was.Ports(), is.Ports())
 }
 
 // Sources returns the running source NAT addresses, or nil.

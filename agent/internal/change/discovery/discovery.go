@@ -38,14 +38,19 @@ type Discoverer struct {
 	successes successes
 	wake      chan struct{}
 
+	// mu guards watchers, which is keyed by virtual server. Only Run changes it.
 	mu       sync.Mutex
 	watchers map[string]*watcher
 }
 
 // New returns a Discoverer.
 func New(c Config) *Discoverer {
-	return &Discoverer{Config: c, successes: successes{ledger: c.Ledger, desired: c.Store.Desired},
-		wake: make(chan struct{}, 1), watchers: map[string]*watcher{}}
+	return &Discoverer{
+		Config:    c,
+		successes: successes{ledger: c.Ledger, desired: c.Store.Desired},
+		wake:      make(chan struct{}, 1),
+		watchers:  map[string]*watcher{},
+	}
 }
 
 // Committed notes a store commit. It does not block.
@@ -59,6 +64,7 @@ func (d *Discoverer) Committed(changes []spec.Change) {
 func (d *Discoverer) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
+
 	for {
 		d.reconcile(ctx, &running)
 		select {
@@ -69,21 +75,25 @@ func (d *Discoverer) Run(ctx context.Context) error {
 	}
 }
 
+// reconcile stops the watchers whose rule has changed or is gone, and starts the missing ones.
 func (d *Discoverer) reconcile(ctx context.Context, running *sync.WaitGroup) {
 	groups := d.Store.Desired().Groups
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	for name, w := range d.watchers {
 		if rule := groups[name].Discovery; rule != w.pool.rule && !spec.Equal(rule, w.pool.rule) {
 			w.stop()
 			delete(d.watchers, name)
 		}
 	}
+
 	for name, group := range groups {
 		if group.Discovery != nil && d.watchers[name] == nil {
 			ctx, stop := context.WithCancel(ctx)
 			w := d.newWatcher(name, group.Discovery)
-			w.stop, d.watchers[name] = stop, w
+			w.stop = stop
+			d.watchers[name] = w
 			running.Go(func() { w.run(ctx) })
 		}
 	}
@@ -99,6 +109,7 @@ func (d *Discoverer) newWatcher(service string, rule *spec.Discovery) *watcher {
 func (d *Discoverer) Status(service string) (*spec.DiscoveryState, spec.Warnings) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	w := d.watchers[service]
 	if w == nil {
 		return nil, nil

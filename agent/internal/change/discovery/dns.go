@@ -23,21 +23,27 @@ var errTruncated = errors.New("the response exceeds the 64 KiB of a DNS message"
 func (s Sources) lookupDNS(ctx context.Context, rule *spec.Discovery) (l listing) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
+
 	r := &resolver{dial: s.Dial, servers: rule.DNS.Resolvers}
 	defer r.close()
 	if len(r.servers) == 0 {
-		if r.servers, l.err = s.Resolvers(); l.err != nil {
+		r.servers, l.err = s.Resolvers()
+		if l.err != nil {
 			return l
 		}
 	}
+
 	recordType := dns.StringToType[rule.DNS.Type]
 	response, err := r.query(ctx, rule.DNS.Name, recordType)
 	if err != nil {
 		return listing{err: err}
 	}
-	if l.servers = make(servers, len(response.Answer)); response.Truncated {
+
+	l.servers = make(servers, len(response.Answer))
+	if response.Truncated {
 		l.err = errTruncated
 	}
+
 	if recordType == dns.TypeSRV {
 		l.addTargets(ctx, r, rule, response)
 		return l
@@ -72,21 +78,29 @@ func (l *listing) addTargets(ctx context.Context, r *resolver, rule *spec.Discov
 		name := dns.CanonicalName(record.Header().Name)
 		additional[name] = append(additional[name], record)
 	}
-	records, heaviest := sortedSRV(response.Answer), map[uint16]int{}
+
+	records := sortedSRV(response.Answer)
+	heaviest := map[uint16]int{} // by priority
 	for _, record := range records {
 		target := dns.CanonicalName(record.Target)
 		addresses, err := r.addressesOf(ctx, rule, target, additional[target])
-		if target = strings.TrimSuffix(target, "."); err != nil {
+		target = strings.TrimSuffix(target, ".")
+		if err != nil {
 			l.err = cmp.Or(l.err, fmt.Errorf("target %s: %w", target, err))
 		} else if len(addresses) == 0 {
 			l.rejected = append(l.rejected, target+": it has no address of the family of discovery.networks")
 		}
 
 		server := newServer(rule.Weight)
-		server.Description, server.Backup = target[:min(len(target), spec.MaxDescription)], record.Priority > records[0].Priority
-		if heaviest[record.Priority] = max(heaviest[record.Priority], int(record.Weight)); heaviest[record.Priority] > 0 {
+		server.Description = target[:min(len(target), spec.MaxDescription)]
+		server.Backup = record.Priority > records[0].Priority
+
+		// The heaviest record of each priority comes first, and gets the weight of the rule.
+		heaviest[record.Priority] = max(heaviest[record.Priority], int(record.Weight))
+		if heaviest[record.Priority] > 0 {
 			server.Weight = scale(int(record.Weight), heaviest[record.Priority], rule.Weight)
 		}
+
 		for _, address := range addresses {
 			if at := netip.AddrPortFrom(address, record.Port); l.servers[at].Weight == 0 {
 				l.servers[at] = server
@@ -101,10 +115,12 @@ func (l *listing) addTargets(ctx context.Context, r *resolver, rule *spec.Discov
 // sortedSRV returns the SRV records by priority, the heaviest first, so that the order of a response has no effect.
 func sortedSRV(answer []dns.RR) (records []*dns.SRV) {
 	for _, record := range answer {
-		if srv, ok := record.(*dns.SRV); ok && srv.Target != "." { // RFC 2782: the service is not available
+		// The target "." means that the service is not available (RFC 2782).
+		if srv, ok := record.(*dns.SRV); ok && srv.Target != "." {
 			records = append(records, srv)
 		}
 	}
+
 	slices.SortFunc(records, func(a, b *dns.SRV) int {
 		return cmp.Or(cmp.Compare(a.Priority, b.Priority), cmp.Compare(b.Weight, a.Weight), cmp.Compare(a.Target, b.Target))
 	})
@@ -120,6 +136,7 @@ func (r *resolver) addressesOf(ctx context.Context, rule *spec.Discovery, target
 		if !rule.HasFamily(family) {
 			continue
 		}
+
 		addresses := addressesIn(additional, recordType)
 		if len(addresses) == 0 {
 			switch response, err := r.query(ctx, target, recordType); {

@@ -37,6 +37,7 @@ func (t *target) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if err := json.UnmarshalDecode(dec, &text); err != nil {
 		return err
 	}
+
 	address, err := netip.ParseAddrPort(text)
 	if err != nil || address.Addr().Zone() != "" {
 		return invalidTargetError(text)
@@ -53,13 +54,17 @@ func (s Sources) readFile(rule *spec.Discovery) (servers, error) {
 	if len(data) > spec.MaxDiscoveryFile {
 		return nil, fmt.Errorf("the file exceeds the limit of %d MiB", spec.MaxDiscoveryFile>>20)
 	}
-	if data, err = textfile.Decode(data); err != nil {
+
+	data, err = textfile.Decode(data)
+	if err != nil {
 		return nil, fmt.Errorf("%w: %s", err, fileFormat)
 	}
+
 	var groups []targetGroup
 	if err := json.Unmarshal(data, &groups, json.RejectUnknownMembers(true)); err != nil {
 		return nil, withLine(data, err)
 	}
+
 	found := servers{}
 	for _, group := range groups {
 		for _, t := range group.Targets {
@@ -71,16 +76,22 @@ func (s Sources) readFile(rule *spec.Discovery) (servers, error) {
 
 // withLine explains a decoding error. It quotes nothing but a target, since the file may be one with other contents.
 func withLine(data []byte, err error) error {
-	offset, problem := int64(0), "invalid JSON: "+fileFormat
+	var offset int64
+	problem := "invalid JSON: " + fileFormat
 	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		offset = syntax.ByteOffset
 	} else if semantic, ok := errors.AsType[*json.SemanticError](err); ok {
-		offset, problem = semantic.ByteOffset, "unexpected key or value: "+fileFormat
+		offset = semantic.ByteOffset
+		problem = "unexpected key or value: " + fileFormat
 	}
+
 	if invalid, ok := errors.AsType[invalidTargetError](err); ok {
 		problem = invalid.Error()
 	} else if errors.Is(err, io.ErrUnexpectedEOF) {
-		offset, problem = int64(len(bytes.TrimRight(data, " \t\n"))), "the file is incomplete: write a temporary file, and rename it"
+		offset = int64(len(bytes.TrimRight(data, " \t\n")))
+		problem = "the file is incomplete: write a temporary file, and rename it"
 	}
-	return fmt.Errorf("line %d: %s", 1+bytes.Count(data[:min(offset, int64(len(data)))], []byte("\n")), problem)
+
+	beforeError := data[:min(offset, int64(len(data)))]
+	return fmt.Errorf("line %d: %s", 1+bytes.Count(beforeError, []byte("\n")), problem)
 }

@@ -12,7 +12,10 @@ import (
 // settleTime is how long directors may disagree about a server, in addition to one interval. It covers their resolvers' caches.
 const settleTime = 2 * time.Minute
 
-// pool decides which servers a virtual server has after each lookup. It does no I/O.
+// pool decides which servers a virtual server has after each lookup. It does no I/O, and only its watcher changes it.
+//
+// A server joins when it is first listed. It becomes due for removal once complete listings have omitted it for remove_after,
+// and leaves when the listed servers can serve without it. Listing it again resets its count.
 type pool struct {
 	service string
 	rule    *spec.Discovery
@@ -23,7 +26,7 @@ type pool struct {
 }
 
 func newPool(service string, rule *spec.Discovery) *pool {
-	return &pool{service, rule, map[netip.AddrPort]int{}, map[netip.AddrPort]time.Time{}}
+	return &pool{service: service, rule: rule, misses: map[netip.AddrPort]int{}, changed: map[netip.AddrPort]time.Time{}}
 }
 
 // count records which stored servers a listing omits.
@@ -33,6 +36,7 @@ func (p *pool) count(stored servers, l listing) {
 		_, listed := l.servers[address]
 		return listed || !exists
 	})
+
 	for address := range stored {
 		if _, listed := l.servers[address]; !listed && l.err == nil {
 			p.misses[address]++
@@ -42,36 +46,60 @@ func (p *pool) count(stored servers, l listing) {
 
 // next returns the servers to store, and how many of them are only kept because the listed ones cannot serve. Adding a server
 // is always safe, since it has to pass its health check. Anything else needs a complete listing that can serve.
-func (p *pool) next(d spec.Desired, l listing, healthy func(netip.AddrPort) bool) (next servers, held int) {
-	stored, trusted := d.RealServers[p.service], l.err == nil && p.canServe(d, l, healthy)
+func (p *pool) next(d spec.Desired, l listing, healthy func(netip.AddrPort) bool) (next servers, overdue int) {
+	stored := d.RealServers[p.service]
+	complete := l.err == nil
+	trusted := complete && p.canServe(d, l, healthy)
+	oversized := len(stored) > spec.MaxDiscovered
+
 	next = maps.Clone(l.servers)
 	for address, server := range stored {
 		_, listed := l.servers[address]
-		_, inMaintenance := d.Drains[p.service][address] // it must still be drained when it returns
-		due := l.err == nil && !inMaintenance && time.Duration(p.misses[address]-1)*p.rule.Interval.Std() >= p.rule.RemoveAfter.Std()
+		due := complete && p.isDue(d, address)
+
 		switch {
-		case trusted && (listed || due):
-		case due && len(stored) > spec.MaxDiscovered && !healthy(address): // bounds a pool whose new servers never pass
+		case trusted && listed:
+		// The server gets its listed weight and priority.
+		case trusted && due:
+		// The server leaves.
+		case due && oversized && !healthy(address):
+		// The server leaves too, which bounds a pool whose new servers never pass.
+		case due:
+			next[address] = server
+			overdue++
 		default:
-			if next[address] = server; due {
-				held++
-			}
+			next[address] = server
 		}
 	}
-	return next, held
+	return next, overdue
+}
+
+// isDue reports whether a stored server has been omitted for long enough to be removed.
+func (p *pool) isDue(d spec.Desired, address netip.AddrPort) bool {
+	// A server in maintenance stays, because it must still be drained when it returns.
+	if _, inMaintenance := d.Drains[p.service][address]; inMaintenance {
+		return false
+	}
+
+	omittedFor := time.Duration(p.misses[address]-1) * p.rule.Interval.Std()
+	return omittedFor >= p.rule.RemoveAfter.Std()
 }
 
 // canServe reports whether the listed servers have the quorum without the others.
 func (p *pool) canServe(d spec.Desired, l listing, healthy func(netip.AddrPort) bool) bool {
-	if _, staged := d.Stages[p.service]; staged { // health describes the previous form
+	// During a stage, the health of the servers describes the previous form.
+	if _, staged := d.Stages[p.service]; staged {
 		return false
 	}
-	weight, quorum := 0, d.VirtualServers[p.service].Quorum
+
+	weight := 0
 	for address, server := range l.servers {
 		if _, drained := d.Drains[p.service][address]; !drained && healthy(address) {
 			weight += server.Weight
 		}
 	}
+
+	quorum := d.VirtualServers[p.service].Quorum
 	return weight >= max(1, quorum.Weight+quorum.Hysteresis)
 }
 
@@ -97,6 +125,7 @@ func (p *pool) settling(now time.Time) (all []string) {
 	for _, address := range slices.AppendSeq(slices.Collect(maps.Keys(p.changed)), maps.Keys(p.misses)) {
 		all = append(all, address.String())
 	}
+
 	slices.Sort(all)
 	return slices.Compact(all)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,14 +48,18 @@ type resolver struct {
 
 // query returns the first successful response of the servers.
 func (r *resolver) query(ctx context.Context, name string, recordType uint16) (*dns.Msg, error) {
-	request, failures := new(dns.Msg).SetQuestion(dns.Fqdn(name), recordType), []string{}
+	request := new(dns.Msg).SetQuestion(dns.Fqdn(name), recordType)
+
+	var failures []string
 	for range r.servers {
 		reused := r.conn != nil
 		response, err := r.exchange(ctx, request)
-		if err != nil && reused { // servers limit the queries per connection
+		if err != nil && reused {
+			// DNS servers limit the queries per connection, so a new one may succeed.
 			r.close()
 			response, err = r.exchange(ctx, request)
 		}
+
 		switch {
 		case err != nil:
 		case response.Rcode == dns.RcodeNameError:
@@ -64,9 +69,10 @@ func (r *resolver) query(ctx context.Context, name string, recordType uint16) (*
 		default:
 			return response, nil
 		}
+
 		failures = append(failures, fmt.Sprintf("resolver %s over TCP: %v", r.servers[0], withoutAddresses(err)))
 		r.close()
-		r.servers = append(r.servers[1:len(r.servers):len(r.servers)], r.servers[0])
+		r.servers = slices.Concat(r.servers[1:], r.servers[:1])
 	}
 	return nil, errors.New(strings.Join(failures, "; "))
 }
@@ -74,6 +80,7 @@ func (r *resolver) query(ctx context.Context, name string, recordType uint16) (*
 func (r *resolver) exchange(ctx context.Context, request *dns.Msg) (*dns.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+
 	if r.conn == nil {
 		conn, err := r.dial(ctx, spec.ResolverAddress(r.servers[0]))
 		if err != nil {
@@ -81,8 +88,11 @@ func (r *resolver) exchange(ctx context.Context, request *dns.Msg) (*dns.Msg, er
 		}
 		r.conn = &dns.Conn{Conn: conn}
 	}
+
 	conn := r.conn
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })
+	defer stop()
+
 	response, _, err := (&dns.Client{Timeout: queryTimeout}).ExchangeWithConnContext(ctx, request, conn)
 	return response, err
 }

@@ -50,6 +50,7 @@ func (s Sources) lookup(ctx context.Context, rule *spec.Discovery) (l listing) {
 	} else {
 		l.servers, l.err = s.readFile(rule)
 	}
+
 	if len(l.servers) > spec.MaxDiscovered {
 		return listing{err: errTooMany}
 	}
@@ -67,6 +68,7 @@ func (l listing) admitted(d spec.Desired, service string, rule *spec.Discovery) 
 		}
 	}
 	slices.Sort(result.rejected)
+
 	switch {
 	case len(result.servers) > 0:
 	case len(result.rejected) > 0:
@@ -82,6 +84,8 @@ func (l listing) rejections(rule *spec.Discovery) spec.Warnings {
 	if len(l.rejected) == 0 || len(l.servers) == 0 {
 		return nil
 	}
-	return spec.Warnings{{Code: spec.WarningDiscoveryRejected, Message: fmt.Sprintf("%d of %d servers from %s are rejected, such as %s",
-		len(l.rejected), len(l.rejected)+len(l.servers), rule.Source(), l.rejected[0])}}
+
+	message := fmt.Sprintf("%d of %d servers from %s are rejected, such as %s",
+		len(l.rejected), len(l.rejected)+len(l.servers), rule.Source(), l.rejected[0])
+	return spec.Warnings{{Code: spec.WarningDiscoveryRejected, Message: message}}
 }

@@ -29,7 +29,8 @@ type Ledger interface {
 type successes struct {
 	ledger  Ledger
 	desired func() spec.Desired
-	mu      longlock.Mutex
+	// mu keeps the watchers from overwriting each other's entries.
+	mu longlock.Mutex
 }
 
 // last returns the recorded time, or the zero time.
@@ -45,11 +46,15 @@ func (s *successes) last(service string, rule *spec.Discovery) time.Time {
 
 // record stores a time if the recorded one is old, or if it has to be exact because lookups have begun to fail.
 func (s *successes) record(service string, rule *spec.Discovery, at time.Time, exact bool) {
-	if lag := at.Sub(s.last(service, rule)).Abs(); lag == 0 || lag < recordInterval && !exact {
+	lag := at.Sub(s.last(service, rule)).Abs()
+	closeEnough := lag < recordInterval && !exact
+	if lag == 0 || closeEnough {
 		return
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	all, _ := s.ledger.Entries()
 	groups := s.desired().Groups
 	all = slices.DeleteFunc(all, func(e Success) bool { return e.VirtualServer == service || groups[e.VirtualServer].Discovery == nil })

@@ -29,23 +29,43 @@ func (s Sources) NewWrite(ctx context.Context, service string, rule *spec.Discov
 // Changes returns what the write stores. With verify, it returns a *spec.Regression if the rule finds nothing to replace the
 // present servers with.
 func (w Write) Changes(d spec.Desired, verify bool) ([]spec.Change, error) {
-	found, previous := w.found.admitted(d, w.service, w.rule), d.Groups[w.service].Discovery
-	next, sameSource := found.servers, w.rule.SameSource(previous)
+	found := w.found.admitted(d, w.service, w.rule)
+	previous := d.Groups[w.service].Discovery
+	sameSource := w.rule.SameSource(previous)
+
 	// An edit of other settings must not act on a lookup that happens to be partial, nor fail during a DNS outage.
+	next := found.servers
 	if sameSource || found.err != nil {
 		next = w.present(d, previous)
 		maps.Copy(next, found.servers)
 	}
-	// A new pool may be empty, and its resolver may not be up yet.
-	mistaken := len(d.RealServers[w.service])+len(d.Stages[w.service].Servers) > 0 || errors.Is(found.err, errAllRejected)
-	if verify && mistaken && found.err != nil && (!sameSource || len(next) == 0) {
-		regression := &spec.Regression{Reason: fmt.Sprintf("virtual server %q cannot get its real servers from %s: %v", w.service, w.rule.Source(), found.err)}
-		if errors.Is(found.err, errEmpty) || errors.Is(found.err, errNoSuchName) {
-			regression.RetryFor = recordWait
-		}
-		return nil, regression
+	toleratesOutage := sameSource && len(next) > 0
+
+	if verify && !toleratesOutage && w.showsMistake(d, found.err) {
+		return nil, w.regression(found.err)
 	}
 	return put(d, w.service, w.rule, next), nil
+}
+
+// showsMistake reports whether the result of the lookup counts against the rule.
+func (w Write) showsMistake(d spec.Desired, lookupErr error) bool {
+	if lookupErr == nil {
+		return false
+	}
+
+	// A new pool may be empty, and its resolver may not be up yet.
+	hasServers := len(d.RealServers[w.service]) > 0 || len(d.Stages[w.service].Servers) > 0
+	return hasServers || errors.Is(lookupErr, errAllRejected)
+}
+
+func (w Write) regression(lookupErr error) *spec.Regression {
+	regression := &spec.Regression{
+		Reason: fmt.Sprintf("virtual server %q cannot get its real servers from %s: %v", w.service, w.rule.Source(), lookupErr),
+	}
+	if errors.Is(lookupErr, errEmpty) || errors.Is(lookupErr, errNoSuchName) {
+		regression.RetryFor = recordWait
+	}
+	return regression
 }
 
 // present returns the stored servers that the rule admits, with its weight.
