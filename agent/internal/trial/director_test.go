@@ -144,7 +144,7 @@ func (d *director) InstanceStatus(name string) (status spec.VRRPInstanceStatus, 
 	if _, running = d.Desired().VRRPInstances[name]; running {
 		status.State = cmp.Or(map[string]spec.InstanceState{"backup": spec.InstanceBackup, "fault": spec.InstanceFault}[name], spec.InstanceActive)
 	}
-	if name == "follower" {
+	if name == "hearsActive" {
 		status.State, status.ActiveRouter = spec.InstanceBackup, "192.0.2.12"
 	}
 	return status, running
@@ -270,11 +270,11 @@ func group(changes ...spec.Change) spec.Change {
 }
 
 // plan announces a compound edit.
-func plan(edit ...string) step { return planBy("ci", "here", edit...) }
+func plan(edit ...editOption) step { return planBy("ci", "here", edit...) }
 
-func planBy(caller, workspace string, edit ...string) step {
+func planBy(caller, workspace string, edit ...editOption) step {
 	return func(t *testing.T, d *director) {
-		e := st.Decode[spec.PlannedEdit](append([]string{`"compound":true`}, edit...)...)
+		e := newEdit(edit...)
 		if e.Updates != "" {
 			e.Updates = new(d.state.VirtualServers["web"]).EditTag()
 		}
@@ -313,20 +313,16 @@ func unverified(w *Write) { w.Verify = false }
 func dryRun(w *Write)     { w.DryRun = true }
 func undo(w *Write)       { w.By.Undo = true }
 
-// Options of virtual servers, real servers and plans.
+// Options of virtual servers and real servers.
 const (
-	typo        = `"health_check":{"http":{"path":"/typo"}}`
-	newCheck    = `"health_check":{"http":{"path":"/new"}}`
-	quorum2     = `"quorum":{"weight":2}`
-	sorry       = `"sorry_server":{"address":"10.0.0.50","port":80}`
-	fenced      = `"on_failure":"remove","drain_timeout":"0s"`
-	nat         = `"forwarding_method":"nat"`
-	tunnel      = `"forwarding_method":"tunnel"`
-	backup      = `"backup":true`
-	newVIP      = `"address":"192.0.2.101"`
-	needsVIP    = `"health_check":{"http":{},"require_vip":true}`
-	updates     = `"updates":"yes"`
-	removeOld   = `"removes":["@1","@2"]`
-	adds3       = `"weights":{"@3":1}`
-	addsUnknown = `"adds_unknown":true`
+	typo     = `"health_check":{"http":{"path":"/typo"}}`
+	newCheck = `"health_check":{"http":{"path":"/new"}}`
+	quorum2  = `"quorum":{"weight":2}`
+	sorry    = `"sorry_server":{"address":"10.0.0.50","port":80}`
+	fenced   = `"on_failure":"remove","drain_timeout":"0s"`
+	nat      = `"forwarding_method":"nat"`
+	tunnel   = `"forwarding_method":"tunnel"`
+	backup   = `"backup":true`
+	newVIP   = `"address":"192.0.2.101"`
+	needsVIP = `"health_check":{"http":{},"require_vip":true}`
 )

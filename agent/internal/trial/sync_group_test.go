@@ -20,22 +20,50 @@ func TestNewMemberTakesNoHeldVIPDown(t *testing.T) {
 	lan := st.Instance("lan", 102, inGateway)
 	added := func(options ...string) spec.Change { return st.Instance("new", 101, append(options, inGateway)...) }
 	scenarios{
-		"ready":                 {with(lan), write(added(), ok)},
-		"link down":             {with(lan), write(added(onDown), rejected, dryRun), write(added(onDown), rejected, trackersMayFail), write(added(onDown), ok, unverified)},
-		"no address":            {with(lan), write(added(ipv6), rejected), write(added(ipv6, untracked), rejected)},
-		"untracked link":        {with(lan), write(added(onDown, untracked), ok)},
-		"VIP on another link":   {with(lan), write(added(`"address_options":{"192.0.2.101/24":{"interface":"down"}}`), rejected)},
-		"tracked interface":     {with(lan), write(added(tracksDown), rejected)},
-		"failing script":        {with(lan, script("false")), write(added(tracksScript), rejected)},
-		"weighted script":       {with(lan, script("false")), write(added(`"track_scripts":{"s":{"weight":-5,"proves_service":true}}`), ok)},
-		"instance in fault":     {with(lan, st.Instance("fault", 101, onDown)), write(st.Instance("fault", 101, onDown, inGateway), rejected)},
-		"outside the group":     {with(lan), write(st.Instance("new", 101, onDown), ok)},
-		"link down on a backup": {with(st.Instance("follower", 102, inGateway)), write(added(onDown), "rejected: no carrier")},
-		"tracker on a backup":   {with(st.Instance("follower", 102, inGateway)), write(added(tracksDown), ok)},
-		"no router is active":   {with(st.Instance("backup", 102, inGateway)), write(added(onDown), ok)},
-		"group in fault":        {with(st.Instance("fault", 102, inGateway)), write(added(onDown), ok)},
-		"VIPs before their service": {with(script("false")), write(lan, ok, inApply("first")),
-			write(added(tracksScript), rejected, inApply("second")), write(added(tracksScript), ok, inApply("first"))},
+		"ready": {with(lan), write(added(), ok)},
+		"link down": {
+			with(lan),
+			write(added(onDown), rejected, dryRun),
+			write(added(onDown), rejected, trackersMayFail),
+			write(added(onDown), ok, unverified),
+		},
+		"no address": {
+			with(lan),
+			write(added(ipv6), rejected),
+			write(added(ipv6, untracked), rejected),
+		},
+		"untracked link": {with(lan), write(added(onDown, untracked), ok)},
+		"VIP on another link": {
+			with(lan),
+			write(added(`"address_options":{"192.0.2.101/24":{"interface":"down"}}`), rejected),
+		},
+		"tracked interface": {with(lan), write(added(tracksDown), rejected)},
+		"failing script":    {with(lan, script("false")), write(added(tracksScript), rejected)},
+		"weighted script": {
+			with(lan, script("false")),
+			write(added(`"track_scripts":{"s":{"weight":-5,"proves_service":true}}`), ok),
+		},
+		"instance in fault": {
+			with(lan, st.Instance("fault", 101, onDown)),
+			write(st.Instance("fault", 101, onDown, inGateway), rejected),
+		},
+		"outside the group": {with(lan), write(st.Instance("new", 101, onDown), ok)},
+		"link down on a backup": {
+			with(st.Instance("hearsActive", 102, inGateway)),
+			write(added(onDown), "rejected: no carrier"),
+		},
+		"tracker on a backup": {
+			with(st.Instance("hearsActive", 102, inGateway)),
+			write(added(tracksDown), ok),
+		},
+		"no router is active": {with(st.Instance("backup", 102, inGateway)), write(added(onDown), ok)},
+		"group in fault":      {with(st.Instance("fault", 102, inGateway)), write(added(onDown), ok)},
+		"VIPs before their service": {
+			with(script("false")),
+			write(lan, ok, inApply("first")),
+			write(added(tracksScript), rejected, inApply("second")),
+			write(added(tracksScript), ok, inApply("first")),
+		},
 	}.run(t)
 }
 

@@ -9,19 +9,7 @@ import (
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
-const (
-	server, group = spec.KindRealServer, spec.KindRealServerGroup
-
-	// Members of plan notes.
-	destroys  = `"destroys":true`
-	collides  = `"keeps":true,"creates":"a b"`
-	moves     = destroys + "," + collides
-	otherPlan = `"plan":"q"`
-	elsewhere = `"workspace":"elsewhere"`
-	unbound   = `"unbound":true,"workspace":""`
-	readOnly  = `"read_only":true`
-	expired   = `"at":"2029-12-01T00:00:00Z"`
-)
+const server, group = spec.KindRealServer, spec.KindRealServerGroup
 
 var now = time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)
 
@@ -29,12 +17,6 @@ type given = []spec.Change
 
 func keyOf(kind spec.Kind) string {
 	return map[spec.Kind]string{server: st.Key(1), group: "web", spec.KindVRRPInstance: "vi"}[kind]
-}
-
-// note returns a note of plan p in workspace "here", about an object of the resource "old".
-func note(kind spec.Kind, members ...string) spec.Change {
-	const defaults = `"plan":"p","workspace":"here","run":"earlier","owner":"old","at":"2030-01-01T00:00:00Z"`
-	return st.Decode[spec.PlanNote](append([]string{defaults}, members...)...).Put(spec.OwnershipKey(kind, keyOf(kind)))
 }
 
 func owner(kind spec.Kind, id string) spec.Change {
@@ -67,20 +49,20 @@ func TestCreateTakesOverOnlyWhatItsPlanMoves(t *testing.T) {
 		"API client":                  {Resource{}, given{released(server)}, ""},
 		"move":                        {heir, given{note(server, moves)}, "changed unchanged"},
 		"moved saved plan":            {heir, given{note(server, moves, elsewhere)}, "changed unchanged"},
-		"other attributes":            {heir, given{note(server, moves, `"creates":"a x"`)}, ""},
+		"other attributes":            {heir, given{note(server, moves, creating("a x"))}, ""},
 		"owner has changed since":     {heir, given{note(server, moves), owner(server, "third")}, ""},
 		"plain destroy":               {heir, given{note(server, destroys)}, ""},
-		"move to this resource":       {heir, given{note(server, moves, `"to":"new"`)}, "changed unchanged"},
-		"move to another resource":    {heir, given{note(server, moves, `"to":"third"`)}, ""},
+		"move to this resource":       {heir, given{note(server, moves, toResource("new"))}, "changed unchanged"},
+		"move to another resource":    {heir, given{note(server, moves, toResource("third"))}, ""},
 		"own workspace moves nothing": {heir, given{note(server, collides), note(server, moves, otherPlan, elsewhere)}, ""},
-		"own process moves nothing":   {heir, given{note(server, collides, `"run":"this"`), note(server, moves, otherPlan)}, ""},
-		"plan during the apply":       {heir, given{note(server, collides, `"run":"this","plan":"replan"`), note(server, moves)}, "changed unchanged"},
+		"own process moves nothing":   {heir, given{note(server, collides, inRun("this")), note(server, moves, otherPlan)}, ""},
+		"plan during the apply":       {heir, given{note(server, collides, inRun("this"), inPlan("replan")), note(server, moves)}, "changed unchanged"},
 		"older provider's note":       {heir, given{note(server, moves, unbound)}, ""},
 		"older provider":              {older, given{note(server, moves, unbound)}, "changed unchanged"},
 		"older provider, expired":     {older, given{note(server, moves, unbound, expired)}, ""},
 		"older provider, read scope":  {older, given{note(server, moves, unbound, readOnly)}, "unchanged"},
-		"older import":                {heir, given{note(server, unbound, `"to":"new"`)}, "changed unchanged"},
-		"older import, read scope":    {heir, given{note(server, unbound, readOnly, `"to":"new"`)}, ""},
+		"older import":                {heir, given{note(server, unbound, toResource("new"))}, "changed unchanged"},
+		"older import, read scope":    {heir, given{note(server, unbound, readOnly, toResource("new"))}, ""},
 	} {
 		for _, kind := range []spec.Kind{server, group} { // a group takes over single servers on the same terms
 			may := func(unchanged bool) bool { return c.by.MayTakeOver(state(c.given), kind, keyOf(kind), unchanged, now) }
@@ -100,9 +82,9 @@ func TestServerDissolvesAGroupOnlyAsPlanned(t *testing.T) {
 		want  bool
 	}{
 		"released":               {released(group), true},
-		"planned":                {note(group, moves, `"ungroup":true`), true},
+		"planned":                {note(group, moves, dissolves), true},
 		"moves to another group": {note(group, moves), false},
-		"group stays":            {note(group, collides, `"ungroup":true`), false},
+		"group stays":            {note(group, collides, dissolves), false},
 	} {
 		if got := resource("new", "").MayUngroup(state(given{st.Grouped(), owner(group, "old"), c.given}), "web", now); got != c.want {
 			t.Errorf("%s: %t", name, got)
@@ -115,7 +97,12 @@ func TestUpdateTakesNoObjectFromAnotherOwner(t *testing.T) {
 		owner          string
 		creates, adopt bool
 		want           string
-	}{{"old", false, false, "old"}, {"old", true, false, "new"}, {"old", false, true, "new"}, {"", false, false, "new"}} {
+	}{
+		{owner: "old", want: "old"},
+		{owner: "old", creates: true, want: "new"},
+		{owner: "old", adopt: true, want: "new"},
+		{owner: "", want: "new"},
+	} {
 		d := state(given{owner(server, c.owner)})
 		d = st.With(d, Resource{ID: "new", Adopt: c.adopt}.Put(d, server, st.Key(1), true, c.creates)...)
 		if got := d.OwnershipOf(server, st.Key(1)).Owner; got != c.want {
@@ -139,7 +126,7 @@ func TestDestroyKeepsOnlyWhatAnotherResourceNeeds(t *testing.T) {
 		"another owner":                 {planned, server, given{owner(server, "third")}, "other_owner, third"},
 		"server of a group":             {planned, server, given{st.Grouped()}, "other_owner, "},
 		"move":                          {planned, server, given{note(server, moves)}, passedOn},
-		"move to an import":             {planned, server, given{note(server, moves, `"to":"new"`)}, "transferred, new"},
+		"move to an import":             {planned, server, given{note(server, moves, toResource("new"))}, "transferred, new"},
 		"create came first":             {planned, server, given{note(server, moves), owner(server, "new")}, "transferred, new"},
 		"discarded move":                {planned, server, given{note(server, moves, otherPlan)}, deleted},
 		"VIPs have yet to move":         {Resource{ID: "old", Releases: true}, spec.KindVRRPInstance, nil, passedOn},
@@ -148,17 +135,17 @@ func TestDestroyKeepsOnlyWhatAnotherResourceNeeds(t *testing.T) {
 		"undo of a rejected create":     {undo, server, given{owner(server, "third")}, "other_owner, third"},
 		"no plan ID":                    {replaced, server, given{note(server, destroys), note(server, moves, readOnly)}, passedOn},
 		"no plan ID, create came first": {replaced, server, given{note(server, moves), owner(server, "new")}, "transferred, new"},
-		"no plan ID, two plans":         {replaced, server, given{note(server, moves, `"to":"new"`), note(server, destroys, otherPlan)}, "unknown_plan, released"},
+		"no plan ID, two plans":         {replaced, server, given{note(server, moves, toResource("new")), note(server, destroys, otherPlan)}, "unknown_plan, released"},
 		"no plan ID, moved plan":        {replaced, server, given{note(server, moves, elsewhere)}, "unknown_plan, released"},
-		"no plan ID, own process":       {replaced, server, given{note(server, moves), note(server, destroys, otherPlan, `"run":"this"`)}, deleted},
+		"no plan ID, own process":       {replaced, server, given{note(server, moves), note(server, destroys, otherPlan, inRun("this"))}, deleted},
 		"no plan ID, collision":         {replaced, server, given{note(server, collides)}, deleted},
-		"no plan ID, former owner":      {replaced, server, given{owner(server, ""), note(server, moves, `"owner":"third"`)}, deleted},
-		"no plan ID, no owner":          {replaced, server, given{owner(server, ""), note(server, moves, `"owner":"","run":"this"`)}, passedOn},
+		"no plan ID, former owner":      {replaced, server, given{owner(server, ""), note(server, moves, aboutOwner("third"))}, deleted},
+		"no plan ID, no owner":          {replaced, server, given{owner(server, ""), note(server, moves, aboutOwner(""), inRun("this"))}, passedOn},
 		"older provider":                {older, server, given{note(server, moves, unbound)}, passedOn},
 		"older provider, read scope":    {older, server, given{note(server, moves, unbound, readOnly)}, deleted},
 		"older provider, expired":       {older, server, given{note(server, moves, unbound, expired)}, deleted},
 		"group moves":                   {planned, group, given{st.Grouped(), note(group, moves)}, passedOn},
-		"group dissolves":               {planned, group, given{st.Grouped(), note(group, moves, `"ungroup":true`)}, deleted},
+		"group dissolves":               {planned, group, given{st.Grouped(), note(group, moves, dissolves)}, deleted},
 	} {
 		d, got := state(c.given), deleted
 		if outcome := c.by.Destroy(d, c.kind, keyOf(c.kind), now); outcome.Kept != "" {
@@ -186,9 +173,9 @@ func TestServersAreManaged(t *testing.T) {
 		"another plan":                    {planned, given{note(server, destroys, otherPlan)}, false},
 		"same workspace":                  {replaced, given{note(server, destroys)}, true},
 		"another workspace":               {replaced, given{note(server, destroys, elsewhere)}, false},
-		"older import":                    {older, given{note(server, unbound, readOnly, `"to":"x"`)}, true},
-		"older import in a reader's plan": {older, given{note(server, unbound, readOnly, otherPlan, `"to":"x"`)}, false},
-		"older import, current provider":  {planned, given{note(server, unbound, `"to":"x"`)}, false},
+		"older import":                    {older, given{note(server, unbound, readOnly, toResource("x"))}, true},
+		"older import in a reader's plan": {older, given{note(server, unbound, readOnly, otherPlan, toResource("x"))}, false},
+		"older import, current provider":  {planned, given{note(server, unbound, toResource("x"))}, false},
 	} {
 		if got := c.by.ServersAreManaged(st.With(st.State(st.Delete(2)), c.given...), "web"); got != c.want {
 			t.Errorf("%s: %t", name, got)

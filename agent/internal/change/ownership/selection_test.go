@@ -7,10 +7,11 @@ import (
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
-const (
-	namedRun = spec.NamedRunPrefix + "hash"
-	withID   = `"run":"` + namedRun + `"`
-	replan   = `"plan":"replan"`
+const namedRun = spec.NamedRunPrefix + "hash"
+
+var (
+	withID = inRun(namedRun)
+	replan = inPlan("replan")
 )
 
 func plansOf(notes []spec.PlanNote) string {
@@ -41,7 +42,7 @@ func TestSelectionPrefersWhatIdentifiesThePlan(t *testing.T) {
 		"plan_id used twice":           {named, given{note(server, destroys, withID), note(server, destroys, withID, otherPlan)}, "p q", Exact},
 		"plan_id never seen":           {named, given{other}, "q", Inferred},
 		"plan_id only in the apply":    {named, given{note(server, destroys, withID, replan), other}, "q", Inferred},
-		"same process":                 {plain, given{note(server, destroys, `"run":"this"`), other}, "p", Inferred},
+		"same process":                 {plain, given{note(server, destroys, inRun("this")), other}, "p", Inferred},
 		"same workspace":               {plain, given{note(server, destroys, elsewhere), other}, "q", Inferred},
 		"another workspace":            {plain, given{note(server, destroys, elsewhere)}, "p", Presumed},
 		"API client":                   {Resource{}, given{other}, "", Presumed},

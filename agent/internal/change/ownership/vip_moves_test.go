@@ -9,12 +9,16 @@ import (
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
-func removal(members ...string) spec.Change {
-	return note(spec.KindVRRPInstance, append(members, `"vip":{"address":"192.0.2.100"}`)...)
+func removal(options ...noteOption) spec.Change {
+	return vipNote(spec.PlannedVIP{Address: st.VIP(100)}, options)
 }
 
-func addition(members ...string) spec.Change {
-	return note(spec.KindVRRPInstance, append(members, `"vip":{"address":"192.0.2.100","to":{"kind":"anycast_address","name":"a"}}`)...)
+func addition(options ...noteOption) spec.Change {
+	return vipNote(spec.PlannedVIP{Address: st.VIP(100), To: spec.KindAnycastAddress.Named("a")}, options)
+}
+
+func vipNote(vip spec.PlannedVIP, options []noteOption) spec.Change {
+	return note(spec.KindVRRPInstance, append(options, func(n *spec.PlanNote) { n.VIP = &vip })...)
 }
 
 func TestVIPMoveNeedsBothHalvesInOnePlan(t *testing.T) {
@@ -31,9 +35,9 @@ func TestVIPMoveNeedsBothHalvesInOnePlan(t *testing.T) {
 		"another plan only adds":     {"", given{removal(), addition(), addition(otherPlan)}, "vi>a contested planned;"},
 		"plan ID of the move":        {"p", given{removal(), addition(), removal(otherPlan)}, "vi>a planned;"},
 		"plan ID of the removal":     {"q", given{removal(), addition(), removal(otherPlan)}, ""},
-		"own process only removes":   {spec.AnyPlan, given{removal(), addition(), removal(otherPlan, `"run":"this"`)}, ""},
+		"own process only removes":   {spec.AnyPlan, given{removal(), addition(), removal(otherPlan, inRun("this"))}, ""},
 		"own workspace only removes": {"", given{removal(elsewhere), addition(elsewhere), removal(otherPlan)}, ""},
-		"moved saved plan":           {spec.AnyPlan, given{removal(elsewhere), addition(elsewhere), removal(`"plan":"replan"`)}, "vi>a planned;"},
+		"moved saved plan":           {spec.AnyPlan, given{removal(elsewhere), addition(elsewhere), removal(inPlan("replan"))}, "vi>a planned;"},
 		"source was destroyed":       {"", given{released(instance), addition()}, "vi>a orphaned planned;"},
 		"source awaits a resource":   {"", given{released(instance), note(instance, moves), addition()}, ""},
 		"another plan keeps source":  {"", given{released(instance), note(instance, moves, otherPlan), removal(), addition()}, "vi>a orphaned planned;"},
@@ -53,8 +57,8 @@ func TestVIPMoveNeedsBothHalvesInOnePlan(t *testing.T) {
 }
 
 func TestWriteUsesUpVIPNotes(t *testing.T) {
-	d := state(given{removal(), addition(), removal(otherPlan), removal(`"plan":"far"`, elsewhere),
-		note(spec.KindVRRPInstance, moves, `"plan":"rename"`)})
+	d := state(given{removal(), addition(), removal(otherPlan), removal(inPlan("far"), elsewhere),
+		note(spec.KindVRRPInstance, moves, inPlan("rename"))})
 	for want, remaining := range map[string][]netip.Addr{"far q rename": {st.VIP(100)}, "rename": nil} {
 		left := map[string]bool{}
 		after := st.With(d, resource("r", "").ForgetVIPNotes(d, spec.KindVRRPInstance.Named("vi"), remaining)...)

@@ -14,11 +14,11 @@ func TestPlanIsCompleteOnceItsServersAreStored(t *testing.T) {
 		weights           weights
 		addsUnknown, want bool
 	}{
-		"it changes no server":     {nil, false, true},
-		"its server is stored":     {weights{st.Address(1): 1}, false, true},
-		"a server is missing":      {weights{st.Address(9): 1}, false, false},
-		"an address is unknown":    {nil, true, false},
-		"it only removes a server": {weights{st.Address(1): 0}, false, false},
+		"it changes no server":     {want: true},
+		"its server is stored":     {weights: weights{st.Address(1): 1}, want: true},
+		"a server is missing":      {weights: weights{st.Address(9): 1}, want: false},
+		"an address is unknown":    {addsUnknown: true, want: false},
+		"it only removes a server": {weights: weights{st.Address(1): 0}, want: false},
 	} {
 		p := Plan{service: "web"}
 		p.Weights, p.AddsUnknown = c.weights, c.addsUnknown

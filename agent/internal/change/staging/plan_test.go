@@ -11,24 +11,15 @@ import (
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
-const (
-	simple     = `"compound":false`
-	adds3      = `"weights":{"@3":1}`
-	removes1   = `"removes":["@1"]`
-	removesAll = `"removes":["@1","@2"]`
-	check      = `"health_check":{"tcp":{}}`
-)
+const check = `"health_check":{"tcp":{}}`
 
-var (
-	applier = ownership.Resource{ID: "r", Workspace: "here"}
-	updates = `"updates":"` + new(st.Service()).EditTag() + `"`
-)
+var applier = ownership.Resource{ID: "r", Workspace: "here"}
 
 type notes = []spec.PlanNote
 
 // note returns a note of a compound edit from the applier's workspace.
-func note(plan string, edit ...string) spec.PlanNote {
-	e := st.Decode[spec.PlannedEdit](append([]string{`"compound":true`}, edit...)...)
+func note(plan string, edit ...editOption) spec.PlanNote {
+	e := newEdit(edit...)
 	return spec.PlanNote{Caller: "ci", PlanIntent: spec.PlanIntent{Plan: plan, Workspace: "here", Edit: &e}}
 }
 
@@ -44,10 +35,10 @@ func planned(oldestFirst notes, given ...spec.Change) spec.Desired {
 }
 
 func TestWriteFollowsTheMostCarefulPlanThatAccountsForIt(t *testing.T) {
-	const rechecks, destroys = `"rechecks":true,"weights":{"@1":1}`, `"destroys":true,"removes_vip":true`
+	writes1 := writes(weightOf{1: 1})
 	exact := note("a", updates, adds3)
 	exact.Creates = spec.Fingerprint(new(st.Service(check)).EditTag())
-	outdated := note("a", `"updates":"earlier"`, removes1, adds3)
+	outdated := note("a", updatesFrom("earlier"), removes1, adds3)
 	outdated.Creates = exact.Creates
 	for name, c := range map[string]struct {
 		notes notes
@@ -62,25 +53,25 @@ func TestWriteFollowsTheMostCarefulPlanThatAccountsForIt(t *testing.T) {
 		"plan of an earlier form":                {notes{outdated}, st.Delete(1), ""},
 		"another weight":                         {notes{note("a", adds3)}, st.Weight(3, 2), ""},
 		"unplanned check":                        {notes{note("a", adds3)}, st.Server(1, check), ""},
-		"unknown server":                         {notes{note("a", `"adds_unknown":true`)}, st.Server(4), "a"},
-		"unknown weight":                         {notes{note("a", removes1, `"adds_unknown":true`)}, st.Weight(1, 2), "a"},
-		"delete of a server that the plan keeps": {notes{note("a", `"weights":{"@1":1},"adds_unknown":true`)}, st.Delete(1), ""},
-		"server changes resources":               {notes{note("a", `"weights":{"@1":1}`), note("a", removes1)}, st.Delete(1), "a awaits"},
+		"unknown server":                         {notes{note("a", addsUnknown)}, st.Server(4), "a"},
+		"unknown weight":                         {notes{note("a", removes1, addsUnknown)}, st.Weight(1, 2), "a"},
+		"delete of a server that the plan keeps": {notes{note("a", writes1, addsUnknown)}, st.Delete(1), ""},
+		"server changes resources":               {notes{note("a", writes1), note("a", removes1)}, st.Delete(1), "a awaits"},
 		"update is pending":                      {notes{note("a", updates, removes1)}, st.Delete(1), "a awaits"},
 		"planned update":                         {notes{exact}, st.Web(check), "a awaits"},
 		"another update":                         {notes{exact}, st.Web(`"port":81`), ""},
-		"update of another revision":             {notes{note("a", `"updates":"old"`)}, st.Web(check), ""},
-		"server has yet to fit":                  {notes{note("a", updates, `"weights":{"@1":1}`)}, st.Web(`"port":81`), "a awaits"},
+		"update of another revision":             {notes{note("a", updatesFrom("old"))}, st.Web(check), ""},
+		"server has yet to fit":                  {notes{note("a", updates, writes1)}, st.Web(`"port":81`), "a awaits"},
 		"unplanned VIP removal":                  {notes{note("a", adds3)}, st.Instance("vi", 101), ""},
-		"move":                                   {notes{note("a", `"moves":true`), note("a", `"removes_vip":true,"adds_vip":true`)}, st.Instance("vi", 101), "a moves"},
-		"destroy":                                {notes{note("a", destroys)}, st.Instance("vi", 101), "a destroys"},
-		"destroy needs all plans":                {notes{note("b", `"removes_vip":true`), note("a", destroys)}, st.Instance("vi", 101), "a disputed"},
+		"move":                                   {notes{note("a", moves), note("a", dropsVIP, addsVIP)}, st.Instance("vi", 101), "a moves"},
+		"destroy":                                {notes{note("a", destroys, dropsVIP)}, st.Instance("vi", 101), "a destroys"},
+		"destroy needs all plans":                {notes{note("b", dropsVIP), note("a", destroys, dropsVIP)}, st.Instance("vi", 101), "a disputed"},
 		"corrected plan":                         {notes{note("b", simple, updates), exact}, st.Web(check), "a awaits disputed"},
 		"discarded plan":                         {notes{exact, note("b", simple, updates)}, st.Web(check), "disputed"},
 		"another caller cannot skip a trial":     {notes{note("b", simple, updates), byReader(exact)}, st.Web(check), "disputed"},
 		"another caller cannot skip a stage":     {notes{note("a", removes1, adds3), byReader(note("b", simple, removes1))}, st.Delete(1), "a awaits disputed"},
-		"another caller cannot skip a recheck":   {notes{note("a", rechecks), byReader(note("b", simple, rechecks))}, st.Server(1, check), "a disputed"},
-		"another caller cannot defer a check":    {notes{note("b", simple, `"weights":{"@1":1}`), byReader(note("a", `"weights":{"@1":1,"@3":1}`))}, st.Server(1, check), "disputed"},
+		"another caller cannot skip a recheck":   {notes{note("a", rechecks, writes1), byReader(note("b", simple, rechecks, writes1))}, st.Server(1, check), "a disputed"},
+		"another caller cannot defer a check":    {notes{note("b", simple, writes1), byReader(note("a", writes(weightOf{1: 1, 3: 1})))}, st.Server(1, check), "disputed"},
 		"own workspace first":                    {notes{note("b", simple, updates), elsewhere(exact)}, st.Web(check), ""},
 		"moved plan":                             {notes{elsewhere(exact)}, st.Web(check), "a awaits presumed"},
 	} {
@@ -104,8 +95,8 @@ func TestOutcomeExemptsAWriteOnlyIfAllPlansAgree(t *testing.T) {
 		want    string
 	}{
 		"replacement":                              {"", notes{elsewhere(note("a", removesAll, adds3))}, st.Server(3), "3"},
-		"written server is final":                  {"", notes{note("a", removesAll, `"adds_unknown":true`)}, st.Weight(1, 2), "1*2"},
-		"weights do not rise early":                {"", notes{note("a", removes1, `"weights":{"@2":5}`)}, st.Delete(1), "2"},
+		"written server is final":                  {"", notes{note("a", removesAll, addsUnknown)}, st.Weight(1, 2), "1*2"},
+		"weights do not rise early":                {"", notes{note("a", removes1, writes(weightOf{2: 5}))}, st.Delete(1), "2"},
 		"fenced":                                   {fenced, notes{note("a", removesAll, adds3)}, st.Server(3), "3"},
 		"fenced in another workspace":              {fenced, notes{elsewhere(note("a", removesAll, adds3))}, st.Server(3), "1 2 3"},
 		"fenced in one of two plans":               {fenced, notes{note("b", removes1, adds3), note("a", removesAll, adds3)}, st.Server(3), "2 3"},
@@ -169,15 +160,15 @@ func TestUnknownServersExcuseOnlyTheConflictsOfDiscoveredOnes(t *testing.T) {
 	discovered, moved := st.Grouped(), st.Service(`"port":81`)
 	discovered.Value = spec.Owned{Discovery: &spec.Discovery{}}
 	for name, c := range map[string]struct {
-		edit      string
+		note      spec.PlanNote
 		group     spec.Change
 		conflicts int
 	}{
-		"a new rule":        {`"adds_unknown":true`, discovered, 0},
-		"an unchanged rule": {`"adds_unknown":false`, discovered, 2},
-		"listed servers":    {`"adds_unknown":true`, st.Grouped(), 2},
+		"a new rule":        {note("a", updates, addsUnknown), discovered, 0},
+		"an unchanged rule": {note("a", updates), discovered, 2},
+		"listed servers":    {note("a", updates, addsUnknown), st.Grouped(), 2},
 	} {
-		d := planned(notes{note("a", updates, c.edit)}, c.group)
+		d := planned(notes{c.note}, c.group)
 		if got := Unplanned(st.State().FitVirtualServer("web", moved).Conflicts, d, "web", applier, moved); len(got) != c.conflicts {
 			t.Errorf("%s: conflicts %v, want %d", name, got, c.conflicts)
 		}
