@@ -42,7 +42,7 @@ type Applier struct {
 	following ipvssettings.Followers
 	draining  drainChecks
 
-	// mu guards the next two fields. A pass locks it after passing, and only to take its work.
+	// mu guards the next two fields. If both locks are needed, passing is locked first.
 	mu       sync.Mutex
 	backlog  backlog
 	withheld []string
