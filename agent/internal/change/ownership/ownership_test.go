@@ -170,6 +170,8 @@ func TestServersAreManaged(t *testing.T) {
 		"released":                        {planned, given{released(server)}, true},
 		"group":                           {planned, given{st.Grouped(), owner(group, "old")}, true},
 		"same plan":                       {planned, given{note(server, destroys)}, true},
+		"same plan, no destroy":           {planned, given{note(server, collides)}, false},
+		"older note without an import":    {older, given{note(server, unbound)}, false},
 		"another plan":                    {planned, given{note(server, destroys, otherPlan)}, false},
 		"same workspace":                  {replaced, given{note(server, destroys)}, true},
 		"another workspace":               {replaced, given{note(server, destroys, elsewhere)}, false},

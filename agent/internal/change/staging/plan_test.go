@@ -72,6 +72,9 @@ func TestWriteFollowsTheMostCarefulPlanThatAccountsForIt(t *testing.T) {
 		"another caller cannot skip a stage":     {notes{note("a", removes1, adds3), byReader(note("b", simple, removes1))}, st.Delete(1), "a awaits disputed"},
 		"another caller cannot skip a recheck":   {notes{note("a", rechecks, writes1), byReader(note("b", simple, rechecks, writes1))}, st.Server(1, check), "a disputed"},
 		"another caller cannot defer a check":    {notes{note("b", simple, writes1), byReader(note("a", writes(weightOf{1: 1, 3: 1})))}, st.Server(1, check), "disputed"},
+		"a plan that the write completes":        {notes{note("a", adds3), byReader(note("b", updates, adds3))}, st.Server(3), "a"},
+		"delete that unknown servers explain":    {notes{note("a", addsUnknown)}, st.Delete(1), "a"},
+		"check of a server without weight":       {notes{note("a", adds3)}, st.Server(9, `"weight":0`, check), "a awaits"},
 		"own workspace first":                    {notes{note("b", simple, updates), elsewhere(exact)}, st.Web(check), ""},
 		"moved plan":                             {notes{elsewhere(exact)}, st.Web(check), "a awaits presumed"},
 	} {
