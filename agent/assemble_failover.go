@@ -53,10 +53,10 @@ func (a *Agent) assembleReadiness() {
 	}
 
 	s.Gate = readiness.New(readiness.Config{
-		Sources:        current,
-		ExpectHandover: s.Learner.ExpectHandover,
-		Instances:      readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
-		Addresses:      readiness.Candidates{Waiting: s.Announcer.Joining, SetReadiness: s.Announcer.SetReadiness},
+		Sources:    current,
+		ExpectMove: s.Learner.ExpectMove,
+		Instances:  readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
+		Addresses:  readiness.Candidates{Waiting: s.Announcer.Joining, SetReadiness: s.Announcer.SetReadiness},
 	})
 
 	s.Yielder = &readiness.Yielder{
@@ -67,7 +67,7 @@ func (a *Agent) assembleReadiness() {
 		Yield:     s.Yield,
 		StandIn:   s.Announcer.StandIn,
 		Prepare: func(ctx context.Context, object spec.Subject) func() {
-			return s.PrepareHandover(ctx, func(instance string) bool { return object == spec.KindVRRPInstance.Named(instance) })
+			return s.PrepareMove(ctx, func(instance string) bool { return object == spec.KindVRRPInstance.Named(instance) })
 		},
 		Addresses: func() map[string]spec.AnycastAddressState {
 			_, addresses := s.Announcer.Status()

@@ -21,7 +21,7 @@ func (r routers) Failover(ctx context.Context, name string) error {
 	}
 
 	r.sys.Learner.AwaitSuccessor(ctx)
-	moved := r.sys.PrepareHandover(ctx, func(instance string) bool { return instance == name })
+	moved := r.sys.PrepareMove(ctx, func(instance string) bool { return instance == name })
 	defer moved()
 
 	// The waits above also end when the caller gives up, and the VIPs must not move then.

@@ -118,7 +118,7 @@ func pair(t *testing.T, names ...string) (directors []*pageDirector, servers *fa
 				others[fmt.Sprintf("d%d", j+1)] = other.api.Endpoint()
 			}
 		}
-		if err := d.api.TellPartners(t.Context(), others); err != nil {
+		if err := d.api.SetPartners(t.Context(), others); err != nil {
 			t.Fatal(err)
 		}
 	}

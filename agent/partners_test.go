@@ -75,7 +75,7 @@ func TestDirectorsQueryEachOtherReadOnly(t *testing.T) {
 	if alone, err := d1.Cluster(t.Context()); err != nil || len(alone.Directors) != 1 {
 		t.Fatalf("before it was told: %+v, %v", alone, err)
 	}
-	if err := d1.TellPartners(t.Context(), spec.Partners{"backup": endpoint}); err != nil {
+	if err := d1.SetPartners(t.Context(), spec.Partners{"backup": endpoint}); err != nil {
 		t.Fatal(err)
 	}
 	if s, err := d1.Snapshot(t.Context()); err != nil || s.Partners["backup"] != endpoint {
@@ -87,7 +87,7 @@ func TestDirectorsQueryEachOtherReadOnly(t *testing.T) {
 
 	reader := filepath.Join(first, "reader.pem")
 	asReader := clientOf(t, endpoint, second, reader, reader)
-	if err := asReader.TellPartners(t.Context(), spec.Partners{}); !client.IsStatus(err, http.StatusForbidden) {
+	if err := asReader.SetPartners(t.Context(), spec.Partners{}); !client.IsStatus(err, http.StatusForbidden) {
 		t.Errorf("a director changes another one: %v", err)
 	}
 	if _, err := asReader.Backup(t.Context()); !client.IsStatus(err, http.StatusForbidden) {

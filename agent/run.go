@@ -59,7 +59,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	// Move the traffic away while the components still serve it.
 	a.sys.Announcer.Leave(context.WithoutCancel(ctx))
-	moved := a.sys.PrepareHandover(working, func(string) bool { return true })
+	moved := a.sys.PrepareMove(working, func(string) bool { return true })
 	defer moved()
 
 	// Hooks stop last, so that they receive the shutdown events.

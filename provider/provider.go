@@ -49,7 +49,7 @@ type lvsProvider struct {
 	dial      client.DialFunc // nil for the real network
 	// callTimeout bounds one call to a director; 0 means the client's default.
 	callTimeout time.Duration
-	// announceTimeout is the cluster's AnnouncePatience; 0 means the default.
+	// announceTimeout is the cluster's AnnounceTimeout; 0 means the default.
 	announceTimeout time.Duration
 }
 
@@ -253,7 +253,7 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 		c.Origin.Run = ownership.NamedRun(id)
 	}
 
-	c.AnnouncePatience = cmp.Or(p.announceTimeout, defaultAnnounceTimeout)
+	c.AnnounceTimeout = cmp.Or(p.announceTimeout, defaultAnnounceTimeout)
 	run := lifecycle.NewRun(c)
 	resp.ResourceData, resp.ListResourceData = run, run
 	resp.DataSourceData = c

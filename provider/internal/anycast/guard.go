@@ -59,7 +59,7 @@ func guardedStep[Spec any](c rollout.Change[Spec], target *cluster.Director, aff
 		Before: func(ctx context.Context, d *cluster.Director) (err error) {
 			names, err = affected.announced(ctx, d, c.ID.Key)
 			for _, name := range names {
-				if err := awaitAnnounced(ctx, c.Cluster.AnnouncePatience, name, others...); err != nil {
+				if err := awaitAnnounced(ctx, c.Cluster.AnnounceTimeout, name, others...); err != nil {
 					return fmt.Errorf("director %s is the last one that announces anycast address %q, and the change would "+
 						"take it off the network (%w)", d.Name, name, err)
 				}
@@ -68,7 +68,7 @@ func guardedStep[Spec any](c rollout.Change[Spec], target *cluster.Director, aff
 		},
 		After: func(ctx context.Context, d *cluster.Director) error {
 			for _, name := range names {
-				if err := awaitAnnounced(ctx, c.Cluster.AnnouncePatience, name, d); err != nil {
+				if err := awaitAnnounced(ctx, c.Cluster.AnnounceTimeout, name, d); err != nil {
 					return fmt.Errorf("director %s was changed and no longer announces anycast address %q: the remaining "+
 						"directors are unchanged (%w)", d.Name, name, err)
 				}

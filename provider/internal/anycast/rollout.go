@@ -51,7 +51,7 @@ func peerCreation(ctx context.Context, c rollout.Change[spec.BGPPeer]) rollout.P
 	if c.Cluster.Verify && slices.ContainsFunc(c.Keep, setsRouterID) {
 		return peerRollout(ctx, c)
 	}
-	return rollout.AllAtOnce(ctx, c)
+	return rollout.InParallel(ctx, c)
 }
 
 // addressRollout changes one director at a time. A director verifies an address without touching its routes, so those
@@ -139,7 +139,7 @@ func dropStep[Spec any](c rollout.Change[Spec], lost func(s *spec.Snapshot, key 
 func awaitCover(
 	ctx context.Context, c *cluster.Cluster, leaving []*cluster.Director, lost func(*cluster.Director, *spec.Snapshot) []route,
 ) []route {
-	for deadline := time.Now().Add(c.AnnouncePatience); ; {
+	for deadline := time.Now().Add(c.AnnounceTimeout); ; {
 		now := currentView(ctx, c)
 		others := now.without(leaving...)
 		var uncovered []route

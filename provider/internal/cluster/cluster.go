@@ -42,8 +42,8 @@ type Cluster struct {
 	// Verify has the directors try each change before they store it.
 	Verify bool
 	Origin client.Origin
-	// AnnouncePatience is how long a director may take to announce an address again.
-	AnnouncePatience time.Duration
+	// AnnounceTimeout is how long a director may take to announce an address again.
+	AnnounceTimeout time.Duration
 	// DrainLock is held while an action or a rollout decides to take a server out.
 	DrainLock longlock.Mutex
 	// FailoverLock is held while directors leave an anycast address or restart BGP sessions, since each counts on the others.

@@ -30,7 +30,7 @@ func TestFailureToSendPartnersIsReportedUnlessTheTokenIsLimited(t *testing.T) {
 		}
 		d := NewDirector(api)
 		d.Partners = spec.Partners{"d2": "https://192.0.2.12:8443"}
-		d.TellPartners(t.Context())
+		d.SetPartners(t.Context())
 		var diags diag.Diagnostics
 		if (&Cluster{Directors: map[string]*Director{"d1": d}}).AddPartnerWarnings(&diags); len(diags) != want {
 			t.Errorf("limit %q: %v", limit, diags)

@@ -57,7 +57,7 @@ func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
 		if olderAgent || len(s.Partners) > 0 {
 			return none, nil
 		}
-		return none, d.Client.TellPartners(ctx, d.Partners)
+		return none, d.Client.SetPartners(ctx, d.Partners)
 	})
 
 	for _, err := range sent.Errs() {
@@ -65,9 +65,9 @@ func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
 	}
 }
 
-// TellPartners sends the director the endpoints of the others, unless it has them, is too old to accept them, or the
+// SetPartners sends the director the endpoints of the others, unless it has them, is too old to accept them, or the
 // token is limited. Only the first call has an effect.
-func (d *Director) TellPartners(ctx context.Context) {
+func (d *Director) SetPartners(ctx context.Context) {
 	if d.Partners != nil {
 		d.partnersSent.Do(func() { d.sendPartners(ctx) })
 	}
@@ -85,12 +85,12 @@ func (d *Director) sendPartners(ctx context.Context) {
 		return
 	}
 
-	if err := d.Client.TellPartners(ctx, d.Partners); err != nil {
+	if err := d.Client.SetPartners(ctx, d.Partners); err != nil {
 		d.partnersErr.Store(&err)
 	}
 }
 
-// AddPartnerWarnings reports the directors that TellPartners has failed to update, once each.
+// AddPartnerWarnings reports the directors that SetPartners has failed to update, once each.
 func (c *Cluster) AddPartnerWarnings(diags *diag.Diagnostics) {
 	for _, name := range c.DirectorNames() {
 		if err := c.Directors[name].partnersErr.Swap(nil); err != nil {

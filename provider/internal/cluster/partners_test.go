@@ -45,7 +45,7 @@ func TestPartnersAreSentWhenTheyChange(t *testing.T) {
 			}
 		}
 		c.Introduce()
-		c.Directors["d1"].TellPartners(t.Context())
+		c.Directors["d1"].SetPartners(t.Context())
 	}
 	apply()      // it is alone, and knows that
 	apply("d2")  // another one is added

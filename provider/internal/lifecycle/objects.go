@@ -97,7 +97,7 @@ func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key str
 	}
 
 	d.RecordWrite(k.id(key), object.Spec)
-	d.TellPartners(ctx)
+	d.SetPartners(ctx)
 	return object.Spec, object.WarningDetails, nil
 }
 

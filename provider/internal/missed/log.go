@@ -191,7 +191,7 @@ func (l *Log) forget(ctx context.Context, changes ...spec.MissedChange) {
 func (l *Log) send(ctx context.Context, about string, request spec.MissedChanges) (accepted bool, err error) {
 	keepers, _ := l.cluster.Find(cluster.Without(slices.Collect(maps.Keys(l.keepers)), []string{about}))
 	sent := cluster.InParallel(ctx, keepers, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
-		d.TellPartners(ctx)
+		d.SetPartners(ctx)
 		translated := withDirector(request, l.remoteName(l.keepers[d.Name], about))
 		return struct{}{}, d.Client.UpdateMissedChanges(ctx, translated)
 	})

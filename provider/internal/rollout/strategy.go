@@ -28,8 +28,8 @@ type Change[Spec any] struct {
 	Interim func(map[string]Spec) Interim
 }
 
-// AllAtOnce changes all directors in parallel.
-func AllAtOnce[Spec any](_ context.Context, c Change[Spec]) Plan {
+// InParallel changes all directors in parallel.
+func InParallel[Spec any](_ context.Context, c Change[Spec]) Plan {
 	return c.InBatches(c.Keep)
 }
 

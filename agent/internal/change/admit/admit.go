@@ -178,7 +178,7 @@ func (a *Admitter) prepareVIPMove(ctx context.Context, w trial.Write) {
 	})
 
 	if givesVIPs || takesVIP {
-		time.AfterFunc(vipMoveWindow, a.Learner.AwaitHandover(ctx))
+		time.AfterFunc(vipMoveWindow, a.Learner.AwaitMove(ctx))
 	}
 }
 

@@ -114,12 +114,12 @@ func (s *System) TableChanged(events ...spec.Event) {
 	}
 }
 
-// PrepareHandover returns when the VIPs of the selected VRRP instances can move without the loss of a connection. Call done
+// PrepareMove returns when the VIPs of the selected VRRP instances can move without the loss of a connection. Call done
 // when they have moved.
-func (s *System) PrepareHandover(ctx context.Context, moves func(instance string) bool) (done func()) {
+func (s *System) PrepareMove(ctx context.Context, moves func(instance string) bool) (done func()) {
 	for name, state := range s.Engine.States() {
 		if state == spec.InstanceActive && moves(name) {
-			return s.Learner.AwaitHandover(ctx)
+			return s.Learner.AwaitMove(ctx)
 		}
 	}
 	return func() {}

@@ -27,8 +27,8 @@ const (
 	// chunk has the records of the slots from first up to next. lastChunk is the last one for a request.
 	chunk
 	lastChunk
-	// handover announces that a VIP is about to move. It is repeated with each hello.
-	handover
+	// plannedMove announces that a VIP is about to move. It is repeated with each hello.
+	plannedMove
 	// translated repeats records that the sender has sent, with their source ports.
 	translated
 )

@@ -12,12 +12,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// handingOver returns two directors in a planned move, and a function that makes the first forward a SYN.
-func handingOver(t *testing.T) (active, successor *host, forward func(n int)) {
+// moving returns two directors in a planned move, and a function that makes the first forward a SYN.
+func moving(t *testing.T) (active, successor *host, forward func(n int)) {
 	active = serving(t, 0)
 	successor = active.lan.start(t)
 	time.Sleep(Discovery)
-	time.Sleep(active.expectHandover())
+	time.Sleep(active.expectMove())
 	var report func(Opening)
 	active.lan.locked(func() { report = active.watcher })
 	return active, successor, func(n int) {
@@ -39,7 +39,7 @@ func TestLostReportsAreRepeated(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				active, successor, forward := handingOver(t)
+				active, successor, forward := moving(t)
 				active.lan.locked(func() { successor.unplugged = true })
 				for n := range c.opened {
 					forward(n)
@@ -70,7 +70,7 @@ func TestRepeatsEndWithNewerState(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				active, successor, forward := handingOver(t)
+				active, successor, forward := moving(t)
 				forward(1)
 				time.AfterFunc(repeatInterval/2, func() { active.report(newer) })
 				began := time.Now()

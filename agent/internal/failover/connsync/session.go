@@ -84,7 +84,7 @@ type session struct {
 	learned bool
 	// incoming and outgoing are the hellos that the firewall has dropped in a row.
 	incoming, outgoing drops
-	handover           handoverState
+	move               moveState
 	translations       translationQueue
 }
 
@@ -126,7 +126,7 @@ func newSession(c Config, n Network, syncID uint8) *session {
 		cache:        newCache(MaxRecords),
 		peers:        map[peerID]*peer{},
 		early:        map[key]struct{}{},
-		handover:     handoverState{begun: make(chan struct{}, 1)},
+		move:         moveState{begun: make(chan struct{}, 1)},
 		translations: translationQueue{wake: make(chan struct{}, 1)},
 	}
 	s.cache.beginLearning()
@@ -186,7 +186,7 @@ func (s *session) tick() error {
 		s.cache.endLearning()
 	}
 
-	s.announceHandover()
+	s.announceMove()
 	err := s.sendHello()
 	if errors.Is(err, syscall.EPERM) {
 		s.outgoing.add()
@@ -250,8 +250,8 @@ func (s *session) handleControl(ctx context.Context, c control) {
 	case c.isHello():
 		s.incoming = drops{}
 		s.handleHello(c)
-	case c.kind == handover:
-		s.noteHandover()
+	case c.kind == plannedMove:
+		s.noteMove()
 	case c.kind == translated:
 		s.noteTranslated(c)
 	case c.to != s.id || s.peers[c.from] == nil:

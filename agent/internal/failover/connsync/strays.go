@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// loadXFRM makes the kernel load the module for DropStrays. During a boot, that can take longer than HandoverLead.
+// loadXFRM makes the kernel load the module for DropStrays. During a boot, that can take longer than MoveLead.
 func loadXFRM() {
 	// DropStrays reports a failure.
 	if fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_XFRM); err == nil {

@@ -47,7 +47,7 @@ const never = 20 * time.Minute
 func admittedAfter(t *testing.T, sources Sources) (waited time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		admitted := false
-		c := Config{Sources: sources, ExpectHandover: func() time.Duration { return 0 }}
+		c := Config{Sources: sources, ExpectMove: func() time.Duration { return 0 }}
 		c.Addresses.Waiting = func() map[string]time.Duration { return nil }
 		c.Instances = Candidates{
 			Waiting:      func() map[string]time.Duration { return map[string]time.Duration{"web": waited} },

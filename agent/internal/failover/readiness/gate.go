@@ -30,8 +30,8 @@ type Candidates struct {
 type Config struct {
 	Sources
 	Instances, Addresses Candidates
-	// ExpectHandover is the method of connsync.Learner.
-	ExpectHandover func() (left time.Duration)
+	// ExpectMove is the method of connsync.Learner.
+	ExpectMove func() (left time.Duration)
 }
 
 // Gate judges the candidates. It does no work while there are none.
@@ -139,7 +139,7 @@ func (g *Gate) judgeInstances(f facts, waiting map[string]time.Duration) (again 
 		// A sync group moves as a whole, so its move is announced only once all of its instances are ready.
 		moves := reason == "" && !blockedGroups[f.own.VRRPInstances[name].Spec.SyncGroup]
 		if moves && !urgent[name] {
-			left := g.ExpectHandover()
+			left := g.ExpectMove()
 			if left > 0 {
 				reason = "the active director is handing over its newest connections"
 				again = minPoll

@@ -39,7 +39,7 @@ func TestPreemptionWaitsForAHandoverOnlyIfTheWholeGroupIsReady(t *testing.T) {
 			began := time.Now()
 			_ = New(Config{
 				Sources: sourcesOf(own, holder, connsync.State{}),
-				ExpectHandover: func() time.Duration {
+				ExpectMove: func() time.Duration {
 					if c.waits != handover {
 						t.Errorf("%s: it announces a handover", name)
 					}

@@ -15,7 +15,7 @@ import (
 // This file decides when a director may take traffic from a working one: by preemption, or by announcing an anycast address.
 
 // preemption returns why an instance may not preempt yet, or "".
-// urgent means that the holder is failing, so the move does not wait for a handover.
+// urgent means that the holder is failing, so the move does not wait for the newest connections.
 func (f facts) preemption(instance string, waited time.Duration) (reason string, urgent bool) {
 	object := spec.KindVRRPInstance.Named(instance)
 	r := f.rank(object)

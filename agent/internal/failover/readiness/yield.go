@@ -17,7 +17,7 @@ type move struct {
 	reason string
 	// wait is how much longer the reason has to last.
 	wait time.Duration
-	// urgent skips the handover of the newest connections. outdated means that the holder has missed a change.
+	// urgent skips the transfer of the newest connections. outdated means that the holder has missed a change.
 	urgent, outdated bool
 }
 

@@ -167,8 +167,8 @@ func TestYieldedInstancePreemptsAfterItsHoldDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reason := ""
 		g := New(Config{
-			Sources:        sourcesOf(director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy}), connsync.State{}),
-			ExpectHandover: func() time.Duration { return 0 }, Addresses: Candidates{Waiting: func() map[string]time.Duration { return nil }},
+			Sources:    sourcesOf(director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy}), connsync.State{}),
+			ExpectMove: func() time.Duration { return 0 }, Addresses: Candidates{Waiting: func() map[string]time.Duration { return nil }},
 			Instances: Candidates{
 				Waiting:      func() map[string]time.Duration { return map[string]time.Duration{"web": 0} },
 				SetReadiness: func(_, why string) { reason = why },

@@ -118,7 +118,7 @@ func TestLearnerReportsImmediatelyDuringAHandover(t *testing.T) {
 		l := startLearner(t, d1)
 		startLearner(t, d2)
 		time.Sleep(connsync.Discovery)
-		done := l.AwaitHandover(t.Context())
+		done := l.AwaitMove(t.Context())
 		d1.Forward(connection(1))
 		expectAfter(t, time.Millisecond, d2, 1, true)
 		during := d2.DropsStrays(vip)

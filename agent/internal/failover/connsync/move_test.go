@@ -37,11 +37,11 @@ func TestEveryDirectorAssistsAHandoverUntilItsLeaseExpires(t *testing.T) {
 		active := serving(t, 0)
 		successor := active.lan.start(t)
 		time.Sleep(Discovery)
-		if left := successor.expectHandover(); left != HandoverLead {
+		if left := successor.expectMove(); left != MoveLead {
 			t.Errorf("%s are left at first", left)
 		}
-		time.Sleep(HandoverLead)
-		if left := successor.expectHandover(); left != 0 {
+		time.Sleep(MoveLead)
+		if left := successor.expectMove(); left != 0 {
 			t.Errorf("%s are left after the lead", left)
 		}
 		var report func(Opening)
@@ -54,7 +54,7 @@ func TestEveryDirectorAssistsAHandoverUntilItsLeaseExpires(t *testing.T) {
 				t.Error("a director does not assist")
 			}
 		}
-		time.Sleep(handoverLease + Discovery + silenceLasts)
+		time.Sleep(moveLease + Discovery + silenceLasts)
 		for _, h := range []*host{active, successor} {
 			if watches, silent := h.assists(); watches || silent {
 				t.Error("a director still assists")

@@ -12,18 +12,18 @@ import (
 // A director that takes over would reset them. So for a planned move, every agent reports each SYN that it forwards,
 // and resets no unknown connection.
 const (
-	// HandoverLead is the time after which the kernel has sent the connections that began before the reports did.
-	HandoverLead = 3500 * time.Millisecond
-	// handoverLease is how long a call of ExpectHandover lasts.
-	handoverLease = 6 * time.Second
+	// MoveLead is the time after which the kernel has sent the connections that began before the reports did.
+	MoveLead = 3500 * time.Millisecond
+	// moveLease is how long a call of ExpectMove lasts.
+	moveLease = 6 * time.Second
 	// silenceLasts is how long the kernel keeps an order to drop strays. It is renewed every renewSilence, which leaves room
 	// for a stalled agent.
 	silenceLasts, renewSilence = 4 * time.Second, time.Second
 )
 
-// ExpectHandover prepares all directors for a VIP that moves within the next seconds. It returns how long the move should
+// ExpectMove prepares all directors for a VIP that moves within the next seconds. It returns how long the move should
 // still wait. Repeat the call until the VIP has moved.
-func (l *Learner) ExpectHandover() (left time.Duration) {
+func (l *Learner) ExpectMove() (left time.Duration) {
 	l.mu.Lock()
 	s := l.session
 	l.mu.Unlock()
@@ -31,18 +31,18 @@ func (l *Learner) ExpectHandover() (left time.Duration) {
 	if s == nil || s.state().Alone {
 		return 0
 	}
-	return s.expectHandover()
+	return s.expectMove()
 }
 
-// AwaitHandover returns when a VIP can move without the loss of a connection. That stays so until the call of done.
-func (l *Learner) AwaitHandover(ctx context.Context) (done func()) {
+// AwaitMove returns when a VIP can move without the loss of a connection. That stays so until the call of done.
+func (l *Learner) AwaitMove(ctx context.Context) (done func()) {
 	renewing, done := context.WithCancel(context.WithoutCancel(ctx))
 	l.awaitPeers(ctx)
-	left := l.ExpectHandover()
+	left := l.ExpectMove()
 
 	go func() {
-		for sleep(renewing, handoverLease/2) {
-			l.ExpectHandover()
+		for sleep(renewing, moveLease/2) {
+			l.ExpectMove()
 		}
 	}()
 
@@ -67,9 +67,9 @@ func (l *Learner) AwaitSuccessor(ctx context.Context) {
 	l.mu.Unlock()
 
 	if s != nil && s.state().Alone {
-		s.expectHandover()
-		l.awaitHello(ctx, time.Now().Add(HandoverLead))
-		s.expectHandover()
+		s.expectMove()
+		l.awaitHello(ctx, time.Now().Add(MoveLead))
+		s.expectMove()
 	}
 }
 
@@ -90,9 +90,9 @@ func sleep(ctx context.Context, d time.Duration) (whole bool) {
 	}
 }
 
-// handoverState has the times of a planned move. Both deadlines are leases, so a move that is abandoned needs no cleanup.
+// moveState has the times of a planned move. Both deadlines are leases, so a move that is abandoned needs no cleanup.
 // session.mu guards it.
-type handoverState struct {
+type moveState struct {
 	// This director announces one from since until announceUntil.
 	since, announceUntil time.Time
 	// assistUntil also covers those that peers announce.
@@ -100,38 +100,38 @@ type handoverState struct {
 	begun       chan struct{}
 }
 
-func (s *session) expectHandover() (left time.Duration) {
+func (s *session) expectMove() (left time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	h := &s.handover
-	begins := time.Now().After(h.announceUntil)
-	h.announceUntil = time.Now().Add(handoverLease)
+	state := &s.move
+	begins := time.Now().After(state.announceUntil)
+	state.announceUntil = time.Now().Add(moveLease)
 	if begins {
-		h.since = time.Now()
-		s.announceHandover()
+		state.since = time.Now()
+		s.announceMove()
 	}
-	return max(0, HandoverLead-time.Since(h.since))
+	return max(0, MoveLead-time.Since(state.since))
 }
 
-// announceHandover notifies all directors while this one expects a move. The caller must hold s.mu.
-func (s *session) announceHandover() {
-	if time.Now().Before(s.handover.announceUntil) {
-		_ = s.network.Send(control{kind: handover, from: s.id}.encode(s.syncID)) // the next tick repeats it
-		s.noteHandover()
+// announceMove notifies all directors while this one expects a move. The caller must hold s.mu.
+func (s *session) announceMove() {
+	if time.Now().Before(s.move.announceUntil) {
+		_ = s.network.Send(control{kind: plannedMove, from: s.id}.encode(s.syncID)) // the next tick repeats it
+		s.noteMove()
 	}
 }
 
-// noteHandover starts or extends this director's assistance with a move. The caller must hold s.mu.
-func (s *session) noteHandover() {
-	s.handover.assistUntil = time.Now().Add(Discovery)
-	goroutine.Wake(s.handover.begun)
+// noteMove starts or extends this director's assistance with a move. The caller must hold s.mu.
+func (s *session) noteMove() {
+	s.move.assistUntil = time.Now().Add(Discovery)
+	goroutine.Wake(s.move.begun)
 }
 
 func (s *session) isAssisting() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return time.Now().Before(s.handover.assistUntil)
+	return time.Now().Before(s.move.assistUntil)
 }
 
 // assist covers each planned move, until the context is done.
@@ -140,7 +140,7 @@ func (s *session) assist(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.handover.begun:
+		case <-s.move.begun:
 		}
 		if s.isAssisting() {
 			s.assistOnce(ctx)
