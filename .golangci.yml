@@ -179,6 +179,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/partners
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/api/compression
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging
