@@ -31,10 +31,23 @@ func (c Cluster) Ready(director string, vip netip.Addr) Answer {
 	if best, holders := c.strongest(spec.VirtualServer{Address: vip}); best.carries() {
 		for _, holder := range holders {
 			answer = answer.and(own.CanReplace(shortfallOf(holder, vips)))
+			answer = answer.and(c.keepsServices(director, holder, vips))
 		}
 	}
 
 	return answer.and(claimOn(s, vip).eligibility()).on(director)
+}
+
+// keepsServices reports whether a director can serve each service that it shares with a holder. A Shortfall omits those
+// that a stale holder serves through removed servers, but their clients would still notice a move.
+func (c Cluster) keepsServices(director, holder string, vips []netip.Addr) Answer {
+	j := c.judge(CanServe)
+	for _, service := range ServicesOn(c[director], vips) {
+		if why, lacks := j.lacks(director, holder, service); lacks {
+			return why
+		}
+	}
+	return yes()
 }
 
 // CanReplace reports whether the director could take a holder's traffic without loss. Unknown means that it may soon.

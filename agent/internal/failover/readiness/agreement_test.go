@@ -90,3 +90,21 @@ func TestProviderAndAgentAgreeOnASuccessor(t *testing.T) {
 		}
 	}
 }
+
+// An operator may fail over from a stale holder at any price, but an apply must not cause that outage.
+func TestSuccessorWhoseNewServersFailIsNotReady(t *testing.T) {
+	t.Parallel()
+	holder := director(setup{state: spec.InstanceActive, priority: 150, server: healthy})
+	backup := backupDirector(100, healthy)
+	clear(backup.VirtualServers["shop"].RealServers)
+	backup.MissedChanges = missedUpdate("d1", holder)
+
+	for replacement, want := range map[*spec.RealServerState]serving.Verdict{healthy: serving.Yes, failing: serving.No} {
+		setServer(backup, "192.0.2.31:80", replacement)
+
+		ready := serving.Cluster{"d1": holder, "d2": backup}.Ready("d2", netip.MustParseAddr("192.0.2.100"))
+		if ready.Verdict != want {
+			t.Errorf("with the server %+v, Ready = %s (%s), want %s", *replacement, ready.Verdict, ready, want)
+		}
+	}
+}
