@@ -436,6 +436,21 @@ func TestAnnouncer_FollowsRenames(t *testing.T) {
 	})
 }
 
+// No other director announces the address, so a withdrawal would leave the routers without a route.
+func TestStandIn_SurvivesARename(t *testing.T) {
+	onBench(t, func(b *bench) {
+		b.begin()
+		b.Failover(b.t.Context(), "web")
+		b.StandIn("web", true)
+		synctest.Wait()
+
+		b.rename("other")
+		if _, addresses := b.Status(); addresses["other"].State != spec.AnycastLastResort {
+			t.Errorf("the state is %s, want %s", addresses["other"].State, spec.AnycastLastResort)
+		}
+	})
+}
+
 // name is that of the address.
 func (b *bench) name() string {
 	for name := range b.desired.AnycastAddresses {

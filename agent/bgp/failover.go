@@ -108,10 +108,13 @@ func (a *Announcer) applyRenames(desired spec.Desired) {
 			continue
 		}
 
+		standsIn := a.standsIn[former]
 		delete(a.away, former)
+		delete(a.standsIn, former)
 		for name := range desired.AnycastAddresses {
 			if desired.RenamedFrom(spec.KindAnycastAddress, name) == former {
 				a.away[name] = true
+				a.standsIn[name] = standsIn
 			}
 		}
 	}
