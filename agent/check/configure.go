@@ -78,7 +78,7 @@ func (c *Checker) forgetScripts(d spec.Desired) {
 func (c *Checker) setAll(d spec.Desired, p planner) {
 	c.forgetScripts(d)
 	for name := range d.CheckScripts {
-		c.scripts[name] = c.configure(c.scripts[name], targetID{script: name}, p.script(name))
+		c.scripts[name] = c.configure(c.scripts[name], targetID{script: name}, p.script(name), false)
 	}
 
 	for name := range c.servers {
@@ -142,8 +142,7 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 		}
 
 		key := spec.ServerKey{VirtualServer: name, Address: address}
-		targets[address] = c.configure(t, targetID{server: key}, p.server(key, &service, server, targets))
-		targets[address].fenced = service.Fences(server)
+		targets[address] = c.configure(t, targetID{server: key}, p.server(key, &service, server, targets), service.Fences(server))
 	}
 
 	for address, t := range targets {
@@ -165,8 +164,9 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 }
 
 // configure configures a target, and creates it if t is nil.
-func (c *Checker) configure(t *target, of targetID, want *plan) *target {
+func (c *Checker) configure(t *target, of targetID, want *plan, fenced bool) *target {
 	if t != nil && t.want.equal(want) {
+		t.fenced = fenced
 		return t
 	}
 
@@ -177,6 +177,8 @@ func (c *Checker) configure(t *target, of targetID, want *plan) *target {
 		was, handedOver = c.takeHandover(of)
 	}
 
+	// A target that joins a series records its last result immediately, and fenced decides how that counts.
+	t.fenced = fenced
 	t.configure(want)
 	if want != nil && handedOver {
 		t.restore(was)

@@ -84,6 +84,22 @@ func TestLocalError_ShellThatCannotForkSetsNoWeight(t *testing.T) {
 	}
 }
 
+// A server starts with the last result of an equal check in another service.
+func TestLocalError_CountsAgainstAFencedServerThatSharesACheck(t *testing.T) {
+	t.Parallel()
+	d := checked(fenced(cluster(one)), func(v *spec.HealthCheck) { v.Fall = 1 })
+	onBench(t, d, func(b bench) {
+		b.prober.set(ofOne, syscall.EMFILE)
+		b.pass(5 * time.Second)
+
+		shared := d.Clone()
+		shared.VirtualServers["other"] = d.VirtualServers["web"]
+		shared.RealServers["other"] = d.RealServers["web"]
+		b.Set(shared, "other")
+		b.wantServer(spec.ServerKey{VirtualServer: "other", Address: key(one).Address}, spec.Unhealthy, "too many open files")
+	})
+}
+
 func TestLocalError_KeepsHealthUnlessFenced(t *testing.T) {
 	t.Parallel()
 	const cannotRun = "the check cannot run on this director: too many open files"
