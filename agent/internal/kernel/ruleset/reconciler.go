@@ -212,15 +212,17 @@ func (r *Reconciler) pass(step func(*table, layout)) (failed bool) {
 	for i, t := range r.tables {
 		step(t, layouts[i])
 
-		problem := "another program has changed the nftables rules for %s"
+		problem := "another program has changed the nftables rules for "
+		cause := ""
 		if err := t.failure.Err(); err != nil {
 			failed = true
-			problem = "cannot write the nftables rules for %s: " + err.Error()
+			problem = "cannot write the nftables rules for "
+			cause = ": " + err.Error()
 		} else {
 			now.drift = append(now.drift, r.driftOf(t)...)
 		}
 		for _, name := range r.affected(t) {
-			now.problems[name] = fmt.Sprintf(problem, r.desired.services[name].feature)
+			now.problems[name] = problem + r.desired.services[name].feature + cause
 		}
 	}
 
