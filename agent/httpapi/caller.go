@@ -48,18 +48,21 @@ func withPeer(ctx context.Context, conn net.Conn) context.Context {
 		return ctx
 	}
 
-	var peer *unix.Ucred
+	// The IDs only name the caller, so a failure to read them does not reject it.
+	user, process := "uid unknown", "pid unknown"
 	err = raw.Control(func(fd uintptr) {
-		peer, _ = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+		if peer, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil {
+			user = fmt.Sprintf("uid %d", peer.Uid)
+			process = fmt.Sprintf("pid %d", peer.Pid)
+		}
 	})
-	if err != nil || peer == nil {
+	if err != nil {
 		return ctx
 	}
 
-	user := fmt.Sprintf("uid %d", peer.Uid)
 	return context.WithValue(ctx, peerKey{}, caller{
 		name:    user,
-		source:  fmt.Sprintf("pid %d", peer.Pid),
+		source:  process,
 		scope:   ScopeWrite,
 		account: quota.Account{Credential: user},
 	})
