@@ -112,10 +112,25 @@ func (d Director) Make(ctx context.Context) error {
 	}
 
 	uid, gid, service := d.serviceIDs()
+	return d.createAll(files, func(path string) error {
+		if !service {
+			return nil
+		}
+		return os.Chown(path, uid, gid)
+	})
+}
+
+// createAll creates the files, and calls giveToAgent for those that the agent reads. After an error it leaves none of them,
+// because any one would make the next attempt fail.
+func (d Director) createAll(files []file, giveToAgent func(path string) error) error {
 	for i, f := range files {
-		err := newfile.Create(filepath.Join(d.Dir, f.name), f.data)
-		if err == nil && service && slices.Contains(AgentFiles(), f.name) {
-			err = os.Chown(filepath.Join(d.Dir, f.name), uid, gid)
+		path := filepath.Join(d.Dir, f.name)
+		err := newfile.Create(path, f.data)
+		if err == nil && slices.Contains(AgentFiles(), f.name) {
+			err = giveToAgent(path)
+			if err != nil {
+				err = errors.Join(err, os.Remove(path))
+			}
 		}
 		if err != nil {
 			for _, made := range files[:i] {

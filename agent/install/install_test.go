@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -34,6 +35,19 @@ func TestConfigInTheDefaultDirectoryUsesThePackagesUsers(t *testing.T) {
 		if c.Scripts.User != want.user || c.StateDir != want.state {
 			t.Errorf("%s: scripts run as %s, and the state is in %s; want %v", dir, c.Scripts.User, c.StateDir, want)
 		}
+	}
+}
+
+func TestMakeCanBeRetriedAfterAFailedChown(t *testing.T) {
+	t.Parallel()
+	d := director(t.TempDir())
+	failingChown := func(string) error { return os.ErrPermission }
+	if err := d.createAll([]file{{name: caKeyFile}, {name: caFile}}, failingChown); !errors.Is(err, os.ErrPermission) {
+		t.Fatalf("error = %v, want that of chown", err)
+	}
+
+	if err := d.Make(t.Context()); err != nil {
+		t.Errorf("the retry failed: %v", err)
 	}
 }
 
