@@ -82,6 +82,11 @@ func (a *Announcer) admit(desired spec.Desired, verdicts map[string]verdict) (wa
 			continue
 		}
 
+		// A rename must not withdraw the last resort.
+		if a.yielded[knownAs(a.verdicts, desired, spec.KindAnycastAddress, name)] {
+			a.yielded[name] = true
+		}
+
 		waits = true
 		a.candidates[name] = c
 		verdicts[name] = verdict{

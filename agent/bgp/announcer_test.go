@@ -451,6 +451,20 @@ func TestStandIn_SurvivesARename(t *testing.T) {
 	})
 }
 
+func TestYield_SurvivesARename(t *testing.T) {
+	onBench(t, func(b *bench) {
+		b.begin()
+		b.OnJoining = func() bool { return true }
+		b.Yield("web", "it has missed a change")
+		synctest.Wait()
+
+		b.rename("other")
+		if _, addresses := b.Status(); addresses["other"].State != spec.AnycastLastResort {
+			t.Errorf("the state is %s, want %s", addresses["other"].State, spec.AnycastLastResort)
+		}
+	})
+}
+
 // name is that of the address.
 func (b *bench) name() string {
 	for name := range b.desired.AnycastAddresses {
