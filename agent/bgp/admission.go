@@ -110,6 +110,7 @@ func (a *Announcer) admit(desired spec.Desired, verdicts map[string]verdict) (wa
 // stateWhileJoining returns whether a candidate is withdrawn or a last resort. A last resort takes no traffic from a
 // working director, and routers switch to it without delay.
 func (a *Announcer) stateWhileJoining(name string, address spec.AnycastAddress, c candidate) spec.AnycastState {
+	// A director that has yielded keeps its route regardless of on_failure, in case the move fails.
 	if a.yielded[name] {
 		return spec.AnycastLastResort
 	}

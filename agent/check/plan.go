@@ -158,6 +158,8 @@ func (p *plan) probe(ctx context.Context, prober Prober, before *RunningProcesse
 
 // counter returns the counter for this plan.
 func (p *plan) counter(before counter) counter {
+	// A server's first failure is only a suspicion, because it may be in the table from before the agent started. A check
+	// script has no such state to keep, so its first result decides.
 	isScript := p.round.server == nil
 	return before.redefined(p.rise, p.fall, isScript)
 }

@@ -309,6 +309,9 @@ func (c *Checker) finishRound(s *series, r result, canceled bool) {
 	// A first round makes room for the next one. Its series then moves to a random phase of the interval.
 	if s.last.at.IsZero() {
 		c.firstOver = c.firstOver.Add(-firstStep)
+
+		// The rounds end up jitter-0.5 intervals later, so 0.5 keeps their phase. They may only move earlier (see shift),
+		// which makes that 0.5-jitter, modulo one interval. Adding 1 keeps the remainder from being negative.
 		s.offset = time.Duration(math.Mod(1.5-c.jitter(), 1) * float64(s.round.interval))
 	}
 

@@ -69,6 +69,8 @@ func validateDelete(ctx context.Context, r request) error {
 	if err := requireWriteScope(ctx, r.dryRun); err != nil {
 		return err
 	}
+
+	// A limited token cannot set a server's drain_timeout, and the parameter would have the same effect.
 	if r.drain != nil && callerOf(ctx).limit != nil {
 		return forbidden(ctx, errors.New("it cannot override drain_timeout: omit the parameter drain"))
 	}

@@ -94,6 +94,8 @@ func hasServersProblem(service string, servers, removing []spec.ServerKey) *prob
 // deleteGroup returns the changes that delete a group. A server that another resource takes over stays.
 func deleteGroup(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	now := time.Now()
+
+	// An undo gets here only for a group that its resource owns and did not take over: see ownership.Resource.Destroy.
 	if !r.hasResource() || r.resource.Undo {
 		return d.RemoveGroup(key, r.drain, now), nil
 	}

@@ -118,6 +118,7 @@ func (o Op) alreadyGone(err error) bool {
 	case DeleteDestination:
 		return noService || noDestination
 	case LiftDestination:
+		// The destination is about to be added again, so a missing service is a failure.
 		return noDestination
 	}
 	return false

@@ -181,7 +181,8 @@ func (d Desired) AddPlanNote(kind Kind, key string, n PlanNote) (changes []Chang
 	live := 0
 	for object := range d.PlanNotes {
 		for id, other := range d.PlanNotes.about(object) {
-			// Read-only notes and the others neither count against nor remove each other.
+			// Read-only notes and the others neither count against nor remove each other, so that readers cannot use up the
+			// room of writers.
 			if other.ReadOnly != n.ReadOnly {
 				continue
 			}

@@ -110,6 +110,8 @@ func (a *failoverAction) moveInstance(ctx context.Context, m failoverModel, resp
 	for _, director := range slices.Sorted(maps.Keys(done.Values())) {
 		resp.SendProgress(action.InvokeProgressEvent{Message: done.Values()[director]})
 	}
+
+	// on_unreachable excuses none of these directors: each one has to act, and no other can do so in its place.
 	a.addErrors(&resp.Diagnostics, done.Errs(), 0)
 }
 

@@ -71,6 +71,8 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	}
 	if !succeeded {
 		r.addErrors(&resp.Diagnostics, schemaType, m, "Create", failed)
+
+		// An adopting write has no precondition, so rollBack cannot rely on one to spare an object that existed before.
 		if !r.cluster.AdoptExisting {
 			r.rollBack(ctx, &resp.Diagnostics, m, o, ready, failed)
 		}

@@ -39,6 +39,8 @@ func (r *Run) newDirectors(ctx context.Context, targets []*cluster.Director, pri
 // statusOfNewHost returns the refreshed status on a director whose new host cannot be read yet, and nil for any other error. The
 // status gives the apply an update to perform there.
 func (r *Run) statusOfNewHost(err error, before *placement.Status) *placement.Status {
+	// A host that is still pending makes the next apply resume the wait. With on_unreachable = "warn" it is skipped instead,
+	// because a fix during an outage must not wait for a failed director.
 	wasPending := before != nil && before.State == placement.Pending
 	stillBooting := wasPending && client.MayBeStarting(err) && r.cluster.OnUnreachable == cluster.UnreachableIsError
 	notUpYet := stillBooting || cluster.IsUndetermined(err)

@@ -216,6 +216,7 @@ func (r *clusterResource[Spec, State, M]) planChange(ctx context.Context, req re
 
 	// Write-only values exist only in the configuration, so it must be fully known for a dry run.
 	if req.Config.Raw.IsFullyKnown() {
+		// The second plan of a replacement, as a create, does the dry run and records the object.
 		if p.replaces {
 			return
 		}

@@ -9,6 +9,7 @@ import (
 // Zone returns the firewalld zone that the packet is in, or "" if it was dropped before it reached one.
 func (b Block) Zone() string {
 	for _, name := range b.visited {
+		// Policies are not zones. The iptables backend gives their chains no prefix, so the built-in one is skipped by name.
 		zone, ok := strings.CutPrefix(strings.TrimPrefix(name, "filter_"), "IN_")
 		if ok && !strings.HasPrefix(zone, "policy_") && !strings.HasPrefix(zone, "allow-host-ipv6") {
 			return zone
