@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec" //nolint:depguard // a development tool
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"

@@ -13,7 +13,7 @@ import (
 
 // Director is one director of a cluster. It keeps one snapshot, which serves all reads of this provider instance.
 //
-// The first call of Snapshot fixes the result, even a failure. Only FreshSnapshot replaces a snapshot, and only Await
+// The first uncanceled call of Snapshot fixes the result, even a failure. Only FreshSnapshot replaces a snapshot, and only Await
 // clears a failure. The snapshot is shared, so writes and renames are recorded next to it instead of in it.
 type Director struct {
 	Name   string

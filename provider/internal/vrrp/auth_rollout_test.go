@@ -19,7 +19,7 @@ func interoperate(a, b *spec.AuthHMAC) bool {
 }
 
 // A killed apply can leave any two settings that interoperate, and the next apply can have any target.
-func TestAuthStages_NeverSeparateTwoDirectors(t *testing.T) {
+func TestInterimAuth_NeverSeparatesTwoDirectors(t *testing.T) {
 	t.Parallel()
 	all := []*spec.AuthHMAC{nil}
 	for _, mode := range []spec.HMACMode{spec.HMACEnforce, spec.HMACPermissive, spec.HMACReceiveOnly} {
