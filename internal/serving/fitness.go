@@ -38,12 +38,17 @@ func (c Cluster) Ready(director string, vip netip.Addr) Answer {
 	return answer.and(claimOn(s, vip).eligibility()).on(director)
 }
 
-// keepsServices reports whether a director can serve each service that it shares with a holder. A Shortfall omits those
-// that a stale holder serves through removed servers, but their clients would still notice a move.
+// keepsServices reports whether a director can serve each service of a holder, unless Terraform has destroyed it. A
+// Shortfall distrusts everything that only a stale holder has, but the clients of such a service would still notice a move.
 func (c Cluster) keepsServices(director, holder string, vips []netip.Addr) Answer {
 	j := c.judge(CanServe)
-	for _, service := range ServicesOn(c[director], vips) {
-		if why, lacks := j.lacks(director, holder, service); lacks {
+	missed := c.Missed(holder)
+
+	for _, service := range ServicesOn(c[holder], vips) {
+		destroyed := slices.ContainsFunc(missed, func(m spec.MissedChange) bool {
+			return m.Deleted && m.Kind == spec.KindVirtualServer && m.Key == service
+		})
+		if why, lacks := j.lacks(director, holder, service); lacks && !destroyed {
 			return why
 		}
 	}

@@ -108,3 +108,16 @@ func TestSuccessorWhoseNewServersFailIsNotReady(t *testing.T) {
 		}
 	}
 }
+
+func TestSuccessorThatLacksAServiceOfAStaleHolderIsNotReady(t *testing.T) {
+	t.Parallel()
+	holder := director(setup{state: spec.InstanceActive, priority: 150, server: healthy})
+	backup := backupDirector(100, healthy)
+	clear(backup.VirtualServers)
+	backup.MissedChanges = missedUpdate("d1", holder)
+
+	ready := serving.Cluster{"d1": holder, "d2": backup}.Ready("d2", netip.MustParseAddr("192.0.2.100"))
+	if ready.Reason != serving.NotConfigured {
+		t.Errorf("Ready = %s (%s), want that it lacks the service", ready.Verdict, ready)
+	}
+}
