@@ -108,7 +108,7 @@ func (d *Director) firstDifference(name string, table map[spec.Identity]mobyipvs
 			return fmt.Sprintf("real server %s is missing", address)
 		case actual.Weight != uint16(reported.Weight):
 			return fmt.Sprintf("real server %s has weight %d, not %d", address, actual.Weight, reported.Weight)
-			// The entry of a server that is not in service may be the sorry server's, or left from before a restart.
+		// The entry of a server that is not in service may be the sorry server's, or left from before a restart.
 		case inService && actual.Method != server.Method(&v):
 			return fmt.Sprintf("real server %s does not use forwarding method %s", address, server.Method(&v))
 		}

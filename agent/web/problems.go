@@ -44,7 +44,7 @@ func (l *list) addServing(report *spec.Serving) {
 	for _, w := range report.Problems {
 		switch w.Code {
 		case spec.WarningDirectorUnreachable:
-		// addDirector reports this.
+			// addDirector reports this.
 		case spec.WarningNotServed:
 			l.addWarning(signBad, w.Object.Name, w)
 		default:

@@ -151,7 +151,7 @@ func (d drain) onAll(directors []*client.Client) error {
 			changed = append(changed, directors[i])
 			fmt.Fprintf(d.cmd.OutOrStdout(), "%s: %s\n", spec.Printable(s.Name), result)
 		case client.IsStatus(err, http.StatusNotFound):
-		// The snapshot does not show which servers a stage has.
+			// The snapshot does not show which servers a stage has.
 		default:
 			errs[i] = err
 		}

@@ -45,7 +45,7 @@ func runCommand() *cobra.Command {
 
 // runDaemon prepares the process and runs the agent until it stops or another process has taken over.
 func runDaemon(ctx context.Context, loadConfig func() (config.Config, error)) error {
-	// This comes first, because an unhandled SIGUSR2 would terminate the process.
+	// This comes first, so that a SIGUSR2 during startup is not lost.
 	requests := onUpgradeSignal()
 
 	from, err := handover.FromEnvironment()

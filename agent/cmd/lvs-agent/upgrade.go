@@ -66,7 +66,7 @@ func currentProgram(capabilities []uintptr) handover.Program {
 	return handover.Program{Path: path, Args: os.Args, Version: version, Capabilities: capabilities}
 }
 
-// onUpgradeSignal returns a channel for SIGUSR2. After the call the signal no longer terminates this process.
+// onUpgradeSignal returns a channel for SIGUSR2.
 func onUpgradeSignal() <-chan os.Signal {
 	requests := make(chan os.Signal, 1)
 	signal.Notify(requests, syscall.SIGUSR2)
