@@ -178,7 +178,7 @@ linters:
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/partners
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/peers
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/api/compression
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot

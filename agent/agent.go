@@ -28,7 +28,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntrack"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 )
 
@@ -42,7 +42,7 @@ type Agent struct {
 	admitter  *admit.Admitter
 	reporter  *report.Reporter
 	snapshots *snapshot.Cache
-	directors *partners.Reader
+	directors *peers.Reader
 	writes    *confirm.Writes
 	// translations are the conntrack entries that the learner copies.
 	translations conntrack.Table

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/report"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/web"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -64,8 +64,8 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 
 // partnerAPI implements httpapi.Partners.
 type partnerAPI struct {
-	*partners.Directory
-	reader  *partners.Reader
+	*peers.Directory
+	reader  *peers.Reader
 	witness *witness.Witness
 }
 

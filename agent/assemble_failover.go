@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -21,16 +21,16 @@ import (
 func (a *Agent) assemblePartners() {
 	s := a.sys
 
-	s.Partners = partners.NewDirectory(s.Store, s.Reloaded.Load, s.Host.Dial, s.Log)
+	s.Partners = peers.NewDirectory(s.Store, s.Reloaded.Load, s.Host.Dial, s.Log)
 	a.snapshots = &snapshot.Cache{
 		Status:   a.reporter.Status,
 		Desired:  s.Store.Desired,
 		Events:   s.Events.Status,
 		Partners: s.Partners.Told,
 	}
-	a.directors = partners.NewReader(partners.Config{
+	a.directors = peers.NewReader(peers.Config{
 		Name:     s.Config.Name,
-		Self:     partners.Self{Snapshots: a.snapshots, Log: s.Events, Degraded: s.Store.Degraded()},
+		Self:     peers.Self{Snapshots: a.snapshots, Log: s.Events, Degraded: s.Store.Degraded()},
 		Partners: s.Partners.Known,
 		Open:     s.Partners.Open,
 	})
@@ -43,12 +43,12 @@ func (a *Agent) assembleReadiness() {
 	// Polling uses recent snapshots, which are cheap. A move is confirmed with current ones.
 	recent := readiness.Sources{
 		Self:        func(ctx context.Context) *spec.Snapshot { return a.snapshots.Recent(ctx).Body },
-		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, partners.Recent) },
+		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, peers.Recent) },
 		Connections: s.Learner.State,
 	}
 	current := readiness.Sources{
 		Self:        func(ctx context.Context) *spec.Snapshot { return a.snapshots.New(ctx).Body },
-		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, partners.Current) },
+		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, peers.Current) },
 		Connections: s.Learner.State,
 	}
 

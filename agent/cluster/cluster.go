@@ -5,7 +5,7 @@ import (
 	"context"
 	"iter"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -27,15 +27,15 @@ type Config struct {
 	Open func(name, endpoint string) (Director, error)
 }
 
-type reader = partners.Reader
+type reader = peers.Reader
 
 // Cluster is this director and the others.
 type Cluster struct{ *reader }
 
 // New returns a Cluster. It opens no connections.
 func New(c Config) *Cluster {
-	return &Cluster{partners.NewReader(partners.Config{
+	return &Cluster{peers.NewReader(peers.Config{
 		Name: c.Name, Self: c.Self, Partners: c.Partners,
-		Open: func(name, endpoint string) (partners.Director, error) { return c.Open(name, endpoint) },
+		Open: func(name, endpoint string) (peers.Director, error) { return c.Open(name, endpoint) },
 	})}
 }

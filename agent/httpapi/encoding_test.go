@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/share"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -17,7 +17,7 @@ type busyDirector struct {
 	Director
 	Store
 	Partners
-	reader *partners.Reader
+	reader *peers.Reader
 }
 
 func (*busyDirector) Desired() spec.Desired                      { return spec.Desired{} }
@@ -37,7 +37,7 @@ func TestTrafficIsOmittedOnlyForTheRequestsThatAsk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.reader = partners.NewReader(partners.Config{Self: api, Partners: d.Told})
+	d.reader = peers.NewReader(peers.Config{Self: api, Partners: d.Told})
 	arrived := share.Arrive(t.Context()) // such requests may share any of the reads below
 	for _, omit := range []bool{true, false} {
 		shared := d.Cluster(client.OmitTraffic(arrived, omit))

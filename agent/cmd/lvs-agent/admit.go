@@ -13,7 +13,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -102,7 +102,7 @@ func checkJoin(ctx context.Context, dir string, guest install.Director) error {
 		return err
 	}
 
-	api, err := partners.NewReadClient(&c, guest.Name, "https://"+guest.Address.String())
+	api, err := peers.NewReadClient(&c, guest.Name, "https://"+guest.Address.String())
 	if err != nil {
 		return err
 	}

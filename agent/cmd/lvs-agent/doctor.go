@@ -18,7 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -94,7 +94,7 @@ func (p doctorTarget) collect(ctx context.Context) *doctor.Director {
 
 	d.Down = p.queryAgent(ctx, d)
 	if d.Own != nil {
-		d.PartnerEndpoints = partners.Known(&c, d.Own.Partners)
+		d.PartnerEndpoints = peers.Known(&c, d.Own.Partners)
 	}
 
 	if d.Down != nil && err == nil && p.file == defaultConfigFile {
@@ -161,7 +161,7 @@ func (p doctorTarget) readPartners(ctx context.Context, own *spec.Snapshot) ([]s
 		return nil, err
 	}
 
-	endpoints := partners.Known(&c, own.Partners)
+	endpoints := peers.Known(&c, own.Partners)
 	if len(p.partners) > 0 {
 		endpoints = spec.Partners{}
 		for _, endpoint := range p.partners {
@@ -184,7 +184,7 @@ func (p doctorTarget) readPartners(ctx context.Context, own *spec.Snapshot) ([]s
 		directors = append(directors, director)
 	}
 
-	others, err := partners.ReadSnapshots(ctx, directors)
+	others, err := peers.ReadSnapshots(ctx, directors)
 	return others, errors.Join(openErr, err)
 }
 
@@ -201,17 +201,17 @@ func snapshotsOf(directors []spec.ClusterDirector) (all []*spec.Snapshot) {
 // open connects to another director. Only a director that the operator has named gets a token.
 func (p doctorTarget) open(c *config.Config, name, endpoint string) (*client.Client, error) {
 	if len(p.partners) == 0 {
-		return partners.NewReadClient(c, name, endpoint)
+		return peers.NewReadClient(c, name, endpoint)
 	}
 
 	c.Partners.Endpoints = spec.Partners{name: endpoint}
 	c.Partners.CAFile = cmp.Or(os.Getenv("LVS_CA_CERT_FILE"), c.Partners.CAFile)
 	token := cmp.Or(os.Getenv("LVS_TOKEN"), readToken(filepath.Dir(p.file)))
 	if token == "" {
-		return partners.NewReadClient(c, name, endpoint)
+		return peers.NewReadClient(c, name, endpoint)
 	}
 
-	access, err := partners.Access(c, name, endpoint)
+	access, err := peers.Access(c, name, endpoint)
 	if err != nil {
 		return nil, err
 	}

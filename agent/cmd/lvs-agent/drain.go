@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -55,7 +55,7 @@ func drainCommand() *cobra.Command {
 			others := own.Partners
 			if c, err := config.Load(to.file); err == nil && isLocal {
 				local = &c
-				others = partners.Known(&c, others)
+				others = peers.Known(&c, others)
 			}
 
 			d := drain{cmd: cmd, key: key, undo: undo}

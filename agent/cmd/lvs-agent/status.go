@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -153,5 +153,5 @@ func readCluster(ctx context.Context, c connection, endpoints []string) (*spec.C
 		}
 		directors = append(directors, director)
 	}
-	return partners.ReadCluster(ctx, directors)
+	return peers.ReadCluster(ctx, directors)
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 )
@@ -54,14 +54,14 @@ func (c *connection) openWriter(local *config.Config, name, endpoint string) (*c
 	}
 
 	local.Partners.CAFile = cmp.Or(c.caCertFile, local.Partners.CAFile)
-	access, err := partners.Access(local, name, endpoint)
+	access, err := peers.Access(local, name, endpoint)
 	if err != nil {
 		return nil, fmt.Errorf("director %s: %w", name, err)
 	}
 	access.Timeout = c.timeout
 	access.Token = c.token
 
-	if partners.IsRemote(endpoint) {
+	if peers.IsRemote(endpoint) {
 		credential, err := writeCredential(filepath.Dir(c.file))
 		if err != nil {
 			return nil, err

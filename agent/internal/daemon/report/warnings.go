@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -93,7 +93,7 @@ func (r *Reporter) caKeyWarnings() spec.Warnings {
 		return nil
 	}
 
-	key := filepath.Join(filepath.Dir(files.ClientCA), partners.CAKeyFile)
+	key := filepath.Join(filepath.Dir(files.ClientCA), peers.CAKeyFile)
 	if unix.Access(key, unix.R_OK) != nil {
 		return nil
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/ruleset"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partners"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -59,7 +59,7 @@ type System struct {
 
 	Discovery *discovery.Discoverer
 	Verifier  *trial.Verifier
-	Partners  *partners.Directory
+	Partners  *peers.Directory
 	Gate      *readiness.Gate
 	Yielder   *readiness.Yielder
 	Monitor   *readiness.Monitor

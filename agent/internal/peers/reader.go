@@ -1,9 +1,10 @@
-// Package partners is the only reader of the other directors, for the agent and its commands.
+// Package peers is the only reader of the partners, the other directors, for the agent and its commands. It knows nothing of
+// VRRP or BGP peers, but its path is part of the released API of package cluster.
 //
 //   - A [Directory] knows their endpoints, and keeps one client for each.
 //   - A [Reader] shares concurrent reads, and transfers a snapshot only when it has changed. It holds no lock during I/O.
 //   - [ReadCluster] and [ReadSnapshots] read them once, for a command.
-package partners
+package peers
 
 import (
 	"context"

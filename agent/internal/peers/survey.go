@@ -1,4 +1,4 @@
-package partners
+package peers
 
 import (
 	"context"
