@@ -16,7 +16,11 @@ func PrintCluster(to Screen, c spec.Cluster) {
 	printServing(to, c.Serving)
 	for _, d := range c.Reachable() {
 		for _, w := range d.Status.AllWarnings() {
-			to.warning(yellow, "WARNING: "+d.Name+": ", w.Qualified())
+			// A warning may have no subject, or begin with it.
+			if !strings.HasPrefix(w.Message, w.Object.String()) {
+				w = w.Qualified()
+			}
+			to.warning(yellow, "WARNING: "+d.Name+": ", w)
 		}
 	}
 	fmt.Fprintln(to)

@@ -67,3 +67,22 @@ func TestClusterShowsTheWarningsThatItCounts(t *testing.T) {
 		t.Errorf("want %q in:\n%s", want, &got)
 	}
 }
+
+func TestClusterNamesTheSubjectOfAWarningOnce(t *testing.T) {
+	t.Parallel()
+	warnings := spec.Warnings{
+		{Message: "this director is stale"},
+		{Object: spec.KindCheckScript.Named("proxy"), Message: "check script proxy is flapping"},
+	}
+	d := director("d1", spec.InstanceActive, 0)
+	d.Status.WarningDetails = warnings
+
+	var got strings.Builder
+	PrintCluster(Screen{Writer: &got}, spec.Cluster{Directors: []spec.ClusterDirector{d}})
+
+	for _, w := range warnings {
+		if want := "WARNING: d1: " + w.Message + "\n"; !strings.Contains(got.String(), want) {
+			t.Errorf("want %q in:\n%s", want, &got)
+		}
+	}
+}
