@@ -53,10 +53,11 @@ func (a *Agent) assembleReadiness() {
 	}
 
 	s.Gate = readiness.New(readiness.Config{
-		Sources:    current,
-		ExpectMove: s.Learner.ExpectMove,
-		Instances:  readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
-		Addresses:  readiness.Candidates{Waiting: s.Announcer.Joining, SetReadiness: s.Announcer.SetReadiness},
+		Sources:        current,
+		VetoPreemption: s.Engine.VetoPreemption,
+		ExpectMove:     s.Learner.ExpectMove,
+		Instances:      readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
+		Addresses:      readiness.Candidates{Waiting: s.Announcer.Joining, SetReadiness: s.Announcer.SetReadiness},
 	})
 
 	s.Yielder = &readiness.Yielder{

@@ -70,6 +70,31 @@ func TestWeightWithoutPreemptionIsAWarning(t *testing.T) {
 	}
 }
 
+func TestWeightThatCannotCloseTheGapIsAWarning(t *testing.T) {
+	t.Parallel()
+	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(newDirectors(t, "d1", "d2")))
+
+	// The priorities are 150 and 100.
+	const track = "track_scripts          = { gateway = { weight = -60 } }"
+	const small = "track_scripts = { gateway = { weight = -50 } }\n"
+	for lines, want := range map[string]bool{
+		small: true,
+		"track_scripts = { gateway = { weight = 20 } }":        true,
+		"track_scripts = { gateway = { weight = -51 } }":       false,
+		"track_scripts = { gateway = {} }":                     false,
+		small + "track_interfaces = { eth1 = { weight = 1 } }": false,
+		small + `yield_on = ["service"]`:                       false,
+		small + `meant = ["weight_too_small"]`:                 false,
+	} {
+		w.write(t, "instance.tf", replaceOnce(t, goodInstance, track, lines))
+
+		output := strings.Join(strings.Fields(w.must(t, "validate")), " ")
+		if strings.Contains(output, "never causes a failover between the priorities 150 and 100") != want {
+			t.Errorf("with %s:\n%s", lines, output)
+		}
+	}
+}
+
 // A director that is new in the provider gets the existing objects by an update.
 func TestNewDirectorGetsExistingObjectsByAnUpdate(t *testing.T) {
 	t.Parallel()

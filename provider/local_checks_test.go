@@ -65,6 +65,7 @@ resource "lvs_vrrp_instance" "test" {
 	}
 	full := instance(`
   service_ports    = [443, "53/udp"]
+  yield_on         = ["service"]
   track_interfaces = { eth1 = { proves_service = true } }
   notify = { move = { command = ["/scripts/move"], retry = true, repeat = "60s", secret = { value_wo = "token", value_wo_version = 1 } } }`)
 	runSteps(t,
@@ -72,6 +73,9 @@ resource "lvs_vrrp_instance" "test" {
 		resource.TestStep{Config: full, ConfigPlanChecks: noChanges(), PreConfig: func() {
 			if hook := directors["d2"].store.Desired().VRRPInstances["web"].Notify["move"]; !hook.Retry || hook.Secret.Value != "token" {
 				t.Errorf("the hook is %+v", hook)
+			}
+			if v := directors["d2"].store.Desired().VRRPInstances["web"]; !v.YieldsOnService() {
+				t.Errorf("yield_on is %q", v.YieldOn)
 			}
 		}},
 		resource.TestStep{Config: instance(`notify = { move = { command = ["/scripts/move"], retry = false, repeat = "0s" } }`)},

@@ -38,3 +38,27 @@ func dampedRise(rise, flaps int) int {
 	doublings := max(0, min(flaps-freeFlaps, maxDoublings))
 	return rise << doublings
 }
+
+const (
+	// flapGap is the longest time between two failures of a script that count as a repetition.
+	flapGap = 10 * time.Minute
+	// A script is flapping for minFlapping after its second failure. Each further one doubles that, up to maxFlapping.
+	minFlapping, maxFlapping = time.Minute, 8 * time.Minute
+)
+
+// flappingUntil returns when a script that has failed repeatedly counts as stable again, or the zero time if it is stable.
+// A single failure is not flapping, because an ordinary restart of the service causes one.
+func (f flaps) flappingUntil(now time.Time) time.Time {
+	var lasts time.Duration
+	for i := len(f) - 1; i > 0 && f[i].Sub(f[i-1]) < flapGap; i-- {
+		lasts = min(max(minFlapping, 2*lasts), maxFlapping)
+	}
+	if lasts == 0 {
+		return time.Time{}
+	}
+
+	if until := f[len(f)-1].Add(lasts); now.Before(until) {
+		return until
+	}
+	return time.Time{}
+}

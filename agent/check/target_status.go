@@ -51,6 +51,8 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Standby:      t.isStandby(),
 		Inconclusive: t.healthKept,
 		Reason:       t.explain(),
+
+		FlappingUntil: t.flaps.flappingUntil(time.Now()),
 	}
 }
 

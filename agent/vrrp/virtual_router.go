@@ -55,6 +55,8 @@ type virtualRouter struct {
 	resigning string
 	// unready is why a preemption has to wait, or "".
 	unready string
+	// protectedPriority is the machine's ProtectedPriority after the last step.
+	protectedPriority uint8
 
 	// group is the sync group, or "". groupSize is the number of its members.
 	group     string

@@ -24,4 +24,5 @@ module "proxy" {
   interface         = var.interface
   unit              = var.unit
   health_path       = var.health_path
+  recommended       = true
 }

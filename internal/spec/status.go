@@ -344,7 +344,12 @@ type CheckScriptState struct {
 	Standby      bool   `json:"standby,omitzero" doc:"it fails only because its database has another role than it selects"`
 	Inconclusive bool   `json:"inconclusive,omitzero" doc:"the last run did not show whether the service works, so an earlier result stands"`
 	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last run"`
+
+	FlappingUntil time.Time `json:"flapping_until,omitzero" doc:"set after repeated failures: when it counts as stable again, unless it fails once more"`
 }
+
+// IsAboutToFail reports whether the last run did not pass, although there have not been enough failures to count.
+func (s CheckScriptState) IsAboutToFail() bool { return s.Passing && s.Reason != "" }
 
 // IsTrouble reports whether the script has failed. One that is standby or awaits its first run has not.
 func (s CheckScriptState) IsTrouble() bool {

@@ -43,6 +43,7 @@ type VRRPInstance struct {
 	TrackScripts          map[string]Track                `json:"track_scripts,omitempty" doc:"check scripts that adjust the priority, by name"`
 	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that adjust the priority, by name; one passes while it is up and has a carrier"`
 	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that adjust the priority, by name; one passes while its state is up"`
+	YieldOn               []string                        `json:"yield_on,omitempty" enum:"service" doc:"failures that move the VIPs to a director without them, whatever the weights and preempt; service is a tracker that proves the service"`
 	ServicePorts          []string                        `json:"service_ports,omitempty" doc:"ports on which programs of the director serve the VIPs, such as 443 or 53/udp, for the witness and the firewall checks; defaults to the ports of the probes that prove the service"`
 	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
 }
@@ -121,16 +122,7 @@ func notAnInterface(name string) string {
 }
 
 // HasIdleWeight reports whether a tracker has a weight that cannot cause a failover, because no backup preempts.
-func (v *VRRPInstance) HasIdleWeight() bool {
-	for _, tracks := range []map[string]Track{v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers} {
-		for _, t := range tracks {
-			if t.Weight != 0 && !v.Preempt {
-				return true
-			}
-		}
-	}
-	return false
-}
+func (v *VRRPInstance) HasIdleWeight() bool { return !v.Preempt && v.PrioritySpan() > 0 }
 
 // Validate reports all invalid fields.
 func (v *VRRPInstance) Validate() FieldErrors {
@@ -165,6 +157,7 @@ func (v *VRRPInstance) Validate() FieldErrors {
 	errs.tracks("/track_interfaces", v.TrackInterfaces, misnamedInterface)
 	errs.tracks("/track_virtual_servers", v.TrackVirtualServers, misnamed)
 	v.validateServicePorts(&errs)
+	v.validateYieldOn(&errs)
 	errs.hooks(KindVRRPInstance, v.Notify, v.SyncGroup)
 	return errs
 }

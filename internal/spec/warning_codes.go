@@ -58,6 +58,7 @@ const (
 	WarningBackupsActive            WarningCode = "backups_active"
 	WarningCheckCannotRun           WarningCode = "check_cannot_run"
 	WarningCheckInconclusive        WarningCode = "check_inconclusive"
+	WarningCheckFlapping            WarningCode = "check_flapping"
 	WarningPrimaryCannotWrite       WarningCode = "primary_cannot_write"
 	WarningServerCertificateExpires WarningCode = "server_certificate_expires"
 	WarningCheckCertificateExpires  WarningCode = "check_certificate_expires"
@@ -108,6 +109,8 @@ const (
 // Codes of warnings that the provider derives from its configuration and its directors.
 const (
 	WarningEqualPriority         WarningCode = "equal_priority"
+	WarningWeightTooSmall        WarningCode = "weight_too_small"
+	WarningYieldWithoutTracker   WarningCode = "yield_without_tracker"
 	WarningWeightWithoutPreempt  WarningCode = "weight_without_preempt"
 	WarningTCPCheckOfMySQL       WarningCode = "tcp_check_of_mysql"
 	WarningConnReuseMode         WarningCode = "conn_reuse_mode"

@@ -123,6 +123,7 @@ func instancePath(v spec.VRRPInstance) spec.VRRPInstance {
 	v.Priority = 0
 	v.Preempt = false
 	v.PreemptDelay = 0
+	v.YieldOn = nil
 	v.AdvertisementInterval = 0
 	v.GARP = spec.GARP{}
 

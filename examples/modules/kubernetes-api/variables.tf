@@ -30,3 +30,10 @@ variable "port" {
   type        = number
   default     = 6443
 }
+
+variable "recommended" {
+  description = "Whether to use the recommended settings, which keep the VIP away from a service that fails repeatedly. They need agents of 0.5.0 or later."
+  type        = bool
+  default     = false
+  nullable    = false
+}

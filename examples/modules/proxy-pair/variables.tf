@@ -47,3 +47,10 @@ variable "service_ports" {
   type        = list(string)
   default     = null
 }
+
+variable "recommended" {
+  description = "Whether to use the recommended settings, which keep the VIP away from a service that fails repeatedly. They need agents of 0.5.0 or later."
+  type        = bool
+  default     = false
+  nullable    = false
+}

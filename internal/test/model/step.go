@@ -145,6 +145,9 @@ func (r *runner) settle(ctx context.Context, c edit.Config) error {
 	if t := r.transition; t.Class != edit.Right && strings.Contains(r.output, "Error: ") && !t.Final.Equal(t.Prepared) {
 		limit += abandonedStage // the correction may have nothing left to write
 	}
+	if c.Sets("vrrp_instance.web.yield_on") && r.step.Has(edit.ProxyDies, edit.ProxySick) {
+		limit += longestFlapping
+	}
 	return eventually(ctx, limit, func() error {
 		if err := r.compare(ctx, c); err != nil {
 			return err

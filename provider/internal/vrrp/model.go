@@ -50,6 +50,7 @@ type instanceModel struct {
 	TrackScripts          types.Map            `tfsdk:"track_scripts"`
 	TrackInterfaces       types.Map            `tfsdk:"track_interfaces"`
 	TrackVirtualServers   types.Map            `tfsdk:"track_virtual_servers"`
+	YieldOn               types.Set            `tfsdk:"yield_on"`
 	ServicePorts          types.List           `tfsdk:"service_ports"`
 	Notify                types.Map            `tfsdk:"notify"`
 
@@ -114,6 +115,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.TrackInterfaces = trackObject.ReadMap(m.TrackInterfaces, types.Map{})
 	v.TrackVirtualServers = trackObject.ReadMap(m.TrackVirtualServers, types.Map{})
 
+	v.YieldOn = attribute.StringSet(m.YieldOn)
 	v.ServicePorts = attribute.StringList(m.ServicePorts)
 	v.Notify = notify.Spec(m.Notify, m.configNotify)
 	return v
@@ -199,6 +201,7 @@ func (m *instanceModel) sharedFromSpec(v spec.VRRPInstance) {
 	m.TrackScripts = trackObject.MapValue(v.TrackScripts, m.TrackScripts)
 	m.TrackInterfaces = trackObject.MapValue(v.TrackInterfaces, m.TrackInterfaces)
 	m.TrackVirtualServers = trackObject.MapValue(v.TrackVirtualServers, m.TrackVirtualServers)
+	m.YieldOn = attribute.StringSetOrNull(v.YieldOn, m.YieldOn)
 	m.ServicePorts = attribute.StringListValue(v.ServicePorts, m.ServicePorts)
 	m.Notify = notify.Value(v.Notify, m.Notify)
 }
@@ -289,6 +292,14 @@ func instanceSchema(ctx context.Context) schema.Schema {
 				"down or has no carrier. Defaults to `true`. Set it to `false` if adverts use a direct cable, and note the " +
 				"[risk of a split brain](../guides/vrrp.md#direct-cable)."),
 			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its check succeeds"),
+			"yield_on": schema.SetAttribute{
+				ElementType: types.StringType,
+				Optional:    true,
+				MarkdownDescription: "Failures that move the VIPs to a director without them, whatever the weights and `preempt`. " +
+					"The only value is `service`: a tracker that proves the service fails. The VIPs then also stay away from a " +
+					"service that fails repeatedly. By default, only weights move them. Requires agents of 0.5.0 or later. See " +
+					"[Following the service](../guides/local-services.md#following-the-service).",
+			},
 			"service_ports": schema.ListAttribute{
 				ElementType: types.StringType,
 				Optional:    true,

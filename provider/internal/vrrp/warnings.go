@@ -1,10 +1,12 @@
 package vrrp
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -67,21 +69,65 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 		}
 	}
 
-	if v := m.ToSpec(""); len(m.Members.Elements()) != 1 && v.HasIdleWeight() {
-		warnings = append(warnings, spec.Warning{
+	return append(warnings, m.weightWarnings(members)...)
+}
+
+// weightWarnings warns of weights that can never cause a failover. members has the directors by their known priorities.
+func (m *instanceModel) weightWarnings(members map[int64][]string) spec.Warnings {
+	v := m.ToSpec("")
+	mayYield := v.YieldsOnService() || !isKnown(m.YieldOn)
+	if mayYield || len(m.Members.Elements()) == 1 {
+		return nil
+	}
+
+	if v.HasIdleWeight() {
+		return spec.Warnings{{
 			Code: spec.WarningWeightWithoutPreempt, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/preempt",
 			Message: "with preempt = false, a tracker's weight never causes a failover: a director whose tracker fails " +
 				"stays active",
-			Fix: "remove preempt = false, or use weight = 0 for a tracker that cannot fail on all directors at the same time",
-		})
+			Fix: `set yield_on = ["service"], remove preempt = false, or use weight = 0 for a tracker that cannot fail on all ` +
+				"directors at the same time",
+		}}
 	}
-	return warnings
+
+	priorities := slices.Sorted(maps.Keys(members))
+	if len(priorities) < 2 || !isKnown(m.Members, m.TrackScripts, m.TrackInterfaces, m.TrackVirtualServers) {
+		return nil
+	}
+
+	// A backup preempts only a lower priority, so weights that merely close the gap are not enough. Any weight decides
+	// between directors that share the highest priority.
+	highest, next := priorities[len(priorities)-1], priorities[len(priorities)-2]
+	span := int64(v.PrioritySpan())
+	if span == 0 || span > highest-next || len(members[highest]) > 1 {
+		return nil
+	}
+
+	return spec.Warnings{{
+		Code: spec.WarningWeightTooSmall, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/members",
+		Message: fmt.Sprintf("the weights of the trackers add up to %d, which never causes a failover between the priorities %d and %d: "+
+			"%s stays active while those trackers fail", span, highest, next, members[highest][0]),
+		Fix: fmt.Sprintf(`set yield_on = ["service"], or use a weight that changes the priority by more than %d`, highest-next),
+	}}
+}
+
+// isKnown reports whether some values are known, with everything in them.
+func isKnown(values ...attr.Value) bool {
+	for _, value := range values {
+		raw, err := value.ToTerraformValue(context.Background())
+		if err != nil || !raw.IsFullyKnown() {
+			return false
+		}
+	}
+	return true
 }
 
 // suppressible lists the codes that lvs_vrrp_instance accepts in meant.
 var suppressible = lifecycle.Suppressible{
 	spec.WarningEqualPriority:        "members have the same priority",
 	spec.WarningWeightWithoutPreempt: "a tracker has a weight, and `preempt` is `false`",
+	spec.WarningWeightTooSmall:       "the weights cannot close the gap between the priorities",
+	spec.WarningYieldWithoutTracker:  "`yield_on` is set, and no tracker proves the service",
 	spec.WarningLoneSyncGroup:        "no other instance is in the `sync_group`",
 	spec.WarningNotRedundant:         "no second director can serve the VIPs",
 	spec.WarningUnconfirmed:          "no witness can confirm a change",

@@ -52,7 +52,8 @@ func (a *Admitter) DryRunWarnings(object any) spec.Warnings {
 }
 
 func (a *Admitter) instanceWarnings(v spec.VRRPInstance) spec.Warnings {
-	all := a.Host.IntervalWarnings(v)
+	all := append(a.Host.IntervalWarnings(v), a.Running().IdleYieldWarnings(v)...)
+
 	interfaces, _ := a.Host.Interfaces() // without addresses, nothing is reported
 	if v.Unicasts() {
 		all = append(all, v.RoutedPeerWarnings(interfaces[v.Interface].Addresses)...)

@@ -133,6 +133,7 @@ func (a *Applier) setInstances(d spec.Desired, changed ...string) error {
 	err := a.sys.Engine.Set(d.RunningInstances(), changed...)
 	a.sys.Settings.Set(d.IPVSSettings)
 	a.sys.Checker.Trigger() // the VIPs may have changed
+	a.sys.NoteInstances(d.VRRPInstances)
 	return err
 }
 

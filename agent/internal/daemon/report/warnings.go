@@ -51,6 +51,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).staleWarnings},
 	{Operator, (*Reporter).hookWarnings},
 	{Operator, (*Reporter).scriptWarnings},
+	{Operator, (*Reporter).flappingWarnings},
 	{Operator, (*Reporter).sharedVIPWarnings},
 }
 

@@ -17,6 +17,9 @@ func (s *System) Publish(events ...spec.Event) {
 		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
 			s.Yielder.Trigger()
 		}
+		if e.Kind == spec.KindCheckScript || e.Kind == spec.KindVRRPInstance {
+			s.trackerChanged()
+		}
 
 		message, level, details := transition(e)
 		if message == "" {

@@ -64,6 +64,28 @@ type System struct {
 	Yielder   *readiness.Yielder
 	Monitor   *readiness.Monitor
 	Witness   *witness.Witness
+
+	// yieldsOnService is set if the trackers of some instance affect the ranking.
+	yieldsOnService atomic.Bool
+}
+
+// NoteInstances takes the VRRP instances of each new state. An apply that sets yield_on during an outage has to end it.
+func (s *System) NoteInstances(instances map[string]spec.VRRPInstance) {
+	yields := false
+	for _, v := range instances {
+		yields = yields || v.YieldsOnService()
+	}
+
+	s.yieldsOnService.Store(yields)
+	s.trackerChanged()
+}
+
+// trackerChanged wakes the components that rank the directors, if trackers matter to them.
+func (s *System) trackerChanged() {
+	if s.yieldsOnService.Load() {
+		s.Yielder.Trigger()
+		s.Gate.Trigger()
+	}
 }
 
 // MaxObjects returns the current value of limits.objects.

@@ -87,7 +87,10 @@ func (f facts) unsyncedPeers() string {
 // canTakeOver reports whether a director can take a holder's traffic without loss, and is not waiting for anything.
 func (s standing) canTakeOver(holder standing) serving.Answer {
 	answer := s.CanReplace(holder.Shortfall)
-	if answer.Verdict == serving.Yes && s.Status.Reason != "" {
+
+	// Damping applies to automatic moves, and must not block an operator's.
+	waits := s.Status.Reason != "" && !s.waitsOutFlapping()
+	if answer.Verdict == serving.Yes && waits {
 		return serving.Answer{Verdict: serving.Unknown, Reason: serving.Waiting, Detail: s.Status.Reason}
 	}
 	return answer

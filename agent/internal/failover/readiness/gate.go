@@ -30,6 +30,8 @@ type Candidates struct {
 type Config struct {
 	Sources
 	Instances, Addresses Candidates
+	// VetoPreemption is the method of vrrp.Engine.
+	VetoPreemption func(instance, reason string)
 	// ExpectMove is the method of connsync.Learner.
 	ExpectMove func() (left time.Duration)
 }
@@ -119,9 +121,13 @@ func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 func (g *Gate) judgeInstances(f facts, waiting map[string]time.Duration) (again time.Duration) {
 	reasons := map[string]string{}
 	urgent := map[string]bool{}
+	vetoed := map[string]bool{}
 	blockedGroups := map[string]bool{}
 	for name, waited := range waiting {
-		reasons[name], urgent[name] = f.preemption(name, waited)
+		reasons[name], vetoed[name] = f.serviceObstacle(name)
+		if reasons[name] == "" {
+			reasons[name], urgent[name] = f.preemption(name, waited)
+		}
 
 		// A hold-down does not protect a failing holder.
 		if reasons[name] == "" && !urgent[name] {
@@ -146,7 +152,11 @@ func (g *Gate) judgeInstances(f facts, waiting map[string]time.Duration) (again 
 			}
 		}
 
-		g.Instances.SetReadiness(name, reason)
+		if vetoed[name] {
+			g.VetoPreemption(name, reason)
+		} else {
+			g.Instances.SetReadiness(name, reason)
+		}
 		again = min(again, max(minPoll, waited/10))
 	}
 

@@ -18,7 +18,8 @@ type standing struct {
 	serving.Shortfall
 	// active means that the director gets traffic, and eligible that it could be given the traffic now.
 	active, eligible bool
-	// demoted means that an eligible director lacks less, and its trackers do no worse.
+	// demoted means that an eligible director lacks less, and its trackers do no worse. With yield_on, it is enough that
+	// its service works and this one's does not.
 	demoted bool
 }
 
@@ -93,7 +94,13 @@ func standingInBGP(s *spec.Snapshot, vips []netip.Addr) (_ standing, found bool)
 }
 
 func (s standing) isDemotedBy(other standing) bool {
-	return other.eligible && other.Severity() < s.Severity() && !other.failsUnlike(s.member)
+	if !other.eligible {
+		return false
+	}
+	if s.yieldsServiceTo(other.member) {
+		return true
+	}
+	return other.Severity() < s.Severity() && !other.failsUnlike(s.member)
 }
 
 // demotion is 0 for all directors that are not demoted, so that their priorities order them.

@@ -19,6 +19,8 @@ type move struct {
 	wait time.Duration
 	// urgent skips the transfer of the newest connections. outdated means that the holder has missed a change.
 	urgent, outdated bool
+	// service is the failure of the holder's own service, if that is the reason.
+	service serviceFailure
 }
 
 // isDue reports whether the holder should yield now.
@@ -37,6 +39,10 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 		failing = f.lasted(condition{candidate: object})
 	}
 
+	if m, found := f.serviceMove(object, r); found {
+		return m
+	}
+
 	m := move{outdated: own.Outdated != ""}
 	for _, successor := range r.others(own.isDemotedBy) {
 		// Adverts decide a split brain, and a backup that is waiting would not take over.
@@ -45,7 +51,7 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 		}
 
 		if reason, settle := r.outage(own, successor); reason != "" {
-			m.reason = fmt.Sprintf("director %s can serve, and this one cannot: %s", successor.name, reason)
+			m.reason = outageReason(successor, reason)
 			m.wait = settle - failing
 			m.urgent = true
 			return m
@@ -74,6 +80,10 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 	return m
 }
 
+func outageReason(successor standing, failure string) string {
+	return fmt.Sprintf("director %s can serve, and this one cannot: %s", successor.name, failure)
+}
+
 // isFailing reports whether this director may be failing where another one is not. A failure counts even while the others
 // cannot be read, so that the winner of a split brain yields immediately.
 func (f facts) isFailing(own standing, vips []netip.Addr) bool {
@@ -83,8 +93,8 @@ func (f facts) isFailing(own standing, vips []netip.Addr) bool {
 	return len(f.others.Unreachable()) > 0 && slices.ContainsFunc(vips, serving.Troubled(f.own))
 }
 
-// outage returns what a successor would restore without losing anything, and how long that has to be true. A tracker moves
-// a VIP only by its weight, and a service that an apply has not added here yet is not an outage.
+// outage returns what a successor would restore without losing anything, and how long that has to be true. Trackers are left
+// to their weights and to serviceMove, and a service that an apply has not added here yet is not an outage.
 func (r ranking) outage(own, successor standing) (reason string, settle time.Duration) {
 	if serving.Lost(own.director, successor.director, r.vips) != "" {
 		return "", 0

@@ -148,16 +148,20 @@ func (y *Yielder) review(ctx context.Context) (again time.Duration) {
 		}
 		y.outdated = y.outdated || m.outdated
 
-		if m.isDue() {
-			permitted := y.Gate.holdDowns.begin(groupOf(f.own, object), m.urgent)
-			if permitted {
-				moves.Go(func() { y.yield(ctx, object, m) })
-			}
+		if m.isDue() && y.permits(groupOf(f.own, object), m) {
+			moves.Go(func() { y.yield(ctx, object, m) })
 		}
 
-		if m.wait > 0 {
+		switch {
+		case m.wait > 0 && m.service != noFailure:
+			again = min(again, m.wait)
+		case m.wait > 0:
 			again = min(again, max(minPoll, m.wait))
 		}
+		if seeksSuccessor(f.own, object) {
+			again = min(again, failingPoll)
+		}
+
 		unconfirmedDoubt := doubts && !y.outdated
 		if sinceElection < electionWindow || unconfirmedDoubt {
 			again = min(again, max(minPoll, min(sinceElection, electionWindow)/4))
@@ -182,10 +186,22 @@ func (y *Yielder) objectsToCompare(ctx context.Context, doubts bool) map[spec.Su
 
 	troubled := serving.Troubled(own)
 	maps.DeleteFunc(objects, func(object spec.Subject, sinceElection time.Duration) bool {
-		settled := sinceElection >= electionWindow && !isAway(own, object)
+		settled := sinceElection >= electionWindow && !isAway(own, object) && !seeksSuccessor(own, object)
 		return settled && !slices.ContainsFunc(serving.VIPsOf(own, object), troubled)
 	})
 	return objects
+}
+
+// permits reports whether damping allows a move now, and starts its hold-down.
+func (y *Yielder) permits(group spec.Subject, m move) bool {
+	// A dead service has no clients to lose, however often it dies.
+	if m.service == serviceDown {
+		return true
+	}
+
+	// The return to a local service is damped by the flapping of its tracker, which lets the first one pass.
+	delaysReturn := m.urgent && m.service == noFailure
+	return y.Gate.holdDowns.begin(group, delaysReturn)
 }
 
 // yield makes a move.
@@ -207,4 +223,8 @@ func (y *Yielder) yield(ctx context.Context, object spec.Subject, m move) {
 // isAway reports whether a director has left an anycast address to the others by a failover.
 func isAway(s *spec.Snapshot, object spec.Subject) bool {
 	return object.Kind == spec.KindAnycastAddress && s.AnycastAddresses[object.Name].Status.Failover
+}
+
+func seeksSuccessor(s *spec.Snapshot, object spec.Subject) bool {
+	return object.Kind == spec.KindVRRPInstance && member{s, s.VRRPInstances[object.Name]}.seeksSuccessor()
 }

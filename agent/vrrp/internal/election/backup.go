@@ -138,6 +138,12 @@ func (m *Machine) reconfigureBackup(now time.Duration, old Parameters) {
 		m.rival.Highest = 0
 	}
 
+	// A local tracker has recovered, so the router no longer has to let the others go first. If all of them kept doing that,
+	// the one with the highest priority would succeed each yield, fit or not.
+	if p.FastPreempt && p.Priority > old.Priority {
+		m.defersUntil = 0
+	}
+
 	// A preemption ends if the tracker that failed on the rival fails here too, or if preemption is switched off. An owner
 	// preempts regardless of that setting (§6.1).
 	if m.preemption.Begun {

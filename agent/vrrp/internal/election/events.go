@@ -47,6 +47,9 @@ type Fault struct{}
 // Permit allows or forbids the preemption that is under way.
 type Permit struct{ Granted bool }
 
+// Veto forbids the preemption that is under way, even if the active router's priority drops. Any Permit lifts it.
+type Veto struct{}
+
 // Timer reports that the deadline may have passed. It has no effect before the deadline.
 type Timer struct{}
 
@@ -81,6 +84,8 @@ func (GroupYield) event() {}
 func (Fault) event() {}
 
 func (Permit) event() {}
+
+func (Veto) event() {}
 
 func (Timer) event() {}
 

@@ -135,6 +135,10 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		m.advert(now, ev)
 	case Permit:
 		m.preemption.Permitted = ev.Granted && m.preemption.Begun
+		m.preemption.Vetoed = false
+	case Veto:
+		m.preemption.Permitted = false
+		m.preemption.Vetoed = m.preemption.Begun
 	}
 
 	m.resumePreemption(now)

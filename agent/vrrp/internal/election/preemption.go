@@ -11,13 +11,15 @@ import (
 // Nothing else does: a takeover from a silent router happens at the protocol's time.
 //
 // It begins with the first discarded advert, and becomes overdue if the backup's timer expires before the permit arrives.
-// Permitted and Overdue both imply Begun. It is reset when the backup accepts an active router, when that router resigns,
+// Permitted, Vetoed and Overdue imply Begun. It is reset when the backup accepts an active router, when that router resigns,
 // or when new parameters cancel it. It has no meaning outside the backup state.
 type Preemption struct {
 	// Begun is set while adverts are discarded. The active router counts as down at RivalDown.
 	Begun     bool          `json:"begun,omitzero"`
 	RivalDown spec.Duration `json:"rival_down,omitzero"`
 	Permitted bool          `json:"permitted,omitzero"`
+	// Vetoed means that a drop of the rival's priority does not replace the permit.
+	Vetoed bool `json:"vetoed,omitzero"`
 	// Overdue means that only the permit is missing.
 	Overdue bool `json:"overdue,omitzero"`
 }
@@ -40,7 +42,7 @@ func (r *Rival) observe(a Advert) {
 }
 
 // AwaitsPermit reports whether the router is preempting, and does so only with a Permit. An owner needs none. Nor does a
-// takeover from a router whose priority has dropped, which is how weighted trackers fail.
+// takeover from a router whose priority has dropped, which is how weighted trackers fail, unless there is a Veto.
 func (m *Machine) AwaitsPermit() bool {
 	preempting := m.state == spec.InstanceBackup && m.preemption.Begun
 	if !preempting || !m.params.NeedsPermit {
@@ -48,7 +50,16 @@ func (m *Machine) AwaitsPermit() bool {
 	}
 
 	rivalDropped := m.rival.Priority < m.rival.Highest
-	return !m.params.isOwner() && !rivalDropped
+	waived := rivalDropped && !m.preemption.Vetoed
+	return !m.params.isOwner() && !waived
+}
+
+// ProtectedPriority returns the priority of the active router that a Veto protects, or 0.
+func (m *Machine) ProtectedPriority() uint8 {
+	if !m.preemption.Vetoed {
+		return 0
+	}
+	return m.rival.Priority
 }
 
 // discard ignores the advert of a router of lower priority, so that the timer expires and this router takes over.

@@ -41,20 +41,25 @@ func TestPreemptionWaitsForAPermitAndNoOtherTakeoverDoes(t *testing.T) {
 		later []Event
 		want  time.Duration
 	}{
-		"no permit":                   {want: never},
-		"early permit":                {at: map[int][]Event{1: {Permit{true}}}, want: down},
-		"late permit":                 {at: map[int][]Event{20: {Permit{true}}}, want: 20 * second},
-		"revoked permit":              {at: map[int][]Event{1: {Permit{true}}, 2: {Permit{false}}}, want: never},
-		"permit before any advert":    {at: map[int][]Event{0: {Permit{true}}}, want: never},
-		"permit of an earlier try":    {at: map[int][]Event{1: {Permit{true}, Fault{}, Startup{}}}, want: never},
-		"peer crashes":                {later: []Event{}, want: 9*second + down},
-		"peer stops":                  {at: map[int][]Event{10: {peer(packet.PriorityStop)}}, later: []Event{}, want: 10*second + SkewTime(150, second)},
-		"peer's tracker fails":        {later: []Event{peer(40)}, want: 10 * second},
-		"peer's tracker recovers":     {later: []Event{peer(120)}, want: never},
-		"peer lost priority long ago": {at: map[int][]Event{0: {Configure{gated(50)}, peer(120)}, 5: {Configure{gated(150)}}}, want: never},
-		"peer has just lost priority": {at: map[int][]Event{0: {Configure{gated(50)}, peer(120), Configure{gated(150)}}}, want: never},
-		"preempt is turned off":       {at: map[int][]Event{20: {Configure{patient}, Permit{true}}}, want: never},
-		"another, lower peer is next": {later: []Event{from("192.0.2.129", 40, second)}, want: never},
+		"no permit":                         {want: never},
+		"early permit":                      {at: map[int][]Event{1: {Permit{true}}}, want: down},
+		"late permit":                       {at: map[int][]Event{20: {Permit{true}}}, want: 20 * second},
+		"revoked permit":                    {at: map[int][]Event{1: {Permit{true}}, 2: {Permit{false}}}, want: never},
+		"permit before any advert":          {at: map[int][]Event{0: {Permit{true}}}, want: never},
+		"permit of an earlier try":          {at: map[int][]Event{1: {Permit{true}, Fault{}, Startup{}}}, want: never},
+		"peer crashes":                      {later: []Event{}, want: 9*second + down},
+		"peer stops":                        {at: map[int][]Event{10: {peer(packet.PriorityStop)}}, later: []Event{}, want: 10*second + SkewTime(150, second)},
+		"peer's tracker fails":              {later: []Event{peer(40)}, want: 10 * second},
+		"peer's tracker recovers":           {later: []Event{peer(120)}, want: never},
+		"peer lost priority long ago":       {at: map[int][]Event{0: {Configure{gated(50)}, peer(120)}, 5: {Configure{gated(150)}}}, want: never},
+		"peer has just lost priority":       {at: map[int][]Event{0: {Configure{gated(50)}, peer(120), Configure{gated(150)}}}, want: never},
+		"preempt is turned off":             {at: map[int][]Event{20: {Configure{patient}, Permit{true}}}, want: never},
+		"peer's tracker fails under a veto": {at: map[int][]Event{1: {Veto{}}}, later: []Event{peer(40)}, want: never},
+		"veto revokes a permit":             {at: map[int][]Event{1: {Permit{true}}, 2: {Veto{}}}, want: never},
+		"veto is lifted":                    {at: map[int][]Event{1: {Veto{}}, 20: {Permit{false}}}, later: []Event{peer(40)}, want: 20 * second},
+		"peer crashes under a veto":         {at: map[int][]Event{1: {Veto{}}}, later: []Event{}, want: 9*second + down},
+		"peer stops under a veto":           {at: map[int][]Event{1: {Veto{}}, 10: {peer(packet.PriorityStop)}}, later: []Event{}, want: 10*second + SkewTime(150, second)},
+		"another, lower peer is next":       {later: []Event{from("192.0.2.129", 40, second)}, want: never},
 	} {
 		got := takeoverTime(gated(150), func(s int) []Event {
 			switch events, set := c.at[s]; {
@@ -145,6 +150,48 @@ func TestRouterThatYieldedLetsOtherBackupsGoFirst(t *testing.T) {
 		m.Step(resigns, peer(packet.PriorityStop))
 		if at, _ := m.Deadline(); at != resigns+SkewTime(priority, second) {
 			t.Errorf("the successor resigns at %s, and it takes over at %s", resigns, at)
+		}
+	}
+}
+
+func TestRecoveredTrackerEndsTheDeferralAfterAYield(t *testing.T) {
+	t.Parallel()
+	failing := gated(140)
+	failing.FastPreempt = true
+
+	for priority, want := range map[uint8]time.Duration{140: SkewTime(lowestPriority, second), 200: SkewTime(200, second)} {
+		later := failing
+		later.Priority = priority
+
+		m := NewMachine(failing)
+		for _, ev := range []Event{Resume{}, Startup{}, Yield{}, peer(100), Configure{later}, peer(packet.PriorityStop)} {
+			m.Step(0, ev)
+		}
+
+		if got, _ := m.Deadline(); got != want {
+			t.Errorf("with priority %d, it takes over after %s, want %s", priority, got, want)
+		}
+	}
+}
+
+func TestVetoReportsThePriorityThatItProtects(t *testing.T) {
+	t.Parallel()
+	m := NewMachine(gated(150))
+
+	for _, step := range []struct {
+		event Event
+		want  uint8
+	}{
+		{event: Startup{}},
+		{event: Veto{}},
+		{event: peer(100)},
+		{event: Veto{}, want: 100},
+		{event: peer(40), want: 40},
+		{event: Permit{}},
+	} {
+		m.Step(0, step.event)
+		if got := m.ProtectedPriority(); got != step.want {
+			t.Errorf("after %#v, it is %d, want %d", step.event, got, step.want)
 		}
 	}
 }

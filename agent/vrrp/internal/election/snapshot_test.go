@@ -43,7 +43,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 		following:        true,
 		lowerSeen:        true,
 		lowerSince:       at + 1,
-		preemption:       Preemption{Begun: true, RivalDown: spec.Duration(at + 6), Permitted: true, Overdue: true},
+		preemption:       Preemption{Begun: true, RivalDown: spec.Duration(at + 6), Permitted: true, Vetoed: true, Overdue: true},
 		rival:            Rival{Source: netip.MustParseAddr("192.0.2.12"), Highest: 100, Priority: 40},
 		tied:             true,
 		tiedAt:           at + 2,

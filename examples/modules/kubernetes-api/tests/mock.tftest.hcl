@@ -15,3 +15,25 @@ run "the_vip_exists_before_the_api" {
     error_message = "A failing check must lower the priority enough, and cause no fault."
   }
 }
+
+run "older_agents_accept_the_defaults" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this.yield_on == null
+    error_message = "yield_on must stay unset by default."
+  }
+}
+
+run "recommended_follows_the_service" {
+  command = plan
+
+  variables {
+    recommended = true
+  }
+
+  assert {
+    condition     = contains(lvs_vrrp_instance.this.yield_on, "service")
+    error_message = "recommended must set yield_on."
+  }
+}

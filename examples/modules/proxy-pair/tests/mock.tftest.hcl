@@ -16,3 +16,25 @@ run "a_failing_check_moves_the_vip" {
     error_message = "The weight must exceed the gap between the priorities."
   }
 }
+
+run "older_agents_accept_the_defaults" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this.yield_on == null
+    error_message = "yield_on must stay unset by default."
+  }
+}
+
+run "recommended_follows_the_service" {
+  command = plan
+
+  variables {
+    recommended = true
+  }
+
+  assert {
+    condition     = contains(lvs_vrrp_instance.this.yield_on, "service")
+    error_message = "recommended must set yield_on."
+  }
+}

@@ -115,7 +115,25 @@ func (p *proxyPair) failProxy(t *testing.T) {
 		p.waitForResponsesFrom(t, "d2")
 		p.report(t, e.name, p.d2, "not redundant: proxy")
 		shell(t, p.d1, fmt.Sprintf(e.repair, p.proxy))
+		if secondFailure := e.name == "freeze"; secondFailure && !p.keepalived {
+			p.waitOutFlapping(t)
+		}
 		p.waitForResponsesFrom(t, "d1")
+	}
+}
+
+// waitOutFlapping checks that d1 leaves the VIP to d2 although its proxy works again, and returns when that wait is over.
+func (p *proxyPair) waitOutFlapping(t *testing.T) {
+	t.Helper()
+	waits := func() bool {
+		return strings.Contains(shell(t, p.d1, "lvs-agent status --json"), "is flapping, so it waits")
+	}
+
+	p.eventually(t, "d1 waits because its check is flapping", waits)
+	for deadline := time.Now().Add(2 * time.Minute); waits(); time.Sleep(3 * time.Second) {
+		if time.Now().After(deadline) {
+			t.Fatal("d1 still waits")
+		}
 	}
 }
 

@@ -24,6 +24,9 @@ func (s Step) faultsFit(t Transition) bool {
 	if s.Has(DeleteServer) && t.Class == Mistake && t.changes("local.vip") { // a deleted server's address is free to become a VIP
 		return false
 	}
+	if !s.keepsYieldPossible(t) {
+		return false
+	}
 	return !s.Revert && (s.Event == "" || s.Event == Saved) && t.Class != Request && len(taken["team"]) < 2 &&
 		implies(t.Class != Right, len(taken["server"]) < 2) && implies(s.Has(WrongKey, ReaderGuesses, OldProvider), len(s.Faults)+len(s.Edits) == 1)
 }
@@ -47,10 +50,20 @@ func (t Transition) elects() bool { return t.isRight() && t.redundant() && t.Pre
 
 func (t Transition) always(holds func(Config) bool) bool { return holds(t.Prepared) && holds(t.Edited) }
 
-// followsProxy reports whether the weight of the proxy's tracker decides the election.
+// followsProxy reports whether the proxy's tracker decides the election, by its weight or by yield_on.
 func (t Transition) followsProxy() bool {
-	return t.isRight() && t.Prepared.has(proxyScript) && t.always(Config.prefersD1) &&
-		!t.changes(instance+".track_scripts") && !t.changes(instance+".track_interfaces")
+	decides := t.always(Config.prefersD1) || t.always(Config.yieldsToPartner)
+	sameTrackers := !t.changes(instance+".track_scripts") && !t.changes(instance+".track_interfaces")
+
+	return t.isRight() && t.Prepared.has(proxyScript) && decides && sameTrackers
+}
+
+func (c Config) yieldsToPartner() bool { return c.has(instance+".yield_on") && len(c.Carriers()) == 2 }
+
+// keepsYieldPossible reports whether the directors can read each other, if nothing but a yield moves the VIP off a failed proxy.
+func (s Step) keepsYieldPossible(t Transition) bool {
+	needsYield := s.Has(ProxyDies, ProxySick) && !t.always(Config.prefersD1)
+	return implies(needsYield, !s.Has(APIDown))
 }
 
 func (t Transition) noticesSickProxy() bool {

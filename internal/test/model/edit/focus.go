@@ -50,6 +50,11 @@ var focuses = []focus{
 		topologies: []Topology{Proxy}, editShare: 100, edits: `^(VRRP|resources)/`,
 		spanning: append([]FaultKind{ProxySick}, absences...), faults: []FaultKind{ProxyDies, ProxySick},
 	},
+	{ // a proxy whose failure only a yield can end
+		topologies: []Topology{Proxy}, editShare: 100, edits: `^(VRRP|resources)/`,
+		modes:    []string{"vrrp_instance.yield_on=service,small-weight", "vrrp_instance.yield_on=service,no-preempt"},
+		spanning: []FaultKind{ProxyDies}, faults: []FaultKind{ProxyDies, ProxySick, Crash, Shutdown, Failover},
+	},
 	{ // stages and plan notes
 		topologies: []Topology{Single, Pair}, editShare: 100, edits: `^migration/`,
 		faults: []FaultKind{ReaderPlans, TeamRequests, TeamApplies, DeleteServer, Drain, ServersLate},

@@ -22,7 +22,7 @@ func TestSeedDeterminesTheSequences(t *testing.T) {
 func TestLongRunIsVariedAndReplayable(t *testing.T) {
 	layouts, happened, classes := map[Layout]bool{}, map[Event]bool{}, map[Class]bool{}
 	var steps, pairs int
-	for _, s := range Generate(2, Topologies, 500) {
+	for _, s := range Generate(1, Topologies, 500) {
 		if parsed, err := Parse(s.String()); err != nil || !cmp.Equal(parsed, s) {
 			t.Errorf("Parse(%q) = %q, %v", s, parsed, err)
 		}
