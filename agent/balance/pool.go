@@ -10,7 +10,7 @@ import (
 // poolState records which servers of a virtual server get traffic. The order of preference is healthy primary servers,
 // healthy backup servers, failing servers (fail open), and the sorry server.
 //
-// Each pass computes it anew from a count of the servers, in next. The previous state decides only within a quorum's
+// Each pass recomputes it from a count of the servers, in next. The previous state decides only within a quorum's
 // hysteresis and while first checks are pending. At most one tier fails open. While the sorry server is in use, none does,
 // and no backup server is active.
 type poolState struct {

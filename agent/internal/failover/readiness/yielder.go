@@ -28,7 +28,7 @@ const (
 // Yielder gives up the VIPs that this director holds although the ranking demotes it. It reads the other directors only
 // after an election or Doubt, and while this one is failing, outdated or away. All fields are required.
 //
-// A move starts when its reason has lasted long enough, fresh facts confirm it, and no hold-down is running. A review waits
+// A move starts when its reason has lasted long enough, fresh facts confirm it, and damping permits it. A review waits
 // for its moves, so two reviews never overlap.
 type Yielder struct {
 	// Gate supplies the facts that confirm a move, and Polled those that detect one.
