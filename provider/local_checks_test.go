@@ -74,7 +74,7 @@ resource "lvs_vrrp_instance" "test" {
 			if hook := directors["d2"].store.Desired().VRRPInstances["web"].Notify["move"]; !hook.Retry || hook.Secret.Value != "token" {
 				t.Errorf("the hook is %+v", hook)
 			}
-			if v := directors["d2"].store.Desired().VRRPInstances["web"]; !v.YieldsOnService() {
+			if v := directors["d2"].store.Desired().VRRPInstances["web"]; !v.YieldsOn(spec.YieldOnService) {
 				t.Errorf("yield_on is %q", v.YieldOn)
 			}
 		}},

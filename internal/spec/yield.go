@@ -5,11 +5,20 @@ import (
 	"strings"
 )
 
-// YieldOnService is the value of VRRPInstance.YieldOn with which a tracker that proves the service moves the VIPs.
-const YieldOnService = "service"
+// The values of VRRPInstance.YieldOn. Each moves the VIPs only to a director that does better.
+const (
+	// YieldOnService means that a tracker that proves the service fails.
+	YieldOnService = "service"
+	// YieldOnNetwork means that the director no longer reaches a neighbor on the network of the VIPs.
+	YieldOnNetwork = "network"
+	// YieldOnSuperseded means that a replica of the director's database has been promoted.
+	YieldOnSuperseded = "superseded"
+)
 
-// YieldsOnService reports whether the VIPs follow the director's own service, whatever the weights and Preempt.
-func (v *VRRPInstance) YieldsOnService() bool { return slices.Contains(v.YieldOn, YieldOnService) }
+var yieldFacts = []string{YieldOnService, YieldOnNetwork, YieldOnSuperseded}
+
+// YieldsOn reports whether a fact moves the VIPs, whatever the weights and Preempt.
+func (v *VRRPInstance) YieldsOn(fact string) bool { return slices.Contains(v.YieldOn, fact) }
 
 func (v *VRRPInstance) validateYieldOn(errs *FieldErrors) {
 	for i, fact := range v.YieldOn {
@@ -17,8 +26,8 @@ func (v *VRRPInstance) validateYieldOn(errs *FieldErrors) {
 			errs.add("/yield_on", "%q is listed twice: remove one", OneLine(fact))
 			return
 		}
-		if fact != YieldOnService {
-			errs.oneOf("/yield_on", fact, []string{YieldOnService})
+		if !slices.Contains(yieldFacts, fact) {
+			errs.oneOf("/yield_on", fact, yieldFacts)
 			return
 		}
 	}
@@ -76,7 +85,7 @@ func (d Desired) ProvingTrackersOf(v VRRPInstance) (scripts, others []string) {
 
 // IdleYieldWarnings warns if an instance yields on a service that none of its trackers proves.
 func (d Desired) IdleYieldWarnings(v VRRPInstance) Warnings {
-	if !v.YieldsOnService() {
+	if !v.YieldsOn(YieldOnService) {
 		return nil
 	}
 
@@ -93,7 +102,7 @@ func (d Desired) IdleYieldWarnings(v VRRPInstance) Warnings {
 	return Warnings{{
 		Code:    WarningYieldWithoutTracker,
 		Pointer: "/yield_on",
-		Message: "yield_on has no effect, because no tracker proves the service",
+		Message: `"service" in yield_on has no effect, because no tracker proves the service`,
 		Fix:     "track a check script that has probes or a unit, or set proves_service = true on the tracker that tests the service",
 	}}
 }

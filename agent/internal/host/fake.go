@@ -14,6 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -67,7 +68,8 @@ func (noNetwork) Handshakes(context.Context, netip.AddrPort, int, map[netip.Addr
 	return spec.Unusable("it has no network")
 }
 
-// Simulation is a simulated host, from one boot to its shutdown. It has no netfilter and runs no hooks.
+// Simulation is a simulated host, from one boot to its shutdown. It has no netfilter and runs no hooks. It has
+// neighbors if it also implements [neighbor.Network].
 type Simulation interface {
 	check.Prober
 	Network
@@ -100,6 +102,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	s.WrapWrites(sim.WriteToDisk)
 
 	h.Network = sim
+	h.Neighbors, _ = sim.(neighbor.Network)
 	h.Forwards = true
 	h.Adverts = sim.Adverts()
 	h.NewSpeaker = sim.Speaker

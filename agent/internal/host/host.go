@@ -21,6 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -60,6 +61,7 @@ type Host struct {
 	Close       func() error
 
 	// The following are passed to components, which treat nil as absent.
+	Neighbors     neighbor.Network
 	Timestamps    *vrrp.Timestamps
 	WakeupLatency *vrrp.WakeupLatency
 	Starter       check.Starter

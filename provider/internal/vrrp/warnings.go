@@ -75,7 +75,7 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 // weightWarnings warns of weights that can never cause a failover. members has the directors by their known priorities.
 func (m *instanceModel) weightWarnings(members map[int64][]string) spec.Warnings {
 	v := m.ToSpec("")
-	mayYield := v.YieldsOnService() || !isKnown(m.YieldOn)
+	mayYield := v.YieldsOn(spec.YieldOnService) || !isKnown(m.YieldOn)
 	if mayYield || len(m.Members.Elements()) == 1 {
 		return nil
 	}

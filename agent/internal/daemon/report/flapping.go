@@ -14,7 +14,7 @@ func (r *Reporter) flappingWarnings() (all spec.Warnings) {
 
 	var tracked []string
 	for _, v := range d.VRRPInstances {
-		if v.YieldsOnService() {
+		if v.YieldsOn(spec.YieldOnService) {
 			scripts, _ := d.ProvingTrackersOf(v)
 			tracked = append(tracked, scripts...)
 		}

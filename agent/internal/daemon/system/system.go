@@ -65,24 +65,24 @@ type System struct {
 	Monitor   *readiness.Monitor
 	Witness   *witness.Witness
 
-	// yieldsOnService is set if the trackers of some instance affect the ranking.
-	yieldsOnService atomic.Bool
+	// hasYieldOn is set if the trackers of some instance affect the ranking.
+	hasYieldOn atomic.Bool
 }
 
 // NoteInstances takes the VRRP instances of each new state. An apply that sets yield_on during an outage has to end it.
 func (s *System) NoteInstances(instances map[string]spec.VRRPInstance) {
 	yields := false
 	for _, v := range instances {
-		yields = yields || v.YieldsOnService()
+		yields = yields || len(v.YieldOn) > 0
 	}
 
-	s.yieldsOnService.Store(yields)
+	s.hasYieldOn.Store(yields)
 	s.trackerChanged()
 }
 
 // trackerChanged wakes the components that rank the directors, if trackers matter to them.
 func (s *System) trackerChanged() {
-	if s.yieldsOnService.Load() {
+	if s.hasYieldOn.Load() {
 		s.Yielder.Trigger()
 		s.Gate.Trigger()
 	}

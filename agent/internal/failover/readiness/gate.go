@@ -124,7 +124,7 @@ func (g *Gate) judgeInstances(f facts, waiting map[string]time.Duration) (again 
 	vetoed := map[string]bool{}
 	blockedGroups := map[string]bool{}
 	for name, waited := range waiting {
-		reasons[name], vetoed[name] = f.serviceObstacle(name)
+		reasons[name], vetoed[name] = f.deficitObstacle(name)
 		if reasons[name] == "" {
 			reasons[name], urgent[name] = f.preemption(name, waited)
 		}

@@ -152,7 +152,7 @@ func TestOwnServiceKeepsABackupFromPreempting(t *testing.T) {
 	} {
 		f := facts{own: c.own, others: serving.Cluster{"d2": c.holder}, lasted: func(condition) time.Duration { return c.lasted }}
 
-		if reason, veto := f.serviceObstacle("web"); (reason != "") != c.waits || veto != c.veto {
+		if reason, veto := f.deficitObstacle("web"); (reason != "") != c.waits || veto != c.veto {
 			t.Errorf("%s: the reason is %q, veto: %t; want waiting: %t, veto: %t", name, reason, veto, c.waits, c.veto)
 		}
 	}

@@ -19,7 +19,7 @@ type standing struct {
 	// active means that the director gets traffic, and eligible that it could be given the traffic now.
 	active, eligible bool
 	// demoted means that an eligible director lacks less, and its trackers do no worse. With yield_on, it is enough that
-	// its service works and this one's does not.
+	// it does better by one of the yieldFacts.
 	demoted bool
 }
 
@@ -97,8 +97,13 @@ func (s standing) isDemotedBy(other standing) bool {
 	if !other.eligible {
 		return false
 	}
-	if s.yieldsServiceTo(other.member) {
+	if s.reasonToYield(other.member).harm != noHarm {
 		return true
+	}
+
+	// The other director would give the VIPs back.
+	if other.reasonToYield(s.member).harm > serviceImpaired {
+		return false
 	}
 	return other.Severity() < s.Severity() && !other.failsUnlike(s.member)
 }
@@ -106,7 +111,7 @@ func (s standing) isDemotedBy(other standing) bool {
 // demotion is 0 for all directors that are not demoted, so that their priorities order them.
 func (s standing) demotion() int {
 	if s.demoted {
-		return s.Severity()
+		return 1 + s.Severity()
 	}
 	return 0
 }

@@ -19,8 +19,8 @@ type move struct {
 	wait time.Duration
 	// urgent skips the transfer of the newest connections. outdated means that the holder has missed a change.
 	urgent, outdated bool
-	// service is the failure of the holder's own service, if that is the reason.
-	service serviceFailure
+	// harm is set if one of the yieldFacts is the reason.
+	harm harm
 }
 
 // isDue reports whether the holder should yield now.
@@ -39,7 +39,7 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 		failing = f.lasted(condition{candidate: object})
 	}
 
-	if m, found := f.serviceMove(object, r); found {
+	if m, found := f.deficitMove(object, r); found {
 		return m
 	}
 
@@ -94,7 +94,7 @@ func (f facts) isFailing(own standing, vips []netip.Addr) bool {
 }
 
 // outage returns what a successor would restore without losing anything, and how long that has to be true. Trackers are left
-// to their weights and to serviceMove, and a service that an apply has not added here yet is not an outage.
+// to their weights and to deficitMove, and a service that an apply has not added here yet is not an outage.
 func (r ranking) outage(own, successor standing) (reason string, settle time.Duration) {
 	if serving.Lost(own.director, successor.director, r.vips) != "" {
 		return "", 0

@@ -153,7 +153,7 @@ func (y *Yielder) review(ctx context.Context) (again time.Duration) {
 		}
 
 		switch {
-		case m.wait > 0 && m.service != noFailure:
+		case m.wait > 0 && m.harm != noHarm:
 			again = min(again, m.wait)
 		case m.wait > 0:
 			again = min(again, max(minPoll, m.wait))
@@ -194,13 +194,13 @@ func (y *Yielder) objectsToCompare(ctx context.Context, doubts bool) map[spec.Su
 
 // permits reports whether damping allows a move now, and starts its hold-down.
 func (y *Yielder) permits(group spec.Subject, m move) bool {
-	// A dead service has no clients to lose, however often it dies.
-	if m.service == serviceDown {
+	// Only an overload follows the VIPs. After any graver failure the holder has nothing to lose, however often it happens.
+	if m.harm > serviceImpaired {
 		return true
 	}
 
 	// The return to a local service is damped by the flapping of its tracker, which lets the first one pass.
-	delaysReturn := m.urgent && m.service == noFailure
+	delaysReturn := m.urgent && m.harm == noHarm
 	return y.Gate.holdDowns.begin(group, delaysReturn)
 }
 

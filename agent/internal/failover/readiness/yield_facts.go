@@ -1,0 +1,107 @@
+package readiness
+
+import (
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// This file compares two directors by the facts that yield_on can name.
+
+// harm is what clients suffer on a director. A greater value is worse, which decides between directors with different failures.
+type harm int
+
+const (
+	noHarm harm = iota
+	// serviceImpaired means timeouts or errors. An overloaded service causes those, and still serves some clients.
+	serviceImpaired
+	// cutOff means that at most the clients on the director's own network are served.
+	cutOff
+	// serviceDown means that the service is known to have no clients.
+	serviceDown
+	// writesLost means that a database accepts writes that the true primary never gets.
+	writesLost
+)
+
+// deficit is how a director does worse than another one. The zero value means that it does not.
+type deficit struct {
+	harm   harm
+	detail string
+	// unproven means that the other director may be no better. That keeps VIPs from coming here, but moves none away.
+	unproven bool
+}
+
+// yieldFact is one value of yield_on.
+type yieldFact struct {
+	name string
+	// suspect reports whether a director's own snapshot suggests a deficit. A holder then polls its partners.
+	suspect func(member) bool
+	// compare is relative, so that a shared failure moves nothing.
+	compare func(m, other member) deficit
+}
+
+var yieldFacts = []yieldFact{
+	{name: spec.YieldOnService, suspect: failsService, compare: serviceDeficit},
+}
+
+// yieldsOn reports whether the instance, or another one in its sync group, has a fact in yield_on.
+func (m member) yieldsOn(fact string) bool {
+	return slices.ContainsFunc(serving.SyncGroup(m.director, m.Spec), func(v spec.VRRPInstance) bool { return v.YieldsOn(fact) })
+}
+
+// seeksSuccessor reports whether the member would give up the VIPs to a director that is in order.
+func (m member) seeksSuccessor() bool { return m.suspectedFact() != "" }
+
+// suspectedFact returns a fact in yield_on that may count against the member, or "".
+func (m member) suspectedFact() string {
+	for _, fact := range yieldFacts {
+		if m.yieldsOn(fact.name) && fact.suspect(m) {
+			return fact.name
+		}
+	}
+	return ""
+}
+
+// reasonToYield returns the deficit for which the member gives the VIPs to another one. Of two directors, at most one has any.
+func (m member) reasonToYield(other member) deficit {
+	own := worstOf(slices.DeleteFunc(m.deficits(other, m.yieldsOn), func(d deficit) bool { return d.unproven }))
+	if own.harm == noHarm {
+		return deficit{}
+	}
+
+	// A move must not make things worse, even by a fact that yield_on does not name.
+	if own.harm <= worstOf(other.deficits(m, everyFact)).harm {
+		return deficit{}
+	}
+	return own
+}
+
+// reasonToStayBackup returns the deficit for which the member leaves the VIPs with their holder.
+func (m member) reasonToStayBackup(holder member) deficit {
+	if holder.reasonToYield(m).harm != noHarm {
+		return deficit{}
+	}
+	return worstOf(m.deficits(holder, m.yieldsOn))
+}
+
+// deficits compares the member with another one, by the facts that count.
+func (m member) deficits(other member, counts func(fact string) bool) (all []deficit) {
+	for _, fact := range yieldFacts {
+		if counts(fact.name) {
+			all = append(all, fact.compare(m, other))
+		}
+	}
+	return all
+}
+
+func everyFact(string) bool { return true }
+
+func worstOf(deficits []deficit) (worst deficit) {
+	for _, d := range deficits {
+		if d.harm > worst.harm {
+			worst = d
+		}
+	}
+	return worst
+}
