@@ -41,16 +41,8 @@ func (a *Agent) assembleReadiness() {
 	s := a.sys
 
 	// Polling uses recent snapshots, which are cheap. A move is confirmed with current ones.
-	recent := readiness.Sources{
-		Self:        func(ctx context.Context) *spec.Snapshot { return a.snapshots.Recent(ctx).Body },
-		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, peers.Recent) },
-		Connections: s.Learner.State,
-	}
-	current := readiness.Sources{
-		Self:        func(ctx context.Context) *spec.Snapshot { return a.snapshots.New(ctx).Body },
-		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, peers.Current) },
-		Connections: s.Learner.State,
-	}
+	recent := a.sources(peers.Recent, func(ctx context.Context) *spec.Snapshot { return a.snapshots.Recent(ctx).Body })
+	current := a.sources(peers.Current, func(ctx context.Context) *spec.Snapshot { return a.snapshots.New(ctx).Body })
 
 	s.Gate = readiness.New(readiness.Config{
 		Sources:        current,
@@ -77,6 +69,17 @@ func (a *Agent) assembleReadiness() {
 	}
 
 	s.Monitor = a.newMonitor(current)
+}
+
+func (a *Agent) sources(age peers.Freshness, self func(context.Context) *spec.Snapshot) readiness.Sources {
+	return readiness.Sources{
+		Self:        self,
+		Connections: a.sys.Learner.State,
+		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, age) },
+		OthersUntil: func(ctx context.Context, enough func(serving.Cluster) bool) serving.Cluster {
+			return a.directors.OthersUntil(ctx, age, enough)
+		},
+	}
 }
 
 func (a *Agent) newMonitor(sources readiness.Sources) *readiness.Monitor {

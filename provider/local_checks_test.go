@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func localCheck(body string) string {

@@ -87,9 +87,30 @@ func (c *Reader) Ask(ctx context.Context) spec.Cluster {
 
 // Others returns the snapshots of the other directors by their configured names, with nil for one that cannot be read.
 func (c *Reader) Others(ctx context.Context, f Freshness) serving.Cluster {
-	members, others := c.everyone()[1:], serving.Cluster{}
-	for i, d := range each(members, func(m *member) spec.ClusterDirector { return m.readSnapshot(ctx, f) }) {
-		others[members[i].name] = d.Snapshot
+	return c.OthersUntil(ctx, f, func(serving.Cluster) bool { return false })
+}
+
+// OthersUntil is Others for a caller that must not wait for a dead director. It returns early if the snapshots so far are enough.
+func (c *Reader) OthersUntil(ctx context.Context, f Freshness, enough func(serving.Cluster) bool) serving.Cluster {
+	type response struct {
+		name     string
+		snapshot *spec.Snapshot
+	}
+
+	members := c.everyone()[1:]
+	others := serving.Cluster{}
+	responses := make(chan response, len(members))
+	for _, m := range members {
+		others[m.name] = nil
+		go func() { responses <- response{m.name, m.readSnapshot(ctx, f).Snapshot} }()
+	}
+
+	for outstanding := len(members) - 1; outstanding >= 0; outstanding-- {
+		r := <-responses
+		others[r.name] = r.snapshot
+		if outstanding > 0 && enough(others) {
+			break
+		}
 	}
 	return others
 }

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -150,4 +151,27 @@ func TestOnlyRepeatedSlowResponsesReduceThePollRate(t *testing.T) {
 			t.Errorf("a partner that is always slow was read %d times", partner.snapshots)
 		}
 	})
+}
+
+func TestSlowDirectorIsAwaitedOnlyIfItIsNeeded(t *testing.T) {
+	t.Parallel()
+	delays := map[string]time.Duration{"d2": 0, "d3": time.Second}
+
+	for needed, want := range delays {
+		synctest.Test(t, func(t *testing.T) {
+			defer time.Sleep(time.Minute) // for the request in progress
+			c := NewReader(Config{
+				Partners: func() spec.Partners { return spec.Partners{"d2": "https://d2", "d3": "https://d3"} },
+				Open: func(name, _ string) (Director, error) {
+					return &slowDirector{fakeDirector: newFake(name), delay: delays[name]}, nil
+				},
+			})
+
+			began := time.Now()
+			others := c.OthersUntil(t.Context(), Current, func(read serving.Cluster) bool { return read[needed] != nil })
+			if took := time.Since(began); took != want || others[needed] == nil || len(others) != 2 {
+				t.Errorf("waiting for %s returned %v after %s, want it after %s", needed, others, took, want)
+			}
+		})
+	}
 }

@@ -296,8 +296,9 @@ func instanceSchema(ctx context.Context) schema.Schema {
 				ElementType: types.StringType,
 				Optional:    true,
 				MarkdownDescription: "Failures that move the VIPs to a director without them, whatever the weights and `preempt`. " +
-					"The only value is `service`: a tracker that proves the service fails. The VIPs then also stay away from a " +
-					"service that fails repeatedly. By default, only weights move them. Requires agents of 0.5.0 or later. See " +
+					"With `service`, a tracker that proves the service fails; the VIPs then also stay away from a service that fails " +
+					"repeatedly. With `network`, the director has lost its router or receives nothing. With `superseded`, a replica of " +
+					"its database has been promoted. By default, only weights move them. Requires agents of 0.5.0 or later. See " +
 					"[Following the service](../guides/local-services.md#following-the-service).",
 			},
 			"service_ports": schema.ListAttribute{

@@ -44,11 +44,13 @@ func (f facts) cluster() serving.Cluster {
 	return cluster
 }
 
-// Sources are where facts come from. All fields are required.
+// Sources are where facts come from.
 type Sources struct {
 	// Self returns this director's snapshot, and Others those of the others, with nil for one that does not respond.
 	Self   func(context.Context) *spec.Snapshot
 	Others func(context.Context) serving.Cluster
+	// OthersUntil is Others, but may return as soon as some responses are enough. It may be nil.
+	OthersUntil func(_ context.Context, enough func(serving.Cluster) bool) serving.Cluster
 	// Connections returns the state of connection sync.
 	Connections func() connsync.State
 }
@@ -61,6 +63,22 @@ func (s Sources) facts(ctx context.Context) facts {
 	f := facts{others: others, own: s.Self(ctx), connections: s.Connections(), sinceFilled: maxBusy}
 	f.shortfall = f.cluster().Shortfalls()
 	return f
+}
+
+// untilSuccessors returns sources that stop waiting for directors once all of some objects have a successor by yield_on.
+// Otherwise a third director without power would prolong the outage.
+func (s Sources) untilSuccessors(objects []spec.Subject) Sources {
+	if s.OthersUntil == nil {
+		return s
+	}
+
+	s.Others = func(ctx context.Context) serving.Cluster {
+		return s.OthersUntil(ctx, func(others serving.Cluster) bool {
+			partial := facts{own: s.Self(ctx), others: others, lasted: func(condition) time.Duration { return 0 }}
+			return !slices.ContainsFunc(objects, partial.lacksDeficitMove)
+		})
+	}
+	return s
 }
 
 // silentPartner returns a director that shares a VIP and the multicast group of connection sync with this one, if no agent

@@ -1,9 +1,11 @@
 package readiness
 
 import (
+	"context"
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -192,6 +194,33 @@ func TestFlappingDoesNotBlockARequestedFailover(t *testing.T) {
 		f := facts{own: holderWith(proxyWorks), others: serving.Cluster{"d2": c.backup}}
 		if reason, _ := f.withoutSuccessor("web"); (reason != "") != c.blocked {
 			t.Errorf("%s: the obstacle is %q, want one: %t", name, reason, c.blocked)
+		}
+	}
+}
+
+func TestThirdDirectorIsNotAwaitedOnceThereIsASuccessor(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		own, first *spec.Snapshot
+		awaits     bool
+	}{
+		"a successor":      {own: holderWith(proxyDown), first: backupWith(proxyWorks)},
+		"down on both":     {own: holderWith(proxyDown), first: backupWith(proxyDown), awaits: true},
+		"a working holder": {own: holderWith(proxyWorks), first: backupWith(proxyWorks), awaits: true},
+	} {
+		sources := sourcesOf(c.own, nil, connsync.State{})
+		sources.OthersUntil = func(_ context.Context, enough func(serving.Cluster) bool) serving.Cluster {
+			read := serving.Cluster{"d2": c.first, "d3": nil}
+			if !enough(read) {
+				read["d3"] = backupWith(proxyWorks)
+			}
+			return read
+		}
+
+		f := sources.untilSuccessors([]spec.Subject{web}).facts(t.Context())
+		if awaits := f.others["d3"] != nil; awaits != c.awaits {
+			t.Errorf("%s: it waits for d3: %t, want %t", name, awaits, c.awaits)
 		}
 	}
 }

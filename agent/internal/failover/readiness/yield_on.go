@@ -20,7 +20,10 @@ const (
 
 // deficitMove returns the move to a director that does better than the holder by a fact in yield_on.
 func (f facts) deficitMove(object spec.Subject, r ranking) (_ move, found bool) {
-	own, _ := r.own()
+	own, exists := r.own()
+	if !exists {
+		return move{}, false
+	}
 
 	for _, successor := range r.others(own.isDemotedBy) {
 		notHeldBack := successor.Status.Reason == "" || successor.Status.WaitsOnlyToPreempt()
@@ -47,6 +50,11 @@ func (f facts) deficitMove(object spec.Subject, r ranking) (_ move, found bool) 
 		return m, true
 	}
 	return move{}, false
+}
+
+func (f facts) lacksDeficitMove(object spec.Subject) bool {
+	_, found := f.deficitMove(object, f.rank(object))
+	return !found
 }
 
 // deficitObstacle returns why a fact in yield_on keeps an instance from preempting, or "". veto means that the holder's

@@ -122,10 +122,11 @@ func (y *Yielder) review(ctx context.Context) (again time.Duration) {
 	}
 
 	began := time.Now()
-	f := y.Polled.facts(ctx)
+	subjects := slices.Collect(maps.Keys(objects))
+	f := y.Polled.untilSuccessors(subjects).facts(ctx)
 	f.lasted = func(c condition) time.Duration { return y.streaks.observe(c, began) }
 	freshFacts := sync.OnceValue(func() facts {
-		fresh := y.Gate.facts(ctx)
+		fresh := y.Gate.untilSuccessors(subjects).facts(ctx)
 		fresh.lasted = f.lasted
 		return fresh
 	})
