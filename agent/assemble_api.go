@@ -41,6 +41,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Serving:  a.directors,
 		Witness:  a.newProber().Probe,
 		Review:   s.Yielder.Doubt,
+		Election: func(ctx context.Context, _ bool) (spec.Election, error) { return s.Engine.Election(ctx) },
 		Routers:  routers{a},
 		Anycast:  anycast{a},
 

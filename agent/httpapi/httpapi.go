@@ -77,6 +77,8 @@ type Config struct {
 	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
 	// Review has this director compare itself with the others. It must not block, and may be nil.
 	Review func()
+	// Election returns this director's part in the VRRP elections. With prompt, it also reads the partners. It may be nil.
+	Election func(ctx context.Context, prompt bool) (spec.Election, error)
 	// Routers controls the VRRP instances. It may be nil.
 	Routers Routers
 	// Anycast controls the failover of anycast addresses. It may be nil.
@@ -235,6 +237,9 @@ func register(h huma.API, a *api, c Config) {
 	}
 	if c.Review != nil {
 		registerReview(h, c.Review)
+	}
+	if c.Election != nil {
+		registerElection(h, c.Election)
 	}
 	if c.Witness != nil {
 		registerWitness(h, c.Witness)

@@ -97,6 +97,8 @@ type Engine struct {
 	awaitsServices atomic.Bool
 	// unwatched is set while the kernel does not report changes of interfaces.
 	unwatched atomic.Bool
+	// liveLoop is the event loop of the latest Run. Unlike loop, it needs no lock, and stays set during the shutdown.
+	liveLoop atomic.Pointer[eventLoop]
 
 	// mu guards the fields below and every instance. Its holder may wait for the event loop, so the event loop must never
 	// take it.

@@ -25,6 +25,8 @@ type eventLoop struct {
 	logQueue
 	reconciler *addressReconciler
 	lateness   *realtime.Histogram
+	// reading admits one caller of Engine.Election at a time.
+	reading chan struct{}
 
 	ports         []*port
 	routers       []*virtualRouter
@@ -56,7 +58,7 @@ func newEventLoop(s realtime.Scheduler, reconciler *addressReconciler, logs logQ
 
 	return &eventLoop{
 		Thread: c, logQueue: logs, reconciler: reconciler, lateness: late,
-		groups: syncGroups{}, out: make([]byte, 0, 2048),
+		groups: syncGroups{}, out: make([]byte, 0, 2048), reading: make(chan struct{}, 1),
 	}, nil
 }
 

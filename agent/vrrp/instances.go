@@ -36,6 +36,8 @@ type instanceInput struct {
 	virtualLink string
 	// interfaces are those of placedVIPs.
 	interfaces map[interfaceFamily]monitoredInterface
+	// electionVIPs follow from placedVIPs and interfaces.
+	electionVIPs []spec.ElectionVIP
 	// fault is why the instance is in the fault state, or "".
 	fault string
 	// hold is why the instance may not become active, or "".
@@ -209,6 +211,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 		group:       inst.spec.SyncGroup,
 	}
 	in.interfaces = e.monitoredInterfacesOf(in.placedVIPs)
+	in.electionVIPs = electionVIPsOf(inst, in.interfaces)
 
 	f = e.resolveSource(inst, f)
 	in.params.Primary = f.primary

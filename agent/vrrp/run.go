@@ -105,6 +105,7 @@ func (e *Engine) start(loop *eventLoop, receiver *receiver, reconciler *addressR
 	defer e.mu.Unlock()
 
 	e.loop = loop
+	e.liveLoop.Store(loop)
 	e.receiver = receiver
 	e.reconciler = reconciler
 

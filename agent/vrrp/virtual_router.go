@@ -44,6 +44,8 @@ type virtualRouter struct {
 	transport   transport
 	// interfaces are those of the desired addresses.
 	interfaces map[interfaceFamily]monitoredInterface
+	// electionVIPs is shared with the callers of Engine.Election, so it is replaced and never modified.
+	electionVIPs []spec.ElectionVIP
 	// This router's state on port and virtualPort.
 	listenerState, virtualListenerState *listenerState
 	limit                               rateLimit
@@ -267,6 +269,7 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	}
 
 	r.interfaces = in.interfaces
+	r.electionVIPs = in.electionVIPs
 	r.fault = in.fault
 	r.hold = in.hold
 	r.hookTimeout = in.hookTimeout

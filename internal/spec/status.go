@@ -123,6 +123,7 @@ type VRRPInstanceState struct {
 	ActiveRouter      string        `json:"active_router,omitempty" doc:"primary address of the router whose advert was last received, or of this one if it is active"`
 	SyncGroup         string        `json:"sync_group,omitempty" enum:"complete,incomplete" doc:"incomplete while the instance is the only member of its sync group, which then has no effect"`
 	Failover          bool          `json:"failover,omitzero" doc:"it failed over on request, and does not preempt until the other router leaves or the failover is deleted"`
+	AdvertsBlocked    bool          `json:"adverts_blocked,omitzero" doc:"the active director's adverts do not reach another director, which follows it through its API instead; set on both"`
 	LocalService      Answer        `json:"local_service,omitzero" doc:"why this director does not serve the VIPs, or may not, according to its trackers, hooks and firewall; omitted if nothing is wrong"`
 	Path              Answer        `json:"path,omitzero" doc:"on the active director: whether another director can connect to the service ports"`
 }

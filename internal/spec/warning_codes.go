@@ -46,6 +46,7 @@ const (
 	WarningVIPNotAccepted WarningCode = "vip_not_accepted"
 	WarningChangeStaged   WarningCode = "change_staged"
 	WarningOtherRouters   WarningCode = "other_routers"
+	WarningAdvertsBlocked WarningCode = "adverts_blocked"
 	WarningInterfaceDown  WarningCode = "interface_down"
 	WarningForwardingLoop WarningCode = "forwarding_loop"
 	WarningNoRoute        WarningCode = "no_route"

@@ -1,0 +1,27 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Election reads a partner's part in the VRRP elections. The read is never shared, so the result is no older than the call.
+// With prompt, the partner reads its own partners in turn. The error is errors.ErrUnsupported if its agent is too old.
+func (p *Directory) Election(ctx context.Context, name string, prompt bool) (spec.Election, error) {
+	d, err := p.Open(name, p.Known()[name])
+	if err != nil {
+		return spec.Election{}, err
+	}
+
+	e, err := d.(cachedClient).Election(ctx, prompt)
+	if client.IsStatus(err, http.StatusNotFound) {
+		return e, errors.ErrUnsupported
+	}
+
+	release(d, err)
+	return e, err
+}

@@ -1,0 +1,79 @@
+package vrrp
+
+import (
+	"context"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Election returns this director's part in all elections. The event loop itself responds, so a director whose loop is stuck
+// does not pass for active.
+func (e *Engine) Election(ctx context.Context) (spec.Election, error) {
+	l := e.liveLoop.Load()
+	if l == nil {
+		return spec.Election{}, ErrNotRunning
+	}
+
+	// Readers take turns, so that many of them cannot delay an advert.
+	select {
+	case l.reading <- struct{}{}:
+		defer func() { <-l.reading }()
+	case <-ctx.Done():
+		return spec.Election{}, context.Cause(ctx)
+	}
+
+	result := make(chan spec.Election, 1)
+	l.Post(func() {
+		all := make(map[string]spec.ElectionState, len(l.routers))
+		for _, r := range l.routers {
+			all[r.name()] = r.electionState()
+		}
+		result <- spec.Election{Instances: all}
+	})
+
+	select {
+	case all := <-result:
+		return all, nil
+	case <-l.Done():
+		return spec.Election{}, ErrNotRunning
+	case <-ctx.Done():
+		return spec.Election{}, context.Cause(ctx)
+	}
+}
+
+// electionState is called on the event loop.
+func (r *virtualRouter) electionState() spec.ElectionState {
+	p, state := r.machine.Parameters(), r.machine.State()
+
+	return spec.ElectionState{
+		State:           state,
+		VirtualRouterID: int(r.vrid),
+		Priority:        p.Priority,
+		Interval:        spec.Duration(p.Interval),
+		Source:          p.Primary,
+		VIPs:            r.electionVIPs,
+		ActiveRouter:    r.machine.ActiveRouter(),
+		WouldTakeOver:   state == spec.InstanceBackup && r.hold == "" && !r.machine.Unheard(),
+		AwaitsSuccessor: r.awaitsSuccessor(),
+	}
+}
+
+// awaitsSuccessor reports whether the router has resigned and still has the addresses.
+func (r *virtualRouter) awaitsSuccessor() bool {
+	_, pending := r.machine.Deadline()
+	return pending && r.machine.State() == spec.InstanceInitialize
+}
+
+// electionVIPsOf returns the VIPs of an instance as its neighbors see them.
+func electionVIPsOf(inst *instance, interfaces map[interfaceFamily]monitoredInterface) []spec.ElectionVIP {
+	virtual, _ := inst.spec.VirtualLink()
+
+	all := make([]spec.ElectionVIP, len(inst.vips))
+	for i, p := range inst.vips {
+		all[i] = spec.ElectionVIP{Address: p.prefix.Addr(), Interface: p.iface, MAC: interfaces[p.on()].hardware}
+		if p.iface == virtual.Name {
+			all[i].Interface, all[i].MAC = virtual.Parent, virtual.MAC
+		}
+	}
+	return all
+}

@@ -1,0 +1,68 @@
+package spec
+
+import (
+	"net/netip"
+	"slices"
+)
+
+// Election is a director's part in the elections of all its VRRP instances, as its state machines have it right now.
+type Election struct {
+	Instances map[string]ElectionState `json:"vrrp_instances"`
+}
+
+// ElectionState is what the adverts of one instance would report, and what it knows of the other routers.
+type ElectionState struct {
+	State           InstanceState `json:"state" enum:"initialize,backup,active,fault"`
+	VirtualRouterID int           `json:"virtual_router_id"`
+	Priority        uint8         `json:"effective_priority"`
+	Interval        Duration      `json:"advertisement_interval"`
+	Source          netip.Addr    `json:"source,omitzero" doc:"the address that its adverts come from"`
+	VIPs            []ElectionVIP `json:"vips,omitempty" doc:"the virtual addresses, followed by the excluded ones"`
+
+	ActiveRouter    netip.Addr `json:"active_router,omitzero" doc:"the source of the router that it takes to be active"`
+	WouldTakeOver   bool       `json:"would_take_over,omitzero" doc:"it is a backup that nothing holds back"`
+	AwaitsSuccessor bool       `json:"awaits_successor,omitzero" doc:"it has resigned, and keeps the VIPs until another router is active"`
+	SteppedDown     *Duration  `json:"stepped_down,omitzero" doc:"how long ago it last ceased to be active or to await a successor"`
+	AdvertOverdue   bool       `json:"advert_overdue,omitzero" doc:"it is not active, and has not received the latest advert of an active router"`
+	AdvertsBlocked  bool       `json:"adverts_blocked,omitzero" doc:"as in the status of the instance"`
+}
+
+// ElectionVIP is a VIP, and how neighbors reach it while the instance is active.
+type ElectionVIP struct {
+	Address   netip.Addr `json:"address"`
+	Interface string     `json:"interface" doc:"with virtual_mac, the parent interface"`
+	MAC       string     `json:"mac,omitempty" doc:"omitted if the interface has none"`
+}
+
+// Addresses returns the addresses of the VIPs, in their order.
+func (s ElectionState) Addresses() []netip.Addr {
+	all := make([]netip.Addr, len(s.VIPs))
+	for i, vip := range s.VIPs {
+		all[i] = vip.Address
+	}
+	return all
+}
+
+// Counterpart returns the instance of a partner that competes for the VIPs of the named one, whether or not the two accept
+// each other's adverts.
+//
+// A common VIP is not enough, because two instances share a VIP while it moves between them. So the name must match too,
+// unless one director has missed a rename.
+func (e Election) Counterpart(name string, partner Election) (_ ElectionState, found bool) {
+	vips := e.Instances[name].Addresses()
+	if other, has := partner.Instances[name]; has {
+		return other, SameVirtualRouter(vips, other.Addresses())
+	}
+
+	// Instances on different networks may have the same link-local addresses.
+	if !slices.ContainsFunc(vips, isUnique) {
+		return ElectionState{}, false
+	}
+
+	for otherName, other := range partner.Instances {
+		if _, known := e.Instances[otherName]; !known && slices.Equal(vips, other.Addresses()) {
+			return other, true
+		}
+	}
+	return ElectionState{}, false
+}
