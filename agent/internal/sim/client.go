@@ -89,6 +89,10 @@ func (c *connection) send(kind segment) (string, error) {
 	switch {
 	case h == nil:
 		return "", dropped(vip.String() + " leads to no running director")
+	case !h.director.exchangesOn(lan):
+		return "", dropped("the link of " + h.director.name + " works in only one direction")
+	case c.via == nil && h.director.has(edit.LosesRouter):
+		return "", dropped(h.director.name + " does not reach the clients' router")
 	case !h.IsLocal(vip) && anycastVIPs.Contains(vip) && kind == syn:
 		return "", fmt.Errorf("%s lacks %s: %w", h.director.name, vip, syscall.ENETUNREACH)
 	case !h.IsLocal(vip), h.links.drops(vip):

@@ -46,7 +46,7 @@ type host struct {
 
 func newHost(d *director, log *slog.Logger) *host {
 	h := &host{director: d, world: d.world, log: log, bootID: time.Now().String(), adverts: d.world.adverts.Host(d.name), exit: make(chan error, 1)}
-	h.adverts.SetForwarding(d.online)
+	h.adverts.SetForwarding(func() bool { return d.receivesOn(lan) })
 	h.kernel = newKernel(d)
 	h.bgp = d.world.bgp.Start(d.name, func() []netip.Addr {
 		return []netip.Addr{h.address(), model.HostAddress(100 + d.number), linkLocal(d.number)}

@@ -22,8 +22,8 @@ type links struct {
 	own  map[string][]netip.Prefix
 
 	mu sync.Mutex
-	// parents has the parent of each virtual interface.
-	parents          map[string]string
+	// virtual has the interfaces of virtual_mac, by name.
+	virtual          map[string]spec.VirtualLink
 	anycast, dropped []netip.Addr
 }
 
@@ -33,7 +33,7 @@ func (h *host) Links(ledger link.Ledger) (agenthost.Links, error) {
 		return nil, err
 	}
 	n := h.director.number
-	h.links = &links{Memory: memory, host: h, parents: map[string]string{}, own: map[string][]netip.Prefix{
+	h.links = &links{Memory: memory, host: h, virtual: map[string]spec.VirtualLink{}, own: map[string][]netip.Prefix{
 		"eth0":  {netip.PrefixFrom(h.address(), 24), netip.PrefixFrom(model.HostAddress(100+n), 24)},
 		"eth1":  {netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 51, 100, n}), 24)},
 		"down0": {netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 19, 0, n}), 24)},
@@ -120,7 +120,7 @@ func (l *links) Remove(iface string, addresses []netip.Prefix) error {
 
 func (l *links) EnsureLink(v spec.VirtualLink, addresses []netip.Prefix) (int, error) {
 	l.mu.Lock()
-	l.parents[v.Name] = v.Parent
+	l.virtual[v.Name] = v
 	l.mu.Unlock()
 	return l.Memory.EnsureLink(v, addresses)
 }
@@ -141,13 +141,9 @@ func (l *links) DropPacketsTo(addresses []netip.Addr) error {
 }
 
 func (l *links) Announce(iface string, addresses []netip.Addr) error {
-	l.mu.Lock()
-	if parent := l.parents[iface]; parent != "" {
-		iface = parent
-	}
-	l.mu.Unlock()
+	iface = l.physical(iface)
 	w, d := l.host.world, l.host.director
-	if l.host.adverts.Announce(iface, addresses); iface == "eth0" && d.online() {
+	if l.host.adverts.Announce(iface, addresses); iface == lan && d.sendsOn(lan) {
 		for _, vip := range addresses {
 			if w.arp.learn(vip, d) {
 				w.note(fmt.Sprintf("the LAN sends %s to %s", vip, d.name))
@@ -162,7 +158,7 @@ func (l *links) Announce(iface string, addresses []netip.Addr) error {
 func (l *links) claimVirtualMACs() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for name := range l.parents {
+	for name := range l.virtual {
 		for _, p := range l.InService()[name] {
 			l.host.world.arp.learn(p.Addr(), l.host.director)
 		}
@@ -172,10 +168,10 @@ func (l *links) claimVirtualMACs() {
 // arpCache is where the client and the real servers send the packets for a VIP.
 type arpCache struct {
 	mu      sync.Mutex
-	entries map[netip.Addr]neighbor
+	entries map[netip.Addr]arpEntry
 }
 
-type neighbor struct {
+type arpEntry struct {
 	*director
 	confirmed time.Time
 }
@@ -184,9 +180,9 @@ func (c *arpCache) learn(vip netip.Addr, d *director) (changed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries == nil {
-		c.entries = map[netip.Addr]neighbor{}
+		c.entries = map[netip.Addr]arpEntry{}
 	}
-	changed, c.entries[vip] = c.entries[vip].director != d, neighbor{d, time.Now()}
+	changed, c.entries[vip] = c.entries[vip].director != d, arpEntry{d, time.Now()}
 	return changed
 }
 
@@ -196,7 +192,7 @@ func (c *arpCache) peek(vip netip.Addr, directors []*director) *director {
 	cached := c.entries[vip].director
 	c.mu.Unlock()
 	for _, d := range append([]*director{cached}, directors...) {
-		if h := d.reach(); h != nil && h.links.holds(vip) {
+		if h := d.reachOnLAN(); h != nil && h.links.holds(vip) {
 			return d
 		}
 	}
@@ -212,7 +208,7 @@ func (c *arpCache) resolve(vip netip.Addr, directors []*director) *director {
 		return cached.director
 	}
 	for _, d := range append([]*director{cached.director}, directors...) {
-		if h := d.reach(); h != nil && h.links.holds(vip) {
+		if h := d.reachOnLAN(); h != nil && h.links.holds(vip) {
 			c.learn(vip, d)
 			return d
 		}

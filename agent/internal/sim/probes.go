@@ -148,11 +148,11 @@ func (h *host) Unforwardable(ctx context.Context, d spec.Desired, _ bool) (err e
 
 // AddressConflict fails if another host responds to ARP for a VIP, and sends no adverts for its instance.
 func (h *host) AddressConflict(ctx context.Context, d spec.Desired) error {
-	if pause(ctx, packetTimeout) == nil && h.director.online() {
+	if pause(ctx, packetTimeout) == nil && h.director.exchangesOn(lan) {
 		for _, v := range d.VRRPInstances {
 			for _, vip := range v.VIPs() {
 				if vip == model.HostAddress(1) || h.world.isReachable(vip) || slices.ContainsFunc(h.world.directors, func(d *director) bool {
-					other := d.reach()
+					other := d.reachOnLAN()
 					return other != nil && other != h && other.links.holds(vip) && !d.advertises(ctx, v)
 				}) {
 					return fmt.Errorf("another host already has %s", vip)

@@ -23,7 +23,7 @@ func (h *host) Handshakes(ctx context.Context, to netip.AddrPort, count int, _ m
 	for ; result.Answered < count; result.Answered++ {
 		c := connection{world: w, key: memsync.Key{Protocol: spec.TCP, Client: result.Client, Virtual: to}, via: w.arp.peek(to.Addr(), w.directors)}
 		err := error(dropped("no director has the address"))
-		if c.via != nil && h.director.online() {
+		if c.via != nil && h.director.exchangesOn(lan) {
 			_, err = c.send(syn)
 		}
 		switch {

@@ -147,18 +147,39 @@ func (w *world) director(name string) *director {
 func (w *world) connect() {
 	online := func(name string) bool { d := w.director(name); return d == nil || d.online() }
 	w.bgp.Reachable = func(from, to string) bool { return online(from) && online(to) }
-	w.syncs.Reachable = func(from, to, _ string) bool { return online(from) && online(to) }
-	w.adverts.SetDelivery(func(from, to, _ string, destination netip.Addr) (time.Duration, bool) {
-		sender, receiver := w.director(from), w.director(to)
-		if h := sender.reach(); h != nil && !sender.has(edit.Mute) {
-			h.links.claimVirtualMACs()
-		}
-		return lanDelay, sender.online() && receiver.online() && !sender.has(edit.Mute) && !receiver.has(edit.Deaf) &&
-			(destination.IsMulticast() || lastByte(destination)%100 == receiver.number)
-	})
+	w.syncs.Reachable = w.carries
+	w.adverts.SetDelivery(w.deliverAdvert)
 	w.streams.Route = func(from, to netip.Addr) (time.Duration, bool) {
-		return lanDelay + w.jitter([]byte{lastByte(from), lastByte(to)}, 3*time.Millisecond), w.isReachable(from) && w.isReachable(to)
+		passes := w.isReachable(from) && w.isReachable(to) && !w.blocksCalls(from, to) && !w.blocksCalls(to, from)
+		return lanDelay + w.jitter([]byte{lastByte(from), lastByte(to)}, 3*time.Millisecond), passes
 	}
+}
+
+// carries reports whether a frame gets from one director to another.
+func (w *world) carries(from, to, iface string) bool {
+	return w.director(from).sendsOn(iface) && w.director(to).receivesOn(iface)
+}
+
+func (w *world) deliverAdvert(from, to, iface string, destination netip.Addr) (time.Duration, bool) {
+	sender, receiver := w.director(from), w.director(to)
+	if h := sender.reach(); h != nil && sender.sendsOn(lan) && !sender.has(edit.Mute) {
+		h.links.claimVirtualMACs()
+	}
+
+	filtered := sender.has(edit.Mute) || receiver.has(edit.Deaf)
+	addressed := destination.IsMulticast() || lastByte(destination)%100 == receiver.number
+	return lanDelay, w.carries(from, to, iface) && addressed && !filtered
+}
+
+// blocksCalls reports whether the addresses are those of a director and of a partner's API that it cannot reach.
+func (w *world) blocksCalls(caller, api netip.Addr) bool {
+	from := slices.IndexFunc(w.directors, func(d *director) bool { return d.caller() == caller })
+	to := slices.IndexFunc(w.directors, func(d *director) bool { return d.api().Addr() == api })
+	if from < 0 || to < 0 || from == to {
+		return false
+	}
+
+	return w.directors[from].has(edit.CannotRead) || w.directors[to].has(edit.Unreadable)
 }
 
 // isReachable reports whether a host has an address and is on the network.
@@ -170,7 +191,7 @@ func (w *world) isReachable(a netip.Addr) bool {
 		case d.caller():
 			return d.online()
 		case model.HostAddress(d.number):
-			return d.online() && !d.isolated.Load() && !d.has(edit.CutOff)
+			return d.exchangesOn(lan) && !d.isolated.Load() && !d.has(edit.CutOff)
 		}
 	}
 	return a == operator || w.servers[a] != nil && !w.servers[a].disconnected.Load()

@@ -23,6 +23,7 @@ import (
 //	50s, 60s  routers r1 and r2, which lead to the anycast VIPs in 203.0.113.0/24
 //	99        the gateway for responses through NAT
 //	100-103   VIPs
+//	254       the default router of the directors, in the simulation
 //
 // A site returns errors.ErrUnsupported for a fault or credential that it does not have.
 type Site interface {
