@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -64,7 +65,7 @@ func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
 	var mu sync.Mutex
 	proxies := map[string]bool{}
 	var group errgroup.Group
-	for _, by := range []resolution{arpProbe{}, neighborDiscovery{}} {
+	for _, by := range []neighbor.Protocol{neighbor.ARP{}, neighbor.NDP{}} {
 		group.Go(func() error {
 			return resolve(ctx, by, interfaces, queries, func(q whoHas, mac string) {
 				mu.Lock()
@@ -154,20 +155,35 @@ func (d *Director) serverMACs(interfaces map[int]net.Interface) (map[string]neti
 	return servers, nil
 }
 
-// resolution is an address resolution protocol: ARP or NDP.
-type resolution interface {
-	etherType() uint16
-	// request returns the destination MAC and the packet of a query, or nil for an address of another family.
-	request(from net.Interface, address netip.Addr) (to net.HardwareAddr, packet []byte, err error)
-	// parseReply returns the address that a reply resolves.
-	parseReply(packet []byte) (address netip.Addr, ok bool)
+// requestFor builds a query that cannot direct a VIP's traffic to this host.
+func requestFor(from net.Interface, address netip.Addr) (to net.HardwareAddr, packet []byte, err error) {
+	source := netip.IPv4Unspecified()
+	if address.Is6() {
+		if source, err = linkLocal(from); err != nil {
+			return nil, nil, err
+		}
+	}
+	return neighbor.ProtocolOf(address).Request(from.HardwareAddr, source, address)
+}
+
+func linkLocal(i net.Interface) (netip.Addr, error) {
+	addresses, err := i.Addrs()
+	if err != nil {
+		return netip.Addr{}, fmt.Errorf("list the addresses of %s: %w", i.Name, err)
+	}
+	for _, a := range addresses {
+		if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().Is6() && p.Addr().IsLinkLocalUnicast() {
+			return p.Addr(), nil
+		}
+	}
+	return netip.Addr{}, fmt.Errorf("%s has no link-local address to send probes from", i.Name)
 }
 
 // resolve sends each query several times, and calls found for each reply.
-func resolve(ctx context.Context, by resolution, interfaces map[int]net.Interface, queries map[whoHas]string,
+func resolve(ctx context.Context, by neighbor.Protocol, interfaces map[int]net.Interface, queries map[whoHas]string,
 	found func(q whoHas, mac string),
 ) (err error) {
-	s, err := listenForPackets(by.etherType())
+	s, err := listenForPackets(by.EtherType())
 	if err != nil {
 		return err
 	}
@@ -176,10 +192,11 @@ func resolve(ctx context.Context, by resolution, interfaces map[int]net.Interfac
 	for range holderAttempts {
 		sent := false
 		for q := range queries {
-			to, packet, err := by.request(interfaces[q.index], q.address)
-			if packet == nil && err == nil {
+			if neighbor.ProtocolOf(q.address) != by {
 				continue
 			}
+
+			to, packet, err := requestFor(interfaces[q.index], q.address)
 			if err == nil {
 				err = s.send(q.index, to, packet)
 			}
@@ -193,9 +210,9 @@ func resolve(ctx context.Context, by resolution, interfaces map[int]net.Interfac
 		}
 
 		err := s.receive(ctx, holderTimeout, func(h receivedPacket) bool {
-			address, ok := by.parseReply(h.packet)
-			if _, wanted := queries[whoHas{h.index, address}]; ok && wanted {
-				found(whoHas{h.index, address}, h.from)
+			reply, ok := by.ParseReply(h.packet)
+			if _, wanted := queries[whoHas{h.index, reply.Address}]; ok && wanted {
+				found(whoHas{h.index, reply.Address}, h.from)
 			}
 			return false
 		})

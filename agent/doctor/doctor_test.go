@@ -143,22 +143,6 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// No packet may crash the parsers.
-func FuzzAnyPacketIsRead(f *testing.F) {
-	advert := append([]byte{0x60, 0, 0, 0, 0, 24, 58, 255, 39: 0, 136, 47: 0}, netip.MustParseAddr("2001:db8::21").AsSlice()...)
-	if _, ok := (neighborDiscovery{}).parseReply(advert); !ok {
-		f.Fatal("the seed is not a neighbor advertisement")
-	}
-	f.Add(advert)
-	f.Fuzz(func(t *testing.T, packet []byte) {
-		for _, by := range []resolution{arpProbe{}, neighborDiscovery{}} {
-			if address, ok := by.parseReply(packet); ok && !address.IsValid() {
-				t.Errorf("%T accepts a reply without an address", by)
-			}
-		}
-	})
-}
-
 func TestAgentAdviceIsNotAFinding(t *testing.T) {
 	t.Parallel()
 	d := director()

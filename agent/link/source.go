@@ -3,6 +3,7 @@ package link
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 
@@ -87,6 +88,29 @@ func (k *Kernel) HardwareAddress(iface string) string {
 		return ""
 	}
 	return l.Attrs().HardwareAddr.String()
+}
+
+// OwnAddresses returns what an interface can send ARP and NDP queries from, which is never a VIP.
+func (k *Kernel) OwnAddresses(iface string) (index int, mac net.HardwareAddr, own []netip.Prefix, err error) {
+	l, err := k.netlink.link(iface)
+	if err != nil {
+		return 0, nil, nil, fmt.Errorf("inspect interface %s: %w", iface, err)
+	}
+	if l.Attrs().EncapType != "ether" || l.Attrs().RawFlags&unix.IFF_NOARP != 0 {
+		return 0, nil, nil, fmt.Errorf("interface %s has no Ethernet neighbors: %w", iface, errors.ErrUnsupported)
+	}
+
+	list, err := allowPartial(k.netlink.list(l))
+	if err != nil {
+		return 0, nil, nil, fmt.Errorf("list the addresses of %s: %w", iface, err)
+	}
+
+	for _, a := range list {
+		if a.scope < unix.RT_SCOPE_HOST && usable(a) && !k.ours(iface, a) {
+			own = append(own, a.prefix)
+		}
+	}
+	return l.Attrs().Index, l.Attrs().HardwareAddr, own, nil
 }
 
 // Carrier returns the index of an interface, or 0 if it does not exist. The error explains why it is not up or has no

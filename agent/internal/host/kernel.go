@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockdiag"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -62,6 +63,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	latency := &vrrp.WakeupLatency{}
 	routes := &link.ServerRoutes{}
 	vips := &vipprobe.Prober{}
+	neighbors := neighbor.NewKernel(links)
 	programs := NewSandbox(c)
 	files := check.NewFiles(c.TrackedFiles)
 	units := &check.Units{}
@@ -77,6 +79,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Timestamps:    timestamps,
 		WakeupLatency: latency,
 		Links:         links,
+		Neighbors:     neighbors,
 
 		Table:        balancing.table,
 		Modules:      balancing.modules,
@@ -111,7 +114,8 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 			routes.Close()
 			vips.Close()
 			resetter.Close()
-			return errors.Join(programs.Close(), links.Close(), balancing.close(), connector.Close(), files.Close(), units.Close())
+			return errors.Join(programs.Close(), links.Close(), balancing.close(), connector.Close(), files.Close(), units.Close(),
+				neighbors.Close())
 		},
 	}
 

@@ -9,7 +9,7 @@ import (
 
 // Network is a host's access to its neighbors.
 type Network interface {
-	// Solicit sends one request for an address, and passes the MAC address in each reply to accept. It returns true once
+	// Solicit requests an address at least once, and passes the MAC address in each reply to accept. It returns true once
 	// accept does, and false when the context is done. An error means that this host cannot ask, which proves nothing.
 	Solicit(ctx context.Context, iface string, address netip.Addr, accept func(net.HardwareAddr) bool) (bool, error)
 	// Routers returns the gateways of the routes through an interface.

@@ -1,0 +1,86 @@
+package neighbor
+
+import (
+	"errors"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+// clockTick is the unit of the ages in the neighbor table.
+const clockTick = 10 * time.Millisecond
+
+// fate is what the firewall did with an ARP reply.
+type fate int
+
+const (
+	passed fate = iota
+	dropped
+	// unrecorded means that only the next reply will show it.
+	unrecorded
+)
+
+// fateOf reads from the neighbor table whether the kernel has processed a reply, because the packet socket gets its copy
+// before the arp family of nftables does. In any doubt the reply has passed.
+func fateOf(r received, requested time.Time) fate {
+	// The second look allows for a kernel that is still processing the reply on another CPU.
+	for _, pause := range []time.Duration{0, time.Millisecond} {
+		time.Sleep(pause)
+
+		entry, err := LookUp(r.index, r.Address)
+		if err != nil || entry.State&(netlink.NUD_PERMANENT|netlink.NUD_NOARP) != 0 {
+			return passed
+		}
+
+		// The kernel records a reply only in an existing entry. Adding an empty one sends nothing.
+		if entry.IP == nil {
+			if netlink.NeighAdd(&netlink.Neigh{LinkIndex: r.index, IP: r.Address.AsSlice()}) != nil {
+				return passed
+			}
+			return unrecorded
+		}
+
+		if time.Duration(entry.Confirmed)*clockTick <= time.Since(requested)+clockTick {
+			return passed
+		}
+	}
+	return dropped
+}
+
+// LookUp returns the entry of the kernel's neighbor table, or the zero value if there is none.
+func LookUp(link int, address netip.Addr) (netlink.Neigh, error) {
+	get := nl.NewNetlinkRequest(unix.RTM_GETNEIGH, 0)
+	get.AddData(&netlink.Ndmsg{Family: uint8(nl.GetIPFamily(address.AsSlice())), Index: uint32(link)})
+	get.AddData(nl.NewRtAttr(netlink.NDA_DST, address.AsSlice()))
+	messages, err := get.Execute(unix.NETLINK_ROUTE, unix.RTM_NEWNEIGH)
+	switch {
+	case errors.Is(err, unix.EOPNOTSUPP): // before Linux 5.0
+		return find(link, address)
+	case errors.Is(err, unix.ENOENT):
+		return netlink.Neigh{}, nil
+	case err != nil, len(messages) == 0:
+		return netlink.Neigh{}, err
+	}
+
+	n, err := netlink.NeighDeserialize(messages[0])
+	if err != nil {
+		return netlink.Neigh{}, err
+	}
+	return *n, nil
+}
+
+// find is LookUp by listing all neighbors of the link.
+func find(link int, address netip.Addr) (netlink.Neigh, error) {
+	all, err := netlink.NeighList(link, nl.GetIPFamily(address.AsSlice()))
+	if i := slices.IndexFunc(all, func(n netlink.Neigh) bool { return n.IP.Equal(address.AsSlice()) }); i >= 0 {
+		return all[i], nil
+	}
+	if errors.Is(err, netlink.ErrDumpInterrupted) {
+		err = nil
+	}
+	return netlink.Neigh{}, err
+}
