@@ -38,6 +38,9 @@ type Config struct {
 	Rivals func(ctx context.Context, script string) []Rival
 	// LocalFull is called after each round in which a check script finds the database on a port full. It may be nil.
 	LocalFull func(port uint16)
+	// Replication receives the replication state from each round of a script that selects a local primary, before the
+	// result of that round counts. It may be nil.
+	Replication func(script string, state spec.Replication)
 	// Limit is the maximum number of concurrent rounds. Further ones wait. 0 derives it from the limit on descriptors.
 	Limit int
 	// Jitter returns a number from 0 to below 1: the point of the interval at which the rounds of a check start. It is
@@ -48,17 +51,18 @@ type Config struct {
 
 // Checker runs the checks that Set configures, and tracks the health of each target.
 type Checker struct {
-	prober    Prober
-	files     *Files
-	units     *Units
-	log       *slog.Logger
-	changed   func(virtualServers ...string)
-	publish   func(...spec.Event)
-	rivals    func(ctx context.Context, script string) []Rival
-	localFull func(port uint16)
-	limit     int
-	jitter    func() float64
-	presence  Presence
+	prober      Prober
+	files       *Files
+	units       *Units
+	log         *slog.Logger
+	changed     func(virtualServers ...string)
+	publish     func(...spec.Event)
+	rivals      func(ctx context.Context, script string) []Rival
+	localFull   func(port uint16)
+	replication func(script string, state spec.Replication)
+	limit       int
+	jitter      func() float64
+	presence    Presence
 
 	// starter is also where Run sleeps.
 	starter Starter
@@ -118,6 +122,9 @@ func New(c Config) *Checker {
 	if c.LocalFull == nil {
 		c.LocalFull = func(uint16) {}
 	}
+	if c.Replication == nil {
+		c.Replication = func(string, spec.Replication) {}
+	}
 	if c.Starter == nil {
 		c.Starter = noStarter{woken: make(chan struct{}, 1)}
 	}
@@ -137,6 +144,7 @@ func New(c Config) *Checker {
 		publish:         c.Publish,
 		rivals:          c.Rivals,
 		localFull:       c.LocalFull,
+		replication:     c.Replication,
 		limit:           c.Limit,
 		jitter:          c.Jitter,
 		presence:        c.Presence,

@@ -30,6 +30,8 @@ type TargetHandover struct {
 	Failure string        `json:"failure,omitempty"`
 	// Local is set if Failure is a local error of the director.
 	Local bool `json:"local,omitzero"`
+	// Down is set if Failure shows that the service does not run.
+	Down bool `json:"down,omitzero"`
 	// Standby and Stopped describe the last conclusive round.
 	Standby bool `json:"standby,omitzero"`
 	Stopped bool `json:"stopped,omitzero"`
@@ -113,6 +115,7 @@ func (t *target) snapshot() TargetHandover {
 	}
 	if t.last.err != nil {
 		h.Failure, h.Local = t.last.err.Error(), t.last.local
+		h.Down = t.last.down
 	}
 
 	if s := t.series; s != nil {
@@ -141,6 +144,7 @@ func (t *target) restore(was TargetHandover) {
 	if was.Failure != "" {
 		t.last.err = errors.New(was.Failure)
 		t.last.local = was.Local
+		t.last.down = was.Down
 	}
 
 	switch e := was.Inconclusive; {

@@ -11,6 +11,8 @@ type roundNotes struct {
 	distrusted atomic.Bool
 	// writeBlock is why a database that passes as primary cannot commit writes, or nil.
 	writeBlock atomic.Pointer[string]
+	// replication is nil unless the round reads the replication state of its database.
+	replication *replicationQuery
 }
 
 type roundNotesKey struct{}

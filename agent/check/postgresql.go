@@ -12,6 +12,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // postgreSQLSettings names every setting that pgconn would otherwise take from files in the home directory.
@@ -43,6 +45,10 @@ func queryPostgreSQL(ctx context.Context, s databaseSession) (databaseState, err
 	if err != nil {
 		return databaseState{}, postgreSQLError(err)
 	}
+
+	// This query comes last, because a pooler may close the connection after an error.
+	defer ReportReplication(ctx, func() (spec.Replication, error) { return readPostgreSQLReplication(ctx, conn) })
+
 	state := databaseState{replica: inRecovery == "t", readOnly: readOnly == "on"}
 	if state.replica || !s.SelectsWriter() {
 		return state, nil

@@ -65,9 +65,9 @@ func findProcesses(wanted spec.Processes) error {
 
 	what := strings.Join(append([]string{wanted.Process}, wanted.Arguments...), " ")
 	if n := len(found.processes); n > 0 {
-		return fmt.Errorf("%d of %d processes %s are running%s", n, wanted.Needed(), what, alike)
+		return downError{fmt.Errorf("%d of %d processes %s are running%s", n, wanted.Needed(), what, alike)}
 	}
-	return fmt.Errorf("no process %s is running%s", what, alike)
+	return downError{fmt.Errorf("no process %s is running%s", what, alike)}
 }
 
 // inspectProcess reports whether a process matches. If only its name does, line is its command line. An error

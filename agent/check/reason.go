@@ -64,7 +64,7 @@ func expired(err error) bool {
 func oneLine(text string) string { return spec.OneLine(text) }
 
 // joinErrors returns all errors in one line, or nil if there are none. The result is local or inconclusive only if all
-// errors are: one probe that really failed is conclusive. It is a standbyError or a stoppedError if any is.
+// errors are: one probe that really failed is conclusive. It is a standbyError, a stoppedError or a downError if any is.
 func joinErrors(results []error) error {
 	var failed []string
 	var inconclusive inconclusiveError
@@ -97,6 +97,8 @@ func joinErrors(results []error) error {
 		return standbyError{joined}
 	case slices.ContainsFunc(results, isStopped):
 		return stoppedError{joined}
+	case slices.ContainsFunc(results, isDown):
+		return downError{joined}
 	}
 	return joined
 }

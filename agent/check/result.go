@@ -14,6 +14,8 @@ type result struct {
 	local bool
 	// standby is set if err is a standbyError, and stopped if it is a stoppedError.
 	standby, stopped bool
+	// down is set if the service is known not to run: see isDown.
+	down bool
 	// inconclusive is err if that is an inconclusiveError, or nil.
 	inconclusive *inconclusiveError
 	// rivals are the databases on the other directors by check script, if the round could not verify a role.
@@ -46,6 +48,7 @@ func newResult(at time.Time, took time.Duration, err error) result {
 		r.inconclusive = asInconclusive(err)
 		r.standby = isStandby(err)
 		r.stopped = isStopped(err)
+		r.down = isDown(err)
 	}
 	return r
 }

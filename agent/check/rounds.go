@@ -245,7 +245,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	// The goroutine runs without the lock, so it gets copies of what it needs from the series.
 	run := s.plan
 	before := s.last.running
-	notes := &roundNotes{}
+	notes := &roundNotes{replication: s.nextReplicationQuery()}
 	notes.distrusted.Store(s.last.distrusted)
 
 	c.rounds.Go(func() {
@@ -258,6 +258,10 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 		r.expiry = trace.result()
 		r.distrusted = notes.distrusted.Load()
 		r.writeBlock = notes.writeBlock.Load()
+
+		if notes.replication != nil {
+			c.finishReplicationQuery(s, notes.replication)
+		}
 
 		isScript := run.round.server == nil
 		if isScript && r.full() {

@@ -35,6 +35,8 @@ type series struct {
 	// stuck is set if the current round hangs, and no longer counts toward the limit.
 	stuck bool
 	last  result
+	// replication decides which rounds read the replication state of a database.
+	replication replicationBackoff
 	// changed is closed once the tracked file or unit has changed since the last round started. It is nil without one.
 	changed <-chan struct{}
 	// cancelWatch cancels the wait for a change between two rounds. It is nil without such a wait.

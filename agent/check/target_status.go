@@ -51,6 +51,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Standby:      t.isStandby(),
 		Inconclusive: t.healthKept,
 		Reason:       t.explain(),
+		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
 
 		FlappingUntil: t.flaps.flappingUntil(time.Now()),
 	}

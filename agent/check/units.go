@@ -67,7 +67,7 @@ func (u *Units) probe(ctx context.Context, name string) error {
 	state, err := u.state(ctx, name)
 	switch {
 	case err != nil && u.processesOf(name).gone():
-		return fmt.Errorf("unit %s has no processes left", name)
+		return downError{fmt.Errorf("unit %s has no processes left", name)}
 	case err != nil:
 		// systemd does not respond during a daemon-reload, and the bus may restart. The service runs meanwhile.
 		return inconclusiveError{error: err}
@@ -75,9 +75,9 @@ func (u *Units) probe(ctx context.Context, name string) error {
 		u.findProcesses(ctx, name, state.object)
 		return nil
 	case state.load == "not-found":
-		return fmt.Errorf("unit %s does not exist", name)
+		return downError{fmt.Errorf("unit %s does not exist", name)}
 	}
-	return fmt.Errorf("unit %s is %s (%s)", name, oneLine(state.active), oneLine(state.sub))
+	return downError{fmt.Errorf("unit %s is %s (%s)", name, oneLine(state.active), oneLine(state.sub))}
 }
 
 // findProcesses records the control group of an active service, once after each change.

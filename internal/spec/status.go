@@ -346,6 +346,9 @@ type CheckScriptState struct {
 	Inconclusive bool   `json:"inconclusive,omitzero" doc:"the last run did not show whether the service works, so an earlier result stands"`
 	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 
+	Stopped      bool   `json:"stopped,omitzero" doc:"it fails because the service is known not to run: a refused connection, a dead unit or process, or a database that starts or shuts down"`
+	SupersededBy string `json:"superseded_by,omitempty" doc:"director on which a replica of its database has been promoted"`
+
 	FlappingUntil time.Time `json:"flapping_until,omitzero" doc:"set after repeated failures: when it counts as stable again, unless it fails once more"`
 }
 
@@ -371,6 +374,7 @@ type CheckScriptStatus struct {
 	Runs     uint64     `json:"runs"`
 	Failures uint64     `json:"failures"`
 	Check    CheckFacts `json:"check" doc:"results of its runs"`
+	Lineage  Lineage    `json:"lineage,omitzero" doc:"origin of the database, if a VRRP instance tracks its primary role and it reports its replication state"`
 }
 
 // IPVSSettingsState has the host's current settings. It omits those that the kernel does not support.

@@ -1,0 +1,81 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// maxReplicationPause is the most rounds that skip the query of a server's replication state after it has failed.
+const maxReplicationPause = 1023
+
+var errNoReplication = errors.New("the server did not report its replication state")
+
+// ErrReplica is what a Prober returns for a working replica, if the check selects the primary.
+var ErrReplica = databaseState{replica: true}.require(spec.RolePrimary)
+
+// ReportReplication lets a Prober add a database's replication state to a round. It calls read only if the round needs
+// that state. An error of read does not affect the result of the round.
+func ReportReplication(ctx context.Context, read func() (spec.Replication, error)) {
+	if query := notesOf(ctx).replication; query != nil {
+		query.once.Do(func() { query.state, query.err = read() })
+	}
+}
+
+// replicationQuery is one round's query of the replication state. Both results stay empty if no probe gets that far.
+type replicationQuery struct {
+	once  sync.Once
+	state spec.Replication
+	err   error
+}
+
+// replicationBackoff spaces out a query that fails, because the server may log each attempt.
+type replicationBackoff struct {
+	// skips is the number of rounds until the next attempt, and pause the number that follows the next failure.
+	skips, pause int
+}
+
+// nextReplicationQuery returns the query for a round that starts, or nil. The caller holds the lock.
+func (s *series) nextReplicationQuery() *replicationQuery {
+	// With two databases in one script, the state could be that of either.
+	script := &s.round.script
+	hasOneDatabase := (script.PostgreSQL != nil) != (script.Redis != nil)
+	if !hasOneDatabase || !script.SelectsPrimary() {
+		return nil
+	}
+
+	if s.replication.skips > 0 {
+		s.replication.skips--
+		return nil
+	}
+	return &replicationQuery{}
+}
+
+// finishReplicationQuery passes the state to Config.Replication. The caller does not hold the lock.
+func (c *Checker) finishReplicationQuery(s *series, query *replicationQuery) {
+	var scripts []string
+
+	c.mu.Lock()
+	switch pause := s.replication.pause; {
+	case query.err != nil:
+		// A single failure may only be a server that is stopping, so the second one in a row is logged.
+		if pause == 1 && len(s.targets) > 0 {
+			c.logOf(s.targets[0]).Warn("cannot read the replication state, so a superseded primary is not recognized",
+				"reason", checkOfProbes(s.round.script.Probes).withoutPasswords(query.err))
+		}
+		s.replication = replicationBackoff{skips: pause, pause: min(2*pause+1, maxReplicationPause)}
+
+	case query.state != spec.Replication{}:
+		s.replication = replicationBackoff{}
+		for _, t := range s.targets {
+			scripts = append(scripts, t.id.script)
+		}
+	}
+	c.mu.Unlock()
+
+	for _, name := range scripts {
+		c.replication(name, query.state)
+	}
+}

@@ -1,0 +1,32 @@
+package spec
+
+// Replication is what a database reports about its place in a replication stream.
+type Replication struct {
+	Process   string `json:"process" doc:"changes whenever the server restarts"`
+	Replica   bool   `json:"replica,omitzero"`
+	Connected bool   `json:"connected,omitzero" doc:"a replica is connected to its primary, or a primary has a replica"`
+
+	Stream   string `json:"stream" doc:"system identifier of PostgreSQL, or replication ID of Redis"`
+	Timeline uint64 `json:"timeline,omitzero" doc:"timeline of a PostgreSQL primary"`
+	Position uint64 `json:"position,omitzero" doc:"how far a primary has written, in bytes"`
+
+	Parent string `json:"parent,omitempty" doc:"stream that a primary continues; PostgreSQL continues its own"`
+	Fork   uint64 `json:"fork,omitzero" doc:"position at which a primary left its parent"`
+}
+
+// Promotion describes how a director has seen its database turn from a replica into a primary.
+type Promotion struct {
+	Parent   string `json:"parent" doc:"stream that it replicated"`
+	Fork     uint64 `json:"fork" doc:"position at which it left that stream"`
+	Timeline uint64 `json:"timeline,omitzero" doc:"timeline that PostgreSQL began"`
+	TookOver bool   `json:"took_over,omitzero" doc:"its director became active right afterward"`
+}
+
+// Lineage is what a director knows about the origin of its database. It changes with every run of the check, so it is
+// not part of a snapshot.
+type Lineage struct {
+	Last      Replication `json:"last,omitzero" doc:"what the database last reported"`
+	Promotion Promotion   `json:"promotion,omitzero" doc:"omitted unless this director saw the promotion"`
+	// SinceReplica is a duration, so that the clocks of two directors need not agree.
+	SinceReplica Duration `json:"since_replica,omitzero" doc:"time since a promoted database was last seen as a replica"`
+}
