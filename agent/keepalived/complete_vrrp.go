@@ -162,7 +162,8 @@ func (v *instance) complete(d *director) {
 	v.completeTracking(d)
 
 	if v.HasIdleWeight() {
-		v.todo(v.noPreempt, "with it, a tracked weight never causes a failover, as in keepalived: to fail over, remove preempt = false or use weight = 0")
+		v.todo(v.noPreempt, "with it, a tracked weight never causes a failover, as in keepalived: to fail over, remove preempt = false, "+
+			`use weight = 0, or set yield_on = ["service"] once all directors run the agent`)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -242,17 +243,19 @@ func (r *router) checkPriorities() {
 	first, second := byPriority[0], byPriority[1]
 	if first.Priority == second.Priority {
 		r.todo(second.at, "%s and %s have the same priority: the higher address wins; give each a different priority", first.director, second.director)
+	}
+
+	// Without preemption no weight is large enough, which the nopreempt line already reports.
+	if !r.Preempt {
 		return
 	}
 
-	for _, tracks := range []map[string]spec.Track{r.TrackScripts, r.TrackInterfaces} {
-		for _, tracked := range slices.Sorted(maps.Keys(tracks)) {
-			weight := max(tracks[tracked].Weight, -tracks[tracked].Weight)
-			if weight != 0 && weight <= first.Priority-second.Priority {
-				r.todo(first.at, "the weight %d of %s can never cause a failover at the priorities %d and %d: use more than %d",
-					tracks[tracked].Weight, tracked, first.Priority, second.Priority, first.Priority-second.Priority)
-			}
-		}
+	var priorities []int
+	for _, m := range r.members {
+		priorities = append(priorities, m.Priority)
+	}
+	if small, found := serving.FindSmallWeights(r.VRRPInstance, priorities); found {
+		r.todo(first.at, "as in keepalived, %s: %s", small.Problem(), small.Fix())
 	}
 }
 

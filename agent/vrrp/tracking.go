@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -157,17 +157,13 @@ func (t TrackResult) priorityChange() int {
 	return spec.Track{Weight: t.Weight, Inverse: t.Inverse}.PriorityChange(t.Passing)
 }
 
-// EffectivePriority returns the configured priority with the weights applied, within 1 and 254. The priority 255 of an
-// address owner never changes, and no other instance reaches it (RFC 9568 §5.2.4).
+// EffectivePriority returns the configured priority with the weights applied, within 1 and 254 unless it is that of an owner.
 func EffectivePriority(base int, results []TrackResult) uint8 {
-	if base == packet.PriorityOwner {
-		return packet.PriorityOwner
-	}
-
+	change := 0
 	for _, t := range results {
-		base += t.priorityChange()
+		change += t.priorityChange()
 	}
-	return uint8(min(max(base, 1), packet.PriorityOwner-1))
+	return uint8(serving.EffectivePriority(base, change))
 }
 
 // trackedObject identifies a tracked script or virtual server.

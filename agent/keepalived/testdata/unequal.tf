@@ -26,7 +26,8 @@ resource "lvs_check_script" "line" {
 }
 
 # vrrp_instance mail (unequal.d1.conf:7)
-# TODO the weight -15 of line can never cause a failover at the priorities 180 and 120: use more than 60
+# TODO as in keepalived, the weight of line never causes a failover between the priorities 180 and 120, because a
+#   failure leaves them at 165 and 120: use a weight that changes the priority by more than 60
 # TODO unequal.d2.conf:1: vrrp_instance POST: d2 lacks 192.0.2.22/24, which others have: all directors get it;
 #   keepalived up to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right
 # TODO unequal.d2.conf:1: vrrp_instance POST: d2 does not track the script line, and others do: all directors track it

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -49,11 +50,13 @@ func syncGroupWarnings(s *spec.Snapshot, name string) spec.Warnings {
 
 // ConfigWarnings reports priorities and weights that do not decide which director is active.
 func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
-	members := map[int64][]string{}
+	var priorities []int
+	members := map[int][]string{}
 	for _, name := range slices.Sorted(maps.Keys(m.Members.Elements())) {
 		own := attribute.Get[types.Int64](attribute.Entry(m.Members, name), "priority")
 		if !own.IsUnknown() && !attribute.Entry(m.Members, name).IsUnknown() {
-			priority := int64(attribute.IntOr(own, spec.DefaultPriority))
+			priority := attribute.IntOr(own, spec.DefaultPriority)
+			priorities = append(priorities, priority)
 			members[priority] = append(members[priority], name)
 		}
 	}
@@ -69,11 +72,11 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 		}
 	}
 
-	return append(warnings, m.weightWarnings(members)...)
+	return append(warnings, m.weightWarnings(priorities)...)
 }
 
-// weightWarnings warns of weights that can never cause a failover. members has the directors by their known priorities.
-func (m *instanceModel) weightWarnings(members map[int64][]string) spec.Warnings {
+// weightWarnings warns of weights that can never cause a failover. priorities has those of the members, where known.
+func (m *instanceModel) weightWarnings(priorities []int) spec.Warnings {
 	v := m.ToSpec("")
 	mayYield := v.YieldsOn(spec.YieldOnService) || !isKnown(m.YieldOn)
 	if mayYield || len(m.Members.Elements()) == 1 {
@@ -84,31 +87,38 @@ func (m *instanceModel) weightWarnings(members map[int64][]string) spec.Warnings
 		return spec.Warnings{{
 			Code: spec.WarningWeightWithoutPreempt, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/preempt",
 			Message: "with preempt = false, a tracker's weight never causes a failover: a director whose tracker fails " +
-				"stays active",
+				"stays active" + syncGroupCaveat(v),
 			Fix: `set yield_on = ["service"], remove preempt = false, or use weight = 0 for a tracker that cannot fail on all ` +
 				"directors at the same time",
 		}}
 	}
 
-	priorities := slices.Sorted(maps.Keys(members))
-	if len(priorities) < 2 || !isKnown(m.Members, m.TrackScripts, m.TrackInterfaces, m.TrackVirtualServers) {
+	if !isKnown(m.Members, m.TrackScripts, m.TrackInterfaces, m.TrackVirtualServers) {
+		return nil
+	}
+	small, found := serving.FindSmallWeights(v, priorities)
+	if !found {
 		return nil
 	}
 
-	// A backup preempts only a lower priority, so weights that merely close the gap are not enough. Any weight decides
-	// between directors that share the highest priority.
-	highest, next := priorities[len(priorities)-1], priorities[len(priorities)-2]
-	span := int64(v.PrioritySpan())
-	if span == 0 || span > highest-next || len(members[highest]) > 1 {
-		return nil
+	// A director that cannot serve a virtual server yields without yield_on, and an owner never yields.
+	fix := small.Fix()
+	if len(v.TrackScripts) > 0 && !slices.Contains(priorities, spec.OwnerPriority) {
+		fix += `, or set yield_on = ["service"]`
 	}
 
 	return spec.Warnings{{
 		Code: spec.WarningWeightTooSmall, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/members",
-		Message: fmt.Sprintf("the weights of the trackers add up to %d, which never causes a failover between the priorities %d and %d: "+
-			"%s stays active while those trackers fail", span, highest, next, members[highest][0]),
-		Fix: fmt.Sprintf(`set yield_on = ["service"], or use a weight that changes the priority by more than %d`, highest-next),
+		Message: small.Problem() + syncGroupCaveat(v), Fix: fix,
 	}}
+}
+
+// syncGroupCaveat qualifies a warning about a member of a sync group, because validation sees only one resource.
+func syncGroupCaveat(v spec.VRRPInstance) string {
+	if v.SyncGroup == "" {
+		return ""
+	}
+	return " (the settings of another instance in the sync group may still move the VIPs)"
 }
 
 // isKnown reports whether some values are known, with everything in them.
