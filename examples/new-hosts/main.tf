@@ -63,6 +63,7 @@ module "proxy" {
   interface         = var.interface
   priorities        = { d1 = 150, d2 = 100 }
   unit              = "haproxy.service"
+  recommended       = true
 }
 
 output "bundles" {

@@ -2,6 +2,7 @@ package serving
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -33,12 +34,19 @@ func unprotectedService(service spec.VirtualServerSnapshot) spec.Warnings {
 	return nil
 }
 
+// checksDirector reports whether an instance moves its VIPs for a failure of a director that still sends adverts. A gateway has
+// no service to track other than its networks.
+func checksDirector(v spec.VRRPInstance) bool {
+	return len(v.TrackScripts)+len(v.TrackInterfaces) > 0 || slices.Contains(v.YieldOn, spec.YieldOnNetwork)
+}
+
 func unprotectedInstance(s *spec.Snapshot, name string, v spec.VRRPInstance) (all spec.Warnings) {
-	if len(s.VirtualServers) == 0 && len(v.TrackScripts)+len(v.TrackInterfaces) == 0 {
+	if len(s.VirtualServers) == 0 && !slices.ContainsFunc(SyncGroup(s, v), checksDirector) {
 		return spec.Warnings{{
 			Code:    spec.WarningNoTracker,
 			Message: "the VIPs stay on a director whose own service has failed",
-			Fix:     "add an lvs_check_script for that service, and name it in track_scripts",
+			Fix: "add an lvs_check_script for that service, and name it in track_scripts; " +
+				`on a gateway, set yield_on = ["network"], or recommended = true in the module`,
 		}}
 	}
 

@@ -25,6 +25,7 @@ func TestUnprotected(t *testing.T) {
 		"one server of UDP": {st.State(st.Web(`"protocol":"udp"`), st.Delete(2)), "[port_reuse]"},
 		"another VIP":       {st.State(checked, st.Instance("vi", 101)), "[]"},
 		"a bare VIP":        {st.With(spec.Desired{}, st.Instance("vi", 100)), "[no_tracker]"},
+		"a gateway":         {st.With(spec.Desired{}, st.Instance("vi", 100, `"yield_on":["network"]`)), "[]"},
 		"a tracked VIP":     {st.With(spec.Desired{}, st.Instance("vi", 100, `"track_interfaces":{"eth1":{}}`)), "[]"},
 	} {
 		s, codes := st.Snapshot(test.desired, "vi"), []spec.WarningCode{}

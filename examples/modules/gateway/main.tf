@@ -23,6 +23,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses = [each.value.virtual_address]
   sync_group        = length(var.networks) > 1 ? var.name : null
   members           = { for name, priority in var.priorities : name => { priority = priority } }
+  yield_on          = var.recommended ? ["network"] : null
 
   depends_on = [lvs_ipvs_settings.this] # forward before attracting traffic
 }

@@ -23,3 +23,10 @@ variable "settings" {
   type        = bool
   default     = true
 }
+
+variable "recommended" {
+  description = "Sets yield_on, which moves the addresses away from a host that has lost its upstream router. It needs agents of 0.5.0 or later."
+  type        = bool
+  default     = false
+  nullable    = false
+}

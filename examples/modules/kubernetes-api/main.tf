@@ -28,7 +28,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses = [var.virtual_address]
   members           = { for name, priority in var.priorities : name => { priority = priority } }
   service_ports     = [var.port]
-  yield_on          = var.recommended ? ["service"] : null
+  yield_on          = var.recommended ? ["service", "network"] : null
 
   # The first API server needs the VIP to start, so a failing check must only lower the priority.
   track_scripts = { (lvs_check_script.this.name) = { weight = local.weight } }

@@ -32,7 +32,7 @@ variable "port" {
 }
 
 variable "recommended" {
-  description = "Whether to use the recommended settings, which keep the VIP away from a service that fails repeatedly. They need agents of 0.5.0 or later."
+  description = "Sets yield_on, which keeps the VIP away from a host whose service fails repeatedly, or that has lost its router. It needs agents of 0.5.0 or later."
   type        = bool
   default     = false
   nullable    = false

@@ -36,7 +36,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses = [var.virtual_address]
   members           = { for name, priority in var.priorities : name => { priority = priority } }
   service_ports     = var.service_ports
-  yield_on          = var.recommended ? ["service"] : null
+  yield_on          = var.recommended ? ["service", "network"] : null
 
   # With weights, the VIP stays up even if the checks fail everywhere.
   track_scripts = {

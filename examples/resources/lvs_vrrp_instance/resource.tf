@@ -10,13 +10,15 @@ resource "lvs_vrrp_instance" "web" {
     d2 = { priority = 100 }
   }
 
-  # Fail over if the active director cannot reach its gateway.
+  # Fail over if the active director loses its web server or its router.
+  yield_on = ["service", "network"]
   track_scripts = {
-    (lvs_check_script.gateway.name) = { weight = -60 }
+    (lvs_check_script.web.name) = { weight = -60 }
   }
 }
 
-resource "lvs_check_script" "gateway" {
-  name    = "gateway"
-  command = ["/etc/lvs-agent/scripts/ping-gateway", "192.0.2.1"]
+resource "lvs_check_script" "web" {
+  name = "web"
+  http = { port = 80, path = "/healthz" }
+  fall = 2
 }

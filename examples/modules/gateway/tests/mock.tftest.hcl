@@ -17,3 +17,25 @@ run "addresses_move_together" {
     error_message = "All instances must be in one sync group."
   }
 }
+
+run "older_agents_accept_the_defaults" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this["outside"].yield_on == null
+    error_message = "yield_on must stay unset by default."
+  }
+}
+
+run "recommended_follows_the_network" {
+  command = plan
+
+  variables {
+    recommended = true
+  }
+
+  assert {
+    condition     = alltrue([for instance in lvs_vrrp_instance.this : instance.yield_on == toset(["network"])])
+    error_message = "recommended must set yield_on in every instance."
+  }
+}

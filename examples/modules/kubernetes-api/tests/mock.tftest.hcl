@@ -25,7 +25,7 @@ run "older_agents_accept_the_defaults" {
   }
 }
 
-run "recommended_follows_the_service" {
+run "recommended_follows_the_service_and_the_network" {
   command = plan
 
   variables {
@@ -33,7 +33,7 @@ run "recommended_follows_the_service" {
   }
 
   assert {
-    condition     = contains(lvs_vrrp_instance.this.yield_on, "service")
+    condition     = lvs_vrrp_instance.this.yield_on == toset(["service", "network"])
     error_message = "recommended must set yield_on."
   }
 }

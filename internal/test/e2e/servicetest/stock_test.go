@@ -65,7 +65,7 @@ func withoutProxy(t *testing.T, dir string, commands []guideCommand) (kept []gui
 	t.Helper()
 	file := filepath.Join(dir, "main.tf")
 	text, err := os.ReadFile(file)
-	check := regexp.MustCompile(`resource "lvs_check_script"[^}]*}|track_scripts.*|service_ports.*`)
+	check := regexp.MustCompile(`resource "lvs_check_script"[^}]*}|track_scripts.*|service_ports.*|"service", `)
 	must(t, err, os.WriteFile(file, check.ReplaceAll(text, nil), 0o600))
 	skipped := regexp.MustCompile(`nginx|/var/www|doctor`) // the test runs doctor afterward
 	for _, c := range commands {
