@@ -57,7 +57,7 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 			web(d)
 			rest(d)
 		}, "On d1 and d2: 192.0.2.21:80 is in maintenance and gets no new connections: to return it to service, run:\n\n" +
-			"    lvs-agent drain --undo web 192.0.2.21:80"},
+			"    lvs-agent drain --undo --cluster web 192.0.2.21:80"},
 		"server in maintenance to which clients come back": {"lvs_real_server", "web/192.0.2.21:80", func(d *testDirector) {
 			persistent := service.(spec.VirtualServer)
 			persistent.Persistence = new(spec.DefaultPersistence())

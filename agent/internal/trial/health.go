@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -64,22 +65,51 @@ func (v *Verifier) recheckRunning(ctx context.Context, c change, needed int) (_ 
 
 // checkAdvice returns a sentence that names the changed attributes of the virtual server's health check, or "".
 func (c change) checkAdvice() string {
+	was := c.from.VirtualServers[c.name]
+	if was.HealthCheck == nil {
+		return ""
+	}
 	_, is := c.services()
-	update := spec.Change{Kind: spec.KindVirtualServer, Key: c.name, Value: *is}
+	before, after := c.checkFields(spec.Desired{}, was), c.checkFields(spec.Desired{}, *is)
 
-	var fields []string
-	for _, edit := range spec.NewHistoryEntry(c.from, []spec.Change{update}).Objects {
+	var suspects []string
+	for _, field := range c.checkFields(c.from, *is) {
+		attribute := checkAttribute(field)
+		isPart := func(other string) bool { return checkAttribute(other) == attribute }
+
+		// Most fields of a probe that is added or removed are defaults, which the configuration does not show.
+		if slices.ContainsFunc(before, isPart) && slices.ContainsFunc(after, isPart) {
+			suspects = append(suspects, field)
+		} else {
+			suspects = append(suspects, attribute)
+		}
+	}
+
+	if suspects == nil {
+		return ""
+	}
+	return ". The current check passes, so review " + spec.FirstFew(slices.Compact(suspects))
+}
+
+const checkPrefix = "health_check."
+
+// checkFields returns the fields in which the health check of a virtual server differs from that in a state, sorted.
+func (c change) checkFields(from spec.Desired, v spec.VirtualServer) (fields []string) {
+	update := spec.Change{Kind: spec.KindVirtualServer, Key: c.name, Value: v}
+	for _, edit := range spec.NewHistoryEntry(from, []spec.Change{update}).Objects {
 		for _, f := range edit.Fields {
-			if strings.HasPrefix(f.Field, "health_check.") {
+			if strings.HasPrefix(f.Field, checkPrefix) {
 				fields = append(fields, f.Field)
 			}
 		}
 	}
+	return fields
+}
 
-	if fields == nil || c.from.VirtualServers[c.name].HealthCheck == nil {
-		return ""
-	}
-	return ". The current check passes, so review " + spec.FirstFew(fields)
+// checkAttribute shortens a field such as health_check.http.path to health_check.http.
+func checkAttribute(field string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(field, checkPrefix), ".")
+	return checkPrefix + name
 }
 
 func wouldStop(service, why string) string {

@@ -19,6 +19,11 @@ func TestWriteMustKeepTheLevelOfTheService(t *testing.T) {
 		"typo": {
 			write(st.Web(typo), "rejected: 2 real servers fail the health check, such as 10.0.0.1:80: status 404. The current check passes, so review health_check.http.path"),
 		},
+		"typo and a new probe": {
+			write(st.Web(`"health_check":{"http":{"path":"/typo"},"dns":{"name":"example.com"}}`),
+				"rejected: 2 real servers fail the health check, such as 10.0.0.1:80: status 404. "+
+					"The current check passes, so review health_check.dns, health_check.http.path"),
+		},
 		"unverified typo": {write(st.Web(typo), "runs 1 2", unverified)},
 		"dry run":         {write(st.Web(typo), "runs 1 2", dryRun), probed(0)},
 		"harmless changes": {

@@ -43,7 +43,7 @@ func maintenanceWarning(s *spec.Snapshot, service, address string) spec.Warning 
 	return spec.Warning{
 		Code: spec.WarningServerInMaintenance, Object: spec.KindRealServer.Named(service + "/" + address),
 		Message: fmt.Sprintf("%s is in maintenance and gets no new connections%s", address, v.StillComing()),
-		Fix:     spec.FixByRunning("to return it to service, run", fmt.Sprintf("lvs-agent drain --undo %s %s", service, address)),
+		Fix:     spec.FixByRunning("to return it to service, run", fmt.Sprintf("lvs-agent drain --undo --cluster %s %s", service, address)),
 	}
 }
 

@@ -42,7 +42,8 @@ func (r *clusterResource[Spec, State, M]) showStalePlacement(ctx context.Context
 		recorded := slices.DeleteFunc(r.cluster.DirectorNames(), record.Omits)
 		extra, missing := cluster.Without(recorded, want), cluster.Without(want, recorded)
 		if len(extra) > 0 || len(missing) > 0 {
-			statuses[d.Name] = statuses[d.Name].WithDrift("it has not recorded that the object belongs on " + strings.Join(want, ", "))
+			statuses[d.Name] = statuses[d.Name].WithDrift("its record of the object's directors (" + strings.Join(want, ", ") +
+				") needs an update, which does not affect traffic")
 		}
 	}
 }

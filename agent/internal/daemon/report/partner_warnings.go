@@ -53,7 +53,8 @@ func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
 
 func (r *Reporter) staleWarnings() (all spec.Warnings) {
 	fix := func(director string) string {
-		return spec.FixByRunning("use lvs-agent catch-up on "+director+" if no resource is left, and otherwise run", "terraform apply")
+		return spec.FixByRunning("apply the configuration again (after a terraform destroy, run lvs-agent catch-up on "+director+" instead)",
+			"terraform apply")
 	}
 
 	if remembered := r.Monitor.Missed(); remembered != nil {
