@@ -29,6 +29,7 @@ const (
 	ledgerSettings = "settings"
 	ledgerPlaces   = "places"
 	ledgerLookups  = "lookups"
+	ledgerLineage  = "lineage"
 )
 
 // assemble constructs the components without starting them. Some refer to each other. A component reaches one that is
@@ -56,6 +57,7 @@ func (a *Agent) assemble() {
 	s.Verifier = a.admitter.NewVerifier(a.applier.Flush)
 
 	a.assemblePartners()
+	a.assembleLineage()
 	a.assembleReadiness()
 }
 
@@ -102,6 +104,8 @@ func (a *Agent) assembleBalancing() {
 		Presence:  s,
 		Publish:   s.Publish,
 		Log:       s.Log,
+
+		Replication: func(script string, state spec.Replication) { s.Lineage.Observe(script, state) },
 	})
 
 	s.Balancer = balance.New(balance.Config{
@@ -155,6 +159,7 @@ func (a *Agent) assembleVRRP() {
 		Scripts:     s.Checker,
 		Services:    s.Balancer,
 		LastResort:  s.Balancer.LastResort,
+		Fence:       func(v spec.VRRPInstance) string { return s.Lineage.Fence(v) },
 		HasPartners: func() bool { return len(s.Partners.Known()) > 0 },
 		StartupHold: s.Config.StartupHold,
 		LinkUpHold:  s.Config.LinkUpHold,
@@ -163,7 +168,10 @@ func (a *Agent) assembleVRRP() {
 		Publish:      s.Publish,
 		Log:          s.Log,
 		OnPreempting: func() { s.Gate.Trigger() },
-		OnElected:    func() { s.Yielder.Trigger() },
+		OnElected: func() {
+			s.Yielder.Trigger()
+			s.Lineage.Review()
+		},
 		Changed: func() {
 			s.Settings.Trigger()
 			s.Checker.Trigger()

@@ -40,7 +40,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Partners: partnerAPI{s.Partners, a.directors, s.Witness},
 		Serving:  a.directors,
 		Witness:  a.newProber().Probe,
-		Review:   s.Yielder.Doubt,
+		Review:   s.Review,
 		Election: func(ctx context.Context, _ bool) (spec.Election, error) { return s.Engine.Election(ctx) },
 		Routers:  routers{a},
 		Anycast:  anycast{a},

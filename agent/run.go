@@ -95,6 +95,7 @@ func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { a.handOverAgain(ctx); return nil })
 	parts.Go(func() error { return a.applier.Run(ctx) })
 	parts.Go(func() error { return a.sys.Verifier.Run(ctx) })
+	parts.Go(func() error { return a.sys.Lineage.Run(ctx) })
 	parts.Go(func() error { return a.sys.Discovery.Run(ctx) })
 	parts.Go(func() error { return a.sys.Monitor.Run(ctx) })
 	parts.Go(func() error { return a.sys.Yielder.Run(ctx) })

@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -47,6 +48,8 @@ type runtimeState struct {
 	Table  balance.Handover `json:"table"`
 	// Away are the anycast addresses that are left to other directors.
 	Away []string `json:"away,omitempty"`
+	// Databases has the recent positions of the local databases, which the state file lacks.
+	Databases []lineage.Database `json:"databases,omitempty"`
 }
 
 // history has the events of a process, for readers that continue with the next one.
@@ -207,7 +210,8 @@ func (a *Agent) handOverComponents(ctx context.Context, next *handover.Successor
 	}
 	undo = append(undo, func() { a.reopenState(ctx) })
 
-	if err := next.Send(handover.State, runtimeState{Checks: a.sys.Checker.Snapshot(), Table: table, Away: a.sys.Announcer.Away()}); err != nil {
+	state := runtimeState{Checks: a.sys.Checker.Snapshot(), Table: table, Away: a.sys.Announcer.Away(), Databases: a.sys.Lineage.Snapshot()}
+	if err := next.Send(handover.State, state); err != nil {
 		return resume, err
 	}
 	if err := next.Await(ctx, handover.Ready, readyTimeout); err != nil {

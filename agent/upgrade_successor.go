@@ -51,6 +51,7 @@ func NewSuccessor(
 	}
 
 	a.sys.Checker.TakeOver(found.Checks)
+	a.sys.Lineage.TakeOver(found.Databases)
 	a.sys.Balancer.TakeOver(found.Table)
 	a.sys.Settings.TakeOver()
 	a.sys.Announcer.TakeOver(found.Away)

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -19,16 +20,17 @@ var ErrReplica = databaseState{replica: true}.require(spec.RolePrimary)
 // ReportReplication lets a Prober add a database's replication state to a round. It calls read only if the round needs
 // that state. An error of read does not affect the result of the round.
 func ReportReplication(ctx context.Context, read func() (spec.Replication, error)) {
-	if query := notesOf(ctx).replication; query != nil {
+	if query := notesOf(ctx).replication; query != nil && !query.skipped {
 		query.once.Do(func() { query.state, query.err = read() })
 	}
 }
 
 // replicationQuery is one round's query of the replication state. Both results stay empty if no probe gets that far.
 type replicationQuery struct {
-	once  sync.Once
-	state spec.Replication
-	err   error
+	skipped bool
+	once    sync.Once
+	state   spec.Replication
+	err     error
 }
 
 // replicationBackoff spaces out a query that fails, because the server may log each attempt.
@@ -48,13 +50,13 @@ func (s *series) nextReplicationQuery() *replicationQuery {
 
 	if s.replication.skips > 0 {
 		s.replication.skips--
-		return nil
+		return &replicationQuery{skipped: true}
 	}
 	return &replicationQuery{}
 }
 
 // finishReplicationQuery passes the state to Config.Replication. The caller does not hold the lock.
-func (c *Checker) finishReplicationQuery(s *series, query *replicationQuery) {
+func (c *Checker) finishReplicationQuery(s *series, query *replicationQuery, standby bool) {
 	var scripts []string
 
 	c.mu.Lock()
@@ -69,13 +71,18 @@ func (c *Checker) finishReplicationQuery(s *series, query *replicationQuery) {
 
 	case query.state != spec.Replication{}:
 		s.replication = replicationBackoff{}
-		for _, t := range s.targets {
-			scripts = append(scripts, t.id.script)
-		}
+	}
+	for _, t := range s.targets {
+		scripts = append(scripts, t.id.script)
 	}
 	c.mu.Unlock()
 
+	// The role alone is enough to show that a database is no longer a primary.
+	state := cmp.Or(query.state, spec.Replication{Replica: standby})
+	if state == (spec.Replication{}) {
+		return
+	}
 	for _, name := range scripts {
-		c.replication(name, query.state)
+		c.replication(name, state)
 	}
 }

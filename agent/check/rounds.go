@@ -260,7 +260,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 		r.writeBlock = notes.writeBlock.Load()
 
 		if notes.replication != nil {
-			c.finishReplicationQuery(s, notes.replication)
+			c.finishReplicationQuery(s, notes.replication, r.standby)
 		}
 
 		isScript := run.round.server == nil

@@ -38,6 +38,8 @@ type Config struct {
 	Services Services
 	// LastResort reports whether a virtual server is up only because it fails open. It may be nil.
 	LastResort func(virtualServer string) bool
+	// Fence returns why an instance must be in fault although its check scripts may pass, or "". It may be nil.
+	Fence func(spec.VRRPInstance) string
 	// StartupHold is how long an instance waits for the health of the virtual servers on its addresses before it
 	// becomes active.
 	StartupHold time.Duration

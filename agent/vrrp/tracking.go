@@ -23,6 +23,13 @@ func (e *Engine) trackResults(inst *instance) []TrackResult {
 	for _, name := range sorted(inst.spec.TrackVirtualServers) {
 		all = append(all, e.serviceResult(inst, name))
 	}
+
+	// A fence acts like a failing tracker without a weight.
+	if e.Fence != nil && len(inst.spec.TrackScripts) > 0 {
+		if reason := e.Fence(inst.spec); reason != "" {
+			all = append(all, TrackResult{Known: true, Reason: reason})
+		}
+	}
 	return all
 }
 

@@ -69,6 +69,8 @@ const (
 	TwoHolders Reason = "split_brain"
 	// TrackerFails means that a tracker which proves the local service fails.
 	TrackerFails Reason = spec.ReasonTrackerFails
+	// Superseded means that the director's database accepts writes although a replica of it has been promoted.
+	Superseded Reason = "superseded"
 	// PathFails and Intercepted mean that a witness cannot connect, or reaches something other than the virtual server.
 	PathFails   Reason = spec.ReasonPathFails
 	Intercepted Reason = spec.ReasonIntercepted

@@ -286,6 +286,8 @@ func fixFor(a Answer) string {
 	switch a.Reason {
 	case NotConfigured, NoStandby, Differs, Stale:
 		return fixDifference
+	case Superseded:
+		return fixSuperseded
 	case SourcesDiffer:
 		return "give all directors the same DNS responses, or the same discovery file"
 	case PathFails:

@@ -129,6 +129,7 @@ func (v vip) memberOn(s, reference *spec.Snapshot) (_ member, found bool) {
 
 	i := s.VRRPInstances[name]
 	m := member{claim: instanceClaim(name, i.Status), path: i.Status.Path, scripts: slices.Sorted(maps.Keys(i.Spec.TrackScripts))}
+	m.local = cmp.Or(superseded(s, i.Spec), m.local)
 	if i.Status.State == spec.InstanceBackup {
 		// The address is empty, and stays invalid, before the first advert.
 		m.activeRouter, _ = netip.ParseAddr(i.Status.ActiveRouter)

@@ -182,7 +182,5 @@ func (p *Directory) Witness(ctx context.Context, name string, r spec.WitnessRequ
 
 // RequestReview has another director compare itself with the others. It ignores errors, because the caller repeats it.
 func (p *Directory) RequestReview(ctx context.Context, name string) {
-	if d, err := p.Open(name, p.Known()[name]); err == nil {
-		release(d, d.(cachedClient).RequestReview(ctx))
-	}
+	_ = p.DeliverReview(ctx, name)
 }

@@ -30,6 +30,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses = [var.virtual_address]
   members           = { for name, priority in var.priorities : name => { priority = priority } }
   preempt           = false # a former primary that returns unaware must not take the VIP
+  yield_on          = var.recommended ? ["service", "network", "superseded"] : null
 
   # Without a weight, a replica never holds the VIP.
   track_scripts = { (lvs_check_script.this.name) = {} }

@@ -59,3 +59,10 @@ variable "password_version" {
   type        = number
   default     = null
 }
+
+variable "recommended" {
+  description = "Whether to use the recommended settings, which keep the VIP away from a former primary and from a host that is cut off. They need agents of 0.5.0 or later."
+  type        = bool
+  default     = false
+  nullable    = false
+}

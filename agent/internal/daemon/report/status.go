@@ -64,7 +64,7 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 		IPVS:          table,
 		IPVSSettings:  settings,
 		VRRPInstances: r.Engine.Status(),
-		CheckScripts:  r.Checker.Scripts(),
+		CheckScripts:  r.Lineage.Complete(r.Checker.Scripts()),
 		Hooks:         r.Hooks.Status(),
 		Certificates:  listener.TLSFiles(r.Config).Certificates(),
 		Drift:         slices.Concat(drift, settingsDrift, r.Rules.Drift(), repairedLately(r.Events)),
@@ -101,7 +101,7 @@ func (r *Reporter) StatusOf(ctx context.Context, kind spec.Kind, key string) (st
 	case spec.KindVirtualServer, spec.KindRealServerGroup, spec.KindRealServer:
 		status = r.serviceStatus(ctx, kind, key)
 	case spec.KindCheckScript:
-		status.CheckScripts = r.Checker.Scripts()
+		status.CheckScripts = r.Lineage.Complete(r.Checker.Scripts())
 	case spec.KindIPVSSettings:
 		status.IPVSSettings, _ = r.Settings.Status(ctx)
 	case spec.KindAnycastAddress, spec.KindBGPPeer:

@@ -49,7 +49,9 @@ func rivalOn(other spec.ClusterDirector, script string, trackers []string) (_ ch
 
 	if status, runs := other.Status.CheckScripts[script]; runs {
 		rival.Healthy, rival.Check = status.Passing, status.Check
-		return rival, true
+
+		// A superseded database passes its check, but has not gained the role.
+		return rival, status.SupersededBy == ""
 	}
 
 	rival.Unknown = "it does not run this check script"

@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
@@ -60,6 +61,7 @@ type System struct {
 	Discovery *discovery.Discoverer
 	Verifier  *trial.Verifier
 	Partners  *peers.Directory
+	Lineage   *lineage.Tracker
 	Gate      *readiness.Gate
 	Yielder   *readiness.Yielder
 	Monitor   *readiness.Monitor

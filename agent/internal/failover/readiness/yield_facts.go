@@ -42,6 +42,7 @@ type yieldFact struct {
 }
 
 var yieldFacts = []yieldFact{
+	{name: spec.YieldOnSuperseded, suspect: mayBeSecondPrimary, compare: primaryDeficit},
 	{name: spec.YieldOnService, suspect: failsService, compare: serviceDeficit},
 }
 

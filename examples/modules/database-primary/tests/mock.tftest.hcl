@@ -17,3 +17,25 @@ run "only_the_primary_holds_the_vip" {
     error_message = "The check must select the primary on the standard port."
   }
 }
+
+run "older_agents_accept_the_defaults" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this.yield_on == null
+    error_message = "yield_on must stay unset by default."
+  }
+}
+
+run "recommended_fences_a_former_primary" {
+  command = plan
+
+  variables {
+    recommended = true
+  }
+
+  assert {
+    condition     = toset(lvs_vrrp_instance.this.yield_on) == toset(["service", "network", "superseded"])
+    error_message = "recommended must set all facts of yield_on."
+  }
+}

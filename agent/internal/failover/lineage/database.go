@@ -1,0 +1,140 @@
+package lineage
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// This file follows one local database from one run of its check to the next.
+
+const (
+	// takeoverWindow is how soon after a promotion its director must become active, for that to count as the same failover.
+	takeoverWindow = 30 * time.Second
+	// maxBlindRuns is how many check intervals may pass between a replica's last run and its first one as a primary. After
+	// a longer gap, it may have lost its connection long before the promotion.
+	maxBlindRuns = 5
+)
+
+// Record is what a director stores about a database. Writes to the database do not change it.
+type Record struct {
+	Script string `json:"script"`
+	// Last omits Position and Connected.
+	Last spec.Replication `json:"last"`
+	// Followed is the process that was last seen as a connected replica.
+	Followed string `json:"followed,omitempty"`
+	Term     Term   `json:"term,omitzero"`
+}
+
+// Term describes one period of a database as a primary. It outlasts restarts, and is the zero value for a replica.
+type Term struct {
+	// Promotion is set if this director saw the term begin, and LastReplica is when it last saw the replica.
+	Promotion   spec.Promotion `json:"promotion,omitzero"`
+	LastReplica time.Time      `json:"last_replica,omitzero"`
+	// Replicated has the latest streams that had a replica, the newest first. Redis begins a stream at every restart.
+	Replicated   [4]string `json:"replicated,omitzero"`
+	SupersededBy string    `json:"superseded_by,omitempty"`
+}
+
+// Database adds what only an in-place upgrade preserves. Trail belongs to the term and the stream of Last.
+type Database struct {
+	Record
+	Seen      time.Time     `json:"seen"`
+	Connected bool          `json:"connected,omitzero"`
+	Interval  spec.Duration `json:"interval"`
+	Trail     trail         `json:"trail,omitempty"`
+}
+
+// observe takes the state from one run of the check.
+func (d *Database) observe(now time.Time, state spec.Replication) {
+	switch {
+	case state.Replica:
+		d.Term, d.Trail = Term{}, nil
+	case d.beginsTerm(state):
+		d.Term, d.Trail = d.newTerm(now, state), nil
+	case state.Stream != d.Last.Stream:
+		d.Trail = nil
+
+		// A Redis server that restarts without its stream may have lost its data too.
+		if state.Process != d.Last.Process && state.Parent != d.Last.Stream {
+			d.Term.Promotion = spec.Promotion{}
+		}
+	}
+
+	if !state.Replica {
+		d.observePrimary(now, state)
+	} else if state.Connected {
+		d.Followed = state.Process
+	}
+
+	d.Seen, d.Connected = now, state.Connected
+	d.Last = state
+	d.Last.Position, d.Last.Connected = 0, false
+}
+
+func (d *Database) observePrimary(now time.Time, state spec.Replication) {
+	d.Followed = ""
+	d.Trail = d.Trail.with(sample{At: now, Position: state.Position})
+
+	if streams := &d.Term.Replicated; state.Connected && streams[0] != state.Stream {
+		copy(streams[1:], streams[:])
+		streams[0] = state.Stream
+	}
+}
+
+// beginsTerm reports whether a primary has been a replica, or has been replaced, since the previous run.
+func (d *Database) beginsTerm(state spec.Replication) bool {
+	switch {
+	case d.Last.Replica, state.Timeline != d.Last.Timeline:
+		return true
+	case state.Stream == d.Last.Stream:
+		return false
+	case state.Timeline != 0:
+		// PostgreSQL changes its system identifier only with a new cluster.
+		return true
+	}
+
+	// A running Redis server gains a parent only by a promotion.
+	return state.Process == d.Last.Process && state.Parent != ""
+}
+
+func (d *Database) newTerm(now time.Time, state spec.Replication) Term {
+	// A restored backup and a Redis replica that restarts empty name a parent too. But their process has never followed it.
+	if state.Process != d.Followed || state.Parent == "" {
+		return Term{}
+	}
+
+	term := Term{Promotion: spec.Promotion{Parent: state.Parent, Fork: state.Fork, Timeline: state.Timeline}, LastReplica: d.Seen}
+	if now.Sub(d.Seen) > maxBlindRuns*d.Interval.Std() {
+		term.LastReplica = now
+	}
+	return term
+}
+
+// noteActive records that a VIP of the database is on this director.
+func (d *Database) noteActive(now time.Time) {
+	// The promotion and the takeover are each seen up to an interval late.
+	if d.wasPromoted() && now.Sub(d.Term.LastReplica) <= takeoverWindow+2*d.Interval.Std() {
+		d.Term.Promotion.TookOver = true
+	}
+}
+
+func (d *Database) wasPromoted() bool { return d.Term.Promotion != spec.Promotion{} }
+
+// lineage returns what the partners need to judge their own databases.
+func (d *Database) lineage(now time.Time) spec.Lineage {
+	l := spec.Lineage{Last: d.Last, Promotion: d.Term.Promotion}
+	l.Last.Connected = d.Connected
+	l.Last.Position, _ = d.Trail.atMost(d.Seen)
+	if d.wasPromoted() {
+		l.SinceReplica = spec.Duration(max(0, now.Sub(d.Term.LastReplica)))
+	}
+	return l
+}
+
+func (d *Database) clone() Database {
+	copied := *d
+	copied.Trail = slices.Clone(d.Trail)
+	return copied
+}

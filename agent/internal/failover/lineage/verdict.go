@@ -1,0 +1,96 @@
+package lineage
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// This file compares a local database with those of the partners.
+
+const (
+	// maxLag is how far a replica may trail a busy primary.
+	maxLag = 2 * time.Second
+	// maxMissing is how many older bytes it may lack. An idle primary writes a few hundred for pings and checkpoints.
+	maxMissing = 1 << 10
+	// maxMissingAfterTakeover applies once clients use the promoted database, because a return would lose writes too. It is
+	// the lag up to which Patroni promotes a replica by default.
+	maxMissingAfterTakeover = 1 << 20
+)
+
+// report is what a partner has last reported about its databases, by check script.
+type report struct {
+	requested time.Time
+	scripts   map[string]spec.CheckScriptStatus
+}
+
+// judge updates the verdict. Once a database is superseded, no failure of its successor or of the API changes that.
+func (d *Database) judge(partners spec.Partners, reports map[string]report) {
+	if d.Term.SupersededBy != "" && d.isReinstated(partners, reports) {
+		d.Term.SupersededBy = ""
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(reports)) {
+		theirs := reports[name].scripts[d.Script].Lineage
+		lastReplica := reports[name].requested.Add(-theirs.SinceReplica.Std())
+		if d.isParentOf(theirs.Promotion) && d.wasNear(theirs.Promotion, lastReplica) {
+			d.Term.SupersededBy = name
+			return
+		}
+	}
+}
+
+// isParentOf reports whether a promoted database has replicated this one's present term.
+func (d *Database) isParentOf(p spec.Promotion) bool {
+	switch {
+	case d.Last.Replica, p.Parent == "":
+		return false
+
+	case p.Timeline != 0:
+		// Two replicas of one primary may both be promoted. The higher timeline then forks no later than the lower one began.
+		isSibling := d.wasPromoted() && p.Fork <= d.Term.Promotion.Fork
+		return p.Parent == d.Last.Stream && p.Timeline > d.Last.Timeline && !isSibling
+
+	case p.Parent == d.Last.Stream:
+		return true
+	}
+
+	// Redis has restarted, and may count from zero again, so its position alone does not justify a move.
+	return p.TookOver && slices.Contains(d.Term.Replicated[:], p.Parent)
+}
+
+// wasNear reports whether a promoted database had nearly all that this one had written while it was still a replica. Later
+// writes do not count, because they are the ones to stop.
+func (d *Database) wasNear(p spec.Promotion, lastReplica time.Time) bool {
+	tolerance := uint64(maxMissing)
+	if p.TookOver {
+		tolerance = maxMissingAfterTakeover
+	}
+
+	// The next sample may be a whole interval later.
+	position, known := d.Trail.atMost(lastReplica.Add(-maxLag - d.Interval.Std()))
+	return known && position <= p.Fork+tolerance
+}
+
+// isReinstated reports whether the operator has undone the promotion, or has removed the successor's director.
+func (d *Database) isReinstated(partners spec.Partners, reports map[string]report) bool {
+	// The successor may have passed the role on to a third database.
+	for _, r := range reports {
+		theirs := r.scripts[d.Script]
+		claimsRole := theirs.Passing || theirs.Lineage.Promotion != spec.Promotion{}
+		if claimsRole && theirs.SupersededBy == "" {
+			return false
+		}
+	}
+
+	// A director that has not been read may be the successor under another name.
+	if _, isPartner := partners[d.Term.SupersededBy]; !isPartner {
+		return len(reports) == len(partners)
+	}
+
+	successor := reports[d.Term.SupersededBy].scripts[d.Script]
+	follows := successor.Standby && successor.Lineage.Last.Connected && successor.Lineage.Last.Stream == d.Last.Stream
+	return follows && d.Connected
+}

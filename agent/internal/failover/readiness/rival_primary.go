@@ -1,0 +1,23 @@
+package readiness
+
+import (
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// This file covers the doubtful cases of yield_on = ["superseded"]. A database that is known to be superseded puts its
+// instance in fault, so it takes no part in the ranking.
+
+// mayBeSecondPrimary needs no API. If an instance requires a primary, a backup has one, and so does the active router.
+func mayBeSecondPrimary(m member) bool {
+	return m.Status.State == spec.InstanceBackup && serving.RequiresPrimary(m.director, m.Spec)
+}
+
+// primaryDeficit counts against both of two primaries, so that the VIPs stay where they are.
+func primaryDeficit(m, other member) deficit {
+	detail := serving.RivalPrimary(m.director, other.director, m.Spec)
+	if detail == "" {
+		return deficit{}
+	}
+	return deficit{harm: writesLost, detail: detail, unproven: true}
+}
