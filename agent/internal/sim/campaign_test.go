@@ -50,7 +50,7 @@ func selectSequences() (func(seed uint64) []edit.Sequence, error) {
 		s, err := edit.Parse(*replay)
 		return func(uint64) []edit.Sequence { return []edit.Sequence{s} }, err
 	}
-	where, errTopologies := edit.ParseList("topology", *topologies, edit.Topologies)
+	where, errTopologies := edit.ParseList("topology", *topologies, edit.SimulatedTopologies)
 	what, errScenarios := edit.ParseList("scenario", *scenarios, edit.Scenarios)
 	pattern, err := regexp.Compile(*only)
 	if err = errors.Join(err, errTopologies, errScenarios); err != nil || *only == "" {

@@ -131,7 +131,9 @@ func (h *host) receive(to netip.AddrPort, kind segment) error {
 	switch d := h.director; {
 	case kind != syn && h.kernel.connections.DropsStrays(to):
 		return dropped(d.name + " drops unknown connections")
-	case h.world.layout.Topology == edit.Proxy:
+	case h.world.layout.Topology.HasDatabases():
+		return h.world.databases.write(d.name)
+	case h.world.layout.Topology.ServesLocally():
 		return d.requestProxy("/healthz")
 	case kind == syn:
 		return fmt.Errorf("%s has no service %s: %w", d.name, to, syscall.ECONNREFUSED)

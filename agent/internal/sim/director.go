@@ -95,6 +95,7 @@ func (w *world) writeTokens() error {
 func (d *director) Boot(ctx context.Context) error {
 	d.exited.Wait()
 	d.world.note(d.name + " boots")
+	d.world.databases.boot(d.name)
 	for _, address := range []netip.Addr{d.api().Addr(), d.caller(), model.HostAddress(d.number)} {
 		d.world.streams.Reset(address)
 	}

@@ -85,6 +85,8 @@ func (h *host) dialServer(_ *net.Dialer, ctx context.Context, network, address s
 	switch respond := backend.UDP[to.Port()]; {
 	case err != nil:
 		return nil, err
+	case to.Addr().IsLoopback() && h.world.layout.Topology.HasDatabases():
+		return h.world.databases.dial(h.director.name), nil
 	case !strings.HasPrefix(network, "udp"):
 		return h.world.streams.Dial(ctx, h.address(), to)
 	case !h.reaches(to.Addr()):

@@ -99,15 +99,23 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"connection sync stays as it is without a director":            "pair/group/10: ipvs_settings.connection_sync.port=8849 +api-down:1,7.328s,82.907s +failover:1,33.209s,6.423s",
 		"connection sync stays as it is on a full disk":                "master-master/group/10: ipvs_settings.connection_sync.port=8849 +wipe:1,10.461s,20s +disk-full:2,134ms,17.795s",
 	} {
-		t.Run(name, func(t *testing.T) {
-			s := parse(t, text)
-			for seed := range uint64(3) {
-				if report, _ := simulate(t, 1+seed, model.Job{Sequence: s}); len(report.Violations) > 0 || len(report.Ran) < len(s.Steps) {
-					t.Errorf("seed %d: %d steps of %q ran, with the violations %v", 1+seed, len(report.Ran), s, report.Violations)
-				}
-			}
-		})
+		t.Run(name, func(t *testing.T) { expectNoViolation(t, text, 3) })
 	}
+}
+
+// expectNoViolation runs a sequence with the first seeds, and returns its known failures.
+func expectNoViolation(t *testing.T, text string, seeds uint64) (known []model.Violation) {
+	t.Helper()
+
+	s := parse(t, text)
+	for seed := range seeds {
+		report, _ := simulate(t, 1+seed, model.Job{Sequence: s})
+		if len(report.Violations) > 0 || len(report.Ran) < len(s.Steps) {
+			t.Errorf("seed %d: %d steps of %q ran, with the violations %v", 1+seed, len(report.Ran), s, report.Violations)
+		}
+		known = append(known, report.Known...)
+	}
+	return known
 }
 
 func TestKnownFailuresStillOccur(t *testing.T) {

@@ -33,6 +33,7 @@ type world struct {
 	log       io.Writer
 	directors []*director
 	servers   map[netip.Addr]*server
+	databases *databases
 	admin     *terraform
 	changes   chan struct{}
 
@@ -57,6 +58,7 @@ func Run(ctx context.Context, seed uint64, job model.Job, dir string, log io.Wri
 	for i, name := range w.layout.Topology.Directors() {
 		w.directors = append(w.directors, &director{world: w, name: name, number: byte(11 + i)})
 	}
+	w.databases = newDatabases(w.directors)
 	w.connect()
 	w.addRouters()
 	w.admin = w.newTerraform(model.Admin, nil)

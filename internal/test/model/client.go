@@ -221,7 +221,7 @@ func (w *watch) open(service string, u usage, port uint16, endpoints []netip.Add
 // lasts reports whether a service still has the endpoint and the server of a connection.
 func (w *watch) lasts(c Connection, s edit.Service) bool {
 	endpoint, server := c.Peers()
-	return endpoint == s.Endpoint && (w.runner.topology == edit.Proxy ||
+	return endpoint == s.Endpoint && (w.runner.topology.ServesLocally() ||
 		slices.ContainsFunc(s.Servers, func(s edit.Server) bool { return ServerName(s.Address.Addr()) == server }))
 }
 

@@ -48,7 +48,7 @@ func (r *runner) compare(ctx context.Context, c edit.Config) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(differ("objects on "+d.name, objects(snapshot), c.Objects(d.name)), pending(snapshot)); err != nil {
+		if err := errors.Join(differ("objects on "+d.name, objects(snapshot), c.Objects(d.name)), pending(snapshot, r.hasReplica(d))); err != nil {
 			return err
 		}
 		snapshots = append(snapshots, snapshot)
@@ -114,8 +114,8 @@ func prefixed[V any](prefix string, m map[string]V) (keys []string) {
 }
 
 // pending returns an error while a director has an instance that takes no part in elections, a session that is not up,
-// drift or a staged change.
-func pending(s spec.Snapshot) error {
+// drift or a staged change. The instance of a director with a replica has to be in fault instead.
+func pending(s spec.Snapshot, hasReplica bool) error {
 	if len(s.Drift) > 0 {
 		return fmt.Errorf("the kernel of %s differs: %+v", s.Name, s.Drift[0])
 	}
@@ -125,8 +125,13 @@ func pending(s spec.Snapshot) error {
 		}
 	}
 	for name, instance := range s.VRRPInstances {
-		if state := instance.Status.State; state != spec.InstanceActive && state != spec.InstanceBackup ||
-			strings.HasPrefix(instance.Status.Reason, "held back") {
+		state := instance.Status.State
+		expected := state == spec.InstanceActive || state == spec.InstanceBackup
+		if hasReplica {
+			expected = state == spec.InstanceFault
+		}
+
+		if !expected || strings.HasPrefix(instance.Status.Reason, "held back") {
 			return fmt.Errorf("VRRP instance %s on %s is in state %s: %s", name, s.Name, state, instance.Status.Reason)
 		}
 	}

@@ -3,6 +3,7 @@ package model
 import (
 	"net/netip"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
@@ -44,6 +45,8 @@ type episode struct {
 	edit.Fault
 	period
 }
+
+func (e episode) director() string { return "d" + strconv.Itoa(e.Target) }
 
 // excuses is the traffic that any load balancer would lose to some faults: while the protocol detects a failure, and while
 // no director or no server could serve. The end of a fault excuses nothing but the election that ends a partition.
@@ -88,7 +91,7 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 	e, absent := excuses{withoutServers: map[string]periods{}}, map[string]periods{}
 	moved, rehashed := false, !t.Edited.Equal(t.Prepared)
 	for _, f := range episodes {
-		director := "d" + string(rune('0'+f.Target))
+		director := f.director()
 		leaves := func(noticed, back time.Duration) {
 			moved, absent[director] = true, append(absent[director], period{f.from, back + recovery})
 			if noticed > f.from {
@@ -122,6 +125,16 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 				checked = repaired
 			}
 			leaves(min(max(f.from, checked), f.to)+recovery, f.to)
+		case edit.LosesRouter, edit.SendOnly, edit.ReceiveOnly: // only yield_on promises more
+			leaves(f.to+recovery, f.to)
+			e.usurped = append(e.usurped, period{f.from, f.to + recovery})
+			if f.Kind != edit.LosesRouter {
+				e.split = append(e.split, period{f.from, f.to + takeover})
+			}
+		case edit.Switchover, edit.Promote:
+			moved, e.unserved = true, append(e.unserved, period{f.from, f.to + recovery})
+		case edit.BootsWritable:
+			moved, e.unserved = true, append(e.unserved, period{f.from, f.from + recovery})
 		case edit.Freeze:
 			leaves(0, f.to)
 		case edit.APIDown: // a director that has missed the apply yields, which keeps connections only with connection sync

@@ -103,6 +103,8 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	if o.apply.Err != nil && t.Class == edit.Right && obstructed(episodes, applying) {
 		o.class, applying.to = edit.Slip, repaired
 	}
+	episodes = append(episodes, r.replicaEpisodes()...)
+	o.promise = promiseFor(episodes, t, r.site.Slack())
 	o.excuses = excusesFor(episodes, t, r.topology, applying.to, repaired, r.site.Slack())
 	for _, err := range errs {
 		if errors.As(err, new(ignoredError)) {
@@ -166,6 +168,10 @@ func (r *runner) runFault(ctx context.Context, f edit.Fault, t edit.Transition) 
 	case edit.Crash:
 		d.down.Store(true)
 		return errors.Join(d.Crash(), boot())
+	case edit.Switchover, edit.Promote, edit.RestartsEmpty, edit.BootsWritable:
+		return r.changeRoles(ctx, f)
+	case edit.RouterDies:
+		return inject(f, r.directors...)
 	case edit.ServerDies:
 		return r.disconnect(f.Lasts, edit.Server{Address: serverOf(f, t)})
 	case edit.ServersLate:
@@ -195,9 +201,18 @@ func (r *runner) runFault(ctx context.Context, f edit.Fault, t edit.Transition) 
 	case edit.TeamRequests:
 		return r.requestAsTeam(ctx, d, f, t.Prepared)
 	}
-	err = d.SetFault(f.Kind, true)
+	return inject(f, d)
+}
+
+// inject sets a fault on some directors for as long as it lasts.
+func inject(f edit.Fault, directors ...*node) (err error) {
+	for _, d := range directors {
+		err = errors.Join(err, d.SetFault(f.Kind, true))
+		defer func() { err = errors.Join(err, d.SetFault(f.Kind, false)) }()
+	}
+
 	time.Sleep(f.Lasts)
-	return errors.Join(err, d.SetFault(f.Kind, false))
+	return err
 }
 
 func (r *runner) disconnect(lasts time.Duration, servers ...edit.Server) (err error) {

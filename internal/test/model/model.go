@@ -66,6 +66,8 @@ type runner struct {
 	directors []*node
 	terraform Terraform
 	ports     atomic.Uint32
+	// primary is the index of the director with the true primary database.
+	primary int
 	situation
 	report Report
 	log    io.Writer

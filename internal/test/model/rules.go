@@ -31,6 +31,7 @@ type observation struct {
 	companions []string
 	// excuses is what the step's faults may cost.
 	excuses excuses
+	promise promise
 	// ignored is an explicit request without effect, and overreach what a token did beyond its limits.
 	ignored, overreach error
 	// difference is how the site still differs from the configuration.
@@ -53,6 +54,7 @@ const (
 	ruleMistakes    = "mistakes fail"
 	ruleAnnounced   = "requested outages are announced"
 	ruleServed      = "new connections are served"
+	ruleFollows     = "the VIP follows the service"
 	rulePortReuse   = "reused source ports are served"
 	ruleSurvival    = "open connections survive"
 	ruleOneHolder   = "one director holds a VIP"
@@ -72,6 +74,7 @@ var rules = []struct {
 	{ruleMistakes, mistakesFail},
 	{ruleAnnounced, requestsAreAnnounced},
 	{ruleServed, func(o observation) error { return o.unserved(fresh) }},
+	{ruleFollows, vipFollowsService},
 	{rulePortReuse, func(o observation) error { return o.unserved(reused) }},
 	{ruleSurvival, openConnectionsSurvive},
 	{ruleOneHolder, oneDirectorHolds},

@@ -29,6 +29,7 @@ import (
 type Site interface {
 	Directors() []Director
 	Routers() []Router
+	Databases() (Databases, error)
 	// Terraform returns the working directory of the admin, a copy of it for the reader, or a new one for the team.
 	Terraform(Credential) (Terraform, error)
 	// Connect connects from a source port to all endpoints, and returns the first connection that gets a response. An
@@ -61,6 +62,16 @@ type Director interface {
 	// "FWM 00000007 -> 192.0.2.21:0 Route 1".
 	Table() ([]string, error)
 	Call(ctx context.Context, as Credential, method, path, body string, header http.Header) (status int, response string, err error)
+}
+
+// Databases are the servers on the directors, by the name of the director. At first, that of d1 is the true primary.
+type Databases interface {
+	// Promote makes a replica the true primary. The former one stays writable.
+	Promote(director string)
+	// Demote makes a server a replica.
+	Demote(director string)
+	// RestartEmpty restarts a replica as a primary without data.
+	RestartEmpty(director string)
 }
 
 // Router is a BGP router between the client and the directors.

@@ -9,10 +9,23 @@ import (
 // the user "monitor" with the password "secret", and the database "shop".
 type Database struct {
 	Replica bool
+	// Replication is what Redis reports in INFO.
+	Replication Replication
 	// TLS is offered to PostgreSQL and MySQL clients. It may be nil.
 	TLS *tls.Config
 	// OnMySQLLogin is called when a MySQL client has completed the handshake, before the login is judged. It may be nil.
 	OnMySQLLogin func()
+}
+
+// Replication is a server's place in a replication stream.
+type Replication struct {
+	// Process changes with each restart.
+	Process string
+	// Stream continues Parent from the position Fork.
+	Stream, Parent string
+	Position, Fork int
+	// Connected means that a replica has a primary, or that a primary has a replica.
+	Connected bool
 }
 
 const databaseUser, databasePassword, databaseName = "monitor", "secret", "shop"

@@ -24,6 +24,9 @@ func (d Database) ServeRedis(conn net.Conn) error {
 		case !authenticated:
 		case command == "PING":
 			response = "+PONG"
+		case strings.HasPrefix(command, "INFO"):
+			info := d.redisInfo()
+			response = fmt.Sprintf("$%d\r\n%s", len(info), info)
 		case d.Replica:
 			response = "*1\r\n$5\r\nslave"
 		default:
@@ -33,6 +36,28 @@ func (d Database) ServeRedis(conn net.Conn) error {
 			return err
 		}
 	}
+}
+
+// redisInfo returns the fields of INFO that describe replication.
+func (d Database) redisInfo() string {
+	r := d.Replication
+	link, replicas := "down", 0
+	if r.Connected {
+		link, replicas = "up", 1
+	}
+
+	role := fmt.Sprintf("master\r\nconnected_slaves:%d", replicas)
+	if d.Replica {
+		role = "slave\r\nconnected_slaves:0\r\nmaster_link_status:" + link
+	}
+
+	afterFork := -1
+	if r.Parent != "" {
+		afterFork = r.Fork + 1
+	}
+
+	return fmt.Sprintf("run_id:%s\r\nrole:%s\r\nmaster_replid:%s\r\nmaster_replid2:%040s\r\nmaster_repl_offset:%d\r\nsecond_repl_offset:%d\r\n",
+		r.Process, role, r.Stream, r.Parent, r.Position, afterFork)
 }
 
 // readRedisCommand returns the words of a command, which contain no spaces.

@@ -71,7 +71,7 @@ func TestEveryAttributeHasAGenerator(t *testing.T) {
 
 func TestEveryEditIsUniqueAndApplies(t *testing.T) {
 	applies := map[string]bool{}
-	for _, s := range Matching(regexp.MustCompile(""), []Topology{Anycast, MasterMaster, Single, Proxy}) {
+	for _, s := range Matching(regexp.MustCompile(""), []Topology{Anycast, MasterMaster, Single, Proxy, Database}) {
 		for _, step := range s.Steps {
 			applies[step.Edits[0]] = true
 		}

@@ -28,10 +28,7 @@ func vrrpEdits(all scope) {
 	s.right(`service_ports=[80]`, on(Proxy)) // elsewhere nothing listens once the virtual server has left the port
 	s.right(`service_ports=["53/udp"]`)
 	s.wrong(`service_ports=["http"]`)
-	s.right(`yield_on=["service"]`)
-	s.right(`yield_on=["service"]`, tagged("small-weight"), on(Proxy), preferD1, with(`members.d1.priority=200`))
-	s.right(`yield_on=["service"]`, tagged("no-preempt"), on(Proxy), preferD1, with(`preempt=false; preempt_delay=`))
-	s.wrong(`yield_on=["proxy"]`)
+	yieldEdits(s)
 	s.right(`priority=120`, on(Single))
 	s.right(`members.d2.priority=90`, onPairs, preferD1)
 	s.in("garp").right(`delay="1s"; rate=100; refresh="10s"; refresh_repeat=2; repeat=1`)

@@ -86,7 +86,7 @@ func assigner(prefix, assignments string) func(Config) {
 
 // Common conditions.
 var (
-	onVRRP    = on(Single, Pair, MasterMaster, Trio, Proxy)
+	onVRRP    = on(Single, Pair, MasterMaster, Trio, Proxy, ProxyTrio, Database, DatabaseTrio)
 	onPairs   = on(Pair, MasterMaster, Proxy)
 	ungrouped = when(func(c Config) bool { return !c.grouped() })
 )

@@ -62,7 +62,7 @@ func (c Config) Services() (services []Service) {
 // Targets returns what clients connect to, by label: the TCP services, or the directors' own web server.
 func (c Config) Targets() map[string]Service {
 	targets := map[string]Service{}
-	if c.layout.Topology == Proxy {
+	if c.layout.Topology.ServesLocally() {
 		targets[EditedService] = Service{Label: EditedService, Endpoint: netip.MustParseAddrPort(c.get("local.vip") + ":80")}
 	}
 	for _, s := range c.Services() {
@@ -134,8 +134,8 @@ func (c Config) Carriers() []string {
 
 // DetectionTime returns how long the health checks take to notice that every probe is rejected.
 func (c Config) DetectionTime() (longest time.Duration) {
-	for _, owner := range append(c.resources("real_server"), service, proxyScript) {
-		if owner != proxyScript {
+	for _, owner := range append(c.resources("real_server"), service, proxyScript, roleScript) {
+		if !within(owner, "check_script") {
 			owner += ".health_check"
 		}
 		if interval, err := time.ParseDuration(c.get(owner + ".interval")); err == nil {
@@ -150,7 +150,12 @@ func (c Config) TakeoverTime() time.Duration {
 	if c.has(anycast) {
 		return c.duration("bgp_peer.r1.hold_time", "9s") + c.duration("bgp_peer.r1.graceful_restart", "0s") + time.Second
 	}
-	return 4 * c.duration(instance+".advertisement_interval", "1s")
+	return 4 * c.AdvertInterval()
+}
+
+// AdvertInterval returns the time between two adverts of the web service's instance.
+func (c Config) AdvertInterval() time.Duration {
+	return c.duration(instance+".advertisement_interval", "1s")
 }
 
 func (c Config) duration(path, otherwise string) time.Duration {
@@ -190,9 +195,9 @@ func (c Config) PresumesHealth() bool {
 	return slices.ContainsFunc(c.resources("real_server"), func(s string) bool { return c.inherited(s, "initial_state") == "up" })
 }
 
-// ProxyInstance returns the name of the VRRP instance whose VIP follows the directors' own proxies, or "".
+// ProxyInstance returns the name of the VRRP instance whose VIP follows the directors' own proxies or databases, or "".
 func (c Config) ProxyInstance() string {
-	if c.layout.Topology != Proxy {
+	if !c.layout.Topology.ServesLocally() {
 		return ""
 	}
 	return c.get(instance + ".name")

@@ -45,6 +45,10 @@ const (
 	Freeze        FaultKind = "freeze"
 	ProxyDies     FaultKind = "proxy-dies"
 	ProxySick     FaultKind = "proxy-sick"
+	Switchover    FaultKind = "switchover"
+	Promote       FaultKind = "promote"
+	RestartsEmpty FaultKind = "restarts-empty"
+	BootsWritable FaultKind = "boots-writable"
 	ServerDies    FaultKind = "server-dies"
 	ServerFlaps   FaultKind = "server-flaps"
 	ServersLate   FaultKind = "servers-late"
@@ -86,11 +90,21 @@ var faultTypes = []faultType{
 	{Deaf, "cable", 0, Transition.elects, "a director receives no adverts"},
 	{Mute, "cable", 0, Transition.elects, "the adverts of a director are lost"},
 	{APIDown, "api", 0, Transition.isRight, "nobody can reach the API of a director"},
+	{Unreadable, "api", 0, Transition.electsWithoutEdit, "only the operator can reach the API of a director"},
+	{CannotRead, "calls", 0, Transition.electsWithoutEdit, "a director reaches no other director's API"},
+	{SendOnly, "cable", 0, Transition.electsWithoutEdit, "a director receives nothing on the clients' network; the APIs use another one"},
+	{ReceiveOnly, "cable", 0, Transition.electsWithoutEdit, "what a director sends on the clients' network is lost"},
+	{LosesRouter, "route", 0, Transition.electsWithoutEdit, "a director reaches neither its router nor the clients behind it"},
+	{RouterDies, "router", 1, Transition.electsWithoutEdit, "the router responds to no director, and the clients do not need it"},
 	{DiskStall, "disk", 0, Transition.isRight, "the disk of a director completes no write"},
 	{DiskFull, "disk", 0, Transition.isRight, "the disk of a director rejects every write"},
 	{Freeze, "power", 0, Transition.elects, "the VRRP threads of an agent get no CPU"},
 	{ProxyDies, "proxy", 0, Transition.followsProxy, "the web server on a director stops"},
 	{ProxySick, "proxy", 0, Transition.noticesSickProxy, "the web server on a director fails clients and /healthz"},
+	{Switchover, "role", 0, Transition.hasRoles, "the primary database becomes a replica, and at the end a replica is promoted"},
+	{Promote, "role", 0, Transition.hasRoles, "a replica is promoted, and the former primary stays writable"},
+	{RestartsEmpty, "role", 0, Transition.hasRoles, "a replica restarts as an empty primary"},
+	{BootsWritable, "role", 0, Transition.hasRoles, "the primary loses power, a replica is promoted, and the former primary boots writable"},
 	{ServerDies, "server", 2, Transition.followsServers, "a real server drops off the network"},
 	{ServerFlaps, "server", 2, Transition.followsServers, "a real server comes and goes"},
 	{ServersLate, "new servers", 1, Transition.addsServers, "the servers that the edit adds are still booting"},

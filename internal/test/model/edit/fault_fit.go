@@ -1,6 +1,9 @@
 package edit
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // faultsFit reports whether the oracle knows what to expect of the step's faults.
 func (s Step) faultsFit(t Transition) bool {
@@ -24,7 +27,7 @@ func (s Step) faultsFit(t Transition) bool {
 	if s.Has(DeleteServer) && t.Class == Mistake && t.changes("local.vip") { // a deleted server's address is free to become a VIP
 		return false
 	}
-	if !s.keepsYieldPossible(t) {
+	if !s.keepsYieldPossible(t) || !s.partialFailuresFit() {
 		return false
 	}
 	return !s.Revert && (s.Event == "" || s.Event == Saved) && t.Class != Request && len(taken["team"]) < 2 &&
@@ -58,12 +61,14 @@ func (t Transition) followsProxy() bool {
 	return t.isRight() && t.Prepared.has(proxyScript) && decides && sameTrackers
 }
 
-func (c Config) yieldsToPartner() bool { return c.has(instance+".yield_on") && len(c.Carriers()) == 2 }
+func (c Config) yieldsToPartner() bool {
+	return strings.Contains(c.values[instance+".yield_on"], `"service"`) && len(c.Carriers()) > 1
+}
 
 // keepsYieldPossible reports whether the directors can read each other, if nothing but a yield moves the VIP off a failed proxy.
 func (s Step) keepsYieldPossible(t Transition) bool {
 	needsYield := s.Has(ProxyDies, ProxySick) && !t.always(Config.prefersD1)
-	return implies(needsYield, !s.Has(APIDown))
+	return implies(needsYield, !s.Has(APIDown, Unreadable, CannotRead))
 }
 
 func (t Transition) noticesSickProxy() bool {

@@ -13,10 +13,11 @@ const (
 	Edits    Scenario = "edits"    // edits from the whole catalog, with at most one event each
 	Reboots  Scenario = "reboots"  // one shutdown or crash at a time
 	Overlaps Scenario = "overlaps" // failures and other actors, during applies and during each other
+	Partial  Scenario = "partial"  // only the overlaps of partial failures
 )
 
 // Scenarios lists all scenarios.
-var Scenarios = []Scenario{Edits, Reboots, Overlaps}
+var Scenarios = []Scenario{Edits, Reboots, Overlaps, Partial}
 
 // stepsPer keeps sequences short, so that a run has many focuses and modes. Cheap steps make up for the first apply.
 var stepsPer = map[Scenario]int{Edits: 14, Reboots: 20, Overlaps: 9}
@@ -31,6 +32,10 @@ func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
 		topologies = fitting
 	}
 	s := Sequence{Layout: pick(g, pick(g, topologies).layouts())}
+	if !slices.Contains(Topologies, s.Layout.Topology) || scenario == Partial {
+		scenario, f = Overlaps, partialFailures
+	}
+
 	c, pipeline := s.Layout.Initial(), newPipelineDraw(seed)
 	add := func(step Step) {
 		step = pipeline.adapt(step, c)

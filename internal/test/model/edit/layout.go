@@ -1,6 +1,9 @@
 package edit
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Topology is an arrangement of directors.
 type Topology string
@@ -13,17 +16,30 @@ const (
 	Anycast      Topology = "anycast"       // three directors behind two routers
 	Trio         Topology = "trio"          // d1 is active, d2 and d3 are its backups
 	Proxy        Topology = "proxy"         // a pair without virtual servers, whose VIP follows a web server on the directors
+
+	ProxyTrio    Topology = "proxy-trio"    // Proxy with three directors
+	Database     Topology = "database"      // a pair whose VIP follows the primary among the databases on the directors
+	DatabaseTrio Topology = "database-trio" // Database with three directors
 )
 
-// Topologies lists all topologies, the slowest first.
+// Topologies lists the topologies of both sites, the slowest first.
 var Topologies = []Topology{Anycast, Trio, MasterMaster, Pair, Proxy, Single}
+
+// SimulatedTopologies adds those that exist for the partial failures, which only the simulation has.
+var SimulatedTopologies = slices.Concat(Topologies, []Topology{ProxyTrio, Database, DatabaseTrio})
+
+// HasDatabases reports whether each director runs a database.
+func (t Topology) HasDatabases() bool { return t == Database || t == DatabaseTrio }
+
+// ServesLocally reports whether the directors run the service themselves, without IPVS.
+func (t Topology) ServesLocally() bool { return t == Proxy || t == ProxyTrio || t.HasDatabases() }
 
 // Directors returns the names of the topology's directors.
 func (t Topology) Directors() []string {
 	switch t {
 	case Single:
 		return []string{"d1"}
-	case Anycast, Trio:
+	case Anycast, Trio, ProxyTrio, DatabaseTrio:
 		return []string{"d1", "d2", "d3"}
 	}
 	return []string{"d1", "d2"}
@@ -60,6 +76,7 @@ const (
 	anycast     = "anycast_address.web"
 	script      = "check_script.probe"
 	proxyScript = "check_script.proxy"
+	roleScript  = "check_script.primary"
 	settings    = "ipvs_settings.all"
 )
 
@@ -96,11 +113,23 @@ func (l Layout) Initial() Config {
 		c.assign(instance, `members.d1.priority=150; members.d2.priority=100`)
 		c.assign(settings, `connection_sync.interface="eth0"`)
 	}
-	switch l.Topology {
-	case Trio:
+	if len(l.Topology.Directors()) == 3 {
 		c.set(instance+".members.d3.priority", "70")
+	}
+	if l.Topology.ServesLocally() {
+		c.assign("", `/virtual_server=; /real_server=; /real_server_group=; /ipvs_settings=`)
+	}
+
+	switch l.Topology {
+	case Database, DatabaseTrio:
+		c.assign(roleScript, fmt.Sprintf(`name="primary"; interval=%q; fall=3`, RoleCheckInterval))
+		c.assign(roleScript+".redis", `port=6379; role="primary"; password_wo="secret"; password_wo_version=1`)
+		c.assign(instance, `preempt=false; track_scripts.(lvs_check_script.primary.name)={}`)
+	case ProxyTrio:
+		c.set(instance+".members.d3.priority", "95") // above that of d1 with a failed proxy
+		fallthrough
 	case Proxy:
-		c.assign(proxyScript, `name="proxy"; interval="2s"; fall=2; /virtual_server=; /real_server=; /real_server_group=; /ipvs_settings=`)
+		c.assign(proxyScript, `name="proxy"; interval="2s"; fall=2`)
 		c.set(proxyScript+".command", fetch("/"))
 		c.assign(instance+".track_scripts.(lvs_check_script.proxy.name)", `weight=-60; proves_service=true`)
 	case MasterMaster:

@@ -46,7 +46,7 @@ func (s Step) String() string {
 // Parse reads a sequence in the form that its String method returns.
 func Parse(text string) (s Sequence, err error) {
 	name, steps, _ := strings.Cut(text, ":")
-	for _, topology := range Topologies {
+	for _, topology := range SimulatedTopologies {
 		for _, layout := range topology.layouts() {
 			if layout.String() == name {
 				s.Layout = layout

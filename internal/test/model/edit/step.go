@@ -140,7 +140,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 		t.Final = t.Prepared.edited(edits[:len(edits)-1]...)
 	}
 	ok = t.Final.valid() && t.Edited.validDiscovery() && !t.Edited.hasSecretInGroup() && (edits == nil || !t.Edited.Equal(t.Prepared)) && s.eventFits(t) &&
-		s.pipelineFits() && s.faultsFit(t) && s.fitsPartialAnycast(t) && implies(c.layout.Topology == Proxy, !t.Edited.usesIPVS()) &&
+		s.pipelineFits() && s.faultsFit(t) && s.fitsPartialAnycast(t) && implies(c.layout.Topology.ServesLocally(), !t.Edited.usesIPVS()) &&
 		implies(t.Edited.belowQuorum() && t.Class == Right, !t.changes(service+".quorum"))
 	if t.Class == Mistake || t.Class == Slip {
 		t.Edited.limitStartup(t.Prepared)
@@ -169,7 +169,10 @@ func (c Config) limitStartup(before Config) {
 }
 
 func (e edit) appliesTo(c Config) bool {
-	if c.layout.Topology == Proxy && !within(e.prefix, instance) && !within(e.prefix, "check_script") {
+	if c.layout.Topology.HasDatabases() && !e.suitsDatabases() {
+		return false
+	}
+	if c.layout.Topology.ServesLocally() && !within(e.prefix, instance) && !within(e.prefix, "check_script") {
 		return false
 	}
 	return !slices.ContainsFunc(e.conditions, func(holds func(Config) bool) bool { return !holds(c) })

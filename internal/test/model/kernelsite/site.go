@@ -45,6 +45,9 @@ func Run(ctx context.Context, p Programs, job model.Job, progress, log io.Writer
 	if !lab.IsGuest() {
 		return model.Report{}, errors.New("the model-based test runs only in a guest")
 	}
+	if topology := job.Sequence.Layout.Topology; !slices.Contains(edit.Topologies, topology) {
+		return model.Report{}, onlySimulated("the topology " + string(topology))
+	}
 	s, err := newSite(ctx, p.Agent, job.Sequence.Layout.Topology)
 	if err != nil {
 		return model.Report{}, err
@@ -61,6 +64,8 @@ func Run(ctx context.Context, p Programs, job model.Job, progress, log io.Writer
 	}
 	return report, err
 }
+
+func (*site) Databases() (model.Databases, error) { return nil, onlySimulated("databases") }
 
 func (s *site) Directors() (all []model.Director) {
 	for _, d := range s.directors {
