@@ -90,6 +90,7 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 	recovery := takeover + detection
 	e, absent := excuses{withoutServers: map[string]periods{}}, map[string]periods{}
 	moved, rehashed := false, !t.Edited.Equal(t.Prepared)
+	episodes = withoutRelayed(episodes, repaired)
 	for _, f := range episodes {
 		director := f.director()
 		leaves := func(noticed, back time.Duration) {
