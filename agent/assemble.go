@@ -172,6 +172,8 @@ func (a *Agent) assembleVRRP() {
 			s.Yielder.Trigger()
 			s.Lineage.Review()
 		},
+		OnSuccession: func() { s.Arbiter.Trigger() },
+		PartnerCount: func() int { return len(s.Partners.Known()) },
 		Changed: func() {
 			s.Settings.Trigger()
 			s.Checker.Trigger()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/report"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/succession"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/web"
@@ -37,11 +38,11 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Warnings:    func() []string { return a.reporter.Warnings(report.Public).Strings() },
 
 		// The cluster and its failovers.
-		Partners: partnerAPI{s.Partners, a.directors, s.Witness},
+		Partners: partnerAPI{s.Partners, a.directors, s.Witness, s.Arbiter},
 		Serving:  a.directors,
 		Witness:  a.newProber().Probe,
 		Review:   s.Review,
-		Election: func(ctx context.Context, _ bool) (spec.Election, error) { return s.Engine.Election(ctx) },
+		Election: func(ctx context.Context, _ bool) (spec.Election, error) { return a.reporter.Election(ctx) },
 		Routers:  routers{a},
 		Anycast:  anycast{a},
 
@@ -68,10 +69,12 @@ type partnerAPI struct {
 	*peers.Directory
 	reader  *peers.Reader
 	witness *witness.Witness
+	arbiter *succession.Arbiter
 }
 
 func (p partnerAPI) Tell(configured spec.Partners) error {
 	defer p.witness.Trigger()
+	defer p.arbiter.Trigger()
 	return p.Directory.Tell(configured)
 }
 

@@ -69,6 +69,7 @@ func (a *Agent) assembleReadiness() {
 	}
 
 	s.Monitor = a.newMonitor(current)
+	s.Arbiter = a.newArbiter()
 }
 
 func (a *Agent) sources(age peers.Freshness, self func(context.Context) *spec.Snapshot) readiness.Sources {

@@ -48,11 +48,15 @@ func (r *virtualRouter) electionState() spec.ElectionState {
 	return spec.ElectionState{
 		State:           state,
 		VirtualRouterID: int(r.vrid),
+		SyncGroup:       r.group,
 		Priority:        p.Priority,
 		Interval:        spec.Duration(p.Interval),
 		Source:          p.Primary,
 		VIPs:            r.electionVIPs,
 		ActiveRouter:    r.machine.ActiveRouter(),
+		LastActive:      r.machine.LastActive(),
+		Claim:           r.claim(),
+		GaveWay:         r.machine.GaveWay(),
 		WouldTakeOver:   state == spec.InstanceBackup && r.hold == "" && !r.machine.Unheard(),
 		AwaitsSuccessor: r.awaitsSuccessor(),
 	}

@@ -59,6 +59,10 @@ type Config struct {
 	OnElected func()
 	// HasPartners reports whether other directors are known, which may be active while this one starts. It may be nil.
 	HasPartners func() bool
+	// PartnerCount returns the number of other directors that the caller of Succeed reads. It may be nil.
+	PartnerCount func() int
+	// OnSuccession, if set, is called when the Claim or LastActive of an instance in Election changes. It must not block.
+	OnSuccession func()
 	// Roles is called with true before an instance's addresses are added, and with false after they are removed, which
 	// happens once the new active router has announced them. It is also called for instances without addresses. Address
 	// changes block until it returns. It may be nil.

@@ -179,6 +179,11 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 			users[on][vrid] = name
 		}
 
+		// Silence proves nothing on a link that is down or may not forward yet, even if the instance does not track it.
+		if interfaces[on].err != nil || in.port == nil {
+			in.params.Listening = false
+		}
+
 		inputs[name] = &in
 	}
 
@@ -196,6 +201,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 			PreemptDelay: inst.spec.PreemptDelay.Std(),
 			NeedsPermit:  e.OnPreempting != nil,
 			FastPreempt:  hasLocalWeight(inst.spec),
+			Partners:     e.partnerCount(),
 		},
 		addresses:   inst.spec.VirtualAddresses,
 		placedVIPs:  placeVIPs(inst.spec),
@@ -215,6 +221,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 
 	f = e.resolveSource(inst, f)
 	in.params.Primary = f.primary
+	in.params.Listening = f.err == nil
 	in.params.Unheard = f.err == nil && e.awaitsForwarding(inst)
 
 	results := e.trackResults(inst)
@@ -387,6 +394,7 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 	r.publish = e.Publish
 	r.onPreempting = e.OnPreempting
 	r.onElected = e.OnElected
+	r.onSuccession = e.OnSuccession
 	r.authentication.hints = e.unauthenticated
 	r.droppedRival.watch = func() { e.watchDroppedRival(r) }
 	return r

@@ -32,8 +32,8 @@ type virtualRouter struct {
 	vrid   uint8
 	// onAddressFailure is called when the addresses could not be added to the interface.
 	onAddressFailure func(*virtualRouter, error)
-	// onPreempting and onElected are those of Config.
-	onPreempting, onElected func()
+	// onPreempting, onElected and onSuccession are those of Config.
+	onPreempting, onElected, onSuccession func()
 	// publish is called on other goroutines. It may be nil.
 	publish func(...spec.Event)
 
@@ -59,6 +59,8 @@ type virtualRouter struct {
 	unready string
 	// protectedPriority is the machine's ProtectedPriority after the last step.
 	protectedPriority uint8
+	// succession is what onSuccession was last called for.
+	succession successionFacts
 
 	// group is the sync group, or "". groupSize is the number of its members.
 	group     string
@@ -251,6 +253,9 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	if r.changesAdverts(in) {
 		r.mismatches.clearWarnings()
 	}
+	if r.machine.State() == spec.InstanceFault && r.changesReception(in) {
+		r.machine.Step(now, election.Relisten{}) // a router in fault has no actions
+	}
 
 	r.addresses = addrs(in.addresses)
 	r.transport = in.transport
@@ -302,6 +307,11 @@ func (r *virtualRouter) changesAdverts(in instanceInput) bool {
 	was := r.machine.Parameters()
 	sameHeader := was.Version == in.params.Version && was.Interval == in.params.Interval
 	return !sameHeader || !slices.Equal(r.addresses, addrs(in.addresses)) || !r.transport.equal(&in.transport)
+}
+
+// changesReception reports whether the new configuration may accept adverts that have not reached the router so far.
+func (r *virtualRouter) changesReception(in instanceInput) bool {
+	return r.changesAdverts(in) || r.port != in.port || r.machine.Parameters().Primary != in.params.Primary
 }
 
 // moveListener moves the router from one port to another; both may be nil. The listener state stays if the port does.

@@ -13,6 +13,7 @@ import (
 func (r *virtualRouter) publishStep(l *eventLoop, now time.Duration, ev election.Event) {
 	r.following.Store(r.machine.Following())
 	r.notePreemption(now)
+	r.noteSuccession()
 
 	before := r.state.Load()
 	from, changed := r.updateState()

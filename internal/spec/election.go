@@ -25,6 +25,11 @@ type ElectionState struct {
 	SteppedDown     *Duration  `json:"stepped_down,omitzero" doc:"how long ago it last ceased to be active or to await a successor"`
 	AdvertOverdue   bool       `json:"advert_overdue,omitzero" doc:"it is not active, and has not received the latest advert of an active router"`
 	AdvertsBlocked  bool       `json:"adverts_blocked,omitzero" doc:"as in the status of the instance"`
+
+	SyncGroup  string        `json:"sync_group,omitempty"`
+	LastActive netip.Addr    `json:"last_active,omitzero" doc:"like active_router, but also set in fault"`
+	Claim      ElectionClaim `json:"claim,omitzero" doc:"it is about to take a vacant active role, unless a better backup does"`
+	GaveWay    bool          `json:"gave_way,omitzero" doc:"it has withdrawn its claim in favor of another director"`
 }
 
 // ElectionVIP is a VIP, and how neighbors reach it while the instance is active.

@@ -11,14 +11,7 @@ import (
 // completeVIPs adds the addresses of VRRP instances, and whether this director's own programs can serve each VIP.
 func (r *Reporter) completeVIPs(s *spec.Status) {
 	d := r.Running()
-	host := localservice.Host{
-		Desired: d, Script: r.Checker.ScriptState, Service: r.Balancer.Service, Hook: r.Hooks.Outcome,
-		Carrier: func(iface string) error {
-			_, err := r.Host.Links.Carrier(iface)
-			return err
-		},
-		Dropped: func(instance string) string { return r.droppedServicePorts(d, instance) },
-	}
+	host := r.localHost(d)
 
 	for name, v := range s.VRRPInstances {
 		v.VirtualAddresses = slices.Clone(d.VRRPInstances[name].VirtualAddresses)
@@ -35,6 +28,17 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 	for name, v := range s.AnycastAddresses {
 		v.LocalService = host.Anycast(name, v)
 		s.AnycastAddresses[name] = v
+	}
+}
+
+func (r *Reporter) localHost(d spec.Desired) localservice.Host {
+	return localservice.Host{
+		Desired: d, Script: r.Checker.ScriptState, Service: r.Balancer.Service, Hook: r.Hooks.Outcome,
+		Carrier: func(iface string) error {
+			_, err := r.Host.Links.Carrier(iface)
+			return err
+		},
+		Dropped: func(instance string) string { return r.droppedServicePorts(d, instance) },
 	}
 }
 

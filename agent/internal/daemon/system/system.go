@@ -18,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/succession"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
@@ -63,6 +64,7 @@ type System struct {
 	Partners  *peers.Directory
 	Lineage   *lineage.Tracker
 	Gate      *readiness.Gate
+	Arbiter   *succession.Arbiter
 	Yielder   *readiness.Yielder
 	Monitor   *readiness.Monitor
 	Witness   *witness.Witness

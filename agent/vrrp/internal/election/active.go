@@ -22,6 +22,7 @@ func (m *Machine) toActive(now time.Duration) {
 	m.defersUntil = 0
 	m.lowerSeen = false
 	m.rival = Rival{}
+	m.vacancy = vacancy{}
 	m.tied = false
 
 	// The announcement below counts toward its rate limit, but the advert does not.

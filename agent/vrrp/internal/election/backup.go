@@ -20,6 +20,7 @@ func (m *Machine) toBackup(now time.Duration, activeInterval time.Duration) {
 	m.ready = false
 	m.following = false
 	m.preemption = Preemption{}
+	m.vacancy = vacancy{}
 
 	m.activeInterval = activeInterval
 	m.deadline = now + m.params.ActiveDownInterval(activeInterval)
@@ -49,6 +50,12 @@ func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 	priorityDropped := m.rival.Source == a.Source && a.Priority < m.rival.Priority
 	m.rival.observe(a)
 
+	if a.Priority == packet.PriorityStop {
+		m.noteResignation(now, a)
+	} else {
+		m.noteActive(a)
+	}
+
 	switch {
 	case a.Priority == packet.PriorityStop:
 		// The active router has resigned, so taking over is no longer a preemption.
@@ -75,7 +82,7 @@ func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 
 		// Only a drop shortens the wait. A router that has just returned waits as usual, which gives readiness time to decide.
 		if priorityDropped && m.params.FastPreempt {
-			m.deadline = min(m.deadline, now+m.params.fastSkewTime(a.Interval))
+			m.noteDrop(now, a)
 		}
 	}
 }

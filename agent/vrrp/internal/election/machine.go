@@ -25,6 +25,8 @@ import (
 // it becomes backup at the successor's first advert, or active again at the deadline. After GracefulShutdown, it releases
 // the addresses in both cases.
 //
+// With Parameters.Listening, a router in fault keeps track of the adverts, and has a deadline only to notice a suspension.
+//
 // An active router always has the addresses, and a backup never does. Both always have a deadline. It is a value rather
 // than a running timer, so a deadline that was moved cannot fire.
 //
@@ -64,6 +66,10 @@ type Machine struct {
 	preemption Preemption
 	rival      Rival
 
+	// A snapshot omits vacancy and silence, because no advert or verdict arrives during a handover.
+	vacancy vacancy
+	silence silence
+
 	// tied is set if another active router has the same priority and a greater address. Its adverts came from tiedAt to
 	// tieLastSeen.
 	tied                bool
@@ -100,6 +106,8 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		m.toBackup(now, m.activeInterval)
 	}
 
+	m.listen(now)
+
 	switch ev := ev.(type) {
 	case Startup:
 		m.startup(now)
@@ -124,9 +132,7 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	case GroupYield:
 		m.yieldWithGroup(now)
 	case Fault:
-		if m.state != spec.InstanceFault {
-			m.leaveElection(spec.InstanceFault)
-		}
+		m.toFault(now)
 	case Timer:
 		m.timer(now)
 	case Configure:
@@ -139,8 +145,17 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	case Veto:
 		m.preemption.Permitted = false
 		m.preemption.Vetoed = m.preemption.Begun
+	case Succeed:
+		m.succeed(now, ev.Since)
+	case GiveWay:
+		m.giveWay(ev.Since)
+	case Doubt:
+		m.doubt(ev.Since)
+	case Relisten:
+		m.silence = silence{}
 	}
 
+	m.listen(now) // the event may have changed the state or the parameters
 	m.resumePreemption(now)
 	return m.actions
 }
@@ -176,6 +191,7 @@ func (m *Machine) startup(now time.Duration) {
 	m.lowerSeen = false
 	m.rival = Rival{}
 	m.toBackup(now, m.params.Interval)
+	m.creditSilence(now)
 
 	// An owner that is held back becomes active as soon as it is allowed to.
 	m.ready = claimsAsOwner
@@ -207,6 +223,8 @@ func (m *Machine) advert(now time.Duration, a Advert) {
 		m.advertInBackup(now, a)
 	case spec.InstanceActive:
 		m.advertInActive(now, a)
+	case spec.InstanceFault:
+		m.advertInFault(now, a)
 	case spec.InstanceInitialize:
 		awaitsSuccessor := m.pending
 		if awaitsSuccessor && a.Priority != packet.PriorityStop {
@@ -273,6 +291,9 @@ func (m *Machine) Following() bool { return m.state == spec.InstanceBackup && m.
 
 // Deadline returns the time of the next Timer event, if there is to be one.
 func (m *Machine) Deadline() (time.Duration, bool) {
+	if m.silence.listening {
+		return m.silence.nextStep(), true
+	}
 	if m.announcementDue && m.state == spec.InstanceActive {
 		return min(m.deadline, m.nextAnnouncement), m.pending
 	}

@@ -37,6 +37,10 @@ type Parameters struct {
 	// TieDelay is how long a router stays active alongside another one of equal priority and greater address. It is 0
 	// outside of sync groups; see TieDelay.
 	TieDelay time.Duration
+	// Listening means that adverts would arrive even in fault, so that the silence there counts toward Active_Down_Timer.
+	Listening bool
+	// Partners is the number of other directors that the caller compares this router with. See vacancy.
+	Partners int
 }
 
 // lowestPriority is the lowest priority of a router that takes part in the election. It has the greatest Skew_Time.

@@ -78,6 +78,7 @@ func (m *Machine) lacksPermit(now time.Duration) bool {
 // postponePreemption waits for the permit, but only until the rival counts as down.
 func (m *Machine) postponePreemption() {
 	m.preemption.Overdue = true
+	m.vacancy = vacancy{}
 	m.ready = false
 	m.deadline = m.preemption.RivalDown.Std()
 }
@@ -87,6 +88,7 @@ func (m *Machine) cancelPreemption() {
 	m.ready = false
 	m.deadline = m.preemption.RivalDown.Std()
 	m.preemption = Preemption{}
+	m.vacancy = vacancy{}
 }
 
 // resumePreemption makes an overdue preemption happen now, if nothing keeps it waiting anymore.

@@ -20,6 +20,7 @@ func (m *Machine) leaveElection(state spec.InstanceState) {
 	m.state = state
 	m.pending = false
 	m.failingOver = false
+	m.vacancy = vacancy{}
 	m.activeRouter = netip.Addr{}
 }
 

@@ -157,6 +157,9 @@ func (s *segment) parameters(index int) Parameters {
 		// preempt_delay requires preempt
 		Preempt:      s.rand.IntN(4) > 0,
 		PreemptDelay: delays[s.rand.IntN(len(delays))],
+		FastPreempt:  s.rand.IntN(2) > 0,
+		Listening:    s.rand.IntN(4) > 0,
+		Partners:     s.rand.IntN(3),
 	}
 }
 
@@ -167,7 +170,7 @@ func (s *segment) upTo(d time.Duration) time.Duration {
 // disturb causes one random problem.
 func (s *segment) disturb() {
 	n := s.nodes[s.rand.IntN(len(s.nodes))]
-	switch kind := s.rand.IntN(13); kind {
+	switch kind := s.rand.IntN(15); kind {
 	case 0:
 		s.loss, s.twice = s.rand.Float64(), s.rand.Float64()
 		s.logf("loses %.2f, doubles %.2f", s.loss, s.twice)
@@ -199,6 +202,10 @@ func (s *segment) disturb() {
 		s.step(n, Configure{s.parameters(n.index)})
 	case 12:
 		s.changeList(n)
+	case 13, 14:
+		// Even wrong verdicts must not keep the routers from agreeing in the end.
+		since := n.machine.Claim().Since.Std()
+		s.step(n, []Event{Succeed{since}, GiveWay{since}, Doubt{since}, Relisten{}}[s.rand.IntN(4)])
 	}
 }
 
@@ -372,6 +379,9 @@ func (a Advert) outranks(p Parameters) bool {
 func (n *node) sound() error {
 	_, pending := n.machine.Deadline()
 	state := n.machine.State()
+	if n.machine.Claim().Exists() && state != spec.InstanceBackup {
+		return fmt.Errorf("router %d has a claim in %s", n.index, state)
+	}
 	if want := state == spec.InstanceActive || state == spec.InstanceInitialize && pending; n.holding != want {
 		return fmt.Errorf("router %d in %s holds the addresses: %t", n.index, state, n.holding)
 	}

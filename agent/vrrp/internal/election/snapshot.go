@@ -44,9 +44,11 @@ type MachineState struct {
 	DefersUntil      spec.Duration      `json:"defers_until,omitzero"`
 	Preemption       Preemption         `json:"preemption,omitzero"`
 	Rival            Rival              `json:"rival,omitzero"`
+	Listening        bool               `json:"listening,omitzero"`
+	Partners         int                `json:"partners,omitzero"`
 }
 
-// Snapshot returns the complete state.
+// Snapshot returns the state that outlasts a handover.
 func (m *Machine) Snapshot() MachineState {
 	p := m.params
 	return MachineState{
@@ -85,6 +87,8 @@ func (m *Machine) Snapshot() MachineState {
 		DefersUntil:      spec.Duration(m.defersUntil),
 		Preemption:       m.preemption,
 		Rival:            m.rival,
+		Listening:        p.Listening,
+		Partners:         p.Partners,
 	}
 }
 
@@ -104,6 +108,8 @@ func RestoreMachine(s MachineState) *Machine {
 			NeedsPermit:  s.NeedsPermit,
 			FastPreempt:  s.FastPreempt,
 			Unheard:      s.Unheard,
+			Listening:    s.Listening,
+			Partners:     s.Partners,
 		},
 		state:            s.State,
 		activeInterval:   s.ActiveInterval.Std(),

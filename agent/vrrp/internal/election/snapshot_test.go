@@ -28,6 +28,8 @@ func TestMachineState_IsComplete(t *testing.T) {
 			Unheard:      true,
 			Hold:         true,
 			Grouped:      true,
+			Listening:    true,
+			Partners:     2,
 			TieDelay:     30 * time.Millisecond,
 		},
 		state:            spec.InstanceBackup,
@@ -54,9 +56,10 @@ func TestMachineState_IsComplete(t *testing.T) {
 		nextAnnouncement: at + 5,
 		announcementDue:  true,
 	}
+	omitted := map[string]bool{"actions": true, "vacancy": true, "silence": true}
 	fields := reflect.ValueOf(m).Elem()
 	for i := range fields.NumField() {
-		if name := fields.Type().Field(i).Name; fields.Field(i).IsZero() && name != "actions" {
+		if name := fields.Type().Field(i).Name; fields.Field(i).IsZero() && !omitted[name] {
 			t.Errorf("%s is not looked at here", name)
 		}
 	}
@@ -77,7 +80,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 	if diff := cmp.Diff(
 		m,
 		RestoreMachine(got),
-		cmp.AllowUnexported(Machine{}),
+		cmp.AllowUnexported(Machine{}, vacancy{}, silence{}),
 		cmp.Comparer(func(a, b netip.Addr) bool { return a == b }),
 	); diff != "" {
 		t.Error(diff)

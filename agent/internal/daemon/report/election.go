@@ -1,0 +1,37 @@
+package report
+
+import (
+	"context"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Election returns this director's part in the VRRP elections, with the state of the local service in each claim.
+func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
+	e, err := r.Engine.Election(ctx)
+
+	for name, s := range e.Instances {
+		if s.Claim.Exists() {
+			s.Claim.ServiceFails = r.yieldsForService(name, s.State)
+			e.Instances[name] = s
+		}
+	}
+	return e, err
+}
+
+// yieldsForService reports whether the local service of an instance fails, and yield_on lets that move its VIPs.
+func (r *Reporter) yieldsForService(name string, state spec.InstanceState) bool {
+	d := r.Running()
+	v := d.VRRPInstances[name]
+
+	yields := v.YieldsOn(spec.YieldOnService)
+	if v.SyncGroup != "" {
+		for _, other := range d.VRRPInstances {
+			if other.SyncGroup == v.SyncGroup && other.YieldsOn(spec.YieldOnService) {
+				yields = true
+			}
+		}
+	}
+
+	return yields && r.localHost(d).Instance(name, spec.VRRPInstanceState{State: state}).Verdict == spec.VerdictNo
+}

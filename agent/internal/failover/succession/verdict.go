@@ -1,0 +1,131 @@
+package succession
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// verdict is what a partner's state means for a claim. Of several verdicts, the greatest applies.
+type verdict int
+
+const (
+	succeed verdict = iota
+	// leaveToTimer means that the partner cannot be read, so the protocol decides.
+	leaveToTimer
+	// readAgain means that the partner has yet to respond, to claim the role, or to give way.
+	readAgain
+	giveWay
+	doubtSilence
+)
+
+// predecessorTimeout is how long an instance that leaves fault waits for the director that was last active. That one has
+// resigned or fallen silent, often because its host is down.
+const predecessorTimeout = 50 * time.Millisecond
+
+// judge returns the verdict on the claims of an instance or a sync group, as far as this partner is concerned.
+func (p *partner) judge(own spec.Election, c *contest) (worst verdict) {
+	for _, name := range c.members {
+		worst = max(worst, p.judgeMember(own, c, name))
+	}
+	return worst
+}
+
+func (p *partner) judgeMember(own spec.Election, c *contest, name string) verdict {
+	claim := c.claims[name]
+	recovered := claim.Cause == spec.VacancyRecovered
+	isPredecessor := p.sources[claim.Predecessor]
+
+	// The predecessor's advert has just shown its state. An agent that is exiting could not respond either.
+	if isPredecessor && !recovered {
+		return succeed
+	}
+
+	// A response to an earlier request may precede a claim of the partner, which then has not seen this director's.
+	if p.round < c.round {
+		if isPredecessor && time.Since(c.began) >= predecessorTimeout {
+			return succeed
+		}
+		return readAgain
+	}
+	if p.err != nil {
+		return judgeUnreadable(claim, isPredecessor, p.err)
+	}
+
+	other, competes := own.Counterpart(name, p.election)
+	switch {
+	case !competes:
+		return succeed
+	case other.State == spec.InstanceActive && recovered:
+		return doubtSilence
+	case other.State == spec.InstanceActive:
+		return giveWay
+	}
+
+	return judgeBackup(claim, other, p.ranksHigher(own, c))
+}
+
+func judgeUnreadable(claim spec.ElectionClaim, isPredecessor bool, err error) verdict {
+	switch {
+	case claim.Cause == spec.VacancyDropped:
+		// An older agent takes over after a few milliseconds, so any further wait would let a worse backup win.
+		return succeed
+	case claim.Cause == spec.VacancyRecovered && errors.Is(err, errors.ErrUnsupported):
+		// An older agent is running, and may be active.
+		return doubtSilence
+	case isPredecessor:
+		return succeed
+	}
+	return leaveToTimer
+}
+
+// judgeBackup returns the verdict on a claim, given a partner's instance that is not active.
+func judgeBackup(claim spec.ElectionClaim, other spec.ElectionState, ranksHigher bool) verdict {
+	if other.Claim.Exists() {
+		if ranksHigher {
+			return giveWay
+		}
+
+		// The partner may have read this director before its claim, and be taking over right now.
+		return readAgain
+	}
+
+	// A better backup is about to notice the vacancy too. That does not hold for a drop, since it may not preempt.
+	aboutToClaim := other.WouldTakeOver && !other.GaveWay && claim.Cause != spec.VacancyDropped
+	if aboutToClaim && ranksHigher {
+		return readAgain
+	}
+	return succeed
+}
+
+// ranksHigher reports whether the partner is the better successor. As in the protocol, the first member of a sync group
+// decides for all, because the addresses may have a different order on each network.
+func (p *partner) ranksHigher(own spec.Election, c *contest) bool {
+	for _, name := range c.members {
+		if other, competes := own.Counterpart(name, p.election); competes {
+			return compareSuccessors(other, own.Instances[name]) < 0
+		}
+	}
+	return false
+}
+
+// compareSuccessors sorts the better one first.
+func compareSuccessors(a, b spec.ElectionState) int {
+	return cmp.Or(
+		cmp.Compare(demotion(a.Claim), demotion(b.Claim)),
+		cmp.Compare(b.Priority, a.Priority),
+		b.Source.Compare(a.Source),
+	)
+}
+
+func demotion(c spec.ElectionClaim) int {
+	switch {
+	case c.ServiceFails:
+		return 2
+	case c.Defers:
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,25 @@
+package spec
+
+import "net/netip"
+
+// VacancyCause is why a backup expects to take over without a whole election.
+type VacancyCause string
+
+// The causes of a vacancy.
+const (
+	VacancyResigned  VacancyCause = "resigned"
+	VacancyDropped   VacancyCause = "dropped"
+	VacancyRecovered VacancyCause = "recovered"
+)
+
+// ElectionClaim is a backup's intention to take a vacant active role. The zero value means that it has none.
+type ElectionClaim struct {
+	Cause        VacancyCause `json:"cause" enum:"resigned,dropped,recovered" doc:"the active router has resigned, its priority has dropped, or this instance has left fault"`
+	Since        Duration     `json:"since" doc:"identifies the vacancy, by a clock of this director"`
+	Predecessor  netip.Addr   `json:"predecessor,omitzero" doc:"the source of the other router that was active, if it is known"`
+	Defers       bool         `json:"defers,omitzero" doc:"it lets other backups go first, because it has recently yielded or was unfit to preempt"`
+	ServiceFails bool         `json:"service_fails,omitzero" doc:"it has service in yield_on, and its local service fails"`
+}
+
+// Exists reports whether the backup claims the role.
+func (c ElectionClaim) Exists() bool { return c.Cause != "" }
