@@ -23,6 +23,10 @@ func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-c
 	poll := housekeeping.Next(pollInterval)
 	verify := housekeeping.Next(verifyInterval)
 
+	// Only hints pause during hintGap. The result of a tracker must not wait, because it may move a VIP.
+	nextHint := hints
+	var gap <-chan time.Time
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -39,9 +43,11 @@ func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-c
 		case <-verify:
 			verify = housekeeping.Next(verifyInterval)
 			e.verify()
-		case <-hints:
+		case <-nextHint:
 			e.verify()
-			goroutine.Sleep(ctx, hintGap)
+			nextHint, gap = nil, time.After(hintGap)
+		case <-gap:
+			nextHint = hints
 		}
 	}
 }
