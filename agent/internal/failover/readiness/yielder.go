@@ -90,7 +90,10 @@ func (y *Yielder) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-y.woken():
-			<-pause
+			select {
+			case <-pause:
+			case <-next:
+			}
 		case <-next:
 		}
 	}
