@@ -22,7 +22,8 @@ func (r *Reporter) flappingWarnings() (all spec.Warnings) {
 	slices.Sort(tracked)
 
 	for _, name := range slices.Compact(tracked) {
-		if r.Checker.ScriptState(name).FlappingUntil.IsZero() {
+		// A demotion counts as a failure too, but a replica has no VIPs to take back.
+		if state := r.Checker.ScriptState(name); state.FlappingUntil.IsZero() || state.Standby {
 			continue
 		}
 		all = append(all, spec.Warning{

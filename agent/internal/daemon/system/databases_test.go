@@ -9,12 +9,15 @@ import (
 func TestOnlyADirectorWithAPartInTheVIPIsARival(t *testing.T) {
 	t.Parallel()
 	standby := spec.CheckScriptStatus{Check: spec.CheckFacts{Standby: true}}
+	superseded := standby
+	superseded.SupersededBy = "d1"
 	for name, c := range map[string]struct {
 		status            *spec.Status
 		competes, unknown bool
 	}{
 		"unreachable":        {nil, true, true},
 		"runs the script":    {&spec.Status{CheckScripts: map[string]spec.CheckScriptStatus{"primary": standby}}, true, false},
+		"superseded":         {&spec.Status{CheckScripts: map[string]spec.CheckScriptStatus{"primary": superseded}}, false, false},
 		"tracks another one": {&spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"db": {}}}, true, true},
 		"of another pair":    {&spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {}}}, false, true},
 	} {

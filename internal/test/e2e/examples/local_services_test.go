@@ -47,6 +47,7 @@ func checkVIPFollowsAPIServer(t *testing.T, s *deployment) {
 func redisOnDirectors(t *testing.T, s *deployment) {
 	for _, d := range s.Directors {
 		d.Host.StartRedis(t)
+		run(t, d.Host, "redis-cli", "config", "set", "repl-diskless-sync-delay", "0")
 	}
 	run(t, s.D1.Host, "redis-cli", "replicaof", "192.0.2.12", "6379")
 }
@@ -58,12 +59,36 @@ func checkVIPFollowsPrimary(t *testing.T, s *deployment) {
 	}
 	wantActive(t, s.D2, s.D1, vip)
 	lab.Eventually(t, "the primary accepts a write", writes)
+	checkSupersededPrimaryLosesVIP(t, s)
+
 	run(t, s.D2.Host, "redis-cli", "replicaof", "192.0.2.11", "6379")
 	run(t, s.D1.Host, "redis-cli", "replicaof", "no", "one")
 	wantActive(t, s.D1, s.D2, vip)
 	lab.Eventually(t, "the new primary accepts a write", writes)
 
 	checkFullPrimaryKeepsVIP(t, s)
+}
+
+// checkSupersededPrimaryLosesVIP promotes the replica on d1 without demoting the primary on d2, and then undoes that.
+func checkSupersededPrimaryLosesVIP(t *testing.T, s *deployment) {
+	lab.Poll(t, 250*time.Millisecond, "d1 sees a connected replica", func() bool { return checkOnD1(t, s).Lineage.Last.Connected })
+	run(t, s.D1.Host, "redis-cli", "replicaof", "no", "one")
+	wantActive(t, s.D1, s.D2, vip)
+
+	run(t, s.D1.Host, "redis-cli", "replicaof", "192.0.2.12", "6379")
+	wantActive(t, s.D2, s.D1, vip)
+}
+
+// checkOnD1 returns the status of the only check script.
+func checkOnD1(t *testing.T, s *deployment) (only spec.CheckScriptStatus) {
+	var status spec.Status
+	if err := json.Unmarshal([]byte(s.D1.MustCall(t, http.MethodGet, "/v1/status", "")), &status); err != nil {
+		t.Fatal(err)
+	}
+	for _, only = range status.CheckScripts {
+		break
+	}
+	return only
 }
 
 // checkFullPrimaryKeepsVIP fills the primary on d1, which keeps the VIP until the replica on d2 is promoted.
@@ -82,22 +107,12 @@ func checkFullPrimaryKeepsVIP(t *testing.T, s *deployment) {
 			t.Fatalf("%s: %q, %v", command, reply, err)
 		}
 	}
-	primaryCheck := func() (only spec.CheckScriptStatus) {
-		var status spec.Status
-		if err := json.Unmarshal([]byte(s.D1.MustCall(t, http.MethodGet, "/v1/status", "")), &status); err != nil {
-			t.Fatal(err)
-		}
-		for _, only = range status.CheckScripts {
-			break
-		}
-		return only
-	}
 
 	send("CONFIG SET maxclients 1", "+OK")
 	const fall = 3
-	decided := primaryCheck().Runs + fall + 1 // a round may have logged in already
-	lab.Poll(t, 500*time.Millisecond, "enough rounds for a failure", func() bool { return primaryCheck().Runs >= decided })
-	if check := primaryCheck(); !check.Passing || !check.Inconclusive || !check.Check.Full {
+	decided := checkOnD1(t, s).Runs + fall + 1 // a round may have logged in already
+	lab.Poll(t, 500*time.Millisecond, "enough rounds for a failure", func() bool { return checkOnD1(t, s).Runs >= decided })
+	if check := checkOnD1(t, s); !check.Passing || !check.Inconclusive || !check.Check.Full {
 		t.Fatalf("the check of a full primary: %+v", check)
 	}
 	send("SET key value", "+OK")
