@@ -3,7 +3,6 @@ package readiness
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -43,14 +42,8 @@ func (m member) failingScripts() (failing []checkScript) {
 	return failing
 }
 
-// showsStop reports whether a script's failure is one that no overload explains. Only its reason shows a refused connection,
-// which may also come from a program's output.
-func showsStop(script checkScript) bool {
-	exited := script.Spec.Unit != "" || script.Spec.Process != ""
-	refused := strings.Contains(strings.ToLower(script.Status.Reason), "connection refused")
-
-	return exited || refused || script.Status.Standby
-}
+// showsStop reports whether a script's failure is one that no overload explains.
+func showsStop(script checkScript) bool { return script.Status.Stopped || script.Status.Standby }
 
 // mayFailOnlyByPool reports whether a tracked virtual server may be all that fails.
 func (m member) mayFailOnlyByPool() bool {

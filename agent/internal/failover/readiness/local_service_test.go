@@ -16,7 +16,7 @@ var (
 	proxyFalters = spec.CheckScriptState{Passing: true, Reason: "connection refused"}
 	proxyFlaps   = spec.CheckScriptState{Passing: true, FlappingUntil: time.Unix(1, 0)}
 	proxySlow    = spec.CheckScriptState{Reason: "no response within 1s"}
-	proxyDown    = spec.CheckScriptState{Reason: "connection refused"}
+	proxyDown    = spec.CheckScriptState{Reason: "connection refused", Stopped: true}
 )
 
 // proxyDirector yields on its proxy, whose tracker has too little weight to matter.
@@ -167,8 +167,6 @@ func TestOnlySomeFailuresShowAStop(t *testing.T) {
 		script  checkScript
 		stopped bool
 	}{
-		"unit":           {script: checkScript{Spec: spec.CheckScript{Unit: "haproxy.service"}}, stopped: true},
-		"process":        {script: checkScript{Spec: spec.CheckScript{Processes: spec.Processes{Process: "haproxy"}}}, stopped: true},
 		"refused":        {script: checkScript{Status: proxyDown}, stopped: true},
 		"replica":        {script: checkScript{Status: spec.CheckScriptState{Standby: true}}, stopped: true},
 		"timeout":        {script: checkScript{Status: proxySlow}},
