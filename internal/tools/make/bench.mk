@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
-BENCHMARKS := vrrp tracker reboot ipvs check nftables datapath api status witness discovery provider growth
+BENCHMARKS := vrrp tracker failures reboot ipvs check nftables datapath api status witness discovery provider growth
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
 # changes the work tree.
@@ -40,6 +40,15 @@ bench-reboot: needed build ## reboot two guests with systemd (as root): broken c
 .PHONY: bench-tracker
 bench-tracker: needed build $(TOOLS)/kernel ## compare the failover after a tracked process exits with keepalived's vrrp_track_process (as root)
 	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-tracker && bin/bench-tracker $(BENCH)
+
+.PHONY: bench-failures bench-steady
+bench-failures bench-steady: NEEDED := ip:iproute2 nft:nftables haproxy:haproxy
+bench-failures: NEEDED += keepalived:keepalived arping:iputils-arping /usr/share/doc/postgresql:postgresql
+bench-failures: needed build ## compare what clients of HAProxy and PostgreSQL see in failures with keepalived (as root); BENCH='-rows router,reboot -v'
+	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-failures && bin/bench-failures $(BENCH)
+
+bench-steady: needed build ## check that CPU load, a slow API and packet loss move no VIP in 30 minutes (as root); BENCH='-duration 1m -burners 0'
+	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-failures && bin/bench-failures -parts steady $(BENCH)
 
 .PHONY: bench-nftables
 bench-nftables: needed build $(TOOLS)/kernel ## time a change to one source NAT service among 10 and among 1,000, and to one allowed network

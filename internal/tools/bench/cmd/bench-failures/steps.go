@@ -1,0 +1,78 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// step changes a site. It returns an error unless the change has taken effect.
+type step func(context.Context, *site) error
+
+func pause(d time.Duration) step {
+	return func(ctx context.Context, _ *site) error { return sleep(ctx, d) }
+}
+
+func crash(director int) step {
+	return func(ctx context.Context, s *site) error {
+		return s.closely(ctx, func() error { return s.service.crash(s.nodes[director]) })
+	}
+}
+
+func start(director int) step {
+	return func(ctx context.Context, s *site) error { return s.service.start(ctx, s.nodes[director]) }
+}
+
+func awaitServer(director int) step {
+	return func(ctx context.Context, s *site) error { return s.awaitServer(ctx, director) }
+}
+
+// drop makes the switch drop the packets that match any of the nftables expressions, and waits for the first one.
+func drop(matches ...string) step {
+	return func(ctx context.Context, s *site) error {
+		if err := s.filter(ctx, matches...); err != nil {
+			return err
+		}
+
+		return await(ctx, func() error {
+			if dropped, err := s.packets(ctx, "dropped"); dropped == 0 {
+				return errors.Join(errors.New("the switch has dropped no packet"), err)
+			}
+			return nil
+		})
+	}
+}
+
+func stopDropping(ctx context.Context, s *site) error {
+	_, err := s.nft(ctx, "delete table bridge faults")
+	return err
+}
+
+// shutDown stops d1's VRRP daemon in an orderly way.
+func shutDown(ctx context.Context, s *site) error {
+	return s.closely(ctx, func() error { return s.program.stop(s.nodes[d1]) })
+}
+
+// powerOff silences d1. The cable goes first, so that no exiting program can notify its peers.
+func powerOff(_ context.Context, s *site) error {
+	n := s.nodes[d1]
+	n.power.Lock()
+	defer n.power.Unlock()
+
+	n.off = true
+	return errors.Join(n.Host.Cut(), n.Kill(), s.service.crash(n))
+}
+
+// powerOn boots d1 with a new network stack and its stored configuration.
+func powerOn(ctx context.Context, s *site) error {
+	n := s.nodes[d1]
+	n.power.Lock()
+	err := n.Host.Reboot()
+	n.off = false
+	n.power.Unlock()
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(s.boot(ctx, n), s.program.start(ctx, s, n))
+}
