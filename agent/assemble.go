@@ -174,6 +174,7 @@ func (a *Agent) assembleVRRP() {
 		},
 		OnSuccession: func() { s.Arbiter.Trigger() },
 		PartnerCount: func() int { return len(s.Partners.Known()) },
+		OnDoubt:      func() { s.Relay.Doubt() },
 		Changed: func() {
 			s.Settings.Trigger()
 			s.Checker.Trigger()

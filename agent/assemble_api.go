@@ -7,6 +7,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/report"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/succession"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
@@ -38,11 +39,11 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Warnings:    func() []string { return a.reporter.Warnings(report.Public).Strings() },
 
 		// The cluster and its failovers.
-		Partners: partnerAPI{s.Partners, a.directors, s.Witness, s.Arbiter},
+		Partners: partnerAPI{s.Partners, a.directors, s.Witness, s.Arbiter, s.Relay},
 		Serving:  a.directors,
 		Witness:  a.newProber().Probe,
 		Review:   s.Review,
-		Election: func(ctx context.Context, _ bool) (spec.Election, error) { return a.reporter.Election(ctx) },
+		Election: a.election,
 		Routers:  routers{a},
 		Anycast:  anycast{a},
 
@@ -70,11 +71,13 @@ type partnerAPI struct {
 	reader  *peers.Reader
 	witness *witness.Witness
 	arbiter *succession.Arbiter
+	relay   *relay.Relay
 }
 
 func (p partnerAPI) Tell(configured spec.Partners) error {
 	defer p.witness.Trigger()
 	defer p.arbiter.Trigger()
+	defer p.relay.Doubt()
 	return p.Directory.Tell(configured)
 }
 

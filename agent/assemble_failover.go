@@ -9,6 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
@@ -34,6 +35,7 @@ func (a *Agent) assemblePartners() {
 		Partners: s.Partners.Known,
 		Open:     s.Partners.Open,
 	})
+	s.Relay = relay.New(relay.Config{Engine: s.Engine, Partners: s.Partners, Neighbors: s.Host.Neighbors})
 }
 
 // assembleReadiness constructs the components that decide the voluntary moves of VIPs.

@@ -80,9 +80,10 @@ func (a *Agent) runReconcilers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { return a.sys.Announcer.Run(ctx) })
 	parts.Go(func() error { return a.sys.Gate.Run(ctx) })
 
-	// The learner reports new connections until the engine has handed its VIPs over.
+	// The learner reports new connections, and the relay reports the successor, until the engine has handed its VIPs over.
 	learning, stopLearning := context.WithCancel(context.WithoutCancel(ctx))
 	parts.Go(func() error { return a.sys.Learner.Run(learning) })
+	parts.Go(func() error { return a.sys.Relay.Run(learning) })
 	parts.Go(func() error {
 		defer stopLearning()
 		return a.sys.Engine.Run(ctx)
@@ -134,6 +135,9 @@ func (a *Agent) start(ctx, working context.Context) error {
 
 // serve handles requests until the context is done, a component fails, or another process is ready to take over.
 func (a *Agent) serve(ctx, working context.Context) (next *upgrade, err error) {
+	ctx, release := a.afterResigning(ctx, working)
+	defer release()
+
 	serving, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stop := context.AfterFunc(working, func() { cancel(nil) }) // the API stops when a component has failed

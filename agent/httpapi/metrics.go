@@ -148,6 +148,8 @@ func emitInstance(e metric.Emitter, name string, v spec.VRRPInstanceStatus) {
 		spec.VRRPInstanceKind.Label, name)
 	e.Gauge("lvs_vrrp_instance_warnings", "Number of warnings on the VRRP instance. See lvs-agent status for details.", float64(len(v.Warnings)),
 		spec.VRRPInstanceKind.Label, name)
+	e.Gauge("lvs_vrrp_adverts_blocked", "1 while the API stands in for adverts that do not arrive.", boolean(v.AdvertsBlocked),
+		spec.VRRPInstanceKind.Label, name)
 	e.Gauge("lvs_vrrp_effective_priority", "Priority after tracking weights are applied.", float64(v.EffectivePriority), spec.VRRPInstanceKind.Label,
 		name)
 

@@ -104,6 +104,7 @@ func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d 
 
 	p.urgency = max(p.urgency, urgencyOf(advert, now, to.last, to.router.following.Load()))
 	to.last = receivedAdvert{advert, now}
+	to.router.reception.overdueAt.Store(int64(to.last.overdueAt()))
 	to.recordAdvert(logs, now, d.Source, parsed, checksum)
 	return packet.Accepted
 }

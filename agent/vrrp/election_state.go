@@ -2,6 +2,7 @@ package vrrp
 
 import (
 	"context"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -9,32 +10,31 @@ import (
 // Election returns this director's part in all elections. The event loop itself responds, so a director whose loop is stuck
 // does not pass for active.
 func (e *Engine) Election(ctx context.Context) (spec.Election, error) {
-	l := e.liveLoop.Load()
-	if l == nil {
-		return spec.Election{}, ErrNotRunning
-	}
-
 	// Readers take turns, so that many of them cannot delay an advert.
 	select {
-	case l.reading <- struct{}{}:
-		defer func() { <-l.reading }()
+	case e.reading <- struct{}{}:
+		defer func() { <-e.reading }()
 	case <-ctx.Done():
 		return spec.Election{}, context.Cause(ctx)
 	}
 
 	result := make(chan spec.Election, 1)
-	l.Post(func() {
+	exited, posted := e.liveLoop.post(func(l *eventLoop) {
+		now := l.Now()
 		all := make(map[string]spec.ElectionState, len(l.routers))
 		for _, r := range l.routers {
-			all[r.name()] = r.electionState()
+			all[r.name()] = r.electionState(now)
 		}
 		result <- spec.Election{Instances: all}
 	})
+	if !posted {
+		return spec.Election{}, ErrNotRunning
+	}
 
 	select {
 	case all := <-result:
 		return all, nil
-	case <-l.Done():
+	case <-exited:
 		return spec.Election{}, ErrNotRunning
 	case <-ctx.Done():
 		return spec.Election{}, context.Cause(ctx)
@@ -42,7 +42,7 @@ func (e *Engine) Election(ctx context.Context) (spec.Election, error) {
 }
 
 // electionState is called on the event loop.
-func (r *virtualRouter) electionState() spec.ElectionState {
+func (r *virtualRouter) electionState(now time.Duration) spec.ElectionState {
 	p, state := r.machine.Parameters(), r.machine.State()
 
 	return spec.ElectionState{
@@ -59,6 +59,9 @@ func (r *virtualRouter) electionState() spec.ElectionState {
 		GaveWay:         r.machine.GaveWay(),
 		WouldTakeOver:   state == spec.InstanceBackup && r.hold == "" && !r.machine.Unheard(),
 		AwaitsSuccessor: r.awaitsSuccessor(),
+		SteppedDown:     r.reception.sinceSteppedDown(now),
+		AdvertOverdue:   r.reception.isOverdue(now),
+		AdvertsBlocked:  r.reception.isBlocked(now),
 	}
 }
 

@@ -57,6 +57,9 @@ type Config struct {
 	// OnElected, if set, is called when an instance becomes active, or stays active although another router was. It must not
 	// block.
 	OnElected func()
+	// OnDoubt, if set, is called when an advert is overdue, and after a change that other routers would miss if adverts were
+	// blocked. The caller may then read the partners for Relay. It must not block.
+	OnDoubt func()
 	// HasPartners reports whether other directors are known, which may be active while this one starts. It may be nil.
 	HasPartners func() bool
 	// PartnerCount returns the number of other directors that the caller of Succeed reads. It may be nil.
@@ -103,8 +106,9 @@ type Engine struct {
 	awaitsServices atomic.Bool
 	// unwatched is set while the kernel does not report changes of interfaces.
 	unwatched atomic.Bool
-	// liveLoop is the event loop of the latest Run. Unlike loop, it needs no lock, and stays set during the shutdown.
-	liveLoop atomic.Pointer[eventLoop]
+	liveLoop  liveLoop
+	// reading admits one caller of Election at a time.
+	reading chan struct{}
 
 	// mu guards the fields below and every instance. Its holder may wait for the event loop, so the event loop must never
 	// take it.
@@ -185,6 +189,7 @@ func NewEngine(c Config) *Engine {
 		Config:              c,
 		scheduler:           schedulerOf(c.Network),
 		trigger:             make(chan struct{}, 1),
+		reading:             make(chan struct{}, 1),
 		unauthenticated:     make(chan struct{}, 1),
 		instances:           map[string]*instance{},
 		holds:               holds{{}, {}},

@@ -25,8 +25,6 @@ type eventLoop struct {
 	logQueue
 	reconciler *addressReconciler
 	lateness   *realtime.Histogram
-	// reading admits one caller of Engine.Election at a time.
-	reading chan struct{}
 
 	ports         []*port
 	routers       []*virtualRouter
@@ -58,7 +56,7 @@ func newEventLoop(s realtime.Scheduler, reconciler *addressReconciler, logs logQ
 
 	return &eventLoop{
 		Thread: c, logQueue: logs, reconciler: reconciler, lateness: late,
-		groups: syncGroups{}, out: make([]byte, 0, 2048), reading: make(chan struct{}, 1),
+		groups: syncGroups{}, out: make([]byte, 0, 2048),
 	}, nil
 }
 
@@ -110,6 +108,7 @@ func (l *eventLoop) handleAdverts() {
 	}
 
 	for _, m := range l.adverts {
+		m.to.reception.noteReceived(m.advert)
 		m.to.step(l, m.advert.at, m.advert.Advert)
 	}
 }

@@ -395,6 +395,7 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 	r.onPreempting = e.OnPreempting
 	r.onElected = e.OnElected
 	r.onSuccession = e.OnSuccession
+	r.onDoubt = e.OnDoubt
 	r.authentication.hints = e.unauthenticated
 	r.droppedRival.watch = func() { e.watchDroppedRival(r) }
 	return r

@@ -105,7 +105,7 @@ func (e *Engine) start(loop *eventLoop, receiver *receiver, reconciler *addressR
 	defer e.mu.Unlock()
 
 	e.loop = loop
-	e.liveLoop.Store(loop)
+	e.liveLoop.set(loop)
 	e.receiver = receiver
 	e.reconciler = reconciler
 
@@ -177,6 +177,7 @@ func (e *Engine) reset() {
 		clear(links)
 	}
 
+	e.liveLoop.set(nil)
 	e.receiver = nil
 	e.reconciler = nil
 	e.prepared = nil

@@ -32,8 +32,8 @@ type virtualRouter struct {
 	vrid   uint8
 	// onAddressFailure is called when the addresses could not be added to the interface.
 	onAddressFailure func(*virtualRouter, error)
-	// onPreempting, onElected and onSuccession are those of Config.
-	onPreempting, onElected, onSuccession func()
+	// These callbacks are those of Config.
+	onPreempting, onElected, onSuccession, onDoubt func()
 	// publish is called on other goroutines. It may be nil.
 	publish func(...spec.Event)
 
@@ -49,6 +49,8 @@ type virtualRouter struct {
 	// This router's state on port and virtualPort.
 	listenerState, virtualListenerState *listenerState
 	limit                               rateLimit
+
+	reception reception
 
 	// fault is why the instance is in the fault state, and hold why it is held back. Either may be "".
 	fault string
@@ -172,6 +174,7 @@ func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election
 	}
 
 	r.publishStep(l, now, ev)
+	r.noteStanding(l)
 	r.reportFailoverOutcome()
 }
 
@@ -252,6 +255,7 @@ func (r *virtualRouter) sendTo(l *eventLoop, conn Conn, destination netip.Addr, 
 func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput) {
 	if r.changesAdverts(in) {
 		r.mismatches.clearWarnings()
+		r.doubt()
 	}
 	if r.machine.State() == spec.InstanceFault && r.changesReception(in) {
 		r.machine.Step(now, election.Relisten{}) // a router in fault has no actions

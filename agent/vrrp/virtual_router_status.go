@@ -108,15 +108,21 @@ func (r *virtualRouter) activeRouterName(a netip.Addr) string {
 
 // status may be called from any goroutine.
 func (r *virtualRouter) status(now time.Duration) spec.VRRPInstanceStatus {
+	state, warnings := *r.state.Load(), r.mismatches.warnings(now)
+	if r.reception.isBlocked(now) {
+		state.AdvertsBlocked = true
+		warnings = append(warnings, blockedAdvertsWarning(state))
+	}
+
 	return spec.VRRPInstanceStatus{
-		VRRPInstanceState: *r.state.Load(),
+		VRRPInstanceState: state,
 		AdvertsSent:       r.sent.Load(),
 		AdvertsReceived:   r.received.Load(),
 		BecameActive:      r.becameActive.Load(),
 		Drops:             r.drops.counts(),
 		AdvertsUnsent:     r.unsent.Load(),
 		Oddities:          r.mismatches.counts(),
-		WarningFields:     r.mismatches.warnings(now).About(spec.KindVRRPInstance.Named(r.name())).Fields(),
+		WarningFields:     warnings.About(spec.KindVRRPInstance.Named(r.name())).Fields(),
 		AddressesRestored: r.restoredAddresses.Load(),
 		AddressesEvicted:  r.evictedAddresses.Load(),
 	}

@@ -26,6 +26,8 @@ const (
 	OK Reason = "ok"
 	// BelowQuorum means that the service has lost its quorum, but its remaining servers still take connections.
 	BelowQuorum Reason = "below_quorum"
+	// AdvertsBlocked means that the second director depends on the API to follow the active one.
+	AdvertsBlocked Reason = "adverts_blocked"
 	// Standby means that the second director's database can be promoted. It is also why a holder does not serve.
 	Standby Reason = spec.ReasonStandby
 )

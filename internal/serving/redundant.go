@@ -82,7 +82,7 @@ func (j *judge) standsBy(director string, v spec.VirtualServer) Answer {
 	for _, name := range j.movingWith(v) {
 		answer = answer.and(j.standsByFor(director, name, holders))
 	}
-	answer = answer.and(own.eligibility()).on(director)
+	answer = answer.and(own.eligibility()).and(own.reception()).on(director)
 
 	j.readiness[key] = answer
 	return answer

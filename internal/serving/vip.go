@@ -26,9 +26,19 @@ type claim struct {
 	detail string
 	// local is the LocalService of the object that makes the claim.
 	local spec.Answer
+	// relayed is set for a backup that follows the holder through its API.
+	relayed bool
 }
 
 func (c claim) carries() bool { return c.role >= lastResort }
+
+// reception is always Yes, because a backup takes over even if adverts are blocked. Its reason reports that they are.
+func (c claim) reception() Answer {
+	if c.relayed {
+		return Answer{Verdict: Yes, Reason: AdvertsBlocked, Detail: "it receives no adverts, and follows the active director through its API"}
+	}
+	return yes()
+}
 
 // or returns the stronger claim. Ties are broken by text, so that map order does not show.
 func (c claim) or(other claim) claim {
@@ -100,13 +110,13 @@ func instanceClaim(name string, s spec.VRRPInstanceState) claim {
 	case s.State == spec.InstanceActive:
 		return claim{role: holder, local: s.LocalService}
 	case s.State == spec.InstanceFault:
-		return claim{ineligible, fmt.Sprintf("VRRP instance %s is in fault: %s", name, s.Reason), s.LocalService}
+		return claim{role: ineligible, detail: fmt.Sprintf("VRRP instance %s is in fault: %s", name, s.Reason), local: s.LocalService}
 	case s.State != spec.InstanceBackup:
-		return claim{waiting, fmt.Sprintf("VRRP instance %s is starting", name), s.LocalService}
+		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s is starting", name), local: s.LocalService}
 	case s.Reason != "":
-		return claim{waiting, fmt.Sprintf("VRRP instance %s: %s", name, s.Reason), s.LocalService}
+		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s: %s", name, s.Reason), local: s.LocalService}
 	}
-	return claim{backup, fmt.Sprintf("VRRP instance %s is backup", name), s.LocalService}
+	return claim{role: backup, detail: fmt.Sprintf("VRRP instance %s is backup", name), local: s.LocalService, relayed: s.AdvertsBlocked}
 }
 
 func anycastClaim(name string, s spec.AnycastAddressState) claim {

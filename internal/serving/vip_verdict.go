@@ -273,7 +273,7 @@ func (v vip) couldServe(m member) Answer {
 	case m.role == waiting:
 		return unknown(Waiting, m.detail).on(m.director)
 	}
-	return service
+	return service.and(m.reception().on(m.director))
 }
 
 func (v vip) judge() VIPVerdict {

@@ -18,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/succession"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
@@ -67,6 +68,7 @@ type System struct {
 	Arbiter   *succession.Arbiter
 	Yielder   *readiness.Yielder
 	Monitor   *readiness.Monitor
+	Relay     *relay.Relay
 	Witness   *witness.Witness
 
 	// hasYieldOn is set if the trackers of some instance affect the ranking.

@@ -71,7 +71,7 @@ func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
 
 	// The API distinguishes a director with a wrong clock from a replay, and blocked adverts from a failure.
 	for _, instance := range append(m.unauthenticated(), m.stillUnheard(f.own)...) {
-		if len(f.activeElsewhere(instance)) > 0 {
+		if len(f.activeElsewhere(instance)) > 0 && !f.isRelayed(instance) {
 			isolated = append(isolated, instance)
 		}
 	}
@@ -81,6 +81,13 @@ func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
 	for _, instance := range m.held {
 		m.Hold(instance, holdLasts)
 	}
+}
+
+// isRelayed reports whether an instance and its holder read each other's APIs in place of adverts. A hold would then only
+// prevent a failover. The relay does not work with an older agent, or on a network without ARP.
+func (f facts) isRelayed(instance string) bool {
+	unaware := func(holder member) bool { return !holder.Status.AdvertsBlocked }
+	return f.own.VRRPInstances[instance].Status.AdvertsBlocked && !slices.ContainsFunc(f.activeElsewhere(instance), unaware)
 }
 
 // isIsolated reports whether an instance accepts no advert of its claimants. It would take the silence for a failure, and cause a

@@ -1,0 +1,94 @@
+package relay
+
+import (
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// A request may be lost, or precede the address on a partner that has just taken over. So up to maxSolicitations are
+	// sent, with a wait that doubles from firstWait.
+	maxSolicitations = 5
+	firstWait        = 20 * time.Millisecond
+)
+
+// claims are the instances in which a partner's API reports it active, by the network of their VIPs. The API may use another
+// network, so a claim counts only if the partner also responds for a VIP there. One response covers a network, so that
+// hundreds of instances cause no flood of broadcasts.
+type claims map[network]*claim
+
+// network is an address family on a local interface.
+type network struct {
+	iface  string
+	family spec.Family
+}
+
+type claim struct {
+	// instances has the partner's states by their local names, and vips one of the partner's VIPs for each.
+	instances map[string]spec.ElectionState
+	vips      []spec.ElectionVIP
+}
+
+// add files an instance under the first VIP that both directors have on a network with MAC addresses. Without such a VIP,
+// the claim cannot be checked and is dropped.
+func (all claims) add(name string, here, there spec.ElectionState) {
+	for _, own := range here.VIPs {
+		i := slices.IndexFunc(there.VIPs, func(v spec.ElectionVIP) bool { return v.Address == own.Address && v.MAC != "" })
+		if i < 0 {
+			continue
+		}
+
+		on := network{own.Interface, spec.FamilyOf(own.Address)}
+		if all[on] == nil {
+			all[on] = &claim{instances: map[string]spec.ElectionState{}}
+		}
+		all[on].instances[name] = there
+		all[on].vips = append(all[on].vips, there.VIPs[i])
+		return
+	}
+}
+
+// relayClaims checks all networks concurrently, and relays the claims on each as soon as the partner has responded there.
+// It reports whether it has relayed any.
+func (p *poller) relayClaims(ctx context.Context, requested time.Time, all claims, limit time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	var checks sync.WaitGroup
+	var relayed atomic.Bool
+	for on, c := range all {
+		checks.Go(func() {
+			if p.responds(ctx, on.iface, c.vips) {
+				p.Engine.Relay(requested, c.instances)
+				relayed.Store(true)
+			}
+		})
+	}
+
+	checks.Wait()
+	return relayed.Load()
+}
+
+// responds reports whether the partner responds for one of its VIPs. A reply with another MAC may be proxy ARP.
+func (p *poller) responds(ctx context.Context, iface string, vips []spec.ElectionVIP) bool {
+	slices.SortFunc(vips, func(a, b spec.ElectionVIP) int { return a.Address.Compare(b.Address) })
+
+	for i := 0; i < maxSolicitations && ctx.Err() == nil; i++ {
+		vip := vips[i%len(vips)]
+
+		attempt, cancel := context.WithTimeout(ctx, firstWait<<i)
+		replied, err := p.Neighbors.Solicit(attempt, iface, vip.Address, func(mac net.HardwareAddr) bool { return mac.String() == vip.MAC })
+		cancel()
+
+		if replied || err != nil {
+			return err == nil
+		}
+	}
+	return false
+}

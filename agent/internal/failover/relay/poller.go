@@ -1,0 +1,142 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// minGap is the time between two reads of a partner, however many prompts arrive. It is the shortest advert interval.
+	minGap = 10 * time.Millisecond
+	// Reads that relay no active partner slow down to this fraction of the time that they have gone on, up to maxBackoff.
+	// That bounds how long two holders remain after a partition has healed for everything except adverts.
+	backoffShare = 10
+	maxBackoff   = 5 * time.Second
+	// minTimeout allows for a TLS handshake and a retransmission, even if the advert interval does not.
+	minTimeout = time.Second
+	// successorReads is how often per interval a router that has resigned looks for its successor. It cannot count on a
+	// prompt, because a stopping agent has closed its API.
+	successorReads = 8
+)
+
+// poller reads one partner after each signal, and again for as long as a question stays open. Its reads never overlap, so
+// the state machines get the partner's states in order.
+type poller struct {
+	Config
+	signals
+	partner string
+}
+
+// outcome is the result of one read.
+type outcome struct {
+	// again is the time until the next read, or 0 if no question is open.
+	again time.Duration
+	// relayed is set if the read has stood in for an active partner's advert.
+	relayed bool
+}
+
+func (o *outcome) repeatWithin(d time.Duration) {
+	if o.again == 0 || d < o.again {
+		o.again = d
+	}
+}
+
+func (p *poller) run(ctx context.Context) {
+	// due is the time of the next read, or zero. The backoff counts from lastNews.
+	var due, lastNews time.Time
+
+	for {
+		var repeat <-chan time.Time
+		if !due.IsZero() {
+			repeat = time.After(time.Until(due))
+		}
+
+		prompted := false
+		select {
+		case <-ctx.Done():
+			return
+		case <-p.doubts:
+			lastNews = time.Now()
+		case <-p.prompts:
+			prompted = true
+		case <-repeat:
+		}
+
+		began := time.Now()
+		result := p.read(ctx, !prompted)
+		if result.relayed || due.IsZero() {
+			lastNews = began
+		}
+
+		// A prompted read never postpones the next regular one, because only that prompts the partner.
+		next := began.Add(max(result.again, min(began.Sub(lastNews)/backoffShare, maxBackoff)))
+		switch {
+		case result.again == 0:
+			due = time.Time{}
+		case !prompted, due.IsZero(), next.Before(due):
+			due = next
+		}
+
+		goroutine.Sleep(ctx, minGap-time.Since(began))
+	}
+}
+
+// read reads the partner once, and relays what it reports.
+func (p *poller) read(ctx context.Context, prompt bool) (result outcome) {
+	own, err := p.Engine.Election(ctx)
+	_, isPartner := p.Partners.Known()[p.partner]
+	if err != nil || !isPartner || len(own.Instances) == 0 {
+		return outcome{}
+	}
+
+	// After two intervals, there is still time for one attempt on a new connection.
+	limited, cancel := context.WithTimeout(ctx, max(2*shortestInterval(own), minTimeout))
+	defer cancel()
+
+	requested := time.Now()
+	theirs, err := p.Partners.Election(limited, p.partner, prompt)
+	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, peers.ErrNoAccess) {
+		return outcome{} // only an operator can change that
+	}
+
+	inactive, active := map[string]spec.ElectionState{}, claims{}
+	for name, here := range own.Instances {
+		isActive := here.State == spec.InstanceActive
+
+		// A partner that cannot be read may be active too.
+		mayHaveRival := isActive && err != nil
+		switch {
+		case here.AwaitsSuccessor:
+			result.repeatWithin(here.Interval.Std() / successorReads)
+		case here.AdvertOverdue, mayHaveRival:
+			result.repeatWithin(here.Interval.Std())
+		}
+
+		switch there, found := own.Counterpart(name, theirs); {
+		case err != nil, !found:
+		case there.State != spec.InstanceActive:
+			inactive[name] = there
+		case isActive, here.AdvertOverdue:
+			active.add(name, here, there)
+			result.repeatWithin(max(there.Interval.Std(), minGap))
+		}
+	}
+
+	p.Engine.Relay(requested, inactive)
+	result.relayed = p.relayClaims(ctx, requested, active, result.again)
+	return result
+}
+
+func shortestInterval(e spec.Election) (shortest time.Duration) {
+	for _, s := range e.Instances {
+		if shortest == 0 || s.Interval.Std() < shortest {
+			shortest = s.Interval.Std()
+		}
+	}
+	return shortest
+}
