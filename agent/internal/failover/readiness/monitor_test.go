@@ -121,3 +121,22 @@ func TestMonitorRenewsItsHoldsWhileTheDiskIsStalled(t *testing.T) {
 		}
 	})
 }
+
+func TestMonitorLeavesABackupToARelayThatWorksBothWays(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ own, holder, held bool }{{true, true, false}, {true, false, true}, {false, true, true}} {
+		own, holder := backupDirector(100, healthy), director(setup{state: spec.InstanceActive, priority: 150, server: healthy})
+		editInstance(own, func(v *instanceObject) { v.Status.AdvertsBlocked = c.own })
+		editInstance(holder, func(v *instanceObject) { v.Status.AdvertsBlocked = c.holder })
+
+		held := false
+		m := &Monitor{
+			Sources:         sourcesOf(own, holder, connsync.State{}),
+			Hold:            func(string, time.Duration) { held = true },
+			Unauthenticated: func() []string { return []string{"web"} },
+		}
+		if m.survey(t.Context()); held != c.held {
+			t.Errorf("%+v: held: %t", c, held)
+		}
+	}
+}
