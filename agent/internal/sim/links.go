@@ -40,6 +40,7 @@ func (h *host) Links(ledger link.Ledger) (agenthost.Links, error) {
 	}}
 	for name, addresses := range h.links.own {
 		memory.SetOwnAddress(name, addresses[0])
+		memory.SetHardwareAddress(name, h.links.mac(name).String())
 	}
 	return h.links, nil
 }

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"syscall"
+	"strings"
 	"testing"
 	"time"
 
@@ -160,10 +161,14 @@ func lostState(t *testing.T, p *pair) (undo func()) {
 	}
 }
 
+// deafDirector keeps d2 from receiving d1's adverts, and from reading its API instead.
 func deafDirector(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	shell(t, p.D2, "iptables-legacy -w -I INPUT -p 112 -j DROP")
-	return func() { shell(t, p.D2, "iptables-legacy -w -D INPUT -p 112 -j DROP") }
+	const rules = "iptables-legacy -w %[1]s INPUT -p 112 -j DROP; iptables-legacy -w %[1]s OUTPUT -p tcp --dport %[2]s -j REJECT"
+	port := p.D1.Endpoint[strings.LastIndex(p.D1.Endpoint, ":")+1:]
+
+	shell(t, p.D2, fmt.Sprintf(rules, "-I", port))
+	return func() { shell(t, p.D2, fmt.Sprintf(rules, "-D", port)) }
 }
 
 func unplugged(servers ...func(*pair) *lab.Host) func(*testing.T, *pair) func() {

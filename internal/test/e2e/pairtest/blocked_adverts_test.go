@@ -7,13 +7,17 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 func TestFirewallThatDropsAdvertsLeavesOneHolder(t *testing.T) {
-	p := newPair(t)
+	testmark.Long(t)
+	p := &pair{Pair: fixture.MustPair(t, fixture.Config{Readers: true}, vip.Addr())}
 	for i, d := range p.Directors {
 		other := p.Directors[1-i]
 		shell(t, d.Host, "iptables-legacy -w -I INPUT -p 112 -j DROP")
+		d.MustStart(t)
 		d.MustCall(t, http.MethodPut, "/v1/partners", fmt.Sprintf(`{%q:%q}`, other.Host.Name(), other.Endpoint))
 		put(t, d, "/v1/vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,
 			"advertisement_interval":"500ms","virtual_addresses":[%q]}`, 150-50*i, vip))
