@@ -47,7 +47,7 @@ func queryPostgreSQL(ctx context.Context, s databaseSession) (databaseState, err
 	}
 
 	// This query comes last, because a pooler may close the connection after an error.
-	defer ReportReplication(ctx, func() (spec.Replication, error) { return readPostgreSQLReplication(ctx, conn) })
+	defer reportReplication(ctx, func() (spec.Replication, error) { return readPostgreSQLReplication(ctx, conn) })
 
 	state := databaseState{replica: inRecovery == "t", readOnly: readOnly == "on"}
 	if state.replica || !s.SelectsWriter() {

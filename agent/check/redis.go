@@ -37,7 +37,7 @@ func queryRedis(ctx context.Context, s databaseSession) (databaseState, error) {
 	if err != nil {
 		return databaseState{}, err
 	}
-	ReportReplication(ctx, c.replication)
+	reportReplication(ctx, c.replication)
 
 	isReplica := role != "master"
 	state := databaseState{replica: isReplica, readOnly: isReplica}

@@ -14,12 +14,9 @@ const maxReplicationPause = 1023
 
 var errNoReplication = errors.New("the server did not report its replication state")
 
-// ErrReplica is what a Prober returns for a working replica, if the check selects the primary.
-var ErrReplica = databaseState{replica: true}.require(spec.RolePrimary)
-
-// ReportReplication lets a Prober add a database's replication state to a round. It calls read only if the round needs
+// reportReplication adds a database's replication state to a round. It calls read only if the round needs
 // that state. An error of read does not affect the result of the round.
-func ReportReplication(ctx context.Context, read func() (spec.Replication, error)) {
+func reportReplication(ctx context.Context, read func() (spec.Replication, error)) {
 	if query := notesOf(ctx).replication; query != nil && !query.skipped {
 		query.once.Do(func() { query.state, query.err = read() })
 	}

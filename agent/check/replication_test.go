@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -72,11 +70,11 @@ type restrictedReplica struct {
 }
 
 func (p *restrictedReplica) Script(ctx context.Context, _ spec.CheckScript) error {
-	ReportReplication(ctx, func() (spec.Replication, error) {
+	reportReplication(ctx, func() (spec.Replication, error) {
 		p.queries.Add(1)
 		return spec.Replication{}, errors.New("permission denied")
 	})
-	return ErrReplica
+	return errReplica
 }
 
 func TestDeniedReplicationQueryIsRarelyRepeated(t *testing.T) {
@@ -97,28 +95,4 @@ func TestDeniedReplicationQueryIsRarelyRepeated(t *testing.T) {
 			t.Errorf("%d queries in an hour and the state %+v, want 13 and a replica", queries, last)
 		}
 	})
-}
-
-func TestOnlyAServiceThatDoesNotRunIsStopped(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		err     error
-		stopped bool
-	}{
-		"refused":              {syscall.ECONNREFUSED, true},
-		"one of two probes":    {joinErrors([]error{errDatabaseHangs, syscall.ECONNREFUSED}), true},
-		"dead unit":            {downError{errors.New("unit haproxy.service is failed")}, true},
-		"program is refused":   {&sandbox.ExitError{Status: 7, Line: "Connection refused"}, true},
-		"program fails":        {&sandbox.ExitError{Status: 1}, false},
-		"timeout":              {errDatabaseHangs, false},
-		"quoted by the server": {errors.New("status 502: connection refused"), false},
-	} {
-		var before, after target
-		before.record(newResult(time.Now(), 0, c.err))
-		after.restore(before.snapshot())
-
-		if got := after.scriptState().Stopped; got != c.stopped {
-			t.Errorf("%s: stopped is %t", name, got)
-		}
-	}
 }

@@ -69,7 +69,7 @@ func TestUnitThatDiesWhileTheBusIsAwayFails(t *testing.T) {
 
 	for state, change := range map[string]func(){"empty": func() { write("populated 0\n") }, "removed": func() { _ = os.Remove(events) }} {
 		change()
-		if err := probeUnit(t, units, time.Minute); err == nil || errors.Is(err, spec.ErrInconclusive) {
+		if err := probeUnit(t, units, time.Minute); !isDown(err) || errors.Is(err, spec.ErrInconclusive) {
 			t.Errorf("with its control group %s: %v", state, err)
 		}
 	}
