@@ -164,21 +164,28 @@ func (a *Agent) assembleVRRP() {
 		StartupHold: s.Config.StartupHold,
 		LinkUpHold:  s.Config.LinkUpHold,
 
-		Roles:        s.SetRoles,
-		Publish:      s.Publish,
-		Log:          s.Log,
-		OnPreempting: func() { s.Gate.Trigger() },
+		Roles:   s.SetRoles,
+		Publish: s.Publish,
+		Log:     s.Log,
+		OnPreempting: func() {
+			s.Gate.Trigger()
+			s.Reach.Trigger()
+		},
 		OnElected: func() {
 			s.Yielder.Trigger()
 			s.Lineage.Review()
 		},
 		OnSuccession: func() { s.Arbiter.Trigger() },
 		PartnerCount: func() int { return len(s.Partners.Known()) },
-		OnDoubt:      func() { s.Relay.Doubt() },
+		OnDoubt: func() {
+			s.Relay.Doubt()
+			s.Reach.Trigger()
+		},
 		Changed: func() {
 			s.Settings.Trigger()
 			s.Checker.Trigger()
 			s.Witness.Trigger()
+			s.Reach.Trigger()
 		},
 	})
 }

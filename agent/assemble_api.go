@@ -47,6 +47,8 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Routers:  routers{a},
 		Anycast:  anycast{a},
 
+		Neighbors: s.Reach.Neighborhood,
+
 		// Writes.
 		Admit:        a.admitter.Admit,
 		SpecWarnings: a.admitter.DryRunWarnings,

@@ -8,6 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
@@ -72,6 +73,7 @@ func (a *Agent) assembleReadiness() {
 
 	s.Monitor = a.newMonitor(current)
 	s.Arbiter = a.newArbiter()
+	s.Reach = a.newReach()
 }
 
 func (a *Agent) sources(age peers.Freshness, self func(context.Context) *spec.Snapshot) readiness.Sources {
@@ -112,6 +114,28 @@ func (a *Agent) newMonitor(sources readiness.Sources) *readiness.Monitor {
 			}
 		},
 	}
+}
+
+func (a *Agent) newReach() *reach.Watcher {
+	s, h := a.sys, a.sys.Host
+
+	return reach.New(reach.Config{
+		Name:         s.Config.Name,
+		Engine:       s.Engine,
+		Links:        h.Links,
+		Interfaces:   h.Interfaces,
+		Neighbors:    h.Neighbors,
+		Recent:       h.RecentNeighbors,
+		UseOwnSource: h.UseOwnSource,
+		Partners:     s.Partners.Known,
+		Ask:          s.Partners.Neighbors,
+		Log:          s.Log,
+		Changed: func() {
+			a.invalidateSnapshot()
+			s.Yielder.Trigger()
+			s.Gate.Trigger()
+		},
+	})
 }
 
 func (a *Agent) assembleConnectionSync() {

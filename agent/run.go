@@ -102,6 +102,7 @@ func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { return a.sys.Yielder.Run(ctx) })
 	parts.Go(func() error { return a.sys.Arbiter.Run(ctx) })
 	parts.Go(func() error { return a.sys.Witness.Run(ctx) })
+	parts.Go(func() error { return a.sys.Reach.Run(ctx) })
 	parts.Go(func() error { a.reporter.LogWarnings(ctx); return nil })
 }
 

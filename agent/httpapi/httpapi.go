@@ -79,6 +79,8 @@ type Config struct {
 	Review func()
 	// Election returns this director's part in the VRRP elections. With prompt, it also reads the partners. It may be nil.
 	Election func(ctx context.Context, prompt bool) (spec.Election, error)
+	// Neighbors probes this director's routers. It may be nil.
+	Neighbors func(context.Context) (spec.Neighborhood, error)
 	// Routers controls the VRRP instances. It may be nil.
 	Routers Routers
 	// Anycast controls the failover of anycast addresses. It may be nil.
@@ -240,6 +242,9 @@ func register(h huma.API, a *api, c Config) {
 	}
 	if c.Election != nil {
 		registerElection(h, c.Election)
+	}
+	if c.Neighbors != nil {
+		registerNeighbors(h, c.Neighbors)
 	}
 	if c.Witness != nil {
 		registerWitness(h, c.Witness)

@@ -45,6 +45,11 @@ func (e *Engine) Election(ctx context.Context) (spec.Election, error) {
 func (r *virtualRouter) electionState(now time.Duration) spec.ElectionState {
 	p, state := r.machine.Parameters(), r.machine.State()
 
+	// A deaf router has resigned, so no partner may follow it.
+	if r.machine.Muted() || p.Deaf {
+		state = spec.InstanceFault
+	}
+
 	return spec.ElectionState{
 		State:           state,
 		VirtualRouterID: int(r.vrid),

@@ -115,8 +115,10 @@ type Engine struct {
 	mu        longlock.Mutex
 	instances map[string]*instance
 	holds     holds
-	ports     map[interfaceFamily]*port
-	links     map[string]*linkUp // interfaces that had no carrier, and are not used yet
+	// deaf is the last argument of SetDeaf.
+	deaf  map[string]string
+	ports map[interfaceFamily]*port
+	links map[string]*linkUp // interfaces that had no carrier, and are not used yet
 	// listening has the interfaces on which the first instances listen for another station.
 	listening map[string]*linkUp
 	// retained is set once the kernel state of deleted and changed instances has been cleaned up.

@@ -225,7 +225,7 @@ func (r *virtualRouter) suspend(now time.Duration) {
 		suspendedAt: now,
 		nextAdvert:  deadline + interval/repeatDelayShare,
 		lastAdvert:  r.lastAdvert.Load(),
-		done:        r.machine.State() != spec.InstanceActive,
+		done:        r.machine.State() != spec.InstanceActive || r.machine.Muted(),
 	}
 }
 

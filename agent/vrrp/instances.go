@@ -184,6 +184,7 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 			in.params.Listening = false
 		}
 
+		e.applyDeafness(name, &in)
 		inputs[name] = &in
 	}
 

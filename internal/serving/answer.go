@@ -73,6 +73,8 @@ const (
 	TrackerFails Reason = spec.ReasonTrackerFails
 	// Superseded means that the director's database accepts writes although a replica of it has been promoted.
 	Superseded Reason = "superseded"
+	// CutOff means that the director has lost a neighbor on the VIP's network that another director reaches.
+	CutOff Reason = spec.ReasonCutOff
 	// PathFails and Intercepted mean that a witness cannot connect, or reaches something other than the virtual server.
 	PathFails   Reason = spec.ReasonPathFails
 	Intercepted Reason = spec.ReasonIntercepted

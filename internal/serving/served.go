@@ -53,7 +53,7 @@ func (j *judge) served(name string) Answer {
 func (j *judge) servedBy(holders []string, name string) Answer {
 	answer := yes()
 	for _, d := range holders {
-		answer = answer.and(j.serves(d, name))
+		answer = answer.and(j.serves(d, name)).and(j.connected(d, name))
 
 		// In a split brain, what seems to intercept the probes is the other active director.
 		path := j.servicePath(d, name)

@@ -24,7 +24,7 @@ const (
 type claim struct {
 	role   role
 	detail string
-	// local is the LocalService of the object that makes the claim.
+	// local is the LocalService of the object that makes the claim, or the failure of its network.
 	local spec.Answer
 	// relayed is set for a backup that follows the holder through its API.
 	relayed bool
@@ -106,17 +106,19 @@ func includes(v spec.VRRPInstance, vip netip.Addr) bool {
 }
 
 func instanceClaim(name string, s spec.VRRPInstanceState) claim {
+	local := localAnswer(s)
+
 	switch {
 	case s.State == spec.InstanceActive:
-		return claim{role: holder, local: s.LocalService}
+		return claim{role: holder, local: local}
 	case s.State == spec.InstanceFault:
-		return claim{role: ineligible, detail: fmt.Sprintf("VRRP instance %s is in fault: %s", name, s.Reason), local: s.LocalService}
+		return claim{role: ineligible, detail: fmt.Sprintf("VRRP instance %s is in fault: %s", name, s.Reason), local: local}
 	case s.State != spec.InstanceBackup:
-		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s is starting", name), local: s.LocalService}
+		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s is starting", name), local: local}
 	case s.Reason != "":
-		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s: %s", name, s.Reason), local: s.LocalService}
+		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s: %s", name, s.Reason), local: local}
 	}
-	return claim{role: backup, detail: fmt.Sprintf("VRRP instance %s is backup", name), local: s.LocalService, relayed: s.AdvertsBlocked}
+	return claim{role: backup, detail: fmt.Sprintf("VRRP instance %s is backup", name), local: local, relayed: s.AdvertsBlocked}
 }
 
 func anycastClaim(name string, s spec.AnycastAddressState) claim {

@@ -59,6 +59,8 @@ const (
 	WarningBackupsActive            WarningCode = "backups_active"
 	WarningCheckCannotRun           WarningCode = "check_cannot_run"
 	WarningCheckInconclusive        WarningCode = "check_inconclusive"
+	WarningNeighborLost             WarningCode = "neighbor_lost"
+	WarningNetworkFlapping          WarningCode = "network_flapping"
 	WarningCheckFlapping            WarningCode = "check_flapping"
 	WarningPrimaryCannotWrite       WarningCode = "primary_cannot_write"
 	WarningServerCertificateExpires WarningCode = "server_certificate_expires"

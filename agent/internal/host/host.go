@@ -73,6 +73,10 @@ type Host struct {
 	PrepareReset  func([]ipvs.Op) (reset func())
 	CloseSockets  func(local []netip.AddrPort) (closed int, _ error)
 
+	// RecentNeighbors and UseOwnSource are the methods of neighbor.Kernel, and nil on other hosts.
+	RecentNeighbors func(iface string) ([]netip.Addr, error)
+	UseOwnSource    func(interfaces []string) error
+
 	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
 	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)
 

@@ -79,7 +79,10 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Timestamps:    timestamps,
 		WakeupLatency: latency,
 		Links:         links,
-		Neighbors:     neighbors,
+
+		Neighbors:       neighbors,
+		RecentNeighbors: neighbors.Recent,
+		UseOwnSource:    neighbors.UseOwnSource,
 
 		Table:        balancing.table,
 		Modules:      balancing.modules,

@@ -29,6 +29,7 @@ func (counterCollector) Describe(ch chan<- *prometheus.Desc) {
 		emitLateness(e, vrrp.Lateness{})
 		emitAddresses(e, spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{"": {VirtualAddresses: []netip.Prefix{{}}}}})
 		emitWitness(e, 0)
+		emitNetwork(e, "", spec.NetworkState{})
 		emitDrops(e, "", "", 0)
 	}), ch)
 }
@@ -40,6 +41,9 @@ func (r *Reporter) emitCounters(e metric.Emitter) {
 	emitLateness(e, r.Engine.Lateness())
 	emitAddresses(e, r.Store.Desired())
 	emitWitness(e, r.Witness.Probes())
+	for name := range r.Running().VRRPInstances {
+		emitNetwork(e, name, r.Reach.State(name))
+	}
 	for name, drops := range r.Rules.Drops() {
 		emitDrops(e, name, "not_allowed", drops.NotAllowed)
 		emitDrops(e, name, "over_rate", drops.OverRate)

@@ -19,6 +19,7 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 			v.VirtualAddresses = append(v.VirtualAddresses, excluded.Address)
 		}
 		v.LocalService = host.Instance(name, v.VRRPInstanceState)
+		v.Network = r.Reach.State(name)
 		if v.State == spec.InstanceActive {
 			v.Path = r.Witness.Path(spec.KindVRRPInstance.Named(name))
 		}

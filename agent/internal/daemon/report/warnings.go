@@ -52,6 +52,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).hookWarnings},
 	{Operator, (*Reporter).scriptWarnings},
 	{Operator, (*Reporter).flappingWarnings},
+	{Operator, (*Reporter).networkWarnings},
 	{Operator, (*Reporter).sharedVIPWarnings},
 }
 

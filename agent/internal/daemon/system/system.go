@@ -17,6 +17,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/succession"
@@ -70,6 +71,7 @@ type System struct {
 	Monitor   *readiness.Monitor
 	Relay     *relay.Relay
 	Witness   *witness.Witness
+	Reach     *reach.Watcher
 
 	// hasYieldOn is set if the trackers of some instance affect the ranking.
 	hasYieldOn atomic.Bool
@@ -82,6 +84,7 @@ func (s *System) NoteInstances(instances map[string]spec.VRRPInstance) {
 		yields = yields || len(v.YieldOn) > 0
 	}
 
+	s.Reach.SetInstances(instances)
 	s.hasYieldOn.Store(yields)
 	s.trackerChanged()
 }

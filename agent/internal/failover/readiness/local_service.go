@@ -1,6 +1,7 @@
 package readiness
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -90,13 +91,16 @@ func (f facts) awaitsYield(object spec.Subject, holder, backup member) bool {
 	return willYield && f.lasted(condition{object, "impaired holder"}) < maxUncertain
 }
 
-// waitsOutFlapping reports whether a backup does not preempt because its service has failed repeatedly.
+// waitsOutFlapping reports whether a backup does not preempt because its service or network has failed repeatedly.
 func (m member) waitsOutFlapping() bool {
 	return m.Status.WaitsOnlyToPreempt() && m.flapping() != ""
 }
 
-// flapping describes a tracker that has failed repeatedly, or returns "".
-func (m member) flapping() string {
+// flapping describes a tracker or a network that has failed repeatedly, or returns "".
+func (m member) flapping() string { return cmp.Or(m.serviceFlapping(), m.networkFlapping()) }
+
+// serviceFlapping describes a tracker that has failed repeatedly, or returns "".
+func (m member) serviceFlapping() string {
 	if !m.yieldsOn(spec.YieldOnService) {
 		return ""
 	}

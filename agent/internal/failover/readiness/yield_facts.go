@@ -44,6 +44,7 @@ type yieldFact struct {
 var yieldFacts = []yieldFact{
 	{name: spec.YieldOnSuperseded, suspect: mayBeSecondPrimary, compare: primaryDeficit},
 	{name: spec.YieldOnService, suspect: failsService, compare: serviceDeficit},
+	{name: spec.YieldOnNetwork, suspect: mayBeCutOff, compare: networkDeficit},
 }
 
 // yieldsOn reports whether the instance, or another one in its sync group, has a fact in yield_on.

@@ -92,11 +92,19 @@ func (f facts) deficitObstacle(instance string) (reason string, veto bool) {
 // obstacleWithoutHolder judges a backup by itself. A pause of the holder's API must not return the VIPs to a director that
 // cannot serve. But the holder may be no better, so in the end the priorities decide.
 func (f facts) obstacleWithoutHolder(object spec.Subject, own member) string {
+	// The holder's adverts arrive, so it is unlikely to be worse off than a director that is cut off.
+	if own.isDisconnected() {
+		return own.Status.Network.Detail
+	}
+	if flapping := own.networkFlapping(); flapping != "" {
+		return flapping
+	}
+
 	fact := own.suspectedFact()
 	if fact == "" || f.lasted(condition{object, "unreadable holder"}) >= maxBusy {
 		return ""
 	}
 
 	generic := fmt.Sprintf("%q in yield_on counts against this director, and the active one cannot be read", fact)
-	return cmp.Or(own.Status.LocalService.Detail, generic)
+	return cmp.Or(own.Status.LocalService.Detail, own.Status.Network.Detail, generic)
 }

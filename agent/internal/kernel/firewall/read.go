@@ -19,7 +19,7 @@ import (
 type Runner func(ctx context.Context, program string, arguments ...string) ([]byte, error)
 
 // agentTables are the agent's own nftables tables, which are not part of the host's firewall.
-var agentTables = []string{"lvs-agent", "lvs-services", "lvs-clients"}
+var agentTables = []string{"lvs-agent", "lvs-services", "lvs-clients", "lvs-neighbors"}
 
 // Host is the firewall of this host.
 type Host struct {

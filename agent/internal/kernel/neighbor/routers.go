@@ -22,9 +22,10 @@ type routerCache struct {
 	expires time.Time
 }
 
-// Routers implements Network. It reads all routing tables, and returns the gateways of default routes first.
+// Routers implements Network. It reads all routing tables. A default route hides the other gateways of its interface and family,
+// because those often lead to containers on other hosts, which may be down at any time.
 func (k *Kernel) Routers(iface string) ([]netip.Addr, error) {
-	from, err := k.senderOn(iface, resendAfter)
+	from, err := k.senderOn(iface, senderLasts)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +44,7 @@ func (k *Kernel) Routers(iface string) ([]netip.Addr, error) {
 }
 
 func listRouters() (map[int][]netip.Addr, error) {
-	byIndex := map[int][]netip.Addr{}
+	defaults, others := map[int][]netip.Addr{}, map[int][]netip.Addr{}
 	add := func(index int, gateway net.IP, via netlink.Destination, isDefault bool) {
 		if via, ok := via.(*netlink.Via); ok {
 			gateway = via.Addr
@@ -53,12 +54,12 @@ func listRouters() (map[int][]netip.Addr, error) {
 			return
 		}
 
-		router = router.Unmap()
-		known := byIndex[index]
+		into := others
 		if isDefault {
-			byIndex[index] = slices.Insert(slices.DeleteFunc(known, func(a netip.Addr) bool { return a == router }), 0, router)
-		} else if !slices.Contains(known, router) {
-			byIndex[index] = append(known, router)
+			into = defaults
+		}
+		if router = router.Unmap(); !slices.Contains(into[index], router) {
+			into[index] = append(into[index], router)
 		}
 	}
 
@@ -71,5 +72,12 @@ func listRouters() (map[int][]netip.Addr, error) {
 		}
 		return true
 	})
-	return byIndex, err
+
+	for index, routers := range others {
+		hidden := func(router netip.Addr) bool {
+			return slices.ContainsFunc(defaults[index], func(a netip.Addr) bool { return a.Is4() == router.Is4() })
+		}
+		defaults[index] = append(defaults[index], slices.DeleteFunc(routers, hidden)...)
+	}
+	return defaults, err
 }

@@ -1,7 +1,9 @@
 package neighbor
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -83,4 +85,26 @@ func find(link int, address netip.Addr) (netlink.Neigh, error) {
 		err = nil
 	}
 	return netlink.Neigh{}, err
+}
+
+// Recent returns the neighbors that the kernel has resolved on an interface, the most recently used first.
+func (k *Kernel) Recent(iface string) ([]netip.Addr, error) {
+	from, err := k.senderOn(iface, senderLasts)
+	if err != nil {
+		return nil, err
+	}
+
+	entries, err := netlink.NeighList(from.index, netlink.FAMILY_ALL)
+	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
+		return nil, fmt.Errorf("list the neighbors on %s: %w", iface, err)
+	}
+	slices.SortFunc(entries, func(a, b netlink.Neigh) int { return cmp.Compare(a.Used, b.Used) })
+
+	var all []netip.Addr
+	for _, n := range entries {
+		if address, ok := netip.AddrFromSlice(n.IP); ok && len(n.HardwareAddr) > 0 && n.State&netlink.NUD_NOARP == 0 {
+			all = append(all, address.Unmap())
+		}
+	}
+	return all, nil
 }

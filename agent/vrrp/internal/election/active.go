@@ -24,11 +24,17 @@ func (m *Machine) toActive(now time.Duration) {
 	m.rival = Rival{}
 	m.vacancy = vacancy{}
 	m.tied = false
+	m.deafness = Deafness{}
 
 	// The announcement below counts toward its rate limit, but the advert does not.
 	m.nextExtraAdvert = now
 	m.nextAnnouncement = now + announceGap
 	m.announcementDue = false
+
+	if m.params.Deaf {
+		m.toLastResort(now)
+		return
+	}
 
 	m.send(m.params.Priority)
 
@@ -43,6 +49,11 @@ func (m *Machine) toActive(now time.Duration) {
 
 // timerInActive handles the expiry of Adver_Timer (§6.4.3).
 func (m *Machine) timerInActive(now time.Duration) {
+	if m.isLastResort() {
+		m.timerAsLastResort(now)
+		return
+	}
+
 	m.send(m.params.Priority)
 
 	// The next deadline is based on the last one, so that delays do not add up. Missed adverts are not sent afterward.
@@ -58,6 +69,9 @@ func (m *Machine) timerInActive(now time.Duration) {
 // addresses from the router that yields, so the one that stays active announces them again.
 func (m *Machine) advertInActive(now time.Duration, a Advert) {
 	switch {
+	case m.isLastResort():
+		m.advertAsLastResort(now, a)
+
 	case a.Priority == packet.PriorityStop:
 		m.sendExtraAdvert(now)
 		m.announceAgain(now)
@@ -144,6 +158,11 @@ func (m *Machine) reconfigureActive(now time.Duration, old Parameters) {
 	p := m.params
 	m.activeRouter = p.Primary
 	m.activeInterval = p.Interval
+
+	if m.isLastResort() {
+		m.reconfigureLastResort(now, old)
+		return
+	}
 
 	// Other routers expect the next advert after the old interval, so a longer one starts with that advert. A shorter
 	// one starts immediately.

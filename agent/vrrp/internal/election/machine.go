@@ -65,6 +65,7 @@ type Machine struct {
 
 	preemption Preemption
 	rival      Rival
+	deafness   Deafness
 
 	// A snapshot omits vacancy and silence, because no advert or verdict arrives during a handover.
 	vacancy vacancy
@@ -302,7 +303,7 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 
 // Repeats reports whether the router sends the same advert again at its deadline, and does nothing else.
 func (m *Machine) Repeats() bool {
-	return m.state == spec.InstanceActive && m.pending && !m.announcementDue
+	return m.state == spec.InstanceActive && m.pending && !m.announcementDue && !m.isLastResort()
 }
 
 // Repeated records that the caller has sent all adverts before next, in place of Timer events.

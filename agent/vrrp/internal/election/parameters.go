@@ -32,6 +32,8 @@ type Parameters struct {
 	Hold bool
 	// Unheard means that the switch port may not be forwarding yet. Until an advert arrives, silence proves nothing.
 	Unheard bool
+	// Deaf means that the router seems to receive nothing. See Deafness.
+	Deaf bool
 	// Grouped means that the instance is in a sync group, so only GroupActivate makes it active.
 	Grouped bool
 	// TieDelay is how long a router stays active alongside another one of equal priority and greater address. It is 0

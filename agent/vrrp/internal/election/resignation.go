@@ -34,7 +34,7 @@ func (m *Machine) gracefulShutdown(now time.Duration) {
 		// Priority 0 was sent already. The wait continues, but the router no longer returns to the election.
 		m.failingOver = false
 		m.deadline = min(m.deadline, now+maxShutdownWait)
-	case m.state != spec.InstanceActive:
+	case m.state != spec.InstanceActive, m.Muted():
 		m.leaveElection(spec.InstanceInitialize)
 	default:
 		m.awaitSuccessor(now, min(successorTimeout(m.params.Interval), maxShutdownWait))

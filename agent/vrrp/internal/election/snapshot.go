@@ -40,6 +40,8 @@ type MachineState struct {
 	NeedsPermit      bool               `json:"needs_permit,omitzero"`
 	FastPreempt      bool               `json:"fast_preempt,omitzero"`
 	Unheard          bool               `json:"unheard,omitzero"`
+	Deaf             bool               `json:"deaf,omitzero"`
+	Deafness         Deafness           `json:"deafness,omitzero"`
 	Heard            bool               `json:"heard,omitzero"`
 	DefersUntil      spec.Duration      `json:"defers_until,omitzero"`
 	Preemption       Preemption         `json:"preemption,omitzero"`
@@ -83,6 +85,8 @@ func (m *Machine) Snapshot() MachineState {
 		NeedsPermit:      p.NeedsPermit,
 		FastPreempt:      p.FastPreempt,
 		Unheard:          p.Unheard,
+		Deaf:             p.Deaf,
+		Deafness:         m.deafness,
 		Heard:            m.advertSeen,
 		DefersUntil:      spec.Duration(m.defersUntil),
 		Preemption:       m.preemption,
@@ -110,6 +114,7 @@ func RestoreMachine(s MachineState) *Machine {
 			Unheard:      s.Unheard,
 			Listening:    s.Listening,
 			Partners:     s.Partners,
+			Deaf:         s.Deaf,
 		},
 		state:            s.State,
 		activeInterval:   s.ActiveInterval.Std(),
@@ -134,6 +139,7 @@ func RestoreMachine(s MachineState) *Machine {
 		defersUntil:      s.DefersUntil.Std(),
 		preemption:       s.Preemption,
 		rival:            s.Rival,
+		deafness:         s.Deafness,
 	}
 }
 

@@ -2,6 +2,7 @@ package wiretest
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -127,6 +128,7 @@ func TestRoutersOfAllTables(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "192.0.2.11/24", "fe80::11/64")
 	must(t, s.director.IP(t.Context(), `route add 203.0.113.0/24 table 7 nexthop via 192.0.2.2 nexthop via 192.0.2.3
+route add 2001:db8:7::/64 via fe80::7 dev eth0
 route add ::/0 via fe80::1 dev eth0`))
 
 	must(t, s.director.Do(func() error {
@@ -137,4 +139,46 @@ route add ::/0 via fe80::1 dev eth0`))
 		}
 		return err
 	}))
+}
+
+func TestKernelResolvesFromOwnAddresses(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "192.0.2.11/24", "fe80::11/64")
+	vips := []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24"), netip.MustParsePrefix("2001:db8::100/64")}
+	must(t, s.links.Claim("eth0", vips))
+	_, err := s.links.Ensure("eth0", vips)
+	must(t, err)
+
+	// The router listens, because a rejection would make it resolve the VIP.
+	var listener net.PacketConn
+	must(t, s.router.Do(func() (err error) {
+		listener, err = net.ListenPacket("udp", "[::]:9")
+		return err
+	}))
+	defer func() { _ = listener.Close() }()
+	must(t, listener.SetDeadline(time.Now().Add(20*time.Second)))
+
+	for _, interfaces := range [][]string{{"eth0"}, nil} {
+		must(t, s.director.Do(func() error { return s.neighbors.UseOwnSource(interfaces) }))
+		must(t, s.director.IP(t.Context(), "neighbor flush all"))
+
+		for vip, router := range map[string]string{"192.0.2.100": "192.0.2.1", "2001:db8::100": "2001:db8::1"} {
+			must(t, s.director.Do(func() error {
+				conn, err := net.DialUDP("udp", &net.UDPAddr{IP: net.ParseIP(vip)}, &net.UDPAddr{IP: net.ParseIP(router), Port: 9})
+				if err != nil {
+					return err
+				}
+				_, err = conn.Write([]byte{0})
+				return errors.Join(err, conn.Close())
+			}))
+			_, _, err := listener.ReadFrom(make([]byte, 1))
+			must(t, err)
+
+			entry, err := s.router.Output(t.Context(), "ip", "neighbor", "show", vip)
+			must(t, err)
+			if learned := strings.Contains(entry, vip); learned != (interfaces == nil) {
+				t.Errorf("with rules on %v, the router has learned %s: %t", interfaces, vip, learned)
+			}
+		}
+	}
 }

@@ -1,0 +1,109 @@
+package reach
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// publish passes what the rounds have shown to the status and to the election.
+func (w *Watcher) publish() {
+	byNetwork := map[attachment]spec.NetworkState{}
+	for on, n := range w.networks {
+		s := n.state()
+		byNetwork[on] = s
+		n.noteFailing(s.Reason == spec.ReasonCutOff || s.Reason == spec.ReasonNoNeighbor)
+		w.logState(n, s)
+	}
+
+	states := map[string]spec.NetworkState{}
+	deaf := map[string]string{}
+	deafInterfaces := []string{}
+	for _, g := range w.layout.groups {
+		s := w.groupState(g, byNetwork)
+
+		if isDeaf, fault := w.deafness(g); isDeaf {
+			// A yield would wait in vain for the successor's advert.
+			s.ReachedBy = ""
+
+			for _, instance := range g.instances {
+				deaf[instance] = fault
+			}
+			for _, on := range g.networks {
+				deafInterfaces = append(deafInterfaces, on.iface)
+			}
+		}
+
+		for _, instance := range g.instances {
+			if s != (spec.NetworkState{}) {
+				states[instance] = s
+			}
+		}
+	}
+
+	w.mu.Lock()
+	statesChanged, deafChanged := !maps.Equal(states, w.states), !maps.Equal(deaf, w.deaf)
+	w.states, w.deaf = states, deaf
+	w.mu.Unlock()
+
+	if statesChanged {
+		w.Changed()
+	}
+	if deafChanged {
+		w.Engine.SetDeaf(deaf)
+	}
+
+	slices.Sort(deafInterfaces)
+	w.useOwnSource(slices.Compact(deafInterfaces))
+}
+
+func (w *Watcher) groupState(g *group, byNetwork map[attachment]spec.NetworkState) (s spec.NetworkState) {
+	for _, on := range g.networks {
+		s = worse(s, byNetwork[on])
+	}
+	for _, on := range g.networks {
+		if until := w.networks[on].flappingUntil(); g.yields && until.After(s.FlappingUntil) {
+			s.FlappingUntil = until
+		}
+	}
+	return s
+}
+
+// useOwnSource keeps the kernel of a muted director from taking the clients back when it retransmits to them.
+func (w *Watcher) useOwnSource(interfaces []string) {
+	mayHaveLeftovers := w.ownSource == nil && w.anyNetwork(func(n *network) bool { return n.yields })
+	isCurrent := slices.Equal(interfaces, w.ownSource) && !mayHaveLeftovers
+	if isCurrent || w.UseOwnSource == nil {
+		return
+	}
+
+	w.ownSource = interfaces
+	if err := w.UseOwnSource(interfaces); err != nil {
+		w.Log.Warn("cannot keep the VIPs out of the kernel's ARP and NDP requests", "error", err)
+	}
+}
+
+func (w *Watcher) logState(n *network, s spec.NetworkState) {
+	if s.Reason == n.logged || s.Reason == spec.ReasonChecksPending || n.last.err != nil {
+		return
+	}
+
+	n.logged = s.Reason
+	if s.Reason == "" {
+		w.Log.Info("the network no longer fails", "interface", n.iface)
+		return
+	}
+	w.Log.Warn("the network fails", "interface", n.iface, "code", s.Reason, "reason", s.Detail)
+}
+
+// logError logs the first of a series of errors. An instance reports a missing carrier itself.
+func (w *Watcher) logError(n *network, err error) {
+	if err == nil || n.last.err != nil || errors.Is(err, errors.ErrUnsupported) {
+		return
+	}
+	if _, down := w.Links.Carrier(n.iface); down == nil {
+		w.Log.Warn("cannot probe the neighbors", "interface", n.iface, "error", err)
+	}
+}

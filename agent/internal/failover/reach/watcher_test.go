@@ -1,0 +1,188 @@
+package reach
+
+import (
+	"net/netip"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// detectionTime leaves Skew_Time of the five seconds in which a VIP moves.
+const detectionTime = 4200 * time.Millisecond
+
+func withoutRouter(p *pair) { p.a.routers, p.b.routers = nil, nil }
+
+func wantReason(t *testing.T, d *director, want string) {
+	t.Helper()
+	if got := d.network(); got.Reason != want {
+		t.Fatalf("director %s reports %+v, want the reason %q", d.watcher.Name, got, want)
+	}
+}
+
+func TestLostRouterIsProvenAndRepeatsAreDamped(t *testing.T) {
+	onPair(t, nil, func(t *testing.T, p *pair) {
+		for failure := range 25 {
+			p.a.routerReplies = never
+			p.pass(detectionTime)
+			if n := p.a.network(); !n.IsReachedBy("b") || len(p.a.deaf) > 0 {
+				t.Fatalf("failure %d: %+v, deaf %v", failure, n, p.a.deaf)
+			}
+
+			// Each failure begins at another phase of the rounds.
+			p.a.routerReplies = nil
+			p.pass(2*idleInterval - detectionTime + 100*time.Millisecond)
+			wantReason(t, p.a, "")
+			if flapping := !p.a.network().FlappingUntil.IsZero(); flapping != (failure > 0) {
+				t.Fatalf("failure %d: flapping is %t", failure, flapping)
+			}
+		}
+
+		p.pass(maxFlapping)
+		if n := p.a.network(); n != (spec.NetworkState{}) {
+			t.Errorf("a stable network reports %+v", n)
+		}
+	})
+}
+
+func TestNothingMoves(t *testing.T) {
+	onceEvery := func(gap time.Duration) func() bool {
+		var last time.Time
+		return func() bool {
+			if time.Since(last) < gap {
+				return false
+			}
+			last = time.Now()
+			return true
+		}
+	}
+
+	for name, event := range map[string]func(*pair){
+		"the router dies and returns": func(p *pair) {
+			for down := time.Duration(0); down < 15*time.Second; down += 130 * time.Millisecond {
+				p.a.routerReplies, p.b.routerReplies = never, never
+				p.pass(down)
+				p.a.routerReplies, p.b.routerReplies = nil, nil
+				p.pass(3 * time.Second)
+			}
+		},
+		"the router limits its rate": func(p *pair) {
+			p.a.routerReplies, p.b.routerReplies = onceEvery(7*time.Second), onceEvery(time.Second)
+		},
+		"packets are lost":        func(p *pair) { p.loss = 0.02 },
+		"the prober breaks":       func(p *pair) { p.a.broken = syscall.EPERM },
+		"the route changes":       func(p *pair) { p.a.routers, p.a.routerReplies = []netip.Addr{client}, never },
+		"the partner stops":       func(p *pair) { p.b.stopped = true },
+		"only a client is left":   func(p *pair) { p.b.stopped, p.a.routerReplies, p.a.recent = true, never, []netip.Addr{client} },
+		"the whole network fails": func(p *pair) { p.separateAPI, p.a.sendOnly, p.b.sendOnly = true, true, true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onPair(t, nil, func(t *testing.T, p *pair) {
+				event(p)
+				p.pass(30 * time.Minute)
+				if p.a.moved || p.b.moved {
+					t.Errorf("a moved: %t, b moved: %t", p.a.moved, p.b.moved)
+				}
+			})
+		})
+	}
+}
+
+func TestReportsWithoutTheAttribute(t *testing.T) {
+	onPair(t, func(p *pair) { p.a.configure(); p.b.configure() }, func(t *testing.T, p *pair) {
+		p.a.routerReplies, p.b.routerReplies = never, never
+		p.pass(15 * time.Second)
+		wantReason(t, p.a, spec.ReasonRouterDown)
+
+		p.a.routerReplies = nil
+		p.pass(15 * time.Second)
+		wantReason(t, p.a, "")
+		wantReason(t, p.b, spec.ReasonCutOff)
+
+		p.a.sendOnly = true
+		p.pass(15 * time.Second)
+		wantReason(t, p.a, spec.ReasonRouterLost)
+		if p.a.moved {
+			t.Error("it resigned")
+		}
+	})
+}
+
+func TestRouterThatNeverReplied(t *testing.T) {
+	for name, c := range map[string]struct {
+		prepare func(*pair)
+		want    string
+	}{
+		"to any director":  {func(p *pair) { p.a.routerReplies, p.b.routerReplies = never, never }, ""},
+		"to this director": {func(p *pair) { p.a.routerReplies = never }, spec.ReasonCutOff},
+		"is the VIP":       {func(p *pair) { p.a.routers, p.b.routers = []netip.Addr{vip.Addr()}, []netip.Addr{vip.Addr()} }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onPair(t, c.prepare, func(t *testing.T, p *pair) {
+				wantReason(t, p.a, c.want)
+				if p.a.moved {
+					t.Error("it moves the VIP")
+				}
+			})
+		})
+	}
+}
+
+func TestExpiredRouteIsNoRepair(t *testing.T) {
+	onPair(t, nil, func(t *testing.T, p *pair) {
+		p.a.routerReplies = never
+		p.pass(time.Minute)
+		p.a.routers = nil
+		p.pass(time.Minute)
+		wantReason(t, p.a, spec.ReasonCutOff)
+	})
+}
+
+func TestHolderThatReceivesNothingResigns(t *testing.T) {
+	for name, prepare := range map[string]func(*pair){
+		"with a router":           nil,
+		"without a router":        withoutRouter,
+		"since its start":         func(p *pair) { withoutRouter(p); p.a.sendOnly = true },
+		"separate API":            func(p *pair) { p.separateAPI = true },
+		"separate API, no router": func(p *pair) { withoutRouter(p); p.separateAPI = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onPair(t, prepare, func(t *testing.T, p *pair) {
+				p.pass(time.Until(housekeeping.Floor(time.Now(), idleInterval)) + idleInterval + time.Millisecond)
+				p.a.sendOnly = true
+				p.pass(detectionTime)
+				if p.separateAPI && p.a.routers == nil {
+					p.pass(time.Second) // the proof is an advert
+				}
+				if fault, deaf := p.a.deaf["web"]; !deaf || fault != "" || p.a.network().ReachedBy != "" {
+					t.Fatalf("deaf %v, %+v", p.a.deaf, p.a.network())
+				}
+
+				p.b.state = spec.InstanceActive
+				p.pass(time.Minute)
+				if fault, deaf := p.a.deaf["web"]; !deaf || (fault != "") != p.separateAPI {
+					t.Fatalf("with an active successor: deaf %v", p.a.deaf)
+				}
+
+				p.a.sendOnly = false
+				p.pass(time.Second)
+				wantReason(t, p.a, "")
+				if len(p.a.deaf) > 0 {
+					t.Errorf("after the repair: deaf %v", p.a.deaf)
+				}
+			})
+		})
+	}
+}
+
+func TestHealthyPairIsNearlyIdle(t *testing.T) {
+	onPair(t, nil, func(t *testing.T, p *pair) {
+		p.a.probes, p.b.probes, p.a.queries, p.b.queries = 0, 0, 0, 0
+		p.pass(10 * time.Minute)
+		if p.a.probes > 241 || p.b.probes > 61 || p.a.queries+p.b.queries > 0 {
+			t.Errorf("%d and %d probes, %d and %d queries", p.a.probes, p.b.probes, p.a.queries, p.b.queries)
+		}
+	})
+}

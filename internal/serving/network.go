@@ -1,0 +1,45 @@
+package serving
+
+import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
+
+// MayBeCutOff reports whether an instance has a problem with its networks that another director may not have.
+func MayBeCutOff(s spec.VRRPInstanceState) bool {
+	return s.Network.Reason != "" && s.Network.Reason != spec.ReasonRouterDown
+}
+
+// NetworkDeficit returns why an instance may reach its clients worse than that of another director, or "". proven means that
+// the other director has reached a router that this one has lost.
+func NetworkDeficit(own, other spec.VRRPInstanceState, otherDirector string) (detail string, proven bool) {
+	if own.Network.Reason == spec.ReasonCutOff {
+		return own.Network.Detail, own.Network.IsReachedBy(otherDirector)
+	}
+
+	// A mere doubt does not count against a director if the other one is in doubt too, or worse.
+	if !MayBeCutOff(own) || MayBeCutOff(other) {
+		return "", false
+	}
+	return own.Network.Detail, false
+}
+
+// localAnswer returns what keeps a director from serving the VIPs of an instance, apart from its virtual servers.
+func localAnswer(s spec.VRRPInstanceState) spec.Answer {
+	if s.Network.Reason == spec.ReasonCutOff {
+		return spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonCutOff, Detail: s.Network.Detail}
+	}
+	return s.LocalService
+}
+
+// connected returns Yes, unless a director is cut off from the network of a virtual server's VIP.
+func (j *judge) connected(director, name string) Answer {
+	s := j.Cluster[director]
+	service, exists := s.VirtualServers[j.nameOn(s, name)]
+	tiedToVIP := service.Spec.Address.IsValid() || service.Spec.Follow != ""
+	if !exists || !tiedToVIP {
+		return yes()
+	}
+
+	if local := claimFor(s, service.Spec).service(); local.Reason == CutOff {
+		return local.on(director)
+	}
+	return yes()
+}
