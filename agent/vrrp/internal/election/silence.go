@@ -69,7 +69,7 @@ func (m *Machine) advertInFault(now time.Duration, a Advert) {
 	m.silence = silence{
 		listening:   true,
 		since:       now,
-		until:       now,
+		until:       max(now, m.silence.until), // a relayed advert is dated from its request
 		interval:    a.Interval,
 		predecessor: a.Source,
 		resigned:    a.Priority == packet.PriorityStop,
