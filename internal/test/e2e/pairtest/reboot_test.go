@@ -29,7 +29,7 @@ type syncedPair struct {
 func newSyncedPair(t *testing.T, group string) *syncedPair {
 	t.Helper()
 	vip6 := netip.MustParseAddr("2001:db8::100")
-	p := &syncedPair{pair: &pair{Pair: fixture.MustPair(t, fixture.Config{IPv6: true}, vip.Addr(), vip6)}}
+	p := &syncedPair{pair: &pair{Pair: fixture.MustPair(t, fixture.Config{IPv6: true, Readers: true}, vip.Addr(), vip6)}}
 	for i, rs := range p.Servers {
 		serveEcho(t, rs.Host)
 		// Responses from a server's own address go through the gateway VIP.
@@ -153,6 +153,7 @@ func TestRebootingEachDirectorBreaksNoConnection(t *testing.T) {
 func TestPlannedHandoverBreaksNoNewConnection(t *testing.T) {
 	testmark.Long(t)
 	p := newSyncedPair(t, "224.0.0.81")
+	introduce(t, p.Directors) // a partner takes over without the skew, which leaves connection sync the least time
 	mustRun(t, p.Client, "tc qdisc add dev eth0 root netem delay 300ms")
 	churn := traffic.StartChurn(t.Context(), p.Client, p.services, 50*time.Millisecond)
 	p.D1.MustCall(t, http.MethodPost, "/v1/vrrp-instances/web/failover", "")

@@ -8,21 +8,34 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
+
+// introduce makes the directors partners of each other.
+func introduce(t *testing.T, directors []*director.Director) {
+	t.Helper()
+	for _, d := range directors {
+		var partners []string
+		for _, other := range directors {
+			if other != d {
+				partners = append(partners, fmt.Sprintf("%q:%q", other.Host.Name(), other.Endpoint))
+			}
+		}
+		d.MustCall(t, http.MethodPut, "/v1/partners", "{"+strings.Join(partners, ",")+"}")
+	}
+}
 
 // The timers alone would elect d2, whose priority is higher than d3's although its service fails.
 func TestOnlyTheWorkingBackupSucceedsAStoppedAgent(t *testing.T) {
 	testmark.Long(t)
 	site := fixture.MustSite(t, fixture.Config{Readers: true}, 3)
 	site.MustStart(t)
+	introduce(t, site.Directors)
 	d1, d2, d3 := site.Directors[0], site.Directors[1], site.Directors[2]
 
 	for i, d := range site.Directors {
-		a, b := site.Directors[(i+1)%3], site.Directors[(i+2)%3]
-		d.MustCall(t, http.MethodPut, "/v1/partners", fmt.Sprintf(`{%q:%q,%q:%q}`, a.Host.Name(), a.Endpoint, b.Host.Name(), b.Endpoint))
-
 		// The agent's API stands in for the local service.
 		service := netip.MustParseAddrPort(strings.TrimPrefix(d.Endpoint, "https://"))
 		port := service.Port()
