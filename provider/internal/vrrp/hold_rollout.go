@@ -71,10 +71,10 @@ type holdRollout struct {
 	problems diag.Diagnostics
 }
 
-// recordReception records whether a backup has received adverts with its old spec.
+// recordReception records whether a backup receives adverts with its old spec.
 func (r *holdRollout) recordReception(ctx context.Context, d *cluster.Director) error {
 	object, err := d.Client.VRRPInstances().Get(ctx, d.KeyOf(r.change.ID))
-	if err == nil && object.Status.AdvertsReceived > 0 {
+	if err == nil && object.Status.AdvertsReceived > 0 && !object.Status.AdvertsBlocked {
 		r.receivedBefore.Store(d, true)
 	}
 	return nil
