@@ -11,8 +11,9 @@ type member struct {
 	spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]
 }
 
-// memberOf returns a director's instance of the same virtual router as v. It may have a different name there.
-func memberOf(s *spec.Snapshot, v spec.VRRPInstance) (_ member, found bool) {
+// memberOf returns a director's instance of the same virtual router as v. It may have a different name there, or a different
+// ID: a director that has missed such a change still takes part in the election, through the API.
+func memberOf(s *spec.Snapshot, name string, v spec.VRRPInstance) (_ member, found bool) {
 	if s == nil {
 		return member{}, false
 	}
@@ -21,6 +22,11 @@ func memberOf(s *spec.Snapshot, v spec.VRRPInstance) (_ member, found bool) {
 		if other.Spec.VirtualRouterID == v.VirtualRouterID && spec.SameVirtualRouter(v.VIPs(), other.Spec.VIPs()) {
 			return member{s, other}, true
 		}
+	}
+
+	other, exists := s.VRRPInstances[name]
+	if exists && spec.SameVirtualRouter(v.VIPs(), other.Spec.VIPs()) {
+		return member{s, other}, true
 	}
 	return member{}, false
 }

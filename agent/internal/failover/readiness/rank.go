@@ -41,7 +41,7 @@ func (f facts) rank(object spec.Subject) (r ranking) {
 		var s standing
 		var found bool
 		if object.Kind == spec.KindVRRPInstance {
-			s, found = standingInVRRP(snapshot, f.own.VRRPInstances[object.Name].Spec)
+			s, found = standingInVRRP(snapshot, object.Name, f.own.VRRPInstances[object.Name].Spec)
 		} else {
 			s, found = standingInBGP(snapshot, r.vips)
 		}
@@ -71,8 +71,8 @@ func compareStandings(a, b standing) int {
 	)
 }
 
-func standingInVRRP(s *spec.Snapshot, v spec.VRRPInstance) (standing, bool) {
-	m, found := memberOf(s, v)
+func standingInVRRP(s *spec.Snapshot, name string, v spec.VRRPInstance) (standing, bool) {
+	m, found := memberOf(s, name, v)
 	active := m.Status.State == spec.InstanceActive
 	wouldTakeOver := m.Status.State == spec.InstanceBackup && !m.Status.Failover
 
