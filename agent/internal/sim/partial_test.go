@@ -5,6 +5,25 @@ import (
 	"testing"
 )
 
+func TestSecondChannelBridgesAChangeOfPeers(t *testing.T) {
+	for name, text := range map[string]string{
+		"adverts that were blocked before undo no apply":  "pair/servers/1: new-vip +mute:1,0s,25s",
+		"a director with the old ID does not preempt":     "pair/group/10: vrrp_instance.virtual_router_id=62 +unplug:1,0s,30s",
+		"two versions leave one holder after a partition": "pair/group/10: vrrp_instance.version=2 +partition:2,0s,30s",
+	} {
+		t.Run(name, func(t *testing.T) { expectNoFailure(t, text) })
+	}
+}
+
+// expectNoFailure does not accept known failures either.
+func expectNoFailure(t *testing.T, text string) {
+	t.Helper()
+
+	if known := expectNoViolation(t, text, 1); len(known) > 0 {
+		t.Errorf("%q has the known failures %v", text, known)
+	}
+}
+
 func TestPartialFailuresBreakNoRule(t *testing.T) {
 	const (
 		yields    = "vrrp_instance.yield_on=service_network_superseded"
@@ -34,12 +53,8 @@ func TestPartialFailuresBreakNoRule(t *testing.T) {
 		"a former primary boots writable":          databases + "; +boots-writable:2,5s,25s",
 	} {
 		t.Run(name, func(t *testing.T) {
-			trio := strings.Replace(pair, "/", "-trio/", 1)
-			for _, text := range []string{pair, trio} {
-				if known := expectNoViolation(t, text, 1); len(known) > 0 {
-					t.Errorf("%q has the known failures %v", text, known)
-				}
-			}
+			expectNoFailure(t, pair)
+			expectNoFailure(t, strings.Replace(pair, "/", "-trio/", 1))
 		})
 	}
 }

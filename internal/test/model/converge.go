@@ -18,7 +18,8 @@ const convergenceTimeout = 70 * time.Second
 // abandonedStage is how long a director waits for the rest of a staged change.
 const abandonedStage = 10 * time.Minute
 
-// longestFlapping is the documented limit for which, with yield_on, a VIP stays away from a proxy that has failed repeatedly.
+// longestFlapping is the documented limit for which, with yield_on, a VIP stays away from a director whose proxy or network
+// has failed repeatedly.
 const longestFlapping = 8 * time.Minute
 
 // eventually repeats a check, ever less often, until it passes or the time is over.

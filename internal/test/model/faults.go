@@ -99,7 +99,6 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	}
 	r.report.Changes++
 
-	r.skippedRunning = step.Has(edit.APIDown, edit.Partition, edit.Unplug, edit.Freeze) || bootedDuring(episodes, applying)
 	if o.apply.Err != nil && t.Class == edit.Right && obstructed(episodes, applying) {
 		o.class, applying.to = edit.Slip, repaired
 	}
@@ -135,13 +134,6 @@ func obstructed(episodes []episode, apply period) bool {
 			}
 		}
 		return slices.Contains(obstacles, e.Kind) || proxies > 1
-	})
-}
-
-// bootedDuring reports whether a director came back in the middle of an apply.
-func bootedDuring(episodes []episode, apply period) bool {
-	return slices.ContainsFunc(episodes, func(e episode) bool {
-		return (e.Kind == edit.Crash || e.Kind == edit.Shutdown) && periods{apply}.contain(e.to)
 	})
 }
 

@@ -15,19 +15,17 @@ type situation struct {
 	output     string
 	// foreignPlan is set once a reader has left a plan on the directors.
 	foreignPlan bool
-	// skippedRunning is set if a director was running at the end of an apply that could not reach it all along.
-	skippedRunning bool
 }
 
 // splits reports whether a fault of the step makes two directors active.
 func (s situation) splits() bool {
-	return slices.ContainsFunc(s.step.Faults, func(f edit.Fault) bool { return slices.Contains(splitting, s.transition.Effect(f.Kind)) })
+	partitioned := slices.ContainsFunc(s.step.Faults, func(f edit.Fault) bool { return s.transition.Effect(f.Kind) == edit.Partition })
+	return partitioned || s.step.Has(edit.Freeze) || s.blocksBothChannels()
 }
 
-// restartsSeveral reports whether several directors go down, so that one which has missed the apply may boot alone.
-func (s situation) restartsSeveral() bool {
-	restarts := slices.DeleteFunc(slices.Clone(s.step.Faults), func(f edit.Fault) bool { return f.Kind != edit.Crash && f.Kind != edit.Shutdown })
-	return len(restarts) > 1
+// blocksBothChannels reports whether the step blocks adverts, and also what would stand in for them.
+func (s situation) blocksBothChannels() bool {
+	return s.step.Has(edit.Mute, edit.Deaf) && s.step.Has(secondChannelFaults...)
 }
 
 // knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
@@ -79,7 +77,7 @@ var knownFailures = []knownFailure{
 				s.transition.SeparatesPeers() && s.splits() && briefRefusal.MatchString(detail) ||
 				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe, edit.Partition, edit.Unplug) &&
 					abandoned.MatchString(detail) ||
-				separated.MatchString(s.output) && (s.skippedRunning || s.restartsSeveral() || strings.Contains(detail, "has no service"))
+				separated.MatchString(s.output) && (s.step.Has(edit.APIDown) || strings.Contains(detail, "has no service"))
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},
@@ -158,7 +156,7 @@ var knownFailures = []knownFailure{
 		missing: "a witness outside the directors",
 		rules:   []string{ruleStatus, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
-			if s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(detail, "does not accept") {
+			if s.blocksBothChannels() && strings.Contains(detail, "does not accept") {
 				return true
 			}
 			split := s.splits() || separated.MatchString(s.output)

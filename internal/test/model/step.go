@@ -145,7 +145,7 @@ func (r *runner) settle(ctx context.Context, c edit.Config) error {
 	if t := r.transition; t.Class != edit.Right && strings.Contains(r.output, "Error: ") && !t.Final.Equal(t.Prepared) {
 		limit += abandonedStage // the correction may have nothing left to write
 	}
-	if c.Sets("vrrp_instance.web.yield_on") && r.step.Has(edit.ProxyDies, edit.ProxySick) {
+	if c.Sets("vrrp_instance.web.yield_on") && r.step.Has(edit.ProxyDies, edit.ProxySick, edit.LosesRouter, edit.SendOnly, edit.ReceiveOnly) {
 		limit += longestFlapping
 	}
 	return eventually(ctx, limit, func() error {
