@@ -191,6 +191,9 @@ func (r *virtualRouter) noteStanding(l *eventLoop) {
 		is.priority = r.machine.Parameters().Priority
 		is.holds = true
 	}
+	if r.machine.Muted() {
+		is.priority = packet.PriorityStop
+	}
 	if is == c.standing {
 		return
 	}

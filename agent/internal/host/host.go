@@ -75,7 +75,7 @@ type Host struct {
 
 	// RecentNeighbors and UseOwnSource are the methods of neighbor.Kernel, and nil on other hosts.
 	RecentNeighbors func(iface string) ([]netip.Addr, error)
-	UseOwnSource    func(interfaces []string) error
+	UseOwnSource    func(interfaces map[spec.Family][]string) error
 
 	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
 	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)

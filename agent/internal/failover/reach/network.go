@@ -161,6 +161,11 @@ func (n *network) compare(resp response) {
 	}
 }
 
+// controls returns the routers that have replied at some time.
+func (n *network) controls() []netip.Addr {
+	return slices.DeleteFunc(slices.Collect(maps.Keys(n.routers)), func(a netip.Addr) bool { return !n.routers[a].replied })
+}
+
 func (n *network) anyRouter(matches func(*router) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(n.routers)), matches)
 }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const (
@@ -75,6 +77,22 @@ func (w *Watcher) probe(ctx context.Context, n *network, thorough bool) (o outco
 		}
 	}
 	return o
+}
+
+// Disconnected reports whether neither the holder of a VIP nor any router replies now, although a router did before. A failed
+// connection to the VIP then proves nothing about its holder.
+func (w *Watcher) Disconnected(ctx context.Context, iface string, vip netip.Addr) bool {
+	w.mu.Lock()
+	controls := w.controls[attachment{iface, spec.FamilyOf(vip)}]
+	w.mu.Unlock()
+	if len(controls) == 0 {
+		return false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, proofTime)
+	defer cancel()
+	replied, err := w.solicit(ctx, iface, append([]netip.Addr{vip}, controls...), 1)
+	return err == nil && len(replied) == 0
 }
 
 // solicit returns the addresses that reply several times in a row.

@@ -3,6 +3,7 @@ package reach
 import (
 	"errors"
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -11,7 +12,9 @@ import (
 // publish passes what the rounds have shown to the status and to the election.
 func (w *Watcher) publish() {
 	byNetwork := map[attachment]spec.NetworkState{}
+	controls := map[attachment][]netip.Addr{}
 	for on, n := range w.networks {
+		controls[on] = n.controls()
 		s := n.state()
 		byNetwork[on] = s
 		n.noteFailing(s.Reason == spec.ReasonCutOff || s.Reason == spec.ReasonNoNeighbor)
@@ -20,7 +23,7 @@ func (w *Watcher) publish() {
 
 	states := map[string]spec.NetworkState{}
 	deaf := map[string]string{}
-	deafInterfaces := []string{}
+	deafInterfaces := map[spec.Family][]string{}
 	for _, g := range w.layout.groups {
 		s := w.groupState(g, byNetwork)
 
@@ -32,7 +35,9 @@ func (w *Watcher) publish() {
 				deaf[instance] = fault
 			}
 			for _, on := range g.networks {
-				deafInterfaces = append(deafInterfaces, on.iface)
+				if w.networks[on].silence.isDeaf() {
+					deafInterfaces[on.family] = append(deafInterfaces[on.family], on.iface)
+				}
 			}
 		}
 
@@ -45,7 +50,7 @@ func (w *Watcher) publish() {
 
 	w.mu.Lock()
 	statesChanged, deafChanged := !maps.Equal(states, w.states), !maps.Equal(deaf, w.deaf)
-	w.states, w.deaf = states, deaf
+	w.states, w.deaf, w.controls = states, deaf, controls
 	w.mu.Unlock()
 
 	if statesChanged {
@@ -54,9 +59,7 @@ func (w *Watcher) publish() {
 	if deafChanged {
 		w.Engine.SetDeaf(deaf)
 	}
-
-	slices.Sort(deafInterfaces)
-	w.useOwnSource(slices.Compact(deafInterfaces))
+	w.useOwnSource(deafInterfaces)
 }
 
 func (w *Watcher) groupState(g *group, byNetwork map[attachment]spec.NetworkState) (s spec.NetworkState) {
@@ -72,9 +75,14 @@ func (w *Watcher) groupState(g *group, byNetwork map[attachment]spec.NetworkStat
 }
 
 // useOwnSource keeps the kernel of a muted director from taking the clients back when it retransmits to them.
-func (w *Watcher) useOwnSource(interfaces []string) {
+func (w *Watcher) useOwnSource(interfaces map[spec.Family][]string) {
+	for family, names := range interfaces {
+		slices.Sort(names)
+		interfaces[family] = slices.Compact(names)
+	}
+
 	mayHaveLeftovers := w.ownSource == nil && w.anyNetwork(func(n *network) bool { return n.yields })
-	isCurrent := slices.Equal(interfaces, w.ownSource) && !mayHaveLeftovers
+	isCurrent := maps.EqualFunc(interfaces, w.ownSource, slices.Equal) && !mayHaveLeftovers
 	if isCurrent || w.UseOwnSource == nil {
 		return
 	}

@@ -49,7 +49,7 @@ type Config struct {
 	Neighbors neighbor.Network
 	// Recent and UseOwnSource are the methods of neighbor.Kernel. They may be nil.
 	Recent       func(iface string) ([]netip.Addr, error)
-	UseOwnSource func(interfaces []string) error
+	UseOwnSource func(interfaces map[spec.Family][]string) error
 	// Partners returns the other directors, and Ask calls Neighborhood on one of them.
 	Partners func() spec.Partners
 	Ask      func(ctx context.Context, partner string) (_ *spec.Neighborhood, responded bool)
@@ -78,13 +78,15 @@ type Watcher struct {
 	requests                      map[string]chan response
 	background                    sync.WaitGroup
 	// ownSource is the last argument of UseOwnSource, or nil before the first call.
-	ownSource []string
+	ownSource map[spec.Family][]string
 
 	// mu guards the remaining fields. The maps are replaced and never modified.
-	mu        sync.Mutex
-	latest    *layout
-	states    map[string]spec.NetworkState
-	deaf      map[string]string
+	mu     sync.Mutex
+	latest *layout
+	states map[string]spec.NetworkState
+	deaf   map[string]string
+	// controls are the routers that have replied at some time.
+	controls  map[attachment][]netip.Addr
 	lastProof time.Time
 }
 
@@ -140,7 +142,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 	}
 
 	if len(w.ownSource) > 0 {
-		w.useOwnSource([]string{})
+		w.useOwnSource(nil)
 	}
 	return nil
 }

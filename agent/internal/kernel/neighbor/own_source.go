@@ -13,6 +13,8 @@ import (
 	"github.com/mdlayher/arp"
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // ownSourceTable exists in the families arp and ip6.
@@ -21,23 +23,27 @@ const ownSourceTable = "lvs-neighbors"
 // arpOutput is NF_ARP_OUT. The arp family numbers its hooks differently from the others.
 const arpOutput = 1
 
-// UseOwnSource makes the kernel resolve neighbors from the host's own addresses, on exactly these interfaces. Otherwise a packet
-// from a VIP causes a request from that VIP, which directs the neighbor's traffic for the VIP to this host.
+// UseOwnSource lets the kernel resolve neighbors only from the host's own addresses, on exactly these interfaces. Otherwise a
+// packet from a VIP causes a request from that VIP, which directs the neighbor's traffic for the VIP to this host.
 //
-// The rules drop nothing, so they are harmless if they outlive the agent.
-func (k *Kernel) UseOwnSource(interfaces []string) error {
+// With IPv6, such a packet waits until the caller solicits the neighbor, which Recent lists.
+func (k *Kernel) UseOwnSource(interfaces map[spec.Family][]string) error {
 	var arpRules, ndpRules [][]expr.Any
-	for _, iface := range interfaces {
-		from, err := k.senderOn(iface, 0)
-		if err != nil {
-			return err
-		}
+	for family, names := range interfaces {
+		for _, iface := range names {
+			from, err := k.senderOn(iface, 0)
+			if err != nil {
+				continue // a missing interface sends nothing
+			}
 
-		for _, own := range from.own {
-			if own.Addr().Is4() {
-				arpRules = append(arpRules, arpSourceRule(from.index, own))
-			} else if own.Addr().IsLinkLocalUnicast() {
-				ndpRules = append(ndpRules, ndpSourceRule(from.index, own.Addr()))
+			if family == spec.IPv6 {
+				ndpRules = append(ndpRules, ndpSourceRule(from))
+				continue
+			}
+			for _, own := range from.own {
+				if own.Addr().Is4() {
+					arpRules = append(arpRules, arpSourceRule(from.index, own))
+				}
 			}
 		}
 	}
@@ -87,24 +93,25 @@ func arpSourceRule(index int, own netip.Prefix) []expr.Any {
 	})
 }
 
-// ndpSourceRule sets the source of all solicitations, except for those of duplicate address detection.
-func ndpSourceRule(index int, own netip.Addr) []expr.Any {
-	const nextHeaderAt, sourceAt, checksumAt = 6, 8, ipv6.HeaderLen + 2
+// ndpSourceRule drops the solicitations from other sources, except for those of duplicate address detection. Package nftables
+// cannot request the update of the checksum that a new source would need.
+func ndpSourceRule(from sender) []expr.Any {
+	const nextHeaderAt, sourceAt = 6, 8
 
-	return slices.Concat(leavesThrough(index), []expr.Any{
+	rule := append(leavesThrough(from.index),
 		load(nextHeaderAt, 1),
 		&expr.Cmp{Register: 1, Data: []byte{unix.IPPROTO_ICMPV6}},
 		load(ipv6.HeaderLen, 1),
 		&expr.Cmp{Register: 1, Data: []byte{byte(ipv6.ICMPTypeNeighborSolicitation)}},
 		load(sourceAt, net.IPv6len),
-		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: net.IPv6unspecified},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: net.IPv6unspecified})
 
-		&expr.Immediate{Register: 1, Data: own.AsSlice()},
-		&expr.Payload{
-			OperationType: expr.PayloadWrite, SourceRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: sourceAt, Len: net.IPv6len,
-			CsumType: expr.CsumTypeInet, CsumOffset: checksumAt,
-		},
-	})
+	for _, own := range from.own {
+		if own.Addr().Is6() {
+			rule = append(rule, &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: own.Addr().AsSlice()})
+		}
+	}
+	return append(rule, &expr.Verdict{Kind: expr.VerdictDrop})
 }
 
 func leavesThrough(index int) []expr.Any {

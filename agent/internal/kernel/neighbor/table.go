@@ -87,7 +87,7 @@ func find(link int, address netip.Addr) (netlink.Neigh, error) {
 	return netlink.Neigh{}, err
 }
 
-// Recent returns the neighbors that the kernel has resolved on an interface, the most recently used first.
+// Recent returns the neighbors that the kernel has resolved or is resolving on an interface, the most recently used first.
 func (k *Kernel) Recent(iface string) ([]netip.Addr, error) {
 	from, err := k.senderOn(iface, senderLasts)
 	if err != nil {
@@ -102,7 +102,8 @@ func (k *Kernel) Recent(iface string) ([]netip.Addr, error) {
 
 	var all []netip.Addr
 	for _, n := range entries {
-		if address, ok := netip.AddrFromSlice(n.IP); ok && len(n.HardwareAddr) > 0 && n.State&netlink.NUD_NOARP == 0 {
+		isCurrent := n.State != netlink.NUD_NONE && n.State&(netlink.NUD_NOARP|netlink.NUD_FAILED) == 0
+		if address, ok := netip.AddrFromSlice(n.IP); ok && isCurrent {
 			all = append(all, address.Unmap())
 		}
 	}

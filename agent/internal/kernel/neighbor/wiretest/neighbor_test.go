@@ -158,7 +158,7 @@ func TestKernelResolvesFromOwnAddresses(t *testing.T) {
 	defer func() { _ = listener.Close() }()
 	must(t, listener.SetDeadline(time.Now().Add(20*time.Second)))
 
-	for _, interfaces := range [][]string{{"eth0"}, nil} {
+	for _, interfaces := range []map[spec.Family][]string{{spec.IPv4: {"eth0"}, spec.IPv6: {"eth0"}}, nil} {
 		must(t, s.director.Do(func() error { return s.neighbors.UseOwnSource(interfaces) }))
 		must(t, s.director.IP(t.Context(), "neighbor flush all"))
 
@@ -171,6 +171,15 @@ func TestKernelResolvesFromOwnAddresses(t *testing.T) {
 				_, err = conn.Write([]byte{0})
 				return errors.Join(err, conn.Close())
 			}))
+			must(t, s.director.Do(func() error {
+				recent, err := s.neighbors.Recent("eth0")
+				if !slices.Contains(recent, netip.MustParseAddr(router)) {
+					t.Errorf("the recent neighbors %v lack %s", recent, router)
+				}
+				return err
+			}))
+			s.expect(t, router, true)
+
 			_, _, err := listener.ReadFrom(make([]byte, 1))
 			must(t, err)
 
