@@ -180,9 +180,10 @@ func (a *Agent) witnesses() bool { return a.sys.Host.Forwards && !a.sys.Reloaded
 func (a *Agent) newProber() *witness.Prober {
 	s := a.sys
 	return &witness.Prober{
-		Enabled:    a.witnesses,
-		Handshakes: s.Host.Handshakes,
-		States:     func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
+		Enabled:      a.witnesses,
+		Handshakes:   s.Host.Handshakes,
+		Disconnected: s.Reach.Disconnected,
+		States:       func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
 		Carrier: func(iface string) error {
 			_, err := s.Host.Links.Carrier(iface)
 			return err

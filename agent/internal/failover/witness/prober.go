@@ -23,6 +23,8 @@ type Prober struct {
 	States func() (stored, running spec.Desired)
 	// Carrier returns why an interface is not up.
 	Carrier func(iface string) error
+	// Disconnected is the method of reach.Watcher.
+	Disconnected func(ctx context.Context, iface string, vip netip.Addr) bool
 	// Addresses returns the host's own addresses.
 	Addresses  func() []netip.Addr
 	Handshakes func(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes
@@ -67,12 +69,42 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 		}
 	}
 	probes.Wait()
+	p.discountSilence(ctx, r.Endpoints, interfaces, results)
 
 	report := spec.WitnessReport{Results: make(map[netip.AddrPort]spec.Handshakes, len(results))}
 	for i, endpoint := range r.Endpoints {
 		report.Results[endpoint] = results[i]
 	}
 	return report
+}
+
+// discountSilence makes the missing responses unusable that this director's own link explains. It tests each network once.
+func (p *Prober) discountSilence(ctx context.Context, endpoints []netip.AddrPort, interfaces map[netip.Addr]string, results []spec.Handshakes) {
+	type network struct {
+		iface  string
+		family spec.Family
+	}
+
+	silent := map[network][]int{}
+	for i, endpoint := range endpoints {
+		if results[i].Outcome == spec.HandshakeSilent {
+			on := network{interfaces[endpoint.Addr()], spec.FamilyOf(endpoint.Addr())}
+			silent[on] = append(silent[on], i)
+		}
+	}
+
+	var tests sync.WaitGroup
+	for on, indexes := range silent {
+		tests.Go(func() {
+			if !p.Disconnected(ctx, on.iface, endpoints[indexes[0]].Addr()) {
+				return
+			}
+			for _, i := range indexes {
+				results[i] = spec.Unusable("it does not reach its own router on " + on.iface)
+			}
+		})
+	}
+	tests.Wait()
 }
 
 // virtualAddresses returns the VIPs of the VRRP instances, with their interfaces and as a set. A later state takes precedence.

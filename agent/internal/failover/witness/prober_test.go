@@ -39,6 +39,21 @@ func TestProberSendsOnlyWhereItCanWitness(t *testing.T) {
 	}
 }
 
+func TestDisconnectedProberAbstains(t *testing.T) {
+	for disconnected, want := range map[bool]spec.HandshakeOutcome{false: spec.HandshakeSilent, true: spec.HandshakeUnusable} {
+		p := newProber()
+		p.Disconnected = func(context.Context, string, netip.Addr) bool { return disconnected }
+		p.Handshakes = func(context.Context, netip.AddrPort, int, map[netip.Addr]bool) spec.Handshakes {
+			return spec.Handshakes{Outcome: spec.HandshakeSilent}
+		}
+
+		got := p.Probe(t.Context(), spec.WitnessRequest{Endpoints: []netip.AddrPort{endpoint}, Handshakes: 1}).Results[endpoint]
+		if got.Outcome != want {
+			t.Errorf("disconnected %t: %+v", disconnected, got)
+		}
+	}
+}
+
 func TestProberBoundsItsRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, began := newProber(), time.Now()
