@@ -14,7 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
-const localServicesGuide = "../../../../templates/guides/local-services.md.tmpl"
+const proxyGuide = "../../../../templates/guides/proxy.md.tmpl"
 
 // proxies has the script that makes each proxy respond with its host's name, and to /healthz as in the guide.
 //
@@ -89,15 +89,15 @@ func newProxyPair(t *testing.T, proxy string) *proxyPair {
 	p.client = traffic.NewProbe(network.Host(t, "client", "192.0.2.1/24"), netip.AddrPortFrom(virtualAddress, 80), 40*time.Millisecond)
 	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), "../../../../examples/proxy-pair", p.running...)
 	g.shell.Setenv("TF_VAR_unit", proxy+".service")
-	steps := guideSteps(t, localServicesGuide)
+	steps := guideSteps(t, proxyGuide)
 	for _, c := range steps[0].commands {
-		g.run(t, c)
+		g.runShown(t, c)
 	}
 	lab.Background(t, p.client.Run)
 	p.waitForResponsesFrom(t, "d1")
 	p.undisturbed(t, "a typo", func() {
 		for _, c := range steps[1].commands {
-			g.run(t, c)
+			g.runShown(t, c)
 		}
 	})
 	return p
