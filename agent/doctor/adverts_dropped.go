@@ -13,7 +13,7 @@ import (
 func advertsDropped() Cause {
 	return Cause{
 		Name:    "adverts_dropped",
-		Symptom: "Split brain: this host's firewall drops IP protocol 112 (VRRP)",
+		Symptom: "Risk of a split brain: this host's firewall drops IP protocol 112 (VRRP)",
 		Remedy:  "Run the printed commands, which accept protocol 112. See [Host firewalls](firewalls.md)",
 		find:    findAdvertsDropped,
 	}

@@ -10,7 +10,7 @@ import (
 func advertsUnheard() Cause {
 	return Cause{
 		Name:    "adverts_unheard",
-		Symptom: "Split brain: adverts do not pass between the directors",
+		Symptom: "Risk of a split brain: adverts do not pass between the directors",
 		Remedy: "Use the same `virtual_router_id` on both. Let the switches forward multicast to `224.0.0.18` (IPv6: " +
 			"`ff02::12`), or set `unicast = true`. Also run `lvs-agent doctor` on the other director",
 		find: findAdvertsUnheard,
