@@ -47,3 +47,17 @@ func TestYieldOnWarnsWithoutATrackerThatProvesTheService(t *testing.T) {
 		}
 	}
 }
+
+func TestYieldOnAppliesToTheWholeSyncGroup(t *testing.T) {
+	t.Parallel()
+	d := Desired{VRRPInstances: map[string]VRRPInstance{
+		"outside": {SyncGroup: "gateway", YieldOn: []string{YieldOnNetwork}},
+		"alone":   {YieldOn: []string{YieldOnNetwork}},
+	}}
+
+	for group, want := range map[string]bool{"gateway": true, "other": false, "": false} {
+		if got := d.GroupYieldsOn(VRRPInstance{SyncGroup: group}, YieldOnNetwork); got != want {
+			t.Errorf("an instance in group %q yields: %t, want %t", group, got, want)
+		}
+	}
+}

@@ -22,16 +22,6 @@ func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 // yieldsForService reports whether the local service of an instance fails, and yield_on lets that move its VIPs.
 func (r *Reporter) yieldsForService(name string, state spec.InstanceState) bool {
 	d := r.Running()
-	v := d.VRRPInstances[name]
-
-	yields := v.YieldsOn(spec.YieldOnService)
-	if v.SyncGroup != "" {
-		for _, other := range d.VRRPInstances {
-			if other.SyncGroup == v.SyncGroup && other.YieldsOn(spec.YieldOnService) {
-				yields = true
-			}
-		}
-	}
-
+	yields := d.GroupYieldsOn(d.VRRPInstances[name], spec.YieldOnService)
 	return yields && r.localHost(d).Instance(name, spec.VRRPInstanceState{State: state}).Verdict == spec.VerdictNo
 }

@@ -21,13 +21,3 @@ func tracksPrimary(d spec.Desired, v spec.VRRPInstance, name string) bool {
 	script, exists := d.CheckScripts[name]
 	return !exists || script.SelectsPrimary()
 }
-
-// yieldsOnSuperseded reports whether the instance, or another one in its sync group, has the setting.
-func yieldsOnSuperseded(d spec.Desired, v spec.VRRPInstance) bool {
-	for _, other := range d.VRRPInstances {
-		if v.SyncGroup != "" && other.SyncGroup == v.SyncGroup && other.YieldsOn(spec.YieldOnSuperseded) {
-			return true
-		}
-	}
-	return v.YieldsOn(spec.YieldOnSuperseded)
-}

@@ -171,7 +171,7 @@ func (t *Tracker) Fence(v spec.VRRPInstance) string {
 	t.mu.Unlock()
 
 	for _, script := range slices.Sorted(maps.Keys(successors)) {
-		if d := t.config.Desired(); tracksPrimary(d, v, script) && yieldsOnSuperseded(d, v) {
+		if d := t.config.Desired(); tracksPrimary(d, v, script) && d.GroupYieldsOn(v, spec.YieldOnSuperseded) {
 			return reason(script, successors[script])
 		}
 	}
