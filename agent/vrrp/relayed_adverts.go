@@ -115,7 +115,8 @@ func (c *reception) missedResignation(now, date time.Duration, theirs spec.Elect
 	if c.standing.state != spec.InstanceActive {
 		// A partner that follows another router has left no vacancy.
 		lastSeenActive := c.latest.Source == theirs.Source && c.latest.Priority != packet.PriorityStop
-		return lastSeenActive && !theirs.ActiveRouter.IsValid()
+		followsAnother := theirs.ActiveRouter.IsValid() && theirs.ActiveRouter != theirs.Source
+		return lastSeenActive && !followsAnother
 	}
 
 	// Neighbors may have learned the VIPs from the partner, so an active router announces them again. It may never have seen
