@@ -33,6 +33,7 @@ type Links interface {
 type Kernel struct {
 	links  Links
 	routes routerCache
+	table  table
 
 	mu      sync.Mutex
 	closed  bool
@@ -83,7 +84,7 @@ func (k *Kernel) Solicit(ctx context.Context, iface string, address netip.Addr, 
 				return true, nil
 			}
 
-			switch fateOf(r, began) {
+			switch k.table.fateOf(r, began) {
 			case passed:
 				return true, nil
 			case unrecorded:
@@ -229,6 +230,9 @@ func (k *Kernel) Close() (err error) {
 	k.mu.Lock()
 	k.closed = true
 	k.mu.Unlock()
+
+	k.routes.close()
+	k.table.close()
 
 	// Closing waits for the readers, which take the lock.
 	if k.arp != nil {

@@ -1,9 +1,11 @@
 package neighbor
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -13,13 +15,53 @@ import (
 )
 
 // listingShare limits listing the routes to a small part of the time, because a host may have a full BGP table.
-const listingShare = 200
+const listingShare, maxListingAge = 200, 30 * time.Second
 
 // routerCache shares one listing of the routes among all interfaces. mu is held during a listing.
 type routerCache struct {
 	mu      sync.Mutex
 	byIndex map[int][]netip.Addr
 	expires time.Time
+	// changes is subscribed to the kernel's notifications, or nil. Nothing waits on it, so busy routes wake no thread.
+	changes *os.File
+}
+
+// mayHaveChanged discards the notifications since the last call, and reports whether there may have been any.
+func (c *routerCache) mayHaveChanged() (changed bool) {
+	if c.changes == nil {
+		c.changes = subscribeToRoutes()
+		return true
+	}
+
+	for {
+		// An overflow is an error, which leaves the remaining notifications to the next call.
+		if _, _, err := unix.Recvfrom(int(c.changes.Fd()), nil, unix.MSG_DONTWAIT); err != nil {
+			return changed || !errors.Is(err, unix.EAGAIN)
+		}
+		changed = true
+	}
+}
+
+// subscribeToRoutes returns nil after an error, so that the routes are listed each time.
+func subscribeToRoutes() *os.File {
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
+	if err != nil {
+		return nil
+	}
+
+	// IPv4 routes disappear with their link or address, without a notification of their own.
+	const groups = unix.RTMGRP_IPV4_ROUTE | unix.RTMGRP_IPV6_ROUTE | unix.RTMGRP_LINK | unix.RTMGRP_IPV4_IFADDR
+	if unix.Bind(fd, &unix.SockaddrNetlink{Groups: groups}) != nil {
+		_ = unix.Close(fd)
+		return nil
+	}
+	return os.NewFile(uintptr(fd), "route notifications")
+}
+
+func (c *routerCache) close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_ = c.changes.Close() // it may be nil
 }
 
 // Routers implements Network. It reads all routing tables. A default route hides the other gateways of its interface and family,
@@ -34,11 +76,13 @@ func (k *Kernel) Routers(iface string) ([]netip.Addr, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if began := time.Now(); began.After(c.expires) {
+	began := time.Now()
+	outdated := began.After(c.expires) && c.mayHaveChanged()
+	if outdated || c.byIndex == nil {
 		if c.byIndex, err = listRouters(); err != nil {
 			return nil, fmt.Errorf("list the routes: %w", err)
 		}
-		c.expires = began.Add(listingShare * time.Since(began))
+		c.expires = began.Add(min(listingShare*time.Since(began), maxListingAge))
 	}
 	return slices.Clone(c.byIndex[from.index]), nil
 }
@@ -72,6 +116,9 @@ func listRouters() (map[int][]netip.Addr, error) {
 		}
 		return true
 	})
+	if err != nil {
+		return nil, err
+	}
 
 	for index, routers := range others {
 		hidden := func(router netip.Addr) bool {
@@ -79,5 +126,5 @@ func listRouters() (map[int][]netip.Addr, error) {
 		}
 		defaults[index] = append(defaults[index], slices.DeleteFunc(routers, hidden)...)
 	}
-	return defaults, err
+	return defaults, nil
 }

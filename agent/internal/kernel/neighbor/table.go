@@ -6,15 +6,40 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
+	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 )
 
 // clockTick is the unit of the ages in the neighbor table.
 const clockTick = 10 * time.Millisecond
+
+// table reads the kernel's neighbor table. It keeps its socket, because opening one costs more than a whole probe. Without one,
+// each request opens its own.
+type table struct {
+	open    sync.Once
+	sockets map[int]*nl.SocketHandle
+}
+
+func (t *table) lookUp(link int, address netip.Addr) (netlink.Neigh, error) {
+	t.open.Do(func() {
+		if s, err := nl.GetNetlinkSocketAt(netns.None(), netns.None(), unix.NETLINK_ROUTE); err == nil {
+			t.sockets = map[int]*nl.SocketHandle{unix.NETLINK_ROUTE: {Socket: s}}
+		}
+	})
+	return lookUp(t.sockets, link, address)
+}
+
+func (t *table) close() {
+	t.open.Do(func() {})
+	for _, s := range t.sockets {
+		s.Socket.Close()
+	}
+}
 
 // fate is what the firewall did with an ARP reply.
 type fate int
@@ -28,12 +53,12 @@ const (
 
 // fateOf reads from the neighbor table whether the kernel has processed a reply, because the packet socket gets its copy
 // before the arp family of nftables does. In any doubt the reply has passed.
-func fateOf(r received, requested time.Time) fate {
+func (t *table) fateOf(r received, requested time.Time) fate {
 	// The second look allows for a kernel that is still processing the reply on another CPU.
 	for _, pause := range []time.Duration{0, time.Millisecond} {
 		time.Sleep(pause)
 
-		entry, err := LookUp(r.index, r.Address)
+		entry, err := t.lookUp(r.index, r.Address)
 		if err != nil || entry.State&(netlink.NUD_PERMANENT|netlink.NUD_NOARP) != 0 {
 			return passed
 		}
@@ -55,7 +80,12 @@ func fateOf(r received, requested time.Time) fate {
 
 // LookUp returns the entry of the kernel's neighbor table, or the zero value if there is none.
 func LookUp(link int, address netip.Addr) (netlink.Neigh, error) {
+	return lookUp(nil, link, address)
+}
+
+func lookUp(sockets map[int]*nl.SocketHandle, link int, address netip.Addr) (netlink.Neigh, error) {
 	get := nl.NewNetlinkRequest(unix.RTM_GETNEIGH, 0)
+	get.Sockets = sockets
 	get.AddData(&netlink.Ndmsg{Family: uint8(nl.GetIPFamily(address.AsSlice())), Index: uint32(link)})
 	get.AddData(nl.NewRtAttr(netlink.NDA_DST, address.AsSlice()))
 	messages, err := get.Execute(unix.NETLINK_ROUTE, unix.RTM_NEWNEIGH)

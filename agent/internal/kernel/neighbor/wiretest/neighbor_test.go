@@ -141,6 +141,23 @@ route add ::/0 via fe80::1 dev eth0`))
 	}))
 }
 
+func TestRoutersFollowTheRoutes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "192.0.2.11/24")
+
+	for _, want := range []string{"192.0.2.1", "192.0.2.2"} {
+		must(t, s.director.IP(t.Context(), "route replace default via "+want))
+		must(t, s.director.Do(func() error {
+			for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+				if got, err := s.neighbors.Routers("eth0"); err != nil || slices.Equal(got, []netip.Addr{netip.MustParseAddr(want)}) {
+					return err
+				}
+			}
+			return errors.New("the router has not changed to " + want)
+		}))
+	}
+}
+
 func TestKernelResolvesFromOwnAddresses(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "192.0.2.11/24", "fe80::11/64")
