@@ -35,7 +35,7 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 	r := f.rank(spec.KindVRRPInstance.Named(instance))
 	own, _ := r.own()
 	backups := r.others(func(s standing) bool { return s.Status.State == spec.InstanceBackup })
-	isBetter := func(s standing) bool { return r.improvesOn(s, own) }
+	isBetter := func(s standing) bool { return r.improvesOn(s, own) && s.hazard(own.member) == "" }
 
 	switch {
 	case !own.active, slices.ContainsFunc(backups, isBetter):
@@ -87,6 +87,11 @@ func (f facts) unsyncedPeers() string {
 // canTakeOver reports whether a director can take a holder's traffic without loss, and is not waiting for anything.
 func (s standing) canTakeOver(holder standing) serving.Answer {
 	answer := s.CanReplace(holder.Shortfall)
+
+	// A doubt may end soon, for example when the holder learns of a promotion.
+	if hazard := s.hazard(holder.member); answer.Verdict == serving.Yes && hazard != "" {
+		return serving.Answer{Verdict: serving.Unknown, Reason: serving.Waiting, Detail: hazard}
+	}
 
 	// Damping applies to automatic moves, and must not block an operator's.
 	waits := s.Status.Reason != "" && !s.waitsOutFlapping()

@@ -49,6 +49,9 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) move {
 		if successor.Status.State == spec.InstanceActive || successor.Status.Reason != "" {
 			continue
 		}
+		if successor.hazard(own.member) != "" {
+			continue
+		}
 
 		if reason, settle := r.outage(own, successor); reason != "" {
 			m.reason = outageReason(successor, reason)

@@ -87,6 +87,16 @@ func (m member) reasonToStayBackup(holder member) deficit {
 	return worstOf(m.deficits(holder, m.yieldsOn))
 }
 
+// hazard returns why the member must not get the VIPs even for a gain by another rule, such as a restored virtual server, or "".
+func (m member) hazard(holder member) string {
+	d := m.reasonToStayBackup(holder)
+	losesClients := m.isDisconnected() && !holder.isDisconnected()
+	if d.harm == writesLost || losesClients {
+		return d.detail
+	}
+	return ""
+}
+
 // deficits compares the member with another one, by the facts that count.
 func (m member) deficits(other member, counts func(fact string) bool) (all []deficit) {
 	for _, fact := range yieldFacts {

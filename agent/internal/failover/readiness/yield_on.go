@@ -75,7 +75,7 @@ func (f facts) deficitObstacle(instance string) (reason string, veto bool) {
 	switch {
 	case d.harm == noHarm && flapping == "":
 		return "", false
-	case d.harm != writesLost && f.endsOutage(object, r):
+	case own.hazard(holder.member) == "" && f.endsOutage(object, r):
 		return "", false
 	case d.harm != noHarm:
 		return d.detail, true
