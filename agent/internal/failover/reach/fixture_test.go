@@ -135,7 +135,7 @@ func (d *director) ask(ctx context.Context, _ string) (*spec.Neighborhood, bool)
 
 func (d *director) Solicit(ctx context.Context, _ string, address netip.Addr, _ func(net.HardwareAddr) bool) (bool, error) {
 	if replied, err := d.request(address); replied || err != nil {
-		return replied, err
+		return replied && ctx.Err() == nil, err
 	}
 	<-ctx.Done()
 	return false, nil

@@ -230,7 +230,7 @@ func (n *network) routerState(address netip.Addr) spec.NetworkState {
 	case spec.ReasonRouterDown:
 		s.Detail += ", and another director has lost it too"
 	case spec.ReasonCutOff:
-		s.Detail += ", although it has responded to director " + r.witness
+		s.Detail += ", although it has responded to director " + spec.OneLine(r.witness)
 
 		// A router that has never replied may only be ignoring this director's probes.
 		if r.replied {

@@ -39,9 +39,6 @@ type outcome struct {
 // probe runs one round on a network. It asks the partners only if no router replies, and other hosts only if no partner does.
 // thorough means that some network is silent.
 func (w *Watcher) probe(ctx context.Context, n *network, thorough bool) (o outcome) {
-	ctx, cancel := context.WithTimeout(ctx, roundTime)
-	defer cancel()
-
 	watchesSilence := n.yields && len(w.partners) > 0
 	noRouter := len(n.last.routers) == 0
 	needsPartners := noRouter || thorough
@@ -56,6 +53,10 @@ func (w *Watcher) probe(ctx context.Context, n *network, thorough bool) (o outco
 			return n.routers[a] != nil || slices.Contains(partners, a)
 		})
 	}
+
+	// The time starts only now, so that a slow listing of the kernel's tables is not a miss.
+	ctx, cancel := context.WithTimeout(ctx, roundTime)
+	defer cancel()
 
 	routers := slices.Collect(maps.Keys(n.routers))
 	replied, err := w.solicit(ctx, n.iface, slices.Concat(routers, partners, bystanders), 1)
@@ -130,7 +131,20 @@ func concurrently[T comparable](items []T, do func(T)) {
 
 func (w *Watcher) routersOn(l *layout, on attachment) ([]netip.Addr, error) {
 	routers, err := w.Neighbors.Routers(on.iface)
-	return l.neighbors(on, slices.Concat(routers, l.networks[on].gateways), maxRouters), err
+	routers = slices.Concat(routers, l.networks[on].gateways)
+
+	w.mu.Lock()
+	controls := w.controls[on]
+	w.mu.Unlock()
+
+	// A route may lead through this very director, which replies to its partners but never to itself.
+	neverReplied := func(a netip.Addr) bool { return spec.FamilyOf(a) == on.family && !slices.Contains(controls, a) }
+	if slices.ContainsFunc(routers, neverReplied) {
+		_, own, _ := w.Links.Source(on.iface, on.family)
+		routers = slices.DeleteFunc(routers, func(a netip.Addr) bool { return a == own.WithZone("") })
+	}
+
+	return l.neighbors(on, routers, maxRouters), err
 }
 
 // partnersOn returns the partners' addresses on a network. Until a partner has been read, only its endpoint can show one.

@@ -82,15 +82,17 @@ func (w *Watcher) useOwnSource(interfaces map[spec.Family][]string) {
 	}
 
 	mayHaveLeftovers := w.ownSource == nil && w.anyNetwork(func(n *network) bool { return n.yields })
-	isCurrent := maps.EqualFunc(interfaces, w.ownSource, slices.Equal) && !mayHaveLeftovers
+	isCurrent := maps.EqualFunc(interfaces, w.ownSource, slices.Equal) && !mayHaveLeftovers && !w.ownSourceFailed
 	if isCurrent || w.UseOwnSource == nil {
 		return
 	}
 
-	w.ownSource = interfaces
-	if err := w.UseOwnSource(interfaces); err != nil {
+	// A failure is retried, because a rule that stays would block IPv6 responses from the VIPs.
+	err := w.UseOwnSource(interfaces)
+	if err != nil && !w.ownSourceFailed {
 		w.Log.Warn("cannot keep the VIPs out of the kernel's ARP and NDP requests", "error", err)
 	}
+	w.ownSource, w.ownSourceFailed = interfaces, err != nil
 }
 
 func (w *Watcher) logState(n *network, s spec.NetworkState) {

@@ -78,7 +78,8 @@ type Watcher struct {
 	requests                      map[string]chan response
 	background                    sync.WaitGroup
 	// ownSource is the last argument of UseOwnSource, or nil before the first call.
-	ownSource map[spec.Family][]string
+	ownSource       map[spec.Family][]string
+	ownSourceFailed bool
 
 	// mu guards the remaining fields. The maps are replaced and never modified.
 	mu     sync.Mutex
@@ -141,7 +142,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 		}
 	}
 
-	if len(w.ownSource) > 0 {
+	if len(w.ownSource) > 0 || w.ownSourceFailed {
 		w.useOwnSource(nil)
 	}
 	return nil
