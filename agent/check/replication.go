@@ -34,6 +34,19 @@ type replicationQuery struct {
 type replicationBackoff struct {
 	// skips is the number of rounds until the next attempt, and pause the number that follows the next failure.
 	skips, pause int
+	// failure is the last error, once there were two in a row. A single one may only be a server that is stopping.
+	failure string
+}
+
+// ReplicationFailure returns why a check script keeps failing to read the replication state of its database, or "".
+func (c *Checker) ReplicationFailure(script string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if t, ok := c.scripts[script]; ok && t.series != nil {
+		return t.series.replication.failure
+	}
+	return ""
 }
 
 // nextReplicationQuery returns the query for a round that starts, or nil. The caller holds the lock.
@@ -59,12 +72,14 @@ func (c *Checker) finishReplicationQuery(s *series, query *replicationQuery, sta
 	c.mu.Lock()
 	switch pause := s.replication.pause; {
 	case query.err != nil:
-		// A single failure may only be a server that is stopping, so the second one in a row is logged.
+		s.replication = replicationBackoff{skips: pause, pause: min(2*pause+1, maxReplicationPause)}
+		if pause > 0 {
+			s.replication.failure = oneLine(checkOfProbes(s.round.script.Probes).withoutPasswords(query.err).Error())
+		}
 		if pause == 1 && len(s.targets) > 0 {
 			c.logOf(s.targets[0]).Warn("cannot read the replication state, so a superseded primary is not recognized",
-				"reason", checkOfProbes(s.round.script.Probes).withoutPasswords(query.err))
+				"reason", s.replication.failure)
 		}
-		s.replication = replicationBackoff{skips: pause, pause: min(2*pause+1, maxReplicationPause)}
 
 	case query.state != spec.Replication{}:
 		s.replication = replicationBackoff{}

@@ -94,5 +94,8 @@ func TestDeniedReplicationQueryIsRarelyRepeated(t *testing.T) {
 		if queries := prober.queries.Load(); queries != 13 || !last.Replica {
 			t.Errorf("%d queries in an hour and the state %+v, want 13 and a replica", queries, last)
 		}
+		if failure := c.ReplicationFailure("db"); failure != "permission denied" {
+			t.Errorf("the failure is %q", failure)
+		}
 	})
 }

@@ -62,6 +62,7 @@ const (
 	WarningNeighborLost             WarningCode = "neighbor_lost"
 	WarningNetworkFlapping          WarningCode = "network_flapping"
 	WarningCheckFlapping            WarningCode = "check_flapping"
+	WarningLineageUnreadable        WarningCode = "lineage_unreadable"
 	WarningPrimaryCannotWrite       WarningCode = "primary_cannot_write"
 	WarningServerCertificateExpires WarningCode = "server_certificate_expires"
 	WarningCheckCertificateExpires  WarningCode = "check_certificate_expires"

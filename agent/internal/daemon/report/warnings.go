@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -53,6 +54,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).scriptWarnings},
 	{Operator, (*Reporter).flappingWarnings},
 	{Operator, (*Reporter).networkWarnings},
+	{Operator, (*Reporter).lineageWarnings},
 	{Operator, (*Reporter).sharedVIPWarnings},
 }
 
@@ -158,6 +160,10 @@ func (r *Reporter) LogWarning(w spec.Warning) { r.Log.Warn(w.String(), "code", s
 func (r *Reporter) listenerWarnings() spec.Warnings { return r.Listeners.ClosedWarnings() }
 func (r *Reporter) scriptWarnings() spec.Warnings   { return r.Checker.ScriptWarnings() }
 func (r *Reporter) anycastWarnings() spec.Warnings  { return r.Announcer.Warnings() }
+
+func (r *Reporter) lineageWarnings() spec.Warnings {
+	return lineage.Warnings(r.Store.Desired(), r.Checker.ReplicationFailure)
+}
 
 func (r *Reporter) accessWarnings() (all spec.Warnings) {
 	if failure := r.LoadFailure.Load(); failure != nil {
