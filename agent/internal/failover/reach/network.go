@@ -161,9 +161,12 @@ func (n *network) compare(resp response) {
 	}
 }
 
-// controls returns the routers that have replied at some time.
+// controls returns the routers that have replied to this director at some time, or that reply to a partner.
 func (n *network) controls() []netip.Addr {
-	return slices.DeleteFunc(slices.Collect(maps.Keys(n.routers)), func(a netip.Addr) bool { return !n.routers[a].replied })
+	return slices.DeleteFunc(slices.Collect(maps.Keys(n.routers)), func(a netip.Addr) bool {
+		r := n.routers[a]
+		return !r.replied && r.witness == "" && len(r.reachedBy) == 0
+	})
 }
 
 func (n *network) anyRouter(matches func(*router) bool) bool {

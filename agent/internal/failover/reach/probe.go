@@ -80,7 +80,7 @@ func (w *Watcher) probe(ctx context.Context, n *network, thorough bool) (o outco
 	return o
 }
 
-// Disconnected reports whether neither the holder of a VIP nor any router replies now, although a router did before. A failed
+// Disconnected reports whether neither the holder of a VIP nor any router replies now, although a router is known to. A failed
 // connection to the VIP then proves nothing about its holder.
 func (w *Watcher) Disconnected(ctx context.Context, iface string, vip netip.Addr) bool {
 	w.mu.Lock()

@@ -86,7 +86,7 @@ type Watcher struct {
 	latest *layout
 	states map[string]spec.NetworkState
 	deaf   map[string]string
-	// controls are the routers that have replied at some time.
+	// controls are the routers that are known to reply.
 	controls  map[attachment][]netip.Addr
 	lastProof time.Time
 }
