@@ -38,8 +38,19 @@ func (j *judge) connected(director, name string) Answer {
 		return yes()
 	}
 
-	if local := claimFor(s, service.Spec).service(); local.Reason == CutOff {
+	c := claimFor(s, service.Spec)
+	if local := c.service(); local.Reason == CutOff {
 		return local.on(director)
+	}
+	return c.reach().on(director)
+}
+
+// reach is always Yes, because the clients may not depend on a neighbor that no director is known to reach. Its reason
+// reports that the holder has lost one.
+func (c claim) reach() Answer {
+	switch c.network.Reason {
+	case spec.ReasonRouterLost, spec.ReasonRouterDown, spec.ReasonNoNeighbor:
+		return Answer{Verdict: Yes, Reason: Reason(c.network.Reason), Detail: c.network.Detail}
 	}
 	return yes()
 }

@@ -28,6 +28,8 @@ type claim struct {
 	local spec.Answer
 	// relayed is set for a backup that follows the holder through its API.
 	relayed bool
+	// network is the state of a holder's networks.
+	network spec.NetworkState
 }
 
 func (c claim) carries() bool { return c.role >= lastResort }
@@ -110,7 +112,7 @@ func instanceClaim(name string, s spec.VRRPInstanceState) claim {
 
 	switch {
 	case s.State == spec.InstanceActive:
-		return claim{role: holder, local: local}
+		return claim{role: holder, local: local, network: s.Network}
 	case s.State == spec.InstanceFault:
 		return claim{role: ineligible, detail: fmt.Sprintf("VRRP instance %s is in fault: %s", name, s.Reason), local: local}
 	case s.State != spec.InstanceBackup:

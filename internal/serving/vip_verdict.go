@@ -185,6 +185,7 @@ func (v vip) served() Answer {
 	var holders []string
 	for _, m := range strongest {
 		answer = answer.and(m.service().on(m.director))
+		answer = answer.and(m.reach().on(m.director))
 		answer = answer.and(witnessed(m.path, m.director))
 		holders = append(holders, m.director)
 	}
