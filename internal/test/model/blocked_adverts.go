@@ -11,7 +11,7 @@ var secondChannelFaults = []edit.FaultKind{
 	edit.APIDown, edit.Unreadable, edit.CannotRead, edit.Wipe, edit.Freeze, edit.Partition, edit.SendOnly, edit.ReceiveOnly,
 }
 
-// withoutRelayed cuts each episode of blocked adverts down to the times at which the second channel fails too. At all other
+// withoutRelayed cuts each episode of blocked adverts down to the span in which the second channel fails too. At all other
 // times, blocked adverts excuse nothing.
 func withoutRelayed(episodes []episode, repaired time.Duration) (remaining []episode) {
 	for _, e := range episodes {
@@ -20,6 +20,7 @@ func withoutRelayed(episodes []episode, repaired time.Duration) (remaining []epi
 			continue
 		}
 
+		unrelayed := period{from: e.to, to: e.from}
 		for _, other := range ofKinds(episodes, secondChannelFaults...) {
 			if other.Kind == edit.Wipe { // an empty director knows no partner
 				other.to = repaired
@@ -28,8 +29,12 @@ func withoutRelayed(episodes []episode, repaired time.Duration) (remaining []epi
 			// A request that was sent just before the end of the fault still has to time out.
 			both := period{max(e.from, other.from), min(e.to, other.to+connectTimeout)}
 			if both.from <= both.to {
-				remaining = append(remaining, episode{e.Fault, both})
+				unrelayed = period{min(unrelayed.from, both.from), max(unrelayed.to, both.to)}
 			}
+		}
+
+		if unrelayed.from < unrelayed.to {
+			remaining = append(remaining, episode{e.Fault, unrelayed})
 		}
 	}
 	return remaining

@@ -17,7 +17,9 @@ const (
 	// supersededBound runs from a promotion. One check shows it, and two more may pass.
 	supersededBound = 3 * edit.RoleCheckInterval
 	// promotionBound runs from the promotion of a replica while there is no primary.
-	promotionBound = edit.RoleCheckInterval + 100*time.Millisecond
+	promotionBound = edit.RoleCheckInterval + moveBound
+	// moveBound is how long a VIP takes to move once the directors know that it must.
+	moveBound = 100 * time.Millisecond
 )
 
 // promise is what yield_on guarantees during a step. The zero value guarantees nothing.
@@ -60,6 +62,12 @@ func promiseFor(episodes []episode, t edit.Transition, slack time.Duration) prom
 		if gap > 0 {
 			p.gaps = append(p.gaps, period{e.from, e.from + gap + slack})
 		}
+
+		// A director that could not send may still be active. As after a partition, its next advert can win before it yields.
+		if e.Kind == edit.ReceiveOnly {
+			p.gaps = append(p.gaps, period{e.to, e.to + c.AdvertInterval() + moveBound + slack})
+		}
+
 		if slices.Contains(disabling, e.Kind) {
 			unable[e.director()] = append(unable[e.director()], period{e.from, e.to + recovery})
 		}

@@ -28,6 +28,53 @@ func (s situation) blocksBothChannels() bool {
 	return s.step.Has(edit.Mute, edit.Deaf) && s.step.Has(secondChannelFaults...)
 }
 
+// stopsHalfway reports whether an apply may leave a moving VIP in both instances, or the backups held.
+func (s situation) stopsHalfway() bool {
+	if strings.Contains(s.output, "Backups Are Held Back") {
+		return true
+	}
+
+	moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
+	rejected := s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")
+	stops := s.step.Has(obstacles...) || s.step.Event == edit.Killed || rejected
+	return moves && stops
+}
+
+// failsDuringSeparation reports whether a loss stems from a fault in the middle of a change of the protocol.
+func (s situation) failsDuringSeparation(detail string) bool {
+	if !s.transition.SeparatesPeers() {
+		return false
+	}
+
+	// In a split brain, the two holders change a VIP milliseconds apart.
+	if s.splits() && briefRefusal.MatchString(detail) {
+		return true
+	}
+
+	// If the active director fails, the held backups take over only once the provider has noticed it.
+	return s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe, edit.Partition, edit.Unplug) && abandoned.MatchString(detail)
+}
+
+// missesSeparation reports whether a director has missed a change of the protocol that the second channel cannot bridge,
+// because an API is down or the directors have different VIPs. The apply warns of the skipped director.
+func (s situation) missesSeparation(detail string) bool {
+	unbridged := s.step.Has(edit.APIDown) || strings.Contains(detail, "has no service")
+
+	// If that director boots alone and takes the VIP, its own update costs a second election.
+	electsTwice := s.restartsSeveral() && abandoned.MatchString(detail)
+
+	if !separated.MatchString(s.output) {
+		return false
+	}
+	return unbridged || electsTwice
+}
+
+// restartsSeveral reports whether several directors go down, so that one which has missed the apply may boot alone.
+func (s situation) restartsSeveral() bool {
+	restarts := slices.DeleteFunc(slices.Clone(s.step.Faults), func(f edit.Fault) bool { return f.Kind != edit.Crash && f.Kind != edit.Shutdown })
+	return len(restarts) > 1
+}
+
 // knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
 type knownFailure struct {
 	// missing names the mechanism that would prevent it.
@@ -63,23 +110,12 @@ var knownFailures = []knownFailure{
 		example: "pair/servers/10: +delete-server:1,2.1s,5s",
 	},
 	{
-		// A director that misses a change of the protocol becomes active, too. The apply warns of the skipped director. If the
-		// active director fails during such a change, the held backups take over only once the provider has noticed it.
-		// In a split brain, the two holders change a VIP milliseconds apart.
-		// A VIP move that stops halfway leaves the VIP in both instances until the next apply.
 		missing: "an atomic change of VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
-			moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
-			stops := s.step.Has(obstacles...) || s.step.Event == edit.Killed || s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")
-			return moves && stops ||
-				strings.Contains(s.output, "Backups Are Held Back") ||
-				s.transition.SeparatesPeers() && s.splits() && briefRefusal.MatchString(detail) ||
-				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe, edit.Partition, edit.Unplug) &&
-					abandoned.MatchString(detail) ||
-				separated.MatchString(s.output) && (s.step.Has(edit.APIDown) || strings.Contains(detail, "has no service"))
+			return s.stopsHalfway() || s.failsDuringSeparation(detail) || s.missesSeparation(detail)
 		},
-		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
+		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:1,0s,40s",
 	},
 	{
 		// A move ends after all stages of the new instance's update, and a key rotation has several. Both holders serve meanwhile.
@@ -156,14 +192,17 @@ var knownFailures = []knownFailure{
 		missing: "a witness outside the directors",
 		rules:   []string{ruleStatus, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
-			if s.blocksBothChannels() && strings.Contains(detail, "does not accept") {
+			// Adverts that stop in the middle of an apply look like its fault, so the provider undoes the instance.
+			undone := s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(s.output, "receives no adverts from the active director")
+			unbridged := undone || s.blocksBothChannels()
+			if unbridged && strings.Contains(detail, "does not accept") {
 				return true
 			}
 			split := s.splits() || separated.MatchString(s.output)
 			flaps := s.step.Has(edit.ServerFlaps) && s.transition.Edited.Sets("vrrp_instance.web.track_virtual_servers")
 			return (split || flaps) && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
 		},
-		example: "pair/servers/1: +mute:1,14.314s,24.388s +mute:2,8.234s,1m27.749s",
+		example: "pair/servers/1: new-vip +mute:1,10s,40s",
 	},
 }
 
