@@ -37,15 +37,17 @@ var (
 		return fmt.Sprintf("! timeout 0.2 arping -q -f -I eth0 -s %s %s", nodeAddress(d2), vip)
 	}}
 
-	// compareTimelines passes on a primary, unless the other database is a primary on a later timeline.
+	// compareTimelines passes on a primary, unless the other database was last seen as a primary on a later timeline.
 	compareTimelines = remedy{hasty: true, fall: 1, script: func(n *node) string {
 		return fmt.Sprintf(timelineScript, postgresProgram("psql"), nodeAddress(n.partner()), n.file(passedFile))
 	}}
 )
 
-const timelineScript = `timeline() { timeout "$2" %[1]s -XAt -h "$1" -U lvs postgres -c 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)'; }
-ours=$(timeline 127.0.0.1 0.7) || exit 1
-theirs=$(timeline %[2]s 0.2) || theirs=0
+const timelineScript = `export PGSSLMODE=disable PGGSSENCMODE=disable
+timeline() { timeout "$2" %[1]s -XAt -h "$1" -U lvs postgres -c 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)'; }
+ours=$(timeline 127.0.0.1 2) || exit 1
+seen=$(timeline %[2]s 0.5) && echo "$seen" >"$0.theirs"
+read -r theirs <"$0.theirs" || theirs=0
 [ $((0x$ours)) -ge $((0x$theirs)) ] || exit 1
 [ -e %[3]s ] || : >%[3]s`
 
@@ -70,6 +72,7 @@ track_file stopped {
 vrrp_script remedy {
   script "/bin/sh {{.Script}}"
   interval 1
+  timeout 3
   fall {{.Fall}}
   init_fail
 }

@@ -66,7 +66,7 @@ const (
 )
 
 // What status should mention.
-const blockedAdverts, twoPrimaries = `adverts`, `multiple primaries`
+const blockedAdverts, twoPrimaries = `adverts are blocked`, `multiple primaries`
 
 // rows has the longest row first, so that the others run alongside it.
 var rows = []row{

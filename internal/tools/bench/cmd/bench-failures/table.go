@@ -72,7 +72,7 @@ func (t table) runAll(ctx context.Context, s setup, trials []*trial) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(t.concurrency)
 
-	for _, next := range trials {
+	for _, next := range schedule(trials) {
 		if err := sleep(ctx, stagger); err != nil {
 			return cmp.Or(group.Wait(), err)
 		}
@@ -84,6 +84,17 @@ func (t table) runAll(ctx context.Context, s setup, trials []*trial) error {
 		})
 	}
 	return group.Wait()
+}
+
+// schedule spreads the trials of neighboring rows over the run, because those with databases need the most CPU. The
+// programs' trials stay together.
+func schedule(trials []*trial) []*trial {
+	var rounds [7][]*trial
+	for i, t := range trials {
+		round := i / len(programs) % len(rounds)
+		rounds[round] = append(rounds[round], t)
+	}
+	return slices.Concat(rounds[:]...)
 }
 
 // report adds the lines for the trials of one row.
