@@ -27,7 +27,7 @@ func (w row) winnerAgainst(peer string) string {
 	ours, _ := w.median(bench.Agent)
 	theirs, measured := w.median(peer)
 	switch {
-	case !measured || unranked.MatchString(w.metric) || max(ours, theirs) <= (1+margin)*min(ours, theirs):
+	case !measured || w.undecided || unranked.MatchString(w.metric) || max(ours, theirs) <= (1+margin)*min(ours, theirs):
 		return ""
 	case (ours > theirs) == w.Unit.MoreIsBetter():
 		return bench.Agent

@@ -16,6 +16,10 @@ var needsControl = []string{"vrrp-load", "vrrp-load-10ms", "vrrp-flood"}
 // publishable returns the newest run's rows without the results of peers that cannot be compared with the agent.
 // Every table, ratio and chart is built from these rows.
 func publishable(report bench.Report) []row {
+	if slices.Contains(paired, report.Part) {
+		return pairedRows(report)
+	}
+
 	var runs [][]row
 	for _, run := range report.AllRuns() {
 		runs = append(runs, rowsOf(run))

@@ -57,7 +57,7 @@ func render(r *results, out paths) (map[string]string, error) {
 	}
 	files := map[string]string{}
 	functions := template.FuncMap{
-		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios,
+		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios, "versus": versus,
 		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
 		"withheld":      r.withheldTable,
 		"runs":          func() int { return bench.Runs },
@@ -75,7 +75,7 @@ func render(r *results, out paths) (map[string]string, error) {
 		},
 	}
 	for _, document := range []struct{ file, before, template, after string }{
-		{out.readme, before + blockStart, readmeTemplate, blockEnd + after}, // first, so that it names only its own hosts
+		{out.readme, before + blockStart, readmeTemplate, blockEnd + after},
 		{out.page, "", pageTemplate, ""},
 		{out.details, "", detailsTemplate, ""},
 	} {

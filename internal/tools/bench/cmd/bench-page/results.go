@@ -36,6 +36,8 @@ type row struct {
 	bench.Line
 	// withheld has the reason for each peer whose result is not published.
 	withheld map[string]string
+	// undecided is set if the results are published although their trials establish no winner.
+	undecided bool
 }
 
 // regressionGuard matches lines that exist only to enforce a bound.
