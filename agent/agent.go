@@ -26,6 +26,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/report"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntrack"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
@@ -42,6 +43,7 @@ type Agent struct {
 	admitter  *admit.Admitter
 	reporter  *report.Reporter
 	snapshots *snapshot.Cache
+	elections relay.SharedReads
 	directors *peers.Reader
 	writes    *confirm.Writes
 	// translations are the conntrack entries that the learner copies.

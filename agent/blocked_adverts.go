@@ -14,7 +14,7 @@ func (a *Agent) election(ctx context.Context, prompt bool) (spec.Election, error
 	if prompt {
 		a.sys.Relay.Prompt()
 	}
-	return a.reporter.Election(ctx)
+	return a.elections.Get(ctx, a.reporter.Election)
 }
 
 // resignTimeout bounds the wait for a successor before the API closes. It leaves most of a service manager's stop timeout.

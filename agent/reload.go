@@ -33,6 +33,9 @@ func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err
 	s.Settings.SetDriftPolicy(policy)
 	s.Rules.SetDriftPolicy(policy)
 
+	// New endpoints or credentials may let two holders without adverts read each other.
+	s.Relay.Doubt()
+
 	s.Host.Reload(c)
 	for _, warning := range a.reporter.ProgramWarnings() {
 		a.reporter.LogWarning(warning)

@@ -56,6 +56,7 @@ func (r *virtualRouter) electionState(now time.Duration) spec.ElectionState {
 		SyncGroup:       r.group,
 		Priority:        p.Priority,
 		Interval:        spec.Duration(p.Interval),
+		Interface:       r.iface,
 		Source:          p.Primary,
 		VIPs:            r.electionVIPs,
 		ActiveRouter:    r.machine.ActiveRouter(),

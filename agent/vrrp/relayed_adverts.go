@@ -79,7 +79,7 @@ func (r *virtualRouter) relay(l *eventLoop, date time.Duration, theirs spec.Elec
 	advert := receivedAdvert{election.Advert{Source: theirs.Source, Priority: theirs.Priority, Interval: theirs.Interval.Std()}, date}
 	switch {
 	case theirs.State != spec.InstanceActive:
-		if !c.missedResignation(now, date, theirs) {
+		if !c.missedResignation(now, date, own, theirs) {
 			return
 		}
 		advert.Priority = packet.PriorityStop
@@ -93,7 +93,11 @@ func (r *virtualRouter) relay(l *eventLoop, date time.Duration, theirs spec.Elec
 		}
 
 	case c.isOverdue(now):
-		c.noteGap(now, advert, own.ActiveDownInterval(advert.Interval))
+		// In version 2, an owner discards all adverts (RFC 3768 §7.1), so their absence is no fault of the network.
+		discardsAdverts := own.Version == packet.Version2 && own.Priority == packet.PriorityOwner
+		if !discardsAdverts {
+			c.noteGap(now, advert, own.ActiveDownInterval(advert.Interval))
+		}
 
 	default:
 		return
@@ -111,12 +115,14 @@ func canElect(own election.Parameters, theirs spec.ElectionState) bool {
 }
 
 // missedResignation reports whether a partner that is not active has left that role without this router noticing.
-func (c *reception) missedResignation(now, date time.Duration, theirs spec.ElectionState) bool {
+func (c *reception) missedResignation(now, date time.Duration, own election.Parameters, theirs spec.ElectionState) bool {
 	if c.standing.state != spec.InstanceActive {
-		// A partner that follows another router has left no vacancy.
 		lastSeenActive := c.latest.Source == theirs.Source && c.latest.Priority != packet.PriorityStop
-		followsAnother := theirs.ActiveRouter.IsValid() && theirs.ActiveRouter != theirs.Source
-		return lastSeenActive && !followsAnother
+
+		// The vacancy may be filled if this router has been cut off for a whole election, or the partner knows of a successor.
+		recent := date-c.latest.at < own.ActiveDownInterval(c.latest.Interval)
+		knowsSuccessor := theirs.LastActive.IsValid() && theirs.LastActive != theirs.Source
+		return lastSeenActive && recent && !knowsSuccessor
 	}
 
 	// Neighbors may have learned the VIPs from the partner, so an active router announces them again. It may never have seen

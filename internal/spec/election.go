@@ -16,6 +16,7 @@ type ElectionState struct {
 	VirtualRouterID int           `json:"virtual_router_id"`
 	Priority        uint8         `json:"effective_priority"`
 	Interval        Duration      `json:"advertisement_interval"`
+	Interface       string        `json:"interface,omitempty" doc:"the interface of its adverts"`
 	Source          netip.Addr    `json:"source,omitzero" doc:"the address that its adverts come from"`
 	VIPs            []ElectionVIP `json:"vips,omitempty" doc:"the virtual addresses, followed by the excluded ones"`
 

@@ -23,10 +23,10 @@ const (
 // hundreds of instances cause no flood of broadcasts.
 type claims map[network]*claim
 
-// network is an address family on a local interface.
+// network is an address family on a local interface and one of the partner.
 type network struct {
-	iface  string
-	family spec.Family
+	iface, partnerIface string
+	family              spec.Family
 }
 
 type claim struct {
@@ -38,13 +38,16 @@ type claim struct {
 // add files an instance under the first VIP that both directors have on a network with MAC addresses. Without such a VIP,
 // the claim cannot be checked and is dropped.
 func (all claims) add(name string, here, there spec.ElectionState) {
-	for _, own := range here.VIPs {
+	// Adverts may be missing because the partner has lost their network, so a VIP on that network comes first.
+	withAdverts := slices.DeleteFunc(slices.Clone(here.VIPs), func(v spec.ElectionVIP) bool { return v.Interface != here.Interface })
+
+	for _, own := range slices.Concat(withAdverts, here.VIPs) {
 		i := slices.IndexFunc(there.VIPs, func(v spec.ElectionVIP) bool { return v.Address == own.Address && v.MAC != "" })
 		if i < 0 {
 			continue
 		}
 
-		on := network{own.Interface, spec.FamilyOf(own.Address)}
+		on := network{own.Interface, there.VIPs[i].Interface, spec.FamilyOf(own.Address)}
 		if all[on] == nil {
 			all[on] = &claim{instances: map[string]spec.ElectionState{}}
 		}

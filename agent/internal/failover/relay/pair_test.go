@@ -42,6 +42,8 @@ type faults struct {
 	proxyARP bool
 	// lossyARP drops two of three requests.
 	lossyARP bool
+	// cut is an interface on which the partner does not reply.
+	cut string
 }
 
 var errBroken = errors.New("broken")
@@ -71,7 +73,7 @@ func (d *director) Election(ctx context.Context, name string, prompt bool) (spec
 	return e, err
 }
 
-func (d *director) Solicit(ctx context.Context, _ string, vip netip.Addr, accept func(net.HardwareAddr) bool) (bool, error) {
+func (d *director) Solicit(ctx context.Context, iface string, vip netip.Addr, accept func(net.HardwareAddr) bool) (bool, error) {
 	f, mac := d.faults.Load(), d.partner.mac
 	if f.arpErr != nil {
 		return false, f.arpErr
@@ -81,7 +83,7 @@ func (d *director) Solicit(ctx context.Context, _ string, vip netip.Addr, accept
 	}
 
 	lost := d.solicitations.Add(1)%3 != 0 && f.lossyARP
-	if !lost && strings.Contains(d.partner.links.String(), vip.String()) && accept(mac) {
+	if !lost && iface != f.cut && strings.Contains(d.partner.links.String(), vip.String()) && accept(mac) {
 		return true, nil
 	}
 	<-ctx.Done()

@@ -100,12 +100,18 @@ func (p *poller) read(ctx context.Context, prompt bool) (result outcome) {
 
 	requested := time.Now()
 	theirs, err := p.Partners.Election(limited, p.partner, prompt)
-	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, peers.ErrNoAccess) {
-		return outcome{} // only an operator can change that
+	if errors.Is(err, errors.ErrUnsupported) {
+		return outcome{} // the partner prompts this director after its upgrade
 	}
 
 	inactive, active := map[string]spec.ElectionState{}, claims{}
 	for name, here := range own.Instances {
+		// A lack of access usually lasts until an operator acts. It may also be a moment in the rotation of a credential, so
+		// a backup keeps trying before it takes over.
+		if errors.Is(err, peers.ErrNoAccess) && !here.WouldTakeOver {
+			continue
+		}
+
 		isActive := here.State == spec.InstanceActive
 
 		// A partner that cannot be read may be active too.
