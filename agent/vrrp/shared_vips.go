@@ -41,14 +41,14 @@ func (e *Engine) announceInherited(changed []string, before []spec.VRRPInstance)
 	isReleased := func(p placedVIP) bool { return released[p.prefix.Addr()] }
 	for name, inst := range e.instances {
 		if slices.ContainsFunc(inst.vips, isReleased) && !slices.Contains(changed, name) {
-			go e.announce(name)
-			time.AfterFunc(reannounceDelay, func() { e.announce(name) })
+			go e.Reannounce(name)
+			time.AfterFunc(reannounceDelay, func() { e.Reannounce(name) })
 		}
 	}
 }
 
-// announce announces the addresses of an instance if it is active.
-func (e *Engine) announce(name string) {
+// Reannounce announces the addresses of an instance again, if it is active and not muted.
+func (e *Engine) Reannounce(name string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
@@ -58,7 +58,7 @@ func (e *Engine) announce(name string) {
 	}
 
 	l.Post(func() {
-		if r.machine.State() == spec.InstanceActive {
+		if r.machine.State() == spec.InstanceActive && !r.machine.Muted() {
 			r.announce(l)
 		}
 	})

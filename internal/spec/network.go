@@ -45,6 +45,7 @@ type AttachedNetwork struct {
 	Held    []netip.Addr `json:"held,omitempty" doc:"those of the VIPs whose instances are active and send adverts"`
 	Address netip.Addr   `json:"address,omitzero" doc:"the director's own address"`
 	Routers []netip.Addr `json:"routers,omitempty"`
+	Known   []netip.Addr `json:"known,omitempty" doc:"the routers that are known to have replied at some time"`
 	Reached []netip.Addr `json:"reached,omitempty" doc:"the routers that have just replied several times in a row"`
 	Adverts uint64       `json:"adverts_received"`
 }

@@ -47,6 +47,7 @@ type director struct {
 
 	deaf            map[string]string
 	probes, queries int
+	announcements   int
 	// moved is set once the Watcher has reported anything that would move a VIP.
 	moved bool
 }
@@ -180,6 +181,11 @@ func (d *director) SetDeaf(instances map[string]string) {
 	defer d.lock()()
 	d.deaf = instances
 	d.moved = d.moved || len(instances) > 0
+}
+
+func (d *director) Reannounce(string) {
+	defer d.lock()()
+	d.announcements++
 }
 
 func (*director) Carrier(string) (int, error) { return 1, nil }

@@ -46,6 +46,8 @@ type router struct {
 	streak
 	// replied means that the router has ever replied to this process.
 	replied bool
+	// knownToPartner means that it has ever replied to a partner. A director that starts during a failure has no other evidence.
+	knownToPartner bool
 	// reachedBy has the partners whose latest probe succeeded during the streak.
 	reachedBy map[string]testimony
 	// shared means that a partner's probe has failed during the streak.
@@ -142,6 +144,8 @@ func (n *network) compare(resp response) {
 	}
 
 	for address, r := range n.routers {
+		r.knownToPartner = r.knownToPartner || slices.Contains(theirs.Known, address)
+
 		_, known := r.reachedBy[resp.partner]
 		switch {
 		case !r.precedes(resp):
@@ -185,17 +189,21 @@ func (n *network) isTroubled() bool {
 	return n.isUrgent() || n.anyRouter(func(r *router) bool { return r.problem() != "" })
 }
 
+func (r *router) usedToReply() bool { return r.replied || r.knownToPartner }
+
 // problem returns the reason for a spec.NetworkState, or "".
 func (r *router) problem() string {
 	switch {
 	case r.witness != "":
 		return spec.ReasonCutOff
-	case !r.isLost() || !r.replied:
+	case !r.isLost():
 		return ""
-	case r.shared:
+	case r.shared && r.usedToReply():
 		return spec.ReasonRouterDown
+	case r.replied:
+		return spec.ReasonRouterLost
 	}
-	return spec.ReasonRouterLost
+	return ""
 }
 
 // state returns the worst problem of the network.
@@ -252,6 +260,11 @@ func worse(a, b spec.NetworkState) spec.NetworkState {
 		return b
 	}
 	return a
+}
+
+// recovers reports whether a failure has ended, or has given way to a lesser one.
+func recovers(from, to spec.NetworkState) bool {
+	return from.Reason != spec.ReasonChecksPending && slices.Index(reasons, to.Reason) < slices.Index(reasons, from.Reason)
 }
 
 // noteFailing counts the failures. A single one is not flapping, because planned work on a switch causes one.

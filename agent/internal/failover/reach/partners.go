@@ -127,6 +127,10 @@ func (w *Watcher) describe(l *layout, on attachment, holds func(instance string)
 	n.Adverts = w.advertsOn(u)
 	routers, _ := w.routersOn(l, on)
 
+	w.mu.Lock()
+	n.Known = w.controls[on]
+	w.mu.Unlock()
+
 	ctx, cancel := context.WithTimeout(context.Background(), proofTime)
 	defer cancel()
 	if reached, err := w.solicit(ctx, on.iface, routers, proofReplies); err == nil {

@@ -49,6 +49,7 @@ func (w *Watcher) publish() {
 	}
 
 	w.mu.Lock()
+	before := w.states
 	statesChanged, deafChanged := !maps.Equal(states, w.states), !maps.Equal(deaf, w.deaf)
 	w.states, w.deaf, w.controls = states, deaf, controls
 	w.mu.Unlock()
@@ -58,6 +59,13 @@ func (w *Watcher) publish() {
 	}
 	if deafChanged {
 		w.Engine.SetDeaf(deaf)
+	}
+
+	// A neighbor that was out of reach may have learned the VIPs from another director, or missed their announcement.
+	for instance, was := range before {
+		if recovers(was, states[instance]) {
+			w.Engine.Reannounce(instance)
+		}
 	}
 	w.useOwnSource(deafInterfaces)
 }

@@ -130,6 +130,34 @@ func TestRouterThatNeverReplied(t *testing.T) {
 	}
 }
 
+func TestRouterThatRepliedOnlyBeforeThisDirectorAsked(t *testing.T) {
+	onPair(t, func(p *pair) { p.a.routers = nil }, func(t *testing.T, p *pair) {
+		p.pass(time.Minute)
+		p.a.routerReplies, p.b.routerReplies = never, never
+		p.a.routers = []netip.Addr{gateway}
+		p.pass(20 * time.Second)
+		wantReason(t, p.a, spec.ReasonRouterDown)
+
+		p.b.routerReplies = nil
+		p.pass(10 * time.Second)
+		wantReason(t, p.a, spec.ReasonCutOff)
+	})
+}
+
+func TestVIPsAreAnnouncedToARouterThatReturns(t *testing.T) {
+	onPair(t, nil, func(t *testing.T, p *pair) {
+		p.a.routerReplies = never
+		p.pass(time.Minute)
+		early := p.a.announcements
+
+		p.a.routerReplies = nil
+		p.pass(time.Minute)
+		if early != 0 || p.a.announcements != 1 {
+			t.Errorf("%d announcements before the repair and %d in all, want 0 and 1", early, p.a.announcements)
+		}
+	})
+}
+
 func TestExpiredRouteIsNoRepair(t *testing.T) {
 	onPair(t, nil, func(t *testing.T, p *pair) {
 		p.a.routerReplies = never

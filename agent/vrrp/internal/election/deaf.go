@@ -85,8 +85,9 @@ func (m *Machine) reconfigureLastResort(now time.Duration, old Parameters) {
 		m.mute(now)
 
 	case recovers && m.deafness.ClaimsUntil != 0:
-		// After a failure of the whole network, the router that was active before it goes first.
-		m.deadline = now + p.ActiveDownInterval(p.Interval)
+		// After a failure of the whole network, the router that was active before it goes first. A router that boots must
+		// still receive an advert before its timer expires, or it would take over without being ready.
+		m.deadline = now + 2*p.Interval + p.SkewTime(p.Interval)/4
 
 	case recovers:
 		// That is enough to receive an advert of a successor, and less than a returning backup waits.

@@ -74,6 +74,6 @@ func TestDeafBackupDisplacesNoRouter(t *testing.T) {
 	r.expect(r.pass(time.Hour), SendAdvert{lowestPriority}, Acquire{}, SendAdvert{lowestPriority}, SendAdvert{0})
 
 	r.setDeaf(false)
-	r.expect(r.pass(3 * time.Second))
-	r.expect(r.pass(500*time.Millisecond), SendAdvert{200}, Announce{})
+	r.expect(r.pass(2 * time.Second))
+	r.expect(r.pass(250*time.Millisecond), SendAdvert{200}, Announce{})
 }
