@@ -14,6 +14,7 @@ func (a *Agent) newArbiter() *succession.Arbiter {
 	return succession.New(succession.Config{
 		Own:          a.reporter.Election,
 		Partners:     s.Partners.Known,
+		UnicastPeers: func(instance string) int { return len(s.Running().VRRPInstances[instance].UnicastPeers) },
 		Succeed:      s.Engine.Succeed,
 		GiveWay:      s.Engine.GiveWay,
 		DoubtSilence: s.Engine.DoubtSilence,

@@ -25,6 +25,8 @@ type Config struct {
 	// Own returns what the partners read from this director.
 	Own      func(context.Context) (spec.Election, error)
 	Partners func() spec.Partners
+	// UnicastPeers returns the number of routers that an instance sends its adverts to, or 0 with multicast.
+	UnicastPeers func(instance string) int
 	// Read returns a result that is no older than the call, or errors.ErrUnsupported for an older agent.
 	Read func(ctx context.Context, partner string) (spec.Election, error)
 	// These are the methods of vrrp.Engine.
@@ -188,9 +190,14 @@ func (a *Arbiter) settle(ctx context.Context, own spec.Election, c *contest) {
 // involvesStrangers reports whether the election evidently has routers that are not partners, and that only the timers order.
 // A drop is exempt, because its timer never left them time.
 func (a *Arbiter) involvesStrangers(c *contest) bool {
-	for _, claim := range c.claims {
-		stranger := claim.Predecessor.IsValid() && !a.isPartner(claim.Predecessor)
-		if stranger && claim.Cause != spec.VacancyDropped {
+	for name, claim := range c.claims {
+		if claim.Cause == spec.VacancyDropped {
+			continue
+		}
+
+		followsStranger := claim.Predecessor.IsValid() && !a.isPartner(claim.Predecessor)
+		sendsToStranger := a.UnicastPeers(name) > len(a.partners)
+		if followsStranger || sendsToStranger {
 			return true
 		}
 	}

@@ -27,9 +27,10 @@ type cluster struct {
 	random *rand.Rand
 	states map[string]*spec.ElectionState
 	// failures are the errors of reads. With context.DeadlineExceeded, the read hangs first.
-	failures map[string]error
-	verdicts map[string]verdict
-	requests int
+	failures     map[string]error
+	verdicts     map[string]verdict
+	requests     int
+	unicastPeers int
 }
 
 func sourceOf(name string) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, name[0]}) }
@@ -59,6 +60,7 @@ func startCluster(t *testing.T, seed uint64, priorities ...uint8) *cluster {
 		arbiter := New(Config{
 			Own:          func(context.Context) (spec.Election, error) { return c.election(name), nil },
 			Partners:     func() spec.Partners { return partners },
+			UnicastPeers: c.countPeers,
 			Read:         c.read,
 			Succeed:      c.applying(t.Context(), name, succeed),
 			GiveWay:      c.applying(t.Context(), name, giveWay),
@@ -87,6 +89,11 @@ func (c *cluster) delay(ctx context.Context) {
 func (c *cluster) election(name string) (e spec.Election) {
 	c.locked(func() { e.Instances = map[string]spec.ElectionState{"web": *c.states[name]} })
 	return e
+}
+
+func (c *cluster) countPeers(string) (n int) {
+	c.locked(func() { n = c.unicastPeers })
+	return n
 }
 
 func (c *cluster) read(ctx context.Context, name string) (_ spec.Election, err error) {
@@ -182,6 +189,8 @@ func TestVerdictOfTheOnlyClaimant(t *testing.T) {
 		"older agent, recovered": {spec.VacancyRecovered, old, doubtSilence},
 		"blocked adverts":        {spec.VacancyRecovered, func(c *cluster) { c.states["a"].State = spec.InstanceActive }, doubtSilence},
 		"keepalived resigns":     {spec.VacancyResigned, func(c *cluster) { c.states["b"].LastActive = sourceOf("k") }, leaveToTimer},
+		"unicast to partners":    {spec.VacancyResigned, func(c *cluster) { c.unicastPeers = 2 }, succeed},
+		"unicast to keepalived":  {spec.VacancyResigned, func(c *cluster) { c.unicastPeers = 3 }, leaveToTimer},
 		"better, no preemption":  {spec.VacancyDropped, func(c *cluster) { c.states["c"].WouldTakeOver = true }, succeed},
 	} {
 		synctest.Test(t, func(t *testing.T) {
