@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
@@ -92,6 +93,42 @@ func TestBackupIsChangedFirst(t *testing.T) {
 			step(update, nil, []string{"d1", "d2"}),
 		)
 	})
+}
+
+func TestInstanceIsDeletedOnTheActiveDirectorLast(t *testing.T) {
+	t.Parallel()
+	directors := newDirectors(t, "d1", "d2")
+	d1, d2 := directors["d1"], directors["d2"]
+	block := providerBlock(directors)
+
+	// The backup is slow, so that a parallel delete would reach the active director first.
+	slowBackup := func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodDelete && r.URL.Path == "/v1/vrrp-instances/web" {
+			time.Sleep(200 * time.Millisecond)
+			if len(d1.store.Desired().VRRPInstances) == 0 {
+				t.Error("d1 has resigned while d2 can still take over")
+			}
+		}
+		return false
+	}
+
+	runSteps(t,
+		resource.TestStep{Config: block + `resource "lvs_vrrp_instance" "web" {
+  name              = "web"
+  virtual_router_id = 51
+  interface         = "eth0"
+  virtual_addresses = ["192.0.2.100/24"]
+  members           = { d1 = { priority = 150 }, d2 = { priority = 100 } }
+}`},
+		resource.TestStep{
+			PreConfig: func() {
+				d1.setState("web", spec.InstanceActive)
+				d2.setState("web", spec.InstanceBackup)
+				d2.setFault(slowBackup)
+			},
+			Config: block,
+		},
+	)
 }
 
 func TestActiveDirectorIsNotTouchedWhenTheBackupFails(t *testing.T) {

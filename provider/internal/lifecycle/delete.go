@@ -20,6 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
 
@@ -107,7 +108,7 @@ func (r *clusterResource[Spec, State, M]) deleteEverywhere(ctx context.Context, 
 	unplanned := unplannedDirectors(m.Placement(), targets)
 	planned := selectDirectors(targets, func(d *cluster.Director) bool { return !slices.Contains(unplanned, d) })
 
-	removed = r.deleteOn(ctx, planned, m.Key(), del)
+	removed = r.deleteBackupsFirst(ctx, planned, m.Key(), del)
 	responses := slices.Collect(maps.Values(removed.Values()))
 
 	// A director that is about to take over must not lose an object that the plan may replace.
@@ -131,6 +132,24 @@ func (r *clusterResource[Spec, State, M]) deleteEverywhere(ctx context.Context, 
 
 	maps.Copy(removed, r.deleteOn(ctx, unplanned, m.Key(), del))
 	return removed, nil
+}
+
+// deleteBackupsFirst deletes an object on the holder of its VIPs last. A backup would otherwise take over for a moment, which
+// runs its hooks and leaves its MAC address in the neighbors' caches.
+func (r *clusterResource[Spec, State, M]) deleteBackupsFirst(ctx context.Context, directors []*cluster.Director, key string,
+	del deletion,
+) cluster.Outcomes[spec.KeptReason] {
+	reachable := selectDirectors(directors, func(d *cluster.Director) bool { return del.down[d.Name] == nil })
+	if r.kind.Election == nil || len(reachable) < 2 {
+		return r.deleteOn(ctx, directors, key, del)
+	}
+
+	_, holders := rollout.Change[Spec]{ID: r.kind.id(key), Keep: reachable}.ByTraffic(ctx, r.kind.Election.Active)
+	others := selectDirectors(directors, func(d *cluster.Director) bool { return !slices.Contains(holders, d) })
+
+	removed := r.deleteOn(ctx, others, key, del)
+	maps.Copy(removed, r.deleteOn(ctx, holders, key, del))
+	return removed
 }
 
 // deleteOn deletes an object on several directors in parallel.

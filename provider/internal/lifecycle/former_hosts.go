@@ -17,6 +17,8 @@ import (
 
 // Election describes an object in which every host that runs it competes for the VIPs, with or without Terraform.
 type Election[Spec any] struct {
+	// Active reports whether a director holds the VIPs of an object.
+	Active func(s *spec.Snapshot, key string) bool
 	// Strands reports whether a host that keeps an old spec would become active beside the directors that get the new ones.
 	Strands func(left Spec, after map[string]Spec) bool
 	// Runs reports whether the host with a status has the object.

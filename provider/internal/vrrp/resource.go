@@ -31,7 +31,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Failure = instanceFailure
 	k.Outage = lifecycle.VIPOutage(spec.KindVRRPInstance, k.Failure)
 	k.Rollout = planRollout
-	k.Election = &lifecycle.Election[spec.VRRPInstance]{Strands: strands, Runs: runsInstance}
+	k.Election = &lifecycle.Election[spec.VRRPInstance]{Active: carriesInstance, Strands: strands, Runs: runsInstance}
 	k.Naming = lifecycle.Naming[spec.VRRPInstance]{Attribute: "name", Same: sameVirtualRouter}
 	k.Impact = instanceImpact
 	k.Rules = conflicts.VRRPInstance
