@@ -215,11 +215,17 @@ func (s *site) killWhileHeld(t *testing.T) {
 			t.Fatalf("both directors are active after %s", time.Since(began))
 		}
 	}
+
+	// The backup follows the holder through its API, so it is still redundant, and has to say why.
 	all, _ := s.verdict(t)
-	if all.Problems == nil || s.client.Failures() > 0 {
-		t.Errorf("%d requests failed, and the status has the problems %v", s.client.Failures(), all.Problems)
+	redundant := all.VRRPInstances["web"].Redundant
+	if redundant == nil || redundant.Reason != string(spec.WarningAdvertsBlocked) || s.client.Failures() > 0 {
+		t.Errorf("%d requests failed, and the redundancy is %+v", s.client.Failures(), redundant)
 	}
-	t.Logf("RESULT lost %d requests: %s", s.client.Failures(), all.Troubles())
+	if state := s.D2.MustCall(t, http.MethodGet, path, ""); !strings.Contains(state, `"code":"adverts_blocked"`) {
+		t.Errorf("d2 does not warn of the blocked adverts: %s", state)
+	}
+	t.Logf("RESULT lost %d requests: %+v", s.client.Failures(), redundant)
 	s.run(t, blockedUnicast.restore)
 	s.mustApply(t)
 	s.awaitWell(t)
