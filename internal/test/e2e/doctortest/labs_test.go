@@ -277,6 +277,12 @@ func manyConnections(t *testing.T, p *pair) (undo func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// A busy guest can take longer to open the flows than the 30 s after which they expire by default.
+	const timeout = "/proc/sys/net/netfilter/nf_conntrack_udp_timeout"
+	shell(t, p.D1.Host, "echo 180 >"+timeout)
+	defer shell(t, p.D1.Host, "echo 30 >"+timeout)
+
 	for port := range flows {
 		conn, err := p.D1.Host.DialContext(t.Context(), "udp", fmt.Sprintf("192.0.2.1:%d", 10000+port))
 		if err != nil {
