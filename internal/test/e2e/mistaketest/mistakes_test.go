@@ -216,11 +216,19 @@ func (s *site) killWhileHeld(t *testing.T) {
 		}
 	}
 
-	// The backup follows the holder through its API, so it is still redundant, and has to say why.
-	all, _ := s.verdict(t)
-	redundant := all.VRRPInstances["web"].Redundant
-	if redundant == nil || redundant.Reason != string(spec.WarningAdvertsBlocked) || s.client.Failures() > 0 {
-		t.Errorf("%d requests failed, and the redundancy is %+v", s.client.Failures(), redundant)
+	// Once its hold has lapsed, the backup follows the holder through its API. Status reports the one or the other.
+	var redundant *spec.Answer
+	lab.Poll(t, 300*time.Millisecond, "d2 follows d1 through its API", func() bool {
+		all, _ := s.verdict(t)
+		redundant = all.VRRPInstances["web"].Redundant
+		relayed := redundant != nil && redundant.Reason == string(spec.WarningAdvertsBlocked)
+		if !relayed && all.Problems == nil {
+			t.Fatalf("the status has no problem, and the redundancy is %+v", redundant)
+		}
+		return relayed
+	})
+	if lost := s.client.Failures(); lost > 0 {
+		t.Errorf("%d requests failed", lost)
 	}
 	if state := s.D2.MustCall(t, http.MethodGet, path, ""); !strings.Contains(state, `"code":"adverts_blocked"`) {
 		t.Errorf("d2 does not warn of the blocked adverts: %s", state)
