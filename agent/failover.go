@@ -11,24 +11,42 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// maxCheckAge is how long a failover relies on its check of the successor.
+const maxCheckAge = time.Second
+
 // routers exposes VRRP failovers and holds to the API, and translates their errors.
 type routers struct{ *Agent }
 
 func (r routers) Failover(ctx context.Context, name string) error {
-	if reason := r.sys.Gate.AwaitSuccessor(ctx, name); reason != "" {
-		return &httpapi.Conflict{Reason: fmt.Sprintf("no other director is ready for VRRP instance %q, so it stays active here (%s); "+
-			"to hand it over anyway, stop the agent", name, reason)}
+	if err := r.requireSuccessor(ctx, name); err != nil {
+		return err
 	}
+	checked := time.Now()
 
 	r.sys.Learner.AwaitSuccessor(ctx)
 	moved := r.sys.PrepareMove(ctx, func(instance string) bool { return instance == name })
 	defer moved()
+
+	// The transfer of connections takes seconds, in which a backup may have failed, or returned without being ready.
+	if time.Since(checked) > maxCheckAge {
+		if err := r.requireSuccessor(ctx, name); err != nil {
+			return err
+		}
+	}
 
 	// The waits above also end when the caller gives up, and the VIPs must not move then.
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	return asConflict(r.sys.Engine.Failover(ctx, name), name)
+}
+
+func (r routers) requireSuccessor(ctx context.Context, name string) error {
+	if reason := r.sys.Gate.AwaitSuccessor(ctx, name); reason != "" {
+		return &httpapi.Conflict{Reason: fmt.Sprintf("no other director is ready for VRRP instance %q, so it stays active here (%s); "+
+			"to hand it over anyway, stop the agent", name, reason)}
+	}
+	return nil
 }
 
 func (r routers) EndFailover(name string) error {

@@ -89,6 +89,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a failing backup does not prevent weight 0":                   "pair/servers/10: new-check-and-servers; add-backup; real_server.weight=0 @saved",
 		"a merge deletes the old instance on a leaving member":         "pair/group/1: remove-all-servers; merge-instances vrrp_instance.members.d1=",
 		"a director boots while the router is down":                    "proxy/servers/1: +loses-router:2,10.21s,20.708s +loses-router:1,10.725s,1m22.548s +shutdown:1,1.204s,11.191s",
+		"a backup returns during a failover":                           "pair/group/1: +unplug:1,10.415s,17.793s +failover:2,22.982s,157ms",
 		"a holder can send again":                                      "pair/servers/10: vrrp_instance.yield_on=service_network_superseded; +receive-only:1,5.722s,21.415s +receive-only:2,10.648s,18.725s +loses-router:2,2.612s,53.072s",
 		"a director boots beside a silent holder":                      "pair/group/1: vrrp_instance.yield_on=service_network_superseded; +router-dies:1,7.146s,1m25.404s +crash:1,10.834s,4.41s +deaf:1,10.216s,37.591s",
 		"a dead proxy yields despite a small weight":                   "proxy/group/1: vrrp_instance.yield_on=service,small-weight; +proxy-dies:1,5s,80s",
