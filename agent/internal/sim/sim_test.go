@@ -95,7 +95,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a dead proxy yields despite a small weight":                   "proxy/group/1: vrrp_instance.yield_on=service,small-weight; +proxy-dies:1,5s,80s",
 		"a dead proxy yields without preemption":                       "proxy/group/1: vrrp_instance.yield_on=service,no-preempt; +proxy-dies:1,5s,40s +proxy-dies:2,55s,40s",
 		"a flapping proxy replaces a dead one":                         "proxy/group/1: vrrp_instance.yield_on=service; +proxy-dies:1,5s,10s; +proxy-dies:1,5s,10s +proxy-dies:2,30s,60s",
-		"a backup returns during a failover":                           "pair/group/1: +failover:1,10.691s,5.024s +unplug:2,9.971s,4.825s",
+		"an unready backup returns during a failover":                  "pair/group/1: +failover:1,10.691s,5.024s +unplug:2,9.971s,4.825s",
 		"a director that missed the plan keeps its servers":            "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
 		"a backup with a stalled disk is not held":                     "proxy/servers/10: vrrp_instance.unicast_ttl=64 +crash:1,4.692s,4.157s +proxy-dies:2,10.104s,19.346s +disk-stall:1,10.035s,21.46s",
 		"no backup is held for a holder with a stalled disk":           "proxy/servers/10: vrrp_instance.virtual_router_id=62 +proxy-dies:1,11s,19s +disk-stall:1,5s,26s",
