@@ -61,7 +61,10 @@ func (m *Monitor) stillUnheard(own *spec.Snapshot) (instances []string) {
 // holdIsolatedInstances holds back the instances that would become active alongside another director. After a write an instance
 // is no longer stale, but may still receive no adverts, so one that is held is examined again.
 func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
-	suspects := m.held
+	unheard := append(m.unauthenticated(), m.stillUnheard(f.own)...)
+
+	// A hold for missing adverts may begin a moment before the relay replaces them, and must not outlast that.
+	suspects := slices.DeleteFunc(m.held, func(instance string) bool { return slices.Contains(unheard, instance) && f.isRelayed(instance) })
 	for _, c := range missed {
 		if c.Kind == spec.KindVRRPInstance {
 			suspects = append(suspects, c.Key)
@@ -70,7 +73,7 @@ func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
 	isolated := slices.DeleteFunc(suspects, func(instance string) bool { return !f.isIsolated(instance) })
 
 	// The API distinguishes a director with a wrong clock from a replay, and blocked adverts from a failure.
-	for _, instance := range append(m.unauthenticated(), m.stillUnheard(f.own)...) {
+	for _, instance := range unheard {
 		if len(f.activeElsewhere(instance)) > 0 && !f.isRelayed(instance) {
 			isolated = append(isolated, instance)
 		}
