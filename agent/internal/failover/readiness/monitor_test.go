@@ -140,3 +140,26 @@ func TestMonitorLeavesABackupToARelayThatWorksBothWays(t *testing.T) {
 		}
 	}
 }
+
+func TestHoldThatPrecedesTheRelayEnds(t *testing.T) {
+	t.Parallel()
+	own, holder := backupDirector(100, healthy), director(setup{state: spec.InstanceActive, priority: 150, server: healthy})
+	editInstance(own, func(v *instanceObject) { v.Spec.VirtualRouterID++ })
+
+	holds := 0
+	m := &Monitor{
+		Sources:         sourcesOf(own, holder, connsync.State{}),
+		Hold:            func(string, time.Duration) { holds++ },
+		Unauthenticated: func() []string { return []string{"web"} },
+	}
+	m.survey(t.Context())
+
+	for _, s := range []*spec.Snapshot{own, holder} {
+		editInstance(s, func(v *instanceObject) { v.Status.AdvertsBlocked = true })
+	}
+	m.survey(t.Context())
+
+	if holds != 1 {
+		t.Errorf("%d holds, want only that of the first survey", holds)
+	}
+}
