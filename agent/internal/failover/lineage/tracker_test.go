@@ -72,7 +72,7 @@ func TestWhichOfTwoPrimariesIsFenced(t *testing.T) {
 		"demoted":                {steps: steps{pg, {pgPrimary, pgPromoted}, {{Replica: true}, pgPromoted}}},
 		"undone":                 {steps: steps{pg, {pgPrimary, pgPromoted}, pg}},
 		"successor is an orphan": {steps: steps{pg, {pgPrimary, pgPromoted}, {pgPrimary, pgOrphan}}, want: "d1"},
-		"promoted anew":          {steps: steps{pg, {pgPrimary, pgPromoted}, {asProcess("a2", pgPromoted), stopped}}},
+		"promoted again":         {steps: steps{pg, {pgPrimary, pgPromoted}, {asProcess("a2", pgPromoted), stopped}}},
 		"switched back":          {steps: steps{pg, {asProcess("c", pgReplica), pgPromoted}, {pgThird, pgPromoted}}, want: "d2"},
 
 		"passed on": {steps: steps{pg, {pgPrimary, pgPromoted}, {pgPrimary, pgReplica, pgThird}}, want: "d1"},
@@ -85,7 +85,7 @@ func TestWhichOfTwoPrimariesIsFenced(t *testing.T) {
 		"Redis has restarted before":   {steps: steps{redis, {redisNew, redisReplica}, {redisNew, redisPromoted}}},
 		"Redis restarts when fenced":   {steps: steps{redis, {redisPrimary, redisPromoted}, {redisRebooted, stopped}}, want: "d1"},
 		"Redis successor is emptied":   {steps: steps{redis, {stopped, redisReplica}, {stopped, redisPromoted}, {stopped, redisNew}, {redisPrimary, redisNew}}},
-		"Redis promoted anew":          {steps: steps{redis, {redisPrimary, redisPromoted}, {redisReclaimed, stopped}}, takeover: true},
+		"Redis promoted again":         {steps: steps{redis, {redisPrimary, redisPromoted}, {redisReclaimed, stopped}}, takeover: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
