@@ -44,6 +44,9 @@ type Database struct {
 	Connected bool          `json:"connected,omitzero"`
 	Interval  spec.Duration `json:"interval"`
 	Trail     trail         `json:"trail,omitempty"`
+
+	// reinstatedSince is when the reports began to contradict Term.SupersededBy. Like them, it belongs to one process.
+	reinstatedSince time.Time
 }
 
 // observe takes the state from one run of the check.

@@ -124,7 +124,7 @@ func (t *Tracker) update(change func()) {
 	change()
 	maps.DeleteFunc(t.reports, func(name string, _ report) bool { return partners[name] == "" })
 	for _, d := range t.databases {
-		d.judge(partners, t.reports)
+		d.judge(time.Now(), partners, t.reports)
 	}
 	after := t.successors()
 	t.mu.Unlock()

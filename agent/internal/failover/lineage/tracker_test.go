@@ -208,3 +208,25 @@ func TestTrailIsBoundedAndNeverUnderstatesAPosition(t *testing.T) {
 		}
 	}
 }
+
+func TestFenceOutlastsALateReportOfTheThirdDirector(t *testing.T) {
+	t.Parallel()
+	inCluster(t, func(c *cluster) {
+		c.d1.runs(pgPrimary)
+		c.d2.runs(pgReplica)
+		c.pass(10)
+		c.d2.runs(pgPromoted)
+		c.pass(10)
+
+		// d2 passes the role on to d3, and d1 learns only of d2's part at first.
+		c.d3.isolate(true)
+		c.d2.runs(pgReplica)
+		c.d3.runs(postgreSQL("c", 3, pgPromoted.Position, pgPromoted.Position))
+		c.pass(2)
+		c.wantFenced("d1")
+
+		c.d3.isolate(false)
+		c.pass(10)
+		c.wantFenced("d1")
+	})
+}

@@ -27,10 +27,8 @@ type report struct {
 }
 
 // judge updates the verdict. Once a database is superseded, no failure of its successor or of the API changes that.
-func (d *Database) judge(partners spec.Partners, reports map[string]report) {
-	if d.Term.SupersededBy != "" && d.isReinstated(partners, reports) {
-		d.Term.SupersededBy = ""
-	}
+func (d *Database) judge(now time.Time, partners spec.Partners, reports map[string]report) {
+	d.reinstate(now, partners, reports)
 
 	for _, name := range slices.Sorted(maps.Keys(reports)) {
 		theirs := reports[name].scripts[d.Script].Lineage
@@ -72,6 +70,24 @@ func (d *Database) wasNear(p spec.Promotion, lastReplica time.Time) bool {
 	// The next sample may be a whole interval later.
 	position, known := d.Trail.atMost(lastReplica.Add(-maxLag - d.Interval.Std()))
 	return known && position <= p.Fork+tolerance
+}
+
+// reinstate ends the verdict once the reports agree that it no longer holds.
+func (d *Database) reinstate(now time.Time, partners spec.Partners, reports map[string]report) {
+	if d.Term.SupersededBy == "" || !d.isReinstated(partners, reports) {
+		d.reinstatedSince = time.Time{}
+		return
+	}
+	if d.reinstatedSince.IsZero() {
+		d.reinstatedSince = now
+	}
+
+	// The reports of several partners date from different moments. If the role has passed from one to another, the second
+	// needs a run of its check and a read to say so. The wait is bounded, because that partner may be dead.
+	mayBeOutdated := len(partners) > 1 && now.Sub(d.reinstatedSince) < d.Interval.Std()+retryInterval+requestTimeout
+	if !mayBeOutdated {
+		d.Term.SupersededBy, d.reinstatedSince = "", time.Time{}
+	}
 }
 
 // isReinstated reports whether the operator has undone the promotion, or has removed the successor's director.
