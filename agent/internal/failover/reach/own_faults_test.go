@@ -61,3 +61,21 @@ func TestPartnersNameIsPrintable(t *testing.T) {
 		}
 	})
 }
+
+func TestHolderDoesNotResignToAPartnerThatHasJustReturned(t *testing.T) {
+	for absence := roundTime; absence < 2*holderInterval; absence += roundTime / 4 {
+		onPair(t, nil, func(t *testing.T, p *pair) {
+			p.a.routerReplies, p.b.stopped = never, true
+			p.pass(absence)
+
+			p.b.routerReplies, p.b.stopped = never, false
+			p.pass(2 * lastCallTime)
+			hadResigned := p.a.moved
+
+			p.pass(idleInterval)
+			if p.a.moved && !hadResigned {
+				t.Errorf("the holder resigned after its partner had returned from an absence of %s", absence)
+			}
+		})
+	}
+}

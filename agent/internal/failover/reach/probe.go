@@ -17,6 +17,8 @@ import (
 const (
 	// roundTime is how long a round waits for replies. It allows one repeated request.
 	roundTime = 400 * time.Millisecond
+	// lastCallTime is enough for a partner's kernel to reply on a LAN.
+	lastCallTime = 20 * time.Millisecond
 	// maxBystanders bounds the probes of hosts other than routers.
 	maxBystanders = 8
 )
@@ -55,11 +57,15 @@ func (w *Watcher) probe(ctx context.Context, n *network, thorough bool) (o outco
 	}
 
 	// The time starts only now, so that a slow listing of the kernel's tables is not a miss.
-	ctx, cancel := context.WithTimeout(ctx, roundTime)
+	round, cancel := context.WithTimeout(ctx, roundTime)
 	defer cancel()
 
 	routers := slices.Collect(maps.Keys(n.routers))
-	replied, err := w.solicit(ctx, n.iface, slices.Concat(routers, partners, bystanders), 1)
+	replied, err := w.solicit(round, n.iface, slices.Concat(routers, partners, bystanders), 1)
+	if decisive := n.silence.misses+1 >= lostAfter; decisive && len(replied) == 0 && err == nil {
+		replied, err = w.lastCall(ctx, n.iface, partners)
+	}
+
 	o.routers = slices.DeleteFunc(routers, func(a netip.Addr) bool { return !slices.Contains(replied, a) })
 	o.partner = slices.ContainsFunc(partners, func(a netip.Addr) bool { return slices.Contains(replied, a) })
 	o.partnersGone = len(replied) > 0 && len(partners) > 0 && !o.partner
@@ -78,6 +84,14 @@ func (w *Watcher) probe(ctx context.Context, n *network, thorough bool) (o outco
 		}
 	}
 	return o
+}
+
+// lastCall probes the partners once more at the end of a round that may make this director resign. One that has returned
+// during the round would receive the resignation, and take over without being ready.
+func (w *Watcher) lastCall(ctx context.Context, iface string, partners []netip.Addr) (replied []netip.Addr, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, lastCallTime)
+	defer cancel()
+	return w.solicit(ctx, iface, partners, 1)
 }
 
 // Disconnected reports whether neither the holder of a VIP nor any router replies now, although a router is known to. A failed
