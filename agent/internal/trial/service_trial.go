@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -16,7 +17,7 @@ import (
 func (v *Verifier) tryWrite(ctx context.Context, s *serviceWrite) (verdict, error) {
 	try := v.tryAhead
 	if !s.DryRun {
-		if err := cmp.Or(v.tryPlacement(s), v.tryDirectRouting(ctx, s.whole)); err != nil {
+		if err := cmp.Or(v.tryPlacement(s), v.tryPlannedDirectRouting(ctx, s)); err != nil {
 			return verdict{}, err
 		}
 		if err := v.tryAlone(ctx, s); err != nil {
@@ -43,7 +44,30 @@ func (v *Verifier) tryWrite(ctx context.Context, s *serviceWrite) (verdict, erro
 	}
 
 	// Clients may have connected during the trial.
-	return verdict{}, v.tryDirectRouting(ctx, s.whole)
+	err := v.tryDirectRouting(ctx, s.whole)
+
+	// The switch waits if the rest of the plan may remove the servers that have connections.
+	if _, isRegression := errors.AsType[*spec.Regression](err); isRegression && v.tryPlannedDirectRouting(ctx, s) == nil {
+		return verdict{stage: true}, nil
+	}
+	return verdict{}, err
+}
+
+// tryPlannedDirectRouting is tryDirectRouting for the servers that are certain to remain after the plan.
+func (v *Verifier) tryPlannedDirectRouting(ctx context.Context, s *serviceWrite) error {
+	// Unknown servers may replace all present ones. The write that brings them has its own trial.
+	if s.expectsUnknown() {
+		return nil
+	}
+
+	c := s.whole
+	remaining := maps.Clone(c.to.RealServers[c.name])
+	maps.DeleteFunc(remaining, func(address netip.AddrPort, _ spec.RealServer) bool {
+		return s.plan.Deletes(address) && !s.putsServer(address)
+	})
+	c.to.RealServers = spec.Servers[spec.RealServer]{c.name: remaining}
+
+	return v.tryDirectRouting(ctx, c)
 }
 
 // afterFailedTrial stages a write whose failed trial shows no mistake, and returns the error for any other.

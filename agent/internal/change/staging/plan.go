@@ -97,6 +97,11 @@ func (p *Plan) WritesServers() bool {
 	return p.AddsUnknown || slices.ContainsFunc(slices.Collect(maps.Values(p.Weights)), func(w int) bool { return w > 0 })
 }
 
+// Deletes reports whether a compound plan removes a server, and does not move it to another resource.
+func (p *Plan) Deletes(address netip.AddrPort) bool {
+	return p.Compound && p.removed[address] && !p.written[address]
+}
+
 // Awaits reports whether a write that the new form needs is certain to follow.
 func (p *Plan) Awaits(d spec.Desired) bool {
 	service := d.VirtualServers[p.service]
