@@ -18,8 +18,8 @@ import (
 // successorWait is how long a planned failover waits for a director that is still getting ready.
 const successorWait = 15 * time.Second
 
-// AwaitSuccessor returns why a planned failover of an instance would cost traffic, or "". Missing information does not
-// block a failover.
+// AwaitSuccessor returns why a planned failover of an instance would cost traffic, or "". It judges only the directors
+// that it can read.
 func (g *Gate) AwaitSuccessor(ctx context.Context, instance string) string {
 	deadline := time.Now().Add(successorWait)
 	for {
@@ -42,12 +42,10 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 		return "", false
 	case f.unsyncedPeers() != "":
 		return f.unsyncedPeers(), true
-	case len(f.others.Unreachable()) > 0:
-		// The unreachable director may be ready.
-		return "", false
 	}
 
-	// Without any backup there is no obstacle here: the election shows that no router takes over.
+	// An unreachable director may be down, so it does not make up for a backup that is not ready. Without any known backup
+	// there is no obstacle here: the election shows whether a router takes over.
 	for _, s := range backups {
 		answer := s.canTakeOver(own)
 		if answer.Verdict == serving.Yes {

@@ -147,7 +147,9 @@ func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 	}{
 		"ready":                  {own: healthy, others: serving.Cluster{"d2": backup(healthy)}},
 		"one of two is ready":    {own: healthy, others: serving.Cluster{"d2": backup(failing), "d3": backup(healthy)}},
-		"one is unreachable":     {own: healthy, others: serving.Cluster{"d2": backup(failing), "d3": nil}},
+		"one is unreachable":     {own: healthy, others: serving.Cluster{"d2": backup(failing), "d3": nil}, reason: "director d2: virtual server shop"},
+		"the reachable is ready": {own: healthy, others: serving.Cluster{"d2": backup(healthy), "d3": nil}},
+		"all are unreachable":    {own: healthy, others: serving.Cluster{"d2": nil}},
 		"none is known":          {own: healthy, others: serving.Cluster{}},
 		"none has the instance":  {own: healthy, others: serving.Cluster{"d2": {}}},
 		"checks fail everywhere": {own: failing, others: serving.Cluster{"d2": backup(failing)}},
