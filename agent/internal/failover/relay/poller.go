@@ -20,7 +20,7 @@ const (
 	// minTimeout allows for a TLS handshake and a retransmission, even if the advert interval does not.
 	minTimeout = time.Second
 	// successorReads is how often per interval a router that has resigned looks for its successor. It cannot count on a
-	// prompt, because a stopping agent has closed its API.
+	// prompt, because the successor may be unable to read this director.
 	successorReads = 8
 )
 
@@ -30,6 +30,7 @@ type poller struct {
 	Config
 	signals
 	partner string
+	budget  promptBudget
 }
 
 // outcome is the result of one read.
@@ -56,19 +57,28 @@ func (p *poller) run(ctx context.Context) {
 			repeat = time.After(time.Until(due))
 		}
 
+		// A prompt stays pending while the budget is spent. This director's own doubts never wait for it.
+		prompts := p.prompts
+		var refilled <-chan time.Time
+		if wait := time.Until(p.budget.next); wait > 0 {
+			prompts, refilled = nil, time.After(wait)
+		}
+
 		prompted := false
 		select {
 		case <-ctx.Done():
 			return
 		case <-p.doubts:
 			lastNews = time.Now()
-		case <-p.prompts:
+		case <-refilled:
+			continue
+		case <-prompts:
 			prompted = true
 		case <-repeat:
 		}
 
 		began := time.Now()
-		result := p.read(ctx, !prompted)
+		result := p.read(ctx, prompted)
 		if result.relayed || due.IsZero() {
 			lastNews = began
 		}
@@ -87,8 +97,12 @@ func (p *poller) run(ctx context.Context) {
 }
 
 // read reads the partner once, and relays what it reports.
-func (p *poller) read(ctx context.Context, prompt bool) (result outcome) {
+func (p *poller) read(ctx context.Context, prompted bool) (result outcome) {
 	own, err := p.Engine.Election(ctx)
+	if prompted {
+		p.budget.spend(time.Now(), shortestInterval(own))
+	}
+
 	_, isPartner := p.Partners.Known()[p.partner]
 	if err != nil || !isPartner || len(own.Instances) == 0 {
 		return outcome{}
@@ -99,7 +113,7 @@ func (p *poller) read(ctx context.Context, prompt bool) (result outcome) {
 	defer cancel()
 
 	requested := time.Now()
-	theirs, err := p.Partners.Election(limited, p.partner, prompt)
+	theirs, err := p.Partners.Election(limited, p.partner, !prompted)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return outcome{} // the partner prompts this director after its upgrade
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -189,6 +190,28 @@ func TestManyInstancesStayApartAndShareTheirRequests(t *testing.T) {
 		}
 		if n := d2.solicitations.Load(); n > 22 {
 			t.Errorf("%d solicitations in 10 intervals", n)
+		}
+	})
+}
+
+func TestFloodOfPromptsCausesFewRequestsAndPreventsNoFailover(t *testing.T) {
+	t.Parallel()
+	onPair(t, func(t *testing.T, d1, d2 *director) {
+		go func() {
+			for goroutine.Sleep(t.Context(), minGap) {
+				d2.relay.Prompt()
+			}
+		}()
+
+		d2.requests.Store(0)
+		time.Sleep(10 * time.Second)
+		if n := d2.requests.Load(); n < 100 || n > 150 {
+			t.Errorf("%d requests in 10 s", n)
+		}
+
+		d1.setVersion(t, spec.VRRPv2)
+		if err := d1.engine.Failover(t.Context(), "web"); err != nil {
+			t.Error(err)
 		}
 	})
 }
