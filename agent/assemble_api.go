@@ -67,6 +67,14 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 	a.metrics = httpapi.MetricsHandler(a, collectors...)
 }
 
+// election implements httpapi.Config.Election.
+func (a *Agent) election(ctx context.Context, prompt bool) (spec.Election, error) {
+	if prompt {
+		a.sys.Relay.Prompt()
+	}
+	return a.elections.Get(ctx, a.reporter.Election)
+}
+
 // partnerAPI implements httpapi.Partners.
 type partnerAPI struct {
 	*peers.Directory

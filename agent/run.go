@@ -18,8 +18,8 @@ import (
 const releaseTimeout = 5 * time.Second
 
 // Run runs the director until ctx is done or another process has taken over. A degraded agent also returns when its state
-// is restored. On shutdown, the API stops first, active instances hand over their VIPs, and on_stop determines whether the
-// kernel's table is kept. After a takeover by another process, Run leaves the kernel unchanged.
+// is restored. On shutdown, the API serves only the election while active instances hand over their VIPs, and on_stop
+// determines whether the kernel's table is kept. After a takeover by another process, Run leaves the kernel unchanged.
 func (a *Agent) Run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, a.Close()) }()
 	if a.sys.Store.Degraded() != nil {
@@ -41,13 +41,15 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.
 	hooks := a.startHooks(ctx)
+	stopAPI := a.startAPI(ctx)
+	close(a.started)
 	for {
-		var next *upgrade
-		next, err = a.serve(ctx, working)
+		next := a.awaitStopOrUpgrade(ctx, working)
 		if next == nil {
 			break
 		}
 
+		stopAPI(httpapi.ErrPaused)
 		hooks.finish()
 		if handedOver := a.handOver(ctx, *next); handedOver {
 			stop()
@@ -55,7 +57,11 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 			return ErrHandedOver
 		}
 		hooks = a.startHooks(ctx)
+		stopAPI = a.startAPI(ctx)
 	}
+
+	// This director cannot tell whether its last advert will arrive, so partners must be able to read its resignation.
+	a.sys.Listeners.ServeOnlyElection()
 
 	// Move the traffic away while the components still serve it.
 	a.sys.Announcer.Leave(context.WithoutCancel(ctx))
@@ -64,7 +70,8 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	// Hooks stop last, so that they receive the shutdown events.
 	stop()
-	err = errors.Join(err, parts.Wait(), a.releaseKernel(ctx))
+	err = errors.Join(parts.Wait(), a.releaseKernel(ctx))
+	stopAPI(nil)
 	hooks.finish()
 
 	a.sys.Log.Info("agent stopped", "name", a.sys.Config.Name)
@@ -134,43 +141,29 @@ func (a *Agent) start(ctx, working context.Context) error {
 	return nil
 }
 
-// serve handles requests until the context is done, a component fails, or another process is ready to take over.
-func (a *Agent) serve(ctx, working context.Context) (next *upgrade, err error) {
-	ctx, release := a.afterResigning(ctx, working)
-	defer release()
-
-	serving, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	stop := context.AfterFunc(working, func() { cancel(nil) }) // the API stops when a component has failed
-	defer stop()
-
+// startAPI serves requests until stop is called, even after ctx is done. stop waits for the requests in flight.
+func (a *Agent) startAPI(ctx context.Context) (stop func(cause error)) {
 	// Build the routes now, so that the API responds promptly once the agent reports that it has started.
 	a.routes()
 
-	api, serving := errgroup.WithContext(serving)
-	api.Go(func() error { a.sys.Listeners.Run(serving); return nil })
-	api.Go(func() error {
-		next = a.awaitUpgrade(serving)
-		if next != nil {
-			cancel(httpapi.ErrPaused)
-		}
-		return nil
-	})
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	var api sync.WaitGroup
+	api.Go(func() { a.sys.Listeners.Run(ctx) })
 
-	// After a failed upgrade, the channel is closed already.
-	select {
-	case <-a.started:
-	default:
-		close(a.started)
+	return func(cause error) {
+		cancel(cause)
+		api.Wait()
 	}
+}
 
-	err = api.Wait()
-	if err != nil && next != nil {
-		next.next.Kill()
-		a.upgradeFailed(*next, err)
-		next = nil
-	}
-	return next, err
+// awaitStopOrUpgrade returns a process that is ready to take over, or nil once ctx is done or a component has failed.
+func (a *Agent) awaitStopOrUpgrade(ctx, working context.Context) *upgrade {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stop := context.AfterFunc(working, cancel)
+	defer stop()
+
+	return a.awaitUpgrade(ctx)
 }
 
 // releaseKernel removes our services and settings from the kernel, or leaves them there, according to on_stop.

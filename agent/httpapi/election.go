@@ -9,6 +9,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+const electionPath = "/v1/election"
+
 type electionInput struct {
 	Prompt bool `query:"prompt" doc:"also have this director read the same from its partners"`
 }
@@ -17,7 +19,7 @@ type electionInput struct {
 func registerElection(h huma.API, read func(ctx context.Context, prompt bool) (spec.Election, error)) {
 	type output struct{ Body spec.Election }
 	huma.Register(h, huma.Operation{
-		OperationID: "election", Method: http.MethodGet, Path: "/v1/election", Tags: []string{"director"},
+		OperationID: "election", Method: http.MethodGet, Path: electionPath, Tags: []string{"director"},
 		Summary: "Read what this director's VRRP adverts would report; partners use it when adverts do not arrive",
 	}, func(ctx context.Context, in *electionInput) (*output, error) {
 		e, err := read(ctx, in.Prompt)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strconv"
@@ -44,14 +45,14 @@ type serverContextKey struct{}
 // is not canceled at shutdown, so that other requests can finish.
 func UntilShutdown(request context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(request)
-	server, ok := request.Value(serverContextKey{}).(context.Context)
-	if !ok {
-		return ctx, cancel
-	}
+	server, _ := request.Value(serverContextKey{}).(context.Context)
+	gate, _ := request.Value(stopContextKey{}).(context.Context)
 
-	stop := context.AfterFunc(server, cancel)
+	releaseServer := context.AfterFunc(cmp.Or(server, ctx), cancel)
+	releaseGate := context.AfterFunc(cmp.Or(gate, ctx), cancel)
 	return ctx, func() {
-		stop()
+		releaseServer()
+		releaseGate()
 		cancel()
 	}
 }

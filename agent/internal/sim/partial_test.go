@@ -15,6 +15,17 @@ func TestSecondChannelBridgesAChangeOfPeers(t *testing.T) {
 	}
 }
 
+func TestResignationOfAStoppingHolderNeedsNoAdverts(t *testing.T) {
+	for name, text := range map[string]string{
+		"before an advert is missed": "proxy/group/1: +mute:1,3s,20s +shutdown:1,3.1s,10s",
+		"before the warning":         "proxy/group/1: vrrp_instance.unicast=true; +deaf:2,3.193s,20s +shutdown:1,6.222s,10s",
+		"with open connections":      "pair/group/1: +mute:1,1s,30s +shutdown:1,10s,10s",
+		"with two backups":           "proxy-trio/group/1: +mute:1,3s,20s +shutdown:1,3.1s,10s",
+	} {
+		t.Run(name, func(t *testing.T) { expectNoFailure(t, text) })
+	}
+}
+
 // expectNoFailure does not accept known failures either.
 func expectNoFailure(t *testing.T, text string) {
 	t.Helper()

@@ -35,6 +35,7 @@ type listener struct {
 	// handler returns the handler for clients that have a token.
 	handler     func(*httpapi.Tokens) http.Handler
 	connections func() int
+	gate        *httpapi.StopGate
 	sockets     *Sockets
 	log         *slog.Logger
 
@@ -136,7 +137,7 @@ func (l *listener) serverNow() (*httpapi.Server, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.server == nil {
-		server, err := httpapi.NewServer(l.socket, l.tls, l.tokens, l.connections(), l.handler(l.tokens), l.log)
+		server, err := httpapi.NewServer(l.socket, l.tls, l.tokens, l.connections(), l.gate.Handler(l.handler(l.tokens)), l.log)
 		if err != nil {
 			return nil, err
 		}

@@ -46,18 +46,20 @@ type Set struct {
 	// clientsListed is set once a reload has seen auth.clients.
 	clientsListed atomic.Bool
 	// all starts with the API's listener.
-	all []*listener
+	all  []*listener
+	gate *httpapi.StopGate
 }
 
 // New returns closed listeners. from is the agent whose sockets they inherit, or nil. The handlers are requested when a
 // listener starts to serve.
 func New(c config.Config, from *handover.Predecessor, routes, metrics func() http.Handler, log *slog.Logger) *Set {
-	s := &Set{Sockets: Sockets{from: from}, started: c}
+	s := &Set{Sockets: Sockets{from: from}, started: c, gate: httpapi.NewStopGate()}
 	s.reloaded.Store(&c)
 
 	add := func(l *listener) {
 		l.sockets = &s.Sockets
 		l.log = log
+		l.gate = s.gate
 		l.connections = func() int { return s.reloaded.Load().Limits.Connections }
 		s.all = append(s.all, l)
 	}
@@ -105,6 +107,9 @@ func (s *Set) Run(ctx context.Context) {
 	}
 	serving.Wait()
 }
+
+// ServeOnlyElection ends all other requests for good, and waits briefly for those in flight.
+func (s *Set) ServeOnlyElection() { s.gate.Close() }
 
 // Address returns where the API listens, or nil while its listener is closed.
 func (s *Set) Address() net.Addr { return s.all[0].addr() }
