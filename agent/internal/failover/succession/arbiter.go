@@ -49,6 +49,8 @@ type Arbiter struct {
 	contests map[string]*contest
 	// strangers are the active routers that are not known to be partners, with the round in which each appeared.
 	strangers map[netip.Addr]uint64
+	// strangerAhead has, by instance, a stranger that was active more recently than this director.
+	strangerAhead map[string]netip.Addr
 }
 
 // contest is the attempt of an instance, or of a whole sync group, to take one vacancy. A change of a claim begins a new one.
@@ -93,6 +95,7 @@ func (a *Arbiter) runRound(ctx context.Context) {
 	own, _ := a.Own(ctx) // an engine that is not running has no claims
 	a.round++
 	a.updatePartners()
+	a.updateStrangersAhead(own)
 	a.updateContests(own)
 
 	for _, c := range a.contests {
@@ -197,7 +200,7 @@ func (a *Arbiter) involvesStrangers(c *contest) bool {
 
 		followsStranger := claim.Predecessor.IsValid() && !a.isPartner(claim.Predecessor)
 		sendsToStranger := a.UnicastPeers(name) > len(a.partners)
-		if followsStranger || sendsToStranger {
+		if followsStranger || sendsToStranger || a.strangerAhead[name].IsValid() {
 			return true
 		}
 	}

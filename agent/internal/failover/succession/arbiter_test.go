@@ -208,6 +208,38 @@ func TestVerdictOfTheOnlyClaimant(t *testing.T) {
 	}
 }
 
+func TestFormerlyActiveStrangerKeepsItsTurn(t *testing.T) {
+	t.Parallel()
+
+	for name, tt := range map[string]struct {
+		activeRouters []string
+		wantVerdict   bool
+	}{
+		"only partners were active":      {[]string{"c", "a"}, true},
+		"keepalived was active":          {[]string{"k", "a"}, false},
+		"keepalived has preempted":       {[]string{"b", "k", "a"}, false},
+		"keepalived has missed its turn": {[]string{"k", "a", "b", "a"}, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := startCluster(t, 0, 150, 100, 120)
+			for _, active := range tt.activeRouters {
+				state := spec.InstanceBackup
+				if active == "b" {
+					state = spec.InstanceActive
+				}
+
+				c.locked(func() { c.states["b"].State, c.states["b"].LastActive = state, sourceOf(active) })
+				c.arbiters["b"].Trigger()
+				time.Sleep(time.Hour)
+			}
+
+			if _, got := c.claim(t.Context(), spec.VacancyResigned, "b")["b"]; got != tt.wantVerdict {
+				t.Errorf("%s: a verdict was reached: %t, want %t", name, got, tt.wantVerdict)
+			}
+		})
+	}
+}
+
 func TestFitnessOutranksPriority(t *testing.T) {
 	t.Parallel()
 

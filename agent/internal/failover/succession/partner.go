@@ -89,8 +89,7 @@ func (a *Arbiter) identify(ctx context.Context, own spec.Election) {
 	strangers := map[netip.Addr]uint64{}
 	var newest uint64
 	for _, s := range own.Instances {
-		isOther := s.LastActive.IsValid() && s.LastActive != s.Source
-		if !isOther || a.isPartner(s.LastActive) {
+		if !a.isStranger(s.LastActive, s) {
 			continue
 		}
 
@@ -113,6 +112,33 @@ func (a *Arbiter) identify(ctx context.Context, own spec.Election) {
 			a.read(ctx, name)
 		}
 	}
+}
+
+// updateStrangersAhead remembers a stranger after it was active, because it sends nothing as a backup and may be the best one.
+//
+// An instance forgets it on becoming active, since the stranger is then gone or ranks lower. A router that was removed thus
+// costs one Skew_Time.
+func (a *Arbiter) updateStrangersAhead(own spec.Election) {
+	ahead := map[string]netip.Addr{}
+	for name, s := range own.Instances {
+		if s.State == spec.InstanceActive {
+			continue
+		}
+
+		// The earlier one stays, because the latest may be a partner that has yet to respond.
+		if earlier := a.strangerAhead[name]; a.isStranger(earlier, s) {
+			ahead[name] = earlier
+		} else if a.isStranger(s.LastActive, s) {
+			ahead[name] = s.LastActive
+		}
+	}
+
+	a.strangerAhead = ahead
+}
+
+// isStranger reports whether a source belongs neither to the instance nor, as far as is known, to a partner.
+func (a *Arbiter) isStranger(source netip.Addr, own spec.ElectionState) bool {
+	return source.IsValid() && source != own.Source && !a.isPartner(source)
 }
 
 func (a *Arbiter) isPartner(source netip.Addr) bool {
