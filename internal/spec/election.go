@@ -31,6 +31,7 @@ type ElectionState struct {
 	LastActive netip.Addr    `json:"last_active,omitzero" doc:"like active_router, but also set in fault"`
 	Claim      ElectionClaim `json:"claim,omitzero" doc:"it is about to take a vacant active role, unless a better backup does"`
 	GaveWay    bool          `json:"gave_way,omitzero" doc:"it has withdrawn its claim in favor of another director"`
+	Promoted   bool          `json:"promoted,omitzero" doc:"it has superseded in yield_on, and its database is a promoted replica that is not superseded"`
 }
 
 // ElectionVIP is a VIP, and how neighbors reach it while the instance is active.

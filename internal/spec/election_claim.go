@@ -19,6 +19,7 @@ type ElectionClaim struct {
 	Predecessor  netip.Addr   `json:"predecessor,omitzero" doc:"the source of the other router that was active, if it is known"`
 	Defers       bool         `json:"defers,omitzero" doc:"it lets other backups go first, because it has recently yielded or was unfit to preempt"`
 	ServiceFails bool         `json:"service_fails,omitzero" doc:"it has service in yield_on, and its local service fails"`
+	NetworkFails bool         `json:"network_fails,omitzero" doc:"it has network in yield_on, and may be cut off"`
 }
 
 // Exists reports whether the backup claims the role.

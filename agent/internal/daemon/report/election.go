@@ -3,18 +3,22 @@ package report
 import (
 	"context"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Election returns this director's part in the VRRP elections, with the state of the local service in each claim.
+// Election returns this director's part in the VRRP elections, with the facts in yield_on that order the successors.
 func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 	e, err := r.Engine.Election(ctx)
+	promoted := r.Lineage.Promoted()
 
 	for name, s := range e.Instances {
 		if s.Claim.Exists() {
 			s.Claim.ServiceFails = r.yieldsForService(name, s.State)
-			e.Instances[name] = s
+			s.Claim.NetworkFails = r.yieldsForNetwork(name)
 		}
+		s.Promoted = promoted[name]
+		e.Instances[name] = s
 	}
 	return e, err
 }
@@ -24,4 +28,11 @@ func (r *Reporter) yieldsForService(name string, state spec.InstanceState) bool 
 	d := r.Running()
 	yields := d.GroupYieldsOn(d.VRRPInstances[name], spec.YieldOnService)
 	return yields && r.localHost(d).Instance(name, spec.VRRPInstanceState{State: state}).Verdict == spec.VerdictNo
+}
+
+// yieldsForNetwork reports whether an instance may be cut off, and yield_on lets that move its VIPs.
+func (r *Reporter) yieldsForNetwork(name string) bool {
+	d := r.Running()
+	inDoubt := serving.MayBeCutOff(spec.VRRPInstanceState{Network: r.Reach.State(name)})
+	return inDoubt && d.GroupYieldsOn(d.VRRPInstances[name], spec.YieldOnNetwork)
 }

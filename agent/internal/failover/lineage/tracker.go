@@ -178,6 +178,25 @@ func (t *Tracker) Fence(v spec.VRRPInstance) string {
 	return ""
 }
 
+// Promoted returns the instances with "superseded" in yield_on whose database is a promoted replica, and is not superseded itself.
+func (t *Tracker) Promoted() map[string]bool {
+	desired := t.config.Desired()
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	promoted := map[string]bool{}
+	for script, d := range t.databases {
+		if !d.wasPromoted() || d.Term.SupersededBy != "" {
+			continue
+		}
+		for _, name := range Instances(desired, script) {
+			promoted[name] = desired.GroupYieldsOn(desired.VRRPInstances[name], spec.YieldOnSuperseded)
+		}
+	}
+	return promoted
+}
+
 // Complete adds the lineage and the verdicts to the status of check scripts, and returns that.
 func (t *Tracker) Complete(scripts map[string]spec.CheckScriptStatus) map[string]spec.CheckScriptStatus {
 	desired := t.config.Desired()

@@ -243,7 +243,11 @@ func TestFormerlyActiveStrangerKeepsItsTurn(t *testing.T) {
 func TestFitnessOutranksPriority(t *testing.T) {
 	t.Parallel()
 
-	for _, claims := range [][2]spec.ElectionClaim{{{Defers: true}, {}}, {{ServiceFails: true}, {Defers: true}}} {
+	for _, claims := range [][2]spec.ElectionClaim{
+		{{Defers: true}, {}},
+		{{ServiceFails: true}, {Defers: true}},
+		{{NetworkFails: true}, {Defers: true}},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := startCluster(t, 0, 150, 120, 100)
 			c.locked(func() { c.states["b"].Claim, c.states["c"].Claim = claims[0], claims[1] })
@@ -254,6 +258,21 @@ func TestFitnessOutranksPriority(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPromotedDatabaseSucceedsEvenIfItLeavesFaultLate(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 0, 150, 120, 100)
+		c.locked(func() { c.states["c"].Promoted = true })
+
+		c.claim(t.Context(), spec.VacancyResigned, "b")
+		got := c.claim(t.Context(), spec.VacancyRecovered, "c")
+		if !maps.Equal(got, map[string]verdict{"b": giveWay, "c": succeed}) {
+			t.Errorf("verdicts %v", got)
+		}
+	})
 }
 
 func TestFirstMemberBreaksTheTieOfASyncGroup(t *testing.T) {

@@ -64,6 +64,12 @@ func (p *partner) judgeMember(own spec.Election, c *contest, name string) verdic
 		return giveWay
 	}
 
+	// A promotion fences the former primary at once, so its resignation may arrive before the new primary has left fault.
+	aboutToRecover := other.Promoted && other.State == spec.InstanceFault && claim.Cause == spec.VacancyResigned
+	if aboutToRecover && !own.Instances[name].Promoted {
+		return readAgain
+	}
+
 	return judgeBackup(claim, other, p.ranksHigher(own, c))
 }
 
@@ -100,32 +106,37 @@ func judgeBackup(claim spec.ElectionClaim, other spec.ElectionState, ranksHigher
 	return succeed
 }
 
-// ranksHigher reports whether the partner is the better successor. As in the protocol, the first member of a sync group
-// decides for all, because the addresses may have a different order on each network.
+// ranksHigher reports whether the partner is the better successor. In a sync group, the fitness of every member counts. As in
+// the protocol, the first member then decides for all, because the addresses may have a different order on each network.
 func (p *partner) ranksHigher(own spec.Election, c *contest) bool {
+	var byFitness, byProtocol int
 	for _, name := range c.members {
 		if other, competes := own.Counterpart(name, p.election); competes {
-			return compareSuccessors(other, own.Instances[name]) < 0
+			self := own.Instances[name]
+			byFitness = cmp.Or(byFitness, compareFitness(other, self))
+			byProtocol = cmp.Or(byProtocol, cmp.Compare(self.Priority, other.Priority), self.Source.Compare(other.Source))
 		}
 	}
-	return false
+	return cmp.Or(byFitness, byProtocol) < 0
 }
 
-// compareSuccessors sorts the better one first.
-func compareSuccessors(a, b spec.ElectionState) int {
+// compareFitness sorts the better successor first.
+func compareFitness(a, b spec.ElectionState) int {
 	return cmp.Or(
-		cmp.Compare(demotion(a.Claim), demotion(b.Claim)),
-		cmp.Compare(b.Priority, a.Priority),
-		b.Source.Compare(a.Source),
+		falseFirst(a.Claim.ServiceFails, b.Claim.ServiceFails),
+		// A primary that was not promoted may be a replica that has restarted empty, or a restored backup.
+		falseFirst(!a.Promoted, !b.Promoted),
+		falseFirst(a.Claim.NetworkFails, b.Claim.NetworkFails),
+		falseFirst(a.Claim.Defers, b.Claim.Defers),
 	)
 }
 
-func demotion(c spec.ElectionClaim) int {
+func falseFirst(a, b bool) int {
 	switch {
-	case c.ServiceFails:
-		return 2
-	case c.Defers:
+	case a == b:
+		return 0
+	case a:
 		return 1
 	}
-	return 0
+	return -1
 }
