@@ -12,10 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The runtime keeps these two functions linkable for packages such as gVisor, but does not guarantee it.
+// The runtime keeps these functions linkable for packages such as gVisor, but does not guarantee it.
 
 //go:linkname entersyscall runtime.entersyscall
 func entersyscall()
+
+//go:linkname entersyscallblock runtime.entersyscallblock
+func entersyscallblock()
 
 //go:linkname exitsyscall runtime.exitsyscall
 func exitsyscall()
@@ -43,6 +46,21 @@ func poll(fd int, timeout time.Duration) (readable bool, errno unix.Errno) {
 	}
 	n, _, errno := syscall.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&fds)), 1, uintptr(unsafe.Pointer(limit)), 0, 0, 0)
 	return errno == 0 && n > 0, errno
+}
+
+// pollLong is ppoll(2) without a processor.
+//
+//go:norace
+func pollLong(fds []unix.PollFd, limit *unix.Timespec) error {
+	entersyscallblock()
+	_, _, errno := syscall.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(unsafe.SliceData(fds))), uintptr(len(fds)),
+		uintptr(unsafe.Pointer(limit)), 0, 0, 0)
+	exitsyscall()
+
+	if errno != 0 {
+		return errno
+	}
+	return nil
 }
 
 //go:nosplit

@@ -3,9 +3,9 @@
 //
 // The system calls have two implementations, which pass the same tests:
 //
-//   - direct.go, the default on amd64 and arm64, depends on runtime.entersyscall and runtime.exitsyscall.
+//   - direct.go, the default on amd64 and arm64, depends on the runtime's entersyscall, entersyscallblock and exitsyscall.
 //   - portable.go, selected by the build tag "portable" and on other architectures, uses only x/sys/unix. Under CPU
-//     load it sends periodic datagrams less punctually.
+//     load it sends periodic datagrams less punctually, and it uses more CPU time while idle.
 //
 // Both share the one pointer conversion in mapped.go, which Go's compatibility promise covers.
 package rawsys

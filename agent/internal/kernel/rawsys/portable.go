@@ -12,8 +12,9 @@ import (
 
 // Each system call below notifies the scheduler itself, so Repeater.Sleep need not.
 
-func entersyscall() {}
-func exitsyscall()  {}
+func entersyscall()      {}
+func entersyscallblock() {}
+func exitsyscall()       {}
 
 // BootTime reads CLOCK_BOOTTIME, which never steps and includes the time that the host was suspended.
 func BootTime() time.Duration {
@@ -30,6 +31,11 @@ func poll(fd int, timeout time.Duration) (readable bool, errno unix.Errno) {
 	}
 	n, err := unix.Ppoll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, limit, nil)
 	return n > 0, errnoOf(err)
+}
+
+func pollLong(fds []unix.PollFd, limit *unix.Timespec) error {
+	_, err := unix.Ppoll(fds, limit, nil)
+	return err
 }
 
 func sendto(d *Datagram) unix.Errno {

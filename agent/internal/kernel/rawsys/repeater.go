@@ -60,7 +60,12 @@ func (r *Repeater) Sleep(fd int, until time.Duration) (woken bool, err error) {
 	// Until exitsyscall, nothing may grow the stack, allocate or write a pointer. Every callee is therefore nosplit, and
 	// the deepest chain must fit the linker's nosplit limit even without optimization. `make build-variants` checks
 	// that. Sleep itself is not nosplit, so its frame does not count.
-	entersyscall()
+	if r.firstDeadline(until)-BootTime() >= longWait {
+		entersyscallblock()
+	} else {
+		entersyscall()
+	}
+
 	for now := BootTime(); ; {
 		next, ok := r.sendDue(now)
 		if !ok {
@@ -91,6 +96,14 @@ func (r *Repeater) Sleep(fd int, until time.Duration) (woken bool, err error) {
 		return false, errno
 	}
 	return woken, nil
+}
+
+// firstDeadline returns when a Sleep first has to send or to return.
+func (r *Repeater) firstDeadline(until time.Duration) time.Duration {
+	for i := range r.Datagrams {
+		until = min(until, r.Datagrams[i].Next)
+	}
+	return until
 }
 
 // sendDue sends the datagrams that are due and returns when the next one is. ok is false if Sleep must return.

@@ -60,12 +60,10 @@ func (w *kernelWaiter) Poll(sources []Source, timeout time.Duration) (woken bool
 		w.polls = append(w.polls, unix.PollFd{Fd: int32(s.FD()), Events: unix.POLLIN})
 	}
 
-	ts := unix.NsecToTimespec(int64(timeout))
-	limit := &ts
 	if timeout == Forever {
-		limit = nil
+		timeout = rawsys.Never
 	}
-	if _, err := unix.Ppoll(w.polls, limit, nil); err != nil && err != unix.EINTR {
+	if err := rawsys.Poll(w.polls, timeout); err != nil {
 		return false, err
 	}
 
