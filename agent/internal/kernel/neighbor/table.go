@@ -2,8 +2,10 @@ package neighbor
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"sync"
@@ -13,32 +15,72 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/nlbatch"
 )
 
 // clockTick is the unit of the ages in the neighbor table.
 const clockTick = 10 * time.Millisecond
 
-// table reads the kernel's neighbor table. It keeps its socket, because opening one costs more than a whole probe. Without one,
-// each request opens its own.
+// tableTimeout bounds a request for one entry, to which the kernel replies immediately.
+const tableTimeout = time.Second
+
+// table reads the kernel's neighbor table. It keeps its socket and buffers, because new ones cost more than a whole probe.
+//
+// mu is held during a request. conn is nil before the first one and after close.
 type table struct {
-	open    sync.Once
-	sockets map[int]*nl.SocketHandle
+	mu     sync.Mutex
+	conn   *nlbatch.Conn
+	closed bool
 }
 
+// lookUp is LookUp, to which it leaves missing entries, old kernels and all other errors.
 func (t *table) lookUp(link int, address netip.Addr) (netlink.Neigh, error) {
-	t.open.Do(func() {
-		if s, err := nl.GetNetlinkSocketAt(netns.None(), netns.None(), unix.NETLINK_ROUTE); err == nil {
-			t.sockets = map[int]*nl.SocketHandle{unix.NETLINK_ROUTE: {Socket: s}}
+	if entry, err := t.get(link, address); err == nil {
+		return *entry, nil
+	}
+	return LookUp(link, address)
+}
+
+func (t *table) get(link int, address netip.Addr) (entry *netlink.Neigh, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if t.closed {
+		return nil, net.ErrClosed
+	}
+	if t.conn == nil {
+		if t.conn, err = nlbatch.Open(netns.None(), unix.NETLINK_ROUTE, tableTimeout); err != nil {
+			return nil, err
 		}
+	}
+
+	request := t.conn.NewRequest()
+	request.Add(unix.RTM_GETNEIGH, 0, func(b []byte) []byte { return append(b, entryKey(link, address)...) })
+	err = t.conn.Exchange(context.Background(), request, func(reply nlbatch.Reply) (last bool, err error) {
+		if err = reply.Err(); err == nil {
+			// The entry points into its message, whose buffer the next request reuses.
+			entry, err = netlink.NeighDeserialize(slices.Clone(reply.Body))
+		}
+		return true, err
 	})
-	return lookUp(t.sockets, link, address)
+	return entry, err
 }
 
 func (t *table) close() {
-	t.open.Do(func() {})
-	for _, s := range t.sockets {
-		s.Socket.Close()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if t.conn != nil {
+		t.conn.Close()
 	}
+	t.conn, t.closed = nil, true
+}
+
+// entryKey returns the body of a request for one entry.
+func entryKey(link int, address netip.Addr) []byte {
+	header := netlink.Ndmsg{Family: uint8(nl.GetIPFamily(address.AsSlice())), Index: uint32(link)}
+	return slices.Concat(header.Serialize(), nl.NewRtAttr(netlink.NDA_DST, address.AsSlice()).Serialize())
 }
 
 // fate is what the firewall did with an ARP reply.
@@ -80,14 +122,8 @@ func (t *table) fateOf(r received, requested time.Time) fate {
 
 // LookUp returns the entry of the kernel's neighbor table, or the zero value if there is none.
 func LookUp(link int, address netip.Addr) (netlink.Neigh, error) {
-	return lookUp(nil, link, address)
-}
-
-func lookUp(sockets map[int]*nl.SocketHandle, link int, address netip.Addr) (netlink.Neigh, error) {
 	get := nl.NewNetlinkRequest(unix.RTM_GETNEIGH, 0)
-	get.Sockets = sockets
-	get.AddData(&netlink.Ndmsg{Family: uint8(nl.GetIPFamily(address.AsSlice())), Index: uint32(link)})
-	get.AddData(nl.NewRtAttr(netlink.NDA_DST, address.AsSlice()))
+	get.AddRawData(entryKey(link, address))
 	messages, err := get.Execute(unix.NETLINK_ROUTE, unix.RTM_NEWNEIGH)
 	switch {
 	case errors.Is(err, unix.EOPNOTSUPP): // before Linux 5.0
