@@ -13,7 +13,7 @@
 // The objects:
 //
 //   - VRRP instance: vrrp_*.go, address_options.go, auth_hmac.go, extras.go (excluded addresses and routes), garp.go,
-//     local_service.go, yield.go, virtual_link.go, virtual_rule.go
+//     local_service.go, yield.go, vip_drain.go, virtual_link.go, virtual_rule.go
 //   - Virtual server: virtual_server.go, clients.go, fail_open.go, failure.go, follow.go, persistence.go, ports.go,
 //     quorum.go, service_key.go, slow_start.go, source_nat.go, tunnel.go
 //   - Real server: real_server*.go, discovery*.go, servers.go, and its key in this file

@@ -125,6 +125,7 @@ type VRRPInstanceState struct {
 	Failover          bool          `json:"failover,omitzero" doc:"it failed over on request, and does not preempt until the other router leaves or the failover is deleted"`
 	AdvertsBlocked    bool          `json:"adverts_blocked,omitzero" doc:"the active director's adverts do not reach another director, which follows it through its API instead; set on both"`
 	LocalService      Answer        `json:"local_service,omitzero" doc:"why this director does not serve the VIPs, or may not, according to its trackers, hooks and firewall; omitted if nothing is wrong"`
+	Drain             VIPDrain      `json:"drain,omitzero" doc:"on a former holder with drain_timeout: what becomes of the connections from before the move"`
 	Network           NetworkState  `json:"network,omitzero" doc:"a neighbor that no longer responds to ARP or NDP, on a network of the instance or its sync group; omitted if nothing is wrong"`
 	Path              Answer        `json:"path,omitzero" doc:"on the active director: whether another director can connect to the service ports"`
 }

@@ -44,6 +44,7 @@ type VRRPInstance struct {
 	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that adjust the priority, by name; one passes while it is up and has a carrier"`
 	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that adjust the priority, by name; one passes while its state is up"`
 	YieldOn               []string                        `json:"yield_on,omitempty" enum:"service,network,superseded" doc:"failures that move the VIPs to a director without them, whatever the weights and preempt; service is a tracker that proves the service, network a lost router, and superseded a database whose replica was promoted"`
+	DrainTimeout          *Duration                       `json:"drain_timeout,omitzero" required:"false" doc:"how long TCP connections to programs of the director may finish there after a voluntary move, before they are reset; 0s resets them immediately; by default, they are neither kept nor reset"`
 	ServicePorts          []string                        `json:"service_ports,omitempty" doc:"ports on which programs of the director serve the VIPs, such as 443 or 53/udp, for the witness and the firewall checks; defaults to the ports of the probes that prove the service"`
 	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
 }
@@ -158,6 +159,7 @@ func (v *VRRPInstance) Validate() FieldErrors {
 	errs.tracks("/track_virtual_servers", v.TrackVirtualServers, misnamed)
 	v.validateServicePorts(&errs)
 	v.validateYieldOn(&errs)
+	v.validateDrainTimeout(&errs)
 	errs.hooks(KindVRRPInstance, v.Notify, v.SyncGroup)
 	return errs
 }

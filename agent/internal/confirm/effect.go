@@ -124,6 +124,7 @@ func instancePath(v spec.VRRPInstance) spec.VRRPInstance {
 	v.Preempt = false
 	v.PreemptDelay = 0
 	v.YieldOn = nil
+	v.DrainTimeout = nil
 	v.AdvertisementInterval = 0
 	v.GARP = spec.GARP{}
 

@@ -51,6 +51,7 @@ type instanceModel struct {
 	TrackInterfaces       types.Map            `tfsdk:"track_interfaces"`
 	TrackVirtualServers   types.Map            `tfsdk:"track_virtual_servers"`
 	YieldOn               types.Set            `tfsdk:"yield_on"`
+	DrainTimeout          timetypes.GoDuration `tfsdk:"drain_timeout"`
 	ServicePorts          types.List           `tfsdk:"service_ports"`
 	Notify                types.Map            `tfsdk:"notify"`
 
@@ -116,6 +117,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.TrackVirtualServers = trackObject.ReadMap(m.TrackVirtualServers, types.Map{})
 
 	v.YieldOn = attribute.StringSet(m.YieldOn)
+	v.DrainTimeout = attribute.DurationPointer(m.DrainTimeout, 0)
 	v.ServicePorts = attribute.StringList(m.ServicePorts)
 	v.Notify = notify.Spec(m.Notify, m.configNotify)
 	return v
@@ -202,6 +204,7 @@ func (m *instanceModel) sharedFromSpec(v spec.VRRPInstance) {
 	m.TrackInterfaces = trackObject.MapValue(v.TrackInterfaces, m.TrackInterfaces)
 	m.TrackVirtualServers = trackObject.MapValue(v.TrackVirtualServers, m.TrackVirtualServers)
 	m.YieldOn = attribute.StringSetOrNull(v.YieldOn, m.YieldOn)
+	m.DrainTimeout = attribute.DurationPointerValue(v.DrainTimeout)
 	m.ServicePorts = attribute.StringListValue(v.ServicePorts, m.ServicePorts)
 	m.Notify = notify.Value(v.Notify, m.Notify)
 }
@@ -301,6 +304,10 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"its database has been promoted. By default, only weights move them. Requires agents of 0.5.0 or later. See " +
 					"[Following the service](../guides/local-services.md#following-the-service).",
 			},
+			"drain_timeout": attribute.OptionalDuration("How long TCP connections to a program on the director, such as a proxy, " +
+				"may finish there after a voluntary move of the VIPs. The rest are then reset, and `0s` resets them immediately. " +
+				"By default, a move breaks them without a reset. Requires agents of 0.5.0 or later. See " +
+				"[Draining connections](../guides/local-services.md#draining-connections)."),
 			"service_ports": schema.ListAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
