@@ -31,6 +31,7 @@ resource "lvs_vrrp_instance" "this" {
   members           = { for name, priority in var.priorities : name => { priority = priority } }
   preempt           = false # a former primary that returns unaware must not take the VIP
   yield_on          = var.recommended ? ["service", "network", "superseded"] : null
+  drain_timeout     = var.recommended ? "0s" : null # resets the clients of a former primary
 
   # Without a weight, a replica never holds the VIP.
   track_scripts = { (lvs_check_script.this.name) = {} }

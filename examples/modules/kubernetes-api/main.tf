@@ -12,6 +12,9 @@ terraform {
 locals {
   # One failing check ranks a director below all healthy ones.
   weight = max(-253, min(values(var.priorities)...) - max(values(var.priorities)...) - 10)
+
+  # An ordinary request times out after a minute. Watches outlast any drain, and resume after the reset.
+  drain_timeout = var.recommended ? "1m" : null
 }
 
 resource "lvs_check_script" "this" {
@@ -29,6 +32,7 @@ resource "lvs_vrrp_instance" "this" {
   members           = { for name, priority in var.priorities : name => { priority = priority } }
   service_ports     = [var.port]
   yield_on          = var.recommended ? ["service", "network"] : null
+  drain_timeout     = var.drain_timeout != null ? var.drain_timeout : local.drain_timeout
 
   # The first API server needs the VIP to start, so a failing check must only lower the priority.
   track_scripts = { (lvs_check_script.this.name) = { weight = local.weight } }

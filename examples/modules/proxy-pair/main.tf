@@ -12,6 +12,8 @@ terraform {
 locals {
   # One failing check ranks a director below all healthy ones.
   weight = max(-253, min(values(var.priorities)...) - max(values(var.priorities)...) - 10)
+
+  drain_timeout = var.recommended ? "5m" : null
 }
 
 # Fails within milliseconds when the proxy exits.
@@ -37,6 +39,7 @@ resource "lvs_vrrp_instance" "this" {
   members           = { for name, priority in var.priorities : name => { priority = priority } }
   service_ports     = var.service_ports
   yield_on          = var.recommended ? ["service", "network"] : null
+  drain_timeout     = var.drain_timeout != null ? var.drain_timeout : local.drain_timeout
 
   # With weights, the VIP stays up even if the checks fail everywhere.
   track_scripts = {

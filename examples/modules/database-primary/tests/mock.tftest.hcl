@@ -38,4 +38,9 @@ run "recommended_fences_a_former_primary" {
     condition     = toset(lvs_vrrp_instance.this.yield_on) == toset(["service", "network", "superseded"])
     error_message = "recommended must set all facts of yield_on."
   }
+
+  assert {
+    condition     = lvs_vrrp_instance.this.drain_timeout == "0s"
+    error_message = "recommended must set drain_timeout."
+  }
 }

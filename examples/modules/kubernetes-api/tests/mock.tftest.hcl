@@ -20,8 +20,8 @@ run "older_agents_accept_the_defaults" {
   command = plan
 
   assert {
-    condition     = lvs_vrrp_instance.this.yield_on == null
-    error_message = "yield_on must stay unset by default."
+    condition     = lvs_vrrp_instance.this.yield_on == null && lvs_vrrp_instance.this.drain_timeout == null
+    error_message = "yield_on and drain_timeout must stay unset by default."
   }
 }
 
@@ -35,5 +35,10 @@ run "recommended_follows_the_service_and_the_network" {
   assert {
     condition     = lvs_vrrp_instance.this.yield_on == toset(["service", "network"])
     error_message = "recommended must set yield_on."
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this.drain_timeout == "1m"
+    error_message = "recommended must set drain_timeout."
   }
 }
