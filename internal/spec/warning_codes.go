@@ -60,6 +60,7 @@ const (
 	WarningCheckCannotRun           WarningCode = "check_cannot_run"
 	WarningCheckInconclusive        WarningCode = "check_inconclusive"
 	WarningNeighborLost             WarningCode = "neighbor_lost"
+	WarningDuplicateAddress         WarningCode = "duplicate_address"
 	WarningNetworkFlapping          WarningCode = "network_flapping"
 	WarningCheckFlapping            WarningCode = "check_flapping"
 	WarningLineageUnreadable        WarningCode = "lineage_unreadable"
