@@ -19,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
@@ -76,6 +77,9 @@ type Host struct {
 	// RecentNeighbors and UseOwnSource are the methods of neighbor.Kernel, and nil on other hosts.
 	RecentNeighbors func(iface string) ([]netip.Addr, error)
 	UseOwnSource    func(interfaces map[spec.Family][]string) error
+
+	// Detours is nil if the host cannot drain the connections of a VIP.
+	Detours detour.Network
 
 	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
 	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)

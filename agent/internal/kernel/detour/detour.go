@@ -1,0 +1,70 @@
+// Package detour lets TCP connections finish on the former holder of a VIP. The successor passes their packets on, and the
+// former holder accepts them like a real server behind direct routing. The package does not decide when.
+package detour
+
+import (
+	"errors"
+	"net/netip"
+	"time"
+)
+
+// Lease is how long Forward and Keep last unless they are repeated, so that a dead or frozen agent misdirects nothing.
+const Lease = 5 * time.Second
+
+// The reasons why connections cannot finish on the former holder.
+var (
+	ErrUnsupported = errors.New("the kernel lacks a feature")
+	ErrNoNeighbor  = errors.New("the former holder has no address on the VIP's network")
+	ErrFull        = errors.New("the successor has accepted more connections than it can track")
+)
+
+// VIP is an address of a VRRP instance.
+type VIP struct {
+	Address netip.Addr
+	// Interface is the configured one, also with a virtual MAC.
+	Interface string
+}
+
+// Ports is an inclusive range of TCP ports of a VIP.
+type Ports struct {
+	Address     netip.Addr
+	First, Last uint16
+}
+
+// Forwarding says which packets a director passes on, and to whom.
+type Forwarding struct {
+	VIPs []VIP
+	// To lists own addresses of the former holder. Each VIP uses the first one of its family that is link-local or in a
+	// subnet of its interface.
+	To []netip.Addr
+	// Except lists the virtual servers, whose connections move with the VIP.
+	Except []Ports
+}
+
+// Network is a host's part in drains. It is safe for concurrent use. A name identifies one drain, such as by its instance.
+//
+// Forward and Keep are idempotent, and must be repeated about once a second. Their state is in the kernel, so after a
+// handover the next agent continues by repeating them within the Lease.
+type Network interface {
+	// Forward passes on the packets of all TCP connections that this host neither has now nor accepts or opens later. It must
+	// precede the announcement. After an error, the caller calls StopForwarding.
+	//
+	// To may change between calls, and a host may both forward and keep. With several former holders, each director
+	// forwards to the one that gave up the VIPs last before it did. That order has no loops.
+	Forward(name string, f Forwarding) error
+	StopForwarding(name string) error
+
+	// Keep makes the VIPs stay local when they leave their interfaces, and must precede that. The host uses them in ARP and
+	// NDP only while they are on those interfaces, so Keep may overlap with holding them, before and after a move.
+	Keep(name string, vips []VIP) error
+	Release(name string) error
+
+	// Count returns the number of open connections to the kept VIPs, except for those that this host has made to itself
+	// since the first Keep.
+	Count(name string) (int, error)
+	// Reset aborts all connections of the VIPs, and returns their number. Clients notice only if the VIPs are still held or kept.
+	Reset(vips []VIP) (int, error)
+
+	// Sweep removes what earlier agents have left, unless this one has repeated it.
+	Sweep() error
+}
