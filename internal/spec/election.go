@@ -32,6 +32,9 @@ type ElectionState struct {
 	Claim      ElectionClaim `json:"claim,omitzero" doc:"it is about to take a vacant active role, unless a better backup does"`
 	GaveWay    bool          `json:"gave_way,omitzero" doc:"it has withdrawn its claim in favor of another director"`
 	Promoted   bool          `json:"promoted,omitzero" doc:"it has superseded in yield_on, and its database is a promoted replica that is not superseded"`
+
+	Baseline *MoveBaseline `json:"baseline,omitzero" doc:"it has given up VIPs that it served, and waits for its successor to confirm the move"`
+	Move     Move          `json:"move,omitzero" doc:"as in the status of the instance"`
 }
 
 // ElectionVIP is a VIP, and how neighbors reach it while the instance is active.

@@ -126,6 +126,8 @@ type VRRPInstanceState struct {
 	AdvertsBlocked    bool          `json:"adverts_blocked,omitzero" doc:"the active director's adverts do not reach another director, which follows it through its API instead; set on both"`
 	LocalService      Answer        `json:"local_service,omitzero" doc:"why this director does not serve the VIPs, or may not, according to its trackers, hooks and firewall; omitted if nothing is wrong"`
 	Drain             VIPDrain      `json:"drain,omitzero" doc:"on a former holder with drain_timeout: what becomes of the connections from before the move"`
+	Move              Move          `json:"move,omitzero" doc:"whether the successor served after the latest failover or preemption from or to this director"`
+	FailedTakeover    string        `json:"failed_takeover,omitempty" doc:"the evidence for which a move to this director was undone; it takes over only from a failed director until the instance is changed or its failover is deleted"`
 	Network           NetworkState  `json:"network,omitzero" doc:"a neighbor that no longer responds to ARP or NDP, on a network of the instance or its sync group; omitted if nothing is wrong"`
 	Path              Answer        `json:"path,omitzero" doc:"on the active director: whether another director can connect to the service ports"`
 }
