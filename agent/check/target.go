@@ -43,8 +43,9 @@ type target struct {
 	// weight is from the last successful round, or nil for the configured weight.
 	weight *int
 
-	// last is the last result, of any kind.
+	// last is the last result, of any kind. lastOutdated is set if the check has changed since.
 	last           result
+	lastOutdated   bool
 	runs, failures uint64
 
 	// healthKept is set if the last round was inconclusive and did not count as a failure. last.inconclusive is then not nil.
@@ -63,6 +64,7 @@ func (t *target) configure(want *plan) {
 
 	if !t.runsAs(want) {
 		t.forgetEvidence()
+		t.lastOutdated = !t.last.at.IsZero()
 	}
 	if !want.setsWeight() {
 		t.weight = nil
@@ -127,7 +129,7 @@ func (t *target) health() spec.Health {
 func (t *target) record(r result) (changed bool) {
 	before := t.counter.health
 	t.counter.rise = t.passesNeeded(r.at)
-	t.last = r
+	t.last, t.lastOutdated = r, false
 	t.runs++
 	t.healthKept = r.inconclusive != nil && t.keepsHealth(r.inconclusive)
 

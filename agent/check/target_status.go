@@ -18,6 +18,7 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 		At:           t.last.at,
 		Latency:      spec.Duration(t.last.took),
 		Passed:       t.lastPassed(),
+		Outdated:     t.lastOutdated,
 		LocalError:   t.last.local,
 		Inconclusive: t.last.inconclusive != nil,
 		Full:         t.last.full(),
