@@ -33,6 +33,8 @@ type ElectionState struct {
 	GaveWay    bool          `json:"gave_way,omitzero" doc:"it has withdrawn its claim in favor of another director"`
 	Promoted   bool          `json:"promoted,omitzero" doc:"it has superseded in yield_on, and its database is a promoted replica that is not superseded"`
 
+	Drain *ElectionDrain `json:"drain,omitzero" doc:"set if the instance has drain_timeout"`
+
 	Baseline *MoveBaseline `json:"baseline,omitzero" doc:"it has given up VIPs that it served, and waits for its successor to confirm the move"`
 	Move     Move          `json:"move,omitzero" doc:"as in the status of the instance"`
 }

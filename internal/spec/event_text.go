@@ -65,6 +65,10 @@ func (e Event) describe() string {
 		return "failover started"
 	case EventFailoverEnded:
 		return "failover ended"
+	case EventVIPDrainBegun:
+		return "drain started"
+	case EventVIPDrainEnded:
+		return "drain ended"
 	case EventFailOpenBegun:
 		return "failing open"
 	case EventFailOpenEnded:
