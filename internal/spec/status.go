@@ -144,6 +144,8 @@ type VRRPInstanceStatus struct {
 	VirtualAddresses  []netip.Prefix    `json:"virtual_addresses,omitempty" doc:"those that the active router has"`
 	VirtualMAC        string            `json:"virtual_mac,omitempty" doc:"the virtual router's MAC, where the instance has virtual_mac"`
 	VirtualInterface  string            `json:"virtual_interface,omitempty" doc:"the network interface that has it and carries the addresses; it is down while the instance is not active"`
+	Trackers          []TrackerStatus   `json:"trackers,omitempty" doc:"results of the check scripts, interfaces and virtual servers that it tracks"`
+	Terms             []Term            `json:"terms,omitzero" doc:"the last five periods in which this director held the VIPs, and the last one in which it served, oldest first; omitted by older agents"`
 	AdvertsSent       uint64            `json:"adverts_sent"`
 	AdvertsUnsent     uint64            `json:"adverts_unsent" doc:"adverts that the kernel did not accept"`
 	AdvertsReceived   uint64            `json:"adverts_received"`
