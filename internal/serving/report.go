@@ -296,6 +296,18 @@ func fixFor(a Answer) string {
 		return "look for a DNAT or redirect rule on that director, and remove it or exclude the VIP from it"
 	case NoWeight:
 		return "end a drain with lvs-agent drain --cluster --undo, or give a server weight"
+	case TrackerFails:
+		return "start or repair the service on that director, or correct its check"
+	case ChecksFail, FailOpen, SorryServer:
+		return "repair the real servers, or correct the health check"
+	case NoServers:
+		return "add a real server, or check the source of its discovery"
+	case NoRoute:
+		return "give that director a route to the real servers"
+	case CutOff:
+		return "check that director's cable, switch port and VLAN"
+	case spec.ReasonHookFails:
+		return "repair the hook or its endpoint; the agent retries it"
 	}
 	return ""
 }
