@@ -13,6 +13,13 @@ import (
 // Witness has the director connect to endpoints that another one holds. An older agent responds with status 404.
 func (c *Client) Witness(ctx context.Context, r spec.WitnessRequest) (report spec.WitnessReport, err error) {
 	query := url.Values{"endpoints": {spec.Join(r.Endpoints, ",")}, "handshakes": {strconv.Itoa(r.Handshakes)}}
+	if r.UDP {
+		query.Set("udp", "true")
+	}
+	if r.Control {
+		query.Set("control", "true")
+	}
+
 	// It is urgent, because any reader of the cluster's status can fill this client's slots while the partner is slow.
 	probe := request{method: http.MethodGet, path: []string{"v1", "witness"}, query: query, urgent: true}
 	err = c.call(ctx, "probe the VIPs", probe, &report)

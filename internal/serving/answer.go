@@ -78,6 +78,8 @@ const (
 	// PathFails and Intercepted mean that a witness cannot connect, or reaches something other than the virtual server.
 	PathFails   Reason = spec.ReasonPathFails
 	Intercepted Reason = spec.ReasonIntercepted
+	// WrongSource means that a UDP service responds from another address than the VIP.
+	WrongSource Reason = spec.ReasonWrongSource
 	// NoStandby means that there is no second director.
 	NoStandby Reason = "no_standby"
 )

@@ -34,7 +34,10 @@ func unverifiedNotes(report *spec.Serving) (notes []string) {
 	for _, kind := range spec.JudgedKinds() {
 		verdicts := report.Verdicts(kind)
 		for _, name := range slices.Sorted(maps.Keys(verdicts)) {
-			if v := verdicts[name]; v.Path.Verdict == spec.VerdictUnknown && v.Served.Verdict == spec.VerdictYes {
+			v := verdicts[name]
+			lacksSomePorts := v.Path.Verdict == spec.VerdictYes && v.Path.Detail != ""
+			incomplete := v.Path.Verdict == spec.VerdictUnknown || lacksSomePorts
+			if incomplete && v.Served.Verdict == spec.VerdictYes {
 				names[v.Path.Detail] = append(names[v.Path.Detail], name)
 			}
 		}

@@ -292,6 +292,9 @@ func fixFor(a Answer) string {
 		return "give all directors the same DNS responses, or the same discovery file"
 	case PathFails:
 		return spec.FixByRunning("on that director, run", "lvs-agent doctor")
+	case WrongSource:
+		return "make the program respond from the address that was queried (Unbound: interface-automatic: yes), " +
+			"or bind it to the VIP instead of the wildcard address"
 	case Intercepted:
 		return "look for a DNAT or redirect rule on that director, and remove it or exclude the VIP from it"
 	case NoWeight:

@@ -132,3 +132,17 @@ func (v *CheckScript) clientPorts() (ports []ServicePort) {
 	}
 	return ports
 }
+
+// IsGateway reports whether the VIPs of an instance appear to be next hops, on which no program has to listen. Such an
+// instance depends on other networks, and neither names a port nor tracks a script other than a ping.
+func (d Desired) IsGateway(instance string) bool {
+	v := d.VRRPInstances[instance]
+	for name := range v.TrackScripts {
+		if d.CheckScripts[name].Ping == nil {
+			return false
+		}
+	}
+
+	joinsNetworks := v.SyncGroup != "" || len(v.VirtualRoutes)+len(v.TrackInterfaces)+len(v.TrackScripts) > 0
+	return joinsNetworks && len(d.ServicePortsOf(instance)) == 0
+}

@@ -18,20 +18,30 @@ type WitnessRequest struct {
 	Endpoints []netip.AddrPort
 	// Handshakes is how many are made with each endpoint, one after another.
 	Handshakes int
+	// UDP replaces the handshakes with the query of the tracker that probes the same port.
+	UDP bool
+	// Control repeats each failed probe with the active router's own address.
+	Control bool
 }
 
 // WitnessReport is the response to a WitnessRequest.
 type WitnessReport struct {
 	Results map[netip.AddrPort]Handshakes `json:"results" doc:"by endpoint"`
+	UDP     bool                          `json:"udp,omitempty" doc:"the results are those of UDP queries; an older agent ignores that parameter"`
 }
 
-// Handshakes is the result of a series of TCP handshakes, which stops at the first failure.
+// Handshakes is the result of a series of TCP handshakes, which stops at the first failure, or of one UDP query.
 type Handshakes struct {
 	Outcome  HandshakeOutcome `json:"outcome" enum:"answered,refused,silent,unusable" doc:"of the last handshake; unusable if this director cannot be a witness for the endpoint"`
 	Answered int              `json:"answered" doc:"number of handshakes that got a SYN-ACK"`
 	Client   netip.AddrPort   `json:"client,omitzero" doc:"source of the handshakes"`
 	Reason   string           `json:"reason,omitempty" doc:"why it is unusable"`
 	OneWay   bool             `json:"one_way,omitempty" doc:"a nat server responded directly, so the return path of routed clients was not tested"`
+
+	WrongSource netip.Addr       `json:"wrong_source,omitzero" doc:"the address other than the VIP from which a UDP response came; clients ignore it, so the outcome is silent"`
+	Worked      bool             `json:"worked,omitempty" doc:"with control: this director has seen the endpoint work before, as its holder or as a witness"`
+	Control     HandshakeOutcome `json:"control,omitempty" enum:"answered,refused,silent,unusable" doc:"outcome of the same probe to the active router's own address"`
+	ControlPort uint16           `json:"control_port,omitempty" doc:"source port of that probe"`
 }
 
 // HandshakeOutcome is how a handshake ended.
@@ -61,4 +71,6 @@ const (
 	ReasonPathLossy = "path_lossy"
 	// ReasonIntercepted means that something other than IPVS responds on the endpoint of a virtual server.
 	ReasonIntercepted = "intercepted"
+	// ReasonWrongSource means that a UDP service responds from another address than the VIP.
+	ReasonWrongSource = "wrong_source"
 )
