@@ -60,9 +60,9 @@ func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {
 	}
 	servers := func(form string, last ...int) string { return layout{service: "web", form: form, servers: last}.hcl() }
 	weights := func(of string) string { return strings.TrimSuffix(twoServers().hcl(), "}") + "weight = " + of + "\n}" }
-	const last = "Virtual Server web Loses Its Last Server"
+	const last, unless = "Virtual Server web Loses Its Last Server", " Unless Another Resource Provides One"
 	for _, test := range []struct{ config, want string }{
-		{servers("for_each"), last},
+		{servers("for_each"), last + unless},
 		{weights("0"), last},
 		{weights(`each.value == "192.0.2.21" ? 0 : 1`), ""},
 		{servers("group", 31, 32), ""},
@@ -74,7 +74,7 @@ func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {
 	// The server that stays fails its check.
 	directors["d1"].setConnections(map[string]uint64{"192.0.2.21:80": 0})
 	w.write(t, "resource.tf", servers("for_each", 22))
-	wantCost(t, w, last)
+	wantCost(t, w, last+unless)
 }
 
 func TestPlanWarnsOfDrainingTheLastServer(t *testing.T) {

@@ -242,6 +242,6 @@ func TestOlderAgentThatCannotRenameIsNamedAtPlan(t *testing.T) {
 				return strings.HasSuffix(r.URL.Path, "/rename") && older(w, r)
 			})
 		}, Config: block + namedConfig("outside", "www"), PlanOnly: true,
-			ExpectError: errorWith("On d2: nothing is there. " + otherVersion)},
+			ExpectError: errorWith("On d2: nothing is there. " + deletedOrOlder)},
 	)
 }

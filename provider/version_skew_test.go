@@ -22,6 +22,8 @@ func failRequests(method string, status int, problem string) func(http.ResponseW
 	}
 }
 
+const deletedOrOlder = "If the object was deleted during this run, plan again. Otherwise, upgrade lvs-agent on that director"
+
 const otherVersion = "The agent's version differs from the provider's: upgrade lvs-agent on that director"
 
 func TestOlderAgentWithoutAnAttributeIsNamedAtPlan(t *testing.T) {
@@ -38,7 +40,7 @@ func TestOlderAgentWithoutARouteIsNamedAtPlan(t *testing.T) {
 	directors := newDirectors(t, "d1", "d2")
 	directors["d1"].setFault(failRequests("PUT", http.StatusNotFound,
 		`{"type":"about:blank","status":404,"detail":"there is no route /v1/check-scripts/gateway"}`))
-	wantRejection(t, providerBlock(directors)+goodScript, "On d1: there is no route /v1/check-scripts/gateway. "+otherVersion)
+	wantRejection(t, providerBlock(directors)+goodScript, "On d1: there is no route /v1/check-scripts/gateway. "+deletedOrOlder)
 	wantNoWrites(t, directors)
 }
 

@@ -43,8 +43,7 @@ func (a *clusterAction) Configure(_ context.Context, req action.ConfigureRequest
 // ready reports whether the provider is configured, and adds an error if not.
 func (a *clusterAction) ready(diags *diag.Diagnostics) bool {
 	if a.cluster == nil {
-		diags.AddError("Unable to "+a.verb, "the provider has no directors: its configuration depends on a value that is "+
-			"not known yet")
+		diags.AddError("Unable to "+a.verb, diagnostic.NotConfigured)
 	}
 	return a.cluster != nil
 }

@@ -61,7 +61,7 @@ func guardedStep[Spec any](c rollout.Change[Spec], target *cluster.Director, aff
 			for _, name := range names {
 				if err := awaitAnnounced(ctx, c.Cluster.AnnounceTimeout, name, others...); err != nil {
 					return fmt.Errorf("director %s is the last one that announces anycast address %q, and the change would "+
-						"take it off the network (%w)", d.Name, name, err)
+						"take it off the network (%w). Apply again when another director announces it", d.Name, name, err)
 				}
 			}
 			return err
@@ -70,7 +70,7 @@ func guardedStep[Spec any](c rollout.Change[Spec], target *cluster.Director, aff
 			for _, name := range names {
 				if err := awaitAnnounced(ctx, c.Cluster.AnnounceTimeout, name, d); err != nil {
 					return fmt.Errorf("director %s was changed and no longer announces anycast address %q: the remaining "+
-						"directors are unchanged (%w)", d.Name, name, err)
+						"directors are unchanged (%w). Correct or revert the change, and apply again", d.Name, name, err)
 				}
 			}
 			return nil

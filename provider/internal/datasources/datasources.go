@@ -38,8 +38,7 @@ func (o *clusterDataSource) Configure(_ context.Context, req datasource.Configur
 // ready reports whether the provider is configured, and adds an error if not.
 func (o *clusterDataSource) ready(diags *diag.Diagnostics) bool {
 	if o.cluster == nil {
-		diags.AddError("Unable to Read "+o.title, "the provider has no directors: its configuration depends on a value "+
-			"that is not known until apply")
+		diags.AddError("Unable to Read "+o.title, diagnostic.NotConfigured)
 	}
 	return o.cluster != nil
 }
@@ -64,7 +63,8 @@ func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		switch err := failed[name]; {
 		case cluster.IsUndetermined(err):
-			diags.AddWarning("Director Is Not Known Yet", err.Error()+": it is skipped")
+			diags.AddWarning("Director Is Not Known Yet", err.Error()+", so the result omits it. To read it during the "+
+				"apply, add depends_on with the resource that creates the host.")
 		case !client.IsUnreachable(err):
 			diags.AddError("Unable to Read "+o.title, err.Error())
 		case o.cluster.OnUnreachable == cluster.UnreachableIsWarning:

@@ -52,6 +52,10 @@ const rollbackHint = "\n\nThe previous configuration is in effect again. " + Ver
 // OnUnreachableHint follows the error about an unreachable director.
 const OnUnreachableHint = ` To continue without it, set on_unreachable = "warn" in the provider, or LVS_ON_UNREACHABLE=warn.`
 
+// NotConfigured explains why the provider cannot reach any director yet.
+const NotConfigured = "The provider's directors, on_unreachable or adopt_existing depends on a value that is not known yet. " +
+	"First apply the resources that provide that value, with -target."
+
 // UnreachableText returns the reason in an error for which client.IsUnreachable is true.
 func UnreachableText(err error) string {
 	gone, _ := errors.AsType[*client.UnreachableError](err)
@@ -66,6 +70,11 @@ func versionHint(apiErr *client.Error) string {
 	notUnderstood := p.Status == http.StatusBadRequest || p.Status == http.StatusNotFound
 	if !fromAgent || !notUnderstood {
 		return ""
+	}
+
+	// A missing object has the same status as a missing route.
+	if p.Status == http.StatusNotFound {
+		return ". If the object was deleted during this run, plan again. Otherwise, upgrade lvs-agent on that director"
 	}
 	return ". The agent's version differs from the provider's: upgrade lvs-agent on that director"
 }

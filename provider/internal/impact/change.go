@@ -1,8 +1,12 @@
 // Package impact works out what a plan costs clients where that depends on several resources: the servers and
-// connections that it drains, and the services that it leaves without a server.
+// connections that it drains, the services that it leaves without a server, and what no other resource takes over.
 package impact
 
-import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
+import (
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
 
 // Change is what a plan does to the object of one resource. It may be nothing.
 type Change[Spec any] struct {
@@ -18,6 +22,8 @@ type Change[Spec any] struct {
 	Replaces bool
 	// Known reports whether these attributes are known before the apply. After has placeholders for the others.
 	Known func(attributes ...string) bool
+	// Moves reports whether another object that is planned so far takes a VIP over without a gap.
+	Moves func(director string, vip netip.Addr) bool
 }
 
 // Present is an object as a director has it, under a key that the plan may be about to change.

@@ -84,7 +84,9 @@ func (p *Plan) drainWarning() (diags diag.Diagnostics) {
 		what = fmt.Sprintf("%d More Servers (%d in Total)", len(keys), len(keys)+len(p.drained))
 	}
 
+	offered := false
 	for _, key := range keys {
+		offered = offered || p.offered[cluster.NameIn(key)]
 		p.drained[key] = true
 	}
 	if more := len(keys) - maxListed; more > 0 {
@@ -95,8 +97,14 @@ func (p *Plan) drainWarning() (diags diag.Diagnostics) {
 	if connections > 1 {
 		summary += "s"
 	}
-	diags.AddWarning(summary, fmt.Sprintf("The plan removes %s. Connections that are still open after drain_timeout break. "+
-		"A server that another resource in this plan takes over stays in service.", diagnostic.JoinNames(keys)))
+
+	detail := fmt.Sprintf("The plan removes %s. Connections that are still open after drain_timeout break.", diagnostic.JoinNames(keys))
+	if offered {
+		summary += UnlessKept(len(servers))
+		detail += " A server stays in service, with its connections, if another resource in this plan has the same virtual " +
+			"server, address and port."
+	}
+	diags.AddWarning(summary, detail)
 	return diags
 }
 

@@ -57,6 +57,13 @@ func servers(g groupChange) resource {
 func destroy(before weights) resource { return servers(groupChange{before: before}) }
 func create(after weights) resource   { return servers(groupChange{after: after}) }
 
+func slowly(planOne resource) resource {
+	return func(ctx context.Context, p *Plan, snapshots map[string]*spec.Snapshot) diag.Diagnostics {
+		time.Sleep(5 * firstQuiet)
+		return planOne(ctx, p, snapshots)
+	}
+}
+
 // service plans the virtual server on d1, given its names before and after.
 func service(before, after string) resource {
 	return func(_ context.Context, p *Plan, snapshots map[string]*spec.Snapshot) diag.Diagnostics {
@@ -86,7 +93,10 @@ func warnings(t *testing.T, p *Plan, gap time.Duration, resources ...resource) s
 	var running sync.WaitGroup
 	snapshots, results := p.Cluster().CurrentSnapshots(t.Context()), make([]diag.Diagnostics, len(resources))
 	for i, planOne := range resources {
-		running.Go(func() { results[i] = planOne(t.Context(), p, snapshots) })
+		running.Go(func() {
+			defer p.Begin()()
+			results[i] = planOne(t.Context(), p, snapshots)
+		})
 		time.Sleep(gap)
 	}
 	running.Wait()
@@ -109,6 +119,7 @@ type changes = []resource
 
 func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 	const warns = "Virtual Server web Loses Its Last Server"
+	const unless = warns + " Unless Another Resource Provides One"
 	type given = []spec.Change
 	type test struct {
 		given given
@@ -117,18 +128,18 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 	}
 	clusterstub.Run(t, map[string]test{
 		"one stays":                         {nil, changes{destroy(one)}, ""},
-		"all destroyed":                     {nil, changes{service("web", "web"), destroy(one), destroy(two)}, warns},
+		"all destroyed":                     {nil, changes{service("web", "web"), destroy(one), destroy(two)}, unless},
 		"weight 0":                          {nil, changes{servers(groupChange{before: both, after: weights{1: 0, 2: 0}})}, warns},
-		"unusable servers stay":             {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, changes{destroy(one)}, warns},
+		"unusable servers stay":             {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, changes{destroy(one)}, unless},
 		"fails open":                        {given{st.Web(`"fail_open":{}`), st.Server(90)}, changes{destroy(both)}, ""},
 		"already down":                      {given{st.Drain(1), st.Weight(2, 0), st.Server(90)}, changes{destroy(one)}, ""},
 		"replacement is planned later":      {nil, changes{destroy(both), create(weights{3: 1})}, ""},
-		"replacement without weight":        {nil, changes{destroy(both), create(weights{3: 0})}, warns},
+		"replacement without weight":        {nil, changes{destroy(both), create(weights{3: 0})}, unless},
 		"unknown replacement":               {nil, changes{destroy(both), servers(groupChange{after: weights{}, unknown: true})}, ""},
 		"another resource takes over":       {nil, changes{destroy(both), create(one)}, ""},
 		"service is destroyed":              {nil, changes{destroy(both), service("web", "")}, ""},
 		"service is renamed":                {nil, changes{service("web", "shop"), servers(groupChange{before: both, after: both, renamedTo: "shop"})}, ""},
-		"service passes on without servers": {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, warns},
+		"service passes on without servers": {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, unless},
 		"drains":                            {nil, changes{drain(1), drain(2), drain(2)}, warns},
 		"drain moves on":                    {given{st.Drain(1)}, changes{endDrain(1), drain(2)}, ""},
 	}, func(t *testing.T, c test) {
@@ -142,6 +153,7 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 }
 
 func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
+	const it, them = " Unless Another Resource Keeps It", " Unless Another Resource Keeps Them"
 	type test struct {
 		service            string
 		bothActive, synced bool
@@ -150,16 +162,18 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 		want               string
 	}
 	clusterstub.Run(t, map[string]test{
-		"pair":                 {plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"two active":           {bothActive: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections"},
-		"two active with sync": {bothActive: true, synced: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"UDP flows":            {service: `"protocol":"udp"`, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 11 Connections"},
+		"pair":                 {plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection" + it},
+		"two active":           {bothActive: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections" + it},
+		"two active with sync": {bothActive: true, synced: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection" + it},
+		"UDP flows":            {service: `"protocol":"udp"`, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 11 Connections" + it},
 		"no connections":       {plan: changes{destroy(weights{3: 1})}},
 		"taken over":           {plan: changes{destroy(one), create(one)}},
 		"unknown update":       {plan: changes{servers(groupChange{before: both, after: weights{}, unknown: true})}},
-		"one warning for all":  {plan: changes{destroy(one), destroy(two)}, want: "2 Servers With 2 Connections"},
+		"one warning for all":  {plan: changes{destroy(one), destroy(two)}, want: "2 Servers With 2 Connections" + them},
+		"group shrinks":        {plan: changes{servers(groupChange{before: both, after: two})}, want: "Server web/10.0.0.1:80 With 1 Connection"},
+		"slow director":        {plan: changes{destroy(one), slowly(create(one))}},
 		"slow plan": {gap: time.Minute, plan: changes{destroy(one), destroy(weights{2: 1, 3: 1})},
-			want: "Server web/10.0.0.1:80 With 1 Connection; 2 More Servers (3 in Total) With 1 Connection"},
+			want: "Server web/10.0.0.1:80 With 1 Connection" + it + "; 2 More Servers (3 in Total) With 1 Connection" + them},
 	}, func(t *testing.T, c test) {
 		d := st.State(st.Web(c.service), st.Server(3))
 		cluster, directors := clusterstub.New(t, st.Snapshot(d, "vi"), st.Snapshot(d, st.Flags(map[string]bool{"vi": c.bothActive})))

@@ -2,6 +2,7 @@ package impact
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -12,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
-// Plan collects the changes that one plan makes to the real servers of each service.
+// Plan collects the changes that one plan makes to the real servers of each service, and its other losses.
 //
 // Terraform presents resources in any order and does not mark the last. So the first resource with something to report
 // waits until the plan goes quiet, and reports for all. Resources that come later, as with -parallelism=1, add lines.
@@ -26,7 +27,13 @@ type Plan struct {
 	statuses map[string]*spec.Status
 	// drained and emptied are the servers and services that were reported.
 	drained, emptied map[string]bool
-	refreshed        bool
+	// offered has the services that lose a resource with servers, which another resource may take over.
+	offered   map[string]bool
+	refreshed bool
+	// losses are those that were not reported yet.
+	losses []Loss
+	// planning counts the resources that are being planned, including one that collects.
+	planning int
 	// collecting is set while a resource waits in collect, without mu. At most one does.
 	collecting   bool
 	lastActivity time.Time
@@ -48,6 +55,7 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		statuses: map[string]*spec.Status{},
 		drained:  map[string]bool{},
 		emptied:  map[string]bool{},
+		offered:  map[string]bool{},
 		quiet:    firstQuiet,
 	}
 }
@@ -69,6 +77,18 @@ func (p *Plan) IsRefreshed() bool {
 	return p.refreshed
 }
 
+// Begin records that a resource is being planned until end is called. A slow director is thus not mistaken for the end of
+// the plan.
+func (p *Plan) Begin() (end func()) {
+	defer p.touch()()
+	p.planning++
+
+	return func() {
+		defer p.touch()()
+		p.planning--
+	}
+}
+
 // touch locks the plan and notes that Terraform is still planning. It returns the unlock function.
 func (p *Plan) touch() func() {
 	p.mu.Lock()
@@ -87,9 +107,12 @@ func (p *Plan) collect(ctx context.Context) diag.Diagnostics {
 
 	for p.hasNews() {
 		left := p.quiet - time.Since(p.lastActivity)
+		if p.planning > 1 {
+			left = collectPoll
+		}
 		if left <= 0 || ctx.Err() != nil {
 			p.quiet /= 2
-			return append(p.drainWarning(), p.emptyWarnings()...)
+			return slices.Concat(p.drainWarning(), p.emptyWarnings(), p.lossWarnings())
 		}
 
 		p.mu.Unlock()
@@ -99,4 +122,6 @@ func (p *Plan) collect(ctx context.Context) diag.Diagnostics {
 	return nil
 }
 
-func (p *Plan) hasNews() bool { return total(p.newDrains()) > 0 || len(p.newlyEmpty()) > 0 }
+func (p *Plan) hasNews() bool {
+	return total(p.newDrains()) > 0 || len(p.newlyEmpty()) > 0 || p.hasLosses()
+}

@@ -103,6 +103,10 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 		}
 
 		from := p.pool(director, s, cluster.NameIn(before.Key))
+		if !stays || c.Replaces {
+			p.offered[from.name] = true
+		}
+
 		for address, server := range before.Spec.Servers {
 			weight, planned := from.weights[address]
 			if !planned {
@@ -205,7 +209,12 @@ func (p *Plan) emptyWarnings() (diags diag.Diagnostics) {
 func (p *Plan) emptyWarning(service string, directors []string) diag.Diagnostic {
 	p.emptied[service] = true
 	slices.Sort(directors)
-	return diag.NewWarningDiagnostic(fmt.Sprintf("Virtual Server %s Loses Its Last Server", service), fmt.Sprintf(
+
+	summary := fmt.Sprintf("Virtual Server %s Loses Its Last Server", service)
+	if p.offered[service] {
+		summary += " Unless Another Resource Provides One"
+	}
+	return diag.NewWarningDiagnostic(summary, fmt.Sprintf(
 		"On %s: every healthy real server is removed, drained or given weight 0. Unless another resource in this plan "+
 			"provides a server, new connections fail, or go to the sorry server if there is one.", diagnostic.JoinNames(directors)))
 }

@@ -1,7 +1,6 @@
 package ipvssettings
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,7 +13,7 @@ import (
 )
 
 // settingsImpact warns of a change that takes from served virtual servers what they depend on. A destroy is not verified.
-func settingsImpact(_ context.Context, _ *impact.Plan, c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics) {
+func settingsImpact(c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics) {
 	if !c.Known("sysctls", "connection_sync") {
 		return nil
 	}
@@ -23,17 +22,22 @@ func settingsImpact(_ context.Context, _ *impact.Plan, c impact.Change[spec.IPVS
 		before, after := c.Before[director].Spec, c.After[director]
 		served, stopped := affectedServices(c.Snapshots[director], before, after)
 
+		var unless string
+		if _, stays := c.After[director]; !stays {
+			unless = " Unless Another Resource Keeps the Settings"
+		}
+
 		// AddWarning drops the duplicates of other directors.
 		if stopped != nil {
-			diags.AddWarning("IPVS Settings Stop Virtual Server "+spec.FirstFew(stopped),
+			diags.AddWarning("IPVS Settings Stop Virtual Server "+spec.FirstFew(stopped)+unless,
 				"nat needs IP forwarding, which these settings no longer turn on. It returns to the value that the host had before.")
 		}
 
 		endsSync := before.ConnectionSync != nil && after.ConnectionSync == nil
 		canFailOver := served != nil && len(c.Before) > 1
 		if endsSync && canFailOver {
-			diags.AddWarning("IPVS Settings End Connection Sync",
-				fmt.Sprintf("From now on, a failover breaks the open connections of virtual server %s.", spec.FirstFew(served)))
+			diags.AddWarning("IPVS Settings End Connection Sync"+unless,
+				fmt.Sprintf("Without connection_sync, a failover breaks the open connections of virtual server %s.", spec.FirstFew(served)))
 		}
 	}
 	return diags

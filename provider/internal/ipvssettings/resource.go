@@ -18,7 +18,7 @@ func ipvsSettingsKind() lifecycle.Kind[spec.IPVSSettings, spec.IPVSSettingsState
 	k := lifecycle.NewKind(spec.IPVSSettingsKind)
 	k.Identity = lifecycle.Singleton("IPVS settings", spec.IPVSSettingsKey)
 	k.Suppressible = suppressible
-	k.Impact = settingsImpact
+	k.NetImpact = settingsImpact
 	k.Rules = conflicts.IPVSSettings
 	k.Rollout = planRollout
 	return k

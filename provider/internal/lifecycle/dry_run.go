@@ -51,7 +51,8 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 	// The directors know only the present form of the object's parent, so a check against its planned form overrules them.
 	if !decided {
 		conflicts := diagnostic.FromErrors(schemaType, plan.ConfigPointer, conflict)
-		conflicts.AddWarnings(&resp.Diagnostics, r.kind.Title+" Conflicts With Another Object", r.conflictHint())
+		summary := r.kind.Title + " Conflicts With Another Object Unless This Plan Changes That Object"
+		conflicts.AddWarnings(&resp.Diagnostics, summary, r.conflictHint())
 	}
 }
 
@@ -95,6 +96,9 @@ func (r *clusterResource[Spec, State, M]) conflictHint() string {
 	const hint = " The apply fails here unless it changes that object first."
 	if r.kind.VIPs != nil {
 		return hint + " An address that this plan removes from that object is no conflict: it moves in either order."
+	}
+	if r.kind.Naming.Endpoint != nil {
+		return hint + " If this plan destroys that object's resource, a new resource with the same endpoint takes it over."
 	}
 	return hint
 }

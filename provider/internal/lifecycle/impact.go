@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -20,11 +21,22 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 		return
 	}
 
+	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, r.changeOf(ctx, req, resp, prior, plan, replaces))...)
+}
+
+// changeOf returns what a plan does to the object on its directors. The result stays valid after the request.
+func (r *clusterResource[Spec, State, M]) changeOf(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse, prior, plan M, replaces bool,
+) impact.Change[Spec] {
+	planned := resp.Plan.Raw
 	c := impact.Change[Spec]{
 		Before:   map[string]impact.Present[Spec]{},
 		After:    map[string]Spec{},
 		Replaces: replaces,
-		Known:    func(attributes ...string) bool { return attributesKnown(resp.Plan.Raw, attributes) },
+		Known:    func(attributes ...string) bool { return attributesKnown(planned, attributes) },
+		Moves: func(director string, vip netip.Addr) bool {
+			return r.plannedMoves.Takes(r.cluster.Directors[director], vip)
+		},
 	}
 
 	var had, gets []string
@@ -62,8 +74,7 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 			c.Before[name] = impact.Present[Spec]{Key: key, Spec: v}
 		}
 	}
-
-	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, c)...)
+	return c
 }
 
 // attributesKnown reports whether those of the attributes that an object has are fully known.

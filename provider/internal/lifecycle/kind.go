@@ -73,6 +73,9 @@ type Kind[Spec, State any] struct {
 	Rules conflicts.Rules[Spec]
 	// Impact warns of what clients will notice of a plan. It sees every planned object, changed or not. It may be nil.
 	Impact func(context.Context, *impact.Plan, impact.Change[Spec]) diag.Diagnostics
+	// NetImpact is like Impact, but sees a destroy as an update if another resource takes the object over. It is called
+	// repeatedly as the plan grows, and must not block. It may be nil.
+	NetImpact func(impact.Change[Spec]) diag.Diagnostics
 }
 
 // NewKind returns the kind of a descriptor. Its identity is the name attribute unless the caller replaces it.

@@ -42,6 +42,7 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 	r.planRelease(ctx, resp, m, o, m.Placement().DirectorNames())
 	r.planEdit(ctx, resp, m, "")
 	r.warnOfImpact(ctx, req, resp, m, m, false)
+	r.warnOfNetImpact(ctx, req, resp, m, m, false)
 }
 
 // planOwnership records on the directors which objects pass from one resource to another by this plan. The planned object

@@ -26,6 +26,11 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		return
 	}
 
+	// An apply plans its changes again, and must not wait for those that follow its first write.
+	if !r.cluster.HasWritten() {
+		defer r.impact.Begin()()
+	}
+
 	private.Set(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.PlanID())
 	if req.Plan.Raw.IsNull() {
 		r.planDestroy(ctx, req, resp)
@@ -61,10 +66,11 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(p.plan))
 		r.addPlanErrors(resp, errs)
 		r.addPlanned(resp, p.plan)
-		return
+	} else {
+		r.planChange(ctx, req, resp, p)
 	}
 
-	r.planChange(ctx, req, resp, p)
+	r.warnOfNetImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 }
 
 // planning has what the steps of one ModifyPlan call share. They fill in the groups of fields from top to bottom.

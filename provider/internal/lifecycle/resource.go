@@ -99,8 +99,7 @@ func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, re
 // ready reports whether the provider is configured, and adds an error if it is not.
 func (r *clusterResource[Spec, State, M]) ready(diags *diag.Diagnostics, verb string) bool {
 	if r.Run == nil {
-		diags.AddError(r.unableTo(verb), "the provider has no directors: its configuration depends on a value that is "+
-			"not known yet")
+		diags.AddError(r.unableTo(verb), diagnostic.NotConfigured)
 	}
 	return r.Run != nil
 }

@@ -48,8 +48,8 @@ func (l *Log) PlanCleanup(ctx context.Context, diags *diag.Diagnostics, keepers 
 		l.planned = true
 		leftovers[name] = fmt.Sprintf("%s still has the destroyed %s", name, spec.DescribeMissed(deletes))
 		diags.AddWarning("Director "+name+" Has Destroyed Objects", fmt.Sprintf("These were destroyed while %[1]s was "+
-			"unreachable:\n\n%[2]s\n\nThe apply deletes them there. You can also run `lvs-agent catch-up` on "+
-			"%[1]s.", name, strings.Join(lines, "\n")))
+			"unreachable:\n\n%[2]s\n\nThe apply deletes them there, unless they have changed since. You can also run "+
+			"`lvs-agent catch-up` on %[1]s.", name, strings.Join(lines, "\n")))
 	}
 	return leftovers
 }

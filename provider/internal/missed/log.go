@@ -103,7 +103,7 @@ func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (r
 
 	remembered, err := l.send(ctx, m.Director, spec.MissedChanges{Remember: []spec.MissedChange{m}})
 	if !remembered && err == nil {
-		err = errors.New("no other director is reachable and recent enough to record it")
+		err = errors.New("no other director is reachable and has an lvs-agent that is recent enough to record it")
 	}
 	if err != nil {
 		warnOfUnrecorded(&l.failures, m, remembered, err)

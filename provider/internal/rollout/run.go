@@ -151,8 +151,9 @@ func (r *Result[Spec]) warnOfHolds(holds map[string]time.Duration) {
 
 	r.Warnings.AddWarning("Backups Are Held Back",
 		fmt.Sprintf("%s: the change was applied there but not on the active director, whose adverts are now dropped. "+
-			"Apply again within %s: the changed directors stay backup until then, and afterward become active too, "+
-			"causing a split brain.", diagnostic.JoinNames(heldBack), holds[heldBack[0]].Round(time.Second)))
+			"Apply again within %s: the changed directors stay backup until then. Afterward, they can become active too "+
+			"(split brain), unless they follow the active director through its API.",
+			diagnostic.JoinNames(heldBack), holds[heldBack[0]].Round(time.Second)))
 }
 
 // unwritable returns the directors that would keep the others separated from them, because their write would wait for the
@@ -232,8 +233,9 @@ func (r *Result[Spec]) restore(ctx context.Context, attempted []*cluster.Directo
 	}
 
 	if kept != nil {
-		r.Warnings.AddWarning("Change Remains on Some Directors", fmt.Sprintf("%s could not be restored. Correct the "+
-			"configuration and apply again before a failover.", diagnostic.JoinNames(slices.Sorted(slices.Values(kept)))))
+		r.Warnings.AddWarning("Change Remains on Some Directors", fmt.Sprintf("The failed change is still in effect on %s, "+
+			"because it could not be undone there. Fix the cause of the error and apply again now: traffic that goes there uses the "+
+			"change.", diagnostic.JoinNames(slices.Sorted(slices.Values(kept)))))
 	}
 	return restored
 }

@@ -60,6 +60,15 @@ func (p *Plan) Record(ctx context.Context, c *cluster.Cluster, d *cluster.Direct
 	return nil
 }
 
+// Takes reports whether an object that is recorded so far takes a VIP from another one on a director.
+func (p *Plan) Takes(d *cluster.Director, vip netip.Addr) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	on := p.directors[d]
+	return on != nil && on.taken[vip]
+}
+
 func (p *Plan) notes(d *cluster.Director, s *spec.Snapshot, c Change) (notes []note) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

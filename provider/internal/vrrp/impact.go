@@ -2,9 +2,9 @@ package vrrp
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -12,19 +12,16 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 
 type change = impact.Change[spec.VRRPInstance]
 
-const releaseEffect = "Connections to a released VIP break, unless another instance takes it."
-
 // instanceImpact warns of a change that takes the VIPs down for an election, moves them, or removes some. A new
 // version, interval, password or transport does none of that: the active director keeps its role while the backups are
 // held back.
-func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Diagnostics) {
+func instanceImpact(c change) (diags diag.Diagnostics) {
 	directors := slices.Sorted(maps.Keys(c.Before))
 	i := slices.IndexFunc(directors, func(d string) bool { return stateOn(c, d).State == spec.InstanceActive })
 	if i < 0 {
@@ -38,10 +35,7 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 	}
 
 	if len(c.After) == 0 {
-		if gone := vips(before); gone != nil {
-			warn("Releases "+diagnostic.JoinNames(gone), "%s%s", releaseEffect, stoppedServices(c.Snapshots[active], gone))
-		}
-		return diags
+		return releaseWarning(c, active, nil)
 	}
 
 	if !c.Known("name", "virtual_router_id", "interface", "members", "virtual_addresses", "excluded_addresses") {
@@ -67,8 +61,10 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 
 	switch {
 	case c.Replaces:
-		warn(absence(after), "The name changes together with virtual_router_id, interface or the address family, so Terraform "+
-			"replaces the instance. The VIPs are down from the destroy until %s wins a new election.", first)
+		warn(absence(after)+impact.UnlessKept(1),
+			"The name changes together with virtual_router_id, interface or the address family, so Terraform "+
+				"replaces the instance. The VIPs are down from the destroy until %s wins a new election. If another resource in "+
+				"this plan has the old name, as when a list is reordered, that instance keeps running.", first)
 	case !sameVirtualRouter(former, after):
 		warn(absence(after), "A new virtual_router_id, interface or address family restarts the instance. The VIPs are down "+
 			"until %s wins a new election.", first)
@@ -79,10 +75,41 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 
 	if next != active {
 		warn("Fails Over Once", "%s takes over from %s.%s", next, active, failoverEffects(c, active))
+	} else if back := failsBackTo(c, active); back != "" {
+		warn("Fails Back to "+back, "%s has the higher priority, but its configuration is out of date. Once an apply has updated it "+
+			"and it can serve, it takes over from %s.%s", back, active, failoverEffects(c, active))
 	}
-	if gone := cluster.Without(vips(before), vips(after)); len(gone) > 0 {
-		warn("Releases "+diagnostic.JoinNames(gone), releaseEffect)
+	return append(diags, releaseWarning(c, active, after.VIPs())...)
+}
+
+// releaseWarning warns of the active director's VIPs that neither stay in the instance nor move to another object.
+func releaseWarning(c change, active string, kept []netip.Addr) (diags diag.Diagnostics) {
+	before := c.Before[active]
+	var gone []string
+	for _, vip := range before.Spec.VIPs() {
+		// A replacement does not hand its VIPs to other objects.
+		moves := !c.Replaces && c.Moves(active, vip)
+		if !moves && !slices.Contains(kept, vip) {
+			gone = append(gone, vip.String())
+		}
 	}
+	if gone == nil {
+		return nil
+	}
+	slices.Sort(gone)
+
+	summary := "VRRP Instance " + before.Key + " Releases " + diagnostic.JoinNames(gone)
+	detail := "Connections to a released VIP break."
+	if len(c.After) == 0 {
+		detail += stoppedServices(c.Snapshots[active], gone) + fmt.Sprintf("\n\nThe instance keeps running if another resource in this "+
+			"plan has name = %q. To change both that name and the resource's address, use a moved block.", before.Key)
+	}
+	if !c.Replaces {
+		summary += impact.UnlessKept(len(gone))
+		detail += " A VIP stays in service if this plan adds it to an instance with another virtual_router_id, or to an anycast address."
+	}
+
+	diags.AddWarning(summary, detail)
 	return diags
 }
 
@@ -128,10 +155,6 @@ func failoverEffects(c change, active string) (text string) {
 		text += " Without connection_sync, open connections can break."
 	}
 	return text
-}
-
-func vips(v spec.VRRPInstance) []string {
-	return slices.Sorted(slices.Values(spec.Strings(v.VIPs())))
 }
 
 // nextActive returns the director that is active as a result of the change, or "" if none can be.

@@ -14,6 +14,7 @@ type member struct {
 	before, after spec.VRRPInstance
 	state         spec.VRRPInstanceState
 	joins, leaves bool
+	stale         bool
 }
 
 func newMember(priority int, state spec.InstanceState) *member {
@@ -35,7 +36,12 @@ func TestImpact(t *testing.T) {
 		"restart and priority":    {func(d1, d2 *member) { d1.after.Interface, d2.after.Priority = "eth1", 200 }, away + "; " + failover},
 		"VRID without the active": {func(d1, d2 *member) { d1.leaves, d2.after.VirtualRouterID = true, 52 }, "Is Down for About 3.6s; " + failover},
 		"virtual MAC":             {func(d1, d2 *member) { d1.after.VirtualMAC, d2.after.VirtualMAC = true, true }, "Changes Its MAC Address"},
-		"one VIP less":            {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[:1] }, "Releases 192.0.2.101"},
+		"one VIP less":            {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[:1] }, "Releases 192.0.2.101 Unless Another Resource Keeps It"},
+		"one VIP moves":           {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[1:] }, ""},
+		"catches up":              {func(d1, d2 *member) { d1.state.EffectivePriority, d2.stale = 90, true }, "Fails Back to d2"},
+		"catches up as the lower": {func(_, d2 *member) { d2.stale = true }, ""},
+		"catches up, no preempt":  {func(d1, d2 *member) { d1.state.EffectivePriority, d2.stale, d2.after.Preempt = 90, true, false }, ""},
+		"catches up, failed over": {func(d1, d2 *member) { d1.state.EffectivePriority, d2.stale, d2.state.Failover = 90, true, true }, ""},
 		"better new member":       {func(_, d2 *member) { d2.joins, d2.after.Priority = true, 200 }, failover},
 		"better but in fault":     {func(_, d2 *member) { d2.state.State, d2.after.Priority = spec.InstanceFault, 200 }, ""},
 		"better but failed over":  {func(_, d2 *member) { d2.state.Failover, d2.after.Priority = true, 200 }, ""},
@@ -58,8 +64,12 @@ func TestImpact(t *testing.T) {
 				c.After[director] = m.after
 			}
 		}
+		c.Moves = func(_ string, vip netip.Addr) bool { return vip.String() == "192.0.2.100" }
+		if d2.stale {
+			c.Snapshots["d1"].MissedChanges = []spec.MissedChange{{Director: "d2", Kind: spec.KindVRRPInstance, Key: "web"}}
+		}
 		var lines []string
-		for _, d := range instanceImpact(t.Context(), nil, c) {
+		for _, d := range instanceImpact(c) {
 			lines = append(lines, strings.TrimPrefix(d.Summary(), "VRRP Instance web "))
 		}
 		if got := strings.Join(lines, "; "); got != test.want {

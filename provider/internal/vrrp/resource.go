@@ -33,7 +33,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Rollout = planRollout
 	k.Election = &lifecycle.Election[spec.VRRPInstance]{Active: carriesInstance, Strands: strands, Runs: runsInstance}
 	k.Naming = lifecycle.Naming[spec.VRRPInstance]{Attribute: "name", Same: sameVirtualRouter}
-	k.Impact = instanceImpact
+	k.NetImpact = instanceImpact
 	k.Rules = conflicts.VRRPInstance
 	k.Edits = edits.VRRPInstance
 	k.VIPs = &lifecycle.VIPs[spec.VRRPInstance]{
