@@ -16,7 +16,7 @@ import (
 type agent struct{}
 
 const agentInstance = `{"virtual_router_id": 51, "interface": "eth0", "virtual_addresses": ["` + vip + `/24"],
-	"priority": %d, "preempt": %t, "track_scripts": {%s}, "yield_on": ["service", "network", "superseded"]}`
+	"priority": %d, "preempt": %t, "track_scripts": {%s}, "yield_on": ["service", "network", "superseded"], "drain_timeout": %q}`
 
 func (agent) String() string                                    { return bench.Agent }
 func (agent) start(ctx context.Context, _ *site, n *node) error { return n.Start(ctx) }
@@ -37,7 +37,16 @@ func (agent) configure(ctx context.Context, s *site, n *node) error {
 		trackers = append(trackers, fmt.Sprintf(`%q: {"weight": %d, "proves_service": true}`, name, s.weight))
 	}
 
-	return n.put(ctx, "/v1/vrrp-instances/vip", fmt.Sprintf(agentInstance, s.priorities[n.index], !s.noPreempt, strings.Join(trackers, ",")))
+	return n.put(ctx, "/v1/vrrp-instances/vip",
+		fmt.Sprintf(agentInstance, s.priorities[n.index], !s.noPreempt, strings.Join(trackers, ","), s.service.drainTimeout()))
+}
+
+func (agent) setFailover(ctx context.Context, n *node, on bool) error {
+	method := http.MethodDelete
+	if on {
+		method = http.MethodPost
+	}
+	return n.write(ctx, method, "/v1/vrrp-instances/vip/failover", "")
 }
 
 var checkChanged = regexp.MustCompile(`time=(\S+) .*msg="state changed" check_script=`)
@@ -57,9 +66,13 @@ func (n *node) setPartner(ctx context.Context, endpoint string) error {
 }
 
 func (n *node) put(ctx context.Context, path, body string) error {
-	code, response, err := n.Call(ctx, http.MethodPut, path, body)
+	return n.write(ctx, http.MethodPut, path, body)
+}
+
+func (n *node) write(ctx context.Context, method, path, body string) error {
+	code, response, err := n.Call(ctx, method, path, body)
 	if code >= http.StatusMultipleChoices {
-		return fmt.Errorf("PUT %s: status %d: %s", path, code, response)
+		return fmt.Errorf("%s %s: status %d: %s", method, path, code, response)
 	}
 	return err
 }

@@ -20,14 +20,16 @@ const haproxyConfig = `global
   maxconn 200
 frontend web
   mode http
-  timeout client 5s
+  timeout client 30s
   bind :80
   monitor-uri /healthz
+  timeout tarpit %s
+  http-request tarpit deny_status 200 if { path /slow }
   http-request return status 200 hdr Server %s
 `
 
 func (haproxy) install(_ context.Context, _ *site, n *node) error {
-	return os.WriteFile(n.file("haproxy.cfg"), fmt.Appendf(nil, haproxyConfig, nodeName(n.index)), 0o600)
+	return os.WriteFile(n.file("haproxy.cfg"), fmt.Appendf(nil, haproxyConfig, slowResponse, nodeName(n.index)), 0o600)
 }
 
 func (haproxy) start(ctx context.Context, n *node) error {
@@ -56,6 +58,8 @@ func (haproxy) checks(n *node) map[string]string {
 		"http":    `{"http": {"port": 80, "path": "/healthz"}, "fall": 2}`,
 	}
 }
+
+func (haproxy) drainTimeout() time.Duration { return 5 * time.Minute }
 
 func (haproxy) session(address string) session { return httpSession(address) }
 

@@ -127,6 +127,15 @@ func (keepalived) start(ctx context.Context, s *site, n *node) (err error) {
 	return err
 }
 
+// setFailover uses the tracked file, because keepalived has no command for it. The proxy keeps running.
+func (keepalived) setFailover(_ context.Context, n *node, on bool) error {
+	value := "0\n"
+	if on {
+		value = "1\n"
+	}
+	return os.WriteFile(n.file(stoppedFile), []byte(value), 0o600)
+}
+
 // verdict uses the times of files, because keepalived logs only whole seconds.
 func (keepalived) verdict(n *node, since time.Time) time.Time {
 	for _, name := range []string{stoppedFile, passedFile} {

@@ -42,6 +42,18 @@ var (
 	lastWrongWrite = timed("time until the last such write", func(t *trial) time.Duration { return slices.Max(append(t.misdirected(), 0)) })
 )
 
+// connections counts the open connections that have met one of the fates.
+func connections(name string, fates ...fate) metric {
+	return counted(name+" connections", func(t *trial) (n int) {
+		for _, f := range t.fates {
+			if slices.Contains(fates, f) {
+				n++
+			}
+		}
+		return n
+	})
+}
+
 // afterVerdict is the time from the change of a director's check until the right server responds.
 func afterVerdict(director int) metric {
 	return timed("time from the check's verdict", func(t *trial) time.Duration { return t.timeUntil(t.row.server, t.verdicts[director]) })

@@ -78,6 +78,15 @@ var rows = []row{
 		metrics: []metric{outage, moves.atMost(4)},
 	},
 	{
+		name: "planned", scenario: "planned failover and return with 50 open connections each",
+		design: proxyPair,
+		steps:  []step{moveWithConnections(d2), moveWithConnections(d1)}, watch: 2 * interval, server: d1, recovers: true,
+		metrics: []metric{
+			connections("broken", wasReset, hung, failedOtherwise).atMost(0),
+			connections("hung", hung), connections("reset", wasReset), outage.within(prompt), moves.atMost(2),
+		},
+	},
+	{
 		name: "small-weight", scenario: "proxy dies with priorities 200 and 100 and weight -60",
 		design: design{service: haproxy{}, priorities: [2]int{200, 100}, weight: -60},
 		steps:  []step{crash(d1)}, watch: short, server: d2,

@@ -39,6 +39,8 @@ type service interface {
 	crash(n *node) error
 	// checks returns the agent's check scripts as JSON, by name.
 	checks(n *node) map[string]string
+	// drainTimeout returns what the module for the service recommends.
+	drainTimeout() time.Duration
 	session(address string) session
 }
 
@@ -49,6 +51,8 @@ type program interface {
 	// configure follows the first start on both directors.
 	configure(ctx context.Context, s *site, n *node) error
 	stop(n *node) error
+	// setFailover starts or undoes a planned failover.
+	setFailover(ctx context.Context, n *node, on bool) error
 	// verdict returns when the service's check changed after since, or else since.
 	verdict(n *node, since time.Time) time.Time
 	log(n *node) string
@@ -68,6 +72,7 @@ type site struct {
 	undo   []func() error // close calls them in reverse order
 
 	expectsOutage atomic.Bool
+	fates         []fate // only the steps change it
 }
 
 // node is a director. Only the goroutine that runs the steps changes it, and it holds power to change off or to reboot.

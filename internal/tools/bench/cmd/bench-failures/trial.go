@@ -17,6 +17,7 @@ type trial struct {
 	phase time.Duration
 
 	history
+	fates []fate
 	// lastStepBegan and lastStepEnded enclose the row's last step.
 	lastStepBegan, lastStepEnded time.Time
 	// verdicts has the time at which each director's check changed after lastStepBegan, or else lastStepBegan.
@@ -36,6 +37,8 @@ func (t *trial) run(ctx context.Context, with setup) (err error) {
 	if err := t.inject(ctx, s); err != nil {
 		return err
 	}
+
+	t.fates = s.fates
 	for i, n := range s.nodes {
 		t.verdicts[i] = t.program.verdict(n, t.lastStepBegan)
 	}
