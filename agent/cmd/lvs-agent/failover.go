@@ -13,14 +13,17 @@ import (
 
 func failoverCommand() *cobra.Command {
 	var to connection
-	var undo, anycast bool
+	var undo, anycast, wait bool
 	cmd := &cobra.Command{
 		Use:   "failover NAME",
 		Short: "Fail over a VRRP instance or an anycast address to other directors",
 		Long: "Fail over a VRRP instance or an anycast address to other directors.\n\n" +
 			"For a VRRP instance, this director keeps the VIPs until it receives an advert from the new active director. It then\n" +
 			"stays backup until that director goes down or you undo the failover. If no director takes over, this one stays\n" +
-			"active and the exit status is 1.\n\n" +
+			"active and the exit status is 1. The status is also 1 if the successor turns out not to serve.\n\n" +
+			"With drain_timeout, open connections to a program on this director continue after the move. --wait-for-drain\n" +
+			"returns once they have closed or been reset, also on a director that is already a backup. If the VIPs return\n" +
+			"meanwhile, the exit status is 1.\n\n" +
 			"An anycast address is withdrawn, and the command returns once routers have had time to converge. If no other\n" +
 			"director announces the address, it stays announced and the exit status is 1.\n\n" +
 			"Restarting the agent undoes a failover; upgrading it does not.\n\n" + tokenHelp,
@@ -28,7 +31,7 @@ func failoverCommand() *cobra.Command {
 		RunE: to.run(func(cmd *cobra.Command, args []string, director *client.Client) (err error) {
 			run := failoverOfAddress
 			if !anycast {
-				run, err = failoverOf(cmd.Context(), director, args[0])
+				run, err = failoverOf(cmd.Context(), director, args[0], wait)
 				if err != nil {
 					return err
 				}
@@ -40,6 +43,9 @@ func failoverCommand() *cobra.Command {
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&undo, "undo", false, "undo the failover, so that this director is eligible again")
 	cmd.Flags().BoolVar(&anycast, "anycast", false, "treat NAME as an anycast address, even if a VRRP instance has the same name")
+	cmd.Flags().BoolVar(&wait, "wait-for-drain", false, "wait until the open connections of a VRRP instance have closed or been reset")
+	cmd.MarkFlagsMutuallyExclusive("wait-for-drain", "undo")
+	cmd.MarkFlagsMutuallyExclusive("wait-for-drain", "anycast")
 	return cmd
 }
 
@@ -47,7 +53,7 @@ func failoverCommand() *cobra.Command {
 type failover func(ctx context.Context, director *client.Client, out io.Writer, name string, undo bool) error
 
 // failoverOf returns the failover for the object of that name. For compatibility, a VRRP instance takes precedence.
-func failoverOf(ctx context.Context, director *client.Client, name string) (failover, error) {
+func failoverOf(ctx context.Context, director *client.Client, name string, wait bool) (failover, error) {
 	status, err := director.Status(ctx)
 	if err != nil {
 		return nil, err
@@ -57,10 +63,12 @@ func failoverOf(ctx context.Context, director *client.Client, name string) (fail
 	if _, address := status.AnycastAddresses[name]; address && !instance {
 		return failoverOfAddress, nil
 	}
-	return failoverOfInstance, nil
+	return instanceFailover{wait}.run, nil
 }
 
-func failoverOfInstance(ctx context.Context, director *client.Client, out io.Writer, name string, undo bool) error {
+type instanceFailover struct{ waitForDrain bool }
+
+func (f instanceFailover) run(ctx context.Context, director *client.Client, out io.Writer, name string, undo bool) error {
 	if undo {
 		if err := director.EndFailover(ctx, name); err != nil {
 			return err
@@ -74,7 +82,23 @@ func failoverOfInstance(ctx context.Context, director *client.Client, out io.Wri
 		return err
 	}
 	printFailover(out, name, instance.Status)
+
+	if !f.waitForDrain {
+		printDrain(out, client.InstanceDrain{Instance: name, VIPDrain: instance.Status.Drain})
+		return nil
+	}
+	if err := director.AwaitVIPDrain(ctx, name, func(d client.InstanceDrain) { fmt.Fprintln(out, d) }); err != nil {
+		return fmt.Errorf("wait for the drain: %w", err)
+	}
 	return nil
+}
+
+func printDrain(w io.Writer, d client.InstanceDrain) {
+	if d.Phase == spec.VIPDraining {
+		fmt.Fprintf(w, "%s; to wait:\n    lvs-agent failover --wait-for-drain %s\n", d, d.Instance)
+	} else if d.Phase != "" {
+		fmt.Fprintln(w, d)
+	}
 }
 
 func printFailover(w io.Writer, name string, s spec.VRRPInstanceStatus) {
@@ -86,6 +110,9 @@ func printFailover(w io.Writer, name string, s spec.VRRPInstanceStatus) {
 	)
 	if s.ActiveRouter != "" {
 		fmt.Fprintf(w, "active router: %s\n", spec.Printable(s.ActiveRouter))
+	}
+	if s.Move.Phase != "" {
+		fmt.Fprintln(w, client.DescribeMove(s.Move))
 	}
 }
 

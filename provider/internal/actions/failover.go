@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -32,6 +33,7 @@ type failoverModel struct {
 	AnycastAddress types.String `tfsdk:"anycast_address"`
 	Directors      types.Set    `tfsdk:"directors"`
 	Undo           types.Bool   `tfsdk:"undo"`
+	WaitForDrain   types.Bool   `tfsdk:"wait_for_drain"`
 }
 
 func (*failoverAction) Schema(_ context.Context, _ action.SchemaRequest, resp *action.SchemaResponse) {
@@ -50,6 +52,9 @@ func (*failoverAction) Schema(_ context.Context, _ action.SchemaRequest, resp *a
 					"`anycast_address`, because all directors announce it."},
 			"undo": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether to undo an earlier failover, so " +
 				"that the directors rejoin the election or announce the address again. Defaults to `false`."},
+			"wait_for_drain": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether to wait until the open " +
+				"connections on the former active director have closed or been reset, which takes up to the `drain_timeout` of " +
+				"the VRRP instance. Defaults to `false`."},
 		},
 	}
 }
@@ -60,6 +65,7 @@ func (*failoverAction) ConfigValidators(context.Context) []action.ConfigValidato
 	return []action.ConfigValidator{
 		actionvalidator.ExactlyOneOf(instance, address),
 		actionvalidator.RequiredTogether(address, path.MatchRoot("directors")),
+		actionvalidator.Conflicting(address, path.MatchRoot("wait_for_drain")),
 	}
 }
 
@@ -67,6 +73,12 @@ func (a *failoverAction) Invoke(ctx context.Context, req action.InvokeRequest, r
 	var m failoverModel
 	resp.Diagnostics.Append(req.Config.Get(ctx, &m)...)
 	if resp.Diagnostics.HasError() || !a.ready(&resp.Diagnostics) {
+		return
+	}
+
+	if m.Undo.ValueBool() && m.WaitForDrain.ValueBool() {
+		resp.Diagnostics.AddAttributeError(path.Root("wait_for_drain"), "Unable to "+a.verb,
+			"an undo does not move the VIPs itself, so it has no drain to wait for: remove wait_for_drain")
 		return
 	}
 
@@ -96,15 +108,13 @@ func (a *failoverAction) moveInstance(ctx context.Context, m failoverModel, resp
 	}
 
 	from, _ := a.cluster.Find(concerned)
+	if !m.Undo.ValueBool() {
+		a.handOver(ctx, m, from[0], resp)
+		return
+	}
+
 	done := cluster.InParallel(ctx, from, func(ctx context.Context, d *cluster.Director) (string, error) {
-		if m.Undo.ValueBool() {
-			return fmt.Sprintf("%s rejoined the election for %s", d.Name, name), d.Client.EndFailover(ctx, name)
-		}
-		object, err := d.Client.Failover(ctx, name)
-		if err != nil {
-			return "", err
-		}
-		return fmt.Sprintf("%s handed %s over to %s", d.Name, name, object.Status.ActiveRouter), nil
+		return fmt.Sprintf("%s rejoined the election for %s", d.Name, name), d.Client.EndFailover(ctx, name)
 	})
 
 	for _, director := range slices.Sorted(maps.Keys(done.Values())) {
@@ -115,7 +125,40 @@ func (a *failoverAction) moveInstance(ctx context.Context, m failoverModel, resp
 	a.addErrors(&resp.Diagnostics, done.Errs(), 0)
 }
 
-// concernedDirectors returns the one director that is active in the VRRP instance or, with undo, all that have failed over.
+// handOver fails a VRRP instance over on its active director, and reports what becomes of the open connections.
+func (a *failoverAction) handOver(ctx context.Context, m failoverModel, from *cluster.Director, resp *action.InvokeResponse) {
+	name := m.VRRPInstance.ValueString()
+	object, err := from.Client.Failover(ctx, name)
+	if err != nil {
+		resp.Diagnostics.AddError("Unable to "+a.verb, err.Error())
+		return
+	}
+	resp.SendProgress(action.InvokeProgressEvent{Message: fmt.Sprintf("%s handed %s over to %s", from.Name, name, object.Status.ActiveRouter)})
+	if move := object.Status.Move; move.Phase != "" {
+		resp.SendProgress(action.InvokeProgressEvent{Message: client.DescribeMove(move)})
+	}
+
+	report := func(d client.InstanceDrain) {
+		message := fmt.Sprintf("%s: %s", from.Name, d)
+		if d.Reset > 0 || d.Phase == spec.VIPDrainAborted {
+			resp.Diagnostics.AddWarning("Connections Not Drained", message)
+			return
+		}
+		resp.SendProgress(action.InvokeProgressEvent{Message: message})
+	}
+
+	switch {
+	case m.WaitForDrain.ValueBool():
+		if err := from.Client.AwaitVIPDrain(ctx, name, report); err != nil {
+			resp.Diagnostics.AddError("Unable to Wait for Drain", fmt.Sprintf("%s: %s", from.Name, err))
+		}
+	case object.Status.Drain.Phase != "":
+		report(client.InstanceDrain{Instance: name, VIPDrain: object.Status.Drain})
+	}
+}
+
+// concernedDirectors returns the one director that is active in the VRRP instance or, with undo, all that have failed over
+// or failed to take over.
 func (m failoverModel) concernedDirectors(seen map[string]*spec.Snapshot) ([]string, error) {
 	name := m.VRRPInstance.ValueString()
 	members := directorsWith(seen, func(s *spec.Snapshot) bool {
@@ -127,7 +170,10 @@ func (m failoverModel) concernedDirectors(seen map[string]*spec.Snapshot) ([]str
 	}
 
 	if m.Undo.ValueBool() {
-		return directorsWith(seen, func(s *spec.Snapshot) bool { return s.VRRPInstances[name].Status.Failover }), nil
+		return directorsWith(seen, func(s *spec.Snapshot) bool {
+			state := s.VRRPInstances[name].Status
+			return state.Failover || state.FailedTakeover != ""
+		}), nil
 	}
 
 	active := directorsWith(seen, func(s *spec.Snapshot) bool { return s.VRRPInstances[name].Status.State == spec.InstanceActive })

@@ -154,7 +154,28 @@ func failoverEffects(c change, active string) (text string) {
 	if len(s.VirtualServers) > 0 && !syncsConnections {
 		text += " Without connection_sync, open connections can break."
 	}
-	return text
+	return text + drainEffect(c, active)
+}
+
+// drainEffect describes what drain_timeout does to the connections of programs on the director that loses the VIPs.
+func drainEffect(c change, active string) string {
+	before := c.Before[active].Spec
+	if before.DrainTimeout == nil {
+		return ""
+	}
+
+	subject := " Open connections to programs on " + active
+	if !before.Drains() {
+		return subject + " are reset."
+	}
+
+	// Only an instance that keeps running, on the same interface, can finish a drain.
+	after, stays := c.After[active]
+	keepsRunning := stays && !c.Replaces && sameVirtualRouter(before, after) && before.VirtualMAC == after.VirtualMAC
+	if !keepsRunning || !after.Drains() {
+		return subject + " can break. To drain them, run lvs-agent failover --wait-for-drain there first."
+	}
+	return subject + " can finish within drain_timeout."
 }
 
 // nextActive returns the director that is active as a result of the change, or "" if none can be.

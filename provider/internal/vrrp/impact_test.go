@@ -77,3 +77,24 @@ func TestImpact(t *testing.T) {
 		}
 	}
 }
+
+func TestAMovePromisesADrainOnlyIfTheInstanceKeepsRunning(t *testing.T) {
+	for name, test := range map[string]struct {
+		edit func(*member)
+		want string
+	}{
+		"priority":        {func(m *member) { m.after.Priority = 50 }, "can finish"},
+		"interface":       {func(m *member) { m.after.Interface = "eth1" }, "can break"},
+		"timeout removed": {func(m *member) { m.after.DrainTimeout = nil }, "can break"},
+		"timeout of 0s":   {func(m *member) { *m.before.DrainTimeout = 0 }, "are reset"},
+	} {
+		m, timeout := newMember(150, spec.InstanceActive), spec.DefaultDrainTimeout
+		m.before.DrainTimeout, m.after.DrainTimeout = &timeout, &timeout
+		test.edit(m)
+
+		c := change{Before: map[string]impact.Present[spec.VRRPInstance]{"d1": {Spec: m.before}}, After: map[string]spec.VRRPInstance{"d1": m.after}}
+		if got := drainEffect(c, "d1"); !strings.Contains(got, test.want) {
+			t.Errorf("%s: got %q, want %q in it", name, got, test.want)
+		}
+	}
+}
