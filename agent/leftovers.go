@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -86,7 +87,7 @@ func (l *Leftovers) Settings() ([]ipvssettings.Original, error) {
 func (l *Leftovers) ReleaseAddresses() error {
 	return errors.Join(
 		l.links.RetainRules(nil), l.links.RetainRoutes(nil), l.links.RetainLinks(nil), l.links.Retain(nil), l.links.DropPacketsTo(nil),
-		l.links.SetAnnounced(nil), l.links.SetLocal(nil), neighbor.NewKernel(l.links).UseOwnSource(nil),
+		l.links.SetAnnounced(nil), l.links.SetLocal(nil), neighbor.NewKernel(l.links).UseOwnSource(nil), detour.NewKernel().Sweep(),
 	)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockdiag"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
@@ -68,6 +69,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	files := check.NewFiles(c.TrackedFiles)
 	units := &check.Units{}
 	resetter := connreset.New(log)
+	detours := detour.NewKernel()
 
 	h := &Host{
 		Network:   kernelNetwork{routes, vips},
@@ -90,6 +92,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Connections:  conntable.All,
 		PrepareReset: resetter.Prepare,
 		CloseSockets: sockdiag.Close,
+		Detours:      detours,
 
 		Prober:   check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units},
 		Starter:  connector,
@@ -117,6 +120,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 			routes.Close()
 			vips.Close()
 			resetter.Close()
+			detours.Close()
 			return errors.Join(programs.Close(), links.Close(), balancing.close(), connector.Close(), files.Close(), units.Close(),
 				neighbors.Close())
 		},

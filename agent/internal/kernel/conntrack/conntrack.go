@@ -1,4 +1,4 @@
-// Package conntrack reads and writes the kernel's conntrack entries of connections with source NAT. The netlink
+// Package conntrack reads and writes the kernel's conntrack entries of connections with NAT. The netlink
 // libraries cannot create an entry that translates.
 package conntrack
 

@@ -16,6 +16,7 @@ var (
 	ErrUnsupported = errors.New("the kernel lacks a feature")
 	ErrNoNeighbor  = errors.New("the former holder has no address on the VIP's network")
 	ErrFull        = errors.New("the successor has accepted more connections than it can track")
+	ErrVRF         = errors.New("connections cannot drain on an interface in a VRF")
 )
 
 // VIP is an address of a VRRP instance.
@@ -60,7 +61,7 @@ type Network interface {
 	Release(name string) error
 
 	// Count returns the number of open connections to the kept VIPs, except for those that this host has made to itself
-	// since the first Keep.
+	// since the first Count.
 	Count(name string) (int, error)
 	// Reset aborts all connections of the VIPs, and returns their number. Clients notice only if the VIPs are still held or kept.
 	Reset(vips []VIP) (int, error)

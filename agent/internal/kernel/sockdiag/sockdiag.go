@@ -1,4 +1,4 @@
-// Package sockdiag closes TCP connections of other processes on this host, as ss --kill does (sock_diag(7)). It does not
+// Package sockdiag lists and closes TCP connections of other processes on this host, as ss does (sock_diag(7)). It does not
 // decide which ones.
 package sockdiag
 
@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
@@ -14,71 +15,125 @@ import (
 
 // The layouts of inet_diag_req_v2, inet_diag_msg and inet_diag_sockid in linux/inet_diag.h.
 const (
-	requestIDOffset = 8
-	replyIDOffset   = 4
-	idSize          = 48
-	// idSourceOffset is that of the local address. The local port comes first.
-	idSourceOffset = 4
+	requestIDOffset  = 8
+	replyTimerOffset = 2
+	replyIDOffset    = 4
+	idSize           = 48
+
+	localPortOffset, remotePortOffset       = 0, 2
+	localAddressOffset, remoteAddressOffset = 4, 20
+
+	timeWaitTimer = 3
 )
 
-// established selects TCP_ESTABLISHED. A process can see for itself that a connection in another state has ended.
-const established = 1 << 1
+// Sets of TCP states.
+const (
+	established = 1 << unix.BPF_TCP_ESTABLISHED
+	opening     = 1<<unix.BPF_TCP_SYN_SENT | 1<<unix.BPF_TCP_SYN_RECV
+	closing     = 1<<unix.BPF_TCP_FIN_WAIT1 | 1<<unix.BPF_TCP_FIN_WAIT2 | 1<<unix.BPF_TCP_CLOSE_WAIT |
+		1<<unix.BPF_TCP_LAST_ACK | 1<<unix.BPF_TCP_CLOSING
+)
 
 // socketID is an inet_diag_sockid. It contains a cookie, so it never matches a later socket.
 type socketID [idSize]byte
 
-// Close aborts the established connections whose local end is one of some endpoints, and returns their number. It needs
-// CAP_NET_ADMIN, and a kernel with CONFIG_INET_DIAG_DESTROY.
+// Socket is this host's end of a TCP connection.
+type Socket struct {
+	Local, Remote netip.AddrPort
+	// Finished means that the process has closed the socket, and that the other end has received everything.
+	Finished bool
+
+	family byte
+	id     socketID
+}
+
+// List returns the sockets of some local addresses, from the start of the handshake until both ends have closed.
+func List(local map[netip.Addr]bool) ([]Socket, error) {
+	return list(opening|established|closing, func(s Socket) bool { return local[s.Local.Addr()] })
+}
+
+// Close aborts the established connections whose local end is one of some endpoints, and returns their number. A process
+// can see for itself that a connection in another state has ended.
 func Close(local []netip.AddrPort) (closed int, _ error) {
+	sockets, err := list(established, func(s Socket) bool { return slices.Contains(local, s.Local) })
+	if err != nil {
+		return 0, err
+	}
+	return Abort(sockets)
+}
+
+func list(states uint32, selects func(Socket) bool) (all []Socket, _ error) {
+	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
+	if err != nil {
+		return nil, fmt.Errorf("open a sock_diag socket: %w", err)
+	}
+	defer func() { _ = conn.Close() }() // it was only read
+
+	// A server that listens on :: has IPv6 sockets for its IPv4 clients, too.
+	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
+		replies, err := conn.Execute(request(unix.SOCK_DIAG_BY_FAMILY, netlink.Dump, states, Socket{family: family}))
+		if err != nil {
+			return nil, fmt.Errorf("list TCP sockets: %w", err)
+		}
+
+		for _, reply := range replies {
+			if len(reply.Data) < replyIDOffset+idSize {
+				continue
+			}
+
+			s := Socket{family: family, id: socketID(reply.Data[replyIDOffset:])}
+			s.Local = s.endpoint(localAddressOffset, localPortOffset)
+			s.Remote = s.endpoint(remoteAddressOffset, remotePortOffset)
+			s.Finished = reply.Data[replyTimerOffset] == timeWaitTimer
+			if selects(s) {
+				all = append(all, s)
+			}
+		}
+	}
+	return all, nil
+}
+
+// Abort resets the connections that are still open, and returns their number. It needs CAP_NET_ADMIN, and a kernel with
+// CONFIG_INET_DIAG_DESTROY.
+func Abort(sockets []Socket) (closed int, _ error) {
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
 	if err != nil {
 		return 0, fmt.Errorf("open a sock_diag socket: %w", err)
 	}
 	defer func() { _ = conn.Close() }() // every request has been acknowledged
 
-	selected := map[netip.AddrPort]bool{}
-	for _, endpoint := range local {
-		selected[endpoint] = true
-	}
-
-	// A server that listens on :: has IPv6 sockets for its IPv4 clients, too.
-	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
-		sockets, err := conn.Execute(request(unix.SOCK_DIAG_BY_FAMILY, netlink.Dump, family, socketID{}))
-		if err != nil {
-			return closed, fmt.Errorf("list TCP sockets: %w", err)
+	for _, s := range sockets {
+		if s.Finished {
+			continue
 		}
 
-		for _, socket := range sockets {
-			if len(socket.Data) < replyIDOffset+idSize {
-				continue
-			}
-			id := socketID(socket.Data[replyIDOffset:])
-			if !selected[id.local(family)] {
-				continue
-			}
-
-			switch _, err := conn.Execute(request(unix.SOCK_DESTROY, netlink.Acknowledge, family, id)); {
-			case err == nil:
-				closed++
-			case !errors.Is(err, unix.ENOENT): // otherwise it has closed meanwhile
-				return closed, fmt.Errorf("close a TCP socket of %s: %w", id.local(family), err)
-			}
+		switch _, failure := conn.Execute(request(unix.SOCK_DESTROY, netlink.Acknowledge, 0, s)); {
+		case failure == nil:
+			closed++
+		case errors.Is(failure, unix.ENOENT), errors.Is(failure, unix.ESTALE): // it has closed meanwhile
+		default:
+			err = fmt.Errorf("close a TCP socket of %s: %w", s.Local, failure)
 		}
 	}
-	return closed, nil
+
+	// Older kernels also return this error for a socket that has just entered TIME_WAIT.
+	if closed > 0 && errors.Is(err, unix.EOPNOTSUPP) {
+		err = nil
+	}
+	return closed, err
 }
 
-func request(kind netlink.HeaderType, flags netlink.HeaderFlags, family byte, id socketID) netlink.Message {
+func request(kind netlink.HeaderType, flags netlink.HeaderFlags, states uint32, s Socket) netlink.Message {
 	data := make([]byte, requestIDOffset, requestIDOffset+idSize)
-	data[0], data[1] = family, unix.IPPROTO_TCP
-	binary.NativeEndian.PutUint32(data[4:], established)
-	return netlink.Message{Header: netlink.Header{Type: kind, Flags: netlink.Request | flags}, Data: append(data, id[:]...)}
+	data[0], data[1] = s.family, unix.IPPROTO_TCP
+	binary.NativeEndian.PutUint32(data[4:], states)
+	return netlink.Message{Header: netlink.Header{Type: kind, Flags: netlink.Request | flags}, Data: append(data, s.id[:]...)}
 }
 
-func (id socketID) local(family byte) netip.AddrPort {
-	address := netip.AddrFrom16([16]byte(id[idSourceOffset:])).Unmap()
-	if family == unix.AF_INET {
-		address = netip.AddrFrom4([4]byte(id[idSourceOffset:]))
+func (s Socket) endpoint(addressOffset, portOffset int) netip.AddrPort {
+	address := netip.AddrFrom16([16]byte(s.id[addressOffset:])).Unmap()
+	if s.family == unix.AF_INET {
+		address = netip.AddrFrom4([4]byte(s.id[addressOffset:]))
 	}
-	return netip.AddrPortFrom(address, binary.BigEndian.Uint16(id[:]))
+	return netip.AddrPortFrom(address, binary.BigEndian.Uint16(s.id[portOffset:]))
 }

@@ -1,0 +1,208 @@
+package detour
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+// hop is where the packets of a VIP are passed to, and the index of the interface that leads there.
+type hop struct {
+	vip, to netip.Addr
+	index   int
+}
+
+// device is an interface on which packets for a VIP arrive.
+type device struct {
+	name  string
+	index int
+}
+
+// chain is named by the index, because an interface that is created again needs a new hook.
+func (d device) chain() string { return fmt.Sprint("ingress-", d.index) }
+
+// plan is one family's part of a Forwarding, on this host's interfaces.
+type plan struct {
+	*family
+	hops    []hop
+	devices []device
+	except  []Ports
+}
+
+func newPlan(family *family, f Forwarding, host interfaces) (plan, error) {
+	p := plan{family: family}
+	for _, vip := range drainable(f.VIPs) {
+		if !family.contains(vip.Address) {
+			continue
+		}
+
+		link, err := host.named(vip.Interface)
+		if err != nil {
+			return p, err
+		}
+		to := slices.IndexFunc(f.To, func(a netip.Addr) bool { return family.contains(a) && link.isNeighbor(a) })
+		if to < 0 {
+			return p, fmt.Errorf("%w: %s on %s", ErrNoNeighbor, vip.Address, vip.Interface)
+		}
+
+		p.hops = append(p.hops, hop{vip.Address, f.To[to], link.Index})
+		for _, d := range host.receivers(link) {
+			if !slices.Contains(p.devices, d) {
+				p.devices = append(p.devices, d)
+			}
+		}
+	}
+
+	vips := p.vips()
+	p.except = slices.DeleteFunc(slices.Clone(f.Except), func(ports Ports) bool { return !vips[ports.Address] })
+	slices.SortFunc(p.except, func(a, b Ports) int {
+		return cmp.Or(a.Address.Compare(b.Address), cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last))
+	})
+	return p, nil
+}
+
+func (p plan) equal(q plan) bool {
+	return slices.Equal(p.hops, q.hops) && slices.Equal(p.devices, q.devices) && slices.Equal(p.except, q.except)
+}
+
+func (p plan) vips() map[netip.Addr]bool {
+	vips := map[netip.Addr]bool{}
+	for _, h := range p.hops {
+		vips[h.vip] = true
+	}
+	return vips
+}
+
+func (p plan) leases() (keys [][]byte) {
+	for _, h := range p.hops {
+		keys = append(keys, h.vip.AsSlice())
+	}
+	return keys
+}
+
+// Forward implements Network.
+func (k *Kernel) Forward(name string, f Forwarding) error {
+	return k.withInterfaces(func(host interfaces) error {
+		for _, family := range families {
+			p, err := newPlan(family, f, host)
+			if err != nil {
+				return err
+			}
+			if err := k.forward(family.table(name), p, host); err != nil {
+				return explain(err, "nftables for the netdev family, with the fwd statement", forwardModule)
+			}
+		}
+		return nil
+	})
+}
+
+func (k *Kernel) forward(t table, p plan, host interfaces) error {
+	if len(p.hops) == 0 {
+		return k.stopForwarding(t)
+	}
+	if t.hasElement(k.netfilter, fullSet, []byte{unix.IPPROTO_TCP}) {
+		return ErrFull
+	}
+
+	// A table that has expired has missed SYNs, and one that a firewall reload has flushed is gone.
+	intact := slices.ContainsFunc(p.leases(), func(key []byte) bool { return t.hasElement(k.netfilter, leaseSets[0], key) })
+	previous, known := k.forwarding[t]
+	if intact && p.equal(previous) {
+		return k.renew(t, p)
+	}
+
+	// While the VIPs are elsewhere, clients reuse the ports of connections that have ended here. So the set starts over
+	// before the VIPs return, which is safe because no SYN arrives until then.
+	holds := slices.ContainsFunc(p.hops, func(h hop) bool { return host.holds(h.vip) })
+	startOver := known && !holds && !slices.Equal(p.hops, previous.hops)
+
+	// SYNs are noted before the sockets are listed, so that no connection falls between the two.
+	delete(k.forwarding, t)
+	if err := k.noteSYNs(t, p, intact); err != nil {
+		return err
+	}
+	if err := k.passOthers(t, p, startOver); err != nil {
+		return err
+	}
+
+	k.forwarding[t] = p
+	return k.renew(t, p)
+}
+
+func (k *Kernel) noteSYNs(t table, p plan, intact bool) error {
+	tx := &transaction{table: t}
+	if !intact {
+		p.replaceTable(tx, k.Capacity)
+	}
+
+	p.writeSort(tx, p.except)
+	for _, d := range p.devices {
+		if !intact || !t.hasChain(k.netfilter, d.chain()) {
+			p.writeHook(tx, d)
+		}
+	}
+	for _, set := range leaseSets {
+		tx.addElements(set, p.leases())
+	}
+	return tx.commit(k.netfilter)
+}
+
+// passOthers adds this host's connections to the set, and starts passing on the others.
+func (k *Kernel) passOthers(t table, p plan, startOver bool) error {
+	own, err := listConnections(p.vips())
+	if err != nil {
+		return err
+	}
+	var keys [][]byte
+	for c := range own.all() {
+		keys = append(keys, c.key())
+	}
+
+	tx := &transaction{table: t}
+	if startOver {
+		tx.emptySet(ownSet)
+	}
+	tx.addElements(ownSet, keys)
+	p.writePass(tx, p.hops)
+
+	err = tx.commit(k.netfilter)
+	if errors.Is(err, unix.ENFILE) {
+		return ErrFull
+	}
+	return err
+}
+
+func (k *Kernel) renew(t table, p plan) error {
+	for _, set := range leaseSets {
+		tx := transaction{table: t}
+		tx.renewElements(set, p.leases())
+
+		err := tx.commit(k.netfilter)
+		if errors.Is(err, unix.ENOENT) {
+			return errors.New("the forwarding rules have expired or were removed")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// StopForwarding implements Network.
+func (k *Kernel) StopForwarding(name string) error {
+	return k.withSockets(func() (err error) {
+		for _, family := range families {
+			err = errors.Join(err, k.stopForwarding(family.table(name)))
+		}
+		return err
+	})
+}
+
+func (k *Kernel) stopForwarding(t table) error {
+	delete(k.forwarding, t)
+	return t.remove(k.netfilter)
+}

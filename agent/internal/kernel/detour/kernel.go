@@ -1,0 +1,131 @@
+package detour
+
+import (
+	"errors"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/google/nftables"
+)
+
+const (
+	tablePrefix = "lvs-drain-"
+	// defaultCapacity takes about 100 MB of kernel memory when it is used up.
+	defaultCapacity = 1_000_000
+)
+
+// Kernel is the Network of the caller's network namespace. It needs CAP_NET_ADMIN.
+//
+// Between calls, it has sockets and goroutines only while forwarding or keeping has an entry. mu guards the fields below it, and
+// is held during every write to the kernel.
+type Kernel struct {
+	// Capacity is the number of own connections, open or closed, at which Forward returns ErrFull.
+	Capacity uint32
+
+	mu sync.Mutex
+	*sockets
+	forwarding map[table]plan
+	keeping    map[string]*kept
+}
+
+// NewKernel returns a Kernel without drains.
+func NewKernel() *Kernel {
+	return &Kernel{Capacity: defaultCapacity, forwarding: map[table]plan{}, keeping: map[string]*kept{}}
+}
+
+// Close leaves the drains in the kernel, where they expire unless the next agent repeats them.
+func (k *Kernel) Close() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	clear(k.forwarding)
+	clear(k.keeping)
+	k.closeIfIdle()
+}
+
+func (k *Kernel) closeIfIdle() {
+	if k.sockets != nil && len(k.forwarding)+len(k.keeping) == 0 {
+		k.close()
+		k.sockets = nil
+	}
+}
+
+func (k *Kernel) withSockets(do func() error) (err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	if k.sockets == nil {
+		if k.sockets, err = openSockets(k.interfacesChanged); err != nil {
+			return explain(err, "nftables", "nf_tables")
+		}
+	}
+	defer k.closeIfIdle()
+	return do()
+}
+
+func (k *Kernel) withInterfaces(do func(interfaces) error) error {
+	return k.withSockets(func() error {
+		host, err := readInterfaces(k.routing)
+		if err != nil {
+			return err
+		}
+		return do(host)
+	})
+}
+
+func (k *Kernel) interfacesChanged() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	if len(k.keeping) == 0 {
+		return
+	}
+	if host, err := readInterfaces(k.routing); err == nil { // otherwise the next Keep catches up
+		k.followMoves(host)
+	}
+}
+
+// Sweep implements Network.
+func (k *Kernel) Sweep() error {
+	tables, _ := new(nftables.Conn).ListTables() // a host that cannot list tables has none of ours
+
+	err := k.withInterfaces(func(host interfaces) error {
+		keptVIPs, inUse := map[netip.Addr]bool{}, slices.Collect(maps.Keys(k.forwarding))
+		for name, drain := range k.keeping {
+			maps.Copy(keptVIPs, addressesOf(drain.vips))
+			inUse = append(inUse, arpTable(name))
+		}
+
+		err := k.removeCopies(host, func(a netip.Addr) bool { return !keptVIPs[a] })
+		if err != nil {
+			return err
+		}
+
+		for _, found := range tables {
+			if t := (table{found.Family, found.Name}); strings.HasPrefix(t.name, tablePrefix) && !slices.Contains(inUse, t) {
+				err = errors.Join(err, t.remove(k.netfilter))
+			}
+		}
+		return err
+	})
+	if errors.Is(err, ErrUnsupported) {
+		return nil
+	}
+	return err
+}
+
+// drainable omits the link-local IPv6 addresses, which are valid only on their own interface.
+func drainable(vips []VIP) []VIP {
+	return slices.DeleteFunc(slices.Clone(vips), func(vip VIP) bool { return vip.Address.Is6() && vip.Address.IsLinkLocalUnicast() })
+}
+
+func addressesOf(vips []VIP) map[netip.Addr]bool {
+	addresses := map[netip.Addr]bool{}
+	for _, vip := range vips {
+		addresses[vip.Address] = true
+	}
+	return addresses
+}
