@@ -66,6 +66,10 @@ type Network interface {
 	// Reset aborts all connections of the VIPs, and returns their number. Clients notice only if the VIPs are still held or kept.
 	Reset(vips []VIP) (int, error)
 
+	// Packets returns the number of TCP packets that Forward has passed on, and of those that have arrived for the kept VIPs.
+	// Offloads merge and split packets, so the numbers of two hosts differ. A flush of the ruleset clears them.
+	Packets(name string) (forwarded, received uint64, _ error)
+
 	// Sweep removes what earlier agents have left, unless this one has repeated it.
 	Sweep() error
 }

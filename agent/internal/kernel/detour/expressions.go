@@ -55,6 +55,9 @@ func metaIs(key expr.MetaKey, value ...byte) []expr.Any {
 	return []expr.Any{&expr.Meta{Key: key, Register: 1}, &expr.Cmp{Register: 1, Data: value}}
 }
 
+// isForThisHost rules out the frames that a switch floods, such as those to a virtual MAC that it has not learned.
+func isForThisHost() []expr.Any { return metaIs(expr.MetaKeyPKTTYPE, unix.PACKET_HOST) }
+
 // addTo adds the loaded key to a set. The rule ends there if the set is full.
 func addTo(set string) []expr.Any {
 	return []expr.Any{&expr.Dynset{SrcRegKey: 1, SetName: set, Operation: unix.NFT_DYNSET_OP_ADD}}

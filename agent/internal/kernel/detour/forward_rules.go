@@ -118,14 +118,14 @@ func (f *family) replaceTable(tx *transaction, capacity uint32) {
 	for _, set := range leaseSets {
 		tx.addExpiringSet(set, f.address, Lease)
 	}
+	tx.addCounter()
 	tx.emptyChain(passChain)
 }
 
-// writeHook ignores frames for other hosts, which a switch floods to a virtual MAC that it has not learned.
 func (f *family) writeHook(tx *transaction, d device) {
-	tx.emptyChain(d.chain(), hookAt(unix.NF_NETDEV_INGRESS, text(unix.NFTA_HOOK_DEV, d.name)))
+	tx.emptyChain(d.chain(), hookAt(unix.NF_NETDEV_INGRESS, actingPriority, text(unix.NFTA_HOOK_DEV, d.name)))
 	for _, set := range leaseSets {
-		tx.addRule(d.chain(), slices.Concat(metaIs(expr.MetaKeyPKTTYPE, unix.PACKET_HOST), f.matches(), f.destination().in(set), goTo(sortChain)))
+		tx.addRule(d.chain(), slices.Concat(isForThisHost(), f.matches(), f.destination().in(set), goTo(sortChain)))
 	}
 }
 
@@ -170,6 +170,7 @@ func (f *family) writePass(tx *transaction, hops []hop) {
 		nested(unix.NFTA_EXPR_DATA, number(unix.NFTA_FWD_SREG_DEV, 1), number(addressAttribute, 2), number(familyAttribute, f.netfilter)))
 
 	tx.emptyChain(passChain)
+	tx.addRule(passChain, slices.Concat(f.segment().matches, count()))
 	for _, h := range hops {
 		tx.addRule(passChain, slices.Concat(f.matches(), f.destination().is(h.vip.AsSlice()...), []expr.Any{
 			&expr.Immediate{Register: 1, Data: nl.Uint32Attr(uint32(h.index))},

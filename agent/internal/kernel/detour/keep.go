@@ -67,7 +67,11 @@ func (k *Kernel) Keep(name string, vips []VIP) error {
 		if err := k.mute(name, host); err != nil {
 			return explain(err, "nftables for the arp family", "nf_tables")
 		}
-		return k.addCopies(host, drain.vips)
+		if err := k.addCopies(host, drain.vips); err != nil {
+			return err
+		}
+
+		return explain(k.countArrivals(name, drain.vips), "nftables for the netdev family", "nf_tables")
 	})
 }
 
@@ -84,7 +88,7 @@ func (k *Kernel) Release(name string) error {
 		if err := k.removeCopies(host, func(a netip.Addr) bool { return vips[a] }); err != nil {
 			return err
 		}
-		return arpTable(name).remove(k.netfilter)
+		return errors.Join(arpTable(name).remove(k.netfilter), arrivalsTable(name).remove(k.netfilter))
 	})
 }
 
@@ -159,7 +163,7 @@ func (k *Kernel) mute(name string, host interfaces) error {
 	tx.addTable()
 	tx.addExpiringSet(mutedSet, nftables.TypeIPAddr, muteTimeout)
 	tx.emptySet(mutedSet)
-	tx.emptyChain(muteChain, hookAt(arpOutput))
+	tx.emptyChain(muteChain, hookAt(arpOutput, actingPriority))
 	tx.addRule(muteChain, slices.Concat(operation.is(0, byte(arp.OperationReply)), sender.in(mutedSet),
 		[]expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}))
 

@@ -96,7 +96,7 @@ func (k *Kernel) Sweep() error {
 		keptVIPs, inUse := map[netip.Addr]bool{}, slices.Collect(maps.Keys(k.forwarding))
 		for name, drain := range k.keeping {
 			maps.Copy(keptVIPs, addressesOf(drain.vips))
-			inUse = append(inUse, arpTable(name))
+			inUse = append(inUse, arpTable(name), arrivalsTable(name))
 		}
 
 		err := k.removeCopies(host, func(a netip.Addr) bool { return !keptVIPs[a] })

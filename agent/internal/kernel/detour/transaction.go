@@ -113,9 +113,11 @@ func (tx *transaction) emptyChain(name string, hook ...*nl.RtAttr) {
 	tx.add(unix.NFT_MSG_DELRULE, 0, text(unix.NFTA_RULE_CHAIN, name))
 }
 
-// hookAt returns the attribute that makes a chain a base chain. The host's filters at the default priority come first.
-func hookAt(hook uint32, device ...*nl.RtAttr) *nl.RtAttr {
-	const priority = 10
+// The host's filters at the default priority come first, and a packet is counted even if it is passed on again.
+const countingPriority, actingPriority = 9, 10
+
+// hookAt returns the attribute that makes a chain a base chain.
+func hookAt(hook, priority uint32, device ...*nl.RtAttr) *nl.RtAttr {
 	return nested(unix.NFTA_CHAIN_HOOK, append(device, number(unix.NFTA_HOOK_HOOKNUM, hook), number(unix.NFTA_HOOK_PRIORITY, priority))...)
 }
 

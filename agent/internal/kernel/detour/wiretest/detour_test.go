@@ -29,6 +29,13 @@ func TestConnectionsFinishBehindAStatefulFirewall(t *testing.T) {
 		fresh := s.open(s.client, 80, "b")
 		s.a.awaitCount(3)
 
+		var forwarded, received uint64
+		s.must(s.b.Do(func() (err error) { forwarded, _, err = s.b.kernel.Packets(drain); return err }))
+		s.must(s.a.Do(func() (err error) { _, received, err = s.a.kernel.Packets(drain); return err }))
+		if forwarded == 0 || received == 0 {
+			s.Errorf("%d packets were forwarded, and %d received", forwarded, received)
+		}
+
 		// Operators and the firewall check list the rules.
 		s.Log(s.run(s.a.Host, "nft list ruleset arp"), s.run(s.b.Host, "nft list ruleset netdev"))
 		s.run(s.b.Host, "nft --json list ruleset")

@@ -22,7 +22,7 @@ import (
 func TestMain(m *testing.M) { lab.Main(m, lab.NeedRoot) }
 
 const (
-	drain    = "web"
+	drain    = "eth0/ipv4/51"
 	patience = 20 * time.Second
 )
 
