@@ -30,6 +30,7 @@ const (
 	ledgerPlaces   = "places"
 	ledgerLookups  = "lookups"
 	ledgerLineage  = "lineage"
+	ledgerDrains   = "vip_drains"
 )
 
 // assemble constructs the components without starting them. Some refer to each other. A component reaches one that is
@@ -58,6 +59,7 @@ func (a *Agent) assemble() {
 
 	a.assemblePartners()
 	a.assembleLineage()
+	a.assembleDrains()
 	a.assembleReadiness()
 }
 
@@ -163,6 +165,9 @@ func (a *Agent) assembleVRRP() {
 		HasPartners: func() bool { return len(s.Partners.Known()) > 0 },
 		StartupHold: s.Config.StartupHold,
 		LinkUpHold:  s.Config.LinkUpHold,
+
+		OnAcquiring: s.Acquiring,
+		OnReleasing: s.Releasing,
 
 		Roles:   s.SetRoles,
 		Publish: s.Publish,

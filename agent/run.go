@@ -37,6 +37,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		stop()
 		return errors.Join(err, parts.Wait())
 	}
+	a.sys.Drains.Resume()
 	a.runObservers(working, parts)
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.
@@ -67,6 +68,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	a.sys.Announcer.Leave(context.WithoutCancel(ctx))
 	moved := a.sys.PrepareMove(working, func(string) bool { return true })
 	defer moved()
+	a.sys.Drains.Stop()
 
 	// Hooks stop last, so that they receive the shutdown events.
 	stop()
@@ -108,6 +110,7 @@ func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { return a.sys.Monitor.Run(ctx) })
 	parts.Go(func() error { return a.sys.Yielder.Run(ctx) })
 	parts.Go(func() error { return a.sys.Arbiter.Run(ctx) })
+	parts.Go(func() error { return a.sys.Drains.Run(ctx) })
 	parts.Go(func() error { return a.sys.Witness.Run(ctx) })
 	parts.Go(func() error { return a.sys.Reach.Run(ctx) })
 	parts.Go(func() error { a.reporter.LogWarnings(ctx); return nil })

@@ -25,6 +25,9 @@ type addressReconciler struct {
 	rules     Rules
 	// roles is Config.Roles.
 	roles func(active map[string]bool)
+	// onAcquiring and onReleasing are those of Config.
+	onAcquiring func([]Move)
+	onReleasing func(Move)
 	// wakeup has a capacity of one.
 	wakeup chan struct{}
 	// verifyAll makes the next pass check for addresses that were added or removed externally.
@@ -67,6 +70,9 @@ type desired struct {
 	// announcements counts the requests to announce the addresses. A change of the number is a new request.
 	announcements uint64
 	garp          spec.GARP
+	// move is the last acquisition or release, and takeovers counts the acquisitions.
+	move      Move
+	takeovers uint64
 }
 
 // applied is the state that has been applied for a client. The reconciler's mu guards it.
@@ -91,6 +97,9 @@ type applied struct {
 	removeRetry time.Time
 	// role is the last value passed to roles for the client, or nil before the first call.
 	role *bool
+	// acquired is set between onAcquiring and onReleasing. takeovers is that of the last onAcquiring.
+	acquired  bool
+	takeovers uint64
 	// due is the time of the next scheduled work, or zero.
 	due time.Time
 }
@@ -217,7 +226,9 @@ func (a *addressReconciler) reconcile() (next time.Time) {
 		check = true
 		busy = a.clients
 	}
-	a.addMissing(a.activeClients(busy, check))
+	active := a.activeClients(busy, check)
+	a.notifyAcquiring(active)
+	a.addMissing(active)
 
 	// Announce, and find out when the next pass is due.
 	for c, state := range busy {
@@ -262,6 +273,7 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	// An inactive client wants nothing. Its interface with the virtual MAC keeps the addresses, but goes on standby.
 	standby := ""
 	if !w.active {
+		a.notifyReleasing(state, w)
 		state.forgetAnnouncements()
 		standby = w.virtual
 		w = &desired{}
@@ -548,7 +560,8 @@ func (a *addressReconciler) remove(c client) {
 		return
 	}
 
-	a.removeUnwanted(c, state, &desired{virtual: c.desiredState().virtual})
+	w := c.desiredState()
+	a.removeUnwanted(c, state, &desired{virtual: w.virtual, move: w.move})
 	a.removedSome = true
 	a.verify() // another client may want the same address
 }

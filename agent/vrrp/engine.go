@@ -70,6 +70,10 @@ type Config struct {
 	// happens once the new active router has announced them. It is also called for instances without addresses. Address
 	// changes block until it returns. It may be nil.
 	Roles func(active map[string]bool)
+	// OnAcquiring, if set, is called before the addresses of instances are added and announced, and OnReleasing before those
+	// of an instance are removed. Address changes block until they return. They must not call the engine.
+	OnAcquiring func([]Move)
+	OnReleasing func(Move)
 	// WakeupLatency, if set, measures the engine's own thread, and needs no Run.
 	WakeupLatency *WakeupLatency
 	// Publish receives events about instances. It may be nil, and must not block.

@@ -20,6 +20,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	entries := make(chan logEntry, logQueueSize)
 	reconciler := newAddressReconciler(e.Addresses, e.VirtualLinks, e.Routes)
 	reconciler.roles = e.Roles
+	reconciler.onAcquiring, reconciler.onReleasing = e.OnAcquiring, e.OnReleasing
 	reconciler.rules = e.Rules
 
 	loop, err := newEventLoop(e.scheduler, reconciler, newLogQueue(entries), &e.lateness)

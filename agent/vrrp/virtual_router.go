@@ -51,6 +51,7 @@ type virtualRouter struct {
 	limit                               rateLimit
 
 	reception reception
+	lastPeer  lastPeer
 
 	// fault is why the instance is in the fault state, and hold why it is held back. Either may be "".
 	fault string
@@ -141,6 +142,7 @@ func newVirtualRouter(
 		routes:    v.Routes(),
 		rules:     v.Rules(),
 		garp:      v.GARP,
+		move:      r.moveWith(netip.Addr{}),
 	})
 	r.updateState()
 	return r
@@ -155,6 +157,8 @@ func (r *virtualRouter) step(l *eventLoop, now time.Duration, ev election.Event)
 
 // stepMachine is step without the sync group.
 func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election.Event) {
+	r.lastPeer.observe(now, ev)
+
 	for _, action := range r.machine.Step(now, ev) {
 		switch action := action.(type) {
 		case election.SendAdvert:
@@ -163,7 +167,7 @@ func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election
 				r.stopAnnouncing(l)
 			}
 		case election.Acquire:
-			r.acquireAddresses(l)
+			r.acquireAddresses(l, now)
 		case election.Announce:
 			r.announce(l)
 		case election.Release:

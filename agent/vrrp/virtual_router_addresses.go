@@ -7,12 +7,14 @@ import (
 )
 
 // acquireAddresses requests that the addresses are added and announced. It cancels a pending release.
-func (r *virtualRouter) acquireAddresses(l *eventLoop) {
+func (r *virtualRouter) acquireAddresses(l *eventLoop, now time.Duration) {
 	r.becameActive.Add(1)
 	r.pendingRelease = nil
 
 	w := *r.desired.Load()
 	w.active = true
+	w.move = r.moveWith(r.lastPeer.ifAlive(now))
+	w.takeovers++
 	w.quiet = false
 	w.announcements++
 	r.setDesired(l, &w)
@@ -73,6 +75,7 @@ func (r *virtualRouter) releaseAddresses(l *eventLoop) {
 
 	w := *r.desired.Load()
 	w.active = false
+	w.move = r.moveWith(r.machine.ActiveRouter())
 	w.quiet = false
 	r.setDesired(l, &w)
 }

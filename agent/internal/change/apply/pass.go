@@ -130,6 +130,7 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 
 // setInstances passes on some or all VRRP instances, and then the settings, which follow their roles and names.
 func (a *Applier) setInstances(d spec.Desired, changed ...string) error {
+	a.sys.Drains.SetInstances(d.VRRPInstances)
 	err := a.sys.Engine.Set(d.RunningInstances(), changed...)
 	a.sys.Settings.Set(d.IPVSSettings)
 	a.sys.Checker.Trigger() // the VIPs may have changed

@@ -30,6 +30,7 @@ func (counterCollector) Describe(ch chan<- *prometheus.Desc) {
 		emitAddresses(e, spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{"": {VirtualAddresses: []netip.Prefix{{}}}}})
 		emitWitness(e, 0)
 		emitNetwork(e, "", spec.NetworkState{})
+		emitDrain(e, "", spec.VIPDrain{}, 0)
 		emitDrops(e, "", "", 0)
 	}), ch)
 }
@@ -41,8 +42,11 @@ func (r *Reporter) emitCounters(e metric.Emitter) {
 	emitLateness(e, r.Engine.Lateness())
 	emitAddresses(e, r.Store.Desired())
 	emitWitness(e, r.Witness.Probes())
-	for name := range r.Running().VRRPInstances {
+	for name, v := range r.Running().VRRPInstances {
 		emitNetwork(e, name, r.Reach.State(name))
+		if v.DrainTimeout != nil {
+			emitDrain(e, name, r.Drains.Status(name), r.Drains.Resets(name))
+		}
 	}
 	for name, drops := range r.Rules.Drops() {
 		emitDrops(e, name, "not_allowed", drops.NotAllowed)

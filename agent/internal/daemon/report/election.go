@@ -20,6 +20,8 @@ func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 		s.Promoted = promoted[name]
 		e.Instances[name] = s
 	}
+
+	r.Drains.Complete(e)
 	return e, err
 }
 

@@ -20,6 +20,7 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		}
 		v.LocalService = host.Instance(name, v.VRRPInstanceState)
 		v.Network = r.Reach.State(name)
+		v.Drain = r.Drains.Status(name)
 		if v.State == spec.InstanceActive {
 			v.Path = r.Witness.Path(spec.KindVRRPInstance.Named(name))
 		}

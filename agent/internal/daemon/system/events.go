@@ -73,6 +73,10 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 	case spec.EventDrainEnded:
 		return "drain ended", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind)),
 			slog.Duration("took", max(0, time.Since(e.Drain.Since)).Round(time.Millisecond))}
+	case spec.EventVIPDrainBegun:
+		return "VIP drain started", level, nil
+	case spec.EventVIPDrainEnded:
+		return "VIP drain ended", level, nil
 	case spec.EventLost:
 		return "some transitions were not logged", slog.LevelWarn, nil
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
@@ -59,6 +60,7 @@ type System struct {
 	Rules     *ruleset.Reconciler
 	Firewall  *flows.Watch
 	Learner   *connsync.Learner
+	Drains    *drain.Coordinator
 	Hooks     *hook.Hooks
 
 	Discovery *discovery.Discoverer

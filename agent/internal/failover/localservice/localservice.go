@@ -40,14 +40,7 @@ type tracker struct {
 // Instance returns the LocalService of a VRRP instance. The trackers of its whole sync group count.
 func (h Host) Instance(name string, state spec.VRRPInstanceState) spec.Answer {
 	v := h.Desired.VRRPInstances[name]
-	trackers := h.trackersOf(v)
-	if v.SyncGroup != "" {
-		for _, other := range slices.Sorted(maps.Keys(h.Desired.VRRPInstances)) {
-			if o := h.Desired.VRRPInstances[other]; other != name && o.SyncGroup == v.SyncGroup {
-				trackers = append(trackers, h.trackersOf(o)...)
-			}
-		}
-	}
+	trackers := h.groupTrackers(name)
 
 	// No tracker excuses a fault that the instance's own interface causes.
 	inFault := state.State == spec.InstanceFault
@@ -64,6 +57,22 @@ func (h Host) Instance(name string, state spec.VRRPInstanceState) spec.Answer {
 	}
 
 	return worst(answers)
+}
+
+// Trackers returns only the verdict of the trackers that prove the service of an instance. It uses neither Hook nor Dropped.
+func (h Host) Trackers(name string) spec.Answer { return judge(h.groupTrackers(name), false) }
+
+func (h Host) groupTrackers(name string) []tracker {
+	v := h.Desired.VRRPInstances[name]
+	trackers := h.trackersOf(v)
+	if v.SyncGroup != "" {
+		for _, other := range slices.Sorted(maps.Keys(h.Desired.VRRPInstances)) {
+			if o := h.Desired.VRRPInstances[other]; other != name && o.SyncGroup == v.SyncGroup {
+				trackers = append(trackers, h.trackersOf(o)...)
+			}
+		}
+	}
+	return trackers
 }
 
 // Anycast returns the LocalService of an anycast address.

@@ -1,0 +1,98 @@
+package drain
+
+import (
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// reports has a copy of each router's state for readers. It omits routers that have nothing to do with drains.
+type reports struct {
+	mu     sync.Mutex
+	byName map[string]report
+}
+
+type report struct {
+	status spec.VIPDrain
+	resets uint64
+
+	election      spec.ElectionDrain
+	moved         time.Time
+	spansNetworks bool
+}
+
+func (rs *reports) update(r *router) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	rs.put(r)
+}
+
+func (rs *reports) replace(routers map[RouterID]*router) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+
+	clear(rs.byName)
+	for _, r := range routers {
+		rs.put(r)
+	}
+}
+
+func (rs *reports) put(r *router) {
+	if !r.enabled && r.isIdle() {
+		delete(rs.byName, r.name)
+		return
+	}
+
+	election := spec.ElectionDrain{
+		Holds:     r.holds,
+		Unplanned: r.holds && !r.peer.IsValid(),
+		Drains:    r.drain != nil && r.drain.obstacle == "",
+		Failure:   r.cannotForward,
+	}
+	if f := r.forwarding; f != nil {
+		election.ForwardsTo, election.Forwarded = f.to.source, f.packets
+	}
+	rs.byName[r.name] = report{status: r.status, resets: r.resets, election: election, moved: r.moved, spansNetworks: r.spansNetworks()}
+}
+
+func (rs *reports) get(instance string) (_ report, found bool) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+
+	r, found := rs.byName[instance]
+	return r, found
+}
+
+// Status returns the drain that followed the last departure of an instance's VIPs, or the zero value.
+func (c *Coordinator) Status(instance string) spec.VIPDrain {
+	r, _ := c.reports.get(instance)
+	return r.status
+}
+
+// Resets returns the number of connections that the drains of an instance have reset.
+func (c *Coordinator) Resets(instance string) uint64 {
+	r, _ := c.reports.get(instance)
+	return r.resets
+}
+
+// Complete adds this director's part in drains to what its partners read.
+func (c *Coordinator) Complete(e spec.Election) {
+	addresses := sync.OnceValue(c.config.Addresses)
+
+	for name, s := range e.Instances {
+		r, found := c.reports.get(name)
+		if !found {
+			continue
+		}
+
+		s.Drain = new(r.election)
+		if s.Drain.Drains {
+			s.Drain.Age = spec.Duration(time.Since(r.moved))
+		}
+		if r.spansNetworks {
+			s.Drain.Addresses = addresses()
+		}
+		e.Instances[name] = s
+	}
+}

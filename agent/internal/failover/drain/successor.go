@@ -1,0 +1,174 @@
+package drain
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// maxAcquireTime bounds the delay of a takeover of very many instances. The predecessor keeps its VIPs for twice as long.
+const maxAcquireTime = 500 * time.Millisecond
+
+// forwarding is the passing on of packets to one former holder.
+type forwarding struct {
+	to formerHolder
+	// justified is when that director was last seen to need the packets.
+	justified time.Time
+	renewed   time.Time
+	packets   uint64
+}
+
+// formerHolder is the destination of forwarded packets. It has addresses only if the instance spans networks.
+type formerHolder struct {
+	source    netip.Addr
+	addresses []netip.Addr
+}
+
+// Acquiring is called before the VIPs are added and announced.
+//
+// It assumes that a live predecessor drains. Asking first would delay a move that ends an outage, whereas needless
+// forwarding does not affect new connections.
+func (c *Coordinator) Acquiring(moves []Move) {
+	deadline := time.Now().Add(maxAcquireTime)
+	addresses := c.partners.addressesOf(c.spanningPeers(moves))
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for _, m := range moves {
+		r := c.routers[m.Router]
+		if r == nil {
+			continue
+		}
+
+		r.holds, r.moved, r.peer, r.cannotForward = true, time.Now(), m.Peer, ""
+		r.status = spec.VIPDrain{}
+		if r.drain != nil {
+			c.endDrain(r, "the VIPs have returned")
+		}
+
+		to := formerHolder{m.Peer, addresses[m.Peer]}
+		knowsWay := !r.spansNetworks() || len(to.addresses) > 0
+		if r.drains() && m.Peer.IsValid() && knowsWay && time.Now().Before(deadline) {
+			c.forward(r, to)
+		}
+		c.noteMove(r)
+	}
+}
+
+// spanningPeers returns the predecessors whose other addresses are needed.
+func (c *Coordinator) spanningPeers(moves []Move) (peers []netip.Addr) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for _, m := range moves {
+		if r := c.routers[m.Router]; r != nil && r.drains() && r.spansNetworks() && m.Peer.IsValid() {
+			peers = append(peers, m.Peer)
+		}
+	}
+	return peers
+}
+
+// superviseForwarding directs the packets to the former holder that is next in line, for as long as there is one.
+func (c *Coordinator) superviseForwarding(r *router, v view) {
+	f := r.forwarding
+	mayBegin := r.seeksFormerHolder() || r.drain != nil
+	if f == nil && !mayBegin {
+		return
+	}
+
+	// A partner that has yet to respond may be the present destination, or may need the packets after it.
+	inDoubt := f != nil && len(v.unread) > 0 && time.Since(f.justified) < detour.Lease
+	next, found := r.nextInLine(v)
+	switch {
+	case r.cannotForward != "":
+	case inDoubt && !v.includes(f.to.source):
+		c.renewForwarding(r)
+	case found:
+		c.forward(r, formerHolder{next.Source, next.drain.Addresses})
+		if r.forwarding != nil {
+			r.forwarding.justified = next.read
+		}
+	case inDoubt && r.age() < announceTime:
+		c.renewForwarding(r)
+	default:
+		c.stopForwarding(r)
+	}
+}
+
+// nextInLine returns the draining partner that released the VIPs last before this director did. Packets thus visit each
+// former holder once, from the latest to the earliest.
+func (r *router) nextInLine(v view) (next counterpart, found bool) {
+	for _, other := range v.others {
+		// The predecessor releases the VIPs only after this director has announced them.
+		if r.seeksFormerHolder() && other.Source == r.peer && other.drain.Holds {
+			return other, true
+		}
+
+		isEarlier := r.holds || other.released().Before(r.moved)
+		isLatest := !found || other.released().After(next.released())
+		if other.drain.Drains && isEarlier && isLatest {
+			next, found = other, true
+		}
+	}
+	return next, found
+}
+
+func (c *Coordinator) forward(r *router, to formerHolder) {
+	if r.forwarding == nil || r.forwarding.to.source != to.source {
+		r.forwarding = &forwarding{}
+	}
+
+	r.forwarding.to, r.forwarding.justified = to, time.Now()
+	c.renewForwarding(r)
+}
+
+func (c *Coordinator) renewForwarding(r *router) {
+	f := r.forwarding
+	if time.Since(f.renewed) < renewInterval {
+		if forwarded, _, err := c.packets(r); err == nil {
+			f.packets = forwarded
+		}
+		return
+	}
+
+	f.renewed = time.Now()
+	to := append(slices.Clone(f.to.addresses), f.to.source)
+	if err := c.config.Kernel.Forward(r.id.String(), detour.Forwarding{VIPs: r.vips, To: to, Except: c.balancedPorts(r)}); err != nil {
+		c.config.Log.Warn("cannot pass open connections on to the former holder", "instance", r.name, "error", err)
+		r.cannotForward = err.Error()
+		c.stopForwarding(r)
+	}
+}
+
+func (c *Coordinator) stopForwarding(r *router) {
+	if r.forwarding == nil {
+		return
+	}
+
+	r.forwarding = nil
+	if err := c.config.Kernel.StopForwarding(r.id.String()); err != nil {
+		c.config.Log.Warn("cannot remove the forwarding rules of a drain; they expire", "instance", r.name, "error", err)
+	}
+}
+
+// balancedPorts returns the ports of the virtual servers on a router's VIPs, in a stable order.
+func (c *Coordinator) balancedPorts(r *router) (all []detour.Ports) {
+	for _, service := range c.config.Running().VirtualServers {
+		if service.Protocol != spec.TCP || !r.has(service.Address) {
+			continue
+		}
+		for _, ports := range service.Ports() {
+			all = append(all, detour.Ports{Address: service.Address, First: ports.First, Last: ports.Last})
+		}
+	}
+
+	slices.SortFunc(all, func(a, b detour.Ports) int {
+		return cmp.Or(a.Address.Compare(b.Address), cmp.Compare(a.First, b.First))
+	})
+	return all
+}

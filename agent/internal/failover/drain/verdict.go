@@ -1,0 +1,139 @@
+package drain
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// comebackTime is how long connections wait for VIPs that may have left by accident, as in a short split brain. It covers
+// an election and a preemption at the default interval.
+const comebackTime = 10 * time.Second
+
+// objection is why packets do not seem to reach a former holder. The zero value means that nothing suggests that.
+type objection struct {
+	reason string
+	// patience is how long it has to last, because a reset cannot be undone.
+	patience time.Duration
+}
+
+// judge returns why the connections have to be reset now, or "".
+func (d *drain) judge(v view, released time.Time) string {
+	var o objection
+	if d.obstacle != "" {
+		o = d.objectToWaiting(v)
+	} else {
+		o = d.objectToPath(v, released)
+	}
+
+	if o.reason == "" {
+		d.doubted = time.Time{}
+		return ""
+	}
+
+	// Packets that arrive outweigh a partner that cannot be read.
+	stillServes := d.obstacle == "" && len(v.unread) > 0 && d.delivery.arrived.After(d.doubted)
+	if d.doubted.IsZero() || stillServes {
+		d.doubted = time.Now()
+	}
+
+	if time.Since(d.doubted) < o.patience {
+		return ""
+	}
+	return o.reason
+}
+
+// objectToWaiting judges a drain with an obstacle, which waits only while the VIPs may come right back.
+func (d *drain) objectToWaiting(v view) objection {
+	holder, found := v.holder()
+	switch {
+	case d.confirmed:
+		return objection{reason: d.obstacle}
+	case holder.drain.Unplanned:
+		return objection{d.obstacle, comebackTime}
+	case holder.drain.Holds:
+		return objection{reason: d.obstacle}
+	case found, v.hearsSuccessor():
+		return objection{d.obstacle, announceTime}
+	}
+	return objection{}
+}
+
+// objectToPath judges the way from the holder to this director.
+func (d *drain) objectToPath(v view, released time.Time) objection {
+	holder, found := v.holder()
+	forwarder, forwards := v.forwarder()
+
+	patience := settleTime
+	if holder.drain.Unplanned {
+		patience = comebackTime
+	}
+
+	switch {
+	case forwards && holder.drain.ForwardsTo.IsValid():
+		d.confirmed = true
+		if d.delivery.losesPackets(forwarder, released) {
+			return objection{"the network drops the packets that " + forwarder.director + " passes on, as port security or a " +
+				"source address check does", announceTime}
+		}
+		return objection{}
+
+	case holder.drain.Failure != "":
+		return objection{holder.director + " cannot pass packets on: " + holder.drain.Failure, patience - settleTime}
+	case found && holder.Drain == nil:
+		return objection{holder.director + " has no drain_timeout, or its agent is too old to drain", announceTime}
+	case !found && !v.hearsSuccessor():
+		return objection{} // the VIPs can only come back
+	case len(v.unread) > 0:
+		successor := cmp.Or(holder.director, v.own.LastActive.String())
+		return objection{fmt.Sprintf("no packets arrive from %s, and %s cannot be read", successor, v.unread[0]), comebackTime}
+	case found:
+		return objection{holder.director + " does not pass packets on, as after a split brain, or if it cannot read this director", patience}
+	}
+	return objection{fmt.Sprintf("the active router %s is not a known director, or its agent is too old to drain", v.own.LastActive), patience}
+}
+
+// packetCounter is a kernel that counts the packets of a drain. Without one, dropped packets go unnoticed until the timeout.
+type packetCounter interface {
+	Packets(name string) (forwarded, received uint64, _ error)
+}
+
+func (c *Coordinator) packets(r *router) (forwarded, received uint64, _ error) {
+	if counter, counts := c.config.Kernel.(packetCounter); counts {
+		return counter.Packets(r.id.String())
+	}
+	return 0, 0, errors.ErrUnsupported
+}
+
+// delivery compares the packets that a partner has passed on with those that have arrived.
+type delivery struct {
+	received uint64
+	// arrived is when received last changed.
+	arrived time.Time
+	// unknown is set once the counter could not be read.
+	unknown bool
+	// forwardedEarly is the partner's count up to a time at which the first packets must have shown in both counters.
+	forwardedEarly *uint64
+}
+
+func (d *delivery) observe(received uint64, err error) {
+	if err != nil {
+		d.unknown = true
+	} else if received != d.received {
+		d.received, d.arrived = received, time.Now()
+	}
+}
+
+// losesPackets reports whether a partner passes packets on, and none has ever arrived. Early packets prove nothing, because
+// they may have come directly.
+func (d *delivery) losesPackets(from counterpart, released time.Time) bool {
+	if d.unknown || d.arrived.Sub(released) > announceTime {
+		return false
+	}
+
+	if d.forwardedEarly == nil || from.read.Sub(released) < 2*announceTime {
+		d.forwardedEarly = &from.drain.Forwarded
+	}
+	return from.drain.Forwarded > *d.forwardedEarly
+}
