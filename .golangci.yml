@@ -92,7 +92,7 @@ linters:
           deny: *upward
         provider-layer-4:
           list-mode: lax
-          files: ["**/provider/internal/{missed,ownership,rollout,unmanaged,vipmove}/**", "!$test"]
+          files: ["**/provider/internal/{checkresult,missed,ownership,rollout,unmanaged,vipmove}/**", "!$test"]
           allow:
             - *attribute
             - *drift
@@ -137,6 +137,7 @@ linters:
             - *rollout
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
             - &missed github.com/lvs-director/terraform-provider-lvs/provider/internal/missed$
+            - &checkresult github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult$
             - &unmanaged github.com/lvs-director/terraform-provider-lvs/provider/internal/unmanaged$
             - &vipmove github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove$
             - &edits github.com/lvs-director/terraform-provider-lvs/provider/internal/edits$
@@ -159,6 +160,7 @@ linters:
             - *rollout
             - *conflicts
             - *missed
+            - *checkresult
             - *unmanaged
             - *edits
             - *impact

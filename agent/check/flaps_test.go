@@ -130,3 +130,21 @@ func TestFactsDescribeTheLastRounds(t *testing.T) {
 		}
 	})
 }
+
+func TestResultIsOutdatedUntilAChangedCheckHasRun(t *testing.T) {
+	t.Parallel()
+	onBench(t, cluster(one), func(b bench) {
+		b.pass(500 * time.Millisecond)
+		b.prober.slow(ofOne, 100*time.Millisecond)
+
+		b.Set(checked(cluster(one), func(v *spec.HealthCheck) { v.Interval *= 2 }))
+		if got, _ := b.Facts(key(one)); !got.Outdated {
+			b.t.Errorf("after the change: %+v", got)
+		}
+
+		b.pass(200 * time.Millisecond)
+		if got, _ := b.Facts(key(one)); got.Outdated {
+			b.t.Errorf("after the next round: %+v", got)
+		}
+	})
+}

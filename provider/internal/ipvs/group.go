@@ -6,6 +6,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
@@ -35,6 +36,7 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 		return desiredOf(s).FitRealServerGroup(key, v)
 	}
 	k.Warnings = realServerGroupWarnings
+	k.CheckResults = checkresult.OfGroup
 	k.Suppressible = suppressibleOfServers
 	k.Rules = conflicts.RealServerGroup
 	k.Edits = edits.RealServerGroup

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -50,6 +51,7 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 		return beside.FitRealServer(k, v)
 	}
 	k.Warnings = realServerWarnings
+	k.CheckResults = checkresult.OfServer
 	k.Suppressible = suppressibleOfServers
 	k.Rules = conflicts.RealServer
 	k.Edits = edits.RealServer

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -22,6 +23,7 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	k.Outage = serviceOutage
 	k.Impact = serviceImpact
 	k.Advice = serving.Unprotected
+	k.CheckResults = checkresult.OfService
 	k.Suppressible = suppressible
 	k.Rollout = planServiceRollout
 	k.Naming = lifecycle.Naming[spec.VirtualServer]{

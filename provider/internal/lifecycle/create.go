@@ -84,6 +84,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	r.recordMissedWrite(ctx, m, m, o, skipped, nil)
 	r.noteWritten(ctx, &resp.Diagnostics, targets, written, key)
 	r.cluster.IntroduceOthers(ctx, m.Placement().DirectorNames())
+	r.reportChecks(ctx, &resp.Diagnostics, w, key, ready)
 
 	// Store the directors' responses.
 	r.setWritten(m, written.Values(), skipped)

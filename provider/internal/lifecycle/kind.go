@@ -10,6 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
@@ -45,6 +46,8 @@ type Kind[Spec, State any] struct {
 	// Failure returns why an object fails on a director, or "", and what follows if it fails on all of them. It is nil
 	// for kinds that are not checked.
 	Failure func(s *spec.Snapshot, key string) (why, consequence string)
+	// CheckResults returns the results of the checks that a write of an object can break. It may be nil.
+	CheckResults func(key string, o *spec.Object[Spec, State]) checkresult.Results
 	// Outage judges an object across its directors. condition completes the summary of the warning, as in "Is Down",
 	// and is empty if there is nothing to report. Outage may be nil.
 	Outage func(j *serving.Judge, key string) (condition string, w spec.Warning)

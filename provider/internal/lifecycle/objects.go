@@ -86,19 +86,19 @@ func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director
 // put writes an object and returns it as the director has stored it. It first renames the object if necessary.
 func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key string, v Spec,
 	o client.PutOptions,
-) (Spec, spec.Warnings, error) {
+) (*spec.Object[Spec, State], error) {
 	if err := k.rename(ctx, d, key, o); err != nil {
-		return v, nil, err
+		return nil, err
 	}
 
 	object, err := k.collection(d.Client).Put(ctx, key, v, o)
 	if err != nil {
-		return v, nil, err
+		return nil, err
 	}
 
 	d.RecordWrite(k.id(key), object.Spec)
 	d.SetPartners(ctx)
-	return object.Spec, object.WarningDetails, nil
+	return object, nil
 }
 
 // undo reverses this apply's write of an object.

@@ -43,7 +43,7 @@ func TestReadReturnsWhatWasWritten(t *testing.T) {
 	if o, err := k.read(ctx, d, key); err != nil || o.exists {
 		t.Fatalf("at first: %+v, %v", o, err)
 	}
-	if _, _, err := k.put(ctx, d, key, spec.CheckScript{Rise: 7}, client.PutOptions{}); err != nil {
+	if _, err := k.put(ctx, d, key, spec.CheckScript{Rise: 7}, client.PutOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if o, err := k.read(ctx, d, key); err != nil || !o.exists || o.spec.Rise != 7 {

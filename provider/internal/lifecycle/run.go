@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
@@ -33,6 +34,7 @@ type Run struct {
 	moves        vipmove.Apply
 	tripped      trippedDirectors
 	unmanaged    unmanaged.Reporter
+	checks       checkresult.Reporter
 	judge        sharedJudge
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // write has what the requests of one create or update share. beginWrite sets want and move, and preflight sets tripping.
-// From then on, the concurrent requests change only warnings.
+// From then on, the concurrent requests change only warnings and checkResults.
 type write[Spec any] struct {
 	// want returns the spec that a director gets.
 	want func(director string) Spec
@@ -26,6 +26,8 @@ type write[Spec any] struct {
 	tripping []string
 	// warnings has the spec.Warnings of each director's last response.
 	warnings sync.Map
+	// checkResults has the checkresult.Results of the same responses.
+	checkResults sync.Map
 }
 
 // beginWrite prepares a create or an update. The caller calls move.End.
@@ -104,13 +106,16 @@ func (r *clusterResource[Spec, State, M]) putTo(w *write[Spec], m M, want func(d
 		forDirector := r.withElsewhere(ctx, d, m, w.options(d, options))
 		forDirector = r.putOptions(ctx, d, m.Key(), o, forDirector)
 
-		v, warnings, err := r.kind.put(ctx, d, m.Key(), planned, forDirector)
+		object, err := r.kind.put(ctx, d, m.Key(), planned, forDirector)
 		if err != nil {
-			return v, err
+			return planned, err
 		}
 
-		w.warnings.Store(d.Name, warnings)
-		return v, r.restoreMaintenance(ctx, d, m)
+		w.warnings.Store(d.Name, object.WarningDetails)
+		if r.kind.CheckResults != nil {
+			w.checkResults.Store(d.Name, r.kind.CheckResults(m.Key(), object))
+		}
+		return object.Spec, r.restoreMaintenance(ctx, d, m)
 	}
 }
 
