@@ -50,6 +50,8 @@ type router struct {
 	knownToPartner bool
 	// reachedBy has the partners whose latest probe succeeded during the streak.
 	reachedBy map[string]testimony
+	// compared means that a partner has responded during the streak.
+	compared bool
 	// shared means that a partner's probe has failed during the streak.
 	shared bool
 	// witness is a partner that was confirmed to reach the router. It stays if that partner fails, which repairs nothing here.
@@ -145,6 +147,9 @@ func (n *network) compare(resp response) {
 
 	for address, r := range n.routers {
 		r.knownToPartner = r.knownToPartner || slices.Contains(theirs.Known, address)
+		if resp.responded && r.precedes(resp) {
+			r.compared = true
+		}
 
 		_, known := r.reachedBy[resp.partner]
 		switch {
@@ -188,6 +193,9 @@ func (n *network) isUrgent() bool {
 func (n *network) isTroubled() bool {
 	return n.isUrgent() || n.anyRouter(func(r *router) bool { return r.problem() != "" })
 }
+
+// awaitsComparison reports whether only a partner that has not responded yet can show that the streak is a failure.
+func (r *router) awaitsComparison() bool { return r.isLost() && !r.compared }
 
 func (r *router) usedToReply() bool { return r.replied || r.knownToPartner }
 

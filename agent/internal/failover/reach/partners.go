@@ -40,7 +40,7 @@ func (w *Watcher) askPartners(ctx context.Context) {
 
 	var troubled, lacksAddress, lacksReply bool
 	for _, n := range w.networks {
-		troubled = troubled || n.isTroubled()
+		troubled = troubled || n.isTroubled() || n.anyRouter((*router).awaitsComparison)
 		lacksReply = lacksReply || len(n.last.routers) < len(n.routers)
 		if n.yields && len(n.partners) < len(w.partners) {
 			lacksAddress = true

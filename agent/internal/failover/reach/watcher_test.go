@@ -214,3 +214,14 @@ func TestHealthyPairIsNearlyIdle(t *testing.T) {
 		}
 	})
 }
+
+func TestDirectorThatStartsCutOffAsksUntilAPartnerResponds(t *testing.T) {
+	onPair(t, func(p *pair) {
+		p.a.configure()
+		p.a.routerReplies, p.b.stopped = never, true
+	}, func(t *testing.T, p *pair) {
+		p.b.stopped = false
+		p.pass(10 * time.Second)
+		wantReason(t, p.a, spec.ReasonCutOff)
+	})
+}
