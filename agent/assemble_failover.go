@@ -171,6 +171,8 @@ func (a *Agent) assembleWitness() {
 	}
 
 	s.Witness = witness.New(observed, a.witnesses, s.Host.Balances)
+	s.Witness.Firewall = s.FateOfProbe
+	s.Witness.Trace = s.Host.Trace
 	a.writes = confirm.New(observed)
 }
 
@@ -182,8 +184,14 @@ func (a *Agent) newProber() *witness.Prober {
 	return &witness.Prober{
 		Enabled:      a.witnesses,
 		Handshakes:   s.Host.Handshakes,
+		Visit:        s.Host.Visit,
+		Remember:     s.Witness.Remember,
 		Disconnected: s.Reach.Disconnected,
-		States:       func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
+		Instance: func(name string) spec.VRRPInstanceState {
+			status, _ := s.Engine.InstanceStatus(name) // an instance that does not run has no active router
+			return status.VRRPInstanceState
+		},
+		States: func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
 		Carrier: func(iface string) error {
 			_, err := s.Host.Links.Carrier(iface)
 			return err

@@ -13,8 +13,10 @@ import (
 )
 
 type witnessInput struct {
-	Endpoints  string `query:"endpoints" required:"true" example:"192.0.2.100:80" doc:"up to 100 comma-separated TCP endpoints on the VIPs of this director's VRRP instances"`
+	Endpoints  string `query:"endpoints" required:"true" example:"192.0.2.100:80" doc:"up to 100 comma-separated endpoints on the VIPs of this director's VRRP instances"`
 	Handshakes int    `query:"handshakes" default:"1" minimum:"1" maximum:"16" doc:"how many to make with each endpoint"`
+	UDP        bool   `query:"udp" doc:"instead of handshakes, send the query of this director's tracker for the same UDP port"`
+	Control    bool   `query:"control" doc:"repeat each failed probe of a configured endpoint with the active router's own address"`
 }
 
 func registerWitness(h huma.API, probe func(context.Context, spec.WitnessRequest) spec.WitnessReport) {
@@ -27,7 +29,7 @@ func registerWitness(h huma.API, probe func(context.Context, spec.WitnessRequest
 			return nil, newProblem(http.StatusUnprocessableEntity, fmt.Sprintf("endpoints: use at most %d", spec.MaxWitnessEndpoints), nil)
 		}
 
-		r := spec.WitnessRequest{Handshakes: in.Handshakes}
+		r := spec.WitnessRequest{Handshakes: in.Handshakes, UDP: in.UDP, Control: in.Control}
 		for text := range strings.SplitSeq(in.Endpoints, ",") {
 			endpoint, err := netip.ParseAddrPort(text)
 			if err != nil || endpoint.Port() == 0 {

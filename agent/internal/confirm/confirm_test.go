@@ -51,7 +51,7 @@ func (*fakeDirector) TryServers(context.Context, []spec.ServerKey) string { retu
 func (f *fakeDirector) Publish(events ...spec.Event)                      { f.events = append(f.events, events...) }
 
 func (*fakeDirector) Before(context.Context, witness.Scope, witness.Baseline) (witness.Baseline, string) {
-	return witness.Baseline{st.Address(100): {}}, ""
+	return witness.Baseline{{}: {}}, ""
 }
 
 func (f *fakeDirector) Lost(context.Context, witness.Baseline) string {

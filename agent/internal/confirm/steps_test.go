@@ -33,7 +33,7 @@ func (f *tracer) Before(context.Context, witness.Scope, witness.Baseline) (witne
 }
 
 func TestConfirmationWaitsOnlyWhereTheTrafficIs(t *testing.T) {
-	witnessed, instance := witness.Baseline{st.Address(100): {}}, st.Instance("vi", 100, `"virtual_mac":true`)
+	witnessed, instance := witness.Baseline{{}: {}}, st.Instance("vi", 100, `"virtual_mac":true`)
 	joining := spec.ServerKey{VirtualServer: "web", Address: st.Address(3)}.String()
 	for name, test := range map[string]struct {
 		tracer tracer

@@ -81,6 +81,10 @@ type Host struct {
 	// Detours is nil if the host cannot drain the connections of a VIP.
 	Detours detour.Network
 
+	// Visit and Trace are the methods of vipprobe.Prober, and nil on other hosts.
+	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
+	Trace func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
+
 	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
 	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)
 

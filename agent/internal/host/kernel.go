@@ -82,6 +82,9 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		WakeupLatency: latency,
 		Links:         links,
 
+		Visit: vips.Visit,
+		Trace: vips.Trace,
+
 		Neighbors:       neighbors,
 		RecentNeighbors: neighbors.Recent,
 		UseOwnSource:    neighbors.UseOwnSource,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -108,4 +109,13 @@ func (o Observed) PathChanged(object spec.Subject, from, to spec.Answer) {
 		event.Type = spec.EventPathRestored
 		o.Publish(event)
 	}
+}
+
+// FateOfProbe implements witness.Witness.Firewall.
+func (s *System) FateOfProbe(protocol spec.Protocol, client, to netip.AddrPort) firewall.Fate {
+	director, filtered := s.FirewallNeeds(s.Running())
+	if !filtered {
+		return firewall.Passes
+	}
+	return s.Firewall.Fate(director, protocol, client, to)
 }

@@ -15,7 +15,7 @@ import (
 const confirmRounds = 4
 
 // Baseline has the endpoints that a witness reached before a write.
-type Baseline map[netip.AddrPort]reach
+type Baseline map[socket]reach
 
 // reach records which witness reached a target.
 type reach struct {
@@ -40,8 +40,8 @@ type Scope struct {
 func (w *Witness) Before(ctx context.Context, s Scope, inherited Baseline) (_ Baseline, unverified string) {
 	baseline := Baseline{}
 	targets := slices.DeleteFunc(w.affected(s), func(t target) bool {
-		if known, ok := inherited[t.endpoint]; ok && t.unfit == "" {
-			baseline[t.endpoint] = known
+		if known, ok := inherited[t.socket()]; ok && t.unfit == "" {
+			baseline[t.socket()] = known
 			return true
 		}
 		unverified = cmp.Or(unverified, t.unfit)
@@ -51,7 +51,7 @@ func (w *Witness) Before(ctx context.Context, s Scope, inherited Baseline) (_ Ba
 	// Waiting for an endpoint that is known to be silent would delay every write.
 	w.mu.Lock()
 	targets = slices.DeleteFunc(targets, func(t target) bool {
-		r := w.records[t.endpoint]
+		r := w.records[t.socket()]
 		blocked := r != nil && r.blocked
 		if blocked {
 			unverified = cmp.Or(unverified, r.path.Detail)
@@ -61,20 +61,20 @@ func (w *Witness) Before(ctx context.Context, s Scope, inherited Baseline) (_ Ba
 	w.mu.Unlock()
 
 	targets = targets[:min(len(targets), spec.MaxWitnessEndpoints)]
-	results := w.observe(ctx, targets, spec.MaxHandshakes, responsivePartners)
+	results := w.observe(ctx, targets, inquiry{handshakes: spec.MaxHandshakes, skipAbsent: true})
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var gap string
 	for _, t := range targets {
-		switch seen := results[t.endpoint]; {
+		switch seen := results[t.socket()]; {
 		case seen.Answered > 0:
-			baseline[t.endpoint] = reach{target: t, witness: seen.witness, complete: seen.succeeded()}
+			baseline[t.socket()] = reach{target: t, witness: seen.witness, complete: seen.succeeded()}
 			gap = cmp.Or(gap, seen.gap())
 
 			r := w.recordOf(t)
 			if seen.succeeded() {
-				r.proven[seen.witness] = true
+				r.prove(seen.witness)
 			}
 		case !seen.failed():
 			unverified = cmp.Or(unverified, seen.Reason)
@@ -111,7 +111,7 @@ func (w *Witness) affected(s Scope) []target {
 	}
 
 	for _, t := range more {
-		sameEndpoint := func(known target) bool { return known.endpoint == t.endpoint }
+		sameEndpoint := func(known target) bool { return known.socket() == t.socket() }
 		if running.SourceOf(t.endpoint.Addr()) != nil && !slices.ContainsFunc(targets, sameEndpoint) {
 			targets = append(targets, t)
 		}
@@ -146,11 +146,11 @@ func (w *Witness) Lost(ctx context.Context, baseline Baseline) (evidence string)
 // regressions probes a baseline once. It returns the endpoints that do worse, and describes one of them.
 func (w *Witness) regressions(ctx context.Context, baseline Baseline) (failing Baseline, evidence string) {
 	targets := w.remaining(baseline)
-	results := w.observe(ctx, targets, spec.MaxHandshakes, allPartners)
+	results := w.observe(ctx, targets, inquiry{handshakes: spec.MaxHandshakes})
 
 	failing = Baseline{}
 	for _, t := range targets {
-		before, seen := baseline[t.endpoint], results[t.endpoint]
+		before, seen := baseline[t.socket()], results[t.socket()]
 
 		// A firewall may always have blocked another witness.
 		if !seen.failed() || seen.witness != before.witness {
@@ -159,8 +159,8 @@ func (w *Witness) regressions(ctx context.Context, baseline Baseline) (failing B
 
 		worse := before.complete || seen.Answered == 0
 		if worse && !w.director.Excuses(t.object) {
-			failing[t.endpoint] = before
-			evidence = seen.describe(t.endpoint, seen.Answered > 0)
+			failing[t.socket()] = before
+			evidence = seen.describe(t, seen.Answered > 0)
 		}
 	}
 
@@ -178,12 +178,12 @@ func (w *Witness) remaining(baseline Baseline) (targets []target) {
 		if before.isService() {
 			services = append(services, running.CurrentKey(spec.KindVirtualServer, before.object.Name))
 		} else if source != nil && states[source.Name] == spec.InstanceActive {
-			targets = append(targets, target{endpoint: before.endpoint, object: source.Kind.Named(source.Name)})
+			targets = append(targets, localTarget(running, source.Name, before.socket()))
 		}
 	}
 
 	for _, t := range w.targets(running.Of(services...)) {
-		if _, known := baseline[t.endpoint]; known && t.isService() && t.unfit == "" {
+		if _, known := baseline[t.socket()]; known && t.isService() && t.unfit == "" {
 			targets = append(targets, t)
 		}
 	}

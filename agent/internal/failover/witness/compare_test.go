@@ -105,7 +105,7 @@ func TestBaselineProvesOnlyAWitnessThatSucceeds(t *testing.T) {
 			f := newDirector(st.State())
 			f.results["d2"] = before
 			w := New(f, func() bool { return true }, true)
-			if w.Before(t.Context(), Scope{Service: "web"}, nil); w.records[endpoint].proven["d2"] != proven {
+			if w.Before(t.Context(), Scope{Service: "web"}, nil); w.records[socket{endpoint: endpoint}].proven["d2"] != proven {
 				t.Errorf("after %+v, d2 is proven: %t", before, !proven)
 			}
 		})

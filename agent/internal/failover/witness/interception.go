@@ -40,8 +40,8 @@ func (w *Witness) audit(ctx context.Context, targets []target) map[string]uint64
 
 // findInterceptions marks the answered handshakes that IPVS did not schedule. A small connection table shows that
 // immediately. With a large one, the service's counter has to stay unchanged.
-func (w *Witness) findInterceptions(targets []target, results map[netip.AddrPort]observation, counters map[string]uint64) {
-	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return !t.isService() || !results[t.endpoint].succeeded() })
+func (w *Witness) findInterceptions(targets []target, results map[socket]observation, counters map[string]uint64) {
+	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return !t.isService() || !results[t.socket()].succeeded() })
 	if len(targets) == 0 {
 		return
 	}
@@ -67,9 +67,9 @@ func (w *Witness) findInterceptions(targets []target, results map[netip.AddrPort
 		counterProves := count > 0 && r.stalls >= maxStalls
 		conclusive := tableProves || counterProves
 
-		seen := results[t.endpoint]
+		seen := results[t.socket()]
 		seen.intercepted = conclusive && !table.has(seen.Client, t.endpoint)
-		results[t.endpoint] = seen
+		results[t.socket()] = seen
 	}
 }
 

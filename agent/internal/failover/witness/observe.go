@@ -6,58 +6,71 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// requestTimeout covers a series of handshakes whose last one fails, and a busy host.
+// requestTimeout covers a series of handshakes whose last one fails, its control, and a busy host.
 const requestTimeout = 2*spec.HandshakeTimeout + time.Second
 
-// partnerChoice selects the partners that get a request.
-type partnerChoice int
-
-const (
-	allPartners partnerChoice = iota
-	// responsivePartners omits those whose last request failed, so that the caller does not wait for their timeouts.
-	responsivePartners
-)
+// inquiry is how some targets are probed.
+type inquiry struct {
+	handshakes int
+	// skipAbsent omits the partners whose last request failed, so that the caller does not wait for their timeouts.
+	skipAbsent bool
+	// control and trace request these even if no record calls for them.
+	control, trace bool
+}
 
 // observe queries the other directors about some targets, until one of them has evidence.
-func (w *Witness) observe(ctx context.Context, targets []target, handshakes int, choice partnerChoice) map[netip.AddrPort]observation {
+func (w *Witness) observe(ctx context.Context, targets []target, how inquiry) map[socket]observation {
 	d := w.director.Running()
-	results := map[netip.AddrPort]observation{}
+	results := map[socket]observation{}
 
 	servers := 0
-	var open []netip.AddrPort
+	var open []target
 	for _, t := range targets {
 		if t.isService() {
 			if harm := w.harm(ctx, d, t.object.Name); harm != "" {
-				results[t.endpoint] = observation{Handshakes: spec.Unusable(harm)}
+				results[t.socket()] = observation{Handshakes: spec.Unusable(harm)}
 				continue
 			}
 			servers = max(servers, len(d.RealServers[t.object.Name]))
 		}
-		open = append(open, t.endpoint)
+		open = append(open, t)
 	}
 
 	// A series has at most two handshakes per real server, and is shorter if many endpoints share the request.
 	neededForPool := max(1, 2*servers)
 	shareOfRequest := 1 + spec.MaxWitnessEndpoints/max(1, len(open))
-	handshakes = min(handshakes, neededForPool, shareOfRequest)
+	how.handshakes = min(how.handshakes, neededForPool, shareOfRequest)
+
+	// A series would exhaust a rate limit.
+	w.mu.Lock()
+	for _, t := range open {
+		r := w.recordOf(t)
+		how.trace = how.trace || r.wantsTrace || r.pace.isSlowed()
+		if r.pace.isSlowed() {
+			how.handshakes = 1
+		}
+	}
+	w.mu.Unlock()
 
 	for _, partner := range w.partners() {
 		if len(open) == 0 {
 			break
 		}
-		report := w.query(ctx, partner, spec.WitnessRequest{Endpoints: open, Handshakes: handshakes}, choice)
+		report := w.consult(ctx, partner, open, how)
 
 		w.mu.Lock()
-		open = slices.DeleteFunc(open, func(endpoint netip.AddrPort) bool {
-			seen := observation{Handshakes: report(endpoint), witness: partner}
-			counts := w.isEvidence(endpoint, seen)
-			if _, known := results[endpoint]; !known || counts || seen.failed() {
-				results[endpoint] = seen
+		open = slices.DeleteFunc(open, func(t target) bool {
+			seen := report[t.socket()]
+			counts := w.recordOf(t).isEvidence(seen)
+			if _, known := results[t.socket()]; !known || counts || seen.failed() {
+				results[t.socket()] = seen
+				w.recordOf(t).wantsTrace = seen.wantsTrace
 			}
 			return counts
 		})
@@ -67,15 +80,42 @@ func (w *Witness) observe(ctx context.Context, targets []target, handshakes int,
 	return results
 }
 
-// isEvidence reports whether an observation makes other witnesses unnecessary. A failure does so only if its witness has
-// succeeded before, because a firewall may block that director and not the clients. The caller must hold w.mu.
-func (w *Witness) isEvidence(endpoint netip.AddrPort, seen observation) bool {
-	if seen.succeeded() {
-		return true
+// consult has one partner probe some targets, and screens its results.
+func (w *Witness) consult(ctx context.Context, partner string, targets []target, how inquiry) map[socket]observation {
+	tcp := spec.WitnessRequest{Handshakes: how.handshakes}
+	udp := spec.WitnessRequest{Handshakes: 1, UDP: true}
+	w.mu.Lock()
+	for _, t := range targets {
+		request := &tcp
+		if t.udp {
+			request = &udp
+		}
+		request.Endpoints = append(request.Endpoints, t.endpoint)
+		request.Control = request.Control || how.control || !w.recordOf(t).proven[partner]
 	}
+	w.mu.Unlock()
 
-	r := w.records[endpoint]
-	return seen.failed() && r != nil && r.proven[seen.witness]
+	var overTCP, overUDP func(netip.AddrPort) spec.Handshakes
+	tr := w.traceIf(how.trace, func() {
+		var queries sync.WaitGroup
+		if len(udp.Endpoints) > 0 {
+			queries.Go(func() { overUDP = w.query(ctx, partner, udp, how.skipAbsent) })
+		}
+		if len(tcp.Endpoints) > 0 {
+			overTCP = w.query(ctx, partner, tcp, how.skipAbsent)
+		}
+		queries.Wait()
+	})
+
+	results := map[socket]observation{}
+	for _, t := range targets {
+		lookUp := overTCP
+		if t.udp {
+			lookUp = overUDP
+		}
+		results[t.socket()] = w.screen(t, observation{Handshakes: lookUp(t.endpoint), witness: partner}, tr)
+	}
+	return results
 }
 
 // partners returns the other directors. Those that have responded come first.
@@ -95,13 +135,13 @@ func (w *Witness) partners() []string {
 }
 
 // query sends one request, and returns the lookup of its results.
-func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessRequest, choice partnerChoice) func(netip.AddrPort) spec.Handshakes {
+func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessRequest, skipAbsent bool) func(netip.AddrPort) spec.Handshakes {
 	w.mu.Lock()
 	absent := w.absent[partner]
 	w.mu.Unlock()
 
 	var report spec.WitnessReport
-	if absent == "" || choice == allPartners {
+	if absent == "" || !skipAbsent {
 		var err error
 		report, err = w.askAdmitted(ctx, partner, r)
 		absent = ""
@@ -122,6 +162,10 @@ func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessReque
 		if !known || result.Outcome == spec.HandshakeUnusable {
 			return spec.Unusable(partner + " cannot be a witness: " + cmp.Or(result.Reason, absent))
 		}
+		if r.UDP != report.UDP {
+			return spec.Unusable(partner + " cannot be a witness for UDP: its agent is too old")
+		}
+
 		w.probes.Add(uint64(result.Answered))
 		return result
 	}

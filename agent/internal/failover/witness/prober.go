@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -16,7 +17,7 @@ import (
 // together. Periodic rounds need 40 at most.
 const handshakeRate = 2000
 
-// Prober is the witness's own side: it connects to VIPs that another director holds. All fields are required.
+// Prober is the witness's own side: it connects to VIPs that another director holds. Only Visit may be nil.
 type Prober struct {
 	Enabled func() bool
 	// States returns the stored and the running state.
@@ -28,14 +29,22 @@ type Prober struct {
 	// Addresses returns the host's own addresses.
 	Addresses  func() []netip.Addr
 	Handshakes func(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes
+	// Visit is that of vipprobe.Prober.
+	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
+	// Instance returns the state of a VRRP instance.
+	Instance func(name string) spec.VRRPInstanceState
+	// Remember is that of Witness.
+	Remember func(spec.WitnessRequest, spec.WitnessReport)
 
 	rate quota.Rate
 }
 
-// Probe serves a request. It sends packets only to the VIPs of this director's VRRP instances.
+// Probe serves a request. It sends packets only to the VIPs of this director's VRRP instances, and to their active
+// routers.
 func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessReport {
 	stored, running := p.States()
-	interfaces, virtual := virtualAddresses(stored, running)
+	homes, virtual := virtualAddresses(stored, running)
+	probe := visitor{Prober: p, request: r, running: running, homes: homes, virtual: virtual}
 	services := running.IndexServices()
 	own := p.Addresses()
 	isOwn := func(server netip.AddrPort) bool { return slices.Contains(own, server.Addr()) }
@@ -47,12 +56,12 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	carriers := map[string]error{}
 	var probes sync.WaitGroup
 	for i, endpoint := range r.Endpoints {
-		iface := interfaces[endpoint.Addr()]
+		iface := homes[endpoint.Addr()].iface
 		if _, known := carriers[iface]; !known && iface != "" {
 			carriers[iface] = p.Carrier(iface)
 		}
 
-		service, _ := services.Find(spec.TCP, endpoint)
+		service, _ := services.Find(socket{endpoint, r.UDP}.protocol(), endpoint)
 		switch {
 		case !enabled:
 			results[i] = spec.Unusable("its agent.hcl has witness = false")
@@ -65,21 +74,28 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 		case slices.ContainsFunc(slices.Collect(maps.Keys(running.RealServers[service])), isOwn):
 			results[i] = spec.Unusable("it is a real server of the service")
 		default:
-			probes.Go(func() { results[i] = p.Handshakes(ctx, endpoint, r.Handshakes, virtual) })
+			probes.Go(func() { results[i] = probe.vip(ctx, endpoint) })
 		}
 	}
 	probes.Wait()
-	p.discountSilence(ctx, r.Endpoints, interfaces, results)
 
-	report := spec.WitnessReport{Results: make(map[netip.AddrPort]spec.Handshakes, len(results))}
+	controls := probe.startControls(ctx, results)
+	p.discountSilence(ctx, r.Endpoints, homes, results)
+	for i, control := range controls() {
+		results[i].Control = control.Outcome
+		results[i].ControlPort = control.Client.Port()
+	}
+
+	report := spec.WitnessReport{UDP: r.UDP, Results: make(map[netip.AddrPort]spec.Handshakes, len(results))}
 	for i, endpoint := range r.Endpoints {
 		report.Results[endpoint] = results[i]
 	}
+	p.Remember(r, report)
 	return report
 }
 
 // discountSilence makes the missing responses unusable that this director's own link explains. It tests each network once.
-func (p *Prober) discountSilence(ctx context.Context, endpoints []netip.AddrPort, interfaces map[netip.Addr]string, results []spec.Handshakes) {
+func (p *Prober) discountSilence(ctx context.Context, endpoints []netip.AddrPort, homes map[netip.Addr]home, results []spec.Handshakes) {
 	type network struct {
 		iface  string
 		family spec.Family
@@ -88,7 +104,7 @@ func (p *Prober) discountSilence(ctx context.Context, endpoints []netip.AddrPort
 	silent := map[network][]int{}
 	for i, endpoint := range endpoints {
 		if results[i].Outcome == spec.HandshakeSilent {
-			on := network{interfaces[endpoint.Addr()], spec.FamilyOf(endpoint.Addr())}
+			on := network{homes[endpoint.Addr()].iface, spec.FamilyOf(endpoint.Addr())}
 			silent[on] = append(silent[on], i)
 		}
 	}
@@ -107,22 +123,25 @@ func (p *Prober) discountSilence(ctx context.Context, endpoints []netip.AddrPort
 	tests.Wait()
 }
 
-// virtualAddresses returns the VIPs of the VRRP instances, with their interfaces and as a set. A later state takes precedence.
-func virtualAddresses(states ...spec.Desired) (map[netip.Addr]string, map[netip.Addr]bool) {
-	interfaces := map[netip.Addr]string{}
+// home is where a VIP belongs.
+type home struct{ instance, iface string }
+
+// virtualAddresses returns the VIPs of the VRRP instances, with their homes and as a set. A later state takes precedence.
+func virtualAddresses(states ...spec.Desired) (map[netip.Addr]home, map[netip.Addr]bool) {
+	homes := map[netip.Addr]home{}
 	virtual := map[netip.Addr]bool{}
 	for _, d := range states {
-		for _, instance := range d.VRRPInstances {
+		for name, instance := range d.VRRPInstances {
 			for iface, prefixes := range instance.AddressesOn() {
 				for _, vip := range prefixes {
-					interfaces[vip.Addr()] = iface
+					homes[vip.Addr()] = home{name, iface}
 					virtual[vip.Addr()] = true
 				}
 			}
 		}
 	}
 
-	return interfaces, virtual
+	return homes, virtual
 }
 
 // await waits until the caller's rate allows some handshakes. It returns false if the caller would give up first.

@@ -17,6 +17,7 @@ import (
 func newProber() *Prober {
 	return &Prober{
 		Enabled: func() bool { return true }, Carrier: func(string) error { return nil }, Addresses: func() []netip.Addr { return nil },
+		Remember:   func(spec.WitnessRequest, spec.WitnessReport) {},
 		States:     func() (stored, running spec.Desired) { return st.State(), st.State() },
 		Handshakes: func(context.Context, netip.AddrPort, int, map[netip.Addr]bool) spec.Handshakes { return answered },
 	}

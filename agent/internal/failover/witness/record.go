@@ -3,7 +3,6 @@ package witness
 import (
 	"cmp"
 	"fmt"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -22,6 +21,13 @@ type observation struct {
 	witness string
 	// intercepted means that the handshakes were answered without passing through IPVS.
 	intercepted bool
+
+	// filtered means that this host's firewall drops the witness's probes, and limited that it may have dropped these.
+	filtered, limited bool
+	// controlled means that the endpoint has worked before, and that the witness does reach this director.
+	controlled bool
+	// wantsTrace means that a trace would help to judge the next failure.
+	wantsTrace bool
 }
 
 func (o observation) succeeded() bool { return o.Outcome == spec.HandshakeAnswered && !o.intercepted }
@@ -39,14 +45,21 @@ func (o observation) gap() string {
 }
 
 // describe explains a failure. partial means that other handshakes were answered.
-func (o observation) describe(endpoint netip.AddrPort, partial bool) string {
+func (o observation) describe(t target, partial bool) string {
+	endpoint := t.endpoint
+	if o.WrongSource.IsValid() {
+		return fmt.Sprintf("UDP queries to %s get their responses from %s, which clients ignore", endpoint, o.WrongSource)
+	}
 	if o.intercepted {
 		return fmt.Sprintf("connections to %s bypass IPVS: something else responds, such as a container that publishes the port", endpoint)
 	}
 
 	subject := "connections"
+	if t.udp {
+		subject = "UDP queries"
+	}
 	if partial {
-		subject = "some connections"
+		subject = "some " + subject
 	}
 	result := "get no response"
 	if o.Outcome == spec.HandshakeRefused {
@@ -56,16 +69,56 @@ func (o observation) describe(endpoint netip.AddrPort, partial bool) string {
 	return fmt.Sprintf("%s from %s to %s %s", subject, o.witness, endpoint, result)
 }
 
+// failure returns the path of an endpoint that fails in this way.
+func (o observation) failure(t target, partial bool) spec.Answer {
+	path := spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails, Detail: o.describe(t, partial)}
+	switch {
+	case o.intercepted:
+		path.Reason = spec.ReasonIntercepted
+	case o.WrongSource.IsValid():
+		path.Reason = spec.ReasonWrongSource
+	case partial:
+		path.Reason = spec.ReasonPathLossy
+	case o.controlled && o.Control == spec.HandshakeAnswered:
+		path.Detail += ", although the holder responds on its own address"
+	}
+	return path
+}
+
+// history is the part of a record that survives a move of the VIP.
+type history struct {
+	// worked means that the endpoint has responded on some holder, and working that it did when this director last held it.
+	worked, working bool
+	// proven has the witnesses that have succeeded with this holder. A firewall may block the others for good.
+	proven map[string]bool
+}
+
+func (h *history) prove(witness string) {
+	h.working = true
+	h.proven[witness] = true
+}
+
+// isEvidence reports whether an observation makes other witnesses unnecessary. A failure does so only if its witness has
+// succeeded before, because a firewall may block that director and not the clients. A rate limit would apply to all.
+func (h *history) isEvidence(seen observation) bool {
+	if seen.failed() {
+		return h.proven[seen.witness]
+	}
+	return seen.succeeded() || seen.limited
+}
+
 // record is the evidence about one endpoint. Witness.mu guards it.
 //
 // A credible failure that nothing excuses makes the endpoint suspect, and leaves its path as it was. After alarmRounds such
 // failures in a row, over at least alarmDelay, the alarm sets the path to No. Any other result ends the series and replaces
-// the path. Only proven survives when the VIP moves away.
+// the path, except that an alarm stands while the probes slow down for a rate limit.
 type record struct {
+	history
 	path spec.Answer
-	// proven has the witnesses that have succeeded. A firewall may block the others for good.
-	proven map[string]bool
-	// blocked means that the last handshake of a witness that has never succeeded got no response.
+	pace pace
+	// wantsTrace is that of the last observation.
+	wantsTrace bool
+	// blocked means that the last probe got no response, and that this says nothing about the clients.
 	blocked bool
 	// neverOpen is set with the alarm for a declared port that has never been open.
 	neverOpen bool
@@ -86,14 +139,22 @@ func (r *record) isSuspect() bool { return r.failures > 0 && r.path.Verdict != s
 
 // add takes in the result of a round, and reports whether it begins a failure.
 func (r *record) add(t target, seen observation, excused bool, now time.Time) (begins bool) {
+	// A limit that only cuts a series short lets the periodic probes pass.
+	exhausted := seen.limited && seen.Answered == 0
+	keepsAlarm := exhausted && r.path.Verdict == spec.VerdictNo && r.pace.pause < maxPause
+	r.pace.update(exhausted, now)
+	if keepsAlarm {
+		return false
+	}
+
 	failures := r.failures
 	r.failures = 0
 	r.neverOpen = false
-	r.blocked = false
+	r.blocked = exhausted
 
 	switch {
 	case seen.succeeded():
-		r.proven[seen.witness] = true
+		r.prove(seen.witness)
 		r.path = spec.Answer{Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed}
 		if seen.OneWay {
 			r.path = unverified(seen.gap())
@@ -102,8 +163,9 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 		r.path = unverified(seen.Reason)
 	case excused:
 		r.path = spec.Answer{}
+		r.working = false
 	case !r.isCredible(t, seen):
-		r.path = unverified(seen.describe(t.endpoint, false) + ", and none has succeeded yet")
+		r.path = unverified(seen.describe(t, false) + ", and none has succeeded yet")
 		r.blocked = seen.Outcome == spec.HandshakeSilent
 	default:
 		r.failures = failures + 1
@@ -114,7 +176,16 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 			r.answered = now
 		}
 
-		if r.failures >= alarmRounds && now.Sub(r.since) >= alarmDelay {
+		// A rate limit allows only one retry.
+		needed := alarmRounds
+		if r.pace.isSlowed() {
+			needed = 2
+			if failures == 0 {
+				r.pace.due = now.Add(alarmDelay)
+			}
+		}
+
+		if r.failures >= needed && now.Sub(r.since) >= alarmDelay {
 			recentlyAnswered := r.answered.After(r.since) && now.Sub(r.answered) < 4*period
 			r.raiseAlarm(t, seen, recentlyAnswered)
 		}
@@ -126,21 +197,45 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 // isCredible reports whether a failure affects clients too. Otherwise a firewall may block only the witness, or the port
 // may never have been intended to be open.
 func (r *record) isCredible(t target, seen observation) bool {
-	declaredPortIsClosed := t.declared && seen.Outcome == spec.HandshakeRefused
-	return r.proven[seen.witness] || seen.intercepted || declaredPortIsClosed
+	declaredPortIsClosed := t.declared && seen.Outcome == spec.HandshakeRefused && !seen.filtered
+	wrongResponder := seen.intercepted || seen.WrongSource.IsValid()
+	return r.proven[seen.witness] || seen.controlled || wrongResponder || declaredPortIsClosed
 }
 
 // raiseAlarm sets the path to No. partial means that some handshakes are still answered.
 func (r *record) raiseAlarm(t target, seen observation, partial bool) {
-	r.path = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails, Detail: seen.describe(t.endpoint, partial)}
-	switch {
-	case seen.intercepted:
-		r.path.Reason = spec.ReasonIntercepted
-	case partial:
-		r.path.Reason = spec.ReasonPathLossy
-	case !r.proven[seen.witness]:
-		r.neverOpen = true
+	r.path = seen.failure(t, partial)
+	r.working = false
+	r.neverOpen = r.path.Reason == spec.ReasonPathFails && !r.worked
+}
+
+// byProtocol has the records of one object.
+type byProtocol struct{ tcp, udp []record }
+
+func (b byProtocol) with(t target, r record) byProtocol {
+	if t.udp {
+		b.udp = append(b.udp, r)
+	} else {
+		b.tcp = append(b.tcp, r)
 	}
+	return b
+}
+
+// path combines the protocols. One that works neither hides a failure of the other, nor a UDP port that is not checked.
+func (b byProtocol) path() spec.Answer {
+	for _, records := range [][]record{b.tcp, b.udp} {
+		if len(records) > 0 && pathOf(records).Verdict == spec.VerdictNo {
+			return pathOf(records)
+		}
+	}
+
+	path := pathOf(slices.Concat(b.tcp, b.udp))
+	for _, r := range b.udp {
+		if path.Verdict == spec.VerdictYes && r.path.Verdict == spec.VerdictUnknown {
+			path.Detail = cmp.Or(path.Detail, r.path.Detail)
+		}
+	}
+	return path
 }
 
 // pathOf combines the endpoints of one object. A program need not listen on every VIP of its instance, so a port that has

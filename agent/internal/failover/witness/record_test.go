@@ -31,7 +31,7 @@ func TestAlarmNeedsBothTheRoundsAndTheTime(t *testing.T) {
 		lasts  time.Duration
 		alarm  bool
 	}{{alarmRounds, alarmDelay, true}, {alarmRounds - 1, time.Minute, false}, {alarmRounds, alarmDelay - time.Millisecond, false}} {
-		r, began := record{proven: map[string]bool{"d2": true}}, time.Now()
+		r, began := record{history: history{proven: map[string]bool{"d2": true}}}, time.Now()
 		for round := 1; round <= test.rounds; round++ {
 			at := map[bool]time.Time{false: began, true: began.Add(test.lasts)}[round == test.rounds]
 			if begins := r.add(target{}, observation{Handshakes: silent, witness: "d2"}, false, at); begins != (round == 1) {

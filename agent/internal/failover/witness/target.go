@@ -3,6 +3,7 @@ package witness
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/netip"
 	"slices"
 
@@ -13,9 +14,23 @@ import (
 // client away.
 const tightCapacity = 100
 
+// socket is an endpoint with its protocol.
+type socket struct {
+	endpoint netip.AddrPort
+	udp      bool
+}
+
+func (s socket) protocol() spec.Protocol {
+	if s.udp {
+		return spec.UDP
+	}
+	return spec.TCP
+}
+
 // target is an endpoint that this director holds.
 type target struct {
 	endpoint netip.AddrPort
+	udp      bool
 	// object is a virtual server, or the VRRP instance on whose VIP a program of the director listens.
 	object spec.Subject
 	// unfit is why no witness can probe it, or "".
@@ -24,8 +39,11 @@ type target struct {
 	declared bool
 	// audited means that the service has to be in the kernel's table.
 	audited bool
+	// unaccepted means that accept_mode drops its packets, whatever the firewall does.
+	unaccepted bool
 }
 
+func (t target) socket() socket    { return socket{t.endpoint, t.udp} }
 func (t target) isService() bool   { return t.object.Kind == spec.KindVirtualServer }
 func (t target) needsRounds() bool { return t.unfit == "" || t.audited }
 
@@ -76,7 +94,7 @@ func targetsOf(d spec.Desired, selected func(instance string) bool) (all []targe
 		return nil
 	}
 
-	balanced := map[netip.AddrPort]bool{}
+	balanced := map[socket]bool{}
 	for name, v := range d.VirtualServers {
 		onStandby := v.Follow != "" && !selected(v.Follow)
 		lacksVIP := v.Address.IsValid() && !active[v.Address] && !anycast[v.Address]
@@ -84,14 +102,15 @@ func targetsOf(d spec.Desired, selected func(instance string) bool) (all []targe
 			continue
 		}
 
-		t := target{endpoint: endpointOf(v), object: spec.KindVirtualServer.Named(name), audited: true}
+		t := target{endpoint: endpointOf(v), udp: v.Protocol == spec.UDP, object: spec.KindVirtualServer.Named(name), audited: true}
 		switch {
 		case anycast[v.Address]:
 			t.unfit = "every director has an anycast address"
 		case v.Protocol != spec.TCP || v.Port == 0:
 			t.unfit = "a witness needs a TCP port"
-		default:
-			balanced[t.endpoint] = true
+		}
+		if v.Protocol != spec.SCTP {
+			balanced[t.socket()] = true
 		}
 		all = append(all, t)
 	}
@@ -103,34 +122,54 @@ func targetsOf(d spec.Desired, selected func(instance string) bool) (all []targe
 }
 
 // localTargets returns the endpoints on which the director's own programs serve the VIPs of an instance.
-func localTargets(d spec.Desired, name string, balanced map[netip.AddrPort]bool) (all []target) {
+func localTargets(d spec.Desired, name string, balanced map[socket]bool) (all []target) {
 	instance := d.VRRPInstances[name]
 	object := spec.KindVRRPInstance.Named(name)
 	vips := slices.DeleteFunc(instance.VIPs(), netip.Addr.IsLinkLocalUnicast)
 
 	for _, port := range d.ServicePortsOf(name) {
 		for _, vip := range vips {
-			if endpoint := netip.AddrPortFrom(vip, uint16(port.Port)); port.Protocol == spec.TCP && !balanced[endpoint] {
-				all = append(all, target{endpoint: endpoint, object: object, declared: len(instance.ServicePorts) > 0})
+			s := socket{netip.AddrPortFrom(vip, uint16(port.Port)), port.Protocol == spec.UDP}
+			if port.Protocol == s.protocol() && !balanced[s] {
+				all = append(all, localTarget(d, name, s))
 			}
 		}
 	}
 
-	if all == nil && len(vips) > 0 && len(d.VirtualServers) == 0 {
+	needsPorts := len(vips) > 0 && len(d.VirtualServers) == 0 && !d.IsGateway(name)
+	if all == nil && needsPorts {
 		return []target{{object: object, unfit: "a witness needs a TCP port in service_ports"}}
 	}
 	return all
+}
+
+func localTarget(d spec.Desired, name string, s socket) target {
+	instance := d.VRRPInstances[name]
+	t := target{
+		endpoint:   s.endpoint,
+		udp:        s.udp,
+		object:     spec.KindVRRPInstance.Named(name),
+		declared:   len(instance.ServicePorts) > 0,
+		unaccepted: !instance.AcceptMode && instance.Priority != spec.OwnerPriority,
+	}
+
+	if s.udp {
+		if _, ok := queryFor(d, name, s.endpoint.Port()); !ok {
+			t.unfit = fmt.Sprintf("port %d/udp is not checked: track a dns check of that port, or a udp check with expect", s.endpoint.Port())
+		}
+	}
+	return t
 }
 
 func endpointOf(v spec.VirtualServer) netip.AddrPort {
 	return netip.AddrPortFrom(v.Address, uint16(v.Port))
 }
 
-// endpointsOf returns the endpoints that this director would hold if all of its instances were active.
-func endpointsOf(d spec.Desired) map[netip.AddrPort]bool {
-	all := map[netip.AddrPort]bool{}
+// socketsOf returns the endpoints that this director would hold if all of its instances were active.
+func socketsOf(d spec.Desired) map[socket]bool {
+	all := map[socket]bool{}
 	for _, t := range targetsOf(d, func(string) bool { return true }) {
-		all[t.endpoint] = true
+		all[t.socket()] = true
 	}
 	return all
 }

@@ -1,5 +1,5 @@
 // Package witness finds out whether clients reach the VIPs that this director holds, by having another director connect as
-// a client would. It informs the status and verified writes, and never moves a VIP or removes a server.
+// a client would. It informs the status, verified writes and confirmed moves, and never moves a VIP itself.
 // docs/decisions/witness.md has the design.
 package witness
 
@@ -14,6 +14,8 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -50,10 +52,13 @@ type Director interface {
 // Witness has the evidence about the endpoints that this director holds.
 //
 // Each round adds to the records of the endpoints, and publish derives the paths of the objects from those records. Only
-// Run does either. Verified writes call Before and Lost concurrently with it, and never change a path.
+// Run does either. The other methods run concurrently with it. They add to a history, but never change a path.
 type Witness struct {
 	// Admit exempts probes from these addresses from the client filters, and reports whether there is a filter. It may be nil.
 	Admit func(sources []netip.Addr) bool
+	// Firewall returns what this host's firewall does to a probe, and Trace is that of vipprobe.Prober. Both may be nil.
+	Firewall func(protocol spec.Protocol, client, to netip.AddrPort) firewall.Fate
+	Trace    func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
 
 	director Director
 	// enabled returns false if the operator has turned probes off.
@@ -72,7 +77,7 @@ type Witness struct {
 
 	// mu guards the remaining fields, and the contents of the records. It is never held during a request.
 	mu      sync.Mutex
-	records map[netip.AddrPort]*record
+	records map[socket]*record
 	paths   map[spec.Subject]spec.Answer
 	// absent has the partners whose last request failed, with the reason.
 	absent map[string]string
@@ -85,7 +90,7 @@ func New(d Director, enabled func() bool, balances bool) *Witness {
 		enabled:  enabled,
 		balances: balances,
 		wake:     make(chan struct{}, 1),
-		records:  map[netip.AddrPort]*record{},
+		records:  map[socket]*record{},
 		absent:   map[string]string{},
 	}
 }
@@ -177,10 +182,11 @@ func (w *Witness) nextBatch(targets []target) []target {
 // round probes some targets, and records the results.
 func (w *Witness) round(ctx context.Context, targets []target, handshakes int) {
 	counters := w.audit(ctx, targets)
-	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return t.unfit != "" })
+
+	w.mu.Lock()
+	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return t.unfit != "" || time.Now().Before(w.recordOf(t).pace.due) })
 
 	// During an alarm, a single handshake could miss the failing server.
-	w.mu.Lock()
 	for _, t := range targets {
 		if w.recordOf(t).path.Verdict == spec.VerdictNo {
 			handshakes = spec.MaxHandshakes
@@ -188,11 +194,11 @@ func (w *Witness) round(ctx context.Context, targets []target, handshakes int) {
 	}
 	w.mu.Unlock()
 
-	results := w.observe(ctx, targets, handshakes, allPartners)
+	results := w.observe(ctx, targets, inquiry{handshakes: handshakes})
 	w.findInterceptions(targets, results, counters)
 
 	for _, t := range targets {
-		seen := results[t.endpoint]
+		seen := results[t.socket()]
 		excused := seen.failed() && w.director.Excuses(t.object)
 
 		w.mu.Lock()
@@ -207,20 +213,20 @@ func (w *Witness) round(ctx context.Context, targets []target, handshakes int) {
 
 // recordOf returns a target's record, which it creates if necessary. The caller must hold w.mu.
 func (w *Witness) recordOf(t target) *record {
-	if w.records[t.endpoint] == nil {
-		w.records[t.endpoint] = &record{proven: map[string]bool{}}
+	if w.records[t.socket()] == nil {
+		w.records[t.socket()] = &record{history: history{proven: map[string]bool{}}}
 	}
-	return w.records[t.endpoint]
+	return w.records[t.socket()]
 }
 
-// forget drops the results for endpoints that this director no longer holds. Which witnesses have succeeded is kept until
+// forget drops the results for endpoints that this director no longer holds. Their history is kept until
 // the VIP is no longer configured.
 func (w *Witness) forget(targets []target) {
-	probed := map[netip.AddrPort]bool{}
+	probed := map[socket]bool{}
 	for _, t := range targets {
-		probed[t.endpoint] = t.unfit == ""
+		probed[t.socket()] = probed[t.socket()] || t.unfit == ""
 	}
-	configured := sync.OnceValue(func() map[netip.AddrPort]bool { return endpointsOf(w.director.Running()) })
+	configured := sync.OnceValue(func() map[socket]bool { return socketsOf(w.director.Running()) })
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -229,7 +235,7 @@ func (w *Witness) forget(targets []target) {
 			continue
 		}
 
-		*r = record{proven: r.proven}
+		*r = record{history: r.history}
 		if !configured()[endpoint] {
 			delete(w.records, endpoint)
 		}
@@ -252,19 +258,19 @@ func (w *Witness) publish() (suspects bool) {
 	w.forget(targets)
 
 	w.mu.Lock()
-	byObject := map[spec.Subject][]record{}
+	byObject := map[spec.Subject]byProtocol{}
 	for _, t := range targets {
 		r := record{path: unverified(t.unfit)}
 		if t.unfit == "" {
 			r = *w.recordOf(t)
 		}
-		byObject[t.object] = append(byObject[t.object], r)
+		byObject[t.object] = byObject[t.object].with(t, r)
 		suspects = suspects || r.isSuspect()
 	}
 
 	before, after := w.paths, make(map[spec.Subject]spec.Answer, len(byObject))
 	for object, records := range byObject {
-		after[object] = pathOf(records)
+		after[object] = records.path()
 	}
 	w.paths = after
 	w.mu.Unlock()

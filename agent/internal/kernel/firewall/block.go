@@ -43,7 +43,7 @@ func (b *Block) follow(c *chain, p *Packet) bool {
 		}
 
 		switch r.action {
-		case accept, drop, undecidable:
+		case accept, drop, reset, undecidable:
 			return true
 		case back:
 			return false

@@ -169,6 +169,9 @@ func (t *table) iptablesAction(words []string) action {
 	case "ACCEPT":
 		return accept
 	case "DROP", "REJECT":
+		if slices.Contains(words, "tcp-reset") {
+			return reset
+		}
 		return drop
 	case "RETURN":
 		return back

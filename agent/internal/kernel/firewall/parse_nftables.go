@@ -70,10 +70,11 @@ func (t *nftTable) rules(statements []node) (all []rule) {
 
 	for _, statement := range statements {
 		switch kind, v := statement.only(); kind {
-		case "counter", "log", "mangle", "ct helper", "ct timeout", "set", "flow":
+		case "counter", "log", "mangle", "ct helper", "ct timeout", "flow":
 		case "match":
 			matches = append(matches, t.comparison(v.get("left"), v.get("op").text, v.get("right")))
-		case "limit", "quota", "meter", "ct count":
+		case "limit", "quota", "meter", "ct count", "set":
+			// The update of a set may carry a limit, which some versions of nft omit from their output.
 			matches = append(matches, always(maybe))
 		case "vmap":
 			elements, complete := t.elements(v.get("data"))
@@ -115,6 +116,10 @@ func (t *nftTable) verdict(statement node) rule {
 	kind, v := statement.only()
 	action, known := nftActions[kind]
 	target := v.get("target").text
+
+	if kind == "reject" && v.get("type").text == "tcp reset" {
+		action = reset
+	}
 
 	entersChain := action == jump || action == goTo
 	targetMissing := entersChain && t.chains[target] == nil
@@ -159,10 +164,12 @@ func (t *nftTable) comparison(left node, operator string, right node) match {
 
 func (t *nftTable) membership(left, right node) match {
 	elements, complete := t.elements(right)
-	var alternatives []match
 	if !complete {
-		alternatives = append(alternatives, always(maybe))
+		// Even the listed elements may have expired since.
+		return always(maybe)
 	}
+
+	var alternatives []match
 	for _, e := range elements {
 		alternatives = append(alternatives, equals(left, e.element()))
 	}

@@ -41,6 +41,8 @@ const (
 	proceed action = iota
 	accept
 	drop
+	// reset drops the packet, and responds with a TCP reset.
+	reset
 	jump
 	goTo
 	back
@@ -83,7 +85,7 @@ func (r *Ruleset) Blocks(p Packet) (all []Block) {
 
 			var passed []State
 			for _, p.State = range states {
-				passed = union(passed, passes(base, p))
+				passed = union(passed, walkBase(base, p).accepted)
 			}
 			if len(passed) > 0 {
 				states = passed
@@ -111,20 +113,24 @@ func union(a, b []State) []State {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
-// passes returns the states in which a packet may leave a base chain.
-func passes(base *chain, p Packet) []State {
+// walkBase follows a packet through a base chain and its policy.
+func walkBase(base *chain, p Packet) walk {
 	w := walk{packet: p, visited: map[visit][]State{}}
 	returned := w.through(base, p.State)
 	if !base.dropsByDefault {
-		return union(w.accepted, returned)
+		w.accepted = union(w.accepted, returned)
+	} else if len(returned) > 0 {
+		w.risk = max(w.risk, MayDrop)
 	}
-	return w.accepted
+	return w
 }
 
 // walk follows every path that a packet may take through a table.
 type walk struct {
-	packet   Packet
+	packet Packet
+	// accepted has the states in which the packet may pass, and risk is the worst end of any other path.
 	accepted []State
+	risk     Fate
 	visited  map[visit][]State
 }
 
@@ -161,7 +167,10 @@ func (w *walk) through(c *chain, entered State) (returned []State) {
 				next = append(next, s)
 			case notrack:
 				next = append(next, Untracked)
-			case accept, undecidable:
+			case accept:
+				w.accepted = append(w.accepted, s)
+			case undecidable:
+				w.risk = max(w.risk, MayDrop)
 				w.accepted = append(w.accepted, s)
 			case jump:
 				next = append(next, w.through(c.table.chains[r.target], s)...)
@@ -170,6 +179,9 @@ func (w *walk) through(c *chain, entered State) (returned []State) {
 			case back:
 				returned = append(returned, s)
 			case drop:
+				w.risk = max(w.risk, MayDrop)
+			case reset:
+				w.risk = MayReset
 			}
 		}
 

@@ -24,8 +24,10 @@ func unspecified(a netip.Addr) netip.Addr {
 func etherType(a netip.Addr) uint16 { return byFamily[uint16](a, unix.ETH_P_IP, unix.ETH_P_IPV6) }
 
 // linkProtocol returns the EtherType in network byte order, for the address of a packet socket.
-func linkProtocol(a netip.Addr) uint16 {
-	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, etherType(a)))
+func linkProtocol(a netip.Addr) uint16 { return networkOrder(etherType(a)) }
+
+func networkOrder(n uint16) uint16 {
+	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, n))
 }
 
 func sockaddr(a netip.Addr, port int) unix.Sockaddr {

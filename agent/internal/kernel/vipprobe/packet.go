@@ -94,19 +94,22 @@ func (r request) addresses() []byte {
 
 func (r request) inIP(protocol, hops byte, payload []byte) []byte {
 	if r.to.Addr().Is6() {
-		return slices.Concat([]byte{0x60, 0, 0, 0, 0, byte(len(payload)), protocol, hops}, r.addresses(), payload)
+		return slices.Concat([]byte{0x60, 0, 0, 0}, length(len(payload)), []byte{protocol, hops}, r.addresses(), payload)
 	}
 
 	const dontFragment = 0x40
-	header := append([]byte{0x45, 0, 0, byte(ipv4Header + len(payload)), 0, 0, dontFragment, 0, hops, protocol, 0, 0}, r.addresses()...)
+	header := slices.Concat([]byte{0x45, 0}, length(ipv4Header+len(payload)), []byte{0, 0, dontFragment, 0, hops, protocol, 0, 0}, r.addresses())
 	binary.BigEndian.PutUint16(header[10:], checksum(header))
 	return append(header, payload...)
 }
 
 // transportChecksum includes the pseudo-header, whose sum has the same terms in both families.
 func (r request) transportChecksum(protocol byte, payload []byte) uint16 {
-	return checksum(slices.Concat(r.addresses(), []byte{0, protocol, 0, byte(len(payload))}, payload))
+	padding := make([]byte, len(payload)%2)
+	return checksum(slices.Concat(r.addresses(), []byte{0, protocol}, length(len(payload)), payload, padding))
 }
+
+func length(n int) []byte { return binary.BigEndian.AppendUint16(nil, uint16(n)) }
 
 // checksum is that of RFC 1071, for an even number of bytes.
 func checksum(data []byte) uint16 {
@@ -126,30 +129,49 @@ type response struct {
 	sequence    uint32
 }
 
-// parseResponse reads an IP packet, which may be truncated after the transport header.
-func parseResponse(packet []byte) (_ response, ok bool) {
-	var protocol byte
-	var addresses, payload []byte
+type ipPacket struct {
+	protocol byte
+	from, to netip.Addr
+	payload  []byte
+}
+
+// parseIP reads a packet, which may be truncated after its header.
+func parseIP(packet []byte) (ip ipPacket, ok bool) {
+	var addresses []byte
 	switch {
 	case len(packet) >= ipv4Header && packet[0]>>4 == 4:
-		protocol = packet[9]
+		ip.protocol = packet[9]
 		addresses = packet[12:ipv4Header]
-		payload = packet[min(len(packet), int(packet[0]&0xf)*4):]
+		ip.payload = packet[min(len(packet), int(packet[0]&0xf)*4):]
 	case len(packet) >= ipv6Header && packet[0]>>4 == 6:
-		protocol = packet[6]
+		ip.protocol = packet[6]
 		addresses = packet[8:ipv6Header]
-		payload = packet[ipv6Header:]
+		ip.payload = packet[ipv6Header:]
 	default:
-		return response{}, false
+		return ip, false
 	}
 
-	vip, _ := netip.AddrFromSlice(addresses[:len(addresses)/2])
-	director, _ := netip.AddrFromSlice(addresses[len(addresses)/2:])
-	switch {
-	case protocol == unix.IPPROTO_TCP && len(payload) >= tcpHeader:
-		return parseSegment(vip, director, payload)
-	case protocol == byFamily[uint8](vip, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6) && len(payload) >= icmpHeader:
-		return parseEchoReply(vip, director, payload)
+	ip.from, _ = netip.AddrFromSlice(addresses[:len(addresses)/2])
+	ip.to, _ = netip.AddrFromSlice(addresses[len(addresses)/2:])
+	return ip, true
+}
+
+// portsOf reads a TCP or UDP header. It returns the zero value if that is truncated.
+func portsOf(header []byte) Ports {
+	if len(header) < 4 {
+		return Ports{}
+	}
+	return Ports{binary.BigEndian.Uint16(header), binary.BigEndian.Uint16(header[2:])}
+}
+
+// parseResponse reads an IP packet, which may be truncated after the transport header.
+func parseResponse(packet []byte) (_ response, ok bool) {
+	switch ip, ok := parseIP(packet); {
+	case !ok:
+	case ip.protocol == unix.IPPROTO_TCP && len(ip.payload) >= tcpHeader:
+		return parseSegment(ip.from, ip.to, ip.payload)
+	case ip.protocol == byFamily[uint8](ip.from, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6) && len(ip.payload) >= icmpHeader:
+		return parseEchoReply(ip.from, ip.to, ip.payload)
 	}
 	return response{}, false
 }
@@ -203,20 +225,18 @@ func segmentSize(options []byte) int {
 // maxHeaders is the most that parseResponse needs of a packet.
 const maxHeaders = 60 + 60
 
+// loadProtocol begins a filter for the family of an address. It loads the protocol, and points X to the transport header.
+func loadProtocol(a netip.Addr) []bpf.Instruction {
+	if a.Is6() {
+		return []bpf.Instruction{bpf.LoadConstant{Dst: bpf.RegX, Val: ipv6Header}, bpf.LoadAbsolute{Off: 6, Size: 1}}
+	}
+	return []bpf.Instruction{bpf.LoadMemShift{Off: 0}, bpf.LoadAbsolute{Off: 9, Size: 1}}
+}
+
 // responseFilter passes the frames for this host of a VIP's family whose token starts with tag. It runs for all client
 // traffic.
 func responseFilter(vip netip.Addr, tag uint16) []bpf.Instruction {
-	headerLength := bpf.Instruction(bpf.LoadMemShift{Off: 0})
-	protocolAt := uint32(9)
-	if vip.Is6() {
-		headerLength = bpf.LoadConstant{Dst: bpf.RegX, Val: ipv6Header}
-		protocolAt = 6
-	}
-
-	return []bpf.Instruction{
-		headerLength,
-		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
-
+	return append(loadProtocol(vip),
 		// A TCP response has SYN or RST, and the token in its acknowledgment number.
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.IPPROTO_TCP, SkipFalse: 4},
 		bpf.LoadIndirect{Off: 13, Size: 1},
@@ -233,5 +253,5 @@ func responseFilter(vip netip.Addr, tag uint16) []bpf.Instruction {
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.PACKET_OTHERHOST, SkipTrue: 1},
 		bpf.RetConstant{Val: maxHeaders},
 		bpf.RetConstant{Val: 0},
-	}
+	)
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockfilter"
@@ -68,22 +69,31 @@ func (s *packetSocket) expect(req *request) (responses <-chan response, done fun
 	}, nil
 }
 
-func (s *packetSocket) open(vip netip.Addr) error {
+// openFiltered returns a nonblocking packet socket for all interfaces. protocol is in network byte order.
+func openFiltered(protocol uint16, filter []bpf.Instruction) (fd int, err error) {
 	// With protocol 0, nothing arrives before the filter is attached.
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	for _, option := range []int{unix.SO_RCVBUFFORCE, unix.SO_SNDBUFFORCE} {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, option, bufferSize) // the default works for fewer servers
 	}
 
-	s.tag = uint16(rand.Uint32N(1 << 16))
-	if err = sockfilter.Attach(fd, responseFilter(vip, s.tag)...); err == nil {
-		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: linkProtocol(vip)})
+	if err = sockfilter.Attach(fd, filter...); err == nil {
+		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: protocol})
 	}
 	if err != nil {
 		_ = unix.Close(fd)
+		return 0, err
+	}
+	return fd, nil
+}
+
+func (s *packetSocket) open(vip netip.Addr) error {
+	s.tag = uint16(rand.Uint32N(1 << 16))
+	fd, err := openFiltered(linkProtocol(vip), responseFilter(vip, s.tag))
+	if err != nil {
 		return err
 	}
 

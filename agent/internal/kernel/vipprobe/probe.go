@@ -35,6 +35,9 @@ type Request struct {
 	Client netip.Addr
 	// Virtual lists other VIPs. They are not used as the source, because the server may have them too.
 	Virtual map[netip.Addr]bool
+
+	// iface is the Interface of a Visit.
+	iface string
 }
 
 // Result is the server's response, and the path that the request took.
@@ -85,7 +88,7 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 	hops := byte(echoHops)
 	r := request{from: netip.AddrPortFrom(source, 0), to: req.To}
 	if r.isHandshake() {
-		port, release, err := reservePort(source)
+		port, release, err := reservePort(source, unix.SOCK_STREAM)
 		if err != nil {
 			return result, err
 		}
@@ -159,9 +162,9 @@ func exchange(ctx context.Context, out sender, packet []byte, responses <-chan r
 	}
 }
 
-// reservePort binds a TCP port, so that no connection of this host uses it until release is called.
-func reservePort(source netip.Addr) (port uint16, release func(), err error) {
-	fd, err := unix.Socket(domainOf(source), unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+// reservePort binds a port, so that no connection of this host uses it until release is called.
+func reservePort(source netip.Addr, kind int) (port uint16, release func(), err error) {
+	fd, err := unix.Socket(domainOf(source), kind|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return 0, nil, err
 	}

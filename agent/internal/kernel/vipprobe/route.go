@@ -26,7 +26,7 @@ type route struct {
 
 func routeTo(req Request) (route, error) {
 	server := req.Server
-	found, err := netlink.RouteGet(server.AsSlice())
+	found, err := netlink.RouteGetWithOptions(server.AsSlice(), &netlink.RouteGetOptions{Oif: req.iface})
 	// These are the errors for no route, and for the types unreachable, prohibit and blackhole.
 	missing := slices.ContainsFunc([]error{unix.ENETUNREACH, unix.EHOSTUNREACH, unix.EACCES, unix.EINVAL},
 		func(target error) bool { return errors.Is(err, target) })

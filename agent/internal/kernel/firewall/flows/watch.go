@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // routesLast is how long interfaces and routes are cached. There may be thousands of real servers to look up.
@@ -37,25 +38,16 @@ type Drop struct {
 
 // Check evaluates a service on a director, whose Interfaces and Routes it fills in. It reports the packets that
 // connections cannot do without.
-func (w *Watch) Check(d Director, s Service) Drop {
-	rules := w.Rules()
-	if rules == nil || rules.Empty() {
-		return Drop{}
-	}
-
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if err := w.prepare(rules, d); err != nil {
-		return Drop{} // the next call tries again
-	}
-
-	all := w.director.serviceFlows(s)
-	drop := Drop{Total: len(all) > 0}
-	for _, f := range all {
-		ofFlow := w.checkFlow(f, len(s.Servers))
-		drop.Reason = cmp.Or(drop.Reason, ofFlow.Reason)
-		drop.Total = drop.Total && ofFlow.Total
-	}
+func (w *Watch) Check(d Director, s Service) (drop Drop) {
+	w.evaluate(d, func() {
+		all := w.director.serviceFlows(s)
+		drop.Total = len(all) > 0
+		for _, f := range all {
+			ofFlow := w.checkFlow(f, len(s.Servers))
+			drop.Reason = cmp.Or(drop.Reason, ofFlow.Reason)
+			drop.Total = drop.Total && ofFlow.Total
+		}
+	})
 	return drop
 }
 
@@ -140,4 +132,30 @@ func (w *Watch) dropper(p firewall.Packet) string {
 		w.droppers[key] = by
 	}
 	return by
+}
+
+// Fate returns what the firewall does to one client's first packet to a VIP. Unknown rules count as none.
+func (w *Watch) Fate(d Director, protocol spec.Protocol, client, to netip.AddrPort) (fate firewall.Fate) {
+	w.evaluate(d, func() {
+		service := Service{Spec: spec.VirtualServer{Address: to.Addr(), Protocol: protocol, Port: int(to.Port())}}
+		for _, f := range w.director.serviceFlows(service) {
+			f.Packet.From = firewall.At(client.Addr(), firewall.Port(client.Port()))
+			fate = max(fate, w.rules.Fate(f.Packet))
+		}
+	})
+	return fate
+}
+
+// evaluate calls f with mu held and the caches up to date, unless no rule is known.
+func (w *Watch) evaluate(d Director, f func()) {
+	rules := w.Rules()
+	if rules == nil || rules.Empty() {
+		return
+	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.prepare(rules, d) == nil { // after an error, the next call tries again
+		f()
+	}
 }

@@ -1,0 +1,36 @@
+package witness
+
+import "time"
+
+const (
+	// maxPause is longer than a minute, over which many rate limits count.
+	minPause, maxPause = 10 * time.Second, 80 * time.Second
+	// calmTime is how long a pause has to work before a shorter one is tried.
+	calmTime = 10 * time.Minute
+)
+
+// pace keeps the probes of an endpoint below a rate limit, so that they give evidence again, and leave a shared limit to the
+// clients. The zero value allows one in every round. Otherwise pause lies between minPause and maxPause.
+type pace struct {
+	pause        time.Duration
+	changed, due time.Time
+}
+
+func (p *pace) isSlowed() bool { return p.pause > 0 }
+
+// update schedules the next probe.
+func (p *pace) update(limited bool, now time.Time) {
+	switch {
+	case limited:
+		p.pause = min(max(minPause, 2*p.pause), maxPause)
+		p.changed = now
+	case now.Sub(p.changed) < calmTime:
+	case p.pause > minPause:
+		p.pause /= 2
+		p.changed = now
+	default:
+		p.pause = 0
+	}
+
+	p.due = now.Add(p.pause)
+}

@@ -1,0 +1,105 @@
+package vipprobe
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"net/netip"
+	"os"
+	"time"
+
+	"golang.org/x/net/bpf"
+	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	udpHeader = 8
+	// These are the ICMP type and code of an unreachable port.
+	portUnreachable4, portUnreachable6 = 3<<8 | 3, 1<<8 | 4
+)
+
+// query sends a datagram until anything responds. It receives on a packet socket, because this host's firewall would drop
+// a response from the wrong address.
+func query(ctx context.Context, via route, r request, payload []byte) spec.Handshakes {
+	ctx, cancel := context.WithTimeout(ctx, spec.HandshakeTimeout)
+	defer cancel()
+
+	silent := spec.Handshakes{Outcome: spec.HandshakeSilent, Client: r.from}
+	neighbor, err := linkAddress(ctx, via)
+	if errors.Is(err, unix.EHOSTUNREACH) {
+		return silent
+	}
+	if err != nil {
+		return spec.Unusable(err.Error())
+	}
+
+	fd, err := openFiltered(linkProtocol(r.to.Addr()), datagramFilter(r.from))
+	if err != nil {
+		return spec.Unusable(err.Error())
+	}
+	socket := os.NewFile(uintptr(fd), "packet socket")
+	defer func() { _ = socket.Close() }()
+
+	packet := make([]byte, maxHeaders)
+	for range attempts {
+		if err := unix.Sendto(fd, r.datagram(payload), 0, neighbor); err != nil {
+			return spec.Unusable(err.Error())
+		}
+
+		_ = socket.SetReadDeadline(time.Now().Add(spec.HandshakeTimeout / attempts)) // it fails only on a closed socket
+		for n, err := socket.Read(packet); err == nil; n, err = socket.Read(packet) {
+			if result, ok := r.parseQueryResponse(packet[:n]); ok {
+				return result
+			}
+		}
+	}
+	return silent
+}
+
+func (r request) datagram(payload []byte) []byte {
+	d := append(make([]byte, udpHeader), payload...)
+	binary.BigEndian.PutUint16(d, r.from.Port())
+	binary.BigEndian.PutUint16(d[2:], r.to.Port())
+	binary.BigEndian.PutUint16(d[4:], uint16(len(d)))
+	binary.BigEndian.PutUint16(d[6:], cmp.Or(r.transportChecksum(unix.IPPROTO_UDP, d), 0xffff)) // 0 means "no checksum"
+	return r.inIP(unix.IPPROTO_UDP, routedHops, d)
+}
+
+// parseQueryResponse reads a packet that has passed datagramFilter.
+func (r request) parseQueryResponse(packet []byte) (_ spec.Handshakes, ok bool) {
+	ip, ok := parseIP(packet)
+	if !ok || ip.to != r.from.Addr() || len(ip.payload) < udpHeader {
+		return spec.Handshakes{}, false
+	}
+
+	if ip.protocol != unix.IPPROTO_UDP {
+		quoted, _ := parseIP(ip.payload[icmpHeader:])
+		isOurs := quoted.protocol == unix.IPPROTO_UDP && portsOf(quoted.payload) == Ports{r.from.Port(), r.to.Port()}
+		return spec.Handshakes{Outcome: spec.HandshakeRefused, Client: r.from}, isOurs
+	}
+
+	if ip.from != r.to.Addr() {
+		return spec.Handshakes{Outcome: spec.HandshakeSilent, Client: r.from, WrongSource: ip.from}, portsOf(ip.payload).From == r.to.Port()
+	}
+	return spec.Handshakes{Outcome: spec.HandshakeAnswered, Client: r.from, Answered: 1}, true
+}
+
+// datagramFilter passes the datagrams to a client's port, and all reports of an unreachable port.
+func datagramFilter(client netip.AddrPort) []bpf.Instruction {
+	a := client.Addr()
+	return append(loadProtocol(a),
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.IPPROTO_UDP, SkipFalse: 2},
+		bpf.LoadIndirect{Off: 2, Size: 2},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(client.Port()), SkipTrue: 3, SkipFalse: 4},
+
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(byFamily[uint8](a, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6)), SkipFalse: 3},
+		bpf.LoadIndirect{Off: 0, Size: 2},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(byFamily(a, portUnreachable4, portUnreachable6)), SkipFalse: 1},
+
+		bpf.RetConstant{Val: maxHeaders},
+		bpf.RetConstant{Val: 0},
+	)
+}
