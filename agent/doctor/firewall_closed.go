@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -35,11 +36,24 @@ func (s *survey) closed() (all blockages) {
 		}
 		for _, b := range s.Blocks(f.Packet) {
 			if !s.isReversePathFilter(f, b) {
-				all.add(f.Object, flows.Describe(b.String(), f.What, f.Effect), s.Allow(b))
+				all.add(f.Object, flows.Describe(b.String(), f.What, f.Effect), s.allow(f, b))
 			}
 		}
 	}
 	return all
+}
+
+// allow returns how to let a flow pass. It never advises opening every port.
+func (s *survey) allow(f flows.Flow, b firewall.Block) firewall.Advice {
+	if !f.AnyPort {
+		return s.Allow(b)
+	}
+
+	f.Packet.Asymmetric = false
+	if !slices.ContainsFunc(s.Blocks(f.Packet), b.SameRule) {
+		return firewall.Note("exempt " + f.Packet.In + " from the strict reverse-path filter, because responses leave by " + f.Parent)
+	}
+	return firewall.Note("make the rules for " + f.Parent + " match " + f.Packet.In + " too, or set service_ports to get the exact commands")
 }
 
 // openingFor returns the commands that open the firewall for an object, or "" if no rule is known to block it.

@@ -57,6 +57,8 @@ func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 }
 
 func newSurvey(rules *firewall.Host, needed []flows.Flow) *survey {
+	needed = slices.DeleteFunc(slices.Clone(needed), func(f flows.Flow) bool { return f.AnyPort && !f.OnlyParentIsOpen(rules) })
+
 	s := &survey{Host: rules, flows: needed, misplaced: map[string]zoneChange{}}
 	for _, f := range needed {
 		if change, ok := s.wrongZone(f); ok {

@@ -46,7 +46,7 @@ func (s *survey) zoneChanges() (all spec.Warnings) {
 	for _, iface := range slices.Sorted(maps.Keys(s.misplaced)) {
 		var advice firewall.Advice
 		for _, f := range s.flows {
-			if f.Packet.In != iface {
+			if f.Packet.In != iface || f.AnyPort {
 				continue
 			}
 			for _, b := range s.blocks(f, f.Packet) {

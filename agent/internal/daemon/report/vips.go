@@ -40,28 +40,28 @@ func (r *Reporter) localHost(d spec.Desired) localservice.Host {
 			_, err := r.Host.Links.Carrier(iface)
 			return err
 		},
-		Dropped: func(instance string) string { return r.droppedServicePorts(d, instance) },
+		Dropped: func(instance string) (string, bool) { return r.droppedServicePorts(d, instance) },
 	}
 }
 
-// droppedServicePorts returns why the firewall drops a port on which this director serves the VIPs of an instance, or "".
-func (r *Reporter) droppedServicePorts(d spec.Desired, instance string) string {
+// droppedServicePorts implements localservice.Host.Dropped.
+func (r *Reporter) droppedServicePorts(d spec.Desired, instance string) (reason string, certain bool) {
 	services := flows.LocalServices(d, instance)
-	if services == nil {
-		return ""
+	if services == nil && !flows.HasUnknownPorts(d, instance) {
+		return "", false
 	}
 
 	director, filtered := r.FirewallNeeds(d)
 	if !filtered {
-		return ""
+		return "", false
 	}
 
 	for _, s := range services {
 		if drop := r.Firewall.Check(director, s); drop.Total {
-			return drop.Reason
+			return drop.Reason, true
 		}
 	}
-	return ""
+	return r.Firewall.CheckUnknownPorts(director, instance), false
 }
 
 // ObjectState returns the present state of a VRRP instance or an anycast address, or nil.

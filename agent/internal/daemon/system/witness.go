@@ -112,10 +112,10 @@ func (o Observed) PathChanged(object spec.Subject, from, to spec.Answer) {
 }
 
 // FateOfProbe implements witness.Witness.Firewall.
-func (s *System) FateOfProbe(protocol spec.Protocol, client, to netip.AddrPort) firewall.Fate {
+func (s *System) FateOfProbe(protocol spec.Protocol, client, to netip.AddrPort) (fate, elsewhere firewall.Fate) {
 	director, filtered := s.FirewallNeeds(s.Running())
 	if !filtered {
-		return firewall.Passes
+		return firewall.Passes, firewall.Passes
 	}
 	return s.Firewall.Fate(director, protocol, client, to)
 }

@@ -20,8 +20,8 @@ type Host struct {
 	Service func(name string) (up, known bool)
 	// Hook returns whether a hook has succeeded in its object's present state, and why its last attempt failed.
 	Hook func(spec.HookID) (succeeded bool, failure string)
-	// Dropped returns why the firewall drops the service ports of an instance, or "".
-	Dropped func(instance string) string
+	// Dropped returns why the firewall drops the clients of an instance, or "". certain is false if no port is known to be in use.
+	Dropped func(instance string) (reason string, certain bool)
 }
 
 // tracker is the result of something that a VIP tracks.
@@ -49,8 +49,10 @@ func (h Host) Instance(name string, state spec.VRRPInstanceState) spec.Answer {
 	}
 
 	answers := []spec.Answer{judge(trackers, inFault)}
-	if reason := h.Dropped(name); reason != "" {
+	if reason, certain := h.Dropped(name); certain {
 		answers = append(answers, no(spec.ReasonNotForwarded, reason))
+	} else if reason != "" {
+		answers = append(answers, unknown(spec.ReasonNotForwarded, reason))
 	}
 	if state.State == spec.InstanceActive {
 		answers = append(answers, h.hooks(spec.KindVRRPInstance, name, string(state.State)))

@@ -33,7 +33,9 @@ func host(changes ...spec.Change) Host {
 			}
 			return strings.Contains(id.Name, "done"), failure
 		},
-		Dropped: func(instance string) string { return map[string]string{"closed": "the firewall drops it"}[instance] },
+		Dropped: func(instance string) (string, bool) {
+			return map[string]string{"closed": "the firewall drops it"}[instance], instance == "closed"
+		},
 	}
 }
 

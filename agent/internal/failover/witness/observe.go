@@ -54,6 +54,7 @@ func (w *Witness) observe(ctx context.Context, targets []target, how inquiry) ma
 		how.trace = how.trace || r.wantsTrace || r.pace.isSlowed()
 		if r.pace.isSlowed() {
 			how.handshakes = 1
+			how.control = true
 		}
 	}
 	w.mu.Unlock()

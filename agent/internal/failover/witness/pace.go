@@ -12,8 +12,9 @@ const (
 // pace keeps the probes of an endpoint below a rate limit, so that they give evidence again, and leave a shared limit to the
 // clients. The zero value allows one in every round. Otherwise pause lies between minPause and maxPause.
 type pace struct {
-	pause        time.Duration
-	changed, due time.Time
+	pause time.Duration
+	// due is the time of the next probe, and review is when a shorter pause is tried.
+	due, review time.Time
 }
 
 func (p *pace) isSlowed() bool { return p.pause > 0 }
@@ -23,11 +24,16 @@ func (p *pace) update(limited bool, now time.Time) {
 	switch {
 	case limited:
 		p.pause = min(max(minPause, 2*p.pause), maxPause)
-		p.changed = now
-	case now.Sub(p.changed) < calmTime:
+
+		// It takes a longer pause to end a ban than to avoid one, so the first success shortens it.
+		p.review = now
+		if p.pause == minPause {
+			p.review = now.Add(calmTime)
+		}
+	case now.Before(p.review):
 	case p.pause > minPause:
 		p.pause /= 2
-		p.changed = now
+		p.review = now.Add(calmTime)
 	default:
 		p.pause = 0
 	}

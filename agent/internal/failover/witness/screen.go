@@ -2,6 +2,7 @@ package witness
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
@@ -44,6 +45,7 @@ func (w *Witness) screen(t target, seen observation, tr trace) observation {
 	r := w.recordOf(t)
 	r.worked = r.worked || seen.Worked || seen.Answered > 0
 	worked, proven := r.worked, r.proven[seen.witness]
+	rested := r.pace.isSlowed() && !time.Now().Before(r.pace.due)
 	w.mu.Unlock()
 
 	// A response from the wrong address has passed the firewall, and silence means nothing where nothing has ever worked.
@@ -52,16 +54,18 @@ func (w *Witness) screen(t target, seen observation, tr trace) observation {
 		return seen
 	}
 
-	fate := firewall.Passes
+	var fate, elsewhere firewall.Fate
 	if w.Firewall != nil && seen.Client.IsValid() {
-		fate = w.Firewall(t.socket().protocol(), seen.Client, t.endpoint)
+		fate, elsewhere = w.Firewall(t.socket().protocol(), seen.Client, t.endpoint)
 	}
 	if fate == firewall.Drops {
 		seen.filtered = true
 		return seen
 	}
 
-	doubtful := mayBeLimited(t, seen, fate)
+	// After a pause, a limit that covers the control too would have passed the probe first.
+	limitHasRoom := rested && elsewhere == fate && seen.Control == spec.HandshakeAnswered
+	doubtful := mayBeLimited(t, seen, fate) && !limitHasRoom
 	seen.wantsTrace = doubtful || !proven
 
 	if doubtful && tr.attempted && tr.progress(t, seen.Client.Port()) == vipprobe.Arrived {

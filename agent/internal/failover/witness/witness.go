@@ -56,8 +56,8 @@ type Director interface {
 type Witness struct {
 	// Admit exempts probes from these addresses from the client filters, and reports whether there is a filter. It may be nil.
 	Admit func(sources []netip.Addr) bool
-	// Firewall returns what this host's firewall does to a probe, and Trace is that of vipprobe.Prober. Both may be nil.
-	Firewall func(protocol spec.Protocol, client, to netip.AddrPort) firewall.Fate
+	// Firewall is flows.Watch.Fate, and Trace is that of vipprobe.Prober. Both may be nil.
+	Firewall func(protocol spec.Protocol, client, to netip.AddrPort) (fate, elsewhere firewall.Fate)
 	Trace    func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
 
 	director Director

@@ -24,6 +24,8 @@ type Flow struct {
 	Packet       firewall.Packet
 	// Parent is set if the packet arrives on the macvlan of a virtual MAC.
 	Parent string
+	// AnyPort means that the ports are unknown. The flow then counts as dropped only if OnlyParentIsOpen.
+	AnyPort bool
 	// Later lists the other packets of a connection that Packet opens.
 	Later []Later
 }

@@ -42,6 +42,7 @@ func LocalServices(d spec.Desired, instance string) (all []Service) {
 
 func (d *Director) localServiceFlows() (all []Flow) {
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
+		all = append(all, d.unknownPortFlows(name)...)
 		for _, s := range LocalServices(d.Desired, name) {
 			for _, f := range d.serviceFlows(s) {
 				f.Object = spec.KindVRRPInstance.Named(name)

@@ -134,16 +134,22 @@ func (w *Watch) dropper(p firewall.Packet) string {
 	return by
 }
 
-// Fate returns what the firewall does to one client's first packet to a VIP. Unknown rules count as none.
-func (w *Watch) Fate(d Director, protocol spec.Protocol, client, to netip.AddrPort) (fate firewall.Fate) {
+// Fate returns what the firewall does to one client's first packet to a VIP, and to the same port of an address that no
+// rule names. Unknown rules count as none.
+func (w *Watch) Fate(d Director, protocol spec.Protocol, client, to netip.AddrPort) (fate, elsewhere firewall.Fate) {
 	w.evaluate(d, func() {
 		service := Service{Spec: spec.VirtualServer{Address: to.Addr(), Protocol: protocol, Port: int(to.Port())}}
 		for _, f := range w.director.serviceFlows(service) {
 			f.Packet.From = firewall.At(client.Addr(), firewall.Port(client.Port()))
 			fate = max(fate, w.rules.Fate(f.Packet))
+
+			unspecified := firewall.Anywhere(to.Addr()).Addresses.Addr()
+			f.Packet.To = firewall.At(unspecified, f.Packet.To.Ports)
+			f.Packet.In = cmp.Or(f.Parent, f.Packet.In)
+			elsewhere = max(elsewhere, w.rules.Fate(f.Packet))
 		}
 	})
-	return fate
+	return fate, elsewhere
 }
 
 // evaluate calls f with mu held and the caches up to date, unless no rule is known.
