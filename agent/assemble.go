@@ -29,6 +29,7 @@ const (
 	ledgerSettings = "settings"
 	ledgerPlaces   = "places"
 	ledgerLookups  = "lookups"
+	ledgerDemoted  = "demoted"
 	ledgerLineage  = "lineage"
 	ledgerDrains   = "vip_drains"
 )
@@ -61,6 +62,7 @@ func (a *Agent) assemble() {
 	a.assembleLineage()
 	a.assembleDrains()
 	a.assembleReadiness()
+	a.assembleConfirmer()
 }
 
 // assembleCommits constructs the event log and the applier, and passes each commit of the store to its consumers.
@@ -81,6 +83,7 @@ func (a *Agent) assembleCommits() {
 		a.applier.Committed(d, changes)
 		s.Discovery.Committed(changes)
 		s.Hooks.Committed(d, changes)
+		s.Confirmer.Committed(d, changes)
 		s.Events.Publish(system.SpecChanges(d, changes, entry)...)
 	})
 }

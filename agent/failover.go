@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/moves"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -14,12 +15,31 @@ import (
 // maxCheckAge is how long a failover relies on its check of the successor.
 const maxCheckAge = time.Second
 
+// maxConfirmWait is how long a request waits for the result of a move. Hooks may outlast the timeouts of the API and of
+// proxies before it, so the response then reports a move that is still being confirmed.
+const maxConfirmWait = 20 * time.Second
+
 // routers exposes VRRP failovers and holds to the API, and translates their errors.
 type routers struct{ *Agent }
 
 func (r routers) Failover(ctx context.Context, name string) error {
-	if err := r.requireSuccessor(ctx, name); err != nil {
+	departure, err := r.resign(ctx, name)
+	if err != nil {
 		return err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, maxConfirmWait)
+	defer cancel()
+	if result := departure.Await(ctx); result.Failed() {
+		return &httpapi.Conflict{Reason: result.Failure(name)}
+	}
+	return nil
+}
+
+// resign moves the VIPs of an instance to another director.
+func (r routers) resign(ctx context.Context, name string) (*moves.Departure, error) {
+	if err := r.requireSuccessor(ctx, name); err != nil {
+		return nil, err
 	}
 	checked := time.Now()
 
@@ -30,15 +50,23 @@ func (r routers) Failover(ctx context.Context, name string) error {
 	// The transfer of connections takes seconds, in which a backup may have failed, or returned without being ready.
 	if time.Since(checked) > maxCheckAge {
 		if err := r.requireSuccessor(ctx, name); err != nil {
-			return err
+			return nil, err
 		}
 	}
 
 	// The waits above also end when the caller gives up, and the VIPs must not move then.
 	if err := ctx.Err(); err != nil {
-		return err
+		return nil, err
 	}
-	return asConflict(r.sys.Engine.Failover(ctx, name), name)
+
+	departure := r.sys.Confirmer.Depart(name)
+	err := r.sys.Engine.Failover(ctx, name)
+
+	// A failover continues without its caller, and then still has to be confirmed.
+	if err != nil && ctx.Err() == nil {
+		departure.Abandon()
+	}
+	return departure, asConflict(err, name)
 }
 
 func (r routers) requireSuccessor(ctx context.Context, name string) error {
@@ -50,6 +78,7 @@ func (r routers) requireSuccessor(ctx context.Context, name string) error {
 }
 
 func (r routers) EndFailover(name string) error {
+	r.sys.Confirmer.Reinstate(name)
 	return asConflict(r.sys.Engine.EndFailover(name), name)
 }
 

@@ -59,6 +59,8 @@ const (
 	Ineligible Reason = "ineligible"
 	// Stale means that the director has missed a Terraform write.
 	Stale Reason = "stale"
+	// TakeoverFailed means that a move to the director was undone, because it did not serve.
+	TakeoverFailed Reason = "takeover_failed"
 	// SyncBlocked means that the director does not get, or cannot send, connection sync.
 	SyncBlocked Reason = "sync_blocked"
 	// Differs means that the second director has other real servers or another endpoint.

@@ -79,6 +79,9 @@ func (s Shortfall) Trails(other Shortfall) (worst Answer) {
 	if s.Outdated != "" && other.Outdated == "" {
 		return no(Stale, s.Outdated)
 	}
+	if s.FailedTakeover != "" && other.FailedTakeover == "" {
+		return takeoverFailed(s.FailedTakeover)
+	}
 
 	for _, name := range slices.Sorted(maps.Keys(s.Services)) {
 		if _, shared := other.Services[name]; !shared && worst.Verdict != No {
@@ -88,9 +91,13 @@ func (s Shortfall) Trails(other Shortfall) (worst Answer) {
 	return worst
 }
 
-// Severity orders shortfalls, and is 0 for none. A service that is not served outweighs a missed change.
+// Severity orders shortfalls, and is 0 for none. A service that is not served outweighs a failed takeover, which may
+// have been repaired, and that outweighs a missed change.
 func (s Shortfall) Severity() int {
-	severity := 2 * len(s.Services)
+	severity := 4 * len(s.Services)
+	if s.FailedTakeover != "" {
+		severity += 2
+	}
 	if s.Outdated != "" {
 		severity++
 	}
@@ -159,6 +166,8 @@ func (c claim) eligibility() Answer {
 		return no(Ineligible, c.detail)
 	case c.local.Verdict == spec.VerdictNo:
 		return c.service()
+	case c.failedTakeover != "":
+		return takeoverFailed(c.failedTakeover)
 	case c.role == waiting:
 		return unknown(Waiting, c.detail)
 	}

@@ -274,7 +274,11 @@ func notServed(object spec.Subject, served Answer) spec.Warnings {
 }
 
 func notRedundant(object spec.Subject, why Answer) spec.Warning {
-	return spec.Warning{Code: spec.WarningNotRedundant, Object: object, Message: "it is not redundant: " + why.String(), Fix: fixFor(why)}
+	fix := fixFor(why)
+	if why.Reason == TakeoverFailed && object.Kind == spec.KindVRRPInstance {
+		fix = spec.FixFailedTakeover(object.Name)
+	}
+	return spec.Warning{Code: spec.WarningNotRedundant, Object: object, Message: "it is not redundant: " + why.String(), Fix: fix}
 }
 
 var (
@@ -288,6 +292,8 @@ func fixFor(a Answer) string {
 		return fixDifference
 	case Superseded:
 		return fixSuperseded
+	case TakeoverFailed:
+		return spec.FixFailedTakeover("INSTANCE")
 	case SourcesDiffer:
 		return "give all directors the same DNS responses, or the same discovery file"
 	case PathFails:

@@ -17,6 +17,8 @@ type Shortfall struct {
 	Excluded []string
 	// Outdated describes a missed apply or drain, or is "".
 	Outdated string
+	// FailedTakeover is the evidence for which a move to the director was undone, or "".
+	FailedTakeover string
 
 	// snapshot and vips are what was judged.
 	snapshot *spec.Snapshot
@@ -38,6 +40,7 @@ func (c Cluster) Shortfalls() func(director string, vips []netip.Addr) Shortfall
 
 	return func(director string, vips []netip.Addr) Shortfall {
 		short := Shortfall{Services: map[string]Answer{}, Outdated: outdated[director], snapshot: c[director], vips: vips}
+		short.FailedTakeover = failedTakeoverOf(c[director], vips)
 		for _, other := range c.names() {
 			for _, vip := range vips {
 				if other != director && Manages(c[other], vip) {

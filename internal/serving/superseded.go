@@ -50,3 +50,8 @@ func RequiresPrimary(s *spec.Snapshot, instance spec.VRRPInstance) bool {
 		return slices.ContainsFunc(primaryTrackers(s, v), func(name string) bool { return v.TrackScripts[name].Weight == 0 })
 	})
 }
+
+// FollowsPrimary reports whether an instance or its sync group tracks the role of a database.
+func FollowsPrimary(s *spec.Snapshot, instance spec.VRRPInstance) bool {
+	return len(primaryTrackers(s, SyncGroup(s, instance)...)) > 0
+}

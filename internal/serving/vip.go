@@ -28,6 +28,8 @@ type claim struct {
 	local spec.Answer
 	// relayed is set for a backup that follows the holder through its API.
 	relayed bool
+	// failedTakeover is the FailedTakeover of a VRRP backup.
+	failedTakeover string
 	// network is the state of a holder's networks.
 	network spec.NetworkState
 }
@@ -118,9 +120,11 @@ func instanceClaim(name string, s spec.VRRPInstanceState) claim {
 	case s.State != spec.InstanceBackup:
 		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s is starting", name), local: local}
 	case s.Reason != "":
-		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s: %s", name, s.Reason), local: local}
+		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s: %s", name, s.Reason), local: local, failedTakeover: s.FailedTakeover}
 	}
-	return claim{role: backup, detail: fmt.Sprintf("VRRP instance %s is backup", name), local: local, relayed: s.AdvertsBlocked}
+
+	detail := fmt.Sprintf("VRRP instance %s is backup", name)
+	return claim{role: backup, detail: detail, local: local, relayed: s.AdvertsBlocked, failedTakeover: s.FailedTakeover}
 }
 
 func anycastClaim(name string, s spec.AnycastAddressState) claim {

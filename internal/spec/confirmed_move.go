@@ -32,6 +32,14 @@ type Move struct {
 // Failed reports whether the successor turned out not to serve.
 func (m Move) Failed() bool { return m.Phase == MoveUndone || m.Phase == MoveFailed }
 
+// Failure explains a move that has Failed to the operator who requested it.
+func (m Move) Failure(instance string) string {
+	if m.Phase == MoveUndone {
+		return "the failover was undone, because " + m.Detail + "; " + FixFailedTakeover(instance)
+	}
+	return m.Detail + "; check its listening addresses, firewall, routes and hooks"
+}
+
 // MoveBaseline is what a former holder served before a move, which its successor has to serve too.
 type MoveBaseline struct {
 	Began     time.Time        `json:"began" doc:"identifies the move"`

@@ -81,6 +81,8 @@ func (e Event) describe() string {
 		return "clients cannot connect"
 	case EventPathRestored:
 		return "the witness no longer fails"
+	case EventMoveUndone:
+		return "takeover undone"
 	case EventRolledBack:
 		return "change rolled back"
 	}

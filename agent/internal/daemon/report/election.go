@@ -16,8 +16,10 @@ func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 		if s.Claim.Exists() {
 			s.Claim.ServiceFails = r.yieldsForService(name, s.State)
 			s.Claim.NetworkFails = r.yieldsForNetwork(name)
+			s.Claim.Defers = s.Claim.Defers || r.Confirmer.FailedTakeover(name) != ""
 		}
 		s.Promoted = promoted[name]
+		s.Baseline, s.Move = r.Confirmer.Baseline(name), r.Confirmer.Move(name)
 		e.Instances[name] = s
 	}
 

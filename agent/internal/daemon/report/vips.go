@@ -21,6 +21,8 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		v.LocalService = host.Instance(name, v.VRRPInstanceState)
 		v.Network = r.Reach.State(name)
 		v.Drain = r.Drains.Status(name)
+		v.Move = r.Confirmer.Move(name)
+		v.FailedTakeover = r.Confirmer.FailedTakeover(name)
 		if v.State == spec.InstanceActive {
 			v.Path = r.Witness.Path(spec.KindVRRPInstance.Named(name))
 		}
@@ -31,6 +33,12 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		v.LocalService = host.Anycast(name, v)
 		s.AnycastAddresses[name] = v
 	}
+}
+
+// LocalService returns whether this director's own programs can serve the VIPs of an instance.
+func (r *Reporter) LocalService(instance string) spec.Answer {
+	status, _ := r.Engine.InstanceStatus(instance)
+	return r.localHost(r.Running()).Instance(instance, status.VRRPInstanceState)
 }
 
 func (r *Reporter) localHost(d spec.Desired) localservice.Host {

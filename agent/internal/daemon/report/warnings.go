@@ -55,6 +55,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).flappingWarnings},
 	{Operator, (*Reporter).networkWarnings},
 	{Operator, (*Reporter).lineageWarnings},
+	{Operator, (*Reporter).takeoverWarnings},
 	{Operator, (*Reporter).sharedVIPWarnings},
 }
 
@@ -74,6 +75,8 @@ func (r *Reporter) storeWarnings() spec.Warnings {
 	}
 	return nil
 }
+
+func (r *Reporter) takeoverWarnings() spec.Warnings { return r.Confirmer.Warnings() }
 
 func (r *Reporter) sharedVIPWarnings() (all spec.Warnings) {
 	for _, m := range r.Store.Desired().SharedVIPs() {

@@ -14,6 +14,9 @@ func (s *System) Publish(events ...spec.Event) {
 	s.Events.Publish(events...)
 
 	for _, e := range events {
+		if s.Confirmer != nil {
+			s.Confirmer.Observe(e)
+		}
 		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
 			s.Yielder.Trigger()
 		}
@@ -66,6 +69,8 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 		return "clients cannot connect", slog.LevelError, nil
 	case spec.EventPathRestored:
 		return "the witness no longer fails", level, nil
+	case spec.EventMoveUndone:
+		return "takeover undone", slog.LevelError, nil
 	case spec.EventRolledBack:
 		return "change rolled back", slog.LevelWarn, nil
 	case spec.EventDrainBegun:

@@ -18,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/moves"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
@@ -70,6 +71,7 @@ type System struct {
 	Gate      *readiness.Gate
 	Arbiter   *succession.Arbiter
 	Yielder   *readiness.Yielder
+	Confirmer *moves.Confirmer
 	Monitor   *readiness.Monitor
 	Relay     *relay.Relay
 	Witness   *witness.Witness

@@ -68,6 +68,11 @@ func (s Sources) facts(ctx context.Context) facts {
 // untilSuccessors returns sources that stop waiting for directors once all of some objects have a successor by yield_on.
 // Otherwise a third director without power would prolong the outage.
 func (s Sources) untilSuccessors(objects []spec.Subject) Sources {
+	return s.until(func(partial facts) bool { return !slices.ContainsFunc(objects, partial.lacksDeficitMove) })
+}
+
+// until returns sources that stop waiting for directors once the responses so far are enough.
+func (s Sources) until(enough func(partial facts) bool) Sources {
 	if s.OthersUntil == nil {
 		return s
 	}
@@ -75,7 +80,7 @@ func (s Sources) untilSuccessors(objects []spec.Subject) Sources {
 	s.Others = func(ctx context.Context) serving.Cluster {
 		return s.OthersUntil(ctx, func(others serving.Cluster) bool {
 			partial := facts{own: s.Self(ctx), others: others, lasted: func(condition) time.Duration { return 0 }}
-			return !slices.ContainsFunc(objects, partial.lacksDeficitMove)
+			return enough(partial)
 		})
 	}
 	return s

@@ -56,6 +56,9 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 		temporary := answer.Verdict == serving.Unknown
 		if reason == "" || temporary {
 			answer.Director = s.name
+			if answer.Reason == serving.TakeoverFailed {
+				answer.Detail += "; " + spec.FixFailedTakeover(instance)
+			}
 			reason, mayPass = answer.String(), temporary
 		}
 	}

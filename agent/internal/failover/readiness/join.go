@@ -85,6 +85,9 @@ func (f facts) compare(r ranking, waited time.Duration) string {
 	own, _ := r.own()
 	mayWaitForChecks := waited < maxUncertain
 
+	// deficitObstacle judges a failed takeover, which does not count against a failing holder.
+	own.FailedTakeover = ""
+
 	for _, holder := range r.holders() {
 		lack := own.Trails(holder.Shortfall)
 		if lack.Verdict == serving.No {

@@ -90,7 +90,7 @@ func outageReason(successor standing, failure string) string {
 // isFailing reports whether this director may be failing where another one is not. A failure counts even while the others
 // cannot be read, so that the winner of a split brain yields immediately.
 func (f facts) isFailing(own standing, vips []netip.Addr) bool {
-	if len(own.Services) > 0 {
+	if len(own.Services) > 0 || own.failsAgain() {
 		return true
 	}
 	return len(f.others.Unreachable()) > 0 && slices.ContainsFunc(vips, serving.Troubled(f.own))
@@ -116,6 +116,11 @@ func (r ranking) outage(own, successor standing) (reason string, settle time.Dur
 				return lack.Detail, 0
 			}
 		}
+	}
+
+	// The holder was only a last resort.
+	if own.failsAgain() && r.obstacleToRelief(own, successor) == "" {
+		return own.Status.Path.Detail, 0
 	}
 
 	// The holder's firewall drops the clients of its own programs.

@@ -53,7 +53,7 @@ func (m member) yieldsOn(fact string) bool {
 }
 
 // seeksSuccessor reports whether the member would give up the VIPs to a director that is in order.
-func (m member) seeksSuccessor() bool { return m.suspectedFact() != "" }
+func (m member) seeksSuccessor() bool { return m.suspectedFact() != "" || m.failsAgain() }
 
 // suspectedFact returns a fact in yield_on that may count against the member, or "".
 func (m member) suspectedFact() string {

@@ -57,8 +57,8 @@ func (f facts) lacksDeficitMove(object spec.Subject) bool {
 	return !found
 }
 
-// deficitObstacle returns why a fact in yield_on keeps an instance from preempting, or "". veto means that the holder's
-// snapshot confirms the reason, so that it applies even if the holder's priority drops.
+// deficitObstacle returns why a fact in yield_on or a failed takeover keeps an instance from preempting, or "". veto means
+// that the holder's snapshot confirms the reason, so that it applies even if the holder's priority drops.
 func (f facts) deficitObstacle(instance string) (reason string, veto bool) {
 	own := member{f.own, f.own.VRRPInstances[instance]}
 	object := spec.KindVRRPInstance.Named(instance)
@@ -71,9 +71,9 @@ func (f facts) deficitObstacle(instance string) (reason string, veto bool) {
 	holder := holders[0]
 
 	d := own.reasonToStayBackup(holder.member)
-	flapping := own.flapping()
+	distrust := cmp.Or(own.failedTakeover(), own.flapping())
 	switch {
-	case d.harm == noHarm && flapping == "":
+	case d.harm == noHarm && distrust == "":
 		return "", false
 	case own.hazard(holder.member) == "" && f.endsOutage(object, r):
 		return "", false
@@ -86,7 +86,7 @@ func (f facts) deficitObstacle(instance string) (reason string, veto bool) {
 	if holderFails && !f.awaitsYield(object, holder.member, own) {
 		return "", false
 	}
-	return flapping, true
+	return distrust, true
 }
 
 // obstacleWithoutHolder judges a backup by itself. A pause of the holder's API must not return the VIPs to a director that
@@ -96,8 +96,8 @@ func (f facts) obstacleWithoutHolder(object spec.Subject, own member) string {
 	if own.isDisconnected() {
 		return own.Status.Network.Detail
 	}
-	if flapping := own.networkFlapping(); flapping != "" {
-		return flapping
+	if distrust := cmp.Or(own.failedTakeover(), own.networkFlapping()); distrust != "" {
+		return distrust
 	}
 
 	fact := own.suspectedFact()

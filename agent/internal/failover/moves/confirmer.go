@@ -1,0 +1,180 @@
+// Package moves confirms that a director serves the VIPs that it has taken by a failover or a preemption, and otherwise
+// returns them. docs/decisions/confirmed-moves.md has the design.
+package moves
+
+import (
+	"context"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Config is what a Confirmer needs. All fields are required.
+type Config struct {
+	// Name is this director's name.
+	Name    string
+	Running func() spec.Desired
+	State   func(instance string) spec.InstanceState
+	// LocalService returns the verdict of an instance's trackers, hooks and firewall.
+	LocalService func(instance string) spec.Answer
+	// HooksBusy is the method Busy of hook.Hooks.
+	HooksBusy func(spec.Subject) bool
+
+	// Working and Probe are the methods Working and Confirm of witness.Witness.
+	Working func(instance string) []netip.AddrPort
+	Probe   func(context.Context, []netip.AddrPort) map[netip.AddrPort]spec.Answer
+
+	Partners func() spec.Partners
+	Election func(ctx context.Context, partner string) (spec.Election, error)
+
+	// ReturnObstacles is the method of readiness.Gate, and Yield that of vrrp.Engine.
+	ReturnObstacles func(ctx context.Context, instances []string) map[string]string
+	Yield           func(ctx context.Context, instance, reason string) error
+
+	Ledger  Ledger
+	Publish func(...spec.Event)
+	// Changed reports a new result of Move or FailedTakeover. It must not block.
+	Changed func()
+	Log     *slog.Logger
+}
+
+// Confirmer has both sides of a move. The former holder publishes a baseline, and waits. The successor reads that baseline,
+// decides, and publishes the result. Neither does any work between moves.
+//
+// The members of a sync group share one departure or arrival, which has one goroutine.
+type Confirmer struct {
+	config    Config
+	wake      chan struct{}
+	elections elections
+	probes    batcher[netip.AddrPort, spec.Answer]
+	obstacles batcher[string, string]
+	workers   sync.WaitGroup
+
+	// mu guards the remaining fields. It is never held during a call to another component.
+	mu sync.Mutex
+	// tasks wait for Run, which does them in order.
+	tasks []func(context.Context)
+	// The keys of these maps are instances.
+	departures map[string]*Departure
+	arrivals   map[string]*arrival
+	results    map[string]spec.Move
+	demotions  map[string]string
+}
+
+// New returns a Confirmer with the demotions that the previous agent has stored.
+func New(config Config) *Confirmer {
+	c := &Confirmer{
+		config:     config,
+		wake:       make(chan struct{}, 1),
+		departures: map[string]*Departure{},
+		arrivals:   map[string]*arrival{},
+		results:    map[string]spec.Move{},
+		demotions:  map[string]string{},
+	}
+	c.elections = elections{partners: config.Partners, read: config.Election, workers: &c.workers, latest: map[string]reading{}}
+	c.probes.lookUp = c.probeAll
+	c.obstacles.lookUp = config.ReturnObstacles
+
+	c.loadDemotions()
+	return c
+}
+
+// Run works until the context is done.
+func (c *Confirmer) Run(ctx context.Context) error {
+	defer c.workers.Wait()
+
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-c.wake:
+		}
+
+		c.mu.Lock()
+		tasks := c.tasks
+		c.tasks = nil
+		c.mu.Unlock()
+
+		for _, task := range tasks {
+			task(ctx)
+		}
+	}
+	return nil
+}
+
+func (c *Confirmer) post(task func(context.Context)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.tasks = append(c.tasks, task)
+	goroutine.Wake(c.wake)
+}
+
+// Observe takes each event of this director. It does not block.
+func (c *Confirmer) Observe(e spec.Event) {
+	if e.Kind != spec.KindVRRPInstance || e.Type != spec.EventStateChanged {
+		return
+	}
+
+	switch from, to := spec.InstanceState(e.State.From), spec.InstanceState(e.State.To); {
+	case from == spec.InstanceBackup && to == spec.InstanceActive:
+		c.post(func(ctx context.Context) { c.arrive(ctx, e.Name) })
+	case from == spec.InstanceActive && to != spec.InstanceActive:
+		c.post(func(context.Context) {
+			c.endArrival(e.Name)
+
+			// An instance that resigns goes to initialize or fault instead.
+			if preempted := to == spec.InstanceBackup; preempted {
+				c.depart(e.Name)
+			}
+		})
+	}
+}
+
+// Move returns the result of an instance's latest failover or preemption.
+func (c *Confirmer) Move(instance string) spec.Move {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.results[instance]
+}
+
+// report publishes the phase of a move. A final phase never replaces a later move.
+func (c *Confirmer) report(group []string, m spec.Move) {
+	c.mu.Lock()
+	for _, name := range group {
+		if m.Phase == spec.MoveConfirming || c.results[name].Began.Equal(m.Began) {
+			c.results[name] = m
+		}
+	}
+	c.mu.Unlock()
+
+	c.config.Changed()
+}
+
+// groupOf returns an instance and the other members of its sync group, sorted.
+func groupOf(d spec.Desired, instance string) (group []string) {
+	syncGroup := d.VRRPInstances[instance].SyncGroup
+	if syncGroup == "" {
+		return []string{instance}
+	}
+
+	for name, v := range d.VRRPInstances {
+		if v.SyncGroup == syncGroup {
+			group = append(group, name)
+		}
+	}
+	slices.Sort(group)
+	return group
+}
+
+// The limits of a pause.
+const minPoll, maxPoll = 50 * time.Millisecond, 250 * time.Millisecond
+
+// pause sleeps between two polls, and longer the longer a wait has lasted. It returns false if the context is done.
+func pause(ctx context.Context, waitingSince time.Time) bool {
+	return goroutine.Sleep(ctx, min(max(time.Since(waitingSince)/4, minPoll), maxPoll))
+}

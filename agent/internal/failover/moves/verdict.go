@@ -1,0 +1,122 @@
+package moves
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// A move fails after this many failed rounds in a row, over this much time. That outlasts a lost announcement or the
+	// reload of a proxy, and leaves time to return the VIPs within 5 s.
+	failedRounds = 3
+	failureTime  = 3 * time.Second
+	// roundInterval is the minimum time between the starts of two rounds.
+	roundInterval = spec.HandshakeTimeout
+)
+
+// streak is an unbroken series of failed rounds.
+type streak struct {
+	rounds int
+	since  time.Time
+}
+
+// extend returns the streak after a round. A round without evidence breaks it.
+func (s streak) extend(failed bool, round time.Time) streak {
+	if !failed {
+		return streak{}
+	}
+	return streak{rounds: s.rounds + 1, since: cmp.Or(s.since, round)}
+}
+
+func (s streak) isConclusive() bool {
+	return s.rounds >= failedRounds && time.Since(s.since) >= failureTime
+}
+
+// judge probes until every endpoint has worked once, or a failure has lasted. An endpoint that has worked gets no further
+// probes, so they cannot run into a rate limit.
+func (c *Confirmer) judge(ctx context.Context, a *arrival, baseline []netip.AddrPort) spec.Move {
+	open := slices.Clone(baseline)
+	began := time.Now()
+	var failures streak
+
+	for !a.ended.Load() {
+		round := time.Now()
+		answers := c.probes.get(ctx, open)
+		open = slices.DeleteFunc(open, func(e netip.AddrPort) bool { return answers[e].Verdict == spec.VerdictYes })
+
+		evidence := cmp.Or(c.failedHook(a.group), failedProbe(open, answers))
+		failures = failures.extend(evidence != "", round)
+		switch {
+		case failures.isConclusive():
+			return spec.Move{Phase: spec.MoveFailed, Detail: evidence}
+		case evidence != "":
+			// The failure may still pass.
+		case len(open) == 0:
+			return spec.Move{Phase: spec.MoveConfirmed, Detail: "director " + c.config.Name + " accepts connections to " + list(baseline)}
+		case time.Since(began) >= failureTime:
+			return unconfirmed(cmp.Or(answers[open[0]].Detail, "no witness can probe "+list(open)))
+		}
+
+		if !goroutine.Sleep(ctx, time.Until(round.Add(roundInterval))) {
+			break
+		}
+	}
+
+	return unconfirmed("director " + c.config.Name + " is no longer active")
+}
+
+// failedHook describes a hook that has to succeed and has not, or returns "". A witness may reach the VIPs without the
+// floating address or the route that such a hook moves.
+func (c *Confirmer) failedHook(group []string) string {
+	for _, name := range group {
+		if local := c.config.LocalService(name); local.Verdict == spec.VerdictNo && local.Reason == spec.ReasonHookFails {
+			return local.Detail
+		}
+	}
+	return ""
+}
+
+func failedProbe(endpoints []netip.AddrPort, answers map[netip.AddrPort]spec.Answer) string {
+	for _, endpoint := range endpoints {
+		if answer := answers[endpoint]; answer.Verdict == spec.VerdictNo {
+			return answer.Detail
+		}
+	}
+	return ""
+}
+
+// probeAll makes one round for the endpoints of all moves.
+func (c *Confirmer) probeAll(ctx context.Context, endpoints []netip.AddrPort) map[netip.AddrPort]spec.Answer {
+	all := map[netip.AddrPort]spec.Answer{}
+	var mu sync.Mutex
+
+	var requests sync.WaitGroup
+	for chunk := range slices.Chunk(endpoints, spec.MaxWitnessEndpoints) {
+		requests.Go(func() {
+			answers := c.config.Probe(ctx, chunk)
+
+			mu.Lock()
+			defer mu.Unlock()
+			maps.Copy(all, answers)
+		})
+	}
+	requests.Wait()
+
+	return all
+}
+
+func list(endpoints []netip.AddrPort) string {
+	names := make([]string, len(endpoints))
+	for i, endpoint := range endpoints {
+		names[i] = endpoint.String()
+	}
+	return spec.FirstFew(names)
+}

@@ -1,0 +1,24 @@
+package serving
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// failedTakeoverOf returns the evidence for which a move of some VIPs to a director was undone, or "".
+func failedTakeoverOf(s *spec.Snapshot, vips []netip.Addr) (evidence string) {
+	for _, instance := range s.VRRPInstances {
+		// Unrelated instances may have the same link-local address.
+		has := func(vip netip.Addr) bool { return !vip.IsLinkLocalUnicast() && includes(instance.Spec, vip) }
+		if instance.Status.FailedTakeover != "" && slices.ContainsFunc(vips, has) {
+			evidence = max(evidence, instance.Status.FailedTakeover)
+		}
+	}
+	return evidence
+}
+
+func takeoverFailed(evidence string) Answer {
+	return no(TakeoverFailed, "its last takeover was undone: "+evidence)
+}
