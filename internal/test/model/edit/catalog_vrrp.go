@@ -29,6 +29,8 @@ func vrrpEdits(all scope) {
 	s.right(`service_ports=["53/udp"]`)
 	s.wrong(`service_ports=["http"]`)
 	yieldEdits(s)
+	s.right(`drain_timeout="0s"; drain_timeout="10s"; drain_timeout="5m"`)
+	s.wrong(`drain_timeout="-1s"`)
 	s.right(`priority=120`, on(Single))
 	s.right(`members.d2.priority=90`, onPairs, preferD1)
 	s.in("garp").right(`delay="1s"; rate=100; refresh="10s"; refresh_repeat=2; repeat=1`)
