@@ -28,6 +28,8 @@ const (
 	BelowQuorum Reason = "below_quorum"
 	// AdvertsBlocked means that the second director depends on the API to follow the active one.
 	AdvertsBlocked Reason = "adverts_blocked"
+	// FailedOver means that the second director has given up the VIP on request, and does not preempt.
+	FailedOver Reason = "failed_over"
 	// Standby means that the second director's database can be promoted. It is also why a holder does not serve.
 	Standby Reason = spec.ReasonStandby
 )
@@ -82,6 +84,10 @@ const (
 	Intercepted Reason = spec.ReasonIntercepted
 	// WrongSource means that a UDP service responds from another address than the VIP.
 	WrongSource Reason = spec.ReasonWrongSource
+	// SecondPrimary means that the holder's database is a primary too, and is not known to be superseded.
+	SecondPrimary Reason = "second_primary"
+	// NoFailover means that the holder would keep the VIP if its service failed.
+	NoFailover Reason = "no_failover"
 	// NoStandby means that there is no second director.
 	NoStandby Reason = "no_standby"
 )
@@ -102,6 +108,8 @@ const (
 	TrackerUnproven Reason = spec.ReasonTrackerUnproven
 	// PathLossy means that only some of a witness's connections succeed.
 	PathLossy Reason = spec.ReasonPathLossy
+	// DuplicateAddress means that another host has the VIP too.
+	DuplicateAddress Reason = "duplicate_address"
 	// Unreachable means that the answer depends on a director without a snapshot.
 	Unreachable Reason = "unreachable"
 )

@@ -27,7 +27,7 @@ func (c Cluster) Ready(director string, vip netip.Addr) Answer {
 	shortfallOf := c.Shortfalls()
 	own := shortfallOf(director, vips)
 
-	answer := c.current(director).and(own.prepared())
+	answer := c.current(director).and(own.prepared()).and(c.keepsWrites(director, vip))
 	if best, holders := c.strongest(spec.VirtualServer{Address: vip}); best.carries() {
 		for _, holder := range holders {
 			answer = answer.and(own.CanReplace(shortfallOf(holder, vips)))

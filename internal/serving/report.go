@@ -294,6 +294,8 @@ func fixFor(a Answer) string {
 		return fixSuperseded
 	case TakeoverFailed:
 		return spec.FixFailedTakeover("INSTANCE")
+	case NoFailover:
+		return fixNoFailover
 	case SourcesDiffer:
 		return "give all directors the same DNS responses, or the same discovery file"
 	case PathFails:

@@ -54,6 +54,9 @@ func (j *judge) servedBy(holders []string, name string) Answer {
 	answer := yes()
 	for _, d := range holders {
 		answer = answer.and(j.serves(d, name)).and(j.connected(d, name))
+		if len(holders) == 1 {
+			answer = answer.and(j.undisputedService(d, name))
+		}
 
 		// In a split brain, what seems to intercept the probes is the other active director.
 		path := j.servicePath(d, name)

@@ -2,6 +2,7 @@ package serving
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -54,4 +55,28 @@ func RequiresPrimary(s *spec.Snapshot, instance spec.VRRPInstance) bool {
 // FollowsPrimary reports whether an instance or its sync group tracks the role of a database.
 func FollowsPrimary(s *spec.Snapshot, instance spec.VRRPInstance) bool {
 	return len(primaryTrackers(s, SyncGroup(s, instance)...)) > 0
+}
+
+// keepsWrites reports whether a VIP can move to a director without sending writes to a former or doubtful primary.
+func (c Cluster) keepsWrites(director string, vip netip.Addr) Answer {
+	s := c[director]
+	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
+		v := s.VRRPInstances[name].Spec
+		if !includes(v, vip) {
+			continue
+		}
+		if former := superseded(s, v); former.Verdict != "" {
+			return no(Superseded, former.Detail)
+		}
+
+		for _, holder := range c.names() {
+			if holder == director || !Holds(c[holder], vip) {
+				continue
+			}
+			if doubt := RivalPrimary(s, c[holder], v); doubt != "" {
+				return no(SecondPrimary, doubt)
+			}
+		}
+	}
+	return yes()
 }

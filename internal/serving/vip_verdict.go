@@ -22,7 +22,10 @@ type vip struct {
 type member struct {
 	director string
 	claim
-	scripts []string
+	// name, addresses and scripts are those of the object on that director.
+	name      string
+	addresses []netip.Addr
+	scripts   []string
 	// activeRouter is the router that a VRRP backup follows.
 	activeRouter netip.Addr
 	path         spec.Answer
@@ -117,7 +120,7 @@ func (v vip) memberOn(s, reference *spec.Snapshot) (_ member, found bool) {
 			return named || v.sharesAddress(a.Addresses)
 		})
 		a := s.AnycastAddresses[name]
-		return member{claim: anycastClaim(name, a.Status), scripts: a.Spec.TrackScripts}, found
+		return member{claim: anycastClaim(name, a.Status), name: name, addresses: a.Spec.Addresses, scripts: a.Spec.TrackScripts}, found
 	}
 
 	id := reference.VRRPInstances[v.subject.Name].Spec.VirtualRouterID
@@ -129,6 +132,7 @@ func (v vip) memberOn(s, reference *spec.Snapshot) (_ member, found bool) {
 
 	i := s.VRRPInstances[name]
 	m := member{claim: instanceClaim(name, i.Status), path: i.Status.Path, scripts: slices.Sorted(maps.Keys(i.Spec.TrackScripts))}
+	m.name, m.addresses = name, i.Spec.VIPs()
 	m.local = cmp.Or(superseded(s, i.Spec), m.local)
 	if i.Status.State == spec.InstanceBackup {
 		// The address is empty, and stays invalid, before the first advert.
@@ -186,6 +190,7 @@ func (v vip) served() Answer {
 	for _, m := range strongest {
 		answer = answer.and(m.service().on(m.director))
 		answer = answer.and(m.reach().on(m.director))
+		answer = answer.and(undisputed(v.instanceOf(m), m.addresses...).on(m.director))
 		answer = answer.and(witnessed(m.path, m.director))
 		holders = append(holders, m.director)
 	}
@@ -228,27 +233,26 @@ func (c Cluster) isDirector(router netip.Addr) bool {
 
 // redundant returns the best answer among the other directors that should have the VIP, or the zero value without any.
 func (v vip) redundant() (best Answer) {
-	rank := map[Verdict]int{No: 1, Unknown: 2, Yes: 3}
-	holder := v.strongestMembers()[0].director
+	holder := v.strongestMembers()[0]
 	placement := v.Cluster[v.members[0].director].OwnershipOf(v.subject.Kind, v.subject.Name)
 
 	for _, d := range v.names() {
 		var answer Answer
 		switch i := slices.IndexFunc(v.members, func(m member) bool { return m.director == d }); {
-		case d == holder:
+		case d == holder.director:
 			continue
 		case i >= 0:
-			answer = v.couldServe(v.members[i])
+			answer = v.wouldSucceed(holder, v.members[i])
 		case !placement.BelongsOn(v.Cluster[d]):
 			continue
 		case v.Cluster[d] == nil:
 			answer = unreachable().on(d)
-		case placement.Directors != "":
-			// Only a recorded placement proves that the director should have the VIP.
+		case v.isMissingFrom(v.Cluster[d], placement):
 			answer = no(NotConfigured, "it lacks the "+v.subject.String()).on(d)
 		}
 
-		if rank[answer.Verdict] > rank[best.Verdict] {
+		isBetter := best.Verdict == "" || answer.severity() < best.severity()
+		if answer.Verdict != "" && isBetter {
 			best = answer
 		}
 	}
@@ -291,8 +295,15 @@ func (v vip) judge() VIPVerdict {
 		// Only one director should have the VIP.
 	case verdict.Served.Verdict != Yes:
 		verdict.Redundant = verdict.Served
-	case redundant.Verdict == No:
+	case redundant.Verdict == No, v.isHeldBack(redundant):
 		verdict.Problems = append(verdict.Problems, notRedundant(v.subject, redundant))
+	case redundant.Reason == FailedOver:
+		verdict.Advice = spec.Warnings{{
+			Code:    spec.WarningNotRedundant,
+			Object:  v.subject,
+			Message: "it is only partly redundant: " + redundant.String(),
+			Fix:     spec.FixByRunning("when that director may serve again, run there", "lvs-agent failover --undo "+v.subject.Name),
+		}}
 	case redundant.Reason == TrackerUnproven:
 		verdict.Advice = spec.Warnings{{
 			Code:    spec.WarningNotRedundant,

@@ -124,7 +124,7 @@ func TestTwoPrimariesBehindAVirtualServer(t *testing.T) {
 
 func TestVIPIsNotRedundantWithoutADirectorThatItBelongsOn(t *testing.T) {
 	t.Parallel()
-	for directors, want := range map[string]string{"": "-", "d1": "-", "d1,d2": "not_configured"} {
+	for directors, want := range map[string]string{"": "not_configured", "d1": "-", "d1,d2": "not_configured"} {
 		placed := st.Owned(spec.KindVRRPInstance, "vi", spec.Ownership{Owner: "r", Directors: directors})
 		holder, empty := st.Snapshot(st.With(spec.Desired{}, st.Instance("vi", 100), placed), "vi"), st.Snapshot(spec.Desired{})
 		holder.Partners, empty.Partners = spec.Partners{"d2": "https://192.0.2.12"}, spec.Partners{"d1": "https://192.0.2.11"}

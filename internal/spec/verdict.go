@@ -89,7 +89,21 @@ func (c Cluster) Verdict() string {
 		}
 		all = append(all, troubles)
 	}
-	return cmp.Or(strings.Join(all, "; "), AllIsWell)
+	return cmp.Or(strings.Join(all, "; "), c.unconfigured(), AllIsWell)
+}
+
+// unconfigured describes a cluster of one empty director, or returns "". That is all that a reinstalled director sees, and it
+// must not pass the check before a reboot of its partner.
+func (c Cluster) unconfigured() string {
+	if len(c.Directors) != 1 || c.Directors[0].Status == nil {
+		return ""
+	}
+
+	d := c.Directors[0]
+	if len(d.Status.VRRPInstances)+len(d.Status.AnycastAddresses)+len(d.Status.VirtualServers) > 0 {
+		return ""
+	}
+	return d.Name + " has nothing to serve and knows no other director: run terraform apply"
 }
 
 // misplaced returns the VRRP instances that are active on no director, or on several.

@@ -45,7 +45,9 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 				return fmt.Errorf("%s says %q of %s (%s), but the client is served", d.name, served.Verdict, s.Name, served.Detail)
 			}
 		}
-		report.Problems = slices.DeleteFunc(report.Problems, func(w spec.Warning) bool { return isTrueAlarm(w, c) })
+		report.Problems = slices.DeleteFunc(report.Problems, func(w spec.Warning) bool {
+			return isTrueAlarm(w, c) || isAboutIdleWeight(w, report, c)
+		})
 		if settled && len(report.Problems) > 0 {
 			return fmt.Errorf("%s raises an alarm on a settled site: %q", d.name, report.Problems.Strings())
 		}
@@ -58,6 +60,12 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 func isTrueAlarm(w spec.Warning, c edit.Config) bool {
 	return w.Code == spec.WarningNotServed && w.Object == spec.KindAnycastAddress.Named(edit.UnusedAnycast) ||
 		w.Code == spec.WarningNotRedundant && len(c.Carriers()) == 1 && c.Sets("virtual_server.web.firewall_mark")
+}
+
+// isAboutIdleWeight reports whether a problem rightly names a weight that cannot move the VIP.
+func isAboutIdleWeight(w spec.Warning, report spec.Serving, c edit.Config) bool {
+	redundant := report.Verdicts(w.Object.Kind)[w.Object.Name].Redundant
+	return w.Code == spec.WarningNotRedundant && redundant != nil && redundant.Reason == "no_failover" && c.HasIdleWeight()
 }
 
 // verdictOn returns the verdict on a virtual server, or on the VIP of the proxies. That of a split brain is no statement

@@ -12,6 +12,9 @@ func VIPOutage(kind spec.Kind, failure failureFunc) func(*serving.Judge, string)
 		reason := verdict.Redundant.Reason
 		shownAsDrift := reason == serving.Stale || reason == serving.NotConfigured
 
+		// Validation warns of weights that move nothing, and a director that is only starting needs no action.
+		needsAction := verdict.Redundant.Verdict == serving.No && reason != serving.NoFailover
+
 		for _, w := range verdict.Problems {
 			switch {
 			case w.Code == spec.WarningSplitBrain:
@@ -20,7 +23,7 @@ func VIPOutage(kind spec.Kind, failure failureFunc) func(*serving.Judge, string)
 				return "Has Multiple Primaries", w
 			case w.Code == spec.WarningNotServed && !failsEverywhere(c.Cluster, kind.Named(name), failure):
 				return "Is Down", w
-			case w.Code == spec.WarningNotRedundant && !shownAsDrift:
+			case w.Code == spec.WarningNotRedundant && needsAction && !shownAsDrift:
 				return "Is Not Redundant", w
 			}
 		}

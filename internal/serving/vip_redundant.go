@@ -1,0 +1,127 @@
+package serving
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// This file has what a healthy backup needs besides its health: the holder's VIPs, and a rule that moves them.
+
+const fixNoFailover = `set yield_on = ["service"], or proves_service = false on a tracker that only expresses a preference`
+
+// isMissingFrom reports whether a reachable director should have the VIP, which it lacks.
+func (v vip) isMissingFrom(s *spec.Snapshot, placement spec.OwnershipReport) bool {
+	switch {
+	case placement.Directors != "":
+		// A reinstalled director does not know its name, but it is not needed if all named directors are accounted for.
+		return len(strings.Split(placement.Directors, ",")) > len(v.members)
+	case placement.Owner != "":
+		// Terraform records no names for an object on all directors.
+		return true
+	}
+
+	// An API client records no placement, so only a director without any configuration is suspect.
+	return len(s.VRRPInstances)+len(s.AnycastAddresses)+len(s.VirtualServers)+len(s.Partners) == 0
+}
+
+// wouldSucceed reports whether another director would take over and serve if the holder, or its service, died now.
+func (v vip) wouldSucceed(holder, m member) Answer {
+	answer := v.couldServe(m).and(v.hasAddressesOf(holder, m))
+
+	// The priority of a standby changes with its promotion, so the present one proves nothing.
+	if answer.Verdict != Yes || answer.Reason == Standby {
+		return answer
+	}
+	return answer.and(v.followsService(holder, m))
+}
+
+func (v vip) hasAddressesOf(holder, m member) Answer {
+	for _, address := range holder.addresses {
+		if !slices.Contains(m.addresses, address) && !Manages(v.Cluster[m.director], address) {
+			return no(NotConfigured, "it lacks the VIP "+address.String()).on(m.director)
+		}
+	}
+	return yes()
+}
+
+// followsService reports whether the failure of the holder's service would move the VIPs to a backup.
+func (v vip) followsService(holder, m member) Answer {
+	active, standby := v.instanceOf(holder), v.instanceOf(m)
+	loss, staysActive := priorityAtStake(v.Cluster[holder.director], active.Spec)
+	yields := func(i spec.VRRPInstance) bool { return i.YieldsOn(spec.YieldOnService) }
+
+	switch {
+	case !staysActive:
+		return yes()
+	case standby.Status.Failover:
+		// That is an explicit request, and part of every planned reboot.
+		const detail = "after its failover, it takes over if the active director dies, but not if only that one's service fails"
+		return Answer{Verdict: Yes, Reason: FailedOver, Detail: detail}.on(m.director)
+	case slices.ContainsFunc(SyncGroup(v.Cluster[holder.director], active.Spec), yields):
+		return yes()
+	}
+
+	const stays = "it would keep the VIPs if its service failed, because "
+	preempts := func(i spec.VRRPInstance) bool { return i.Preempt }
+	if !slices.ContainsFunc(SyncGroup(v.Cluster[m.director], standby.Spec), preempts) {
+		return no(NoFailover, stays+"a weight has no effect with preempt = false").on(holder.director)
+	}
+
+	// A backup preempts only a lower priority, so a tie moves nothing.
+	failing, rival := EffectivePriority(active.Status.EffectivePriority, -loss), standby.Status.EffectivePriority
+	if failing >= rival {
+		detail := fmt.Sprintf("%sits priority would be %d, and that of %s is %d", stays, failing, m.director, rival)
+		return no(NoFailover, detail).on(holder.director)
+	}
+	return yes()
+}
+
+// priorityAtStake returns the most priority that the failure of its service can cost an instance. staysActive is false if
+// no check script proves the service, or if that failure puts the instance in fault.
+func priorityAtStake(s *spec.Snapshot, instance spec.VRRPInstance) (loss int, staysActive bool) {
+	for _, v := range SyncGroup(s, instance) {
+		sum := 0
+		for name, t := range v.TrackScripts {
+			// A command may test the service too, unless it is declared not to.
+			proves := t.Proves(s.CheckScripts[name].Spec)
+			mayProve := t.ProvesService == nil && !t.Inverse
+			if !proves && !mayProve {
+				continue
+			}
+			if t.Weight == 0 {
+				return 0, false
+			}
+
+			sum += max(t.Weight, -t.Weight)
+			staysActive = staysActive || proves
+		}
+
+		// A sync group has the lowest priority of its members.
+		loss = max(loss, sum)
+	}
+	return loss, staysActive
+}
+
+// instanceOf returns a member's VRRP instance, or the zero value for an anycast address.
+func (v vip) instanceOf(m member) (none spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]) {
+	if v.subject.Kind != spec.KindVRRPInstance {
+		return none
+	}
+	return v.Cluster[m.director].VRRPInstances[m.name]
+}
+
+// isHeldBack reports whether the best other director cannot take over yet, as after its boot.
+func (v vip) isHeldBack(redundant Answer) bool {
+	if redundant.Reason != Waiting {
+		return redundant.Reason == ChecksPending
+	}
+
+	// A backup that only declines to preempt still succeeds a holder that dies.
+	return !slices.ContainsFunc(v.members, func(m member) bool {
+		status := v.instanceOf(m).Status
+		return status.WaitsOnlyToPreempt() || status.Failover
+	})
+}
