@@ -52,6 +52,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		// Writes.
 		Admit:        a.admitter.Admit,
 		SpecWarnings: a.admitter.DryRunWarnings,
+		ProbeVIPs:    s.Strangers.Preview,
 		Writes:       a.writes,
 		MaxObjects:   s.MaxObjects,
 		Discover: func(ctx context.Context, service string, rule *spec.Discovery) httpapi.Lookup {

@@ -74,6 +74,7 @@ func (a *Agent) assembleReadiness() {
 	s.Monitor = a.newMonitor(current)
 	s.Arbiter = a.newArbiter()
 	s.Reach = a.newReach()
+	s.Strangers = a.newStrangerWatcher()
 }
 
 func (a *Agent) sources(age peers.Freshness, self func(context.Context) *spec.Snapshot) readiness.Sources {

@@ -18,7 +18,7 @@ func AddressConflict(ctx context.Context, d *Director) error {
 
 	// For an address in another subnet, the reply may come from a router's proxy ARP.
 	i := slices.IndexFunc(holders, func(h holder) bool { return d.onLink(h.address) })
-	if i < 0 || hasActivePeer(ctx, d.Desired.VRRPInstances[holders[i].instance]) {
+	if i < 0 || HasActivePeer(ctx, d.Desired.VRRPInstances[holders[i].instance]) {
 		return nil
 	}
 	return fmt.Errorf("another host (%s) already has %s", holders[i].mac, holders[i].address)
@@ -34,18 +34,19 @@ func (d *Director) onLink(address netip.Addr) bool {
 	return false
 }
 
-// hasActivePeer reports whether another router sends adverts for an instance, and so may hold its addresses. It also returns
+// HasActivePeer reports whether another router sends adverts for an instance, and so may hold its addresses. It also returns
 // true if that cannot be determined, because a failed probe is not a conflict.
-func hasActivePeer(ctx context.Context, v spec.VRRPInstance) bool {
+func HasActivePeer(ctx context.Context, v spec.VRRPInstance) bool {
 	i, err := net.InterfaceByName(v.Interface)
 	if err != nil {
 		return true
 	}
 
-	count := map[advertKey]int{}
+	found := false
 	listening := min(maxListening, 2*v.AdvertisementInterval.Std())
-	if err := countAdverts(ctx, v.Family(), listening, count); err != nil {
-		return true
-	}
-	return count[advertKey{i.Index, v.VirtualRouterID}] > 0
+	err = receiveAdverts(ctx, v.Family(), listening, func(key advertKey) bool {
+		found = key == advertKey{i.Index, v.VirtualRouterID}
+		return found
+	})
+	return found || err != nil
 }

@@ -87,7 +87,15 @@ func seenBy(v spec.VRRPInstanceStatus) uint64 {
 type advertKey struct{ index, virtualRouterID int }
 
 // countAdverts counts adverts of a family as they arrive, before the firewall.
-func countAdverts(ctx context.Context, family spec.Family, atMost time.Duration, count map[advertKey]int) (err error) {
+func countAdverts(ctx context.Context, family spec.Family, atMost time.Duration, count map[advertKey]int) error {
+	return receiveAdverts(ctx, family, atMost, func(key advertKey) bool {
+		count[key]++
+		return false
+	})
+}
+
+// receiveAdverts passes each advert to a function until that returns true.
+func receiveAdverts(ctx context.Context, family spec.Family, atMost time.Duration, done func(advertKey) bool) (err error) {
 	etherType := uint16(unix.ETH_P_IP)
 	protocolAt := uint32(9)
 	if family == spec.IPv6 {
@@ -105,9 +113,7 @@ func countAdverts(ctx context.Context, family spec.Family, atMost time.Duration,
 	defer func() { err = errors.Join(err, s.Close()) }()
 
 	return s.receive(ctx, atMost, func(h receivedPacket) bool {
-		if advert := ipPayload(h.packet); len(advert) > 1 {
-			count[advertKey{h.index, int(advert[1])}]++
-		}
-		return false
+		advert := ipPayload(h.packet)
+		return len(advert) > 1 && done(advertKey{h.index, int(advert[1])})
 	})
 }

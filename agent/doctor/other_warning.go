@@ -24,6 +24,9 @@ func findOtherWarning(_ context.Context, d *Director) (all spec.Warnings, _ erro
 	for _, w := range d.Status.AllWarnings() {
 		// If the firewall could be read, its own causes have reported the details.
 		detailedEarlier := w.Code == spec.WarningFirewallDrops && firewallErr == nil
+		if w.Code == spec.WarningDuplicateAddress {
+			detailedEarlier = d.hasFound("server_answers_arp", "adverts_unheard", "adverts_at_odds", "adverts_dropped")
+		}
 		if detailedEarlier || d.found.Contains(w) {
 			continue
 		}

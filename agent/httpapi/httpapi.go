@@ -91,6 +91,8 @@ type Config struct {
 	Publish func(...spec.Event)
 	// SpecWarnings returns the warnings of a dry run that depend on this host. v is as for Director.Check. It may be nil.
 	SpecWarnings func(v any) spec.Warnings
+	// ProbeVIPs returns the warnings of a dry run that need probes of the network. It may be nil.
+	ProbeVIPs func(context.Context, spec.VRRPInstance) spec.Warnings
 	// DryRunWarnings is SpecWarnings without codes.
 	//
 	// Deprecated: Use SpecWarnings.
@@ -149,6 +151,7 @@ type api struct {
 	requests       requestEvents
 	partners       Partners                  // may be nil
 	dryRunWarnings func(v any) spec.Warnings // may be nil
+	probeVIPs      func(context.Context, spec.VRRPInstance) spec.Warnings
 	log            *slog.Logger
 
 	snapshots *snapshot.Cache
@@ -186,6 +189,7 @@ func Routes(c Config) http.Handler {
 		requests:       requestEvents{publish: c.Publish},
 		partners:       c.Partners,
 		dryRunWarnings: c.SpecWarnings,
+		probeVIPs:      c.ProbeVIPs,
 		log:            c.Log,
 		snapshots:      c.snapshots(),
 	}

@@ -361,6 +361,12 @@ func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOu
 	if a.dryRunWarnings != nil {
 		warnings = append(warnings, a.dryRunWarnings(p.value)...)
 	}
+
+	// A reader must not direct probes at an address of its choice.
+	if instance, ok := any(p.value).(spec.VRRPInstance); ok && a.probeVIPs != nil && callerOf(ctx).writesAll() {
+		warnings = append(warnings, a.probeVIPs(ctx, instance)...)
+	}
+
 	// The object limit is only a warning, because the apply may delete other objects first.
 	if overCapacity != nil {
 		warnings = append(warnings, spec.Warning{Code: spec.WarningObjectLimit, Message: overCapacity.Error()})

@@ -145,6 +145,7 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningPortReuse:            "`expire_nodest_conn` is not set",
 	spec.WarningNoTracker:            "nothing checks the director's own service",
 	spec.WarningPrefixTooShort:       "a VIP's subnet is larger than that of its interface",
+	spec.WarningDuplicateAddress:     "another host has a VIP",
 	spec.WarningNotServed:            "the VIPs are not served",
 	spec.WarningUnicastPeerRouted:    "a unicast peer is in another subnet, and `unicast_minimum_ttl` is unset",
 	spec.WarningOtherRouters:         "another router's adverts do not match this instance",

@@ -25,6 +25,7 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		v.FailedTakeover = r.Confirmer.FailedTakeover(name)
 		if v.State == spec.InstanceActive {
 			v.Path = r.Witness.Path(spec.KindVRRPInstance.Named(name))
+			v.WarningFields = slices.Concat(v.WarningDetails, r.Strangers.Warnings(name)).Fields()
 		}
 		s.VRRPInstances[name] = v
 	}

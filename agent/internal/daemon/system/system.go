@@ -22,6 +22,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/stranger"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/succession"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
@@ -74,6 +75,7 @@ type System struct {
 	Confirmer *moves.Confirmer
 	Monitor   *readiness.Monitor
 	Relay     *relay.Relay
+	Strangers *stranger.Watcher
 	Witness   *witness.Witness
 	Reach     *reach.Watcher
 
@@ -88,6 +90,7 @@ func (s *System) NoteInstances(instances map[string]spec.VRRPInstance) {
 		yields = yields || len(v.YieldOn) > 0
 	}
 
+	s.Strangers.SetInstances(instances)
 	s.Reach.SetInstances(instances)
 	s.hasYieldOn.Store(yields)
 	s.trackerChanged()

@@ -35,12 +35,13 @@ type Kernel struct {
 	routes routerCache
 	table  table
 
-	mu      sync.Mutex
-	closed  bool
-	arp     *arpSocket
-	ndp     *ndpSocket
-	senders map[string]sender
-	waiting map[netip.Addr][]chan received
+	mu       sync.Mutex
+	closed   bool
+	arp      *arpSocket
+	ndp      *ndpSocket
+	senders  map[string]sender
+	waiting  map[netip.Addr][]chan received
+	observer func(Reply)
 }
 
 // NewKernel returns a Kernel that has opened nothing yet.
@@ -95,14 +96,22 @@ func (k *Kernel) Solicit(ctx context.Context, iface string, address netip.Addr, 
 	return false, fmt.Errorf("solicit %s on %s: %w", address, iface, err)
 }
 
-// request sends one query, with what was read about the interface within maxAge.
+// request sends a query from this host's own address.
 func (k *Kernel) request(iface string, target netip.Addr, maxAge time.Duration) (index int, err error) {
+	return k.query(iface, target, maxAge, sourcesFor)
+}
+
+// sourceRule selects the sources of a query among an interface's addresses.
+type sourceRule func(target netip.Addr, own []netip.Prefix) []netip.Addr
+
+// query sends one query, with what was read about the interface within maxAge.
+func (k *Kernel) query(iface string, target netip.Addr, maxAge time.Duration, sourcesOf sourceRule) (index int, err error) {
 	from, err := k.senderOn(iface, maxAge)
 	if err != nil {
 		return 0, err
 	}
 
-	sources := sourcesFor(target, from.own)
+	sources := sourcesOf(target, from.own)
 	if len(sources) == 0 {
 		return 0, errors.New("the interface has no link-local address of its own")
 	}
@@ -179,10 +188,19 @@ func (k *Kernel) senderOn(iface string, maxAge time.Duration) (s sender, err err
 }
 
 // subscribe opens the sockets that an address needs, and passes its replies to a channel.
-func (k *Kernel) subscribe(address netip.Addr, replies chan received) (err error) {
+func (k *Kernel) subscribe(address netip.Addr, replies chan received) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
+	if err := k.open(address); err != nil {
+		return err
+	}
+	k.waiting[address] = append(k.waiting[address], replies)
+	return nil
+}
+
+// open opens the sockets that an address needs. The caller holds mu.
+func (k *Kernel) open(address netip.Addr) (err error) {
 	if k.closed {
 		return net.ErrClosed
 	}
@@ -198,8 +216,6 @@ func (k *Kernel) subscribe(address netip.Addr, replies chan received) (err error
 		}
 		go k.ndp.read(k.deliver)
 	}
-
-	k.waiting[address] = append(k.waiting[address], replies)
 	return nil
 }
 
@@ -217,6 +233,14 @@ func (k *Kernel) deliver(r received) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
+	if k.observer != nil && r.isClaim() {
+		k.observer(r.Reply)
+	}
+
+	// An announcement does not show that its sender receives anything.
+	if r.announced {
+		return
+	}
 	for _, replies := range k.waiting[r.Address] {
 		select {
 		case replies <- r:

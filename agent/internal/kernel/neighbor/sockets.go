@@ -24,10 +24,12 @@ type received struct {
 	index int
 	// unfiltered means that the firewall has yet to see the reply, and that the neighbor table will show whether it passed.
 	unfiltered bool
+	// announced marks a gratuitous ARP request, and proxied an advertisement on behalf of another host.
+	announced, proxied bool
 }
 
-// arpSocket receives the ARP replies of all interfaces, and sends the requests of both protocols. It is bound to ARP, so it
-// sees no forwarded packet, and nothing that tc or an ingress chain has dropped.
+// arpSocket receives the ARP replies and announcements of all interfaces, and sends the requests of both protocols. It is
+// bound to ARP, so it sees no forwarded packet, and nothing that tc or an ingress chain has dropped.
 type arpSocket struct{ *os.File }
 
 func openARP() (*arpSocket, error) {
@@ -37,10 +39,14 @@ func openARP() (*arpSocket, error) {
 		return nil, fmt.Errorf("open a packet socket, which requires CAP_NET_RAW: %w", err)
 	}
 
-	const operationAt = 6
+	const operationAt, senderAt, targetAt = 6, 14, 24
 	err = sockfilter.Attach(fd,
 		bpf.LoadAbsolute{Off: operationAt, Size: 2},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(arp.OperationReply), SkipFalse: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(arp.OperationReply), SkipTrue: 4},
+		bpf.LoadAbsolute{Off: senderAt, Size: 4},
+		bpf.TAX{},
+		bpf.LoadAbsolute{Off: targetAt, Size: 4},
+		bpf.JumpIfX{Cond: bpf.JumpEqual, SkipFalse: 1},
 		bpf.RetConstant{Val: maxReply},
 		bpf.RetConstant{})
 	if err == nil {
@@ -87,10 +93,15 @@ func (s *arpSocket) read(deliver func(received)) {
 		}
 
 		link, isLink := from.(*unix.SockaddrLinklayer)
-		reply, ok := ARP{}.ParseReply(packet[:n])
+		var p arp.Packet
+		ok := p.UnmarshalBinary(packet[:n]) == nil && p.SenderIP.Is4()
 		if ok && isLink && link.Pkttype <= unix.PACKET_MULTICAST {
-			// A broadcast reply confirms no entry of the table.
-			deliver(received{reply, link.Ifindex, link.Pkttype == unix.PACKET_HOST})
+			deliver(received{
+				Reply:      Reply{p.SenderIP, p.SenderHardwareAddr},
+				index:      link.Ifindex,
+				unfiltered: link.Pkttype == unix.PACKET_HOST, // a broadcast reply confirms no entry of the table
+				announced:  p.Operation != arp.OperationReply,
+			})
 		}
 		return true
 	}
@@ -129,7 +140,9 @@ func (s *ndpSocket) read(deliver func(received)) {
 		}
 
 		if reply, ok := parseAdvertisement(message[:n]); ok && control != nil && control.HopLimit == ndpHopLimit {
-			deliver(received{Reply: reply, index: control.IfIndex})
+			// A proxy clears the Override flag (RFC 4861 §7.2.8).
+			const flagsAt, override = 4, 0x20
+			deliver(received{Reply: reply, index: control.IfIndex, proxied: message[flagsAt]&override == 0})
 		}
 	}
 }

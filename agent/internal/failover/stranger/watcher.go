@@ -1,0 +1,233 @@
+// Package stranger finds other hosts that respond to ARP or NDP for a VIP. It only reports them, and never moves a VIP.
+// docs/decisions/network.md has the design.
+package stranger
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// sweepSize bounds the probes of one wakeup, and maxSuspects those of one round.
+	sweepSize   = 8
+	maxSuspects = 32
+	// A round waits replyTime for replies, and is followed by roundPause.
+	replyTime  = 300 * time.Millisecond
+	roundPause = 500 * time.Millisecond
+	// A stranger is reported after confirmAfter rounds with a reply, which outlast a move, and gone after clearAfter without one.
+	confirmAfter = 4
+	clearAfter   = 3
+)
+
+// Config is what a Watcher needs.
+type Config struct {
+	// Network may be nil, and then nothing is watched.
+	Network Network
+	// States and Reannounce are the methods of vrrp.Engine.
+	States     func() map[string]spec.InstanceState
+	Reannounce func(instance string)
+	// HasActivePeer reports whether another router sends adverts for an instance that need not run here.
+	HasActivePeer func(context.Context, spec.VRRPInstance) bool
+	// OnPartner reports whether another director manages a VIP.
+	OnPartner func(context.Context, netip.Addr) bool
+	// Changed is called when a result of Warnings has changed. It must not block.
+	Changed func()
+	Log     *slog.Logger
+}
+
+// Watcher watches the VIPs that this director holds. Any claim to one of them makes it a suspect, and only suspects are probed
+// in rounds. Without one, the Watcher sets no timer of its own.
+//
+// mu is never held during a call of Network, whose readers take it.
+type Watcher struct {
+	Config
+	wake chan struct{}
+	// unswept belongs to Run. It has the VIPs that the present sweep has yet to probe.
+	unswept []vip
+
+	mu sync.Mutex
+	// vips is replaced and never modified.
+	vips     map[netip.Addr]vip
+	suspects map[netip.Addr]suspect
+	// excuses has the time at which each one expires.
+	excuses map[excuse]time.Time
+}
+
+// suspect is the evidence against one VIP. misses counts the rounds since the last reply.
+type suspect struct {
+	mac             string
+	replies, misses int
+}
+
+func (s suspect) isConfirmed() bool { return s.replies >= confirmAfter }
+
+// New returns a Watcher that watches nothing before Run.
+func New(c Config) *Watcher {
+	return &Watcher{Config: c, wake: make(chan struct{}, 1), suspects: map[netip.Addr]suspect{}, excuses: map[excuse]time.Time{}}
+}
+
+// SetInstances takes the VRRP instances of each new state.
+func (w *Watcher) SetInstances(instances map[string]spec.VRRPInstance) {
+	if w.Network == nil {
+		return
+	}
+
+	vips := map[netip.Addr]vip{}
+	for name, instance := range instances {
+		for _, v := range vipsOf(name, instance) {
+			_, v.shared = vips[v.address]
+			vips[v.address] = v
+		}
+	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.vips = vips
+}
+
+// Warnings returns a warning for each VIP of an active instance that a stranger has.
+func (w *Watcher) Warnings(instance string) (all spec.Warnings) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	for _, address := range slices.SortedFunc(maps.Keys(w.suspects), netip.Addr.Compare) {
+		if v, s := w.vips[address], w.suspects[address]; v.instance == instance && s.isConfirmed() {
+			all = append(all, v.warning(s.mac))
+		}
+	}
+	return all
+}
+
+func (v vip) warning(mac string) spec.Warning {
+	return spec.Warning{
+		Code: spec.WarningDuplicateAddress, Object: spec.KindVRRPInstance.Named(v.instance), Pointer: v.pointer,
+		Message: fmt.Sprintf("another host (%s) also has %s on %s, so clients may reach that host instead", mac, v.address, v.iface),
+		Fix: "find that MAC address in `ip neighbor` or on the switch, and remove the VIP from the host; " +
+			"a real server needs the VIP on lo with arp_ignore = 1, and a director needs a running agent that receives adverts",
+	}
+}
+
+// Run works until the context is done.
+func (w *Watcher) Run(ctx context.Context) error {
+	if w.Network == nil {
+		return nil
+	}
+	w.Network.Observe(w.observe)
+
+	due := housekeeping.Next(housekeeping.Interval)
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+
+		case <-due:
+			due = housekeeping.Next(housekeeping.Interval)
+			w.sweep()
+
+		case <-w.wake:
+			// A claim is normal during a move, which should not have to share the CPU with a round.
+			if goroutine.Sleep(ctx, roundPause) {
+				w.round(ctx)
+			}
+		}
+	}
+}
+
+// sweep probes the next few VIPs, because a stranger need not announce itself.
+func (w *Watcher) sweep() {
+	if len(w.unswept) == 0 {
+		states := w.States()
+
+		w.mu.Lock()
+		for _, v := range w.vips {
+			if v.isHeld(states) {
+				w.unswept = append(w.unswept, v)
+			}
+		}
+		w.mu.Unlock()
+	}
+
+	n := min(len(w.unswept), sweepSize)
+	for _, v := range w.unswept[:n] {
+		_ = w.Network.Probe(v.iface, v.address) // the instance reports an interface that cannot send
+	}
+	w.unswept = w.unswept[n:]
+}
+
+func (w *Watcher) observe(r neighbor.Reply) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	_, isVIP := w.vips[r.Address]
+	_, known := w.suspects[r.Address]
+	if !isVIP || known || len(w.suspects) >= maxSuspects {
+		return
+	}
+
+	if time.Now().After(w.excuses[excuse{address: r.Address, mac: r.MAC.String()}]) {
+		w.suspects[r.Address] = suspect{}
+		goroutine.Wake(w.wake)
+	}
+}
+
+// round probes the suspects that this director holds, and forgets the others.
+func (w *Watcher) round(ctx context.Context) {
+	states := w.States()
+
+	var held []vip
+	w.mu.Lock()
+	for address := range w.suspects {
+		if v := w.vips[address]; v.isHeld(states) {
+			held = append(held, v)
+		} else {
+			delete(w.suspects, address)
+		}
+	}
+	w.mu.Unlock()
+
+	found := w.find(ctx, held, replyTime)
+	for _, v := range held {
+		switch before, after := w.record(v.address, found[v.address]); {
+		case after.isConfirmed() && !before.isConfirmed():
+			w.Log.Warn(v.warning(after.mac).Message, "code", string(spec.WarningDuplicateAddress))
+			w.Changed()
+
+		case before.isConfirmed() && !after.isConfirmed():
+			// The neighbors would keep the stranger's MAC address until their entries expire.
+			w.Reannounce(v.instance)
+			w.Changed()
+		}
+	}
+}
+
+// record adds the result of a round, and requests another one unless the VIP is cleared. mac is "" without a reply.
+func (w *Watcher) record(address netip.Addr, mac string) (before, after suspect) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	before = w.suspects[address]
+	after = suspect{mac: mac, replies: before.replies + 1}
+	if mac == "" {
+		after = before
+		after.misses++
+	}
+
+	if after.misses >= clearAfter {
+		delete(w.suspects, address)
+		return before, suspect{}
+	}
+	w.suspects[address] = after
+	goroutine.Wake(w.wake)
+	return before, after
+}
