@@ -27,6 +27,7 @@ import (
 const (
 	ledgerServices = "services"
 	ledgerSettings = "settings"
+	ledgerTerms    = "terms"
 	ledgerPlaces   = "places"
 	ledgerLookups  = "lookups"
 	ledgerDemoted  = "demoted"
@@ -40,6 +41,7 @@ func (a *Agent) assemble() {
 	s := a.sys
 
 	a.assembleCommits()
+	a.assembleTenure()
 	a.assembleWitness()
 	a.assembleBalancing()
 	a.assembleVRRP()
@@ -88,7 +90,11 @@ func (a *Agent) assembleCommits() {
 	})
 }
 
-func (a *Agent) invalidateSnapshot() { a.snapshots.Invalidate() }
+// invalidateSnapshot reports a change of the status that causes no event.
+func (a *Agent) invalidateSnapshot() {
+	a.snapshots.Invalidate()
+	a.sys.Tenure.Trigger()
+}
 
 // assembleBalancing constructs the components that decide which real servers are in the IPVS table.
 func (a *Agent) assembleBalancing() {

@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -54,7 +55,14 @@ func (p *fakeServers) Server(_ context.Context, c check.ServerCheck) error {
 	return nil
 }
 
-func (p *fakeServers) Script(context.Context, spec.CheckScript) error {
+// failingProgram is the command of a check script that fails with markupPayload.
+const failingProgram = "/bin/false"
+
+func (p *fakeServers) Script(_ context.Context, script spec.CheckScript) error {
+	if slices.Contains(script.Command, failingProgram) {
+		return errors.New(markupPayload)
+	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.scripts != "" {
@@ -378,6 +386,7 @@ func TestPageShowsLiveChanges(t *testing.T) {
 	}
 	p.awaitText("#addresses", "lb1 was failed over manually")
 	t.Logf("the failover is shown %d ms after it was asked for", time.Since(begun).Milliseconds())
+	p.awaitText(".moves", "moved from lb1 to lb2: manual failover")
 	p.awaitText("#events", "frontend: backup -> active")
 	p.scheme("dark")
 	p.until(`document.querySelector("#services td.connections").textContent !== "0"`)

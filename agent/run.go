@@ -52,6 +52,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 		stopAPI(httpapi.ErrPaused)
 		hooks.finish()
+		a.sys.Tenure.Save()
 		if handedOver := a.handOver(ctx, *next); handedOver {
 			stop()
 			a.awaitComponents(parts)
@@ -63,6 +64,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	// This director cannot tell whether its last advert will arrive, so partners must be able to read its resignation.
 	a.sys.Listeners.ServeOnlyElection()
+	a.sys.Tenure.Stopping()
 
 	// Move the traffic away while the components still serve it.
 	a.sys.Announcer.Leave(context.WithoutCancel(ctx))
@@ -73,6 +75,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	// Hooks stop last, so that they receive the shutdown events.
 	stop()
 	err = errors.Join(parts.Wait(), a.releaseKernel(ctx))
+	a.sys.Tenure.Save()
 	stopAPI(nil)
 	hooks.finish()
 
@@ -106,6 +109,7 @@ func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { return a.applier.Run(ctx) })
 	parts.Go(func() error { return a.sys.Verifier.Run(ctx) })
 	parts.Go(func() error { return a.sys.Lineage.Run(ctx) })
+	parts.Go(func() error { return a.sys.Tenure.Run(ctx) })
 	parts.Go(func() error { return a.sys.Discovery.Run(ctx) })
 	parts.Go(func() error { return a.sys.Monitor.Run(ctx) })
 	parts.Go(func() error { return a.sys.Yielder.Run(ctx) })

@@ -12,7 +12,7 @@ func advertsUnheard() Cause {
 		Name:    "adverts_unheard",
 		Symptom: "Risk of a split brain: adverts do not pass between the directors",
 		Remedy: "Use the same `virtual_router_id` on both. Let the switches forward multicast to `224.0.0.18` (IPv6: " +
-			"`ff02::12`), or set `unicast = true`. Also run `lvs-agent doctor` on the other director",
+			"`ff02::12`), or set `unicast = true`. Allow IP protocol 112 in the other director's firewall",
 		find: findAdvertsUnheard,
 	}
 }
@@ -49,7 +49,7 @@ func findAdvertsUnheard(_ context.Context, d *Director) (all spec.Warnings, _ er
 		switch {
 		case counts.arrived[h.instance] > 0:
 			f.Message = fmt.Sprintf("the instance is active both here and on another router (%s), which does not receive this director's adverts", h.mac)
-			f.Fix = spec.FixByRunning("its firewall may drop protocol 112; on that router, run", "lvs-agent doctor")
+			f.Fix = "allow IP protocol 112 from this director in that router's firewall"
 		case v.Unicasts():
 			f.Fix = "check that each director lists the other's address as a unicast peer, and that the network between them allows IP protocol 112"
 		}

@@ -165,7 +165,7 @@ func examine(ctx context.Context, d *Director, causes []Cause) Report {
 			list = &report.Advice
 		}
 		for _, w := range found {
-			*list = append(*list, Finding{Name: c.Name, Code: w.Code, Where: w.Object.String(), Cause: w.Message, Remedy: w.Fix})
+			*list = append(*list, Finding{Name: c.Name, Code: w.Code, Where: w.Object.String(), Cause: w.Message, Remedy: nextStep(w)})
 		}
 
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -45,19 +46,35 @@ type address struct {
 	Why    string    `json:"why,omitempty"`
 	// Others describes the instance's state on the other directors.
 	Others []string `json:"others"`
+	// Details is nil for an anycast address.
+	Details *details `json:"details,omitzero"`
 }
 
+// addresses lists the featured VRRP instances, then the other ones, and then the anycast addresses.
 func addresses(c spec.Cluster) []address {
+	vips := overview.VIPs(c)
+	featured := overview.Featured(vips)
+
 	all := []address{}
-	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VRRPInstanceStatus { return s.VRRPInstances }) {
-		all = append(all, instanceAddress(c, name))
+	listed := map[string]bool{}
+	for i, v := range slices.Concat(featured, vips) {
+		if listed[v.Name] {
+			continue
+		}
+		listed[v.Name] = true
+
+		a := instanceAddress(c, v)
+		a.Details.Featured = i < len(featured)
+		all = append(all, a)
 	}
 	return append(all, anycastAddresses(c)...)
 }
 
 // instanceAddress summarizes a VRRP instance on all reachable directors.
-func instanceAddress(c spec.Cluster, name string) address {
-	a := address{Name: name, Addresses: []string{}, Others: []string{}}
+func instanceAddress(c spec.Cluster, vip overview.VIP) address {
+	name := vip.Name
+	a := address{Name: name, Addresses: spec.Strings(vip.Addresses), Details: detailsOf(vip)}
+
 	var active []string
 	for _, d := range c.Reachable() {
 		v, has := d.Status.VRRPInstances[name]
@@ -65,11 +82,6 @@ func instanceAddress(c spec.Cluster, name string) address {
 			continue
 		}
 
-		if len(a.Addresses) == 0 {
-			for _, prefix := range v.VirtualAddresses {
-				a.Addresses = append(a.Addresses, prefix.Addr().String())
-			}
-		}
 		if v.State != spec.InstanceActive {
 			a.Others = append(a.Others, other(d.Name, v))
 			continue
@@ -91,9 +103,7 @@ func instanceAddress(c spec.Cluster, name string) address {
 		a.Sign, a.Why = signBad, "split brain: run lvs-agent doctor to find the cause"
 	}
 
-	if c.Serving != nil {
-		a.showVerdict(c.Serving.VRRPInstances[name])
-	}
+	a.showVerdict(vip.Verdict)
 	return a
 }
 
@@ -113,7 +123,9 @@ func (a *address) showVerdict(v spec.ServiceVerdict) {
 // other describes an instance's state on a director that does not hold its VIPs.
 func other(director string, v spec.VRRPInstanceStatus) string {
 	text := fmt.Sprintf("%s: %s, priority %d", director, v.Label(), v.EffectivePriority)
-	if v.Reason != "" {
+
+	// The reason for a fault is among the problems.
+	if v.Reason != "" && !v.IsTrouble() {
 		text += ", " + v.Reason
 	}
 	return text

@@ -25,6 +25,7 @@ type problem struct {
 func problems(c spec.Cluster) []problem {
 	l := &list{all: []problem{}, of: map[problem]int{}}
 	if c.Serving != nil {
+		l.serving = c.Serving.Problems
 		l.addServing(c.Serving)
 	}
 	for _, d := range c.Directors {
@@ -71,7 +72,7 @@ func (l *list) addDirector(d spec.ClusterDirector) {
 func (l *list) addObjects(d spec.ClusterDirector) {
 	for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
 		v := d.Status.VRRPInstances[name]
-		if v.IsTrouble() {
+		if v.IsTrouble() && !failsByScript(v) && !l.quotes(d.Name, v.Reason) {
 			l.add(signBad, d.Name, fmt.Sprintf("VRRP instance %s is in the fault state: %s", name, v.Reason))
 		}
 	}
@@ -83,7 +84,7 @@ func (l *list) addObjects(d spec.ClusterDirector) {
 		l.addService(d.Name, name, d.Status.VirtualServers[name])
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Status.CheckScripts)) {
-		if v := d.Status.CheckScripts[name]; v.IsTrouble() {
+		if v := d.Status.CheckScripts[name]; v.IsTrouble() && !l.quotes(d.Name, "check script "+name+" fails: ") {
 			l.add(signBad, d.Name, fmt.Sprintf("check script %s fails: %s", name, v.Reason))
 		}
 	}
@@ -118,6 +119,34 @@ type list struct {
 	all []problem
 	// of has the place of each problem without its directors.
 	of map[problem]int
+	// serving has the problems of the cluster as a whole.
+	serving spec.Warnings
+}
+
+// quotes reports whether a problem of the cluster already shows these words about a director.
+func (l *list) quotes(director, words string) bool {
+	return slices.ContainsFunc(l.serving, func(w spec.Warning) bool {
+		_, about, found := strings.Cut(w.Message, "director "+director+": ")
+		return found && strings.Contains(about, words)
+	})
+}
+
+// failsByScript reports whether only failing check scripts, which are listed with their errors, count against an instance.
+func failsByScript(v spec.VRRPInstanceStatus) (found bool) {
+	if v.LocalService.Reason != spec.ReasonTrackerFails && v.LocalService.Reason != spec.ReasonTrackerUnproven {
+		return false
+	}
+
+	for _, t := range v.Trackers {
+		switch {
+		case !t.IsAdverse():
+		case t.Kind == spec.TrackerScript && t.Result == spec.TrackerFailing:
+			found = true
+		default:
+			return false
+		}
+	}
+	return found
 }
 
 func (l *list) addWarning(sign, director string, w spec.Warning) {

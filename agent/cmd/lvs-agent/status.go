@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,6 +23,7 @@ func statusCommand() *cobra.Command {
 	var to connection
 	var asJSON, check, watching, whole bool
 	var wait time.Duration
+	var instances []string
 	cmd := &cobra.Command{
 		Use:   "status [ENDPOINT...]",
 		Short: "Show a director's VRRP instances, services, real servers, checks and drift",
@@ -39,8 +41,10 @@ func statusCommand() *cobra.Command {
 			case len(endpoints) == 1:
 				to.endpoint = endpoints[0]
 			}
-			if whole || len(endpoints) > 1 {
-				report = func(on view.Screen) (bool, error) { return reportCluster(cmd.Context(), on, to, endpoints, asJSON) }
+			if whole || len(endpoints) > 1 || len(instances) > 0 {
+				report = func(on view.Screen) (bool, error) {
+					return reportCluster(cmd.Context(), on, to, endpoints, instances, asJSON)
+				}
 			}
 
 			if watching {
@@ -63,8 +67,10 @@ func statusCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a problem")
 	cmd.Flags().BoolVar(&watching, "watch", false, "refresh every second until interrupted")
 	cmd.Flags().BoolVar(&whole, "cluster", false, "show all known directors side by side")
+	cmd.Flags().StringSliceVar(&instances, "instance", nil, "show the cluster with the checks and moves of the VRRP instance `NAME`; can be repeated")
 	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long until there is no problem, for example during an election")
 
+	cmd.MarkFlagsMutuallyExclusive("instance", "json")
 	cmd.MarkFlagsMutuallyExclusive("watch", "wait")
 	cmd.MarkFlagsMutuallyExclusive("watch", "json")
 	cmd.MarkFlagsMutuallyExclusive("watch", "check")
@@ -118,18 +124,23 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 }
 
 // reportCluster prints several directors side by side, and reports whether something is wrong.
-func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints []string, asJSON bool) (wrong bool, err error) {
+func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints, instances []string, asJSON bool) (wrong bool, err error) {
 	cluster, err := readCluster(ctx, to, endpoints)
 	if err != nil {
 		return false, err
 	}
 
-	if asJSON {
-		for _, d := range cluster.Reachable() {
-			err = errors.Join(err, view.PrintJSONLines(on, []*spec.Status{d.Status}))
+	known := spec.NamesIn(*cluster, func(s *spec.Status) map[string]spec.VRRPInstanceStatus { return s.VRRPInstances })
+	for _, name := range instances {
+		if !slices.Contains(known, name) {
+			return false, fmt.Errorf("no reachable director has the VRRP instance %q: lvs-agent status --cluster lists them", name)
 		}
+	}
+
+	if asJSON {
+		err = view.PrintClusterJSON(on, *cluster)
 	} else {
-		view.PrintCluster(on, *cluster)
+		view.PrintCluster(on, *cluster, instances...)
 	}
 	return cluster.Verdict() != spec.AllIsWell, err
 }

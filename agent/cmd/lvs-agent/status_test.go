@@ -48,6 +48,9 @@ func TestClusterStatusComesFromOneDirector(t *testing.T) {
 	if _, err := command(t, "status", "--cluster", "--check", "unix://"+path); err == nil {
 		t.Error("a director is missing, and --check does not fail")
 	}
+	if _, err := command(t, "status", "--instance", "wbe", "unix://"+path); err == nil || !strings.Contains(err.Error(), `instance "wbe"`) {
+		t.Errorf("for an unknown instance: %v", err)
+	}
 }
 
 func TestSeveralEndpointsAreAnErrorOnlyIfNoneResponds(t *testing.T) {

@@ -36,8 +36,13 @@ export const state = (kind, text) => make("span", "is", sign(kind), make("span",
 const units = [["d", 86400], ["h", 3600], ["min", 60]];
 
 /** age returns how long ago a time was. The element keeps itself up to date. */
-export function age(time) {
-  const element = make("time");
+export const age = (time) => clock(time, "");
+
+/** remaining is age for a time in the future. */
+export const remaining = (time) => clock(time, "future");
+
+function clock(time, className) {
+  const element = make("time", className);
   element.dateTime = time;
   element.title = new Date(time).toLocaleString();
   tell(element);
@@ -45,9 +50,11 @@ export function age(time) {
 }
 
 function tell(element) {
-  const seconds = Math.max(0, Math.round((Date.now() - Date.parse(element.dateTime)) / 1000));
+  const future = element.className === "future";
+  const elapsed = Math.round((Date.now() - Date.parse(element.dateTime)) / 1000);
+  const seconds = Math.max(0, future ? -elapsed : elapsed);
   const [unit, length] = units.find(([, length]) => seconds >= length) ?? ["s", 1];
-  const text = `${Math.floor(seconds / length)} ${unit}`;
+  const text = `${(future ? Math.ceil : Math.floor)(seconds / length)} ${unit}`;
   if (element.textContent !== text) element.textContent = text;
 }
 

@@ -3,6 +3,7 @@
 import { age, make, name, sign, state } from "./dom.js";
 import { update } from "./services.js";
 import { follow } from "./stream.js";
+import { addresses } from "./vips.js";
 
 const $ = (selector) => document.querySelector(selector);
 const fill = (selector, rows) => $(selector).replaceChildren(...rows);
@@ -27,18 +28,7 @@ const parts = {
     $("#alone").hidden = all.length > 1;
   },
 
-  addresses(all) {
-    fill("#addresses tbody", all.map((a) => {
-      const [first, ...more] = a.addresses;
-      const others = more.length > 3 ? `, and ${more.length} others` : more.map((address) => `, ${address}`).join("");
-      const address = [`${first ?? ""}${others}`, make("small", "", name(a.name))];
-      const why = [name(a.why ?? ""), make("small", "", name(a.others.join("; ")))];
-      const row = cells(address, state(a.sign, name(a.holder ?? "none")), a.since ? age(a.since) : "", why);
-      row.cells[1].className = a.sign;
-      return row;
-    }));
-    $("#addresses").parentElement.hidden = !all.length;
-  },
+  addresses,
 
   problems(all) {
     fill("#problems ul", all.map((p) => {

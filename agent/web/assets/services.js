@@ -56,6 +56,7 @@ export function update({ rows = {}, gone = [], counts = {}, lines = {} }, first)
   for (const entry of entries.values()) {
     entry.line ??= before?.get(keyOf(entry)) ?? new Line(lines[entry.number]);
   }
+  document.querySelector("#services").closest("section").hidden = !entries.size;
   if (first || gone.length || Object.keys(rows).length) arrange();
   draw();
 }

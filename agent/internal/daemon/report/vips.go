@@ -18,6 +18,8 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		for _, excluded := range d.VRRPInstances[name].ExcludedAddresses {
 			v.VirtualAddresses = append(v.VirtualAddresses, excluded.Address)
 		}
+		v.Trackers = host.Results(name)
+		v.Terms = r.Tenure.Terms(name)
 		v.LocalService = host.Instance(name, v.VRRPInstanceState)
 		v.Network = r.Reach.State(name)
 		v.Drain = r.Drains.Status(name)

@@ -17,6 +17,7 @@ func (s *System) Publish(events ...spec.Event) {
 		if s.Confirmer != nil {
 			s.Confirmer.Observe(e)
 		}
+		s.Tenure.Note(e)
 		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
 			s.Yielder.Trigger()
 		}

@@ -24,6 +24,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/relay"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/stranger"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/succession"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/tenure"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
@@ -69,6 +70,7 @@ type System struct {
 	Verifier  *trial.Verifier
 	Partners  *peers.Directory
 	Lineage   *lineage.Tracker
+	Tenure    *tenure.Recorder
 	Gate      *readiness.Gate
 	Arbiter   *succession.Arbiter
 	Yielder   *readiness.Yielder
@@ -92,6 +94,7 @@ func (s *System) NoteInstances(instances map[string]spec.VRRPInstance) {
 
 	s.Strangers.SetInstances(instances)
 	s.Reach.SetInstances(instances)
+	s.Tenure.Trigger()
 	s.hasYieldOn.Store(yields)
 	s.trackerChanged()
 }

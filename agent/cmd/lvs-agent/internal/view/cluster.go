@@ -9,8 +9,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// PrintCluster prints the directors side by side: a row for each object, and a column for each director.
-func PrintCluster(to Screen, c spec.Cluster) {
+// PrintCluster prints the directors side by side: a row for each object, and a column for each director. The details of
+// some VRRP instances follow: the named ones, or else those that overview.Featured selects.
+func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 	verdict := c.Verdict()
 	to.paragraph(verdictColor(verdict), verdict)
 	printServing(to, c.Serving)
@@ -32,6 +33,7 @@ func PrintCluster(to Screen, c spec.Cluster) {
 		tables = append(tables, clusterConditions(c, kind))
 	}
 	to.sections(append(tables, clusterServices(c)))
+	printVIPs(to, c, instances, time.Now())
 }
 
 func directorTable(c spec.Cluster) table {

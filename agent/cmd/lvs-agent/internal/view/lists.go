@@ -12,7 +12,7 @@ import (
 
 // Item is an entry of a list that a command prints.
 type Item interface {
-	spec.Connection | spec.HistoryEntry | spec.TokenInfo | spec.PlanNoteSummary | spec.MissedChange | *spec.Status
+	spec.Connection | spec.HistoryEntry | spec.TokenInfo | spec.PlanNoteSummary | spec.MissedChange | *spec.Status | clusterLine
 }
 
 // PrintJSONLines prints each value as one line of JSON.

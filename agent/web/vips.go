@@ -1,0 +1,32 @@
+package web
+
+import (
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
+)
+
+// details is the table and the moves that unfold below the address of a VRRP instance.
+type details struct {
+	// Featured details are unfolded, unless the viewer folds them.
+	Featured  bool           `json:"featured,omitzero"`
+	Directors []string       `json:"directors"`
+	Rows      []overview.Row `json:"rows"`
+	Moves     []move         `json:"moves"`
+}
+
+type move struct {
+	Time time.Time `json:"time"`
+	Text string    `json:"text"`
+}
+
+func detailsOf(v overview.VIP) *details {
+	all := &details{Rows: v.Rows()}
+	for _, d := range v.Directors {
+		all.Directors = append(all.Directors, d.Name)
+	}
+	for _, m := range v.Moves {
+		all.Moves = append(all.Moves, move{m.Time, m.String()})
+	}
+	return all
+}

@@ -1,0 +1,80 @@
+package overview
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func minute(n int) time.Time { return time.Date(2026, 1, 1, 0, n, 0, 0, time.UTC) }
+
+func pair(first, second spec.VRRPInstanceStatus) spec.Cluster {
+	return spec.Cluster{Directors: []spec.ClusterDirector{
+		{Name: "d1", Status: &spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": first}}},
+		{Name: "d2", Status: &spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": second}}},
+	}}
+}
+
+func TestTermsBecomeMovesAndTheLastService(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		first  spec.Term
+		moves  []string
+		served LastServed
+	}{
+		"failover": {
+			spec.Term{Ended: minute(9), Served: minute(8), Reason: "manual failover"},
+			[]string{"moved from d1 to d2: manual failover"}, LastServed{When: Earlier, Time: minute(8)},
+		},
+		"power loss": {
+			spec.Term{Interrupted: true, Serving: true, Served: minute(1)},
+			[]string{"moved from d1 to d2: the agent or its host died"}, LastServed{When: Earlier, Time: minute(9), Estimated: true},
+		},
+		"only held, and then vacant": {
+			spec.Term{Ended: minute(2), Reason: "no carrier"},
+			[]string{"taken by d2", "released by d1: no carrier"}, LastServed{When: NoRecord},
+		},
+		"split brain": {spec.Term{Serving: true}, []string{"taken by d2: d1 was active too"}, LastServed{When: Now}},
+	} {
+		tt.first.Began = minute(0)
+		v := VIPs(pair(spec.VRRPInstanceStatus{Terms: []spec.Term{tt.first}}, spec.VRRPInstanceStatus{Terms: []spec.Term{{Began: minute(9)}}}))[0]
+
+		if got := spec.Strings(v.Moves); !slices.Equal(got, append(tt.moves, "taken by d1")) {
+			t.Errorf("%s: the moves are %q", name, got)
+		}
+		if got := v.Directors[0].LastServed; got != tt.served {
+			t.Errorf("%s: d1 last served %+v, want %+v", name, got, tt.served)
+		}
+	}
+}
+
+func TestOlderAgentHasChecksButNoRecord(t *testing.T) {
+	t.Parallel()
+	trackers := []spec.TrackerStatus{{Kind: spec.TrackerScript, Name: "nginx", Result: spec.TrackerPassing}}
+	c := pair(spec.VRRPInstanceStatus{}, spec.VRRPInstanceStatus{Terms: []spec.Term{}, Trackers: trackers})
+	c.Directors[0].Status.CheckScripts = map[string]spec.CheckScriptStatus{"nginx": {CheckScriptState: spec.CheckScriptState{Reason: "refused"}}}
+
+	got := VIPs(c)[0].Directors[0]
+	if len(got.Checks) != 1 || got.Checks[0].Result != spec.TrackerFailing || got.LastServed.When != Unknown {
+		t.Errorf("it is shown as %+v", got)
+	}
+}
+
+func TestWitnessShowsAFailingVirtualServer(t *testing.T) {
+	t.Parallel()
+	vip := netip.MustParsePrefix("192.0.2.100/24")
+	holder := spec.VRRPInstanceStatus{VirtualAddresses: []netip.Prefix{vip}}
+	holder.State, holder.Path.Verdict = spec.InstanceActive, spec.VerdictYes
+
+	var service spec.VirtualServerStatus
+	service.Identity.Address, service.Path.Verdict = vip.Addr(), spec.VerdictNo
+	c := pair(holder, spec.VRRPInstanceStatus{})
+	c.Directors[0].Status.VirtualServers = map[string]spec.VirtualServerStatus{"mail": service}
+
+	if got := VIPs(c)[0].Directors[0].Witness; got != service.Path {
+		t.Errorf("the witness is %+v", got)
+	}
+}
