@@ -134,7 +134,7 @@ func (v *CheckScript) clientPorts() (ports []ServicePort) {
 }
 
 // IsGateway reports whether the VIPs of an instance appear to be next hops, on which no program has to listen. Such an
-// instance depends on other networks, and neither names a port nor tracks a script other than a ping.
+// instance forwards or depends on other networks, and neither names a port nor tracks a script other than a ping.
 func (d Desired) IsGateway(instance string) bool {
 	v := d.VRRPInstances[instance]
 	for name := range v.TrackScripts {
@@ -144,5 +144,15 @@ func (d Desired) IsGateway(instance string) bool {
 	}
 
 	joinsNetworks := v.SyncGroup != "" || len(v.VirtualRoutes)+len(v.TrackInterfaces)+len(v.TrackScripts) > 0
-	return joinsNetworks && len(d.ServicePortsOf(instance)) == 0
+	routes := joinsNetworks || d.enablesForwarding()
+	return routes && len(d.ServicePortsOf(instance)) == 0
+}
+
+func (d Desired) enablesForwarding() bool {
+	if d.IPVSSettings == nil || d.IPVSSettings.Sysctls == nil {
+		return false
+	}
+
+	on := func(setting *bool) bool { return setting != nil && *setting }
+	return on(d.IPVSSettings.Sysctls.IPForward) || on(d.IPVSSettings.Sysctls.IPv6Forward)
 }

@@ -37,6 +37,9 @@ type fakeDirector struct {
 	partners spec.Partners
 	// results are by partner. One without any is unreachable.
 	results map[string]spec.Handshakes
+	// udp is the result of UDP queries. Without one, the partner ignores that parameter.
+	udp  spec.Handshakes
+	host screening
 	// bypassed leaves no entry for the witness, and others is the number of other entries.
 	bypassed, excused, deleted, leaves bool
 	others                             int
@@ -81,6 +84,9 @@ func (f *fakeDirector) Ask(_ context.Context, partner string, r spec.WitnessRequ
 	f.Lock()
 	result, reachable := f.results[partner]
 	report := spec.WitnessReport{Results: map[netip.AddrPort]spec.Handshakes{}}
+	if r.UDP && f.udp.Outcome != "" {
+		result, report.UDP = f.udp, true
+	}
 	for _, e := range r.Endpoints {
 		report.Results[e] = result
 		f.asked[e]++
@@ -129,6 +135,7 @@ func run(t *testing.T, f *fakeDirector, test func(*testing.T, *Witness)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := New(f, func() bool { return true }, true)
+		f.host.install(w)
 		ctx, stop := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		running.Go(func() { _ = w.Run(ctx) })

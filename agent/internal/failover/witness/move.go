@@ -45,17 +45,17 @@ func (w *Witness) Confirm(ctx context.Context, endpoints []netip.AddrPort) map[n
 
 	results := w.observe(ctx, targets, inquiry{handshakes: 1, control: true, trace: true})
 
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	answers := map[netip.AddrPort]spec.Answer{}
 	for _, t := range targets {
 		seen := results[t.socket()]
 		if seen.succeeded() {
+			w.mu.Lock()
 			w.recordOf(t).prove(seen.witness)
+			w.mu.Unlock()
 		}
 
 		// The worse of an endpoint's protocols decides.
-		answer := afterMove(t, seen)
+		answer := w.afterMove(t, seen)
 		if other, known := answers[t.endpoint]; !known || other.Verdict == spec.VerdictYes || answer.Verdict == spec.VerdictNo {
 			answers[t.endpoint] = answer
 		}
@@ -69,12 +69,14 @@ func (w *Witness) Confirm(ctx context.Context, endpoints []netip.AddrPort) map[n
 	return answers
 }
 
-func afterMove(t target, seen observation) spec.Answer {
+func (w *Witness) afterMove(t target, seen observation) spec.Answer {
 	switch {
 	case seen.succeeded():
 		return spec.Answer{Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed}
 	case !seen.failed():
 		return unverified(seen.Reason)
+	case t.isService() && w.director.Excuses(t.object):
+		return unverified(seen.describe(t, false) + ", which its health checks explain")
 	case seen.controlled, seen.WrongSource.IsValid():
 		return seen.failure(t, false)
 	}
