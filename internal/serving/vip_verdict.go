@@ -295,7 +295,7 @@ func (v vip) judge() VIPVerdict {
 		// Only one director should have the VIP.
 	case verdict.Served.Verdict != Yes:
 		verdict.Redundant = verdict.Served
-	case redundant.Verdict == No, v.isHeldBack(redundant):
+	case redundant.Verdict == No, redundant.Reason == NotForwarded, v.isHeldBack(redundant):
 		verdict.Problems = append(verdict.Problems, notRedundant(v.subject, redundant))
 	case redundant.Reason == FailedOver:
 		verdict.Advice = spec.Warnings{{

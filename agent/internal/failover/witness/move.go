@@ -80,7 +80,7 @@ func (w *Witness) afterMove(t target, seen observation) spec.Answer {
 	case seen.controlled, seen.WrongSource.IsValid():
 		return seen.failure(t, false)
 	}
-	return unverified(seen.describe(t, false) + ", but a firewall may block only that director")
+	return seen.doubt(t)
 }
 
 // Remember notes which endpoints have worked for this director as a witness, so that it knows them after a takeover. With

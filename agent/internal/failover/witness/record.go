@@ -85,6 +85,11 @@ func (o observation) failure(t target, partial bool) spec.Answer {
 	return path
 }
 
+// doubt returns the path of an endpoint that has worked before, and now fails along with its control.
+func (o observation) doubt(t target) spec.Answer {
+	return unverified(o.describe(t, false) + ", but a firewall may block only that director")
+}
+
 // history is the part of a record that survives a move of the VIP.
 type history struct {
 	// worked means that the endpoint has responded on some holder, and working that it did when this director last held it.
@@ -166,6 +171,9 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 		r.working = false
 	case !r.isCredible(t, seen):
 		r.path = unverified(seen.describe(t, false) + ", and none has succeeded yet")
+		if r.worked {
+			r.path = seen.doubt(t)
+		}
 		r.blocked = seen.Outcome == spec.HandshakeSilent
 	default:
 		r.failures = failures + 1

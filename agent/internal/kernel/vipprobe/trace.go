@@ -65,6 +65,11 @@ func readTrace(fd int) map[Ports]Progress {
 			break
 		}
 
+		// The ICMP error with which a firewall rejects a SYN quotes it, as a tunnel would.
+		if ip, _ := parseIP(packet[:n]); ip.protocol == unix.IPPROTO_ICMP || ip.protocol == unix.IPPROTO_ICMPV6 {
+			continue
+		}
+
 		// A frame for a virtual MAC is seen twice, and is addressed to this host the second time.
 		ports, sequence := findSYN(packet[:n])
 		switch link.Pkttype {

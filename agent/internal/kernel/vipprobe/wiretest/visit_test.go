@@ -50,7 +50,10 @@ func TestVisitAndTrace(t *testing.T) {
 			vip := netip.MustParseAddr(prefix + "100")
 			must(t, holder.IP(t.Context(), "address add "+vip.String()+" dev eth0 nodad preferred_lft 0"))
 			must(t, witness.IP(t.Context(), "address add "+vip.String()+" dev lo\nroute add "+prefix+"21 via "+prefix+"11"))
-			_, err := holder.Output(t.Context(), "sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1")
+			_, err := holder.Output(t.Context(), "sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1",
+				"net.ipv4.icmp_ratelimit=0", "net.ipv6.icmp.ratelimit=0")
+			must(t, err)
+			_, err = holder.Output(t.Context(), "nft", "table inet t { chain c { type filter hook input priority 0; tcp dport 80 reject; }; }")
 			must(t, err)
 			serveEcho(t, holder, netip.AddrPortFrom(vip, 53))
 			serveEcho(t, holder, netip.AddrPortFrom(netip.IPv6Unspecified(), 54))
