@@ -63,6 +63,19 @@ func TestOlderAgentHasChecksButNoRecord(t *testing.T) {
 	}
 }
 
+func TestOnlyTheMoveToTheHolderIsShownAsConfirmed(t *testing.T) {
+	t.Parallel()
+	holder := spec.VRRPInstanceStatus{Terms: []spec.Term{{Began: minute(0), Ended: minute(1)}, {Began: minute(9)}}}
+	holder.State = spec.InstanceActive
+
+	for began, want := range map[int]string{1: "", 9: "confirmed"} {
+		holder.Move = spec.Move{Phase: spec.MoveConfirmed, Began: minute(began)}
+		if got := VIPs(pair(holder, spec.VRRPInstanceStatus{}))[0].Directors[0].moveCell().Text; got != want {
+			t.Errorf("a move in minute %d is shown as %q, want %q", began, got, want)
+		}
+	}
+}
+
 func TestWitnessShowsAFailingVirtualServer(t *testing.T) {
 	t.Parallel()
 	vip := netip.MustParsePrefix("192.0.2.100/24")

@@ -113,8 +113,8 @@ func (d Director) moveCell() Cell {
 	case d.instance.FailedTakeover != "":
 		// A warning has the evidence and the fix.
 		return Cell{Sign: SignBad, Text: "did not serve"}
-	case d.State != spec.InstanceActive:
-		// Both directors report the same move.
+	case d.State != spec.InstanceActive, d.moveIsOutdated():
+		// Both directors report the same move, and it is evidence only about the successor.
 		return Cell{}
 	case d.Move.Phase == spec.MoveConfirmed:
 		cell.Sign = SignOK
@@ -124,6 +124,18 @@ func (d Director) moveCell() Cell {
 		cell.Detail = d.Move.Detail
 	}
 	return cell
+}
+
+// moveIsOutdated reports whether a holder's last planned move precedes the takeover that began its term. The move may be
+// dated by another director's clock, so it belongs to whichever is nearer: that takeover, or the end of the term before.
+func (d Director) moveIsOutdated() bool {
+	terms := d.instance.Terms
+	if len(terms) < 2 {
+		return false
+	}
+
+	previous, present := terms[len(terms)-2], terms[len(terms)-1]
+	return d.Move.Began.Sub(previous.Ended) < present.Began.Sub(d.Move.Began)
 }
 
 // drainCell has no sign for a drain that is over, because nothing remains to be done.
