@@ -14,6 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -69,7 +70,7 @@ func (noNetwork) Handshakes(context.Context, netip.AddrPort, int, map[netip.Addr
 }
 
 // Simulation is a simulated host, from one boot to its shutdown. It has no netfilter and runs no hooks. It has
-// neighbors if it also implements [neighbor.Network].
+// neighbors if it also implements [neighbor.Network], and drains connections if it implements [detour.Network].
 type Simulation interface {
 	check.Prober
 	Network
@@ -103,6 +104,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 
 	h.Network = sim
 	h.Neighbors, _ = sim.(neighbor.Network)
+	h.Detours, _ = sim.(detour.Network)
 	h.Forwards = true
 	h.Adverts = sim.Adverts()
 	h.NewSpeaker = sim.Speaker

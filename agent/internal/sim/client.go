@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -32,6 +33,12 @@ type connection struct {
 	server string
 	// via is where a witness sends its packets, or nil.
 	via *director
+
+	// acceptor is the host whose own program has accepted the connection, or nil.
+	acceptor *host
+	// notedBy is the forwarding rule that has the connection in its set, or nil.
+	notedBy *forwarding
+	reset   atomic.Bool
 }
 
 func (w *world) Connect(port uint16, endpoints ...netip.AddrPort) (model.Connection, error) {
@@ -63,8 +70,20 @@ func (w *world) connectFrom(from netip.AddrPort, endpoints ...netip.AddrPort) (_
 	return nil, err
 }
 
+// Listen implements model.MoveSite.
+func (*world) Listen(open model.Connection) error {
+	if c, ok := open.(*connection); ok && c.reset.Load() {
+		return fmt.Errorf("%s has aborted the connection: %w", c.server, syscall.ECONNRESET)
+	}
+	return nil
+}
+
 func (c *connection) Request() (err error) {
 	for attempt := range 5 {
+		if err := c.world.Listen(c); err != nil {
+			return err
+		}
+
 		var server string
 		if server, err = c.send(data); err == nil && server != c.server {
 			err = fmt.Errorf("%s does not know the connection: %w", server, syscall.ECONNRESET)
@@ -78,14 +97,29 @@ func (c *connection) Request() (err error) {
 }
 
 func (c *connection) Peers() (netip.AddrPort, string) { return c.key.Virtual, c.server }
-func (c *connection) Close()                          { _, _ = c.send(fin) }
+
+// Close also closes the socket of a director that the FIN does not reach, as the timeout of its program would.
+func (c *connection) Close() {
+	if !c.reset.Load() {
+		_, _ = c.send(fin)
+	}
+	if c.acceptor != nil {
+		c.acceptor.sockets.remove(c)
+	}
+}
 
 // send returns the name of the host that responds to a packet.
 func (c *connection) send(kind segment) (string, error) {
 	w, vip := c.world, c.key.Virtual.Addr()
 	w.forwarding.Lock()
 	defer w.forwarding.Unlock()
-	h := cmp.Or(c.via, w.nextHop(c.key)).reach()
+
+	last, err := c.lastHop(cmp.Or(c.via, w.nextHop(c.key)), kind)
+	if err != nil {
+		return "", err
+	}
+
+	h := last.reach()
 	switch {
 	case h == nil:
 		return "", dropped(vip.String() + " leads to no running director")
@@ -97,6 +131,8 @@ func (c *connection) send(kind segment) (string, error) {
 		return "", fmt.Errorf("%s lacks %s: %w", h.director.name, vip, syscall.ENETUNREACH)
 	case !h.IsLocal(vip), h.links.drops(vip):
 		return "", dropped(h.director.name + " does not accept " + vip.String())
+	case kind == syn && h.director.has(edit.VIPBlocked):
+		return "", dropped(h.director.name + " blocks " + vip.String())
 	case h.filter.Load().drops(c):
 		return "", dropped(h.director.name + " does not allow " + c.key.Client.Addr().String())
 	}
@@ -107,7 +143,7 @@ func (c *connection) send(kind segment) (string, error) {
 	case err != nil:
 		return "", err
 	case !p.Server.IsValid():
-		return h.director.name, h.receive(c.key.Virtual, kind)
+		return h.director.name, h.receive(c, kind)
 	}
 	server := model.ServerName(p.Server.Addr())
 	switch err = h.deliver(p); {
@@ -127,14 +163,12 @@ func (c *connection) send(kind segment) (string, error) {
 }
 
 // receive is the director's own TCP.
-func (h *host) receive(to netip.AddrPort, kind segment) error {
-	switch d := h.director; {
+func (h *host) receive(c *connection, kind segment) error {
+	switch d, to := h.director, c.key.Virtual; {
 	case kind != syn && h.kernel.connections.DropsStrays(to):
 		return dropped(d.name + " drops unknown connections")
-	case h.world.layout.Topology.HasDatabases():
-		return h.world.databases.write(d.name)
 	case h.world.layout.Topology.ServesLocally():
-		return d.requestProxy("/healthz")
+		return h.serve(c, kind)
 	case kind == syn:
 		return fmt.Errorf("%s has no service %s: %w", d.name, to, syscall.ECONNREFUSED)
 	default:

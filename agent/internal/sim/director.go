@@ -156,6 +156,8 @@ func (d *director) SetFault(kind edit.FaultKind, active bool) error {
 	case h == nil:
 	case kind == edit.Unplug:
 		h.links.carrierChanged()
+	case kind == edit.ProxyDies && active:
+		h.abort(netip.Addr.IsValid)
 	case kind == edit.Freeze && active:
 		go h.freeze()
 	}

@@ -38,6 +38,8 @@ type host struct {
 	adverts  *vrrp.MemoryNetwork
 	bgp      *membgp.Process
 	filter   atomic.Pointer[clientFilter]
+	sockets  sockets
+	*detours
 
 	stop context.CancelFunc
 	exit chan error
@@ -47,6 +49,8 @@ type host struct {
 func newHost(d *director, log *slog.Logger) *host {
 	h := &host{director: d, world: d.world, log: log, bootID: time.Now().String(), adverts: d.world.adverts.Host(d.name), exit: make(chan error, 1)}
 	h.adverts.SetForwarding(func() bool { return d.receivesOn(lan) })
+	h.sockets.open = map[*connection]bool{}
+	h.detours = newDetours(h)
 	h.kernel = newKernel(d)
 	h.bgp = d.world.bgp.Start(d.name, func() []netip.Addr {
 		return []netip.Addr{h.address(), model.HostAddress(100 + d.number), linkLocal(d.number)}

@@ -57,7 +57,10 @@ func (h *host) Interfaces() (map[string]spec.NetworkInterface, error) {
 	return all, nil
 }
 
-func (h *host) IsLocal(a netip.Addr) bool {
+func (h *host) IsLocal(a netip.Addr) bool { return h.hasAddress(a) || h.keeps(a) }
+
+// hasAddress is IsLocal without the VIPs of a drain.
+func (h *host) hasAddress(a netip.Addr) bool {
 	h.links.mu.Lock()
 	defer h.links.mu.Unlock()
 	return slices.Contains(h.links.anycast, a) || h.links.holds(a) || includes(h.links.own["eth0"], a)

@@ -13,20 +13,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Handshakes sends SYNs along the path of a client on the LAN.
+// Handshakes sends SYNs along the path of a client on the LAN, also to a VIP that the host keeps for a drain.
 func (h *host) Handshakes(ctx context.Context, to netip.AddrPort, count int, _ map[netip.Addr]bool) (result spec.Handshakes) {
-	if h.IsLocal(to.Addr()) {
+	if h.hasAddress(to.Addr()) {
 		return spec.Unusable("it has the address itself")
 	}
-	w := h.world
 	result.Client = netip.AddrPortFrom(h.address(), 32768+uint16(time.Now().UnixNano()/int64(time.Millisecond)%28000))
 	for ; result.Answered < count; result.Answered++ {
-		c := connection{world: w, key: memsync.Key{Protocol: spec.TCP, Client: result.Client, Virtual: to}, via: w.arp.peek(to.Addr(), w.directors)}
-		err := error(dropped("no director has the address"))
-		if c.via != nil && h.director.exchangesOn(lan) {
-			_, err = c.send(syn)
-		}
-		switch {
+		switch err := h.handshake(result.Client, to); {
 		case isDropped(err):
 			_ = pause(ctx, spec.HandshakeTimeout)
 			result.Outcome = spec.HandshakeSilent
@@ -40,7 +34,35 @@ func (h *host) Handshakes(ctx context.Context, to netip.AddrPort, count int, _ m
 	return result
 }
 
-// The simulated hosts have neither routes nor sockets.
+func (h *host) handshake(from, to netip.AddrPort) error {
+	w := h.world
+	if !h.director.exchangesOn(lan) {
+		return dropped("the witness is not on the LAN")
+	}
+	if owner := w.ownerOf(to.Addr()); owner != nil {
+		return owner.acceptOnOwnAddress()
+	}
+
+	c := connection{world: w, key: memsync.Key{Protocol: spec.TCP, Client: from, Virtual: to}, via: w.arp.peek(to.Addr(), w.directors)}
+	if c.via == nil {
+		return dropped("no director has the address")
+	}
+	_, err := c.send(syn)
+	return err
+}
+
+// acceptOnOwnAddress responds to a witness's control probe.
+func (d *director) acceptOnOwnAddress() error {
+	switch {
+	case !d.exchangesOn(lan):
+		return dropped(d.name + " is not on the LAN")
+	case d.world.layout.Topology.ServesLocally():
+		return d.requestProxy("/")
+	}
+	return syscall.ECONNREFUSED
+}
+
+// The simulated hosts report neither routes nor sockets.
 
 func (*host) NextHop(_, _ netip.Addr) (vipprobe.Hop, bool) { return vipprobe.Hop{}, false }
 func (*host) Responds(context.Context, vipprobe.Hop) bool  { return true }

@@ -46,6 +46,8 @@ type world struct {
 	forwarding sync.Mutex
 }
 
+var _ model.MoveSite = (*world)(nil)
+
 // Run runs a job in a new world, and has to be called in a synctest bubble. The seed selects latencies and Terraform's
 // order. The directors' disks are in dir, and log must be safe for concurrent use.
 func Run(ctx context.Context, seed uint64, job model.Job, dir string, log io.Writer) (_ model.Report, err error) {
@@ -139,6 +141,16 @@ func lastByte(a netip.Addr) byte { return a.As16()[15] }
 func (w *world) director(name string) *director {
 	for _, d := range w.directors {
 		if d.name == name {
+			return d
+		}
+	}
+	return nil
+}
+
+// ownerOf returns the director that has an address of its own on the LAN, or nil.
+func (w *world) ownerOf(a netip.Addr) *director {
+	for _, d := range w.directors {
+		if a == model.HostAddress(d.number) || a == model.HostAddress(100+d.number) {
 			return d
 		}
 	}

@@ -2,6 +2,7 @@ package model
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -55,6 +56,15 @@ type traffic struct {
 	splits []time.Duration
 	// leaks has the times at which a rejected client was served.
 	leaks []time.Duration
+
+	// Only a MoveSite has the rest.
+	terms     []term
+	demotions []demotion
+	// sessions exist only while the configuration promises a drain, whose times follow.
+	sessions                                  []session
+	drainTimeout, takeoverTime, detectionTime time.Duration
+	// remains is what drains have left behind.
+	remains error
 }
 
 // watch is the client's traffic during one change.
@@ -89,7 +99,7 @@ func (r *runner) request(to netip.AddrPort) error {
 
 // startWatch starts the traffic. During the change, a service may respond at its address and port in either
 // configuration. Open connections have to survive if lasting still has their endpoint and server.
-func (r *runner) startWatch(before, after, lasting edit.Config) *watch {
+func (r *runner) startWatch(ctx context.Context, before, after, lasting edit.Config) *watch {
 	w := &watch{runner: r, start: time.Now(), changing: make(chan struct{}), done: make(chan struct{}), lastLost: -1}
 	w.beginChange = sync.OnceFunc(func() { close(w.changing) })
 	targets := map[string][]netip.AddrPort{}
@@ -123,15 +133,17 @@ func (r *runner) startWatch(before, after, lasting edit.Config) *watch {
 		}
 	}
 	w.running.Go(func() { w.keepConnecting(targets) })
+	w.watchMoves(ctx, before, after)
 	return w
 }
 
 func (w *watch) now() time.Duration { return time.Since(w.start) }
 
 // stop sends a last request on each open connection and waits for all responses.
-func (w *watch) stop() traffic {
+func (w *watch) stop(ctx context.Context) traffic {
 	close(w.done)
 	w.running.Wait()
+	w.remains = w.runner.awaitCleanup(ctx)
 	w.runner.report.Requests += w.requests
 	slices.SortFunc(w.losses, func(a, b loss) int { return cmp.Compare(a.at, b.at) })
 	return w.traffic

@@ -17,7 +17,7 @@ func (r *runner) directorOf(step edit.Step) *node { return r.directors[step.Argu
 func (r *runner) beginEvent(ctx context.Context, step edit.Step, c edit.Config) error {
 	switch step.Event {
 	case edit.Reboot:
-		return r.underTraffic("reboot", c, func() error {
+		return r.underTraffic(ctx, "reboot", c, func() error {
 			d := r.directorOf(step)
 			if err := errors.Join(d.shutDown(), d.boot(ctx)); err != nil {
 				return err
@@ -25,7 +25,7 @@ func (r *runner) beginEvent(ctx context.Context, step edit.Step, c edit.Config) 
 			return r.await(ctx, "reboot", c)
 		})
 	case edit.Reinstall:
-		return r.underTraffic("reinstall", c, func() error {
+		return r.underTraffic(ctx, "reinstall", c, func() error {
 			d := r.directorOf(step)
 			if err := errors.Join(d.shutDown(), d.EraseDisk(), d.boot(ctx)); err != nil {
 				return err
@@ -51,7 +51,7 @@ func (r *runner) endEvent(ctx context.Context, step edit.Step, c edit.Config) er
 	switch step.Event {
 	case edit.Down, edit.Dies:
 		r.terraform.Setenv("LVS_ON_UNREACHABLE", "error")
-		return r.underTraffic("return", c, func() error {
+		return r.underTraffic(ctx, "return", c, func() error {
 			if err := r.directorOf(step).boot(ctx); err != nil {
 				return err
 			}
@@ -70,14 +70,14 @@ func (r *runner) endEvent(ctx context.Context, step edit.Step, c edit.Config) er
 }
 
 // underTraffic judges what the client loses while a director leaves or returns, if the configuration promises no loss.
-func (r *runner) underTraffic(phase string, c edit.Config, event func() error) error {
+func (r *runner) underTraffic(ctx context.Context, phase string, c edit.Config, event func() error) error {
 	if !c.SurvivesReboot() {
 		return event()
 	}
-	w := r.startWatch(c, c, c)
+	w := r.startWatch(ctx, c, c, c)
 	w.beginChange()
 	err := event()
-	seen := w.stop()
+	seen := w.stop(ctx)
 	if err != nil {
 		return err
 	}
@@ -120,11 +120,11 @@ func (r *runner) discardPlan(ctx context.Context, t edit.Transition) error {
 	if err := r.terraform.Write(t.Edited.HCL()); err != nil {
 		return err
 	}
-	w := r.startWatch(t.Prepared, t.Prepared, t.Prepared)
+	w := r.startWatch(ctx, t.Prepared, t.Prepared, t.Prepared)
 	o := observation{class: edit.Slip, apply: r.terraform.SavePlan(ctx), difference: r.settle(ctx, t.Prepared)}
 	if t.Class == edit.Right {
 		o.class = edit.Right
 	}
-	o.traffic = w.stop()
+	o.traffic = w.stop(ctx)
 	return r.judge("discarded plan", o)
 }

@@ -49,7 +49,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 		o.plan = o.apply.Output
 	}
 	r.logf("start of the faults\n%s", t.Edited.HCL())
-	w := r.startWatch(t.Prepared, t.Edited, lasting)
+	w := r.startWatch(ctx, t.Prepared, t.Edited, lasting)
 	w.beginChange()
 	if !step.Has(edit.ProxySick) { // which the proxy's check may not notice
 		lag := t.Prepared.TakeoverTime() + 2*max(t.Prepared.DetectionTime(), t.Edited.DetectionTime()) + r.site.Slack()
@@ -80,6 +80,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	}
 	faults.Wait()
 	time.Sleep(preemptionTime)
+	errs = append(errs, r.reinstate(ctx, w, t))
 
 	r.terraform.Setenv("LVS_ON_UNREACHABLE", "error")
 	repair := observation{class: edit.Right}
@@ -93,7 +94,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	if !abandoned && repair.apply.Err == nil {
 		repair.difference = r.settle(ctx, t.Final)
 	}
-	o.traffic = w.stop()
+	o.traffic = w.stop(ctx)
 	if !abandoned && repair.apply.Err == nil && repair.difference == nil {
 		repair.untruth = r.awaitTruth(ctx, t.Final, true)
 	}
@@ -103,8 +104,10 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 		o.class, applying.to = edit.Slip, repaired
 	}
 	episodes = append(episodes, r.replicaEpisodes()...)
+	o.episodes = episodes
 	o.promise = promiseFor(episodes, t, r.site.Slack())
 	o.excuses = excusesFor(episodes, t, r.topology, applying.to, repaired, r.site.Slack())
+	o.excuses.unserved = append(o.excuses.unserved, o.untilUndone()...)
 	for _, err := range errs {
 		if errors.As(err, new(ignoredError)) {
 			o.ignored = err
@@ -162,6 +165,8 @@ func (r *runner) runFault(ctx context.Context, f edit.Fault, t edit.Transition) 
 		return errors.Join(d.Crash(), boot())
 	case edit.Switchover, edit.Promote, edit.RestartsEmpty, edit.BootsWritable:
 		return r.changeRoles(ctx, f)
+	case edit.VIPBlocked, edit.VIPUnbound:
+		return injectHidden(f, d, t.Prepared)
 	case edit.RouterDies:
 		return inject(f, r.directors...)
 	case edit.ServerDies:

@@ -29,6 +29,8 @@ type observation struct {
 	synced bool
 	// companions share the VRRP instance of the edited service.
 	companions []string
+	// episodes are the step's faults.
+	episodes []episode
 	// excuses is what the step's faults may cost.
 	excuses excuses
 	promise promise
@@ -57,6 +59,11 @@ const (
 	ruleFollows     = "the VIP follows the service"
 	rulePortReuse   = "reused source ports are served"
 	ruleSurvival    = "open connections survive"
+	ruleDrains      = "drains keep connections"
+	ruleResets      = "drains end with a reset"
+	ruleCleanup     = "drains leave nothing behind"
+	ruleUndone      = "failed moves are undone"
+	ruleNotUndone   = "working moves stay"
 	ruleOneHolder   = "one director holds a VIP"
 	ruleConvergence = "directors hold the configuration"
 	ruleStatus      = "status tells the truth"
@@ -73,10 +80,15 @@ var rules = []struct {
 	{ruleRightEdits, rightEditsSucceed},
 	{ruleMistakes, mistakesFail},
 	{ruleAnnounced, requestsAreAnnounced},
+	{ruleUndone, failedMovesAreUndone},
+	{ruleNotUndone, workingMovesStay},
 	{ruleServed, func(o observation) error { return o.unserved(fresh) }},
 	{ruleFollows, vipFollowsService},
 	{rulePortReuse, func(o observation) error { return o.unserved(reused) }},
 	{ruleSurvival, openConnectionsSurvive},
+	{ruleDrains, drainsKeepConnections},
+	{ruleResets, drainsEndWithAReset},
+	{ruleCleanup, func(o observation) error { return o.remains }},
 	{ruleOneHolder, oneDirectorHolds},
 	{ruleConvergence, func(o observation) error { return o.difference }},
 	{ruleStatus, func(o observation) error { return o.untruth }},

@@ -93,7 +93,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	}
 
 	r.logf("start of the %s\n%s", c.phase, c.to.HCL())
-	w := r.startWatch(c.from, c.to, c.lasting)
+	w := r.startWatch(ctx, c.from, c.to, c.lasting)
 	switch {
 	case o.apply.Err != nil: // the plan has rejected the change
 	case c.step.Event == edit.Killed:
@@ -110,7 +110,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	case c.class != edit.Request:
 		awaitAftermath(c.to)
 	}
-	if o.traffic = w.stop(); len(o.losses) > 0 && o.forced {
+	if o.traffic = w.stop(ctx); len(o.losses) > 0 && o.forced {
 		time.Sleep(interruptionMargin) // keep the end of the interruption out of the next change
 	}
 	if o.difference == nil && (o.apply.Err == nil || !wrote) {

@@ -25,12 +25,11 @@ func vrrpEdits(all scope) {
 		given("virtual_addresses.1=; /"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
 	s.wrong(`accept_mode=false`, witnessed, tagged("proxy"), on(Proxy), given(`service_ports=[80]`),
 		when(func(c Config) bool { return len(c.Carriers()) == 2 }))
-	s.right(`service_ports=[80]`, on(Proxy)) // elsewhere nothing listens once the virtual server has left the port
+	s.right(`service_ports=[80]`, on(Proxy, ProxyTrio)) // elsewhere nothing listens once the virtual server has left the port
 	s.right(`service_ports=["53/udp"]`)
 	s.wrong(`service_ports=["http"]`)
 	yieldEdits(s)
-	s.right(`drain_timeout="0s"; drain_timeout="10s"; drain_timeout="5m"`)
-	s.wrong(`drain_timeout="-1s"`)
+	drainEdits(s)
 	s.right(`priority=120`, on(Single))
 	s.right(`members.d2.priority=90`, onPairs, preferD1)
 	s.in("garp").right(`delay="1s"; rate=100; refresh="10s"; refresh_repeat=2; repeat=1`)

@@ -45,6 +45,8 @@ const (
 	Freeze        FaultKind = "freeze"
 	ProxyDies     FaultKind = "proxy-dies"
 	ProxySick     FaultKind = "proxy-sick"
+	VIPBlocked    FaultKind = "vip-blocked"
+	VIPUnbound    FaultKind = "vip-unbound"
 	Switchover    FaultKind = "switchover"
 	Promote       FaultKind = "promote"
 	RestartsEmpty FaultKind = "restarts-empty"
@@ -101,6 +103,8 @@ var faultTypes = []faultType{
 	{Freeze, "power", 0, Transition.elects, "the VRRP threads of an agent get no CPU"},
 	{ProxyDies, "proxy", 0, Transition.followsProxy, "the web server on a director stops"},
 	{ProxySick, "proxy", 0, Transition.noticesSickProxy, "the web server on a director fails clients and /healthz"},
+	{VIPBlocked, "vip", 0, Transition.witnessesService, "a backup passes its checks, but drops new connections to the VIP"},
+	{VIPUnbound, "vip", 0, Transition.witnessesProxy, "the web server on a backup passes its check, but does not listen on the VIP"},
 	{Switchover, "role", 0, Transition.hasRoles, "the primary database becomes a replica, and at the end a replica is promoted"},
 	{Promote, "role", 0, Transition.hasRoles, "a replica is promoted, and the former primary stays writable"},
 	{RestartsEmpty, "role", 0, Transition.hasRoles, "a replica restarts as an empty primary"},

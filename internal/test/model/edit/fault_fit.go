@@ -27,7 +27,7 @@ func (s Step) faultsFit(t Transition) bool {
 	if s.Has(DeleteServer) && t.Class == Mistake && t.changes("local.vip") { // a deleted server's address is free to become a VIP
 		return false
 	}
-	if !s.keepsYieldPossible(t) || !s.partialFailuresFit() {
+	if !s.keepsYieldPossible(t) || !s.partialFailuresFit() || !s.hiddenFaultsFit() {
 		return false
 	}
 	return !s.Revert && (s.Event == "" || s.Event == Saved) && t.Class != Request && len(taken["team"]) < 2 &&

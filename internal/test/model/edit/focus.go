@@ -41,7 +41,7 @@ var (
 )
 
 var focuses = []focus{
-	anything, anything, partialFailures,
+	anything, anything, partialFailures, plannedMoves,
 	{ // missed applies
 		topologies: []Topology{Pair, MasterMaster, Trio, Anycast}, editShare: 100, edits: `^(servers|migration|resources|election)/`,
 		spanning: absences, faults: []FaultKind{Crash, APIDown, ServerDies, DiskFull, Failover},

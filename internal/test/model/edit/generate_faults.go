@@ -14,10 +14,11 @@ const (
 	Reboots  Scenario = "reboots"  // one shutdown or crash at a time
 	Overlaps Scenario = "overlaps" // failures and other actors, during applies and during each other
 	Partial  Scenario = "partial"  // only the overlaps of partial failures
+	Moves    Scenario = "moves"    // only the overlaps of planned moves
 )
 
 // Scenarios lists all scenarios.
-var Scenarios = []Scenario{Edits, Reboots, Overlaps, Partial}
+var Scenarios = []Scenario{Edits, Reboots, Overlaps, Partial, Moves}
 
 // stepsPer keeps sequences short, so that a run has many focuses and modes. Cheap steps make up for the first apply.
 var stepsPer = map[Scenario]int{Edits: 14, Reboots: 20, Overlaps: 9}
@@ -26,13 +27,18 @@ var stepsPer = map[Scenario]int{Edits: 14, Reboots: 20, Overlaps: 9}
 func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
 	g := newGenerator(seed)
 	scenario, f := pick(g, scenarios), pick(g, focuses)
+	if scenario == Moves {
+		scenario, f = Overlaps, plannedMoves
+	}
 	if fitting := slices.DeleteFunc(slices.Clone(f.topologies), func(t Topology) bool { return !slices.Contains(topologies, t) }); len(fitting) == 0 {
 		f = focuses[0]
 	} else if scenario == Overlaps {
 		topologies = fitting
 	}
 	s := Sequence{Layout: pick(g, pick(g, topologies).layouts())}
-	if !slices.Contains(Topologies, s.Layout.Topology) || scenario == Partial {
+	isFocused := scenario == Overlaps && slices.Contains(f.topologies, s.Layout.Topology)
+	needsFocus := !isFocused && !slices.Contains(Topologies, s.Layout.Topology)
+	if needsFocus || scenario == Partial {
 		scenario, f = Overlaps, partialFailures
 	}
 

@@ -1,0 +1,100 @@
+package model
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
+)
+
+// This file has the promise of confirmed moves: a failover or a preemption is undone if, and only if, the successor does not
+// serve. No known failure applies to it.
+
+// undoBound is how long a successor that does not serve may hold the VIP.
+const undoBound = 5 * time.Second
+
+// injectHidden sets a fault for the rest of its time, once the director is a backup.
+func injectHidden(f edit.Fault, d *node, c edit.Config) error {
+	vip := c.Targets()[edit.EditedService].Endpoint.Addr()
+
+	for ; f.Lasts > 0; f.Lasts -= termResolution {
+		if holds, err := d.Holds(vip); err != nil {
+			return err
+		} else if !holds {
+			return inject(f, d)
+		}
+		time.Sleep(termResolution)
+	}
+	return nil
+}
+
+// reinstate clears the demotions, as an operator does after the repair. workingMovesStay judges whether they were right.
+func (r *runner) reinstate(ctx context.Context, w *watch, t edit.Transition) (err error) {
+	for _, d := range r.directors {
+		if w.wasDemoted(d) {
+			err = errors.Join(err, r.undo(ctx, d, t.Prepared.Carrier()+"/failover", t.Edited.Carrier()+"/failover"))
+		}
+	}
+	return err
+}
+
+// failedTerms returns the parts of the terms in which a director had a hidden fault.
+func (o observation) failedTerms() (all []term) {
+	for _, e := range ofKinds(o.episodes, edit.HiddenFaults...) {
+		for _, held := range o.termsOf(e.director()) {
+			if e.from <= held.from && held.from <= e.to+termResolution {
+				all = append(all, term{e.director(), period{held.from - termResolution, min(held.to, e.to)}})
+			}
+		}
+	}
+	return all
+}
+
+// untilUndone returns when clients may fail because a move is being confirmed.
+func (o observation) untilUndone() (all periods) {
+	for _, t := range o.failedTerms() {
+		all = append(all, period{t.from, min(t.to, t.from+undoBound)})
+	}
+	return all
+}
+
+func failedMovesAreUndone(o observation) error {
+	failed := o.failedTerms()
+	for i, t := range failed {
+		if t.length() > undoBound {
+			return fmt.Errorf("%s held the VIP from %.1fs to %.1fs without serving it", t.director, t.from.Seconds(), t.to.Seconds())
+		}
+		if i > 0 && !o.mayRetry(failed[i-1], t) {
+			return fmt.Errorf("%s took the VIP again at %.1fs, although it had failed at %.1fs", t.director, t.from.Seconds(), failed[i-1].from.Seconds())
+		}
+	}
+	return nil
+}
+
+// mayRetry reports whether a director's earlier term was cut short, or an operator has cleared its demotion since.
+func (o observation) mayRetry(earlier, later term) bool {
+	wasJudged := slices.ContainsFunc(o.demotions, func(d demotion) bool { return d.overlaps(earlier.period) })
+
+	return slices.ContainsFunc(ofKinds(o.episodes, edit.Failover, edit.Shutdown, edit.Crash), func(e episode) bool {
+		interrupted := !wasJudged && (periods{earlier.period}).containAny(e.from, e.to)
+		cleared := e.Kind == edit.Failover && e.director() == later.director && earlier.from <= e.to && e.to <= later.to
+		return interrupted || cleared
+	})
+}
+
+func (all periods) containAny(times ...time.Duration) bool {
+	return slices.ContainsFunc(times, all.contain)
+}
+
+func workingMovesStay(o observation) error {
+	for _, d := range o.demotions {
+		hadLoss := slices.ContainsFunc(o.losses, func(l loss) bool { return l.usage == fresh && d.from <= l.at && l.at <= d.to })
+		if !hadLoss {
+			return fmt.Errorf("%s served from %.1fs to %.1fs, but was demoted: %s", d.director, d.from.Seconds(), d.to.Seconds(), d.evidence)
+		}
+	}
+	return nil
+}
