@@ -86,6 +86,8 @@ func (c *Coordinator) superviseForwarding(r *router, v view) {
 	next, found := r.nextInLine(v)
 	switch {
 	case r.cannotForward != "":
+	case r.isReturningVIPs(v):
+		c.renewForwarding(r)
 	case inDoubt && !v.includes(f.to.source):
 		c.renewForwarding(r)
 	case found:
@@ -98,6 +100,21 @@ func (c *Coordinator) superviseForwarding(r *router, v view) {
 	default:
 		c.stopForwarding(r)
 	}
+}
+
+// isReturningVIPs reports whether the destination of the packets is taking the VIPs back. Its drain ends before it announces
+// them, so neighbors still send the packets of its connections here.
+func (r *router) isReturningVIPs(v view) bool {
+	f := r.forwarding
+	if f == nil {
+		return false
+	}
+
+	_, taken := v.find(func(c counterpart) bool { return c.Source == f.to.source && c.drain.Holds })
+	if r.holds {
+		return taken && time.Since(f.justified) < settleTime
+	}
+	return taken && r.age() < announceTime
 }
 
 // nextInLine returns the draining partner that released the VIPs last before this director did. Packets thus visit each
