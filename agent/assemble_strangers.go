@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/netip"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/stranger"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -12,13 +11,13 @@ import (
 
 func (a *Agent) newStrangerWatcher() *stranger.Watcher {
 	s := a.sys
-	network, _ := s.Host.Neighbors.(stranger.Network) // only a real kernel has one
+	network, _ := s.Host.Neighbors.(stranger.Network) // the memory dataplane has none
 
 	return stranger.New(stranger.Config{
 		Network:       network,
 		States:        s.Engine.States,
 		Reannounce:    s.Engine.Reannounce,
-		HasActivePeer: doctor.HasActivePeer,
+		HasActivePeer: s.Host.HasActivePeer,
 		Changed:       a.invalidateSnapshot,
 		Log:           s.Log,
 		OnPartner: func(ctx context.Context, vip netip.Addr) bool {

@@ -94,6 +94,11 @@ type Simulation interface {
 	SetClientFilters(restricted []spec.VirtualServer, witnesses []netip.Addr)
 }
 
+// advertListener is a Simulation that provides Host.HasActivePeer.
+type advertListener interface {
+	HasActivePeer(context.Context, spec.VRRPInstance) bool
+}
+
 // Simulated returns the host of a simulation.
 func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h, err := Memory(c, store.InMemory())
@@ -109,6 +114,9 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h.Adverts = sim.Adverts()
 	h.NewSpeaker = sim.Speaker
 	h.Prober = sim
+	if listener, ok := sim.(advertListener); ok {
+		h.HasActivePeer = listener.HasActivePeer
+	}
 
 	h.Balances = true
 	h.Table = sim.Table()

@@ -78,6 +78,9 @@ type Host struct {
 	RecentNeighbors func(iface string) ([]netip.Addr, error)
 	UseOwnSource    func(interfaces map[spec.Family][]string) error
 
+	// HasActivePeer is that of package doctor. It is nil if Neighbors cannot find other hosts that have a VIP.
+	HasActivePeer func(context.Context, spec.VRRPInstance) bool
+
 	// Detours is nil if the host cannot drain the connections of a VIP.
 	Detours detour.Network
 

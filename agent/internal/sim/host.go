@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	agenthost "github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/membgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -39,6 +40,7 @@ type host struct {
 	bgp      *membgp.Process
 	filter   atomic.Pointer[clientFilter]
 	sockets  sockets
+	observer atomic.Pointer[func(neighbor.Reply)]
 	*detours
 
 	stop context.CancelFunc

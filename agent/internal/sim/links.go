@@ -9,6 +9,7 @@ import (
 	"time"
 
 	agenthost "github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
@@ -145,7 +146,12 @@ func (l *links) DropPacketsTo(addresses []netip.Addr) error {
 }
 
 func (l *links) Announce(iface string, addresses []netip.Addr) error {
+	mac := l.mac(iface)
 	iface = l.physical(iface)
+	for _, vip := range addresses {
+		l.host.broadcastClaim(iface, neighbor.Reply{Address: vip, MAC: mac})
+	}
+
 	w, d := l.host.world, l.host.director
 	if l.host.adverts.Announce(iface, addresses); iface == lan && d.sendsOn(lan) {
 		for _, vip := range addresses {

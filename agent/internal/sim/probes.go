@@ -51,7 +51,7 @@ func (h *host) Server(ctx context.Context, c check.ServerCheck) error {
 	if c.Script, c.Ping = nil, nil; c == (check.ServerCheck{Server: c.Server, Source: c.Source, FirewallMark: c.FirewallMark, VIP: c.VIP}) {
 		return nil
 	}
-	return check.Network{Dial: h.dialServer, VIPs: h}.Server(ctx, c)
+	return check.Network{Dial: h.dialServer, VIPs: vipProber{h}}.Server(ctx, c)
 }
 
 func (h *host) reaches(server netip.Addr) bool {
@@ -119,8 +119,10 @@ func pathTo(server, virtual netip.AddrPort, method spec.ForwardingMethod, tunnel
 	return path{memsync.Conn{Key: memsync.Key{Virtual: virtual}, Server: server, Method: method}, uint16(tunnel.Port)}
 }
 
-// Probe implements check.VIPProber.
-func (h *host) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath) error {
+// vipProber implements check.VIPProber.
+type vipProber struct{ *host }
+
+func (h vipProber) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath) error {
 	err := h.reachServer(pathTo(netip.AddrPortFrom(server, v.Port), netip.AddrPortFrom(v.VIP, v.Port), spec.DirectRouting, v.Tunnel))
 	switch {
 	case isDropped(err) || !h.reaches(server):

@@ -46,7 +46,7 @@ func TestLongRunIsVariedAndReplayable(t *testing.T) {
 
 func TestOverlapsHaveEveryFaultAndAreReplayable(t *testing.T) {
 	var text strings.Builder
-	for seed := range uint64(120) {
+	for seed := range uint64(240) {
 		s := Draw(seed, []Scenario{Overlaps}, SimulatedTopologies)
 		if parsed, err := Parse(s.String()); err != nil || !cmp.Equal(parsed, s) {
 			t.Errorf("Parse(%q) = %q, %v", s, parsed, err)
