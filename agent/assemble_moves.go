@@ -19,6 +19,7 @@ func (a *Agent) assembleConfirmer() {
 		HooksBusy:       s.Hooks.Busy,
 		Working:         s.Witness.Working,
 		Probe:           s.Witness.Confirm,
+		Clients:         s.Host.Clients,
 		Partners:        s.Partners.Known,
 		ReturnObstacles: s.Gate.ReturnObstacles,
 		Yield:           s.Engine.Yield,

@@ -73,6 +73,8 @@ type Host struct {
 	Connections   func() iter.Seq[conntable.Entry]
 	PrepareReset  func([]ipvs.Op) (reset func())
 	CloseSockets  func(local []netip.AddrPort) (closed int, _ error)
+	// Clients is sockdiag.Clients, or nil.
+	Clients func(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
 
 	// RecentNeighbors and UseOwnSource are the methods of neighbor.Kernel, and nil on other hosts.
 	RecentNeighbors func(iface string) ([]netip.Addr, error)

@@ -96,6 +96,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Connections:  conntable.All,
 		PrepareReset: resetter.Prepare,
 		CloseSockets: sockdiag.Close,
+		Clients:      sockdiag.Clients,
 		Detours:      detours,
 
 		Prober:   check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units},

@@ -20,6 +20,8 @@ type arrival struct {
 	group []string
 	began time.Time
 	ended atomic.Bool
+	// formerClients may be left from an earlier term of this director. Only the goroutine of the arrival uses it.
+	formerClients clientsByEndpoint
 }
 
 // arrive handles an instance that has become active.
@@ -71,6 +73,7 @@ func (c *Confirmer) confirm(ctx context.Context, a *arrival) {
 	}
 	c.report(a.group, spec.Move{Phase: spec.MoveConfirming, Began: baseline.Began})
 
+	a.formerClients = c.clients.get(ctx, baseline.Endpoints)
 	c.awaitHooks(ctx, a)
 	result := c.judge(ctx, a, baseline.Endpoints)
 	result.Began = baseline.Began

@@ -13,7 +13,7 @@ const batchWindow = 20 * time.Millisecond
 
 // batcher merges concurrent lookups, because hundreds of instances may move together. The caller that opens a batch also
 // runs it, so all callers must have the same context.
-type batcher[Key, Value comparable] struct {
+type batcher[Key comparable, Value any] struct {
 	lookUp func(context.Context, []Key) map[Key]Value
 
 	// mu guards open and its keys.
@@ -22,7 +22,7 @@ type batcher[Key, Value comparable] struct {
 }
 
 // batch is one lookup. values is valid, and never modified, once done is closed.
-type batch[Key, Value comparable] struct {
+type batch[Key comparable, Value any] struct {
 	keys   []Key
 	values map[Key]Value
 	done   chan struct{}

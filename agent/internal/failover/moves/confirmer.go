@@ -14,7 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Config is what a Confirmer needs. All fields are required.
+// Config is what a Confirmer needs. All fields but Clients are required.
 type Config struct {
 	// Name is this director's name.
 	Name    string
@@ -28,6 +28,8 @@ type Config struct {
 	// Working and Probe are the methods Working and Confirm of witness.Witness.
 	Working func(instance string) []netip.AddrPort
 	Probe   func(context.Context, []netip.AddrPort) map[netip.AddrPort]spec.Answer
+	// Clients is sockdiag.Clients.
+	Clients func([]netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
 
 	Partners func() spec.Partners
 	Election func(ctx context.Context, partner string) (spec.Election, error)
@@ -53,6 +55,7 @@ type Confirmer struct {
 	elections elections
 	probes    batcher[netip.AddrPort, spec.Answer]
 	obstacles batcher[string, string]
+	clients   batcher[netip.AddrPort, []netip.AddrPort]
 	workers   sync.WaitGroup
 
 	// mu guards the remaining fields. It is never held during a call to another component.
@@ -78,6 +81,7 @@ func New(config Config) *Confirmer {
 	}
 	c.elections = elections{partners: config.Partners, read: config.Election, workers: &c.workers, latest: map[string]reading{}}
 	c.probes.lookUp = c.probeAll
+	c.clients.lookUp = c.listClients
 	c.obstacles.lookUp = config.ReturnObstacles
 
 	c.loadDemotions()

@@ -20,10 +20,10 @@ var endpoint = netip.MustParseAddrPort("192.0.2.100:80")
 // scene is what happens to a move from director a to director b.
 type scene struct {
 	// probe returns the verdict at a time after the move.
-	probe                           func(time.Duration) string
-	hooks                           time.Duration
-	obstacle                        string
-	hookFails, holderFails, apiDown bool
+	probe                                       func(time.Duration) string
+	hooks                                       time.Duration
+	obstacle                                    string
+	hookFails, holderFails, apiDown, newClients bool
 }
 
 func always(verdict string) func(time.Duration) string { return until(time.Hour, verdict) }
@@ -86,6 +86,7 @@ func (p *pair) config(name, other string) Config {
 		},
 		Partners: func() spec.Partners { return spec.Partners{other: "", "dead": ""} },
 		Election: p.election,
+		Clients:  p.clients,
 		Ledger:   &ledger{},
 		Publish:  func(...spec.Event) {},
 		Changed:  func() {},
@@ -106,6 +107,15 @@ func (p *pair) config(name, other string) Config {
 			return nil
 		},
 	}
+}
+
+// clients always has one from an earlier term.
+func (p *pair) clients([]netip.AddrPort) (clientsByEndpoint, error) {
+	all := []netip.AddrPort{netip.MustParseAddrPort("192.0.2.1:40000")}
+	if p.newClients && time.Since(p.began) > time.Second {
+		all = append(all, netip.MustParseAddrPort("192.0.2.1:40001"))
+	}
+	return clientsByEndpoint{endpoint: all}, nil
 }
 
 func (p *pair) localService(director string) spec.Answer {
@@ -192,6 +202,7 @@ func TestResultOfAFailover(t *testing.T) {
 		"cannot return":           {scene{probe: fails, obstacle: "superseded"}, spec.MoveFailed},
 		"blocked witness":         {scene{probe: always(spec.VerdictUnknown)}, spec.MoveUnconfirmed},
 		"doubtful evidence":       {scene{probe: doubtful}, spec.MoveUnconfirmed},
+		"other clients connect":   {scene{probe: fails, newClients: true}, spec.MoveUnconfirmed},
 		"broken API":              {scene{probe: fails, apiDown: true}, spec.MoveUnconfirmed},
 		"the holder was failing":  {scene{probe: fails, holderFails: true}, spec.MoveUnconfirmed},
 	} {

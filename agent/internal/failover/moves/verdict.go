@@ -56,7 +56,7 @@ func (c *Confirmer) judge(ctx context.Context, a *arrival, baseline []netip.Addr
 		failures = failures.extend(evidence != "", round)
 		switch {
 		case failures.isConclusive():
-			return spec.Move{Phase: spec.MoveFailed, Detail: evidence}
+			return c.conclude(ctx, a, open, answers)
 		case evidence != "":
 			// The failure may still pass.
 		case len(open) == 0:
@@ -71,6 +71,33 @@ func (c *Confirmer) judge(ctx context.Context, a *arrival, baseline []netip.Addr
 	}
 
 	return unconfirmed("director " + c.config.Name + " is no longer active")
+}
+
+// conclude returns the result of a failure that has lasted. New clients outweigh the witness: a filter in the network may
+// block only its probes, and a busy program accepts only some connections.
+func (c *Confirmer) conclude(ctx context.Context, a *arrival, open []netip.AddrPort, answers map[netip.AddrPort]spec.Answer) spec.Move {
+	clients := c.clients.get(ctx, open)
+
+	// A witness that is wrong about one port of a VIP proves nothing about its idle ports.
+	reached := map[netip.Addr]bool{}
+	for _, e := range open {
+		if hasNew(clients[e], a.formerClients[e]) {
+			reached[e.Addr()] = true
+		}
+	}
+
+	unserved := slices.DeleteFunc(slices.Clone(open), func(e netip.AddrPort) bool {
+		// TCP clients do not disprove a wrong UDP response.
+		return answers[e].Reason != spec.ReasonWrongSource && reached[e.Addr()]
+	})
+
+	if evidence := cmp.Or(c.failedHook(a.group), failedProbe(unserved, answers)); evidence != "" {
+		return spec.Move{Phase: spec.MoveFailed, Detail: evidence}
+	}
+	if doubt := failedProbe(open, answers); doubt != "" {
+		return unconfirmed("other clients connect, but " + doubt)
+	}
+	return unconfirmed("a hook succeeded only after several attempts")
 }
 
 // failedHook describes a hook that has to succeed and has not, or returns "". A witness may reach the VIPs without the

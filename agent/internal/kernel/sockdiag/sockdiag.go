@@ -52,6 +52,20 @@ func List(local map[netip.Addr]bool) ([]Socket, error) {
 	return list(opening|established|closing, func(s Socket) bool { return local[s.Local.Addr()] })
 }
 
+// Clients returns the clients that have completed a handshake with each of some endpoints, even if they have closed recently.
+// It omits this host's own programs, which connect from the address of the endpoint.
+func Clients(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error) {
+	sockets, err := list(established|closing|1<<unix.BPF_TCP_TIME_WAIT, func(s Socket) bool {
+		return s.Remote.Addr() != s.Local.Addr() && slices.Contains(local, s.Local)
+	})
+
+	clients := map[netip.AddrPort][]netip.AddrPort{}
+	for _, s := range sockets {
+		clients[s.Local] = append(clients[s.Local], s.Remote)
+	}
+	return clients, err
+}
+
 // Close aborts the established connections whose local end is one of some endpoints, and returns their number. A process
 // can see for itself that a connection in another state has ended.
 func Close(local []netip.AddrPort) (closed int, _ error) {
