@@ -7,6 +7,8 @@ import (
 
 // roundNotes is what the probes of a round and their series tell each other, apart from the result.
 type roundNotes struct {
+	// dials is the number of connections that are being opened.
+	dials atomic.Int32
 	// distrusted is set while a MySQL server's TLS is rejected. It carries over to the next round.
 	distrusted atomic.Bool
 	// writeBlock is why a database that passes as primary cannot commit writes, or nil.

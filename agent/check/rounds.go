@@ -247,6 +247,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	before := s.last.running
 	notes := &roundNotes{replication: s.nextReplicationQuery()}
 	notes.distrusted.Store(s.last.distrusted)
+	s.notes = notes
 
 	c.rounds.Go(func() {
 		defer cancel()
@@ -301,7 +302,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, changes *healthChanges
 func (c *Checker) finishRound(s *series, r result, canceled bool) {
 	c.mu.Lock()
 	c.running.remove(s)
-	s.end = nil
+	s.end, s.notes = nil, nil
 
 	// handleTimeout has already counted a stuck round as a failure.
 	counted := s.stuck && r.err != nil

@@ -30,6 +30,8 @@ type series struct {
 	end func(cause error)
 	// needsTimeout is set if Run has to cancel the current round at its timeout.
 	needsTimeout bool
+	// notes are those of the current round, if it has a goroutine.
+	notes *roundNotes
 	// offset is how much earlier the rounds still have to move to reach their random phase.
 	offset time.Duration
 	// stuck is set if the current round hangs, and no longer counts toward the limit.
@@ -47,6 +49,19 @@ type series struct {
 // of them are unhealthy.
 func (s *series) retries() bool {
 	return s.round.retryInterval > 0 && slices.ContainsFunc(s.targets, (*target).failing)
+}
+
+// slowestHandshake exceeds the round trip to any server that works.
+const slowestHandshake = 500 * time.Millisecond
+
+// isUnresponsive reports whether the current round has yet to get a connection that is overdue.
+func (s *series) isUnresponsive(now time.Time) bool {
+	if s.end == nil || now.Sub(s.lastDue) < slowestHandshake {
+		return false
+	}
+
+	// A round without a goroutine does nothing but connect.
+	return s.notes == nil || s.notes.dials.Load() > 0
 }
 
 // gap returns the time between two rounds.

@@ -36,6 +36,11 @@ func (n Network) dialer(how socket) dialFunc {
 		if n.Dial != nil {
 			dial = n.Dial
 		}
+
+		notes := notesOf(ctx)
+		notes.dials.Add(1)
+		defer notes.dials.Add(-1)
+
 		conn, err := dial(d, ctx, network, address)
 		return conn, n.dialError(ctx, how, err)
 	}

@@ -28,6 +28,9 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 	if t.last.err != nil {
 		f.Reason = t.last.err.Error()
 	}
+
+	awaitsResult := t.last.at.IsZero() || t.lastOutdated
+	f.Unresponsive = awaitsResult && t.series != nil && t.series.isUnresponsive(now)
 	return f
 }
 

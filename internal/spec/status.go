@@ -331,6 +331,7 @@ type CheckFacts struct {
 	Inconclusive bool       `json:"inconclusive,omitzero" doc:"the last round did not show whether the service works: systemd did not respond, or the database was full or rejected the login"`
 	Full         bool       `json:"full,omitzero" doc:"the last round found a database without a free connection slot"`
 	Outdated     bool       `json:"outdated,omitzero" doc:"the check has changed since the last round"`
+	Unresponsive bool       `json:"unresponsive,omitzero" doc:"the first round of a new or changed check has been waiting for its connection for half a second"`
 	LocalError   bool       `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
 	At           time.Time  `json:"at,omitzero" doc:"when the last round ended; omitted before the first"`
 	Latency      Duration   `json:"latency" doc:"how long the last round took"`

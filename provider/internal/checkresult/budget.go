@@ -5,9 +5,6 @@ import (
 	"time"
 )
 
-// longestWait is how much longer a whole apply may take, because it waits for results.
-const longestWait = 900 * time.Millisecond
-
 // budget measures the time in which at least one resource waits, so concurrent waits are counted once.
 type budget struct {
 	mu      sync.Mutex
@@ -18,7 +15,7 @@ type budget struct {
 }
 
 // begin starts a wait, and returns when it has to end.
-func (b *budget) begin() (deadline time.Time) {
+func (b *budget) begin(total time.Duration) (deadline time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -26,7 +23,7 @@ func (b *budget) begin() (deadline time.Time) {
 		b.since = time.Now()
 	}
 	b.waiters++
-	return b.since.Add(longestWait - b.spent)
+	return b.since.Add(total - b.spent)
 }
 
 func (b *budget) end() {

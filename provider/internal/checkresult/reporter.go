@@ -14,8 +14,13 @@ import (
 )
 
 const (
+	// resultWait is how long a whole apply waits for checks that may well pass. errorWait is how long it then waits for the
+	// errors of those that get no connection, which costs a correct apply nothing.
+	resultWait = 900 * time.Millisecond
+	errorWait  = 4 * time.Second
+
 	// firstPause doubles after each read. Most checks end within milliseconds.
-	firstPause = 2 * time.Millisecond
+	firstPause, longestPause = 2 * time.Millisecond, 250 * time.Millisecond
 	// readTimeout keeps a director that has failed since the write from delaying the apply.
 	readTimeout = time.Second
 )
@@ -31,7 +36,7 @@ type Write struct {
 
 // Reporter serves all resources of one apply, concurrently. The zero value is ready to use.
 type Reporter struct {
-	budget budget
+	forResults, forErrors budget
 	// stages has the names of the virtual servers with a real server that was staged, and so could not be judged.
 	stages sync.Map
 	// reported has the checks that already have a warning.
@@ -48,8 +53,11 @@ func (r *Reporter) Report(ctx context.Context, w Write) diag.Diagnostics {
 
 	// A failure is read again too, because older agents do not say that it predates the write.
 	if seen.has(pending) || seen.has(failed) {
-		r.await(ctx, w, seen)
+		w.refresh(ctx, seen)
 	}
+
+	w.await(ctx, seen, pending, &r.forResults, resultWait)
+	w.await(ctx, seen, unresponsive, &r.forErrors, errorWait)
 	return r.warnings(w.Object, seen)
 }
 
@@ -68,17 +76,16 @@ func (r *Reporter) endsStage(ctx context.Context, w Write, seen byDirector) bool
 	return wasStaged
 }
 
-// await reads the results at least once, and then until none is pending or the apply has waited long enough.
-func (r *Reporter) await(ctx context.Context, w Write, seen byDirector) {
-	w.refresh(ctx, seen)
-	if !seen.has(pending) {
+// await reads the results until no check has an interim outcome, or the apply has waited for that in total.
+func (w Write) await(ctx context.Context, seen byDirector, interim outcome, b *budget, total time.Duration) {
+	if !seen.has(interim) {
 		return
 	}
 
-	deadline := r.budget.begin()
-	defer r.budget.end()
+	deadline := b.begin(total)
+	defer b.end()
 
-	for pause := firstPause; seen.has(pending) && time.Now().Before(deadline); pause *= 2 {
+	for pause := firstPause; seen.has(interim) && time.Now().Before(deadline); pause = min(2*pause, longestPause) {
 		if !goroutine.Sleep(ctx, min(pause, time.Until(deadline))) {
 			return
 		}

@@ -136,3 +136,16 @@ func TestWriteThatEndsAStageReportsOnItsServers(t *testing.T) {
 		}
 	})
 }
+
+func TestErrorOfADeadAddressIsAwaitedBeyondTheSecond(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := newApply(t)
+		a.write(t.Context(), "slow", waiting, [2]status{waiting, waiting})
+
+		connecting := status{Check: &spec.CheckFacts{Unresponsive: true}}
+		if got := a.write(t.Context(), "dead", connecting, [2]status{broken, broken}); !strings.Contains(got, broken.Check.Reason) {
+			t.Errorf("got %q, want the check's error", got)
+		}
+	})
+}

@@ -17,10 +17,14 @@ const (
 	// staged means that a real server is stored, but waits for another write of the apply.
 	staged
 	failed
+	// unresponsive means that the check gets no connection, so it is about to fail.
+	unresponsive
 	pending
 	// passed includes a database that works in another role.
 	passed
 )
+
+func (o outcome) needsWarning() bool { return o == failed || o == unresponsive || o == pending }
 
 type result struct {
 	outcome outcome
@@ -78,6 +82,8 @@ func serverResult(s spec.RealServerStatus) result {
 
 func lastRound(f spec.CheckFacts) result {
 	switch {
+	case f.Unresponsive:
+		return result{outcome: unresponsive}
 	case f.At.IsZero(), f.Outdated:
 		return result{outcome: pending}
 	case f.Passed, f.Standby:

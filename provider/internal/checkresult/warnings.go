@@ -18,7 +18,7 @@ const maxListed = 5
 func (r *Reporter) warnings(object spec.Subject, seen byDirector) (diags diag.Diagnostics) {
 	var failures, silences []string
 	for check, o := range seen.outcomes() {
-		if o != failed && o != pending {
+		if !o.needsWarning() {
 			continue
 		}
 		if _, repeated := r.reported.LoadOrStore(check, true); repeated {
@@ -43,8 +43,8 @@ func (r *Reporter) warnings(object spec.Subject, seen byDirector) (diags diag.Di
 			"running, correct its address or the check, and apply again.")
 	}
 	if silences != nil {
-		diags.AddWarning(subject+" Has No Result Yet", list(silences)+"\n\nThe change is applied, and an apply waits only a second "+
-			"for results. The address may be wrong, or the check may be slow. To see the result, run this on a director:\n\n"+
+		diags.AddWarning(subject+" Has No Result Yet", list(silences)+"\n\nThe change is applied, and an apply does not wait "+
+			"for a slow check. Nothing shows yet that the service works. To see the result, run this on a director:\n\n"+
 			"  lvs-agent status --cluster")
 	}
 	return diags

@@ -1,0 +1,31 @@
+package check
+
+import (
+	"context"
+	"net"
+	"testing"
+	"time"
+)
+
+func TestOnlyAnOverdueHandshakeIsUnresponsive(t *testing.T) {
+	t.Parallel()
+
+	began := time.Now()
+	s := &series{end: func(error) {}, lastDue: began, notes: &roundNotes{}}
+	server := &target{series: s, want: &plan{method: &method{}}}
+	want := func(situation string, after time.Duration, want bool) {
+		if got := server.facts(began.Add(after)).Unresponsive; got != want {
+			t.Errorf("%s: unresponsive is %t", situation, got)
+		}
+	}
+
+	network := Network{Dial: func(*net.Dialer, context.Context, string, string) (net.Conn, error) {
+		want("distant server", 300*time.Millisecond, false)
+		want("dead address", time.Second, true)
+		return &net.TCPConn{}, nil
+	}}
+	if _, err := network.dialer(socket{})(withNotes(t.Context(), s.notes), "tcp", "192.0.2.21:80"); err != nil {
+		t.Fatal(err)
+	}
+	want("slow server", time.Second, false)
+}
