@@ -18,6 +18,7 @@ func TestPlannedMovesDrain(t *testing.T) {
 		"two former holders":                "proxy-trio" + longDrain + "+failover:1,1s,15s +failover:2,6s,20s",
 		"the former holder crashes":         "proxy" + longDrain + "+failover:1,1s,20s +crash:1,5s,10s",
 		"the successor crashes":             "proxy-trio" + shortDrain + "+failover:1,1s,20s +crash:2,5s,10s",
+		"the proxy of the successor dies":   "proxy" + longDrain + "vrrp_instance.yield_on=service_network_superseded; +failover:1,1s,60s +proxy-dies:2,8s,40s",
 		"the proxy of a former holder dies": "proxy" + longDrain + "+failover:1,1s,20s +proxy-dies:1,5s,10s",
 	} {
 		t.Run(name, func(t *testing.T) { expectNoFailure(t, text) })

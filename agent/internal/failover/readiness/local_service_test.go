@@ -77,6 +77,7 @@ func TestHolderYieldsItsFailedServiceOnlyToOneThatWorks(t *testing.T) {
 	}{
 		"down":                         {own: holderWith(proxyDown), other: backupWith(proxyWorks), yields: true},
 		"slow":                         {own: holderWith(proxySlow), other: backupWith(proxyWorks), yields: true},
+		"down after a failover":        {own: holderWith(proxyDown), other: backupWith(proxyWorks, failedOver), yields: true},
 		"the backup flaps":             {own: holderWith(proxyDown), other: backupWith(proxyFlaps, notPreempting), yields: true},
 		"the backup is less preferred": {own: holderWith(proxyDown), other: backupWith(proxyWorks, lessPreferred), yields: true},
 
@@ -88,7 +89,7 @@ func TestHolderYieldsItsFailedServiceOnlyToOneThatWorks(t *testing.T) {
 		"the backup is unreadable":     {own: holderWith(proxyDown)},
 		"the backup lacks the tracker": {own: holderWith(proxyDown), other: backupWith(proxyWorks, withoutTracker)},
 		"the backup is held back":      {own: holderWith(proxyDown), other: backupWith(proxyWorks, heldBack)},
-		"the backup has failed over":   {own: holderWith(proxyDown), other: backupWith(proxyWorks, failedOver)},
+		"slow after a failover":        {own: holderWith(proxySlow), other: backupWith(proxyWorks, failedOver)},
 		"a virtual server would stop":  {own: holderWith(proxyDown), other: withFailingServer(backupWith(proxyWorks))},
 		"only a tracked pool fails":    {own: holderWith(proxyWorks, trackingPool, failingByPool), other: backupWith(proxyWorks, trackingPool)},
 		"split brain":                  {own: holderWith(proxyDown), other: holderWith(proxyWorks)},

@@ -3,6 +3,7 @@ package readiness
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -25,7 +26,7 @@ func (f facts) deficitMove(object spec.Subject, r ranking) (_ move, found bool) 
 		return move{}, false
 	}
 
-	for _, successor := range r.others(own.isDemotedBy) {
+	for _, successor := range slices.Concat(r.others(own.isDemotedBy), r.others(own.hasLastResortIn)) {
 		notHeldBack := successor.Status.Reason == "" || successor.Status.WaitsOnlyToPreempt()
 		wouldTakeOver := !successor.active && notHeldBack
 		d := own.reasonToYield(successor.member)
@@ -50,6 +51,13 @@ func (f facts) deficitMove(object spec.Subject, r ranking) (_ move, found bool) 
 		return m, true
 	}
 	return move{}, false
+}
+
+// hasLastResortIn reports whether a director that has failed over is needed all the same. It would take over if the holder
+// died, and a holder without its service or network is no better. One that may only be overloaded does not undo the request.
+func (s standing) hasLastResortIn(other standing) bool {
+	failedOver := other.Status.State == spec.InstanceBackup && other.Status.Failover
+	return failedOver && s.reasonToYield(other.member).harm > serviceImpaired
 }
 
 func (f facts) lacksDeficitMove(object spec.Subject) bool {
