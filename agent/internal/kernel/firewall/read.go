@@ -173,11 +173,7 @@ func readNftables(ctx context.Context, run Runner, chains []*nftables.Chain) (al
 		return all, nil
 	}
 
-	listed, err := run(ctx, "nft", "--json", "list", "ruleset")
-	if err != nil {
-		return nil, err
-	}
-	native, err := parseNftables(listed)
+	native, err := listWithNft(ctx, run)
 	for _, t := range native {
 		for _, c := range t.chains {
 			if slices.Contains(agentTables, t.name) || isSaved(t.family, t.name, c.name) {
