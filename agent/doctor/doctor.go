@@ -75,6 +75,7 @@ func Causes() []Cause {
 		notServed(),
 		servingAdvice(),
 		localClients(),
+		drainUnsupported(),
 		unprotected(),
 	}
 }

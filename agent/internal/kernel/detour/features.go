@@ -1,7 +1,6 @@
 package detour
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,8 +13,10 @@ import (
 // The kernel loads these modules on demand.
 const forwardModule, socketsModule = "nft_fwd_netdev", "tcp_diag"
 
-// CheckModules returns an error if a kernel module that drains need is not installed.
-func CheckModules() error { return cmp.Or(kmod.Check(forwardModule), kmod.Check(socketsModule)) }
+// MissingModules returns the kernel modules that drains need and that are not installed.
+func MissingModules() []string {
+	return slices.DeleteFunc([]string{forwardModule, socketsModule}, func(module string) bool { return kmod.Check(module) == nil })
+}
 
 // explain turns the errors with which a kernel rejects an unknown request into ErrUnsupported.
 func explain(err error, feature, module string) error {

@@ -2,6 +2,7 @@ package doctortest
 
 import (
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -60,6 +61,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 	}
 	t.Run("healthy with a lost packet", p.lostPacket)
 	t.Run("local_clients", p.localClients)
+	t.Run("drain_unsupported", p.drainUnsupported)
 	t.Run("table_differs", p.foreignTable)
 	t.Run("stateful firewall", p.statefulFirewall)
 	sample := []string{"server_lacks_address: active director", "server_lacks_route", "server_answers_arp", "adverts_dropped: in"}
@@ -146,10 +148,11 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 }
 
 // elsewhere are causes that have their own tests: followDoctor and managedFirewalls in servicetest, foreignTable,
-// statefulFirewall, localClients, advise in mistaketest, and the situations of monitoringtest. serving_advice only passes on the agent's verdict.
+// statefulFirewall, localClients, drainUnsupported, advise in mistaketest, and the situations of monitoringtest.
+// serving_advice only passes on the agent's verdict.
 func elsewhere() []string {
 	return []string{"addresses_taken", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed", "firewall_tracking", "serving",
-		"local_clients", "serving_advice", "unprotected"}
+		"local_clients", "drain_unsupported", "serving_advice", "unprotected"}
 }
 
 func TestEveryCauseHasALab(t *testing.T) {
@@ -162,5 +165,16 @@ func TestEveryCauseHasALab(t *testing.T) {
 		if !slices.Contains(has, c.Name) {
 			t.Errorf("%s has no lab", c.Name)
 		}
+	}
+}
+
+func (p *pair) drainUnsupported(t *testing.T) {
+	testmark.Long(t)
+	defer withoutModules(t, "nft_fwd_netdev")()
+	put(t, p.D1, "vrrp-instances/proxy", `{"virtual_router_id":61,"interface":"eth0","virtual_addresses":["192.0.2.111/32"],"drain_timeout":"1m"}`)
+	defer p.D1.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/proxy", "")
+
+	if got := adviceOf(p.examine(t, p.D1)); !strings.Contains(got, "drain_unsupported") {
+		t.Errorf("the advice is %q, want drain_unsupported", got)
 	}
 }
