@@ -7,6 +7,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -21,7 +22,8 @@ func Facts() (spec.Facts, error) {
 	return spec.Facts{KernelRelease: unix.ByteSliceToString(name.Release[:]), Interfaces: interfaces}, err
 }
 
-// InterfaceFacts returns all network interfaces with all of their addresses, by name.
+// InterfaceFacts returns all network interfaces with all of their addresses, by name. It omits the copy of a VIP that
+// drains, for which the host does not respond to its neighbors.
 func InterfaceFacts() (map[string]spec.NetworkInterface, error) {
 	links, err := retryInterrupted(netlink.LinkList)
 	if err != nil {
@@ -36,6 +38,10 @@ func InterfaceFacts() (map[string]spec.NetworkInterface, error) {
 
 	on := map[int][]netip.Prefix{}
 	for _, a := range addresses {
+		if detour.IsCopy(a) {
+			continue
+		}
+
 		ip, _ := netip.AddrFromSlice(a.IP)
 		bits, _ := a.Mask.Size()
 		on[a.LinkIndex] = append(on[a.LinkIndex], netip.PrefixFrom(ip.Unmap(), bits))

@@ -96,7 +96,7 @@ func (k *Kernel) addCopies(host interfaces, vips []VIP) error {
 	// A director that is also a real server has the VIP there for good.
 	missing := addressesOf(vips)
 	for _, a := range host.loopbackAddresses() {
-		if !isCopy(a) {
+		if !IsCopy(a) {
 			delete(missing, addressOf(a))
 		}
 	}
@@ -117,15 +117,15 @@ func (k *Kernel) addCopies(host interfaces, vips []VIP) error {
 	return nil
 }
 
-// isCopy recognizes an address of addCopies. It needs no ledger, because nothing else on that interface is so short-lived.
-func isCopy(a netlink.Addr) bool {
+// IsCopy recognizes an address that Keep has added. It needs no ledger, because no other loopback address is so short-lived.
+func IsCopy(a netlink.Addr) bool {
 	expiresSoon := a.Flags&unix.IFA_F_PERMANENT == 0 && a.ValidLft <= int(Lease.Seconds())
-	return expiresSoon && a.Flags&unix.IFA_F_NOPREFIXROUTE != 0
+	return a.LinkIndex == loopbackIndex && expiresSoon && a.Flags&unix.IFA_F_NOPREFIXROUTE != 0
 }
 
 func (k *Kernel) removeCopies(host interfaces, selects func(netip.Addr) bool) error {
 	for _, a := range host.loopbackAddresses() {
-		if !isCopy(a) || !selects(addressOf(a)) {
+		if !IsCopy(a) || !selects(addressOf(a)) {
 			continue
 		}
 

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
@@ -230,6 +232,16 @@ func TestOnlyTheCopyOfAVIPExpires(t *testing.T) {
 		s.must(s.b.Do(s.b.kernel.Sweep))
 
 		s.a.keep()
+		for d, want := range map[*director]bool{s.a: false, s.b: true} {
+			s.must(d.Do(func() error {
+				facts, err := link.InterfaceFacts()
+				if got := slices.Contains(facts["lo"].Addresses, s.hostPrefix()); got != want {
+					s.Errorf("the VIP is among the loopback addresses of %s: %t, want %t", d.Name(), got, want)
+				}
+				return err
+			}))
+		}
+
 		s.a.kill()
 		lab.Eventually(s, "the copy's expiry", func() bool { return !s.a.hasCopy() })
 		if !s.b.hasCopy() {
