@@ -17,6 +17,9 @@ import (
 // together. Periodic rounds need 40 at most.
 const handshakeRate = 2000
 
+// queryCost is how many handshakes a UDP query counts as. It reaches the program, and has a packet socket of its own.
+const queryCost = 10
+
 // Prober is the witness's own side: it connects to VIPs that another director holds. Only Visit may be nil.
 type Prober struct {
 	Enabled func() bool
@@ -50,7 +53,7 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	isOwn := func(server netip.AddrPort) bool { return slices.Contains(own, server.Addr()) }
 
 	enabled := p.Enabled()
-	admitted := enabled && p.await(ctx, len(r.Endpoints)*r.Handshakes)
+	admitted := enabled && p.await(ctx, costOf(r))
 
 	results := make([]spec.Handshakes, len(r.Endpoints))
 	carriers := map[string]error{}
@@ -142,6 +145,14 @@ func virtualAddresses(states ...spec.Desired) (map[netip.Addr]home, map[netip.Ad
 	}
 
 	return homes, virtual
+}
+
+// costOf returns a request's share of handshakeRate.
+func costOf(r spec.WitnessRequest) int {
+	if r.UDP {
+		return len(r.Endpoints) * queryCost
+	}
+	return len(r.Endpoints) * r.Handshakes
 }
 
 // await waits until the caller's rate allows some handshakes. It returns false if the caller would give up first.

@@ -68,6 +68,18 @@ func TestProberBoundsItsRate(t *testing.T) {
 	})
 }
 
+func TestUDPQueriesHaveALowerRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, began := newProber(), time.Now()
+		for range 20 {
+			p.Probe(t.Context(), spec.WitnessRequest{Endpoints: slices.Repeat([]netip.AddrPort{endpoint}, 100), Handshakes: 1, UDP: true})
+		}
+		if took := time.Since(began); took < 8*time.Second {
+			t.Errorf("2,000 queries were admitted within %s", took)
+		}
+	})
+}
+
 func TestReaderCannotUseUpTheRateOfOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newProber()
