@@ -114,7 +114,7 @@ func (d *detours) Release(name string) error {
 	return nil
 }
 
-func (d *detours) Count(name string) (int, error) {
+func (d *detours) Count(name string, _ ...detour.Ports) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -124,7 +124,9 @@ func (d *detours) Count(name string) (int, error) {
 	return len(d.host.sockets.on(among(d.kept[name].vips))), nil
 }
 
-func (d *detours) Reset(vips []detour.VIP) (int, error) { return d.host.abort(among(vips)), nil }
+func (d *detours) Reset(vips []detour.VIP, _ ...detour.Ports) (int, error) {
+	return d.host.abort(among(vips)), nil
+}
 
 func (d *detours) Packets(name string) (forwarded, received uint64, _ error) {
 	d.mu.Lock()

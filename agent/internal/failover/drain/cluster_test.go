@@ -28,6 +28,7 @@ type cluster struct {
 	name    string
 	web     spec.VRRPInstance
 	holder  *director
+	running spec.Desired
 }
 
 // director is a Coordinator with a fake kernel and ledger.
@@ -48,6 +49,7 @@ type director struct {
 	// notified counts the connections that were reset while the VIP was local.
 	open, notified      int
 	forwarded, received uint64
+	uncounted, spared   []detour.Ports
 	reads               int
 	records             []Record
 }
@@ -164,9 +166,12 @@ func (d *director) start() {
 	coordinator := New(Config{
 		Kernel: d, Ledger: d, Own: d.election, Read: c.read, Log: slog.New(slog.DiscardHandler),
 		Partners:  func() spec.Partners { return partners },
-		Running:   func() spec.Desired { return spec.Desired{} },
 		Addresses: func() []netip.Addr { return []netip.Addr{netip.MustParseAddr("2001:db8::" + d.name)} },
 		Publish:   func(...spec.Event) {},
+		Running: func() (running spec.Desired) {
+			c.with(func() { running = c.running })
+			return running
+		},
 		Failure: func(string) (f Failure) {
 			c.with(func() { f = d.failure })
 			return f
@@ -257,13 +262,14 @@ func (d *director) Release(string) error {
 	return nil
 }
 
-func (d *director) Count(string) (open int, _ error) {
-	d.cluster.with(func() { open = d.open })
+func (d *director) Count(_ string, except ...detour.Ports) (open int, _ error) {
+	d.cluster.with(func() { open, d.uncounted = d.open, except })
 	return open, nil
 }
 
-func (d *director) Reset(vips []detour.VIP) (count int, _ error) {
+func (d *director) Reset(vips []detour.VIP, except ...detour.Ports) (count int, _ error) {
 	d.cluster.with(func() {
+		d.spared = except
 		if len(vips) > 0 {
 			count, d.open = d.open, 0
 		}

@@ -2,6 +2,7 @@ package drain
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -28,6 +29,22 @@ func TestADrainEndsWithItsLastConnection(t *testing.T) {
 		c.wantPath("b")
 		c.wantIdle()
 	})
+}
+
+func TestADrainLeavesTheConnectionsOfVirtualServersAlone(t *testing.T) {
+	for port, last := range map[uint16]uint16{443: 443, 0: 65535} {
+		run(t, time.Minute, func(c *cluster) {
+			service := spec.VirtualServer{Address: vip.Addr(), Protocol: spec.TCP, Port: int(port)}
+			c.with(func() { c.running.VirtualServers = map[string]spec.VirtualServer{"web": service} })
+			c.move(c.b)
+			sleep(2 * time.Minute)
+
+			want := []detour.Ports{{Address: vip.Addr(), First: port, Last: last}}
+			if !slices.Equal(c.a.uncounted, want) || !slices.Equal(c.a.spared, want) {
+				c.Errorf("the count omits %v and the reset %v, want %v", c.a.uncounted, c.a.spared, want)
+			}
+		})
+	}
 }
 
 func TestATakeoverDoesNotWaitForAPartner(t *testing.T) {

@@ -141,7 +141,7 @@ func (c *Coordinator) keep(r *router) error {
 		return fmt.Errorf("cannot keep the VIPs: %w", err)
 	}
 
-	open, err := c.config.Kernel.Count(r.id.String())
+	open, err := c.config.Kernel.Count(r.id.String(), c.balancedPorts(r)...)
 	if err != nil {
 		return fmt.Errorf("cannot count the connections: %w", err)
 	}
@@ -168,7 +168,7 @@ func (c *Coordinator) reset(r *router, phase spec.VIPDrainPhase, reason string) 
 		keepErr = c.keep(r)
 	}
 
-	count, err := c.config.Kernel.Reset(c.unsharedVIPs(r))
+	count, err := c.config.Kernel.Reset(c.unsharedVIPs(r), c.balancedPorts(r)...)
 	r.resets += uint64(count)
 
 	cause := cmp.Or(reason, "drain_timeout has passed")

@@ -2,6 +2,7 @@ package drain
 
 import (
 	"cmp"
+	"math"
 	"net/netip"
 	"slices"
 	"time"
@@ -178,6 +179,10 @@ func (c *Coordinator) balancedPorts(r *router) (all []detour.Ports) {
 	for _, service := range c.config.Running().VirtualServers {
 		if service.Protocol != spec.TCP || !r.has(service.Address) {
 			continue
+		}
+
+		if service.Port == 0 {
+			all = append(all, detour.Ports{Address: service.Address, Last: math.MaxUint16})
 		}
 		for _, ports := range service.Ports() {
 			all = append(all, detour.Ports{Address: service.Address, First: ports.First, Last: ports.Last})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"net/netip"
+	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntrack"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockdiag"
@@ -28,6 +29,18 @@ func listConnections(vips map[netip.Addr]bool) (c connections, err error) {
 	return c, err
 }
 
+// without returns the connections to all other ports.
+func (c connections) without(ports []Ports) connections {
+	isOmitted := func(local netip.AddrPort) bool {
+		return slices.ContainsFunc(ports, func(p Ports) bool { return p.contains(local) })
+	}
+
+	return connections{
+		sockets:   slices.DeleteFunc(slices.Clone(c.sockets), func(s sockdiag.Socket) bool { return isOmitted(s.Local) }),
+		published: slices.DeleteFunc(slices.Clone(c.published), func(e conntrack.Entry) bool { return isOmitted(e.Virtual) }),
+	}
+}
+
 // all yields each connection, and whether it can still carry data.
 func (c connections) all() iter.Seq2[connection, bool] {
 	return func(yield func(connection, bool) bool) {
@@ -45,7 +58,7 @@ func (c connections) all() iter.Seq2[connection, bool] {
 }
 
 // Count implements Network.
-func (k *Kernel) Count(name string) (count int, _ error) {
+func (k *Kernel) Count(name string, except ...Ports) (count int, _ error) {
 	var drain *kept
 	var vips map[netip.Addr]bool
 	local := map[netip.Addr]bool{}
@@ -77,7 +90,7 @@ func (k *Kernel) Count(name string) (count int, _ error) {
 
 	// This host's programs keep connecting to the copy of a VIP, and would prolong the drain until its timeout.
 	internal := map[connection]bool{}
-	for c, open := range found.all() {
+	for c, open := range found.without(except).all() {
 		switch {
 		case !open:
 		case !local[c.remote.Addr()]:
@@ -91,8 +104,9 @@ func (k *Kernel) Count(name string) (count int, _ error) {
 }
 
 // Reset implements Network. The socket of a container is out of reach, so its client is reset only by its next packet.
-func (k *Kernel) Reset(vips []VIP) (int, error) {
+func (k *Kernel) Reset(vips []VIP, except ...Ports) (int, error) {
 	found, errList := listConnections(addressesOf(vips))
+	found = found.without(except)
 	closed, err := sockdiag.Abort(found.sockets)
 
 	var entries conntrack.Table

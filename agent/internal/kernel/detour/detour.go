@@ -32,6 +32,10 @@ type Ports struct {
 	First, Last uint16
 }
 
+func (p Ports) contains(endpoint netip.AddrPort) bool {
+	return endpoint.Addr() == p.Address && p.First <= endpoint.Port() && endpoint.Port() <= p.Last
+}
+
 // Forwarding says which packets a director passes on, and to whom.
 type Forwarding struct {
 	VIPs []VIP
@@ -62,9 +66,11 @@ type Network interface {
 
 	// Count returns the number of open connections to the kept VIPs, except for those that this host has made to itself
 	// since the first Count.
-	Count(name string) (int, error)
+	//
+	// Count and Reset also omit the ports of virtual servers. A director that is a real server keeps getting those connections.
+	Count(name string, except ...Ports) (int, error)
 	// Reset aborts all connections of the VIPs, and returns their number. Clients notice only if the VIPs are still held or kept.
-	Reset(vips []VIP) (int, error)
+	Reset(vips []VIP, except ...Ports) (int, error)
 
 	// Packets returns the number of TCP packets that Forward has passed on, and of those that have arrived for the kept VIPs.
 	// Offloads merge and split packets, so the numbers of two hosts differ. A flush of the ruleset clears them.

@@ -121,6 +121,20 @@ func TestTheSuccessorKeepsVirtualServersAndOutgoingConnections(t *testing.T) {
 	})
 }
 
+func TestARealServerKeepsItsConnections(t *testing.T) {
+	inBothFamilies(t, func(s *site) {
+		s.serve(s.a.Host, ":443")
+		old, balanced := s.open(s.client, 80, "a"), s.open(s.client, 443, "a")
+		virtualServer := detour.Ports{Address: s.vip, First: 443, Last: 443}
+
+		s.a.keep()
+		s.a.awaitCount(1, virtualServer)
+		s.a.reset(1, virtualServer)
+		s.wantReset(old, 0)
+		s.wantWorking(balanced)
+	})
+}
+
 func TestAFullSetSparesNewConnections(t *testing.T) {
 	inBothFamilies(t, func(s *site) {
 		s.b.kernel.Capacity = 2

@@ -182,19 +182,19 @@ func (d *director) kill() {
 	d.kernel.Close()
 }
 
-func (d *director) awaitCount(want int) {
+func (d *director) awaitCount(want int, except ...detour.Ports) {
 	d.site.Helper()
 	lab.Eventually(d.site, fmt.Sprint(want, " connections on ", d.Name()), func() bool {
 		var count int
-		d.site.must(d.Do(func() (err error) { count, err = d.kernel.Count(drain); return err }))
+		d.site.must(d.Do(func() (err error) { count, err = d.kernel.Count(drain, except...); return err }))
 		return count == want
 	})
 }
 
-func (d *director) reset(want int) {
+func (d *director) reset(want int, except ...detour.Ports) {
 	d.site.Helper()
 	var count int
-	d.site.must(d.Do(func() (err error) { count, err = d.kernel.Reset(d.site.vips); return err }))
+	d.site.must(d.Do(func() (err error) { count, err = d.kernel.Reset(d.site.vips, except...); return err }))
 	if count != want {
 		d.site.Errorf("%d connections were reset, want %d", count, want)
 	}
