@@ -78,6 +78,14 @@ func TestMistakesWithIPVS(t *testing.T) {
 				t.Errorf("plan: %v: %s", err, output)
 			}
 		})
+		t.Run("a correct edit behind a rate limit", func(t *testing.T) {
+			// The probes before a write use up the limit, so those after it get no response.
+			const probes = "d1: {iptables} -A INPUT -s {net}12 -p tcp --syn --dport 80"
+			s.run(t, probes+" -m limit --limit 12/minute --limit-burst 6 -j ACCEPT\n"+probes+" -j DROP")
+
+			s.mustApply(t, "# service", `scheduler = "rr"`)
+			s.mustApply(t)
+		})
 	})
 }
 
