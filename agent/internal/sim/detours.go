@@ -10,6 +10,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
 )
 
+// forwardTime is how long Forward may take, as on a host with thousands of sockets. Partners read each other meanwhile.
+const forwardTime = 80 * time.Millisecond
+
 // detours implements detour.Network.
 //
 // An entry whose lease has expired has no effect, but remains until the agent removes it, as an nftables table does.
@@ -66,6 +69,7 @@ func (d *detours) Forward(name string, f detour.Forwarding) error {
 		return detour.ErrNoNeighbor
 	}
 	to := d.host.world.ownerOf(f.To[i])
+	time.Sleep(d.host.world.jitter([]byte(d.host.director.name), forwardTime))
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
