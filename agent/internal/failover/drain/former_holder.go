@@ -125,7 +125,7 @@ func (c *Coordinator) renewDrain(r *router) error {
 		return nil
 	}
 
-	_, received, err := c.packets(r)
+	_, received, err := c.config.Kernel.Packets(r.id.String())
 	r.drain.delivery.observe(received, err)
 
 	if time.Since(r.kept) < renewInterval {

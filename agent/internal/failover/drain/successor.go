@@ -148,7 +148,7 @@ func (c *Coordinator) forward(r *router, to formerHolder) {
 func (c *Coordinator) renewForwarding(r *router) {
 	f := r.forwarding
 	if time.Since(f.renewed) < renewInterval {
-		if forwarded, _, err := c.packets(r); err == nil {
+		if forwarded, _, err := c.config.Kernel.Packets(r.id.String()); err == nil {
 			f.packets = forwarded
 		}
 		return

@@ -2,7 +2,6 @@ package drain
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"time"
 )
@@ -92,18 +91,6 @@ func (d *drain) objectToPath(v view, released time.Time) objection {
 		return objection{holder.director + " does not pass packets on, as after a split brain, or if it cannot read this director", patience}
 	}
 	return objection{fmt.Sprintf("the active router %s is not a known director, or its agent is too old to drain", v.own.LastActive), patience}
-}
-
-// packetCounter is a kernel that counts the packets of a drain. Without one, dropped packets go unnoticed until the timeout.
-type packetCounter interface {
-	Packets(name string) (forwarded, received uint64, _ error)
-}
-
-func (c *Coordinator) packets(r *router) (forwarded, received uint64, _ error) {
-	if counter, counts := c.config.Kernel.(packetCounter); counts {
-		return counter.Packets(r.id.String())
-	}
-	return 0, 0, errors.ErrUnsupported
 }
 
 // delivery compares the packets that a partner has passed on with those that have arrived.
