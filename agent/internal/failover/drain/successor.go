@@ -52,12 +52,23 @@ func (c *Coordinator) Acquiring(moves []Move) {
 			c.endDrain(r, "the VIPs have returned")
 		}
 
-		to := formerHolder{m.Peer, addresses[m.Peer]}
-		knowsWay := !r.spansNetworks() || len(to.addresses) > 0
-		if r.drains() && m.Peer.IsValid() && knowsWay && time.Now().Before(deadline) {
-			c.forward(r, to)
+		if r.drains() && m.Peer.IsValid() {
+			c.forwardToPredecessor(r, formerHolder{m.Peer, addresses[m.Peer]}, deadline)
 		}
 		c.noteMove(r)
+	}
+}
+
+func (c *Coordinator) forwardToPredecessor(r *router, to formerHolder, deadline time.Time) {
+	const tooLate = "announcing the VIPs before their drain is ready, which resets busy connections"
+
+	switch {
+	case r.spansNetworks() && len(to.addresses) == 0:
+		c.config.Log.Warn(tooLate, "instance", r.name, "reason", "the former holder has not reported its addresses")
+	case time.Now().After(deadline):
+		c.config.Log.Warn(tooLate, "instance", r.name, "reason", "the rules of other instances took too long")
+	default:
+		c.forward(r, to)
 	}
 }
 
