@@ -56,6 +56,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).networkWarnings},
 	{Operator, (*Reporter).lineageWarnings},
 	{Operator, (*Reporter).takeoverWarnings},
+	{Operator, (*Reporter).drainWarnings},
 	{Operator, (*Reporter).sharedVIPWarnings},
 }
 
@@ -77,6 +78,8 @@ func (r *Reporter) storeWarnings() spec.Warnings {
 }
 
 func (r *Reporter) takeoverWarnings() spec.Warnings { return r.Confirmer.Warnings() }
+
+func (r *Reporter) drainWarnings() spec.Warnings { return r.Drains.Warnings() }
 
 func (r *Reporter) sharedVIPWarnings() (all spec.Warnings) {
 	for _, m := range r.Store.Desired().SharedVIPs() {

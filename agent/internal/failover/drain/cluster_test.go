@@ -239,7 +239,12 @@ func (d *director) next() *director {
 }
 
 func (d *director) Forward(_ string, f detour.Forwarding) (err error) {
-	d.cluster.with(func() { d.to, d.forwardsUntil, err = f.To, time.Now().Add(detour.Lease), d.forwardErr })
+	d.cluster.with(func() {
+		if d.to != nil && time.Now().After(d.forwardsUntil) {
+			f.Interrupted()
+		}
+		d.to, d.forwardsUntil, err = f.To, time.Now().Add(detour.Lease), d.forwardErr
+	})
 	return err
 }
 

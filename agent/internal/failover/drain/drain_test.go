@@ -242,3 +242,23 @@ func TestANewRouterIDResetsNothing(t *testing.T) {
 		c.a.want("", 0, "")
 	})
 }
+
+func TestASuccessorReportsThatItsRulesWereMissing(t *testing.T) {
+	run(t, time.Minute, func(c *cluster) {
+		wantWarnings := func(when string, after time.Duration, want int) {
+			sleep(after)
+			if got := c.b.Warnings(); len(got) != want {
+				c.Errorf("%s: %v, want %d warnings", when, got, want)
+			}
+		}
+
+		c.move(c.b)
+		wantWarnings("at first", 5*time.Second, 0)
+
+		c.with(func() { c.b.forwardsUntil = time.Time{} })
+		wantWarnings("after a flush", 2*time.Second, 1)
+		c.wantPath("ba")
+
+		wantWarnings("after the drain", time.Minute, 0)
+	})
+}

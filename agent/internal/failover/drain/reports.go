@@ -1,6 +1,8 @@
 package drain
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,8 +16,9 @@ type reports struct {
 }
 
 type report struct {
-	status spec.VIPDrain
-	resets uint64
+	status      spec.VIPDrain
+	resets      uint64
+	interrupted bool
 
 	election      spec.ElectionDrain
 	moved         time.Time
@@ -53,7 +56,14 @@ func (rs *reports) put(r *router) {
 	if f := r.forwarding; f != nil {
 		election.ForwardsTo, election.Forwarded = f.to.source, f.packets
 	}
-	rs.byName[r.name] = report{status: r.status, resets: r.resets, election: election, moved: r.moved, spansNetworks: r.spansNetworks()}
+	rs.byName[r.name] = report{
+		status:        r.status,
+		resets:        r.resets,
+		interrupted:   r.forwarding != nil && r.forwarding.interrupted,
+		election:      election,
+		moved:         r.moved,
+		spansNetworks: r.spansNetworks(),
+	}
 }
 
 func (rs *reports) get(instance string) (_ report, found bool) {
@@ -74,6 +84,24 @@ func (c *Coordinator) Status(instance string) spec.VIPDrain {
 func (c *Coordinator) Resets(instance string) uint64 {
 	r, _ := c.reports.get(instance)
 	return r.resets
+}
+
+// Warnings reports the drains in which this director may have reset connections. The former holder cannot see that.
+func (c *Coordinator) Warnings() (all spec.Warnings) {
+	c.reports.mu.Lock()
+	defer c.reports.mu.Unlock()
+
+	for _, name := range slices.Sorted(maps.Keys(c.reports.byName)) {
+		if c.reports.byName[name].interrupted {
+			all = append(all, spec.Warning{
+				Code:    spec.WarningDrainInterrupted,
+				Object:  spec.KindVRRPInstance.Named(name),
+				Message: "the nftables rules of its drain were missing for a moment, which resets the former holder's busy connections",
+				Fix:     "do not restart nftables.service or run nft flush ruleset during a drain; this warning ends with the drain",
+			})
+		}
+	}
+	return all
 }
 
 // Complete adds this director's part in drains to what its partners read.

@@ -21,6 +21,8 @@ type forwarding struct {
 	justified time.Time
 	renewed   time.Time
 	packets   uint64
+	// interrupted means that the rules were missing at some time.
+	interrupted bool
 }
 
 // formerHolder is the destination of forwarded packets. It has addresses only if the instance spans networks.
@@ -166,8 +168,13 @@ func (c *Coordinator) renewForwarding(r *router) {
 	}
 
 	f.renewed = time.Now()
-	to := append(slices.Clone(f.to.addresses), f.to.source)
-	if err := c.config.Kernel.Forward(r.id.String(), detour.Forwarding{VIPs: r.vips, To: to, Except: c.balancedPorts(r)}); err != nil {
+	rules := detour.Forwarding{
+		VIPs:        r.vips,
+		To:          append(slices.Clone(f.to.addresses), f.to.source),
+		Except:      c.balancedPorts(r),
+		Interrupted: func() { f.interrupted = true },
+	}
+	if err := c.config.Kernel.Forward(r.id.String(), rules); err != nil {
 		c.config.Log.Warn("cannot pass open connections on to the former holder", "instance", r.name, "error", err)
 		r.cannotForward = err.Error()
 		c.stopForwarding(r)

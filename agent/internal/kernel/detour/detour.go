@@ -44,6 +44,8 @@ type Forwarding struct {
 	To []netip.Addr
 	// Except lists the virtual servers, whose connections move with the VIP.
 	Except []Ports
+	// Interrupted is called within Forward if the rules of the previous call have expired or were removed. It may be nil.
+	Interrupted func()
 }
 
 // Network is a host's part in drains. It is safe for concurrent use. A name identifies one drain, such as by its instance.

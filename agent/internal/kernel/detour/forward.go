@@ -92,7 +92,7 @@ func (k *Kernel) Forward(name string, f Forwarding) error {
 			if err != nil {
 				return err
 			}
-			if err := k.forward(family.table(name), p, host); err != nil {
+			if err := k.forward(family.table(name), p, host, f.Interrupted); err != nil {
 				return explain(err, "nftables for the netdev family, with the fwd statement", forwardModule)
 			}
 		}
@@ -100,7 +100,7 @@ func (k *Kernel) Forward(name string, f Forwarding) error {
 	})
 }
 
-func (k *Kernel) forward(t table, p plan, host interfaces) error {
+func (k *Kernel) forward(t table, p plan, host interfaces, interrupted func()) error {
 	if len(p.hops) == 0 {
 		return k.stopForwarding(t)
 	}
@@ -113,6 +113,9 @@ func (k *Kernel) forward(t table, p plan, host interfaces) error {
 	previous, known := k.forwarding[t]
 	if intact && p.equal(previous) {
 		return k.renew(t, p)
+	}
+	if known && !intact && interrupted != nil && p.equal(previous) {
+		interrupted()
 	}
 
 	// While the VIPs are elsewhere, clients reuse the ports of connections that have ended here. So the set starts over

@@ -225,6 +225,9 @@ func TestADrainSurvivesAHandoverAndAFlushButNotItsAgents(t *testing.T) {
 		s.must(s.b.update(func() { s.run(s.b.Host, "nft flush ruleset") }))
 		s.run(s.client, "ip link set eth0 arp on")
 		s.wantWorking(old, fresh, idle)
+		if !s.b.interrupted.Load() {
+			s.Error("the successor does not report the flush")
+		}
 
 		s.b.kill()
 		lab.Eventually(s, "the end of the forwarding", func() bool { return echo(old, 1) != nil })

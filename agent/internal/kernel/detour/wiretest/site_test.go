@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -47,6 +48,8 @@ type director struct {
 	kernel     *detour.Kernel
 	forwarding *detour.Forwarding
 	keeps      bool
+
+	interrupted atomic.Bool
 }
 
 func inBothFamilies(t *testing.T, test func(*site)) {
@@ -169,6 +172,7 @@ func (d *director) keep() { d.site.must(d.update(func() { d.keeps = true })) }
 func (d *director) forwardTo(former *director, except ...detour.Ports) {
 	d.site.must(d.update(func() {
 		d.forwarding = &detour.Forwarding{VIPs: d.site.vips, To: []netip.Addr{former.address}, Except: except}
+		d.forwarding.Interrupted = func() { d.interrupted.Store(true) }
 	}))
 }
 
