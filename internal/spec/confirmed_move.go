@@ -46,9 +46,6 @@ type MoveBaseline struct {
 	Endpoints []netip.AddrPort `json:"endpoints,omitempty" doc:"those that a witness reached"`
 }
 
-// WarningTakeoverFailed reports VRRPInstanceState.FailedTakeover.
-const WarningTakeoverFailed WarningCode = "takeover_failed"
-
 // EventMoveUndone means that a director did not serve after a failover or a preemption, and gives the VIPs up again.
 const EventMoveUndone EventType = "move_undone"
 

@@ -28,9 +28,6 @@ type VIPDrain struct {
 	Reason      string        `json:"reason,omitempty" doc:"why the drain was aborted"`
 }
 
-// WarningDrainInterrupted means that the successor has lacked its forwarding rules for a moment.
-const WarningDrainInterrupted WarningCode = "drain_interrupted"
-
 // Drains reports whether a voluntary move lets the open connections finish on the former holder.
 func (v *VRRPInstance) Drains() bool { return v.DrainTimeout != nil && *v.DrainTimeout > 0 }
 

@@ -61,6 +61,8 @@ const (
 	WarningCheckInconclusive        WarningCode = "check_inconclusive"
 	WarningNeighborLost             WarningCode = "neighbor_lost"
 	WarningDuplicateAddress         WarningCode = "duplicate_address"
+	WarningTakeoverFailed           WarningCode = "takeover_failed"
+	WarningDrainInterrupted         WarningCode = "drain_interrupted"
 	WarningNetworkFlapping          WarningCode = "network_flapping"
 	WarningCheckFlapping            WarningCode = "check_flapping"
 	WarningLineageUnreadable        WarningCode = "lineage_unreadable"
