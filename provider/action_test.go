@@ -77,6 +77,13 @@ func TestFailoverActionCallsTheActiveDirector(t *testing.T) {
 		t.Errorf("requests (-want +got):\n%s", diff)
 	}
 
+	// The director still reports that it is active, as if the VIPs had returned during the drain.
+	_, failure = r.invoke("lvs_failover", map[string]any{"vrrp_instance": "web", "wait_for_drain": true})
+	if !strings.Contains(failure, "active on this director again") {
+		t.Errorf("the wait for the drain failed with %q", failure)
+	}
+	directors["d1"].log.takeWrites()
+
 	directors["d2"].setFailedOver("web")
 	if progress, failure = r.invoke("lvs_failover",
 		map[string]any{"vrrp_instance": "web", "undo": true}); failure != "" || len(progress) != 1 {
