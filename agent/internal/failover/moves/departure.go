@@ -115,6 +115,9 @@ func (c *Confirmer) follow(ctx context.Context, d *Departure) spec.Move {
 	if len(d.baseline.Endpoints) == 0 {
 		return unconfirmed("no port was known to work before the move")
 	}
+	if len(c.config.Partners()) == 0 {
+		return unconfirmed("this director knows no other one that could report the result")
+	}
 
 	began := time.Now()
 	deadline := began.Add(pickupTimeout)

@@ -248,7 +248,14 @@ func (d *Director) CallAs(ctx context.Context,
 		return 0, "", err
 	}
 	r.Header.Set("Authorization", "Bearer "+token)
-	response, err := d.client.Do(r)
+
+	// A failover waits for connection sync and then for its confirmation, which together can exceed the usual timeout.
+	client := *d.client
+	if method == http.MethodPost && strings.HasSuffix(path, "/failover") {
+		client.Timeout *= 2
+	}
+
+	response, err := client.Do(r)
 	if err != nil {
 		return 0, "", err
 	}
