@@ -28,6 +28,8 @@ type cause struct {
 	where []string
 	// compares has doctor compare the director with its partner.
 	compares bool
+	// duplicatesVIP means that a second host responds for a VIP, which takes the agent some seconds to confirm.
+	duplicatesVIP bool
 	// verdict has the consequences for clients that doctor reports next to the cause.
 	verdict []spec.WarningCode
 }
@@ -75,6 +77,10 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 				undo()
 				p.settle(t)
 			}()
+			if c.duplicatesVIP {
+				lab.Eventually(t, "status reports the other host", func() bool { return reportsDuplicate(status(t, c.on(p))) })
+			}
+
 			var arguments []string
 			if c.compares {
 				arguments = []string{"--partner", p.D2.Endpoint}
@@ -177,4 +183,8 @@ func (p *pair) drainUnsupported(t *testing.T) {
 	if got := adviceOf(p.examine(t, p.D1)); !strings.Contains(got, "drain_unsupported") {
 		t.Errorf("the advice is %q, want drain_unsupported", got)
 	}
+}
+
+func reportsDuplicate(status string) bool {
+	return strings.Contains(status, string(spec.WarningDuplicateAddress))
 }

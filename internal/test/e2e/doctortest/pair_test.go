@@ -48,6 +48,9 @@ func (p *pair) settle(t *testing.T) {
 	t.Helper()
 	lab.Eventually(t, "d1 alone is active, and all servers are up", func() bool {
 		one, two := status(t, p.D1), status(t, p.D2)
+		if reportsDuplicate(one + two) {
+			return false
+		}
 		return strings.Count(one, `"state":"active"`) == 2 && strings.Count(two, `"state":"backup"`) == 2 &&
 			strings.Count(one, `"healthy":true`) == 12 && strings.Count(two, `"healthy":true`) == 12
 	})
