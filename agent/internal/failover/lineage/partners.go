@@ -157,15 +157,19 @@ func (r *requests) run(ctx context.Context, partner string, wake <-chan struct{}
 		case <-retry:
 		}
 
-		retry = time.After(retryInterval)
+		due := time.Now().Add(retryInterval)
 		limited, cancel := context.WithTimeout(ctx, requestTimeout)
-		if again := r.send(limited, partner); !again {
-			retry = nil
-		}
+		again := r.send(limited, partner)
 		cancel()
 
 		if !goroutine.Sleep(ctx, minInterval) {
 			return
+		}
+
+		retry = nil
+		if again {
+			// Go's race detector can crash if several goroutines of a synctest bubble use timers that are already due.
+			retry = time.After(max(time.Until(due), time.Nanosecond))
 		}
 	}
 }
