@@ -8,6 +8,11 @@ import (
 
 // Sleep waits for a duration, and returns false if ctx is canceled first.
 func Sleep(ctx context.Context, d time.Duration) bool {
+	// A timer that is already due can crash Go's race detector in a synctest bubble.
+	if d <= 0 {
+		return ctx.Err() == nil
+	}
+
 	select {
 	case <-time.After(d):
 		return true
