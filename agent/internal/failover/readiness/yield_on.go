@@ -53,7 +53,7 @@ func (f facts) deficitMove(object spec.Subject, r ranking) (_ move, found bool) 
 	return move{}, false
 }
 
-// hasLastResortIn reports whether a director that has failed over is needed all the same. It would take over if the holder
+// hasLastResortIn reports whether a director that has failed over is still needed. It would take over if the holder
 // died, and a holder without its service or network is no better. One that may only be overloaded does not undo the request.
 func (s standing) hasLastResortIn(other standing) bool {
 	failedOver := other.Status.State == spec.InstanceBackup && other.Status.Failover
