@@ -63,7 +63,7 @@ const (
 	Stale Reason = "stale"
 	// TakeoverFailed means that a move to the director was undone, because it did not serve.
 	TakeoverFailed Reason = "takeover_failed"
-	// SyncBlocked means that the director does not get, or cannot send, connection sync.
+	// SyncBlocked means that the director does not get, cannot send, or is behind with connection sync.
 	SyncBlocked Reason = "sync_blocked"
 	// Differs means that the second director has other real servers or another endpoint.
 	Differs Reason = "differs"

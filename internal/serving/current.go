@@ -43,7 +43,7 @@ func (c Cluster) current(director string) Answer {
 // SyncProblem returns why a director does not share its connections with the others, or "".
 func SyncProblem(s *spec.Snapshot) string {
 	for _, w := range s.WarningDetails {
-		if w.Code == spec.WarningSyncBlocked {
+		if w.Code == spec.WarningSyncBlocked || w.Code == spec.WarningSyncBehind {
 			return cmp.Or(w.Message, string(w.Code))
 		}
 	}

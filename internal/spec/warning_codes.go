@@ -22,6 +22,7 @@ const (
 	WarningProgramUnusable     WarningCode = "program_unusable"
 	WarningBGPPeerRetained     WarningCode = "bgp_peer_retained"
 	WarningSyncBlocked         WarningCode = "sync_blocked"
+	WarningSyncBehind          WarningCode = "sync_behind"
 	WarningSyncIncomplete      WarningCode = "sync_incomplete"
 	WarningStale               WarningCode = "stale"
 	WarningVIPShared           WarningCode = "vip_shared"
