@@ -85,6 +85,7 @@ func TestWarnings_PrecedeClientCertificateExpiry(t *testing.T) {
 		chain := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 		d := checkedOverTLS("192.0.2.21:443", spec.TLSCheck{ClientCertPEM: string(chain)})
 		d.CheckScripts["api"] = spec.CheckScript{Probes: d.VirtualServers["web"].HealthCheck.Probes}
+		d.CheckScripts["same-certificate"] = d.CheckScripts["api"]
 		c.Set(d)
 		return append(c.Warnings("web"), c.ScriptWarnings()...)
 	}

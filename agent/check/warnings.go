@@ -58,6 +58,7 @@ func (c *Checker) ScriptWarnings() (all spec.Warnings) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
+	certificates := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(c.scripts)) {
 		var warnings spec.Warnings
 		switch t := c.scripts[name]; {
@@ -68,7 +69,7 @@ func (c *Checker) ScriptWarnings() (all spec.Warnings) {
 			warnings = writeBlockWarning([]*target{t})
 		}
 
-		warnings = append(warnings, scriptCertificateWarnings(c.scripts[name])...)
+		warnings = append(warnings, scriptCertificateWarnings(c.scripts[name], certificates)...)
 		all = append(all, warnings.About(spec.Subject{Name: name})...)
 	}
 	return all
@@ -134,10 +135,14 @@ func localErrorWarning(blocked []*target) spec.Warnings {
 	}}
 }
 
-func scriptCertificateWarnings(t *target) (all spec.Warnings) {
-	if t.want != nil {
+// scriptCertificateWarnings omits a client certificate that is in seen, and adds it there. Scripts often share one.
+func scriptCertificateWarnings(t *target, seen map[string]bool) (all spec.Warnings) {
+	hasCertificate := t.want != nil && t.want.clientCertificate != nil
+	if hasCertificate && !seen[string(t.want.clientCertificate.Raw)] {
+		seen[string(t.want.clientCertificate.Raw)] = true
 		all = clientCertificateWarning(nameChecks(t, 1), t.want.clientCertificate, time.Now())
 	}
+
 	if t.run != nil && t.last.expiry != nil {
 		all = append(all, serverCertificateWarning([]*target{t})...)
 	}

@@ -124,6 +124,8 @@ type Answer struct {
 	Detail string
 	// Director is the member of a Cluster that Detail describes, if there is one.
 	Director string
+	// Instance is the VRRP instance whose takeover was undone, in the answer about a standby.
+	Instance string
 }
 
 // String returns the detail, prefixed with the director.

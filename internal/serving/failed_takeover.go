@@ -22,3 +22,12 @@ func failedTakeoverOf(s *spec.Snapshot, vips []netip.Addr) (evidence string) {
 func takeoverFailed(evidence string) Answer {
 	return no(TakeoverFailed, "its last takeover was undone: "+evidence)
 }
+
+// lastTakeover is No if the last takeover of an instance was undone, and otherwise the zero value.
+func lastTakeover(instance string, s spec.VRRPInstanceState) (answer Answer) {
+	if s.FailedTakeover != "" {
+		answer = takeoverFailed(s.FailedTakeover)
+		answer.Instance = instance
+	}
+	return answer
+}

@@ -166,8 +166,8 @@ func (c claim) eligibility() Answer {
 		return no(Ineligible, c.detail)
 	case c.local.Verdict == spec.VerdictNo:
 		return c.service()
-	case c.failedTakeover != "":
-		return takeoverFailed(c.failedTakeover)
+	case c.failedTakeover.Verdict == No:
+		return c.failedTakeover
 	case c.role == waiting:
 		return unknown(Waiting, c.detail)
 	}

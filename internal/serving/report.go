@@ -24,7 +24,7 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 	r.addVIPs(j)
 	r.report.Notes = append(r.report.Notes, j.unauthorizedNotes()...)
 
-	return r.finish()
+	return r.finish(j.Cluster)
 }
 
 // reporter builds one report. Services are added before VIPs, because a VIP omits the problems that its services have too.
@@ -105,12 +105,14 @@ func (r *reporter) noteElsewhere(name, detail string) {
 }
 
 // finish orders and truncates the findings, and returns the report.
-func (r *reporter) finish() *spec.Serving {
+func (r *reporter) finish(c Cluster) *spec.Serving {
 	report := r.report
 	report.Advice = truncated(report.Advice)
 
 	for _, kind := range spec.ServingProblems() {
-		report.Problems = append(report.Problems, truncated(r.problems[kind.Code])...)
+		for _, w := range truncated(r.problems[kind.Code]) {
+			report.Problems = append(report.Problems, c.explainDestroyed(w))
+		}
 	}
 	report.Problems = append(report.Problems, r.unreachable...)
 
@@ -275,11 +277,7 @@ func notServed(object spec.Subject, served Answer) spec.Warnings {
 }
 
 func notRedundant(object spec.Subject, why Answer) spec.Warning {
-	fix := fixFor(why)
-	if why.Reason == TakeoverFailed && object.Kind == spec.KindVRRPInstance {
-		fix = spec.FixFailedTakeover(object.Name)
-	}
-	return spec.Warning{Code: spec.WarningNotRedundant, Object: object, Message: "it is not redundant: " + why.String(), Fix: fix}
+	return spec.Warning{Code: spec.WarningNotRedundant, Object: object, Message: "it is not redundant: " + why.String(), Fix: fixFor(why)}
 }
 
 var (
@@ -294,7 +292,7 @@ func fixFor(a Answer) string {
 	case Superseded:
 		return fixSuperseded
 	case TakeoverFailed:
-		return spec.FixFailedTakeover("INSTANCE")
+		return spec.FixFailedTakeover(a.Instance)
 	case NotReplicating:
 		return fixNotReplicating
 	case NoFailover:

@@ -84,3 +84,44 @@ func TestApplyIsAdvisedOnlyIfItWouldAddTheService(t *testing.T) {
 		}
 	}
 }
+
+func TestFixOfAServiceNamesTheInstanceWhoseTakeoverFailed(t *testing.T) {
+	backup := director(spec.InstanceBackup, passing)
+	vi := backup.VRRPInstances["vi"]
+	vi.Status.FailedTakeover = "connections are refused"
+	backup.VRRPInstances["vi"] = vi
+
+	got := reportOn(director(spec.InstanceActive, passing), backup).Problems[0]
+	if got.Object.Kind != spec.KindVirtualServer || !strings.Contains(got.Fix, "--undo vi ") {
+		t.Errorf("the problem is %+v", got)
+	}
+}
+
+func TestApplyIsNotAdvisedAfterAMissedDestroy(t *testing.T) {
+	stale := director(spec.InstanceActive, passing)
+	service, instance := stale.VirtualServers["web"], stale.VRRPInstances["vi"]
+	service.ETag, instance.ETag = "1", "1"
+	stale.VirtualServers["web"], stale.VRRPInstances["vi"] = service, instance
+
+	deleted := func(kind spec.Kind, key string) spec.MissedChange {
+		return spec.MissedChange{Director: "d2", Kind: kind, Key: key, Deleted: true, ETag: stale.ETagOf(kind, key)}
+	}
+	web, vi := deleted(spec.KindVirtualServer, "web"), deleted(spec.KindVRRPInstance, "vi")
+	updated := vi
+	updated.Deleted = false
+
+	for name, c := range map[string]struct {
+		missed []spec.MissedChange
+		want   string
+	}{
+		"destroy":             {[]spec.MissedChange{web, vi}, "on d2, run:\nlvs-agent catch-up"},
+		"deletion and update": {[]spec.MissedChange{web, updated}, "terraform apply"},
+		"reinstalled partner": {nil, "terraform apply"},
+	} {
+		current := &spec.Snapshot{}
+		current.MissedChanges = c.missed
+		if got := reportOn(current, stale).Problems[0]; !strings.HasSuffix(got.Fix, c.want) {
+			t.Errorf("%s: the first problem is %+v, want %q", name, got, c.want)
+		}
+	}
+}

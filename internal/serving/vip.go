@@ -28,8 +28,8 @@ type claim struct {
 	local spec.Answer
 	// relayed is set for a backup that follows the holder through its API.
 	relayed bool
-	// failedTakeover is the FailedTakeover of a VRRP backup.
-	failedTakeover string
+	// failedTakeover is No for a VRRP backup whose last takeover was undone.
+	failedTakeover Answer
 	// network is the state of a holder's networks.
 	network spec.NetworkState
 }
@@ -120,11 +120,12 @@ func instanceClaim(name string, s spec.VRRPInstanceState) claim {
 	case s.State != spec.InstanceBackup:
 		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s is starting", name), local: local}
 	case s.Reason != "":
-		return claim{role: waiting, detail: fmt.Sprintf("VRRP instance %s: %s", name, s.Reason), local: local, failedTakeover: s.FailedTakeover}
+		detail := fmt.Sprintf("VRRP instance %s: %s", name, s.Reason)
+		return claim{role: waiting, detail: detail, local: local, failedTakeover: lastTakeover(name, s)}
 	}
 
 	detail := fmt.Sprintf("VRRP instance %s is backup", name)
-	return claim{role: backup, detail: detail, local: local, relayed: s.AdvertsBlocked, failedTakeover: s.FailedTakeover}
+	return claim{role: backup, detail: detail, local: local, relayed: s.AdvertsBlocked, failedTakeover: lastTakeover(name, s)}
 }
 
 func anycastClaim(name string, s spec.AnycastAddressState) claim {

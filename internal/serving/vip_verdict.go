@@ -268,8 +268,8 @@ func (v vip) couldServe(m member) Answer {
 
 	service := m.service().on(m.director)
 	switch {
-	case m.failedTakeover != "":
-		return takeoverFailed(m.failedTakeover).on(m.director)
+	case m.failedTakeover.Verdict == No:
+		return m.failedTakeover.on(m.director)
 	case service.Reason == Standby:
 		// A standby database can be promoted, so the VIP is redundant.
 		service.Verdict = Yes

@@ -38,13 +38,26 @@ const (
 	RenewCA          = `run lvs-agent ca renew on the host with the CA key, and then renew every director; see "Renew the CA" in the security guide`
 )
 
-// CertificateWarnings reports the certificates that have expired or expire soon.
+// CertificateWarnings reports the certificates that have expired or expire soon. Those that expire on the same day share a
+// warning, because a director's certificates are issued and renewed together.
 func CertificateWarnings(certificates []Certificate, now time.Time) (all Warnings) {
+	type expiry struct {
+		when string
+		ca   bool
+	}
+	warningFor := map[expiry]int{}
+
 	for _, c := range certificates {
 		when := EndsSoon(c.Begins, c.Ends, now)
 		if when == "" {
 			continue
 		}
+
+		if i, found := warningFor[expiry{when, c.CA}]; found {
+			all[i].Message += "; the same applies to " + c.File
+			continue
+		}
+		warningFor[expiry{when, c.CA}] = len(all)
 
 		w := Warning{
 			Code: WarningCertificateEnds, Object: Subject{Name: c.File}, Fix: RenewCertificate,

@@ -28,3 +28,20 @@ func TestCertificate_HasAWarningInItsLastMonth(t *testing.T) {
 		}
 	}
 }
+
+func TestCertificatesThatExpireTogetherShareAWarning(t *testing.T) {
+	t.Parallel()
+	now := time.Date(2027, time.March, 31, 12, 0, 0, 0, time.UTC)
+
+	got := CertificateWarnings([]Certificate{
+		{File: "server.pem", Ends: now},
+		{File: "ca.pem", Ends: now, CA: true},
+		{File: "reader.pem", Ends: now},
+		{File: "later.pem", Ends: now.AddDate(0, 0, 1)},
+	}, now)
+
+	const want = "the certificate server.pem expired on 2027-03-31, and is rejected from then on; the same applies to reader.pem"
+	if len(got) != 3 || got[0].Message != want {
+		t.Errorf("the warnings are %v", got)
+	}
+}

@@ -31,7 +31,7 @@ const (
 var errCodeExpired = errors.New("no director joined within ten minutes, and the join code has expired: run lvs-agent admit again")
 
 func admitCommand() *cobra.Command {
-	a := admission{joinCommand: "lvs-agent init"}
+	var a admission
 	cmd := &cobra.Command{
 		Use:   "admit",
 		Short: "Issue a join code and wait for a new director to join",
@@ -59,8 +59,15 @@ func admitCommand() *cobra.Command {
 // admission lets one director join.
 type admission struct {
 	dir, ca, address string
-	// joinCommand is the command for the new director, without --join.
-	joinCommand string
+}
+
+// joinCommand returns the command for the new director, without --join. That host is probably set up like this one, and
+// --start fails without the systemd service.
+func (a admission) joinCommand() string {
+	if canStartService(a.dir) != nil {
+		return "lvs-agent init"
+	}
+	return "lvs-agent init --start"
 }
 
 func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {
@@ -79,7 +86,7 @@ func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {
 	if err != nil {
 		return guest, err
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "On the new director, as root, within ten minutes:\n\n    %s --join '%s'\n\n", a.joinCommand, invitation.Code())
+	fmt.Fprintf(cmd.OutOrStdout(), "On the new director, as root, within ten minutes:\n\n    %s --join '%s'\n\n", a.joinCommand(), invitation.Code())
 
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), admitTimeout, errCodeExpired)
 	defer cancel()

@@ -108,7 +108,7 @@ func startPair(cmd *cobra.Command, d install.Director) error {
 		return err
 	}
 
-	guest, err := admission{dir: d.Dir, joinCommand: "lvs-agent init --start"}.run(cmd)
+	guest, err := admission{dir: d.Dir}.run(cmd)
 	if err != nil || !guest.Address.IsValid() {
 		fmt.Fprint(out, "\n", d.NextSteps())
 		return err

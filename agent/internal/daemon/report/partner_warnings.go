@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -52,17 +53,12 @@ func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
 }
 
 func (r *Reporter) staleWarnings() (all spec.Warnings) {
-	fix := func(director string) string {
-		return spec.FixByRunning("apply the configuration again (after a terraform destroy, run lvs-agent catch-up on "+director+" instead)",
-			"terraform apply")
-	}
-
 	if remembered := r.Monitor.Missed(); remembered != nil {
 		own := spec.NewSnapshot(r.Store.Desired(), spec.Status{})
 		own.Partners = r.Partners.Told()
 		if missed := own.Missed(remembered); missed != nil {
 			all = append(all, spec.Warning{
-				Code: spec.WarningStale, Fix: fix("this director"),
+				Code: spec.WarningStale, Fix: serving.FixMissed("this director", missed),
 				Message: "this director has missed changes to " + spec.DescribeMissed(missed) + ", so it takes traffic only if the others fail",
 			})
 		}
@@ -74,7 +70,7 @@ func (r *Reporter) staleWarnings() (all spec.Warnings) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(byDirector)) {
 		all = append(all, spec.Warning{
-			Code: spec.WarningPeerStale, Object: spec.Subject{Name: name}, Fix: "when it is back, " + fix("it"),
+			Code: spec.WarningPeerStale, Object: spec.Subject{Name: name}, Fix: "when it is back, " + serving.FixMissed(name, byDirector[name]),
 			Message: fmt.Sprintf("director %s has missed changes to %s", name, spec.DescribeMissed(byDirector[name])),
 		})
 	}

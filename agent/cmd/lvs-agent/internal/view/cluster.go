@@ -3,6 +3,8 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +25,7 @@ func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 			}
 			to.warning(yellow, "WARNING: "+d.Name+": ", w)
 		}
+		printUntrackedFailures(to, d)
 	}
 	fmt.Fprintln(to)
 
@@ -34,6 +37,24 @@ func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 	}
 	to.sections(append(tables, clusterServices(c)))
 	printVIPs(to, c, instances, time.Now())
+}
+
+// printUntrackedFailures names the failing check scripts that the verdict counts, but that are in the table of no VIP.
+func printUntrackedFailures(to Screen, d spec.ClusterDirector) {
+	untracked := maps.Clone(d.Status.CheckScripts)
+	for _, instance := range d.Status.VRRPInstances {
+		for _, tracker := range instance.Trackers {
+			if tracker.Kind == spec.TrackerScript {
+				delete(untracked, tracker.Name)
+			}
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(untracked)) {
+		if script := untracked[name]; script.IsTrouble() {
+			to.paragraph(yellow, fmt.Sprintf("FAILING: %s: check script %s: %s", d.Name, name, script.Reason))
+		}
+	}
 }
 
 func directorTable(c spec.Cluster) table {

@@ -90,3 +90,22 @@ func TestClusterNamesTheSubjectOfAWarningOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestClusterNamesEachFailingScriptOnce(t *testing.T) {
+	t.Parallel()
+	failing := spec.CheckScriptStatus{CheckScriptState: spec.CheckScriptState{Reason: "status 401"}}
+	d := director("d1", spec.InstanceActive, 0)
+	d.Status.CheckScripts = map[string]spec.CheckScriptStatus{"tracked": failing, "login": failing}
+	web := d.Status.VRRPInstances["web"]
+	web.Trackers = []spec.TrackerStatus{{Kind: spec.TrackerScript, Name: "tracked", Result: spec.TrackerFailing}}
+	d.Status.VRRPInstances["web"] = web
+
+	var got strings.Builder
+	PrintCluster(Screen{Writer: &got}, spec.Cluster{Directors: []spec.ClusterDirector{d}})
+
+	for _, want := range []string{"FAILING: d1: check script login: status 401\n", "check script tracked"} {
+		if strings.Count(got.String(), want) != 1 {
+			t.Errorf("want %q once in:\n%s", want, &got)
+		}
+	}
+}
