@@ -33,6 +33,8 @@ type Director struct {
 	introduced atomic.Bool
 	// partnersErr is a failure to send Partners that has not been reported yet.
 	partnersErr atomic.Pointer[error]
+	// tunneled is a result of findTunnels that has not been reported yet.
+	tunneled atomic.Pointer[[]string]
 
 	// mu guards the remaining fields. It is held while a snapshot is read, so that concurrent callers share one request.
 	mu      longlock.Mutex

@@ -80,18 +80,20 @@ func (d *Director) sendPartners(ctx context.Context) {
 	}
 
 	wanted := d.wantedPartners(ctx, s.Partners)
-	if maps.Equal(s.Partners, wanted) {
-		return
+	if !maps.Equal(s.Partners, wanted) {
+		if err := d.Client.SetPartners(ctx, wanted); err != nil {
+			d.partnersErr.Store(&err)
+			return
+		}
 	}
 
-	if err := d.Client.SetPartners(ctx, wanted); err != nil {
-		d.partnersErr.Store(&err)
-	}
+	d.findTunnels(ctx, s, wanted)
 }
 
-// AddPartnerWarnings reports the directors that SetPartners has failed to update, once each.
+// AddPartnerWarnings reports the directors that SetPartners has failed to give usable endpoints, once each.
 func (c *Cluster) AddPartnerWarnings(diags *diag.Diagnostics) {
 	for _, name := range c.DirectorNames() {
+		c.Directors[name].addTunnelWarning(diags)
 		if err := c.Directors[name].partnersErr.Swap(nil); err != nil {
 			diags.AddWarning("Director "+name+" Did Not Receive Its Partners", (*err).Error()+"\n\nUntil another apply writes "+
 				"to it, its status may omit other directors, and it may not detect that it has missed changes.")
