@@ -130,7 +130,7 @@ func TestMySQLStatesInWhichOnlyTheLoginWorks(t *testing.T) {
 		"half of a group":       {"group_replication_group_name=g", "", "ONLINE UNREACHABLE", "no quorum"},
 	} {
 		results := map[string]string{mySQLReadOnlyQuery: "0", mySQLVariablesQuery: c.variables, galeraStatusQuery: c.status, groupMembersQuery: c.members}
-		state, err := readMySQLState(spec.DatabaseCheck{Role: spec.RoleWritable}, func(query string) (rows [][]string, _ error) {
+		state, err := readMySQLState(spec.DatabaseCheck{Role: spec.RoleWritable}, &roundNotes{}, func(query string) (rows [][]string, _ error) {
 			for row := range strings.FieldsSeq(results[query]) {
 				rows = append(rows, strings.Split(row, "="))
 			}

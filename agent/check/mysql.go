@@ -37,7 +37,7 @@ func queryMySQL(ctx context.Context, s databaseSession) (databaseState, error) {
 	defer func() { _ = conn.Close() }() // the result is known
 
 	query := func(ctx context.Context, text string) (mySQLTable, error) { return queryTable(ctx, conn, text) }
-	state, err := readMySQLState(s.DatabaseCheck, func(text string) ([][]string, error) {
+	state, err := readMySQLState(s.DatabaseCheck, notes, func(text string) ([][]string, error) {
 		result, err := query(ctx, text)
 		return result.rows, err
 	})

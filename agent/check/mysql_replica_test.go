@@ -56,7 +56,7 @@ func TestMySQLReplicaStatementFitsTheServer(t *testing.T) {
 		{"", "1", "version=8.4.0", ""},
 	} {
 		results := map[string]string{mySQLReadOnlyQuery: c.readOnly, mySQLVariablesQuery: c.variables}
-		state, err := readMySQLState(spec.DatabaseCheck{Role: c.role}, func(query string) (rows [][]string, _ error) {
+		state, err := readMySQLState(spec.DatabaseCheck{Role: c.role}, &roundNotes{}, func(query string) (rows [][]string, _ error) {
 			for row := range strings.FieldsSeq(results[query]) {
 				rows = append(rows, strings.Split(row, "="))
 			}

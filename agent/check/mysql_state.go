@@ -15,7 +15,8 @@ const (
 	mySQLVariablesQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'innodb_read_only', 'innodb_force_recovery', " +
 		"'transaction_read_only', 'tx_read_only', 'group_replication_group_name', " +
 		"'wsrep_on', 'wsrep_provider', 'wsrep_reject_queries', 'wsrep_desync', 'wsrep_sst_method')"
-	galeraStatusQuery = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_cluster_status', 'wsrep_local_state_comment')"
+	galeraStatusQuery = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_cluster_status', 'wsrep_local_state_comment', " +
+		"'wsrep_last_committed', 'wsrep_local_recv_queue', 'Threads_running', 'Innodb_buffer_pool_pages_dirty')"
 	groupMembersQuery = "SELECT MEMBER_STATE FROM performance_schema.replication_group_members"
 )
 
@@ -29,7 +30,7 @@ type mySQLState struct {
 }
 
 // readMySQLState returns a rejection if the server accepts logins but no queries on tables.
-func readMySQLState(check spec.DatabaseCheck, query mySQLQuery) (mySQLState, error) {
+func readMySQLState(check spec.DatabaseCheck, notes *roundNotes, query mySQLQuery) (mySQLState, error) {
 	rows, err := query(mySQLReadOnlyQuery)
 	if err != nil {
 		return mySQLState{}, err
@@ -69,7 +70,7 @@ func readMySQLState(check spec.DatabaseCheck, query mySQLQuery) (mySQLState, err
 	}
 
 	state.readOnly = variables["transaction_read_only"] == "ON" || variables["tx_read_only"] == "ON"
-	state.writeBlock = mySQLWriteBlock(variables, galera)
+	state.writeBlock = mySQLWriteBlock(variables, isLockedDonor(variables, galera, &notes.galeraCommitted))
 	return state, nil
 }
 
@@ -119,7 +120,7 @@ func (query mySQLQuery) lacksGroupMajority() bool {
 }
 
 // mySQLWriteBlock returns why writes fail or hang although read_only is off, or "".
-func mySQLWriteBlock(variables, galera map[string]string) string {
+func mySQLWriteBlock(variables map[string]string, lockedAsDonor bool) string {
 	// MySQL rejects writes at every recovery level, and MariaDB from level 4.
 	recoveryLevel, _ := strconv.Atoi(variables["innodb_force_recovery"])
 	readOnlyLevel := 1
@@ -127,17 +128,12 @@ func mySQLWriteBlock(variables, galera map[string]string) string {
 		readOnlyLevel = 4
 	}
 
-	// A node that an operator has desynchronized has the same state as a donor, and so has one with a hot backup method.
-	isDonor := strings.HasPrefix(galera["wsrep_local_state_comment"], "Donor") && variables["wsrep_desync"] == "OFF"
-	method := variables["wsrep_sst_method"]
-	locksTables := strings.HasPrefix(method, "rsync") || method == "mysqldump"
-
 	switch {
 	case variables["innodb_read_only"] == "ON":
 		return "innodb_read_only is on"
 	case recoveryLevel >= readOnlyLevel:
 		return "innodb_force_recovery is " + variables["innodb_force_recovery"]
-	case isDonor && locksTables:
+	case lockedAsDonor:
 		return "the Galera node is locked as a donor"
 	}
 	return ""

@@ -11,6 +11,8 @@ type roundNotes struct {
 	dials atomic.Int32
 	// distrusted is set while a MySQL server's TLS is rejected. It carries over to the next round.
 	distrusted atomic.Bool
+	// galeraCommitted is the position of a Galera node, or 0. It carries over to the next round.
+	galeraCommitted atomic.Int64
 	// writeBlock is why a database that passes as primary cannot commit writes, or nil.
 	writeBlock atomic.Pointer[string]
 	// unauthorized is set if an HTTP server responds with status 401.

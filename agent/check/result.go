@@ -20,10 +20,11 @@ type result struct {
 	inconclusive *inconclusiveError
 	// rivals are the databases on the other directors by check script, if the round could not verify a role.
 	rivals map[string][]Rival
-	// distrusted, writeBlock and replica are those of roundNotes.
-	distrusted bool
-	writeBlock *string
-	replica    replicaReading
+	// distrusted, galeraCommitted, writeBlock and replica are those of roundNotes.
+	distrusted      bool
+	galeraCommitted int64
+	writeBlock      *string
+	replica         replicaReading
 	// patroni is the zero value unless Patroni has responded.
 	patroni patroniNotes
 	// unauthorized is set if the round passed, although an HTTP server responded with status 401.

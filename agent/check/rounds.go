@@ -248,6 +248,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	before := s.last.running
 	notes := &roundNotes{replication: s.nextReplicationQuery()}
 	notes.distrusted.Store(s.last.distrusted)
+	notes.galeraCommitted.Store(s.last.galeraCommitted)
 	s.notes = notes
 
 	isScript := run.round.server == nil
@@ -266,6 +267,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 		r.patroni = notes.patroni
 		r.unauthorized = r.err == nil && notes.unauthorized.Load()
 		r.distrusted = notes.distrusted.Load()
+		r.galeraCommitted = notes.galeraCommitted.Load()
 		r.writeBlock = notes.writeBlock.Load()
 		if isScript {
 			r.replica = *notes.replica.Load()

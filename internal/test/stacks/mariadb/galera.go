@@ -31,13 +31,16 @@ func Galera() stacks.Stack {
 		Peer:          keepalived(isSynced),
 		NewSession:    newSession,
 		Stored:        stored,
-		Faults:        append(commonFaults(), isolatedNode(), noQuorum(), stateTransfer()),
+		Faults:        append(commonFaults(), isolatedNode(), noQuorum(), stateTransfer(), incrementalTransfer()),
 	}
 }
 
 func startGalera(ctx context.Context, s *stacks.Site) error {
-	// As the guide advises, d1 does not rejoin through its successor. The others use d1, which stateTransfer relies on.
-	donors := map[string]string{"d1": "d3", "d2": "d1", "d3": "d1"}
+	// Each node rejoins through the writer, which is the worst case. keepalived's check fails on any donor, so its d1 avoids that.
+	donors := map[string]string{"d1": "d2", "d2": "d1", "d3": "d1"}
+	if !s.UsesAgent {
+		donors["d1"] = "d3"
+	}
 
 	d1 := s.Directors[0]
 	err := errors.Join(
@@ -86,13 +89,23 @@ exec /usr/bin/rsync.real "$@"
 
 // stateTransfer makes d2 join without its state. d1 is locked as its donor, so only d3 can take writes.
 func stateTransfer() stacks.Fault {
-	return stacks.Fault{Name: "donor and joiner", Recovers: true, Inject: func(ctx context.Context, s *stacks.Site) error {
+	return stacks.Fault{Name: "donor and joiner", Recovers: true, Inject: rejoinAfter("rm /var/lib/mysql/grastate.dat")}
+}
+
+// incrementalTransfer makes d2 fetch only the writes that it has missed. d1 is its donor, and still commits.
+func incrementalTransfer() stacks.Fault {
+	return stacks.Fault{Name: "incremental donor", Server: stacks.Stays, Recovers: true, Inject: rejoinAfter("true")}
+}
+
+// rejoinAfter stops d2's server, runs a command there, and has it join through a slow d1.
+func rejoinAfter(command string) stacks.Step {
+	return func(ctx context.Context, s *stacks.Site) error {
 		donor, joiner := s.Directors[0], s.Directors[1]
 		return errors.Join(
 			donor.Run(ctx, "mv /usr/bin/rsync /usr/bin/rsync.real"),
 			donor.WriteFile(ctx, "/usr/bin/rsync", slowRsync),
 			donor.Run(ctx, "chmod +x /usr/bin/rsync"),
-			joiner.Run(ctx, "systemctl stop "+unit+"; rm /var/lib/mysql/grastate.dat"),
+			joiner.Run(ctx, "systemctl stop "+unit+"; "+command),
 			join(ctx, joiner))
-	}}
+	}
 }

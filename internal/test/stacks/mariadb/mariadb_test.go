@@ -95,3 +95,16 @@ func TestGaleraServesUntilItLosesItsQuorum(t *testing.T) {
 	must(t, execute(t.Context(), s.Directors[2], isolate))
 	awaitReport(t, s.Directors[1], "not served.*no quorum", false)
 }
+
+func TestOnlyALockedDonorLosesTheVIP(t *testing.T) {
+	t.Parallel()
+	testmark.Full(t, "TestGaleraServesUntilItLosesItsQuorum")
+	stack := Galera()
+
+	for _, fault := range []stacks.Fault{incrementalTransfer(), stateTransfer()} {
+		t.Run(fault.Name, func(t *testing.T) {
+			t.Parallel()
+			stack.MustSurvive(t, stack.MustDeploy(t), fault)
+		})
+	}
+}
