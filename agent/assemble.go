@@ -173,6 +173,7 @@ func (a *Agent) assembleVRRP() {
 		Services:    s.Balancer,
 		LastResort:  s.Balancer.LastResort,
 		Fence:       func(v spec.VRRPInstance) string { return s.Lineage.Fence(v) },
+		MayFence:    func(v spec.VRRPInstance) bool { return s.Lineage.MayFence(v) },
 		HasPartners: func() bool { return len(s.Partners.Known()) > 0 },
 		StartupHold: s.Config.StartupHold,
 		LinkUpHold:  s.Config.LinkUpHold,

@@ -40,6 +40,8 @@ type Config struct {
 	LastResort func(virtualServer string) bool
 	// Fence returns why an instance must be in fault although its check scripts may pass, or "". It may be nil.
 	Fence func(spec.VRRPInstance) string
+	// MayFence reports whether a Fence may end a split brain of an instance, so that the election waits for it. It may be nil.
+	MayFence func(spec.VRRPInstance) bool
 	// StartupHold is how long an instance waits for the health of the virtual servers on its addresses before it
 	// becomes active.
 	StartupHold time.Duration

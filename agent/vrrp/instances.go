@@ -203,6 +203,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 			NeedsPermit:  e.OnPreempting != nil,
 			FastPreempt:  hasLocalWeight(inst.spec),
 			Partners:     e.partnerCount(),
+			MayBeFenced:  e.MayFence != nil && e.MayFence(inst.spec),
 		},
 		addresses:   inst.spec.VirtualAddresses,
 		placedVIPs:  placeVIPs(inst.spec),

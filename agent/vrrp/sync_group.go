@@ -36,11 +36,12 @@ func alignSyncGroups(members map[string]*instanceInput) {
 func alignSyncGroup(group string, names []string, members map[string]*instanceInput) {
 	lowest := uint8(packet.PriorityOwner)
 	var fault, hold string
-	var fast bool
+	var fast, mayBeFenced bool
 	for _, name := range names {
 		in := members[name]
 		lowest = min(lowest, in.params.Priority)
 		fast = fast || in.params.FastPreempt
+		mayBeFenced = mayBeFenced || in.params.MayBeFenced
 		if in.fault != "" && fault == "" {
 			fault = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.fault)
 		}
@@ -54,6 +55,7 @@ func alignSyncGroup(group string, names []string, members map[string]*instanceIn
 		in.groupSize = len(names)
 		in.params.Grouped = len(names) > 1
 		in.params.FastPreempt = fast
+		in.params.MayBeFenced = mayBeFenced
 		if in.params.Priority != packet.PriorityOwner {
 			in.params.Priority = lowest
 		}

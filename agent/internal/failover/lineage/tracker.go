@@ -171,11 +171,33 @@ func (t *Tracker) Fence(v spec.VRRPInstance) string {
 	t.mu.Unlock()
 
 	for _, script := range slices.Sorted(maps.Keys(successors)) {
-		if d := t.config.Desired(); tracksPrimary(d, v, script) && d.GroupYieldsOn(v, spec.YieldOnSuperseded) {
+		if t.fences(v, script) {
 			return reason(script, successors[script])
 		}
 	}
 	return ""
+}
+
+// MayFence implements vrrp.Config.MayFence. Without a partner or a database that reports its lineage, no verdict can come.
+func (t *Tracker) MayFence(v spec.VRRPInstance) bool {
+	for script := range v.TrackScripts {
+		if t.knows(script) && t.fences(v, script) {
+			return len(t.config.Partners()) > 0
+		}
+	}
+	return false
+}
+
+func (t *Tracker) knows(script string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.databases[script] != nil
+}
+
+// fences reports whether a verdict on a script's database applies to an instance.
+func (t *Tracker) fences(v spec.VRRPInstance, script string) bool {
+	d := t.config.Desired()
+	return tracksPrimary(d, v, script) && d.GroupYieldsOn(v, spec.YieldOnSuperseded)
 }
 
 // Promoted returns the instances with "superseded" in yield_on whose database is a promoted replica, and is not superseded itself.

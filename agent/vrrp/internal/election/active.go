@@ -24,6 +24,7 @@ func (m *Machine) toActive(now time.Duration) {
 	m.rival = Rival{}
 	m.vacancy = vacancy{}
 	m.tied = false
+	m.standoff = Standoff{}
 	m.deafness = Deafness{}
 
 	// The announcement below counts toward its rate limit, but the advert does not.
@@ -55,6 +56,7 @@ func (m *Machine) timerInActive(now time.Duration) {
 	}
 
 	m.send(m.params.Priority)
+	m.announceIfRivalIsGone(now)
 
 	// The next deadline is based on the last one, so that delays do not add up. Missed adverts are not sent afterward.
 	m.deadline += m.params.Interval
@@ -71,6 +73,10 @@ func (m *Machine) advertInActive(now time.Duration, a Advert) {
 	switch {
 	case m.isLastResort():
 		m.advertAsLastResort(now, a)
+
+	case m.standsOff(now, a):
+		// The advert makes the other director read this one.
+		m.sendExtraAdvert(now)
 
 	case a.Priority == packet.PriorityStop:
 		m.sendExtraAdvert(now)

@@ -66,6 +66,7 @@ type Machine struct {
 	preemption Preemption
 	rival      Rival
 	deafness   Deafness
+	standoff   Standoff
 
 	// A snapshot omits vacancy and silence, because no advert or verdict arrives during a handover.
 	vacancy vacancy
@@ -303,7 +304,8 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 
 // Repeats reports whether the router sends the same advert again at its deadline, and does nothing else.
 func (m *Machine) Repeats() bool {
-	return m.state == spec.InstanceActive && m.pending && !m.announcementDue && !m.isLastResort()
+	willAnnounce := m.announcementDue || m.standoff.owesAnnouncement()
+	return m.state == spec.InstanceActive && m.pending && !willAnnounce && !m.isLastResort()
 }
 
 // Repeated records that the caller has sent all adverts before next, in place of Timer events.

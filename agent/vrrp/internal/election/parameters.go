@@ -34,6 +34,8 @@ type Parameters struct {
 	Unheard bool
 	// Deaf means that the router seems to receive nothing. See Deafness.
 	Deaf bool
+	// MayBeFenced means that a second active router can lead to a Fault of either one. See Standoff.
+	MayBeFenced bool
 	// Grouped means that the instance is in a sync group, so only GroupActivate makes it active.
 	Grouped bool
 	// TieDelay is how long a router stays active alongside another one of equal priority and greater address. It is 0

@@ -48,6 +48,8 @@ type MachineState struct {
 	Rival            Rival              `json:"rival,omitzero"`
 	Listening        bool               `json:"listening,omitzero"`
 	Partners         int                `json:"partners,omitzero"`
+	MayBeFenced      bool               `json:"may_be_fenced,omitzero"`
+	Standoff         Standoff           `json:"standoff,omitzero"`
 }
 
 // Snapshot returns the state that outlasts a handover.
@@ -93,6 +95,8 @@ func (m *Machine) Snapshot() MachineState {
 		Rival:            m.rival,
 		Listening:        p.Listening,
 		Partners:         p.Partners,
+		MayBeFenced:      p.MayBeFenced,
+		Standoff:         m.standoff,
 	}
 }
 
@@ -115,6 +119,7 @@ func RestoreMachine(s MachineState) *Machine {
 			Listening:    s.Listening,
 			Partners:     s.Partners,
 			Deaf:         s.Deaf,
+			MayBeFenced:  s.MayBeFenced,
 		},
 		state:            s.State,
 		activeInterval:   s.ActiveInterval.Std(),
@@ -140,6 +145,7 @@ func RestoreMachine(s MachineState) *Machine {
 		preemption:       s.Preemption,
 		rival:            s.Rival,
 		deafness:         s.Deafness,
+		standoff:         s.Standoff,
 	}
 }
 
