@@ -1,5 +1,5 @@
 variable "conntrackd" {
-  description = "Whether the routers replicate their connections with conntrackd.service. Status then reports when it is down, and `preempt_delay` defaults to `10s`."
+  description = "Whether the routers replicate their connections with the units of the gateway guide. Status then reports when conntrackd is down or receives nothing, and `preempt_delay` defaults to `10s`."
   type        = bool
   default     = false
   nullable    = false
@@ -9,9 +9,9 @@ locals {
   # A router that has booted must fetch the connections before it takes the addresses back.
   preempt_delay = var.conntrackd && var.preempt != false ? "10s" : null
 
-  # Status reports a dead conntrackd, but this weight is too small to move the addresses. The router still forwards, and a
+  # Status reports broken replication, but this weight is too small to move the addresses. The router still forwards, and a
   # move would break the connections that have not been replicated.
-  track_conntrackd = { for check in lvs_check_script.conntrackd : check.name => { weight = -1, proves_service = false } }
+  track_conntrackd = { for check in concat(lvs_check_script.conntrackd, lvs_check_script.conntrackd_link) : check.name => { weight = -1, proves_service = false } }
 
   # That weight is intentional, but the caller's own trackers keep their warnings.
   tracks_only_conntrackd = var.conntrackd && var.track_scripts == null && var.track_interfaces == null
@@ -22,5 +22,12 @@ resource "lvs_check_script" "conntrackd" {
   count     = var.conntrackd ? 1 : 0
   name      = "${var.name}-conntrackd"
   unit      = "conntrackd.service"
+  directors = keys(var.priorities)
+}
+
+resource "lvs_check_script" "conntrackd_link" {
+  count     = var.conntrackd ? 1 : 0
+  name      = "${var.name}-conntrackd-link"
+  unit      = "conntrackd-link.service"
   directors = keys(var.priorities)
 }

@@ -19,8 +19,16 @@ func plannedMove() stacks.Fault { return stacks.PlannedMove(instance) }
 // crash must move nothing, because the kernel still forwards.
 func crash() stacks.Fault {
 	f := stacks.Crash(unit)
-	f.Server, f.Mentions = stacks.Stays, "conntrackd"
+	f.Server, f.Mentions = stacks.Stays, `gateway-conntrackd[^-]`
 	return f
+}
+
+// cutLink drops only d1's messages, so both routers keep their carrier and can still ping each other.
+func cutLink() stacks.Fault {
+	inject := func(ctx context.Context, s *stacks.Site) error {
+		return s.Directors[1].Run(ctx, "nft add rule inet gateway input udp dport 3780 drop")
+	}
+	return stacks.Fault{Name: "cut replication link", Inject: inject, Server: stacks.Stays, Mentions: "conntrackd-link"}
 }
 
 // freeze lasts until systemd's watchdog has restarted conntrackd.

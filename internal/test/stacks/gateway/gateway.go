@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
 )
 
@@ -41,7 +42,7 @@ func NAT() stacks.Stack {
 	}
 	stack.Faults = []stacks.Fault{
 		plannedMove(), moveAndReturn(stack), crash(), freeze(), stacks.Overload(unit),
-		stacks.PowerLoss(), powerLossAndReboot(stack), stacks.Partition(15 * time.Second),
+		stacks.PowerLoss(), powerLossAndReboot(stack), stacks.Partition(15 * time.Second), cutLink(),
 	}
 	return stack
 }
@@ -73,7 +74,9 @@ func startConntrackd(ctx context.Context, s *stacks.Site, n *stacks.Node) error 
 		install(ctx, s, n, "conntrackd.conf"),
 		install(ctx, s, n, "override.conf"),
 		install(ctx, s, n, "conntrackd-refresh.service"),
-		n.Run(ctx, "systemctl enable --now "+unit))
+		install(ctx, s, n, "conntrackd-link.service"),
+		n.Run(ctx, "systemctl enable --now "+unit),
+		lab.Await(ctx, func() error { return n.Run(ctx, "sleep 0.3; systemctl is-active conntrackd-link") }))
 }
 
 // install copies a file of the recipe, with the edits that its comments require on d2.

@@ -5,7 +5,10 @@ import "testing"
 func TestDownloadsSurvivePowerLossAndReboot(t *testing.T) {
 	t.Parallel()
 	stack := NAT()
-	stack.MustSurvive(t, stack.MustDeploy(t), powerLossAndReboot(stack))
+	site := stack.MustDeploy(t)
+
+	stack.MustSurvive(t, site, powerLossAndReboot(stack))
+	stack.MustSurvive(t, site, cutLink())
 }
 
 func TestDownloadsSurviveMovesOnlyWhileConntrackdRuns(t *testing.T) {
