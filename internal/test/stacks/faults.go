@@ -64,7 +64,7 @@ func PowerLoss() Fault {
 
 // Partition separates d1 from the other servers for a time, while the router and the client still reach all of them.
 func Partition(lasts time.Duration) Fault {
-	return Fault{Name: "partition", Server: Anywhere, Recovers: true, Inject: func(ctx context.Context, s *Site) error {
+	return Fault{Name: "partition", SplitsBrain: true, Server: Anywhere, Recovers: true, Inject: func(ctx context.Context, s *Site) error {
 		return errors.Join(s.Partition(ctx), lab.Sleep(ctx, lasts), s.Heal(ctx))
 	}}
 }

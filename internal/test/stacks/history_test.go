@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"errors"
 	"testing"
 	"time"
 )
@@ -62,6 +63,8 @@ func TestOutcomeMustMatchTheFault(t *testing.T) {
 	}{
 		{Fault{}, "1.222", "not redundant", false, false},
 		{Fault{}, "11111", "not redundant", true, false},
+		{Fault{}, "121222", "not redundant", true, false},
+		{Fault{}, "12333", "not redundant", true, false},
 		{Fault{}, "1.221", "not redundant", true, false},
 		{Fault{}, "1.222", "all is well", false, true},
 		{Fault{}, "1....", "not redundant", true, true},
@@ -70,6 +73,7 @@ func TestOutcomeMustMatchTheFault(t *testing.T) {
 		{Fault{Server: Nowhere}, "1....", "not served", false, false},
 	} {
 		r := test.fault.judge(timeline(test.seconds, test.status), true)
+		r.WrongServer = errors.Join(r.WrongServer, test.fault.checkMoves(r.Servers))
 		if (r.WrongServer != nil) != test.wrongServer || (r.WrongStatus != nil) != test.wrongStatus {
 			t.Errorf("%s with %q: server: %v, status: %v", test.seconds, test.status, r.WrongServer, r.WrongStatus)
 		}

@@ -12,8 +12,12 @@ import (
 // KeepalivedFailoverFile takes keepalived out of the election while it contains 1. keepalived has no command for that.
 const KeepalivedFailoverFile = "/etc/keepalived/failover"
 
+// By default, the loser of a split brain yields in silence, and the router keeps its MAC address for up to a minute. With
+// vrrp_higher_prio_send_advert, the winner notices and announces the VIP. A periodic refresh would do that later, and would
+// pass the client back and forth during the partition.
 const keepalivedConfig = `global_defs {
   vrrp_version 3
+  vrrp_higher_prio_send_advert true
   script_user root
 }
 track_file failover {
@@ -54,7 +58,7 @@ type Keepalived struct {
 }
 
 // Peer returns the setup as the peer of a stack.
-func (k Keepalived) Peer() Peer { return Peer{Name: "keepalived", Start: k.start} }
+func (k Keepalived) Peer() Peer { return Peer{Name: "keepalived", Start: k.start, SendsAdverts: true} }
 
 func (k Keepalived) start(ctx context.Context, s *Site) error {
 	for i, n := range s.Directors {

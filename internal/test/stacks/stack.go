@@ -39,6 +39,8 @@ type Peer struct {
 	Name string
 	// Start starts it on all directors.
 	Start Step
+	// SendsAdverts is set if it uses VRRP.
+	SendsAdverts bool
 }
 
 // Session sends one request at a time, through Site.Dial. It reconnects after a failure.
@@ -55,6 +57,8 @@ type Fault struct {
 	Inject Step
 	// Watch is how long the client continues after Inject, at least. It continues longer until the outcome is as expected.
 	Watch time.Duration
+	// SplitsBrain is set if two directors may hold the VIP for a time.
+	SplitsBrain bool
 
 	Server Outcome
 	// Recovers is whether status must report that all is well in the end. Otherwise it must report a problem.
@@ -69,7 +73,7 @@ type Fault struct {
 type Outcome int
 
 const (
-	// Moves requires a director other than d1 in the end.
+	// Moves requires a single move, to a director other than d1.
 	Moves Outcome = iota
 	// Stays requires d1 throughout.
 	Stays

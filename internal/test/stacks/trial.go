@@ -97,6 +97,7 @@ func (k Stack) Try(ctx context.Context, s *Site, f Fault) (Result, error) {
 
 	result := f.judge(h, s.UsesAgent)
 	result.WrongStatus = errors.Join(result.WrongStatus, h.checkStatuses())
+	result.WrongServer = errors.Join(result.WrongServer, f.checkMoves(result.Servers))
 	if len(downloads) > 0 {
 		result.Downloads, result.Surviving = len(downloads), downloads.surviving(ctx)
 		result.WrongServer = errors.Join(result.WrongServer, f.checkDownloads(result))
@@ -171,8 +172,17 @@ func (f Fault) checkServer(r Result, recent []string) error {
 		return errors.New("no director serves the client steadily in the end")
 	case f.Server == Moves && recent[0] == "d1":
 		return errors.New("d1 serves the client in the end")
-	case f.Server == Stays && !slices.Equal(r.Servers, []string{"d1"}):
-		return fmt.Errorf("the client did not stay on d1: %v", r.Servers)
+	}
+	return nil
+}
+
+// checkMoves is separate from judge, because no wait undoes a move.
+func (f Fault) checkMoves(servers []string) error {
+	switch {
+	case f.Server == Moves && len(servers) > 2:
+		return fmt.Errorf("the client moved more than once: %v", servers)
+	case f.Server == Stays && !slices.Equal(servers, []string{"d1"}):
+		return fmt.Errorf("the client did not stay on d1: %v", servers)
 	}
 	return nil
 }

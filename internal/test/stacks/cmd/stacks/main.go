@@ -47,6 +47,7 @@ func selectTrials(only *regexp.Regexp, count int) (trials []*trial) {
 		for _, fault := range stack.Faults {
 			for i := range 2 * count {
 				t := &trial{stack: stack, fault: fault, usesAgent: i%2 == 0, round: i/2 + 1}
+				t.phase = phaseOf(t.round, count)
 				if only.MatchString(t.name()) {
 					trials = append(trials, t)
 				}

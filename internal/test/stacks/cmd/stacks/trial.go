@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -15,9 +14,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
 )
 
-// warmUp outlasts the repeated gratuitous ARP and the comparisons that follow an election, which a cluster in production
-// would not have to help it.
-const warmUp = 11 * time.Second
+const (
+	// warmUp outlasts the comparisons that follow an election, which a cluster in production would not have to help it.
+	warmUp = 11 * time.Second
+	// splitBrainWarmUp also outlasts d1's repeated gratuitous ARP, which would take the client back from a second holder.
+	splitBrainWarmUp = 34 * time.Second
+
+	advertInterval = time.Second
+)
 
 // trial is one fault on a new site. result is valid unless failure is set.
 type trial struct {
@@ -25,6 +29,8 @@ type trial struct {
 	fault     stacks.Fault
 	usesAgent bool
 	round     int
+	// phase is the time from an advert to the fault.
+	phase time.Duration
 
 	result  stacks.Result
 	failure error
@@ -58,13 +64,38 @@ func (t *trial) measure(ctx context.Context, site *stacks.Site) (err error) {
 		return err
 	}
 
-	// A fixed delay would always strike at the same point between two adverts or checks.
-	if err := lab.Sleep(ctx, warmUp+rand.N(time.Second)); err != nil {
+	delay := warmUp
+	if t.fault.SplitsBrain {
+		delay = splitBrainWarmUp
+	}
+	if err := lab.Sleep(ctx, delay); err != nil {
 		return err
 	}
 
-	t.result, err = t.stack.Try(ctx, site, t.fault)
+	fault := t.fault
+	fault.Inject = t.injectInPhase
+	t.result, err = t.stack.Try(ctx, site, fault)
 	return err
+}
+
+// injectInPhase strikes both programs at the same point between two adverts. A backup's timer runs from the last advert, so
+// chance would otherwise decide up to a second of the gap.
+func (t *trial) injectInPhase(ctx context.Context, site *stacks.Site) error {
+	if t.stack.Peer.SendsAdverts {
+		if err := site.Router.AwaitAdvert(10 * advertInterval); err != nil {
+			return err
+		}
+	}
+
+	if err := lab.Sleep(ctx, t.phase); err != nil {
+		return err
+	}
+	return t.fault.Inject(ctx, site)
+}
+
+// phaseOf spreads the rounds, which count from 1, evenly over the time between two adverts.
+func phaseOf(round, rounds int) time.Duration {
+	return advertInterval * time.Duration(2*round-1) / time.Duration(2*rounds)
 }
 
 // verdict returns what fails the run. A peer's wrong outcome is only a result.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -14,8 +13,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"golang.org/x/net/ipv4"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
@@ -218,29 +215,6 @@ func (s *site) holders() (holders []int, err error) {
 		err = errors.Join(err, failure)
 	}
 	return holders, err
-}
-
-// awaitAdvert returns when the next advert arrives at the router.
-func (s *site) awaitAdvert() error {
-	return s.pair.Client.Do(func() error {
-		conn, err := net.ListenPacket("ip4:112", "0.0.0.0")
-		if err != nil {
-			return err
-		}
-		defer func() { _ = conn.Close() }()
-
-		link, err := net.InterfaceByName("eth0")
-		if err != nil {
-			return err
-		}
-		group := &net.IPAddr{IP: net.IPv4(224, 0, 0, 18)}
-		if err := errors.Join(ipv4.NewPacketConn(conn).JoinGroup(link, group), conn.SetDeadline(time.Now().Add(patience))); err != nil {
-			return err
-		}
-
-		_, _, err = conn.ReadFrom(make([]byte, link.MTU))
-		return err
-	})
 }
 
 func (s *site) logs() string {

@@ -67,7 +67,7 @@ func (t *trial) inject(ctx context.Context, s *site) (err error) {
 		err = cmp.Or(err, failure)
 	}()
 
-	if err := errors.Join(s.awaitAdvert(), sleep(ctx, t.phase), s.checkUndisturbed(ctx)); err != nil {
+	if err := errors.Join(s.pair.Client.AwaitAdvert(patience), sleep(ctx, t.phase), s.checkUndisturbed(ctx)); err != nil {
 		return err
 	}
 
