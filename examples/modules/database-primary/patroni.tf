@@ -1,5 +1,5 @@
 variable "patroni" {
-  description = "Set this to `{}` if Patroni manages PostgreSQL, so that the VIP follows its leader. It takes the `port` (8008) and `tls` of the REST API, and needs agents of 0.5.0 or later."
+  description = "Set this to `{}` if Patroni manages PostgreSQL, so that the VIP follows its leader. It takes the `port` (8008) and `tls` of the REST API and the `dcs_endpoints` of etcd or another store, and needs agents of 0.5.0 or later."
   type        = any
   default     = null
 
@@ -10,15 +10,30 @@ variable "patroni" {
 }
 
 variable "patroni_client_key_pem" {
-  description = "Private key for `patroni.tls.client_cert_pem`. It is stored in no plan or state. Change `patroni.tls.client_key_pem_wo_version` to send a new one."
+  description = "PEM key of `patroni.tls.client_cert_pem`. It is stored in no plan or state, and is sent again when the certificate changes."
   type        = string
   default     = null
+  sensitive   = true
   ephemeral   = true
+
+  validation {
+    condition     = try(length(var.patroni_client_key_pem) > 0, false) == (local.patroni_certificate != null)
+    error_message = "Set patroni_client_key_pem and patroni.tls.client_cert_pem together."
+  }
 }
 
 locals {
+  patroni_certificate = try(var.patroni.tls.client_cert_pem, null)
+
+  patroni_key = {
+    client_key_pem_wo = local.patroni_certificate == null ? null : var.patroni_client_key_pem
+
+    # A new key always has a new certificate.
+    client_key_pem_wo_version = local.patroni_certificate == null ? null : 1 + parseint(substr(sha256(local.patroni_certificate), 0, 7), 16)
+  }
+
   patroni = var.patroni == null ? null : merge(var.patroni, {
     for name, tls in provider::lvs::strict("lvs_check_script.postgresql.patroni", var.patroni) :
-    name => merge({ client_key_pem_wo = var.patroni_client_key_pem }, tls) if name == "tls" && tls != null
+    name => merge(tls, local.patroni_key) if name == "tls" && tls != null
   })
 }

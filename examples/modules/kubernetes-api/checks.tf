@@ -1,12 +1,16 @@
 locals {
+  client_certificate = try(var.tls.client_cert_pem, null)
+
   readyz = {
     port = var.port
     path = "/readyz"
     tls = {
-      verify                    = false # the probe stays on loopback
-      client_cert_pem           = var.client_cert_pem
-      client_key_pem_wo         = var.client_key_pem
-      client_key_pem_wo_version = var.client_key_version
+      verify            = false # the probe stays on loopback
+      client_cert_pem   = local.client_certificate
+      client_key_pem_wo = local.client_certificate == null ? null : var.client_key_pem
+
+      # A new key always has a new certificate.
+      client_key_pem_wo_version = local.client_certificate == null ? null : 1 + parseint(substr(sha256(local.client_certificate), 0, 7), 16)
     }
   }
 }
@@ -21,7 +25,7 @@ resource "lvs_check_script" "this" {
 
 # Reports a rejected certificate. Nothing tracks this check, so it never moves the VIP.
 resource "lvs_check_script" "client_certificate" {
-  count = var.client_key_version == null ? 0 : 1
+  count = var.tls == null ? 0 : 1
 
   name      = "${var.name}-client-certificate"
   http      = merge(local.readyz, { path = "/version" }) # needs no role, and no etcd

@@ -31,29 +31,28 @@ variable "port" {
   default     = 6443
 }
 
-variable "client_cert_pem" {
-  description = "Client certificate for `/readyz`, which needs no role. Without it, an API server that rejects anonymous requests passes whenever it responds."
-  type        = string
+# Whether a map is set is known during the plan, even if its certificate comes from another resource.
+variable "tls" {
+  description = "Client certificate for `/readyz`, as `{ client_cert_pem = ... }`. It needs no role. Without it, an API server that rejects anonymous requests passes whenever it responds."
+  type        = map(string)
   default     = null
+
+  validation {
+    condition     = var.tls == null ? true : keys(var.tls) == tolist(["client_cert_pem"])
+    error_message = "Set only client_cert_pem, as in { client_cert_pem = file(\"check.pem\") }."
+  }
 }
 
 variable "client_key_pem" {
-  description = "Private key of `client_cert_pem`. It is stored in no plan or state."
+  description = "PEM key of `tls.client_cert_pem`. It is stored in no plan or state, and is sent again when the certificate changes."
   type        = string
   default     = null
   sensitive   = true
   ephemeral   = true
-}
 
-variable "client_key_version" {
-  description = "Set this with `client_key_pem`, and change it to send a new one."
-  type        = number
-  default     = null
-
-  # The version decides which checks exist, because a certificate from another resource is unknown during the plan.
   validation {
-    condition     = (var.client_key_version == null) == (var.client_cert_pem == null)
-    error_message = "Set client_cert_pem and client_key_version together, starting with client_key_version = 1."
+    condition     = try(length(var.client_key_pem) > 0, false) == (local.client_certificate != null)
+    error_message = "Set client_key_pem and tls.client_cert_pem together."
   }
 }
 

@@ -21,9 +21,8 @@ const module = `module "kubernetes" {
 `
 
 const certificateInputs = `
-  client_cert_pem    = file("../../pki/%[1]s.pem")
-  client_key_pem     = file("../../pki/%[1]s-key.pem")
-  client_key_version = 1
+  tls            = { client_cert_pem = file("../../pki/%[1]s.pem") }
+  client_key_pem = file("../../pki/%[1]s-key.pem")
 `
 
 func moduleWith(user string) string { return fmt.Sprintf(module, fmt.Sprintf(certificateInputs, user)) }

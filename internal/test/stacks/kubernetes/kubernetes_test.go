@@ -24,6 +24,11 @@ func TestCertificateAddsReadiness(t *testing.T) {
 
 	stack.MustSurvive(t, s, expiredCertificate())
 
+	onlyNewKey := strings.Replace(moduleWith(expiredUser), expiredUser+"-key", checkUser+"-key", 1)
+	if output, err := s.Apply(t.Context(), onlyNewKey); err == nil || !strings.Contains(output, "client_cert_pem") {
+		t.Errorf("a new key without its certificate is not rejected:\n%s", output)
+	}
+
 	if _, err := s.Apply(t.Context(), moduleWith(checkUser)); err != nil {
 		t.Fatal(err)
 	}
