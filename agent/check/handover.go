@@ -51,6 +51,7 @@ type InconclusiveHandover struct {
 	Kept      bool   `json:"kept,omitzero"`
 	FullPort  uint16 `json:"full_port,omitzero"`
 	HidesRole bool   `json:"hides_role,omitzero"`
+	Serves    bool   `json:"serves,omitzero"`
 }
 
 // Snapshot returns the current state. It may be called during Run.
@@ -113,6 +114,7 @@ func (t *target) snapshot() TargetHandover {
 			Kept:          t.healthKept,
 			FullPort:      e.fullPort,
 			HidesRole:     e.hidesRole,
+			Serves:        e.serves,
 		}
 	}
 	if t.last.err != nil {
@@ -151,7 +153,7 @@ func (t *target) restore(was TargetHandover) {
 
 	switch e := was.Inconclusive; {
 	case e != nil && t.last.err != nil:
-		t.last.inconclusive = &inconclusiveError{error: t.last.err, fullPort: e.FullPort, hidesRole: e.HidesRole}
+		t.last.inconclusive = &inconclusiveError{error: t.last.err, fullPort: e.FullPort, hidesRole: e.HidesRole, serves: e.Serves}
 		t.lastConclusive = conclusiveRound{at: e.VerdictAt, failed: e.VerdictFailed, standby: was.Standby, stopped: was.Stopped}
 		t.healthKept = e.Kept
 

@@ -15,6 +15,8 @@ type inconclusiveError struct {
 	fullPort uint16
 	// hidesRole is set if the check selects servers that accept writes. Another server may be promoted meanwhile.
 	hidesRole bool
+	// serves is set if the database itself has passed, and only its Patroni could not confirm the role.
+	serves bool
 }
 
 // Is makes the error match spec.ErrInconclusive.
@@ -79,6 +81,9 @@ func (t *target) forgetEvidence() {
 func (t *target) keepsRole() bool {
 	return t.healthKept && t.counter.health == spec.Healthy && t.last.inconclusive.hidesRole
 }
+
+// servesInKeptRole reports whether clients are known to be served, although the role cannot be verified.
+func (t *target) servesInKeptRole() bool { return t.keepsRole() && t.last.inconclusive.serves }
 
 // full reports whether the last round of a running check found no free connection slot.
 func (t *target) full() bool { return t.run != nil && t.last.full() }

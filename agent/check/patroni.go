@@ -101,7 +101,7 @@ func judgeWithoutPatroni(database, cause error) error {
 	switch {
 	case database == nil:
 		// Operators stop Patroni in pause mode. If it has crashed instead, a rival soon gets the lock.
-		return inconclusiveError{error: cause, hidesRole: true}
+		return inconclusiveError{error: cause, hidesRole: true, serves: true}
 	case isStandby(database):
 		// Nothing would promote this replica, so it is no standby. Like a stopped server, it casts no doubt on the primary.
 		return stoppedError{cause}

@@ -53,7 +53,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 	return spec.CheckScriptState{
 		Passing:      t.counter.health == spec.Healthy,
 		Standby:      t.isStandby(),
-		Inconclusive: t.healthKept,
+		Inconclusive: t.healthKept && !t.servesInKeptRole(),
 		Unauthorized: t.last.unauthorized,
 		Reason:       t.explain(),
 		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
