@@ -44,9 +44,8 @@ type Config struct {
 	// Elected is called when a script that follows Patroni starts to pass, so that the partners call ReviewLeaders. It must
 	// not block or call the Checker. It may be nil.
 	Elected func()
-	// Alone reports whether no partner responds before the context is done, and some check scripts may fence their
-	// database for that. It may be nil.
-	Alone func(ctx context.Context, scripts []string) bool
+	// Alone reports whether there are partners, and none responds before the context is done. It may be nil.
+	Alone func(context.Context) bool
 	// Limit is the maximum number of concurrent rounds. Further ones wait. 0 derives it from the limit on descriptors.
 	Limit int
 	// Jitter returns a number from 0 to below 1: the point of the interval at which the rounds of a check start. It is
@@ -67,7 +66,7 @@ type Checker struct {
 	localFull   func(port uint16)
 	replication func(script string, state spec.Replication)
 	elected     func()
-	alone       func(ctx context.Context, scripts []string) bool
+	alone       func(context.Context) bool
 	limit       int
 	jitter      func() float64
 	presence    Presence
@@ -133,7 +132,7 @@ func New(c Config) *Checker {
 		c.LocalFull = func(uint16) {}
 	}
 	if c.Alone == nil {
-		c.Alone = func(context.Context, []string) bool { return false }
+		c.Alone = func(context.Context) bool { return false }
 	}
 	if c.Elected == nil {
 		c.Elected = func() {}

@@ -111,23 +111,11 @@ func (a *patroniAPI) find(ctx context.Context) (patroniMember, error) {
 	}
 }
 
-func (a *patroniAPI) get(ctx context.Context, path string, read func(*http.Response) error) error {
-	web := httpProbe{dial: a.dial, check: spec.DefaultHTTPCheck()}
-	web.check.TLS, web.check.Path = a.check.TLS, path
-	return web.exchange(ctx, netip.AddrPortFrom(a.host, uint16(a.check.Port)), web.check.HTTPRequest, read)
-}
-
-// reachesDCS makes Patroni read its configuration store. Some of its drivers respond from a cache, and so always pass.
-func (a *patroniAPI) reachesDCS(ctx context.Context) (reached bool) {
-	err := a.get(ctx, "/cluster", func(response *http.Response) error {
-		reached = response.StatusCode == http.StatusOK
-		return checkBody(ctx, spec.HTTPRequest{}, responseBody(response))
-	})
-	return reached && err == nil
-}
-
 func (a *patroniAPI) query(ctx context.Context) (member patroniMember, _ error) {
-	err := a.get(ctx, "/primary", func(response *http.Response) error {
+	web := httpProbe{dial: a.dial, check: spec.DefaultHTTPCheck()}
+	web.check.TLS, web.check.Path = a.check.TLS, "/primary"
+
+	err := web.exchange(ctx, netip.AddrPortFrom(a.host, uint16(a.check.Port)), web.check.HTTPRequest, func(response *http.Response) error {
 		parsed, isPatroni := parsePatroniMember(response)
 		switch {
 		case isPatroni:

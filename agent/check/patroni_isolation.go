@@ -3,31 +3,54 @@ package check
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // This file fails a leader that is cut off from both its partners and Patroni's configuration store (DCS). Patroni demotes
 // it only after retry_timeout, and all writes until then are lost. Either loss by itself changes nothing.
 
-// contactTimeout is Patroni's default retry_timeout, for which it keeps trying to read the DCS.
-const contactTimeout = 10 * time.Second
+const (
+	// dcsReviewInterval is how often working endpoints are verified. etcd with TLS logs each such connection.
+	dcsReviewInterval = time.Minute
+	// dcsRetryInterval applies while they do not work.
+	dcsRetryInterval = 5 * time.Second
+	// maxCutOff is Patroni's default ttl. A Patroni that leads for longer must have renewed its lock by another path.
+	maxCutOff = 30 * time.Second
+)
 
-var errCutOff = errors.New("neither another director nor Patroni's DCS responds, so writes here could be lost")
+var errCutOff = errors.New("neither another director nor a majority of dcs_endpoints responds, so writes here could be lost")
 
-// isolation is the state of a series' guard. At most one guard runs, and cutOff lasts until it sees a response or the
-// server stops leading.
-type isolation struct{ guarded, cutOff bool }
+// contact is what a leader knows about its path to the DCS. Only contactVerified leads to contactCutOff, because wrong
+// endpoints would otherwise turn the loss of a replica into an outage.
+type contact int
+
+const (
+	contactUnknown contact = iota
+	contactVerified
+	// contactFailed means that the endpoints do not work, which may be a mistake in them.
+	contactFailed
+	contactCutOff
+)
+
+// isolation is the state of a series' guard. At most one guard runs.
+type isolation struct {
+	guarded bool
+	contact contact
+	// since is when contact was last determined, or when contactCutOff began.
+	since time.Time
+}
 
 // applyTo fails the round of a leader that is cut off.
 func (i *isolation) applyTo(r result) result {
 	if r.patroni.awaitsLock() {
-		i.cutOff = false
+		i.contact = contactUnknown
 	}
-	if !i.cutOff || !r.patroni.leads() {
+	if i.contact != contactCutOff || !r.patroni.leads() {
 		return r
 	}
 
@@ -39,10 +62,11 @@ func (i *isolation) applyTo(r result) result {
 
 // needsGuard reports whether the series has a leader that is cut off, or that would lose writes if it were.
 func (s *series) needsGuard() bool {
-	if len(s.targets) == 0 || !s.round.followsPatroni() || !s.last.patroni.leads() {
+	notes := s.last.patroni
+	if len(s.targets) == 0 || !notes.leads() || len(notes.api.check.DCSEndpoints) == 0 {
 		return false
 	}
-	return s.isolation.cutOff || s.last.patroni.member.risksWrites()
+	return s.isolation.contact == contactCutOff || notes.member.risksWrites()
 }
 
 // startGuard watches a leader for as long as it needs that. The caller holds the lock.
@@ -64,99 +88,107 @@ func (c *Checker) startGuard(ctx context.Context, s *series) {
 func (c *Checker) guard(ctx context.Context, s *series) (needed bool) {
 	c.mu.Lock()
 	s.isolation.guarded = s.needsGuard()
-	if !s.isolation.guarded {
-		c.mu.Unlock()
+	before := s.isolation
+	test := contactTest{api: s.last.patroni.api, alone: c.alone, limit: s.round.timeout * 3 / 4}
+	c.mu.Unlock()
+
+	if !before.guarded {
 		return false
 	}
 
-	var scripts []string
-	for _, t := range s.targets {
-		scripts = append(scripts, t.id.script)
-	}
-	api, limit := s.last.patroni.api, s.round.timeout*3/4
-	wasCutOff := s.isolation.cutOff
-	c.mu.Unlock()
-
-	alone := func(ctx context.Context) bool {
-		ctx, cancel := withTimeout(ctx, limit)
-		defer cancel()
-		return c.alone(ctx, scripts)
-	}
-
-	switch {
-	case wasCutOff && api.regainsContact(ctx, alone):
-		c.setCutOff(s, false)
-	case !wasCutOff && api.isCutOff(ctx, limit, alone):
-		c.setCutOff(s, true)
+	found, determined := test.next(ctx, before.contact, time.Since(before.since))
+	if determined && ctx.Err() == nil {
+		c.setContact(s, found)
 	}
 	return true
 }
 
-// setCutOff starts a round that applies the verdict, unless one is running.
-func (c *Checker) setCutOff(s *series, cutOff bool) {
+// setContact records a verdict. If that changes the check's result, it starts a round unless one is running.
+func (c *Checker) setContact(s *series, found contact) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	s.isolation.cutOff = cutOff
-	if s.end == nil && len(s.targets) > 0 {
+	changesResult := found == contactCutOff || s.isolation.contact == contactCutOff
+	s.isolation.contact, s.isolation.since = found, time.Now()
+	if changesResult && s.end == nil && len(s.targets) > 0 {
 		c.advance(s, 0)
 	}
 }
 
-// regainsContact reports whether a partner or the DCS responds within contactTimeout. It sends Patroni only one request,
-// because requests that pile up there disturb the DCS client that renews the lock.
-func (a *patroniAPI) regainsContact(ctx context.Context, alone func(context.Context) bool) bool {
-	limited, cancel := withTimeout(ctx, contactTimeout)
-	defer cancel()
+// contactTest queries the partners and the DCS, and waits up to limit for each.
+type contactTest struct {
+	api   *patroniAPI
+	alone func(context.Context) bool
+	limit time.Duration
+}
 
-	var reached atomic.Bool
-	report := func(responds bool) {
-		if responds {
-			reached.Store(true)
-			cancel()
+// next returns the contact that follows one of some age. Unless it is determined, the last one stands.
+func (t contactTest) next(ctx context.Context, last contact, age time.Duration) (_ contact, determined bool) {
+	switch last {
+	case contactCutOff:
+		if age >= maxCutOff {
+			return contactFailed, true
 		}
+		return contactVerified, !t.isCutOff(ctx)
+
+	case contactVerified:
+		isDue := age >= dcsReviewInterval
+		if isDue && t.api.reachesDCS(ctx, t.limit) {
+			return contactVerified, true
+		}
+		if t.isCutOff(ctx) {
+			return contactCutOff, true
+		}
+		return contactUnknown, isDue
+
+	case contactFailed:
+		if age < dcsRetryInterval {
+			return last, false
+		}
+
+	case contactUnknown:
 	}
 
+	if t.api.reachesDCS(ctx, t.limit) {
+		return contactVerified, true
+	}
+	return contactFailed, true
+}
+
+// isCutOff reports whether neither a partner nor the DCS responds.
+func (t contactTest) isCutOff(ctx context.Context) bool {
+	suspicion, dismiss := context.WithCancel(ctx)
+	defer dismiss()
+
 	var request sync.WaitGroup
-	request.Go(func() { report(a.reachesDCS(limited)) })
-	for goroutine.Sleep(limited, minPatroniGap) {
-		report(!alone(limited))
+	request.Go(func() {
+		limited, cancel := withTimeout(ctx, t.limit)
+		defer cancel()
+		if !t.alone(limited) {
+			dismiss()
+		}
+	})
+
+	// The partners go first, so that a healthy cluster causes no connection to the DCS.
+	headStart := t.limit / 5
+	if goroutine.Sleep(suspicion, headStart) && t.api.reachesDCS(suspicion, t.limit-headStart) {
+		dismiss()
 	}
 
 	request.Wait()
-	return reached.Load()
+	return suspicion.Err() == nil
 }
 
-// isCutOff reports whether neither a partner nor the DCS responds within a limit, although Patroni itself does.
-func (a *patroniAPI) isCutOff(ctx context.Context, limit time.Duration, alone func(context.Context) bool) bool {
-	ctx, cancel := withTimeout(ctx, limit)
-	defer cancel()
-
-	// The first response ends the suspicion, so a healthy cluster causes no request to Patroni or its DCS.
-	suspicion, dismiss := context.WithCancel(context.WithoutCancel(ctx))
-	defer dismiss()
-
-	var requests sync.WaitGroup
-	requests.Go(func() {
-		if !alone(ctx) {
-			dismiss()
-		}
-	})
-	requests.Go(func() {
-		if goroutine.Sleep(suspicion, limit/8) && a.reachesDCS(ctx) {
-			dismiss()
-		}
-	})
-
-	// This request needs no DCS. It has to finish early, or a Patroni that has just resumed could respond only to this one.
-	var responsive bool
-	if goroutine.Sleep(suspicion, limit/4) {
-		early, cancel := withTimeout(ctx, limit/2)
-		defer cancel()
-		_, err := a.query(early)
-		responsive = err == nil
+// dcsWarnings reports a leader that would not notice a partition.
+func dcsWarnings(t *target) spec.Warnings {
+	s := t.series
+	if s == nil || !s.needsGuard() || s.isolation.contact != contactFailed {
+		return nil
 	}
 
-	requests.Wait()
-	return responsive && suspicion.Err() == nil
+	endpoints := strings.Join(s.last.patroni.api.check.DCSEndpoints, ", ")
+	return spec.Warnings{{
+		Code: spec.WarningDCSUnreachable, Fix: "correct dcs_endpoints, or repair Patroni's configuration store",
+		Message: "no majority of dcs_endpoints (" + endpoints + ") accepts a connection, so the check cannot detect a partition",
+	}}
 }

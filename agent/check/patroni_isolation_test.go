@@ -1,84 +1,121 @@
 package check
 
 import (
-	"bufio"
-	"fmt"
+	"context"
 	"net"
-	"net/http"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// leaderWith is a Patroni leader with more fields in its response, and the times that /primary and /cluster take.
-func leaderWith(fields string, primary, cluster time.Duration) portHandler {
-	return func(conn net.Conn) {
-		request, err := http.ReadRequest(bufio.NewReader(conn))
-		if err != nil {
-			return
-		}
+const asynchronous = `"replication": [{"sync_state": "async"}]`
 
-		delay := map[string]time.Duration{"/primary": primary, "/cluster": cluster}[request.URL.Path]
-		_ = conn.SetReadDeadline(time.Now().Add(delay))
-		_, _ = conn.Read(make([]byte, 1)) // unlike a sleep, this ends with the connection
-		fmt.Fprintf(conn, "HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n"+
-			`{"state": "running", "role": "primary", "patroni": {"scope": "main"}, %s}`, fields)
+var (
+	dcsEndpoints  = []string{"192.0.2.21:2379", "192.0.2.22:2379", "192.0.2.23:2379"}
+	silentPartner = Rival{Unknown: "no response"}
+)
+
+// dcsState is the number of members that drop packets, and the error of a connection to the others.
+type dcsState struct {
+	silent int
+	err    error
+}
+
+// dial returns a connection on which nothing responds, as with a DCS that stalls.
+func (s dcsState) dial(ctx context.Context, member int) (net.Conn, error) {
+	if member < s.silent {
+		<-ctx.Done()
+		return nil, ctx.Err()
 	}
+	if s.err != nil {
+		return nil, s.err
+	}
+
+	conn, _ := net.Pipe()
+	return conn, nil
+}
+
+// leaderWith returns the host of a Patroni leader with more fields in its response.
+func leaderWith(fields string) *patroniHost {
+	return &patroniHost{database: servePrimary, endpoints: dcsEndpoints, patroni: raw("HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n" +
+		`{"state": "running", "role": "primary", "patroni": {"scope": "main"}, ` + fields + "}")}
+}
+
+// spend changes the network, and lets some time pass.
+func (h *patroniHost) spend(d time.Duration, dcs dcsState, partner Rival) {
+	h.mu.Lock()
+	h.dcs, h.partner = dcs, partner
+	h.mu.Unlock()
+	time.Sleep(d)
 }
 
 func TestLeaderFailsOnlyWhileCutOffFromPartnersAndDCS(t *testing.T) {
 	t.Parallel()
-	const async, never = `"replication": [{"sync_state": "async"}]`, time.Hour
-	silent := Rival{Unknown: "no response"}
-
 	for name, c := range map[string]struct {
-		fields           string
-		primary, cluster time.Duration
-		partner          Rival
-		keeps            bool
+		fields  string
+		dcs     dcsState
+		partner Rival
+		keeps   bool
 	}{
-		"partition":           {async, 0, never, silent, false},
-		"the DCS is down":     {async, 0, never, Rival{}, true},
-		"the partner is down": {async, 0, 500 * time.Millisecond, silent, true},
-		"Patroni is slow":     {async, 500 * time.Millisecond, never, silent, true},
-		"synchronous":         {`"replication": [{"sync_state": "async"}, {"sync_state": "sync"}]`, 0, never, silent, true},
-		"no replica":          {`"replication": []`, 0, never, silent, true},
-		"pause mode":          {async + `, "pause": true`, 0, never, silent, true},
+		"partition":                     {asynchronous, dcsState{silent: 3}, silentPartner, false},
+		"partition with its own member": {asynchronous, dcsState{silent: 2}, silentPartner, false},
+		"the DCS is down":               {asynchronous, dcsState{silent: 3}, Rival{}, true},
+		"a partner and its member die":  {asynchronous, dcsState{silent: 1}, silentPartner, true},
+		"no file descriptors":           {asynchronous, dcsState{err: syscall.EMFILE}, silentPartner, true},
+		"synchronous":                   {`"replication": [{"sync_state": "async"}, {"sync_state": "sync"}]`, dcsState{silent: 3}, silentPartner, true},
+		"no replica":                    {`"replication": []`, dcsState{silent: 3}, silentPartner, true},
+		"pause mode":                    {asynchronous + `, "pause": true`, dcsState{silent: 3}, silentPartner, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			h := patroniHost{database: servePrimary, patroni: leaderWith(c.fields, 0, 0)}
+			h := leaderWith(c.fields)
 			checker := h.run(t, nil)
 
-			h.set(servePrimary, leaderWith(c.fields, c.primary, c.cluster), c.partner)
 			for second := range 4 {
-				time.Sleep(time.Second)
+				h.spend(time.Second, c.dcs, c.partner)
 				if state := checker.ScriptState("db"); state.Passing != c.keeps || checker.Demoted("db") == c.keeps {
 					t.Errorf("%s: %+v after %d s", name, state, second+1)
 				}
 			}
 
-			h.set(servePrimary, leaderWith(c.fields, 0, 0), Rival{})
-			time.Sleep(time.Second)
+			h.spend(time.Second, dcsState{}, c.partner)
 			if state := checker.ScriptState("db"); !state.Passing {
-				t.Errorf("%s: %+v after the repair", name, state)
+				t.Errorf("%s: %+v after the return of the DCS", name, state)
 			}
 		})
 	}
 }
 
-func TestLeaderReturnsWithItsDCSWhileThePartnerStaysDown(t *testing.T) {
+func TestWrongDCSEndpointsWarnAndKeepTheLeader(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		const async = `"replication": [{"sync_state": "async"}]`
-		silent := Rival{Unknown: "no response"}
-		h := patroniHost{database: servePrimary, patroni: leaderWith(async, 0, 2*time.Second), partner: silent}
-		checker := h.run(t, nil)
-		during := checker.ScriptState("db")
+	wrong := dcsState{silent: 3}
 
-		h.set(servePrimary, leaderWith(async, 0, 0), silent)
-		time.Sleep(2 * time.Second)
-		if after := checker.ScriptState("db"); during.Passing || !after.Passing {
-			t.Errorf("%+v during the stall, and %+v after it", during, after)
-		}
-	})
+	for name, c := range map[string]struct {
+		first              dcsState
+		withPartner, alone time.Duration
+	}{
+		"from the start":                  {wrong, 0, 2 * time.Second},
+		"the DCS has moved":               {dcsState{}, dcsReviewInterval + 2*time.Second, 2 * time.Second},
+		"it moves while the partner dies": {dcsState{}, 0, maxCutOff + 3*time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h := leaderWith(asynchronous)
+			h.dcs = c.first
+			checker := h.run(t, nil)
+
+			h.spend(c.withPartner, wrong, Rival{})
+			h.spend(c.alone, wrong, silentPartner)
+			state, warnings := checker.ScriptState("db"), checker.ScriptWarnings()
+			if !state.Passing || len(warnings) != 1 || warnings[0].Code != spec.WarningDCSUnreachable {
+				t.Errorf("%s: %+v with %v", name, state, warnings)
+			}
+
+			h.spend(dcsRetryInterval+time.Second, dcsState{}, Rival{})
+			if warnings := checker.ScriptWarnings(); len(warnings) > 0 {
+				t.Errorf("%s: %v after the repair", name, warnings)
+			}
+		})
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"syscall"
 	"testing"
@@ -48,6 +49,8 @@ type patroniHost struct {
 	mu                sync.Mutex
 	database, patroni portHandler
 	partner           Rival
+	endpoints         []string
+	dcs               dcsState
 }
 
 func (h *patroniHost) set(database, patroni portHandler, partner Rival) {
@@ -65,14 +68,19 @@ func (h *patroniHost) rivals(ctx context.Context, _ string) []Rival {
 	return []Rival{h.partner}
 }
 
-func (h *patroniHost) alone(ctx context.Context, _ []string) bool {
+func (h *patroniHost) alone(ctx context.Context) bool {
 	return h.rivals(ctx, "")[0].Unknown != ""
 }
 
-func (h *patroniHost) dial(_ *net.Dialer, _ context.Context, _, address string) (net.Conn, error) { //nolint:revive // the signature of Network.Dial
+func (h *patroniHost) dial(_ *net.Dialer, ctx context.Context, _, address string) (net.Conn, error) { //nolint:revive // the signature of Network.Dial
 	h.mu.Lock()
-	defer h.mu.Unlock()
+	dcs := h.dcs
 	handle := map[string]portHandler{"127.0.0.1:5432": h.database, "192.0.2.11:8008": h.patroni}[address]
+	h.mu.Unlock()
+
+	if member := slices.Index(h.endpoints, address); member >= 0 {
+		return dcs.dial(ctx, member)
+	}
 	if handle == nil {
 		return nil, syscall.ECONNREFUSED
 	}
@@ -98,6 +106,7 @@ func (h *patroniHost) run(t *testing.T, elected func()) *Checker {
 	t.Helper()
 	script := spec.DefaultCheckScript()
 	script.Timeout, script.Fall, script.PostgreSQL = script.Interval, 3, checkWithPatroni("secret")
+	script.PostgreSQL.Patroni.DCSEndpoints = h.endpoints
 
 	c := New(Config{Prober: h.network(), Rivals: h.rivals, Alone: h.alone, Elected: elected, Jitter: evenly})
 	c.Set(spec.Desired{CheckScripts: map[string]spec.CheckScript{"db": script}})
@@ -206,4 +215,18 @@ func TestWhenPatroniLeaderKeepsItsRole(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPrimaryWithoutPatroniIsKnownToServe(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := patroniHost{database: servePrimary, patroni: patroniPaused}
+		checker := h.run(t, nil)
+
+		h.set(servePrimary, nil, Rival{})
+		time.Sleep(5 * time.Second)
+		if state, warnings := checker.ScriptState("db"), checker.ScriptWarnings(); !state.Passing || state.Inconclusive || len(warnings) != 1 {
+			t.Errorf("%+v with %v, want a pass with a warning", state, warnings)
+		}
+	})
 }

@@ -69,6 +69,7 @@ func (c *Checker) ScriptWarnings() (all spec.Warnings) {
 			warnings = writeBlockWarning([]*target{t})
 		}
 
+		warnings = append(warnings, dcsWarnings(c.scripts[name])...)
 		warnings = append(warnings, scriptCertificateWarnings(c.scripts[name], certificates)...)
 		all = append(all, warnings.About(spec.Subject{Name: name})...)
 	}

@@ -103,6 +103,7 @@ func (v *HealthCheck) Validate() FieldErrors {
 	for _, kind := range v.kinds() {
 		errs = append(errs, kind.validate().Under("/"+kind.name)...)
 	}
+	errs.noDCSEndpoints(v.PostgreSQL)
 	v.validateSocket(&errs)
 	return errs
 }

@@ -70,6 +70,7 @@ const (
 	WarningNetworkFlapping          WarningCode = "network_flapping"
 	WarningCheckFlapping            WarningCode = "check_flapping"
 	WarningLineageUnreadable        WarningCode = "lineage_unreadable"
+	WarningDCSUnreachable           WarningCode = "dcs_unreachable"
 	WarningPrimaryCannotWrite       WarningCode = "primary_cannot_write"
 	WarningServerCertificateExpires WarningCode = "server_certificate_expires"
 	WarningCheckCertificateExpires  WarningCode = "check_certificate_expires"

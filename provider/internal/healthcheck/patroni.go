@@ -12,5 +12,8 @@ var patroniCheck = attribute.NewObject(spec.DefaultPatroniCheck, func(v *spec.Pa
 	return attribute.Fields{
 		"port": attribute.IntField(&v.Port, "Port of Patroni's REST API, 1 to 65535."),
 		"tls":  tlsCheck.Field(&v.TLS, "Enables HTTPS. `tls = {}` verifies Patroni's certificate. If unset, requests are unencrypted."),
+		"dcs_endpoints": attribute.StringListField(&v.DCSEndpoints, "IP address and port of each member of Patroni's configuration store, "+
+			"such as `192.0.2.20:2379`. A leader that reaches neither their majority nor another director "+
+			"[fails early](../guides/patroni.md#partitions). Only for `lvs_check_script`."),
 	}
 })

@@ -7,16 +7,13 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Alone implements check.Config.Alone. Giving up a VIP without a successor trades availability for writes, so it needs the
-// same consent as the fence of a superseded database.
-func (d *Databases) Alone(ctx context.Context, scripts []string) bool {
+// Alone implements check.Config.Alone.
+func (d *Databases) Alone(ctx context.Context) bool {
 	partners := d.Partners.Known()
-	if len(partners) == 0 || !fencesAny(d.Running(), scripts) {
+	if len(partners) == 0 {
 		return false
 	}
 
@@ -38,15 +35,4 @@ func (d *Databases) Alone(ctx context.Context, scripts []string) bool {
 func isSilence(err error) bool {
 	rejected := errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, peers.ErrNoAccess)
 	return err != nil && !rejected
-}
-
-func fencesAny(d spec.Desired, scripts []string) bool {
-	for _, script := range scripts {
-		for _, name := range lineage.Instances(d, script) {
-			if d.GroupYieldsOn(d.VRRPInstances[name], spec.YieldOnSuperseded) {
-				return true
-			}
-		}
-	}
-	return false
 }

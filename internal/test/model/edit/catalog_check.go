@@ -103,6 +103,12 @@ func probeEdits(s scope, slow option, inScript bool) {
 			patroni := database.and(with(`role="primary"; address="192.0.2.25"`)).in("patroni")
 			patroni.right(`port=8080`)
 			patroni.wrong(`port=8009`)
+			if inScript {
+				patroni.right(`dcs_endpoints=["192.0.2.25:80"]`, with(`port=8080`))
+			} else {
+				patroni.right(`dcs_endpoints=[]`, with(`port=8080`))
+			}
+			patroni.wrong(`dcs_endpoints=["127.0.0.1:2379"]`)
 			tlsEdits(patroni.and(with(`port=443`)).in("tls"))
 		}
 		if engine.name != "redis" {
