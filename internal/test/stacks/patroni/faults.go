@@ -3,6 +3,8 @@ package patroni
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
@@ -11,6 +13,19 @@ import (
 
 // beyondTTL is long enough for the leader lock to expire.
 const beyondTTL = 25 * time.Second
+
+// awaitCycle returns when the leader has next renewed its lock and inspected PostgreSQL.
+const awaitCycle = `bash -c "grep -q 'the leader with the lock' <(timeout 30 journalctl -f -n 0 -u ` + unit + ` 2>&1)"`
+
+// inMidCycle strikes 1 s after a cycle of the leader. At a random time, the gap would vary by loop_wait, which is more than
+// either program adds to it.
+func inMidCycle(fault stacks.Fault) stacks.Fault {
+	inject := fault.Inject
+	fault.Inject = func(ctx context.Context, s *stacks.Site) error {
+		return errors.Join(s.Directors[0].Run(ctx, awaitCycle), lab.Sleep(ctx, time.Second), inject(ctx, s))
+	}
+	return fault
+}
 
 func switchover() stacks.Fault {
 	return stacks.Fault{Name: "planned move", Recovers: true, Inject: func(ctx context.Context, s *stacks.Site) error {
@@ -36,6 +51,19 @@ func postgreSQLCrash() stacks.Fault {
 	}}
 }
 
+// slowRestart is a crash of PostgreSQL that outlasts the check's fall, as most do with Patroni's default loop_wait.
+func slowRestart() stacks.Fault {
+	const slowDown = patronictl + "edit-config --force --quiet -s loop_wait=6 -s retry_timeout=7; " + awaitCycle
+
+	fault := inMidCycle(postgreSQLCrash())
+	crash := fault.Inject
+	fault.Name = "slow restart of PostgreSQL"
+	fault.Inject = func(ctx context.Context, s *stacks.Site) error {
+		return errors.Join(s.Directors[0].Run(ctx, slowDown), crash(ctx, s))
+	}
+	return fault
+}
+
 func partition() stacks.Fault {
 	fault := stacks.Partition(beyondTTL)
 	fault.Server = stacks.Moves
@@ -54,8 +82,24 @@ func stopInPause(lasts time.Duration) stacks.Fault {
 			d1.Run(ctx, patronictl+"pause --wait"),
 			everywhere("systemctl stop "+unit),
 			lab.Sleep(ctx, lasts),
+			awaitPauseStatus(ctx, s),
 			everywhere("systemctl start "+unit),
 			lab.Await(ctx, func() error { return d1.Run(ctx, patronictl+"list | grep Leader") }),
 			lab.Await(ctx, func() error { return d1.Run(ctx, patronictl+"resume --wait") }))
 	}}
+}
+
+// awaitPauseStatus waits until status reports the stopped Patroni as a loss of redundancy, and not of service.
+func awaitPauseStatus(ctx context.Context, s *stacks.Site) error {
+	if !s.UsesAgent {
+		return nil
+	}
+
+	return lab.Await(ctx, func() error {
+		status := s.Directors[0].Status(ctx)
+		if !strings.HasPrefix(status.Headline(), "not redundant") || !strings.Contains(status.Text, "start Patroni") {
+			return fmt.Errorf("status misjudges a primary without Patroni:\n%s", status.Text)
+		}
+		return nil
+	})
 }

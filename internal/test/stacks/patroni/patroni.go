@@ -18,6 +18,8 @@ const (
 
 	// etcdAddress is a host of its own, which stands for a quorum that outlives d1.
 	etcdAddress = "192.0.2.20"
+	// withEndpoints is the guide's value for the input patroni.
+	withEndpoints = `{ dcs_endpoints = ["` + etcdAddress + `:2379"] }`
 )
 
 const module = `module "database" {
@@ -44,7 +46,7 @@ const patroniConfig = `scope: main
 name: %[1]s
 restapi: {listen: "%[2]s:8008", connect_address: "%[2]s:8008", %[3]s}
 ctl: {insecure: true}
-etcd: {host: "` + etcdAddress + `:2379"}
+%[4]s: {host: "` + etcdAddress + `:2379"}
 bootstrap:
   dcs: {ttl: 20, loop_wait: 2, retry_timeout: 8, postgresql: {use_pg_rewind: true}}
   initdb: [no-sync, no-locale, wal-segsize: "1"]
@@ -73,11 +75,13 @@ VIP_ENDPOINT=http://` + etcdAddress + `:2379
 `
 
 // Stack returns a pair with asynchronous replication.
-func Stack() stacks.Stack { return cluster{directors: 2, input: "{}"}.stack() }
+func Stack() stacks.Stack { return cluster{directors: 2, driver: "etcd", input: withEndpoints}.stack() }
 
 // cluster is a variant of the stack.
 type cluster struct {
 	directors int
+	// driver is etcd or etcd3. Debian's vip-manager can read only the keys of the first.
+	driver string
 	// restAPI has more settings for Patroni, and input is the module's input patroni.
 	restAPI, input string
 }
@@ -92,21 +96,28 @@ func (c cluster) stack() stacks.Stack {
 		NewSession:    client.NewSession,
 		Stored:        client.Stored,
 		Faults: []stacks.Fault{
-			switchover(), patroniCrash(), postgreSQLCrash(), stacks.Freeze(unit), stacks.Overload(unit),
-			stacks.PowerLoss(), partition(), stopInPause(beyondTTL),
+			switchover(), inMidCycle(patroniCrash()), inMidCycle(postgreSQLCrash()), slowRestart(), inMidCycle(stacks.Freeze(unit)),
+			stacks.Overload(unit), inMidCycle(stacks.PowerLoss()), inMidCycle(partition()), stopInPause(beyondTTL),
 		},
 	}
 }
 
 func (c cluster) start(ctx context.Context, s *stacks.Site) error {
+	if _, err := startEtcd(ctx, s); err != nil {
+		return err
+	}
+	return c.startMembers(ctx, s)
+}
+
+func startEtcd(ctx context.Context, s *stacks.Site) (*stacks.Node, error) {
 	etcd, err := s.AddNode(ctx, "etcd", etcdAddress)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := errors.Join(etcd.WriteFile(ctx, "/etc/default/etcd", etcdConfig), etcd.Run(ctx, "systemctl start etcd")); err != nil {
-		return err
-	}
+	return etcd, errors.Join(etcd.WriteFile(ctx, "/etc/default/etcd", etcdConfig), etcd.Run(ctx, "systemctl start etcd"))
+}
 
+func (c cluster) startMembers(ctx context.Context, s *stacks.Site) error {
 	// The first member becomes the leader.
 	d1 := s.Directors[0]
 	if err := c.startMember(ctx, d1); err != nil {
@@ -127,7 +138,7 @@ func (c cluster) start(ctx context.Context, s *stacks.Site) error {
 // startMember returns when the member is a primary, or streams from one.
 func (c cluster) startMember(ctx context.Context, n *stacks.Node) error {
 	err := errors.Join(
-		n.WriteFile(ctx, "/etc/patroni/config.yml", fmt.Sprintf(patroniConfig, n.Name, n.Address, c.restAPI)),
+		n.WriteFile(ctx, "/etc/patroni/config.yml", fmt.Sprintf(patroniConfig, n.Name, n.Address, c.restAPI, c.driver)),
 		n.Run(ctx, createCertificate),
 		n.Run(ctx, "ln -s /usr/lib/postgresql/*/bin /opt/postgresql; systemctl enable --now "+unit))
 	if err != nil {
