@@ -21,6 +21,7 @@ type patroniMember struct {
 	Role    string `json:"role"`
 	Paused  bool   `json:"pause"`
 	System  string `json:"database_system_identifier"`
+	Started string `json:"postmaster_start_time"`
 	Patroni struct {
 		Scope string `json:"scope"`
 	} `json:"patroni"`
@@ -45,7 +46,11 @@ func (m patroniMember) runsReplica() bool {
 	return m.runs() && isReplica
 }
 
-func (m patroniMember) takesClients() bool { return m.leader && m.runs() }
+// takesClients does not wait for the state of a restarted server, which Patroni updates only just before it promotes that.
+func (m patroniMember) takesClients() bool {
+	responds := m.runs() || m.Started != ""
+	return m.leader && responds
+}
 
 // risksWrites reports whether Patroni could promote a replica that lacks acknowledged writes.
 func (m patroniMember) risksWrites() bool {

@@ -180,6 +180,21 @@ func TestNewPatroniLeaderPassesBetweenRounds(t *testing.T) {
 	})
 }
 
+func TestRestartedLeaderPassesBeforePatroniReportsItRunning(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := patroniHost{patroni: patroniResponds(200, "starting", "replica", false)}
+		c := h.run(t, nil)
+
+		h.set(serveReplica, raw("HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n"+
+			`{"state": "starting", "postmaster_start_time": "2000-01-01", "patroni": {"scope": "main"}}`), Rival{})
+		time.Sleep(minPatroniGap)
+		if state := c.ScriptState("db"); !state.Passing {
+			t.Errorf("%+v, want a pass", state)
+		}
+	})
+}
+
 func TestWhenPatroniLeaderKeepsItsRole(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
