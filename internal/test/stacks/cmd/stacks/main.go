@@ -11,9 +11,8 @@ import (
 	"os/signal"
 	"regexp"
 	"runtime"
+	"slices"
 	"syscall"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
@@ -66,16 +65,9 @@ func run(ctx context.Context, trials []*trial, jobs int, logs string) error {
 		return err
 	}
 
-	var group errgroup.Group
-	group.SetLimit(max(jobs, 1))
-	for _, t := range trials {
-		group.Go(func() error {
-			t.failure = t.run(ctx, programs, logs)
-			fmt.Fprintln(os.Stderr, t.row())
-			return nil
-		})
+	for batch := range slices.Chunk(trials, max(jobs, 1)) {
+		runBatch(ctx, batch, programs, logs)
 	}
-	err = group.Wait()
 
 	fmt.Println(tableHeader)
 	for _, t := range trials {

@@ -32,6 +32,9 @@ type trial struct {
 	// phase is the time from an advert to the fault.
 	phase time.Duration
 
+	// awaitBatch returns when all concurrent trials are deployed.
+	awaitBatch func()
+
 	result  stacks.Result
 	failure error
 }
@@ -63,6 +66,7 @@ func (t *trial) measure(ctx context.Context, site *stacks.Site) (err error) {
 	if err := t.stack.Deploy(ctx, site); err != nil {
 		return err
 	}
+	t.awaitBatch()
 
 	delay := warmUp
 	if t.fault.SplitsBrain {

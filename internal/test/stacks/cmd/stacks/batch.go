@@ -1,0 +1,32 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
+)
+
+// runBatch runs trials concurrently, and lets none warm up before all are deployed. A peer deploys sooner than the agent,
+// so other sites would otherwise be starting during the faults of only one program, and slow down its service.
+func runBatch(ctx context.Context, batch []*trial, programs stacks.Programs, logs string) {
+	var deploying, running sync.WaitGroup
+	deploying.Add(len(batch))
+
+	for _, t := range batch {
+		deployed := sync.OnceFunc(deploying.Done)
+		t.awaitBatch = func() {
+			deployed()
+			deploying.Wait()
+		}
+
+		running.Go(func() {
+			defer deployed() // the deployment may fail
+			t.failure = t.run(ctx, programs, logs)
+			fmt.Fprintln(os.Stderr, t.row())
+		})
+	}
+	running.Wait()
+}
