@@ -21,8 +21,7 @@ slave_net_timeout = 5
 const replicationSetup = "SET sql_log_bin = 0;\n" + schema + `GRANT SLAVE MONITOR ON *.* TO 'lvs'@'127.0.0.1';
 CREATE USER replica;
 GRANT REPLICATION SLAVE ON *.* TO replica;
-CHANGE MASTER TO master_host = '%s', master_user = 'replica', master_use_gtid = slave_pos, master_connect_retry = 1;
-START SLAVE;`
+CHANGE MASTER TO master_host = '%s', master_user = 'replica', master_use_gtid = slave_pos, master_connect_retry = 1;`
 
 // MasterMaster returns two servers that replicate each other asynchronously.
 func MasterMaster() stacks.Stack {
@@ -39,13 +38,20 @@ func MasterMaster() stacks.Stack {
 }
 
 func startPair(ctx context.Context, s *stacks.Site) error {
-	return s.OnDirectors(func(n *stacks.Node) error {
+	err := s.OnDirectors(func(n *stacks.Node) error {
 		i := slices.Index(s.Directors, n)
 		return errors.Join(
 			configure(ctx, n, fmt.Sprintf(replicationConfig, i+1)),
 			n.Run(ctx, "systemctl start "+unit),
-			execute(ctx, n, fmt.Sprintf(replicationSetup, s.Directors[1-i].Address)),
-			awaitStatus(ctx, n, "Slave_running", "ON"))
+			execute(ctx, n, fmt.Sprintf(replicationSetup, s.Directors[1-i].Address)))
+	})
+	if err != nil {
+		return err
+	}
+
+	// A replica that started sooner could log in before its user has the privilege.
+	return s.OnDirectors(func(n *stacks.Node) error {
+		return errors.Join(execute(ctx, n, "START SLAVE"), awaitStatus(ctx, n, "Slave_running", "ON"))
 	})
 }
 
