@@ -103,6 +103,10 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 		c.Directors[name] = d
 	}
 
+	if err := c.CheckEndpointsDiffer(); err != nil {
+		return nil, err
+	}
+
 	// A single endpoint implies nothing about partners.
 	if len(entries) > 1 || len(m.Directors.Elements()) > 0 {
 		c.Introduce()

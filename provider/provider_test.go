@@ -35,6 +35,10 @@ func TestInvalidProviderBlockIsAnError(t *testing.T) {
 		"endpoint = \"https://192.0.2.11:8443\"\n  on_unreachable = \"ignore\"":          `Use "error" or "warn"`,
 		`directors = { d1 = { endpoint = "unix:///d1.sock", partner_endpoint = "d1" } }`: "does not begin with https://",
 
+		`directors = { a = { endpoint = "unix:///a" }, b = { endpoint = "unix:///a" } }`: "a and b have the same endpoint",
+
+		`directors = { a = { endpoint = "unix:///a" }, b = { endpoint = "unix:///b", partner_endpoint = "unix:///a" } }`: "same partner_endpoint",
+
 		"endpoint = \"https://192.0.2.11:8443\"\n  ca_cert_file = \"/nonexistent\"": `ca_cert_file = "/nonexistent" in the provider block: open`,
 		"endpoint = \"https://192.0.2.11:8443\"\n  ca_cert_pem = \"no PEM\"":        "ca_cert_pem): there is no certificate in it",
 		"endpoint = \"https://192.0.2.11:8443\"\n  client_key_pem = \"no PEM\"":     "must be set together",

@@ -20,6 +20,27 @@ func (d *Director) EndpointForPartners() string {
 	return cmp.Or(d.PartnerEndpoint, d.Client.Endpoint())
 }
 
+// CheckEndpointsDiffer rejects two directors with one URL. That host would get the settings of both, and become its own partner.
+func (c *Cluster) CheckEndpointsDiffer() error {
+	type use struct{ attribute, url string }
+	usedBy := map[use]string{}
+
+	for _, name := range c.DirectorNames() {
+		d := c.Directors[name]
+		if !d.Determined() {
+			continue
+		}
+
+		for _, u := range []use{{"endpoint", d.Client.Endpoint()}, {"partner_endpoint", d.EndpointForPartners()}} {
+			if other, taken := usedBy[u]; taken {
+				return fmt.Errorf("directors %s and %s have the same %s, %s: give each one its own address", other, name, u.attribute, u.url)
+			}
+			usedBy[u] = name
+		}
+	}
+	return nil
+}
+
 // endpointVerdict is what becomes of the endpoint that a director has stored for a partner.
 type endpointVerdict int
 

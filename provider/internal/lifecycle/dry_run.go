@@ -93,7 +93,7 @@ func (r *clusterResource[Spec, State, M]) dryRunOn(ctx context.Context, targets 
 }
 
 func (r *clusterResource[Spec, State, M]) conflictHint() string {
-	const hint = " The apply fails here unless it changes that object first."
+	const hint = "\n\nThe apply fails here unless it changes that object first."
 	if r.kind.VIPs != nil {
 		return hint + " An address that this plan removes from that object is no conflict: it moves in either order."
 	}
