@@ -14,6 +14,9 @@ locals {
   login = { port = local.port, user = var.user, role = var.role, password_wo_version = var.password_version }
 
   yield_on = var.recommended ? ["service", "network", "superseded"] : null
+
+  # Status reports a database that has never listened on the VIP only for a port that the instance names.
+  service_ports = var.recommended ? [tostring(local.port)] : null
 }
 
 resource "lvs_check_script" "this" {
@@ -29,7 +32,7 @@ resource "lvs_vrrp_instance" "this" {
   name              = var.name
   virtual_router_id = var.virtual_router_id
   interface         = var.interface
-  service_ports     = var.service_ports
+  service_ports     = var.service_ports != null ? var.service_ports : local.service_ports
   preempt           = coalesce(var.preempt, false) # a former primary that returns unaware must not take the VIP
   yield_on          = var.yield_on != null ? var.yield_on : local.yield_on
   drain_timeout     = var.recommended ? "0s" : null # resets the clients of a former primary

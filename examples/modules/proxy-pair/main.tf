@@ -15,6 +15,9 @@ locals {
 
   drain_timeout = var.recommended ? "5m" : null
 
+  # Status reports a proxy that has never listened on the VIP only for a port that the instance names.
+  service_ports = var.recommended && var.health_port == 80 ? ["80"] : null
+
   # Without preemption, a lower priority does not move the VIP, so the director must yield.
   required_yield_on = var.preempt == false ? ["service"] : null
   yield_on          = var.recommended ? ["service", "network"] : local.required_yield_on
@@ -39,7 +42,7 @@ resource "lvs_vrrp_instance" "this" {
   name              = var.name
   virtual_router_id = var.virtual_router_id
   interface         = var.interface
-  service_ports     = var.service_ports
+  service_ports     = var.service_ports != null ? var.service_ports : local.service_ports
   yield_on          = var.yield_on != null ? var.yield_on : local.yield_on
   drain_timeout     = var.drain_timeout != null ? var.drain_timeout : local.drain_timeout
 

@@ -86,6 +86,11 @@ func (o observation) failure(t target, partial bool) spec.Answer {
 	return path
 }
 
+// unproven returns the path of an endpoint that fails, and has never worked.
+func (o observation) unproven(t target) spec.Answer {
+	return unverified(o.describe(t, false) + ", and none has succeeded yet")
+}
+
 // doubt returns the path of an endpoint that has worked before, and now fails along with its control.
 func (o observation) doubt(t target) spec.Answer {
 	return unverified(o.describe(t, false) + ", but a firewall may block only that director")
@@ -115,7 +120,7 @@ func (h *history) isEvidence(seen observation) bool {
 
 // record is the evidence about one endpoint. Witness.mu guards it.
 //
-// A credible failure that nothing excuses makes the endpoint suspect, and leaves its path as it was. After alarmRounds such
+// A credible failure that nothing excuses makes the endpoint suspect, and leaves a known path as it was. After alarmRounds such
 // failures in a row, over at least alarmDelay, the alarm sets the path to No. Any other result ends the series and replaces
 // the path, except that an alarm stands while the probes slow down for a rate limit.
 type record struct {
@@ -171,7 +176,7 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 		r.path = spec.Answer{}
 		r.working = false
 	case !r.isCredible(t, seen):
-		r.path = unverified(seen.describe(t, false) + ", and none has succeeded yet")
+		r.path = seen.unproven(t)
 		if r.worked {
 			r.path = seen.doubt(t)
 		}
@@ -183,6 +188,11 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 		}
 		if seen.Answered > 0 {
 			r.answered = now
+		}
+
+		// An operator reads the status of a new VIP before the alarm is due.
+		if !r.worked && r.path.Verdict == "" {
+			r.path = seen.unproven(t)
 		}
 
 		// A rate limit allows only one retry.
@@ -239,8 +249,18 @@ func (b byProtocol) path() spec.Answer {
 	}
 
 	path := pathOf(slices.Concat(b.tcp, b.udp))
+	if path.Verdict != spec.VerdictYes {
+		return path
+	}
+
+	// A port that has never been open raises no alarm, but it may be a mistake, such as a proxy that listens only on IPv4.
+	for _, r := range slices.Concat(b.tcp, b.udp) {
+		if r.neverOpen {
+			path.Detail = cmp.Or(path.Detail, r.path.Detail)
+		}
+	}
 	for _, r := range b.udp {
-		if path.Verdict == spec.VerdictYes && r.path.Verdict == spec.VerdictUnknown {
+		if r.path.Verdict == spec.VerdictUnknown {
 			path.Detail = cmp.Or(path.Detail, r.path.Detail)
 		}
 	}

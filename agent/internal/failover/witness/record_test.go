@@ -43,3 +43,12 @@ func TestAlarmNeedsBothTheRoundsAndTheTime(t *testing.T) {
 		}
 	}
 }
+
+func TestPortThatWasNeverOpenIsNotedWhileAnotherOneWorks(t *testing.T) {
+	open := record{path: spec.Answer{Verdict: spec.VerdictYes}}
+	closed := record{path: spec.Answer{Verdict: spec.VerdictNo, Detail: "refused"}, neverOpen: true}
+
+	if got := (byProtocol{tcp: []record{open, closed}}).path(); got.Verdict != spec.VerdictYes || got.Detail != "refused" {
+		t.Errorf("the path is %+v", got)
+	}
+}

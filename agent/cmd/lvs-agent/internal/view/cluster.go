@@ -20,7 +20,8 @@ func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 	for _, d := range c.Reachable() {
 		for _, w := range d.Status.AllWarnings() {
 			// A warning may have no subject, or begin with it.
-			if !strings.HasPrefix(w.Message, w.Object.String()) {
+			namesSubject := w.Code == spec.WarningPeerStale || strings.HasPrefix(w.Message, w.Object.String())
+			if !namesSubject {
 				w = w.Qualified()
 			}
 			to.warning(yellow, "WARNING: "+d.Name+": ", w)

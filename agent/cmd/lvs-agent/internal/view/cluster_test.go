@@ -76,6 +76,7 @@ func TestClusterNamesTheSubjectOfAWarningOnce(t *testing.T) {
 	t.Parallel()
 	warnings := spec.Warnings{
 		{Message: "this director is stale"},
+		{Code: spec.WarningPeerStale, Object: spec.Subject{Name: "d2"}, Message: "director d2 has missed changes"},
 		{Object: spec.KindCheckScript.Named("proxy"), Message: "check script proxy is flapping"},
 	}
 	d := director("d1", spec.InstanceActive, 0)
