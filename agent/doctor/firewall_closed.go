@@ -23,8 +23,12 @@ func findFirewallClosed(_ context.Context, d *Director) (spec.Warnings, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// An instance can have a second finding, for its service ports, whose commands adverts_dropped has not printed.
 	return slices.DeleteFunc(s.closed().warnings(), func(w spec.Warning) bool {
-		return slices.ContainsFunc(d.found, func(o spec.Warning) bool { return o.Code == "adverts_dropped" && o.Object == w.Object })
+		return slices.ContainsFunc(d.found, func(o spec.Warning) bool {
+			return o.Code == "adverts_dropped" && o.Object == w.Object && o.Fix == w.Fix
+		})
 	}), nil
 }
 

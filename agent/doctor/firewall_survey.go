@@ -86,7 +86,7 @@ type blockage struct {
 type blockages []*blockage
 
 func (all *blockages) add(object spec.Subject, problem string, advice firewall.Advice) {
-	if len(*all) == 0 || (*all)[len(*all)-1].object != object { // an object's flows are adjacent
+	if len(*all) == 0 || (*all)[len(*all)-1].object != object { // related flows are adjacent
 		*all = append(*all, &blockage{object: object})
 	}
 	b := (*all)[len(*all)-1]
