@@ -4,9 +4,13 @@ import (
 	"fmt"
 	"regexp"
 	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 const providerBlock = `(?s)provider "lvs" \{.*?\n\}\n`
+
+var partnerEndpoint = regexp.MustCompile(`, partner_endpoint = ".*"`)
 
 func (s *site) useBastion(t *testing.T) {
 	s.addHost(t, "bastion", "192.0.2.3")
@@ -22,7 +26,7 @@ func (s *site) useBastion(t *testing.T) {
 
 	// The working addresses stay even without partner_endpoint.
 	documented := readFile(t, "examples/guides/bastion/provider.tf")
-	s.edit(t, providerBlock, regexp.MustCompile(`, partner_endpoint = ".*"`).ReplaceAllString(documented, ""))
+	s.edit(t, providerBlock, partnerEndpoint.ReplaceAllString(documented, ""))
 	change(1)
 	wantOutput(t, forward(), "1 changed")
 	s.wantDirectPartners(t)
@@ -36,6 +40,29 @@ func (s *site) useBastion(t *testing.T) {
 
 	s.storeTunnelAsPartner(t)
 	s.run(t, admin, "mv direct main.tf; ip route del prohibit 192.0.2.8/29; terraform apply", drift, "1 changed")
+	s.wantDirectPartners(t)
+}
+
+func TestFirstApplyThroughTunnel(t *testing.T) {
+	testmark.Full(t, "TestTunnelIsReportedOnlyIfTheDirectorFailsAtIt")
+	t.Parallel()
+	s := newSite(t)
+	s.joinAgents(t)
+	s.addHost(t, "bastion", "192.0.2.3")
+	s.run(t, "d1", startNginx)
+	s.run(t, "d2", startNginx)
+	s.write(t, "main.tf", readFile(t, "examples/getting-started/main.tf"))
+	s.run(t, admin, "scp d1:/etc/lvs-agent/{ca.pem,token} .terraform.d; export TF_VAR_interface=eth0; terraform init")
+
+	steps := guide(t, "bastion", "Forward a port for each director")
+	documented := readFile(t, "examples/guides/bastion/provider.tf")
+	s.edit(t, providerBlock, partnerEndpoint.ReplaceAllString(documented, ""))
+	wantOutput(t, s.enter(t, steps.commands(t)...), steps.quoted(t, "Cannot Reach"), "partner_endpoint", "2 added")
+	s.awaitServer(t, "d1")
+
+	s.startClient(t, "d1")
+	s.edit(t, providerBlock, documented)
+	wantNoWarning(t, s.enter(t, steps.commands(t)...))
 	s.wantDirectPartners(t)
 }
 

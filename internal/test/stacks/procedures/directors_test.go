@@ -31,6 +31,7 @@ func (s *site) addThirdDirector(t *testing.T) {
 	if strings.Contains(output, "drifted") {
 		t.Error("the plan shows the new director as drift")
 	}
+	wantOutput(t, output, "lvs-agent init --start --join")
 	wantNoWarning(t, output)
 	s.wantSettled(t)
 }

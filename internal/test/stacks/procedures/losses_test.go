@@ -67,7 +67,8 @@ func TestCatchUpAfterMissedDestroy(t *testing.T) {
 	s.run(t, "d2", "systemctl stop lvs-agent")
 	s.run(t, admin, steps.quoted(t, "LVS_ON_UNREACHABLE")+" terraform apply -destroy", "2 destroyed")
 	s.run(t, "d2", "systemctl start lvs-agent")
-	s.awaitOutput(t, "d2", clusterStatus, steps.quoted(t, "this director has missed"), catchUp)
+	s.awaitOutput(t, "d2", clusterStatus, "PROBLEM", catchUp, steps.quoted(t, "this director has missed"), catchUp)
+	s.run(t, "d1", "! "+clusterStatus+" | grep 'terraform apply'")
 
 	s.run(t, "d2", catchUp+" --dry-run", "would delete … web", "would delete … nginx")
 	s.run(t, "d2", catchUp, "deleted … web", "deleted … nginx")

@@ -41,3 +41,18 @@ func TestProxyGuide(t *testing.T) {
 	s.run(t, "d1", fmt.Sprintf(dropPackets, "netdev", "ingress device eth0", "ether saddr "+strings.TrimSpace(router)))
 	s.perform(t, "d2", command{host: "d1", line: clusterStatus, shown: blocks[2:]})
 }
+
+func TestProxyThatNeverListenedOnTheVIP(t *testing.T) {
+	testmark.Full(t, "TestWorstEndpointDecidesUnlessItWasNeverOpen")
+	t.Parallel()
+	s := withExample(t, "proxy-pair", proxy.HAProxy())
+	s.startService(t)
+	for _, n := range s.Directors {
+		s.run(t, n.Name, "sed -i 's/bind :80/bind 127.0.0.1:80/' /etc/haproxy/haproxy.cfg; systemctl restart haproxy")
+	}
+
+	// The last command expects that all is well.
+	setup := guide(t, "proxy", "Setup").commands(t)
+	s.enter(t, setup[:len(setup)-1]...)
+	s.awaitOutput(t, "d1", clusterStatus, "not served: proxy", "192.0.2.100:80 are refused")
+}
