@@ -33,15 +33,18 @@ type Entry struct {
 	Closed bool
 }
 
-func (e Entry) original() tuple { return tuple{e.Protocol, e.Client, e.Virtual} }
+func (e *Entry) original() tuple { return tuple{e.Protocol, e.Client, e.Virtual} }
 
-func (e Entry) reply() tuple { return tuple{e.Protocol, e.Server, e.Source} }
+func (e *Entry) reply() tuple { return tuple{e.Protocol, e.Server, e.Source} }
 
 // Table is the conntrack table of the calling thread's network namespace at the first use. The zero value is ready, and
 // safe for concurrent use.
 type Table struct {
 	mu   sync.Mutex
 	conn *nlbatch.Conn
+	// found and remaining are buffers for one batch.
+	found     [batchSize]stored
+	remaining [batchSize]Entry
 }
 
 // Close closes the socket. The next use opens another.
@@ -84,7 +87,7 @@ func (t *Table) Export(ctx context.Context, entries []Entry) error {
 
 		r := t.conn.NewRequest()
 		for i, e := range batch {
-			actual := found[e.original()]
+			actual := found[i]
 			translated := actual.reply.from == e.Server && actual.reply.to != e.Client
 			if !translated {
 				batch[i].Source = netip.AddrPort{}
@@ -93,7 +96,7 @@ func (t *Table) Export(ctx context.Context, entries []Entry) error {
 
 			batch[i].Source = actual.reply.to
 			if e.Protocol == unix.IPPROTO_TCP && !actual.liberal {
-				add(r, nl.IPCTNL_MSG_CT_NEW, 0, e.original(), nl.CTA_TUPLE_ORIG, liberalTCP())
+				add(r, nl.IPCTNL_MSG_CT_NEW, 0, e.original(), nl.CTA_TUPLE_ORIG, appendLiberal)
 			}
 		}
 
@@ -102,51 +105,19 @@ func (t *Table) Export(ctx context.Context, entries []Entry) error {
 	})
 }
 
-// Import creates or refreshes entries. It replaces stale ones that have the same client port or the same source port.
-func (t *Table) Import(ctx context.Context, entries []Entry) error {
-	return t.inBatches(entries, func(batch []Entry) error {
-		found, err := t.get(ctx, batch)
-		if err != nil {
-			return err
-		}
-
-		r := t.conn.NewRequest()
-		for _, e := range batch {
-			if found[e.original()].reply == e.reply() {
-				add(r, nl.IPCTNL_MSG_CT_NEW, 0, e.original(), nl.CTA_TUPLE_ORIG, e.state()...)
-				continue
-			}
-
-			add(r, nl.IPCTNL_MSG_CT_DELETE, 0, e.original(), nl.CTA_TUPLE_ORIG)
-			add(r, nl.IPCTNL_MSG_CT_DELETE, 0, e.reply(), nl.CTA_TUPLE_REPLY)
-			attributes := append(e.state(), e.translation()...)
-			add(r, nl.IPCTNL_MSG_CT_NEW, unix.NLM_F_CREATE|unix.NLM_F_EXCL, e.original(), nl.CTA_TUPLE_ORIG, attributes...)
-		}
-
-		results, err := t.conn.Batch(ctx, r)
-		for _, result := range results {
-			// Packets create and end entries at any time.
-			if result != nil && !errors.Is(result, unix.ENOENT) && !errors.Is(result, unix.EEXIST) {
-				return fmt.Errorf("write a conntrack entry: %w", result)
-			}
-		}
-		return err
-	})
-}
-
-// get returns the entries that exist, by their original tuple.
-func (t *Table) get(ctx context.Context, entries []Entry) (map[tuple]stored, error) {
+// get returns what the kernel has for each original tuple, or the zero value. The result is valid until the next call.
+func (t *Table) get(ctx context.Context, entries []Entry) ([]stored, error) {
 	r := t.conn.NewRequest()
 	for _, e := range entries {
 		add(r, nl.IPCTNL_MSG_CT_GET, 0, e.original(), nl.CTA_TUPLE_ORIG)
 	}
 
-	found, left := map[tuple]stored{}, len(entries)
+	found, left := t.found[:len(entries)], len(entries)
+	clear(found)
 	err := t.conn.Exchange(ctx, r, func(reply nlbatch.Reply) (last bool, err error) {
 		left--
 		if reply.Type != unix.NLMSG_ERROR {
-			actual := parse(reply.Body)
-			found[actual.original] = actual
+			found[reply.Index] = parse(attributesOf(reply))
 		} else if !errors.Is(reply.Err(), unix.ENOENT) {
 			err = fmt.Errorf("read a conntrack entry: %w", reply.Err())
 		}

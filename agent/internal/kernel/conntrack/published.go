@@ -37,15 +37,16 @@ func Published(ctx context.Context) (all []Entry, _ error) {
 	r := conn.NewRequest()
 	r.Add(unix.NFNL_SUBSYS_CTNETLINK<<8|nl.IPCTNL_MSG_CT_GET, unix.NLM_F_DUMP, func(b []byte) []byte {
 		b = append(b, unix.AF_UNSPEC, unix.NFNETLINK_V0, 0, 0)
-		b = append(b, nl.NewRtAttr(nl.CTA_STATUS, nl.BEUint32Attr(statusDestinationNAT)).Serialize()...)
-		return append(b, nl.NewRtAttr(attrStatusMask, nl.BEUint32Attr(statusDestinationNAT)).Serialize()...)
+		b = appendUint32(b, nl.CTA_STATUS, statusDestinationNAT)
+		return appendUint32(b, attrStatusMask, statusDestinationNAT)
 	})
 
 	err = conn.Exchange(ctx, r, func(reply nlbatch.Reply) (last bool, _ error) {
 		if reply.Type == unix.NLMSG_DONE || reply.Type == unix.NLMSG_ERROR {
 			return true, reply.Err()
 		}
-		if t := parse(reply.Body).original; isOpenAndTranslated(reply.Body[nfgenHeader:]) {
+		if attributes := attributesOf(reply); isOpenAndTranslated(attributes) {
+			t := parseTuple(find(attributes, nl.CTA_TUPLE_ORIG))
 			all = append(all, Entry{Protocol: t.protocol, Client: t.from, Virtual: t.to})
 		}
 		return false, nil

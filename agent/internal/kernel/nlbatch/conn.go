@@ -80,8 +80,8 @@ func (c *Conn) Batch(ctx context.Context, r *Request) (results []error, err erro
 	r.acknowledgeLast()
 	results = make([]error, r.count)
 	err = c.Exchange(ctx, r, func(reply Reply) (bool, error) {
-		results[reply.index] = reply.Err()
-		return reply.index == r.count-1, nil
+		results[reply.Index] = reply.Err()
+		return reply.Index == r.count-1, nil
 	})
 	return results, err
 }

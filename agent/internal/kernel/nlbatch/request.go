@@ -47,8 +47,8 @@ type Reply struct {
 	Body []byte
 	// Part is the index of the datagram that carried the reply. The kernel's state may change between parts of a dump.
 	Part int
-
-	index int // of the message in the request
+	// Index is the position in the request of the message that the reply belongs to.
+	Index int
 }
 
 // Err returns the syscall.Errno that the reply reports, or nil.
@@ -82,7 +82,7 @@ func (r *Request) split(b []byte, part int, handle Handler) (last bool, err erro
 			Flags: binary.NativeEndian.Uint16(b[6:]),
 			Body:  b[unix.NLMSG_HDRLEN:length],
 			Part:  part,
-			index: int(index),
+			Index: int(index),
 		}
 		b = b[min(aligned(length), len(b)):]
 		if index >= uint32(r.count) {
