@@ -40,6 +40,14 @@ func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
 		})
 	}
 
+	if state.Behind {
+		all = append(all, spec.Warning{
+			Code: spec.WarningSyncBehind, Object: object,
+			Message: "connection sync is behind because connections arrive faster than they are copied, so a failover would break some",
+			Fix:     "it catches up when the load drops; if this recurs, give the directors more CPU",
+		})
+	}
+
 	if state.Overflowed {
 		all = append(all, spec.Warning{
 			Code: spec.WarningSyncIncomplete, Object: object,

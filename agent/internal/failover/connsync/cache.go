@@ -32,12 +32,14 @@ type slot struct {
 	expires time.Duration
 	// reported and replayed are the rounds in which the record last came from a kernel, and from a peer's cache.
 	reported, replayed uint32
+	// received means that another host has reported the record to this host's backup daemon.
+	received bool
 }
 
 func newCache(limit int) *cache { return &cache{limit: limit, index: map[key]uint32{}} }
 
 // observe takes a record from a kernel, which is newer than any other, or from an agent that has seen a SYN.
-func (c *cache) observe(r record, now time.Duration) {
+func (c *cache) observe(r record, how Arrival, now time.Duration) {
 	if c.isPastHandshake(r) {
 		return
 	}
@@ -49,7 +51,7 @@ func (c *cache) observe(r record, now time.Duration) {
 	_, alreadyOvertaken := c.overtaken[k]
 	justReplayed := known && c.overtaken != nil && c.slots[i].replayed == c.round
 	if alreadyOvertaken || justReplayed {
-		c.overtaken[k] = r
+		c.overtaken[k] = r.clone()
 	}
 
 	if known {
@@ -57,7 +59,7 @@ func (c *cache) observe(r record, now time.Duration) {
 	}
 	switch {
 	case r.isOpen():
-		c.add(k, slot{record: r, expires: now + r.timeout(), reported: c.round}, now)
+		c.add(k, slot{record: r, expires: now + r.timeout(), reported: c.round, received: how == Received}, now)
 	case c.closed != nil && len(c.closed) < c.limit:
 		c.closed[k] = struct{}{}
 	}
@@ -112,6 +114,21 @@ func (c *cache) replayOwn(keys map[key]struct{}, now time.Duration) (records []r
 	return records
 }
 
+// receivedKeys returns the received connections in a number of slots, and the slot to continue with.
+func (c *cache) receivedKeys(first uint32) (keys map[key]struct{}, next uint32) {
+	const slotsPerCall = 4096
+	keys = map[key]struct{}{}
+	for next = first; int64(next) < int64(len(c.slots)); next++ {
+		if next-first == slotsPerCall {
+			return keys, next
+		}
+		if s := c.slots[next]; s.received {
+			keys[s.record.key()] = struct{}{}
+		}
+	}
+	return keys, endOfCache
+}
+
 // knows reports whether the cache has a connection, or has seen it close.
 func (c *cache) knows(r record) bool {
 	_, open := c.index[r.key()]
@@ -126,6 +143,7 @@ func (c *cache) add(k key, s slot, now time.Duration) {
 		return
 	}
 
+	s.record = s.record.clone()
 	if s.record.isDatagramFlow() {
 		c.flows++
 	}

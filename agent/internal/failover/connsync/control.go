@@ -3,6 +3,7 @@ package connsync
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 )
 
 // Agents talk to each other on the group and port of the sync daemons, so that they need no other setting or firewall
@@ -31,6 +32,8 @@ const (
 	plannedMove
 	// translated repeats records that the sender has sent, with their source ports.
 	translated
+	// portsMissing announces that the sender is overloaded, and has not sent all source ports. It is repeated with each hello.
+	portsMissing
 )
 
 // endOfCache is the next slot after the last record.
@@ -50,8 +53,10 @@ type control struct {
 
 func (c control) isHello() bool { return c.kind == hello || c.kind == helloBehind }
 
+func (c control) size() int { return controlHeader + 2*len(c.sourcePorts) + len(c.records) }
+
 func (c control) encode(syncID uint8) []byte {
-	b := append(make([]byte, 0, controlHeader+len(c.records)), 0, syncID)
+	b := append(make([]byte, 0, c.size()), 0, syncID)
 	b = append(b, controlMagic...)
 	b = append(b, byte(c.kind))
 	b = binary.BigEndian.AppendUint64(b, uint64(c.from))
@@ -81,10 +86,13 @@ func parseControl(b []byte, syncID uint8) (_ control, ok bool) {
 		records: b[controlHeader:],
 	}
 
-	for range binary.BigEndian.Uint16(b[33:]) {
-		if len(c.records) < 2 {
-			return control{}, false
-		}
+	count := int(binary.BigEndian.Uint16(b[33:]))
+	if len(c.records) < 2*count {
+		return control{}, false
+	}
+
+	c.sourcePorts = slices.Grow(c.sourcePorts, count)
+	for range count {
 		c.sourcePorts = append(c.sourcePorts, binary.BigEndian.Uint16(c.records))
 		c.records = c.records[2:]
 	}

@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"strconv"
-	"strings"
 	"time"
 )
 
@@ -45,19 +42,11 @@ func (s *sockets) Feed(ctx context.Context, messages [][]byte) error {
 
 // awaitDrained waits until the sockets on the sync port have read everything, and returns how much they have dropped.
 func (s *sockets) awaitDrained(ctx context.Context) (dropped uint64, _ error) {
-	file := "/proc/net/udp"
-	if s.address.Is6() {
-		file += "6"
-	}
-
 	for {
-		table, err := os.ReadFile(file)
-		if err != nil {
-			return 0, err
-		}
-		queued, dropped := socketLoad(string(table), s.port)
-		if queued == 0 {
-			return dropped, nil
+		member, daemon, err := s.udpLoad()
+		dropped = member.Dropped + daemon.Dropped
+		if err != nil || member.Queued+daemon.Queued == 0 {
+			return dropped, err
 		}
 
 		select {
@@ -66,20 +55,4 @@ func (s *sockets) awaitDrained(ctx context.Context) (dropped uint64, _ error) {
 		case <-time.After(drainPoll):
 		}
 	}
-}
-
-// socketLoad sums up the unread bytes and the drops of the sockets on a port.
-func socketLoad(table string, port int) (queued, dropped uint64) {
-	suffix := fmt.Sprintf(":%04X", port)
-	for line := range strings.Lines(table) {
-		// sl local_address rem_address st tx_queue:rx_queue tr:when retrnsmt uid timeout inode ref pointer drops
-		if f := strings.Fields(line); len(f) >= 13 && strings.HasSuffix(f[1], suffix) {
-			_, unread, _ := strings.Cut(f[4], ":")
-			bytes, _ := strconv.ParseUint(unread, 16, 64)
-			drops, _ := strconv.ParseUint(f[12], 10, 64)
-			queued += bytes
-			dropped += drops
-		}
-	}
-	return queued, dropped
 }

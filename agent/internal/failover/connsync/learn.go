@@ -45,7 +45,7 @@ func (s *session) seed(ctx context.Context) {
 
 		s.mu.Lock()
 		if r := recordOf(e, to); !s.cache.knows(r) {
-			s.cache.observe(r, s.now())
+			s.cache.observe(r, Sent, s.now())
 		}
 		s.mu.Unlock()
 	}
@@ -65,6 +65,7 @@ func (s *session) learn(ctx context.Context) {
 	for ctx.Err() == nil {
 		id, p, gaps := s.nextDue()
 		if p == nil {
+			s.recoverIfCalm(ctx)
 			select {
 			case <-ctx.Done():
 			case <-s.due:
@@ -141,6 +142,18 @@ func (s *session) awaitPrepared(ctx context.Context) {
 
 // fetch copies a peer's cache into the kernel, and returns the number of new connections.
 func (s *session) fetch(ctx context.Context, from peerID) (count int, err error) {
+	err = s.transfer(ctx, from, func(w fetched) error {
+		count += len(w.news)
+		return cmp.Or(s.feed(ctx, w.news), s.translate(ctx, w.untranslated, w.entries))
+	})
+	if err != nil {
+		return count, err
+	}
+	return count, s.feedCorrections(ctx)
+}
+
+// transfer copies a peer's cache into this one, and calls apply after each request.
+func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched) error) error {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 
@@ -151,17 +164,16 @@ func (s *session) fetch(ctx context.Context, from peerID) (count int, err error)
 			first, attempts = next, 0
 		}
 
-		if err := cmp.Or(s.feed(ctx, w.news), s.translate(ctx, w.untranslated, w.entries)); err != nil {
-			return count, err
+		if err := cmp.Or(apply(w), ctx.Err()); err != nil {
+			return err
 		}
-		count += len(w.news)
 
 		if attempts >= requestAttempts {
-			return count, errors.New("it does not respond")
+			return errors.New("it does not respond")
 		}
 	}
 
-	return count, s.feedCorrections(ctx)
+	return nil
 }
 
 // fetched is what the kernel needs from the chunks of one request.
@@ -190,7 +202,7 @@ func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (w
 			}
 
 			w.untranslated = append(w.untranslated, s.untranslated(ctx, c)...)
-			w.entries = append(w.entries, s.entriesIn(c)...)
+			w.entries = s.appendEntries(w.entries, c)
 			timeout.Reset(requestTimeout)
 
 			s.mu.Lock()

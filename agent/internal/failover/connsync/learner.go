@@ -61,6 +61,8 @@ type State struct {
 	PeersBehind bool
 	// BlockedIn and BlockedOut mean that this host's firewall drops sync messages.
 	BlockedIn, BlockedOut bool
+	// Behind means that connections have arrived faster than they were copied, and that some may still be missing.
+	Behind bool
 	// Overflowed means that the cache lacks connections, because there were more than MaxRecords.
 	Overflowed bool
 	// ConntrackError is why source NAT ports could not be copied within the last minute.

@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"iter"
 	"net/netip"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -32,12 +33,15 @@ const (
 	addressesAt = 24
 
 	methodMask   = 0x7    // IP_VS_CONN_F_FWD_MASK
+	methodNAT    = 0      // IP_VS_CONN_F_MASQ
 	flagInactive = 0x100  // IP_VS_CONN_F_INACTIVE
 	flagTemplate = 0x1000 // IP_VS_CONN_F_TEMPLATE
 
 	// These are connection states, as IPVS numbers them.
 	tcpEstablished  = 1
 	tcpSYNReceived  = 3
+	tcpTimeWait     = 5
+	tcpClosed       = 6
 	sctpEstablished = 8
 )
 
@@ -59,7 +63,10 @@ func (r record) addressSize() int {
 
 func (r record) isTemplate() bool { return r.uint32At(flagsAt)&flagTemplate != 0 }
 
-func (r record) isNAT() bool { return r.uint32At(flagsAt)&methodMask == methodFlags[spec.NAT] }
+// mayBeTranslated reports whether the record is of a connection with NAT.
+func (r record) mayBeTranslated() bool {
+	return !r.isTemplate() && r.uint32At(flagsAt)&methodMask == methodNAT
+}
 
 func (r record) endpoints() (client, virtual, server netip.AddrPort) {
 	at := func(i int) netip.AddrPort {
@@ -74,6 +81,16 @@ func (r record) isDatagramFlow() bool { return r.protocol() == unix.IPPROTO_UDP 
 func (r record) isHandshake() bool {
 	return r.protocol() == unix.IPPROTO_TCP && r.uint16At(stateAt) == tcpSYNReceived
 }
+
+// hasEnded reports whether a TCP connection was reset, or closed in both directions. A half-closed one still carries data.
+func (r record) hasEnded() bool {
+	state := r.uint16At(stateAt)
+	isFinal := state == tcpTimeWait || state == tcpClosed
+	return r.protocol() == unix.IPPROTO_TCP && isFinal
+}
+
+// clone returns a record that does not keep its message in memory.
+func (r record) clone() record { return record(strings.Clone(string(r))) }
 
 func (r record) timeout() time.Duration { return time.Duration(r.uint32At(timeoutAt)) * time.Second }
 
@@ -95,17 +112,14 @@ type key uint64
 var keySeed = maphash.MakeSeed()
 
 func (r record) key() key {
-	var h maphash.Hash
-	h.SetSeed(keySeed)
-
 	size := r.addressSize()
-	_, _ = h.WriteString(string(r[:2]))
-	_, _ = h.WriteString(string(r[portsAt : portsAt+4]))
-	_, _ = h.WriteString(string(r[addressesAt : addressesAt+2*size]))
+	b := append(make([]byte, 0, 40), r[:2]...)
+	b = append(b, r[portsAt:portsAt+4]...)
+	b = append(b, r[addressesAt:addressesAt+2*size]...)
 	if r.isTemplate() { // a persistence engine has its key in the options
-		_, _ = h.WriteString(string(r[addressesAt+3*size:]))
+		b = append(b, r[addressesAt+3*size:]...)
 	}
-	return key(h.Sum64())
+	return key(maphash.Bytes(keySeed, b))
 }
 
 // appendTo appends the record with another timeout.
@@ -119,18 +133,22 @@ func (r record) withFlags(flags uint32) record {
 	return r[:flagsAt] + record(binary.BigEndian.AppendUint32(nil, flags)) + r[stateAt:]
 }
 
-// recordsIn returns consecutive records, up to the first malformed one.
-func recordsIn(b []byte) iter.Seq[record] {
+// recordsIn returns consecutive records, up to the first malformed one. They share one copy of the bytes.
+func recordsIn(bytes []byte) iter.Seq[record] {
+	all := record(bytes)
 	return func(yield func(record) bool) {
-		for len(b) >= addressesAt {
+		for b := all; len(b) >= addressesAt; {
 			// The upper bits are a version. Any other than 0 makes the record too large.
-			size := int(binary.BigEndian.Uint16(b[2:]))
+			size := int(b.uint16At(2))
 			padded := (size + 3) &^ 3
 			if size > len(b) || padded > maxPayload {
 				return
 			}
 
-			r := record(string(b[:size]) + "\x00\x00\x00"[:padded-size])
+			r := b[:size]
+			if size < padded {
+				r += record("\x00\x00\x00"[:padded-size])
+			}
 			if size < addressesAt || size < addressesAt+3*r.addressSize() || !yield(r) {
 				return
 			}
@@ -174,7 +192,7 @@ func kernelMessages(records []record, syncID uint8) (messages [][]byte) {
 
 var (
 	protocols   = map[string]byte{"TCP": unix.IPPROTO_TCP, "UDP": unix.IPPROTO_UDP, "SCTP": unix.IPPROTO_SCTP}
-	methodFlags = map[spec.ForwardingMethod]uint32{spec.NAT: 0, spec.Tunnel: 2, spec.DirectRouting: 3}
+	methodFlags = map[spec.ForwardingMethod]uint32{spec.NAT: methodNAT, spec.Tunnel: 2, spec.DirectRouting: 3}
 	established = map[string]uint16{"TCP": tcpEstablished, "SCTP": sctpEstablished}
 )
 

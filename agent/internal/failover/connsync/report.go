@@ -66,7 +66,7 @@ func (r *reporter) report(o Opening) {
 	}
 
 	r.send(replacing, adding)
-	r.cache.observe(adding, r.now())
+	r.cache.observe(adding, Sent, r.now())
 
 	excess := max(0, len(r.unconfirmed)+1-maxRepeated)
 	r.unconfirmed = append(r.unconfirmed[excess:], sentReport{record: adding, at: time.Now()})

@@ -54,7 +54,7 @@ func ServersOf(d spec.Desired) Servers {
 	}
 }
 
-var protocolNames = map[byte]spec.Protocol{unix.IPPROTO_TCP: spec.TCP, unix.IPPROTO_UDP: spec.UDP, unix.IPPROTO_SCTP: spec.SCTP}
+var protocolNames = [256]spec.Protocol{unix.IPPROTO_TCP: spec.TCP, unix.IPPROTO_UDP: spec.UDP, unix.IPPROTO_SCTP: spec.SCTP}
 
 // Sources looks up the source NAT address of a service, which is invalid if it has none.
 type Sources func(protocol byte, virtual netip.AddrPort) netip.Addr
@@ -62,10 +62,14 @@ type Sources func(protocol byte, virtual netip.AddrPort) netip.Addr
 // SourcesOf returns the lookup for a configuration.
 func SourcesOf(d spec.Desired) Sources {
 	index := d.IndexServices()
+	sources := map[string]netip.Addr{}
+	for name, v := range d.VirtualServers {
+		sources[name] = v.SourceAddress()
+	}
+
 	return func(protocol byte, virtual netip.AddrPort) netip.Addr {
 		name, _ := index.Find(protocolNames[protocol], virtual)
-		v := d.VirtualServers[name]
-		return v.SourceAddress()
+		return sources[name]
 	}
 }
 

@@ -51,6 +51,8 @@ type Network interface {
 	WatchOpenings(ctx context.Context, servers Servers, report func(Opening)) error
 	// DropStrays makes this host drop, for some time, the packets to these services that IPVS does not know.
 	DropStrays(services []netip.AddrPort, lasts time.Duration) error
+	// Load reads the state of the sockets.
+	Load() (Load, error)
 	Close() error
 }
 
@@ -85,7 +87,8 @@ type session struct {
 	// incoming and outgoing are the hellos that the firewall has dropped in a row.
 	incoming, outgoing drops
 	move               moveState
-	translations       translationQueue
+	translations       translations
+	overload           overload
 }
 
 // drops is a series of dropped hellos. A pause of Discovery ends the series.
@@ -127,9 +130,12 @@ func newSession(c Config, n Network, syncID uint8) *session {
 		peers:        map[peerID]*peer{},
 		early:        map[key]struct{}{},
 		move:         moveState{begun: make(chan struct{}, 1)},
-		translations: translationQueue{wake: make(chan struct{}, 1)},
+		translations: translations{waiting: newQueue(), copying: newQueue(), wake: make(chan struct{}, 1)},
 	}
 	s.cache.beginLearning()
+
+	// The backup daemon may have dropped messages long ago. Without this reading, those cause one needless recovery.
+	s.overload.load, _ = n.Load()
 	return s
 }
 
@@ -182,10 +188,11 @@ func (s *session) tick() error {
 		s.cache.expire(s.now())
 		maps.DeleteFunc(s.peers, func(_ peerID, p *peer) bool { return !p.isAlive() && !p.isDue() })
 	}
-	if !s.isLearning() {
+	if !s.isLearning() && s.overload.recovering == 0 {
 		s.cache.endLearning()
 	}
 
+	s.watchOverload()
 	s.announceMove()
 	err := s.sendHello()
 	if errors.Is(err, syscall.EPERM) {
@@ -197,7 +204,7 @@ func (s *session) tick() error {
 // sendHello announces this director and whether it lacks connections. The caller must hold s.mu.
 func (s *session) sendHello() error {
 	c := control{kind: hello, from: s.id, first: s.sequence, next: uint32(len(s.cache.index))}
-	if s.isLearning() || s.incoming.persist() {
+	if s.isLearning() || s.incoming.persist() || s.overload.behind() != 0 {
 		c.kind = helloBehind
 	}
 	return s.network.Send(c.encode(s.syncID))
@@ -208,6 +215,7 @@ func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	s.overload.messages++
 	c, isControl := parseControl(message, s.syncID)
 	if !isControl {
 		if how != OnWire {
@@ -229,15 +237,15 @@ func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 
 // handleRecords caches the records of a message in the kernel's format. The caller must hold s.mu.
 func (s *session) handleRecords(message []byte, how Arrival) {
-	now := s.now()
-	sources := s.Sources()
-	isEarly := s.early != nil && how == Received
+	records := kernelRecords(message, s.syncID)
+	if how == Sent {
+		s.noteSent(records, len(message))
+	}
 
-	for r := range kernelRecords(message, s.syncID) {
-		if how == Sent {
-			s.noteSent(r, sources)
-		}
-		s.cache.observe(r, now)
+	now := s.now()
+	isEarly := s.early != nil && how == Received
+	for r := range records {
+		s.cache.observe(r, how, now)
 		if isEarly && len(s.early) < MaxRecords {
 			s.early[r.key()] = struct{}{}
 		}
@@ -254,6 +262,8 @@ func (s *session) handleControl(ctx context.Context, c control) {
 		s.noteMove()
 	case c.kind == translated:
 		s.noteTranslated(c)
+	case c.kind == portsMissing:
+		s.fallBehind(receiving)
 	case c.to != s.id || s.peers[c.from] == nil:
 		// Requests and chunks count only if a known peer addresses them to this director.
 	case c.kind == request:
@@ -362,6 +372,7 @@ func (s *session) state() State {
 		Alone:      true,
 		BlockedIn:  s.incoming.persist(),
 		BlockedOut: s.outgoing.persist(),
+		Behind:     s.overload.behind() != 0,
 		Overflowed: s.cache.overflowed > 0 && s.now()-s.cache.overflowed < overflowMemory,
 	}
 	if time.Since(s.translations.failed) < errorMemory {

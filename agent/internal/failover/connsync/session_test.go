@@ -60,6 +60,8 @@ type host struct {
 	unplugged, dropsIn, dropsOut bool
 	beforeFeed                   func()
 	watcher                      func(Opening)
+	load                         Load
+	overflowing                  stages
 	silentUntil                  time.Time
 }
 
@@ -114,14 +116,19 @@ func (h *host) Send(message []byte) error {
 	for _, to := range h.lan.hosts {
 		how := []Arrival{OnWire, Received}
 		switch {
+		case to == h && h.drops(capturing, &h.load.Sent, message):
+			continue
 		case to == h:
 			how = []Arrival{Sent}
 		case h.unplugged || to.unplugged || h.lan.loss > 0 && h.lan.dice.Float64() < h.lan.loss:
 			continue
 		case to.dropsIn:
 			how = how[:1]
-		case !h.lan.booting:
+		case !h.lan.booting && !to.drops(backupDaemon, &to.load.Daemon, message):
 			to.program(message)
+		}
+		if to != h && to.drops(receiving, &to.load.Received, message) {
+			continue
 		}
 		to.inbox <- func(handle func([]byte, Arrival)) {
 			for _, one := range how {
@@ -310,16 +317,16 @@ func TestCacheIsBoundedAndKeepsRoomForTCP(t *testing.T) {
 	for i := range 20 {
 		flow := entry(i, "UDP")
 		flow.Protocol, flow.Expires = "UDP", time.Minute
-		c.observe(recordOf(flow, Destination{Server: flow.Server}), time.Second)
+		c.observe(recordOf(flow, Destination{Server: flow.Server}), Sent, time.Second)
 	}
 	for i := range 20 {
-		c.observe(open(i), time.Second)
+		c.observe(open(i), Sent, time.Second)
 	}
 	if len(c.slots) != 10 || c.flows != 5 || c.overflowed == 0 {
 		t.Errorf("%d records, %d flows, overflow at %s", len(c.slots), c.flows, c.overflowed)
 	}
 	c.expire(2 * time.Minute)
-	if c.observe(open(19), 2*time.Minute); len(c.slots) != 10 || len(c.index) != 6 || c.flows != 0 {
+	if c.observe(open(19), Sent, 2*time.Minute); len(c.slots) != 10 || len(c.index) != 6 || c.flows != 0 {
 		t.Errorf("after the flows expired: %d slots, %d records, %d flows", len(c.slots), len(c.index), c.flows)
 	}
 }
@@ -332,7 +339,7 @@ func TestDamagedMessagesYieldOnlyWholeRecords(t *testing.T) {
 		m[dice.IntN(len(m))] = byte(dice.IntN(256))
 		c := newCache(10)
 		for r := range recordsIn(m[messageHeader : messageHeader+dice.IntN(len(m)-messageHeader+1)]) {
-			c.observe(r, 0)
+			c.observe(r, Sent, 0)
 		}
 		records, _ := c.read(0, 0)
 		for r := range recordsIn(records) {

@@ -23,11 +23,13 @@ type sockets struct {
 	index int
 	// member has joined the group, and sends to the other hosts. feeder reaches only this host.
 	member, feeder *os.File
+	memberInode    uint64
 	feederPort     int
 	// feeding is set during Feed. At other times, a message from feederPort is from another host.
 	feeding atomic.Bool
 	// tap sees what the kernel's master daemon sends, which no UDP socket does, and what the firewall will drop.
-	tap *os.File
+	tap      *os.File
+	tapDrops atomic.Uint64
 }
 
 func openSockets(g group) (_ *sockets, err error) {
@@ -111,7 +113,9 @@ func (s *sockets) sendWith(fd, ttl, loop int) error {
 
 // join binds to the group's address, as the kernel's daemon does, so that no unicast gets in.
 func (s *sockets) join(fd int) error {
+	var file unix.Stat_t
 	err := errors.Join(
+		unix.Fstat(fd, &file),
 		s.sendWith(fd, s.ttl, 0),
 		unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1),
 		unix.Bind(fd, s.sockaddr()),
@@ -119,6 +123,7 @@ func (s *sockets) join(fd int) error {
 	if err != nil {
 		return err
 	}
+	s.memberInode = file.Ino
 
 	if s.address.Is6() {
 		membership := &unix.IPv6Mreq{Multiaddr: s.address.As16(), Interface: uint32(s.index)}

@@ -29,6 +29,12 @@ func (s *sockets) prepareTap(fd int) error {
 			bpf.JumpIf{Cond: bpf.JumpEqual, Val: binary.BigEndian.Uint32(address), SkipTrue: 1}, reject)
 	}
 
+	// The member socket gets the peers' records. Only their hellos are needed here too, to detect a firewall.
+	const maxHello = 128 // with all headers and any padding
+	filter = append(filter,
+		bpf.LoadExtension{Num: bpf.ExtType}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.PACKET_OUTGOING, SkipTrue: 3},
+		bpf.LoadExtension{Num: bpf.ExtLen}, bpf.JumpIf{Cond: bpf.JumpLessOrEqual, Val: maxHello, SkipTrue: 1}, reject)
+
 	if err := sockfilter.Attach(fd, append(filter, bpf.RetConstant{Val: 1 << 16})...); err != nil {
 		return err
 	}

@@ -2,8 +2,8 @@ package connsync
 
 import (
 	"context"
+	"iter"
 	"net/netip"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -16,35 +16,30 @@ import (
 // the port from conntrack and sends it too, and the other agents create the same conntrack entry. The entries share the
 // timeouts of the records, and IPVS deletes them with its connections.
 
-// maxUntranslated bounds the records that wait for the conntrack table, in each direction.
-const maxUntranslated = 100_000
-
 // Conntrack is the kernel's conntrack table.
 type Conntrack interface {
 	Export(context.Context, []conntrack.Entry) error
 	Import(context.Context, []conntrack.Entry) error
 }
 
-// translationQueue keeps netlink calls away from the goroutines that receive. session.mu guards it.
-type translationQueue struct {
-	outgoing []record
-	incoming []conntrack.Entry
-	wake     chan struct{}
+// translations is the state of the copying. session.mu guards it.
+type translations struct {
+	// The listener adds to waiting. copying does not change while copyTranslations works on it.
+	waiting, copying *queue
+	wake             chan struct{}
 	// failure is the last error of the conntrack table, at the time failed.
 	failure error
 	failed  time.Time
 }
 
-func (q *translationQueue) trigger() { goroutine.Wake(q.wake) }
-
-func (q *translationQueue) fail(err error) {
-	q.failure = err
-	q.failed = time.Now()
+func (t *translations) fail(err error) {
+	t.failure = err
+	t.failed = time.Now()
 }
 
 // entryOf returns the conntrack entry of a record, with source port 0. ok is false unless its service has source NAT.
 func entryOf(r record, sources Sources) (_ conntrack.Entry, ok bool) {
-	if sources == nil || r.isTemplate() || !r.isNAT() {
+	if sources == nil || !r.mayBeTranslated() {
 		return conntrack.Entry{}, false
 	}
 
@@ -61,113 +56,81 @@ func entryOf(r record, sources Sources) (_ conntrack.Entry, ok bool) {
 	}, source.IsValid()
 }
 
-// noteSent queues a record that this host has sent. The caller must hold s.mu.
-func (s *session) noteSent(r record, sources Sources) {
-	if _, ok := entryOf(r, sources); ok && len(s.translations.outgoing) < maxUntranslated {
-		s.translations.outgoing = append(s.translations.outgoing, r)
-		s.translations.trigger()
+// admit reports whether a message fits into the queue, and then has it copied. The caller must hold s.mu.
+func (s *session) admit(size int, stage stages) bool {
+	if !s.translations.waiting.reserve(size) {
+		s.fallBehind(stage)
+		return false
+	}
+
+	goroutine.Wake(s.translations.wake)
+	return true
+}
+
+// noteSent queues the records of a message that this host has sent, before the cache observes them. The caller must hold s.mu.
+func (s *session) noteSent(records iter.Seq[record], messageSize int) {
+	if s.Sources() == nil || !s.admit(messageSize, sendingPorts) {
+		return
+	}
+
+	for r := range records {
+		if r.mayBeTranslated() {
+			s.translations.waiting.addOutgoing(r, s.cache)
+		}
 	}
 }
 
-// noteTranslated queues the entries of a peer's message. The caller must hold s.mu.
+// noteTranslated queues a peer's message. The caller must hold s.mu.
 func (s *session) noteTranslated(c control) {
-	if len(s.translations.incoming) < maxUntranslated {
-		s.translations.incoming = append(s.translations.incoming, s.entriesIn(c)...)
-		s.translations.trigger()
+	if s.admit(c.size(), receiving) {
+		s.translations.waiting.addIncoming(c)
 	}
 }
 
-// entriesIn returns the conntrack entries that a message describes.
-func (s *session) entriesIn(c control) (entries []conntrack.Entry) {
-	if len(c.sourcePorts) == 0 {
-		return nil
-	}
+// appendEntries appends the conntrack entries that a message describes.
+func (s *session) appendEntries(entries []conntrack.Entry, c control) []conntrack.Entry {
+	sources, ports := s.Sources(), c.sourcePorts
+	for r := range recordsIn(c.records) {
+		if len(ports) == 0 {
+			break
+		}
 
-	sources := s.Sources()
-	for i, r := range slices.Collect(recordsIn(c.records)) {
-		if e, ok := entryOf(r, sources); ok && i < len(c.sourcePorts) && c.sourcePorts[i] != 0 {
-			e.Source = netip.AddrPortFrom(e.Source.Addr(), c.sourcePorts[i])
+		if e, ok := entryOf(r, sources); ok && ports[0] != 0 {
+			e.Source = netip.AddrPortFrom(e.Source.Addr(), ports[0])
 			entries = append(entries, e)
 		}
+		ports = ports[1:]
 	}
 	return entries
 }
 
-// sourcePorts returns the source port of each record, which is 0 without source NAT. It is nil if all are 0.
-func (s *session) sourcePorts(ctx context.Context, records []byte) (ports []uint16, _ error) {
-	sources := s.Sources()
-	if sources == nil {
-		return nil, nil
-	}
-
-	all := slices.Collect(recordsIn(records))
-	var entries []conntrack.Entry
-	var positions []int
-	for i, r := range all {
-		if e, ok := entryOf(r, sources); ok {
-			entries = append(entries, e)
-			positions = append(positions, i)
-		}
-	}
-
-	if err := s.Conntrack.Export(ctx, entries); err != nil {
-		return nil, err
-	}
-
-	for i, e := range entries {
-		// Skip an entry that is gone, or that predates a change of the source address.
-		if e.Source.Addr() != sources(e.Protocol, e.Virtual) {
-			continue
-		}
-		if ports == nil {
-			ports = make([]uint16, len(all))
-		}
-		ports[positions[i]] = e.Source.Port()
-	}
-	return ports, nil
-}
-
 // copyTranslations works off the queue until the context is done, and once more after that.
 func (s *session) copyTranslations(ctx context.Context) {
+	t, x := &s.translations, &exporter{session: s}
+	uncanceled := context.WithoutCancel(ctx)
+	var entries []conntrack.Entry
+
 	for last := false; !last; {
 		select {
 		case <-ctx.Done():
 			last = true
-		case <-s.translations.wake:
+		case <-t.wake:
 		}
 
 		s.mu.Lock()
-		q := &s.translations
-		outgoing, incoming := q.outgoing, q.incoming
-		q.outgoing, q.incoming = nil, nil
+		t.waiting, t.copying = t.copying, t.waiting
 		s.mu.Unlock()
 
-		s.importEntries(context.WithoutCancel(ctx), incoming)
-		for _, message := range kernelMessages(latest(outgoing), s.syncID) {
-			c := control{kind: translated, from: s.id, records: message[messageHeader:]}
-			var err error
-			c.sourcePorts, err = s.sourcePorts(context.WithoutCancel(ctx), c.records)
-			if c.sourcePorts != nil {
-				_ = s.network.Send(c.encode(s.syncID)) // the next record of a connection repeats it
-			}
-			s.noteConntrackError(err)
+		for _, c := range t.copying.incoming {
+			entries = s.appendEntries(entries[:0], c)
+			s.importEntries(uncanceled, entries)
 		}
-	}
-}
+		x.sendPorts(uncanceled, t.copying.outgoing)
 
-// latest keeps the last record of each connection. A short connection has one for each of its states.
-func latest(records []record) (kept []record) {
-	last := make(map[key]int, len(records))
-	for i, r := range records {
-		last[r.key()] = i
+		s.mu.Lock()
+		t.copying.reset()
+		s.mu.Unlock()
 	}
-
-	for i, r := range records {
-		if last[r.key()] == i {
-			kept = append(kept, r)
-		}
-	}
-	return kept
 }
 
 func (s *session) importEntries(ctx context.Context, entries []conntrack.Entry) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"net/netip"
-	"reflect"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -24,9 +23,15 @@ type fakeConntrack struct {
 	mu      sync.Mutex
 	sources map[netip.AddrPort]netip.AddrPort
 	full    bool
+	// stalledUntil delays Export.
+	stalledUntil time.Time
 }
 
 func (f *fakeConntrack) Export(_ context.Context, entries []conntrack.Entry) error {
+	var stall time.Duration
+	f.with(func() { stall = time.Until(f.stalledUntil) })
+	time.Sleep(stall)
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i, e := range entries {
@@ -51,18 +56,6 @@ func (f *fakeConntrack) with(do func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	do()
-}
-
-func TestOnlyTheLastRecordOfAConnectionIsTranslated(t *testing.T) {
-	t.Parallel()
-	of := func(n int, state string) record {
-		e := entry(n, state)
-		return recordOf(e, Destination{Server: e.Server, Method: spec.NAT})
-	}
-	got := latest([]record{of(1, "ESTABLISHED"), of(2, "ESTABLISHED"), of(1, "FIN_WAIT")})
-	if want := []record{of(2, "ESTABLISHED"), of(1, "FIN_WAIT")}; !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, want %v", got, want)
-	}
 }
 
 func TestSourcePortsReachPresentAndLaterPeers(t *testing.T) {

@@ -117,3 +117,6 @@ func (s *socket) Close() error {
 	delete(s.host.sockets, s)
 	return nil
 }
+
+// Load implements connsync.Network. A simulated socket never overflows.
+func (*socket) Load() (connsync.Load, error) { return connsync.Load{}, nil }
