@@ -20,6 +20,11 @@ const (
 
 // Main is the main function of a command. It cancels run on an interrupt, prints the error, and exits.
 func Main(name string, run func(context.Context) (status int, err error)) {
+	// The agent and the provider would inherit these, and prefer them to the settings that they ship with.
+	for _, variable := range []string{"GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG"} {
+		_ = os.Unsetenv(variable) // cannot fail on Linux
+	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	status, err := run(ctx)
 	stop()

@@ -2,94 +2,94 @@
 // ipvsadm. It exits with status 1 if a bound is missed.
 //
 // The differences are smaller than the noise of a shared host, so it counts instructions in an emulated guest with one
-// CPU. The count covers kernel and user space of both directors. The same traffic sent straight to the server is
-// subtracted, which removes the client and the server.
+// CPU. The count covers kernel and user space of both directors, until they are idle again. The same traffic sent straight
+// to the server is subtracted, which removes the client and the server.
 package main
 
 import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"runtime/debug"
+	"slices"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
-const (
-	directRouting, sourceNAT = "dr", "snat"
-	plain                    = "ipvsadm"
-	// bound is the ratio that indicates a regression.
-	bound = 1.5
-)
+// plain is the program that the agent is compared with.
+const plain = "ipvsadm"
+
+// setups has the setup of each part.
+var setups = map[string]setup{
+	"dr":             {},
+	"dr-sync":        {syncInterface: clientInterface},
+	"dr-dedicated":   {syncInterface: dedicatedInterface},
+	"snat":           {sourceNAT: true},
+	"snat-sync":      {sourceNAT: true, syncInterface: clientInterface},
+	"snat-dedicated": {sourceNAT: true, syncInterface: dedicatedInterface},
+}
+
+// options are the flags, and a temporary directory.
+type options struct {
+	agent, dir, profiles string
+	runs                 int
+}
 
 func main() { bench.Main("bench-datapath", run) }
 
 func run(ctx context.Context) (status int, err error) {
-	agent := flag.String("agent", filepath.Join("bin", "lvs-agent"), "the agent's program")
-	runs := flag.Int("runs", 5, "rounds of each workload; the median is reported")
-	parts := bench.PartsFlag("datapath", []string{directRouting, sourceNAT}, []string{directRouting, sourceNAT})
+	var o options
+	flag.StringVar(&o.agent, "agent", filepath.Join("bin", "lvs-agent"), "the agent's program")
+	flag.IntVar(&o.runs, "runs", 1, "how often to measure each part, on new directors; the median is reported")
+	flag.StringVar(&o.profiles, "profiles", "", "a `directory` for perf's profiles, which inflate the counts and need an agent with symbols")
+	names := slices.Sorted(maps.Keys(setups))
+	parts := bench.PartsFlag("datapath", names, names)
 	flag.Parse()
+
 	wanted, err := parts.Wanted()
 	if err != nil {
 		return 0, err
 	}
-	if *runs < 1 || *runs > 10 { // more would reuse client ports
-		return 0, errors.New("-runs must be from 1 to 10")
+	if o.runs < 1 {
+		return 0, errors.New("-runs must be 1 or more")
 	}
 	if !lab.IsGuest() {
-		self, err := os.Executable()
-		if err := errors.Join(err, lab.FindStockKernel()); err != nil {
-			return 0, err
-		}
-		return lab.Guest{Stock: true, CountInstructions: true}.Run(ctx, os.Stdout, append([]string{self}, os.Args[1:]...)...)
+		return runInGuest(ctx)
 	}
-	s := setup{}
-	if s.agent, err = filepath.Abs(*agent); err != nil {
+
+	// The benchmark's own garbage is collected between the counts.
+	debug.SetGCPercent(-1)
+	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 4 * connections, Max: 4 * connections}); err != nil {
 		return 0, err
 	}
-	if s.dir, err = os.MkdirTemp("", "lvs-bench-datapath-"); err != nil {
+
+	if o.agent, err = filepath.Abs(o.agent); err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(s.dir)) }()
+	if o.dir, err = os.MkdirTemp("", "lvs-bench-datapath-"); err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(o.dir)) }()
+
+	direct, err := o.countAll(ctx, setup{}, plain, serverAddress())
+	if err != nil {
+		return 0, err
+	}
 	return parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
-		s.method = part
-		for _, s.sync = range []bool{false, true} {
-			if err := measure(ctx, r, s, *runs); err != nil {
-				return fmt.Errorf("%s: %w", s, err)
-			}
-		}
-		return nil
+		return o.compare(ctx, r, setups[part], direct)
 	})
 }
 
-func measure(ctx context.Context, r *bench.Report, s setup, runs int) (err error) {
-	programs := []string{bench.Agent, plain}
-	pairs := make([]*pair, len(programs))
-	for i, program := range programs {
-		if pairs[i], err = s.newPair(ctx, program); err != nil {
-			return fmt.Errorf("%s: %w", program, err)
-		}
-		defer func() { err = errors.Join(err, pairs[i].Close()) }()
+func runInGuest(ctx context.Context) (status int, _ error) {
+	self, err := os.Executable()
+	if err := errors.Join(err, lab.FindStockKernel()); err != nil {
+		return 0, err
 	}
-	for _, w := range workloads() {
-		counts := []bench.Values{bench.Ours(), bench.Peer(plain)}
-		for range runs {
-			for i, p := range pairs {
-				count, err := p.count(ctx, w)
-				if err != nil {
-					return fmt.Errorf("%s, %s: %w", programs[i], w.unit, err)
-				}
-				counts[i].Values = append(counts[i].Values, count)
-			}
-		}
-		limit := bench.Bound{Times: bound}
-		if s.method == sourceNAT && s.sync && w.connections > 1 {
-			limit = bench.Bound{} // only the agent copies conntrack entries, without which a failover breaks these connections
-		}
-		r.Add(fmt.Sprintf("%s: instructions per %s", s, w.unit), bench.Number, limit, counts...)
-	}
-	return errors.Join(pairs[0].checkSync(ctx), pairs[1].checkSync(ctx))
+	return lab.Guest{Stock: true, CountInstructions: true}.Run(ctx, os.Stdout, append([]string{self}, os.Args[1:]...)...)
 }

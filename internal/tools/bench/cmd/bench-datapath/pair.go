@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
@@ -20,39 +21,52 @@ const port = 8080
 func vip() netip.Addr           { return netip.AddrFrom4([4]byte{198, 18, 1, 1}) }
 func serverAddress() netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, 21}) }
 
-// setup is one case, with the paths of the agent and of a temporary directory.
+// The directors reach the client and the server on clientInterface, and only each other on dedicatedInterface.
+const clientInterface, dedicatedInterface = "eth0", "sync0"
+
+// setup is a way to forward. Without a syncInterface, it has no connection sync.
 type setup struct {
-	agent, dir string
-	method     string
-	sync       bool
+	sourceNAT     bool
+	syncInterface string
 }
 
+func (s setup) syncs() bool { return s.syncInterface != "" }
+
 func (s setup) String() string {
-	name := map[string]string{directRouting: "direct routing", sourceNAT: "source NAT"}[s.method]
-	if s.sync {
-		return name + " with connection sync"
+	method := "direct routing"
+	if s.sourceNAT {
+		method = "source NAT"
 	}
-	return name
+
+	switch s.syncInterface {
+	case clientInterface:
+		return method + " with connection sync"
+	case dedicatedInterface:
+		return method + " with sync on its own interface"
+	}
+	return method
 }
 
 // pair is a client, two directors and a server. D1 has the VIP.
 type pair struct {
 	*fixture.Pair
 	setup
-	listener net.Listener
+	program     string
+	listener    net.Listener
+	syncNetwork *lab.Network
 }
 
 // newPair returns once the client is served.
-func (s setup) newPair(ctx context.Context, program string) (_ *pair, err error) {
-	p := &pair{setup: s}
-	if p.Pair, err = bench.NewPair(ctx, s.agent, s.dir); err != nil {
+func (s setup) newPair(ctx context.Context, o options, program string) (_ *pair, err error) {
+	p := &pair{setup: s, program: program}
+	if p.Pair, err = bench.NewPair(ctx, o.agent, o.dir); err != nil {
 		return nil, err
 	}
 	configure := p.configureAgent
 	if program == plain {
 		configure = p.configureKernel
 	}
-	if err = errors.Join(p.addServer(ctx), configure(ctx, p.D1), configure(ctx, p.D2)); err == nil {
+	if err = errors.Join(p.addServer(ctx), p.addSyncNetwork(ctx), configure(ctx, p.D1), configure(ctx, p.D2)); err == nil {
 		err = p.awaitService(ctx)
 	}
 	if err != nil {
@@ -65,12 +79,30 @@ func (p *pair) Close() error {
 	if p.listener != nil {
 		_ = p.listener.Close()
 	}
-	return p.Pair.Close()
+
+	err := p.Pair.Close()
+	if p.syncNetwork != nil {
+		err = errors.Join(err, p.syncNetwork.Close())
+	}
+	return err
+}
+
+func (p *pair) addSyncNetwork(ctx context.Context) (err error) {
+	if p.syncInterface != dedicatedInterface {
+		return nil
+	}
+
+	if p.syncNetwork, err = lab.NewNetwork(ctx); err != nil {
+		return err
+	}
+	return errors.Join(
+		p.D1.Host.PlugInto(p.syncNetwork, dedicatedInterface, netip.MustParsePrefix("198.19.0.11/24")),
+		p.D2.Host.PlugInto(p.syncNetwork, dedicatedInterface, netip.MustParsePrefix("198.19.0.12/24")))
 }
 
 func (p *pair) addServer(ctx context.Context) error {
 	server, err := p.AddHost("rs1", serverAddress().As4()[3])
-	if err == nil && p.method == directRouting {
+	if err == nil && !p.sourceNAT {
 		err = server.RealServerDR(vip())
 	}
 	if err == nil {
@@ -84,11 +116,11 @@ func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
 	if d == p.D1 {
 		priority = 150
 	}
-	if p.method == sourceNAT {
+	if p.sourceNAT {
 		forwarding = fmt.Sprintf(`"nat","source_nat":{"address":"%s"}`, vip())
 	}
-	if p.sync {
-		settings = `,"connection_sync":{"interface":"eth0"}`
+	if p.syncs() {
+		settings = fmt.Sprintf(`,"connection_sync":{"interface":%q}`, p.syncInterface)
 	}
 	if err := d.Start(ctx); err != nil {
 		return err
@@ -110,15 +142,17 @@ func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
 func (p *pair) configureKernel(ctx context.Context, d *director.Director) error {
 	service, server, method := netip.AddrPortFrom(vip(), port), netip.AddrPortFrom(serverAddress(), port), "-g"
 	commands := []string{"set -e", "echo 1 >/proc/sys/net/ipv4/ip_forward", fmt.Sprintf("ipvsadm -A -t %s -s rr", service)}
-	if p.method == sourceNAT {
+	if p.sourceNAT {
 		method = "-m"
 		commands = append(commands, "echo 1 >/proc/sys/net/ipv4/vs/conntrack", fmt.Sprintf(
 			"nft 'add table ip nat; add chain ip nat out { type nat hook postrouting priority 100; }; add rule ip nat out ip daddr %s tcp dport %d snat to %s'",
 			serverAddress(), port, vip()))
 	}
 	commands = append(commands, fmt.Sprintf("ipvsadm -a -t %s -r %s %s", service, server, method))
-	if p.sync {
-		commands = append(commands, "ipvsadm --start-daemon master --mcast-interface eth0", "ipvsadm --start-daemon backup --mcast-interface eth0")
+	if p.syncs() {
+		commands = append(commands,
+			"ipvsadm --start-daemon master --mcast-interface "+p.syncInterface,
+			"ipvsadm --start-daemon backup --mcast-interface "+p.syncInterface)
 	}
 	if d == p.D1 {
 		commands = append(commands, fmt.Sprintf("ip address add %s/16 dev eth0", vip()))
@@ -130,7 +164,7 @@ func (p *pair) configureKernel(ctx context.Context, d *director.Director) error 
 // awaitService returns when D1 forwards, and the agents have finished starting.
 func (p *pair) awaitService(ctx context.Context) (err error) {
 	for served, deadline := 0, time.Now().Add(time.Minute); served < 3; time.Sleep(time.Second) {
-		err = p.Client.Do(func() error { return p.connect(ctx, vip(), 1) })
+		err = p.request(ctx)
 		if active, _ := p.D1.Host.Has(vip()); active && err == nil {
 			served++
 		} else if ctx.Err() != nil || time.Now().After(deadline) {
@@ -138,13 +172,4 @@ func (p *pair) awaitService(ctx context.Context) (err error) {
 		}
 	}
 	return nil
-}
-
-// checkSync is the control: D2 has connections exactly if they are synchronized.
-func (p *pair) checkSync(ctx context.Context) error {
-	table, err := p.D2.Host.Output(ctx, "cat", "/proc/net/ip_vs_conn")
-	if connections := strings.Count(table, "TCP"); err == nil && p.sync != (connections > 0) {
-		return fmt.Errorf("the backup has %d connections", connections)
-	}
-	return err
 }

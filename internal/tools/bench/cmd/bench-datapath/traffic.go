@@ -6,60 +6,100 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"runtime"
 	"time"
 )
 
-// workload is traffic of one goroutine that is both client and server, so the guest is never idle.
+// connections is the size of a workload. All workloads together reuse no client port.
+const connections = 2000
+
+// workload is the traffic of one goroutine that is both client and server, and opens connections as fast as it can.
 type workload struct {
 	unit                  string
 	connections, requests int
+	// A connection is closed when it has existed for its lifetime, unless it staysOpen.
+	lifetime  time.Duration
+	staysOpen bool
+	// maxRatioWithCopies replaces maxRatio for source NAT with connection sync.
+	maxRatioWithCopies float64
 }
 
-func workloads() []workload {
-	return []workload{
-		{unit: "connection with one request", connections: 1000, requests: 1},
-		{unit: "request and response packet", connections: 1, requests: 4000},
+var workloads = []workload{
+	{unit: "request", connections: 1, requests: 2 * connections, maxRatioWithCopies: 1.15},
+	{unit: "connection that stays open", connections: connections, requests: 1, staysOpen: true, maxRatioWithCopies: 2},
+	{unit: "short connection", connections: connections, requests: 1, maxRatioWithCopies: 1.3},
+	{unit: "connection of 0.1 s", connections: connections, requests: 1, lifetime: 100 * time.Millisecond, maxRatioWithCopies: 2.5},
+}
+
+// link is both ends of a connection.
+type link struct {
+	client, server net.Conn
+	opened         time.Time
+}
+
+// links are open connections, oldest first.
+type links []link
+
+func (all *links) closeOlderThan(age time.Duration) {
+	for len(*all) > 0 && time.Since((*all)[0].opened) >= age {
+		_, _ = (*all)[0].client.Close(), (*all)[0].server.Close()
+		*all = (*all)[1:]
 	}
 }
 
-// count returns the instructions per unit that the directors add.
-func (p *pair) count(ctx context.Context, w workload) (float64, error) {
-	direct, err1 := p.time(ctx, w, serverAddress())
-	balanced, err2 := p.time(ctx, w, vip())
-	return float64(balanced-direct) / float64(w.connections*w.requests), errors.Join(err1, err2)
-}
+func (all *links) closeAll() { all.closeOlderThan(0) }
 
-func (p *pair) time(ctx context.Context, w workload, to netip.Addr) (took time.Duration, err error) {
-	runtime.GC()
-	err = p.Client.Do(func() (err error) {
-		began := time.Now()
-		for i := 0; i < w.connections && err == nil; i++ {
-			err = p.connect(ctx, to, w.requests)
+// send runs a workload, and leaves its remaining connections in open. It must be called in the client's namespace.
+func (p *pair) send(ctx context.Context, w workload, to netip.Addr, open *links) error {
+	for range w.connections {
+		l, err := p.connect(ctx, to)
+		if err != nil {
+			return err
 		}
-		took = time.Since(began)
-		return err
-	})
-	return took, err
+
+		*open = append(*open, l)
+		if err := l.exchange(w.requests); err != nil {
+			return err
+		}
+
+		if !w.staysOpen {
+			open.closeOlderThan(w.lifetime)
+		}
+	}
+
+	if !w.staysOpen {
+		open.closeAll()
+	}
+	return nil
 }
 
-// connect makes requests on one connection. It must be called in the client's namespace.
-func (p *pair) connect(ctx context.Context, to netip.Addr, requests int) (err error) {
+// request makes one request to the VIP.
+func (p *pair) request(ctx context.Context) error {
+	var open links
+	defer open.closeAll()
+	return p.Client.Do(func() error { return p.send(ctx, workload{connections: 1, requests: 1}, vip(), &open) })
+}
+
+func (p *pair) connect(ctx context.Context, to netip.Addr) (link, error) {
 	dialer := net.Dialer{Timeout: time.Second}
 	client, err := dialer.DialContext(ctx, "tcp4", netip.AddrPortFrom(to, port).String())
 	if err != nil {
-		return err
+		return link{}, err
 	}
+
 	server, err := p.listener.Accept()
 	if err != nil {
-		return errors.Join(err, client.Close())
+		return link{}, errors.Join(err, client.Close())
 	}
+	return link{client: client, server: server, opened: time.Now()}, nil
+}
+
+func (l link) exchange(requests int) error {
 	deadline := time.Now().Add(time.Minute)
-	err = errors.Join(client.SetDeadline(deadline), server.SetDeadline(deadline))
+	err := errors.Join(l.client.SetDeadline(deadline), l.server.SetDeadline(deadline))
 	for message := make([]byte, 64); requests > 0 && err == nil; requests-- {
-		err = errors.Join(transfer(client, server, message), transfer(server, client, message))
+		err = errors.Join(transfer(l.client, l.server, message), transfer(l.server, l.client, message))
 	}
-	return errors.Join(err, client.Close(), server.Close())
+	return err
 }
 
 func transfer(from, to net.Conn, message []byte) error {

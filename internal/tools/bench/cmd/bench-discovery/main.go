@@ -46,9 +46,6 @@ func run(ctx context.Context) (status int, err error) {
 	if !lab.HasRoot() || !lab.HasIPVS() && slices.Contains(wanted, "change") {
 		return bench.InGuest(ctx)
 	}
-	if err := os.Unsetenv("GOGC"); err != nil { // the agents would inherit it
-		return 0, err
-	}
 	return parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
 		if part == "change" {
 			return withSite(ctx, "lvs-agent", func(s site) error { return s.measureChange(ctx, r) })

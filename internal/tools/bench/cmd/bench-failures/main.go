@@ -53,11 +53,6 @@ func run(ctx context.Context) (status int, err error) {
 		return 0, err
 	}
 
-	// The agents would inherit these, and prefer them to the settings that they ship with.
-	if err := errors.Join(os.Unsetenv("GOGC"), os.Unsetenv("GOMEMLIMIT"), os.Unsetenv("GOMAXPROCS")); err != nil {
-		return 0, err
-	}
-
 	if s.dir, err = makePublicDir(""); err != nil {
 		return 0, err
 	}

@@ -35,9 +35,6 @@ func run(ctx context.Context) (status int, err error) {
 	if !lab.HasRoot() {
 		return 0, errors.New("this benchmark creates network namespaces: run it as root")
 	}
-	if err := os.Unsetenv("GOGC"); err != nil { // the agents would inherit it
-		return 0, err
-	}
 	program, err := filepath.Abs(*agent)
 	if err != nil {
 		return 0, err

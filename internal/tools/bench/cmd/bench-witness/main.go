@@ -7,7 +7,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -43,9 +42,6 @@ func run(ctx context.Context) (status int, err error) {
 	}
 	if !lab.HasRoot() || !lab.HasIPVS() && slices.ContainsFunc(wanted, func(part string) bool { return workloads[part].balanced }) {
 		return bench.InGuest(ctx)
-	}
-	if err := os.Unsetenv("GOGC"); err != nil { // the agents would inherit it
-		return 0, err
 	}
 	program, err := filepath.Abs(*agent)
 	if err != nil {

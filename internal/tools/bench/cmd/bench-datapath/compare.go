@@ -1,0 +1,129 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
+)
+
+// maxRatio indicates a regression, unless the agent copies conntrack entries.
+const maxRatio = 1.5
+
+// counts has the instructions per unit of each workload.
+type counts map[workload]float64
+
+// compare reports what the directors add to the direct traffic. Only one pair exists at a time, so that no work of the
+// agents is counted for ipvsadm.
+func (o options) compare(ctx context.Context, r *bench.Report, s setup, direct counts) error {
+	added := map[string]map[workload][]float64{bench.Agent: {}, plain: {}}
+	for range o.runs {
+		for _, program := range []string{bench.Agent, plain} {
+			balanced, err := o.countAll(ctx, s, program, vip())
+			if err != nil {
+				return fmt.Errorf("%s: %w", program, err)
+			}
+			for w, count := range balanced {
+				added[program][w] = append(added[program][w], count-direct[w])
+			}
+		}
+	}
+
+	for _, w := range workloads {
+		bound := bench.Bound{Times: maxRatio}
+		if s.sourceNAT && s.syncs() {
+			bound.Times = w.maxRatioWithCopies
+		}
+		r.Add(fmt.Sprintf("%s: %s", s, w.unit), bench.Number, bound, bench.Ours(added[bench.Agent][w]...), bench.Peer(plain, added[plain][w]...))
+	}
+	return nil
+}
+
+// countAll sends each workload to an address of a new pair.
+func (o options) countAll(ctx context.Context, s setup, program string, to netip.Addr) (all counts, err error) {
+	p, err := s.newPair(ctx, o, program)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, p.Close()) }()
+
+	if err := p.warmUp(ctx, to); err != nil {
+		return nil, err
+	}
+
+	all = counts{}
+	for _, w := range workloads {
+		if all[w], err = o.count(ctx, p, w, to); err != nil {
+			return nil, fmt.Errorf("%s: %w", w.unit, err)
+		}
+	}
+	return all, nil
+}
+
+// warmUp keeps one-time costs out of the counts, such as loading the kernel module for the first copy.
+func (p *pair) warmUp(ctx context.Context, to netip.Addr) error {
+	var open links
+	defer open.closeAll()
+
+	w := workload{connections: 100, requests: 1, staysOpen: true}
+	if err := p.Client.Do(func() error { return p.send(ctx, w, to, &open) }); err != nil {
+		return err
+	}
+	return lab.Await(ctx, func() error { return p.checkCopies(ctx, len(open)) })
+}
+
+// count divides the instructions of a whole workload by its size. A median of shorter rounds would omit the rounds with a
+// garbage collection.
+func (o options) count(ctx context.Context, p *pair, w workload, to netip.Addr) (_ float64, err error) {
+	if o.profiles != "" && p.program == bench.Agent {
+		stop, failure := profile(ctx, o.profiles, fmt.Sprintf("%s %s", p.setup, w.unit))
+		if failure != nil {
+			return 0, failure
+		}
+		defer func() { err = errors.Join(err, stop()) }()
+	}
+
+	var open links
+	defer open.closeAll()
+	total, err := countInstructions(ctx, func() error {
+		return p.Client.Do(func() error { return p.send(ctx, w, to, &open) })
+	})
+
+	if err == nil && w.staysOpen {
+		err = p.checkCopies(ctx, len(open))
+	}
+	return float64(total) / float64(w.connections*w.requests), err
+}
+
+// checkCopies is the control: the work that was counted has given the backup all that it should have, and nothing else.
+func (p *pair) checkCopies(ctx context.Context, open int) error {
+	// The kernel delays a sync message that is not full.
+	const delayed = 50
+
+	tables := map[string]bool{"ip_vs_conn": p.syncs()}
+	if p.sourceNAT {
+		tables["nf_conntrack"] = p.syncs() && p.program == bench.Agent
+	}
+
+	for file, wanted := range tables {
+		var table []byte
+		err := p.D2.Host.Do(func() (err error) {
+			table, err = os.ReadFile("/proc/thread-self/net/" + file)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+
+		copies := strings.Count(string(table), "ESTABLISHED")
+		if complete := copies >= open-delayed; complete != wanted {
+			return fmt.Errorf("the backup's %s has %d of %d connections", file, copies, open)
+		}
+	}
+	return nil
+}
