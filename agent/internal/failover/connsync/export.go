@@ -61,7 +61,7 @@ func (x *exporter) readPorts(ctx context.Context, records []record) ([]uint16, e
 func (x *exporter) sendPorts(ctx context.Context, records []record) {
 	for batch := range slices.Chunk(records, exportBatch) {
 		ports, err := x.readPorts(ctx, batch)
-		x.noteConntrackError(err)
+		x.noteConntrackError(sendingPorts, err)
 
 		for i, port := range ports {
 			if port != 0 {

@@ -3,6 +3,8 @@ package connsync
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
@@ -153,7 +155,7 @@ func (s *session) recoverIfCalm(ctx context.Context) {
 	s.endRecovery(err)
 }
 
-func (s *session) beginRecovery() (missed stages, alive []peerID) {
+func (s *session) beginRecovery() (missed stages, peers []peerID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -164,12 +166,8 @@ func (s *session) beginRecovery() (missed stages, alive []peerID) {
 	o.missed, o.recovering = 0, o.missed
 	s.cache.beginLearning()
 
-	for id, p := range s.peers {
-		if p.isAlive() {
-			alive = append(alive, id)
-		}
-	}
-	return o.recovering, alive
+	// A silent peer may only be overloaded, so it counts until it is forgotten. If it returns after that, it is a new one.
+	return o.recovering, slices.Collect(maps.Keys(s.peers))
 }
 
 func (s *session) endRecovery(err error) {
@@ -181,7 +179,7 @@ func (s *session) endRecovery(err error) {
 	if err != nil {
 		s.Log.Warn("connection sync could not catch up; trying again", "error", err)
 		o.missed |= o.recovering
-	} else if o.missed == 0 {
+	} else if o.missed == 0 && len(s.peers) > 0 {
 		s.Log.Info("connection sync has caught up")
 	}
 

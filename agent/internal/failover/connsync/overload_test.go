@@ -133,3 +133,31 @@ func TestOverload_BusyDirectorIsNotBehind(t *testing.T) {
 		backup.wantCaughtUp(t, 5000)
 	})
 }
+
+func TestOverload_LastsWhileThePeerIsSilent(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		active, backup := startPair(t)
+		_ = active.Send(control{kind: portsMissing, from: active.id}.encode(testSyncID))
+		active.lan.locked(func() { active.unplugged = true })
+
+		if time.Sleep(3 * calmPeriod); !backup.state().Behind {
+			t.Error("the backup has caught up without a transfer")
+		}
+		await(t, "the backup gives up on a peer that is gone", func() bool { return !backup.state().Behind })
+	})
+}
+
+func TestTransferFromASlowPeerCompletes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		active := (&lan{}).start(t)
+		active.report(active.translated(0, 1000)...)
+		time.Sleep(Discovery)
+		active.conntrack.with(func() { active.conntrack.delay = 6 * requestTimeout / 5 })
+
+		late := active.lan.start(t)
+		await(t, "the transfer ends", func() bool { return !late.state().Learning })
+		late.wantCaughtUp(t, 1000)
+	})
+}

@@ -41,7 +41,7 @@ func (s *session) untranslated(ctx context.Context, c control) (records []record
 	}
 
 	own, err := s.sourcePorts(ctx, c.records)
-	s.noteConntrackError(err)
+	s.noteConntrackError(receiving, err)
 	if err != nil {
 		return nil
 	}

@@ -88,6 +88,7 @@ type session struct {
 	incoming, outgoing drops
 	move               moveState
 	translations       translations
+	requests           requests
 	overload           overload
 }
 
@@ -130,6 +131,7 @@ func newSession(c Config, n Network, syncID uint8) *session {
 		peers:        map[peerID]*peer{},
 		early:        map[key]struct{}{},
 		move:         moveState{begun: make(chan struct{}, 1)},
+		requests:     requests{wake: make(chan struct{}, 1)},
 		translations: translations{waiting: newQueue(), copying: newQueue(), wake: make(chan struct{}, 1)},
 	}
 	s.cache.beginLearning()
@@ -154,8 +156,9 @@ func (s *session) run(ctx context.Context) error {
 	copying, stopCopying := context.WithCancel(context.WithoutCancel(ctx))
 	tasks.Go(func() {
 		defer stopCopying()
-		fail(s.network.Listen(listening, func(message []byte, how Arrival) { s.handle(listening, message, how) }))
+		fail(s.network.Listen(listening, s.handle))
 	})
+	tasks.Go(func() { s.serveRequests(listening) })
 	tasks.Go(func() { s.copyTranslations(copying) })
 
 	s.seed(ctx)
@@ -211,7 +214,7 @@ func (s *session) sendHello() error {
 }
 
 // handle processes a message. One from another host is seen twice: on the wire, and again if the firewall accepts it.
-func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
+func (s *session) handle(message []byte, how Arrival) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -231,7 +234,7 @@ func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 		// The hello counts as dropped until it is received.
 		s.incoming.add()
 	case how == Received:
-		s.handleControl(ctx, c)
+		s.handleControl(c)
 	}
 }
 
@@ -253,7 +256,7 @@ func (s *session) handleRecords(message []byte, how Arrival) {
 }
 
 // handleControl processes another agent's message. The caller must hold s.mu.
-func (s *session) handleControl(ctx context.Context, c control) {
+func (s *session) handleControl(c control) {
 	switch {
 	case c.isHello():
 		s.incoming = drops{}
@@ -267,7 +270,7 @@ func (s *session) handleControl(ctx context.Context, c control) {
 	case c.to != s.id || s.peers[c.from] == nil:
 		// Requests and chunks count only if a known peer addresses them to this director.
 	case c.kind == request:
-		s.respond(ctx, c)
+		s.requests.add(c)
 	default:
 		c.records = bytes.Clone(c.records)
 		select {
@@ -317,28 +320,6 @@ func (s *session) noteGap(p *peer) {
 	p.gaps++
 	s.cache.beginLearning()
 	goroutine.Wake(s.due)
-}
-
-// respond sends up to window chunks of the cache for a request. The caller must hold s.mu.
-func (s *session) respond(ctx context.Context, c control) {
-	for i := 1; i <= window && c.first != endOfCache; i++ {
-		response := control{kind: chunk, from: s.id, to: c.from, first: c.first}
-		response.records, response.next = s.cache.read(c.first, s.now())
-		if i == window || response.next == endOfCache {
-			response.kind = lastChunk
-		}
-
-		var err error
-		response.sourcePorts, err = s.sourcePorts(ctx, response.records)
-		if err != nil {
-			s.translations.fail(err)
-		}
-
-		if s.network.Send(response.encode(s.syncID)) != nil {
-			return // the peer retries
-		}
-		c.first = response.next
-	}
 }
 
 func (p *peer) isAlive() bool { return time.Since(p.lastHello) < Discovery }

@@ -252,7 +252,7 @@ func TestReplayNeverReopensAConnection(t *testing.T) {
 			d1.beforeFeed = func() {
 				for _, m := range kernelMessages([]record{closed(0), closed(1999)}, testSyncID) {
 					d1.lan.locked(func() { d1.program(m) })
-					d1.handle(t.Context(), m, Received)
+					d1.handle(m, Received)
 				}
 			}
 		})

@@ -2,6 +2,7 @@ package connsync
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"net/netip"
 	"time"
@@ -30,11 +31,6 @@ type translations struct {
 	// failure is the last error of the conntrack table, at the time failed.
 	failure error
 	failed  time.Time
-}
-
-func (t *translations) fail(err error) {
-	t.failure = err
-	t.failed = time.Now()
 }
 
 // entryOf returns the conntrack entry of a record, with source port 0. ok is false unless its service has source NAT.
@@ -135,14 +131,23 @@ func (s *session) copyTranslations(ctx context.Context) {
 
 func (s *session) importEntries(ctx context.Context, entries []conntrack.Entry) {
 	if len(entries) > 0 {
-		s.noteConntrackError(s.Conntrack.Import(ctx, entries))
+		s.noteConntrackError(receiving, s.Conntrack.Import(ctx, entries))
 	}
 }
 
-func (s *session) noteConntrackError(err error) {
-	if err != nil {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.translations.fail(err)
+func (s *session) noteConntrackError(stage stages, err error) {
+	if err == nil {
+		return
 	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	// The kernel replies within the request's system call, so a timeout means that the agent got no CPU time.
+	if errors.Is(err, conntrack.ErrTimeout) {
+		s.fallBehind(stage)
+		return
+	}
+
+	s.translations.failure, s.translations.failed = err, time.Now()
 }

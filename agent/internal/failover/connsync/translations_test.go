@@ -23,13 +23,14 @@ type fakeConntrack struct {
 	mu      sync.Mutex
 	sources map[netip.AddrPort]netip.AddrPort
 	full    bool
-	// stalledUntil delays Export.
+	// Export takes delay, and does not return before stalledUntil.
+	delay        time.Duration
 	stalledUntil time.Time
 }
 
 func (f *fakeConntrack) Export(_ context.Context, entries []conntrack.Entry) error {
 	var stall time.Duration
-	f.with(func() { stall = time.Until(f.stalledUntil) })
+	f.with(func() { stall = max(f.delay, time.Until(f.stalledUntil)) })
 	time.Sleep(stall)
 
 	f.mu.Lock()

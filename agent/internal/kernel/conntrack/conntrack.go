@@ -24,6 +24,9 @@ const (
 	batchSize = 64
 )
 
+// ErrTimeout means that a request took too long, and may have been carried out in part.
+var ErrTimeout = nlbatch.ErrTimeout
+
 // Entry is a connection from a client to a VIP that IPVS forwards to a server, with another source.
 type Entry struct {
 	Protocol                        byte
