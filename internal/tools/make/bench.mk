@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
-BENCHMARKS := vrrp tracker failures reboot ipvs check nftables datapath api status witness discovery provider growth
+BENCHMARKS := vrrp tracker failures reboot ipvs check nftables datapath overload api status witness discovery provider growth
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
 # changes the work tree.
@@ -74,6 +74,10 @@ memory-agent:
 .PHONY: bench-status
 bench-status: needed build memory-agent ## measure what the status page, /servedz, a scrape and status --cluster cost (as root); BENCH='-parts 1000'
 	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-status && bin/bench-status $(BENCH)
+
+.PHONY: bench-overload
+bench-overload: needed memory-agent ## measure memory, adverts and status while connection sync cannot keep up (as root); BENCH='-duration 2m'
+	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-overload && bin/bench-overload $(BENCH)
 
 .PHONY: bench-witness
 bench-witness: needed build ## measure the witness's CPU time and what it adds to a write, against witness = false; BENCH='-parts port,ports'

@@ -82,6 +82,9 @@ func ratios(rows ...[]row) string {
 	var body [][]string
 	var skipped []row
 	for _, w := range slices.Concat(rows...) {
+		if onlyAgentRan := len(w.Of) < 2 && len(w.withheld) == 0; onlyAgentRan {
+			continue
+		}
 		if len(w.Of) < 2 || w.withheld[keepalived] != "" {
 			skipped = append(skipped, w)
 			continue

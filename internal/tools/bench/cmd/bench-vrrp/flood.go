@@ -66,7 +66,7 @@ func measureFlood(ctx context.Context, s settings, dir string, r *bench.Report) 
 	for _, v := range flooded(s) {
 		err := comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
 			seen := map[*pair][]floodResult{}
-			for _, p := range []*pair{ours, theirs} {
+			for _, p := range s.forWorkload(v).measured(ours, theirs) {
 				if err := p.startInTurn(ctx, v); err != nil && p == ours {
 					return err
 				}
@@ -79,7 +79,11 @@ func measureFlood(ctx context.Context, s settings, dir string, r *bench.Report) 
 				}
 			}
 			for i, a := range seen[ours] {
-				addFloodResult(r, v, a, seen[theirs][i])
+				var peer *floodResult
+				if results := seen[theirs]; results != nil {
+					peer = &results[i]
+				}
+				addFloodResult(r, v, a, peer)
 			}
 			return nil
 		})
@@ -102,11 +106,18 @@ type floodResult struct {
 	late    bench.Histogram
 }
 
-func addFloodResult(r *bench.Report, v virtualRouters, ours, theirs floodResult) {
-	r.Add(ours.what+": flood rate", bench.PerSecond, bench.Bound{}, bench.Ours(ours.rate), bench.Peer("keepalived", theirs.rate))
+func addFloodResult(r *bench.Report, v virtualRouters, ours floodResult, theirs *floodResult) {
+	rates := []bench.Values{bench.Ours(ours.rate)}
+	gaps := []bench.Values{bench.Ours(ours.silence.Seconds())}
+	transitions := []bench.Values{bench.Ours(float64(ours.changes))}
+	if theirs != nil {
+		rates = append(rates, bench.Peer("keepalived", theirs.rate))
+		gaps = append(gaps, bench.Peer("keepalived", theirs.silence.Seconds()))
+		transitions = append(transitions, bench.Peer("keepalived", float64(theirs.changes)))
+	}
+
+	r.Add(ours.what+": flood rate", bench.PerSecond, bench.Bound{}, rates...)
 	r.AddP99("advert delay", bench.Bound{}, ours.late)
-	gaps := []bench.Values{bench.Ours(ours.silence.Seconds()), bench.Peer("keepalived", theirs.silence.Seconds())}
-	transitions := []bench.Values{bench.Ours(float64(ours.changes)), bench.Peer("keepalived", float64(theirs.changes))}
 	if ours.control {
 		addStabilityControl(r, ours.what, v, gaps, transitions)
 		return

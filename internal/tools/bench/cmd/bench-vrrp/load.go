@@ -58,6 +58,7 @@ func measureCost(ctx context.Context, s settings, dir string, r *bench.Report) e
 
 func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *bench.Report) error {
 	v := c.routers
+	s = s.forWorkload(v)
 	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
 		var processor, memory, files [2][2]bench.Values // role, program
 		var transitions []bench.Values
@@ -95,9 +96,7 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 			r.Add(what+": CPU", bench.Core, bench.Bound{Regression: bench.TimeRegression}, processor[role][:]...)
 			r.Add(what+": memory", bench.Bytes, bench.Bound{Regression: bench.MemoryRegression}, memory[role][:]...)
 			r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files[role][:]...)
-			if s.peers {
-				r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
-			}
+			r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
 		}
 		if a, ok := ours.preferred.(*agent); ok && len(a.puts) >= 2*medianPuts {
 			r.Add("  a PUT of one of the first of them", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(a.puts[:medianPuts]...)...))
@@ -141,6 +140,15 @@ func (p *pair) waitForElection(ctx context.Context, v virtualRouters) error {
 	return p.wire.waitForActive(ctx, v.count, bench.Address1(), quiet)
 }
 
+// maxCompared is the largest number of instances with which keepalived is measured. With 250 on a small host, it fails
+// the control: its pair is unstable without any fault.
+const maxCompared = 50
+
+func (s settings) forWorkload(v virtualRouters) settings {
+	s.peers = s.peers && v.count <= maxCompared
+	return s
+}
+
 // measured returns the pairs that the -peers flag selects.
 func (s settings) measured(ours, theirs *pair) []*pair {
 	if s.peers {
@@ -151,6 +159,7 @@ func (s settings) measured(ours, theirs *pair) []*pair {
 
 // measureUnderLoad counts transitions while all cores are busy, and compares the adverts with a thread that only sleeps.
 func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
+	s = s.forWorkload(v)
 	if s.peers {
 		if err := measureIdleControl(ctx, s, dir, v, r); err != nil {
 			return err

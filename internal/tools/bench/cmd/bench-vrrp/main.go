@@ -91,7 +91,7 @@ func readFlags() (s settings, wanted []string, err error) {
 	flag.DurationVar(&s.interval, "interval", 100*time.Millisecond, "how often those advertise")
 	flag.DurationVar(&s.load, "load", time.Minute, "how long the parts load and load-10ms count transitions")
 	flag.DurationVar(&s.cpu, "cpu", 12*time.Second, "how long the part cpu counts processor time")
-	flag.BoolVar(&s.peers, "peers", true, "measure keepalived, too, in the parts cpu, load and load-10ms, and smaller numbers of routers in cpu")
+	flag.BoolVar(&s.peers, "peers", true, "measure keepalived, too, in the parts cpu, flood, load and load-10ms, and smaller numbers of routers in cpu")
 	flag.DurationVar(&s.flood, "flood", 3*time.Second, "how long each flood of the part flood lasts")
 	flag.Parse()
 	if wanted, err = s.parts.Wanted(); err != nil {

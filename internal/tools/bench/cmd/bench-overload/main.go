@@ -1,0 +1,58 @@
+// Command bench-overload gives a pair of agents more connections than they can copy, and measures their memory, their
+// adverts and their status. It exits with status 1 if a bound is missed.
+//
+// A small host cannot forward that many, so the benchmark sends the sync messages in place of the active director's kernel.
+// The agents keep their IPVS tables in memory, and find no conntrack entries.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
+)
+
+func main() { bench.Main("bench-overload", run) }
+
+func run(ctx context.Context) (status int, err error) {
+	agent := flag.String("agent", filepath.Join("bin", "lvs-agent-memoryipvs"), "the agent's program")
+	duration := flag.Duration("duration", 30*time.Second, "how long the overload lasts")
+	parts := bench.PartsFlag("overload", []string{"sync"}, []string{"sync"})
+	flag.Parse()
+
+	wanted, err := parts.Wanted()
+	if err != nil {
+		return 0, err
+	}
+	if !lab.HasRoot() {
+		return 0, errors.New("this benchmark creates network namespaces: run it as root")
+	}
+
+	program, err := filepath.Abs(*agent)
+	if err != nil {
+		return 0, err
+	}
+	dir, err := os.MkdirTemp("", "lvs-bench-overload-")
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
+	return parts.Measure(ctx, wanted, func(ctx context.Context, _ string, r *bench.Report) (err error) {
+		var p pair
+		if p.Pair, err = bench.NewPair(ctx, program, dir); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, p.Close()) }()
+
+		if err := p.start(ctx); err != nil {
+			return err
+		}
+		return p.measure(ctx, r, *duration)
+	})
+}

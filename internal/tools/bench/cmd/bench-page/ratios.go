@@ -1,0 +1,46 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// ratioMatrix has a row for each part and a column for each metric, with the agent's median as a multiple of its peer's.
+func (r *results) ratioMatrix(parts ...string) string {
+	var headings []string
+	var body [][]string
+	for _, part := range parts {
+		cells := []string{""}
+		headings = []string{"Setup"}
+		for _, w := range r.rows(part) {
+			cell := "withheld"
+			if ratio := w.Ratio(); ratio != "" {
+				cell = ratio + " ×"
+			}
+
+			cells[0] = capitalized(w.scenario)
+			cells = append(cells, cell)
+			headings = append(headings, capitalized(w.metric))
+		}
+		body = append(body, cells)
+	}
+	return markdown(headings, body)
+}
+
+// ratioRange returns the lowest and highest published ratio for a sentence.
+func ratioRange(rows []row) string {
+	var all []float64
+	for _, w := range rows {
+		if len(w.Of) > 1 {
+			all = append(all, w.Of[0].Median()/w.Of[1].Median())
+		}
+	}
+
+	if all == nil {
+		return notMeasured
+	}
+	return fmt.Sprintf("%.1f to %.1f", slices.Min(all), slices.Max(all))
+}
+
+func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
