@@ -21,17 +21,26 @@ type counts map[workload]float64
 // compare reports what the directors add to the direct traffic. Only one pair exists at a time, so that no work of the
 // agents is counted for ipvsadm.
 func (o options) compare(ctx context.Context, r *bench.Report, s setup, direct counts) error {
-	added := map[string]map[workload][]float64{bench.Agent: {}, plain: {}}
-	for range o.runs {
-		for _, program := range []string{bench.Agent, plain} {
-			balanced, err := o.countAll(ctx, s, program, vip())
-			if err != nil {
-				return fmt.Errorf("%s: %w", program, err)
-			}
-			for w, count := range balanced {
-				added[program][w] = append(added[program][w], count-direct[w])
-			}
+	// The kernel alone repeats its counts to about 1%.
+	theirs, err := o.countAll(ctx, s, plain, vip())
+	if err != nil {
+		return fmt.Errorf("%s: %w", plain, err)
+	}
+
+	// Only some runs contain a garbage collection, so a median would omit its cost.
+	mean := counts{}
+	for run := range o.runs {
+		ours, err := o.countAll(ctx, s, bench.Agent, vip())
+		if err != nil {
+			return fmt.Errorf("%s: %w", bench.Agent, err)
 		}
+
+		fmt.Printf("%s, ratios of run %d:", s, run+1)
+		for _, w := range workloads {
+			mean[w] += ours[w] / float64(o.runs)
+			fmt.Printf(" %.2f", (ours[w]-direct[w])/(theirs[w]-direct[w]))
+		}
+		fmt.Println()
 	}
 
 	for _, w := range workloads {
@@ -39,7 +48,7 @@ func (o options) compare(ctx context.Context, r *bench.Report, s setup, direct c
 		if s.sourceNAT && s.syncs() {
 			bound.Times = w.maxRatioWithCopies
 		}
-		r.Add(fmt.Sprintf("%s: %s", s, w.unit), bench.Number, bound, bench.Ours(added[bench.Agent][w]...), bench.Peer(plain, added[plain][w]...))
+		r.Add(fmt.Sprintf("%s: %s", s, w.unit), bench.Number, bound, bench.Ours(mean[w]-direct[w]), bench.Peer(plain, theirs[w]-direct[w]))
 	}
 	return nil
 }
@@ -58,9 +67,13 @@ func (o options) countAll(ctx context.Context, s setup, program string, to netip
 
 	all = counts{}
 	for _, w := range workloads {
-		if all[w], err = o.count(ctx, p, w, to); err != nil {
-			return nil, fmt.Errorf("%s: %w", w.unit, err)
+		rounds := make([]float64, w.rounds())
+		for i := range rounds {
+			if rounds[i], err = o.count(ctx, p, w, to); err != nil {
+				return nil, fmt.Errorf("%s: %w", w.unit, err)
+			}
 		}
+		all[w] = bench.Values{Values: rounds}.Median()
 	}
 	return all, nil
 }
@@ -74,11 +87,10 @@ func (p *pair) warmUp(ctx context.Context, to netip.Addr) error {
 	if err := p.Client.Do(func() error { return p.send(ctx, w, to, &open) }); err != nil {
 		return err
 	}
-	return lab.Await(ctx, func() error { return p.checkCopies(ctx, len(open)) })
+	return lab.Await(ctx, func() error { return p.checkCopies(len(open)) })
 }
 
-// count divides the instructions of a whole workload by its size. A median of shorter rounds would omit the rounds with a
-// garbage collection.
+// count divides the instructions of a workload by its size.
 func (o options) count(ctx context.Context, p *pair, w workload, to netip.Addr) (_ float64, err error) {
 	if o.profiles != "" && p.program == bench.Agent {
 		stop, failure := profile(ctx, o.profiles, fmt.Sprintf("%s %s", p.setup, w.unit))
@@ -95,13 +107,13 @@ func (o options) count(ctx context.Context, p *pair, w workload, to netip.Addr) 
 	})
 
 	if err == nil && w.staysOpen {
-		err = p.checkCopies(ctx, len(open))
+		err = p.checkCopies(len(open))
 	}
 	return float64(total) / float64(w.connections*w.requests), err
 }
 
 // checkCopies is the control: the work that was counted has given the backup all that it should have, and nothing else.
-func (p *pair) checkCopies(ctx context.Context, open int) error {
+func (p *pair) checkCopies(open int) error {
 	// The kernel delays a sync message that is not full.
 	const delayed = 50
 

@@ -46,7 +46,7 @@ func main() { bench.Main("bench-datapath", run) }
 func run(ctx context.Context) (status int, err error) {
 	var o options
 	flag.StringVar(&o.agent, "agent", filepath.Join("bin", "lvs-agent"), "the agent's program")
-	flag.IntVar(&o.runs, "runs", 1, "how often to measure each part, on new directors; the median is reported")
+	flag.IntVar(&o.runs, "runs", bench.Runs, "how often to measure the agent, on new directors; the mean is reported")
 	flag.StringVar(&o.profiles, "profiles", "", "a `directory` for perf's profiles, which inflate the counts and need an agent with symbols")
 	names := slices.Sorted(maps.Keys(setups))
 	parts := bench.PartsFlag("datapath", names, names)

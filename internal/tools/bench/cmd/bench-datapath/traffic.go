@@ -24,10 +24,19 @@ type workload struct {
 }
 
 var workloads = []workload{
-	{unit: "request", connections: 1, requests: 2 * connections, maxRatioWithCopies: 1.15},
+	{unit: "request", connections: 1, requests: 2000, maxRatioWithCopies: 1.15},
 	{unit: "connection that stays open", connections: connections, requests: 1, staysOpen: true, maxRatioWithCopies: 2},
 	{unit: "short connection", connections: connections, requests: 1, maxRatioWithCopies: 1.3},
 	{unit: "connection of 0.1 s", connections: connections, requests: 1, lifetime: 100 * time.Millisecond, maxRatioWithCopies: 2.5},
+}
+
+// rounds returns the number of counts whose median is used. Requests on one connection give the agent no work to defer, so
+// a median omits only its unrelated periodic jobs.
+func (w workload) rounds() int {
+	if w.connections == 1 {
+		return 3
+	}
+	return 1
 }
 
 // link is both ends of a connection.

@@ -20,6 +20,11 @@ func publishable(report bench.Report) []row {
 		return pairedRows(report)
 	}
 
+	// Instruction counts do not depend on the host's load, and each is already the mean of several runs.
+	if strings.HasPrefix(report.Part, "datapath-") && len(report.Flags) == 0 {
+		return rowsOf(report)
+	}
+
 	var runs [][]row
 	for _, run := range report.AllRuns() {
 		runs = append(runs, rowsOf(run))
