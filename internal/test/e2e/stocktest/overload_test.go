@@ -105,7 +105,8 @@ func TestFloodOfConnectionsDelaysOnlySync(t *testing.T) {
 	must(t, <-flooded)
 	s.reniceAgents(t, 0)
 
-	if !isBehind(t, s.D1) || !isBehind(t, s.D2) {
+	// The holder may have caught up by now. The backup cannot, because it waits for that.
+	if !isBehind(t, s.D2) || !strings.Contains(s.D1.Log(), "connection sync is behind") {
 		t.Errorf("the directors do not both report that sync is behind:\n%s%s", s.D1.Log(), s.D2.Log())
 	}
 	if now := transitionsOf(t, s.D2); now != transitions {
