@@ -1,6 +1,10 @@
 package connsync
 
-import "time"
+import (
+	"bytes"
+	"slices"
+	"time"
+)
 
 // MaxRecords bounds the cache. UDP flows, which are cheap to create, get at most half of it.
 const MaxRecords = 500_000
@@ -51,7 +55,7 @@ func (c *cache) observe(r record, how Arrival, now time.Duration) {
 	_, alreadyOvertaken := c.overtaken[k]
 	justReplayed := known && c.overtaken != nil && c.slots[i].replayed == c.round
 	if alreadyOvertaken || justReplayed {
-		c.overtaken[k] = r.clone()
+		c.overtaken[k] = slices.Clone(r)
 	}
 
 	if known {
@@ -71,13 +75,13 @@ func (c *cache) isPastHandshake(r record) bool {
 		return false
 	}
 	i, known := c.index[r.key()]
-	return known && !c.slots[i].record.isHandshake() && c.slots[i].record[addressesAt:] == r[addressesAt:]
+	return known && !c.slots[i].record.isHandshake() && bytes.Equal(c.slots[i].record[addressesAt:], r[addressesAt:])
 }
 
 // isLatest reports whether a record is the last one seen of its connection.
 func (c *cache) isLatest(r record) bool {
 	i, known := c.index[r.key()]
-	return known && c.slots[i].record == r
+	return known && bytes.Equal(c.slots[i].record, r)
 }
 
 // replay takes a record from a peer's cache. It returns false if this director knows the same or a newer state.
@@ -143,20 +147,31 @@ func (c *cache) add(k key, s slot, now time.Duration) {
 		return
 	}
 
-	s.record = s.record.clone()
 	if s.record.isDatagramFlow() {
 		c.flows++
 	}
 
+	i := c.takeSlot()
+	s.record = append(c.slots[i].record, s.record...)
+	c.slots[i] = s
+	c.index[k] = i
+}
+
+// takeSlot returns an empty slot.
+func (c *cache) takeSlot() uint32 {
 	if n := len(c.free); n > 0 {
 		i := c.free[n-1]
 		c.free = c.free[:n-1]
-		c.slots[i] = s
-		c.index[k] = i
-		return
+		return i
 	}
-	c.index[k] = uint32(len(c.slots))
-	c.slots = append(c.slots, s)
+
+	// append alone grows a large slice in small steps, which leaves four times its size as garbage.
+	n := len(c.slots)
+	if n == cap(c.slots) {
+		c.slots = slices.Grow(c.slots, min(n, c.limit-n))
+	}
+	c.slots = append(c.slots, slot{})
+	return uint32(n)
 }
 
 func (c *cache) remove(k key, i uint32) {
@@ -164,14 +179,14 @@ func (c *cache) remove(k key, i uint32) {
 		c.flows--
 	}
 	delete(c.index, k)
-	c.slots[i] = slot{}
+	c.slots[i] = slot{record: c.slots[i].record[:0]} // the next record reuses the memory
 	c.free = append(c.free, i)
 }
 
 // expire removes the records whose time is up.
 func (c *cache) expire(now time.Duration) {
 	for i, s := range c.slots {
-		if s.record != "" && s.expires <= now {
+		if len(s.record) > 0 && s.expires <= now {
 			c.remove(s.record.key(), uint32(i))
 		}
 	}
@@ -187,7 +202,7 @@ func (c *cache) expire(now time.Duration) {
 func (c *cache) read(first uint32, now time.Duration) (records []byte, next uint32) {
 	for next = first; int64(next) < int64(len(c.slots)); next++ {
 		switch s := c.slots[next]; {
-		case s.record == "" || s.expires <= now:
+		case len(s.record) == 0 || s.expires <= now:
 			continue
 		case len(records)+len(s.record) > maxPayload:
 			return records, next

@@ -34,7 +34,7 @@ func (x *exporter) readPorts(ctx context.Context, records []record) ([]uint16, e
 	sources := x.Sources()
 	x.entries, x.origins = slices.Grow(x.entries[:0], len(records)), slices.Grow(x.origins[:0], len(records))
 	for i, r := range records {
-		if r == "" { // removed from the queue
+		if r == nil { // removed from the queue
 			continue
 		}
 		if e, ok := entryOf(r, sources); ok {

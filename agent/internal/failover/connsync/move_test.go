@@ -68,7 +68,7 @@ func TestLateSYNDoesNotUndoAnEstablishedConnection(t *testing.T) {
 	c := newCache(10)
 	c.observe(open(1), Sent, 0)
 	c.observe(recordIn("SYN_RECV", 1), Sent, 0)
-	if got := c.slots[c.index[open(1).key()]].record; got != open(1) {
+	if got := c.slots[c.index[open(1).key()]].record; !slices.Equal(got, open(1)) {
 		t.Errorf("the cache has %q", got)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 func TestQueue_KeepsOnlyWhatAPeerNeeds(t *testing.T) {
 	t.Parallel()
-	inState := func(state byte) record { return open(1)[:stateAt+1] + record([]byte{state}) + open(1)[portsAt:] }
+	inState := func(state byte) record { return slices.Replace(open(1), stateAt, portsAt, 0, state) }
 	const closeWait = 7
 	opened, halfClosed, ended, reset := open(1), inState(closeWait), inState(tcpTimeWait), inState(tcpClosed)
 
@@ -28,7 +28,7 @@ func TestQueue_KeepsOnlyWhatAPeerNeeds(t *testing.T) {
 			known.observe(r, Sent, 0)
 		}
 
-		if got := slices.DeleteFunc(q.outgoing, func(r record) bool { return r == "" }); !slices.Equal(got, c.want) {
+		if got := slices.DeleteFunc(q.outgoing, func(r record) bool { return r == nil }); !slices.EqualFunc(got, c.want, slices.Equal) {
 			t.Errorf("a connection that %s: %x, want %x", name, got, c.want)
 		}
 	}

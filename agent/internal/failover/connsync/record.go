@@ -5,7 +5,7 @@ import (
 	"hash/maphash"
 	"iter"
 	"net/netip"
-	"strings"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -45,12 +45,13 @@ const (
 	sctpEstablished = 8
 )
 
-// record is one connection or persistence template, with its padding.
-type record string
+// record is one connection or persistence template, with its padding. It usually shares the memory of a message or of the
+// cache, which is reused, so whatever keeps a record must copy it. Garbage for each record would cost more than handling it.
+type record []byte
 
-func (r record) uint16At(i int) uint16 { return uint16(r[i])<<8 | uint16(r[i+1]) }
+func (r record) uint16At(i int) uint16 { return binary.BigEndian.Uint16(r[i:]) }
 
-func (r record) uint32At(i int) uint32 { return uint32(r.uint16At(i))<<16 | uint32(r.uint16At(i+2)) }
+func (r record) uint32At(i int) uint32 { return binary.BigEndian.Uint32(r[i:]) }
 
 func (r record) protocol() byte { return r[1] }
 
@@ -70,7 +71,7 @@ func (r record) mayBeTranslated() bool {
 
 func (r record) endpoints() (client, virtual, server netip.AddrPort) {
 	at := func(i int) netip.AddrPort {
-		address, _ := netip.AddrFromSlice([]byte(r[addressesAt+i*r.addressSize():][:r.addressSize()]))
+		address, _ := netip.AddrFromSlice(r[addressesAt+i*r.addressSize():][:r.addressSize()])
 		return netip.AddrPortFrom(address, r.uint16At(portsAt+2*i))
 	}
 	return at(0), at(1), at(2)
@@ -88,9 +89,6 @@ func (r record) hasEnded() bool {
 	isFinal := state == tcpTimeWait || state == tcpClosed
 	return r.protocol() == unix.IPPROTO_TCP && isFinal
 }
-
-// clone returns a record that does not keep its message in memory.
-func (r record) clone() record { return record(strings.Clone(string(r))) }
 
 func (r record) timeout() time.Duration { return time.Duration(r.uint32At(timeoutAt)) * time.Second }
 
@@ -130,14 +128,15 @@ func (r record) appendTo(b []byte, timeout time.Duration) []byte {
 }
 
 func (r record) withFlags(flags uint32) record {
-	return r[:flagsAt] + record(binary.BigEndian.AppendUint32(nil, flags)) + r[stateAt:]
+	changed := slices.Clone(r)
+	binary.BigEndian.PutUint32(changed[flagsAt:], flags)
+	return changed
 }
 
-// recordsIn returns consecutive records, up to the first malformed one. They share one copy of the bytes.
-func recordsIn(bytes []byte) iter.Seq[record] {
-	all := record(bytes)
+// recordsIn returns consecutive records, up to the first malformed one.
+func recordsIn(all []byte) iter.Seq[record] {
 	return func(yield func(record) bool) {
-		for b := all; len(b) >= addressesAt; {
+		for b := record(all); len(b) >= addressesAt; {
 			// The upper bits are a version. Any other than 0 makes the record too large.
 			size := int(b.uint16At(2))
 			padded := (size + 3) &^ 3
@@ -145,9 +144,9 @@ func recordsIn(bytes []byte) iter.Seq[record] {
 				return
 			}
 
-			r := b[:size]
+			r := b[:size:size]
 			if size < padded {
-				r += record("\x00\x00\x00"[:padded-size])
+				r = append(r, make([]byte, padded-size)...)
 			}
 			if size < addressesAt || size < addressesAt+3*r.addressSize() || !yield(r) {
 				return

@@ -53,7 +53,7 @@ func (s *session) untranslated(ctx context.Context, c control) (records []record
 		translatedThere := i < len(c.sourcePorts) && c.sourcePorts[i] != 0
 		translatedHere := i < len(own) && own[i] != 0
 		if known && translatedThere && !translatedHere {
-			records = append(records, s.cache.slots[at].record)
+			records = append(records, slices.Clone(s.cache.slots[at].record))
 		}
 	}
 	return records
@@ -66,7 +66,8 @@ func (s *session) translate(ctx context.Context, stale []record, entries []connt
 		// Only an active record with another server replaces a connection.
 		active := r.withFlags(r.uint32At(flagsAt) &^ flagInactive)
 		const serverPortAt = portsAt + 4
-		elsewhere := active[:serverPortAt] + record([]byte{active[serverPortAt] ^ 0x80}) + active[serverPortAt+1:]
+		elsewhere := slices.Clone(active)
+		elsewhere[serverPortAt] ^= 0x80
 		records = append(records, elsewhere, active, r)
 	}
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"os"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -78,7 +79,7 @@ func TestRepeatsEndWithNewerState(t *testing.T) {
 					t.Errorf("the stop took %s", time.Since(began))
 				}
 				active.lan.locked(func() {
-					if got := successor.kernel[newer.key()]; got != newer {
+					if got := successor.kernel[newer.key()]; !slices.Equal(got, newer) {
 						t.Errorf("the successor has %q, want %q", got, newer)
 					}
 				})

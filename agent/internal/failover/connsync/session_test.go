@@ -132,7 +132,10 @@ func (h *host) Send(message []byte) error {
 		}
 		to.inbox <- func(handle func([]byte, Arrival)) {
 			for _, one := range how {
-				handle(message, one)
+				// A socket reuses its buffer.
+				buffer := slices.Clone(message)
+				handle(buffer, one)
+				clear(buffer)
 			}
 		}
 	}
