@@ -5,9 +5,14 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
 )
+
+// stagger separates the faults of consecutive pairs of trials. Simultaneous failovers would wait for the host's CPUs.
+const stagger = 5 * time.Second
 
 // runBatch runs trials concurrently, and lets none warm up before all are deployed. A peer deploys sooner than the agent,
 // so other sites would otherwise be starting during the faults of only one program, and slow down its service.
@@ -15,11 +20,12 @@ func runBatch(ctx context.Context, batch []*trial, programs stacks.Programs, log
 	var deploying, running sync.WaitGroup
 	deploying.Add(len(batch))
 
-	for _, t := range batch {
+	for i, t := range batch {
 		deployed := sync.OnceFunc(deploying.Done)
 		t.awaitBatch = func() {
 			deployed()
 			deploying.Wait()
+			_ = lab.Sleep(ctx, time.Duration(i/2)*stagger) // the trial notices a cancellation
 		}
 
 		running.Go(func() {
