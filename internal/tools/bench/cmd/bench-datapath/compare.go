@@ -12,9 +12,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
-// maxRatio indicates a regression, unless the agent copies conntrack entries.
-const maxRatio = 1.5
-
 // counts has the instructions per unit of each workload.
 type counts map[workload]float64
 
@@ -44,7 +41,7 @@ func (o options) compare(ctx context.Context, r *bench.Report, s setup, direct c
 	}
 
 	for _, w := range workloads {
-		bound := bench.Bound{Times: maxRatio}
+		bound := bench.Bound{Times: w.maxRatio}
 		if s.sourceNAT && s.syncs() {
 			bound.Times = w.maxRatioWithCopies
 		}

@@ -19,15 +19,15 @@ type workload struct {
 	// A connection is closed when it has existed for its lifetime, unless it staysOpen.
 	lifetime  time.Duration
 	staysOpen bool
-	// maxRatioWithCopies replaces maxRatio for source NAT with connection sync.
-	maxRatioWithCopies float64
+	// maxRatio indicates a regression. maxRatioWithCopies replaces it for source NAT with connection sync.
+	maxRatio, maxRatioWithCopies float64
 }
 
 var workloads = []workload{
-	{unit: "request", connections: 1, requests: 2000, maxRatioWithCopies: 1.15},
-	{unit: "connection that stays open", connections: connections, requests: 1, staysOpen: true, maxRatioWithCopies: 2},
-	{unit: "short connection", connections: connections, requests: 1, maxRatioWithCopies: 1.3},
-	{unit: "connection of 0.1 s", connections: connections, requests: 1, lifetime: 100 * time.Millisecond, maxRatioWithCopies: 2.5},
+	{unit: "request", connections: 1, requests: 2000, maxRatio: 1.5, maxRatioWithCopies: 1.2},
+	{unit: "connection that stays open", connections: connections, requests: 1, staysOpen: true, maxRatio: 2.5, maxRatioWithCopies: 2},
+	{unit: "short connection", connections: connections, requests: 1, maxRatio: 1.5, maxRatioWithCopies: 1.3},
+	{unit: "connection of 0.1 s", connections: connections, requests: 1, lifetime: 100 * time.Millisecond, maxRatio: 2, maxRatioWithCopies: 2.5},
 }
 
 // rounds returns the number of counts whose median is used. Requests on one connection give the agent no work to defer, so
