@@ -58,7 +58,8 @@ func (p pair) measure(ctx context.Context, r *bench.Report, duration time.Durati
 	r.Add(fmt.Sprintf("overload for %s: new connections", duration), bench.PerSecond, bench.Bound{}, bench.Ours(float64(connections)/duration.Seconds()))
 	r.Add("  peak memory of an agent in the first half", bench.Bytes, bench.Bound{Below: maxMemory}, bench.Ours(firstHalf))
 	r.Add("  peak memory of an agent in the second half", bench.Bytes, bench.Bound{Below: maxMemory}, bench.Ours(secondHalf))
-	r.Add(fmt.Sprintf("  longest gap between %s adverts", advertInterval), bench.Seconds, bench.Bound{Below: 2 * advertInterval.Seconds()},
+	r.Add(fmt.Sprintf("  longest gap between %s adverts", advertInterval), bench.Seconds,
+		bench.Bound{AtLeast: advertInterval.Seconds() / 2, Below: 2 * advertInterval.Seconds()}, // without adverts, the gap is 0
 		bench.Ours(time.Duration(longestGap.Load()).Seconds()))
 	r.Add("  time until both directors report it", bench.Seconds, bench.Bound{Below: 5}, bench.Ours(reported.Seconds()))
 	r.Add("  time from its end until neither does", bench.Seconds, bench.Bound{}, bench.Ours(recovered.Seconds()))
