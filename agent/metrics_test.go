@@ -60,7 +60,10 @@ func TestMetricsGuideListsAllMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	listed := firstGroups("(?m)^\\| `(lvs_\\w+)` \\|", string(page))
+	var listed []string
+	for _, cell := range firstGroups("(?m)^\\| (`lvs_.*?`) \\|", string(page)) {
+		listed = append(listed, firstGroups(`(\w+)`, cell)...)
+	}
 	slices.Sort(metrics)
 	slices.Sort(listed)
 	if diff := cmp.Diff(metrics, listed); diff != "" {

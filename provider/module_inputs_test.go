@@ -228,8 +228,10 @@ func TestIPVSModulesAcceptEverySuppressibleCode(t *testing.T) {
 	}
 
 	var codes []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|.*\\| `lvs_.*$").FindAllSubmatch(guide, -1) {
-		codes = append(codes, fmt.Sprintf("%q", row[1]))
+	for _, row := range regexp.MustCompile("(?m)^\\| `([^|]+)` \\| `lvs_.*$").FindAllSubmatch(guide, -1) {
+		for code := range strings.SplitSeq(string(row[1]), "`, `") {
+			codes = append(codes, fmt.Sprintf("%q", code))
+		}
 	}
 
 	w := moduleWorkspace(t, "ha-service")

@@ -21,7 +21,7 @@ import (
 type Cause struct {
 	// Name identifies the cause in reports and in the guide.
 	Name string
-	// Symptom is what an operator sees, as the guide lists it. Remedy is the general fix; each finding has a specific one.
+	// Symptom is what an operator sees. Remedy is the general fix; each finding has a specific one.
 	Symptom, Remedy string
 	// Free means that detection is cheap. The running agent reports free causes as warnings.
 	Free bool

@@ -7,19 +7,22 @@ import (
 	"testing"
 )
 
-// The guide "Troubleshooting" has the table of all causes.
+// The guide "Troubleshooting" names all causes.
 func TestGuideHasEveryCause(t *testing.T) {
 	t.Parallel()
-	var table strings.Builder
-	table.WriteString("| Name | Symptom |\n|---|---|\n")
+	var names []string
 	for _, c := range Causes() {
-		fmt.Fprintf(&table, "| `%s` | %s |\n", c.Name, c.Symptom)
+		names = append(names, fmt.Sprintf("`%s`", c.Name))
 	}
+	list := "these names: " + strings.Join(names, ", ") + "."
+
 	page, err := os.ReadFile("../../templates/guides/troubleshooting.md.tmpl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(page), "\n"+table.String()+"\n") {
-		t.Errorf("templates/guides/troubleshooting.md.tmpl lacks this table:\n%s", &table)
+
+	unwrapped := strings.Join(strings.Fields(string(page)), " ")
+	if !strings.Contains(unwrapped, list) {
+		t.Errorf("templates/guides/troubleshooting.md.tmpl lacks this list:\n%s", list)
 	}
 }

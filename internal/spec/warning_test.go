@@ -62,13 +62,13 @@ func TestWarnings_GuideListsEveryCode(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, match := range regexp.MustCompile(pattern).FindAllSubmatch(text, -1) {
-			all = append(all, string(match[1]))
+			all = append(all, strings.Split(string(match[1]), "`, `")...)
 		}
 		slices.Sort(all)
 		return all
 	}
 	declared := codes("warning_codes.go", `WarningCode = "(\w+)"`)
-	documented := codes("../../templates/guides/warnings.md.tmpl", "(?m)^\\| `(\\w+)` \\|")
+	documented := codes("../../templates/guides/warnings.md.tmpl", "(?m)^\\| `([^|]+)` \\|")
 	if diff := cmp.Diff(declared, documented); diff != "" || declared == nil {
 		t.Errorf("codes (-declared +documented):\n%s", diff)
 	}

@@ -4,32 +4,30 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 )
 
-// The guide has a section for each command, which lists exactly its flags.
+// The guide has a row for each command, which lists exactly its flags.
 func TestCommandLineGuideIsAccurate(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../templates/guides/command-line.md.tmpl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	sections := map[string][]string{}
-	for _, section := range strings.Split(string(page), "\n## ")[1:] {
-		title, text, _ := strings.Cut(section, "\n")
-		_, list, _ := strings.Cut(text, "\nFlags: ")
-		list, _, _ = strings.Cut(list, "\n\n")
-		flags := firstOfLines(list, "`--([a-z-]+)`")
-		if strings.Contains(list, "(#connection-flags)") {
-			flags = append(flags, sections["Connection flags"]...)
+
+	const flag = "`--([a-z-]+)`"
+	connectionFlags := regexp.MustCompile("(?m)^Flags: .*").FindString(string(page))
+	documented := map[string][]string{}
+	for _, row := range regexp.MustCompile("(?m)^\\| `([a-z-]+)`(†?) \\|(.*)").FindAllStringSubmatch(string(page), -1) {
+		name, connects, flags := row[1], row[2] != "", firstOfLines(row[3], flag)
+		if connects {
+			flags = append(flags, firstOfLines(connectionFlags, flag)...)
 		}
 		slices.Sort(flags)
-		sections[title] = flags
+		documented["lvs-agent "+name] = flags
 	}
-	delete(sections, "Connection flags")
 
 	commands := map[string][]string{}
 	for _, c := range rootCommand().Commands() {
@@ -41,7 +39,7 @@ func TestCommandLineGuideIsAccurate(t *testing.T) {
 		slices.Sort(flags)
 		commands[c.CommandPath()] = slices.Compact(flags)
 	}
-	if diff := cmp.Diff(commands, sections); diff != "" {
+	if diff := cmp.Diff(commands, documented); diff != "" {
 		t.Errorf("flags of each command (-command line +guide):\n%s", diff)
 	}
 }

@@ -11,9 +11,9 @@ func TestEventsGuide(t *testing.T) {
 	testmark.Full(t, "TestEvents_ReportEveryChange")
 	t.Parallel()
 	s := afterTutorial(t)
-	commandLine := guide(t, "events", "Command line")
+	commandLine := guide(t, "api", "Command line")
 	events := commandLine.commands(t)[0]
-	stream := guide(t, "events", "HTTP stream").commands(t)[0]
+	stream := guide(t, "api", "HTTP stream").commands(t)[0]
 
 	s.run(t, "d1", "systemctl stop nginx")
 	s.awaitServer(t, "d2")
