@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A command reads directors with the same requests as a Reader, but only once, and with the operator's credential and timeout.
+// A command reads directors with the same requests as a Reader, but without a cache, and with the operator's credential and timeout.
 
 // ReadCluster reads the status of some directors, and judges their services. It fails only if none responds.
 func ReadCluster(ctx context.Context, directors []*client.Client) (*spec.Cluster, error) {
@@ -21,6 +21,14 @@ func ReadCluster(ctx context.Context, directors []*client.Client) (*spec.Cluster
 	cluster := &spec.Cluster{Directors: all, Serving: rules.Report(all)}
 	if len(cluster.Reachable()) == 0 {
 		return nil, err
+	}
+
+	if mayShowMove(cluster.Serving) {
+		cluster.Directors = readAgain(ctx, all, func(i int) spec.ClusterDirector {
+			one, _ := readOnce(ctx, directors[i:i+1], requestStatus) // after an error, the entry has no snapshot
+			return one[0]
+		})
+		cluster.Serving = rules.Report(cluster.Directors)
 	}
 	return cluster, nil
 }

@@ -82,7 +82,11 @@ func NewReader(c Config) *Reader {
 
 // Ask reads the status of all directors, and judges their services.
 func (c *Reader) Ask(ctx context.Context) spec.Cluster {
-	all := each(c.everyone(), func(m *member) spec.ClusterDirector { return m.readAll(ctx, Current) })
+	members := c.everyone()
+	all := each(members, func(m *member) spec.ClusterDirector { return m.readAll(ctx, Current) })
+	if mayShowMove(c.judge(all)) {
+		all = readAgain(ctx, all, func(i int) spec.ClusterDirector { return members[i].readAll(ctx, Current) })
+	}
 	return spec.Cluster{Directors: all, Serving: c.judge(all)}
 }
 

@@ -17,7 +17,7 @@ const (
 	maxStandIn = time.Minute
 )
 
-// survey is one judgment of all directors' snapshots. Only conduct writes its fields, each once, and readers wait for the
+// survey is one judgment of all directors' snapshots. Only conduct writes its fields, and readers wait for the
 // channel that covers the field. If no partner is late, early closes with done, and interim stays nil.
 type survey struct {
 	// number orders surveys by their start.
@@ -94,12 +94,18 @@ func (c *Reader) startSurvey(f Freshness) *survey {
 
 // conduct runs a survey and publishes its result.
 func (c *Reader) conduct(s *survey, f Freshness) {
-	all, work := c.gather(s, f)
+	members, late := c.everyone(), time.After(probeTimeout)
+	all, work := c.gather(s, members, f, late)
 
 	begun := time.Now()
 	s.report = c.judge(all)
+	work += time.Since(begun)
+
+	if mayShowMove(s.report) {
+		s.report = c.judge(s.gatherAgain(members, all, late))
+		work *= 2
+	}
 	s.ended = time.Now()
-	work += s.ended.Sub(begun)
 
 	s.complete = !slices.ContainsFunc(all, func(d spec.ClusterDirector) bool { return d.Snapshot == nil })
 	s.stale = s.ended.Add(min(max(minReuse, shareOfTime*work), maxReuse))
@@ -120,10 +126,9 @@ func (c *Reader) conduct(s *survey, f Freshness) {
 
 // gather reads all snapshots, and publishes an interim verdict if a partner is late. work is the time that this director's
 // own snapshot took. Waiting for the partners costs it nothing.
-func (c *Reader) gather(s *survey, f Freshness) (all []spec.ClusterDirector, work time.Duration) {
+func (c *Reader) gather(s *survey, members []*member, f Freshness, late <-chan time.Time) (all []spec.ClusterDirector, work time.Duration) {
 	ctx := context.Background() // each read bounds its own time
 	begun := time.Now()
-	members := c.everyone()
 
 	type response struct {
 		index int
@@ -139,7 +144,6 @@ func (c *Reader) gather(s *survey, f Freshness) (all []spec.ClusterDirector, wor
 	all[0] = members[0].readSnapshot(ctx, f)
 	work = time.Since(begun)
 
-	late := time.After(time.Until(begun.Add(probeTimeout)))
 	for pending := len(members) - 1; pending > 0; {
 		select {
 		case r := <-responses:
@@ -152,4 +156,22 @@ func (c *Reader) gather(s *survey, f Freshness) (all []spec.ClusterDirector, wor
 	}
 
 	return all, work
+}
+
+// gatherAgain is readAgain for a survey. If that is late, the first verdict becomes the interim one.
+func (s *survey) gatherAgain(members []*member, first []spec.ClusterDirector, late <-chan time.Time) []spec.ClusterDirector {
+	ctx := context.Background() // each read bounds its own time
+	second := make(chan []spec.ClusterDirector, 1)
+	go func() {
+		second <- readAgain(ctx, first, func(i int) spec.ClusterDirector { return members[i].readSnapshot(ctx, Current) })
+	}()
+
+	select {
+	case all := <-second:
+		return all
+	case <-late:
+		s.interim = s.report
+		close(s.early)
+		return <-second
+	}
 }
