@@ -110,3 +110,6 @@ func (m Member) HasStopped() bool { return m.serviceFailure() == serviceDown }
 
 // MayBeOverloaded reports whether the member's service runs, but times out or returns errors.
 func (m Member) MayBeOverloaded() bool { return m.serviceFailure() == serviceImpaired }
+
+// FollowsPrimary is serving.FollowsPrimary for the member.
+func (m Member) FollowsPrimary() bool { return serving.FollowsPrimary(m.Director, m.Spec) }

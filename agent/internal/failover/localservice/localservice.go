@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -33,8 +34,6 @@ type tracker struct {
 	passing, known, standby bool
 	// inconclusive means that passing is the result of an earlier round.
 	inconclusive bool
-	// stopped means that the service is known not to run, and primary that the check selects a primary database.
-	stopped, primary bool
 	// what names it, and reason explains a failure.
 	what, reason string
 }
@@ -66,27 +65,47 @@ func (h Host) Instance(name string, state spec.VRRPInstanceState) spec.Answer {
 // Trackers returns only the verdict of the trackers that prove the service of an instance. It uses neither Hook nor Dropped.
 func (h Host) Trackers(name string) spec.Answer { return judge(h.groupTrackers(name), false) }
 
-// HasStopped reports whether the service of an instance is known not to run, unlike one that is slow or returns errors.
-func (h Host) HasStopped(name string) bool {
-	return slices.ContainsFunc(h.groupTrackers(name), func(t tracker) bool { return t.proves && t.stopped && !t.Inverse })
-}
+// Member returns an instance for the rules' questions about its service. It has only the sync group, its check scripts and the
+// verdict of Trackers.
+func (h Host) Member(name string) rules.Member {
+	s := &spec.Snapshot{
+		VRRPInstances: map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{},
+		CheckScripts:  map[string]spec.Object[spec.CheckScript, spec.CheckScriptState]{},
+	}
+	state := spec.VRRPInstanceState{LocalService: h.Trackers(name)}
 
-// FollowsPrimary reports whether an instance belongs with a primary database.
-func (h Host) FollowsPrimary(name string) bool {
-	return slices.ContainsFunc(h.groupTrackers(name), func(t tracker) bool { return t.primary && !t.Inverse })
-}
+	for _, member := range h.group(name) {
+		v := h.Desired.VRRPInstances[member]
+		s.VRRPInstances[member] = spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{Spec: v, Status: state}
 
-func (h Host) groupTrackers(name string) []tracker {
-	v := h.Desired.VRRPInstances[name]
-	trackers := h.trackersOf(v)
-	if v.SyncGroup != "" {
-		for _, other := range slices.Sorted(maps.Keys(h.Desired.VRRPInstances)) {
-			if o := h.Desired.VRRPInstances[other]; other != name && o.SyncGroup == v.SyncGroup {
-				trackers = append(trackers, h.trackersOf(o)...)
+		for script, track := range v.TrackScripts {
+			// An inverse tracker expects its script to fail, so that shows no stopped service.
+			if !track.Inverse {
+				s.CheckScripts[script] = spec.Object[spec.CheckScript, spec.CheckScriptState]{Spec: h.Desired.CheckScripts[script], Status: h.Script(script)}
 			}
 		}
 	}
-	return trackers
+	return rules.MemberOn(s, name)
+}
+
+// group returns an instance, and then the others in its sync group.
+func (h Host) group(name string) []string {
+	names := []string{name}
+	if group := h.Desired.VRRPInstances[name].SyncGroup; group != "" {
+		for _, other := range slices.Sorted(maps.Keys(h.Desired.VRRPInstances)) {
+			if other != name && h.Desired.VRRPInstances[other].SyncGroup == group {
+				names = append(names, other)
+			}
+		}
+	}
+	return names
+}
+
+func (h Host) groupTrackers(name string) (all []tracker) {
+	for _, member := range h.group(name) {
+		all = append(all, h.trackersOf(h.Desired.VRRPInstances[member])...)
+	}
+	return all
 }
 
 // Anycast returns the LocalService of an anycast address.
@@ -112,8 +131,6 @@ func (h Host) script(name string, track spec.Track) tracker {
 		known:        state.Known(),
 		standby:      state.Standby,
 		inconclusive: state.Inconclusive,
-		stopped:      state.Stopped,
-		primary:      script.SelectsPrimary(),
 		what:         "check script " + name,
 		reason:       state.Reason,
 	}

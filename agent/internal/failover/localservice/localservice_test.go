@@ -11,7 +11,7 @@ import (
 
 // host has scripts, interfaces and hooks whose names contain their results.
 func host(changes ...spec.Change) Host {
-	for _, result := range []string{"passes", "fails", "standby", "pending", "kept"} {
+	for _, result := range []string{"passes", "fails", "standby", "pending", "kept", "stopped"} {
 		changes = append(changes,
 			spec.Change{Kind: spec.KindCheckScript, Key: "probe-" + result, Value: st.Decode[spec.CheckScript](`"tcp":{"port":80}`)},
 			spec.Change{Kind: spec.KindCheckScript, Key: "program-" + result, Value: st.Decode[spec.CheckScript](`"command":["/x"]`)})
@@ -22,7 +22,7 @@ func host(changes ...spec.Change) Host {
 			_, result, _ := strings.Cut(name, "-")
 			return map[string]spec.CheckScriptState{
 				"passes": {Passing: true}, "fails": {Reason: "refused"}, "standby": {Standby: true, Reason: "a replica"}, "pending": {Reason: spec.NotCheckedYet},
-				"kept": {Passing: true, Inconclusive: true, Reason: "full"},
+				"kept": {Passing: true, Inconclusive: true, Reason: "full"}, "stopped": {Stopped: true, Reason: "refused"},
 			}[result]
 		},
 		Carrier: func(iface string) error { return map[string]error{"down0": errors.New("down0 is down")}[iface] },
@@ -104,6 +104,21 @@ func TestAnycast(t *testing.T) {
 		h := host(st.Anycast("dns", 100, `"track_scripts":["`+c.script+`"]`))
 		if got := h.Anycast("dns", spec.AnycastAddressState{State: c.state}); got.Reason != c.want {
 			t.Errorf("%s while %s: %+v, want %q", c.script, c.state, got, c.want)
+		}
+	}
+}
+
+func TestMemberShowsTheRulesAStopAnywhereInTheSyncGroup(t *testing.T) {
+	t.Parallel()
+	for trackers, want := range map[string]bool{
+		`"probe-stopped":{}`:                    true,
+		`"probe-fails":{}`:                      false,
+		`"probe-fails":{},"program-stopped":{}`: false,
+		`"probe-fails":{},"probe-stopped":{"inverse":true,"proves_service":true}`: false,
+	} {
+		h := host(st.Instance("vi", 100, `"sync_group":"g"`), st.Instance("other", 101, `"sync_group":"g","track_scripts":{`+trackers+`}`))
+		if got := h.Member("vi").HasStopped(); got != want {
+			t.Errorf("%s: stopped is %t", trackers, got)
 		}
 	}
 }
