@@ -15,24 +15,35 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 	report := serving.Report(directors)
 
 	cluster := serving.Cluster{}
+	var unreachable []string
 	for _, d := range directors {
 		if _, taken := cluster[d.Name]; taken {
 			d.Name += " at " + d.Endpoint
 		}
 		cluster[d.Name] = d.Snapshot
+
+		// A missing credential is no sign that a director is down.
+		if d.Snapshot == nil && !d.NoAccess {
+			unreachable = append(unreachable, d.Name)
+		}
 	}
-	report.Explanations = Explain(cluster)
+	report.Explanations = explain(cluster, unreachable)
 	return report
 }
 
 // Explain returns, by VRRP instance, the rulings on all VIPs that are not on their preferred director or stay on a failing one,
 // and on all standing failovers. It is nil if there are none.
 func Explain(cluster serving.Cluster) map[string][]spec.Explanation {
+	return explain(cluster, cluster.Unreachable())
+}
+
+func explain(cluster serving.Cluster, unreachable []string) map[string][]spec.Explanation {
 	e := explainer{cluster: cluster, shortfalls: sync.OnceValue(cluster.Shortfalls), all: map[string][]spec.Explanation{}}
 
 	readable := slices.DeleteFunc(slices.Sorted(maps.Keys(cluster)), func(director string) bool { return cluster[director] == nil })
 	for _, director := range readable {
 		e.addHolder(director)
+		e.addUnreachable(cluster[director], unreachable)
 	}
 	for _, director := range readable {
 		e.addBackup(cluster[director])
@@ -72,6 +83,26 @@ func (e explainer) addHolder(director string) {
 		for _, r := range e.rulings(director, speaker, troubled) {
 			for _, instance := range group {
 				e.add(instance, s.Name, r)
+			}
+		}
+	}
+}
+
+// addUnreachable names the directors that a holder may be standing in for. Their priorities are unknown, so any may be preferred.
+func (e explainer) addUnreachable(holder *spec.Snapshot, directors []string) {
+	for _, director := range directors {
+		r := spec.Ruling{
+			Rule:      spec.RuleUnreadable,
+			Candidate: director,
+			Detail:    "it cannot be read, so only VRRP decides; if it is the preferred director, it may be down or cut off",
+			Fix:       Standing{Member: Member{Director: &spec.Snapshot{Name: director}}}.repair(),
+		}
+
+		for name, v := range holder.VRRPInstances {
+			mayStandIn := v.Status.State == spec.InstanceActive && v.Spec.Priority != spec.OwnerPriority
+			isExplained := v.Status.Ruling.Rule == spec.RuleUnreadable
+			if mayStandIn && !isExplained && holder.OwnershipOf(spec.KindVRRPInstance, name).BelongsOn(nil) {
+				e.add(name, holder.Name, r)
 			}
 		}
 	}
