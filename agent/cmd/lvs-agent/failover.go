@@ -19,8 +19,8 @@ func failoverCommand() *cobra.Command {
 		Short: "Fail over a VRRP instance or an anycast address to other directors",
 		Long: "Fail over a VRRP instance or an anycast address to other directors.\n\n" +
 			"For a VRRP instance, this director keeps the VIPs until it receives an advert from the new active director. It then\n" +
-			"stays backup until that director goes down or you undo the failover. If no director takes over, this one stays\n" +
-			"active and the exit status is 1. The status is also 1 if the successor turns out not to serve.\n\n" +
+			"stays backup until that director goes down or yields after a failure, or you undo the failover. If no director takes\n" +
+			"over, this one stays active and the exit status is 1. It is also 1 if the successor turns out not to serve.\n\n" +
 			"With drain_timeout, open connections to a program on this director continue after the move. --wait-for-drain\n" +
 			"returns once they have closed or been reset, also on a director that is already a backup. If the VIPs return\n" +
 			"meanwhile, the exit status is 1.\n\n" +
@@ -104,7 +104,7 @@ func printDrain(w io.Writer, d client.InstanceDrain) {
 func printFailover(w io.Writer, name string, s spec.VRRPInstanceStatus) {
 	fmt.Fprintf(
 		w,
-		"%s is %s here and will not take over unless the active director goes down; to undo:\n    lvs-agent failover --undo %[1]s\n",
+		"%s is %s here and will not take over unless the active director goes down or yields after a failure; to undo:\n    lvs-agent failover --undo %[1]s\n",
 		name,
 		s.State,
 	)

@@ -22,7 +22,7 @@ func TestFailoverPrintsHowToUndoIt(t *testing.T) {
 	}
 	var got strings.Builder
 	printFailover(&got, "web", status)
-	want := "web is backup here and will not take over unless the active director goes down; to undo:\n    lvs-agent failover --undo web\nactive router: 192.0.2.12\n"
+	want := "web is backup here and will not take over unless the active director goes down or yields after a failure; to undo:\n    lvs-agent failover --undo web\nactive router: 192.0.2.12\n"
 	if diff := cmp.Diff(want, got.String()); diff != "" {
 		t.Errorf("printed (-want +got):\n%s", diff)
 	}
