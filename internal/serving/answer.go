@@ -28,7 +28,8 @@ const (
 	BelowQuorum Reason = "below_quorum"
 	// AdvertsBlocked means that the second director depends on the API to follow the active one.
 	AdvertsBlocked Reason = "adverts_blocked"
-	// RouterUnconfirmed means that a router of the holder is not known to have ever responded.
+	// RouterUnconfirmed means that a router of the holder is not known to have ever responded. The verdict is Unknown if
+	// all that used to respond are silent.
 	RouterUnconfirmed Reason = "router_unconfirmed"
 	// FailedOver means that the second director has given up the VIP on request, and does not preempt.
 	FailedOver Reason = "failed_over"
@@ -112,6 +113,8 @@ const (
 	TrackerUnproven Reason = spec.ReasonTrackerUnproven
 	// PathLossy means that only some of a witness's connections succeed.
 	PathLossy Reason = spec.ReasonPathLossy
+	// WitnessIsolated means that a witness cannot connect, and has no evidence that its own link works.
+	WitnessIsolated Reason = spec.ReasonWitnessIsolated
 	// DuplicateAddress means that another host has the VIP too.
 	DuplicateAddress Reason = "duplicate_address"
 	// Unreachable means that the answer depends on a director without a snapshot.

@@ -48,16 +48,21 @@ func (j *judge) connected(director, name string) Answer {
 // reach is never No, because the clients may not depend on a neighbor that no director is known to reach. Its reason reports
 // that the holder has lost one. Without any router, only the clients on its own network can still be served.
 func (c position) reach() Answer {
-	switch c.network.Reason {
+	n := c.network
+	switch n.Reason {
 	case spec.ReasonRouterLost, spec.ReasonRouterDown, spec.ReasonNoNeighbor:
-		if c.network.NoRouter {
-			return unknown(Reason(c.network.Reason), c.network.Detail)
+		if n.NoRouter {
+			return unknown(Reason(n.Reason), n.Detail)
 		}
-		return Answer{Verdict: Yes, Reason: Reason(c.network.Reason), Detail: c.network.Detail}
-	case "":
+		return Answer{Verdict: Yes, Reason: Reason(n.Reason), Detail: n.Detail}
+	case "", spec.ReasonChecksPending:
+		if n.NoRouter {
+			return unknown(RouterUnconfirmed, n.Detail)
+		}
+
 		// A detail without a reason is no failure, but missing evidence.
-		if c.network.Detail != "" {
-			return Answer{Verdict: Yes, Reason: RouterUnconfirmed, Detail: c.network.Detail}
+		if n.Reason == "" && n.Detail != "" {
+			return Answer{Verdict: Yes, Reason: RouterUnconfirmed, Detail: n.Detail}
 		}
 	}
 	return yes()

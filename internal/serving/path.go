@@ -16,8 +16,8 @@ func witnessed(path spec.Answer, director string) Answer {
 	switch {
 	case path.Verdict != spec.VerdictNo:
 		return yes()
-	case Reason(path.Reason) == PathLossy:
-		return unknown(PathLossy, path.Detail).on(director)
+	case Reason(path.Reason) == PathLossy, Reason(path.Reason) == WitnessIsolated:
+		return unknown(Reason(path.Reason), path.Detail).on(director)
 	}
 	return no(Reason(path.Reason), path.Detail).on(director)
 }

@@ -42,10 +42,11 @@ func TestUnprotected(t *testing.T) {
 
 func TestWitnessDecidesWhetherClientsAreServedButNotWhoCanServe(t *testing.T) {
 	for want, path := range map[string]spec.Answer{
-		"yes ok 0":             {Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed},
-		"yes ok 1":             {Verdict: spec.VerdictUnknown, Reason: spec.ReasonUnverified},
-		"no path_fails 0":      {Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails},
-		"unknown path_lossy 0": {Verdict: spec.VerdictNo, Reason: spec.ReasonPathLossy},
+		"yes ok 0":                   {Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed},
+		"yes ok 1":                   {Verdict: spec.VerdictUnknown, Reason: spec.ReasonUnverified},
+		"no path_fails 0":            {Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails},
+		"unknown witness_isolated 0": {Verdict: spec.VerdictNo, Reason: spec.ReasonWitnessIsolated},
+		"unknown path_lossy 0":       {Verdict: spec.VerdictNo, Reason: spec.ReasonPathLossy},
 	} {
 		balanced, local := st.Snapshot(st.State(), "vi"), st.Snapshot(st.With(spec.Desired{}, st.Instance("vi", 100)), "vi")
 		service, instance := balanced.VirtualServers["web"], local.VRRPInstances["vi"]

@@ -25,7 +25,7 @@ type NetworkState struct {
 	Reason        string    `json:"reason,omitempty" doc:"stable code: cut_off, no_neighbor, router_lost, router_down or checks_pending; later versions add codes"`
 	Detail        string    `json:"detail,omitempty"`
 	ReachedBy     string    `json:"reached_by,omitempty" doc:"the directors that reach a router that this one has lost, separated by commas"`
-	NoRouter      bool      `json:"no_router,omitzero" doc:"all routers of a network that used to respond are lost"`
+	NoRouter      bool      `json:"no_router,omitzero" doc:"all routers of a network that used to respond are lost, or silent just after a takeover"`
 	FlappingUntil time.Time `json:"flapping_until,omitzero" doc:"set after repeated failures: when the network counts as stable again, unless it fails once more"`
 }
 

@@ -42,6 +42,7 @@ type Handshakes struct {
 	Worked      bool             `json:"worked,omitempty" doc:"with control: this director has seen the endpoint work before, as its holder or as a witness"`
 	Control     HandshakeOutcome `json:"control,omitempty" enum:"answered,refused,silent,unusable" doc:"outcome of the same probe to the active router's own address"`
 	ControlPort uint16           `json:"control_port,omitempty" doc:"source port of that probe"`
+	Isolated    bool             `json:"isolated,omitempty" doc:"this director gets neither adverts nor a response from the active router's own address, so its own link may be at fault"`
 }
 
 // HandshakeOutcome is how a handshake ended.
@@ -69,6 +70,8 @@ const (
 	// ReasonPathFails and ReasonPathLossy mean that all or some of a witness's connections fail.
 	ReasonPathFails = "path_fails"
 	ReasonPathLossy = "path_lossy"
+	// ReasonWitnessIsolated means that no IP packet passes between the holder and its witness. Either one may be at fault.
+	ReasonWitnessIsolated = "witness_isolated"
 	// ReasonIntercepted means that something other than IPVS responds on the endpoint of a virtual server.
 	ReasonIntercepted = "intercepted"
 	// ReasonWrongSource means that a UDP service responds from another address than the VIP.

@@ -85,8 +85,10 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	controls := probe.startControls(ctx, results)
 	p.discountSilence(ctx, r.Endpoints, homes, results)
 	for i, control := range controls() {
-		results[i].Control = control.Outcome
-		results[i].ControlPort = control.Client.Port()
+		results[i].Isolated = control.Outcome == spec.HandshakeSilent && probe.receivesNothing(r.Endpoints[i], results[i])
+		if r.Control {
+			results[i].Control, results[i].ControlPort = control.Outcome, control.Client.Port()
+		}
 	}
 
 	report := spec.WitnessReport{UDP: r.UDP, Results: make(map[netip.AddrPort]spec.Handshakes, len(results))}

@@ -17,6 +17,7 @@ import (
 func newProber() *Prober {
 	return &Prober{
 		Enabled: func() bool { return true }, Carrier: func(string) error { return nil }, Addresses: func() []netip.Addr { return nil },
+		Instance:   func(string) spec.VRRPInstanceState { return spec.VRRPInstanceState{} },
 		Remember:   func(spec.WitnessRequest, spec.WitnessReport) {},
 		States:     func() (stored, running spec.Desired) { return st.State(), st.State() },
 		Handshakes: func(context.Context, netip.AddrPort, int, map[netip.Addr]bool) spec.Handshakes { return answered },
@@ -51,6 +52,37 @@ func TestDisconnectedProberAbstains(t *testing.T) {
 		got := p.Probe(t.Context(), spec.WitnessRequest{Endpoints: []netip.AddrPort{endpoint}, Handshakes: 1}).Results[endpoint]
 		if got.Outcome != want {
 			t.Errorf("disconnected %t: %+v", disconnected, got)
+		}
+	}
+}
+
+func TestProberDoubtsItsLinkOnlyIfNothingArrives(t *testing.T) {
+	for name, test := range map[string]struct {
+		advertsBlocked bool
+		vip, holder    spec.Handshakes
+		want           bool
+	}{
+		"nothing arrives":      {true, silent, silent, true},
+		"adverts arrive":       {false, silent, silent, false},
+		"the holder responds":  {true, silent, refused, false},
+		"the VIP refuses":      {true, refused, silent, false},
+		"some servers respond": {true, lossy, silent, false},
+	} {
+		p := newProber()
+		p.Disconnected = func(context.Context, string, netip.Addr) bool { return false }
+		p.Instance = func(string) spec.VRRPInstanceState {
+			return spec.VRRPInstanceState{ActiveRouter: st.VIP(11).String(), AdvertsBlocked: test.advertsBlocked}
+		}
+		p.Handshakes = func(_ context.Context, to netip.AddrPort, _ int, _ map[netip.Addr]bool) spec.Handshakes {
+			if to == endpoint {
+				return test.vip
+			}
+			return test.holder
+		}
+
+		got := p.Probe(t.Context(), spec.WitnessRequest{Endpoints: []netip.AddrPort{endpoint}, Handshakes: 1}).Results[endpoint]
+		if got.Isolated != test.want || got.Control != "" {
+			t.Errorf("%s: %+v", name, got)
 		}
 	}
 }

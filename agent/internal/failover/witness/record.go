@@ -131,6 +131,8 @@ type record struct {
 	wantsTrace bool
 	// blocked means that the last probe got no response, and that this says nothing about the clients.
 	blocked bool
+	// wasIsolated is Isolated of the last observation.
+	wasIsolated bool
 	// neverOpen is set with the alarm for a declared port that has never been open.
 	neverOpen bool
 	// failures counts the failed rounds in a row, since a time. answered is when one of them last had a response too.
@@ -210,6 +212,7 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 		}
 	}
 
+	r.wasIsolated = seen.Isolated
 	return r.failures == 1
 }
 
@@ -226,6 +229,14 @@ func (r *record) raiseAlarm(t target, seen observation, partial bool) {
 	r.path = seen.failure(t, partial)
 	r.working = false
 	r.neverOpen = r.path.Reason == spec.ReasonPathFails && !r.worked
+
+	// A switch port that passes only ARP looks the same from both ends. A rule in this host's firewall settles the question.
+	// The doubt lasts one more round, because the link may return between a probe and its control.
+	isDoubtful := seen.Isolated || r.wasIsolated
+	if isDoubtful && r.path.Reason == spec.ReasonPathFails && !seen.filtered {
+		r.path.Reason = spec.ReasonWitnessIsolated
+		r.path.Detail += fmt.Sprintf(", but %s receives no adverts either, so its own switch port or firewall may be at fault", seen.witness)
+	}
 }
 
 // byProtocol has the records of one object.
@@ -272,8 +283,10 @@ func (b byProtocol) path() spec.Answer {
 func pathOf(records []record) spec.Answer {
 	rank := func(r record) int {
 		switch {
-		case r.path.Verdict == spec.VerdictNo && !r.neverOpen:
+		case r.path.Reason == spec.ReasonWitnessIsolated:
 			return 4
+		case r.path.Verdict == spec.VerdictNo && !r.neverOpen:
+			return 5
 		case r.path.Verdict == spec.VerdictYes:
 			return 3
 		case r.path.Verdict == spec.VerdictNo:

@@ -14,6 +14,7 @@ func TestWorstEndpointDecidesUnlessItWasNeverOpen(t *testing.T) {
 		{path: unverified("why")},
 		{path: path(spec.VerdictNo, "never open"), neverOpen: true},
 		{path: path(spec.VerdictYes, spec.ReasonWitnessed)},
+		{path: path(spec.VerdictNo, spec.ReasonWitnessIsolated)},
 		{path: path(spec.VerdictNo, spec.ReasonPathFails)},
 	}
 	for i, low := range ascending {
@@ -50,5 +51,15 @@ func TestPortThatWasNeverOpenIsNotedWhileAnotherOneWorks(t *testing.T) {
 
 	if got := (byProtocol{tcp: []record{open, closed}}).path(); got.Verdict != spec.VerdictYes || got.Detail != "refused" {
 		t.Errorf("the path is %+v", got)
+	}
+}
+
+func TestRoundInWhichAWitnessRecoversDoesNotBlameTheHolder(t *testing.T) {
+	r := record{history: history{worked: true, proven: map[string]bool{"d2": true}}, failures: alarmRounds}
+	for round, want := range []string{spec.ReasonWitnessIsolated, spec.ReasonWitnessIsolated, spec.ReasonPathFails} {
+		seen := observation{Handshakes: spec.Handshakes{Outcome: spec.HandshakeSilent, Isolated: round == 0}, witness: "d2"}
+		if r.add(target{}, seen, false, time.Now()); r.path.Reason != want {
+			t.Errorf("round %d: %+v, want %s", round, r.path, want)
+		}
 	}
 }

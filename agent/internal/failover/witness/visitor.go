@@ -32,8 +32,8 @@ func (v visitor) vip(ctx context.Context, endpoint netip.AddrPort) spec.Handshak
 	return result
 }
 
-// startControls repeats the failed probes with the active routers, if the request calls for that. wait returns the results
-// in the order of the endpoints.
+// startControls repeats the failed probes with the active routers, if the request or a doubt about this director's link
+// calls for that. wait returns the results in the order of the endpoints.
 func (v visitor) startControls(ctx context.Context, results []spec.Handshakes) (wait func() []spec.Handshakes) {
 	// Only configured ports get a control, so that a reader cannot scan the active router.
 	configured := sync.OnceValue(func() map[socket]bool { return socketsOf(v.running) })
@@ -42,7 +42,8 @@ func (v visitor) startControls(ctx context.Context, results []spec.Handshakes) (
 	var probes sync.WaitGroup
 	for i, endpoint := range v.request.Endpoints {
 		failed := observation{Handshakes: results[i]}.failed()
-		if v.request.Control && failed && configured()[socket{endpoint, v.request.UDP}] {
+		wanted := v.request.Control || v.receivesNothing(endpoint, results[i])
+		if wanted && failed && configured()[socket{endpoint, v.request.UDP}] {
 			probes.Go(func() { controls[i] = v.control(ctx, endpoint) })
 		}
 	}
@@ -51,6 +52,12 @@ func (v visitor) startControls(ctx context.Context, results []spec.Handshakes) (
 		probes.Wait()
 		return controls
 	}
+}
+
+// receivesNothing reports whether neither a response from an endpoint nor the adverts of its holder reach this director.
+func (v visitor) receivesNothing(endpoint netip.AddrPort, result spec.Handshakes) bool {
+	isSilent := result.Outcome == spec.HandshakeSilent && result.Answered == 0 && !result.WrongSource.IsValid()
+	return isSilent && v.Instance(v.homes[endpoint.Addr()].instance).AdvertsBlocked
 }
 
 func (v visitor) control(ctx context.Context, endpoint netip.AddrPort) spec.Handshakes {

@@ -40,6 +40,12 @@ func TestPathAfterAChangeOfTheNetwork(t *testing.T) {
 		"one-armed NAT fails": {
 			first: func(f *fakeDirector) { f.results["d2"] = oneWay }, then: func(f *fakeDirector) { f.results["d2"] = silent }, want: spec.ReasonPathFails,
 		},
+		"the witness receives nothing": {
+			then: func(f *fakeDirector) {
+				f.results["d2"] = spec.Handshakes{Outcome: spec.HandshakeSilent, Isolated: true}
+			},
+			want: spec.ReasonWitnessIsolated,
+		},
 		"a third director stands in": {
 			first: func(f *fakeDirector) { f.partners["d3"], f.results["d3"], f.results["d2"] = "", answered, silent },
 			then:  func(f *fakeDirector) { f.results["d3"] = silent }, want: spec.ReasonPathFails,
