@@ -44,6 +44,7 @@ type director struct {
 	failure             Failure
 	unreadable, tooOld  bool
 	forwardErr, keepErr error
+	flushed             func()
 
 	hasVIP                   bool
 	keptUntil, forwardsUntil time.Time
@@ -249,6 +250,7 @@ func (d *director) Forward(_ string, f detour.Forwarding) (err error) {
 		if d.to != nil && time.Now().After(d.forwardsUntil) {
 			f.Interrupted()
 		}
+		d.flushed = f.Flushed
 		d.to, d.forwardsUntil, err = f.To, time.Now().Add(detour.Lease), d.forwardErr
 	})
 	return err

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
@@ -51,6 +52,8 @@ type router struct {
 	// drain and forwarding are nil unless they are in progress.
 	drain      *drain
 	forwarding *forwarding
+	// flushed means that the forwarding rules are missing. It is set without mu.
+	flushed atomic.Bool
 	// cannotForward lasts until the next move, because connections may have been reset meanwhile.
 	cannotForward string
 	// kept is the time of the last Keep, or zero after Release.

@@ -180,7 +180,7 @@ func (c *Coordinator) forward(r *router, to formerHolder) {
 
 func (c *Coordinator) renewForwarding(r *router) {
 	f := r.forwarding
-	if time.Since(f.renewed) < renewInterval {
+	if flushed := r.flushed.Swap(false); !flushed && time.Since(f.renewed) < renewInterval {
 		if forwarded, _, err := c.config.Kernel.Packets(r.id.String()); err == nil {
 			f.packets = forwarded
 		}
@@ -190,6 +190,10 @@ func (c *Coordinator) renewForwarding(r *router) {
 	f.renewed = time.Now()
 	rules := c.rules(r, f.to)
 	rules.Interrupted = func() { f.interrupted = true }
+	rules.Flushed = func() {
+		r.flushed.Store(true)
+		c.trigger()
+	}
 	if err := c.config.Kernel.Forward(r.id.String(), rules); err != nil {
 		c.config.Log.Warn("cannot pass open connections on to the former holder", "instance", r.name, "error", err)
 		r.cannotForward = err.Error()

@@ -44,3 +44,17 @@ func TestTheHolderAnnouncesWhenADrainEnds(t *testing.T) {
 		})
 	}
 }
+
+func TestFlushedRulesAreRestoredAtOnce(t *testing.T) {
+	run(t, time.Minute, func(c *cluster) {
+		c.move(c.b)
+		sleep(10 * time.Second)
+
+		c.with(func() {
+			c.b.forwardsUntil = time.Time{}
+			c.b.flushed()
+		})
+		sleep(0)
+		c.wantPath("ba")
+	})
+}

@@ -46,6 +46,9 @@ type Forwarding struct {
 	Except []Ports
 	// Interrupted is called within Forward if the rules of the previous call have expired or were removed. It may be nil.
 	Interrupted func()
+	// Flushed is called as soon as another program has removed the rules, so that the caller repeats Forward. It must not
+	// block, and may be nil.
+	Flushed func()
 }
 
 // Network is a host's part in drains. It is safe for concurrent use. A name identifies one drain, such as by its instance.

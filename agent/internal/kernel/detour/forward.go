@@ -35,10 +35,12 @@ type plan struct {
 	except  []Ports
 	// claims is filled when the plan takes effect.
 	claims claims
+	// flushed is that of the Forwarding.
+	flushed func()
 }
 
 func newPlan(family *family, f Forwarding, host interfaces) (plan, error) {
-	p := plan{family: family, claims: claims{}}
+	p := plan{family: family, claims: claims{}, flushed: f.Flushed}
 	for _, vip := range drainable(f.VIPs) {
 		if !family.contains(vip.Address) {
 			continue

@@ -72,7 +72,7 @@ func (k *Kernel) withSockets(do func() error) (err error) {
 	defer k.mu.Unlock()
 
 	if k.sockets == nil {
-		if k.sockets, err = openSockets(k.interfacesChanged); err != nil {
+		if k.sockets, err = openSockets(func() { k.react(k.followMoves) }, func() { k.react(k.restoreTables) }); err != nil {
 			return explain(err, "nftables", "nf_tables")
 		}
 	}
@@ -90,15 +90,16 @@ func (k *Kernel) withInterfaces(do func(interfaces) error) error {
 	})
 }
 
-func (k *Kernel) interfacesChanged() {
+// react handles an event of the kernel, unless the last drain has ended meanwhile.
+func (k *Kernel) react(handle func(interfaces)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	if len(k.keeping) == 0 {
+	if k.sockets == nil {
 		return
 	}
-	if host, err := k.cache.read(k.routing); err == nil { // otherwise the next Keep catches up
-		k.followMoves(host)
+	if host, err := k.cache.read(k.routing); err == nil { // otherwise the next renewal catches up
+		handle(host)
 	}
 }
 

@@ -26,11 +26,14 @@ type sockets struct {
 	netfilter *nlbatch.Conn
 	routing   *netlink.Handle
 	events    *rawnetlink.Conn
-	cache     *interfaceCache
+	// tables is nil if the events of nftables are unavailable.
+	tables *rawnetlink.Conn
+	cache  *interfaceCache
 }
 
-// openSockets also starts to call changed after changes of interfaces and their IPv4 addresses, until close.
-func openSockets(changed func()) (*sockets, error) {
+// openSockets also starts to call changed after changes of interfaces and their IPv4 addresses, and flushed after the
+// removal of a table, until close.
+func openSockets(changed, flushed func()) (*sockets, error) {
 	netfilter, err := nlbatch.Open(netns.None(), unix.NETLINK_NETFILTER, exchangeTimeout)
 	if err != nil {
 		return nil, err
@@ -58,14 +61,13 @@ func openSockets(changed func()) (*sockets, error) {
 		return nil, fmt.Errorf("watch the network interfaces: %w", err)
 	}
 
-	s := &sockets{netfilter, routing, events, cache}
-	pending := make(chan struct{}, 1)
-	go s.watch(pending)
-	go func() {
-		for range pending {
-			changed()
-		}
-	}()
+	s := &sockets{netfilter: netfilter, routing: routing, events: events, cache: cache}
+	go watch(events, isNotAboutLoopback, changed)
+
+	if tables, err := rawnetlink.Dial(unix.NETLINK_NETFILTER, &rawnetlink.Config{Groups: 1 << (unix.NFNLGRP_NFTABLES - 1)}); err == nil {
+		s.tables = tables
+		go watch(tables, deletesDrainTable, flushed)
+	}
 	return s, nil
 }
 
@@ -74,19 +76,29 @@ func (s *sockets) close() {
 	s.routing.Close()
 	s.cache.close()
 	_ = s.events.Close() // it only receives
+	if s.tables != nil {
+		_ = s.tables.Close() // likewise
+	}
 }
 
 // watch merges the events that arrive while one is pending, because a move causes one for each VIP.
-func (s *sockets) watch(pending chan<- struct{}) {
+func watch(events *rawnetlink.Conn, matters func(rawnetlink.Message) bool, handle func()) {
+	pending := make(chan struct{}, 1)
 	defer close(pending)
+	go func() {
+		for range pending {
+			handle()
+		}
+	}()
+
 	for {
-		messages, err := s.events.Receive()
+		messages, err := events.Receive()
 		lost := errors.Is(err, unix.ENOBUFS)
 		if err != nil && !lost {
 			return
 		}
 
-		if lost || slices.ContainsFunc(messages, isNotAboutLoopback) {
+		if lost || slices.ContainsFunc(messages, matters) {
 			select {
 			case pending <- struct{}{}:
 			default:

@@ -222,7 +222,10 @@ func TestADrainSurvivesAHandoverAndAFlushButNotItsAgents(t *testing.T) {
 		idle := s.open(s.client, 80, "b")
 		s.must(s.a.update(func() { s.run(s.a.Host, "nft flush ruleset") }))
 		s.run(s.client, "ip link set eth0 arp off") // a late ACK would be reset while the rules are missing
-		s.must(s.b.update(func() { s.run(s.b.Host, "nft flush ruleset") }))
+		s.must(s.b.update(func() {
+			s.run(s.b.Host, "nft flush ruleset")
+			lab.Eventually(s, "notice of the flush before a renewal", s.b.flushed.Load)
+		}))
 		s.run(s.client, "ip link set eth0 arp on")
 		s.wantWorking(old, fresh, idle)
 		if !s.b.interrupted.Load() {

@@ -49,7 +49,7 @@ type director struct {
 	forwarding *detour.Forwarding
 	keeps      bool
 
-	interrupted atomic.Bool
+	interrupted, flushed atomic.Bool
 }
 
 func inBothFamilies(t *testing.T, test func(*site)) {
@@ -173,6 +173,7 @@ func (d *director) forwardTo(former *director, except ...detour.Ports) {
 	d.site.must(d.update(func() {
 		d.forwarding = &detour.Forwarding{VIPs: d.site.vips, To: []netip.Addr{former.address}, Except: except}
 		d.forwarding.Interrupted = func() { d.interrupted.Store(true) }
+		d.forwarding.Flushed = func() { d.flushed.Store(true) }
 	}))
 }
 
