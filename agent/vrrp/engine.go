@@ -167,6 +167,8 @@ type instance struct {
 	serviceResults map[string]bool
 	// restored means that the instance was stored before the agent started, so another router may be active already.
 	restored bool
+	// established is the first value of restored, until the instance has a router.
+	established bool
 	// holdUntil is the end of the startup hold. holdEnded is set once the hold is over, which may be earlier.
 	holdUntil time.Time
 	holdEnded bool
@@ -299,7 +301,7 @@ func (e *Engine) replaceInstances(next map[string]spec.VRRPInstance, changed []s
 			inst.spec = v
 			inst.vips = placeVIPs(v)
 		} else if wanted {
-			e.instances[name] = &instance{spec: v, vips: placeVIPs(v), restored: restored}
+			e.instances[name] = &instance{spec: v, vips: placeVIPs(v), restored: restored, established: restored}
 		}
 	}
 	return before

@@ -393,6 +393,7 @@ func (e *Engine) configureRouter(name string, in *instanceInput) {
 
 func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 	r := newVirtualRouter(name, inst.spec, e.Log, e.addressesFailed, e.lastAdvertOf(name, inst))
+	r.established, inst.established = inst.established, false
 	r.publish = e.Publish
 	r.onPreempting = e.OnPreempting
 	r.onElected = e.OnElected

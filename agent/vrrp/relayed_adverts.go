@@ -146,7 +146,7 @@ func (c *reception) missedResignation(now, date time.Duration, own election.Para
 		// The vacancy may be filled if this router has been cut off for a whole election, or the partner knows of a successor.
 		recent := date-c.latest.at < own.ActiveDownInterval(c.latest.Interval)
 		knowsSuccessor := theirs.LastActive.IsValid() && theirs.LastActive != theirs.Source
-		return lastSeenActive && recent && !knowsSuccessor
+		return lastSeenActive && recent && !knowsSuccessor && !theirs.Reclaims()
 	}
 
 	// Neighbors may have learned the VIPs from the partner, so an active router announces them again. It may never have seen

@@ -50,6 +50,9 @@ type virtualRouter struct {
 	listenerState, virtualListenerState *listenerState
 	limit                               rateLimit
 
+	// established means that the instance has been in its election before. A new one may meet routers that nobody knows of.
+	established bool
+
 	reception reception
 	lastPeer  lastPeer
 
@@ -298,7 +301,18 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	if in.fault != "" {
 		r.step(l, now, election.Fault{})
 	} else {
-		r.step(l, now, election.Startup{})
+		r.join(l, now)
+	}
+}
+
+// join enters the election, unless the router is in it.
+func (r *virtualRouter) join(l *eventLoop, now time.Duration) {
+	returns := r.established && r.machine.State() != spec.InstanceBackup
+	r.established = true
+
+	r.step(l, now, election.Startup{})
+	if returns && r.machine.State() == spec.InstanceBackup {
+		r.step(l, now, election.Rejoin{})
 	}
 }
 

@@ -33,6 +33,7 @@ type ElectionState struct {
 	Claim      ElectionClaim `json:"claim,omitzero" doc:"it is about to take a vacant active role, unless a better backup does"`
 	GaveWay    bool          `json:"gave_way,omitzero" doc:"it has withdrawn its claim in favor of another director"`
 	Promoted   bool          `json:"promoted,omitzero" doc:"it has superseded in yield_on, and its database is a promoted replica that is not superseded"`
+	Standby    bool          `json:"standby,omitzero" doc:"it is in fault because its database is a replica"`
 
 	Successor []netip.Addr `json:"successor,omitempty" doc:"while it awaits a successor: the addresses of the director for which it has resigned"`
 
@@ -56,6 +57,11 @@ func (s ElectionState) Addresses() []netip.Addr {
 		all[i] = vip.Address
 	}
 	return all
+}
+
+// Reclaims reports whether a former holder is back from an outage of its link, and is about to resume unless it has a successor.
+func (s ElectionState) Reclaims() bool {
+	return s.Claim.Cause == VacancyRejoined && s.SteppedDown != nil
 }
 
 // Counterpart returns the instance of a partner that competes for the VIPs of the named one, whether or not the two accept

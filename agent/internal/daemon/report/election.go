@@ -21,6 +21,9 @@ func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 		if s.AwaitsSuccessor {
 			s.Successor = r.Gate.Successor(name)
 		}
+		if s.State == spec.InstanceFault {
+			s.Standby = r.localHost(r.Running()).Trackers(name).Reason == spec.ReasonStandby
+		}
 		s.Promoted = promoted[name]
 		s.Baseline, s.Move = r.Confirmer.Baseline(name), r.Confirmer.Move(name)
 		e.Instances[name] = s

@@ -36,6 +36,10 @@ func (p *partner) judge(own spec.Election, c *contest) (worst verdict) {
 
 func (p *partner) judgeMember(own spec.Election, c *contest, name string) verdict {
 	claim := c.claims[name]
+	if claim.Cause == spec.VacancyRejoined {
+		return p.judgeRejoined(own, c, name)
+	}
+
 	recovered := claim.Cause == spec.VacancyRecovered
 	isPredecessor := p.sources[claim.Predecessor]
 
@@ -130,6 +134,8 @@ func compareFitness(a, b spec.ElectionState) int {
 		falseFirst(!a.Promoted, !b.Promoted),
 		falseFirst(a.Claim.NetworkFails, b.Claim.NetworkFails),
 		falseFirst(a.Claim.Defers, b.Claim.Defers),
+		// The other claims depend on fewer partners.
+		falseFirst(a.Claim.Cause == spec.VacancyRejoined, b.Claim.Cause == spec.VacancyRejoined),
 	)
 }
 

@@ -14,6 +14,8 @@ import (
 type Deafness struct {
 	// Muted means that the router has resigned, and sends neither adverts nor announcements.
 	Muted bool `json:"muted,omitzero"`
+	// MutedAt is when it resigned.
+	MutedAt spec.Duration `json:"muted_at,omitzero"`
 	// ClaimsUntil is set if the router was already deaf when it took over. It is muted at that time.
 	ClaimsUntil spec.Duration `json:"claims_until,omitzero"`
 }
@@ -60,7 +62,7 @@ func (m *Machine) timerAsLastResort(now time.Duration) {
 
 func (m *Machine) mute(now time.Duration) {
 	m.send(packet.PriorityStop)
-	m.deafness.Muted = true
+	m.deafness.Muted, m.deafness.MutedAt = true, spec.Duration(now)
 	m.announcementDue = false
 	m.deadline = now + m.params.Interval
 }
@@ -88,6 +90,10 @@ func (m *Machine) reconfigureLastResort(now time.Duration, old Parameters) {
 		// After a failure of the whole network, the router that was active before it goes first. A router that boots must
 		// still receive an advert before its timer expires, or it would take over without being ready.
 		m.deadline = now + 2*p.Interval + p.SkewTime(p.Interval)/4
+
+	case recovers && now-m.deafness.MutedAt.Std() < p.Interval:
+		// Plain VRRP would have ridden out so short a failure, and the timers of the backups are about to expire.
+		m.deadline = now
 
 	case recovers:
 		// That is enough to receive an advert of a successor, and less than a returning backup waits.

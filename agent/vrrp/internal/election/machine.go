@@ -68,9 +68,11 @@ type Machine struct {
 	deafness   Deafness
 	standoff   Standoff
 
-	// A snapshot omits vacancy and silence, because no advert or verdict arrives during a handover.
+	// A snapshot omits these, because no advert or verdict arrives during a handover.
 	vacancy vacancy
 	silence silence
+	// rejoinsFrom is when Rejoin has an effect again.
+	rejoinsFrom time.Duration
 
 	// tied is set if another active router has the same priority and a greater address. Its adverts came from tiedAt to
 	// tieLastSeen.
@@ -113,6 +115,8 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	switch ev := ev.(type) {
 	case Startup:
 		m.startup(now)
+	case Rejoin:
+		m.rejoin(now)
 	case Resume:
 		m.hasAddresses = true
 		m.resuming = true

@@ -101,9 +101,9 @@ func (m *Machine) creditSilence(now time.Duration) {
 	m.vacancy = vacancy{cause: spec.VacancyRecovered, since: now, predecessor: s.predecessor, earliest: vacantAt, defers: now < m.defersUntil}
 }
 
-// revokeCredit undoes creditSilence, so that the backup waits for a whole election.
+// revokeCredit undoes creditSilence and rejoin, so that the backup waits for a whole election.
 func (m *Machine) revokeCredit() {
-	if m.vacancy.cause == spec.VacancyRecovered {
+	if m.vacancy.cause == spec.VacancyRecovered || m.vacancy.cause == spec.VacancyRejoined {
 		m.deadline = max(m.deadline, m.vacancy.since+m.params.ActiveDownInterval(m.activeInterval))
 		m.ready = false
 		m.vacancy = vacancy{}

@@ -125,8 +125,13 @@ func (m *Machine) noteActive(a Advert) {
 
 // succeed only moves the deadline, so that everything that can stop a takeover still applies.
 func (m *Machine) succeed(now, since time.Duration) {
-	if m.Claims(since) {
-		m.deadline = min(m.deadline, max(now, m.vacancy.earliest))
+	if !m.Claims(since) {
+		return
+	}
+
+	m.deadline = min(m.deadline, max(now, m.vacancy.earliest))
+	if m.vacancy.cause == spec.VacancyRejoined {
+		m.rejoinsFrom = now + rejoinGap
 	}
 }
 

@@ -1,0 +1,57 @@
+package election
+
+import (
+	"testing"
+	"time"
+)
+
+func (s *scripted) loseLink(outage time.Duration) *scripted {
+	s.do(Fault{}, Configure{listening(func(p *Parameters) { p.Listening = false })}).wait(outage)
+	return s.do(Configure{listening(nil)}, Startup{}, Rejoin{})
+}
+
+func TestOnlyAVerdictShortensTheElectionAfterALinkReturns(t *testing.T) {
+	t.Parallel()
+	const returned = time.Minute
+	down := ActiveDownInterval(100, second)
+
+	for name, c := range map[string]struct {
+		events []Event
+		want   time.Duration
+	}{
+		"verdict":         {[]Event{Succeed{returned}}, 0},
+		"no verdict":      {nil, down},
+		"an advert first": {[]Event{peer(50), Succeed{returned}}, down},
+	} {
+		s := &scripted{Machine: NewMachine(listening(nil))}
+		if got := s.loseLink(returned).do(c.events...).untilActive(); got != c.want {
+			t.Errorf("%s: active after %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAFlappingLinkSkipsOnlyOneElection(t *testing.T) {
+	t.Parallel()
+
+	s := &scripted{Machine: NewMachine(listening(nil))}
+	for i, want := range []time.Duration{0, ActiveDownInterval(100, second)} {
+		s.loseLink(second)
+		if got := s.do(Succeed{s.now}).untilActive(); got != want {
+			t.Errorf("outage %d: active after %s, want %s", i+1, got, want)
+		}
+	}
+}
+
+func TestARouterThatWasDeafOnlyBrieflyResumesAtOnce(t *testing.T) {
+	t.Parallel()
+
+	for deaf, staysMuted := range map[time.Duration]bool{second / 2: false, 2 * second: true} {
+		s := &scripted{Machine: NewMachine(listening(nil))}
+		s.do(Startup{}).untilActive()
+		s.do(Configure{listening(func(p *Parameters) { p.Deaf = true })}).pause(deaf)
+
+		if s.do(Configure{listening(nil)}, Timer{}).Muted() != staysMuted {
+			t.Errorf("after %s: muted is %t", deaf, !staysMuted)
+		}
+	}
+}
