@@ -9,6 +9,7 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -63,6 +64,9 @@ type Agent struct {
 	onSuccessorStarted func(pid int)
 	upgrades           chan upgrade
 	handedOver         atomic.Bool
+
+	// isRestarting may be nil.
+	isRestarting func(context.Context) bool
 
 	started chan struct{} // closed once the agent is serving
 }

@@ -258,7 +258,7 @@ func (a *Agent) assembleDrains() {
 	s.Drains = drain.New(drain.Config{
 		Kernel:   s.Host.Detours,
 		Ledger:   store.LedgerOf[drain.Record](s.Store, ledgerDrains),
-		Own:      s.Engine.Election,
+		Own:      s.OwnElection,
 		Partners: s.Partners.Known,
 		Running:  s.Running,
 		Balanced: s.Host.Connections,

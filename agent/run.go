@@ -37,7 +37,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		stop()
 		return errors.Join(err, parts.Wait())
 	}
-	a.sys.Drains.Resume()
+	stopDrains := a.startDrains(ctx)
 	a.runObservers(working, parts)
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.
@@ -55,6 +55,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		a.sys.Tenure.Save()
 		if handedOver := a.handOver(ctx, *next); handedOver {
 			stop()
+			parts.Go(func() error { stopDrains(); return nil })
 			a.awaitComponents(parts)
 			return ErrHandedOver
 		}
@@ -70,14 +71,17 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	a.sys.Announcer.Leave(context.WithoutCancel(ctx))
 	moved := a.sys.PrepareMove(working, func(string) bool { return true })
 	defer moved()
-	a.sys.Drains.Stop()
+	a.endOrSuspendDrains(working)
 
-	// Hooks stop last, so that they receive the shutdown events.
+	// Hooks stop after the components, so that they receive the shutdown events.
 	stop()
 	err = errors.Join(parts.Wait(), a.releaseKernel(ctx))
 	a.sys.Tenure.Save()
-	stopAPI(nil)
 	hooks.finish()
+
+	// However long the hooks take, the drains of a restart need their leases, and the successor has to see them.
+	stopDrains()
+	stopAPI(nil)
 
 	a.sys.Log.Info("agent stopped", "name", a.sys.Config.Name)
 	return err
@@ -115,7 +119,6 @@ func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { return a.sys.Yielder.Run(ctx) })
 	parts.Go(func() error { return a.sys.Confirmer.Run(ctx) })
 	parts.Go(func() error { return a.sys.Arbiter.Run(ctx) })
-	parts.Go(func() error { return a.sys.Drains.Run(ctx) })
 	parts.Go(func() error { return a.sys.Witness.Run(ctx) })
 	parts.Go(func() error { return a.sys.Reach.Run(ctx) })
 	parts.Go(func() error { return a.sys.Strangers.Run(ctx) })

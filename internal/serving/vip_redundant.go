@@ -29,6 +29,10 @@ func (v vip) isMissingFrom(s *spec.Snapshot, placement spec.OwnershipReport) boo
 
 // wouldSucceed reports whether another director would take over and serve if the holder, or its service, died now.
 func (v vip) wouldSucceed(holder, m member) Answer {
+	if v.instanceOf(m).Status.ShuttingDown {
+		return no(Waiting, "its host is shutting down").on(m.director)
+	}
+
 	answer := v.couldServe(m).and(v.hasAddressesOf(holder, m))
 	answer = answer.and(Replicates(v.Cluster[m.director], v.Cluster[holder.director], v.instanceOf(m).Spec).on(m.director))
 

@@ -9,6 +9,7 @@ type Rule string
 const (
 	RuleUnreadable     Rule = "unreadable"
 	RuleOwner          Rule = "owner"
+	RuleShuttingDown   Rule = "shutting_down"
 	RuleHeld           Rule = "held"
 	RuleRisksWrites    Rule = "risks_writes"
 	RuleCutOff         Rule = "cut_off"

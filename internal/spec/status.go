@@ -130,6 +130,7 @@ type VRRPInstanceState struct {
 	FailedTakeover    string        `json:"failed_takeover,omitempty" doc:"the evidence for which a move to this director was undone; it takes over only from a failed director until the instance is changed or its failover is deleted"`
 	Network           NetworkState  `json:"network,omitzero" doc:"a neighbor that no longer responds to ARP or NDP, on a network of the instance or its sync group; omitted if nothing is wrong"`
 	Path              Answer        `json:"path,omitzero" doc:"on the active director: whether another director can connect to the service ports"`
+	ShuttingDown      bool          `json:"shutting_down,omitzero" doc:"its host is shutting down, so it takes over only if no other director is active"`
 
 	Wait   BackupWait `json:"wait,omitempty" enum:"takeover,preemption" doc:"on a backup with a reason: whether that prevents any takeover, or only a preemption"`
 	Ruling Ruling     `json:"ruling,omitzero" doc:"why this backup does not preempt, or why this holder keeps VIPs that it would rather give up"`

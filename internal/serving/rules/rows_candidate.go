@@ -16,6 +16,13 @@ const (
 
 var fixByApply = spec.FixByRunning("on the Terraform host, run", "terraform apply")
 
+func (c Case) candidateIsShuttingDown() Decision {
+	if !c.Candidate.Status.ShuttingDown {
+		return next
+	}
+	return stay("its host is shutting down").withVeto().endedBy("wait until it has booted again")
+}
+
 // candidateIsHeld does not apply to a preemption, which such a director never begins.
 func (c Case) candidateIsHeld() Decision {
 	switch s := c.Candidate; {

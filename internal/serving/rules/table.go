@@ -41,6 +41,7 @@ var table = []row{
 	// No failure of the holder outweighs these.
 	{spec.RuleUnreadable, Preemption | Yield, Case.partnerIsUnreadable},
 	{spec.RuleOwner, Yield | Undo, Case.holderOwnsAddresses},
+	{spec.RuleShuttingDown, always, Case.candidateIsShuttingDown},
 	{spec.RuleHeld, always &^ Preemption, Case.candidateIsHeld},
 	{spec.RuleRisksWrites, always, Case.candidateRisksWrites},
 	{spec.RuleCutOff, always, Case.candidateIsCutOff},

@@ -9,14 +9,14 @@ import (
 
 // Election returns this director's part in the VRRP elections, with the facts in yield_on that order the successors.
 func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
-	e, err := r.Engine.Election(ctx)
+	e, err := r.OwnElection(ctx)
 	promoted := r.Lineage.Promoted()
 
 	for name, s := range e.Instances {
 		if s.Claim.Exists() {
 			s.Claim.ServiceFails = r.yieldsForService(name, s.State)
 			s.Claim.NetworkFails = r.yieldsForNetwork(name)
-			s.Claim.Defers = s.Claim.Defers || r.Confirmer.FailedTakeover(name) != ""
+			s.Claim.Defers = s.Claim.Defers || r.Confirmer.FailedTakeover(name) != "" || r.ShuttingDown.Load()
 		}
 		if s.AwaitsSuccessor {
 			s.Successor = r.Gate.Successor(name)

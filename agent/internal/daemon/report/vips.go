@@ -23,6 +23,7 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		v.LocalService = host.Instance(name, v.VRRPInstanceState)
 		v.Network = r.Reach.State(name)
 		v.Drain = r.Drains.Status(name)
+		v.ShuttingDown = r.ShuttingDown.Load()
 		v.Move = r.Confirmer.Move(name)
 		v.Ruling = r.Gate.Ruling(name, v.VRRPInstanceState)
 		v.FailedTakeover = r.Confirmer.FailedTakeover(name)

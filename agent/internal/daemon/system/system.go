@@ -83,6 +83,11 @@ type System struct {
 	Witness   *witness.Witness
 	Reach     *reach.Watcher
 
+	// ShuttingDown is set once the host has begun to shut down.
+	ShuttingDown atomic.Bool
+	// preserved is set by PreserveElection.
+	preserved atomic.Pointer[spec.Election]
+
 	// hasYieldOn is set if the trackers of some instance affect the ranking.
 	hasYieldOn atomic.Bool
 

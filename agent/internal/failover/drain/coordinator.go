@@ -86,8 +86,9 @@ type Coordinator struct {
 	mu        longlock.Mutex
 	routers   map[RouterID]*router
 	instances map[string]spec.VRRPInstance
-	stopping  bool
-	sample    sample
+	// stopping is set by Stop and Suspend, and restarting only by the latter.
+	stopping, restarting bool
+	sample               sample
 	// saved is what the ledger was last given.
 	saved []Record
 }
@@ -136,27 +137,6 @@ func (c *Coordinator) SetInstances(instances map[string]spec.VRRPInstance) {
 	c.reports.replace(c.routers)
 }
 
-// Stop ends all drains, because nothing would supervise them. VIPs that leave afterward have their connections reset. It is
-// not called in a handover, after which the next agent continues.
-func (c *Coordinator) Stop() {
-	if c.config.Kernel == nil {
-		return
-	}
-
-	defer c.save()
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	c.stopping = true
-	for _, r := range c.routers {
-		// A holder passes packets on until its VIPs leave, because they may return to the director that drains.
-		if !r.holds {
-			c.dismantle(r, reasonStopping)
-		}
-	}
-}
-
 // dismantle ends a router's drain, and removes all that it has in the kernel.
 func (c *Coordinator) dismantle(r *router, reason string) {
 	if r.drain != nil {
@@ -192,6 +172,7 @@ func (c *Coordinator) Run(ctx context.Context) error {
 
 		select {
 		case <-ctx.Done():
+			c.leaveToNextAgent()
 			return nil
 		case <-c.wake:
 		case <-poll:

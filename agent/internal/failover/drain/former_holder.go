@@ -22,6 +22,8 @@ type drain struct {
 	obstacle string
 	// confirmed is set once a partner has been seen to pass packets on to this director.
 	confirmed bool
+	// vacant means that no director has been found to hold the VIPs, although a move has had its time.
+	vacant bool
 	// objected is when the present run of objections began, or zero.
 	objected time.Time
 	// stalled is since when the service has failed while a successor serves, or zero.
@@ -42,7 +44,7 @@ func (c *Coordinator) Releasing(m Move) {
 	r.marked = nil
 	defer c.noteMove(r)
 
-	if c.stopping {
+	if c.abandons(r) {
 		// Without a successor the agent may only be restarting, which the connections survive.
 		if r.enabled && m.Peer.IsValid() {
 			c.beginDrain(r)
@@ -98,7 +100,8 @@ func (c *Coordinator) superviseDrain(r *router, v view) {
 		return
 	}
 
-	holder, _ := v.holder()
+	holder, hasHolder := v.holder()
+	d.vacant = !hasHolder && !v.hearsSuccessor() && r.age() >= settleTime
 	r.status.Successor = cmp.Or(holder.director, r.status.Successor)
 	r.status.Deadline = r.moved.Add(r.timeout).Round(0)
 	abort := cmp.Or(d.judge(v, r.moved), d.judgeStall(v, failure))

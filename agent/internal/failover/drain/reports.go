@@ -19,6 +19,7 @@ type report struct {
 	status      spec.VIPDrain
 	resets      uint64
 	interrupted bool
+	serves      bool
 
 	election      spec.ElectionDrain
 	moved         time.Time
@@ -61,6 +62,7 @@ func (rs *reports) put(r *router) {
 		status:        r.status,
 		resets:        r.resets,
 		interrupted:   r.forwarding != nil && r.forwarding.interrupted,
+		serves:        election.Drains && !r.drain.vacant,
 		election:      election,
 		moved:         r.moved,
 		spansNetworks: r.spansNetworks(),
@@ -79,6 +81,12 @@ func (rs *reports) get(instance string) (_ report, found bool) {
 func (c *Coordinator) Status(instance string) spec.VIPDrain {
 	r, _ := c.reports.get(instance)
 	return r.status
+}
+
+// Serves reports whether an instance has a drain in which connections can finish.
+func (c *Coordinator) Serves(instance string) bool {
+	r, _ := c.reports.get(instance)
+	return r.serves
 }
 
 // Resets returns the number of connections that the drains of an instance have reset.

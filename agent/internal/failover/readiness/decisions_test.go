@@ -72,6 +72,7 @@ var traits = []trait{
 	{"undone", "move", ofInstance(undone)},
 	{"away", "move", ofInstance(failedOver)},
 	{"held", "wait", ofInstance(heldBack)},
+	{"leaving", "wait", ofInstance(func(v *instanceObject) { v.Status.ShuttingDown = true })},
 	{"waits", "wait", ofInstance(notPreempting)},
 	{"primary", "database", ofDatabase(spec.RolePrimary, "")},
 	{"lagging", "database", ofDatabase(spec.RoleWritable, spec.ReplicaStopped)},

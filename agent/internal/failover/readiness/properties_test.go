@@ -22,11 +22,11 @@ func (p profile) hasProvenFailure() bool { return p.has("slow", "stopped", "cut-
 // serves omits a director whose last check has failed, which may be about to share the holder's failure.
 func (p profile) serves() bool { return !p.hasProvenFailure() && !p.has("deaf", "falters") }
 
-// canRescue allows for a hold, which prevents a split brain, and for the risk to writes.
+// canRescue allows for a hold, which prevents a split brain, for a host that is shutting down, and for the risk to writes.
 func (p profile) canRescue(holder profile) bool {
 	twoPrimaries := p.has("primary", "lagging") && holder.has("primary", "lagging")
 	lacksTracker := holder.has("primary", "lagging") && !p.has("primary", "lagging")
-	return p.serves() && !p.has("held") && !twoPrimaries && !lacksTracker
+	return p.serves() && !p.has("held", "leaving") && !twoPrimaries && !lacksTracker
 }
 
 // profiles returns all combinations of one or two traits that a director can have in a role.

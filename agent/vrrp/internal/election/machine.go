@@ -68,9 +68,10 @@ type Machine struct {
 	deafness   Deafness
 	standoff   Standoff
 
-	// A snapshot omits these, because no advert or verdict arrives during a handover.
+	// A snapshot omits vacancy and silence, because no advert or verdict arrives during a handover.
 	vacancy vacancy
 	silence silence
+
 	// rejoinsFrom is when Rejoin has an effect again.
 	rejoinsFrom time.Duration
 

@@ -44,6 +44,7 @@ type MachineState struct {
 	Deafness         Deafness           `json:"deafness,omitzero"`
 	Heard            bool               `json:"heard,omitzero"`
 	DefersUntil      spec.Duration      `json:"defers_until,omitzero"`
+	RejoinsFrom      spec.Duration      `json:"rejoins_from,omitzero"`
 	Preemption       Preemption         `json:"preemption,omitzero"`
 	Rival            Rival              `json:"rival,omitzero"`
 	Listening        bool               `json:"listening,omitzero"`
@@ -91,6 +92,7 @@ func (m *Machine) Snapshot() MachineState {
 		Deafness:         m.deafness,
 		Heard:            m.advertSeen,
 		DefersUntil:      spec.Duration(m.defersUntil),
+		RejoinsFrom:      spec.Duration(m.rejoinsFrom),
 		Preemption:       m.preemption,
 		Rival:            m.rival,
 		Listening:        p.Listening,
@@ -142,6 +144,7 @@ func RestoreMachine(s MachineState) *Machine {
 		announcementDue:  s.AnnounceDue,
 		advertSeen:       s.Heard,
 		defersUntil:      s.DefersUntil.Std(),
+		rejoinsFrom:      s.RejoinsFrom.Std(),
 		preemption:       s.Preemption,
 		rival:            s.Rival,
 		deafness:         s.Deafness,

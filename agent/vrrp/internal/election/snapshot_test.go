@@ -51,6 +51,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 		rival:            Rival{Source: netip.MustParseAddr("192.0.2.12"), Highest: 100, Priority: 40},
 		deafness:         Deafness{Muted: true, ClaimsUntil: spec.Duration(at + 8)},
 		standoff:         Standoff{Ends: spec.Duration(at + 9), Forgotten: spec.Duration(at + 10), RivalGone: spec.Duration(at + 11)},
+		rejoinsFrom:      at + 12,
 		tied:             true,
 		tiedAt:           at + 2,
 		tieLastSeen:      at + 3,

@@ -1,0 +1,103 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	evacuationPoll = 100 * time.Millisecond
+	// progressInterval is the time between two reports on one drain.
+	progressInterval = 5 * time.Second
+)
+
+// evacuate prepares for a shutdown of the host, while its services still run. It moves the VIPs that can drain, and returns
+// when their connections have finished or cannot finish. The caller sets the deadline. report is called concurrently.
+func (a *Agent) evacuate(ctx context.Context, report func(line string)) {
+	// This precedes any read of the partners. Of two hosts that shut down together, at least one thus sees that of the other.
+	a.sys.ShuttingDown.Store(true)
+	a.invalidateSnapshot()
+
+	var groups sync.WaitGroup
+	for _, members := range drainingGroups(a.sys.Running()) {
+		groups.Go(func() { a.evacuateGroup(ctx, members, report) })
+	}
+	groups.Wait()
+}
+
+// drainingGroups returns the instances with a drain_timeout above zero. Those of a sync group are together.
+func drainingGroups(d spec.Desired) (all [][]string) {
+	syncGroups := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
+		switch v := d.VRRPInstances[name]; {
+		case v.DrainTimeout == nil || *v.DrainTimeout == 0:
+		case v.SyncGroup == "":
+			all = append(all, []string{name})
+		default:
+			syncGroups[v.SyncGroup] = append(syncGroups[v.SyncGroup], name)
+		}
+	}
+	return slices.AppendSeq(all, maps.Values(syncGroups))
+}
+
+// evacuateGroup starts over if the VIPs return, because the successor's agent may only have restarted.
+func (a *Agent) evacuateGroup(ctx context.Context, members []string, report func(string)) {
+	for ctx.Err() == nil {
+		if err := a.leave(ctx, members[0], report); err != nil {
+			report(fmt.Sprintf("%s: not waiting for its connections: %v", members[0], err))
+			return
+		}
+
+		for _, name := range members {
+			a.awaitDrain(ctx, name, report)
+		}
+		if !a.isActive(members[0]) {
+			return
+		}
+	}
+}
+
+// leave fails an instance over. On a backup, that prevents a preemption and waits for a move that is under way.
+func (a *Agent) leave(ctx context.Context, name string, report func(string)) error {
+	if !a.isActive(name) {
+		return a.sys.Engine.Failover(ctx, name)
+	}
+
+	report(name + ": moving the VIPs to another director")
+	_, err := routers{a}.resign(ctx, name)
+	return err
+}
+
+// awaitDrain returns when an instance has no drain, or one that no successor serves.
+func (a *Agent) awaitDrain(ctx context.Context, name string, report func(string)) {
+	var reported time.Time
+	for a.sys.Drains.Serves(name) {
+		if open := a.sys.Drains.Status(name).Connections; time.Since(reported) >= progressInterval {
+			report(fmt.Sprintf("%s: waiting for its connections to finish (%d open)", name, open))
+			reported = time.Now()
+		}
+		if !goroutine.Sleep(ctx, evacuationPoll) {
+			return
+		}
+	}
+
+	switch d := a.sys.Drains.Status(name); {
+	case reported.IsZero():
+	case d.Phase == spec.VIPDrained:
+		report(name + ": no connection is left")
+	case d.Reason != "":
+		report(name + ": its connections cannot finish: " + d.Reason)
+	}
+}
+
+func (a *Agent) isActive(name string) bool {
+	status, _ := a.sys.Engine.InstanceStatus(name)
+	return status.State == spec.InstanceActive
+}
