@@ -259,6 +259,9 @@ func TestASuccessorReportsThatItsRulesWereMissing(t *testing.T) {
 		wantWarnings("after a flush", 2*time.Second, 1)
 		c.wantPath("ba")
 
+		wantWarnings("later in the drain", interruptionNotice, 0)
+		c.wantPath("ba")
+
 		wantWarnings("after the drain", time.Minute, 0)
 	})
 }

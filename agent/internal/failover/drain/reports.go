@@ -9,6 +9,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// interruptionNotice is how long status warns of missing rules. They are restored by then, so the warning only has to reach the
+// operator who removed them. The log keeps the record.
+const interruptionNotice = 15 * time.Second
+
+const rulesWereMissing = "the nftables rules of its drain were missing for a moment, which resets the former holder's busy connections"
+
 // reports has a copy of each router's state for readers. It omits routers that have nothing to do with drains.
 type reports struct {
 	mu     sync.Mutex
@@ -61,7 +67,7 @@ func (rs *reports) put(r *router) {
 	rs.byName[r.name] = report{
 		status:        r.status,
 		resets:        r.resets,
-		interrupted:   r.forwarding != nil && r.forwarding.interrupted,
+		interrupted:   r.forwarding != nil && time.Since(r.forwarding.interrupted) < interruptionNotice,
 		serves:        election.Drains && !r.drain.vacant,
 		election:      election,
 		moved:         r.moved,
@@ -105,8 +111,8 @@ func (c *Coordinator) Warnings() (all spec.Warnings) {
 			all = append(all, spec.Warning{
 				Code:    spec.WarningDrainInterrupted,
 				Object:  spec.KindVRRPInstance.Named(name),
-				Message: "the nftables rules of its drain were missing for a moment, which resets the former holder's busy connections",
-				Fix:     "do not restart nftables.service or run nft flush ruleset during a drain; this warning ends with the drain",
+				Message: rulesWereMissing,
+				Fix:     "do not restart nftables.service or run nft flush ruleset during a drain; they are restored, so this warning clears by itself",
 			})
 		}
 	}

@@ -25,8 +25,8 @@ type forwarding struct {
 	justified time.Time
 	renewed   time.Time
 	packets   uint64
-	// interrupted means that the rules were missing at some time.
-	interrupted bool
+	// interrupted is when the rules were last found missing.
+	interrupted time.Time
 	// serviceFails means that clients would gain nothing from reconnecting to this director.
 	serviceFails bool
 }
@@ -189,7 +189,11 @@ func (c *Coordinator) renewForwarding(r *router) {
 
 	f.renewed = time.Now()
 	rules := c.rules(r, f.to)
-	rules.Interrupted = func() { f.interrupted = true }
+	rules.Interrupted = func() {
+		if time.Since(f.interrupted) >= interruptionNotice {
+			c.config.Log.Warn(rulesWereMissing, "instance", r.name)
+		}
+		f.interrupted = time.Now()
 	rules.Flushed = func() {
 		r.flushed.Store(true)
 		c.trigger()
