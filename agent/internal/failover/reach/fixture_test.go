@@ -39,6 +39,7 @@ type director struct {
 	other   *director
 	address netip.Addr
 	state   spec.InstanceState
+	since   time.Time
 
 	routers, recent []netip.Addr
 	// routerReplies is nil while the router always does.
@@ -180,6 +181,7 @@ func (d *director) InstanceStatus(string) (s spec.VRRPInstanceStatus, _ bool) {
 	if !d.sendOnly && !d.other.dropsAdverts && d.other.state == spec.InstanceActive && len(d.other.deaf) == 0 {
 		s.AdvertsReceived = uint64(time.Since(d.pair.began) / time.Second)
 	}
+	s.State, s.Since = d.state, d.since
 	return s, true
 }
 

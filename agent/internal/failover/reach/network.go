@@ -192,8 +192,9 @@ func (n *network) anyRouter(matches func(*router) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(n.routers)), matches)
 }
 
-func (n *network) hasLostAllRouters() bool {
-	return n.anyRouter((*router).usedToReply) && !n.anyRouter(func(r *router) bool { return r.usedToReply() && !r.isLost() })
+// allKnownRouters reports whether some routers used to reply, and all of those match.
+func (n *network) allKnownRouters(matches func(*router) bool) bool {
+	return n.anyRouter((*router).usedToReply) && !n.anyRouter(func(r *router) bool { return r.usedToReply() && !matches(r) })
 }
 
 // isUrgent reports whether the next round has to follow immediately. That includes a lasting silence, so that a muted router

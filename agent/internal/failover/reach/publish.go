@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -77,12 +78,34 @@ func (w *Watcher) groupState(g *group, byNetwork map[attachment]spec.NetworkStat
 		s = worse(s, byNetwork[on])
 	}
 	for _, on := range g.networks {
-		s.NoRouter = s.NoRouter || w.networks[on].hasLostAllRouters()
+		s.NoRouter = s.NoRouter || w.networks[on].allKnownRouters((*router).isLost)
 		if until := w.networks[on].flappingUntil(); g.yields && until.After(s.FlappingUntil) {
 			s.FlappingUntil = until
 		}
 	}
+
+	if s.Reason == "" {
+		if iface := w.unprovenInterface(g); iface != "" {
+			s.NoRouter, s.Detail = true, "it has just taken over, and no router has responded to its last probe on "+iface
+		}
+	}
 	return s
+}
+
+// unprovenInterface returns where a new holder's routers have all missed the last round, or "". A single miss usually means a
+// lost packet. But a takeover may follow an outage, and status must not report its end against the only evidence.
+func (w *Watcher) unprovenInterface(g *group) string {
+	const untilDecided = 2 * lostAfter * roundTime
+
+	for _, on := range g.networks {
+		if !w.networks[on].allKnownRouters(func(r *router) bool { return r.misses > 0 }) {
+			continue
+		}
+		if s, _ := w.Engine.InstanceStatus(g.instances[0]); s.State == spec.InstanceActive && time.Since(s.Since) < untilDecided {
+			return on.iface
+		}
+	}
+	return ""
 }
 
 // useOwnSource keeps the kernel of a muted director from taking the clients back when it retransmits to them.

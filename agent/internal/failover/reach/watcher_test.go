@@ -262,3 +262,21 @@ func TestOnlyTheLossOfAllRoutersPutsTheClientsInQuestion(t *testing.T) {
 		})
 	}
 }
+
+func TestOneMissPutsOnlyTheClientsOfANewHolderInQuestion(t *testing.T) {
+	for want, held := range map[serving.Verdict]time.Duration{serving.Unknown: 0, serving.Yes: time.Minute} {
+		onPair(t, func(*pair) {}, func(t *testing.T, p *pair) {
+			p.a.routerReplies, p.b.routerReplies, p.a.since = never, never, time.Now().Add(-held)
+			p.a.watcher.Trigger()
+			p.pass(time.Second)
+			wantReason(t, p.a, "")
+
+			holder := &spec.Snapshot{VRRPInstances: map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{
+				"web": {Status: spec.VRRPInstanceState{State: spec.InstanceActive, Network: p.a.network()}},
+			}}
+			if got := (serving.Cluster{"a": holder}).VIP(spec.KindVRRPInstance.Named("web")).Served; got.Verdict != want {
+				t.Errorf("active for %s: %+v, want %s", held, got, want)
+			}
+		})
+	}
+}
