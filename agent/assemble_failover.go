@@ -369,6 +369,7 @@ func (a *Agent) newProber() *witness.Prober {
 		Visit:        s.Host.Visit,
 		Remember:     s.Witness.Remember,
 		Disconnected: s.Reach.Disconnected,
+		Election:     s.Engine.Election,
 		Instance: func(name string) spec.VRRPInstanceState {
 			status, _ := s.Engine.InstanceStatus(name) // an instance that does not run has no active router
 			return status.VRRPInstanceState

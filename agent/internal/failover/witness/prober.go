@@ -36,6 +36,8 @@ type Prober struct {
 	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
 	// Instance returns the state of a VRRP instance.
 	Instance func(name string) spec.VRRPInstanceState
+	// Election is that of vrrp.Engine.
+	Election func(context.Context) (spec.Election, error)
 	// Remember is that of Witness.
 	Remember func(spec.WitnessRequest, spec.WitnessReport)
 
@@ -48,6 +50,7 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	stored, running := p.States()
 	homes, virtual := virtualAddresses(stored, running)
 	probe := visitor{Prober: p, request: r, running: running, homes: homes, virtual: virtual}
+	probe.election = sync.OnceValues(func() (spec.Election, error) { return p.Election(ctx) })
 	services := running.IndexServices()
 	own := p.Addresses()
 	isOwn := func(server netip.AddrPort) bool { return slices.Contains(own, server.Addr()) }

@@ -17,6 +17,7 @@ import (
 func newProber() *Prober {
 	return &Prober{
 		Enabled: func() bool { return true }, Carrier: func(string) error { return nil }, Addresses: func() []netip.Addr { return nil },
+		Election:   func(context.Context) (spec.Election, error) { return spec.Election{}, nil },
 		Instance:   func(string) spec.VRRPInstanceState { return spec.VRRPInstanceState{} },
 		Remember:   func(spec.WitnessRequest, spec.WitnessReport) {},
 		States:     func() (stored, running spec.Desired) { return st.State(), st.State() },
@@ -58,9 +59,9 @@ func TestDisconnectedProberAbstains(t *testing.T) {
 
 func TestProberDoubtsItsLinkOnlyIfNothingArrives(t *testing.T) {
 	for name, test := range map[string]struct {
-		advertsBlocked bool
-		vip, holder    spec.Handshakes
-		want           bool
+		advertOverdue bool
+		vip, holder   spec.Handshakes
+		want          bool
 	}{
 		"nothing arrives":      {true, silent, silent, true},
 		"adverts arrive":       {false, silent, silent, false},
@@ -71,7 +72,10 @@ func TestProberDoubtsItsLinkOnlyIfNothingArrives(t *testing.T) {
 		p := newProber()
 		p.Disconnected = func(context.Context, string, netip.Addr) bool { return false }
 		p.Instance = func(string) spec.VRRPInstanceState {
-			return spec.VRRPInstanceState{ActiveRouter: st.VIP(11).String(), AdvertsBlocked: test.advertsBlocked}
+			return spec.VRRPInstanceState{ActiveRouter: st.VIP(11).String()}
+		}
+		p.Election = func(context.Context) (spec.Election, error) {
+			return spec.Election{Instances: map[string]spec.ElectionState{"vi": {AdvertOverdue: test.advertOverdue}}}, nil
 		}
 		p.Handshakes = func(_ context.Context, to netip.AddrPort, _ int, _ map[netip.Addr]bool) spec.Handshakes {
 			if to == endpoint {

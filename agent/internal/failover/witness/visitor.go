@@ -16,6 +16,8 @@ type visitor struct {
 	running spec.Desired
 	homes   map[netip.Addr]home
 	virtual map[netip.Addr]bool
+	// election is read once, after the first probe without a response.
+	election func() (spec.Election, error)
 }
 
 // vip probes an endpoint of the request.
@@ -57,7 +59,13 @@ func (v visitor) startControls(ctx context.Context, results []spec.Handshakes) (
 // receivesNothing reports whether neither a response from an endpoint nor the adverts of its holder reach this director.
 func (v visitor) receivesNothing(endpoint netip.AddrPort, result spec.Handshakes) bool {
 	isSilent := result.Outcome == spec.HandshakeSilent && result.Answered == 0 && !result.WrongSource.IsValid()
-	return isSilent && v.Instance(v.homes[endpoint.Addr()].instance).AdvertsBlocked
+	if !isSilent {
+		return false
+	}
+
+	// AdvertsBlocked would be set only after the alarm.
+	election, err := v.election()
+	return err == nil && election.Instances[v.homes[endpoint.Addr()].instance].AdvertOverdue
 }
 
 func (v visitor) control(ctx context.Context, endpoint netip.AddrPort) spec.Handshakes {
