@@ -194,6 +194,7 @@ func (c *Coordinator) renewForwarding(r *router) {
 			c.config.Log.Warn(rulesWereMissing, "instance", r.name)
 		}
 		f.interrupted = time.Now()
+	}
 	rules.Flushed = func() {
 		r.flushed.Store(true)
 		c.trigger()
