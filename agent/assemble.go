@@ -25,14 +25,15 @@ import (
 
 // The names of ledgers in the store.
 const (
-	ledgerServices = "services"
-	ledgerSettings = "settings"
-	ledgerTerms    = "terms"
-	ledgerPlaces   = "places"
-	ledgerLookups  = "lookups"
-	ledgerDemoted  = "demoted"
-	ledgerLineage  = "lineage"
-	ledgerDrains   = "vip_drains"
+	ledgerServices  = "services"
+	ledgerSettings  = "settings"
+	ledgerTerms     = "terms"
+	ledgerPlaces    = "places"
+	ledgerLookups   = "lookups"
+	ledgerDemoted   = "demoted"
+	ledgerLineage   = "lineage"
+	ledgerOverrides = "lineage_overrides"
+	ledgerDrains    = "vip_drains"
 )
 
 // assemble constructs the components without starting them. Some refer to each other. A component reaches one that is

@@ -119,12 +119,13 @@ func (a *Agent) assembleLineage() {
 	s := a.sys
 
 	s.Lineage = lineage.New(lineage.Config{
-		Desired:  s.Store.Desired,
-		Partners: s.Partners.Known,
-		Status:   s.Partners.Status,
-		Prompt:   s.Partners.DeliverReview,
-		Ledger:   store.LedgerOf[lineage.Record](s.Store, ledgerLineage),
-		Log:      s.Log,
+		Desired:   s.Store.Desired,
+		Partners:  s.Partners.Known,
+		Status:    s.Partners.Status,
+		Prompt:    s.Partners.DeliverReview,
+		Ledger:    store.LedgerOf[lineage.Record](s.Store, ledgerLineage),
+		Overrides: store.LedgerOf[lineage.OverrideRecord](s.Store, ledgerOverrides),
+		Log:       s.Log,
 
 		Active: func(instance string) bool {
 			status, _ := s.Engine.InstanceStatus(instance)
@@ -148,6 +149,7 @@ func (a *Agent) assembleReadiness() {
 	s.Gate = readiness.New(readiness.Config{
 		Sources:        current,
 		VetoPreemption: s.Engine.VetoPreemption,
+		Scripts:        a.scriptStatuses,
 		Ruled:          a.ruled,
 		ExpectMove:     s.Learner.ExpectMove,
 		Instances:      readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
@@ -172,6 +174,17 @@ func (a *Agent) assembleReadiness() {
 	}
 
 	s.Monitor = a.newMonitor(current)
+}
+
+// scriptStatuses implements readiness.Config.Scripts.
+func (a *Agent) scriptStatuses(ctx context.Context) readiness.ScriptStatuses {
+	all := readiness.ScriptStatuses{"": a.sys.Checker.Scripts()}
+	for _, other := range a.directors.Statuses(ctx) {
+		if other.Status != nil {
+			all[other.Name] = other.Status.CheckScripts
+		}
+	}
+	return all
 }
 
 // ruled implements readiness.Config.Ruled.

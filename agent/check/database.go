@@ -98,6 +98,12 @@ func (p databaseProbe) failure(ctx context.Context, server netip.AddrPort, err e
 		if errors.Is(reason, syscall.ECONNREFUSED) {
 			return stoppedError{reason}
 		}
+
+		// Slow logins leave the open sessions working, and no other server can take the clients before a promotion.
+		_, timedOut := errors.AsType[timeoutError](reason)
+		if timedOut && p.check.Role == spec.RolePrimary && notesOf(ctx).hasRole {
+			return inconclusiveError{error: reason, timedOut: true, hidesRole: true}
+		}
 		return withAdvice(reason, err)
 	}
 
@@ -107,7 +113,7 @@ func (p databaseProbe) failure(ctx context.Context, server netip.AddrPort, err e
 	case queryWaits:
 		return inconclusiveError{error: rejected, fullPort: server.Port(), onlySlow: true, hidesRole: selectsWriter}
 	case loginRejected:
-		return inconclusiveError{error: withAdvice(rejected, err), hidesRole: selectsWriter}
+		return inconclusiveError{error: withAdvice(rejected, err), rejected: true, hidesRole: selectsWriter}
 	case serverStopped, quorumLost:
 		return stoppedError{rejected}
 	case closedReplica:

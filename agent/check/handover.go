@@ -36,6 +36,9 @@ type TargetHandover struct {
 	Standby bool `json:"standby,omitzero"`
 	Stopped bool `json:"stopped,omitzero"`
 	Paused  bool `json:"paused,omitzero"`
+	// Leader is the last one that Patroni has named, and Leads is set if that is this server.
+	Leader spec.PatroniLeader `json:"leader,omitzero"`
+	Leads  bool               `json:"leads,omitzero"`
 	// Inconclusive is nil unless the last round was.
 	Inconclusive *InconclusiveHandover `json:"inconclusive,omitzero"`
 	// Due is when the next round starts, or zero if that is unknown.
@@ -105,6 +108,8 @@ func (t *target) snapshot() TargetHandover {
 		Standby:       t.lastConclusive.standby,
 		Stopped:       t.lastConclusive.stopped,
 		Paused:        t.lastConclusive.paused,
+		Leader:        t.last.leader.PatroniLeader,
+		Leads:         t.last.leader.isSelf,
 	}
 
 	if e := t.last.inconclusive; e != nil {
@@ -144,7 +149,7 @@ func (t *target) restore(was TargetHandover) {
 	t.flaps = was.Flaps
 	t.runs, t.failures = was.Runs, was.Failures
 
-	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight}
+	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight, leader: namedLeader{was.Leader, was.Leads}}
 	if was.Failure != "" {
 		t.last.err = errors.New(was.Failure)
 		t.last.local = was.Local

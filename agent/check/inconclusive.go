@@ -8,7 +8,7 @@ import (
 )
 
 // inconclusiveError is the result of a round that does not show whether the service works: systemd does not respond, or
-// a database responds but does not let the check in. Counting it as a failure would take the VIP from a working service.
+// a database does not let the check in. Counting it as a failure would take the VIP from a working service.
 type inconclusiveError struct {
 	error
 	// fullPort is the port of a server that has no free connection slot, or 0.
@@ -17,6 +17,8 @@ type inconclusiveError struct {
 	onlySlow bool
 	// hidesRole is set if the check selects servers that accept writes. Another server may be promoted meanwhile.
 	hidesRole bool
+	// rejected is set if the database has rejected the login, and timedOut if it has not responded.
+	rejected, timedOut bool
 	// serves is set if the database itself has passed, and only its Patroni could not confirm the role.
 	serves bool
 }

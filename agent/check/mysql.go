@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // queryMySQL completes the handshake and quits properly, because the server blocks a host that aborts too many.
@@ -45,6 +47,7 @@ func queryMySQL(ctx context.Context, s databaseSession) (databaseState, error) {
 		return databaseState{}, mySQLError(err)
 	}
 
+	reportReplication(ctx, func() (spec.Replication, error) { return mySQLTableQuery(query).process(ctx, state.replica), nil })
 	reportReplicaLink(ctx, state.dialect.reader(query))
 	return state.databaseState, nil
 }

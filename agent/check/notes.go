@@ -7,6 +7,10 @@ import (
 
 // roundNotes is what the probes of a round and their series tell each other, apart from the result.
 type roundNotes struct {
+	// hasRole is set if the round is that of a check script that has so far passed as a primary.
+	hasRole bool
+	// leader is nil unless the round is that of a check script. It carries over to the next round.
+	leader *namedLeader
 	// dials is the number of connections that are being opened.
 	dials atomic.Int32
 	// distrusted is set while a MySQL server's TLS is rejected. It carries over to the next round.

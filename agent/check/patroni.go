@@ -38,9 +38,12 @@ func (p patroniProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	limited, cancel := withTimeForRivals(ctx)
 	defer cancel()
 	member, err := api.find(limited)
+	notes := notesOf(ctx)
+	if err == nil && notes.leader != nil {
+		notes.leader.update(limited, &api, member)
+	}
 	login.Wait()
 
-	notes := notesOf(ctx)
 	if err == nil && member.managesOtherThan(notes.postgreSQLSystem) {
 		err = fmt.Errorf("it manages another cluster, %q", oneLine(member.Patroni.Scope))
 	}
@@ -79,9 +82,10 @@ func judgeLeader(database error, notes *roundNotes) error {
 		return nil
 	}
 
-	// The lock proves the role of a server that is full or rejects the login.
+	// The lock proves the role of a server that is full or rejects the login. One that hangs may block its Patroni too, so a
+	// promotion elsewhere still counts.
 	if e := asInconclusive(database); e != nil {
-		e.hidesRole = false
+		e.hidesRole = e.timedOut
 		return *e
 	}
 	return database

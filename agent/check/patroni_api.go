@@ -17,13 +17,16 @@ import (
 
 // patroniMember is what Patroni's health check endpoints report about their own server.
 type patroniMember struct {
-	State   string `json:"state"`
-	Role    string `json:"role"`
-	Paused  bool   `json:"pause"`
-	System  string `json:"database_system_identifier"`
-	Started string `json:"postmaster_start_time"`
-	Patroni struct {
+	State    string `json:"state"`
+	Role     string `json:"role"`
+	Paused   bool   `json:"pause"`
+	Unlocked bool   `json:"cluster_unlocked"`
+	System   string `json:"database_system_identifier"`
+	Started  string `json:"postmaster_start_time"`
+	Patroni  struct {
 		Scope string `json:"scope"`
+		// Name is missing in older versions.
+		Name string `json:"name"`
 	} `json:"patroni"`
 	Replicas []struct {
 		SyncState string `json:"sync_state"`
@@ -116,11 +119,14 @@ func (a *patroniAPI) find(ctx context.Context) (patroniMember, error) {
 	}
 }
 
-func (a *patroniAPI) query(ctx context.Context) (member patroniMember, _ error) {
+func (a *patroniAPI) get(ctx context.Context, path string, read func(*http.Response) error) error {
 	web := httpProbe{dial: a.dial, check: spec.DefaultHTTPCheck()}
-	web.check.TLS, web.check.Path = a.check.TLS, "/primary"
+	web.check.TLS, web.check.Path = a.check.TLS, path
+	return web.exchange(ctx, netip.AddrPortFrom(a.host, uint16(a.check.Port)), web.check.HTTPRequest, read)
+}
 
-	err := web.exchange(ctx, netip.AddrPortFrom(a.host, uint16(a.check.Port)), web.check.HTTPRequest, func(response *http.Response) error {
+func (a *patroniAPI) query(ctx context.Context) (member patroniMember, _ error) {
+	err := a.get(ctx, "/primary", func(response *http.Response) error {
 		parsed, isPatroni := parsePatroniMember(response)
 		switch {
 		case isPatroni:

@@ -55,7 +55,7 @@ func (i *isolation) applyTo(r result) result {
 	}
 
 	failed := newResult(r.at, r.took, errCutOff)
-	failed.patroni = r.patroni
+	failed.patroni, failed.leader = r.patroni, r.leader
 	failed.patroni.demoted = true
 	return failed
 }

@@ -40,7 +40,7 @@ func (r round) followsPatroni() bool {
 	return r.script.PostgreSQL != nil && r.script.PostgreSQL.Patroni != nil
 }
 
-// ReviewLeaders repeats the passing check scripts that follow Patroni, because a partner may have become the leader.
+// ReviewLeaders has the check scripts that pass as a primary look for a promotion elsewhere.
 func (c *Checker) ReviewLeaders() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -62,7 +62,7 @@ func (c *Checker) nextLeaderReview() <-chan struct{} {
 // watchPatroni starts the next round of a waiting series early if the leader may have changed.
 func (c *Checker) watchPatroni(s *series) {
 	passing := slices.ContainsFunc(s.targets, func(t *target) bool { return t.counter.health == spec.Healthy })
-	prompted, notes := s.changed, s.last.patroni
+	prompted, notes, leader := s.changed, s.last.patroni, s.last.leader.Name
 	pace := max(s.round.interval/pollsPerInterval, minPatroniGap)
 
 	switch {
@@ -71,12 +71,13 @@ func (c *Checker) watchPatroni(s *series) {
 			return goroutine.Sleep(ctx, minPatroniGap) && awaitClose(ctx, prompted)
 		})
 	case notes.awaitsLock():
-		c.advanceAfter(s, 0, func(ctx context.Context) bool { return notes.pollForLock(ctx, pace) })
+		c.advanceAfter(s, 0, func(ctx context.Context) bool { return notes.pollForLock(ctx, pace, leader) })
 	}
 }
 
-// pollForLock reports whether the server has become a running leader. It leaves a Patroni in trouble to the regular rounds.
-func (n patroniNotes) pollForLock(ctx context.Context, pace time.Duration) bool {
+// pollForLock reports whether this server or another one has become the leader. It leaves a Patroni in trouble to the regular rounds.
+func (n patroniNotes) pollForLock(ctx context.Context, pace time.Duration, leader string) bool {
+	inRace := n.member.Unlocked
 	for goroutine.Sleep(ctx, pace) {
 		// The next round must not abort a request, because Patroni logs a traceback for that.
 		request, cancel := withTimeout(context.WithoutCancel(ctx), stuckGrace)
@@ -86,6 +87,29 @@ func (n patroniNotes) pollForLock(ctx context.Context, pace time.Duration) bool 
 		if err != nil || member.takesClients() {
 			return err == nil
 		}
+
+		// Another member may win the race for the lock, which the former leader has to learn.
+		if inRace = inRace || member.Unlocked; inRace {
+			if name := n.api.leaderName(context.WithoutCancel(ctx)); name != "" && name != leader {
+				return true
+			}
+		}
 	}
+	return false
+}
+
+// repeatsFailure reports whether a prompt has caused a failed round so soon after the previous one that it must not count toward
+// fall. Any reader of the API could otherwise turn a short failure into the loss of the VIP.
+func (t *target) repeatsFailure(r result) bool {
+	s := t.series
+	if r.err == nil || s == nil || !s.round.followsPatroni() {
+		return false
+	}
+
+	began := r.at.Add(-r.took)
+	if t.counter.health == spec.Healthy && t.counter.contradicting > 0 && began.Sub(t.countedFailure) < s.gap()*15/16 {
+		return true
+	}
+	t.countedFailure = began
 	return false
 }

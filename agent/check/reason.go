@@ -80,6 +80,8 @@ func joinErrors(results []error) error {
 		if e := asInconclusive(err); e != nil {
 			inconclusive.fullPort = cmp.Or(inconclusive.fullPort, e.fullPort)
 			inconclusive.onlySlow = inconclusive.onlySlow || e.onlySlow
+			inconclusive.rejected = inconclusive.rejected || e.rejected
+			inconclusive.timedOut = inconclusive.timedOut || e.timedOut
 			inconclusive.hidesRole = inconclusive.hidesRole || e.hidesRole
 		}
 	}

@@ -12,6 +12,7 @@ import (
 // recordResult passes a result to all targets of a series.
 func (c *Checker) recordResult(s *series, r result, changes *healthChanges) {
 	c.counts.rounds++
+	hasNewLeader := r.leader.Name != s.last.leader.Name
 	s.last = r
 	if r.local {
 		c.reportLocalError(s, r)
@@ -21,7 +22,8 @@ func (c *Checker) recordResult(s *series, r result, changes *healthChanges) {
 		startsToPass := r.err == nil && !t.lastPassed()
 		c.recordForTarget(t, r, changes)
 
-		if startsToPass && s.round.followsPatroni() {
+		isPromoted := startsToPass && t.id.isScript() && s.round.selectsPrimary()
+		if isPromoted || hasNewLeader {
 			c.elected()
 		}
 		if startsToPass && s.round.checksDatabase() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -53,7 +54,8 @@ func (c *Checker) ReplicationFailure(script string) string {
 func (s *series) nextReplicationQuery() *replicationQuery {
 	// With two databases in one script, the state could be that of either.
 	script := &s.round.script
-	hasOneDatabase := (script.PostgreSQL != nil) != (script.Redis != nil)
+	databases := []*spec.DatabaseCheck{script.PostgreSQL, script.MySQL, script.Redis}
+	hasOneDatabase := len(slices.DeleteFunc(databases, func(d *spec.DatabaseCheck) bool { return d == nil })) == 1
 	if !hasOneDatabase || !script.SelectsPrimary() {
 		return nil
 	}

@@ -29,6 +29,8 @@ type result struct {
 	replica         replicaReading
 	// patroni is the zero value unless Patroni has responded.
 	patroni patroniNotes
+	// leader outlasts the Patroni that has named it.
+	leader namedLeader
 	// unauthorized is set if the round passed, although an HTTP server responded with status 401.
 	unauthorized bool
 	// expiry is a server certificate that needs a warning, or nil.
@@ -66,6 +68,9 @@ func (r result) conclusive() bool { return r.inconclusive == nil && !r.local }
 
 // hidesRole reports whether the round could not verify that a database still accepts writes.
 func (r result) hidesRole() bool { return r.inconclusive != nil && r.inconclusive.hidesRole }
+
+// rejected reports whether a database has rejected the login of the round.
+func (r result) rejected() bool { return r.inconclusive != nil && r.inconclusive.rejected }
 
 // full reports whether the round found a database without a free connection slot.
 func (r result) full() bool { return r.inconclusive != nil && r.inconclusive.fullPort != 0 }

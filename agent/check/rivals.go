@@ -151,11 +151,11 @@ func (c *Checker) reviewRole(t *target, r result) {
 		return
 	}
 
-	rivals := r.rivals[t.id.script]
-	if !t.id.isScript() {
-		rivals = c.rivalsOf(t, r.at)
+	if t.id.isScript() {
+		t.roleDoubt = t.trackerDoubt(r, r.at, r.rivals[t.id.script])
+	} else {
+		t.roleDoubt = strongestDoubt(t.lastConclusive, r.at, c.rivalsOf(t, r.at))
 	}
-	t.roleDoubt = strongestDoubt(t.lastConclusive, r.at, rivals)
 }
 
 // supersede fails the real servers that only keep their role, when another server of their virtual server starts to

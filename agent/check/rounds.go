@@ -207,6 +207,7 @@ func (c *Checker) startRound(ctx context.Context, s *series, now time.Time) {
 	s.stopWatching()
 	s.changed = c.nextChange(s.round)
 	c.startGuard(ctx, s)
+	c.startRivalWatch(ctx, s)
 	c.counts.begun(now.Sub(s.due), s.round.interval)
 	s.lastDue = s.due
 
@@ -254,6 +255,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	isScript := run.round.server == nil
 	if isScript {
 		notes.replica.Store(new(s.last.replica))
+		notes.hasRole, notes.leader = s.hasRole(), new(s.last.leader)
 	}
 
 	c.rounds.Go(func() {
@@ -270,7 +272,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 		r.galeraCommitted = notes.galeraCommitted.Load()
 		r.writeBlock = notes.writeBlock.Load()
 		if isScript {
-			r.replica = *notes.replica.Load()
+			r.replica, r.leader = *notes.replica.Load(), *notes.leader
 		}
 
 		if notes.replication != nil {
@@ -308,7 +310,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, changes *healthChanges
 		c.counts.stuck++
 	}
 	if len(s.targets) > 0 {
-		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck}, changes)
+		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck, leader: s.last.leader}, changes)
 	}
 	c.running.put(s, now.Add(s.gap()))
 }

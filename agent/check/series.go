@@ -21,6 +21,9 @@ type series struct {
 	*plan   // the plan of one target; all targets run the same round
 	targets []*target
 
+	// watchesRivals is set while a goroutine runs watchRivals.
+	watchesRivals bool
+
 	// due is when the next round starts. During a round it is when that should have ended.
 	due       time.Time
 	heapIndex int // its position in the timetable

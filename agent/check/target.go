@@ -54,6 +54,8 @@ type target struct {
 	lastConclusive conclusiveRound
 	// roleDoubt is updated by each round that cannot verify a healthy target's role, and cleared by a conclusive one.
 	roleDoubt roleDoubt
+	// countedFailure is when the last round with Patroni began that counted toward fall.
+	countedFailure time.Time
 }
 
 // configure sets the check. An equal check keeps its counters.
@@ -156,7 +158,9 @@ func (t *target) count(r result) {
 	}
 
 	before := t.counter.health
-	t.counter = t.counter.after(healthAfter(r.err))
+	if !t.repeatsFailure(r) {
+		t.counter = t.counter.after(healthAfter(r.err))
+	}
 
 	// The role is known to be wrong, so waiting for fall would only send the server more clients.
 	if r.standby || r.patroni.demoted || t.roleDoubt.promoted {

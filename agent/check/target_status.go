@@ -22,6 +22,8 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 		LocalError:   t.last.local,
 		Inconclusive: t.last.inconclusive != nil,
 		Full:         t.last.full(),
+		Rejected:     t.last.rejected(),
+		Leader:       t.last.leader.PatroniLeader,
 		Standby:      t.isStandby(),
 		Stopped:      t.last.stopped,
 	}

@@ -92,11 +92,15 @@ func inconclusiveWarning(kept []*target) spec.Warnings {
 	if first.full() {
 		fix = "raise the server's connection limit, or reduce the clients' pools"
 	}
+	if first.last.inconclusive.timedOut {
+		fix = "reduce the database's load, or promote a replica if it hangs"
+	}
 
-	return spec.Warnings{{
-		Code: spec.WarningCheckInconclusive, Fix: fix,
-		Message: fmt.Sprintf("%s is inconclusive (%v), so its last result stands", nameChecks(first, len(kept)), first.last.err),
-	}}
+	message := fmt.Sprintf("%s is inconclusive (%v), so its last result stands", nameChecks(first, len(kept)), first.last.err)
+	if first.hidesPromotions() {
+		message += "; another database rejects the login too, so the VIP would not follow its promotion"
+	}
+	return spec.Warnings{{Code: spec.WarningCheckInconclusive, Fix: fix, Message: message}}
 }
 
 func writeBlockWarning(blocked []*target) spec.Warnings {

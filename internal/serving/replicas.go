@@ -73,3 +73,15 @@ func (v vip) reviewReplicas(verdict *VIPVerdict) {
 		}
 	}
 }
+
+// WritableTrackers returns the check scripts by which an instance or its sync group selects one of several writable MySQL servers.
+func WritableTrackers(s *spec.Snapshot, instance spec.VRRPInstance) (names []string) {
+	for _, v := range SyncGroup(s, instance) {
+		for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
+			if check := s.CheckScripts[name].Spec.MySQL; check != nil && check.Role == spec.RoleWritable && !v.TrackScripts[name].Inverse {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}

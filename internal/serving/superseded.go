@@ -27,7 +27,7 @@ func primaryTrackers(s *spec.Snapshot, instances ...spec.VRRPInstance) (names []
 func superseded(s *spec.Snapshot, v spec.VRRPInstance) spec.Answer {
 	for _, name := range primaryTrackers(s, v) {
 		if state := s.CheckScripts[name].Status; state.Passing && state.SupersededBy != "" {
-			detail := "its database is superseded, because the replica on " + state.SupersededBy + " has been promoted"
+			detail := "its database is superseded, because " + state.FenceCause()
 			return spec.Answer{Verdict: spec.VerdictNo, Reason: string(Superseded), Detail: detail}
 		}
 	}

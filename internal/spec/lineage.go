@@ -37,3 +37,11 @@ type Lineage struct {
 	FormerPromotion    Promotion `json:"former_promotion,omitzero" doc:"latest promotion of Redis that is no longer in effect"`
 	SinceFormerReplica Duration  `json:"since_former_replica,omitzero" doc:"since_replica of former_promotion"`
 }
+
+// FenceCause completes "the database is superseded: ", for a database with SupersededBy.
+func (s CheckScriptState) FenceCause() string {
+	if s.RestartedWritable {
+		return "it was a replica, and restarted writable beside the primary on " + s.SupersededBy
+	}
+	return "its replica on " + s.SupersededBy + " has been promoted"
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -84,4 +85,10 @@ func (k kindCheck) withPatroni(v *PatroniCheck) kindCheck {
 		k.secrets = append(k.secrets, under("/patroni/tls", v.TLS.secrets())...)
 	}
 	return k
+}
+
+// PatroniLeader is the member that has the leader lock, according to one Patroni.
+type PatroniLeader struct {
+	Name  string    `json:"name"`
+	Since time.Time `json:"since" doc:"when this director first saw that name"`
 }

@@ -328,21 +328,23 @@ func (s RealServerStatus) Leaving() string {
 
 // CheckFacts has the results of a check.
 type CheckFacts struct {
-	Passed       bool       `json:"passed" doc:"result of the last round; the health changes only after several consecutive results"`
-	Reason       string     `json:"reason,omitempty" doc:"why the last round failed"`
-	Standby      bool       `json:"standby,omitzero" doc:"the last round found a working database in another role"`
-	Stopped      bool       `json:"stopped,omitzero" doc:"the last round found a database that refuses connections, starts, shuts down or has no quorum"`
-	Inconclusive bool       `json:"inconclusive,omitzero" doc:"the last round did not show whether the service works: systemd did not respond, or the database was full or rejected the login"`
-	Full         bool       `json:"full,omitzero" doc:"the last round found a database without a free connection slot"`
-	Outdated     bool       `json:"outdated,omitzero" doc:"the check has changed since the last round"`
-	Unresponsive bool       `json:"unresponsive,omitzero" doc:"the first round of a new or changed check has been waiting for its connection for half a second"`
-	LocalError   bool       `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
-	At           time.Time  `json:"at,omitzero" doc:"when the last round ended; omitted before the first"`
-	Latency      Duration   `json:"latency" doc:"how long the last round took"`
-	Changed      time.Time  `json:"changed,omitzero" doc:"when the health last changed; omitted if it has not changed since the agent started"`
-	Flaps        int        `json:"flaps" doc:"how often it went from passing to failing in the last hour; at most 100 are counted"`
-	Phase        CheckPhase `json:"-"`
-	PassesNeeded int        `json:"passes_needed" doc:"consecutive passes needed to recover: rise, or more with flap_damping"`
+	Passed       bool          `json:"passed" doc:"result of the last round; the health changes only after several consecutive results"`
+	Reason       string        `json:"reason,omitempty" doc:"why the last round failed"`
+	Standby      bool          `json:"standby,omitzero" doc:"the last round found a working database in another role"`
+	Stopped      bool          `json:"stopped,omitzero" doc:"the last round found a database that refuses connections, starts, shuts down or has no quorum"`
+	Inconclusive bool          `json:"inconclusive,omitzero" doc:"the last round did not show whether the service works: systemd did not respond, or the database was full, slow or rejected the login"`
+	Full         bool          `json:"full,omitzero" doc:"the last round found a database without a free connection slot"`
+	Rejected     bool          `json:"rejected,omitzero" doc:"the database rejected the login of the last round"`
+	Leader       PatroniLeader `json:"leader,omitzero" doc:"the leader that the check's Patroni has last named"`
+	Outdated     bool          `json:"outdated,omitzero" doc:"the check has changed since the last round"`
+	Unresponsive bool          `json:"unresponsive,omitzero" doc:"the first round of a new or changed check has been waiting for its connection for half a second"`
+	LocalError   bool          `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
+	At           time.Time     `json:"at,omitzero" doc:"when the last round ended; omitted before the first"`
+	Latency      Duration      `json:"latency" doc:"how long the last round took"`
+	Changed      time.Time     `json:"changed,omitzero" doc:"when the health last changed; omitted if it has not changed since the agent started"`
+	Flaps        int           `json:"flaps" doc:"how often it went from passing to failing in the last hour; at most 100 are counted"`
+	Phase        CheckPhase    `json:"-"`
+	PassesNeeded int           `json:"passes_needed" doc:"consecutive passes needed to recover: rise, or more with flap_damping"`
 }
 
 // NotCheckedYet is the reason of a server or script whose first check has not ended yet.
@@ -359,7 +361,9 @@ type CheckScriptState struct {
 	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 
 	Stopped      bool   `json:"stopped,omitzero" doc:"it fails because the service is known not to run: a refused connection, a dead unit or process, or a database that starts or shuts down"`
-	SupersededBy string `json:"superseded_by,omitempty" doc:"director on which a replica of its database has been promoted"`
+	SupersededBy string `json:"superseded_by,omitempty" doc:"director on which a replica of its database has been promoted, or with restarted_writable, that of the real primary"`
+	// RestartedWritable implies SupersededBy, so that older readers see the fence too.
+	RestartedWritable bool `json:"restarted_writable,omitzero" doc:"its database was a replica, and became writable by restarting beside a live primary"`
 
 	Replica      ReplicaLink `json:"replica,omitzero" doc:"whether its MySQL or MariaDB server replicates; it does not affect passing"`
 	Unauthorized bool        `json:"unauthorized,omitzero" doc:"it passes with HTTP status 401, which shows only that the server responds"`
@@ -389,6 +393,7 @@ type CheckScriptStatus struct {
 	Runs     uint64     `json:"runs"`
 	Failures uint64     `json:"failures"`
 	Check    CheckFacts `json:"check" doc:"results of its runs"`
+	Progress Progress   `json:"progress,omitzero" doc:"how far a database with the role writable had written and replicated in the last run"`
 	Lineage  Lineage    `json:"lineage,omitzero" doc:"origin of the database, if a VRRP instance tracks its primary role and it reports its replication state"`
 }
 

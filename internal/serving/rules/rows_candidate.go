@@ -145,6 +145,9 @@ func (c Case) candidateIsBehind() Decision {
 	if replica := serving.Replicates(c.Candidate.Director, c.Holder.Director, c.Candidate.Spec); replica.Verdict != serving.Yes {
 		return stay(replica.Detail).endedBy("repair its replication")
 	}
+	if c.Lagging != "" {
+		return wait(c.Lagging).endedBy("let its replication catch up, and release any read lock")
+	}
 
 	switch lack := c.lack(); {
 	case lack.Verdict != serving.No:

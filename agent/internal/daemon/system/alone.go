@@ -3,11 +3,14 @@ package system
 import (
 	"context"
 	"errors"
+	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 
 // Alone implements check.Config.Alone.
@@ -31,8 +34,11 @@ func (d *Databases) Alone(ctx context.Context) bool {
 	return !reached.Load()
 }
 
-// isSilence reports whether a request may have failed because of the network, and not of a stopped, old or distrustful agent.
+// isSilence reports whether a request may have failed because of the network. An agent that is stopping responds with an error,
+// then closes its connections, and then refuses new ones.
 func isSilence(err error) bool {
-	rejected := errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, peers.ErrNoAccess)
-	return err != nil && !rejected
+	signsOfLife := []error{syscall.ECONNREFUSED, syscall.ECONNRESET, syscall.EPIPE, io.EOF, io.ErrUnexpectedEOF, errors.ErrUnsupported, peers.ErrNoAccess}
+	hostResponded := slices.ContainsFunc(signsOfLife, func(sign error) bool { return errors.Is(err, sign) })
+	_, agentResponded := errors.AsType[*client.Error](err)
+	return err != nil && !hostResponded && !agentResponded
 }

@@ -34,6 +34,7 @@ type director struct {
 	rate             uint64
 	active, isolated bool
 	stored           []Record
+	overrides        storedOverrides
 	writes           int
 }
 
@@ -80,14 +81,15 @@ func (d *director) isolate(isolated bool)          { d.cluster.edit(func() { d.i
 
 func (d *director) start(handover []Database) {
 	tracker := New(Config{
-		Desired:  func() spec.Desired { return d.cluster.desired },
-		Partners: d.partners,
-		Status:   d.status,
-		Prompt:   d.prompt,
-		Active:   func(string) bool { return d.active },
-		Changed:  func(string) {},
-		Ledger:   d,
-		Log:      slog.New(slog.DiscardHandler),
+		Desired:   func() spec.Desired { return d.cluster.desired },
+		Partners:  d.partners,
+		Status:    d.status,
+		Prompt:    d.prompt,
+		Active:    func(string) bool { return d.active },
+		Changed:   func(string) {},
+		Ledger:    d,
+		Overrides: &d.overrides,
+		Log:       slog.New(slog.DiscardHandler),
 	})
 	tracker.TakeOver(handover)
 	d.cluster.edit(func() { d.tracker = tracker })
@@ -124,6 +126,15 @@ func (d *director) Entries() ([]Record, error) { return d.stored, nil }
 
 func (d *director) Set(records ...Record) error {
 	d.cluster.edit(func() { d.stored, d.writes = records, d.writes+1 })
+	return nil
+}
+
+type storedOverrides []OverrideRecord
+
+func (s *storedOverrides) Entries() ([]OverrideRecord, error) { return *s, nil }
+
+func (s *storedOverrides) Set(records ...OverrideRecord) error {
+	*s = records
 	return nil
 }
 
@@ -167,9 +178,12 @@ func (d *director) status(ctx context.Context, name string) (*spec.Status, error
 	}
 
 	state := spec.CheckScriptState{Passing: database.Process != "" && !database.Replica, Standby: database.Replica}
+	if database.Replica && database.Connected {
+		state.Replica.State = spec.ReplicaRunning
+	}
 	return &spec.Status{
 		VRRPInstances: map[string]spec.VRRPInstanceStatus{"vi": {}},
-		CheckScripts:  tracker.Complete(map[string]spec.CheckScriptStatus{"db": {CheckScriptState: state}}),
+		CheckScripts:  tracker.Complete(map[string]spec.CheckScriptStatus{"db": {CheckScriptState: state, Check: spec.CheckFacts{Passed: state.Passing}}}),
 	}, nil
 }
 

@@ -48,6 +48,10 @@ type Database struct {
 	Interval  spec.Duration `json:"interval"`
 	Trail     trail         `json:"trail,omitempty"`
 
+	Override Override `json:"override,omitzero"`
+	// RestartedAt is when a replica was first seen writable after a restart, until the partners have shown what that means.
+	RestartedAt time.Time `json:"restarted_at,omitzero"`
+
 	// reinstatedSince is when the reports began to contradict Term.SupersededBy. Like them, it belongs to one process.
 	reinstatedSince time.Time
 	// unelected has a promotion that does not count until its database gets Patroni's lock, which hadLock describes for
@@ -63,8 +67,13 @@ func (d *Database) observe(now time.Time, state spec.Replication) {
 	switch {
 	case state.Replica:
 		d.Term, d.unelected, d.Trail = Term{}, Term{}, nil
+		d.Override, d.RestartedAt = Override{}, time.Time{}
 	case d.beginsTerm(state):
 		d.Term, d.unelected, d.Trail = Term{}, d.newTerm(now, state), nil
+		d.Override, d.RestartedAt = Override{}, time.Time{}
+		if d.Last.Replica && d.Last.Process != "" && state.Process != d.Last.Process {
+			d.RestartedAt = now
+		}
 	case state.Stream != d.Last.Stream:
 		d.Trail = nil
 

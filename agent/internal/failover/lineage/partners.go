@@ -69,7 +69,7 @@ func (t *Tracker) storeChanges(ctx context.Context) {
 	}
 }
 
-// openQuestions reports whether any tracked database was last seen as a primary, and whether any is superseded.
+// openQuestions reports whether any tracked database was last seen as a primary, and whether any is or may be superseded.
 func (t *Tracker) openQuestions() (primary, superseded bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -77,7 +77,7 @@ func (t *Tracker) openQuestions() (primary, superseded bool) {
 	for script, d := range t.databases {
 		if !d.Last.Replica && len(Instances(t.config.Desired(), script)) > 0 {
 			primary = true
-			superseded = superseded || d.Term.SupersededBy != ""
+			superseded = superseded || d.Term.SupersededBy != "" || !d.RestartedAt.IsZero()
 		}
 	}
 

@@ -4,6 +4,7 @@ package lineage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -16,9 +17,9 @@ import (
 )
 
 // Ledger keeps records across restarts.
-type Ledger interface {
-	Entries() ([]Record, error)
-	Set(...Record) error
+type Ledger[T Record | OverrideRecord] interface {
+	Entries() ([]T, error)
+	Set(...T) error
 }
 
 // Config is what a Tracker needs. All fields are required.
@@ -32,9 +33,10 @@ type Config struct {
 	// Active reports whether a VRRP instance is active here.
 	Active func(instance string) bool
 	// Changed is called when a database becomes superseded, or ceases to be. It may call the Tracker.
-	Changed func(script string)
-	Ledger  Ledger
-	Log     *slog.Logger
+	Changed   func(script string)
+	Ledger    Ledger[Record]
+	Overrides Ledger[OverrideRecord]
+	Log       *slog.Logger
 }
 
 // Tracker has the lineage of the databases whose primary role a VRRP instance tracks.
@@ -64,11 +66,17 @@ func New(c Config) *Tracker {
 	}
 
 	records, err := c.Ledger.Entries()
-	if err != nil {
+	overrides, errOverrides := c.Overrides.Entries()
+	if err := errors.Join(err, errOverrides); err != nil {
 		c.Log.Error("cannot read the stored lineage of the databases", "error", err)
 	}
 	for _, r := range records {
 		t.databases[r.Script] = &Database{Record: r}
+	}
+	for _, o := range overrides {
+		if d := t.databases[o.Script]; d != nil {
+			d.Override = o.Override
+		}
 	}
 	return t
 }
@@ -89,6 +97,11 @@ func (t *Tracker) Observe(script string, state spec.Replication) {
 			d.noteActive(time.Now())
 		}
 
+		// A database that has clients may have the newest writes. With Patroni, the lock decides.
+		if check := desired.CheckScripts[script].PostgreSQL; active || usesPatroni(check) {
+			d.RestartedAt = time.Time{}
+		}
+
 		if d.Term.Promotion != before.Term.Promotion {
 			goroutine.Wake(t.announce)
 		}
@@ -98,6 +111,8 @@ func (t *Tracker) Observe(script string, state spec.Replication) {
 		}
 	})
 }
+
+func usesPatroni(check *spec.DatabaseCheck) bool { return check != nil && check.Patroni != nil }
 
 // databaseOf returns the database of a script, which it creates or renames if necessary. The caller holds the lock.
 func (t *Tracker) databaseOf(desired spec.Desired, script string) *Database {
@@ -120,19 +135,19 @@ func (t *Tracker) update(change func()) {
 	partners := t.config.Partners()
 
 	t.mu.Lock()
-	before := t.successors()
+	before := t.verdicts()
 	change()
 	maps.DeleteFunc(t.reports, func(name string, _ report) bool { return partners[name] == "" })
 	for _, d := range t.databases {
 		d.judge(time.Now(), partners, t.reports)
 	}
-	after := t.successors()
+	after := t.verdicts()
 	t.mu.Unlock()
 
-	for script, successor := range after {
+	for script, reason := range after {
 		if before[script] == "" {
 			t.verdictChanged(script)
-			t.config.Log.Warn("database is superseded", "check_script", script, "reason", reason(script, successor))
+			t.config.Log.Warn("database is superseded", "check_script", script, "reason", reason)
 		}
 	}
 	for script := range before {
@@ -149,30 +164,27 @@ func (t *Tracker) verdictChanged(script string) {
 	t.Review()
 }
 
-// successors returns the directors that have superseded databases, by check script. The caller holds the lock.
-func (t *Tracker) successors() map[string]string {
+// verdicts returns why databases are superseded, by check script. The caller holds the lock.
+func (t *Tracker) verdicts() map[string]string {
 	all := map[string]string{}
 	for script, d := range t.databases {
 		if d.Term.SupersededBy != "" {
-			all[script] = d.Term.SupersededBy
+			state := spec.CheckScriptState{SupersededBy: d.Term.SupersededBy, RestartedWritable: d.Override.Restarted}
+			all[script] = fmt.Sprintf("the database of check script %q is superseded: %s", script, state.FenceCause())
 		}
 	}
 	return all
 }
 
-func reason(script, successor string) string {
-	return fmt.Sprintf("the database of check script %q is superseded: its replica on %s has been promoted", script, successor)
-}
-
 // Fence implements vrrp.Config.Fence.
 func (t *Tracker) Fence(v spec.VRRPInstance) string {
 	t.mu.Lock()
-	successors := t.successors()
+	verdicts := t.verdicts()
 	t.mu.Unlock()
 
-	for _, script := range slices.Sorted(maps.Keys(successors)) {
+	for _, script := range slices.Sorted(maps.Keys(verdicts)) {
 		if t.fences(v, script) {
-			return reason(script, successors[script])
+			return verdicts[script]
 		}
 	}
 	return ""
@@ -191,7 +203,9 @@ func (t *Tracker) MayFence(v spec.VRRPInstance) bool {
 func (t *Tracker) knows(script string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.databases[script] != nil
+
+	d := t.databases[script]
+	return d != nil && d.Last.Stream != ""
 }
 
 // fences reports whether a verdict on a script's database applies to an instance.
@@ -228,6 +242,7 @@ func (t *Tracker) Complete(scripts map[string]spec.CheckScriptStatus) map[string
 	for name, d := range t.databases {
 		if status, exists := scripts[name]; exists && len(Instances(desired, name)) > 0 {
 			status.Lineage, status.SupersededBy = d.lineage(time.Now()), d.Term.SupersededBy
+			status.RestartedWritable = d.Override.Restarted
 			scripts[name] = status
 		}
 	}
@@ -265,10 +280,14 @@ func (t *Tracker) save() {
 	})
 
 	var records []Record
+	var overrides []OverrideRecord
 	for _, d := range t.Snapshot() {
 		records = append(records, d.Record)
+		if d.Override != (Override{}) {
+			overrides = append(overrides, OverrideRecord{d.Script, d.Override})
+		}
 	}
-	if err := t.config.Ledger.Set(records...); err != nil {
+	if err := errors.Join(t.config.Overrides.Set(overrides...), t.config.Ledger.Set(records...)); err != nil {
 		t.config.Log.Warn("cannot store the lineage of the databases, so a restart may forget a promotion", "error", err)
 	}
 }

@@ -28,11 +28,15 @@ type report struct {
 
 // judge updates the verdict. Once a database is superseded, no failure of its successor or of the API changes that.
 func (d *Database) judge(now time.Time, partners spec.Partners, reports map[string]report) {
+	d.judgeRestart(partners, reports)
 	d.reinstate(now, partners, reports)
 
 	for _, name := range slices.Sorted(maps.Keys(reports)) {
 		theirs := reports[name].scripts[d.Script].Lineage
 		lastReplica := reports[name].requested.Add(-theirs.SinceReplica.Std())
+		if lastReplica.Before(d.Override.Lifted) {
+			continue
+		}
 		if d.isReplacedBy(theirs.Promotion, lastReplica) || d.isAncestorOf(theirs.Promotion, reports) {
 			d.Term.SupersededBy = name
 			return
@@ -123,6 +127,7 @@ func (d *Database) reinstate(now time.Time, partners spec.Partners, reports map[
 	mayBeOutdated := len(partners) > 1 && now.Sub(d.reinstatedSince) < d.Interval.Std()+retryInterval+requestTimeout
 	if !mayBeOutdated {
 		d.Term.SupersededBy, d.reinstatedSince = "", time.Time{}
+		d.Override.Restarted = false
 	}
 }
 
@@ -143,6 +148,10 @@ func (d *Database) isReinstated(partners spec.Partners, reports map[string]repor
 	}
 
 	successor := reports[d.Term.SupersededBy].scripts[d.Script]
+	if d.Last.Stream == "" {
+		return successor.Standby && successor.Replica.State == spec.ReplicaRunning // MySQL names no stream
+	}
+
 	follows := successor.Standby && successor.Lineage.Last.Connected && successor.Lineage.Last.Stream == d.Last.Stream
 	return follows && d.Connected
 }

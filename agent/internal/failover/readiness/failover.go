@@ -22,8 +22,11 @@ const successorWait = 15 * time.Second
 // that it can read.
 func (g *Gate) AwaitSuccessor(ctx context.Context, instance string) string {
 	deadline := time.Now().Add(successorWait)
+	var writes backlog
 	for {
 		f := g.facts(ctx)
+		f.lagging = map[string]map[string]string{instance: writes.lagging(ctx, f, instance, g.Scripts)}
+
 		reason, mayPass := f.withoutSuccessor(instance)
 		if _, exists := f.own.VRRPInstances[instance]; exists && reason == "" {
 			g.successors.note(instance, f.request(instance, rules.Failover))
@@ -41,7 +44,7 @@ func (f facts) request(instance string, cause rules.Cause) choice {
 	backups := slices.DeleteFunc(r.Candidates(), isNoBackup)
 
 	return choose(backups, func(s rules.Standing) rules.Decision {
-		return rules.Decide(rules.Case{Cause: cause, Holder: own, Candidate: s, Unsynced: f.unsyncedPeers()})
+		return rules.Decide(rules.Case{Cause: cause, Holder: own, Candidate: s, Unsynced: f.unsyncedPeers(), Lagging: f.lagging[instance][s.Name]})
 	})
 }
 

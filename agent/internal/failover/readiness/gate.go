@@ -28,7 +28,7 @@ type Candidates struct {
 	SetReadiness func(name, reason string)
 }
 
-// Config is what a Gate needs. Only Ruled may be nil.
+// Config is what a Gate needs. Only Scripts and Ruled may be nil.
 type Config struct {
 	Sources
 	Instances, Addresses Candidates
@@ -36,6 +36,8 @@ type Config struct {
 	VetoPreemption func(instance, reason string)
 	// ExpectMove is the method of connsync.Learner.
 	ExpectMove func() (left time.Duration)
+	// Scripts reads the positions of the databases, which change too often to be in a snapshot.
+	Scripts func(context.Context) ScriptStatuses
 	// Ruled is called when the result of Ruling changes. isNew means that another rule applies than before.
 	Ruled func(instance string, r spec.Ruling, isNew bool)
 }
@@ -47,8 +49,9 @@ type Config struct {
 type Gate struct {
 	Config
 	wake chan struct{}
-	// streaks belongs to Run.
-	streaks streaks
+	// These belong to Run.
+	streaks  streaks
+	backlogs map[string]backlog
 
 	// The Yielder and requests use these too.
 	holdDowns  holdDowns
@@ -122,6 +125,7 @@ func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 	f := g.facts(ctx)
 	f.sinceFilled, f.holdDowns = g.sinceFilled(), &g.holdDowns
 	f.lasted = func(c condition) time.Duration { return g.streaks.observe(c, time.Now()) }
+	f.lagging = g.measureBacklogs(ctx, f, instances)
 
 	return min(g.judgeInstances(f, instances), g.judgeAddresses(f, addresses))
 }

@@ -42,6 +42,9 @@ func (f facts) join(object spec.Subject, r rules.Ranking, waited time.Duration) 
 	own, _ := r.Own()
 	c := f.joining(object, own, waited)
 	c.Incomplete = f.incomplete(r)
+	if object.Kind == spec.KindVRRPInstance {
+		c.Lagging = f.lagging[object.Name][self]
+	}
 
 	// A failure of some anycast directors is no outage, so its time counts only while all of them have one.
 	someServe := slices.ContainsFunc(r.Holders(), func(holder rules.Standing) bool {

@@ -1,0 +1,103 @@
+package readiness
+
+import (
+	"context"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// A planned move between writable databases waits until the successor has applied what the holder had written when the move was
+// requested. It cannot wait for later writes, because they never end.
+
+// maxMarkWait is the longest check interval for which a move waits for the holder's next run.
+const maxMarkWait = successorWait / 3
+
+// ScriptStatuses has the check scripts of each director that responds. This director's name is empty.
+type ScriptStatuses map[string]map[string]spec.CheckScriptStatus
+
+// backlog follows one planned move. The zero value is ready to use.
+type backlog struct {
+	began time.Time
+	// marks are by check script.
+	marks map[string]*mark
+}
+
+// mark is the holder's position. It is final once its check has run after the request.
+type mark struct {
+	runs    uint64
+	written spec.Progress
+	isFinal bool
+}
+
+// lagging returns why directors may lack earlier writes of an instance's database. It omits those whose lag cannot be read.
+func (b *backlog) lagging(ctx context.Context, f facts, instance string, read func(context.Context) ScriptStatuses) map[string]string {
+	scripts := serving.WritableTrackers(f.own, f.own.VRRPInstances[instance].Spec)
+	holder, hasHolder := f.holderOf(instance)
+	if len(scripts) == 0 || !hasHolder || read == nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	statuses := read(ctx)
+
+	lagging := map[string]string{}
+	for _, script := range scripts {
+		m := b.markOf(script, f.own.CheckScripts[script].Spec, statuses[holder][script])
+		for director, theirs := range statuses {
+			switch trails, known := theirs[script].Progress.Trails(m.written); {
+			case director == holder, !known:
+			case trails:
+				lagging[director] = "its database has not applied the earlier writes yet, because it lags or is locked"
+			case !m.isFinal:
+				lagging[director] = "its replication lag is being measured"
+			}
+		}
+	}
+	return lagging
+}
+
+func (b *backlog) markOf(name string, script spec.CheckScript, holder spec.CheckScriptStatus) *mark {
+	if b.marks == nil {
+		b.began, b.marks = time.Now(), map[string]*mark{}
+	}
+	if b.marks[name] == nil {
+		b.marks[name] = &mark{runs: holder.Runs}
+	}
+
+	m := b.marks[name]
+	if !m.isFinal {
+		m.written = holder.Progress
+		m.isFinal = holder.Runs != m.runs || script.Interval.Std() > maxMarkWait
+	}
+	return m
+}
+
+func (f facts) holderOf(instance string) (director string, found bool) {
+	for name, s := range f.cluster() {
+		if s != nil && s.VRRPInstances[instance].Status.State == spec.InstanceActive {
+			return name, true
+		}
+	}
+	return "", false
+}
+
+// measureBacklogs returns the lagging directors for each instance that wants to preempt. A preemption may wait for hours, so its
+// mark is renewed as often as a failover would give up.
+func (g *Gate) measureBacklogs(ctx context.Context, f facts, waiting map[string]time.Duration) map[string]map[string]string {
+	backlogs, lagging := map[string]backlog{}, map[string]map[string]string{}
+	for instance := range waiting {
+		b := g.backlogs[instance]
+		if time.Since(b.began) > successorWait {
+			b = backlog{}
+		}
+
+		lagging[instance] = b.lagging(ctx, f, instance, g.Scripts)
+		backlogs[instance] = b
+	}
+
+	g.backlogs = backlogs
+	return lagging
+}
