@@ -22,6 +22,7 @@ const (
 	RuleFailedOver     Rule = "failed_over"
 	RuleWorse          Rule = "worse"
 	RuleTracker        Rule = "tracker"
+	RuleUnproven       Rule = "unproven"
 	RuleFailedTakeover Rule = "failed_takeover"
 	RuleDamped         Rule = "damped"
 	RuleUnsynced       Rule = "unsynced"

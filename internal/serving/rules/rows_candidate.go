@@ -2,6 +2,8 @@ package rules
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -88,6 +90,25 @@ func (c Case) candidateIsWorse() Decision {
 		return wait(d.detail).withVeto().endedBy(c.Candidate.repair())
 	}
 	return stay(d.detail).withVeto().endedBy(c.Candidate.repair())
+}
+
+// candidateFailsUnprovenScript guards a request, which overrides the weights. Such a script may well test the service, and since
+// it proves nothing, the move would not be undone either.
+func (c Case) candidateFailsUnprovenScript() Decision {
+	s := c.Candidate
+	for _, v := range serving.SyncGroup(s.Director, s.Spec) {
+		for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
+			track, script := v.TrackScripts[name], s.Director.CheckScripts[name]
+			isUnclassified := track.ProvesService == nil && !track.Inverse && !track.Proves(script.Spec)
+			failsOnlyThere := script.Status.IsTrouble() && c.Holder.Director.CheckScripts[name].Status.Passing
+
+			if isUnclassified && failsOnlyThere {
+				return stay("check script " + name + " fails there; if it does not test the service, set proves_service = false").
+					endedBy(s.listTrackers())
+			}
+		}
+	}
+	return next
 }
 
 // candidateHasFailedItsTakeover is not lifted by the holder's witness, which has the same evidence against the candidate.

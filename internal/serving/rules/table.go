@@ -58,6 +58,7 @@ var table = []row{
 	{spec.RuleFailedOver, automatic | inquiry, Case.candidateHasFailedOver},
 	{spec.RuleWorse, always, Case.candidateIsWorse},
 	{spec.RuleTracker, Preemption | Failover, Case.holderFailsTracker},
+	{spec.RuleUnproven, Failover | Resumption, Case.candidateFailsUnprovenScript},
 
 	// The holder serves, so a move must cost no traffic.
 	{spec.RuleFailedTakeover, anyMove, Case.candidateHasFailedItsTakeover},

@@ -208,3 +208,28 @@ func TestThirdDirectorIsNotAwaitedOnceThereIsASuccessor(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailoverAvoidsABackupWhoseUnclassifiedScriptFails(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		proves              *bool
+		holderPasses, moves bool
+	}{
+		"unclassified":  {nil, true, false},
+		"a preference":  {new(false), true, true},
+		"fails on both": {nil, false, true},
+	} {
+		cluster := clusterOf([]int{150, 100}, profile{"healthy"}, profile{"healthy"})
+		for director, passing := range map[string]bool{"d1": c.holderPasses, "d2": false} {
+			s := cluster[director]
+			s.VRRPInstances["web"].Spec.TrackScripts["own"] = spec.Track{Weight: -2, ProvesService: c.proves}
+			s.CheckScripts["own"] = checkScript{Status: spec.CheckScriptState{Passing: passing}}
+		}
+
+		reason, _ := factsOf(cluster, "d1").withoutSuccessor("web")
+		if moves := reason == ""; moves != c.moves {
+			t.Errorf("%s: %q", name, reason)
+		}
+	}
+}
