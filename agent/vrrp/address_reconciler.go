@@ -75,6 +75,8 @@ type desired struct {
 	// move is the last acquisition or release, and takeovers counts the acquisitions.
 	move      Move
 	takeovers uint64
+	// inService is signaled when the addresses, routes and rules have been added. It may be nil.
+	inService chan struct{}
 }
 
 // applied is the state that has been applied for a client. The reconciler's mu guards it.
@@ -478,6 +480,7 @@ func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, a
 	if err := a.rules.EnsureRules(w.rules); err != nil {
 		c.warn("add the virtual rules", err)
 	}
+	goroutine.Wake(w.inService)
 
 	tookOver := state.fulfilled == nil || state.fulfilled.takeovers != w.takeovers
 	state.first = state.first || tookOver || len(announce) > 0

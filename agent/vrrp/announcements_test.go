@@ -94,7 +94,7 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 		t.Errorf("before it heard of the address on eth2 it wanted %+v", w)
 	}
 	elsewhere <- addr("198.51.100.1")
-	r.loop.pendingReleases.Wait() // until the announcements, or maxReleaseDelay
+	r.loop.waiters.Wait() // until the announcements, or maxReleaseDelay
 	r.loop.RunPosted()
 	if w := r.router.desired.Load(); w.active {
 		t.Errorf("the other router has the addresses, and it wants %+v", w)

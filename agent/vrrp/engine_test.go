@@ -98,7 +98,7 @@ func (s *scripts) set(name string, passing bool) {
 
 // start runs an engine until the test ends or stop is called. Its eth0 has the address, and others may share the
 // network.
-func start(t *testing.T, network vrrp.Network, address string, ledger link.Ledger) *director {
+func start(t *testing.T, network vrrp.Network, address string, ledger link.Ledger, options ...func(*vrrp.Config)) *director {
 	t.Helper()
 	machine, err := link.NewMemory(ledger)
 	if err != nil {
@@ -113,7 +113,7 @@ func start(t *testing.T, network vrrp.Network, address string, ledger link.Ledge
 		events:   &recorder{},
 		roles:    &roles{},
 	}
-	d.engine = vrrp.NewEngine(vrrp.Config{
+	config := vrrp.Config{
 		Interfaces:   machine,
 		Addresses:    machine,
 		VirtualLinks: machine,
@@ -131,7 +131,11 @@ func start(t *testing.T, network vrrp.Network, address string, ledger link.Ledge
 		Roles:   d.noteRoles,
 
 		WakeupLatency: &vrrp.WakeupLatency{},
-	})
+	}
+	for _, option := range options {
+		option(&config)
+	}
+	d.engine = vrrp.NewEngine(config)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- d.engine.Run(ctx) }()

@@ -31,9 +31,8 @@ type eventLoop struct {
 	groups        syncGroups
 	groupMachines []*election.Machine // scratch space for election.DecideGroup
 	stopping      bool
-	// pendingReleases counts the virtual routers that keep their addresses until the new active router has announced
-	// them.
-	pendingReleases sync.WaitGroup
+	// waiters counts the goroutines that wait to post a release of addresses, or the claims of a virtual MAC.
+	waiters sync.WaitGroup
 	// While suspended is set, the state machines receive no events, and the adverts of active instances are repeated. See
 	// Engine.Suspend.
 	suspended bool

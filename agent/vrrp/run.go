@@ -87,7 +87,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	close(entries)
 	tasks.Wait()
 	e.reset()
-	loop.pendingReleases.Wait()
+	loop.waiters.Wait()
 	return errors.Join(err, loop.Close(), receiver.Close())
 }
 

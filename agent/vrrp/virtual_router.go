@@ -77,6 +77,8 @@ type virtualRouter struct {
 	pendingRelease *struct{ _ byte }
 	rivalry        rivalry
 	hookTimeout    time.Duration
+	// inService is what the latest claimVirtualMAC waits for, or is nil.
+	inService chan struct{}
 
 	// outcomes receive the state at the end of a failover.
 	outcomes []chan<- spec.InstanceState
@@ -164,10 +166,11 @@ func (r *virtualRouter) step(l *eventLoop, now time.Duration, ev election.Event)
 func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election.Event) {
 	r.lastPeer.observe(now, ev)
 
-	for _, action := range r.machine.Step(now, ev) {
+	actions := r.machine.Step(now, ev)
+	for _, action := range actions {
 		switch action := action.(type) {
 		case election.SendAdvert:
-			r.send(l, action.Priority)
+			r.advertise(l, now, action.Priority, actions)
 			if action.Priority == packet.PriorityStop {
 				r.stopAnnouncing(l)
 			}
@@ -188,14 +191,16 @@ func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election
 }
 
 // send sends an advert to the multicast group, or to every unicast peer.
-func (r *virtualRouter) send(l *eventLoop, priority uint8) {
+func (r *virtualRouter) send(l *eventLoop, priority uint8) { r.sendFrom(l, r.groupPort(), priority) }
+
+func (r *virtualRouter) sendFrom(l *eventLoop, groupPort *port, priority uint8) {
 	if !r.canSend() {
 		return
 	}
 
 	advert := r.advert(priority)
 	if len(r.transport.peers) == 0 {
-		r.sendTo(l, r.groupPort().conn, packet.MulticastGroup(r.transport.family), advert)
+		r.sendTo(l, groupPort.conn, packet.MulticastGroup(r.transport.family), advert)
 	}
 	for _, peer := range r.transport.peers {
 		r.sendTo(l, r.port.conn, peer, advert)

@@ -15,6 +15,7 @@ func (r *virtualRouter) acquireAddresses(l *eventLoop, now time.Duration) {
 	w.active = true
 	w.move = r.moveWith(r.lastPeer.ifAlive(now))
 	w.takeovers++
+	w.inService = r.inService
 	w.quiet = false
 	w.announcements++
 	r.setDesired(l, &w)
@@ -56,7 +57,7 @@ func (r *virtualRouter) releaseAfterTakeover(l *eventLoop, now time.Duration) {
 	release := new(struct{ _ byte })
 	r.pendingRelease = release
 
-	l.pendingReleases.Go(func() {
+	l.waiters.Go(func() {
 		awaitAnnouncements(expected, now-announcementLead)
 		l.Post(func() {
 			// The router may have become active again meanwhile, which cancels this release.
