@@ -29,6 +29,9 @@ func (d InstanceDrain) String() string {
 		left := max(0, time.Until(d.Deadline)).Round(time.Second)
 		return fmt.Sprintf("%s is draining: %s open, %s until the timeout", d.Instance, connections(d.Connections), left)
 	case spec.VIPDrained:
+		if d.Reset > 0 {
+			return fmt.Sprintf("the last drain of %s completed: %s from the successor itself reset", d.Instance, connections(d.Reset))
+		}
 		return fmt.Sprintf("the last drain of %s completed: no connection was reset", d.Instance)
 	case spec.VIPDrainTimedOut:
 		return fmt.Sprintf("the last drain of %s reached drain_timeout: %s reset", d.Instance, connections(d.Reset))

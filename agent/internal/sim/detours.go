@@ -134,6 +134,15 @@ func (d *detours) Reset(vips []detour.VIP, _ ...detour.Ports) (int, error) {
 	return d.host.abort(among(vips)), nil
 }
 
+// ResetFrom and ResetStranded find nothing, because no simulated client runs on a director.
+func (*detours) ResetFrom([]netip.Addr, []detour.VIP, ...detour.Ports) (int, error) { return 0, nil }
+
+func (*detours) ResetStranded([]detour.VIP, ...detour.Ports) (int, []detour.VIP, error) {
+	return 0, nil, nil
+}
+
+func (*detours) Preload() error { return nil }
+
 func (d *detours) Packets(name string) (forwarded, received uint64, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -55,6 +56,10 @@ type director struct {
 	uncounted, spared    []detour.Ports
 	reads, announcements int
 	records              []Record
+
+	// clients has the sources of some of the open connections.
+	clients                  []netip.Addr
+	strandedResets, preloads int
 }
 
 // run starts a cluster in which a has held the VIP for a while.
@@ -291,6 +296,31 @@ func (d *director) Reset(vips []detour.VIP, except ...detour.Ports) (count int, 
 		}
 	})
 	return count, nil
+}
+
+func (d *director) ResetFrom(clients []netip.Addr, _ []detour.VIP, _ ...detour.Ports) (count int, _ error) {
+	d.cluster.with(func() {
+		others := slices.DeleteFunc(d.clients, func(a netip.Addr) bool { return slices.Contains(clients, a) })
+		count = len(d.clients) - len(others)
+		d.clients, d.open = others, d.open-count
+	})
+	return count, nil
+}
+
+func (d *director) ResetStranded(vips []detour.VIP, _ ...detour.Ports) (_ int, absent []detour.VIP, _ error) {
+	d.cluster.with(func() {
+		if d.hasVIP {
+			d.strandedResets++
+		} else {
+			absent = vips
+		}
+	})
+	return 0, absent, nil
+}
+
+func (d *director) Preload() error {
+	d.cluster.with(func() { d.preloads++ })
+	return nil
 }
 
 func (d *director) Packets(string) (forwarded, received uint64, _ error) {

@@ -82,6 +82,8 @@ type Coordinator struct {
 	wake     chan struct{}
 	partners partners
 	reports  reports
+	// enabled signals that an instance has got a drain_timeout.
+	enabled chan struct{}
 
 	mu        longlock.Mutex
 	routers   map[RouterID]*router
@@ -98,6 +100,7 @@ func New(c Config) *Coordinator {
 	return &Coordinator{
 		config:   c,
 		wake:     make(chan struct{}, 1),
+		enabled:  make(chan struct{}, 1),
 		partners: partners{known: c.Partners, read: c.Read, all: map[string]*partner{}},
 		reports:  reports{byName: map[string]report{}},
 		routers:  map[RouterID]*router{},
@@ -123,6 +126,9 @@ func (c *Coordinator) SetInstances(instances map[string]spec.VRRPInstance) {
 			r = &router{id: id}
 		}
 
+		if !r.enabled && v.DrainTimeout != nil {
+			goroutine.Wake(c.enabled)
+		}
 		r.configure(name, v)
 		c.routers[id] = r
 		delete(deleted, id)
@@ -155,6 +161,7 @@ func (c *Coordinator) Run(ctx context.Context) error {
 
 	var requests sync.WaitGroup
 	defer requests.Wait()
+	requests.Go(func() { c.preload(ctx) })
 
 	// By then, this agent has renewed whatever it continues.
 	sweep := time.After(detour.Lease)
@@ -164,6 +171,7 @@ func (c *Coordinator) Run(ctx context.Context) error {
 		if busy := c.busyRouters(); len(busy) > 0 {
 			c.partners.poll(ctx, &requests, c.trigger)
 			c.supervise(ctx, busy)
+			c.resetStrandedClients()
 			poll = time.After(pollInterval)
 			rest = min(time.Duration(len(busy)-1)*restPerRouter, pollInterval)
 		}

@@ -29,6 +29,8 @@ type drain struct {
 	// stalled is since when the service has failed while a successor serves, or zero.
 	stalled  time.Time
 	delivery delivery
+	// stranded counts the connections from successors that were reset.
+	stranded int
 }
 
 // Releasing is called before the VIPs are removed. When it returns, Status describes this move.
@@ -41,7 +43,7 @@ func (c *Coordinator) Releasing(m Move) {
 		return
 	}
 	r.holds, r.moved, r.peer = false, time.Now(), m.Peer
-	r.marked = nil
+	r.marked, r.arriving = nil, nil
 	defer c.noteMove(r)
 
 	if c.abandons(r) {
@@ -95,7 +97,7 @@ func (c *Coordinator) superviseDrain(r *router, v view) {
 	}
 
 	failure := c.findObstacle(r)
-	if err := c.renewDrain(r); err != nil {
+	if err := c.renewDrain(r, v); err != nil {
 		c.reset(r, spec.VIPDrainAborted, err.Error())
 		return
 	}
@@ -136,7 +138,7 @@ func (r *router) hasExpired(v view, failure Failure) bool {
 }
 
 // renewDrain extends the lease of the kept VIPs, and measures their traffic.
-func (c *Coordinator) renewDrain(r *router) error {
+func (c *Coordinator) renewDrain(r *router, v view) error {
 	if r.kept.IsZero() {
 		return nil
 	}
@@ -147,6 +149,8 @@ func (c *Coordinator) renewDrain(r *router) error {
 	if time.Since(r.kept) < renewInterval {
 		return nil
 	}
+
+	c.resetStrandedServers(r, v)
 	return c.keep(r)
 }
 
@@ -215,6 +219,7 @@ func (c *Coordinator) unsharedVIPs(r *router) []detour.VIP {
 
 func (c *Coordinator) finish(r *router, outcome spec.VIPDrain, summary string) {
 	outcome.Successor, outcome.Since = r.status.Successor, time.Now().Round(0)
+	outcome.Reset += r.drain.stranded
 	r.status = outcome
 
 	c.release(r)

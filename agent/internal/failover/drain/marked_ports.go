@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -22,7 +23,7 @@ type sample struct {
 // the connections of IPVS show those ports.
 func (c *Coordinator) learnMarkedPorts(r *router) {
 	if time.Since(c.sample.taken) >= renewInterval {
-		c.sample = c.takeSample()
+		c.sample = c.takeSample(c.servesMark)
 	}
 
 	for _, vip := range r.vips {
@@ -35,10 +36,29 @@ func (c *Coordinator) learnMarkedPorts(r *router) {
 	}
 }
 
-func (c *Coordinator) takeSample() sample {
+// markedPorts returns the ports with a firewall mark, wherever their real servers are.
+func (c *Coordinator) markedPorts() (all []detour.Ports) {
+	for address, ports := range c.takeSample(hasMark).ports {
+		for port := range ports {
+			all = append(all, detour.Ports{Address: address, First: port, Last: port})
+		}
+	}
+	return all
+}
+
+func hasMark(running spec.Desired) bool {
+	for _, service := range running.VirtualServers {
+		if service.FirewallMark != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Coordinator) takeSample(isNeeded func(spec.Desired) bool) sample {
 	s := sample{taken: time.Now(), ports: map[netip.Addr]map[uint16]bool{}}
 	running := c.config.Running()
-	if c.config.Balanced == nil || !c.servesMark(running) {
+	if c.config.Balanced == nil || !isNeeded(running) {
 		return s
 	}
 

@@ -133,7 +133,10 @@ func (c *Coordinator) Complete(e spec.Election) {
 		if s.Drain.Drains {
 			s.Drain.Age = spec.Duration(time.Since(r.moved))
 		}
-		if r.spansNetworks {
+
+		// A former holder recognizes the successor's own connections by these addresses.
+		isSuccessor := s.Drain.Holds && s.Drain.ForwardsTo.IsValid()
+		if r.spansNetworks || isSuccessor {
 			s.Drain.Addresses = addresses()
 		}
 		e.Instances[name] = s

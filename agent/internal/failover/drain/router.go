@@ -48,6 +48,8 @@ type router struct {
 	// moved is when the VIPs last arrived or left, and peer is that of the Move.
 	moved time.Time
 	peer  netip.Addr
+	// arriving has the acquired VIPs whose stranded clients have yet to be reset.
+	arriving []detour.VIP
 
 	// drain and forwarding are nil unless they are in progress.
 	drain      *drain
@@ -87,7 +89,7 @@ func (r *router) drains() bool { return r.enabled && r.timeout > 0 }
 func (r *router) age() time.Duration { return time.Since(r.moved) }
 
 func (r *router) isIdle() bool {
-	return r.drain == nil && r.forwarding == nil && r.kept.IsZero() && !r.seeksFormerHolder()
+	return r.drain == nil && r.forwarding == nil && r.kept.IsZero() && len(r.arriving) == 0 && !r.seeksFormerHolder()
 }
 
 // seeksFormerHolder reports whether the router may begin to forward. Besides the predecessor, an earlier holder may drain.

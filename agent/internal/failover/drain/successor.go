@@ -31,7 +31,7 @@ type forwarding struct {
 	serviceFails bool
 }
 
-// formerHolder is the destination of forwarded packets. It has addresses only if the instance spans networks.
+// formerHolder is the destination of forwarded packets. Its addresses matter only if the instance spans networks.
 type formerHolder struct {
 	source    netip.Addr
 	addresses []netip.Addr
@@ -57,6 +57,9 @@ func (c *Coordinator) Acquiring(moves []Move) {
 
 		r.holds, r.moved, r.peer, r.cannotForward = true, time.Now(), m.Peer, ""
 		r.status, r.marked = spec.VIPDrain{}, nil
+		if r.enabled {
+			r.arriving = slices.Clone(r.vips)
+		}
 		if r.drain != nil {
 			c.endDrain(r, "the VIPs have returned")
 		}
@@ -207,6 +210,9 @@ func (c *Coordinator) renewForwarding(r *router) {
 }
 
 func (c *Coordinator) rules(r *router, to formerHolder) detour.Forwarding {
+	if !r.spansNetworks() {
+		to.addresses = nil
+	}
 	return detour.Forwarding{VIPs: r.vips, To: append(slices.Clone(to.addresses), to.source), Except: c.balancedPorts(r)}
 }
 

@@ -26,13 +26,15 @@ type connections struct {
 
 // without returns the connections to all other ports.
 func (c connections) without(ports []Ports) connections {
-	isOmitted := func(local netip.AddrPort) bool {
-		return slices.ContainsFunc(ports, func(p Ports) bool { return p.contains(local) })
-	}
+	return c.omit(func(c connection) bool {
+		return slices.ContainsFunc(ports, func(p Ports) bool { return p.contains(c.local) })
+	})
+}
 
+func (c connections) omit(isOmitted func(connection) bool) connections {
 	return connections{
-		sockets:   slices.DeleteFunc(slices.Clone(c.sockets), func(s sockdiag.Socket) bool { return isOmitted(s.Local) }),
-		published: slices.DeleteFunc(slices.Clone(c.published), func(e conntrack.Entry) bool { return isOmitted(e.Virtual) }),
+		sockets:   slices.DeleteFunc(slices.Clone(c.sockets), func(s sockdiag.Socket) bool { return isOmitted(connection{s.Local, s.Remote}) }),
+		published: slices.DeleteFunc(slices.Clone(c.published), func(e conntrack.Entry) bool { return isOmitted(connection{e.Virtual, e.Client}) }),
 	}
 }
 
@@ -103,12 +105,16 @@ func (k *Kernel) Reset(vips []VIP, except ...Ports) (int, error) {
 	// No connection may be missed, so the list is not shared.
 	fresh := census{list: listConnections}
 	found, errList := fresh.since(time.Now(), addressesOf(vips))
-	found = found.without(except)
-	closed, err := sockdiag.Abort(found.sockets)
+	count, err := found.without(except).abort()
+	return count, errors.Join(errList, err)
+}
+
+func (c connections) abort() (int, error) {
+	closed, err := sockdiag.Abort(c.sockets)
 
 	var entries conntrack.Table
 	defer entries.Close()
-	errDelete := entries.Delete(context.Background(), found.published)
+	errDelete := entries.Delete(context.Background(), c.published)
 
-	return closed + len(found.published), errors.Join(errList, explain(err, "CONFIG_INET_DIAG_DESTROY", socketsModule), errDelete)
+	return closed + len(c.published), errors.Join(explain(err, "CONFIG_INET_DIAG_DESTROY", socketsModule), errDelete)
 }

@@ -79,11 +79,18 @@ type Network interface {
 	Count(name string, except ...Ports) (int, error)
 	// Reset aborts all connections of the VIPs, and returns their number. Clients notice only if the VIPs are still held or kept.
 	Reset(vips []VIP, except ...Ports) (int, error)
+	// ResetFrom is Reset for some clients. Like Count, it may miss the newest connections.
+	ResetFrom(clients []netip.Addr, vips []VIP, except ...Ports) (int, error)
+	// ResetStranded aborts the connections that this host's programs have made to the VIPs on another host. It skips and
+	// returns the VIPs that are not in service here yet.
+	ResetStranded(vips []VIP, except ...Ports) (count int, absent []VIP, _ error)
 
 	// Packets returns the number of TCP packets that Forward has passed on, and of those that have arrived for the kept VIPs.
 	// Offloads merge and split packets, so the numbers of two hosts differ. A flush of the ruleset clears them.
 	Packets(name string) (forwarded, received uint64, _ error)
 
+	// Preload has the kernel load the modules that the other methods need. It changes nothing else, and may take seconds.
+	Preload() error
 	// Sweep removes what earlier agents have left, unless this one has repeated it.
 	Sweep() error
 }

@@ -28,6 +28,10 @@ func (f field) is(value ...byte) []expr.Any {
 	return []expr.Any{f.load(1), &expr.Cmp{Register: 1, Data: value}}
 }
 
+func (f field) isAtMost(value byte) []expr.Any {
+	return []expr.Any{f.load(1), &expr.Cmp{Op: expr.CmpOpLte, Register: 1, Data: []byte{value}}}
+}
+
 func (f field) in(set string) []expr.Any {
 	return []expr.Any{f.load(1), &expr.Lookup{SourceRegister: 1, SetName: set}}
 }
@@ -62,6 +66,8 @@ func isForThisHost() []expr.Any { return metaIs(expr.MetaKeyPKTTYPE, unix.PACKET
 func addTo(set string) []expr.Any {
 	return []expr.Any{&expr.Dynset{SrcRegKey: 1, SetName: set, Operation: unix.NFT_DYNSET_OP_ADD}}
 }
+
+func drop() []expr.Any { return []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}} }
 
 func goTo(chain string) []expr.Any {
 	return []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: chain}}

@@ -33,7 +33,7 @@ type family struct {
 	address   nftables.SetDatatype
 
 	// These are offsets in the IP header, and its size without options.
-	protocolAt, sourceAt, destinationAt, headerSize uint32
+	hopLimitAt, protocolAt, sourceAt, destinationAt, headerSize uint32
 
 	icmp byte
 	// icmpErrors has the types for an unreachable destination and an oversized packet.
@@ -43,11 +43,11 @@ type family struct {
 var families = []*family{
 	{
 		name: "ipv4", etherType: unix.ETH_P_IP, netfilter: unix.NFPROTO_IPV4, address: nftables.TypeIPAddr,
-		protocolAt: 9, sourceAt: 12, destinationAt: 16, headerSize: 20, icmp: unix.IPPROTO_ICMP, icmpErrors: []byte{3},
+		hopLimitAt: 8, protocolAt: 9, sourceAt: 12, destinationAt: 16, headerSize: 20, icmp: unix.IPPROTO_ICMP, icmpErrors: []byte{3},
 	},
 	{
 		name: "ipv6", etherType: unix.ETH_P_IPV6, netfilter: unix.NFPROTO_IPV6, address: nftables.TypeIP6Addr,
-		protocolAt: 6, sourceAt: 8, destinationAt: 24, headerSize: 40, icmp: unix.IPPROTO_ICMPV6, icmpErrors: []byte{1, 2},
+		hopLimitAt: 7, protocolAt: 6, sourceAt: 8, destinationAt: 24, headerSize: 40, icmp: unix.IPPROTO_ICMPV6, icmpErrors: []byte{1, 2},
 	},
 }
 
@@ -171,7 +171,8 @@ func (f *family) writeSort(tx *transaction, except []Ports) {
 	}
 }
 
-// writePass uses the form of fwd that resolves the neighbor and decrements the TTL, so no packet can circle forever.
+// writePass uses the form of fwd that resolves the neighbor and decrements the TTL. Most kernels let the TTL wrap around, so
+// a rule ends a loop. It drops the packet, because this host would respond with a reset.
 func (f *family) writePass(tx *transaction, hops []hop) {
 	const addressAttribute, familyAttribute = 2, 3 // NFTA_FWD_SREG_ADDR, NFTA_FWD_NFPROTO
 
@@ -179,6 +180,7 @@ func (f *family) writePass(tx *transaction, hops []hop) {
 		nested(unix.NFTA_EXPR_DATA, number(unix.NFTA_FWD_SREG_DEV, 1), number(addressAttribute, 2), number(familyAttribute, f.netfilter)))
 
 	tx.emptyChain(passChain)
+	tx.addRule(passChain, slices.Concat(f.matches(), inNetworkHeader(f.hopLimitAt, 1).isAtMost(1), drop()))
 	tx.addRule(passChain, slices.Concat(f.segment().matches, count()))
 	for _, h := range hops {
 		tx.addRule(passChain, slices.Concat(f.matches(), f.destination().is(h.vip.AsSlice()...), []expr.Any{

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/google/nftables"
-	"github.com/google/nftables/expr"
 	"github.com/mdlayher/arp"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -171,7 +170,6 @@ func (k *Kernel) mute(name string, host interfaces) error {
 func (k *Kernel) writeARPTable(name string, host interfaces) error {
 	const arpOutput = 1 // NF_ARP_OUT
 	operation, sender := inNetworkHeader(6, 2), inNetworkHeader(14, net.IPv4len)
-	drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
 
 	drain := k.keeping[name]
 	if !slices.ContainsFunc(drain.vips, func(vip VIP) bool { return vip.Address.Is4() }) {
@@ -183,14 +181,14 @@ func (k *Kernel) writeARPTable(name string, host interfaces) error {
 	tx.addExpiringSet(mutedSet, nftables.TypeIPAddr, muteTimeout)
 	tx.emptySet(mutedSet)
 	tx.emptyChain(muteChain, hookAt(arpOutput, actingPriority))
-	tx.addRule(muteChain, slices.Concat(operation.is(0, byte(arp.OperationReply)), sender.in(mutedSet), drop))
+	tx.addRule(muteChain, slices.Concat(operation.is(0, byte(arp.OperationReply)), sender.in(mutedSet), drop()))
 
 	// A request from the VIP would direct the neighbor's packets for the VIP here, too.
 	sources := drain.toMute(host)
 	for vip, source := range sources {
 		action := sender.becomes(source.AsSlice())
 		if drain.dropsRequests {
-			action = drop
+			action = drop()
 		}
 
 		tx.addElements(mutedSet, [][]byte{vip.AsSlice()})

@@ -14,3 +14,14 @@ func Listeners(port uint16) (addresses []netip.Addr, _ error) {
 	}
 	return addresses, err
 }
+
+// ListeningPorts returns the TCP ports that are open on any address.
+func ListeningPorts() (map[uint16]bool, error) {
+	sockets, err := list(1<<unix.BPF_TCP_LISTEN, func(Socket) bool { return true })
+
+	ports := map[uint16]bool{}
+	for _, s := range sockets {
+		ports[s.Local.Port()] = true
+	}
+	return ports, err
+}

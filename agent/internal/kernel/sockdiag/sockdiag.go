@@ -16,12 +16,14 @@ import (
 // The layouts of inet_diag_req_v2, inet_diag_msg and inet_diag_sockid in linux/inet_diag.h.
 const (
 	requestIDOffset  = 8
+	replyStateOffset = 1
 	replyTimerOffset = 2
 	replyIDOffset    = 4
 	idSize           = 48
 
 	localPortOffset, remotePortOffset       = 0, 2
 	localAddressOffset, remoteAddressOffset = 4, 20
+	interfaceOffset                         = 36
 
 	timeWaitTimer = 3
 )
@@ -29,6 +31,7 @@ const (
 // Sets of TCP states.
 const (
 	established = 1 << unix.BPF_TCP_ESTABLISHED
+	receiving   = established | 1<<unix.BPF_TCP_FIN_WAIT1 | 1<<unix.BPF_TCP_FIN_WAIT2
 	opening     = 1<<unix.BPF_TCP_SYN_SENT | 1<<unix.BPF_TCP_SYN_RECV
 	closing     = 1<<unix.BPF_TCP_FIN_WAIT1 | 1<<unix.BPF_TCP_FIN_WAIT2 | 1<<unix.BPF_TCP_CLOSE_WAIT |
 		1<<unix.BPF_TCP_LAST_ACK | 1<<unix.BPF_TCP_CLOSING
@@ -42,6 +45,10 @@ type Socket struct {
 	Local, Remote netip.AddrPort
 	// Finished means that the process has closed the socket, and that the other end has received everything.
 	Finished bool
+	// Receives means that the handshake is complete, and that the other end has not closed.
+	Receives bool
+	// Interface is the index of the interface or VRF to which the socket is bound, or 0.
+	Interface int
 	Reception
 
 	family byte
@@ -105,6 +112,8 @@ func list(states uint32, selects func(Socket) bool) (all []Socket, _ error) {
 			s.Local = s.endpoint(localAddressOffset, localPortOffset)
 			s.Remote = s.endpoint(remoteAddressOffset, remotePortOffset)
 			s.Finished = reply.Data[replyTimerOffset] == timeWaitTimer
+			s.Receives = receiving&(1<<reply.Data[replyStateOffset]) != 0
+			s.Interface = int(binary.NativeEndian.Uint32(s.id[interfaceOffset:]))
 			if selects(s) {
 				s.Reception = parseReception(reply.Data)
 				all = append(all, s)

@@ -57,15 +57,19 @@ func inBothFamilies(t *testing.T, test func(*site)) {
 	for _, family := range []string{"IPv4", "IPv6"} {
 		t.Run(family, func(t *testing.T) {
 			t.Parallel()
-			s := &site{T: t, ipv6: family == "IPv6", network: lab.Start(t)}
-			s.vip = s.prefix(0, 100).Addr()
-			s.vips = []detour.VIP{{Address: s.vip, Interface: "eth0"}}
-			s.client = s.network.Host(t, "client", s.prefix(0, 1).String())
-			s.a, s.b, s.c = s.director("a", 11), s.director("b", 12), s.director("c", 13)
-			s.must(s.a.AddAddress(s.hostPrefix()))
-			test(s)
+			test(newSite(t, family == "IPv6"))
 		})
 	}
+}
+
+func newSite(t *testing.T, ipv6 bool) *site {
+	s := &site{T: t, ipv6: ipv6, network: lab.Start(t)}
+	s.vip = s.prefix(0, 100).Addr()
+	s.vips = []detour.VIP{{Address: s.vip, Interface: "eth0"}}
+	s.client = s.network.Host(t, "client", s.prefix(0, 1).String())
+	s.a, s.b, s.c = s.director("a", 11), s.director("b", 12), s.director("c", 13)
+	s.must(s.a.AddAddress(s.hostPrefix()))
+	return s
 }
 
 func (s *site) prefix(subnet, host int) netip.Prefix {
