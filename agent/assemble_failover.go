@@ -83,9 +83,11 @@ func (a *Agent) newReach() *reach.Watcher {
 		UseOwnSource: h.UseOwnSource,
 		Partners:     s.Partners.Known,
 		Ask:          s.Partners.Neighbors,
+		Ledger:       store.LedgerOf[reach.KnownRouter](s.Store, ledgerRouters),
 		Log:          s.Log,
 		Changed: func() {
 			a.invalidateSnapshot()
+			s.Arbiter.Trigger()
 			s.Yielder.Trigger()
 			s.Gate.Trigger()
 		},

@@ -185,6 +185,12 @@ func (v vip) served() Answer {
 		return v.withoutHolder(best)
 	}
 
+	// A holder that reaches no host has probably been succeeded, so the failure of its own service proves no outage.
+	isIsolated := len(strongest) == 1 && best.network.Reason == spec.ReasonNoNeighbor
+	if missing := v.Unreachable(); isIsolated && len(missing) > 0 && best.service().Verdict == No {
+		return unreachable().on(missing[0])
+	}
+
 	answer := yes()
 	var holders []string
 	for _, m := range strongest {

@@ -13,6 +13,10 @@ func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 	promoted := r.Lineage.Promoted()
 
 	for name, s := range e.Instances {
+		// An agent that has just started would rank last until its router responds, although the connections may be here.
+		if s.Claim.Cause == spec.VacancyRejoined && r.Reach.State(name).Reason == spec.ReasonChecksPending {
+			s.Claim = spec.ElectionClaim{}
+		}
 		if s.Claim.Exists() {
 			s.Claim.ServiceFails = r.yieldsForService(name, s.State)
 			s.Claim.NetworkFails = r.yieldsForNetwork(name)

@@ -41,6 +41,7 @@ type director struct {
 	state   spec.InstanceState
 	since   time.Time
 
+	stored          []KnownRouter
 	routers, recent []netip.Addr
 	// routerReplies is nil while the router always does.
 	routerReplies     func() bool
@@ -94,7 +95,7 @@ func (p *pair) pass(d time.Duration) {
 func (p *pair) newDirector(name, partner, address string, state spec.InstanceState) *director {
 	d := &director{pair: p, address: netip.MustParseAddr(address), state: state, routers: []netip.Addr{gateway}}
 	d.watcher = New(Config{
-		Name: name, Engine: d, Links: d, Neighbors: d, Ask: d.ask, Log: slog.New(slog.DiscardHandler),
+		Name: name, Engine: d, Links: d, Ledger: d, Neighbors: d, Ask: d.ask, Log: slog.New(slog.DiscardHandler),
 		Budget:   neighbor.NewBudget(func(string) string { return "eth0" }),
 		Partners: func() spec.Partners { return spec.Partners{partner: "https://" + d.other.address.String()} },
 		Interfaces: func() (map[string]spec.NetworkInterface, error) {
@@ -118,6 +119,17 @@ func (d *director) configure(yieldOn ...string) {
 }
 
 func (d *director) network() spec.NetworkState { return d.watcher.State("web") }
+
+func (d *director) Entries() ([]KnownRouter, error) {
+	defer d.lock()()
+	return d.stored, nil
+}
+
+func (d *director) Record(routers ...KnownRouter) error {
+	defer d.lock()()
+	d.stored = append(d.stored, routers...)
+	return nil
+}
 
 func (d *director) lock() (unlock func()) {
 	d.pair.mu.Lock()

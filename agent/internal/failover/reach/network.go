@@ -46,8 +46,8 @@ type router struct {
 	streak
 	// replied means that the router has ever replied to this process.
 	replied bool
-	// knownToPartner means that it has ever replied to a partner. A director that starts during a failure has no other evidence.
-	knownToPartner bool
+	// knownToOthers means that it has ever replied to a partner or to an earlier agent. That affects only the status.
+	knownToOthers bool
 	// reachedBy has the partners whose latest probe succeeded during the streak.
 	reachedBy map[string]testimony
 	// compared means that a partner has responded during the streak.
@@ -153,7 +153,7 @@ func (n *network) compare(resp response) {
 	}
 
 	for address, r := range n.routers {
-		r.knownToPartner = r.knownToPartner || slices.Contains(theirs.Known, address)
+		r.knownToOthers = r.knownToOthers || slices.Contains(theirs.Known, address)
 		if slices.Contains(theirs.Unprobed, address) {
 			continue
 		}
@@ -212,7 +212,7 @@ func (n *network) isTroubled() bool {
 // awaitsComparison reports whether only a partner that has not responded yet can show that the streak is a failure.
 func (r *router) awaitsComparison() bool { return r.isLost() && !r.compared }
 
-func (r *router) usedToReply() bool { return r.replied || r.knownToPartner }
+func (r *router) usedToReply() bool { return r.replied || r.knownToOthers }
 
 // problem returns the reason for a spec.NetworkState, or "".
 func (r *router) problem() string {

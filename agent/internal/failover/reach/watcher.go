@@ -59,6 +59,7 @@ type Config struct {
 	Ask      func(ctx context.Context, partner string) (_ *spec.Neighborhood, responded bool)
 	// Changed is called when a result of State has changed. It must not block.
 	Changed func()
+	Ledger  Ledger
 	Log     *slog.Logger
 }
 
@@ -76,6 +77,8 @@ type Watcher struct {
 	partners spec.Partners
 	networks map[attachment]*network
 	rounds   int
+	// knownRouters has the entries of the Ledger.
+	knownRouters map[KnownRouter]bool
 	// configured is the last change of layout or partners, and routesRead the last reading of the routes and interfaces.
 	configured, routesRead, asked time.Time
 	interfaces                    func() (map[string]spec.NetworkInterface, error)
@@ -137,6 +140,7 @@ func (w *Watcher) State(instance string) spec.NetworkState {
 // Run works until the context is done.
 func (w *Watcher) Run(ctx context.Context) error {
 	defer w.background.Wait()
+	w.loadKnownRouters()
 
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -207,6 +211,7 @@ func (w *Watcher) round(ctx context.Context) {
 	}
 
 	w.takeResponses()
+	w.rememberRouters()
 	w.askPartners(ctx)
 	w.publish()
 }

@@ -280,3 +280,15 @@ func TestOneMissPutsOnlyTheClientsOfANewHolderInQuestion(t *testing.T) {
 		})
 	}
 }
+
+func TestRouterThatRepliedToTheEarlierAgents(t *testing.T) {
+	var stored []KnownRouter
+	onPair(t, nil, func(_ *testing.T, p *pair) { stored = p.a.stored })
+
+	restart := func(p *pair) { p.a.stored, p.a.routerReplies, p.b.routerReplies = stored, never, never }
+	onPair(t, restart, func(t *testing.T, p *pair) {
+		if !p.a.network().NoRouter || p.a.moved {
+			t.Errorf("the state is %+v, and moved is %t", p.a.network(), p.a.moved)
+		}
+	})
+}
