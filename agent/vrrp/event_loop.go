@@ -31,7 +31,7 @@ type eventLoop struct {
 	groups        syncGroups
 	groupMachines []*election.Machine // scratch space for election.DecideGroup
 	stopping      bool
-	// waiters counts the goroutines that wait to post a release of addresses, or the claims of a virtual MAC.
+	// waiters counts the goroutines that wait to post a release of addresses, or the first adverts of a virtual MAC.
 	waiters sync.WaitGroup
 	// While suspended is set, the state machines receive no events, and the adverts of active instances are repeated. See
 	// Engine.Suspend.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -62,4 +63,14 @@ func (e *Engine) Reannounce(name string) {
 			r.announce(l)
 		}
 	})
+}
+
+// Reconnected is Reannounce for an instance whose network has recovered, so that another router may be active too.
+func (e *Engine) Reconnected(name string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	if l, r := e.liveRouter(name); r != nil {
+		l.Post(func() { r.step(l, l.Now(), election.Reconnected{}) })
+	}
 }

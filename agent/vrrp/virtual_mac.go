@@ -16,7 +16,7 @@ import (
 const firstAdvertShare, maxFirstAdvertDelay = 4, 250 * time.Millisecond
 
 // The pause between the repetitions of a first advert doubles from the first to the last value.
-const firstClaimPause, lastClaimPause = 5 * time.Millisecond, 160 * time.Millisecond
+const firstRepeatPause, lastRepeatPause = 5 * time.Millisecond, 160 * time.Millisecond
 
 // advertise carries out the SendAdvert among the actions of a step.
 func (r *virtualRouter) advertise(l *eventLoop, now time.Duration, priority uint8, actions []election.Action) {
@@ -38,23 +38,23 @@ func (r *virtualRouter) advertise(l *eventLoop, now time.Duration, priority uint
 		// This last advert must not take the virtual MAC back from the successor.
 		r.sendFrom(l, r.port, priority)
 	case isPlannedMove && mayWait:
-		r.claimVirtualMAC(l)
+		r.advertiseWhenInService(l)
 	case isPlannedMove:
 		r.send(l, priority)
-		r.claimVirtualMAC(l)
+		r.advertiseWhenInService(l)
 	default:
 		r.send(l, priority)
 	}
 }
 
-// claimVirtualMAC sends an advert once the addresses are in service, and repeats it. The predecessor responds to ARP and NDP
+// advertiseWhenInService sends an advert once the addresses are in service, and repeats it. The predecessor responds to ARP and NDP
 // until its drain is set up, and each response would otherwise take the MAC back for the rest of an interval.
-func (r *virtualRouter) claimVirtualMAC(l *eventLoop) {
+func (r *virtualRouter) advertiseWhenInService(l *eventLoop) {
 	inService := make(chan struct{}, 1)
 	r.inService = inService
 	limit := min(r.machine.Parameters().Interval/firstAdvertShare, maxFirstAdvertDelay)
 
-	claim := func() {
+	advertise := func() {
 		p := r.machine.Parameters()
 		advertises := r.machine.State() == spec.InstanceActive && !p.Deaf && !l.suspended
 		if r.inService == inService && advertises {
@@ -67,14 +67,14 @@ func (r *virtualRouter) claimVirtualMAC(l *eventLoop) {
 		case <-inService:
 		case <-time.After(limit):
 		}
-		l.Post(claim)
+		l.Post(advertise)
 
-		for pause := firstClaimPause; pause <= lastClaimPause; pause *= 2 {
+		for pause := firstRepeatPause; pause <= lastRepeatPause; pause *= 2 {
 			select {
 			case <-l.Done():
 				return
 			case <-time.After(pause):
-				l.Post(claim)
+				l.Post(advertise)
 			}
 		}
 	})

@@ -77,7 +77,7 @@ type virtualRouter struct {
 	pendingRelease *struct{ _ byte }
 	rivalry        rivalry
 	hookTimeout    time.Duration
-	// inService is what the latest claimVirtualMAC waits for, or is nil.
+	// inService is what the latest advertiseWhenInService waits for, or is nil.
 	inService chan struct{}
 
 	// outcomes receive the state at the end of a failover.

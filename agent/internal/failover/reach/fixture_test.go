@@ -203,7 +203,7 @@ func (d *director) SetDeaf(instances map[string]string) {
 	d.moved = d.moved || len(instances) > 0
 }
 
-func (d *director) Reannounce(string) {
+func (d *director) Reconnected(string) {
 	defer d.lock()()
 	d.announcements++
 }

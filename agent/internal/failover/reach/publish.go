@@ -67,7 +67,7 @@ func (w *Watcher) publish() {
 	// A neighbor that was out of reach may have learned the VIPs from another director, or missed their announcement.
 	for instance, was := range before {
 		if recovers(was, states[instance]) {
-			w.Engine.Reannounce(instance)
+			w.Engine.Reconnected(instance)
 		}
 	}
 	w.useOwnSource(deafInterfaces)

@@ -30,7 +30,7 @@ type Engine interface {
 	States() map[string]spec.InstanceState
 	InstanceStatus(name string) (spec.VRRPInstanceStatus, bool)
 	SetDeaf(instances map[string]string)
-	Reannounce(instance string)
+	Reconnected(instance string)
 }
 
 // Links are the host's interfaces.

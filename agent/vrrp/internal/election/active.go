@@ -159,6 +159,19 @@ func (m *Machine) announceAgain(now time.Duration) {
 	m.actions = append(m.actions, Announce{})
 }
 
+// reconnected sends an advert ahead of the announcement. After a partition, a better router responds to it and keeps its clients.
+func (m *Machine) reconnected(now time.Duration) {
+	switch {
+	case m.state != spec.InstanceActive, m.Muted():
+	case m.isLastResort():
+		m.actions = append(m.actions, Announce{})
+	default:
+		m.send(m.params.Priority)
+		m.nextAnnouncement = now + announceGap
+		m.announcementDue = true
+	}
+}
+
 // reconfigureActive schedules an active router's next advert after its parameters have changed from old.
 func (m *Machine) reconfigureActive(now time.Duration, old Parameters) {
 	p := m.params

@@ -50,6 +50,9 @@ type Permit struct{ Granted bool }
 // Veto forbids the preemption that is under way, even if the active router's priority drops. Any Permit lifts it.
 type Veto struct{}
 
+// Reconnected reports that neighbors respond again, which may have learned the addresses from another router.
+type Reconnected struct{}
+
 // Timer reports that the deadline may have passed. It has no effect before the deadline.
 type Timer struct{}
 
@@ -86,6 +89,8 @@ func (Fault) event() {}
 func (Permit) event() {}
 
 func (Veto) event() {}
+
+func (Reconnected) event() {}
 
 func (Timer) event() {}
 

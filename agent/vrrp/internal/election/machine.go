@@ -140,6 +140,8 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		m.yieldWithGroup(now)
 	case Fault:
 		m.toFault(now)
+	case Reconnected:
+		m.reconnected(now)
 	case Timer:
 		m.timer(now)
 	case Configure:

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -52,6 +53,25 @@ func TestARouterThatWasDeafOnlyBrieflyResumesAtOnce(t *testing.T) {
 
 		if s.do(Configure{listening(nil)}, Timer{}).Muted() != staysMuted {
 			t.Errorf("after %s: muted is %t", deaf, !staysMuted)
+		}
+	}
+}
+
+func TestTheLoserOfAPartitionDoesNotAnnounceWhenItEnds(t *testing.T) {
+	t.Parallel()
+
+	for _, hasBetterRival := range []bool{true, false} {
+		s := &scripted{Machine: NewMachine(listening(nil))}
+		s.do(Startup{}).untilActive()
+		if got := s.Step(s.now, Reconnected{}); !slices.Equal(got, []Action{SendAdvert{100}}) {
+			t.Errorf("the first actions are %v", got)
+		}
+		if hasBetterRival {
+			s.do(peer(150))
+		}
+
+		if announces := slices.Contains(s.Step(s.now+announceGap, Timer{}), Action(Announce{})); announces == hasBetterRival {
+			t.Errorf("with a better rival: %t, it announces: %t", hasBetterRival, announces)
 		}
 	}
 }
