@@ -240,6 +240,7 @@ func (c *Checker) Scripts() map[string]spec.CheckScriptStatus {
 			CheckScriptState: t.scriptState(),
 			Runs:             t.runs,
 			Failures:         t.failures,
+			Progress:         t.replicaFacts().progress,
 			Check:            t.facts(time.Now()),
 		}
 	}

@@ -191,6 +191,11 @@ func lacksQuorum(err error) bool {
 	return responded && rejected.cause == quorumLost
 }
 
+func isClosedReplica(err error) bool {
+	rejected, responded := errors.AsType[rejection](err)
+	return responded && rejected.cause == closedReplica
+}
+
 // rejectionCause is what a rejection shows about the server.
 type rejectionCause int
 

@@ -48,7 +48,7 @@ func queryMySQL(ctx context.Context, s databaseSession) (databaseState, error) {
 	}
 
 	reportReplication(ctx, func() (spec.Replication, error) { return mySQLTableQuery(query).process(ctx, state.replica), nil })
-	reportReplicaLink(ctx, state.dialect.reader(query))
+	reportReplicaLink(ctx, state.reader(s.Role, query))
 	return state.databaseState, nil
 }
 

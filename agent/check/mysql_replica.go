@@ -14,22 +14,33 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// mySQLPrivilegeMissing is ER_SPECIFIC_ACCESS_DENIED_ERROR.
-const mySQLPrivilegeMissing = 1227
+const (
+	mySQLTableDenied      = 1142 // ER_TABLEACCESS_DENIED_ERROR
+	mySQLPrivilegeMissing = 1227 // ER_SPECIFIC_ACCESS_DENIED_ERROR
+)
+
+// mySQLVersion is the variable "version".
+type mySQLVersion string
+
+func (v mySQLVersion) isMariaDB() bool { return strings.Contains(string(v), "MariaDB") }
+
+// atLeast is false for a version that cannot be parsed.
+func (v mySQLVersion) atLeast(release ...int) bool {
+	numbers := make([]int, 3)
+	_, err := fmt.Sscanf(string(v), "%d.%d.%d", &numbers[0], &numbers[1], &numbers[2])
+	return err == nil && slices.Compare(numbers, release) >= 0
+}
 
 // replicaDialect has the statement that lists all sources of a server, and the privilege that it needs.
 type replicaDialect struct{ statement, privilege string }
 
 // replicaDialectOf returns the dialect of a server by its variables, or the zero value if it is not expected to have a source.
 func replicaDialectOf(variables map[string]string) replicaDialect {
-	version := make([]int, 3)
-	if _, err := fmt.Sscanf(variables["version"], "%d.%d.%d", &version[0], &version[1], &version[2]); err != nil {
-		return replicaDialect{}
-	}
-	atLeast := func(release ...int) bool { return slices.Compare(version, release) >= 0 }
+	version := mySQLVersion(variables["version"])
+	atLeast := version.atLeast
 
-	switch isMariaDB := strings.Contains(variables["version"], "MariaDB"); {
-	case usesGalera(variables), variables["group_replication_group_name"] != "":
+	switch isMariaDB := version.isMariaDB(); {
+	case !atLeast(0), usesGalera(variables), variables["group_replication_group_name"] != "":
 		return replicaDialect{}
 	case isMariaDB && atLeast(10, 5, 9):
 		return replicaDialect{"SHOW ALL SLAVES STATUS", "SLAVE MONITOR"}
@@ -46,29 +57,56 @@ func replicaDialectOf(variables map[string]string) replicaDialect {
 // mySQLTableQuery runs a query on an open session.
 type mySQLTableQuery func(context.Context, string) (mySQLTable, error)
 
-// reader returns nil for the zero value.
-func (d replicaDialect) reader(query mySQLTableQuery) replicaQuery {
-	if d.statement == "" {
+// reader returns nil if there is nothing to report.
+func (s mySQLState) reader(role spec.DatabaseRole, query mySQLTableQuery) replicaQuery {
+	needsProgress := role == spec.RoleWritable
+
+	switch {
+	case s.hidesGroup:
+		return func(ctx context.Context) (replicaFacts, error) {
+			return query.denied(ctx, "the members of its group, so a lost quorum goes unnoticed", "SELECT ON "+groupMembersTable), nil
+		}
+	case s.galera != nil && needsProgress:
+		return func(context.Context) (replicaFacts, error) {
+			return replicaFacts{progress: galeraProgress(s.galera)}, nil
+		}
+	case s.dialect.statement == "":
 		return nil
 	}
 
-	return func(ctx context.Context) (spec.ReplicaLink, error) {
-		sources, err := query(ctx, d.statement)
-		server, rejected := errors.AsType[*mysql.MySQLError](err)
-
-		switch {
-		case err == nil:
-			return d.worstLink(sources), nil
-		case !rejected:
-			return spec.ReplicaLink{}, err
-		case server.Number == mySQLPrivilegeMissing:
-			return spec.ReplicaLink{
-				State: spec.ReplicaUnknown, Detail: "the check's user may not read the replication status",
-				Fix: spec.FixByRunning("in the database that has the VIP, run", "GRANT "+d.privilege+" ON *.* TO "+query.account(ctx)),
-			}, nil
+	return func(ctx context.Context) (replicaFacts, error) {
+		facts, err := s.dialect.read(ctx, query)
+		if err != nil || !needsProgress {
+			return replicaFacts{link: facts.link}, err
 		}
-		return spec.ReplicaLink{State: spec.ReplicaUnknown, Detail: fmt.Sprintf("%s fails with error %d", d.statement, server.Number)}, nil
+
+		facts.progress.Written, err = query.written(ctx, s.variables)
+		return facts, err
 	}
+}
+
+func (d replicaDialect) read(ctx context.Context, query mySQLTableQuery) (replicaFacts, error) {
+	sources, err := query(ctx, d.statement)
+	server, rejected := errors.AsType[*mysql.MySQLError](err)
+
+	switch {
+	case err == nil:
+		return replicaFacts{link: d.worstLink(sources), progress: spec.Progress{Applied: appliedPositions(sources)}}, nil
+	case !rejected:
+		return replicaFacts{}, err
+	case server.Number == mySQLPrivilegeMissing:
+		return query.denied(ctx, "the replication status", d.privilege+" ON *.*"), nil
+	}
+
+	detail := fmt.Sprintf("%s fails with error %d", d.statement, server.Number)
+	return replicaFacts{link: spec.ReplicaLink{State: spec.ReplicaUnknown, Detail: detail}}, nil
+}
+
+func (query mySQLTableQuery) denied(ctx context.Context, what, privilege string) replicaFacts {
+	return replicaFacts{link: spec.ReplicaLink{
+		State: spec.ReplicaUnknown, Detail: "the check's user may not read " + what,
+		Fix: spec.FixByRunning("in the database that has the VIP, run", "GRANT "+privilege+" TO "+query.account(ctx)),
+	}}
 }
 
 // account returns the account of the session as GRANT needs it. Only the server knows which host pattern has matched.
@@ -94,7 +132,7 @@ func (d replicaDialect) worstLink(sources mySQLTable) spec.ReplicaLink {
 			return links[i]
 		}
 	}
-	return spec.ReplicaLink{State: spec.ReplicaUnconfigured, Detail: "it has no source", Fix: "make it a replica of the database that has the VIP"}
+	return spec.ReplicaLink{State: spec.ReplicaUnconfigured, Detail: "it has no source", Fix: fixNoSource}
 }
 
 // link judges one source. It reports only the number of an error, because the text can quote the application's data.

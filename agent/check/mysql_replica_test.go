@@ -70,17 +70,50 @@ func TestMySQLReplicaStatementFitsTheServer(t *testing.T) {
 
 func TestMissingReplicaPrivilegeNamesTheGrant(t *testing.T) {
 	t.Parallel()
-	read := replicaDialectOf(map[string]string{"version": "8.4.0"}).reader(func(_ context.Context, query string) (mySQLTable, error) {
-		if strings.HasPrefix(query, "SHOW") {
-			return mySQLTable{}, &mysql.MySQLError{Number: mySQLPrivilegeMissing}
+	for variables, want := range map[string]string{
+		"version=8.4.0":                  "GRANT REPLICATION CLIENT ON *.* TO 'lvs'@'%'",
+		"group_replication_group_name=g": "GRANT SELECT ON performance_schema.replication_group_members TO 'lvs'@'%'",
+	} {
+		facts := writableFacts(t, map[string]string{mySQLVariablesQuery: "n=v " + variables, "SELECT CURRENT_USER() AS account": "account lvs@%"})
+		if facts.link.State != spec.ReplicaUnknown || !strings.Contains(facts.link.Fix, want) {
+			t.Errorf("%s: %+v", variables, facts.link)
 		}
-		return mySQLTable{columns: []string{"account"}, rows: [][]string{{"lvs@%"}}}, nil
-	})
-
-	link, err := read(t.Context())
-	if err != nil || link.State != spec.ReplicaUnknown || !strings.Contains(link.Fix, "GRANT REPLICATION CLIENT ON *.* TO 'lvs'@'%'") {
-		t.Errorf("%+v, %v", link, err)
 	}
+}
+
+// writableFacts reads a server that denies all other queries. A result has rows like "a=b", of which the first names the columns.
+func writableFacts(t *testing.T, results map[string]string) replicaFacts {
+	t.Helper()
+	results[mySQLReadOnlyQuery] = "read_only 0"
+
+	query := func(_ context.Context, text string) (mySQLTable, error) {
+		var rows [][]string
+		for row := range strings.FieldsSeq(results[text]) {
+			rows = append(rows, strings.Split(row, "="))
+		}
+
+		switch {
+		case rows != nil:
+			return mySQLTable{columns: rows[0], rows: rows[1:]}, nil
+		case text == groupMembersQuery:
+			return mySQLTable{}, &mysql.MySQLError{Number: mySQLTableDenied}
+		}
+		return mySQLTable{}, &mysql.MySQLError{Number: mySQLPrivilegeMissing}
+	}
+
+	state, err := readMySQLState(spec.DatabaseCheck{Role: spec.RoleWritable}, &roundNotes{}, func(text string) ([][]string, error) {
+		result, err := query(t.Context(), text)
+		return result.rows, err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	facts, err := state.reader(spec.RoleWritable, query)(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return facts
 }
 
 func TestHangingReplicaQueryIsAbandonedAndSpacedOut(t *testing.T) {
@@ -88,13 +121,14 @@ func TestHangingReplicaQueryIsAbandonedAndSpacedOut(t *testing.T) {
 	for before, want := range map[spec.ReplicaState]spec.ReplicaState{"running": "unknown", "stopped": "stopped"} {
 		synctest.Test(t, func(t *testing.T) {
 			queries := 0
-			hang := func(ctx context.Context) (spec.ReplicaLink, error) {
+			hang := func(ctx context.Context) (replicaFacts, error) {
 				queries++
 				<-ctx.Done()
-				return spec.ReplicaLink{}, ctx.Err()
+				return replicaFacts{}, ctx.Err()
 			}
 
-			reading := replicaReading{link: spec.ReplicaLink{State: before}}
+			var reading replicaReading
+			reading.link.State, reading.progress.Applied = before, map[string]uint64{"1/log": 1}
 			for range 100 {
 				round, cancel := withTimeout(t.Context(), time.Second)
 				reading = reading.next(round, hang)
@@ -105,6 +139,9 @@ func TestHangingReplicaQueryIsAbandonedAndSpacedOut(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 
+			if reading.progress.Applied != nil {
+				t.Error("an outdated position remains")
+			}
 			if queries != 6 || reading.link.State != want {
 				t.Errorf("%s after %d queries, want %s after 6", reading.link.State, queries, want)
 			}

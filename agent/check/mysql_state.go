@@ -6,18 +6,21 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/go-sql-driver/mysql"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // The queries of a MySQL check. SHOW omits the names that a server does not know, so one query fits all of them.
 const (
 	mySQLReadOnlyQuery  = "SELECT @@global.read_only"
-	mySQLVariablesQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'innodb_read_only', 'innodb_force_recovery', " +
+	mySQLVariablesQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'server_id', 'innodb_read_only', 'innodb_force_recovery', " +
 		"'transaction_read_only', 'tx_read_only', 'group_replication_group_name', " +
 		"'wsrep_on', 'wsrep_provider', 'wsrep_reject_queries', 'wsrep_desync', 'wsrep_sst_method')"
 	galeraStatusQuery = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_cluster_status', 'wsrep_local_state_comment', " +
-		"'wsrep_last_committed', 'wsrep_local_recv_queue', 'Threads_running', 'Innodb_buffer_pool_pages_dirty')"
-	groupMembersQuery = "SELECT MEMBER_STATE FROM performance_schema.replication_group_members"
+		"'wsrep_cluster_state_uuid', 'wsrep_last_committed', 'wsrep_local_recv_queue', 'Threads_running', 'Innodb_buffer_pool_pages_dirty')"
+	groupMembersTable = "performance_schema.replication_group_members"
+	groupMembersQuery = "SELECT MEMBER_STATE FROM " + groupMembersTable
 )
 
 // mySQLQuery runs a query on an open session.
@@ -27,6 +30,10 @@ type mySQLState struct {
 	databaseState
 	// dialect is the zero value unless the server should replicate from another one.
 	dialect replicaDialect
+	// variables and galera have the results of mySQLVariablesQuery and galeraStatusQuery. The latter is nil without Galera.
+	variables, galera map[string]string
+	// hidesGroup is set if the check's user may not read the members of Group Replication.
+	hidesGroup bool
 }
 
 // readMySQLState returns a rejection if the server accepts logins but no queries on tables.
@@ -56,6 +63,8 @@ func readMySQLState(check spec.DatabaseCheck, notes *roundNotes, query mySQLQuer
 		return state, nil
 	}
 
+	state.variables, state.galera = variables, galera
+
 	// A sole primary needs no source, and often keeps a stopped one from before its promotion.
 	if readOnly || check.Role == spec.RoleWritable {
 		state.dialect = replicaDialectOf(variables)
@@ -65,8 +74,12 @@ func readMySQLState(check spec.DatabaseCheck, notes *roundNotes, query mySQLQuer
 	}
 
 	// Such a member is cut off from a majority that elects another primary, and its commits wait forever.
-	if variables["group_replication_group_name"] != "" && query.lacksGroupMajority() {
-		return mySQLState{}, rejection{"the Group Replication member has no quorum", serverStopped}
+	if variables["group_replication_group_name"] != "" {
+		members, err := query(groupMembersQuery)
+		if lacksGroupMajority(members) {
+			return mySQLState{}, rejection{"the Group Replication member has no quorum", serverStopped}
+		}
+		state.hidesGroup = errors.Is(err, &mysql.MySQLError{Number: mySQLTableDenied})
 	}
 
 	state.readOnly = variables["transaction_read_only"] == "ON" || variables["tx_read_only"] == "ON"
@@ -78,6 +91,10 @@ func readMySQLState(check spec.DatabaseCheck, notes *roundNotes, query mySQLQuer
 // speak this protocol may not support the query.
 func (query mySQLQuery) values(show string) map[string]string {
 	rows, _ := query(show)
+	return valuesByName(rows)
+}
+
+func valuesByName(rows [][]string) map[string]string {
 	values := map[string]string{}
 	for _, row := range rows {
 		if len(row) == 2 {
@@ -107,9 +124,7 @@ func galeraRejection(variables, status map[string]string) string {
 	return ""
 }
 
-// lacksGroupMajority is false if the check's user may not read the members.
-func (query mySQLQuery) lacksGroupMajority() bool {
-	members, _ := query(groupMembersQuery)
+func lacksGroupMajority(members [][]string) bool {
 	unreachable := 0
 	for _, member := range members {
 		if slices.Contains(member, "UNREACHABLE") {
@@ -124,7 +139,7 @@ func mySQLWriteBlock(variables map[string]string, lockedAsDonor bool) string {
 	// MySQL rejects writes at every recovery level, and MariaDB from level 4.
 	recoveryLevel, _ := strconv.Atoi(variables["innodb_force_recovery"])
 	readOnlyLevel := 1
-	if strings.Contains(variables["version"], "MariaDB") {
+	if mySQLVersion(variables["version"]).isMariaDB() {
 		readOnlyLevel = 4
 	}
 

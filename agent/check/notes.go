@@ -9,6 +9,8 @@ import (
 type roundNotes struct {
 	// hasRole is set if the round is that of a check script that has so far passed as a primary.
 	hasRole bool
+	// hasOneDatabase is set if the round is that of a check script with one database probe.
+	hasOneDatabase bool
 	// leader is nil unless the round is that of a check script. It carries over to the next round.
 	leader *namedLeader
 	// dials is the number of connections that are being opened.

@@ -37,7 +37,11 @@ func queryPostgreSQL(ctx context.Context, s databaseSession) (databaseState, err
 	}
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
-		return databaseState{}, advised{postgreSQLError(err), s.postgreSQLAdvice(err)}
+		reason := postgreSQLError(err)
+		if isClosedReplica(reason) {
+			s.reportStandbyLink(ctx, true, nil) // the last reading could never be updated
+		}
+		return databaseState{}, advised{reason, s.postgreSQLAdvice(err)}
 	}
 	defer func() { _ = conn.Close(ctx) }() // the result is known
 
@@ -46,8 +50,11 @@ func queryPostgreSQL(ctx context.Context, s databaseSession) (databaseState, err
 		return databaseState{}, postgreSQLQueryError(ctx, s.Role, err)
 	}
 
-	// This query comes last, because a pooler may close the connection after an error.
-	defer reportReplication(ctx, func() (spec.Replication, error) { return readPostgreSQLReplication(ctx, conn) })
+	// These queries come last, because a pooler may close the connection after an error.
+	defer func() {
+		reportReplication(ctx, func() (spec.Replication, error) { return readPostgreSQLReplication(ctx, conn) })
+		s.reportStandbyLink(ctx, inRecovery == "t", postgreSQLLinkReader(conn))
+	}()
 
 	// Without the identifier, the Patroni of another cluster is merely not recognized.
 	if s.Patroni != nil {

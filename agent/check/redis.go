@@ -28,6 +28,10 @@ func queryRedis(ctx context.Context, s databaseSession) (databaseState, error) {
 	if err == nil {
 		err = c.call("+PONG", "PING") // unlike ROLE, it fails while the data is loading
 	}
+	if isClosedReplica(err) {
+		role, _ := c.role() // without it, the link is not reported
+		s.reportStandbyLink(ctx, true, role.link)
+	}
 	if err != nil {
 		return databaseState{}, advised{err, s.redisAdvice(err)}
 	}
@@ -41,7 +45,9 @@ func queryRedis(ctx context.Context, s databaseSession) (databaseState, error) {
 	}
 	reportReplication(ctx, c.replication)
 
-	isReplica := role != "master"
+	isReplica := role[0] != "master"
+	s.reportStandbyLink(ctx, isReplica, role.link)
+
 	state := databaseState{replica: isReplica, readOnly: isReplica}
 	wantsReplica := !s.SelectsWriter()
 	if isReplica != wantsReplica {
@@ -144,20 +150,20 @@ func (c redisClient) line(want string) (string, error) {
 	return line, nil
 }
 
-// role returns the first element of the response to ROLE, and reads past the others.
-func (c redisClient) role() (string, error) {
+// role returns at least one string, or an error.
+func (c redisClient) role() (redisRole, error) {
 	if _, err := io.WriteString(c.conn, "*1\r\n$4\r\nROLE\r\n"); err != nil {
-		return "", err
+		return nil, err
 	}
 
 	words, err := c.value("*")
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if len(words) == 0 {
-		return "", errors.New("the server did not report its role")
+		return nil, errors.New("the server did not report its role")
 	}
-	return words[0], nil
+	return words, nil
 }
 
 // value reads a response with a prefix, and returns its strings in order. They must not contain line breaks.

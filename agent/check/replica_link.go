@@ -13,17 +13,34 @@ const (
 	maxReplicaPause = 10 * time.Minute
 )
 
+// reconnectGrace covers PostgreSQL's retry after 5 s, and the 10 s in which Patroni points a replica to a new leader.
+const reconnectGrace = 15 * time.Second
+
+const fixNoSource = "make it a replica of the database that has the VIP"
+
+// replicaFacts is the result of a replicaQuery.
+type replicaFacts struct {
+	link     spec.ReplicaLink
+	progress spec.Progress
+	// mayBeBrief is set for a fault that the server does not distinguish from a reconnect.
+	mayBeBrief bool
+	// replayed changes while a server works through the log that it already has, before it connects.
+	replayed string
+}
+
 // replicaReading is what the rounds of a check script know about the link of its database. Each round gets the reading of the
 // previous one. It never affects a result, because a replica whose source has died must be able to take over.
 type replicaReading struct {
-	link spec.ReplicaLink
+	replicaFacts
+	// downSince is when a fault with mayBeBrief began, or zero.
+	downSince time.Time
 	// pause and notBefore are zero unless the last query got no response.
 	pause     time.Duration
 	notBefore time.Time
 }
 
-// replicaQuery returns an error only if the server does not respond.
-type replicaQuery func(context.Context) (spec.ReplicaLink, error)
+// replicaQuery returns an error only if the query should not be repeated soon.
+type replicaQuery func(context.Context) (replicaFacts, error)
 
 // reportReplicaLink updates the reading of a round, if it has one. read is nil for a database that needs no source.
 func reportReplicaLink(ctx context.Context, read replicaQuery) {
@@ -45,25 +62,62 @@ func (r replicaReading) next(ctx context.Context, read replicaQuery) replicaRead
 	// The query can wait for a lock of the replication threads, which must not make the round time out.
 	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
 	defer cancel()
-	if link, err := read(ctx); err == nil {
-		return replicaReading{link: link}
+	if facts, err := read(ctx); err == nil {
+		return r.after(facts, time.Now())
 	}
 
+	r.progress = spec.Progress{}
 	r.pause = min(max(2*r.pause, minReplicaPause), maxReplicaPause)
 	r.notBefore = time.Now().Add(r.pause)
 
 	// Silence is no evidence of a repair.
 	if !r.link.IsBroken() {
-		r.link = spec.ReplicaLink{State: spec.ReplicaUnknown, Detail: "it did not report its replication status in time"}
+		r.link = spec.ReplicaLink{State: spec.ReplicaUnknown, Detail: "it did not report its replication status"}
 	}
 	return r
 }
 
-// replicaLink returns the last reading, unless the database has failed or the check has changed since.
-func (t *target) replicaLink() spec.ReplicaLink {
+// after withholds a fault that may be brief until it has lasted.
+func (r replicaReading) after(facts replicaFacts, now time.Time) replicaReading {
+	next := replicaReading{replicaFacts: facts}
+	if !facts.mayBeBrief {
+		// A source that lacks the requested log accepts each attempt for a moment, so one good reading does not renew the grace.
+		if r.mayBeBrief {
+			next.downSince = r.downSince
+		}
+		return next
+	}
+
+	next.downSince = r.downSince
+	isReported := r.link == facts.link
+	catchesUp := facts.replayed != r.replayed && !isReported
+	if next.downSince.IsZero() || catchesUp {
+		next.downSince = now
+	}
+
+	if now.Sub(next.downSince) < reconnectGrace {
+		next.link = spec.ReplicaLink{}
+	}
+	return next
+}
+
+// reportStandbyLink is reportReplicaLink for PostgreSQL and Redis, in which only a replica has a source.
+func (s databaseSession) reportStandbyLink(ctx context.Context, isReplica bool, read replicaQuery) {
+	if !notesOf(ctx).hasOneDatabase {
+		return
+	}
+
+	if !isReplica || !s.SelectsWriter() {
+		read = nil
+	}
+	reportReplicaLink(ctx, read)
+}
+
+// replicaFacts returns the last reading, unless the database has failed or the check has changed since.
+func (t *target) replicaFacts() replicaFacts {
 	works := t.counter.health == spec.Healthy || t.isStandby()
 	if !works || t.lastOutdated {
-		return spec.ReplicaLink{}
+		return replicaFacts{}
 	}
-	return t.last.replica.link
+	return t.last.replica.replicaFacts
 }

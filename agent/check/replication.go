@@ -50,13 +50,15 @@ func (c *Checker) ReplicationFailure(script string) string {
 	return ""
 }
 
+// hasOneDatabase is required for facts about replication. With two databases in one script, they could be those of either.
+func (r round) hasOneDatabase() bool {
+	databases := []*spec.DatabaseCheck{r.script.PostgreSQL, r.script.MySQL, r.script.Redis}
+	return len(slices.DeleteFunc(databases, func(d *spec.DatabaseCheck) bool { return d == nil })) == 1
+}
+
 // nextReplicationQuery returns the query for a round that starts, or nil. The caller holds the lock.
 func (s *series) nextReplicationQuery() *replicationQuery {
-	// With two databases in one script, the state could be that of either.
-	script := &s.round.script
-	databases := []*spec.DatabaseCheck{script.PostgreSQL, script.MySQL, script.Redis}
-	hasOneDatabase := len(slices.DeleteFunc(databases, func(d *spec.DatabaseCheck) bool { return d == nil })) == 1
-	if !hasOneDatabase || !script.SelectsPrimary() {
+	if !s.round.hasOneDatabase() || !s.round.script.SelectsPrimary() {
 		return nil
 	}
 

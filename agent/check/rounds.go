@@ -255,6 +255,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	isScript := run.round.server == nil
 	if isScript {
 		notes.replica.Store(new(s.last.replica))
+		notes.hasOneDatabase = s.round.hasOneDatabase()
 		notes.hasRole, notes.leader = s.hasRole(), new(s.last.leader)
 	}
 

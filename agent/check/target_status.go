@@ -59,7 +59,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Unauthorized: t.last.unauthorized,
 		Reason:       t.explain(),
 		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
-		Replica:      t.replicaLink(),
+		Replica:      t.replicaFacts().link,
 
 		FlappingUntil: t.flaps.flappingUntil(time.Now()),
 	}

@@ -3,6 +3,7 @@ package backend
 import (
 	"crypto/tls"
 	"net"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 )
@@ -53,7 +54,21 @@ func (d Database) ServePostgreSQL(conn net.Conn) error {
 	if d.Replica {
 		row = [][]byte{[]byte("t"), []byte("on")}
 	}
-	_, err = exchange(&pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, len(row))}, &pgproto3.DataRow{Values: row},
-		&pgproto3.CommandComplete{CommandTag: []byte("SELECT 1")}, ready)
+	respond := func(values ...[]byte) (pgproto3.FrontendMessage, error) {
+		return exchange(&pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, len(values))}, &pgproto3.DataRow{Values: values},
+			&pgproto3.CommandComplete{CommandTag: []byte("SELECT 1")}, ready)
+	}
+
+	message, err = respond(row...)
+	for err == nil {
+		switch query, isQuery := message.(*pgproto3.Query); {
+		case !isQuery:
+			return nil
+		case strings.Contains(query.String, "pg_is_wal_replay_paused"):
+			message, err = respond([]byte("streaming"), []byte("0/0"))
+		default:
+			message, err = exchange(&pgproto3.ErrorResponse{Severity: "ERROR", Code: "42883", Message: "the function does not exist"}, ready)
+		}
+	}
 	return err
 }
