@@ -42,6 +42,7 @@ func (r routers) resign(ctx context.Context, name string) (*moves.Departure, err
 		return nil, err
 	}
 	checked := time.Now()
+	caveat := r.sys.Gate.UncheckedLag(ctx, name)
 
 	r.sys.Learner.AwaitSuccessor(ctx)
 	moved := r.sys.PrepareMove(ctx, func(instance string) bool { return instance == name })
@@ -59,7 +60,7 @@ func (r routers) resign(ctx context.Context, name string) (*moves.Departure, err
 		return nil, err
 	}
 
-	departure := r.sys.Confirmer.Depart(name)
+	departure := r.sys.Confirmer.Depart(name, caveat)
 	err := r.sys.Engine.Failover(ctx, name)
 
 	// A failover continues without its caller, and then still has to be confirmed.

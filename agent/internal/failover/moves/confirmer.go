@@ -133,7 +133,7 @@ func (c *Confirmer) Observe(e spec.Event) {
 
 			// An instance that resigns goes to initialize or fault instead.
 			if preempted := to == spec.InstanceBackup; preempted {
-				c.depart(e.Name)
+				c.depart(e.Name, "")
 			}
 		})
 	}

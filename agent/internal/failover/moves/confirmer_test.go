@@ -211,7 +211,7 @@ func TestResultOfAFailover(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				p := newPair(t, c.scene)
-				departure := p.directors["a"].Depart("web")
+				departure := p.directors["a"].Depart("web", "")
 				p.move("a", "b", spec.InstanceInitialize)
 
 				got := departure.Await(t.Context())
@@ -242,7 +242,7 @@ func TestBusyDirectorsFindEachOther(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, scene{probe: always(spec.VerdictNo), latency: 2 * time.Second})
-		departure := p.directors["a"].Depart("web")
+		departure := p.directors["a"].Depart("web", "")
 		p.move("a", "b", spec.InstanceInitialize)
 
 		if got := departure.Await(t.Context()); got.Phase != spec.MoveUndone {
@@ -255,11 +255,11 @@ func TestRepeatedRequestJoinsTheMove(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, scene{probe: always(spec.VerdictNo)})
-		p.directors["a"].Depart("web")
+		p.directors["a"].Depart("web", "")
 		p.move("a", "b", spec.InstanceInitialize)
 
 		p.after(time.Second)
-		if got := p.directors["a"].Depart("web").Await(t.Context()); got.Phase != spec.MoveUndone {
+		if got := p.directors["a"].Depart("web", "").Await(t.Context()); got.Phase != spec.MoveUndone {
 			t.Errorf("got %+v", got)
 		}
 	})

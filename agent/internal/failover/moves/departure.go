@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,7 @@ const (
 type Departure struct {
 	group    []string
 	baseline spec.MoveBaseline
+	caveat   string
 	// returned means that this director has become active again, and abandoned that the VIPs never left.
 	returned, abandoned atomic.Bool
 
@@ -31,10 +33,10 @@ type Departure struct {
 }
 
 // Depart announces the failover of an instance. For one that is not active, it returns the departure in progress, so that a
-// repeated request gets the same result, or else nil.
-func (c *Confirmer) Depart(instance string) *Departure {
+// repeated request gets the same result, or else nil. A caveat is added to the detail of a result that is no failure.
+func (c *Confirmer) Depart(instance, caveat string) *Departure {
 	if c.config.State(instance) == spec.InstanceActive {
-		return c.depart(instance)
+		return c.depart(instance, caveat)
 	}
 
 	c.mu.Lock()
@@ -76,8 +78,8 @@ func (c *Confirmer) Baseline(instance string) *spec.MoveBaseline {
 	return nil
 }
 
-func (c *Confirmer) depart(instance string) *Departure {
-	d := &Departure{group: groupOf(c.config.Running(), instance), done: make(chan struct{})}
+func (c *Confirmer) depart(instance, caveat string) *Departure {
+	d := &Departure{group: groupOf(c.config.Running(), instance), caveat: caveat, done: make(chan struct{})}
 	d.baseline = spec.MoveBaseline{Began: time.Now().Round(0), Endpoints: c.served(d.group)}
 
 	c.mu.Lock()
@@ -166,6 +168,9 @@ func (c *Confirmer) follow(ctx context.Context, d *Departure) spec.Move {
 
 func (c *Confirmer) finish(d *Departure, result spec.Move) {
 	result.Began = d.baseline.Began
+	if d.caveat != "" && !result.Failed() {
+		result.Detail = strings.TrimPrefix(result.Detail+"; WARNING: "+d.caveat, "; ")
+	}
 	c.report(d.group, result)
 
 	c.mu.Lock()

@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -100,4 +101,35 @@ func (g *Gate) measureBacklogs(ctx context.Context, f facts, waiting map[string]
 
 	g.backlogs = backlogs
 	return lagging
+}
+
+// UncheckedLag returns a warning if a failover of an instance could not wait for a backup's database, or "".
+func (g *Gate) UncheckedLag(ctx context.Context, instance string) string {
+	own := g.Self(ctx)
+	scripts := serving.WritableTrackers(own, own.VRRPInstances[instance].Spec)
+	if len(scripts) == 0 {
+		return ""
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	if slices.ContainsFunc(scripts, g.Scripts(ctx).hidesLag) {
+		return "replication lag was not checked, so the successor may lack recent writes: check the grants of the check's user"
+	}
+	return ""
+}
+
+// hidesLag reports whether a working database cannot be compared with this director's, or none can.
+func (all ScriptStatuses) hidesLag(script string) bool {
+	compared := false
+	for director, theirs := range all {
+		switch _, known := theirs[script].Progress.Trails(all[self][script].Progress); {
+		case director == self:
+		case known:
+			compared = true
+		case theirs[script].Passing:
+			return true
+		}
+	}
+	return !compared
 }

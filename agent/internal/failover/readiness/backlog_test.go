@@ -55,10 +55,14 @@ func TestAFailoverWaitsForTheEarlierWrites(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			reason := gateOfBusyPair("d1", c.lag, c.readable).AwaitSuccessor(t.Context(), "web")
+			g := gateOfBusyPair("d1", c.lag, c.readable)
+			reason := g.AwaitSuccessor(t.Context(), "web")
 
 			if moves, waited := reason == "", time.Since(began).Truncate(time.Second); moves != c.moves || waited != c.wait {
 				t.Errorf("%s: %q after %s", name, reason, waited)
+			}
+			if warning := g.UncheckedLag(t.Context(), "web"); (warning == "") != c.readable {
+				t.Errorf("%s: warning %q", name, warning)
 			}
 		})
 	}
