@@ -1,11 +1,16 @@
 variable "patroni" {
-  description = "Set this to `{}` if Patroni manages PostgreSQL, so that the VIP follows its leader. It takes the `port` (8008) and `tls` of the REST API and the `dcs_endpoints` of etcd or another store, and needs agents of 0.5.0 or later."
+  description = "Set this to `true` or `{}` if Patroni manages PostgreSQL, so that the VIP follows its leader. It takes the `port` (8008) and `tls` of the REST API and the `dcs_endpoints` of etcd or another store, and needs agents of 0.5.0 or later."
   type        = any
   default     = null
 
   validation {
-    condition     = var.patroni == null || var.engine == "postgresql"
+    condition     = var.patroni == null || var.patroni == false || var.engine == "postgresql"
     error_message = "Patroni needs engine = \"postgresql\"."
+  }
+
+  validation {
+    condition     = var.patroni == null || var.patroni == true || var.patroni == false || can(keys(var.patroni))
+    error_message = "Set patroni to true, false, or an object such as { port = 8008 }."
   }
 }
 
@@ -23,6 +28,11 @@ variable "patroni_client_key_pem" {
 }
 
 locals {
+  uses_patroni = var.patroni != null && var.patroni != false
+
+  # A conditional would need both results to have the same type.
+  patroni_settings = [var.patroni, {}][var.patroni == true ? 1 : 0]
+
   patroni_certificate = try(var.patroni.tls.client_cert_pem, null)
 
   patroni_key = {
@@ -32,8 +42,8 @@ locals {
     client_key_pem_wo_version = local.patroni_certificate == null ? null : 1 + parseint(substr(sha256(local.patroni_certificate), 0, 7), 16)
   }
 
-  patroni = var.patroni == null ? null : merge(var.patroni, {
-    for name, tls in provider::lvs::strict("lvs_check_script.postgresql.patroni", var.patroni) :
+  patroni = !local.uses_patroni ? null : merge(local.patroni_settings, {
+    for name, tls in provider::lvs::strict("lvs_check_script.postgresql.patroni", local.patroni_settings) :
     name => merge(tls, local.patroni_key) if name == "tls" && tls != null
   })
 }

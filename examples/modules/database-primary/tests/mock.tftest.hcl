@@ -58,3 +58,42 @@ run "one_of_several_writers_keeps_the_vip" {
     error_message = "The check must accept several writers, and none may preempt."
   }
 }
+
+run "patroni_true_has_the_defaults" {
+  command = plan
+
+  variables {
+    patroni = true
+  }
+
+  assert {
+    condition     = lvs_check_script.this.postgresql.patroni != null
+    error_message = "patroni = true must work like {}."
+  }
+}
+
+run "patroni_false_is_unset" {
+  command = plan
+
+  variables {
+    patroni = false
+  }
+
+  assert {
+    condition     = lvs_check_script.this.postgresql.patroni == null
+    error_message = "patroni = false must work like null."
+  }
+}
+
+run "patroni_takes_settings" {
+  command = plan
+
+  variables {
+    patroni = { port = 8009, tls = { verify = false } }
+  }
+
+  assert {
+    condition     = lvs_check_script.this.postgresql.patroni.port == 8009
+    error_message = "The settings must reach the check."
+  }
+}
