@@ -45,6 +45,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Review:   s.Review,
 		Election: a.election,
 		Routers:  routers{a},
+		Unfence:  s.Lineage.Lift,
 		Anycast:  anycast{a},
 
 		Neighbors: s.Reach.Neighborhood,

@@ -83,6 +83,8 @@ type Config struct {
 	Neighbors func(context.Context) (spec.Neighborhood, error)
 	// Routers controls the VRRP instances. It may be nil.
 	Routers Routers
+	// Unfence ends the verdicts on an instance's superseded databases, and returns their check scripts. It may be nil.
+	Unfence func(instance string) (scripts []string)
 	// Anycast controls the failover of anycast addresses. It may be nil.
 	Anycast Failovers
 	// Events has the latest events. It may be nil.
@@ -223,6 +225,9 @@ func register(h huma.API, a *api, c Config) {
 	if c.Routers != nil {
 		registerFailover(h, a, plainKind(spec.VRRPInstanceKind), c.Routers,
 			"Fail over and stay backup until the other router leaves; 409 if no router took over and this director is active again")
+	}
+	if c.Unfence != nil {
+		registerUnfence(h, a, c.Unfence)
 	}
 	if c.Anycast != nil {
 		registerFailover(h, a, plainKind(spec.AnycastAddressKind), c.Anycast,

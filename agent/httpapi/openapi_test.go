@@ -20,7 +20,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 	f := newFixture(t)
 	f.handler = newTestHandler(t,
 		Config{Store: f.store, Director: f, Log: slog.New(slog.DiscardHandler), Routers: &fakeRouters{}, Anycast: &fakeRouters{},
-			Events: event.New(3, 0), Version: "test",
+			Events: event.New(3, 0), Version: "test", Unfence: func(string) []string { return nil },
 			Table: func(context.Context) (spec.IPVSTable, error) { return spec.IPVSTable{}, nil }})
 	var got []string
 	for path, operations := range apitest.Read(t, f.handler).Paths {
@@ -49,7 +49,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		"POST /v1/anycast-addresses/{name}/failover", "POST /v1/anycast-addresses/{name}/rename", "POST /v1/bgp-peers/{name}/rename",
 		"POST /v1/missed-changes", "POST /v1/plan-notes", "POST /v1/transfers", "POST /v1/virtual-servers/{name}/real-servers/{server}/drain",
 		"POST /v1/virtual-servers/{name}/rename",
-		"POST /v1/vrrp-instances/{name}/failover", "POST /v1/vrrp-instances/{name}/rename",
+		"POST /v1/vrrp-instances/{name}/failover", "POST /v1/vrrp-instances/{name}/rename", "POST /v1/vrrp-instances/{name}/unfence",
 		"PUT /v1/anycast-addresses/{name}", "PUT /v1/bgp-peers/{name}",
 		"PUT /v1/check-scripts/{name}", "PUT /v1/ipvs-settings", "PUT /v1/virtual-servers/{name}",
 		"PUT /v1/virtual-servers/{name}/real-servers",

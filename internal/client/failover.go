@@ -33,3 +33,8 @@ func (c *Client) Failover(ctx context.Context, name string) (*spec.Object[spec.V
 	}
 	return instance, err
 }
+
+// Unfence lets the superseded database of a VRRP instance have the VIPs again. Without one, it returns an error of status 409.
+func (c *Client) Unfence(ctx context.Context, name string) error {
+	return c.call(ctx, "unfence VRRP instance "+name, request{method: http.MethodPost, path: c.VRRPInstances().path(name, "unfence")}, nil)
+}

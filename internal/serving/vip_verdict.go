@@ -319,6 +319,8 @@ func (v vip) judge() VIPVerdict {
 		}}
 	}
 
+	v.reviewFences(&verdict)
+
 	// Without a working writer, there is nothing to replicate.
 	if verdict.Served.Verdict == Yes {
 		v.reviewReplicas(&verdict)
