@@ -301,7 +301,8 @@ func instanceSchema(ctx context.Context) schema.Schema {
 				MarkdownDescription: "Failures that move the VIPs to a director without them, whatever the weights and `preempt`. " +
 					"With `service`, a tracker that proves the service fails; the VIPs then also stay away from a service that fails " +
 					"repeatedly. With `network`, the director has lost its router or receives nothing. With `superseded`, a replica of " +
-					"its database has been promoted. By default, only weights move them. Requires agents of 0.5.0 or later. See " +
+					"its database has been promoted, or its database was a replica and restarted writable. " +
+					"By default, only weights move them. Requires agents of 0.5.0 or later. See " +
 					"[Following the service](../guides/local-services.md#following-the-service).",
 			},
 			"drain_timeout": attribute.OptionalDuration("How long TCP connections to a program on the director, such as a proxy, " +
