@@ -121,14 +121,14 @@ func newTestHandler(t testing.TB, c Config) http.Handler {
 // documents has the API document for each set of optional routes. One takes longer to compile than most tests run.
 var documents = struct {
 	sync.Mutex
-	byRoutes map[[9]bool]*apitest.Document
-}{byRoutes: map[[9]bool]*apitest.Document{}}
+	byRoutes map[[10]bool]*apitest.Document
+}{byRoutes: map[[10]bool]*apitest.Document{}}
 
 func documentOf(t testing.TB, c Config) *apitest.Document {
 	t.Helper()
 	c.Tokens = nil
 	routes := [...]bool{c.Table != nil, c.Routers != nil, c.Anycast != nil, c.Events != nil, c.Partners != nil, c.Serving != nil, c.History != nil,
-		c.Witness != nil, c.Review != nil}
+		c.Witness != nil, c.Review != nil, c.Unfence != nil}
 	documents.Lock()
 	defer documents.Unlock()
 	if documents.byRoutes[routes] == nil {

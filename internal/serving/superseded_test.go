@@ -28,7 +28,7 @@ func TestAFenceNamesItsWayOutOnce(t *testing.T) {
 	for restarted, remedy := range map[bool]string{false: "a replica of that on d2", true: "save that in its configuration"} {
 		for name, other := range map[string]*spec.Snapshot{
 			"live primary":     asPrimary(proxy(spec.InstanceActive, "")),
-			"deleted database": proxy(spec.InstanceFault, "refused"),
+			"deleted database": proxy(spec.InstanceFault, "no tracker_fails"),
 			"deleted host":     nil,
 		} {
 			fenced := asPrimary(proxy(spec.InstanceFault, ""))

@@ -301,3 +301,17 @@ func TestPreemptionIsUndoneOnceUntilARelevantWrite(t *testing.T) {
 		}
 	})
 }
+
+func TestAConfirmedMoveKeepsItsCaveat(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, scene{probe: always(spec.VerdictYes)})
+		departure := p.directors["a"].Depart("web", "lag was not checked")
+		p.move("a", "b", spec.InstanceInitialize)
+		departure.Await(t.Context())
+
+		if got := p.directors["a"].Move("web"); got.Phase != spec.MoveConfirmed || !strings.HasSuffix(got.Detail, "WARNING: lag was not checked") {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
