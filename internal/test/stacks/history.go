@@ -20,6 +20,7 @@ type response struct {
 type history struct {
 	began, ended time.Time
 	responses    []response
+	failures     int
 	statuses     []Status
 }
 

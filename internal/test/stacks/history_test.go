@@ -79,3 +79,24 @@ func TestOutcomeMustMatchTheFault(t *testing.T) {
 		}
 	}
 }
+
+func TestCostBeyondALimitIsWrong(t *testing.T) {
+	limited := Fault{Limit: &Cost{Gap: time.Second, Lost: 2}}
+
+	for name, c := range map[string]struct {
+		fault    Fault
+		result   Result
+		failures int
+		wrong    bool
+	}{
+		"at the limits":       {fault: limited, result: Result{Gap: time.Second, Lost: 2}, failures: 9},
+		"a longer gap":        {fault: limited, result: Result{Gap: 2 * time.Second}, wrong: true},
+		"more lost writes":    {fault: limited, result: Result{Lost: 3}, wrong: true},
+		"no limit on the gap": {fault: Fault{Limit: &Cost{}}, result: Result{Gap: time.Hour}},
+		"one reset":           {fault: Fault{Server: Undisturbed}, failures: 1, wrong: true},
+	} {
+		if err := c.fault.checkCost(c.result, c.failures); (err != nil) != c.wrong {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

@@ -55,11 +55,15 @@ func (o *observer) sendRequests(ctx context.Context, session Session) {
 	defer session.Close()
 
 	for lab.Sleep(ctx, requestPace) == nil {
-		if r, err := request(ctx, session); err == nil {
-			o.mu.Lock()
+		r, err := request(ctx, session)
+
+		o.mu.Lock()
+		if err == nil {
 			o.history.responses = append(o.history.responses, r)
-			o.mu.Unlock()
+		} else {
+			o.history.failures++
 		}
+		o.mu.Unlock()
 	}
 }
 

@@ -26,8 +26,8 @@ type Stack struct {
 
 	// NewSession returns a client of the VIP.
 	NewSession func(*Site) Session
-	// Stored returns the IDs of the requests that the database behind the VIP has. It is nil if requests write nothing.
-	Stored func(context.Context, *Site) (map[int]bool, error)
+	// Stored returns the IDs of the requests that the database at an address has. It is nil if requests write nothing.
+	Stored func(ctx context.Context, s *Site, address string) (map[int]bool, error)
 	// DownloadsFrom is the address of ServeDownloads, if connections should survive a fault.
 	DownloadsFrom string
 
@@ -59,8 +59,14 @@ type Fault struct {
 	Watch time.Duration
 	// SplitsBrain is set if two directors may hold the VIP for a time.
 	SplitsBrain bool
+	// AgentOnly is set if the fault has no counterpart with the peer.
+	AgentOnly bool
 
 	Server Outcome
+	// Limit is nil if the cost is only compared with the peer's.
+	Limit *Cost
+	// Primary is the address of the database that must have the writes in the end. It defaults to the VIP.
+	Primary string
 	// Recovers is whether status must report that all is well in the end. Otherwise it must report a problem.
 	Recovers bool
 	// Mentions is a regular expression that the final status must match.
@@ -68,6 +74,15 @@ type Fault struct {
 	// BreaksDownloads marks a control, in which some downloads must break. Otherwise all must survive.
 	BreaksDownloads bool
 }
+
+// Cost is the most that a fault may cost. Gap is 0 if the fault itself determines it.
+type Cost struct {
+	Gap  time.Duration
+	Lost int
+}
+
+// WritesIn returns how many writes the client can send in some time.
+func WritesIn(d time.Duration) int { return int(d / requestPace) }
 
 // Outcome says which director must serve the client after a fault.
 type Outcome int
@@ -77,6 +92,8 @@ const (
 	Moves Outcome = iota
 	// Stays requires d1 throughout.
 	Stays
+	// Undisturbed is Stays without a failed request or a lost write.
+	Undisturbed
 	// Anywhere accepts any director.
 	Anywhere
 	// Nowhere is for a fault that the service itself does not recover from.

@@ -56,11 +56,11 @@ func (k Stack) MustDeploy(t *testing.T) *Site {
 	return s
 }
 
-// MustSurvive is Try for a test, which fails unless the final server and the status are right.
+// MustSurvive is Try for a test, which fails unless the final server, the status and the cost are right.
 func (k Stack) MustSurvive(t *testing.T, s *Site, f Fault) Result {
 	t.Helper()
 	r, err := k.Try(t.Context(), s, f)
-	if err := errors.Join(err, r.WrongServer, r.WrongStatus); err != nil {
+	if err := errors.Join(err, r.WrongServer, r.WrongStatus, r.WrongCost); err != nil {
 		t.Fatalf("%s: %v", f.Name, err)
 	}
 

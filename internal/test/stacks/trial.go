@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,15 +72,18 @@ type Result struct {
 	Gap time.Duration
 	// Servers has the directors that served the client, with one entry for each turn.
 	Servers []string
-	// Lost counts the acknowledged writes that the final server lacks. It is unknown unless Served.
-	Lost   int
-	Served bool
-	Status Status
+	// Lost counts the acknowledged writes that the final server lacks. It is unknown unless Counted.
+	Lost    int
+	Counted bool
+	Served  bool
+	Status  Status
 	// Surviving counts the Downloads from before the fault that still receive data in the end.
 	Downloads, Surviving int
 
 	// WrongServer and WrongStatus describe how the outcome differs from what the fault expects.
 	WrongServer, WrongStatus error
+	// WrongCost describes how the fault's limits were exceeded.
+	WrongCost error
 }
 
 // Try injects a fault under a client. An error means that the measurement failed.
@@ -103,15 +107,17 @@ func (k Stack) Try(ctx context.Context, s *Site, f Fault) (Result, error) {
 		result.WrongServer = errors.Join(result.WrongServer, f.checkDownloads(result))
 	}
 
-	if k.Stored == nil || !result.Served {
-		return result, nil
+	hasDatabase := result.Served || f.Primary != ""
+	result.Counted = k.Stored != nil && hasDatabase
+	if result.Counted {
+		err = lab.Await(ctx, func() error {
+			stored, err := k.Stored(ctx, s, cmp.Or(f.Primary, VIP))
+			result.Lost = h.lost(stored)
+			return err
+		})
 	}
 
-	err = lab.Await(ctx, func() error {
-		stored, err := k.Stored(ctx, s)
-		result.Lost = h.lost(stored)
-		return err
-	})
+	result.WrongCost = f.checkCost(result, h.failures)
 	return result, err
 }
 
@@ -178,11 +184,25 @@ func (f Fault) checkServer(r Result, recent []string) error {
 
 // checkMoves is separate from judge, because no wait undoes a move.
 func (f Fault) checkMoves(servers []string) error {
-	switch {
+	switch mustStay := f.Server == Stays || f.Server == Undisturbed; {
 	case f.Server == Moves && len(servers) > 2:
 		return fmt.Errorf("the client moved more than once: %v", servers)
-	case f.Server == Stays && !slices.Equal(servers, []string{"d1"}):
+	case mustStay && !slices.Equal(servers, []string{"d1"}):
 		return fmt.Errorf("the client did not stay on d1: %v", servers)
+	}
+	return nil
+}
+
+func (f Fault) checkCost(r Result, failures int) error {
+	switch {
+	case f.Server == Undisturbed && failures+r.Lost > 0:
+		return fmt.Errorf("%d requests failed, and %d writes are lost", failures, r.Lost)
+	case f.Limit == nil:
+		return nil
+	case r.Lost > f.Limit.Lost:
+		return fmt.Errorf("%d writes are lost, and the limit is %d", r.Lost, f.Limit.Lost)
+	case f.Limit.Gap > 0 && r.Gap > f.Limit.Gap:
+		return fmt.Errorf("the gap is %s, and the limit is %s", r.Gap, f.Limit.Gap)
 	}
 	return nil
 }

@@ -9,12 +9,18 @@ $(TOOLS)/kube-apiserver:
 	  micromamba create -y -q -p "$$download/conda" --override-channels -c conda-forge --no-deps kubernetes-server=$(KUBERNETES_VERSION) >/dev/null && \
 	  mv "$$download/conda/bin/kube-apiserver" $@ && rm -r "$$download"; fi
 
+# Only make stacks uses MySQL, so CI does not download it.
+MYSQL_VERSION := 9.6.0
+$(TOOLS)/mysql/bin/mysqld:
+	@if command -v micromamba >/dev/null; then \
+	  micromamba create -y -q -p $(TOOLS)/mysql --override-channels -c conda-forge mysql-server=$(MYSQL_VERSION) >/dev/null; fi
+
 .PHONY: stack-tools stacks lab-stacks
 stack-tools: needed terraform build $(TOOLS)/lxc $(TOOLS)/kube-apiserver
 	@$(GO) build -o bin/ ./internal/test/stacks/cmd/stacks
 	@[ "$$(id -u)" != 0 ] || bin/stacks -prepare
 
-stacks: stack-tools ## compare each module with keepalived or vip-manager in each failure (as root); STACKS='-run patroni/crash -count 3'
+stacks: stack-tools $(TOOLS)/mysql/bin/mysqld ## compare each module with keepalived or vip-manager in each failure (as root); STACKS='-run patroni/crash -count 3'
 	@$(LAB_ENV); bin/stacks $(STACKS)
 
 lab-stacks: stack-tools testrun $(TOOLS)/providers ## run a short case of each stack, and the runbooks (as root); ONLY=./internal/test/stacks/proxy

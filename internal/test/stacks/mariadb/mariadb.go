@@ -1,4 +1,4 @@
-// Package mariadb has the stacks of the module database-primary in which several MariaDB servers accept writes.
+// Package mariadb has the stacks of the module database-primary with MariaDB or MySQL.
 package mariadb
 
 import (
@@ -52,8 +52,10 @@ func configure(ctx context.Context, n *stacks.Node, options string) error {
 
 // execute runs SQL as the administrator.
 func execute(ctx context.Context, n *stacks.Node, statements string) error {
-	return n.Run(ctx, "mariadb <<'SQL'\n"+statements+"\nSQL")
+	return n.Run(ctx, script(statements))
 }
+
+func script(statements string) string { return "mariadb <<'SQL'\n" + statements + "\nSQL" }
 
 // awaitStatus waits until a status variable of a server has a value.
 func awaitStatus(ctx context.Context, n *stacks.Node, variable, value string) error {
@@ -94,7 +96,7 @@ func awaitTakeover(ctx context.Context, s *stacks.Site) error {
 	return lab.Await(ctx, func() error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		client := connect(s)
+		client := connect(s, stacks.VIP)
 		defer client.Close()
 
 		_, err := client.db.ExecContext(ctx, "INSERT IGNORE INTO shop.writes VALUES (-1)")

@@ -33,7 +33,7 @@ func MasterMaster() stacks.Stack {
 		Peer:          keepalived("SELECT NOT @@read_only"),
 		NewSession:    newSession,
 		Stored:        stored,
-		Faults:        append(commonFaults(), stoppedReplication(), conflict()),
+		Faults:        append(commonFaults(), stoppedReplication(), conflict(), lockedBackup(), brieflyLockedBackup()),
 	}
 }
 
@@ -56,8 +56,7 @@ func startPair(ctx context.Context, s *stacks.Site) error {
 }
 
 func stoppedReplication() stacks.Fault {
-	inject := func(ctx context.Context, s *stacks.Site) error { return execute(ctx, s.Directors[1], "STOP SLAVE") }
-	return stacks.Fault{Name: "stopped replication", Inject: inject, Server: stacks.Stays, Mentions: "not redundant.*replication stopped"}
+	return stacks.StoppedReplication(stacks.On("d2", script("STOP SLAVE")))
 }
 
 // conflict writes a row that d2 already has.

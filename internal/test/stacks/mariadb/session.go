@@ -13,12 +13,12 @@ import (
 // session keeps its connection until that breaks or times out.
 type session struct{ db *sql.DB }
 
-func newSession(s *stacks.Site) stacks.Session { return connect(s) }
+func newSession(s *stacks.Site) stacks.Session { return connect(s, stacks.VIP) }
 
-func connect(s *stacks.Site) session {
+func connect(s *stacks.Site, address string) session {
 	config := mysql.NewConfig()
 	config.User = "shop"
-	config.Addr = net.JoinHostPort(stacks.VIP, "3306")
+	config.Addr = net.JoinHostPort(address, "3306")
 	config.DialFunc = s.Dial
 	config.InterpolateParams = true
 	config.Logger = &mysql.NopLogger{}
@@ -43,8 +43,8 @@ func (s session) Request(ctx context.Context, id int) (server string, _ error) {
 
 func (s session) Close() { _ = s.db.Close() }
 
-func stored(ctx context.Context, s *stacks.Site) (map[int]bool, error) {
-	client := connect(s)
+func stored(ctx context.Context, s *stacks.Site, address string) (map[int]bool, error) {
+	client := connect(s, address)
 	defer client.Close()
 
 	rows, err := client.db.QueryContext(ctx, "SELECT id FROM shop.writes")

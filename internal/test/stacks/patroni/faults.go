@@ -103,3 +103,35 @@ func awaitPauseStatus(ctx context.Context, s *stacks.Site) error {
 		return nil
 	})
 }
+
+// pollReview prompts d1's agent 20 times a second for 15 s, with a read token.
+const pollReview = `token=$(lvs-agent token create reader --scope read)
+get() { curl --silent --show-error --fail --fail-early --insecure --oauth2-bearer "$token" "$@"; }
+get --retry 5 --retry-all-errors https://192.0.2.11:8443/v1/review
+get --rate 20/s $(printf 'https://192.0.2.11:8443/v1/review %.0s' {1..300}) &
+`
+
+// refuseChecks repeatedly refuses local logins for at most two regular rounds, which is less than fall.
+const refuseChecks = `nft 'table ip lab {
+  set refused { type inet_service; flags timeout; }
+  chain input { type filter hook input priority 0; iif lo tcp dport @refused tcp flags == syn reject with tcp reset; }
+}'
+for _ in 1 2 3; do nft 'add element ip lab refused { 5432 timeout 1500ms }'; sleep 5; done
+`
+
+func polledReview() stacks.Fault {
+	inject := stacks.On("d1", pollReview+refuseChecks+"wait $!")
+	return stacks.Fault{Name: "polled review", AgentOnly: true, Inject: inject, Server: stacks.Undisturbed, Recovers: true}
+}
+
+// failsafe stops the replica's agent while etcd is down. Patroni keeps its leader, because that still reaches all members.
+func failsafe() stacks.Fault {
+	inject := stacks.Steps(
+		stacks.On("d1", patronictl+"edit-config --force --quiet -s failsafe_mode=true"),
+		stacks.Until(stacks.On("d1", "curl --silent 192.0.2.11:8008/failsafe | grep d2")),
+		stacks.On("etcd", "systemctl stop etcd"),
+		stacks.On("d2", "for _ in 1 2 3 4; do sleep 3; systemctl stop lvs-agent; sleep 3; systemctl start lvs-agent; done"),
+		stacks.On("etcd", "systemctl start etcd"))
+
+	return stacks.Fault{Name: "failsafe mode", AgentOnly: true, Inject: inject, Server: stacks.Undisturbed, Recovers: true}
+}

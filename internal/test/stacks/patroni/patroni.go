@@ -98,6 +98,7 @@ func (c cluster) stack() stacks.Stack {
 		Faults: []stacks.Fault{
 			switchover(), inMidCycle(patroniCrash()), inMidCycle(postgreSQLCrash()), slowRestart(), inMidCycle(stacks.Freeze(unit)),
 			stacks.Overload(unit), inMidCycle(stacks.PowerLoss()), inMidCycle(partition()), stopInPause(beyondTTL),
+			postgres.SlowLogins(), stacks.AgentRestart(), polledReview(), failsafe(),
 		},
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks/postgres"
 )
 
 // promotionDelay is how long a failover manager would take to decide that the primary has failed.
@@ -19,9 +20,9 @@ func faults() []stacks.Fault {
 
 	return []stacks.Fault{
 		{Name: "planned move", Inject: switchOver, Recovers: true},
-		withPromotion(stacks.Crash(databaseUnit)),
-		withPromotion(stacks.Freeze(databaseUnit)),
-		stacks.Overload(databaseUnit),
+		withPromotion(stacks.Crash(postgres.Unit)),
+		withPromotion(stacks.Freeze(postgres.Unit)),
+		stacks.Overload(postgres.Unit),
 		withPromotion(stacks.PowerLoss()),
 		partition,
 		exhaustedPool(),
@@ -30,22 +31,18 @@ func faults() []stacks.Fault {
 	}
 }
 
-func promote(ctx context.Context, s *stacks.Site) error {
-	return s.Directors[1].Run(ctx, psql+"-c 'SELECT pg_promote()'")
-}
-
 func switchOver(ctx context.Context, s *stacks.Site) error {
 	d1 := s.Directors[0]
 	return errors.Join(
-		d1.Run(ctx, "systemctl stop "+databaseUnit),
-		promote(ctx, s),
-		d1.Run(ctx, "runuser -u postgres touch "+dataDir+"/standby.signal; systemctl start "+databaseUnit))
+		d1.Run(ctx, "systemctl stop "+postgres.Unit),
+		postgres.Promote(ctx, s),
+		d1.Run(ctx, "runuser -u postgres touch "+postgres.DataDir+"/standby.signal; systemctl start "+postgres.Unit))
 }
 
 func withPromotion(f stacks.Fault) stacks.Fault {
 	inject := f.Inject
 	f.Inject = func(ctx context.Context, s *stacks.Site) error {
-		return errors.Join(inject(ctx, s), lab.Sleep(ctx, promotionDelay), promote(ctx, s))
+		return errors.Join(inject(ctx, s), lab.Sleep(ctx, promotionDelay), postgres.Promote(ctx, s))
 	}
 	return f
 }
@@ -59,7 +56,7 @@ func ofPooler(fault func(unit string) stacks.Fault) stacks.Fault {
 
 // exhaustedPool occupies both server connections with long transactions through the VIP. It fails if they are reset.
 func exhaustedPool() stacks.Fault {
-	const transaction = psql + "'host=" + stacks.VIP + " " + login + "' -c 'SELECT pg_sleep(10)'"
+	const transaction = postgres.PSQL + "'host=" + stacks.VIP + " " + login + "' -c 'SELECT pg_sleep(10)'"
 
 	return stacks.Fault{Name: "exhausted pool", Server: stacks.Stays, Recovers: true, Inject: func(ctx context.Context, s *stacks.Site) error {
 		return s.Directors[1].Run(ctx, transaction+" & "+transaction+"; wait $!")

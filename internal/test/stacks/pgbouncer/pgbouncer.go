@@ -4,20 +4,13 @@ package pgbouncer
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks/postgres"
 )
 
 const (
-	poolerUnit   = "pgbouncer.service"
-	databaseUnit = "postgresql@15-main.service"
-	configDir    = "/etc/postgresql/15/main"
-	dataDir      = "/var/lib/postgresql/15/main"
-
-	// psql bypasses Debian's wrapper, which starts Perl.
-	psql = "/usr/lib/postgresql/15/bin/psql -At -U postgres "
+	poolerUnit = "pgbouncer.service"
 	// login reaches the database through the pooler.
 	login = "port=6432 dbname=app password=lab-only sslmode=require"
 )
@@ -66,23 +59,10 @@ const poolerUsers = `"postgres" "lab-only"
 "lvs" "lab-only"
 `
 
-const databaseConfig = `listen_addresses = '*'
-shared_buffers = 16MB
-wal_keep_size = 64MB
-fsync = off
-lab.director = '%s'
-primary_conninfo = 'host=%s user=postgres'
-`
-
-const databaseAccess = `local all all trust
-host all all 127.0.0.1/32 trust
-host replication postgres 192.0.2.0/24 trust
-`
-
 // Pair returns a primary and a streaming replica, each behind its own PgBouncer, which pools transactions and requires TLS.
 func Pair() stacks.Stack {
 	const client = postgres.Client(login)
-	const check = psql + "'host=127.0.0.1 " + login + "' -c 'SELECT pg_is_in_recovery()' | grep -qx f"
+	const check = postgres.PSQL + "'host=127.0.0.1 " + login + "' -c 'SELECT pg_is_in_recovery()' | grep -qx f"
 
 	return stacks.Stack{
 		Name:          "pgbouncer",
@@ -97,23 +77,15 @@ func Pair() stacks.Stack {
 }
 
 func start(ctx context.Context, s *stacks.Site) error {
-	const startUnits = "systemctl start " + databaseUnit + " " + poolerUnit
-	d1, d2 := s.Directors[0], s.Directors[1]
+	startDatabases := postgres.StartPair("", "CREATE USER app; GRANT ALL ON writes TO app")
+	if err := errors.Join(s.InstallDatabaseCertificate(ctx), startDatabases(ctx, s)); err != nil {
+		return err
+	}
 
-	return errors.Join(
-		s.InstallDatabaseCertificate(ctx),
-		configure(ctx, d1, d2),
-		configure(ctx, d2, d1),
-		d1.Run(ctx, startUnits),
-		d1.Run(ctx, psql+"-c '"+postgres.Schema+"; CREATE USER app; GRANT ALL ON writes TO app'"),
-		d2.Run(ctx, fmt.Sprintf("rm -r %s; runuser -u postgres -- pg_basebackup -D %[1]s -h %s -c fast -R --no-sync", dataDir, d1.Address)),
-		d2.Run(ctx, startUnits))
-}
-
-func configure(ctx context.Context, n, other *stacks.Node) error {
-	return errors.Join(
-		n.WriteFile(ctx, configDir+"/conf.d/lab.conf", fmt.Sprintf(databaseConfig, n.Name, other.Address)),
-		n.WriteFile(ctx, configDir+"/pg_hba.conf", databaseAccess),
-		n.WriteFile(ctx, "/etc/pgbouncer/pgbouncer.ini", poolerConfig),
-		n.WriteFile(ctx, "/etc/pgbouncer/userlist.txt", poolerUsers))
+	return s.OnDirectors(func(n *stacks.Node) error {
+		return errors.Join(
+			n.WriteFile(ctx, "/etc/pgbouncer/pgbouncer.ini", poolerConfig),
+			n.WriteFile(ctx, "/etc/pgbouncer/userlist.txt", poolerUsers),
+			n.Run(ctx, "systemctl start "+poolerUnit))
+	})
 }

@@ -1,5 +1,5 @@
-// Package postgres is the client of the stacks with PostgreSQL. It logs in to the database postgres as the user postgres,
-// without a password.
+// Package postgres has the stack of the module database-primary with plain PostgreSQL, and what other stacks share with it.
+// The client logs in to the database postgres as the user postgres, without a password.
 package postgres
 
 import (
@@ -19,11 +19,13 @@ const Schema = "CREATE TABLE writes (id int)"
 type Client string
 
 // NewSession implements stacks.Stack.NewSession. Each server must have its director's name in the setting lab.director.
-func (c Client) NewSession(s *stacks.Site) stacks.Session { return &session{client: c, site: s} }
+func (c Client) NewSession(s *stacks.Site) stacks.Session {
+	return &session{client: c, site: s, address: stacks.VIP}
+}
 
 // Stored implements stacks.Stack.Stored.
-func (c Client) Stored(ctx context.Context, s *stacks.Site) (map[int]bool, error) {
-	reader := session{client: c, site: s}
+func (c Client) Stored(ctx context.Context, s *stacks.Site, address string) (map[int]bool, error) {
+	reader := session{client: c, site: s, address: address}
 	defer reader.Close()
 
 	rows, err := reader.query(ctx, "SELECT id FROM writes")
@@ -37,9 +39,10 @@ func (c Client) Stored(ctx context.Context, s *stacks.Site) (map[int]bool, error
 
 // session keeps its connection until a query fails, as a pool does. conn is nil while it has none.
 type session struct {
-	client Client
-	site   *stacks.Site
-	conn   *pgconn.PgConn
+	client  Client
+	site    *stacks.Site
+	address string
+	conn    *pgconn.PgConn
 }
 
 func (s *session) Request(ctx context.Context, id int) (string, error) {
@@ -66,7 +69,7 @@ func (s *session) query(ctx context.Context, statement string) (rows [][][]byte,
 }
 
 func (s *session) connect(ctx context.Context) error {
-	config, err := pgconn.ParseConfig(fmt.Sprintf("host=%s user=postgres dbname=postgres %s", stacks.VIP, s.client))
+	config, err := pgconn.ParseConfig(fmt.Sprintf("host=%s user=postgres dbname=postgres %s", s.address, s.client))
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-// Package redis has the stack of the module database-primary with Redis and Sentinel.
+// Package redis has the stacks of the module database-primary with Redis.
 package redis
 
 import (
@@ -21,7 +21,7 @@ const module = `module "database" {
 
   virtual_router_id = 51
   virtual_address   = "192.0.2.100/24"
-  priorities        = { d1 = 150, d2 = 100, d3 = 50 }
+  priorities        = { %s }
   engine            = "redis"
   password          = "lab-only"
   password_version  = 1
@@ -71,9 +71,9 @@ func Sentinel() stacks.Stack {
 		Name:          "redis",
 		Directors:     3,
 		Start:         start,
-		Configuration: module,
+		Configuration: fmt.Sprintf(module, "d1 = 150, d2 = 100, d3 = 50"),
 		Peer:          stacks.Keepalived{Check: cli + "role | grep -qx master", Fall: 3, Options: "nopreempt"}.Peer(),
-		NewSession:    func(s *stacks.Site) stacks.Session { return &session{site: s} },
+		NewSession:    func(s *stacks.Site) stacks.Session { return &session{site: s, address: stacks.VIP} },
 		Stored:        stored,
 		Faults: []stacks.Fault{
 			switchover(), stacks.Crash(unit), stacks.Freeze(unit), stacks.Overload(unit), stacks.PowerLoss(), partition,

@@ -17,10 +17,11 @@ import (
 
 // session keeps its connection until a command fails. conn is nil while it has none.
 type session struct {
-	site   *stacks.Site
-	conn   *tls.Conn
-	lines  *bufio.Reader
-	server string
+	site    *stacks.Site
+	address string
+	conn    *tls.Conn
+	lines   *bufio.Reader
+	server  string
 }
 
 func (s *session) Request(ctx context.Context, id int) (string, error) {
@@ -28,8 +29,8 @@ func (s *session) Request(ctx context.Context, id int) (string, error) {
 	return s.server, err
 }
 
-func stored(ctx context.Context, site *stacks.Site) (map[int]bool, error) {
-	reader := session{site: site}
+func stored(ctx context.Context, site *stacks.Site, address string) (map[int]bool, error) {
+	reader := session{site: site, address: address}
 	defer reader.Close()
 
 	members, err := reader.run(ctx, "SMEMBERS writes")
@@ -62,7 +63,7 @@ func (s *session) connect(ctx context.Context) error {
 	config := &tls.Config{ServerName: "db.example.com", RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{certificate}}
 	config.RootCAs.AddCert(certificate.Leaf)
 
-	conn, err := s.site.Dial(ctx, "tcp", net.JoinHostPort(stacks.VIP, "6379"))
+	conn, err := s.site.Dial(ctx, "tcp", net.JoinHostPort(s.address, "6379"))
 	if err != nil {
 		return err
 	}

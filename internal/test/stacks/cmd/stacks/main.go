@@ -1,5 +1,5 @@
 // Command stacks injects each fault into each stack, with the agent and with its peer, and prints what the clients saw.
-// It fails if a measurement fails, if the agent's final server or status is wrong, or if the agent is clearly and
+// It fails if a measurement fails, if the agent's final server, status or cost is wrong, or if the agent is clearly and
 // repeatedly worse than its peer.
 package main
 
@@ -48,7 +48,8 @@ func selectTrials(only *regexp.Regexp, count int) (trials []*trial) {
 			for i := range 2 * count {
 				t := &trial{stack: stack, fault: fault, usesAgent: i%2 == 0, round: i/2 + 1}
 				t.phase = phaseOf(t.round, count)
-				if only.MatchString(t.name()) {
+				applies := t.usesAgent || !fault.AgentOnly
+				if applies && only.MatchString(t.name()) {
 					trials = append(trials, t)
 				}
 			}

@@ -107,7 +107,7 @@ func phaseOf(round, rounds int) time.Duration {
 func (t *trial) verdict() error {
 	err := t.failure
 	if t.usesAgent {
-		err = errors.Join(err, t.result.WrongServer, t.result.WrongStatus)
+		err = errors.Join(err, t.result.WrongServer, t.result.WrongStatus, t.result.WrongCost)
 	}
 
 	if err != nil {
@@ -130,7 +130,7 @@ func (t *trial) row() string {
 	}
 
 	var lost string
-	if t.stack.Stored != nil && r.Served {
+	if r.Counted {
 		lost = strconv.Itoa(r.Lost)
 	}
 
