@@ -62,8 +62,10 @@ func (h history) checkStatuses() error {
 			continue
 		}
 
-		gap := h.gap(from, to)
-		switch neverServed, alwaysServed := gap == to.Sub(from), gap < requestTimeout; {
+		// An outage that has just begun shows in the client's history only after a request's timeout.
+		shown := to.Add(min(requestTimeout, h.ended.Sub(to)))
+
+		switch neverServed, alwaysServed := h.gap(from, to) == to.Sub(from), h.gap(from, shown) < requestTimeout; {
 		case neverServed && status.AllIsWell:
 			return fmt.Errorf("status hides an outage at %s:\n%s", to.Format(time.TimeOnly), status.Text)
 		case alwaysServed && status.reportsOutage():

@@ -100,3 +100,14 @@ func TestCostBeyondALimitIsWrong(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusMayReportAnOutageAsItBegins(t *testing.T) {
+	for seconds, wrong := range map[string]bool{"111111111...": false, "1111111111..": true} {
+		h := timeline(seconds, "not served")
+		h.statuses[0].Asked, h.statuses[0].Answered = second(9), second(9)
+
+		if err := h.checkStatuses(); (err != nil) != wrong {
+			t.Errorf("%s: %v", seconds, err)
+		}
+	}
+}
