@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http/httptrace"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -24,7 +25,11 @@ func (d *Databases) Alone(ctx context.Context) bool {
 	var requests sync.WaitGroup
 	for name := range partners {
 		requests.Go(func() {
-			if _, err := d.Partners.Election(ctx, name, false); !isSilence(err) {
+			request := func(ctx context.Context) error {
+				_, err := d.Partners.Election(ctx, name, false)
+				return err
+			}
+			if reachesHost(ctx, request) {
 				reached.Store(true)
 			}
 		})
@@ -32,6 +37,16 @@ func (d *Databases) Alone(ctx context.Context) bool {
 
 	requests.Wait()
 	return !reached.Load()
+}
+
+// reachesHost reports whether a request shows that the network works. An accepted connection is enough, because it waits in the
+// socket while the agent starts, upgrades or finishes its last requests.
+func reachesHost(ctx context.Context, request func(context.Context) error) bool {
+	var connected atomic.Bool
+	trace := &httptrace.ClientTrace{TLSHandshakeStart: func() { connected.Store(true) }}
+
+	err := request(httptrace.WithClientTrace(ctx, trace))
+	return connected.Load() || !isSilence(err)
 }
 
 // isSilence reports whether a request may have failed because of the network. An agent that is stopping responds with an error,
