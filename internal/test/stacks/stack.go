@@ -69,6 +69,8 @@ type Fault struct {
 	Primary string
 	// Recovers is whether status must report that all is well in the end. Otherwise it must report a problem.
 	Recovers bool
+	// Unverifiable is set if no check can tell whether the client is served. The final status must then report that as unknown.
+	Unverifiable bool
 	// Mentions is a regular expression that the final status must match.
 	Mentions string
 	// BreaksDownloads marks a control, in which some downloads must break. Otherwise all must survive.

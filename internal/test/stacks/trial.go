@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
@@ -211,7 +212,9 @@ func (f Fault) checkFinalStatus(r Result) error {
 	switch status := r.Status; {
 	case status.Text == "":
 		return errors.New("status does not respond")
-	case status.reportsOutage() == r.Served:
+	case f.Unverifiable && !strings.HasPrefix(status.Headline(), "not known to be served"):
+		return fmt.Errorf("status does not report the service as unknown:\n%s", status.Text)
+	case !f.Unverifiable && status.reportsOutage() == r.Served:
 		return fmt.Errorf("status is wrong about whether the client is served:\n%s", status.Text)
 	case status.AllIsWell != f.Recovers:
 		return fmt.Errorf("status is wrong about whether a fault remains:\n%s", status.Text)

@@ -50,6 +50,7 @@ func (s session) send(ctx context.Context, method, object string) (server string
 	return response.TLS.PeerCertificates[0].Subject.CommonName, body, err
 }
 
+// stored always reads through the VIP, because all API servers share their data.
 func stored(ctx context.Context, s *stacks.Site, _ string) (map[int]bool, error) {
 	_, body, err := session{s}.send(ctx, http.MethodGet, "")
 	if err != nil {

@@ -27,7 +27,7 @@ func faults() []stacks.Fault {
 		partition,
 		exhaustedPool(),
 		ofPooler(stacks.Crash),
-		ofPooler(stacks.Freeze),
+		frozenPooler(),
 	}
 }
 
@@ -51,6 +51,13 @@ func withPromotion(f stacks.Fault) stacks.Fault {
 func ofPooler(fault func(unit string) stacks.Fault) stacks.Fault {
 	f := fault(poolerUnit)
 	f.Name, f.Server = "pooler "+f.Name, stacks.Nowhere
+	return f
+}
+
+// frozenPooler looks like slow logins to the check, so the only primary keeps the VIP.
+func frozenPooler() stacks.Fault {
+	f := ofPooler(stacks.Freeze)
+	f.Watch, f.Unverifiable, f.Mentions = stacks.BeyondFall, true, `no\s+response`
 	return f
 }
 

@@ -30,7 +30,7 @@ func faults() []stacks.Fault {
 func SlowLogins() stacks.Fault {
 	return stacks.Fault{
 		Name: "slow logins", Inject: set("d1", "pre_auth_delay = 3"), Watch: 2 * stacks.BeyondFall,
-		Server: stacks.Undisturbed, Mentions: `reduce\s+the\s+database's\s+load`,
+		Server: stacks.Undisturbed, Unverifiable: true, Mentions: `reduce\s+the\s+database's\s+load`,
 	}
 }
 
@@ -42,7 +42,7 @@ func changedPassword() stacks.Fault {
 func lockOut(name, statement string) stacks.Fault {
 	return stacks.Fault{
 		Name: name, Inject: execute("d1", statement), Watch: stacks.BeyondFall,
-		Server: stacks.Undisturbed, Mentions: `not\s+follow\s+its\s+promotion`,
+		Server: stacks.Undisturbed, Unverifiable: true, Mentions: `not\s+follow\s+its\s+promotion`,
 	}
 }
 
