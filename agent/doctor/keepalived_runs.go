@@ -27,7 +27,7 @@ func findKeepalivedRuns(_ context.Context, d *Director) (spec.Warnings, error) {
 		return nil, err
 	}
 
-	file := keepalivedFile(running[0].Arguments)
+	file := KeepalivedFile(running[0].Arguments)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // no configuration, so no conflict
@@ -46,8 +46,8 @@ func findKeepalivedRuns(_ context.Context, d *Director) (spec.Warnings, error) {
 	}}, nil
 }
 
-// keepalivedFile returns the configuration file of a keepalived process.
-func keepalivedFile(arguments []string) string {
+// KeepalivedFile returns the configuration file of a keepalived process.
+func KeepalivedFile(arguments []string) string {
 	for i, a := range arguments {
 		fileFollows := a == "-f" || a == "--use-file"
 		switch {

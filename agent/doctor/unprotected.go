@@ -24,20 +24,45 @@ func findUnprotected(_ context.Context, d *Director) (found spec.Warnings, _ err
 		return nil, nil
 	}
 
-	var objects []spec.Subject
-	for _, name := range slices.Sorted(maps.Keys(d.Own.VRRPInstances)) {
-		objects = append(objects, spec.KindVRRPInstance.Named(name))
-	}
-	for _, name := range slices.Sorted(maps.Keys(d.Own.VirtualServers)) {
-		objects = append(objects, spec.KindVirtualServer.Named(name))
+	// A director has one lvs_ipvs_settings, and thousands of services may lack the same line.
+	addOnce := func(w spec.Warning) {
+		if !slices.ContainsFunc(found, func(earlier spec.Warning) bool { return earlier.Code == w.Code }) {
+			found = append(found, w)
+		}
 	}
 
-	for _, object := range objects {
-		for _, w := range serving.Unprotected(d.Own, object) {
-			if !slices.ContainsFunc(found, func(earlier spec.Warning) bool { return earlier.Code == w.Code }) {
+	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
+		for _, r := range serving.Unmet(d.Desired, name) {
+			w := spec.Warning{Code: r.Code, Object: spec.KindVRRPInstance.Named(name), Message: r.Risk, Fix: fixToPaste(r)}
+			if r.Resource == serving.SettingsResource {
+				addOnce(w)
+			} else {
 				found = append(found, w)
 			}
 		}
 	}
+
+	for _, name := range slices.Sorted(maps.Keys(d.Own.VirtualServers)) {
+		for _, w := range serving.Unprotected(d.Own, spec.KindVirtualServer.Named(name)) {
+			addOnce(w)
+		}
+	}
 	return found, nil
+}
+
+// fixToPaste returns the instruction for a requirement. It is one line that ends with the setting, because any further line of
+// a remedy is a shell command.
+func fixToPaste(r serving.Requirement) string {
+	if r.Attribute == "" {
+		return r.Decision
+	}
+
+	fix := "add this line to " + r.Place()
+	if r.NeedsAgents {
+		fix = "unless a director still runs keepalived, " + fix
+	}
+	if r.Decision != "" {
+		fix += " (" + r.Decision + ")"
+	}
+	return fix + ": " + r.Line()
 }

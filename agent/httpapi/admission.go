@@ -200,6 +200,10 @@ func (a *api) rejection(ctx context.Context, object spec.Subject, err error) err
 		err = &spec.Regression{Reason: fmt.Sprintf("the change could not be verified within %s", trialTimeout)}
 	}
 
+	if errs, ok := errors.AsType[spec.FieldErrors](err); ok {
+		return invalidFields(http.StatusUnprocessableEntity, errs)
+	}
+
 	regression, ok := errors.AsType[*spec.Regression](err)
 	if !ok {
 		return a.errorBeforeStore(err, fmt.Sprintf("verify %s %q", object.Kind, object.Name))

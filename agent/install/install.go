@@ -55,6 +55,8 @@ type Director struct {
 	Join string
 	// Starts means that the caller starts the service, so NextSteps omits that.
 	Starts bool
+	// Programs is appended to the configuration file. It has program blocks and tracked files.
+	Programs string
 	// bundled are the files of a Bundle, which replace Join.
 	bundled []file
 }
@@ -290,7 +292,7 @@ auth {
 }
 `...)
 	}
-	return text
+	return append(text, d.Programs...)
 }
 
 // isDefaultDir reports whether Dir is the directory for which agent/packaging has created users.

@@ -110,6 +110,14 @@ func expect(inputs []Input, texts [][]byte, include func(string) ([]byte, error)
 	return x, nil
 }
 
+// Desired returns the converted instances, virtual servers, check scripts and settings.
+func (x *Expected) Desired() spec.Desired { return x.c.desired() }
+
+// HasStaticNetwork reports whether keepalived manages addresses, routes or rules that belong to no instance.
+func (x *Expected) HasStaticNetwork() bool {
+	return slices.ContainsFunc(x.omitted, func(r Remark) bool { return r.Look && strings.HasPrefix(r.Text, "static_") })
+}
+
 // Interfaces returns the interfaces on which the director sends or receives adverts.
 func (x *Expected) Interfaces() []string {
 	var names []string

@@ -24,6 +24,9 @@ type configuration struct {
 	files    []string // that check scripts track
 	// scriptLabels has the resource name of each script.
 	scriptLabels map[string]string
+	// recommends is set if the recommended settings are added. recommended has those of lvs_ipvs_settings.
+	recommends  bool
+	recommended object
 }
 
 func newConfiguration(directors []*director) *configuration {

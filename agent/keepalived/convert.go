@@ -36,9 +36,6 @@ const maxDirectors = 64
 
 // Convert converts the files of all directors. It returns an error if one of them cannot be read as a keepalived.conf.
 func Convert(inputs []Input) (*Result, error) {
-	if len(inputs) > maxDirectors {
-		return nil, fmt.Errorf("there are %d files: convert at most %d directors at once", len(inputs), maxDirectors)
-	}
 	texts, err := readFiles(inputs)
 	if err != nil {
 		return nil, err
@@ -46,7 +43,26 @@ func Convert(inputs []Input) (*Result, error) {
 	return convert(inputs, texts, readFile)
 }
 
+// ConvertRecommended is Convert with the settings that the VIPs need for the guarantee, or a TODO for those that need a decision.
+func ConvertRecommended(inputs []Input) (*Result, error) {
+	texts, err := readFiles(inputs)
+	if err != nil {
+		return nil, err
+	}
+	c, err := configure(inputs, texts, readFile)
+	if err != nil {
+		return nil, err
+	}
+
+	c.recommend()
+	return c.result(), nil
+}
+
 func readFiles(inputs []Input) (texts [][]byte, err error) {
+	if len(inputs) > maxDirectors {
+		return nil, fmt.Errorf("there are %d files: convert at most %d directors at once", len(inputs), maxDirectors)
+	}
+
 	texts = make([][]byte, len(inputs))
 	for i, in := range inputs {
 		texts[i], err = readFile(in.File)

@@ -68,13 +68,19 @@ func TestExampleMatchesConvertOutput(t *testing.T) {
 		}
 		texts[i] = text
 	}
-	result, err := convert(inputs, texts, nil)
+	c, err := configure(inputs, texts, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if result.Looks() {
-		t.Errorf("somebody has to look at: %v", result.Remarks)
+	c.recommend()
+
+	result := c.result()
+	for _, r := range result.Remarks {
+		if r.Look && !strings.HasPrefix(r.Detail, "allow it to run") {
+			t.Errorf("the guide does not resolve this TODO: %s", r)
+		}
 	}
+	wantFile(t, filepath.Join(dir, "lvs/programs.hcl"), result.Programs)
 	wantFile(t, filepath.Join(dir, "lvs/main.tf"), result.Main)
 	wantFile(t, filepath.Join(dir, "lvs/variables.tf"), result.Variables)
 }

@@ -143,10 +143,14 @@ func (g *grant) add(to *remarks, one call) {
 	}
 }
 
+// readOnlySystem describes how root in the agent's service differs from root under keepalived.
+const readOnlySystem = "even as root, it has only the agent's capabilities, and cannot write to /etc, /usr or /boot " +
+	"unless you add the directory to ReadWritePaths= with systemctl edit lvs-agent"
+
 // todo returns the instructions for editing agent.hcl.
 func (g *grant) todo() string {
 	first := g.calls[0]
-	todo := fmt.Sprintf("allow it to run there, as keepalived does: program %q { user = %q } in agent.hcl on each director", g.path, first.user)
+	todo := fmt.Sprintf("allow it to run there: program %q { user = %q } in agent.hcl on each director", g.path, first.user)
 	switch {
 	case g.exact && len(g.calls) > 1:
 		todo = fmt.Sprintf("allow it: program %q in agent.hcl on each director, with an allow block for each of its %d commands", g.path, len(g.calls))
@@ -155,6 +159,9 @@ func (g *grant) todo() string {
 	}
 	if home := g.home(); home != "" {
 		todo += "; " + hiddenHome(home)
+	}
+	if slices.ContainsFunc(g.calls, func(c call) bool { return c.user == "root" }) {
+		todo += "; " + readOnlySystem
 	}
 	return todo
 }

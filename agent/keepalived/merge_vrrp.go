@@ -20,6 +20,8 @@ type router struct {
 	members     []member
 	// others are unicast peers that are not members.
 	others []netip.Addr
+	// recommended are the settings that keepalived.conf does not have.
+	recommended object
 }
 
 // member is a director's part in a virtual router.

@@ -101,6 +101,9 @@ variable "ca_cert_file" {
 }
 `, quote("Where the agent of each director listens, such as { "+strings.Join(example, ", ")+" }."))
 
+	if w.c.recommends {
+		b.WriteString(migratingVariable)
+	}
 	for _, v := range w.declared {
 		fmt.Fprintf(&b, "\nvariable %q {\n  description = %s\n  type = string\n", v.name, quote(v.description))
 		if v.secret {
@@ -279,7 +282,7 @@ func (w *writer) settings() {
 	}
 
 	fields.rename("timeouts", "connection_timeouts")
-	w.resource("lvs_ipvs_settings", "all", fields)
+	w.resource("lvs_ipvs_settings", "all", append(fields, w.c.recommended...))
 }
 
 func (w *writer) script(s *checkScript) {
@@ -329,6 +332,7 @@ func (w *writer) router(r *router) {
 		}
 	}
 
+	fields = append(fields, r.recommended...)
 	fields.set("members", w.members(r))
 	if servers := w.serversOn(r); len(servers) > 0 {
 		fields.set("depends_on", servers)

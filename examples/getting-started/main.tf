@@ -33,6 +33,7 @@ resource "lvs_vrrp_instance" "web" {
   service_ports     = [80] # which the backup probes on the VIP
   track_scripts     = { (lvs_check_script.nginx.name) = { weight = -60 } }
   yield_on          = ["service", "network"] # prefer a host whose nginx and network work
+  drain_timeout     = "5m"                   # let open connections finish after a planned move
   members = {
     d1 = { priority = 150 } # the highest priority holds the VIP
     d2 = { priority = 100 }

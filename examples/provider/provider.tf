@@ -30,4 +30,5 @@ resource "lvs_vrrp_instance" "web" {
   members           = { d1 = { priority = 150 }, d2 = { priority = 100 } }
   track_scripts     = { (lvs_check_script.haproxy.name) = { weight = -60 } }
   yield_on          = ["service", "network"]
+  drain_timeout     = "5m"
 }

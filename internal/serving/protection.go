@@ -1,29 +1,39 @@
 package serving
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Unprotected returns what a failure would still cost the clients of a VRRP instance or a virtual server, with the line that
 // prevents it. It is advice for directors that share a VIP, and never a problem.
-func Unprotected(s *spec.Snapshot, object spec.Subject) spec.Warnings {
+// It is the part of Unmet that plans report.
+func Unprotected(s *spec.Snapshot, object spec.Subject) (all spec.Warnings) {
 	if object.Kind == spec.KindVirtualServer {
-		return unprotectedService(s.VirtualServers[object.Name]).About(object)
+		service := s.VirtualServers[object.Name]
+		return UncheckedServers(service.Spec, spec.Specs(service.RealServers)).About(object)
 	}
-
-	instance, exists := s.VRRPInstances[object.Name]
-	if !exists {
+	if _, exists := s.VRRPInstances[object.Name]; !exists {
 		return nil
 	}
-	return unprotectedInstance(s, object.Name, instance.Spec).About(object)
+
+	d := spec.Desired{VRRPInstances: spec.Specs(s.VRRPInstances), VirtualServers: map[string]spec.VirtualServer{}}
+	for name, service := range s.VirtualServers {
+		d.VirtualServers[name] = service.Spec
+	}
+	if s.IPVSSettings != nil {
+		d.IPVSSettings = &s.IPVSSettings.Spec
+	}
+
+	for _, r := range unmetBasics(d, object.Name) {
+		all = append(all, spec.Warning{Code: r.Code, Message: r.Risk, Fix: r.Fix()})
+	}
+	return all.About(object)
 }
 
-func unprotectedService(service spec.VirtualServerSnapshot) spec.Warnings {
-	for _, server := range service.RealServers {
-		if len(service.RealServers) > 1 && service.Spec.Resolve(server.Spec).HealthCheck == nil {
+// UncheckedServers warns if a virtual server could avoid a failed real server, but does not check it.
+func UncheckedServers(service spec.VirtualServer, servers map[string]spec.RealServer) spec.Warnings {
+	for _, server := range servers {
+		if len(servers) > 1 && service.Resolve(server).HealthCheck == nil {
 			return spec.Warnings{{
 				Code:    spec.WarningNoHealthCheck,
 				Message: "a real server that fails keeps its share of the clients",
@@ -32,55 +42,4 @@ func unprotectedService(service spec.VirtualServerSnapshot) spec.Warnings {
 		}
 	}
 	return nil
-}
-
-// checksDirector reports whether an instance moves its VIPs for a failure of a director that still sends adverts. A gateway has
-// no service to track other than its networks.
-func checksDirector(v spec.VRRPInstance) bool {
-	return len(v.TrackScripts)+len(v.TrackInterfaces) > 0 || slices.Contains(v.YieldOn, spec.YieldOnNetwork)
-}
-
-func unprotectedInstance(s *spec.Snapshot, name string, v spec.VRRPInstance) (all spec.Warnings) {
-	if len(s.VirtualServers) == 0 && !slices.ContainsFunc(SyncGroup(s, v), checksDirector) {
-		return spec.Warnings{{
-			Code:    spec.WarningNoTracker,
-			Message: "the VIPs stay on a director whose own service has failed",
-			Fix: "add an lvs_check_script for that service, and name it in track_scripts; " +
-				`on a gateway, set yield_on = ["network"], or recommended = true in the module`,
-		}}
-	}
-
-	var tracksFlows, hasConnections bool
-	for _, service := range s.VirtualServers {
-		// A firewall mark that follows no instance may match any VIP.
-		matchesAnyVIP := !service.Spec.Address.IsValid() && service.Spec.Follow == ""
-		if matchesAnyVIP || service.Spec.Follow == name || includes(v, service.Spec.Address) {
-			tracksFlows = tracksFlows || !service.Spec.OnePacket
-			hasConnections = hasConnections || service.Spec.Protocol != spec.UDP
-		}
-	}
-
-	var settings spec.IPVSSettings
-	if s.IPVSSettings != nil {
-		settings = s.IPVSSettings.Spec
-	}
-
-	if hasConnections && settings.ConnectionSync == nil {
-		all = append(all, spec.Warning{
-			Code:    spec.WarningNoConnectionSync,
-			Message: "open connections break at a failover",
-			Fix:     fmt.Sprintf("set connection_sync = { interface = %q, sync_id = %d } in lvs_ipvs_settings", v.Interface, v.VirtualRouterID),
-		})
-	}
-
-	expiryUnset := settings.Sysctls == nil || settings.Sysctls.ExpireNodestConn == nil
-	if tracksFlows && expiryUnset {
-		all = append(all, spec.Warning{
-			Code:    spec.WarningPortReuse,
-			Message: "clients that reuse their source port, such as NFS and busy proxies, stay on a failed real server for minutes",
-			Fix:     "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings",
-		})
-	}
-
-	return all
 }

@@ -59,15 +59,21 @@ func admitCommand() *cobra.Command {
 // admission lets one director join.
 type admission struct {
 	dir, ca, address string
+	// migrates means that the directors replace keepalived.
+	migrates bool
 }
 
 // joinCommand returns the command for the new director, without --join. That host is probably set up like this one, and
 // --start fails without the systemd service.
 func (a admission) joinCommand() string {
-	if canStartService(a.dir) != nil {
-		return "lvs-agent init"
+	command := "lvs-agent init"
+	if canStartService(a.dir) == nil {
+		command += " --start"
 	}
-	return "lvs-agent init --start"
+	if a.migrates {
+		command += " --keepalived"
+	}
+	return command
 }
 
 func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {

@@ -31,7 +31,7 @@ func (s exitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)
 
 func convertCommand() *cobra.Command {
 	var out string
-	var asJSON, comparing bool
+	var asJSON, comparing, recommended bool
 	cmd := &cobra.Command{
 		Use:   "convert [NAME=]KEEPALIVED.CONF...",
 		Short: "Convert keepalived configuration to Terraform",
@@ -40,6 +40,9 @@ func convertCommand() *cobra.Command {
 Pass the files of all directors in one command, each with its director's name. The names default to d1, d2 and so on.
 The configuration is written to standard output, and remarks to standard error. The exit status is 0 if everything
 was converted, 3 if something needs review, and 1 if a file cannot be read.
+
+The result behaves like keepalived. --recommended adds the settings that protect a VIP from more failures, and a TODO
+for each one that needs your decision. Apply it with -var migrating=true while a director still runs keepalived.
 
 With --compare, no configuration is written and nothing is changed. Run it on a director where keepalived is running
 to compare the result with the kernel's IPVS table, the addresses and routes, and the VRRP adverts. The exit status is
@@ -63,7 +66,11 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 			debug.SetGCPercent(-1)
 			debug.SetMemoryLimit(1 << 30)
 
-			result, err := keepalived.Convert(inputs(args))
+			convert := keepalived.Convert
+			if recommended {
+				convert = keepalived.ConvertRecommended
+			}
+			result, err := convert(inputs(args))
 			if err != nil {
 				return err
 			}
@@ -94,6 +101,8 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 		"files are never overwritten")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the files and remarks as JSON")
 	cmd.Flags().BoolVar(&comparing, "compare", false, "compare the result with the keepalived running on this host; the file defaults to "+defaultKeepalivedFile)
+	cmd.Flags().BoolVar(&recommended, "recommended", false, "add the settings that the VIPs need for the guarantee")
+	cmd.MarkFlagsMutuallyExclusive("recommended", "compare")
 	cmd.MarkFlagsMutuallyExclusive("out", "json")
 	cmd.MarkFlagsMutuallyExclusive("out", "compare")
 	return cmd

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -41,7 +42,7 @@ func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 	}
 	files := inputs(args)
 	if files[0].Director == "" {
-		files[0].Director = hostID()
+		files[0].Director = migration.HostID()
 	}
 
 	expected, err := keepalived.Expect(files)
@@ -66,16 +67,6 @@ func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 		return errors.New("the comparison is incomplete")
 	}
 	return nil
-}
-
-// hostID is what keepalived compares @ conditions with: the host's name up to the first dot.
-func hostID() string {
-	name, _ := os.Hostname()
-	name, _, _ = strings.Cut(name, ".")
-	if spec.ValidateName(name) != nil {
-		return "d1"
-	}
-	return name
 }
 
 func printComparison(w io.Writer, c comparison) {

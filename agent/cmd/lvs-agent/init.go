@@ -6,10 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -19,7 +22,7 @@ const apiPort = 8443
 func initCommand() *cobra.Command {
 	var d install.Director
 	var address, bundle string
-	var admits bool
+	var admits, migrates bool
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Set up a new director: create its CA, certificates, token and agent.hcl",
@@ -51,12 +54,22 @@ func initCommand() *cobra.Command {
 			}
 			d.Others, _ = hostAddresses() // without any there is --address
 
+			if migrates {
+				d.Programs, err = keepalivedPrograms()
+				if err != nil {
+					return fmt.Errorf("--keepalived: %w", err)
+				}
+			}
+
 			if err := d.Make(cmd.Context()); err != nil {
 				return err
 			}
+			if d.Programs != "" {
+				fmt.Fprintf(cmd.OutOrStdout(), "Added to %s:\n%s\n", install.ConfigFile, printableLines(d.Programs))
+			}
 
 			if admits {
-				return startPair(cmd, d)
+				return startPair(cmd, d, admission{dir: d.Dir, migrates: migrates})
 			}
 			fmt.Fprint(cmd.OutOrStdout(), d.NextSteps())
 			return startIfRequested(cmd, d)
@@ -81,12 +94,28 @@ func initCommand() *cobra.Command {
 	cmd.Flags().StringVar(&bundle, "bundle", "", "install or update the director from a bundle written by lvs-agent ca issue; safe to repeat")
 	cmd.Flags().BoolVar(&d.Starts, "start", false, "enable and start the systemd service")
 	cmd.Flags().BoolVar(&admits, "admit", false, "with --start, wait for a second director to join, and check that its agent responds")
+	cmd.Flags().BoolVar(&migrates, "keepalived", false, "allow the scripts and tracked files of the keepalived that runs on this host")
 
 	cmd.MarkFlagsMutuallyExclusive("admit", "join")
-	for _, flag := range []string{"join", "name", "address", "admit"} {
+	for _, flag := range []string{"join", "name", "address", "admit", "keepalived"} {
 		cmd.MarkFlagsMutuallyExclusive("bundle", flag)
 	}
 	return cmd
+}
+
+// keepalivedPrograms returns the lines of agent.hcl that allow what this host's keepalived runs and tracks.
+func keepalivedPrograms() (string, error) {
+	running, err := migration.Find()
+	if err != nil {
+		return "", err
+	}
+	result, err := keepalived.Convert([]keepalived.Input{running.Input})
+	if err != nil {
+		return "", err
+	}
+
+	_, lines, _ := strings.Cut(result.Programs, "\n") // the first one explains where to add them
+	return lines, nil
 }
 
 func installBundle(cmd *cobra.Command, d install.Director, bundle string) error {
@@ -101,14 +130,14 @@ func installBundle(cmd *cobra.Command, d install.Director, bundle string) error 
 }
 
 // startPair starts the first director, admits the second one, and prints the provider block for both.
-func startPair(cmd *cobra.Command, d install.Director) error {
+func startPair(cmd *cobra.Command, d install.Director, second admission) error {
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Created director %s at %s.\n", d.Name, d.Address)
 	if err := startIfRequested(cmd, d); err != nil {
 		return err
 	}
 
-	guest, err := admission{dir: d.Dir}.run(cmd)
+	guest, err := second.run(cmd)
 	if err != nil || !guest.Address.IsValid() {
 		fmt.Fprint(out, "\n", d.NextSteps())
 		return err

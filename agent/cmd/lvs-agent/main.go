@@ -70,7 +70,7 @@ func rootCommand() *cobra.Command {
 		return nil
 	}
 
-	addGroup(root, "Set up a director", initCommand(), admitCommand(), convertCommand(), validateCommand(), runCommand())
+	addGroup(root, "Set up a director", initCommand(), admitCommand(), convertCommand(), replaceKeepalivedCommand(), validateCommand(), runCommand())
 	addGroup(root, "Inspect and diagnose", statusCommand(), doctorCommand(), eventsCommand(), historyCommand(), connectionsCommand())
 	addGroup(root, "Move traffic", failoverCommand(), drainCommand(), unfenceCommand())
 	addGroup(root, "Maintain the agent", reloadCommand(), upgradeCommand(), backupCommand())

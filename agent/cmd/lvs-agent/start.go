@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -33,10 +34,17 @@ func startIfRequested(cmd *cobra.Command, d install.Director) error {
 	if !d.Starts {
 		return nil
 	}
-	if output, err := exec.CommandContext(cmd.Context(), "systemctl", "enable", "--now", "lvs-agent").CombinedOutput(); err != nil {
-		return fmt.Errorf("the director is set up, but its service did not start: %w: %s\nFix that, and run:\n\n"+
-			"    systemctl enable --now lvs-agent", err, bytes.TrimSpace(output))
+	if err := systemctl(cmd.Context(), "enable", "--now", "lvs-agent"); err != nil {
+		return fmt.Errorf("the director is set up, but its service did not start: %w\nFix that, and run:\n\n"+
+			"    systemctl enable --now lvs-agent", err)
 	}
 	fmt.Fprintln(cmd.OutOrStdout(), "Started lvs-agent.service.")
+	return nil
+}
+
+func systemctl(ctx context.Context, arguments ...string) error {
+	if output, err := exec.CommandContext(ctx, "systemctl", arguments...).CombinedOutput(); err != nil {
+		return fmt.Errorf("systemctl %s: %w: %s", arguments[0], err, bytes.TrimSpace(output))
+	}
 	return nil
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -54,6 +55,8 @@ type Host struct {
 	CheckProcess func() spec.FieldErrors
 	CheckFile    func(path string) spec.FieldErrors
 	CheckUnits   func(context.Context) spec.FieldErrors
+	// Keepalived keeps the agent off what a keepalived on this host manages. It is nil for a simulated host.
+	Keepalived *migration.Guard
 	// IntervalWarnings reports an advertisement interval that is too short for this host.
 	IntervalWarnings func(spec.VRRPInstance) spec.Warnings
 	// Reload applies the program blocks and tracked files of a configuration. GrantErrors returns the unusable blocks.

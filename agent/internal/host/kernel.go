@@ -20,6 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockdiag"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -111,6 +112,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		CheckCommand:     programs.Check,
 		CheckProcess:     check.ProcessesVisible,
 		CheckFile:        files.Check,
+		Keepalived:       migration.NewGuard(),
 		CheckUnits:       units.Check,
 		IntervalWarnings: latency.IntervalWarnings,
 

@@ -17,8 +17,10 @@ provider "lvs" {
 }
 
 # vrrp_instance front (balancing.conf:2)
-# TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": allow it to run there, as keepalived does: program
-#   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
+# TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": allow it to run there: program
+#   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
+#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
+#   edit lvs-agent
 # balancing.conf:10: notify "/etc/keepalived/tell.sh front": it is killed after 5m, the longest hook timeout; keepalived
 #   sets no limit
 resource "lvs_vrrp_instance" "front" {

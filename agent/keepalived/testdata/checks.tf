@@ -17,8 +17,10 @@ provider "lvs" {
 }
 
 # virtual_server 192.0.2.51 80 (checks.conf:2)
-# TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": allow it to run there, as keepalived does:
-#   program "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
+# TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": allow it to run there: program
+#   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
+#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
+#   edit lvs-agent
 # checks.conf:7: quorum_up "/etc/keepalived/tell.sh quorum web up": it is killed after 5m, the longest hook timeout;
 #   keepalived sets no limit
 # checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": it is killed after 5m, the longest hook timeout;

@@ -17,8 +17,10 @@ provider "lvs" {
 }
 
 # vrrp_instance cloud (cloud.conf:1)
-# TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": allow it to run there, as keepalived does: program
-#   "/opt/cloud/take.sh" { user = "root" } in agent.hcl on each director
+# TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": allow it to run there: program
+#   "/opt/cloud/take.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
+#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
+#   edit lvs-agent
 # cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": it is killed after 5m, the longest hook timeout;
 #   keepalived sets no limit
 resource "lvs_vrrp_instance" "cloud" {
@@ -41,8 +43,9 @@ resource "lvs_vrrp_instance" "cloud" {
 }
 
 # vrrp_instance inner (cloud.conf:19)
-# TODO cloud.conf:16: notify "/opt/cloud/tell.sh": allow it to run there, as keepalived does: program
-#   "/opt/cloud/tell.sh" { user = "root" } in agent.hcl on each director
+# TODO cloud.conf:16: notify "/opt/cloud/tell.sh": allow it to run there: program "/opt/cloud/tell.sh" { user = "root" }
+#   in agent.hcl on each director; even as root, it has only the agent's capabilities, and cannot write to /etc, /usr or
+#   /boot unless you add the directory to ReadWritePaths= with systemctl edit lvs-agent
 # cloud.conf:16: notify "/opt/cloud/tell.sh": it is killed after 5m, the longest hook timeout; keepalived sets no limit
 resource "lvs_vrrp_instance" "inner" {
   name                = "inner"

@@ -31,8 +31,10 @@ resource "lvs_ipvs_settings" "all" {
 
 # vrrp_instance web (parts/10-web.conf:1)
 # TODO parts/10-web.conf:5: priority 0x64: keepalived uses 100: "0x64" is not an integer from 1 to 255
-# TODO parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": allow it to run there, as keepalived does:
-#   program "/usr/local/bin/tell" { user = "root" } in agent.hcl on each director
+# TODO parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": allow it to run there: program
+#   "/usr/local/bin/tell" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
+#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
+#   edit lvs-agent
 # parts/10-web.conf:5: priority 0x64: it is repeated, and the later one applies
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: brd: the kernel needs no broadcast address
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: scope: it is the default

@@ -25,10 +25,13 @@ resource "lvs_check_script" "proxy" {
 }
 
 # vrrp_instance EDGE_1 (process.d1.conf:9)
-# TODO process.d1.conf:20: notify "/etc/keepalived/tell.sh": allow it to run there, as keepalived does: program
-#   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
-# TODO process.d1.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": allow it to run there, as keepalived
-#   does: program "/etc/keepalived/take.sh" { user = "root" } in agent.hcl on each director
+# TODO process.d1.conf:20: notify "/etc/keepalived/tell.sh": allow it to run there: program "/etc/keepalived/tell.sh" {
+#   user = "root" } in agent.hcl on each director; even as root, it has only the agent's capabilities, and cannot write
+#   to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl edit lvs-agent
+# TODO process.d1.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": allow it to run there: program
+#   "/etc/keepalived/take.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
+#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
+#   edit lvs-agent
 # process.d1.conf:20, process.d2.conf:20: notify "/etc/keepalived/tell.sh": it is killed after 5m, the longest hook
 #   timeout; keepalived sets no limit
 # process.d1.conf:21, process.d2.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": it is killed after 5m, the

@@ -1,4 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -21,23 +22,37 @@ resource "lvs_ipvs_settings" "all" {
     sync_id   = 51
     follow    = lvs_vrrp_instance.web.name
   }
+  sysctls = { expire_nodest_conn = true }
 }
 
 # vrrp_instance web (d1/keepalived.conf:5)
+# TODO d1/keepalived.conf:18: notify /etc/keepalived/notify.sh: allow it to run there: program
+#   "/etc/keepalived/notify.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
+#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
+#   edit lvs-agent
+# d1/keepalived.conf:18, d2/keepalived.conf:18: notify /etc/keepalived/notify.sh: it is killed after 5m, the longest
+#   hook timeout; keepalived sets no limit
 # Not needed here: state BACKUP (line 6, d2/keepalived.conf:6)
 resource "lvs_vrrp_instance" "web" {
-  name                 = "web"
-  virtual_router_id    = 51
-  interface            = "eth0"
-  version              = 2
-  virtual_addresses    = ["192.0.2.100/24"]
+  name              = "web"
+  virtual_router_id = 51
+  interface         = "eth0"
+  version           = 2
+  virtual_addresses = ["192.0.2.100/24"]
+  notify = {
+    all = {
+      command = ["/etc/keepalived/notify.sh"]
+      style   = "keepalived"
+      timeout = "5m"
+    }
+  }
   auth_pass_wo         = var.auth_pass
   auth_pass_wo_version = 1
   members              = { d1 = { priority = 150 }, d2 = { priority = 100 } }
   depends_on           = [lvs_real_server.http, lvs_real_server.amqp]
 }
 
-# virtual_server 192.0.2.100 80 (d1/keepalived.conf:20)
+# virtual_server 192.0.2.100 80 (d1/keepalived.conf:21)
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.100"
@@ -57,7 +72,7 @@ resource "lvs_real_server" "http" {
   weight         = each.value
 }
 
-# virtual_server 192.0.2.100 5672 (d1/keepalived.conf:48)
+# virtual_server 192.0.2.100 5672 (d1/keepalived.conf:49)
 resource "lvs_virtual_server" "amqp" {
   name              = "amqp"
   address           = "192.0.2.100"

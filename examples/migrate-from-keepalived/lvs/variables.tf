@@ -9,6 +9,12 @@ variable "ca_cert_file" {
   default     = null
 }
 
+variable "migrating" {
+  description = "Set to true while a director still runs keepalived, to omit the settings that need an agent on all of them."
+  type        = bool
+  default     = false
+}
+
 variable "auth_pass" {
   description = "auth_pass in d1/keepalived.conf:13."
   type        = string

@@ -2,6 +2,8 @@
 package process
 
 import (
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -18,13 +20,10 @@ type Process struct {
 // Program returns the program's name, without its directory.
 func (p Process) Program() string { return filepath.Base(p.Arguments[0]) }
 
-// Find returns the processes of some programs. Only root sees other users' processes.
+// Find returns the processes of some programs.
 func Find(programs ...string) (running []Process, err error) {
-	self, err := procfs.Self()
-	if err != nil {
-		return nil, err
-	}
-	here, err := self.Namespaces()
+	// Each network namespace has its own inode for this file. Unlike ns/net, it is visible to other users.
+	here, err := os.Stat("/proc/self/net/dev")
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +38,7 @@ func Find(programs ...string) (running []Process, err error) {
 		if len(arguments) == 0 || !slices.Contains(programs, found.Program()) {
 			continue
 		}
-		if there, err := p.Namespaces(); err == nil && there["net"] == here["net"] {
+		if there, err := os.Stat(fmt.Sprintf("/proc/%d/net/dev", p.PID)); err == nil && os.SameFile(here, there) {
 			running = append(running, found)
 		}
 	}

@@ -82,6 +82,12 @@ func (s flushingStore) Update(decide func(spec.Desired) ([]spec.Change, error)) 
 
 // Admit decides about a write before it is stored: first for the services that it affects, then for BGP.
 func (a *Admitter) Admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
+	if !w.DryRun && !w.Deletes {
+		if err := a.Host.Keepalived.Admit(w.Kind.Named(w.Key), a.Store.Desired(), w.Preview); err != nil {
+			return trial.Admission{}, err
+		}
+	}
+
 	a.prepareVIPMove(ctx, w)
 
 	admission, err := a.Verifier.Admit(ctx, w)

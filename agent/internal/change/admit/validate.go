@@ -19,7 +19,8 @@ import (
 func (a *Admitter) Check(ctx context.Context, object any) spec.FieldErrors {
 	switch v := object.(type) {
 	case spec.VRRPInstance:
-		return append(a.Host.Links.Check(v, a.Store.Desired().VRRPInstances), a.checkHooks(v.Notify)...)
+		errs := a.Host.Links.Check(v, a.Store.Desired().VRRPInstances)
+		return append(a.Host.Keepalived.Excuse(errs), a.checkHooks(v.Notify)...)
 	case spec.VirtualServer:
 		return slices.Concat(a.Balancer.Check(ctx, v), a.Rules.Check(v), a.checkHooks(v.Notify))
 	case spec.RealServerGroup:

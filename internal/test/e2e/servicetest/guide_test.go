@@ -82,7 +82,7 @@ func guideSteps(t *testing.T, page string) (steps []guideStep) {
 		title, body, _ := strings.Cut(section, "\n")
 		step := guideStep{title: title}
 		inBlock, afterCommand := false, false
-		for line := range strings.Lines(body) {
+		for line := range strings.Lines(strings.ReplaceAll(body, "\\\n", "")) {
 			line = strings.TrimSpace(line)
 			if strings.HasPrefix(line, "```") {
 				inBlock, afterCommand = !inBlock, false

@@ -29,6 +29,9 @@ type migration struct {
 	connections *traffic.Connections
 	// tables are what keepalived has put into the kernels.
 	tables map[*machine.Machine]string
+	// join is the command that d1 has printed for d2, and admitted gets the result of d1's command.
+	join     string
+	admitted chan error
 }
 
 // The test runs the commands of the guide, line by line, while clients send requests and hold connections open: from
@@ -42,8 +45,12 @@ func TestMigrationFromKeepalivedBreaksNothing(t *testing.T) {
 	}
 	m := newMigration(t)
 	defer m.logJournals(t)
-	m.follow(t, steps[:back])
+
+	m.follow(t, steps[:stepsThatOnlyVerify])
+	m.wantShortcutsRejected(t)
+	m.follow(t, steps[stepsThatOnlyVerify:back])
 	m.wantAllAsBefore(t)
+	m.wantProtected(t)
 	m.wantAfterReboot(t, "lvs-agent", "keepalived")
 	m.follow(t, steps[back:])
 	m.wantAllAsBefore(t)
@@ -54,12 +61,52 @@ func TestMigrationFromKeepalivedBreaksNothing(t *testing.T) {
 
 const connectionCount = 10
 
+// stepsThatOnlyVerify is how many steps of the guide leave keepalived running.
+const stepsThatOnlyVerify = 2
+
+func TestMigrationTakesFifteenCommands(t *testing.T) {
+	t.Parallel()
+	commands := 0
+	for _, step := range guideSteps(t, migrationGuide) {
+		if step.title != "Rollback" {
+			commands += len(step.commands)
+		}
+	}
+	if commands > 15 {
+		t.Errorf("the guide has %d commands", commands)
+	}
+}
+
+// wantShortcutsRejected runs commands too early, while keepalived runs on both directors.
+func (m *migration) wantShortcutsRejected(t *testing.T) {
+	t.Helper()
+	m.run(t, guideCommand{prompt: "d1#", line: "! lvs-agent replace-keepalived 2>&1", prints: "migrate the backup first"})
+	m.run(t, guideCommand{prompt: "$", line: "! terraform apply 2>&1", prints: "replace-keepalived"})
+	m.wantAllAsBefore(t)
+}
+
+// wantProtected checks that the agents run the notify script, and that nothing is left to do.
+func (m *migration) wantProtected(t *testing.T) {
+	t.Helper()
+	m.waitUntilWell(t)
+	m.run(t, guideCommand{prompt: "$", line: "terraform plan", prints: "No changes."})
+
+	// keepalived's last notification on d1 was STOP.
+	m.run(t, guideCommand{prompt: "d1#", line: "cat /run/vrrp-web.state", prints: "MASTER"})
+	for _, d := range m.running {
+		if output := shell(t, d, "lvs-agent status"); strings.Contains(output, "WARNING") {
+			t.Errorf("there are warnings:\n%s", output)
+		}
+	}
+}
+
 func newMigration(t *testing.T) *migration {
 	t.Helper()
 	network := lab.Start(t)
 	m := &migration{pair: bootPair(t, network, nil), tables: map[*machine.Machine]string{}}
 	for _, d := range m.running {
 		installFile(t, d, filepath.Join(migrationExample, d.Name(), "keepalived.conf"), "/etc/keepalived/keepalived.conf", 0o644)
+		installFile(t, d, filepath.Join(migrationExample, d.Name(), "notify.sh"), "/etc/keepalived/notify.sh", 0o755)
 		shell(t, d, "systemctl enable --now keepalived")
 	}
 	startMigrationServers(t, network)
@@ -71,7 +118,7 @@ func newMigration(t *testing.T) *migration {
 		})
 	}
 	m.startClients(t, network)
-	m.joinAgents(t)
+	m.installPackage(t, packageWith(t, "1.0.0", "", ""))
 	m.guide = newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), t.TempDir(), m.running...)
 	return m
 }
@@ -177,13 +224,7 @@ func (m *migration) follow(t *testing.T, steps []guideStep) {
 		t.Log(step.title)
 		for _, c := range step.commands {
 			began := time.Now()
-			output := m.run(t, c)
-			if c.prompt == "d2#" { // d1 has no agent yet
-				output = strings.Replace(output, "WARNING: director d1 has missed changes", "", 1)
-			}
-			if c.line == "lvs-agent status" && strings.Contains(output, "WARNING") {
-				t.Errorf("there are warnings:\n%s", output)
-			}
+			m.runAsOperator(t, c)
 			took := time.Since(began)
 			// A check takes two seconds, and covers all commands since the previous check.
 			if c.prompt != "$" || strings.Contains(c.line, "terraform apply") {
@@ -193,6 +234,36 @@ func (m *migration) follow(t *testing.T, steps []guideStep) {
 		}
 	}
 }
+
+// runAsOperator runs a command of the guide, and does what the text around it asks for.
+func (m *migration) runAsOperator(t *testing.T, c guideCommand) (output string) {
+	t.Helper()
+	switch loop := hostLoop.FindStringSubmatch(c.line); {
+	case loop != nil:
+		for host := range strings.FieldsSeq(loop[1]) {
+			m.run(t, guideCommand{prompt: c.prompt, line: strings.ReplaceAll(loop[2], "$host", host)})
+		}
+		return ""
+	case strings.HasPrefix(c.line, "lvs-agent convert"):
+		c.line += " || [ $? = 3 ]" // there are TODOs
+	case strings.HasSuffix(c.line, "--admit"):
+		m.admitted = make(chan error, 1)
+		m.join = admit(t, m.d1, c, m.admitted)
+		return ""
+	case strings.Contains(c.line, "--join"):
+		if shown, _, _ := strings.Cut(c.line, "…"); !strings.HasPrefix(m.join, shown) {
+			t.Fatalf("the guide has %s, and d1 prints %s", c.line, m.join)
+		}
+		output = m.run(t, guideCommand{prompt: c.prompt, line: m.join})
+		must(t, <-m.admitted)
+		return output
+	case strings.HasPrefix(c.line, "lvs-agent failover") && !strings.Contains(c.line, "--undo"):
+		m.waitForHolder(t, strings.TrimSuffix(c.prompt, "#"))
+	}
+	return m.run(t, c)
+}
+
+var hostLoop = regexp.MustCompile(`^for host in (.*); do (.*); done$`)
 
 func sortedTable(t *testing.T, d *machine.Machine) string {
 	t.Helper()

@@ -95,18 +95,23 @@ func (p *pair) install(t *testing.T, releasedProgram, releasedTree string) {
 		systemctl is-enabled lvs-agent`)
 }
 
-// joinAgents installs and initializes the agents, and starts none.
+// joinAgents installs and initializes the agents, and starts that of d2.
 func (p *pair) joinAgents(t *testing.T) {
 	t.Helper()
 	p.joinAgentsOf(t, packageWith(t, "1.0.0", "", ""))
 }
 
-func (p *pair) joinAgentsOf(t *testing.T, deb string) {
+func (p *pair) installPackage(t *testing.T, deb string) {
 	t.Helper()
 	for _, d := range p.running {
 		installFile(t, d, deb, "/root/lvs-agent.deb", 0o644)
 		shell(t, d, "dpkg --install /root/lvs-agent.deb")
 	}
+}
+
+func (p *pair) joinAgentsOf(t *testing.T, deb string) {
+	t.Helper()
+	p.installPackage(t, deb)
 	shell(t, p.d1, "lvs-agent init")
 	admitted := make(chan error, 1)
 	shell(t, p.d2, admit(t, p.d1, guideCommand{line: "lvs-agent admit"}, admitted))

@@ -1,0 +1,162 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
+	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// successorTimeout covers the first checks of a successor that Terraform has just configured.
+const successorTimeout = 15 * time.Second
+
+func replaceKeepalivedCommand() *cobra.Command {
+	var r replacement
+	cmd := &cobra.Command{
+		Use:   "replace-keepalived",
+		Short: "Stop and disable this host's keepalived, so that Terraform can configure the agent",
+		Long: "Stop and disable this host's keepalived, so that Terraform can configure the agent.\n\n" +
+			"keepalived keeps running unless it matches its configuration file, the agent starts, and the successor can serve the\n" +
+			"VIPs that this host holds. The IPVS table and keepalived's files stay as they are. Run terraform plan before this\n" +
+			"command, and terraform apply after it.",
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd) },
+	}
+
+	cmd.Flags().StringVar(&r.successor, "successor", "", "ADDRESS or ADDRESS:PORT of the agent that takes over the VIPs of this host")
+	cmd.Flags().BoolVar(&r.force, "force", false, "give up the VIPs without checking a successor, such as another keepalived")
+	cmd.Flags().BoolVar(&r.acceptsDifferences, "accept-differences", false, "continue although convert --compare reports differences")
+	cmd.MarkFlagsMutuallyExclusive("successor", "force")
+	return cmd
+}
+
+// replacement stops this host's keepalived.
+type replacement struct {
+	successor                 string
+	force, acceptsDifferences bool
+}
+
+func (r replacement) run(cmd *cobra.Command) error {
+	if os.Geteuid() != 0 {
+		return errors.New("replace-keepalived stops a service: run it as root")
+	}
+	running, err := migration.Find()
+	if err != nil {
+		return err
+	}
+
+	held, err := r.prepare(cmd, running)
+	if err != nil {
+		return fmt.Errorf("%w\nkeepalived is still running", err)
+	}
+
+	// An interrupt must not leave keepalived suspended, or enabled for the next boot.
+	ctx := context.WithoutCancel(cmd.Context())
+	if len(held) > 0 {
+		if err := running.Resign(); err != nil {
+			return err
+		}
+	}
+
+	// Unlike a stop, a kill keeps the IPVS table. The stop after it cancels an automatic restart.
+	killErr := systemctl(ctx, "kill", "--signal=KILL", "keepalived")
+	if err := systemctl(ctx, "disable", "--now", "keepalived"); err != nil {
+		return errors.Join(killErr, err)
+	}
+
+	fmt.Fprintln(cmd.OutOrStdout(), "Stopped and disabled keepalived. This host cannot hold a VIP until you run terraform apply.")
+	return nil
+}
+
+// prepare starts the agent, checks that keepalived may stop, and returns the VIPs that it holds.
+func (r replacement) prepare(cmd *cobra.Command, running *migration.Keepalived) ([]netip.Addr, error) {
+	ctx := cmd.Context()
+	if err := systemctl(ctx, "is-active", "keepalived"); err != nil {
+		return nil, fmt.Errorf("%w: keepalived does not run as keepalived.service, so migrate manually", err)
+	}
+	expected, err := running.Expect()
+	if err != nil {
+		return nil, err
+	}
+
+	state, unseen := readHostState(ctx, expected)
+	c := comparison{expected.Compare(state), unseen}
+	printComparison(cmd.OutOrStdout(), c)
+	if mayDiffer := c.Differ() || len(unseen) > 0; mayDiffer && !r.acceptsDifferences {
+		return nil, errors.New("the agent may not behave like keepalived: resolve the lines above, or pass --accept-differences")
+	}
+
+	if err := systemctl(ctx, "enable", "--now", "lvs-agent"); err != nil {
+		return nil, fmt.Errorf("%w: run lvs-agent validate", err)
+	}
+
+	// The VIPs may have moved during the comparison.
+	facts, err := link.Facts()
+	if err != nil {
+		return nil, err
+	}
+	addresses := map[string][]netip.Prefix{}
+	for name, one := range facts.Interfaces {
+		addresses[name] = one.Addresses
+	}
+
+	held := migration.Held(expected.Desired(), addresses)
+	return held, r.checkResignation(ctx, expected, held)
+}
+
+// checkResignation reports why clients could lose traffic if keepalived gave up the VIPs that it holds.
+func (r replacement) checkResignation(ctx context.Context, expected *keepalived.Expected, held []netip.Addr) error {
+	switch {
+	case len(held) == 0:
+		return nil
+	case expected.HasStaticNetwork():
+		return errors.New("keepalived would remove its static addresses, routes and rules with the VIPs: " +
+			"lower its priority until the VIPs have left, and try again")
+	case r.force:
+		return nil
+	case r.successor == "":
+		return fmt.Errorf("this host holds %s: migrate the backup first, and pass its address as --successor", held[0])
+	}
+
+	address, err := parseAddress(r.successor, apiPort)
+	if err != nil {
+		return fmt.Errorf("--successor: %q is not an IP address with an optional port", r.successor)
+	}
+	c, err := config.Load(defaultConfigFile)
+	if err != nil {
+		return err
+	}
+	api, err := peers.NewReadClient(&c, r.successor, "https://"+address.String())
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+
+	deadline := time.Now().Add(successorTimeout)
+	for {
+		snapshot, err := api.Snapshot(ctx)
+		if err != nil {
+			return err
+		}
+
+		err = migration.CheckSuccessor(snapshot, expected.Desired(), held)
+		if err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) || !goroutine.Sleep(ctx, time.Second) {
+			return fmt.Errorf("%s cannot take over, because %w: see lvs-agent status there", spec.Printable(snapshot.Name), err)
+		}
+	}
+}

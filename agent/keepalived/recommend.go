@@ -1,0 +1,100 @@
+package keepalived
+
+import (
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// migratingVariable postpones the recommended settings that need an agent on every director.
+const migratingVariable = `
+variable "migrating" {
+  description = "Set to true while a director still runs keepalived, to omit the settings that need an agent on all of them."
+  type = bool
+  default = false
+}
+`
+
+// recommend adds the settings that the VIPs lack for the guarantee, and a TODO for each one that needs a decision.
+func (c *configuration) recommend() {
+	c.recommends = true
+	desired := c.desired()
+
+	for _, r := range c.routers {
+		for _, need := range serving.Unmet(desired, r.name) {
+			c.meet(r, need)
+		}
+	}
+
+	// The wrong kind of health check would take every server out of service, so none is added.
+	for _, b := range c.services {
+		servers := map[string]spec.RealServer{}
+		for _, s := range b.servers {
+			servers[s.key().String()] = s.RealServer
+		}
+		for _, w := range serving.UncheckedServers(b.VirtualServer, servers) {
+			b.todo(b.at, "%s", w)
+		}
+	}
+}
+
+// meet adds one requirement of a virtual router to the configuration.
+func (c *configuration) meet(r *router, need serving.Requirement) {
+	if need.NeedsAgents {
+		need.Value = "var.migrating ? null : " + need.Value
+	}
+	if need.Code == spec.WarningNoConnectionSync && !r.hasOneInterface(len(c.directors)) {
+		need.Decision = "and add interfaces for the directors that use another one"
+	}
+
+	switch {
+	case need.Decision != "":
+		r.todo(r.at, "%s: %s", need.Risk, need.Fix())
+	case need.Tracker != "":
+		tracker := r.TrackScripts[need.Tracker]
+		tracker.ProvesService = new(true)
+		r.TrackScripts[need.Tracker] = tracker
+	case need.Resource == serving.InstanceResource:
+		r.recommended.set(need.Attribute, expression(need.Value))
+	default:
+		if c.settings == nil {
+			c.settings = &spec.IPVSSettings{}
+		}
+		c.recommended.set(need.Attribute, expression(need.Value))
+	}
+}
+
+// hasOneInterface reports whether all directors are members, on interfaces with the same name.
+func (r *router) hasOneInterface(directors int) bool {
+	for _, m := range r.members {
+		if m.Interface != r.Interface {
+			return false
+		}
+	}
+	return len(r.members) == directors
+}
+
+// desired returns the objects of all directors, without real servers. An instance has its highest priority, which reveals an
+// address owner.
+func (c *configuration) desired() spec.Desired {
+	d := spec.Desired{
+		VRRPInstances:  map[string]spec.VRRPInstance{},
+		VirtualServers: map[string]spec.VirtualServer{},
+		CheckScripts:   map[string]spec.CheckScript{},
+		IPVSSettings:   c.settings,
+	}
+
+	for _, r := range c.routers {
+		v := r.VRRPInstance
+		for _, m := range r.members {
+			v.Priority = max(v.Priority, m.Priority)
+		}
+		d.VRRPInstances[r.name] = v
+	}
+	for _, b := range c.services {
+		d.VirtualServers[b.name] = b.VirtualServer
+	}
+	for _, s := range c.scripts {
+		d.CheckScripts[s.name] = s.CheckScript
+	}
+	return d
+}

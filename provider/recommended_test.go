@@ -1,0 +1,105 @@
+package provider
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
+)
+
+func TestEveryWayInMeetsTheRequirements(t *testing.T) {
+	testmark.Long(t)
+	t.Parallel()
+	examples := exampleFiles(t)
+
+	for name, text := range map[string]string{
+		"README":   readmeConfiguration(t),
+		"index":    examples["provider/provider.tf"],
+		"tutorial": examples["getting-started/main.tf"],
+		"convert":  recommendedConversion(t),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			directors := newDirectors(t, "d1", "d2")
+			w := terraformWorkspace(t, "", providerBlock(directors, "token_file = null", "ca_cert_file = null"))
+			w.env = append(w.env, "TF_VAR_interface=eth0", "TF_VAR_endpoints={}")
+			w.write(t, "main.tf", text)
+			w.must(t, "get")
+			w.must(t, "apply", "-auto-approve")
+
+			desired := directors["d1"].store.Desired()
+			if len(desired.VRRPInstances) == 0 {
+				t.Fatal("there is no VIP")
+			}
+			for instance := range desired.VRRPInstances {
+				for _, r := range serving.Unmet(desired, instance) {
+					t.Errorf("%s: %s: %s", spec.KindVRRPInstance.Named(instance), r.Risk, r.Fix())
+				}
+			}
+		})
+	}
+}
+
+// readmeConfiguration returns the README's example, with its module from this tree.
+func readmeConfiguration(t *testing.T) string {
+	t.Helper()
+	page, err := os.ReadFile("../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	root, err := filepath.Abs("..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return regexp.MustCompile(`github\.com/\S+//`).ReplaceAllLiteralString(configuration.FindStringSubmatch(string(page))[2], root+"/")
+}
+
+const proxyAndBalancer = `
+vrrp_script running {
+	script "pidof haproxy"
+	weight 60
+}
+vrrp_script listening {
+	script "nc -z localhost 80"
+	weight 60
+}
+vrrp_instance proxy {
+	interface eth0
+	virtual_router_id 51
+	@d1 priority 150
+	@d2 priority 100
+	virtual_ipaddress {
+		192.0.2.100/24
+	}
+	track_script {
+		running
+		listening
+	}
+}
+virtual_server 192.0.2.100 25 {
+	lb_algo rr
+	lb_kind DR
+	protocol TCP
+	real_server 192.0.2.21 25 {
+		weight 1
+	}
+}
+`
+
+func recommendedConversion(t *testing.T) string {
+	t.Helper()
+	w := workspace{dir: t.TempDir()}
+	w.write(t, "keepalived.conf", strings.TrimSpace(proxyAndBalancer))
+
+	result, err := keepalived.ConvertRecommended([]keepalived.Input{{File: filepath.Join(w.dir, "keepalived.conf")}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result.Main + result.Variables
+}
