@@ -11,8 +11,9 @@ import (
 
 // Two instances have the same address while it moves from one to the other.
 
-// reannounceDelay is long enough for the other directors to receive the same change.
-const reannounceDelay = time.Second
+// The other directors receive the same change a little later, and may take the former instance over until then. That usually
+// takes less than promptReannounceDelay, and reannounceDelay covers a slow one.
+const promptReannounceDelay, reannounceDelay = 50 * time.Millisecond, time.Second
 
 // unshared returns the addresses that no other active client wants.
 func (a *addressReconciler) unshared(c client, addresses []placedVIP) []placedVIP {
@@ -43,6 +44,7 @@ func (e *Engine) announceInherited(changed []string, before []spec.VRRPInstance)
 	for name, inst := range e.instances {
 		if slices.ContainsFunc(inst.vips, isReleased) && !slices.Contains(changed, name) {
 			go e.Reannounce(name)
+			time.AfterFunc(promptReannounceDelay, func() { e.Reannounce(name) })
 			time.AfterFunc(reannounceDelay, func() { e.Reannounce(name) })
 		}
 	}

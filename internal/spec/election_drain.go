@@ -8,7 +8,7 @@ type ElectionDrain struct {
 	Unplanned bool         `json:"unplanned,omitzero" doc:"it took them without a recent advert from another router"`
 	Drains    bool         `json:"drains,omitzero" doc:"it has released them, and still serves its open connections"`
 	Age       Duration     `json:"age,omitzero" doc:"while it drains: how long ago it released them"`
-	Addresses []netip.Addr `json:"addresses,omitempty" doc:"its own addresses, if some VIPs are not on the network of its adverts"`
+	Addresses []netip.Addr `json:"addresses,omitempty" doc:"its own addresses, if it passes packets on as the holder, or if some VIPs are not on the network of its adverts"`
 
 	ForwardsTo netip.Addr `json:"forwards_to,omitzero" doc:"the source of the former holder to which it passes packets on"`
 	Forwarded  uint64     `json:"forwarded,omitzero" doc:"packets that it has passed on"`

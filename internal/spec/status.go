@@ -365,7 +365,7 @@ type CheckScriptState struct {
 	// RestartedWritable implies SupersededBy, so that older readers see the fence too.
 	RestartedWritable bool `json:"restarted_writable,omitzero" doc:"its database was a replica, and became writable by restarting beside a live primary"`
 
-	Replica      ReplicaLink `json:"replica,omitzero" doc:"whether its MySQL or MariaDB server replicates; it does not affect passing"`
+	Replica      ReplicaLink `json:"replica,omitzero" doc:"whether its database replicates; it does not affect passing"`
 	Unauthorized bool        `json:"unauthorized,omitzero" doc:"it passes with HTTP status 401, which shows only that the server responds"`
 
 	FlappingUntil time.Time `json:"flapping_until,omitzero" doc:"set after repeated failures: when it counts as stable again, unless it fails once more"`

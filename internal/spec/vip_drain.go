@@ -9,7 +9,7 @@ type VIPDrainPhase string
 const (
 	// VIPDraining means that the successor passes the packets of the open connections on to this director.
 	VIPDraining VIPDrainPhase = "draining"
-	// VIPDrained means that no connection had to be reset.
+	// VIPDrained means that no connection had to be reset, except for the successor's own.
 	VIPDrained VIPDrainPhase = "drained"
 	// VIPDrainTimedOut means that the connections that outlasted the timeout were reset.
 	VIPDrainTimedOut VIPDrainPhase = "timed_out"

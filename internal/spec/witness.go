@@ -42,7 +42,7 @@ type Handshakes struct {
 	Worked      bool             `json:"worked,omitempty" doc:"with control: this director has seen the endpoint work before, as its holder or as a witness"`
 	Control     HandshakeOutcome `json:"control,omitempty" enum:"answered,refused,silent,unusable" doc:"outcome of the same probe to the active router's own address"`
 	ControlPort uint16           `json:"control_port,omitempty" doc:"source port of that probe"`
-	Isolated    bool             `json:"isolated,omitempty" doc:"this director gets neither adverts nor a response from the active router's own address, so its own link may be at fault"`
+	Isolated    bool             `json:"isolated,omitempty" doc:"this director gets neither adverts nor a response from the active router's own address, or has never reached its router, so its own link may be at fault"`
 }
 
 // HandshakeOutcome is how a handshake ended.

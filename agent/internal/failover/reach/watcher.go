@@ -21,7 +21,7 @@ import (
 const (
 	// holderInterval leaves time to confirm a failure and to move the VIPs within five seconds.
 	holderInterval = housekeeping.Interval / 2
-	// idleInterval applies while no failure would move a VIP. The routes are read as often.
+	// idleInterval applies on a backup. The routes are read as often.
 	idleInterval = 2 * housekeeping.Interval
 )
 
@@ -173,13 +173,17 @@ func (w *Watcher) interval() time.Duration {
 		return holderInterval
 	}
 
-	states := sync.OnceValue(w.Engine.States)
+	interval, states := idleInterval, w.Engine.States()
 	for _, g := range w.layout.groups {
-		if g.yields && states()[g.instances[0]] == spec.InstanceActive {
+		switch {
+		case states[g.instances[0]] != spec.InstanceActive:
+		case g.yields:
 			return holderInterval
+		default:
+			interval = housekeeping.Interval // only the status depends on it
 		}
 	}
-	return idleInterval
+	return interval
 }
 
 func (w *Watcher) round(ctx context.Context) {
