@@ -213,6 +213,16 @@ func (c *connection) lastHop(d *director, kind segment) (*director, error) {
 	return nil, dropped("the directors pass the packet around in a loop")
 }
 
+// HandsOver implements model.MoveSite.
+func (w *world) HandsOver(director string, vip netip.Addr) bool {
+	w.arp.mu.Lock()
+	cached := w.arp.entries[vip].director
+	w.arp.mu.Unlock()
+
+	h := cached.reachOnLAN()
+	return h != nil && cached.name == director && h.keeps(vip)
+}
+
 // Detours implements model.MoveSite.
 func (w *world) Detours() (all []string) {
 	for _, d := range w.directors {

@@ -2,6 +2,17 @@ package sim
 
 import "testing"
 
+func TestStatusReportsAHiddenFaultOnceItHasAWitness(t *testing.T) {
+	const stays = "proxy/group/1: vrrp_instance.service_ports=80; vrrp_instance.preempt=false; "
+
+	for name, text := range map[string]string{
+		"the holder remembers that the VIP has responded": stays + "+vip-blocked:2,0s,50s +crash:1,5s,25s",
+		"a refusal needs no memory":                       stays + "+vip-unbound:2,0s,50s +crash:2,1s,5s +crash:1,5s,25s",
+	} {
+		t.Run(name, func(t *testing.T) { expectNoFailure(t, text) })
+	}
+}
+
 func TestNoVIPStaysOnABrokenHolder(t *testing.T) {
 	const (
 		yields    = "proxy/group/1: vrrp_instance.yield_on=service_network_superseded"

@@ -16,14 +16,19 @@ import (
 // undoBound is how long a successor that does not serve may hold the VIP.
 const undoBound = 5 * time.Second
 
-// injectHidden sets a fault for the rest of its time, once the director is a backup.
-func injectHidden(f edit.Fault, d *node, c edit.Config) error {
+// injectHidden sets a fault for the rest of its time, once the director is a backup that gets no new connections.
+func (r *runner) injectHidden(f edit.Fault, d *node, c edit.Config) error {
+	site, drains := r.site.(MoveSite)
 	vip := c.Targets()[edit.EditedService].Endpoint.Addr()
 
 	for ; f.Lasts > 0; f.Lasts -= termResolution {
-		if holds, err := d.Holds(vip); err != nil {
+		holds, err := d.Holds(vip)
+		if err != nil {
 			return err
-		} else if !holds {
+		}
+
+		handsOver := drains && site.HandsOver(d.name, vip)
+		if !holds && !handsOver {
 			return inject(f, d)
 		}
 		time.Sleep(termResolution)

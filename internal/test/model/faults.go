@@ -190,7 +190,7 @@ func (r *runner) runFault(ctx context.Context, f edit.Fault, t edit.Transition) 
 	case edit.Switchover, edit.Promote, edit.RestartsEmpty, edit.BootsWritable:
 		return r.changeRoles(ctx, f)
 	case edit.VIPBlocked, edit.VIPUnbound:
-		return injectHidden(f, d, t.Prepared)
+		return r.injectHidden(f, d, t.Prepared)
 	case edit.RouterDies:
 		return inject(f, r.directors...)
 	case edit.ServerDies:

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"sync/atomic"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -19,11 +20,21 @@ type node struct {
 	name     string
 	down     atomic.Bool
 	isolated bool // from the real servers
+	// booted is the end of the last reboot in Unix nanoseconds, or 0.
+	booted atomic.Int64
 }
 
 func (d *node) boot(ctx context.Context) error {
 	defer d.down.Store(false)
-	return d.Boot(ctx)
+
+	err := d.Boot(ctx)
+	d.booted.Store(time.Now().UnixNano())
+	return err
+}
+
+// wasDownWithin reports whether the director is down, or has booted no longer ago than this.
+func (d *node) wasDownWithin(last time.Duration) bool {
+	return d.down.Load() || time.Since(time.Unix(0, d.booted.Load())) <= last
 }
 
 func (d *node) shutDown() error {

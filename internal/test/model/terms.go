@@ -13,6 +13,8 @@ type MoveSite interface {
 	Detours() []string
 	// Listen sends nothing, and returns syscall.ECONNRESET if a reset has arrived for a connection.
 	Listen(Connection) error
+	// HandsOver reports whether clients still send to a former holder, because its successor has not announced the VIP yet.
+	HandsOver(director string, vip netip.Addr) bool
 }
 
 // termResolution is how often a watch notes who holds the VIP.

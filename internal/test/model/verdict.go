@@ -96,21 +96,32 @@ func (r *runner) isWiped(d *node) bool {
 	return slices.ContainsFunc(r.step.Faults, func(f edit.Fault) bool { return f.Kind == edit.Wipe && r.directors[f.Target-1] == d })
 }
 
-// lacksWitness reports whether every partner of a director with a hidden fault has gone down by some time of the watch. Only
-// they can see that fault, and one that has rebooted cannot distinguish it from a filter of its probes.
-func (r *runner) lacksWitness(at time.Duration) bool {
-	i := slices.IndexFunc(r.step.Faults, func(f edit.Fault) bool { return slices.Contains(edit.HiddenFaults, f.Kind) })
+// witnessDelay is how long a director that has booted needs to confirm a failure: the wait for a round, and four failed ones.
+const witnessDelay = 7 * time.Second
+
+// lacksWitness reports whether the holder of a VIP has a hidden fault that no partner can see. now is the time of the watch.
+func (r *runner) lacksWitness(vip netip.Addr, now time.Duration) bool {
+	i := slices.IndexFunc(r.step.Faults, func(f edit.Fault) bool {
+		return slices.Contains(edit.HiddenFaults, f.Kind) && periods{{f.At, f.At + f.Lasts}}.contain(now-syncDelay)
+	})
 	if i < 0 {
 		return false
 	}
 
-	blind := map[int]bool{r.step.Faults[i].Target: true}
-	for _, f := range r.step.Faults {
-		if (f.Kind == edit.Crash || f.Kind == edit.Shutdown) && syncDelay+f.At <= at {
-			blind[f.Target] = true
-		}
+	fault := r.step.Faults[i]
+	broken := r.directors[fault.Target-1]
+	if holds, err := broken.Holds(vip); err != nil || !holds {
+		return false
 	}
-	return len(blind) == len(r.directors)
+
+	// Silence looks like a filter of the probes, unless some director remembers that the VIP has responded.
+	remembers := func(d *node) bool { return !d.wasDownWithin(now) }
+	if fault.Kind == edit.VIPBlocked && !slices.ContainsFunc(r.directors, remembers) {
+		return true
+	}
+
+	isWitness := func(d *node) bool { return d != broken && !d.wasDownWithin(witnessDelay) }
+	return !slices.ContainsFunc(r.directors, isWitness)
 }
 
 // pollInterval is the pause between two comparisons during faults.
@@ -132,12 +143,17 @@ func (r *runner) pollVerdicts(ctx context.Context, w *watch, c edit.Config, lag 
 		if err != nil || since < 0 {
 			continue // an operator notices that, too
 		}
+
+		// Without a witness, status may miss an outage, but must not report the path as checked.
+		verdict, _ := verdictOn(report, c, web)
+		unchecked := verdict.Path.Verdict != spec.VerdictYes && r.lacksWitness(web.Endpoint.Addr(), since+lag)
+
 		if !w.pause(connectTimeout) { // for the outcomes of the requests in flight
 			break
 		}
 		served, lost := w.outcomesSince(since)
-		switch v, at := servedIn(report), (since + lag).Seconds(); {
-		case v.Verdict == spec.VerdictYes && v.Reason == "ok" && !served && !r.lacksWitness(since+lag):
+		switch v, at := verdict.Served, (since + lag).Seconds(); {
+		case v.Verdict == spec.VerdictYes && v.Reason == "ok" && !served && !unchecked:
 			if r.transition.Edited.PresumesHealth() && w.pause(lag) { // the server may have been added a moment ago
 				again, _ := get[spec.Serving](ctx, d, "/v1/serving")
 				if served, _ := w.outcomesSince(since); served || servedIn(again).Verdict != spec.VerdictYes {
