@@ -14,6 +14,8 @@ import (
 // witnessed returns Yes, unless a director's witness contradicts that.
 func witnessed(path spec.Answer, director string) Answer {
 	switch {
+	case path.Verdict == spec.VerdictUnknown && Reason(path.Reason) == PathFails:
+		return unknown(PathFails, path.Detail).on(director)
 	case path.Verdict != spec.VerdictNo:
 		return yes()
 	case Reason(path.Reason) == PathLossy, Reason(path.Reason) == WitnessIsolated:

@@ -44,6 +44,7 @@ func TestWitnessDecidesWhetherClientsAreServedButNotWhoCanServe(t *testing.T) {
 	for want, path := range map[string]spec.Answer{
 		"yes ok 0":                   {Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed},
 		"yes ok 1":                   {Verdict: spec.VerdictUnknown, Reason: spec.ReasonUnverified},
+		"unknown path_fails 0":       {Verdict: spec.VerdictUnknown, Reason: spec.ReasonPathFails},
 		"no path_fails 0":            {Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails},
 		"unknown witness_isolated 0": {Verdict: spec.VerdictNo, Reason: spec.ReasonWitnessIsolated},
 		"unknown path_lossy 0":       {Verdict: spec.VerdictNo, Reason: spec.ReasonPathLossy},

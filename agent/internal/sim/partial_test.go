@@ -57,6 +57,7 @@ func TestPartialFailuresBreakNoRule(t *testing.T) {
 		"a backup can only send":                   proxies + "; +send-only:2,5s,25s",
 		"no partner confirms a lost router":        "database/group/1: +loses-router:1,5s,35s +cannot-read:1,0s,45s",
 		"a witness boots with a broken link":       "database/group/1: +send-only:2,1s,45s +shutdown:2,2s,5s",
+		"it cannot read the holder either":         "proxy/group/1: vrrp_instance.service_ports=80; +receive-only:2,5s,35s +unreadable:1,1s,45s +crash:2,6s,5s",
 		"the router is dead for all":               proxies + "; +router-dies:1,5s,25s",
 		"the API is blocked in one direction":      proxies + "; +unreadable:1,1s,15s +cannot-read:1,20s,15s",
 		"the holder loses power":                   proxies + "; +crash:1,1s,10s",

@@ -125,26 +125,30 @@ func without(all, omitted []netip.Addr) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(all), func(a netip.Addr) bool { return slices.Contains(omitted, a) })
 }
 
-// Disconnected reports whether neither the holder of a VIP nor any router replies now, although a router is known to. A failed
-// connection to the VIP then proves nothing about its holder.
-func (w *Watcher) Disconnected(ctx context.Context, iface string, vip netip.Addr) bool {
+// Disconnected reports whether neither the holder of a VIP nor any router replies now. A failed connection to the VIP then
+// proves nothing about its holder. That is certain only if a router is known to reply, because some ignore probes.
+func (w *Watcher) Disconnected(ctx context.Context, iface string, vip netip.Addr) (disconnected, certain bool) {
 	on := attachment{iface, spec.FamilyOf(vip)}
 	w.mu.Lock()
-	controls, routerless := w.controls[on], w.lastRounds[on].routerless
+	controls, last := w.controls[on], w.lastRounds[on]
 	w.mu.Unlock()
-	if len(controls) == 0 {
-		return false
+	if !last.hasRouters {
+		return false, false
 	}
 
 	turn, cancel := context.WithTimeout(ctx, lastCallTime)
 	defer cancel()
 	result := w.send(ctx, turn, probes{iface: iface, to: slices.Concat(controls, []netip.Addr{vip}), times: 1, timeout: proofTime})
 	if result.err != nil || len(result.replied) > 0 {
-		return false
+		return false, false
 	}
 
 	// The witness cannot wait for the budget, so the last round stands in for probes that were not sent.
-	return len(result.unsent) == 0 || routerless
+	certain = len(controls) > 0
+	if len(result.unsent) > 0 {
+		return certain && last.routerless, certain
+	}
+	return true, certain
 }
 
 func (w *Watcher) routersOn(l *layout, on attachment) ([]netip.Addr, error) {

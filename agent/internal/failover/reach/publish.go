@@ -17,7 +17,7 @@ func (w *Watcher) publish() {
 	lastRounds := map[attachment]lastRound{}
 	for on, n := range w.networks {
 		controls[on] = n.controls()
-		lastRounds[on] = lastRound{routerless: len(n.last.routers) == 0, bystanders: n.bystanders}
+		lastRounds[on] = lastRound{hasRouters: len(n.routers) > 0, routerless: len(n.last.routers) == 0, bystanders: n.bystanders}
 		s := n.state()
 		byNetwork[on] = s
 		n.noteFailing(s.Reason == spec.ReasonCutOff || s.Reason == spec.ReasonNoNeighbor)

@@ -101,6 +101,8 @@ type Watcher struct {
 
 // lastRound is what other goroutines need to know about a network.
 type lastRound struct {
+	// hasRouters means that a route leads through the network.
+	hasRouters bool
 	// routerless means that no router has replied.
 	routerless bool
 	bystanders bystanders

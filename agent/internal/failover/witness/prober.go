@@ -28,7 +28,7 @@ type Prober struct {
 	// Carrier returns why an interface is not up.
 	Carrier func(iface string) error
 	// Disconnected is the method of reach.Watcher.
-	Disconnected func(ctx context.Context, iface string, vip netip.Addr) bool
+	Disconnected func(ctx context.Context, iface string, vip netip.Addr) (disconnected, certain bool)
 	// Addresses returns the host's own addresses.
 	Addresses  func() []netip.Addr
 	Handshakes func(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes
@@ -88,7 +88,9 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	controls := probe.startControls(ctx, results)
 	p.discountSilence(ctx, r.Endpoints, homes, results)
 	for i, control := range controls() {
-		results[i].Isolated = control.Outcome == spec.HandshakeSilent && probe.receivesNothing(r.Endpoints[i], results[i])
+		if control.Outcome == spec.HandshakeSilent && probe.receivesNothing(r.Endpoints[i], results[i]) {
+			results[i].Isolated = true
+		}
 		if r.Control {
 			results[i].Control, results[i].ControlPort = control.Outcome, control.Client.Port()
 		}
@@ -102,7 +104,8 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	return report
 }
 
-// discountSilence makes the missing responses unusable that this director's own link explains. It tests each network once.
+// discountSilence makes the missing responses unusable that this director's own link explains, and marks those that it may
+// explain. It tests each network once.
 func (p *Prober) discountSilence(ctx context.Context, endpoints []netip.AddrPort, homes map[netip.Addr]home, results []spec.Handshakes) {
 	type network struct {
 		iface  string
@@ -120,11 +123,17 @@ func (p *Prober) discountSilence(ctx context.Context, endpoints []netip.AddrPort
 	var tests sync.WaitGroup
 	for on, indexes := range silent {
 		tests.Go(func() {
-			if !p.Disconnected(ctx, on.iface, endpoints[indexes[0]].Addr()) {
+			disconnected, certain := p.Disconnected(ctx, on.iface, endpoints[indexes[0]].Addr())
+			if !disconnected {
 				return
 			}
+
 			for _, i := range indexes {
-				results[i] = spec.Unusable("it does not reach its own router on " + on.iface)
+				if certain {
+					results[i] = spec.Unusable("it does not reach its own router on " + on.iface)
+				} else {
+					results[i].Isolated = true
+				}
 			}
 		})
 	}

@@ -45,7 +45,7 @@ func TestProberSendsOnlyWhereItCanWitness(t *testing.T) {
 func TestDisconnectedProberAbstains(t *testing.T) {
 	for disconnected, want := range map[bool]spec.HandshakeOutcome{false: spec.HandshakeSilent, true: spec.HandshakeUnusable} {
 		p := newProber()
-		p.Disconnected = func(context.Context, string, netip.Addr) bool { return disconnected }
+		p.Disconnected = func(context.Context, string, netip.Addr) (bool, bool) { return disconnected, true }
 		p.Handshakes = func(context.Context, netip.AddrPort, int, map[netip.Addr]bool) spec.Handshakes {
 			return spec.Handshakes{Outcome: spec.HandshakeSilent}
 		}
@@ -70,7 +70,7 @@ func TestProberDoubtsItsLinkOnlyIfNothingArrives(t *testing.T) {
 		"some servers respond": {true, lossy, silent, false},
 	} {
 		p := newProber()
-		p.Disconnected = func(context.Context, string, netip.Addr) bool { return false }
+		p.Disconnected = func(context.Context, string, netip.Addr) (bool, bool) { return false, false }
 		p.Instance = func(string) spec.VRRPInstanceState {
 			return spec.VRRPInstanceState{ActiveRouter: st.VIP(11).String()}
 		}

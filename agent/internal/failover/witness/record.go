@@ -91,6 +91,12 @@ func (o observation) unproven(t target) spec.Answer {
 	return unverified(o.describe(t, false) + ", and none has succeeded yet")
 }
 
+// unconfirmed returns the path of an endpoint that has failed ever since a move, until the alarm is due.
+func (o observation) unconfirmed(t target) spec.Answer {
+	detail := o.describe(t, false) + ", and none has succeeded since the VIP moved"
+	return spec.Answer{Verdict: spec.VerdictUnknown, Reason: spec.ReasonPathFails, Detail: detail}
+}
+
 // doubt returns the path of an endpoint that has worked before, and now fails along with its control.
 func (o observation) doubt(t target) spec.Answer {
 	return unverified(o.describe(t, false) + ", but a firewall may block only that director")
@@ -127,6 +133,8 @@ type record struct {
 	history
 	path spec.Answer
 	pace pace
+	// probed means that a round has ended since this director took the VIP.
+	probed bool
 	// wantsTrace is that of the last observation.
 	wantsTrace bool
 	// blocked means that the last probe got no response, and that this says nothing about the clients.
@@ -160,7 +168,8 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 		return false
 	}
 
-	failures := r.failures
+	failures, isFirst := r.failures, !r.probed
+	r.probed = true
 	r.failures = 0
 	r.neverOpen = false
 	r.blocked = exhausted
@@ -195,6 +204,11 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 		// An operator reads the status of a new VIP before the alarm is due.
 		if !r.worked && r.path.Verdict == "" {
 			r.path = seen.unproven(t)
+		}
+
+		// Otherwise a move from one broken holder to another would seem to end the outage.
+		if r.worked && isFirst && seen.Answered == 0 {
+			r.path = seen.unconfirmed(t)
 		}
 
 		// A rate limit allows only one retry.
@@ -235,7 +249,7 @@ func (r *record) raiseAlarm(t target, seen observation, partial bool) {
 	isDoubtful := seen.Isolated || r.wasIsolated
 	if isDoubtful && r.path.Reason == spec.ReasonPathFails && !seen.filtered {
 		r.path.Reason = spec.ReasonWitnessIsolated
-		r.path.Detail += fmt.Sprintf(", but %s receives no adverts either, so its own switch port or firewall may be at fault", seen.witness)
+		r.path.Detail += fmt.Sprintf(", but %s also misses the adverts or its router, so its own switch port or firewall may be at fault", seen.witness)
 	}
 }
 

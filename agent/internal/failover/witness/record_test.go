@@ -63,3 +63,24 @@ func TestRoundInWhichAWitnessRecoversDoesNotBlameTheHolder(t *testing.T) {
 		}
 	}
 }
+
+func TestOneFailureShowsOnlyRightAfterAMove(t *testing.T) {
+	for name, test := range map[string]struct {
+		rounds []spec.Handshakes
+		want   string
+	}{
+		"the first round fails": {[]spec.Handshakes{silent}, "unknown path_fails"},
+		"so does the second":    {[]spec.Handshakes{silent, silent}, "unknown path_fails"},
+		"the second succeeds":   {[]spec.Handshakes{silent, answered}, "yes witnessed"},
+		"only the second fails": {[]spec.Handshakes{answered, silent}, "yes witnessed"},
+	} {
+		r := record{history: history{worked: true, proven: map[string]bool{"d2": true}}}
+		for _, result := range test.rounds {
+			r.add(target{}, observation{Handshakes: result, witness: "d2"}, false, time.Now())
+		}
+
+		if got := r.path.Verdict + " " + r.path.Reason; got != test.want {
+			t.Errorf("%s: the path is %q, want %q", name, got, test.want)
+		}
+	}
+}
