@@ -270,7 +270,7 @@ linters:
             - pkg: github.com/lvs-director/terraform-provider-lvs
               desc: the oracle is a client, and does not share the product's idea of a served service
         exec:
-          files: ["!**/agent/sandbox/**", "!**/cmd/lvs-agent/start.go", "!**/internal/{test,tools}/**", "!$test"]
+          files: ["!**/agent/sandbox/**", "!**/cmd/lvs-agent/{start,evacuate}.go", "!**/internal/{test,tools}/**", "!$test"]
           deny:
             - pkg: os/exec
               desc: the daemon starts programs only through agent/sandbox

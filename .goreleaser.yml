@@ -61,7 +61,7 @@ archives:
       - CHANGELOG.md
       - src: agent/packaging/lvs-agent.s*
         dst: packaging
-      - src: agent/packaging/lvs-agent-hide-keys.*
+      - src: agent/packaging/lvs-agent-*
         dst: packaging
 
 # What each archive is made of, in SPDX.

@@ -9,7 +9,6 @@
 package agent
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -64,9 +63,6 @@ type Agent struct {
 	onSuccessorStarted func(pid int)
 	upgrades           chan upgrade
 	handedOver         atomic.Bool
-
-	// isRestarting may be nil.
-	isRestarting func(context.Context) bool
 
 	started chan struct{} // closed once the agent is serving
 }

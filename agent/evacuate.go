@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,9 +19,18 @@ const (
 	progressInterval = 5 * time.Second
 )
 
-// evacuate prepares for a shutdown of the host, while its services still run. It moves the VIPs that can drain, and returns
+// Evacuate prepares for a shutdown of the host, while its services still run. It moves the VIPs that can drain, and returns
 // when their connections have finished or cannot finish. The caller sets the deadline. report is called concurrently.
-func (a *Agent) evacuate(ctx context.Context, report func(line string)) {
+func (a *Agent) Evacuate(ctx context.Context, report func(line string)) error {
+	if err := a.sys.Store.Degraded(); err != nil {
+		return fmt.Errorf("the director is degraded: %w", err)
+	}
+	select {
+	case <-a.started:
+	default:
+		return errors.New("the agent is still starting")
+	}
+
 	// This precedes any read of the partners. Of two hosts that shut down together, at least one thus sees that of the other.
 	a.sys.ShuttingDown.Store(true)
 	a.invalidateSnapshot()
@@ -30,6 +40,7 @@ func (a *Agent) evacuate(ctx context.Context, report func(line string)) {
 		groups.Go(func() { a.evacuateGroup(ctx, members, report) })
 	}
 	groups.Wait()
+	return ctx.Err()
 }
 
 // drainingGroups returns the instances with a drain_timeout above zero. Those of a sync group are together.

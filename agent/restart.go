@@ -3,11 +3,11 @@ package agent
 import (
 	"context"
 	"sync"
+	"time"
 )
 
-// DetectRestart sets how a stopping agent finds out that another one is about to start, and will resume its drains. The
-// function must return promptly. Without one, a stop resets the connections of VIPs that leave. Call it before Run.
-func (a *Agent) DetectRestart(isRestarting func(context.Context) bool) { a.isRestarting = isRestarting }
+// restartQueryTimeout bounds how long an unresponsive systemd or D-Bus delays a stop.
+const restartQueryTimeout = 500 * time.Millisecond
 
 // startDrains resumes the previous agent's drains, and supervises all drains until stop is called.
 func (a *Agent) startDrains(ctx context.Context) (stop func()) {
@@ -26,7 +26,7 @@ func (a *Agent) startDrains(ctx context.Context) (stop func()) {
 // endOrSuspendDrains precedes the resignation of a stopping agent.
 func (a *Agent) endOrSuspendDrains(ctx context.Context) {
 	hasDrains := len(drainingGroups(a.sys.Running())) > 0
-	if !hasDrains || a.isRestarting == nil || !a.isRestarting(ctx) {
+	if !hasDrains || !a.isRestarting(ctx) {
 		a.sys.Drains.Stop()
 		return
 	}
@@ -34,4 +34,20 @@ func (a *Agent) endOrSuspendDrains(ctx context.Context) {
 	a.sys.Log.Info("the agent is restarting, so open connections continue")
 	a.sys.PreserveElection(ctx)
 	a.sys.Drains.Suspend()
+}
+
+// isRestarting reports whether another agent is known to start after this one. SIGTERM does not show that, but systemd's job does.
+func (a *Agent) isRestarting(ctx context.Context) bool {
+	if a.sys.Host.Units == nil {
+		return false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, restartQueryTimeout)
+	defer cancel()
+
+	restarting, err := a.sys.Host.Units.IsRestarting(ctx)
+	if err != nil {
+		a.sys.Log.Info("systemd has not confirmed a restart, so open connections do not drain", "error", err)
+	}
+	return restarting
 }

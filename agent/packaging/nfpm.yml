@@ -38,6 +38,8 @@ contents:
     dst: /usr/lib/systemd/system/lvs-agent-hide-keys.path
   - src: agent/packaging/lvs-agent-hide-keys.service
     dst: /usr/lib/systemd/system/lvs-agent-hide-keys.service
+  - src: agent/packaging/lvs-agent-shutdown.service
+    dst: /usr/lib/systemd/system/lvs-agent-shutdown.service
   - src: agent/packaging/lvs-agent.sysusers
     dst: /usr/lib/sysusers.d/lvs-agent.conf
   - src: agent/packaging/lvs-agent.modules-load

@@ -72,7 +72,7 @@ func rootCommand() *cobra.Command {
 
 	addGroup(root, "Set up a director", initCommand(), admitCommand(), convertCommand(), replaceKeepalivedCommand(), validateCommand(), runCommand())
 	addGroup(root, "Inspect and diagnose", statusCommand(), doctorCommand(), eventsCommand(), historyCommand(), connectionsCommand())
-	addGroup(root, "Move traffic", failoverCommand(), drainCommand(), unfenceCommand())
+	addGroup(root, "Move traffic", failoverCommand(), drainCommand(), unfenceCommand(), evacuateCommand())
 	addGroup(root, "Maintain the agent", reloadCommand(), upgradeCommand(), backupCommand())
 	addGroup(root, "Manage credentials", tokenCommand(), renewCommand(), caCommand(), hideKeysCommand())
 	addGroup(root, "Recover from a failure", restoreCommand(), releaseCommand(), catchUpCommand(), missedChangesCommand(), planNotesCommand())

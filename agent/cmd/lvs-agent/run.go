@@ -138,10 +138,12 @@ func runOne(
 	a.Upgradable(next, func(pid int) { notifyOfSuccessor(pid, log) })
 	notifying.Go(func() { upgradeOnSignal(ctx, a, requests) })
 
-	stop := serveReloads(ctx, a, reload, log)
+	stopReloads := serveReloads(ctx, a, reload, log)
+	stopEvacuations := serveEvacuations(ctx, a, log)
 	defer func() {
 		cancel(err)
-		stop()
+		stopReloads()
+		stopEvacuations()
 		notifying.Wait()
 	}()
 

@@ -5,13 +5,23 @@ set -e
 # An rpm transaction cannot roll back, so its scriptlets report a failure and succeed.
 case "$1" in [0-9]*) trap 'exit 0' EXIT ;; esac
 
+# The unit must be active to take part in a shutdown. Starting it runs no program, so policy-rc.d does not apply.
+# It starts after multi-user.target, which may be waiting for this script.
+start_shutdown_unit() {
+	if systemctl is-enabled --quiet lvs-agent-shutdown; then
+		systemctl start --no-block lvs-agent-shutdown || :
+	fi
+}
+
 first=
 case "$1" in
 configure) [ -n "$2" ] || first=yes ;;
 1) first=yes ;;
 [2-9]) ;;
 abort-remove)
-	[ ! -d /run/systemd/system ] || deb-systemd-invoke start lvs-agent.service
+	[ -d /run/systemd/system ] || exit 0
+	deb-systemd-invoke start lvs-agent.service
+	start_shutdown_unit
 	exit 0
 	;;
 *) exit 0 ;;
@@ -55,6 +65,14 @@ configure,yes) deb-systemd-helper enable lvs-agent.service >/dev/null ;;
 configure,) deb-systemd-helper update-state lvs-agent.service >/dev/null ;;
 *,yes) systemctl --quiet --no-reload preset lvs-agent ;;
 esac
+# Enable the shutdown unit only when it is new, so that it stays disabled or masked. A preset would disable it on most rpm systems.
+if [ "$1" = configure ]; then
+	deb-systemd-helper --quiet was-enabled lvs-agent-shutdown.service && action=enable || action=update-state
+	deb-systemd-helper "$action" lvs-agent-shutdown.service >/dev/null || :
+elif [ -e /run/lvs-agent-shutdown.new ]; then
+	rm /run/lvs-agent-shutdown.new
+	systemctl --quiet --no-reload enable lvs-agent-shutdown || :
+fi
 if [ -n "$first" ] && [ ! -e /etc/lvs-agent/agent.hcl ]; then
 	echo 'lvs-agent: to set up this host as a director, run lvs-agent init.'
 fi
@@ -62,6 +80,7 @@ fi
 [ -d /run/systemd/system ] || exit 0
 if ! systemctl is-active --quiet lvs-agent; then
 	systemctl daemon-reload
+	start_shutdown_unit
 	exit 0
 fi
 if [ "$1" = configure ] && [ -x /usr/sbin/policy-rc.d ]; then
@@ -69,6 +88,7 @@ if [ "$1" = configure ] && [ -x /usr/sbin/policy-rc.d ]; then
 	/usr/sbin/policy-rc.d lvs-agent.service restart || policy=$?
 	if [ "$policy" = 101 ]; then
 		systemctl daemon-reload
+		start_shutdown_unit
 		echo 'lvs-agent: policy-rc.d forbids restarts, so the previous version still runs. To start the new one, run lvs-agent upgrade.'
 		exit 0
 	fi
@@ -89,6 +109,7 @@ lvs-agent upgrade --config "${config:-/etc/lvs-agent/agent.hcl}" || upgraded=
 systemctl daemon-reload
 # An upgrade does not restart the service, so nothing else would start these. systemctl reports a failure.
 systemctl start lvs-agent-hide-keys.path lvs-agent-hide-keys.service || :
+start_shutdown_unit
 
 if [ -z "$upgraded" ]; then
 	cat >&2 <<-END

@@ -9,8 +9,10 @@ remove | 0)
 	[ ! -d /run/systemd/system ] || systemctl daemon-reload
 	;;
 purge)
-	deb-systemd-helper purge lvs-agent.service >/dev/null
-	rm -f /etc/systemd/system/multi-user.target.wants/lvs-agent.service # if the helper has no record of it
+	for unit in lvs-agent.service lvs-agent-shutdown.service; do
+		deb-systemd-helper purge "$unit" >/dev/null
+		rm -f "/etc/systemd/system/multi-user.target.wants/$unit" # if the helper has no record of it
+	done
 
 	# An agent in a container uses the same directories, and locks the state file.
 	if [ -e /var/lib/lvs-agent/state.db ] && ! flock --nonblock /var/lib/lvs-agent/state.db true; then

@@ -21,6 +21,9 @@ if [ "$layout" -gt "$newest" ]; then
 	exit 1
 fi
 
+# rpm has no record of the units that it has enabled, so note for postinstall.sh that this one is new.
+case "$1" in [1-9]) [ -e /usr/lib/systemd/system/lvs-agent-shutdown.service ] || touch /run/lvs-agent-shutdown.new || : ;; esac
+
 # Save the unit, so that postinstall.sh can report whether it changed.
 if [ -d /run/systemd/system ] && systemctl is-active --quiet lvs-agent; then
 	systemctl cat lvs-agent 2>/dev/null | grep -v '^ *#' >/run/lvs-agent.before || :

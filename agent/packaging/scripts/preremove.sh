@@ -9,11 +9,11 @@ remove | 0) ;;
 *) exit 0 ;;
 esac
 
-if [ "$1" = remove ]; then # it stays enabled until the package is purged
-	[ ! -d /run/systemd/system ] || deb-systemd-invoke stop lvs-agent.service
+if [ "$1" = remove ]; then # they stay enabled until the package is purged
+	[ ! -d /run/systemd/system ] || deb-systemd-invoke stop lvs-agent-shutdown.service lvs-agent.service
 else
-	[ ! -d /run/systemd/system ] || systemctl stop lvs-agent
-	systemctl --quiet --no-reload disable lvs-agent
+	[ ! -d /run/systemd/system ] || systemctl stop lvs-agent-shutdown lvs-agent
+	systemctl --quiet --no-reload disable lvs-agent-shutdown lvs-agent
 fi
 
 # If the service has not run since boot, everything in the kernel belongs to other programs.

@@ -21,6 +21,7 @@ import (
 var packaged = []string{
 	"usr/lib/systemd/system/lvs-agent.service", "usr/lib/sysusers.d/lvs-agent.conf", "usr/lib/modules-load.d/lvs-agent.conf",
 	"usr/lib/systemd/system/lvs-agent-hide-keys.path", "usr/lib/systemd/system/lvs-agent-hide-keys.service",
+	"usr/lib/systemd/system/lvs-agent-shutdown.service",
 	"usr/share/bash-completion/completions/lvs-agent", "usr/share/fish/vendor_completions.d/lvs-agent.fish",
 	"usr/share/doc/lvs-agent/changelog.gz", "usr/share/doc/lvs-agent/copyright",
 	"usr/share/doc/lvs-agent/examples/agent.hcl", "usr/share/man/man8/lvs-agent.8.gz",

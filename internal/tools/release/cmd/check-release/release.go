@@ -65,7 +65,7 @@ func (r *release) check(provider, agent []string, sboms bool) {
 		dir := fmt.Sprintf("lvs-agent_%s_%s", r.version, platform)
 		files := []string{dir + "/LICENSE", dir + "/CHANGELOG.md", dir + "/packaging/lvs-agent.service",
 			dir + "/packaging/lvs-agent-hide-keys.path", dir + "/packaging/lvs-agent-hide-keys.service",
-			dir + "/packaging/lvs-agent.sysusers", dir + "/" + thirdPartyLicenses}
+			dir + "/packaging/lvs-agent-shutdown.service", dir + "/packaging/lvs-agent.sysusers", dir + "/" + thirdPartyLicenses}
 		r.checkArchive(dir+".tar.gz", platform, untar, files, dir+"/lvs-agent", sboms)
 	}
 }

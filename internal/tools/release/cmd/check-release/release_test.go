@@ -35,7 +35,7 @@ func files(t *testing.T, program []byte) fstest.MapFS {
 		})},
 		dir + ".tar.gz": {Data: tarred(t, dir, map[string][]byte{
 			"LICENSE": nil, "CHANGELOG.md": nil, "packaging/lvs-agent.service": nil,
-			"packaging/lvs-agent-hide-keys.path": nil, "packaging/lvs-agent-hide-keys.service": nil,
+			"packaging/lvs-agent-hide-keys.path": nil, "packaging/lvs-agent-hide-keys.service": nil, "packaging/lvs-agent-shutdown.service": nil,
 			"packaging/lvs-agent.sysusers": nil, "lvs-agent": program, thirdPartyLicenses: licensesOf(program),
 		})},
 	}
