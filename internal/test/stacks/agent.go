@@ -11,10 +11,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 )
 
-// InstallAgent installs the agent's files on a host, as the tutorial does without a package.
+// InstallAgent installs the site's package on a host, or else the agent's files, as the tutorial does without a package.
 func (s *Site) InstallAgent(ctx context.Context, n *Node) error {
+	if s.Package != "" {
+		return errors.Join(n.CopyFile(ctx, s.Package, "/root/lvs-agent.deb"), n.Run(ctx, "dpkg --install /root/lvs-agent.deb"))
+	}
+
 	packaging := filepath.Join(s.Programs.Repository, "agent", "packaging")
-	for _, unit := range []string{"lvs-agent.service", "lvs-agent-hide-keys.path", "lvs-agent-hide-keys.service"} {
+	for _, unit := range []string{"lvs-agent.service", "lvs-agent-shutdown.service", "lvs-agent-hide-keys.path", "lvs-agent-hide-keys.service"} {
 		if err := n.CopyFile(ctx, filepath.Join(packaging, unit), "/etc/systemd/system/"+unit); err != nil {
 			return err
 		}
@@ -23,7 +27,7 @@ func (s *Site) InstallAgent(ctx context.Context, n *Node) error {
 	return errors.Join(
 		n.CopyFile(ctx, s.Programs.Agent, "/usr/bin/lvs-agent"),
 		n.CopyFile(ctx, filepath.Join(packaging, "lvs-agent.sysusers"), "/usr/lib/sysusers.d/lvs-agent.conf"),
-		n.Run(ctx, "systemd-sysusers"))
+		n.Run(ctx, "systemd-sysusers; systemctl enable --now lvs-agent-shutdown"))
 }
 
 // StartAgents follows the runbook for an unattended setup, and prepares Terraform's working directory.

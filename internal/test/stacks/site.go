@@ -34,6 +34,8 @@ type Site struct {
 	Directors      []*Node
 	// UsesAgent is false if the stack's peer manages the VIP.
 	UsesAgent bool
+	// Package is the path of a Debian package for InstallAgent, or empty.
+	Package string
 	// Terraform is set by StartAgents.
 	Terraform *director.Terraform
 	// Dir is a private directory on the host.

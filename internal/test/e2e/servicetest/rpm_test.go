@@ -59,6 +59,7 @@ func TestRPMOnAKernelWithoutModules(t *testing.T) {
 	t.Log("the package installs, and a director with only a VIP is healthy")
 	wantOutput(rpm+"--install /mnt/1.0.0.rpm; systemctl is-enabled lvs-agent || :", "run lvs-agent init", "disabled")
 	shell(t, m, "lvs-agent init --address 192.0.2.11; systemctl enable --now lvs-agent")
+	wantOutput(shutdownUnitState, "enabled active")
 	wantOutput(put("vrrp-instances/web", instance), "HTTP 201")
 	hasVIP := func() bool { return shell(t, m, "ip -oneline address show to 192.0.2.100") != "" }
 	awaitMachine(t, m, "the director has the VIP", hasVIP)
@@ -74,7 +75,8 @@ func TestRPMOnAKernelWithoutModules(t *testing.T) {
 	shell(t, m, modules+"mv /root/ipvs net/netfilter/; modprobe ip_vs")
 	wantOutput(put("virtual-servers/web", service), "HTTP 201")
 
-	t.Log("an upgrade replaces the agent in place")
+	t.Log("an upgrade replaces the agent in place, and leaves a disabled unit disabled")
+	shell(t, m, "systemctl disable --now lvs-agent-shutdown")
 	wantOutput(rpm+`--upgrade /mnt/1.1.0.rpm
 		[ /usr/bin/lvs-agent -ef /proc/$(systemctl show --property=MainPID --value lvs-agent)/exe ]
 		systemctl is-enabled lvs-agent
@@ -83,6 +85,7 @@ func TestRPMOnAKernelWithoutModules(t *testing.T) {
 	if !hasVIP() {
 		t.Error("the upgrade removed the VIP")
 	}
+	wantOutput(shutdownUnitState+"; systemctl enable --now lvs-agent-shutdown", "disabled inactive")
 
 	t.Log("doctor names the package if the modules disappear")
 	wantOutput(modules+`

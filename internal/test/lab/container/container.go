@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/internal/image"
@@ -26,7 +27,7 @@ func Image(ctx context.Context) (string, error) {
 }
 
 // Container is an operating system on Host. Its files last until Close.
-// Commands can run concurrently, but not during Boot or Kill. supervisor is nil while the container is off.
+// Commands can run concurrently, but not during Boot, ShutDown or Kill. supervisor is nil while the container is off.
 type Container struct {
 	Host *lab.Host
 
@@ -92,6 +93,26 @@ func (c *Container) findInit(ctx context.Context) error {
 	c.init = pids[0]
 	return c.Run(ctx, "test -S /run/dbus/system_bus_socket; systemctl start dbus")
 }
+
+// shutdownTimeout is longer than systemd waits for a unit by default.
+const shutdownTimeout = 2 * time.Minute
+
+// ShutDown runs a script that calls reboot or poweroff, and waits until systemd has exited. The container stays off until Boot.
+func (c *Container) ShutDown(ctx context.Context, script string) error {
+	ctx, cancel := context.WithTimeout(ctx, shutdownTimeout)
+	defer cancel()
+
+	errScript := c.Run(ctx, script) // a successful shutdown may kill it
+	for syscall.Kill(c.init, 0) == nil {
+		if err := lab.Sleep(ctx, 20*time.Millisecond); err != nil {
+			return errors.Join(fmt.Errorf("shut down %s: %w", c.Host.Name(), err), errScript)
+		}
+	}
+	return c.Kill()
+}
+
+// IsOff reports whether the container needs a Boot.
+func (c *Container) IsOff() bool { return c.supervisor == nil }
 
 // Kill ends all processes at once, as a power loss does. The host's addresses stay: see lab.Host.Reboot.
 func (c *Container) Kill() error {

@@ -109,10 +109,9 @@ func (s *site) reboot(t *testing.T) {
 	steps := guide(t, "upgrading", "Reboot a director")
 
 	s.run(t, "d1", steps.quoted(t, "lvs-agent status"), "all is well")
-	s.run(t, "d1", steps.quoted(t, "lvs-agent failover"))
+	must(t, s.hosts["d1"].ShutDown(t.Context(), "systemctl enable nginx ssh; "+steps.quoted(t, "reboot")))
 	s.awaitServer(t, "d2")
-	s.run(t, "d1", "systemctl enable nginx ssh; systemctl stop lvs-agent")
-	must(t, s.hosts["d1"].Kill(), s.hosts["d1"].Boot(t.Context()))
+	must(t, s.hosts["d1"].Boot(t.Context()))
 
 	s.awaitServer(t, "d1")
 	s.wantSettled(t)

@@ -58,11 +58,11 @@ func (s exampleSite) drillProxy(t *testing.T) {
 }
 
 func (s exampleSite) rebootProxy(t *testing.T) {
-	failover := guide(t, "upgrading", "Reboot a director").quoted(t, "lvs-agent failover")
-	s.perform(t, "d2", newCommand("d1", forProxy(failover)))
+	steps := guide(t, "upgrading", "Reboot a director")
+	s.perform(t, "d1", newCommand("d1", steps.quoted(t, "lvs-agent status")))
 
-	s.run(t, "d1", "systemctl enable haproxy ssh; systemctl stop lvs-agent")
-	must(t, s.hosts["d1"].Kill(), s.hosts["d1"].Boot(t.Context()))
+	must(t, s.hosts["d1"].ShutDown(t.Context(), "systemctl enable haproxy ssh; "+steps.quoted(t, "reboot")))
+	must(t, s.stack.AwaitServer(t.Context(), s.Site, "d2"), s.hosts["d1"].Boot(t.Context()))
 	must(t, s.stack.AwaitServer(t.Context(), s.Site, "d1"))
 	s.wantSettled(t)
 }
