@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -20,7 +21,6 @@ const agentInstance = `{"virtual_router_id": 51, "interface": "eth0", "virtual_a
 
 func (agent) String() string                                    { return bench.Agent }
 func (agent) start(ctx context.Context, _ *site, n *node) error { return n.Start(ctx) }
-func (agent) stop(n *node) error                                { return n.Stop() }
 func (agent) log(n *node) string                                { return n.Log() }
 
 func (agent) configure(ctx context.Context, s *site, n *node) error {
@@ -39,6 +39,23 @@ func (agent) configure(ctx context.Context, s *site, n *node) error {
 
 	return n.put(ctx, "/v1/vrrp-instances/vip",
 		fmt.Sprintf(agentInstance, s.priorities[n.index], !s.noPreempt, strings.Join(trackers, ","), s.service.drainTimeout()))
+}
+
+// stoppingSystemctl stands in for systemctl on a host that shuts down, because a site has no systemd.
+const stoppingSystemctl = `#!/bin/sh
+case "$*" in *SystemState*) echo stopping ;; *MainPID*) echo %d ;; esac
+`
+
+func (agent) shutDown(ctx context.Context, s *site, n *node) error {
+	dir := filepath.Dir(n.StateDir())
+	if err := os.WriteFile(filepath.Join(dir, "systemctl"), fmt.Appendf(nil, stoppingSystemctl, n.PID()), 0o700); err != nil {
+		return err
+	}
+
+	if _, err := n.Host.Output(ctx, "env", "PATH="+dir, s.agent, "evacuate"); err != nil {
+		return err
+	}
+	return n.Stop()
 }
 
 func (agent) setFailover(ctx context.Context, n *node, on bool) error {

@@ -106,8 +106,9 @@ vrrp_instance vip {
 
 func (keepalived) String() string                                { return "keepalived" }
 func (keepalived) configure(context.Context, *site, *node) error { return nil }
-func (keepalived) stop(n *node) error                            { return n.keepalived.Stop() }
 func (keepalived) log(n *node) string                            { return n.keepalived.Log() }
+
+func (keepalived) shutDown(_ context.Context, _ *site, n *node) error { return n.keepalived.Stop() }
 
 func (keepalived) start(ctx context.Context, s *site, n *node) (err error) {
 	settings := struct {

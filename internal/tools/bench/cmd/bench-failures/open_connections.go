@@ -34,8 +34,15 @@ const (
 	busyPace = 200 * time.Millisecond
 )
 
-// moveWithConnections moves the VIP to a director while connections are open, and records their fates.
+// moveWithConnections starts or undoes a failover while connections are open.
 func moveWithConnections(to int) step {
+	return withConnections(to, func(ctx context.Context, s *site) error {
+		return s.closely(ctx, func() error { return s.program.setFailover(ctx, s.nodes[d1], to != d1) })
+	})
+}
+
+// withConnections records the fates of connections that are open during a step, which must move the VIP to a director.
+func withConnections(to int, move step) step {
 	return func(ctx context.Context, s *site) error {
 		fates := make([]fate, 2*connectionsOfEachKind)
 		began := time.Now()
@@ -55,11 +62,16 @@ func moveWithConnections(to int) step {
 			clients.Go(func() { fates[i] = fateOf(requestUntil(conn, path, began.Add(slowResponse-interval))) })
 		}
 
-		move := func() error { return s.program.setFailover(ctx, s.nodes[d1], to != d1) }
-		if err := errors.Join(sleep(ctx, interval), s.closely(ctx, move), s.awaitServer(ctx, to)); err != nil {
+		// The step may last as long as the connections do.
+		done := make(chan error, 1)
+		go func() { done <- errors.Join(sleep(ctx, interval), move(ctx, s)) }()
+		err := s.awaitServer(ctx, to)
+		movedAfter := time.Since(began)
+
+		if err := errors.Join(err, <-done); err != nil {
 			return err
 		}
-		if time.Since(began) > slowResponse-2*interval {
+		if movedAfter > slowResponse-2*interval {
 			return errors.New("the VIP moved too late to affect the open connections")
 		}
 

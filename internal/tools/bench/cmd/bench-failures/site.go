@@ -47,7 +47,8 @@ type program interface {
 	start(ctx context.Context, s *site, n *node) error
 	// configure follows the first start on both directors.
 	configure(ctx context.Context, s *site, n *node) error
-	stop(n *node) error
+	// shutDown does what the program's units do in a shutdown of the host.
+	shutDown(ctx context.Context, s *site, n *node) error
 	// setFailover starts or undoes a planned failover.
 	setFailover(ctx context.Context, n *node, on bool) error
 	// verdict returns when the service's check changed after since, or else since.

@@ -73,9 +73,12 @@ func stopDropping(ctx context.Context, s *site) error {
 	return err
 }
 
-// shutDown stops d1's VRRP daemon in an orderly way.
+// shutDown stops d1's VRRP daemon in an orderly way, and then turns the host off.
 func shutDown(ctx context.Context, s *site) error {
-	return s.closely(ctx, func() error { return s.program.stop(s.nodes[d1]) })
+	if err := s.closely(ctx, func() error { return s.program.shutDown(ctx, s, s.nodes[d1]) }); err != nil {
+		return err
+	}
+	return powerOff(ctx, s)
 }
 
 // powerOff silences d1. The cable goes first, so that no exiting program can notify its peers.
