@@ -98,7 +98,7 @@ func (s *site) restartAgent(t *testing.T) {
 	s.run(t, "d1", steps.quoted(t, "lvs-agent validate"))
 	s.run(t, "d1", steps.quoted(t, "lvs-agent failover"))
 	s.awaitServer(t, "d2")
-	s.run(t, "d1", "systemctl restart lvs-agent")
+	s.run(t, "d1", steps.quoted(t, "systemctl restart"))
 
 	s.awaitServer(t, "d1")
 	s.wantSettled(t)

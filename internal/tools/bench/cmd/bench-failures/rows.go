@@ -230,7 +230,7 @@ var rows = []row{
 		metrics: []metric{outage.within(downInterval)},
 	},
 	{
-		name: "reboot", scenario: "holder reboots with 50 open connections",
+		name: "reboot", scenario: "holder reboots",
 		design: proxyPair,
 		steps:  []step{withConnections(d2, shutDown), pause(short), powerOn}, watch: long, server: d1, recovers: true,
 		metrics: []metric{connections("broken", wasReset, hung, failedOtherwise).atMost(0), outage.within(prompt), moves.atMost(2)},
