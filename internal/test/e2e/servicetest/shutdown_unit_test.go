@@ -17,10 +17,15 @@ const shutdownUnitState = "echo $(systemctl is-enabled lvs-agent-shutdown) $(sys
 const installAtBoot = `[Service]
 Type=oneshot
 ExecStart=dpkg --install /root/new.deb
+ExecStart=sh -c 'until [ -e /run/continue ]; do sleep 0.1; done'
 
 [Install]
 WantedBy=multi-user.target
 `
+
+// restartOnConsole prints what a restart of the unit writes to the console.
+const restartOnConsole = `script /dev/null --quiet --command 'echo TTYPath=$(tty) >>/etc/systemd/journald.conf
+	systemctl restart systemd-journald; systemctl restart lvs-agent-shutdown; journalctl --sync; sleep 1'`
 
 func TestPackageManagesTheShutdownUnit(t *testing.T) {
 	testmark.Long(t)
@@ -38,7 +43,7 @@ func TestPackageManagesTheShutdownUnit(t *testing.T) {
 	const install = "; dpkg --install /root/new.deb"
 	for _, step := range []struct{ script, want string }{
 		{"dpkg --install /root/old.deb; lvs-agent init --address 192.0.2.11 --start" + install, "enabled active"},
-		{"systemctl restart lvs-agent-shutdown; journalctl --sync; journalctl | grep 'not shutting down'", "enabled active"},
+		{restartOnConsole + " | grep 'not shutting down'", "enabled active"},
 		{"dpkg --remove lvs-agent" + install, "enabled active"},
 		{"systemctl mask --now lvs-agent-shutdown" + install, "masked inactive"},
 		{"systemctl unmask lvs-agent-shutdown; systemctl disable lvs-agent-shutdown" + install, "disabled inactive"},
@@ -54,5 +59,7 @@ func TestPackageManagesTheShutdownUnit(t *testing.T) {
 	}
 
 	must(t, n.WriteFile(ctx, "/etc/systemd/system/install.service", installAtBoot), n.ShutDown(ctx, "systemctl enable install; reboot"), n.Boot(ctx))
+	awaitState("enabled inactive")
+	must(t, n.Run(ctx, "touch /run/continue"))
 	awaitState("enabled active")
 }
