@@ -9,12 +9,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const (
 	evacuationPoll = 100 * time.Millisecond
+	partnerTimeout = 2 * time.Second
 	// progressInterval is the time between two reports on one drain.
 	progressInterval = 5 * time.Second
 )
@@ -81,9 +84,22 @@ func (a *Agent) leave(ctx context.Context, name string, report func(string)) err
 		return a.sys.Engine.Failover(ctx, name)
 	}
 
+	// A failover would wait for an election to show whether a router takes over, although only a partner can pass packets on.
+	if !a.readsPartner(ctx) {
+		return errors.New("no other director responds")
+	}
+
 	report(name + ": moving the VIPs to another director")
 	_, err := routers{a}.resign(ctx, name)
 	return err
+}
+
+func (a *Agent) readsPartner(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, partnerTimeout)
+	defer cancel()
+
+	anyResponds := func(others serving.Cluster) bool { return len(others.Unreachable()) < len(others) }
+	return anyResponds(a.directors.OthersUntil(ctx, peers.Current, anyResponds))
 }
 
 // awaitDrain returns when an instance has no drain, or one that no successor serves.
