@@ -30,6 +30,8 @@ type mark struct {
 	runs    uint64
 	written spec.Progress
 	isFinal bool
+	// reportedBy is when every director has run its check since the position was read.
+	reportedBy time.Time
 }
 
 // lagging returns why directors may lack earlier writes of an instance's database. It omits those whose lag cannot be read.
@@ -47,17 +49,30 @@ func (b *backlog) lagging(ctx context.Context, f facts, instance string, read fu
 	lagging := map[string]string{}
 	for _, script := range scripts {
 		m := b.markOf(script, f.own.CheckScripts[script].Spec, statuses[holder][script])
+
+		// Otherwise the backup whose check happens to run first would get the VIPs, and not the best one.
+		awaitsOthers := time.Now().Before(m.reportedBy) && statuses.anyTrails(script, m.written)
+
 		for director, theirs := range statuses {
 			switch trails, known := theirs[script].Progress.Trails(m.written); {
 			case director == holder, !known:
 			case trails:
 				lagging[director] = "its database has not applied the earlier writes yet, because it lags or is locked"
-			case !m.isFinal:
+			case !m.isFinal, awaitsOthers:
 				lagging[director] = "its replication lag is being measured"
 			}
 		}
 	}
 	return lagging
+}
+
+func (all ScriptStatuses) anyTrails(script string, source spec.Progress) bool {
+	for _, theirs := range all {
+		if trails, _ := theirs[script].Progress.Trails(source); trails {
+			return true
+		}
+	}
+	return false
 }
 
 func (b *backlog) markOf(name string, script spec.CheckScript, holder spec.CheckScriptStatus) *mark {
@@ -70,7 +85,7 @@ func (b *backlog) markOf(name string, script spec.CheckScript, holder spec.Check
 
 	m := b.marks[name]
 	if !m.isFinal {
-		m.written = holder.Progress
+		m.written, m.reportedBy = holder.Progress, time.Now().Add(min(script.Interval.Std(), maxMarkWait)+minPoll)
 		m.isFinal = holder.Runs != m.runs || script.Interval.Std() > maxMarkWait
 	}
 	return m

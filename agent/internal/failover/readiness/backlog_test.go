@@ -87,3 +87,23 @@ func TestAPreemptionWaitsForTheEarlierWrites(t *testing.T) {
 		})
 	}
 }
+
+func TestEveryBackupGetsTimeToReportItsPosition(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		g := gateOfBusyPair("d1", 0, true)
+		withSlowThird := func(ctx context.Context) ScriptStatuses {
+			all := g.Scripts(ctx)
+			all["d3"] = map[string]spec.CheckScriptStatus{"db": {Progress: spec.Progress{Applied: map[string]uint64{"d1": 0}}}}
+			return all
+		}
+
+		var b backlog
+		for second, want := range []int{2, 2, 1} {
+			if got := b.lagging(t.Context(), g.facts(t.Context()), "web", withSlowThird); len(got) != want {
+				t.Errorf("after %d s: %v", second, got)
+			}
+			time.Sleep(time.Second)
+		}
+	})
+}
