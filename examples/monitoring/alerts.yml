@@ -106,6 +106,15 @@ groups:
           summary: "Clients of {{ $labels.exported_instance }}{{ $labels.anycast_address }} reach a director that cannot serve them"
           action: "Run `lvs-agent status` on any director to see the cause."
 
+      - alert: LVSOutageIsSuspected
+        # The gauges of the affected objects are absent, because the directors have evidence of trouble but no proof.
+        expr: max by (job) (lvs_serving_problems{code="serving_unknown"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients of {{ $labels.job }} may not be served"
+          action: "Test the VIPs as a client. `lvs-agent status` on any director shows the evidence, such as a failing script or a lost router."
+
       - alert: LVSAddressIsNotRedundant
         # LVSServiceIsNotRedundant and LVSDirectorCannotTakeOver cover the excluded cases.
         expr: |
@@ -120,6 +129,17 @@ groups:
           summary: "No second director is ready for {{ $labels.exported_instance }}"
           action: "Run `lvs-agent status` on any director to see the cause. Do not reboot the active one."
 
+      - alert: LVSBackupIsInDoubt
+        # The alerts above cover a backup that is known not to be ready.
+        expr: |
+          max by (job) (lvs_serving_problems{code="not_redundant"}) > 0
+            unless on (job) (lvs_virtual_server_redundant == 0 or lvs_vrrp_instance_redundant == 0)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A backup director of {{ $labels.job }} may not be able to serve"
+          action: "Run `lvs-agent status` on any director to see the cause. Do not reboot the active one."
+
       - alert: LVSDatabaseHasTwoPrimaries
         expr: max by (job) (lvs_serving_problems{code="multiple_primaries"}) > 0
         for: 15s
@@ -129,7 +149,7 @@ groups:
           action: "Run `lvs-agent status` on any director to see which, and demote all but one."
 
       - alert: LVSClusterIsInconsistent
-        expr: max by (job, code) (lvs_serving_problems{code!~"not_served|not_redundant|multiple_primaries"}) > 0
+        expr: max by (job, code) (lvs_serving_problems{code!~"not_served|serving_unknown|not_redundant|multiple_primaries"}) > 0
         for: 2m
         labels: { severity: warning }
         annotations:

@@ -525,3 +525,33 @@ tests:
         exp_samples:
           - labels: '{alertname="LVSDatabaseHasTwoPrimaries"}'
             value: 1
+
+  - name: a script that may test the service fails on every director
+    interval: 15s
+    input_series:
+      - series: 'lvs_serving_problems{job="lvs",instance="d1",code="serving_unknown"}'
+        values: '0x20 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSOutageIsSuspected"}'
+            value: 1
+
+  - name: such a script fails on the backup of one pair, and a proving one on that of another
+    interval: 15s
+    input_series:
+      - series: 'lvs_serving_problems{job="a",instance="d1",code="not_redundant"}'
+        values: '0x20 1x100'
+      - series: 'lvs_serving_problems{job="b",instance="d3",code="not_redundant"}'
+        values: '0x20 1x100'
+      - series: 'lvs_vrrp_instance_redundant{job="b",instance="d3",exported_instance="web"}'
+        values: '1x20 0x100'
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSBackupIsInDoubt",job="a"}'
+            value: 1
+          - labels: '{alertname="LVSAddressIsNotRedundant",job="b"}'
+            value: 1

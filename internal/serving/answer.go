@@ -109,7 +109,7 @@ const (
 	HolderUnknown Reason = "holder_unknown"
 	// HeldElsewhere means that a host outside the cluster seems to have the VIP.
 	HeldElsewhere Reason = "held_elsewhere"
-	// TrackerUnproven means that a director is in fault because of a tracker that may only express a preference.
+	// TrackerUnproven means that a tracker fails that may only express a preference.
 	TrackerUnproven Reason = spec.ReasonTrackerUnproven
 	// PathLossy means that only some of a witness's connections succeed.
 	PathLossy Reason = spec.ReasonPathLossy

@@ -271,7 +271,8 @@ func notServed(object spec.Subject, served Answer) spec.Warnings {
 	case served.Verdict == No:
 		return spec.Warnings{{Code: spec.WarningNotServed, Object: object, Message: "it is not served: " + served.String(), Fix: fixFor(served)}}
 	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
-		return spec.Warnings{{Code: spec.WarningServingUnknown, Object: object, Message: "it is not known to be served: " + served.String()}}
+		message := "it is not known to be served: " + served.String()
+		return spec.Warnings{{Code: spec.WarningServingUnknown, Object: object, Message: message, Fix: fixFor(served)}}
 	}
 	return nil
 }
@@ -308,6 +309,8 @@ func fixFor(a Answer) string {
 		return "look for a DNAT or redirect rule on that director, and remove it or exclude the VIP from it"
 	case NoWeight:
 		return "end a drain with lvs-agent drain --cluster --undo, or give a server weight"
+	case TrackerUnproven:
+		return fixUnclassified
 	case TrackerFails:
 		return "start or repair the service on that director, or correct its check"
 	case ChecksFail, FailOpen, SorryServer:

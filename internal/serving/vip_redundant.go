@@ -40,7 +40,7 @@ func (v vip) wouldSucceed(holder, m member) Answer {
 	if answer.Verdict != Yes || answer.Reason == Standby {
 		return answer
 	}
-	return answer.and(v.followsService(holder, m))
+	return answer.and(v.followsService(holder, m)).and(v.backupScripts(m))
 }
 
 func (v vip) hasAddressesOf(holder, m member) Answer {

@@ -198,6 +198,7 @@ func (v vip) served() Answer {
 		answer = answer.and(m.reach().on(m.director))
 		answer = answer.and(undisputed(v.instanceOf(m), m.addresses...).on(m.director))
 		answer = answer.and(witnessed(m.path, m.director))
+		answer = answer.and(v.holderScripts(m))
 		holders = append(holders, m.director)
 	}
 
@@ -301,7 +302,7 @@ func (v vip) judge() VIPVerdict {
 		// Only one director should have the VIP.
 	case verdict.Served.Verdict != Yes:
 		verdict.Redundant = verdict.Served
-	case redundant.Verdict == No, redundant.Reason == NotForwarded, v.isHeldBack(redundant):
+	case redundant.Verdict == No, redundant.Reason == NotForwarded, v.isHeldBack(redundant), v.doubtsBackup(redundant):
 		verdict.Problems = append(verdict.Problems, notRedundant(v.subject, redundant))
 	case redundant.Reason == FailedOver:
 		verdict.Advice = spec.Warnings{{

@@ -43,7 +43,9 @@ func causes() []cause {
 		{"a certificate ends", endingCertificate, []string{"LVSCertificateEnds"}},
 		{"adverts are late", busyDirector, []string{"LVSAdvertsAreLate"}},
 		{"a local service fails everywhere", localRedis(""), []string{"LVSAddressIsNotServed"}},
+		{"an unclassified script fails everywhere", trackedVIP(`{"process":"no-such-proxy"}`), []string{"LVSOutageIsSuspected"}},
 		{"a local service fails on the backup", localRedis("", d1), []string{"LVSAddressIsNotRedundant"}},
+		{"an unclassified script fails on the backup", processOnlyOnD1, []string{"LVSBackupIsInDoubt"}},
 		{"a database has two primaries", localRedis(`,"role":"primary"`, d1, d2), []string{"LVSDatabaseHasTwoPrimaries"}},
 		{"the role flaps", flappingRole, []string{"LVSRoleFlaps"}},
 	}
@@ -196,17 +198,33 @@ func localRedis(attributes string, on ...func(*pair) *director.Director) func(*t
 		for _, d := range on {
 			d(p).Host.StartRedis(t)
 		}
+		return trackedVIP(`{"redis":{"port":6379`+attributes+`}}`)(t, p)
+	}
+}
+
+// processOnlyOnD1 adds a VIP whose process check passes only on d1. The directors share their processes, so their checks differ.
+func processOnlyOnD1(t *testing.T, p *pair) (undo func()) {
+	t.Helper()
+	undo = trackedVIP(`{"process":"no-such-proxy"}`)(t, p)
+	p.D1.MustCall(t, http.MethodPut, "/v1/check-scripts/local", `{"process":"lvs-agent"}`)
+	return undo
+}
+
+// trackedVIP adds a VIP that tracks a check script with a weight.
+func trackedVIP(script string) func(*testing.T, *pair) func() {
+	return func(t *testing.T, p *pair) (undo func()) {
+		t.Helper()
 		for i, d := range p.Directors {
 			other := p.Directors[1-i]
 			d.MustCall(t, http.MethodPut, "/v1/partners", fmt.Sprintf(`{%q:%q}`, other.Host.Name(), other.Endpoint))
-			d.MustCall(t, http.MethodPut, "/v1/check-scripts/redis", `{"redis":{"port":6379`+attributes+`}}`)
-			d.MustCall(t, http.MethodPut, "/v1/vrrp-instances/redis", fmt.Sprintf(`{"virtual_router_id":52,"interface":"eth0",
-				"priority":%d,"virtual_addresses":["192.0.2.102/24"],"track_scripts":{"redis":{"weight":-60}}}`, 150-50*i))
+			d.MustCall(t, http.MethodPut, "/v1/check-scripts/local", script)
+			d.MustCall(t, http.MethodPut, "/v1/vrrp-instances/local", fmt.Sprintf(`{"virtual_router_id":52,"interface":"eth0",
+				"priority":%d,"virtual_addresses":["192.0.2.102/24"],"track_scripts":{"local":{"weight":-60}}}`, 150-50*i))
 		}
 		return func() {
 			for _, d := range p.Directors {
-				d.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/redis", "")
-				d.MustCall(t, http.MethodDelete, "/v1/check-scripts/redis", "")
+				d.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/local", "")
+				d.MustCall(t, http.MethodDelete, "/v1/check-scripts/local", "")
 				d.MustCall(t, http.MethodPut, "/v1/partners", "{}")
 			}
 		}
