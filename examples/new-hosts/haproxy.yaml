@@ -7,7 +7,7 @@ write_files:
     append: true
     content: |
       frontend web
-        bind :80
+        bind :::80 v4v6
         monitor-uri /healthz
         http-request return content-type text/plain lf-string %H
 

@@ -97,6 +97,8 @@ func (d Director) witnessCell() Cell {
 	switch {
 	case d.State != spec.InstanceActive:
 		return Cell{}
+	case d.Witness.Reason == spec.ReasonVIPRefuses:
+		return Cell{Sign: SignWarn, Text: "a VIP refuses", Detail: d.Witness.Detail}
 	case d.Witness.Verdict == spec.VerdictYes:
 		return Cell{Sign: SignOK, Text: "connects", Detail: d.Witness.Detail}
 	case d.Witness.Verdict == spec.VerdictNo:

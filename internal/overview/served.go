@@ -41,9 +41,10 @@ func (v VIP) lastServed(d Director, terms []term) LastServed {
 		return LastServed{When: Unknown}
 	}
 
+	inDoubt := v.Verdict.Served.Verdict == spec.VerdictNo || v.Verdict.Served.Verdict == spec.VerdictUnknown
 	for _, t := range slices.Backward(d.instance.Terms) {
 		switch serves := t.Lasts() && t.Serving; {
-		case serves && v.Verdict.Served.Verdict == spec.VerdictNo:
+		case serves && inDoubt:
 			// The director cannot see every outage itself, so it has no time for the start of this one.
 			return LastServed{When: Unknown}
 		case serves:

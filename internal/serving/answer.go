@@ -115,6 +115,8 @@ const (
 	PathLossy Reason = spec.ReasonPathLossy
 	// WitnessIsolated means that a witness cannot connect, and has no evidence that its own link works.
 	WitnessIsolated Reason = spec.ReasonWitnessIsolated
+	// VIPRefuses means that no program seems to listen on one of the VIPs.
+	VIPRefuses Reason = spec.ReasonVIPRefuses
 	// DuplicateAddress means that another host has the VIP too.
 	DuplicateAddress Reason = "duplicate_address"
 	// Unreachable means that the answer depends on a director without a snapshot.

@@ -3,12 +3,17 @@ package serving
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Cluster has the snapshots of directors by name. An unreachable director has a nil snapshot.
 type Cluster map[string]*spec.Snapshot
+
+// MoveTime is how long a clean move may show two holders or none. Directors are read at different instants, so such a verdict
+// counts only if a second read after this time confirms it.
+const MoveTime = 200 * time.Millisecond
 
 // Served reports whether a director holds or announces the VIP of a service, and every such director can serve it.
 // A last-resort announcement counts only if there is no better one. An unreachable director matters only if no other

@@ -16,6 +16,8 @@ func witnessed(path spec.Answer, director string) Answer {
 	switch {
 	case path.Verdict == spec.VerdictUnknown && Reason(path.Reason) == PathFails:
 		return unknown(PathFails, path.Detail).on(director)
+	case Reason(path.Reason) == VIPRefuses:
+		return unknown(VIPRefuses, path.Detail).on(director)
 	case path.Verdict != spec.VerdictNo:
 		return yes()
 	case Reason(path.Reason) == PathLossy, Reason(path.Reason) == WitnessIsolated:

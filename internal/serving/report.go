@@ -305,6 +305,8 @@ func fixFor(a Answer) string {
 	case WrongSource:
 		return "make the program respond from the address that was queried (Unbound: interface-automatic: yes), " +
 			"or bind it to the VIP instead of the wildcard address"
+	case VIPRefuses:
+		return "make the service listen on that VIP (for IPv6 in HAProxy: bind :::80 v4v6), or add the port that it does serve to service_ports"
 	case Intercepted:
 		return "look for a DNAT or redirect rule on that director, and remove it or exclude the VIP from it"
 	case NoWeight:

@@ -49,6 +49,10 @@ func TestVIPWithoutVirtualServers(t *testing.T) {
 	instance = otherPair.VRRPInstances["vi"]
 	instance.Spec.VirtualRouterID, instance.Spec.VirtualAddresses = 99, []netip.Prefix{netip.MustParsePrefix("198.51.100.1/24")}
 	otherPair.VRRPInstances["vi"] = instance
+	onlyIPv4 := proxy(active, "")
+	instance = onlyIPv4.VRRPInstances["vi"]
+	instance.Status.Path = spec.Answer{Verdict: spec.VerdictYes, Reason: spec.ReasonVIPRefuses}
+	onlyIPv4.VRRPInstances["vi"] = instance
 
 	type directors = []*spec.Snapshot
 	for name, c := range map[string]struct {
@@ -69,6 +73,7 @@ func TestVIPWithoutVirtualServers(t *testing.T) {
 		"backup unreachable":      {directors{proxy(active, ""), nil}, "ok unreachable [] 0"},
 		"both proxies are dead":   {directors{proxy(active, "no tracker_fails"), proxy(backup, "no tracker_fails")}, "tracker_fails tracker_fails [not_served] 0"},
 		"hook has not finished":   {directors{proxy(active, "unknown hook_pending"), proxy(backup, "")}, "hook_pending hook_pending [serving_unknown] 0"},
+		"one VIP refuses":         {directors{onlyIPv4, proxy(backup, "")}, "vip_refuses vip_refuses [serving_unknown] 0"},
 		"spare proxy is dead":     {directors{proxy(active, ""), proxy(backup, "no tracker_fails")}, "ok tracker_fails [not_redundant] 0"},
 		"spare has no link":       {directors{proxy(active, ""), proxy(fault, "")}, "ok ineligible [not_redundant] 0"},
 		"one of two spares":       {directors{proxy(active, ""), proxy(fault, ""), proxy(backup, "")}, "ok ok [] 0"},

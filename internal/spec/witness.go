@@ -72,6 +72,9 @@ const (
 	ReasonPathLossy = "path_lossy"
 	// ReasonWitnessIsolated means that no IP packet passes between the holder and its witness. Either one may be at fault.
 	ReasonWitnessIsolated = "witness_isolated"
+	// ReasonVIPRefuses means that one VIP has never accepted a connection, while another one does. It leaves the verdict of the
+	// path as it is, because the other directors probably have the same mistake, and a move would not help.
+	ReasonVIPRefuses = "vip_refuses"
 	// ReasonIntercepted means that something other than IPVS responds on the endpoint of a virtual server.
 	ReasonIntercepted = "intercepted"
 	// ReasonWrongSource means that a UDP service responds from another address than the VIP.

@@ -37,6 +37,8 @@ type fakeDirector struct {
 	partners spec.Partners
 	// results are by partner. One without any is unreachable.
 	results map[string]spec.Handshakes
+	// closed has the endpoints that refuse every witness.
+	closed []string
 	// udp is the result of UDP queries. Without one, the partner ignores that parameter.
 	udp  spec.Handshakes
 	host screening
@@ -89,6 +91,9 @@ func (f *fakeDirector) Ask(_ context.Context, partner string, r spec.WitnessRequ
 	}
 	for _, e := range r.Endpoints {
 		report.Results[e] = result
+		if slices.Contains(f.closed, e.String()) {
+			report.Results[e] = refused
+		}
 		f.asked[e]++
 	}
 	if !f.bypassed {

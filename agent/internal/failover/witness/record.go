@@ -42,7 +42,8 @@ func (o observation) gap() string {
 	if !o.OneWay {
 		return ""
 	}
-	return o.witness + " reaches the nat servers, but shares their network, so it cannot test the return path"
+	return o.witness + " reaches the nat servers, but their responses to it bypass the holder, so it cannot test the return path: " +
+		"clients are served only if that leads through the directors, or with source_nat"
 }
 
 // describe explains a failure. partial means that other handshakes were answered.
@@ -143,6 +144,8 @@ type record struct {
 	wasIsolated bool
 	// neverOpen is set with the alarm for a declared port that has never been open.
 	neverOpen bool
+	// refusals counts the rounds in a row in which a port that has never been open was refused, and not by this host's firewall.
+	refusals int
 	// failures counts the failed rounds in a row, since a time. answered is when one of them last had a response too.
 	failures        int
 	since, answered time.Time
@@ -173,6 +176,11 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 	r.failures = 0
 	r.neverOpen = false
 	r.blocked = exhausted
+
+	r.refusals++
+	if seen.Outcome != spec.HandshakeRefused || seen.filtered || excused || r.worked {
+		r.refusals = 0
+	}
 
 	switch {
 	case seen.succeeded():
@@ -265,7 +273,7 @@ func (b byProtocol) with(t target, r record) byProtocol {
 	return b
 }
 
-// path combines the protocols. One that works neither hides a failure of the other, nor a UDP port that is not checked.
+// path combines the protocols. One that works neither hides a failure of the other, nor a port that is not checked.
 func (b byProtocol) path() spec.Answer {
 	for _, records := range [][]record{b.tcp, b.udp} {
 		if len(records) > 0 && pathOf(records).Verdict == spec.VerdictNo {
@@ -278,13 +286,13 @@ func (b byProtocol) path() spec.Answer {
 		return path
 	}
 
-	// A port that has never been open raises no alarm, but it may be a mistake, such as a proxy that listens only on IPv4.
+	// A port that has never been open raises no alarm, but it may be a mistake.
 	for _, r := range slices.Concat(b.tcp, b.udp) {
 		if r.neverOpen {
 			path.Detail = cmp.Or(path.Detail, r.path.Detail)
 		}
 	}
-	for _, r := range b.udp {
+	for _, r := range slices.Concat(b.udp, b.tcp) {
 		if r.path.Verdict == spec.VerdictUnknown {
 			path.Detail = cmp.Or(path.Detail, r.path.Detail)
 		}

@@ -254,11 +254,13 @@ func (w *Witness) suspects() []target {
 
 // publish derives the path of each object from its endpoints, and reports whether any of them is suspect.
 func (w *Witness) publish() (suspects bool) {
-	targets := w.targets(w.director.Running())
+	d := w.director.Running()
+	targets := w.targets(d)
 	w.forget(targets)
 
 	w.mu.Lock()
 	byObject := map[spec.Subject]byProtocol{}
+	var local []localPort
 	for _, t := range targets {
 		r := record{path: unverified(t.unfit)}
 		if t.unfit == "" {
@@ -266,12 +268,16 @@ func (w *Witness) publish() (suspects bool) {
 		}
 		byObject[t.object] = byObject[t.object].with(t, r)
 		suspects = suspects || r.isSuspect()
+		if !t.isService() {
+			local = append(local, localPort{t, r})
+		}
 	}
 
 	before, after := w.paths, make(map[spec.Subject]spec.Answer, len(byObject))
 	for object, records := range byObject {
 		after[object] = records.path()
 	}
+	noteRefusingVIPs(after, local, d)
 	w.paths = after
 	w.mu.Unlock()
 
