@@ -53,6 +53,7 @@ func (c *Reader) stopWatchers() {
 		c.stop()
 		c.stop = nil
 		clear(c.watchers)
+		c.steady = &steadyPicture{}
 		c.expirePicture()
 	}
 }
@@ -80,7 +81,7 @@ func (c *Reader) Picture() (picture spec.Cluster, changed <-chan struct{}) {
 		return spec.Cluster{}, changed
 	}
 	picture.Serving = c.judge(picture.Directors)
-	return picture, changed
+	return c.withoutMove(picture), changed
 }
 
 // runWatchers keeps a watcher running for this director and for each of its current partners.

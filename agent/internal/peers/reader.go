@@ -69,6 +69,7 @@ type Reader struct {
 	linger      *time.Timer
 	// changed is closed with the next change of the picture.
 	changed chan struct{}
+	steady  *steadyPicture
 
 	// survey is the one that started last, and finished the newest that is done. surveys counts them.
 	survey, finished *survey
@@ -77,14 +78,20 @@ type Reader struct {
 
 // NewReader returns a Reader without contacting any director.
 func NewReader(c Config) *Reader {
-	return &Reader{config: c, members: map[string]*member{}, watchers: map[string]*watcher{}, changed: make(chan struct{})}
+	return &Reader{
+		config:   c,
+		members:  map[string]*member{},
+		watchers: map[string]*watcher{},
+		changed:  make(chan struct{}),
+		steady:   &steadyPicture{},
+	}
 }
 
 // Ask reads the status of all directors, and judges their services.
 func (c *Reader) Ask(ctx context.Context) spec.Cluster {
 	members := c.everyone()
 	all := each(members, func(m *member) spec.ClusterDirector { return m.readAll(ctx, Current) })
-	if mayShowMove(c.judge(all)) {
+	if mayBeMoving(spec.Cluster{Directors: all, Serving: c.judge(all)}) {
 		all = readAgain(ctx, all, func(i int) spec.ClusterDirector { return members[i].readAll(ctx, Current) })
 	}
 	return spec.Cluster{Directors: all, Serving: c.judge(all)}

@@ -60,3 +60,67 @@ func TestOnlyALastingSplitBrainOrElectionIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestPictureShowsOnlyALastingSplitBrain(t *testing.T) {
+	t.Parallel()
+	const taken = 3*pollInterval - moveTime/2
+
+	for overlap, want := range map[time.Duration]bool{moveTime: false, 3 * pollInterval: true} {
+		synctest.Test(t, func(t *testing.T) {
+			c, _ := newPair(t)
+			successor := timedHolder{newFake("d2"), time.Now(), taken, time.Hour}
+			c.config.Self = timedHolder{newFake("d1"), time.Now(), 0, taken + overlap}
+			c.config.Open = func(string, string) (Director, error) { return successor, nil }
+			defer c.Close()
+			c.Follow()
+
+			shown := false
+			for began := time.Now(); time.Since(began) < 3*taken; {
+				picture, changed := c.Picture()
+				if picture.Serving != nil && mayShowMove(picture.Serving) {
+					shown = true
+				}
+				<-changed
+			}
+			if shown != want {
+				t.Errorf("two holders for %s are shown: %t", overlap, shown)
+			}
+		})
+	}
+}
+
+// afterSwitchFailure is a director that has lost its router, and responds after a delay.
+type afterSwitchFailure struct {
+	timedHolder
+	failed time.Time
+	delay  time.Duration
+}
+
+func (d afterSwitchFailure) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
+	s, err := d.timedHolder.Snapshot(ctx)
+	if time.Now().After(d.failed) {
+		time.Sleep(d.delay)
+		instance := s.VRRPInstances["vi"]
+		instance.Status.Network = spec.NetworkState{Reason: spec.ReasonRouterLost, NoRouter: true}
+		s.VRRPInstances["vi"] = instance
+	}
+	return s, err
+}
+
+func TestLatePartnerDoesNotHideTheHoldersOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := newPair(t)
+		failed := time.Now().Add(time.Second)
+		backup := afterSwitchFailure{timedHolder{fakeDirector: newFake("d2")}, failed, 2 * probeTimeout}
+		c.config.Self = afterSwitchFailure{timedHolder{newFake("d1"), time.Now(), 0, time.Hour}, failed, 0}
+		c.config.Open = func(string, string) (Director, error) { return backup, nil }
+
+		for _, want := range []string{spec.VerdictYes, spec.VerdictUnknown} {
+			if report, err := c.Probe(t.Context()); err != nil || report.VRRPInstances["vi"].Served.Verdict != want {
+				t.Errorf("%+v, %v, want %s", report, err, want)
+			}
+			time.Sleep(maxReuse)
+		}
+	})
+}

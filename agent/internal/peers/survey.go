@@ -46,7 +46,7 @@ func (c *Reader) Serving(ctx context.Context) (*spec.Serving, error) {
 }
 
 // Probe is Serving for monitors, which a dead partner must not delay. A partner that is late counts as unreachable, unless the
-// previous survey reached it: then that one is returned.
+// previous survey reached it: then that one is returned, provided that it hides no outage.
 func (c *Reader) Probe(ctx context.Context) (*spec.Serving, error) {
 	s, previous := c.currentSurvey()
 	select {
@@ -58,10 +58,20 @@ func (c *Reader) Probe(ctx context.Context) (*spec.Serving, error) {
 	switch {
 	case s.isDone():
 		return s.report, nil
+	case showsOutage(s.interim):
+		return s.interim, nil
 	case previous != nil && previous.complete && time.Since(previous.ended) < maxStandIn:
 		return previous.report, nil
 	}
 	return s.interim, nil
+}
+
+// showsOutage reports whether the directors that have responded have evidence of trouble, which a move does not explain.
+func showsOutage(report *spec.Serving) bool {
+	affectsClients := func(w spec.Warning) bool {
+		return w.Code == spec.WarningNotServed || w.Code == spec.WarningServingUnknown
+	}
+	return slices.ContainsFunc(report.Problems, affectsClients) && !mayShowMove(report)
 }
 
 func (s *survey) isDone() bool {
