@@ -34,7 +34,9 @@ func findSendRedirects(_ context.Context, d *Director) (all spec.Warnings, _ err
 
 		server, ok := d.firstServer(func(key spec.ServerKey, service *spec.VirtualServer, method spec.ForwardingMethod) bool {
 			server := key.Address.Addr()
-			if method != spec.NAT || !server.Is4() {
+
+			// With source NAT, the server responds to the director's own address, which no redirect can change.
+			if method != spec.NAT || service.SourceNAT != nil || !server.Is4() {
 				return false
 			}
 

@@ -31,7 +31,7 @@ func findServerLacksRoute(_ context.Context, d *Director) (all spec.Warnings, _ 
 			all = append(all, spec.Warning{
 				Object:  spec.KindRealServer.Named(a.key.String()),
 				Message: fmt.Sprintf("its responses to clients such as %s do not return through this director, which nat requires", a.clients[0]),
-				Fix:     "on the server, route client traffic through a VIP that this director holds, and make the route persistent",
+				Fix:     "on the server, route client traffic through a VIP that this director holds, and make the route persistent; or set source_nat",
 			})
 		}
 	}

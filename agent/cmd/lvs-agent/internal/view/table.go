@@ -16,7 +16,7 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time)
 	troubles := strings.Trim(verdict.Troubles()+"; "+s.Troubles(), "; ")
 	to.table(table{rows: [][]string{{s.Name, cmp.Or(troubles, spec.AllIsWell)}}, states: 1, until: 2, paint: verdictColor})
 	to.paragraph(plain, fmt.Sprintf("lvs-agent %s, %s data plane, IPVS %s, revision %d", s.Version, s.Dataplane,
-		ipvsVersion(s.IPVS), s.Revision))
+		ipvsVersion(s), s.Revision))
 
 	if s.Degraded != "" {
 		to.paragraph(red, "DEGRADED: "+s.Degraded)
@@ -182,11 +182,14 @@ func serviceReason(v spec.VirtualServerStatus) string {
 	return cmp.Or(v.Reason, v.NotForwarded, v.Fallback(), v.Standby, v.Extras())
 }
 
-func ipvsVersion(s spec.IPVSStatus) string {
-	if s.Available {
-		return s.Version
+func ipvsVersion(s spec.Status) string {
+	switch {
+	case s.IPVS.Available:
+		return s.IPVS.Version
+	case s.LacksIPVS():
+		return "unavailable: " + s.IPVS.Reason
 	}
-	return "unavailable: " + s.Reason
+	return "not needed"
 }
 
 func health(s spec.RealServerState) string {

@@ -127,3 +127,13 @@ func trimLines(s string) string {
 	}
 	return strings.Join(lines, "\n")
 }
+
+func TestMissingIPVSIsShownOnlyIfAServiceNeedsIt(t *testing.T) {
+	s := spec.Status{IPVS: spec.IPVSStatus{Reason: "load its module"}}
+	without := ipvsVersion(s)
+
+	s.VirtualServers = map[string]spec.VirtualServerStatus{"web": {}}
+	if with := ipvsVersion(s); without != "not needed" || with != "unavailable: load its module" {
+		t.Errorf("%q without a service, and %q with one", without, with)
+	}
+}

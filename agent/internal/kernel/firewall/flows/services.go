@@ -167,7 +167,7 @@ func (d *Director) laterPackets(s Service, first Flow) (all []Later) {
 		server := s.Servers[address]
 		iface, _, remote := d.Routes.to(address.Addr())
 		switch {
-		case !remote || s.Spec.Protocol == spec.SCTP:
+		case !remote:
 		case server.Method(&s.Spec) != spec.NAT:
 			direct = append(direct, address)
 		default:

@@ -84,7 +84,9 @@ func (w *Watch) checkFlow(f Flow, servers int) (drop Drop) {
 	cut := 0
 	for _, later := range f.Later {
 		later.Packet.UntrackedIfInvalid = w.rules.AgentUntracks && !later.NAT
-		if len(later.needs) == 0 {
+
+		// A drop can move a VIP. The states that connection tracking gives SCTP are too uncertain for that, so only doctor reports it.
+		if len(later.needs) == 0 || later.Packet.Protocol == firewall.SCTP {
 			continue
 		}
 		if by := w.dropper(later.Packet); by != "" {

@@ -59,3 +59,22 @@ func TestWatchReportsWhatConnectionsNeed(t *testing.T) {
 		}
 	}
 }
+
+func TestSCTPResponsesAreAFlowButNoVerdict(t *testing.T) {
+	t.Parallel()
+	rules := firewall.FromIptables("*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -p sctp -j DROP\n")
+	d := Director{Routes: oneRouter{}}
+	service := Service{
+		Spec:    spec.VirtualServer{Address: netip.MustParseAddr("192.0.2.100"), Port: 3868, Protocol: spec.SCTP, ForwardingMethod: spec.NAT},
+		Servers: map[netip.AddrPort]spec.RealServer{netip.MustParseAddrPort("192.0.2.21:3868"): {}},
+	}
+
+	if later := d.serviceFlows(service)[0].Later; len(later) != 1 || len(rules.Blocks(later[0].Packet)) == 0 {
+		t.Errorf("the rule blocks none of %+v", later)
+	}
+
+	w := Watch{Rules: func() *firewall.Host { return rules }, Host: func() (Director, error) { return d, nil }}
+	if got := w.Check(Director{}, service); got != (Drop{}) {
+		t.Errorf("the verdict is %+v", got)
+	}
+}
