@@ -189,9 +189,7 @@ func (v *VirtualServer) disagreement(anycast string) FieldErrors {
 	if v.SlowStart > 0 {
 		errs.add("/slow_start", "%sand selects by weights, which would not ramp up at the same time: remove it", why)
 	}
-	if v.HealthCheck != nil && v.HealthCheck.Script != nil && v.HealthCheck.Script.DynamicWeight {
-		errs.add("/health_check/script/dynamic_weight", "%sand selects by weights, which a script may report differently there: remove it", why)
-	}
+	rejectDynamicWeight(&errs, v.HealthCheck, why)
 	if v.Follow != "" {
 		errs.add("/follow", "%swhether or not VRRP instance %q is active there: remove it", why, v.Follow)
 	}
@@ -212,10 +210,17 @@ func (v RealServer) disagreement(service *VirtualServer, anycast string) FieldEr
 	if v.SlowStart != nil && *v.SlowStart > 0 {
 		errs.add("/slow_start", "%sand selects by weights, which would not ramp up at the same time: remove it", why)
 	}
+	rejectDynamicWeight(&errs, v.HealthCheck, why)
 	if v.UpperThreshold > 0 {
 		errs.add("/upper_threshold", "%sand counts its connections separately: remove it", why)
 	}
 	return errs
+}
+
+func rejectDynamicWeight(errs *FieldErrors, check *HealthCheck, why string) {
+	if check != nil && check.Script != nil && check.Script.DynamicWeight {
+		errs.add("/health_check/script/dynamic_weight", "%sand selects by weights, which a script may report differently there: remove it", why)
+	}
 }
 
 // disagreement is the same check for the host's IPVS settings.

@@ -104,6 +104,7 @@ func TestAnycastAddress_RequiresConsistentScheduling(t *testing.T) {
 		"persistence":               {Change{Value: hashed(func(v *VirtualServer) { v.Persistence = &Persistence{} })}, "/persistence", "another director may receive the next packet"},
 		"servers that are removed":  {Change{Value: hashed(func(v *VirtualServer) { v.OnFailure = Remove })}, "/on_failure", "another director may receive the next packet"},
 		"a slow start":              {Change{Value: hashed(func(v *VirtualServer) { v.SlowStart = Duration(time.Minute) })}, "/slow_start", "another director may receive the next packet"},
+		"a server's dynamic weight": {Change{Kind: KindRealServer, Key: "web/" + server.String(), Value: RealServer{Weight: 1, HealthCheck: &HealthCheck{Script: &ScriptCheck{Name: "load", DynamicWeight: true}}}}, "/health_check/script/dynamic_weight", "another director may receive the next packet"},
 		"a server with a threshold": {Change{Kind: KindRealServer, Key: "web/" + server.String(), Value: RealServer{Weight: 1, UpperThreshold: 9}}, "/upper_threshold", "another director may receive the next packet"},
 		"a VRRP instance":           {Change{Kind: KindVRRPInstance, Key: "web", Value: VRRPInstance{VirtualAddresses: []netip.Prefix{netip.MustParsePrefix("203.0.113.100/24")}}}, "/virtual_addresses", `203.0.113.100 belongs to anycast address "web"`},
 		"settings that reset":       {Change{Kind: KindIPVSSettings, Value: IPVSSettings{Sysctls: &IPVSSysctls{SloppyTCP: new(false)}}}, "/sysctls/sloppy_tcp", "another director may receive the next packet"},
