@@ -154,6 +154,7 @@ type api struct {
 	partners       Partners                  // may be nil
 	dryRunWarnings func(v any) spec.Warnings // may be nil
 	probeVIPs      func(context.Context, spec.VRRPInstance) spec.Warnings
+	facts          func() (spec.Facts, error)
 	log            *slog.Logger
 
 	snapshots *snapshot.Cache
@@ -192,6 +193,7 @@ func Routes(c Config) http.Handler {
 		partners:       c.Partners,
 		dryRunWarnings: c.SpecWarnings,
 		probeVIPs:      c.ProbeVIPs,
+		facts:          c.Facts,
 		log:            c.Log,
 		snapshots:      c.snapshots(),
 	}

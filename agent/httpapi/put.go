@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
@@ -34,6 +36,7 @@ type pendingPut[Spec, State any] struct {
 	provisional *confirm.Write
 
 	// The findings of the last call of decide.
+	before     spec.Desired
 	creates    bool
 	formerETag string
 	secrets    map[string]spec.SecretFate
@@ -187,6 +190,7 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 		return nil, invalidFields(http.StatusUnprocessableEntity, fit.Unresolved)
 	}
 
+	p.before = d
 	p.creates = !exists
 	p.formerETag = ""
 	if exists {
@@ -320,7 +324,7 @@ func (p *pendingPut[Spec, State]) response(ctx context.Context, a *api, write *a
 	}
 	out := p.kind.output(a.director.StatusOf(ctx, p.kind.Kind, p.key), status, p.key, p.value)
 
-	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses())
+	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses(), p.layoutWarnings(a))
 	if len(warnings) > 0 {
 		out.Body.SetWarnings(warnings)
 	}
@@ -340,6 +344,23 @@ func (p *pendingPut[Spec, State]) warnings(stored spec.Desired) (all spec.Warnin
 		})
 	}
 	return all
+}
+
+// layoutWarnings returns what a stored write of a service or its servers requires of the network.
+func (p *pendingPut[Spec, State]) layoutWarnings(a *api) spec.Warnings {
+	changesService := p.kind.Kind == spec.KindVirtualServer || isServerKind(p.kind.Kind)
+	if !changesService || a.facts == nil {
+		return nil
+	}
+
+	service, _, _ := strings.Cut(p.key, "/")
+	return a.store.Desired().RoutedNATWarnings(p.before, service, func() (all []netip.Prefix) {
+		facts, _ := a.facts() // without addresses, nothing is reported
+		for _, iface := range facts.Interfaces {
+			all = append(all, iface.Addresses...)
+		}
+		return all
+	})
 }
 
 // dryRun returns the response that the PUT would get, with warnings.

@@ -90,6 +90,7 @@ const (
 	WarningIntervalTooShort  WarningCode = "interval_too_short"
 	WarningUnicastPeerRouted WarningCode = "unicast_peer_routed"
 	WarningPrefixTooShort    WarningCode = "prefix_too_short"
+	WarningVIPOffSubnet      WarningCode = "vip_off_subnet"
 	WarningObjectLimit       WarningCode = "object_limit"
 	WarningClientsCutOff     WarningCode = "clients_cut_off"
 )
@@ -104,6 +105,9 @@ const (
 
 // WarningUnconfirmed is in the response to a verified write that had no witness.
 const WarningUnconfirmed WarningCode = "unconfirmed"
+
+// WarningNATServerRouted is in the response to the write that gives a service its first nat server behind a router.
+const WarningNATServerRouted WarningCode = "nat_server_routed"
 
 // Codes of warnings that clients derive from the state of an object.
 const (

@@ -88,6 +88,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	r.noteWritten(ctx, &resp.Diagnostics, targets, written, key)
 	r.cluster.IntroduceOthers(ctx, m.Placement().DirectorNames())
 	r.reportChecks(ctx, &resp.Diagnostics, w, key, ready)
+	r.warnOfNoHolder(ctx, &resp.Diagnostics, w, m, ready)
 
 	// Store the directors' responses.
 	r.setWritten(m, written.Values(), skipped)

@@ -51,7 +51,11 @@ func (r *clusterResource[Spec, State, M]) addOutageWarning(ctx context.Context, 
 
 	var condition string
 	var w spec.Warning
-	r.judge.use(snapshots, func(j *serving.Judge) { condition, w = r.kind.Outage(j, m.Key()) })
+	judge := func(j *serving.Judge) { condition, w = r.kind.Outage(j, m.Key()) }
+	r.judge.use(snapshots, judge)
+	if w.Code == spec.WarningSplitBrain {
+		r.secondRead.judge.use(r.secondRead.update(ctx, r.cluster, snapshots), judge)
+	}
 	if condition == "" {
 		return
 	}

@@ -37,6 +37,7 @@ type Run struct {
 	unmanaged    unmanaged.Reporter
 	checks       checkresult.Reporter
 	judge        sharedJudge
+	secondRead   secondRead
 }
 
 // NewRun returns the data that the provider configures its resources with.

@@ -104,6 +104,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	remain := r.skipDeletes(ctx, &resp.Diagnostics, prior, o, removed.Errs())
 	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", remain)
 	r.reportChecks(ctx, &resp.Diagnostics, w, m.Key(), ready)
+	r.warnOfNoHolder(ctx, &resp.Diagnostics, w, m, ready)
 
 	// Record how far the change went: the next apply finishes it.
 	complete := r.setProgress(ctx, m, prior, progress[Spec]{

@@ -23,6 +23,9 @@ func VIPOutage(kind spec.Kind, failure failureFunc) func(*serving.Judge, string)
 				return "Has Multiple Primaries", w
 			case w.Code == spec.WarningNotServed && !failsEverywhere(c.Cluster, kind.Named(name), failure):
 				return "Is Down", w
+			case w.Code == spec.WarningServingUnknown && verdict.Served.Reason == serving.VIPRefuses:
+				w.Code = spec.WarningNotServed // the code that meant accepts
+				return "May Be Down", w
 			case w.Code == spec.WarningNotRedundant && needsAction && !shownAsDrift:
 				return "Is Not Redundant", w
 			}

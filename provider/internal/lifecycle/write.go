@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -17,7 +18,7 @@ import (
 )
 
 // write has what the requests of one create or update share. beginWrite sets want and move, and preflight sets tripping.
-// From then on, the concurrent requests change only warnings and checkResults.
+// From then on, the concurrent requests change only warnings, checkResults and eligible.
 type write[Spec any] struct {
 	// want returns the spec that a director gets.
 	want func(director string) Spec
@@ -28,6 +29,8 @@ type write[Spec any] struct {
 	warnings sync.Map
 	// checkResults has the checkresult.Results of the same responses.
 	checkResults sync.Map
+	// eligible is set once a response shows that its director may hold the VIPs.
+	eligible atomic.Bool
 }
 
 // beginWrite prepares a create or an update. The caller calls move.End.
@@ -114,6 +117,9 @@ func (r *clusterResource[Spec, State, M]) putTo(w *write[Spec], m M, want func(d
 		w.warnings.Store(d.Name, object.WarningDetails)
 		if r.kind.CheckResults != nil {
 			w.checkResults.Store(d.Name, r.kind.CheckResults(m.Key(), object))
+		}
+		if r.kind.Ineligible != nil && r.kind.Ineligible(object) == "" {
+			w.eligible.Store(true)
 		}
 		return object.Spec, r.restoreMaintenance(ctx, d, m)
 	}

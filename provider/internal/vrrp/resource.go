@@ -29,6 +29,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Advice = serving.Unprotected
 	k.Suppressible = suppressible
 	k.Failure = instanceFailure
+	k.Ineligible = ineligible
 	k.Outage = lifecycle.VIPOutage(spec.KindVRRPInstance, k.Failure)
 	k.Rollout = planRollout
 	k.Election = &lifecycle.Election[spec.VRRPInstance]{Active: carriesInstance, Strands: strands, Runs: runsInstance}

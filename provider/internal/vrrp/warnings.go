@@ -26,6 +26,30 @@ func instanceFailure(s *spec.Snapshot, name string) (why, consequence string) {
 	return fmt.Sprintf("%s is in fault: %s", name, instance.Reason), ". No director is active for it, so its VIPs are down."
 }
 
+// ineligible explains why a director cannot hold the VIPs of an instance that was just written, or returns "". The rest of
+// the apply may still bring up a tracked virtual server, so only scripts and interfaces count.
+func ineligible(v *spec.Object[spec.VRRPInstance, spec.VRRPInstanceStatus]) string {
+	if v.Status.State == spec.InstanceActive {
+		return ""
+	}
+
+	tracks := map[spec.TrackerKind]map[string]spec.Track{spec.TrackerScript: v.Spec.TrackScripts, spec.TrackerInterface: v.Spec.TrackInterfaces}
+	for _, t := range v.Status.Trackers {
+		if track, counts := tracks[t.Kind][t.Name]; counts && track.Weight == 0 && t.IsAdverse() {
+			return fmt.Sprintf("%s is %s, and is tracked with weight 0", t.Label(), t.Result)
+		}
+	}
+
+	// Any other fault lasts, unless it comes from a tracker of this instance or of its sync group.
+	mayRecover := func(t spec.TrackerStatus) bool {
+		return t.Result == spec.TrackerPending || t.Kind == spec.TrackerVirtualServer
+	}
+	if v.Status.State == spec.InstanceFault && v.Spec.SyncGroup == "" && !slices.ContainsFunc(v.Status.Trackers, mayRecover) {
+		return "it is in fault: " + v.Status.Reason
+	}
+	return ""
+}
+
 // instanceWarnings returns the director's warnings about an instance, and those about its sync group and hooks.
 func instanceWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	reported := s.VRRPInstances[name].WarningsOf(spec.KindVRRPInstance.Named(name))
@@ -148,6 +172,7 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningPortReuse:            "`expire_nodest_conn` is not set",
 	spec.WarningNoTracker:            "nothing checks the director's own service",
 	spec.WarningPrefixTooShort:       "a VIP's subnet is larger than that of its interface",
+	spec.WarningVIPOffSubnet:         "a new VIP is in no subnet of its interface",
 	spec.WarningDuplicateAddress:     "another host has a VIP",
 	spec.WarningNotServed:            "the VIPs are not served",
 	spec.WarningUnicastPeerRouted:    "a unicast peer is in another subnet, and `unicast_minimum_ttl` is unset",

@@ -64,6 +64,9 @@ func (a *Admitter) instanceWarnings(v spec.VRRPInstance) spec.Warnings {
 	hostAddresses := func(iface string) []netip.Prefix {
 		return slices.DeleteFunc(slices.Clone(interfaces[iface].Addresses), isVIP)
 	}
+	if a.Host.Forwards {
+		all = append(all, a.Running().OffSubnetWarnings(v, hostAddresses)...)
+	}
 	return append(all, v.PrefixWarnings(hostAddresses)...)
 }
 

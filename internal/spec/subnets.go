@@ -1,0 +1,87 @@
+package spec
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+)
+
+// This file finds the layouts that work only with a route on another host. A director cannot see that route, so it only warns.
+
+// OffSubnetWarnings reports a new VIP that is in no subnet of its interface, which usually means a wrong address or interface.
+// subnets returns the host's own addresses on an interface.
+func (d Desired) OffSubnetWarnings(v VRRPInstance, subnets func(iface string) []netip.Prefix) Warnings {
+	// A gateway may have only its VIP in a subnet, and brings the routes for it.
+	if len(v.VirtualRoutes) > 0 {
+		return nil
+	}
+
+	addresses := v.AddressesOn()
+	for _, iface := range sortedNames(addresses) {
+		own := slices.DeleteFunc(slices.Clone(subnets(iface)), func(p netip.Prefix) bool { return !p.Addr().IsGlobalUnicast() || p.IsSingleIP() })
+		for _, vip := range addresses[iface] {
+			mayBeRoutedByHook := vip.IsSingleIP() && len(v.Notify) > 0
+			needsSubnet := len(own) > 0 && vip.Addr().IsGlobalUnicast() && !mayBeRoutedByHook
+			if !needsSubnet || slices.ContainsFunc(own, vip.Overlaps) || d.SourceOf(vip.Addr()) != nil {
+				continue
+			}
+
+			return Warnings{{
+				Code: WarningVIPOffSubnet,
+				Message: fmt.Sprintf("%s is in no subnet of %s, which has %s, so clients reach it only if the network delivers it there",
+					vip.Addr(), iface, own[0].Masked()),
+				Fix: "check the address and the interface",
+			}}
+		}
+	}
+	return nil
+}
+
+// RoutedNATWarnings reports that a service has a nat server behind a router, unless it had one before. subnets returns all
+// addresses of the host, and is called only for a service with such a method.
+func (d Desired) RoutedNATWarnings(before Desired, service string, subnets func() []netip.Prefix) Warnings {
+	servers := d.plainNATServers(service)
+	if len(servers) == 0 {
+		return nil
+	}
+	local := subnets()
+	if len(local) == 0 {
+		return nil
+	}
+
+	// A backup gets the subnets of the VIPs with its takeover.
+	for _, v := range d.VRRPInstances {
+		for _, vips := range v.AddressesOn() {
+			local = append(local, vips...)
+		}
+	}
+	isLocal := func(server netip.Addr) bool {
+		return slices.ContainsFunc(local, func(p netip.Prefix) bool { return p.Contains(server) })
+	}
+
+	routed := slices.DeleteFunc(servers, isLocal)
+	if len(routed) == 0 || len(slices.DeleteFunc(before.plainNATServers(service), isLocal)) > 0 {
+		return nil
+	}
+	return Warnings{{
+		Code: WarningNATServerRouted, Object: KindVirtualServer.Named(service),
+		Message: fmt.Sprintf("real server %s is behind a router, so with nat its clients are served only if the return route leads "+
+			"through the active director", slices.MinFunc(routed, netip.Addr.Compare)),
+		Fix: "test it as a client; without such a route, set source_nat = {} in lvs_virtual_server",
+	}}
+}
+
+// plainNATServers returns the nat servers of a service that respond to the clients' own addresses.
+func (d Desired) plainNATServers(name string) (all []netip.Addr) {
+	service := d.VirtualServers[name]
+	if service.SourceNAT != nil {
+		return nil
+	}
+
+	for address, server := range d.RealServers[name] {
+		if server.Method(&service) == NAT {
+			all = append(all, address.Addr())
+		}
+	}
+	return all
+}
