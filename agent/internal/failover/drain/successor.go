@@ -163,7 +163,11 @@ func (r *router) nextInLine(v view) (next counterpart, found bool) {
 			return other, true
 		}
 
-		isEarlier := r.holds || other.released().Before(r.moved)
+		// After two moves in quick succession, the predecessor may release the VIPs as late as this director does.
+		isDestination := r.forwarding != nil && r.forwarding.to.source == other.Source
+		isLatePredecessor := isDestination && other.released().Before(r.moved.Add(pollInterval))
+
+		isEarlier := r.holds || other.released().Before(r.moved) || isLatePredecessor
 		isLatest := !found || other.released().After(next.released())
 		if other.drain.Drains && isEarlier && isLatest {
 			next, found = other, true

@@ -58,3 +58,19 @@ func TestFlushedRulesAreRestoredAtOnce(t *testing.T) {
 		c.wantPath("ba")
 	})
 }
+
+func TestAFormerHolderKeepsForwardingToAPredecessorThatReleasesWithIt(t *testing.T) {
+	run(t, time.Minute, func(c *cluster) {
+		c.b.acquire(c.a.source)
+		c.c.acquire(c.b.source)
+		c.a.leave(c.b.source)
+		c.b.leave(c.c.source)
+		sleep(10 * time.Second)
+
+		c.with(func() {
+			if c.b.next() != c.a {
+				c.Error("b would reset the connections of a")
+			}
+		})
+	})
+}
