@@ -179,7 +179,7 @@ func unmetLocal(d spec.Desired, instance string) []Requirement {
 func unclassifiedTrackers(d spec.Desired, v spec.VRRPInstance) (all []Requirement) {
 	for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 		script := d.CheckScripts[name]
-		if !isUnclassified(v.TrackScripts[name], script) {
+		if !needsClassification(v.TrackScripts[name], script) {
 			continue
 		}
 

@@ -22,7 +22,7 @@ func localServiceOf(d spec.Desired, group []string) (s localService) {
 	for _, instance := range group {
 		for name, tracker := range d.VRRPInstances[instance].TrackScripts {
 			script := d.CheckScripts[name]
-			unclassified := isUnclassified(tracker, script)
+			unclassified := needsClassification(tracker, script)
 			provesProgram := tracker.Proves(script) && script.Ping == nil // a ping tests the network
 
 			switch {
@@ -37,11 +37,9 @@ func localServiceOf(d spec.Desired, group []string) (s localService) {
 	return s
 }
 
-// isUnclassified reports whether a tracker may test the service without counting as proof. Tracked files and inverse trackers
-// are switches.
-func isUnclassified(tracker spec.Track, script spec.CheckScript) bool {
-	isSwitch := script.File != "" || tracker.Inverse
-	return tracker.ProvesService == nil && !script.IsBuiltIn() && !isSwitch
+// needsClassification reports whether the operator should set proves_service. A tracked file is usually a switch, and passes.
+func needsClassification(tracker spec.Track, script spec.CheckScript) bool {
+	return IsUnclassified(tracker, script) && script.File == ""
 }
 
 // statelessPrograms and statelessPorts identify proxies, web servers, DNS servers and the Kubernetes API.

@@ -99,10 +99,9 @@ func (c Case) candidateFailsUnprovenScript() Decision {
 	for _, v := range serving.SyncGroup(s.Director, s.Spec) {
 		for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 			track, script := v.TrackScripts[name], s.Director.CheckScripts[name]
-			isUnclassified := track.ProvesService == nil && !track.Inverse && !track.Proves(script.Spec)
 			failsOnlyThere := script.Status.IsTrouble() && c.Holder.Director.CheckScripts[name].Status.Passing
 
-			if isUnclassified && failsOnlyThere {
+			if serving.IsUnclassified(track, script.Spec) && failsOnlyThere {
 				return stay("check script " + name + " fails there; if it does not test the service, set proves_service = false").
 					endedBy(s.listTrackers())
 			}
