@@ -58,7 +58,7 @@ func appliedPositions(sources mySQLTable) map[string]uint64 {
 	return applied
 }
 
-// binlogPosition returns one position, or none. Its origin includes the log's name, because a renamed log is numbered anew.
+// binlogPosition returns one position, or none. Its origin includes the log's name, because the numbers restart after a rename.
 func binlogPosition(serverID, file, offset string) map[string]uint64 {
 	extension := path.Ext(file)
 	server, errServer := strconv.ParseUint(serverID, 10, 32)

@@ -25,7 +25,7 @@ func (d *Database) judgeRestart(partners spec.Partners, reports map[string]repor
 		r := reports[name]
 		theirs, competes := r.scripts[d.Script]
 
-		// Whoever has given it a replica has meant the promotion, so a former primary that reappears proves nothing.
+		// A replica of its own shows that the promotion was intended, so a former primary that reappears proves nothing.
 		follows := theirs.Standby && theirs.Lineage.Last.Connected && theirs.Lineage.Last.Stream == d.Last.Stream
 		if streamNamesPrimary := d.Last.Timeline == 0; follows && streamNamesPrimary {
 			hasReplica = true
