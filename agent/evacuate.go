@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -47,18 +46,10 @@ func (a *Agent) Evacuate(ctx context.Context, report func(line string)) error {
 }
 
 // drainingGroups returns the instances with a drain_timeout above zero. Those of a sync group are together.
-func drainingGroups(d spec.Desired) (all [][]string) {
-	syncGroups := map[string][]string{}
-	for _, name := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
-		switch v := d.VRRPInstances[name]; {
-		case v.DrainTimeout == nil || *v.DrainTimeout == 0:
-		case v.SyncGroup == "":
-			all = append(all, []string{name})
-		default:
-			syncGroups[v.SyncGroup] = append(syncGroups[v.SyncGroup], name)
-		}
-	}
-	return slices.AppendSeq(all, maps.Values(syncGroups))
+func drainingGroups(d spec.Desired) [][]string {
+	draining := maps.Clone(d.VRRPInstances)
+	maps.DeleteFunc(draining, func(_ string, v spec.VRRPInstance) bool { return v.DrainTimeout == nil || *v.DrainTimeout == 0 })
+	return spec.Groups(draining)
 }
 
 // evacuateGroup starts over if the VIPs return, because the successor's agent may only have restarted.

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
@@ -77,13 +75,8 @@ func (c *Client) AwaitVIPDrain(ctx context.Context, name string, report func(Ins
 // drainingWith returns an instance, and the other members of its sync group that have a drain timeout.
 func drainingWith(s *spec.Snapshot, name string) []string {
 	names := []string{name}
-	group := s.VRRPInstances[name].Spec.SyncGroup
-	if group == "" {
-		return names
-	}
-
-	for _, other := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
-		if v := s.VRRPInstances[other].Spec; other != name && v.SyncGroup == group && v.DrainTimeout != nil {
+	for _, other := range s.SyncGroupMembers(s.VRRPInstances[name].Spec.SyncGroup) {
+		if other != name && s.VRRPInstances[other].Spec.DrainTimeout != nil {
 			names = append(names, other)
 		}
 	}

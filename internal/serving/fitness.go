@@ -110,10 +110,8 @@ func SyncGroup(s *spec.Snapshot, instance spec.VRRPInstance) (group []spec.VRRPI
 		return []spec.VRRPInstance{instance}
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
-		if v := s.VRRPInstances[name].Spec; v.SyncGroup == instance.SyncGroup {
-			group = append(group, v)
-		}
+	for _, name := range s.SyncGroupMembers(instance.SyncGroup) {
+		group = append(group, s.VRRPInstances[name].Spec)
 	}
 	return group
 }

@@ -66,17 +66,6 @@ func Unmet(d spec.Desired, instance string) []Requirement {
 	return append(unmetBasics(d, instance), unmetLocal(d, instance)...)
 }
 
-// groupOf returns the names of the instances that move together with one, including its own.
-func groupOf(d spec.Desired, instance string) []string {
-	group := d.VRRPInstances[instance].SyncGroup
-	if group == "" {
-		return []string{instance}
-	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(d.VRRPInstances)), func(name string) bool {
-		return d.VRRPInstances[name].SyncGroup != group
-	})
-}
-
 // balancedOn returns the virtual servers on the VIPs of an instance.
 func balancedOn(d spec.Desired, instance string) (all []spec.VirtualServer) {
 	v := d.VRRPInstances[instance]
@@ -93,7 +82,7 @@ func balancedOn(d spec.Desired, instance string) (all []spec.VirtualServer) {
 // checksDirector reports whether an instance moves its VIPs for a failure of a director that still sends adverts. A gateway has
 // no service to track other than its networks.
 func checksDirector(d spec.Desired, instance string) bool {
-	return slices.ContainsFunc(groupOf(d, instance), func(name string) bool {
+	return slices.ContainsFunc(d.GroupOf(instance), func(name string) bool {
 		v := d.VRRPInstances[name]
 		return len(v.TrackScripts)+len(v.TrackInterfaces) > 0 || v.YieldsOn(spec.YieldOnNetwork)
 	})
@@ -148,7 +137,7 @@ func unmetBasics(d spec.Desired, instance string) (all []Requirement) {
 
 // unmetLocal returns the requirements of a VIP that a program on the directors serves, or that is a gateway.
 func unmetLocal(d spec.Desired, instance string) []Requirement {
-	v, group := d.VRRPInstances[instance], groupOf(d, instance)
+	v, group := d.VRRPInstances[instance], d.GroupOf(instance)
 	service := localServiceOf(d, group)
 
 	balances := slices.ContainsFunc(group, func(name string) bool { return balancedOn(d, name) != nil })

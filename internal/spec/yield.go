@@ -72,27 +72,12 @@ func ProvingTrackers(instances []VRRPInstance, script func(name string) CheckScr
 
 // ProvingTrackersOf is ProvingTrackers for an instance and its sync group.
 func (d Desired) ProvingTrackersOf(v VRRPInstance) (scripts, others []string) {
-	return ProvingTrackers(d.movingWith(v), func(name string) CheckScript { return d.CheckScripts[name] })
+	return ProvingTrackers(d.MovingWith(v), func(name string) CheckScript { return d.CheckScripts[name] })
 }
 
 // GroupYieldsOn reports whether an instance, or another one in its sync group, has a fact in YieldOn.
 func (d Desired) GroupYieldsOn(v VRRPInstance, fact string) bool {
-	return slices.ContainsFunc(d.movingWith(v), func(member VRRPInstance) bool { return member.YieldsOn(fact) })
-}
-
-// movingWith returns an instance, which need not be stored yet, and the stored members of its sync group.
-func (d Desired) movingWith(v VRRPInstance) []VRRPInstance {
-	group := []VRRPInstance{v}
-	if v.SyncGroup == "" {
-		return group
-	}
-
-	for _, other := range d.VRRPInstances {
-		if other.SyncGroup == v.SyncGroup {
-			group = append(group, other)
-		}
-	}
-	return group
+	return slices.ContainsFunc(d.MovingWith(v), func(member VRRPInstance) bool { return member.YieldsOn(fact) })
 }
 
 // IdleYieldWarnings warns if an instance yields on a service that none of its trackers proves.

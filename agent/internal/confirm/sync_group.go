@@ -29,8 +29,10 @@ func activeInJoinedGroup(director Director, before spec.Desired, changes []spec.
 			continue
 		}
 
-		members := maps.Clone(before.VRRPInstances)
-		maps.DeleteFunc(members, func(_ string, v spec.VRRPInstance) bool { return v.SyncGroup != is.SyncGroup })
+		members := map[string]spec.VRRPInstance{}
+		for _, name := range before.SyncGroupMembers(is.SyncGroup) {
+			members[name] = before.VRRPInstances[name]
+		}
 		if len(members) == 0 {
 			continue // a group of one has no effect
 		}

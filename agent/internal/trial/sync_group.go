@@ -130,18 +130,11 @@ func (v *Verifier) groupFault(group string, members []string) *spec.Regression {
 }
 
 // joinedMembers returns the members of the sync group that an instance joins with a new spec, sorted.
-func joinedMembers(before spec.Desired, name string, is spec.VRRPInstance) (members []string) {
-	if is.SyncGroup == "" || is.SyncGroup == before.VRRPInstances[name].SyncGroup {
+func joinedMembers(before spec.Desired, name string, is spec.VRRPInstance) []string {
+	if is.SyncGroup == before.VRRPInstances[name].SyncGroup {
 		return nil
 	}
-
-	for other, instance := range before.VRRPInstances {
-		if instance.SyncGroup == is.SyncGroup {
-			members = append(members, other)
-		}
-	}
-	slices.Sort(members)
-	return members
+	return before.SyncGroupMembers(is.SyncGroup)
 }
 
 // builders remembers which apply has created each member of a sync group with new VIPs. All entries are of the same apply:

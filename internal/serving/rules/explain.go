@@ -132,18 +132,14 @@ func (e explainer) addBackup(s *spec.Snapshot) {
 }
 
 // activeGroups returns the names of a director's active instances, by what moves together.
-func activeGroups(s *spec.Snapshot) (groups [][]string) {
-	synced := map[string][]string{}
-	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
-		switch v := s.VRRPInstances[name]; {
-		case v.Status.State != spec.InstanceActive:
-		case v.Spec.SyncGroup == "":
-			groups = append(groups, []string{name})
-		default:
-			synced[v.Spec.SyncGroup] = append(synced[v.Spec.SyncGroup], name)
+func activeGroups(s *spec.Snapshot) [][]string {
+	active := map[string]spec.VRRPInstance{}
+	for name, v := range s.VRRPInstances {
+		if v.Status.State == spec.InstanceActive {
+			active[name] = v.Spec
 		}
 	}
-	return slices.AppendSeq(groups, maps.Values(synced))
+	return spec.Groups(active)
 }
 
 // rulings returns why a director keeps the VIPs of an instance. No rule explains a split brain.

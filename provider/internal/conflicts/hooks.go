@@ -98,10 +98,9 @@ func syncGroup(s *spec.Snapshot, planned spec.Desired, name string, v spec.VRRPI
 		all[other] = stored.Spec
 	}
 	maps.Copy(all, planned.VRRPInstances)
-	all[name] = v
+	delete(all, name)
 
-	maps.DeleteFunc(all, func(_ string, other spec.VRRPInstance) bool { return other.SyncGroup != v.SyncGroup })
-	return slices.Collect(maps.Values(all))
+	return spec.Desired{VRRPInstances: all}.MovingWith(v)
 }
 
 // requiredScripts returns the sorted names of the check scripts that a director should pass to take over.

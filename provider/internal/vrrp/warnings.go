@@ -58,13 +58,8 @@ func instanceWarnings(s *spec.Snapshot, name string) spec.Warnings {
 
 func syncGroupWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	group := s.VRRPInstances[name].Spec.SyncGroup
-	if group == "" {
+	if len(s.SyncGroupMembers(group)) != 1 {
 		return nil
-	}
-	for other, v := range s.VRRPInstances {
-		if other != name && v.Spec.SyncGroup == group {
-			return nil
-		}
 	}
 
 	return spec.Warnings{{

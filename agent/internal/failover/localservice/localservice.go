@@ -90,15 +90,8 @@ func (h Host) Member(name string) rules.Member {
 
 // group returns an instance, and then the others in its sync group.
 func (h Host) group(name string) []string {
-	names := []string{name}
-	if group := h.Desired.VRRPInstances[name].SyncGroup; group != "" {
-		for _, other := range slices.Sorted(maps.Keys(h.Desired.VRRPInstances)) {
-			if other != name && h.Desired.VRRPInstances[other].SyncGroup == group {
-				names = append(names, other)
-			}
-		}
-	}
-	return names
+	others := slices.DeleteFunc(h.Desired.GroupOf(name), func(member string) bool { return member == name })
+	return slices.Insert(others, 0, name)
 }
 
 func (h Host) groupTrackers(name string) (all []tracker) {

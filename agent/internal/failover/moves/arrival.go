@@ -26,7 +26,7 @@ type arrival struct {
 
 // arrive handles an instance that has become active.
 func (c *Confirmer) arrive(ctx context.Context, instance string) {
-	a := &arrival{group: groupOf(c.config.Running(), instance), began: time.Now()}
+	a := &arrival{group: c.config.Running().GroupOf(instance), began: time.Now()}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -6,7 +6,6 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
-	"slices"
 	"sync"
 	"time"
 
@@ -157,22 +156,6 @@ func (c *Confirmer) report(group []string, m spec.Move) {
 	c.mu.Unlock()
 
 	c.config.Changed()
-}
-
-// groupOf returns an instance and the other members of its sync group, sorted.
-func groupOf(d spec.Desired, instance string) (group []string) {
-	syncGroup := d.VRRPInstances[instance].SyncGroup
-	if syncGroup == "" {
-		return []string{instance}
-	}
-
-	for name, v := range d.VRRPInstances {
-		if v.SyncGroup == syncGroup {
-			group = append(group, name)
-		}
-	}
-	slices.Sort(group)
-	return group
 }
 
 // The limits of a pause.

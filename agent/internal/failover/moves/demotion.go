@@ -41,14 +41,14 @@ func (c *Confirmer) Warnings() (all spec.Warnings) {
 }
 
 // Reinstate ends the demotion of an instance and its sync group.
-func (c *Confirmer) Reinstate(instance string) { c.reinstate(groupOf(c.config.Running(), instance)) }
+func (c *Confirmer) Reinstate(instance string) { c.reinstate(c.config.Running().GroupOf(instance)) }
 
 // Committed ends the demotions that a write may have repaired. Other writes do not count, because each further attempt of a
 // broken director costs seconds of traffic. It does not block.
 func (c *Confirmer) Committed(d spec.Desired, changes []spec.Change) {
 	for _, demotion := range c.listDemotions() {
 		if slices.ContainsFunc(changes, func(change spec.Change) bool { return affects(d, change, demotion.Instance) }) {
-			c.reinstate(groupOf(d, demotion.Instance))
+			c.reinstate(d.GroupOf(demotion.Instance))
 		}
 	}
 

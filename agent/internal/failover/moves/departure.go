@@ -79,7 +79,7 @@ func (c *Confirmer) Baseline(instance string) *spec.MoveBaseline {
 }
 
 func (c *Confirmer) depart(instance, caveat string) *Departure {
-	d := &Departure{group: groupOf(c.config.Running(), instance), caveat: caveat, done: make(chan struct{})}
+	d := &Departure{group: c.config.Running().GroupOf(instance), caveat: caveat, done: make(chan struct{})}
 	d.baseline = spec.MoveBaseline{Began: time.Now().Round(0), Endpoints: c.served(d.group)}
 
 	c.mu.Lock()

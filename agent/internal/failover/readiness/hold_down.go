@@ -73,8 +73,8 @@ func (h *holdDowns) ends(group spec.Subject) (ofYield, ofReturn time.Time) {
 
 // groupOf returns what moves together with an object.
 func groupOf(s *spec.Snapshot, object spec.Subject) spec.Subject {
-	if group := s.VRRPInstances[object.Name].Spec.SyncGroup; group != "" && object.Kind == spec.KindVRRPInstance {
-		return spec.Subject{Name: group}
+	if object.Kind == spec.KindVRRPInstance {
+		return spec.GroupKey(object.Name, s.VRRPInstances[object.Name].Spec)
 	}
 	return object
 }
