@@ -78,7 +78,7 @@ func (t *target) keepsHealth(e *inconclusiveError) bool {
 func (t *target) forgetEvidence() {
 	t.lastConclusive = conclusiveRound{}
 	t.roleDoubt = roleDoubt{}
-	t.healthKept = false
+	t.healthKept, t.roleSuspended = false, false
 }
 
 // keepsRole reports whether the target is healthy only because a role that cannot be verified still stands.

@@ -15,10 +15,29 @@ import (
 
 func (r round) selectsPrimary() bool { return r.followsPatroni() || r.script.SelectsPrimary() }
 
-// hasRole reports whether a check script of the series passes as a primary.
+// hasRole reports whether a check script of the series claims the role of a primary.
 func (s *series) hasRole() bool {
-	passes := slices.ContainsFunc(s.targets, func(t *target) bool { return t.id.isScript() && t.counter.health == spec.Healthy })
-	return passes && s.round.selectsPrimary()
+	claims := slices.ContainsFunc(s.targets, func(t *target) bool { return t.id.isScript() && t.claimsRole() })
+	return claims && s.round.selectsPrimary()
+}
+
+// claimsRole reports whether the target passes, or would if no rival were in doubt.
+func (t *target) claimsRole() bool { return t.counter.health == spec.Healthy || t.roleSuspended }
+
+// noteSuspension updates roleSuspended after a round.
+func (t *target) noteSuspension(before spec.Health) {
+	hadRole := before == spec.Healthy || t.roleSuspended
+	onlyDoubted := t.roleDoubt.exists() && !t.roleDoubt.promoted && !t.lastConclusive.failed
+
+	t.roleSuspended = t.id.isScript() && hadRole && onlyDoubted && t.counter.health == spec.Unhealthy
+}
+
+// restoreRole ends a suspension once its doubt is gone, as when a replica is back from a reboot.
+func (t *target) restoreRole(r result) {
+	if t.roleSuspended && r.hidesRole() && !t.roleDoubt.exists() {
+		t.counter = t.counter.decided(spec.Healthy)
+		t.changed, t.reason = r.at, ""
+	}
 }
 
 // trackerDoubt returns the doubt about the role of a check script, whose last round has hidden it.
@@ -26,6 +45,11 @@ func (t *target) trackerDoubt(r result, now time.Time, rivals []Rival) roleDoubt
 	for _, rival := range rivals {
 		if r.leader.isReplacedAt(rival, now.Sub(t.lastConclusive.at)) {
 			return roleDoubt{reason: fmt.Sprintf("the Patroni of %s names %q as the leader", rival.Name, rival.Check.Leader.Name), promoted: true}
+		}
+
+		// The VIP was free, so a rival that is down now may have taken writes meanwhile.
+		if t.roleSuspended && rival.WasPrimary && !rival.Check.Passed {
+			return roleDoubt{reason: rival.Name + " was last seen as a primary"}
 		}
 	}
 

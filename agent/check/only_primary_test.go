@@ -53,6 +53,49 @@ func TestAPrimaryThatTimesOutKeepsItsRoleUnlessAnotherMayHaveIt(t *testing.T) {
 	}
 }
 
+func TestASlowPrimaryRegainsItsRoleWhenTheDoubtEnds(t *testing.T) {
+	t.Parallel()
+
+	replica, promoted := rivalWith(spec.CheckFacts{Standby: true}), rivalWith(spec.CheckFacts{Passed: true})
+	stopped := rivalWith(spec.CheckFacts{Stopped: true})
+	stoppedPrimary := stopped
+	stoppedPrimary.WasPrimary = true
+
+	type step struct {
+		database portHandler
+		partner  Rival
+	}
+	for name, c := range map[string]struct {
+		steps   []step
+		regains bool
+	}{
+		"the replica is back":       {[]step{{databaseHangs, replica}}, true},
+		"only its agent is back":    {[]step{{databaseHangs, stopped}}, true},
+		"it was promoted":           {[]step{{databaseHangs, promoted}, {databaseHangs, stopped}}, false},
+		"it was promoted unseen":    {[]step{{databaseHangs, stoppedPrimary}}, false},
+		"the primary has restarted": {[]step{{nil, replica}, {databaseHangs, replica}}, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h := patroniHost{database: servePrimary, patroni: patroniLeads}
+			checker := h.run(t, nil)
+
+			h.set(databaseHangs, nil, Rival{Unknown: "it is down"})
+			time.Sleep(20500 * time.Millisecond)
+			if checker.ScriptState("db").Passing {
+				t.Fatalf("%s: it passes in doubt", name)
+			}
+
+			for _, s := range c.steps {
+				h.set(s.database, nil, s.partner)
+				time.Sleep(10 * time.Second)
+			}
+			if state := checker.ScriptState("db"); state.Passing != c.regains {
+				t.Errorf("%s: %+v", name, state)
+			}
+		})
+	}
+}
+
 func TestALoginThatIsRejectedEverywhereKeepsOnlyAPrimary(t *testing.T) {
 	t.Parallel()
 

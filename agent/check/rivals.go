@@ -18,6 +18,8 @@ type Rival struct {
 	Unknown string
 	Healthy bool
 	Check   spec.CheckFacts
+	// WasPrimary is set if its director has last seen it as a primary.
+	WasPrimary bool
 }
 
 // roleDoubt is why a role that cannot be verified does not stand. The zero value means that it does.
@@ -113,12 +115,12 @@ func (t *target) asRival(now time.Time) Rival {
 // lateRivalsTimeout ends a query of the partners before the round counts as stuck.
 const lateRivalsTimeout = stuckGrace * 3 / 4
 
-// readRivals queries the partners about each passing check script of a series. The caller does not hold the lock.
+// readRivals queries the partners about each check script of a series that claims a role. The caller does not hold the lock.
 func (c *Checker) readRivals(ctx context.Context, s *series) map[string][]Rival {
 	c.mu.Lock()
 	var scripts []string
 	for _, t := range s.targets {
-		if t.id.isScript() && t.counter.health == spec.Healthy {
+		if t.id.isScript() && t.claimsRole() {
 			scripts = append(scripts, t.id.script)
 		}
 	}
@@ -138,10 +140,10 @@ func (c *Checker) readRivals(ctx context.Context, s *series) map[string][]Rival 
 	return rivals
 }
 
-// reviewRole updates the doubt about a healthy target's role, before the target records a result that hides the role. The
+// reviewRole updates the doubt about a claimed role, before the target records a result that hides the role. The
 // caller holds the lock.
 func (c *Checker) reviewRole(t *target, r result) {
-	hasRoleToKeep := t.counter.health == spec.Healthy && t.lastConclusive.exists()
+	hasRoleToKeep := t.claimsRole() && t.lastConclusive.exists()
 	if !r.hidesRole() || !hasRoleToKeep {
 		return
 	}

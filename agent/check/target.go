@@ -52,8 +52,10 @@ type target struct {
 	// healthKept is set if the last round was inconclusive and did not count as a failure. last.inconclusive is then not nil.
 	healthKept     bool
 	lastConclusive conclusiveRound
-	// roleDoubt is updated by each round that cannot verify a healthy target's role, and cleared by a conclusive one.
+	// roleDoubt is updated by each round that cannot verify a role that the target claims, and cleared by a conclusive one.
 	roleDoubt roleDoubt
+	// roleSuspended is set while a check script is unhealthy only by a doubt. A conclusive round or a known promotion clears it.
+	roleSuspended bool
 	// countedFailure is when the last round with Patroni began that counted toward fall.
 	countedFailure time.Time
 }
@@ -134,6 +136,7 @@ func (t *target) record(r result) (changed bool) {
 	t.counter.rise = t.passesNeeded(r.at)
 	t.last, t.lastOutdated = r, false
 	t.runs++
+	t.restoreRole(r)
 	t.healthKept = r.inconclusive != nil && t.keepsHealth(r.inconclusive)
 
 	switch {
@@ -146,6 +149,7 @@ func (t *target) record(r result) (changed bool) {
 	default:
 		t.count(r)
 	}
+	t.noteSuspension(before)
 
 	return t.counter.health != before
 }

@@ -49,6 +49,7 @@ func rivalOn(other spec.ClusterDirector, script string, trackers []string) (_ ch
 
 	if status, runs := other.Status.CheckScripts[script]; runs {
 		rival.Healthy, rival.Check = status.Passing, status.Check
+		rival.WasPrimary = status.Lineage.Last.Process != "" && !status.Lineage.Last.Replica
 
 		// A superseded database passes its check, but has not gained the role.
 		return rival, status.SupersededBy == ""
