@@ -134,6 +134,10 @@ func (a *Agent) assembleLineage() {
 			status, _ := s.Engine.InstanceStatus(instance)
 			return status.State == spec.InstanceActive
 		},
+		CutOff: func(instance string) bool {
+			network := s.Reach.State(instance)
+			return network.Reason != spec.ReasonChecksPending && serving.MayBeCutOff(spec.VRRPInstanceState{Network: network})
+		},
 		Changed: func(script string) {
 			a.invalidateSnapshot()
 			s.LineageChanged(script)

@@ -29,8 +29,9 @@ type Promotion struct {
 // Lineage is what a director knows about the origin of its database. It changes with every run of the check, so it is
 // not part of a snapshot.
 type Lineage struct {
-	Last      Replication `json:"last,omitzero" doc:"what the database last reported"`
-	Promotion Promotion   `json:"promotion,omitzero" doc:"omitted unless this director saw the promotion"`
+	Last       Replication `json:"last,omitzero" doc:"what the database last reported"`
+	Promotion  Promotion   `json:"promotion,omitzero" doc:"omitted unless this director saw the promotion"`
+	GotClients bool        `json:"got_clients,omitzero" doc:"its director became active right after the promotion, and was not cut off from its network"`
 	// SinceReplica is a duration, so that the clocks of two directors need not agree.
 	SinceReplica Duration `json:"since_replica,omitzero" doc:"time since a promoted database was last seen as a replica"`
 

@@ -33,6 +33,7 @@ type director struct {
 	database         spec.Replication
 	rate             uint64
 	active, isolated bool
+	cutOff           bool
 	stored           []Record
 	overrides        storedOverrides
 	writes           int
@@ -86,6 +87,7 @@ func (d *director) start(handover []Database) {
 		Status:    d.status,
 		Prompt:    d.prompt,
 		Active:    func(string) bool { return d.active },
+		CutOff:    func(string) bool { return d.cutOff },
 		Changed:   func(string) {},
 		Ledger:    d,
 		Overrides: &d.overrides,

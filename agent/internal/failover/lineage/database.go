@@ -1,6 +1,7 @@
 package lineage
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -58,19 +59,29 @@ type Database struct {
 	// the previous run. A restart forgets it, which only turns a verdict into doubt.
 	unelected Term
 	hadLock   bool
+	// takeover describes the window after this term's promotion. A restart forgets it too.
+	takeover takeover
 }
+
+// takeover is whether a promoted database has got the clients. An isolated director also becomes active, but gets none.
+type takeover struct{ wasActive, wasCutOff bool }
+
+func (t takeover) gotClients() bool { return t.wasActive && !t.wasCutOff }
 
 // observe takes the state from one run of the check.
 func (d *Database) observe(now time.Time, state spec.Replication) {
 	before := d.Term
 
+	// A server that is shutting down may report only its role. Its next process must still be recognized as a new one.
+	state.Process = cmp.Or(state.Process, d.Last.Process)
+
 	switch {
 	case state.Replica:
 		d.Term, d.unelected, d.Trail = Term{}, Term{}, nil
-		d.Override, d.RestartedAt = Override{}, time.Time{}
+		d.Override, d.RestartedAt, d.takeover = Override{}, time.Time{}, takeover{}
 	case d.beginsTerm(state):
 		d.Term, d.unelected, d.Trail = Term{}, d.newTerm(now, state), nil
-		d.Override, d.RestartedAt = Override{}, time.Time{}
+		d.Override, d.RestartedAt, d.takeover = Override{}, time.Time{}, takeover{}
 		if d.Last.Replica && d.Last.Process != "" && state.Process != d.Last.Process {
 			d.RestartedAt = now
 		}
@@ -140,26 +151,44 @@ func (d *Database) beginsTerm(state spec.Replication) bool {
 }
 
 func (d *Database) newTerm(now time.Time, state spec.Replication) Term {
+	term := Term{LastReplica: d.Seen}
+	if now.Sub(d.Seen) > maxBlindRuns*d.Interval.Std() {
+		term.LastReplica = now
+	}
+
+	// MySQL leaves no fork, so its promotion counts only once it has the clients: see noteActive.
+	if !hasStream(state) {
+		return term
+	}
+
 	// A restored backup and a Redis replica that restarts empty name a parent too. But their process has never followed it.
 	if state.Process != d.Followed || state.Parent == "" {
 		return Term{}
 	}
 
-	term := Term{Promotion: spec.Promotion{Parent: state.Parent, Fork: state.Fork, Timeline: state.Timeline}, LastReplica: d.Seen}
+	term.Promotion = spec.Promotion{Parent: state.Parent, Fork: state.Fork, Timeline: state.Timeline}
 	if state.Stream != state.Parent {
 		term.Promotion.Stream = state.Stream
-	}
-	if now.Sub(d.Seen) > maxBlindRuns*d.Interval.Std() {
-		term.LastReplica = now
 	}
 	return term
 }
 
-// noteActive records that a VIP of the database is on this director.
-func (d *Database) noteActive(now time.Time) {
+// hasStream is false for MySQL and MariaDB.
+func hasStream(primary spec.Replication) bool { return primary.Stream != "" }
+
+// noteActive records that a VIP of the database is on this director, and whether that may have lost its network.
+func (d *Database) noteActive(now time.Time, cutOff bool) {
 	// The promotion and the takeover are each seen up to an interval late.
-	if d.wasPromoted() && now.Sub(d.Term.LastReplica) <= takeoverWindow+2*d.Interval.Std() {
+	followsPromotion := now.Sub(d.Term.LastReplica) <= takeoverWindow+2*d.Interval.Std()
+	if !followsPromotion {
+		return
+	}
+
+	d.takeover = takeover{wasActive: true, wasCutOff: d.takeover.wasCutOff || cutOff}
+	if hasStream(d.Last) {
 		d.Term.Promotion.TookOver = true
+	} else {
+		d.Term.Promotion.TookOver = d.takeover.gotClients() && d.Term.SupersededBy == ""
 	}
 }
 
@@ -167,7 +196,7 @@ func (d *Database) wasPromoted() bool { return d.Term.Promotion != spec.Promotio
 
 // lineage returns what the partners need to judge their own databases.
 func (d *Database) lineage(now time.Time) spec.Lineage {
-	l := spec.Lineage{Last: d.Last, Promotion: d.Term.Promotion}
+	l := spec.Lineage{Last: d.Last, Promotion: d.Term.Promotion, GotClients: d.takeover.gotClients()}
 	l.Last.Connected = d.Connected
 	l.Last.Position, _ = d.Trail.atMost(d.Seen)
 	if d.wasPromoted() {

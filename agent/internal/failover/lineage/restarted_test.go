@@ -10,21 +10,18 @@ func TestAReplicaThatRestartsWritableIsFencedOnlyBesideALivePrimary(t *testing.T
 	t.Parallel()
 
 	type steps [][2]spec.Replication
-	writer := func(process string) spec.Replication { return spec.Replication{Process: process} }
-	replica := func(process string) spec.Replication {
-		return spec.Replication{Process: process, Replica: true, Connected: true}
-	}
-	pair, accident := [2]spec.Replication{writer("a"), replica("b")}, [2]spec.Replication{writer("a"), writer("b2")}
+	pair, accident := [2]spec.Replication{writer("a"), reader("b")}, [2]spec.Replication{writer("a"), writer("b2")}
 
 	for name, c := range map[string]struct {
 		steps steps
 		want  string
 	}{
 		"MySQL":                   {steps{pair, accident}, "d2"},
+		"checked as it stops":     {steps{pair, {writer("a"), {Replica: true}}, accident}, "d2"},
 		"Redis":                   {steps{{redisPrimary, redisReplica}, {redisPrimary, redisEmpty}}, "d2"},
 		"the primary stops later": {steps{pair, accident, {stopped, writer("b3")}}, "d2"},
-		"made read-only again":    {steps{pair, accident, {writer("a"), replica("b2")}}, ""},
-		"the primary follows it":  {steps{pair, accident, {replica("a"), writer("b2")}}, ""},
+		"made read-only again":    {steps{pair, accident, {writer("a"), reader("b2")}}, ""},
+		"the primary follows it":  {steps{pair, accident, {reader("a"), writer("b2")}}, ""},
 		"promoted while running":  {steps{pair, {writer("a"), writer("b")}}, ""},
 		"promoted by a restart":   {steps{pair, {stopped, writer("b2")}, {writer("a2"), writer("b2")}}, ""},
 		"master-master":           {steps{{writer("a"), writer("b")}, accident}, ""},

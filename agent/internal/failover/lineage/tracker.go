@@ -32,6 +32,8 @@ type Config struct {
 	Prompt func(ctx context.Context, partner string) error
 	// Active reports whether a VRRP instance is active here.
 	Active func(instance string) bool
+	// CutOff reports whether an instance may have lost its network.
+	CutOff func(instance string) bool
 	// Changed is called when a database becomes superseded, or ceases to be. It may call the Tracker.
 	Changed   func(script string)
 	Ledger    Ledger[Record]
@@ -86,15 +88,16 @@ func (t *Tracker) Observe(script string, state spec.Replication) {
 	desired := t.config.Desired()
 	instances := Instances(desired, script)
 	active := slices.ContainsFunc(instances, t.config.Active)
+	cutOff := active && slices.ContainsFunc(instances, t.config.CutOff)
 
 	t.update(func() {
 		d := t.databaseOf(desired, script)
-		before := d.Record
+		before, takeoverBefore := d.Record, d.takeover
 
 		d.Interval = desired.CheckScripts[script].Interval
 		d.observe(time.Now(), state)
 		if active {
-			d.noteActive(time.Now())
+			d.noteActive(time.Now(), cutOff)
 		}
 
 		// A database that has clients may have the newest writes. With Patroni, the lock decides.
@@ -102,7 +105,7 @@ func (t *Tracker) Observe(script string, state spec.Replication) {
 			d.RestartedAt = time.Time{}
 		}
 
-		if d.Term.Promotion != before.Term.Promotion {
+		if d.Term.Promotion != before.Term.Promotion || d.takeover != takeoverBefore {
 			goroutine.Wake(t.announce)
 		}
 		if d.Record != before {
@@ -205,7 +208,7 @@ func (t *Tracker) knows(script string) bool {
 	defer t.mu.Unlock()
 
 	d := t.databases[script]
-	return d != nil && d.Last.Stream != ""
+	return d != nil && d.Last.Process != ""
 }
 
 // fences reports whether a verdict on a script's database applies to an instance.

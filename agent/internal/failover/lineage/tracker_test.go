@@ -32,6 +32,13 @@ func postgreSQL(process string, timeline, fork, position uint64) spec.Replicatio
 	return spec.Replication{Process: process, Stream: pgSystem, Parent: pgSystem, Timeline: timeline, Fork: fork, Position: position, Connected: true}
 }
 
+// writer and reader are MySQL servers.
+func writer(process string) spec.Replication { return spec.Replication{Process: process} }
+
+func reader(process string) spec.Replication {
+	return spec.Replication{Process: process, Replica: true, Connected: true}
+}
+
 func asProcess(process string, r spec.Replication) spec.Replication {
 	r.Process = process
 	return r
@@ -54,14 +61,15 @@ func TestWhichOfTwoPrimariesIsFenced(t *testing.T) {
 	type steps [][3]spec.Replication
 	pg, redis := [3]spec.Replication{pgPrimary, pgReplica}, [3]spec.Replication{redisPrimary, redisReplica}
 	patroni := [3]spec.Replication{pgPrimary, unlocked(pgReplica)}
+	mySQL := [3]spec.Replication{writer("a"), reader("b")}
 	otherCluster := spec.Replication{Process: "a2", Stream: "1", Parent: "1", Timeline: 1}
 	pgThird := postgreSQL("c", 3, pgPromoted.Position, pgPromoted.Position)
 	redisReclaimed := spec.Replication{Process: "a", Stream: "0c", Parent: redisPrimary.Stream, Fork: 50, Position: 50}
 
 	for name, c := range map[string]struct {
-		steps    steps
-		takeover bool
-		want     string
+		steps            steps
+		takeover, cutOff bool
+		want             string
 	}{
 		"promoted":             {steps: steps{pg, {pgPrimary, pgPromoted}}, want: "d1"},
 		"former primary boots": {steps: steps{pg, {stopped, pgOrphan}, {stopped, pgPromoted}, {pgRebooted, pgPromoted}}, want: "d1"},
@@ -71,9 +79,21 @@ func TestWhichOfTwoPrimariesIsFenced(t *testing.T) {
 		"promotion never seen": {steps: steps{{pgPrimary, pgPromoted}}},
 		"another cluster":      {steps: steps{pg, {pgPrimary, pgPromoted}, {otherCluster, pgPromoted}}},
 
-		"lagging":            {steps: steps{pg, {ahead(5000, pgPrimary), pgReplica}, {ahead(5000, pgPrimary), pgPromoted}}},
-		"lagging, in use":    {steps: steps{pg, {ahead(5000, pgPrimary), pgOrphan}, {stopped, pgPromoted}}, takeover: true, want: "d1"},
-		"far behind, in use": {steps: steps{pg, {ahead(2<<20, pgPrimary), pgOrphan}, {stopped, pgPromoted}}, takeover: true},
+		"lagging":             {steps: steps{pg, {ahead(5000, pgPrimary), pgReplica}, {ahead(5000, pgPrimary), pgPromoted}}},
+		"lagging, in use":     {steps: steps{pg, {ahead(5000, pgPrimary), pgOrphan}, {stopped, pgPromoted}}, takeover: true, want: "d1"},
+		"far behind, in use":  {steps: steps{pg, {ahead(2<<20, pgPrimary), pgOrphan}, {stopped, pgPromoted}}, takeover: true, want: "d1"},
+		"far behind, cut off": {steps: steps{pg, {ahead(2<<20, pgPrimary), pgOrphan}, {ahead(2<<20, pgPrimary), pgPromoted}}, takeover: true, cutOff: true},
+		"far behind, unused":  {steps: steps{pg, {ahead(2<<20, pgPrimary), pgOrphan}, {ahead(2<<20, pgPrimary), pgPromoted}}},
+
+		"MySQL boots":             {steps: steps{mySQL, {stopped, writer("b")}, {writer("a2"), writer("b")}}, takeover: true, want: "d1"},
+		"MySQL keeps running":     {steps: steps{mySQL, {writer("a"), writer("b")}}, takeover: true, want: "d1"},
+		"MySQL successor is down": {steps: steps{mySQL, {stopped, writer("b")}, {writer("a2"), stopped}}, takeover: true, want: "d1"},
+		"MySQL rejoins":           {steps: steps{mySQL, {stopped, writer("b")}, {reader("a2"), writer("b")}}, takeover: true},
+		"MySQL is promoted again": {steps: steps{mySQL, {reader("a"), writer("b")}, {writer("a"), stopped}}, takeover: true},
+		"MySQL undone":            {steps: steps{mySQL, {writer("a"), writer("b")}, mySQL}, takeover: true},
+		"MySQL stray promotion":   {steps: steps{mySQL, {writer("a"), writer("b")}, {writer("a2"), writer("b")}}},
+		"MySQL promoted, cut off": {steps: steps{mySQL, {writer("a"), writer("b")}}, takeover: true, cutOff: true},
+		"MySQL master-master":     {steps: steps{{writer("a"), writer("b")}, {stopped, writer("b")}, {writer("a2"), writer("b")}}, takeover: true},
 
 		"demoted":                {steps: steps{pg, {pgPrimary, pgPromoted}, {{Replica: true}, pgPromoted}}},
 		"undone":                 {steps: steps{pg, {pgPrimary, pgPromoted}, pg}},
@@ -101,7 +121,7 @@ func TestWhichOfTwoPrimariesIsFenced(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			inCluster(t, func(all *cluster) {
-				all.d2.active = c.takeover
+				all.d2.active, all.d2.cutOff = c.takeover, c.cutOff
 				for _, step := range c.steps {
 					all.edit(func() { all.d1.database, all.d2.database, all.d3.database = step[0], step[1], step[2] })
 					all.pass(10)

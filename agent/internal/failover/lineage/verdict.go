@@ -15,8 +15,8 @@ const (
 	maxLag = 2 * time.Second
 	// maxMissing is how many older bytes it may lack. An idle primary writes a few hundred for pings and checkpoints.
 	maxMissing = 1 << 10
-	// maxMissingAfterTakeover applies once clients use the promoted database, because a return would lose writes too. It is
-	// the lag up to which Patroni promotes a replica by default.
+	// maxMissingAfterTakeover applies if clients may be using the promoted database, so that a return could lose writes too.
+	// It is the lag up to which Patroni promotes a replica by default.
 	maxMissingAfterTakeover = 1 << 20
 )
 
@@ -37,7 +37,7 @@ func (d *Database) judge(now time.Time, partners spec.Partners, reports map[stri
 		if lastReplica.Before(d.Override.Lifted) {
 			continue
 		}
-		if d.isReplacedBy(theirs.Promotion, lastReplica) || d.isAncestorOf(theirs.Promotion, reports) {
+		if d.isReplacedBy(theirs.Promotion, lastReplica) || d.hasLostClientsTo(theirs, lastReplica) || d.isAncestorOf(theirs.Promotion, reports) {
 			d.Term.SupersededBy = name
 			return
 		}
@@ -46,6 +46,18 @@ func (d *Database) judge(now time.Time, partners spec.Partners, reports map[stri
 
 func (d *Database) isReplacedBy(p spec.Promotion, lastReplica time.Time) bool {
 	return d.isParentOf(p) && d.wasNear(p, lastReplica)
+}
+
+// hasLostClientsTo reports whether a promoted replica has taken the clients of this database. However much that one lacks, it
+// has their latest writes.
+func (d *Database) hasLostClientsTo(theirs spec.Lineage, lastReplica time.Time) bool {
+	if hasStream(d.Last) || hasStream(theirs.Last) {
+		return theirs.GotClients && d.isParentOf(theirs.Promotion)
+	}
+
+	// Only the order of the promotions relates two MySQL servers. In a master-master pair, neither has one.
+	isOlderPrimary := !d.Last.Replica && d.Term.LastReplica.Before(lastReplica)
+	return theirs.Promotion.TookOver && isOlderPrimary
 }
 
 // isAncestorOf reports whether the partners' former promotions lead from this database to a promoted one. Only the first
@@ -148,8 +160,8 @@ func (d *Database) isReinstated(partners spec.Partners, reports map[string]repor
 	}
 
 	successor := reports[d.Term.SupersededBy].scripts[d.Script]
-	if d.Last.Stream == "" {
-		return successor.Standby && successor.Replica.State == spec.ReplicaRunning // MySQL names no stream
+	if !hasStream(d.Last) {
+		return successor.Standby && successor.Replica.State == spec.ReplicaRunning
 	}
 
 	follows := successor.Standby && successor.Lineage.Last.Connected && successor.Lineage.Last.Stream == d.Last.Stream
