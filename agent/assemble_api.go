@@ -39,14 +39,15 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Warnings:    func() []string { return a.reporter.Warnings(report.Public).Strings() },
 
 		// The cluster and its failovers.
-		Partners: partnerAPI{s.Partners, a.directors, s.Witness, s.Arbiter, s.Relay},
-		Serving:  a.directors,
-		Witness:  a.newProber().Probe,
-		Review:   s.Review,
-		Election: a.election,
-		Routers:  routers{a},
-		Unfence:  s.Lineage.Lift,
-		Anycast:  anycast{a},
+		Partners:       partnerAPI{s.Partners, a.directors, s.Witness, s.Arbiter, s.Relay},
+		Serving:        a.directors,
+		Witness:        a.newProber().Probe,
+		Review:         s.Review,
+		ReadPriorities: s.Priorities.Read,
+		Election:       a.election,
+		Routers:        routers{a},
+		Unfence:        s.Lineage.Lift,
+		Anycast:        anycast{a},
 
 		Neighbors: s.Reach.Neighborhood,
 

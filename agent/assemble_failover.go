@@ -180,6 +180,14 @@ func (a *Agent) assembleReadiness() {
 		},
 	}
 
+	s.Priorities = &readiness.PlannedPriorities{
+		Changed:  a.invalidateSnapshot,
+		Partners: s.Partners.Known,
+		Prompt:   s.Partners.DeliverPriorityReview,
+		Others:   current.Others,
+		Expect:   s.Engine.ExpectPriority,
+	}
+
 	s.Monitor = a.newMonitor(current)
 }
 

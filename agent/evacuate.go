@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -24,17 +25,29 @@ const (
 // Evacuate prepares for a shutdown of the host, while its services still run. It moves the VIPs that can drain, and returns
 // when their connections have finished or cannot finish. The caller sets the deadline. report is called concurrently.
 func (a *Agent) Evacuate(ctx context.Context, report func(line string)) error {
+	if err := a.canEvacuate(); err != nil {
+		return err
+	}
+
+	a.evacuate(ctx, report)
+	return ctx.Err()
+}
+
+func (a *Agent) canEvacuate() error {
 	if err := a.sys.Store.Degraded(); err != nil {
 		return fmt.Errorf("the director is degraded: %w", err)
 	}
 	select {
 	case <-a.started:
+		return nil
 	default:
 		return errors.New("the agent is still starting")
 	}
+}
 
+func (a *Agent) evacuate(ctx context.Context, report func(string)) {
 	// This precedes any read of the partners. Of two hosts that shut down together, at least one thus sees that of the other.
-	a.sys.ShuttingDown.Store(true)
+	a.sys.Shutdown.Begun.Store(true)
 	a.invalidateSnapshot()
 
 	var groups sync.WaitGroup
@@ -42,7 +55,6 @@ func (a *Agent) Evacuate(ctx context.Context, report func(line string)) error {
 		groups.Go(func() { a.evacuateGroup(ctx, members, report) })
 	}
 	groups.Wait()
-	return ctx.Err()
 }
 
 // drainingGroups returns the instances with a drain_timeout above zero. Those of a sync group are together.
@@ -52,18 +64,26 @@ func drainingGroups(d spec.Desired) [][]string {
 	return spec.Groups(draining)
 }
 
-// evacuateGroup starts over if the VIPs return, because the successor's agent may only have restarted.
+// evacuateGroup starts over if the VIPs return, because the successor may only have restarted its agent or its service.
 func (a *Agent) evacuateGroup(ctx context.Context, members []string, report func(string)) {
+	first := members[0]
+	hasLeft := false
+
 	for ctx.Err() == nil {
-		if err := a.leave(ctx, members[0], report); err != nil {
-			report(fmt.Sprintf("%s: not waiting for its connections: %v", members[0], err))
+		if err := a.leave(ctx, first, report); err != nil {
+			expectsSuccessor := hasLeft || a.sys.Gate.ExpectsPartner(first)
+			if expectsSuccessor && a.serveAsLastResort(ctx, first, report) {
+				continue
+			}
+			report(fmt.Sprintf("%s: not waiting for its connections: %v", first, err))
 			return
 		}
+		hasLeft = true
 
 		for _, name := range members {
 			a.awaitDrain(ctx, name, report)
 		}
-		if !a.isActive(members[0]) {
+		if !a.isActive(first) {
 			return
 		}
 	}
@@ -81,7 +101,7 @@ func (a *Agent) leave(ctx context.Context, name string, report func(string)) err
 	}
 
 	report(name + ": moving the VIPs to another director")
-	_, err := routers{a}.resign(ctx, name)
+	_, err := routers{a}.resign(ctx, name, rules.Shutdown)
 	return err
 }
 

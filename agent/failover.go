@@ -9,6 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/moves"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -23,7 +24,7 @@ const maxConfirmWait = 20 * time.Second
 type routers struct{ *Agent }
 
 func (r routers) Failover(ctx context.Context, name string) error {
-	departure, err := r.resign(ctx, name)
+	departure, err := r.resign(ctx, name, rules.Failover)
 	if err != nil {
 		return err
 	}
@@ -37,8 +38,8 @@ func (r routers) Failover(ctx context.Context, name string) error {
 }
 
 // resign moves the VIPs of an instance to another director.
-func (r routers) resign(ctx context.Context, name string) (*moves.Departure, error) {
-	if err := r.requireSuccessor(ctx, name); err != nil {
+func (r routers) resign(ctx context.Context, name string, cause rules.Cause) (*moves.Departure, error) {
+	if err := r.requireSuccessor(ctx, name, cause); err != nil {
 		return nil, err
 	}
 	checked := time.Now()
@@ -50,7 +51,7 @@ func (r routers) resign(ctx context.Context, name string) (*moves.Departure, err
 
 	// The transfer of connections takes seconds, in which a backup may have failed, or returned without being ready.
 	if time.Since(checked) > maxCheckAge {
-		if err := r.requireSuccessor(ctx, name); err != nil {
+		if err := r.requireSuccessor(ctx, name, cause); err != nil {
 			return nil, err
 		}
 	}
@@ -70,8 +71,8 @@ func (r routers) resign(ctx context.Context, name string) (*moves.Departure, err
 	return departure, asConflict(err, name)
 }
 
-func (r routers) requireSuccessor(ctx context.Context, name string) error {
-	if reason := r.sys.Gate.AwaitSuccessor(ctx, name); reason != "" {
+func (r routers) requireSuccessor(ctx context.Context, name string, cause rules.Cause) error {
+	if reason := r.sys.Gate.AwaitSuccessor(ctx, name, cause); reason != "" {
 		return &httpapi.Conflict{Reason: fmt.Sprintf("no other director is ready for VRRP instance %q, so it stays active here (%s); "+
 			"to hand it over anyway, stop the agent", name, reason)}
 	}
@@ -108,7 +109,7 @@ func (r resumer) Resume(ctx context.Context, name string) {
 	log := r.routers.sys.Log.With("instance", name)
 	log.Info("resuming the failover, because a successor has recovered")
 
-	if _, err := r.routers.resign(ctx, name); err != nil {
+	if _, err := r.routers.resign(ctx, name, rules.Failover); err != nil {
 		log.Warn("could not resume the failover", "error", err)
 	}
 }

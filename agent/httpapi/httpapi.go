@@ -77,6 +77,8 @@ type Config struct {
 	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
 	// Review has this director compare itself with the others. It must not block, and may be nil.
 	Review func()
+	// ReadPriorities returns when this director knows the priorities that the others plan. It may be nil.
+	ReadPriorities func(context.Context)
 	// Election returns this director's part in the VRRP elections. With prompt, it also reads the partners. It may be nil.
 	Election func(ctx context.Context, prompt bool) (spec.Election, error)
 	// Neighbors probes this director's routers. It may be nil.
@@ -249,7 +251,7 @@ func register(h huma.API, a *api, c Config) {
 		registerUndo(h, a)
 	}
 	if c.Review != nil {
-		registerReview(h, c.Review)
+		registerReview(h, c.Review, c.ReadPriorities)
 	}
 	if c.Election != nil {
 		registerElection(h, c.Election)

@@ -65,6 +65,7 @@ type virtualRouter struct {
 	unready string
 	// protectedPriority is the machine's ProtectedPriority after the last step.
 	protectedPriority uint8
+	planned           plannedPriority
 	// succession is what onSuccession was last called for.
 	succession successionFacts
 
@@ -166,7 +167,7 @@ func (r *virtualRouter) step(l *eventLoop, now time.Duration, ev election.Event)
 func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election.Event) {
 	r.lastPeer.observe(now, ev)
 
-	actions := r.machine.Step(now, ev)
+	actions := r.machine.Step(now, r.markPlanned(now, ev))
 	for _, action := range actions {
 		switch action := action.(type) {
 		case election.SendAdvert:

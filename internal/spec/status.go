@@ -130,12 +130,24 @@ type VRRPInstanceState struct {
 	FailedTakeover    string        `json:"failed_takeover,omitempty" doc:"the evidence for which a move to this director was undone; it takes over only from a failed director until the instance is changed or its failover is deleted"`
 	Network           NetworkState  `json:"network,omitzero" doc:"a neighbor that no longer responds to ARP or NDP, on a network of the instance or its sync group; omitted if nothing is wrong"`
 	Path              Answer        `json:"path,omitzero" doc:"on the active director: whether another director can connect to the service ports"`
-	ShuttingDown      bool          `json:"shutting_down,omitzero" doc:"its host is shutting down, so it takes over only if no other director is active"`
+	ShuttingDown      bool          `json:"shutting_down,omitzero" doc:"its host is shutting down, so it takes over only as a last resort"`
+	Reboot            RebootPhase   `json:"reboot,omitempty" enum:"draining,serving,stopping" doc:"what its host's reboot waits for: open connections, a successor, or nothing"`
+	PlannedPriority   int           `json:"planned_priority,omitzero" doc:"on the active director: the lower effective priority that a write is about to give it"`
 	Resigning         bool          `json:"resigning,omitzero" doc:"in initialize: it has resigned for a failover or a stop, and serves the VIPs until a successor is active"`
 
 	Wait   BackupWait `json:"wait,omitempty" enum:"takeover,preemption" doc:"on a backup with a reason: whether that prevents any takeover, or only a preemption"`
 	Ruling Ruling     `json:"ruling,omitzero" doc:"why this backup does not preempt, or why this holder keeps VIPs that it would rather give up"`
 }
+
+// RebootPhase is how far a host's reboot is. It is empty for a poweroff.
+type RebootPhase string
+
+// The host's services keep running until RebootStopping.
+const (
+	RebootDraining RebootPhase = "draining"
+	RebootServing  RebootPhase = "serving"
+	RebootStopping RebootPhase = "stopping"
+)
 
 // States of a sync group.
 const (

@@ -58,7 +58,14 @@ func evacuate(ctx context.Context, w io.Writer) error {
 		return errors.New("lvs-agent.service is not running")
 	}
 
-	return evacuation.Request(ctx, pid, maxSilence, func(line string) { fmt.Fprintln(w, spec.Printable(line)) })
+	shutdown := evacuation.Shutdown{Reboot: isRebooting(ctx)}
+	return evacuation.Request(ctx, pid, shutdown, maxSilence, func(line string) { fmt.Fprintln(w, spec.Printable(line)) })
+}
+
+// isRebooting is false in doubt, because a poweroff may be running on a battery, and must not wait for a partner.
+func isRebooting(ctx context.Context) bool {
+	jobs, _ := systemdProperty(ctx, "Job", "reboot.target", "kexec.target", "soft-reboot.target")
+	return jobs != ""
 }
 
 // systemdProperty returns a property of a unit, or else of the manager. systemctl also works without D-Bus.

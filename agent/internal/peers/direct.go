@@ -23,6 +23,11 @@ func (p *Directory) DeliverReview(ctx context.Context, name string) error {
 	return p.send(name, func(c cachedClient) error { return c.RequestReview(ctx) })
 }
 
+// DeliverPriorityReview returns when another director has read the priorities that this one plans.
+func (p *Directory) DeliverPriorityReview(ctx context.Context, name string) error {
+	return p.send(name, func(c cachedClient) error { return c.RequestPriorityReview(ctx) })
+}
+
 // send makes one request. The error matches errors.ErrUnsupported if the partner is too old, or this director has no access.
 func (p *Directory) send(name string, request func(cachedClient) error) error {
 	d, err := p.Open(name, p.Known()[name])

@@ -15,9 +15,9 @@ func (c Cause) letters() (text string) {
 		return "All"
 	}
 
-	for i, cause := range []Cause{Preemption, Yield, Failover, Resumption, Undo, Apply} {
+	for i, cause := range []Cause{Preemption, Yield, Failover, Resumption, Shutdown, Undo, Apply} {
 		if c&cause != 0 {
-			text += "PYFRUA"[i : i+1]
+			text += "PYFRSUA"[i : i+1]
 		}
 	}
 	return text

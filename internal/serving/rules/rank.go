@@ -76,7 +76,7 @@ func compareStandings(a, b Standing) int {
 func standingInVRRP(s *spec.Snapshot, name string, v spec.VRRPInstance) (Standing, bool) {
 	m, found := memberOf(s, name, v)
 	active := m.Status.State == spec.InstanceActive
-	wouldTakeOver := m.Status.State == spec.InstanceBackup && !m.Status.Failover
+	wouldTakeOver := m.Status.State == spec.InstanceBackup && !m.Status.Failover && !m.Status.ShuttingDown
 
 	return Standing{Member: m, Active: active, eligible: active || wouldTakeOver}, found
 }

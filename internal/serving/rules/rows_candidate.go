@@ -19,10 +19,24 @@ const (
 var fixByApply = spec.FixByRunning("on the Terraform host, run", "terraform apply")
 
 func (c Case) candidateIsShuttingDown() Decision {
-	if !c.Candidate.Status.ShuttingDown {
+	if !c.Candidate.Status.ShuttingDown || c.candidateIsLastResort() {
 		return next
 	}
 	return stay("its host is shutting down").withVeto().endedBy("wait until it has booted again")
+}
+
+// candidateIsLastResort reports whether a host whose reboot still waits has to rescue the holder. Without that wait, it might
+// be back by now.
+func (c Case) candidateIsLastResort() bool {
+	phase := c.Candidate.Status.Reboot
+	if stillRuns := phase == spec.RebootDraining || phase == spec.RebootServing; !stillRuns {
+		return false
+	}
+
+	if c.Cause == Preemption {
+		return failsService(c.Holder.Member) && c.Holder.failsUnlike(c.Candidate.Member)
+	}
+	return c.failure().rule != "" || c.isReturn()
 }
 
 // candidateIsHeld does not apply to a preemption, which such a director never begins.
@@ -183,6 +197,11 @@ func (c Case) candidateIsBehind() Decision {
 func (c Case) lack() serving.Answer {
 	short := c.Candidate.Shortfall
 	short.FailedTakeover = ""
+
+	// The candidate's former configuration is about to serve the clients anyway.
+	if c.Cause == Shutdown {
+		short.Outdated = ""
+	}
 	return short.Trails(c.Holder.Shortfall)
 }
 

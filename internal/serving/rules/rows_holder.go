@@ -89,7 +89,7 @@ func (c Case) holderFailsTracker() Decision {
 	holder, candidate := c.Holder, c.Candidate
 	fails := holder.failsUnlike(candidate.Member)
 
-	if c.Cause == Failover {
+	if c.Cause != Preemption {
 		fails = fails && !c.losesService()
 	} else if !holder.isAnycast() && candidate.record() == "" {
 		// A preferred holder can be preempted only because it has lost priority, even if its snapshot does not show that yet.

@@ -16,6 +16,8 @@ const (
 	// Failover is an operator's request, and Resumption its repetition after the director had to take the VIPs back.
 	Failover
 	Resumption
+	// Shutdown is a failover of a host that is going down. A backup gets the VIPs anyway, so Stay only forgoes the drain.
+	Shutdown
 	// Undo is the return from a successor that does not serve.
 	Undo
 	// Apply is a change that trips a tracker on the holder.
@@ -24,7 +26,7 @@ const (
 	inquiry
 
 	automatic = Preemption | Yield | Resumption
-	planned   = Failover | Resumption | Apply
+	planned   = Failover | Resumption | Shutdown | Apply
 	anyMove   = automatic | planned | Undo
 	always    = anyMove | inquiry
 )
@@ -57,15 +59,15 @@ var table = []row{
 	// The operator's weights decide, unless the candidate is away or worse.
 	{spec.RuleFailedOver, automatic | inquiry, Case.candidateHasFailedOver},
 	{spec.RuleWorse, always, Case.candidateIsWorse},
-	{spec.RuleTracker, Preemption | Failover, Case.holderFailsTracker},
+	{spec.RuleTracker, Preemption | Failover | Shutdown, Case.holderFailsTracker},
 	{spec.RuleUnproven, Failover | Resumption, Case.candidateFailsUnprovenScript},
 
 	// The holder serves, so a move must cost no traffic.
 	{spec.RuleFailedTakeover, anyMove, Case.candidateHasFailedItsTakeover},
 	{spec.RuleDamped, automatic, Case.candidateIsDamped},
-	{spec.RuleUnsynced, anyMove, Case.candidateLacksConnections},
+	{spec.RuleUnsynced, anyMove &^ Shutdown, Case.candidateLacksConnections},
 	{spec.RuleBehind, anyMove, Case.candidateIsBehind},
-	{spec.RuleStarting, anyMove, Case.candidateIsStarting},
+	{spec.RuleStarting, anyMove &^ Shutdown, Case.candidateIsStarting},
 
 	// Both can serve.
 	{spec.RuleRequested, planned, Case.moveIsRequested},

@@ -1,7 +1,7 @@
 // Package evacuation has a running process prepare for a shutdown of its host, and relays the progress. It does not know
 // what an evacuation does.
 //
-// A connection is the request, and closing it cancels the evacuation. The response is a stream of JSON messages.
+// The request is one JSON object, and closing the connection cancels it. The response is a stream of JSON messages.
 package evacuation
 
 import (
@@ -22,7 +22,14 @@ const (
 
 	// heartbeatInterval lets a client distinguish a long evacuation from a frozen process.
 	heartbeatInterval = 250 * time.Millisecond
+	// requestTimeout is for the command of 0.6.0, which only connects.
+	requestTimeout = time.Second
 )
+
+// Shutdown describes the shutdown of the host.
+type Shutdown struct {
+	Reboot bool `json:"reboot"`
+}
 
 // message is a heartbeat if it is empty. The two ends may be of different versions.
 type message struct {
@@ -35,6 +42,8 @@ type message struct {
 type Agent interface {
 	// Evacuate may call report concurrently.
 	Evacuate(ctx context.Context, report func(line string)) error
+	// EvacuateForReboot is Evacuate for a host that will return.
+	EvacuateForReboot(ctx context.Context, report func(line string)) error
 	// Alive returns unless the agent hangs.
 	Alive()
 }
@@ -73,14 +82,25 @@ func evacuate(ctx context.Context, a Agent, conn *net.UnixConn) error {
 			report("")
 		}
 	}()
+
+	if readRequest(conn).Reboot {
+		return a.EvacuateForReboot(ctx, report)
+	}
 	return a.Evacuate(ctx, report)
+}
+
+// readRequest assumes a poweroff if the client sends nothing.
+func readRequest(conn net.Conn) (s Shutdown) {
+	_ = conn.SetReadDeadline(time.Now().Add(requestTimeout))
+	_ = json.NewDecoder(conn).Decode(&s)
+	return s
 }
 
 // send writes only once, so concurrent messages do not interleave.
 func send(conn net.Conn, m message) error { return json.NewEncoder(conn).Encode(m) }
 
 // Request has a process evacuate. It returns when that is done, or when the process has sent nothing for maxSilence.
-func Request(ctx context.Context, pid int, maxSilence time.Duration, report func(line string)) error {
+func Request(ctx context.Context, pid int, s Shutdown, maxSilence time.Duration, report func(line string)) error {
 	conn, err := socket.Dial(pid)
 	if err != nil {
 		return fmt.Errorf("process %d does not accept the request, and may be an agent before 0.6.0: %w", pid, err)
@@ -89,6 +109,8 @@ func Request(ctx context.Context, pid int, maxSilence time.Duration, report func
 
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
+
+	_ = json.NewEncoder(conn).Encode(s) // the process may have responded and closed already
 
 	for messages := json.NewDecoder(conn); ; {
 		var m message

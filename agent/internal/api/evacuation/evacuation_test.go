@@ -31,6 +31,22 @@ func (a fakeAgent) Evacuate(ctx context.Context, report func(string)) error {
 	return a.err
 }
 
+func (fakeAgent) EvacuateForReboot(context.Context, func(string)) error {
+	return errors.New("rebooting")
+}
+
+func TestRequestForAReboot(t *testing.T) {
+	stop, err := Serve(t.Context(), fakeAgent{returned: make(chan struct{})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+
+	if err := Request(t.Context(), os.Getpid(), Shutdown{Reboot: true}, time.Minute, func(string) {}); fmt.Sprint(err) != "rebooting" {
+		t.Errorf("got %v, want the result of EvacuateForReboot", err)
+	}
+}
+
 func TestRequest(t *testing.T) {
 	for name, test := range map[string]struct {
 		agent fakeAgent
@@ -49,7 +65,7 @@ func TestRequest(t *testing.T) {
 			defer stop()
 
 			var progress string
-			err = Request(t.Context(), os.Getpid(), maxSilence, func(line string) { progress += line + "\n" })
+			err = Request(t.Context(), os.Getpid(), Shutdown{}, maxSilence, func(line string) { progress += line + "\n" })
 			if progress != "waiting\n" || !strings.HasSuffix(fmt.Sprint(err), test.want) {
 				t.Errorf("got progress %q and error %v, want one line and %s", progress, err, test.want)
 			}
@@ -64,7 +80,7 @@ func TestRequest(t *testing.T) {
 }
 
 func TestRequestToAnOlderAgent(t *testing.T) {
-	if err := Request(t.Context(), os.Getpid(), time.Hour, nil); !strings.Contains(fmt.Sprint(err), "before 0.6.0") {
+	if err := Request(t.Context(), os.Getpid(), Shutdown{}, time.Hour, nil); !strings.Contains(fmt.Sprint(err), "before 0.6.0") {
 		t.Errorf("got %v, want a hint at the version", err)
 	}
 }

@@ -91,8 +91,13 @@ func (a *Admitter) Admit(ctx context.Context, w trial.Write) (trial.Admission, e
 	a.prepareVIPMove(ctx, w)
 
 	admission, err := a.Verifier.Admit(ctx, w)
-	if err != nil || !w.Verify {
+	if err != nil {
 		return admission, err
+	}
+
+	a.announcePriority(ctx, w)
+	if !w.Verify {
+		return admission, nil
 	}
 
 	switch w.Kind {
@@ -188,6 +193,22 @@ func (a *Admitter) prepareVIPMove(ctx context.Context, w trial.Write) {
 	}
 }
 
+// announcePriority keeps the backups from mistaking a write that lowers the holder's priority for a failure.
+func (a *Admitter) announcePriority(ctx context.Context, w trial.Write) {
+	if w.DryRun || w.Deletes || w.Kind != spec.KindVRRPInstance {
+		return
+	}
+
+	after, err := w.Preview(a.Store.Desired())
+	if err != nil {
+		return
+	}
+
+	if priority, isLower := a.Engine.LoweredPriority(w.Key, after.VRRPInstances[w.Key].Priority); isLower {
+		a.Priorities.Announce(ctx, w.Key, priority)
+	}
+}
+
 // stepsDown reports whether a write of a VRRP instance may make another director take over from this one.
 func (a *Admitter) stepsDown(w trial.Write, before spec.VRRPInstance) bool {
 	// The other members stay if only this director leaves the instance.
@@ -200,7 +221,7 @@ func (a *Admitter) stepsDown(w trial.Write, before spec.VRRPInstance) bool {
 		return false
 	}
 
-	// A backup director treats a lower priority as a failure, and does not wait.
+	// A backup that misses the announcement treats a lower priority as a failure, and does not wait.
 	after, err := w.Preview(a.Store.Desired())
 	return err == nil && after.VRRPInstances[w.Key].Priority < before.Priority
 }

@@ -20,7 +20,7 @@ func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 		if s.Claim.Exists() {
 			s.Claim.ServiceFails = r.yieldsForService(name, s.State)
 			s.Claim.NetworkFails = r.yieldsForNetwork(name)
-			s.Claim.Defers = s.Claim.Defers || r.Confirmer.FailedTakeover(name) != "" || r.ShuttingDown.Load()
+			s.Claim.Defers = s.Claim.Defers || r.Confirmer.FailedTakeover(name) != "" || r.Shutdown.Begun.Load()
 		}
 		if s.AwaitsSuccessor {
 			s.Successor = r.Gate.Successor(name)

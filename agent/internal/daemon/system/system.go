@@ -83,8 +83,8 @@ type System struct {
 	Witness   *witness.Witness
 	Reach     *reach.Watcher
 
-	// ShuttingDown is set once the host has begun to shut down.
-	ShuttingDown atomic.Bool
+	Shutdown   Shutdown
+	Priorities *readiness.PlannedPriorities
 	// preserved is set by PreserveElection.
 	preserved atomic.Pointer[spec.Election]
 

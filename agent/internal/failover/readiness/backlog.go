@@ -100,21 +100,24 @@ func (f facts) holderOf(instance string) (director string, found bool) {
 	return "", false
 }
 
-// measureBacklogs returns the lagging directors for each instance that wants to preempt. A preemption may wait for hours, so its
-// mark is renewed as often as a failover would give up.
-func (g *Gate) measureBacklogs(ctx context.Context, f facts, waiting map[string]time.Duration) map[string]map[string]string {
-	backlogs, lagging := map[string]backlog{}, map[string]map[string]string{}
-	for instance := range waiting {
-		b := g.backlogs[instance]
+// backlogs follows the moves that one loop considers, by instance. The zero value is ready to use.
+type backlogs map[string]backlog
+
+// measure returns the lagging directors for some instances, and forgets the others. Such a move may wait for hours, so its mark is
+// renewed as often as a failover would give up.
+func (all *backlogs) measure(ctx context.Context, f facts, instances []string, read func(context.Context) ScriptStatuses) map[string]map[string]string {
+	remaining, lagging := backlogs{}, map[string]map[string]string{}
+	for _, instance := range instances {
+		b := (*all)[instance]
 		if time.Since(b.began) > successorWait {
 			b = backlog{}
 		}
 
-		lagging[instance] = b.lagging(ctx, f, instance, g.Scripts)
-		backlogs[instance] = b
+		lagging[instance] = b.lagging(ctx, f, instance, read)
+		remaining[instance] = b
 	}
 
-	g.backlogs = backlogs
+	*all = remaining
 	return lagging
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -56,7 +57,7 @@ func TestAFailoverWaitsForTheEarlierWrites(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			g := gateOfBusyPair("d1", c.lag, c.readable)
-			reason := g.AwaitSuccessor(t.Context(), "web")
+			reason := g.AwaitSuccessor(t.Context(), "web", rules.Failover)
 
 			if moves, waited := reason == "", time.Since(began).Truncate(time.Second); moves != c.moves || waited != c.wait {
 				t.Errorf("%s: %q after %s", name, reason, waited)

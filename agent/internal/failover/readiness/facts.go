@@ -60,14 +60,6 @@ func (f facts) rank(object spec.Subject) rules.Ranking {
 	return rules.Rank(cluster, self, object, f.shortfall)
 }
 
-// timed adds to a case for how long its grounds have lasted.
-func (f facts) timed(object spec.Subject, c rules.Case) rules.Case {
-	if grounds := c.Grounds(); grounds != "" {
-		c.Lasted = f.lasted(condition{object, string(grounds) + " " + c.Holder.Name + c.Candidate.Name})
-	}
-	return c
-}
-
 // Sources are where facts come from.
 type Sources struct {
 	// Self returns this director's snapshot, and Others those of the others, with nil for one that does not respond.

@@ -33,15 +33,12 @@ func (f facts) returnObstacles(instances []string) map[string]string {
 }
 
 func (f facts) returnObstacle(instance string) string {
-	r := f.rank(spec.KindVRRPInstance.Named(instance))
-	own, exists := r.Own()
-	if !exists {
+	q := f.question(rules.Undo, spec.KindVRRPInstance.Named(instance), 0)
+	if _, exists := q.ranking.Own(); !exists {
 		return "the instance is being changed"
 	}
 
-	c := choose(r.Candidates(), func(s rules.Standing) rules.Decision {
-		return rules.Decide(rules.Case{Cause: rules.Undo, Holder: own, Candidate: s})
-	})
+	c := choose(q.ranking.Candidates(), func(s rules.Standing) rules.Decision { return rules.Decide(f.caseOf(q, s)) })
 	switch c.Rule {
 	case "":
 		return "no other director can be read"

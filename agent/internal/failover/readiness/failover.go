@@ -19,33 +19,49 @@ import (
 const successorWait = 15 * time.Second
 
 // AwaitSuccessor returns why a planned failover of an instance would cost traffic, or "". It judges only the directors
-// that it can read.
-func (g *Gate) AwaitSuccessor(ctx context.Context, instance string) string {
+// that it can read. The cause is Failover or Shutdown.
+func (g *Gate) AwaitSuccessor(ctx context.Context, instance string, cause rules.Cause) string {
+	f := g.awaitReadyBackup(ctx, instance)
+	reason, _ := f.withoutSuccessor(instance)
+	if _, exists := f.own.VRRPInstances[instance]; !exists {
+		return reason
+	}
+
+	// A shutdown settles for less only if no backup is fully ready.
+	c := f.request(instance, rules.Failover)
+	if reason != "" && cause == rules.Shutdown {
+		c = f.request(instance, rules.Shutdown)
+	}
+
+	if reason != "" && !c.isDue() {
+		return reason
+	}
+	g.successors.note(instance, c)
+	return ""
+}
+
+// awaitReadyBackup returns the facts once a failover may proceed, or once waiting longer does not help.
+func (g *Gate) awaitReadyBackup(ctx context.Context, instance string) facts {
 	deadline := time.Now().Add(successorWait)
 	var writes backlog
 	for {
 		f := g.facts(ctx)
+		g.reboots.observe(f.others)
 		f.lagging = map[string]map[string]string{instance: writes.lagging(ctx, f, instance, g.Scripts)}
 
-		reason, mayPass := f.withoutSuccessor(instance)
-		if _, exists := f.own.VRRPInstances[instance]; exists && reason == "" {
-			g.successors.note(instance, f.request(instance, rules.Failover))
-		}
+		_, mayPass := f.withoutSuccessor(instance)
 		if !mayPass || time.Now().After(deadline) || !goroutine.Sleep(ctx, minPoll) {
-			return reason
+			return f
 		}
 	}
 }
 
 // request returns the decision on a move that the holder of an instance has been asked for.
 func (f facts) request(instance string, cause rules.Cause) choice {
-	r := f.rank(spec.KindVRRPInstance.Named(instance))
-	own, _ := r.Own()
-	backups := slices.DeleteFunc(r.Candidates(), isNoBackup)
+	q := f.question(cause, spec.KindVRRPInstance.Named(instance), 0)
+	backups := slices.DeleteFunc(q.ranking.Candidates(), isNoBackup)
 
-	return choose(backups, func(s rules.Standing) rules.Decision {
-		return rules.Decide(rules.Case{Cause: cause, Holder: own, Candidate: s, Unsynced: f.unsyncedPeers(), Lagging: f.lagging[instance][s.Name]})
-	})
+	return choose(backups, func(s rules.Standing) rules.Decision { return rules.Decide(f.caseOf(q, s)) })
 }
 
 // withoutSuccessor returns why no director can take an instance over without loss, and whether waiting may help.

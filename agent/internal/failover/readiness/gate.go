@@ -4,6 +4,8 @@ package readiness
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -51,12 +53,13 @@ type Gate struct {
 	wake chan struct{}
 	// These belong to Run.
 	streaks  streaks
-	backlogs map[string]backlog
+	backlogs backlogs
 
 	// The Yielder and requests use these too.
 	holdDowns  holdDowns
 	rulings    rulings
 	successors successors
+	reboots    reboots
 
 	// mu guards empty and filled.
 	mu sync.Mutex
@@ -125,7 +128,7 @@ func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 	f := g.facts(ctx)
 	f.sinceFilled, f.holdDowns = g.sinceFilled(), &g.holdDowns
 	f.lasted = func(c condition) time.Duration { return g.streaks.observe(c, time.Now()) }
-	f.lagging = g.measureBacklogs(ctx, f, instances)
+	f.lagging = g.backlogs.measure(ctx, f, slices.Collect(maps.Keys(instances)), g.Scripts)
 
 	return min(g.judgeInstances(f, instances), g.judgeAddresses(f, addresses))
 }

@@ -18,13 +18,13 @@ import (
 // preemption returns the decision on an instance that wants to preempt.
 func (f facts) preemption(instance string, waited time.Duration) rules.Decision {
 	object := spec.KindVRRPInstance.Named(instance)
-	r := f.rank(object)
-	own, exists := r.Own()
+	q := f.question(rules.Preemption, object, waited)
+	_, exists := q.ranking.Own()
 	switch {
 	case !exists:
 		return rules.Decision{Outcome: rules.Wait, Ruling: spec.Ruling{Detail: "the instance is being changed"}}
-	case len(r.Holders()) > 0:
-		return f.join(object, r, waited)
+	case len(q.ranking.Holders()) > 0:
+		return f.join(q)
 	}
 
 	// The holder may be failing, and waiting longer does not open the firewall.
@@ -32,38 +32,27 @@ func (f facts) preemption(instance string, waited time.Duration) rules.Decision 
 		f.connections = connsync.State{}
 	}
 
-	c := f.joining(object, own, waited)
-	c.Incomplete = cmp.Or(f.filling(waited), f.recovering(instance, waited))
-	return rules.Decide(f.timed(object, c))
+	return rules.Decide(f.timed(object, f.caseOf(q, rules.Standing{})))
 }
 
 // join decides against each readable holder. This director has to wait for any one of them.
-func (f facts) join(object spec.Subject, r rules.Ranking, waited time.Duration) rules.Decision {
-	own, _ := r.Own()
-	c := f.joining(object, own, waited)
-	c.Incomplete = f.incomplete(r)
-	if object.Kind == spec.KindVRRPInstance {
-		c.Lagging = f.lagging[object.Name][self]
+func (f facts) join(q question) rules.Decision {
+	var cases []rules.Case
+	for _, holder := range q.ranking.Holders() {
+		cases = append(cases, f.caseOf(q, holder))
 	}
 
 	// A failure of some anycast directors is no outage, so its time counts only while all of them have one.
-	someServe := slices.ContainsFunc(r.Holders(), func(holder rules.Standing) bool {
-		return rules.Case{Cause: c.Cause, Holder: holder, Candidate: own}.Grounds() == ""
-	})
+	someServe := slices.ContainsFunc(cases, func(c rules.Case) bool { return c.Grounds() == "" })
 
 	var all []rules.Decision
-	for _, c.Holder = range r.Holders() {
+	for _, c := range cases {
 		if !someServe {
-			c = f.timed(object, c)
+			c = f.timed(q.object, c)
 		}
 		all = append(all, rules.Decide(c))
 	}
 	return slices.MinFunc(all, func(a, b rules.Decision) int { return cmp.Compare(a.Outcome, b.Outcome) })
-}
-
-func (f facts) joining(object spec.Subject, own rules.Standing, waited time.Duration) rules.Case {
-	_, holdDown := f.holdDowns.ends(groupOf(f.own, object))
-	return rules.Case{Cause: rules.Preemption, Candidate: own, Waited: waited, HoldDown: holdDown, Unsynced: f.unsynced(waited)}
 }
 
 // obstacleIn returns why a decision is no move, or "".
@@ -76,10 +65,9 @@ func obstacleIn(d rules.Decision) string {
 
 // announcementObstacle returns why an anycast address may not be announced yet, or "".
 func (f facts) announcementObstacle(name string, waited time.Duration) string {
-	object := spec.KindAnycastAddress.Named(name)
-	r := f.rank(object)
-	if len(r.Holders()) > 0 {
-		return obstacleIn(f.join(object, r, waited))
+	q := f.question(rules.Preemption, spec.KindAnycastAddress.Named(name), waited)
+	if len(q.ranking.Holders()) > 0 {
+		return obstacleIn(f.join(q))
 	}
 
 	someUnreachable := len(f.others.Unreachable()) > 0
@@ -87,7 +75,7 @@ func (f facts) announcementObstacle(name string, waited time.Duration) string {
 	case !someUnreachable && len(f.others) > 0:
 		// No director announces the address, so there is no traffic to protect.
 		return ""
-	case waited < rules.MaxUncertain && serving.Unchecked(f.own, r.VIPs):
+	case waited < rules.MaxUncertain && serving.Unchecked(f.own, q.ranking.VIPs):
 		return "its first health checks have not finished"
 	case someUnreachable:
 		return f.filling(waited)

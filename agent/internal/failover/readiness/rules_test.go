@@ -167,7 +167,7 @@ func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 				Others:      func(context.Context) serving.Cluster { return c.others },
 				Connections: func() connsync.State { return connsync.State{PeersBehind: c.behind} },
 			}}), time.Now()
-			got := g.AwaitSuccessor(t.Context(), "web")
+			got := g.AwaitSuccessor(t.Context(), "web", rules.Failover)
 			if took := time.Since(began).Truncate(time.Second); (got == "") != (c.reason == "") || !strings.Contains(got, c.reason) || took != c.took {
 				t.Errorf("%s: %q after %s, want %q after %s", name, got, took, c.reason, c.took)
 			}

@@ -24,7 +24,8 @@ func (c choice) byYieldOn() bool { return c.Rule == spec.RuleOutage || c.Rule ==
 
 // yield returns whether this director should give up an object's VIPs. sinceElection is the time since its last election.
 func (f facts) yield(object spec.Subject, sinceElection time.Duration) yieldChoice {
-	r := f.rank(object)
+	q := f.question(rules.Yield, object, sinceElection)
+	r := q.ranking
 	own, _ := r.Own()
 	if !own.Active {
 		return yieldChoice{}
@@ -46,13 +47,8 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) yieldChoi
 		candidates = append(candidates, rules.Standing{})
 	}
 
-	group := groupOf(f.own, object)
-	holdDown, _ := f.holdDowns.ends(group)
 	best := choose(candidates, func(s rules.Standing) rules.Decision {
-		c := f.timed(object, rules.Case{
-			Cause: rules.Yield, Holder: own, Candidate: s,
-			SinceElection: sinceElection, HoldDown: holdDown, HasResigned: f.resigned[group], Unsynced: f.unsyncedPeers(),
-		})
+		c := f.timed(object, f.caseOf(q, s))
 		if c.Grounds() == spec.RuleUnserved {
 			c.Lasted = unserved
 		}
@@ -65,4 +61,16 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) yieldChoi
 
 func (f facts) lacksRescue(object spec.Subject) bool {
 	return !f.yield(object, rules.ElectionWindow).byYieldOn()
+}
+
+// unhurried returns the instances with a writable database that this director would yield although they work. A rescue
+// precedes the rule about replication lag, and must not wait for its measurement.
+func (f facts) unhurried(objects map[spec.Subject]time.Duration) (instances []string) {
+	for object, sinceElection := range objects {
+		hasDatabase := object.Kind == spec.KindVRRPInstance && len(serving.WritableTrackers(f.own, f.own.VRRPInstances[object.Name].Spec)) > 0
+		if hasDatabase && f.yield(object, sinceElection).Rule == spec.RuleOutdated {
+			instances = append(instances, object.Name)
+		}
+	}
+	return instances
 }

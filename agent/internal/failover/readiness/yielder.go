@@ -56,6 +56,7 @@ type Yielder struct {
 
 	// The rest belongs to Run. outdated means that the last round found a missed change.
 	streaks  streaks
+	backlogs backlogs
 	outdated bool
 	servers  int
 	// resigned is that of facts, and suspended has the instances whose failover resumes when a successor recovers.
@@ -139,9 +140,12 @@ func (y *Yielder) review(ctx context.Context) (again time.Duration) {
 	f := y.Polled.untilSuccessors(subjects).facts(ctx)
 	f.lasted = func(c condition) time.Duration { return y.streaks.observe(c, began) }
 	f.holdDowns, f.resigned = &y.Gate.holdDowns, y.resigned
+	f.lagging = y.backlogs.measure(ctx, f, f.unhurried(objects), y.Gate.Scripts)
+	y.Gate.reboots.observe(f.others)
+
 	freshFacts := sync.OnceValue(func() facts {
 		fresh := y.Gate.untilSuccessors(subjects).facts(ctx)
-		fresh.lasted, fresh.holdDowns, fresh.resigned = f.lasted, f.holdDowns, f.resigned
+		fresh.lasted, fresh.holdDowns, fresh.resigned, fresh.lagging = f.lasted, f.holdDowns, f.resigned, f.lagging
 		return fresh
 	})
 

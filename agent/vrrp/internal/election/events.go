@@ -64,6 +64,8 @@ type Advert struct {
 	Source   netip.Addr
 	Priority uint8
 	Interval time.Duration
+	// Planned means that a drop to this priority is an edit, and no failure.
+	Planned bool
 }
 
 func (Startup) event() {}

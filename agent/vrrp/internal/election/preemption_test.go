@@ -14,6 +14,12 @@ func gated(priority uint8) Parameters {
 	return p
 }
 
+func edited(priority uint8) Advert {
+	a := peer(priority)
+	a.Planned = true
+	return a
+}
+
 // takeoverTime runs a state machine for a minute, with events by second, and returns when it becomes active.
 func takeoverTime(p Parameters, events func(second int) []Event) time.Duration {
 	m := NewMachine(p)
@@ -50,6 +56,9 @@ func TestPreemptionWaitsForAPermitAndNoOtherTakeoverDoes(t *testing.T) {
 		"peer crashes":                      {later: []Event{}, want: 9*second + down},
 		"peer stops":                        {at: map[int][]Event{10: {peer(packet.PriorityStop)}}, later: []Event{}, want: 10*second + SkewTime(150, second)},
 		"peer's tracker fails":              {later: []Event{peer(40)}, want: 10 * second},
+		"peer is edited":                    {later: []Event{edited(40)}, want: never},
+		"peer is edited, with a permit":     {at: map[int][]Event{20: {Permit{true}}}, later: []Event{edited(40)}, want: 20 * second},
+		"edited peer's tracker fails":       {at: map[int][]Event{20: {peer(30)}}, later: []Event{edited(40)}, want: 20 * second},
 		"peer's tracker recovers":           {later: []Event{peer(120)}, want: never},
 		"peer lost priority long ago":       {at: map[int][]Event{0: {Configure{gated(50)}, peer(120)}, 5: {Configure{gated(150)}}}, want: never},
 		"peer has just lost priority":       {at: map[int][]Event{0: {Configure{gated(50)}, peer(120), Configure{gated(150)}}}, want: never},

@@ -1,6 +1,10 @@
 package servicetest
 
-import "time"
+import (
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
+)
 
 // shutdownCase is a command on a pair of proxies, of which d1 holds the VIPs. In scripts, $proxy is the proxy's unit.
 type shutdownCase struct {
@@ -15,6 +19,8 @@ type shutdownCase struct {
 	before, command scripts
 	// endless clients do not close their connections. Others do after clientsStay.
 	endless bool
+	// bootsAgain has a host boot as soon as it is off. Otherwise it stays off during the measurement.
+	bootsAgain bool
 
 	takes   span
 	outcome clientOutcome
@@ -34,6 +40,10 @@ var (
 	noWait        = span{0, clientsStay - 2*time.Second}
 	untilClosed   = span{clientsStay, clientsStay + 15*time.Second}
 	untilDeadline = span{time.Minute, time.Minute + 15*time.Second}
+
+	// These include the boots.
+	beforeDeadline    = span{0, time.Minute}
+	withinOneDeadline = span{0, 90 * time.Second}
 )
 
 type clientOutcome int
@@ -43,11 +53,14 @@ const (
 	// allAreClosed means that no client is left waiting.
 	allAreClosed
 	allBreak
+	newOnesWork
+	openOnesWork
 )
 
 const (
 	restartAgent = "systemctl restart lvs-agent"
 	stopAgent    = "systemctl stop lvs-agent"
+	awaitVIP     = "until ip address | grep -qF " + stacks.VIP + "/; do sleep 0.2; done; sleep 3; "
 	beginDrain   = "lvs-agent failover proxy"
 
 	// The unit has a name that lvs-agent-shutdown.service does not list.
@@ -87,8 +100,21 @@ var shutdownCases = []shutdownCase{
 	{name: "stop holder", inCI: "nginx", command: scripts{"d1": stopAgent}, takes: noWait, outcome: allAreClosed},
 	{name: "stop backup", command: scripts{"d2": stopAgent}, takes: noWait},
 
-	{name: "reboot both", inCI: "haproxy", command: scripts{"d1": "reboot", "d2": "reboot"}, takes: noWait, outcome: allBreak},
-	{name: "reboot both 2 s apart", command: scripts{"d1": "reboot", "d2": "sleep 2; reboot"}, takes: noWait, outcome: allBreak},
+	{name: "poweroff both", inCI: "haproxy", command: scripts{"d1": "poweroff", "d2": "poweroff"}, takes: noWait, outcome: allBreak},
+	{name: "reboot during a poweroff", command: scripts{"d1": "poweroff", "d2": "sleep 2; reboot"}, takes: noWait, outcome: allBreak},
+	{
+		name: "reboot both", endless: true, bootsAgain: true,
+		command: scripts{"d1": "reboot", "d2": "reboot"}, takes: withinOneDeadline, outcome: allBreak,
+	},
+	{
+		name: "reboot both in turn", inCI: "haproxy", endless: true, bootsAgain: true,
+		command: scripts{"d1": "reboot", "d2": awaitVIP + "reboot"}, takes: beforeDeadline, outcome: newOnesWork, prints: "waits for this host",
+	},
+	{
+		name:    "reboot while the successor's proxy fails",
+		command: scripts{"d1": "reboot", "d2": awaitVIP + "systemctl stop $proxy; sleep 5; systemctl start $proxy"},
+		takes:   untilClosed, outcome: openOnesWork, prints: "serving the VIPs until",
+	},
 	{
 		name: "reboot without the backup's proxy", before: scripts{"d2": "systemctl stop $proxy"},
 		command: rebootD1, takes: noWait, outcome: allBreak, prints: "not waiting",

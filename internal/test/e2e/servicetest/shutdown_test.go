@@ -33,8 +33,9 @@ func TestShutdownAndRestart(t *testing.T) {
 // packagedProxies is a pair with the agent's package.
 type packagedProxies struct {
 	*stacks.Site
-	unit string
-	vips []string
+	unit       string
+	vips       []string
+	bootsAgain bool
 }
 
 const raiseConnectionLimits = `sed -i 's/maxconn .*/maxconn 1500/' /etc/haproxy/haproxy.cfg
@@ -47,7 +48,7 @@ func (c shutdownCase) deploy(t *testing.T, stack stacks.Stack) packagedProxies {
 	p := packagedProxies{Site: stacks.MustSite(t, 2), unit: stack.Name + ".service", vips: []string{stacks.VIP}}
 	deb, err := builtPackage()
 	must(t, err)
-	p.Package = deb
+	p.Package, p.bootsAgain = deb, c.bootsAgain
 
 	setup := raiseConnectionLimits + c.setup
 	must(t, stack.Start(ctx, p.Site), p.StartAgents(ctx), p.run(ctx, scripts{"d1": setup, "d2": setup}))
@@ -79,7 +80,10 @@ func (p packagedProxies) run(ctx context.Context, all scripts) error {
 		if err := n.ShutDown(ctx, script); err != nil {
 			return err
 		}
-		return n.PowerOff()
+		if err := n.PowerOff(); err != nil || !p.bootsAgain {
+			return err
+		}
+		return n.PowerOn(ctx)
 	})
 }
 
@@ -124,10 +128,16 @@ func (c *proxyClients) String() string {
 
 func (o clientOutcome) check(t *testing.T, c *proxyClients) {
 	t.Helper()
+	allMustBreak := o == allBreak || o == allAreClosed
+
 	switch {
 	case o == noneBreaks && c.broken.Load()+c.failed.Load() > 0:
 		t.Error("want no connection to break")
-	case o != noneBreaks && c.broken.Load() < keptConnections:
+	case o == newOnesWork && c.failed.Load() > 0:
+		t.Error("want no new connection to fail")
+	case o == openOnesWork && c.broken.Load() > 0:
+		t.Error("want no open connection to break")
+	case allMustBreak && c.broken.Load() < keptConnections:
 		t.Error("want all open connections to break")
 	case o == allAreClosed && c.hung.Load() > 0:
 		t.Error("want no client to hang")

@@ -1,0 +1,87 @@
+package agent
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
+)
+
+// rebootPoll is how often a rebooting host reads its partners.
+const rebootPoll = 500 * time.Millisecond
+
+// EvacuateForReboot is Evacuate for a host that will return. Its wait postpones that return, so the host remains the last resort
+// for its VIPs meanwhile.
+func (a *Agent) EvacuateForReboot(ctx context.Context, report func(line string)) error {
+	if err := a.canEvacuate(); err != nil {
+		return err
+	}
+
+	shutdown := &a.sys.Shutdown
+	shutdown.Waits.Store(true)
+	shutdown.Reboots.Store(true)
+
+	waiting, endWait := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		if partner := a.assistPartners(waiting); partner != "" {
+			report("not waiting any longer: the reboot of director " + partner + " waits for this host to return")
+			endWait()
+		}
+	})
+
+	a.evacuate(waiting, report)
+	shutdown.Waits.Store(false)
+	a.invalidateSnapshot()
+
+	endWait()
+	watcher.Wait()
+	return ctx.Err()
+}
+
+// assistPartners returns a director that waits for this reboot, or "" when the context is done.
+func (a *Agent) assistPartners(ctx context.Context) (awaitedBy string) {
+	for goroutine.Sleep(ctx, rebootPoll) {
+		review := a.sys.Gate.ReviewReboot(ctx)
+		if review.AwaitedBy != "" {
+			return review.AwaitedBy
+		}
+
+		// The table still decides the preemption.
+		for _, name := range review.Rescues {
+			_ = a.sys.Engine.EndFailover(name) // an instance that does not run has no failover
+		}
+	}
+	return ""
+}
+
+// serveAsLastResort delays a reboot while only this host serves an instance. It reports whether the instance can leave now.
+func (a *Agent) serveAsLastResort(ctx context.Context, name string, report func(string)) (canLeave bool) {
+	if !a.sys.Shutdown.Reboots.Load() || !a.isActive(name) || !a.isWorthKeeping(ctx, name) {
+		return false
+	}
+
+	report(name + ": serving the VIPs until another director can")
+	a.sys.Shutdown.Serving.Add(1)
+	a.invalidateSnapshot()
+	defer a.invalidateSnapshot()
+	defer a.sys.Shutdown.Serving.Add(-1)
+
+	for goroutine.Sleep(ctx, rebootPoll) {
+		if !a.isActive(name) || a.sys.Gate.HasSuccessor(ctx, name) {
+			return true
+		}
+		if !a.isWorthKeeping(ctx, name) {
+			return false
+		}
+	}
+	return false
+}
+
+// isWorthKeeping is false if the service has stopped here, and for a primary database, which no returning replica can succeed.
+func (a *Agent) isWorthKeeping(ctx context.Context, name string) bool {
+	own := rules.MemberOn(a.snapshots.Recent(ctx).Body, name)
+	return !own.HasStopped() && !own.FollowsPrimary()
+}
