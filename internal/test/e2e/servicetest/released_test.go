@@ -14,11 +14,13 @@ import (
 
 const (
 	firstRelease    = "0.1.0"
-	previousRelease = "0.5.0"
+	previousRelease = "0.6.0"
 	repository      = "../../../.."
 )
 
-var releaseCommits = map[string]string{"0.1.0": "6bde822", "0.2.0": "7a2eca3", "0.3.0": "7154154a", "0.4.0": "5afcfebb", "0.5.0": "3d38ecaf"}
+var releaseCommits = map[string]string{
+	"0.1.0": "6bde822", "0.2.0": "7a2eca3", "0.3.0": "7154154a", "0.4.0": "5afcfebb", "0.5.0": "3d38ecaf", "0.6.0": "68096810",
+}
 
 // `make lab-build` runs this first, so that no compiler runs alongside the VMs.
 func TestPackageAndReleasedAgentBuild(t *testing.T) {
@@ -27,6 +29,7 @@ func TestPackageAndReleasedAgentBuild(t *testing.T) {
 	must(t, err)
 	releasedPackage(t, previousRelease)
 	if os.Getenv("LVS_ALL_CASES") != "" {
+		releasedPackage(t, "0.5.0")
 		releasedPackage(t, "0.4.0")
 		releasedPackage(t, "0.3.0")
 		releasedPackage(t, "0.2.0")
