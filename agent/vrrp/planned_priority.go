@@ -64,9 +64,12 @@ func (r *virtualRouter) markPlanned(now time.Duration, ev election.Event) electi
 		return ev
 	}
 
-	advert.Planned = int(advert.Priority) >= r.planned.lowest
-	if int(advert.Priority) <= r.planned.lowest {
+	priority, lowest := int(advert.Priority), r.planned.lowest
+	if priority <= lowest {
 		r.planned = plannedPriority{}
 	}
-	return advert
+	if priority < lowest {
+		return ev
+	}
+	return election.PlannedAdvert{Advert: advert}
 }

@@ -50,11 +50,6 @@ func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 	priorityDropped := m.rival.Source == a.Source && a.Priority < m.rival.Priority
 	m.rival.observe(a)
 
-	// An edit is in no hurry, so the preemption needs a permit, as if this router's priority had been raised.
-	if priorityDropped && a.Planned {
-		m.rival.Highest, priorityDropped = a.Priority, false
-	}
-
 	if a.Priority == packet.PriorityStop {
 		m.noteResignation(now, a)
 	} else {

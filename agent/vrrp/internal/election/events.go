@@ -64,9 +64,10 @@ type Advert struct {
 	Source   netip.Addr
 	Priority uint8
 	Interval time.Duration
-	// Planned means that a drop to this priority is an edit, and no failure.
-	Planned bool
 }
+
+// PlannedAdvert is an Advert whose priority, if it has dropped, is the result of an edit and not of a failure.
+type PlannedAdvert struct{ Advert }
 
 func (Startup) event() {}
 

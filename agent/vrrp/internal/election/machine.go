@@ -148,6 +148,9 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		m.configure(now, ev.Parameters)
 	case Advert:
 		m.advert(now, ev)
+	case PlannedAdvert:
+		m.rival.excuseDrop(ev.Advert)
+		m.advert(now, ev.Advert)
 	case Permit:
 		m.preemption.Permitted = ev.Granted && m.preemption.Begun
 		m.preemption.Vetoed = false

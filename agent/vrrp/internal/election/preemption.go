@@ -41,6 +41,13 @@ func (r *Rival) observe(a Advert) {
 	r.Priority = a.Priority
 }
 
+// excuseDrop makes the advert's priority the usual one. A preemption then needs a permit, as if the backup's had been raised.
+func (r *Rival) excuseDrop(a Advert) {
+	if r.Source == a.Source && a.Priority < r.Priority {
+		r.Highest, r.Priority = a.Priority, a.Priority
+	}
+}
+
 // AwaitsPermit reports whether the router is preempting, and does so only with a Permit. An owner needs none. Nor does a
 // takeover from a router whose priority has dropped, which is how weighted trackers fail, unless there is a Veto.
 func (m *Machine) AwaitsPermit() bool {

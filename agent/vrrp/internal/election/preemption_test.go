@@ -14,11 +14,7 @@ func gated(priority uint8) Parameters {
 	return p
 }
 
-func edited(priority uint8) Advert {
-	a := peer(priority)
-	a.Planned = true
-	return a
-}
+func edited(priority uint8) Event { return PlannedAdvert{peer(priority)} }
 
 // takeoverTime runs a state machine for a minute, with events by second, and returns when it becomes active.
 func takeoverTime(p Parameters, events func(second int) []Event) time.Duration {
