@@ -42,6 +42,7 @@ if [ -f "$unit" ] && [ ! -L "$unit" ]; then
 	cb94519696785f1f87bcdb6cc0b10adbc54b3316610638afffdb359523d45d73*) known=yes ;; # 0.3.0
 	9f1724dedd98c125ae4322bb8f1194e321b8fbf19751f42dc196e805c3508704*) known=yes ;; # 0.4.0
 	9f1724dedd98c125ae4322bb8f1194e321b8fbf19751f42dc196e805c3508704*) known=yes ;; # 0.5.0
+	858319f0b26e506cfa7c690581d8b02f5fe67e790636fb2a2e4664bf374f495f*) known=yes ;; # 0.6.0
 	*) cmp -s "$unit" /usr/lib/systemd/system/lvs-agent.service && known=yes || known= ;;
 	esac
 	if [ -n "$known" ]; then

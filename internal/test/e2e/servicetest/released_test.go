@@ -28,8 +28,8 @@ func TestPackageAndReleasedAgentBuild(t *testing.T) {
 	_, err := builtPackage()
 	must(t, err)
 	releasedPackage(t, previousRelease)
+	releasedPackage(t, "0.5.0") // the last one without the shutdown unit
 	if os.Getenv("LVS_ALL_CASES") != "" {
-		releasedPackage(t, "0.5.0")
 		releasedPackage(t, "0.4.0")
 		releasedPackage(t, "0.3.0")
 		releasedPackage(t, "0.2.0")
