@@ -40,7 +40,7 @@ func (p patroniProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	member, err := api.find(limited)
 	notes := notesOf(ctx)
 	if err == nil && notes.leader != nil {
-		notes.leader.update(limited, &api, member)
+		notes.leader.update(limited, notes.cluster, &api, member)
 	}
 	login.Wait()
 

@@ -62,7 +62,7 @@ func (c *Checker) nextLeaderReview() <-chan struct{} {
 // watchPatroni starts the next round of a waiting series early if the leader may have changed.
 func (c *Checker) watchPatroni(s *series) {
 	passing := slices.ContainsFunc(s.targets, func(t *target) bool { return t.counter.health == spec.Healthy })
-	prompted, notes, leader := s.changed, s.last.patroni, s.last.leader.Name
+	prompted, notes, cluster, leader := s.changed, s.last.patroni, s.cluster, s.last.leader.Name
 	pace := max(s.round.interval/pollsPerInterval, minPatroniGap)
 
 	switch {
@@ -71,12 +71,12 @@ func (c *Checker) watchPatroni(s *series) {
 			return goroutine.Sleep(ctx, minPatroniGap) && awaitClose(ctx, prompted)
 		})
 	case notes.awaitsLock():
-		c.advanceAfter(s, 0, func(ctx context.Context) bool { return notes.pollForLock(ctx, pace, leader) })
+		c.advanceAfter(s, 0, func(ctx context.Context) bool { return notes.pollForLock(ctx, cluster, pace, leader) })
 	}
 }
 
 // pollForLock reports whether this server or another one has become the leader. It leaves a Patroni in trouble to the regular rounds.
-func (n patroniNotes) pollForLock(ctx context.Context, pace time.Duration, leader string) bool {
+func (n patroniNotes) pollForLock(ctx context.Context, cluster *clusterReader, pace time.Duration, leader string) bool {
 	inRace := n.member.Unlocked
 	for goroutine.Sleep(ctx, pace) {
 		// The next round must not abort a request, because Patroni logs a traceback for that.
@@ -88,9 +88,11 @@ func (n patroniNotes) pollForLock(ctx context.Context, pace time.Duration, leade
 			return err == nil
 		}
 
-		// Another member may win the race for the lock, which the former leader has to learn.
-		if inRace = inRace || member.Unlocked; inRace {
-			if name := n.api.leaderName(context.WithoutCancel(ctx)); name != "" && name != leader {
+		// Another member may win the race for the lock, which the former leader has to learn. Patroni also reports no lock while it
+		// cannot read its DCS, and more requests would then only burden it.
+		inRace = inRace || member.Unlocked
+		if inRace && cluster.readable.Load() {
+			if name := cluster.leaderName(ctx, n.api); name != "" && name != leader {
 				return true
 			}
 		}

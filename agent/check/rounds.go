@@ -241,13 +241,17 @@ func (c *Checker) startWithoutGoroutine(s *series, now time.Time) (started bool)
 
 // startGoroutine runs a round in a goroutine, with its timeout.
 func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) {
+	if s.cluster == nil && s.round.followsPatroni() {
+		s.cluster = newClusterReader(ctx, &c.rounds)
+	}
+
 	ctx, cancel := withTimeout(ctx, s.round.timeout)
 	s.end = func(error) { cancel() }
 
 	// The goroutine runs without the lock, so it gets copies of what it needs from the series.
 	run := s.plan
 	before, fullSince := s.last.running, s.last.fullSince
-	notes := &roundNotes{replication: s.nextReplicationQuery()}
+	notes := &roundNotes{replication: s.nextReplicationQuery(), cluster: s.cluster}
 	notes.distrusted.Store(s.last.distrusted)
 	notes.galeraCommitted.Store(s.last.galeraCommitted)
 	s.notes = notes

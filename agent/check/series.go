@@ -44,6 +44,8 @@ type series struct {
 	replication replicationBackoff
 	// isolation is used only by a check script that follows Patroni.
 	isolation isolation
+	// cluster is nil until a check script that follows Patroni starts its first round.
+	cluster *clusterReader
 	// changed is closed once the tracked file or unit has changed since the last round started. It is nil without one.
 	changed <-chan struct{}
 	// cancelWatch cancels the wait for a change between two rounds. It is nil without such a wait.
