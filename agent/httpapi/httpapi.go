@@ -213,6 +213,8 @@ func Routes(c Config) http.Handler {
 
 // register adds the operations. It has no other effect, because it runs again for the OpenAPI document.
 func register(h huma.API, a *api, c Config) {
+	h.UseMiddleware(rejectIgnoredDryRun) // it applies only to operations that are added later
+
 	registerObjects(h, a)
 	registerDrain(h, a)
 	registerStage(h, a)

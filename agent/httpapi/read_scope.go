@@ -7,7 +7,7 @@ import (
 	"regexp"
 )
 
-// dryRunRoutes matches the routes that implement dry_run. Other routes would ignore the parameter and act.
+// dryRunRoutes matches the routes that implement dry_run. Other writes reject it.
 var dryRunRoutes = regexp.MustCompile(`^(PUT|DELETE) /v1/(ipvs-settings|[a-z-]+/[^/]+(/real-servers(/[^/]+)?)?)$` +
 	`|^POST /v1/[a-z-]+/[^/]+/rename$`)
 
@@ -25,7 +25,7 @@ func isReadOnly(r *http.Request) bool {
 		// Preconditions compare secrets too, so even a dry run would confirm a guessed password.
 		return false
 	}
-	return r.URL.Query().Get("dry_run") == "true" && dryRunRoutes.MatchString(r.Method+" "+r.URL.EscapedPath())
+	return r.URL.Query().Get(dryRunParameter) == "true" && dryRunRoutes.MatchString(r.Method+" "+r.URL.EscapedPath())
 }
 
 func isGetOrHead(r *http.Request) bool {
