@@ -18,6 +18,11 @@ type announcementSchedule struct {
 	rounds      []time.Time
 	refreshes   int
 	nextAddress int
+	// started is the time of the first announcement, and completed counts the rounds since then.
+	started   time.Time
+	completed int
+	// order is that of the current round. It is the zero value between rounds.
+	order roundOrder
 }
 
 // batchDuration is the time for one batch of a round, unless the configured rate is lower than one address in that
@@ -42,7 +47,7 @@ const repeatGap = 2 * time.Second
 // start plans the rounds after the first one, which was just announced: garp.repeat rounds after garp.delay, and those
 // for lost announcements.
 func (r *announcementSchedule) start(now time.Time, g spec.GARP) {
-	*r = announcementSchedule{garp: g}
+	*r = announcementSchedule{garp: g, started: now}
 	if g.Repeat == 0 {
 		r.refresh(now)
 		return
@@ -125,14 +130,21 @@ func (r *announcementSchedule) nextBatch(now time.Time, n int) (from, to int) {
 	from = min(r.nextAddress, n)
 	to = min(from+perBatch, n)
 
+	var pause time.Duration
+	if r.order.pauses && r.order.leaders <= to {
+		to, pause = max(from, r.order.leaders), headStart
+		r.order.pauses = false
+	}
+
 	r.nextAddress = to
-	r.due = now.Add(time.Duration(to-from) * time.Second / time.Duration(rate))
+	r.due = now.Add(pause + time.Duration(to-from)*time.Second/time.Duration(rate))
 	if to < n {
 		return from, to
 	}
 
 	// The round is complete.
-	r.nextAddress = 0
+	r.nextAddress, r.order = 0, roundOrder{}
+	r.completed++
 	r.rounds = r.rounds[1:]
 	r.refreshes = max(r.refreshes-1, 0)
 	r.next(now)

@@ -62,8 +62,14 @@ func (a *addressReconciler) announceScheduled(c client, state *applied) {
 		return
 	}
 
-	if from, to := state.schedule.nextBatch(time.Now(), len(state.fulfilled.addresses)); from < to {
-		a.announce(c, state.fulfilled.addresses[from:to])
+	if !state.schedule.order.planned {
+		state.schedule.order = a.planRound(state)
+	}
+
+	order, addresses := state.schedule.order, state.fulfilled.addresses
+	from, to := state.schedule.nextBatch(time.Now(), len(addresses))
+	if from < to {
+		a.announce(c, order.batch(addresses, from, to))
 	}
 }
 
