@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -48,7 +49,7 @@ func TestFailuresStayWithinTheBudget(t *testing.T) {
 		"one director": func(p *pair) { p.a.routerReplies = never },
 		"isolated":     func(p *pair) { p.a.sendOnly, p.b.sendOnly = true, true },
 		"separate API": func(p *pair) { p.a.sendOnly, p.separateAPI = true, true },
-		"trunk":        func(p *pair) { p.a.addVLANs(12); p.b.addVLANs(12); p.a.sendOnly = true },
+		"trunk":        func(p *pair) { p.a.addVLANs(3); p.b.addVLANs(3); p.a.sendOnly = true },
 	} {
 		onPair(t, withDeadBackends, func(t *testing.T, p *pair) {
 			event(p)
@@ -87,7 +88,7 @@ func TestEveryBystanderGetsItsTurn(t *testing.T) {
 func TestProbesThatWaitHaveNotFailed(t *testing.T) {
 	onPair(t, func(p *pair) { p.a.addVLANs(30); p.b.addVLANs(30) }, func(t *testing.T, p *pair) {
 		for range 60 {
-			p.a.watcher.Budget.Spend("eth0", 12)
+			p.a.watcher.Budget.Spend("eth0", 30*12)
 			p.pass(time.Second)
 			wantReason(t, p.a, "")
 		}
@@ -102,4 +103,51 @@ func TestLostRouterOnATrunkIsProven(t *testing.T) {
 			t.Errorf("%+v", n)
 		}
 	})
+}
+
+// timeToProve returns how long the holder takes to find that all of its VLANs have failed.
+func (p *pair) timeToProve(vlans int) time.Duration {
+	began := time.Now()
+	for i := range vlans {
+		instance := "web" + strings.Repeat("'", i)
+		for time.Since(began) < time.Minute {
+			if _, deaf := p.a.deaf[instance]; deaf || p.a.watcher.State(instance).IsReachedBy("b") {
+				break
+			}
+			p.pass(10 * time.Millisecond)
+		}
+	}
+	return time.Since(began)
+}
+
+func TestTrunksFailOverInTime(t *testing.T) {
+	for vlans, limit := range map[byte]int{2: 9, 3: 9, 4: 36, 12: 108, 100: 900} {
+		trunk := func(p *pair) { withDeadBackends(p); p.a.addVLANs(vlans); p.b.addVLANs(vlans) }
+
+		for name, fail := range map[string]func(*director){
+			"router": func(d *director) { d.routerReplies = never },
+			"deaf":   func(d *director) { d.sendOnly = true },
+		} {
+			allowed := detectionTime
+			if name == "deaf" && vlans == 3 {
+				allowed = 5300 * time.Millisecond // its 33 probes share a single budget, so it exceeds the five seconds
+			}
+
+			// The worst time is just after a round. The backup's own round may then delay its proof.
+			for _, after := range []time.Duration{0, idleInterval - holderInterval, idleInterval - crowdedInterval} {
+				onPair(t, trunk, func(t *testing.T, p *pair) {
+					nextRound := housekeeping.Floor(time.Now(), idleInterval).Add(idleInterval)
+					p.pass(time.Until(nextRound) + after + 10*time.Millisecond)
+					fail(p.a)
+
+					if took := p.timeToProve(int(vlans)); took > allowed {
+						t.Errorf("%s, %d VLANs, after %s: took %s", name, vlans, after, took)
+					}
+					if peak := max(p.a.peak(), p.b.peak()); peak > limit {
+						t.Errorf("%s, %d VLANs: up to %d probes a second", name, vlans, peak)
+					}
+				})
+			}
+		}
+	}
 }

@@ -21,6 +21,8 @@ type attachment struct {
 type usage struct {
 	// vips has one VIP of each instance.
 	vips map[string]netip.Addr
+	// vipCount is the number of VIPs of all instances.
+	vipCount int
 	// advertisers are the instances that exchange their adverts here.
 	advertisers []string
 	// gateways are those of the virtual routes, which a backup does not have in its kernel.
@@ -93,6 +95,7 @@ func (l *layout) addVIP(instance string, on attachment, vip netip.Prefix, routes
 		l.networks[on] = &usage{vips: map[string]netip.Addr{}}
 	}
 	u := l.networks[on]
+	u.vipCount++
 	l.vips[vip.Addr().WithZone(on.iface)] = true
 
 	// Several networks may have the same link-local VIP, so any other one identifies this network better.

@@ -21,6 +21,8 @@ import (
 const (
 	// holderInterval leaves time to confirm a failure and to move the VIPs within five seconds.
 	holderInterval = housekeeping.Interval / 2
+	// crowdedInterval replaces it where networks share a single ARP budget, because the confirmation takes longer there.
+	crowdedInterval = holderInterval / 2
 	// idleInterval applies on a backup. The routes are read as often.
 	idleInterval = 2 * housekeeping.Interval
 )
@@ -77,6 +79,8 @@ type Watcher struct {
 	partners spec.Partners
 	networks map[attachment]*network
 	rounds   int
+	// crowded are the interfaces that share a single ARP budget with another network.
+	crowded []string
 	// knownRouters has the entries of the Ledger.
 	knownRouters map[KnownRouter]bool
 	// configured is the last change of layout or partners, and routesRead the last reading of the routes and interfaces.
@@ -175,14 +179,17 @@ func (w *Watcher) interval() time.Duration {
 		return holderInterval
 	}
 
+	isCrowded := func(on attachment) bool { return slices.Contains(w.crowded, on.iface) }
 	interval, states := idleInterval, w.Engine.States()
 	for _, g := range w.layout.groups {
 		switch {
 		case states[g.instances[0]] != spec.InstanceActive:
+		case g.yields && slices.ContainsFunc(g.networks, isCrowded):
+			return crowdedInterval
 		case g.yields:
-			return holderInterval
+			interval = holderInterval
 		default:
-			interval = housekeeping.Interval // only the status depends on it
+			interval = min(interval, housekeeping.Interval) // only the status depends on it
 		}
 	}
 	return interval
@@ -195,6 +202,9 @@ func (w *Watcher) round(ctx context.Context) {
 	routesAreOld := w.routesRead.Before(housekeeping.Floor(time.Now(), idleInterval))
 	if reconfigured || routesAreOld || w.anyNetwork((*network).isTroubled) {
 		w.readRoutes()
+	}
+	if reconfigured || routesAreOld {
+		w.sizeBudget()
 	}
 	if w.rounds == 0 {
 		w.publish() // a preemption has to wait for the first results
@@ -271,4 +281,15 @@ func (w *Watcher) readRoutes() {
 			n.setRouters(routers)
 		}
 	}
+}
+
+// sizeBudget tells the Budget what the interfaces have. Their routers and their ports can change at any time.
+func (w *Watcher) sizeBudget() {
+	loads := map[string]neighbor.Load{}
+	for on, n := range w.networks {
+		if on.family == spec.IPv4 {
+			loads[on.iface] = neighbor.Load{VIPs: n.vipCount, Routers: len(n.routers)}
+		}
+	}
+	w.crowded = w.Budget.SetLoads(loads)
 }

@@ -19,6 +19,9 @@ const (
 	// AnnouncementLimit applies to repeated announcements.
 	AnnouncementLimit = 12
 
+	// A port with more than fewVIPs needs a higher limit on the switch anyway, for the announcements of a takeover.
+	fewVIPs = 3
+
 	// While the kernel looks for lost neighbors, both together stay within sharedLimit, but the agent keeps minLimit.
 	sharedLimit, minLimit = 12, 2
 	// forecastLasts covers the pause between two rounds of probes.
@@ -36,12 +39,14 @@ const (
 type Budget struct {
 	portOf func(iface string) string
 
-	// mu guards the map, and the turns of each port.
+	// mu guards the map, and the scale, turns and forecasts of each port.
 	mu    sync.Mutex
 	ports map[string]*port
 }
 
 type port struct {
+	// scale multiplies all limits but that of surveys, which can wait. It is at least 1.
+	scale int
 	// turns has the times of the latest packets in order. Those of reserved announcements are in the future.
 	turns []time.Time
 	// kernel has the requests per second that the kernel is expected to send, by interface.
@@ -58,6 +63,42 @@ type forecast struct {
 // NewBudget returns a Budget that interfaces share if portOf has the same result for them.
 func NewBudget(portOf func(iface string) string) *Budget {
 	return &Budget{portOf: portOf, ports: map[string]*port{}}
+}
+
+// Load is what an interface has in IPv4.
+type Load struct{ VIPs, Routers int }
+
+// SetLoads takes the load of each interface with IPv4 VIPs. On a port with more than a few VIPs, each network adds the budget of
+// a whole port, once for each of its routers. It returns the interfaces that share a single budget with another network instead.
+func (b *Budget) SetLoads(loads map[string]Load) (crowded []string) {
+	if b == nil {
+		return nil
+	}
+
+	interfaces := map[*port][]string{}
+	for iface, load := range loads {
+		p := b.port(iface, load.VIPs)
+		interfaces[p] = append(interfaces[p], iface)
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	for _, p := range b.ports {
+		var vips, scale int
+		for _, iface := range interfaces[p] {
+			vips += loads[iface].VIPs
+			scale += max(loads[iface].Routers, 1)
+		}
+
+		p.scale = 1
+		if vips > fewVIPs {
+			p.scale = scale
+		} else if len(interfaces[p]) > 1 {
+			crowded = append(crowded, interfaces[p]...)
+		}
+	}
+	return crowded
 }
 
 // Spend counts packets that could not wait.
@@ -105,7 +146,7 @@ func (b *Budget) ReserveAnnouncements(packets map[string]int) time.Time {
 
 	var wait time.Duration
 	for p, n := range byPort {
-		wait = max(wait, p.wait(n, AnnouncementLimit))
+		wait = max(wait, p.wait(n, p.scale*AnnouncementLimit))
 	}
 
 	turn := time.Now().Add(wait)
@@ -118,16 +159,17 @@ func (b *Budget) ReserveAnnouncements(packets map[string]int) time.Time {
 // AwaitProbe waits for the turn of probes that can move a VIP. It returns false if the context is done first.
 func (b *Budget) AwaitProbe(ctx context.Context, iface string, packets int) bool {
 	p := b.port(iface, packets)
-	return p == nil || b.await(ctx, p, p.probes, packets, probeLimit)
+	return p == nil || b.await(ctx, p, p.probes, packets, func() int { return p.scale * probeLimit })
 }
 
 // AwaitSurvey is AwaitProbe for probes that can only raise a warning.
 func (b *Budget) AwaitSurvey(ctx context.Context, iface string, packets int) bool {
 	p := b.port(iface, packets)
-	return p == nil || b.await(ctx, p, p.surveys, packets, surveyLimit)
+	return p == nil || b.await(ctx, p, p.surveys, packets, func() int { return surveyLimit })
 }
 
-func (b *Budget) await(ctx context.Context, p *port, line chan struct{}, packets, limit int) bool {
+// await calls limit while it holds mu.
+func (b *Budget) await(ctx context.Context, p *port, line chan struct{}, packets int, limit func() int) bool {
 	select {
 	case line <- struct{}{}:
 		defer func() { <-line }()
@@ -138,7 +180,7 @@ func (b *Budget) await(ctx context.Context, p *port, line chan struct{}, packets
 	latest := time.Now().Add(maxWait)
 	for {
 		b.mu.Lock()
-		wait := min(p.wait(packets, limit), max(0, time.Until(latest)))
+		wait := min(p.wait(packets, limit()), max(0, time.Until(latest)))
 		if wait == 0 {
 			p.book(time.Now(), packets)
 		}
@@ -163,7 +205,7 @@ func (b *Budget) port(iface string, packets int) *port {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.ports[name] == nil {
-		b.ports[name] = &port{kernel: map[string]forecast{}, probes: make(chan struct{}, 1), surveys: make(chan struct{}, 1)}
+		b.ports[name] = &port{scale: 1, kernel: map[string]forecast{}, probes: make(chan struct{}, 1), surveys: make(chan struct{}, 1)}
 	}
 	return b.ports[name]
 }
@@ -179,7 +221,7 @@ func (p *port) wait(packets, limit int) time.Duration {
 }
 
 func (p *port) leftByKernel() int {
-	left := sharedLimit
+	left := p.scale * sharedLimit
 	for _, f := range p.kernel {
 		if time.Now().Before(f.expires) {
 			left -= f.packets
@@ -188,15 +230,15 @@ func (p *port) leftByKernel() int {
 
 	// A switch that tolerates so many must have a higher limit, and waiting would only delay a failover.
 	if left < 0 {
-		return sharedLimit
+		return p.scale * sharedLimit
 	}
-	return max(left, minLimit)
+	return max(left, p.scale*minLimit)
 }
 
 func (p *port) book(turn time.Time, packets int) {
 	p.turns = append(p.turns, slices.Repeat([]time.Time{turn}, packets)...)
 	slices.SortFunc(p.turns, time.Time.Compare)
-	p.turns = p.turns[max(0, len(p.turns)-AnnouncementLimit):]
+	p.turns = p.turns[max(0, len(p.turns)-p.scale*AnnouncementLimit):]
 }
 
 // Cost returns what one request for an address takes from a Budget.

@@ -62,3 +62,32 @@ func TestStackedInterfacesShareTheirPort(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestBudgetGrowsOnlyAboveThreeVIPsOnAPort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := NewBudget(func(iface string) string { return iface[:4] })
+		for _, c := range []struct {
+			loads           map[string]Load
+			probes, crowded int
+		}{
+			{map[string]Load{"eth0": {VIPs: 2}, "eth0.7": {VIPs: 2}}, 18, 0},
+			{map[string]Load{"eth0": {VIPs: 2}, "eth0.7": {VIPs: 1}, "eth1": {VIPs: 9}}, 9, 2},
+			{map[string]Load{"eth0": {VIPs: 50, Routers: 1}}, 9, 0},
+			{map[string]Load{"eth0": {VIPs: 4, Routers: 3}}, 27, 0},
+			{nil, 9, 0},
+		} {
+			time.Sleep(window)
+			crowded, probes := b.SetLoads(c.loads), 0
+
+			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+			for b.AwaitProbe(ctx, "eth0", 1) {
+				probes++
+			}
+			cancel()
+
+			if probes != c.probes || len(crowded) != c.crowded {
+				t.Errorf("%v: %d probes, and %v are crowded", c.loads, probes, crowded)
+			}
+		}
+	})
+}
