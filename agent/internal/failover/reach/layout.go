@@ -63,10 +63,7 @@ func layoutOf(instances map[string]spec.VRRPInstance) *layout {
 }
 
 func (l *layout) add(name string, v spec.VRRPInstance) {
-	key := spec.KindVRRPInstance.Named(name)
-	if v.SyncGroup != "" {
-		key = spec.Subject{Name: v.SyncGroup}
-	}
+	key := spec.GroupKey(name, v)
 	if l.groups[key] == nil {
 		l.groups[key] = &group{}
 	}
