@@ -32,8 +32,11 @@ const (
 
 var operator = netip.AddrFrom4([4]byte{127, 0, 0, 2})
 
-// stopTimeout is when the service manager gives up on a stopping agent.
-const stopTimeout = 90 * time.Second
+// The service manager gives up on an evacuation, and on a stopping agent, after these times.
+const (
+	evacuationTimeout = 60 * time.Second
+	stopTimeout       = 90 * time.Second
+)
 
 const agentConfig = `
 name      = %q
@@ -108,6 +111,7 @@ func (d *director) Boot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	h.agent = a
 	ctx, h.stop = context.WithCancel(ctx)
 	d.running.Store(h)
 	d.exited.Go(func() { h.exit <- a.Run(ctx) })
@@ -119,7 +123,24 @@ func (d *director) Boot(ctx context.Context) error {
 	}
 }
 
+// ShutDown stops the units in the order of the service manager. The model boots every host again, so this is a reboot.
 func (d *director) ShutDown() error {
+	d.evacuate((*agent.Agent).EvacuateForReboot)
+	return d.stop()
+}
+
+// evacuate does the work of lvs-agent-shutdown.service. A shutdown continues whatever its result is.
+func (d *director) evacuate(how func(*agent.Agent, context.Context, func(string)) error) {
+	ctx, cancel := context.WithTimeout(context.Background(), evacuationTimeout)
+	defer cancel()
+
+	d.world.note(d.name + " evacuates")
+	err := how(d.running.Load().agent, ctx, func(line string) { d.world.note(d.name + " reports: " + line) })
+	d.world.note(fmt.Sprint(d.name, " has evacuated: ", err))
+}
+
+// stop ends the agent, and then cuts the power.
+func (d *director) stop() error {
 	h := d.running.Load()
 	d.world.note(d.name + " shuts down")
 	h.stop()

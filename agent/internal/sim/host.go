@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
@@ -43,9 +44,10 @@ type host struct {
 	observer atomic.Pointer[func(neighbor.Reply)]
 	*detours
 
-	stop context.CancelFunc
-	exit chan error
-	off  atomic.Bool
+	agent *agent.Agent
+	stop  context.CancelFunc
+	exit  chan error
+	off   atomic.Bool
 }
 
 func newHost(d *director, log *slog.Logger) *host {
