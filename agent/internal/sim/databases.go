@@ -142,3 +142,14 @@ func (all *databases) dial(director string) net.Conn {
 	go func() { _ = server.ServeRedis(far) }() // it returns when the check closes its end
 	return near
 }
+
+// dialMySQL connects a health check to the MySQL server, which stands in for the director's proxy and stops with it.
+func (d *director) dialMySQL() (net.Conn, error) {
+	if err := d.requestProxy("/"); err != nil {
+		return nil, err
+	}
+
+	near, far := net.Pipe()
+	go func() { _ = d.mySQL.Load().ServeMySQL(far) }() // it returns when the check closes its end
+	return near, nil
+}

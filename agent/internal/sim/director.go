@@ -20,6 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
 
@@ -58,6 +59,9 @@ type director struct {
 	exited   sync.WaitGroup
 	faults   sync.Map // the keys are the active kinds
 	isolated atomic.Bool
+	files    sync.Map // the keys are the paths that a script finds
+	// mySQL, if set, responds to the checks of all local ports.
+	mySQL atomic.Pointer[backend.Database]
 }
 
 func (d *director) api() netip.AddrPort {

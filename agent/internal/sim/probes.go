@@ -64,6 +64,11 @@ func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
 	if path, fetches := strings.CutPrefix(line, "wget -qO- http://127.0.0.1"); fetches {
 		return cmp.Or(pause(ctx, 10*time.Millisecond), h.director.requestProxy(path))
 	}
+	if path, tests := strings.CutPrefix(line, "test ! -e "); tests {
+		if _, exists := h.director.files.Load(path); !exists {
+			return pause(ctx, 10*time.Millisecond)
+		}
+	}
 	switch {
 	case s.Ping != nil && !h.reaches(s.Ping.Address):
 		return pause(ctx, time.Hour)
@@ -87,6 +92,8 @@ func (h *host) dialServer(_ *net.Dialer, ctx context.Context, network, address s
 		return nil, err
 	case to.Addr().IsLoopback() && h.world.layout.Topology.HasDatabases():
 		return h.world.databases.dial(h.director.name), nil
+	case to.Addr().IsLoopback() && h.director.mySQL.Load() != nil:
+		return h.director.dialMySQL()
 	case !strings.HasPrefix(network, "udp"):
 		return h.world.streams.Dial(ctx, h.address(), to)
 	case !h.reaches(to.Addr()):

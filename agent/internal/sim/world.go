@@ -50,10 +50,19 @@ var _ model.MoveSite = (*world)(nil)
 
 // Run runs a job in a new world, and has to be called in a synctest bubble. The seed selects latencies and Terraform's
 // order. The directors' disks are in dir, and log must be safe for concurrent use.
-func Run(ctx context.Context, seed uint64, job model.Job, dir string, log io.Writer) (_ model.Report, err error) {
-	w := &world{seed: seed, layout: job.Sequence.Layout, log: log, changes: make(chan struct{}, 1), adverts: vrrp.NewMemoryNetwork()}
+func Run(ctx context.Context, seed uint64, job model.Job, dir string, log io.Writer) (report model.Report, err error) {
+	err = inWorld(ctx, seed, job.Sequence.Layout, dir, log, func(ctx context.Context, w *world) (err error) {
+		report, err = job.Run(ctx, w, io.Discard, log)
+		return err
+	})
+	return report, err
+}
+
+// inWorld calls run with a new world, whose directors have booted and are empty.
+func inWorld(ctx context.Context, seed uint64, layout edit.Layout, dir string, log io.Writer, run func(context.Context, *world) error) (err error) {
+	w := &world{seed: seed, layout: layout, log: log, changes: make(chan struct{}, 1), adverts: vrrp.NewMemoryNetwork()}
 	if w.dir, err = os.MkdirTemp(dir, "lvs-sim-"); err != nil {
-		return model.Report{}, err
+		return err
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer func() { err = errors.Join(err, w.close(stop)) }()
@@ -69,9 +78,9 @@ func Run(ctx context.Context, seed uint64, job model.Job, dir string, log io.Wri
 		err = errors.Join(err, d.Boot(ctx))
 	}
 	if err != nil {
-		return model.Report{}, err
+		return err
 	}
-	return job.Run(ctx, w, io.Discard, log)
+	return run(ctx, w)
 }
 
 func (w *world) close(stop func()) (err error) {

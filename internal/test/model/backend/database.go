@@ -11,6 +11,8 @@ type Database struct {
 	Replica bool
 	// Replication is what Redis reports in INFO.
 	Replication Replication
+	// MySQLTables has the results of MySQL queries, by how a query begins. The first row of each names the columns.
+	MySQLTables map[string][][]string
 	// TLS is offered to PostgreSQL and MySQL clients. It may be nil.
 	TLS *tls.Config
 	// OnMySQLLogin is called when a MySQL client has completed the handshake, before the login is judged. It may be nil.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 )
 
 const (
@@ -15,11 +16,12 @@ const (
 	// mySQLGreeting is HandshakeV10 with the capabilities for protocol 4.1, TLS, a database and authentication plugins.
 	mySQLGreeting = "\x0a8.0.0\x00\x01\x00\x00\x00abcdefgh\x00\x09\x8a\x21\x02\x00\x08\x00\x15" +
 		"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ijklmnopqrst\x00mysql_native_password\x00"
-	// mySQLColumn describes one column of text.
-	mySQLColumn = "\x03def\x00\x00\x00\x01v\x00\x0c\x21\x00\x01\x00\x00\x00\xfd\x00\x00\x00\x00\x00"
-	mySQLOK     = "\x00\x00\x00\x02\x00\x00\x00"
-	mySQLEOF    = "\xfe\x00\x00\x02\x00"
-	mySQLQuit   = "\x01"
+	// mySQLTextType ends the description of a column of text.
+	mySQLTextType = "\x0c\x21\x00\x01\x00\x00\x00\xfd\x00\x00\x00\x00\x00"
+	mySQLOK       = "\x00\x00\x00\x02\x00\x00\x00"
+	mySQLEOF      = "\xfe\x00\x00\x02\x00"
+	mySQLQuit     = "\x01"
+	mySQLQuery    = "\x03"
 	// mySQLLoginHeader is the length of the fixed part of a login, and of a request for TLS.
 	mySQLLoginHeader = 32
 )
@@ -70,15 +72,48 @@ func (d Database) ServeMySQL(conn net.Conn) error {
 	if _, err := c.exchange(mySQLOK); err != nil {
 		return err
 	}
-	readOnly := "\x010"
+	readOnly := "0"
 	if d.Replica {
-		readOnly = "\x011"
+		readOnly = "1"
 	}
-	command, err := c.exchange("\x01", mySQLColumn, mySQLEOF, readOnly, mySQLEOF)
+	command, err := c.exchange(mySQLResult([]string{"v"}, []string{readOnly})...)
 	for err == nil && string(command) != mySQLQuit {
-		command, err = c.exchange("\x01", mySQLColumn, mySQLEOF, mySQLEOF) // further queries have no rows
+		command, err = c.exchange(d.mySQLResponse(string(command))...)
 	}
 	return err
+}
+
+// mySQLResponse has no rows for an unknown query.
+func (d Database) mySQLResponse(command string) []string {
+	for beginning, table := range d.MySQLTables {
+		if strings.HasPrefix(command, mySQLQuery+beginning) {
+			return mySQLResult(table[0], table[1:]...)
+		}
+	}
+	return mySQLResult([]string{"v"})
+}
+
+// mySQLResult returns the packets of a table of text.
+func mySQLResult(columns []string, rows ...[]string) []string {
+	packets := []string{string([]byte{byte(len(columns))})}
+	for _, name := range columns {
+		packets = append(packets, mySQLStrings("def", "", "", "", name, "")+mySQLTextType)
+	}
+	packets = append(packets, mySQLEOF)
+
+	for _, row := range rows {
+		packets = append(packets, mySQLStrings(row...))
+	}
+	return append(packets, mySQLEOF)
+}
+
+// mySQLStrings puts its length before each value.
+func mySQLStrings(values ...string) string {
+	var encoded []byte
+	for _, value := range values {
+		encoded = append(append(encoded, byte(len(value))), value...)
+	}
+	return string(encoded)
 }
 
 // mySQLProof returns the response of mysql_native_password to the nonce.
