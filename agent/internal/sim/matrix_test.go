@@ -17,11 +17,11 @@ import (
 // backup, and a column is what happens then. The values follow from "Where a VIP belongs" in docs/guides/guarantee.md.
 //
 // After "reboot" and "poweroff" the agent of d1 still runs, so d1 means that it does not drain. "stop" is the rest of a shutdown.
+// A dash means that the move would change the backup's condition, or that the service has no such move. The other marks are:
 //
-//   - The move would change the backup's condition, or the service has no such move.
-//     d3*  d2 may have the VIP first, because a failing holder takes the first backup that responds and does better.
-//     any  d2 or d3, because both may rescue the VIP and no rule moves it on.
-//     d1!  A known gap: the VIP belongs there, but d2 gets it.
+//	d3*  d2 may have the VIP first, because a failing holder takes the first backup that responds and does better.
+//	any  d2 or d3, because both may rescue the VIP and no rule moves it on.
+//	d1!  A known gap: the VIP belongs there, but d2 gets it.
 //
 // The known gaps have these causes:
 //
