@@ -186,7 +186,7 @@ func (d *Database) noteActive(now time.Time, cutOff bool) {
 
 	d.takeover = takeover{wasActive: true, wasCutOff: d.takeover.wasCutOff || cutOff}
 	if hasStream(d.Last) {
-		d.Term.Promotion.TookOver = true
+		d.Term.Promotion.TookOver = d.wasPromoted() // a Redis server that restarts empty has lost its promotion
 	} else {
 		d.Term.Promotion.TookOver = d.takeover.gotClients() && d.Term.SupersededBy == ""
 	}

@@ -132,6 +132,20 @@ func TestWhichOfTwoPrimariesIsFenced(t *testing.T) {
 	}
 }
 
+func TestAnEmptiedRedisDoesNotCountAsPromoted(t *testing.T) {
+	t.Parallel()
+	inCluster(t, func(c *cluster) {
+		c.d2.active = true
+		for _, state := range []spec.Replication{redisReplica, redisPromoted, redisNew} {
+			c.d2.runs(state)
+			c.pass(2)
+			if got := c.d2.tracker.Promoted()["vi"]; got != (state == redisPromoted) {
+				t.Errorf("%+v: promoted: %t", state, got)
+			}
+		}
+	})
+}
+
 func TestRedisThatIsCutOffThroughSeveralPromotions(t *testing.T) {
 	t.Parallel()
 
