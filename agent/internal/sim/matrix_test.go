@@ -25,7 +25,6 @@ import (
 //
 // The known gaps have these causes:
 //
-//   - An apply does not measure replication lag.
 //   - A holder without real servers does not yield to a director that fails a tracker.
 //   - A backup that a failover has skipped for its failing script preempts the successor.
 const (
@@ -45,7 +44,7 @@ off              d1        d1     d1     d1     d1       d1      d1       d1    
 fit-balancer     d2        d2     d2     d2     d2       d2      d2       d2      d2        d2     d2    d2
 no-real-server   d1        d1     d1     d1     d1!      d1      d1       d1      d1        d2     d2    d2
 fit-database     d2        d2     d2     d2     d2       d2      d2       d2      d2        d2     d2    d2
-lagging          d1        d1     d1     d1!    d2       d2      d2       d1      d1        d2     d2    d2
+lagging          d1        d1     d1     d1     d2       d2      d2       d1      d1        d2     d2    d2
 not-replicating  d1        d1     d1     d1     d2       d2      d2       d1      d1        d2     d2    d2
 second-primary   d1        d1     d1     d1     d1       -       d1       d1      d1        none   none  none`
 
@@ -66,7 +65,7 @@ off              d3        d3     d3     d3     d3       d3      d3       d3    
 fit-balancer     d2        d2     d2     d2     d2       d2      d2       d2      d2        d2     d2    d2
 no-real-server   d3        d3     d3     d1     d3       d3      d3       d3      d3        d3     d3    d3
 fit-database     d2        d2     d2     d2     d2       d2      d2       d2      d2        d2     d2    d2
-lagging          d3        d3     d3     d3!    d2       any     any      d3      d3        d2     d2    d2
+lagging          d3        d3     d3     d1     d2       any     any      d3      d3        d2     d2    d2
 not-replicating  d3        d3     d3     d1     d2       any     any      d3      d3        d2     d2    d2
 second-primary   d1        d1     d1     d1     d1       -       d1       d1      d1        none   none  none`
 )

@@ -49,9 +49,10 @@ func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags
 		}
 	}
 
+	lag := awaitReplication(ctx, r.cluster, now, tripping)
 	directors, _ := r.cluster.Find(tripping)
 	for _, d := range directors {
-		if now[d.Name] == nil || !r.covered(now, d.Name, d.KeyOf(r.kind.id(key)), successors) {
+		if now[d.Name] == nil || !r.covered(now, lag, d.Name, d.KeyOf(r.kind.id(key)), successors) {
 			return nil
 		}
 	}
@@ -68,7 +69,7 @@ func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags
 }
 
 // covered reports whether each VIP that a director may lose has a successor that is ready for it.
-func (r *clusterResource[Spec, State, M]) covered(now serving.Cluster, director, key string, successors []string) bool {
+func (r *clusterResource[Spec, State, M]) covered(now serving.Cluster, lag rules.Lag, director, key string, successors []string) bool {
 	fails := func(d string) bool {
 		why, _ := r.kind.Failure(now[d], key)
 		return why != ""
@@ -78,7 +79,7 @@ func (r *clusterResource[Spec, State, M]) covered(now serving.Cluster, director,
 	for _, vip := range vips {
 		// A dry run rejects only a regression, so its success is evidence only where the object starts in the same state.
 		covers := func(successor string) bool {
-			return fails(successor) == fails(director) && rules.MayApply(now, successor, vip)
+			return fails(successor) == fails(director) && rules.MayApply(now, successor, vip, lag)
 		}
 		if !slices.ContainsFunc(successors, covers) {
 			return false

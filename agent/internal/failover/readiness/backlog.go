@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -105,8 +106,8 @@ type backlogs map[string]backlog
 
 // measure returns the lagging directors for some instances, and forgets the others. Such a move may wait for hours, so its mark is
 // renewed as often as a failover would give up.
-func (all *backlogs) measure(ctx context.Context, f facts, instances []string, read func(context.Context) ScriptStatuses) map[string]map[string]string {
-	remaining, lagging := backlogs{}, map[string]map[string]string{}
+func (all *backlogs) measure(ctx context.Context, f facts, instances []string, read func(context.Context) ScriptStatuses) rules.Lag {
+	remaining, lagging := backlogs{}, rules.Lag{}
 	for _, instance := range instances {
 		b := (*all)[instance]
 		if time.Since(b.began) > successorWait {

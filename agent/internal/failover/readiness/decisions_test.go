@@ -154,7 +154,7 @@ func mayFailOver(c serving.Cluster) bool {
 }
 
 func mayApply(c serving.Cluster) bool {
-	return rules.MayApply(c, "d2", netip.MustParseAddr("192.0.2.100"))
+	return rules.MayApply(c, "d2", netip.MustParseAddr("192.0.2.100"), nil)
 }
 
 // decisionsOn returns a letter for each cause that moves the VIP from d1 to d2.

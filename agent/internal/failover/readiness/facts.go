@@ -31,8 +31,8 @@ type facts struct {
 	shortfall func(director string, vips []netip.Addr) serving.Shortfall
 	// lasted records that a condition is true now, and returns for how long it has been.
 	lasted func(condition) time.Duration
-	// lagging has why a director lacks earlier writes, by instance and director.
-	lagging map[string]map[string]string
+	// lagging has only the instances whose lag was measured.
+	lagging rules.Lag
 	// holdDowns may be nil if there are none.
 	holdDowns *holdDowns
 	// resigned has the groups that have already been given up for the present stop of their service.

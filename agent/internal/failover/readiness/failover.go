@@ -47,7 +47,7 @@ func (g *Gate) awaitReadyBackup(ctx context.Context, instance string) facts {
 	for {
 		f := g.facts(ctx)
 		g.reboots.observe(f.others)
-		f.lagging = map[string]map[string]string{instance: writes.lagging(ctx, f, instance, g.Scripts)}
+		f.lagging = rules.Lag{instance: writes.lagging(ctx, f, instance, g.Scripts)}
 
 		_, mayPass := f.withoutSuccessor(instance)
 		if !mayPass || time.Now().After(deadline) || !goroutine.Sleep(ctx, minPoll) {
