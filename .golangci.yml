@@ -251,6 +251,7 @@ linters:
           list-mode: lax
           files: ["**/internal/test/lab/**", "!$test"]
           allow:
+            - github.com/lvs-director/terraform-provider-lvs/internal/test/testmark
             - github.com/lvs-director/terraform-provider-lvs/internal/test/lab
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs

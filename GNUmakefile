@@ -9,9 +9,10 @@ GO        ?= go
 TOOLS     := $(CURDIR)/bin/tools
 REPORT    := $(CURDIR)/bin/test
 
-# Debian or Ubuntu dependencies, as program:package: those of a guest with IPVS, and those of all tests.
+# Debian dependencies, as program:package: those of a guest with IPVS, of test-pr, and of all tests.
 GUEST_NEEDS := linux.uml:user-mode-linux modprobe:kmod ipvsadm:ipvsadm ip:iproute2 busybox:busybox-static gcc:gcc /usr/include/stdio.h:libc6-dev
-NEEDED      := $(GUEST_NEEDS) killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light redis-server:redis-server curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium git:git qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils nft:nftables dnsmasq:dnsmasq-base xz:xz-utils systemd-nspawn:systemd-container
+PR_NEEDS    := redis-server:redis-server openssl:openssl curl:curl chromium:chromium git:git
+NEEDED      := $(GUEST_NEEDS) $(PR_NEEDS) killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light mmdebstrap:mmdebstrap mke2fs:e2fsprogs qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils nft:nftables dnsmasq:dnsmasq-base xz:xz-utils systemd-nspawn:systemd-container
 
 # Binaries, tests and linters use the same flags so that they share the build cache, which halves the work on a new host.
 # The race detector needs a separate build with CGO. Debug information is omitted to speed up compiling and linking.
@@ -19,13 +20,16 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false -ldflags=-w
 
 # Compilers, linters and Terraform use a fifth less CPU with less frequent garbage collection.
-build lint generate unit unit-long generate-check lab testacc testacc-long quick test-build lab-build race-build mutants \
+build lint generate unit unit-sim unit-long testrun generate-check lab testacc testacc-long quick test-build lab-build race-build mutants \
   test-tools build-variants $(TOOLS)/%: export GOGC := 400
 
-COMMON_TARGETS := demo build install packages unit quick test lint generate sim clean help-all
+COMMON_TARGETS := demo build install packages unit quick test test-pr lint generate sim clean help-all
 
 # describe PATTERN prints the matching targets with their descriptions.
 describe = grep -hE "^$(1):.*\#\# " $(MAKEFILE_LIST) | sed -E 's/:.*\#\# /\t/' | expand -t 16
+
+# progress TEXT is the prefix of a command that is silent for minutes on a new host.
+progress = internal/tools/progress '$(1)'
 
 .DEFAULT_GOAL := help
 .PHONY: help help-all
@@ -36,8 +40,10 @@ help-all: ## list all targets, including the long tests, benchmarks and releases
 	@$(call describe,[a-z-]+)
 
 .PHONY: demo
-demo: demo-needed terraform build ## demonstrate setup, failover and drift detection on a real kernel (under 2 minutes)
-	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/tools/demo/cmd/demo
+demo: terraform demo-needed ## demonstrate setup, failover and drift detection, on a real kernel if possible
+	@$(call progress,Building the provider and the agent) $(MAKE) build
+	@$(call progress,Building the demo) $(GO) build -o bin/ ./internal/tools/demo/cmd/demo
+	@GO='$(GO)' TERRAFORM='$(TERRAFORM)' PATH="$(LAB_PATH)" bin/demo
 
 .PHONY: demo-cluster
 demo-cluster: demo-cluster-needed terraform build $(TOOLS)/frr ## demonstrate BGP anycast on three directors alongside a VRRP pair (as root, 3 minutes)
@@ -58,28 +64,40 @@ quick: testrun ## run the unit tests of uncommitted changes (or of the last comm
 	  affected="$$(changes "$$since" | xargs -0 bin/testrun affected | xargs)"; \
 	  if [ -n "$$affected" ]; then $(MAKE) quick-suite ONLY="$$affected"; else echo "no package has changed since $$since"; fi
 
+# This has to pass on any Linux host and for any user, so it lists the tests that cannot run instead of failing.
 .PHONY: test
-test: setup ## run the short unit and acceptance tests, the linters, a minute of simulation, and a pair on a real kernel
+test: setup ## run the unit and acceptance tests, and a pair on a real kernel if possible; needs only Go and Terraform
 	@rm -f '$(REPORT)'/*.{json,report,times}
-	@$(call in-turn,test-build unit checks testacc test-guides lab-main); $(SUMMARY) $(SHORT_SUITES); exit $$status
-	@echo 'make test: passed. CI also runs `make test-long` and `make test-race`.'
+	@export LVS_LAB_REQUIRED=0; $(call in-turn,test-build unit testacc lab-main); $(SUMMARY) $(SHORT_SUITES); exit $$status
+	@echo 'make test: passed. `make test-pr` adds the linters, the docs checks and the tests with other software.'
 
-# On a new host, compile while the packages and tools download.
+# On a new host, compile while the packages download.
 .PHONY: setup
-setup:
-	@$(MAKE) -s build testrun tfplugindocs & status=0; \
-	  $(MAKE) -s needed terraform tofu golangci-lint $(addprefix $(TOOLS)/,frr bird prometheus kernel providers) || status=$$?; \
+setup: terraform
+	@$(MAKE) -s demo-needed & $(call progress,Building the provider and the agent) $(MAKE) -s build testrun; wait $$!
+
+.PHONY: test-pr pr-tools
+test-pr: pr-tools ## after `make test`, run the linters, the docs checks, and the unit tests that it omitted; installs packages
+	@rm -f $(foreach suite,$(PR_SUITES),'$(REPORT)/$(suite).report')
+	@$(call in-turn,checks test-guides unit-long); $(SUMMARY) -available $(SHORT_SUITES) sim $(PR_SUITES); exit $$status
+
+pr-tools:
+	@$(MAKE) -s golangci-lint tfplugindocs & status=0; \
+	  $(MAKE) -s needed $(TOOLS)/promtool NEEDED='$(PR_NEEDS)' || status=$$?; \
 	  wait $$! && exit $$status
 
 .PHONY: checks
-checks: ## run what does not depend on timing: the linters, the alert rules, the docs check and sim-fixed
-	@$(MAKE) -k -j2 --output-sync=target sim-fixed lint alerts generate-check
+checks: ## run what does not depend on timing: the linters, the alert rules, the docs check and the simulation
+	@$(MAKE) -k -j2 --output-sync=target sim-fixed lint unit-sim alerts generate-check
+
+# test-long also works without test-pr, and then includes its suites.
+REMAINING = $(if $(wildcard $(REPORT)/unit-long.report),testacc-long,test-guides unit-and-acc-long)
 
 .PHONY: test-long
-test-long: lab-tools acc-tools ## run the long tests that the last `make test` omitted, and each real-kernel and systemd scenario
+test-long: lab-tools acc-tools ## after `make test`, run the remaining long tests, and each real-kernel and systemd scenario
 	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
-	@$(call in-turn,builds-and-tools unit-and-acc-long 'lab-scenarios FILLER=$(SIMULATION)' lab-stacks lab-emulated lab-cluster); \
-	  $(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES); exit $$status
+	@$(call in-turn,builds-and-tools $(REMAINING) 'lab-scenarios FILLER=$(SIMULATION)' lab-stacks lab-emulated lab-cluster); \
+	  $(SUMMARY) -complete $(SHORT_SUITES) $(PR_SUITES) $(LONG_SUITES); exit $$status
 
 # Each of these pairs parts that would leave a CPU idle. Only the first runs compilers.
 .PHONY: builds-and-tools unit-and-acc-long
@@ -94,14 +112,14 @@ test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tes
 	@$(call in-turn,race-build race-unit race-provider race-wire); exit $$status
 
 .PHONY: test-all all-unit all-acc all-lab all-random random-pairs all-stock all-release test-extras
-test-all: setup ## run checks, test-race, mutants and the all-* targets, each of which also runs alone
+test-all: setup lab-tools pr-tools ## run checks, test-race, mutants and the all-* targets, each of which also runs alone
 	@rm -f '$(REPORT)'/*.{json,report,times}
-	@$(call in-turn,all-unit checks all-acc all-lab test-race all-random mutants all-stock all-release); \
-	  $(SUMMARY) -full unit wire tools acc scenarios stacks emulated-run emulated-skip cluster $(RACE_SUITES) stock; exit $$status
+	@$(call in-turn,checks all-unit all-acc all-lab test-race all-random mutants all-stock all-release); \
+	  $(SUMMARY) -full unit sim wire tools acc scenarios stacks emulated-run emulated-skip cluster $(RACE_SUITES) stock; exit $$status
 
 all-unit all-acc all-lab: export LVS_ALL_CASES := 1
 all-unit: needed ## run the unit, wire and tool tests with all cases
-	@$(call in-turn,test-build unit wire build-variants test-tools); exit $$status
+	@$(call in-turn,test-build unit unit-sim wire build-variants test-tools); exit $$status
 
 all-acc: ## run the acceptance tests with all cases, and the short ones with OpenTofu
 	@$(call in-turn,testacc 'testacc-tofu LVS_ALL_CASES='); exit $$status

@@ -12,7 +12,6 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -137,13 +136,8 @@ func pair(t *testing.T, names ...string) (directors []*pageDirector, servers *fa
 func browser(t *testing.T) context.Context {
 	t.Helper()
 	program := os.Getenv("LVS_BROWSER")
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if found, err := exec.LookPath(name); program == "" && err == nil {
-			program = found
-		}
-	}
 	if program == "" {
-		t.Fatal("there is no browser: install chromium, or name one in LVS_BROWSER")
+		program = testmark.Program(t, "chromium", "chromium-browser", "google-chrome")
 	}
 	options := []chromedp.ExecAllocatorOption{
 		chromedp.ExecPath(program), chromedp.Headless, chromedp.DisableGPU, chromedp.NoFirstRun, chromedp.NoDefaultBrowserCheck,

@@ -1,4 +1,4 @@
-# Runs `make test` on pull requests.
+# Runs `make test` and `make test-pr` on pull requests.
 name: test
 
 on: pull_request
@@ -35,3 +35,4 @@ jobs:
           terraform_wrapper: false
 
       - run: make test
+      - run: make test-pr

@@ -148,9 +148,7 @@ func TestMySQLStatesInWhichOnlyTheLoginWorks(t *testing.T) {
 // startRedis returns a Network that reaches a real server, and a session with it.
 func startRedis(t *testing.T, options ...string) (Network, redisClient) {
 	t.Helper()
-	if _, err := exec.LookPath("redis-server"); err != nil {
-		testmark.Unavailable(t, "redis-server")
-	}
+	testmark.Program(t, "redis-server")
 	dir := t.TempDir()
 	socket := filepath.Join(dir, "s")
 	server := exec.CommandContext(t.Context(), "redis-server", append([]string{"--port", "0", "--unixsocket", socket, "--dir", dir}, options...)...)

@@ -47,9 +47,7 @@ func serveOpenSSL(t *testing.T, dir, options string) string {
 // The certificate has a negative serial number.
 func TestLegacyTLSServers(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("openssl"); err != nil {
-		testmark.Unavailable(t, "openssl")
-	}
+	testmark.Program(t, "openssl")
 	dir := t.TempDir()
 	create := exec.Command("openssl", strings.Fields("req -x509 -newkey rsa:2048 -nodes -days 1 -set_serial -5 -subj /CN=old "+
 		"-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem")...)

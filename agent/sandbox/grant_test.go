@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // granting returns a sandbox with grants. The programs are outside its scripts.directory.
@@ -40,7 +41,7 @@ func granting(t *testing.T, grants ...Grant) *Sandbox {
 func needSwitch(t *testing.T) {
 	t.Helper()
 	if !maySwitchUser() || !permittedCapabilities().has(unix.CAP_NET_ADMIN) {
-		t.Skip("it takes root")
+		testmark.Unavailable(t, "root")
 	}
 }
 
@@ -241,7 +242,7 @@ func TestTwoGrantsForOneProgramAreAMistake(t *testing.T) {
 // The service's unit bounds what the agent can grant. The error explains how to widen it.
 func TestGrantBeyondTheService(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("it takes root")
+		testmark.Unavailable(t, "root")
 	}
 	cmd := service(t, "-test.v", "-test.run", "^(TestGrantedProgramHasItsRights|TestMissingCapability|"+
 		"TestProgramThatSwitchesUserIsKilled)$")

@@ -6,9 +6,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+const ipvsTable = "/proc/net/ip_vs"
+
 // HasIPVS reports whether the module ip_vs is loaded or built in.
 func HasIPVS() bool {
-	_, err := os.Stat("/proc/net/ip_vs")
+	_, err := os.Stat(ipvsTable)
 	return err == nil
 }
 

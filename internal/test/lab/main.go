@@ -9,7 +9,10 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // Need is a prerequisite of a package's tests.
@@ -46,9 +49,6 @@ const (
 	NeedStockKernel
 )
 
-// requiredVariable, if set to 1, makes a missing prerequisite a failure instead of a skip.
-const requiredVariable = "LVS_LAB_REQUIRED"
-
 // Main implements TestMain: it runs the tests where their prerequisites are met, and exits with their status. If the running
 // kernel lacks a prerequisite, it reruns the test binary in a guest, with the same flags and working directory. If no guest
 // can boot, it prints what is missing and skips all tests. The exit status is then 0, or 1 if LVS_LAB_REQUIRED=1.
@@ -79,8 +79,14 @@ func runTests(m interface{ Run() int }, output io.Writer, needs []Need) (exitSta
 			fmt.Errorf("%w, and a guest cannot run a binary with the race detector: run it without -race, too", err))
 		return 0
 	}
-	if err := Installed(); err != nil {
-		return skip(output, fmt.Errorf("a guest kernel is wanted: %w", err))
+
+	// Where the tests are required, a guest that does not boot is their failure, so the trial would only cost time.
+	err := Installed()
+	if err == nil && !isRequired() {
+		err = TryGuest(context.Background())
+	}
+	if err != nil {
+		return skip(output, fmt.Errorf("no guest kernel: %w", err))
 	}
 	return runInGuest(Guest{Stock: slices.Contains(needs, NeedStockKernel)}, output)
 }
@@ -118,15 +124,20 @@ func runInGuest(g Guest, output io.Writer) (exitStatus int) {
 // skip reports what is missing and returns the exit status for it.
 func skip(output io.Writer, missing error) (exitStatus int) {
 	report(output, missing)
-	if os.Getenv(requiredVariable) == "1" {
+	if isRequired() {
 		return statusFailed
 	}
 	return 0
 }
 
-// report prints why no tests run, in the format of a skipped test so that it is counted as one.
+// isRequired reports whether a missing prerequisite is a failure instead of a skip.
+func isRequired() bool { return os.Getenv(testmark.RequiredVariable) == "1" }
+
+// report prints why no tests run, in the format of an unavailable test so that it is listed as one.
 func report(output io.Writer, missing error) {
-	_, _ = fmt.Fprintf(output, "--- SKIP: TestMain (0.00s)\n    lab: %v\n", missing)
+	reason := strings.Join(strings.Fields(missing.Error()), " ")
+	_, _ = fmt.Fprintf(output, "=== RUN   TestMain\n=== ATTR  TestMain %s the lab (%s)\n--- SKIP: TestMain (0.00s)\n",
+		testmark.UnavailableKey, reason)
 }
 
 // missingInKernel returns an error if the running kernel lacks or denies a prerequisite.
@@ -139,7 +150,7 @@ func missingInKernel(needs []Need) error {
 			}
 		case NeedRoot, NeedIPVS, NeedMachine:
 			if !HasRoot() {
-				return errors.New("this process may not make network namespaces")
+				return errors.New("creating network namespaces needs root")
 			}
 			if need == NeedIPVS && !HasIPVS() {
 				return errors.New("this kernel has no IPVS")

@@ -78,12 +78,15 @@ func SharedDir(t TB) string {
 
 // RunClient runs an HTTPS client, such as Terraform, in dir with connections that originate on h. In a guest, if dir is
 // below a directory from MakeSharedDir, the program runs outside the guest, which is much faster. A nonzero exit status is an
-// error with an ExitCode method.
+// error with an ExitCode method. A nil h is the network of this process.
 func (h *Host) RunClient(ctx context.Context, dir string, env []string, output io.Writer, argv ...string) error {
 	if runsOutside(dir) {
 		return h.runOutside(ctx, dir, env, output, argv...)
 	}
-	cmd := h.Command(ctx, argv...)
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	if h != nil {
+		cmd = h.Command(ctx, argv...)
+	}
 	cmd.Dir, cmd.Env = dir, env
 	cmd.Stdout, cmd.Stderr = output, output
 	return cmd.Run()

@@ -3,6 +3,7 @@
 package testmark
 
 import (
+	"flag"
 	"os"
 	"strings"
 	"testing"
@@ -15,15 +16,24 @@ const (
 	UnavailableKey = "unavailable"
 )
 
-// Long marks a test or subtest as long: `go test -short`, and therefore `make test`, leaves it to `make test-long`.
-// Call it before any setup.
+// Long marks a test or subtest as long: `make test` leaves it to the later stages of CI. Call it before any setup.
 func Long(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
+	if !RunsLong() {
 		t.Attr(LongKey, "true")
-		t.Skip("long test: run `make test-long`, or omit -short")
+		t.Skip("long test: run `make test-long`, or omit -short and pass -run or a longer -timeout")
 	}
 }
+
+// RunsLong reports whether the long tests run. A plain `go test` omits them, because they exceed its default timeout.
+// A TestMain has to parse the flags first.
+func RunsLong() bool {
+	const defaultTimeout = "10m0s"
+	plain := flag.Lookup("test.timeout").Value.String() == defaultTimeout && !selectsByName() && !AllCases()
+	return !testing.Short() && !plain
+}
+
+func selectsByName() bool { return flag.Lookup("test.run").Value.String() != "" }
 
 // Full marks a test or subtest that repeats others, such as one more row of a matrix. It runs only with LVS_ALL_CASES=1,
 // as in `make test-all`. Call it before any setup, and name the tests that cover the same behavior in CI.
@@ -40,11 +50,3 @@ func AllCases() bool { return allCases }
 
 // allCases is read before a TestMain can clear the environment.
 var allCases = os.Getenv("LVS_ALL_CASES") != ""
-
-// Unavailable skips a test whose requirement, such as "Terraform 1.14", is missing from a supported development setup.
-// The summary of the run names the test and the requirement.
-func Unavailable(t testing.TB, requirement string) {
-	t.Helper()
-	t.Attr(UnavailableKey, requirement)
-	t.Skip("requires " + requirement)
-}

@@ -15,12 +15,11 @@ container: ## build the agent's container images for amd64 and arm64 in bin/cont
 lab-tools: $(addprefix $(TOOLS)/vm-,docker compose podman rpm)
 
 # VMs mount these directories. Installing the packages would start a container engine on the host.
-$(TOOLS)/vm-docker: UNPACKED := docker.io containerd runc tini
-$(TOOLS)/vm-podman: UNPACKED := podman crun conmon catatonit golang-github-containers-common libgpgme11 libassuan0 libsubid4 libyajl2 libglib2.0-0
-$(TOOLS)/vm-rpm: UNPACKED := rpm rpm-common librpm9 librpmio9 liblua5.3-0 libpopt0 libsqlite3-0
+$(TOOLS)/vm-docker: UNPACKED := docker.io 'docker-cli?' containerd runc tini
+$(TOOLS)/vm-podman: UNPACKED := podman crun conmon catatonit golang-github-containers-common
+$(TOOLS)/vm-rpm: UNPACKED := rpm rpm-common
 $(addprefix $(TOOLS)/vm-,docker podman rpm): | needed
-	@mkdir -p $(TOOLS) && download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && apt-get download -qq -o APT::Sandbox::User="$$(id -un)" $(UNPACKED) && \
-	  mkdir all && for package in *.deb; do dpkg-deb -x "$$package" all; done && mv all $@ && rm -r "$$download"
+	@$(DEBS) unpack '$@' $(UNPACKED)
 
 # Debian 12 has only Compose 1.
 COMPOSE_VERSION := 2.40.1

@@ -46,11 +46,13 @@ SHORT = $(if $(LVS_ALL_CASES),,-short)
 
 COMMA := ,
 
-SHORT_SUITES := unit acc guides main
-LONG_SUITES  := unit-long acc-long tools scenarios stacks emulated-run emulated-skip cluster
+SHORT_SUITES := unit acc main
+PR_SUITES    := guides unit-long
+LONG_SUITES  := acc-long tools scenarios stacks emulated-run emulated-skip cluster
 RACE_SUITES  := race race-provider race-wire
 
-export LVS_LAB_REQUIRED := 1
+# A missing prerequisite of the lab is a failure, except in `make test`.
+export LVS_LAB_REQUIRED ?= 1
 
 # select-packages PATTERNS,EXCLUDED prints import paths.
 define select-packages
@@ -62,22 +64,25 @@ endef
 define run-suite
 packages="$$($(call select-packages,$(2),$(3)))"; \
 bin/testrun run -dir '$(REPORT)' -gotestsum '$(TOOLS)/gotestsum' -name $(1) -packages "$$packages" \
-  -rerun "$$($(GO) list $(GUEST) $(WIRE))" $(4) -vet=off -timeout 40m
+  -flaky internal/test/flaky.txt $(4) -vet=off -timeout 40m
 endef
 
-SUMMARY = bin/testrun summary -dir '$(REPORT)'
+# No target can install the earlier releases that a shallow clone or a source archive lacks.
+HAS_HISTORY = $(filter false,$(shell git --git-dir=.git rev-parse --is-shallow-repository 2>/dev/null))
+SUMMARY     = bin/testrun summary -dir '$(REPORT)' $(if $(HAS_HISTORY),,-without 'Git history')
 
 # Prefix for jobs other than suites: a test that has to run alone waits for them.
 SHARING = mkdir -p '$(REPORT)' && flock --shared --close '$(REPORT)/lock'
 
 UNIT     = ./...
-NOT_UNIT = $(GUEST) $(TOOLING) ./provider $(if $(filter ./...,$(ONLY)),$(WIRE))
+NOT_UNIT = $(GUEST) $(TOOLING) ./provider $(if $(filter ./...,$(ONLY)),$(WIRE) $(SIMULATION))
 NOT_RACE = $(GUEST) $(TOOLING) $(SIMULATION) $(SEQUENTIAL)
 ACC      = $(if $(filter ./...,$(ONLY)),./provider,./provider/...)
 CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
 ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
 # Go's test cache does not know that these tests run the binaries in bin/.
-LAB_ENV  = export GOFLAGS='$(GOFLAGS) -count=1' TERRAFORM='$(TERRAFORM)' TOFU='$(TOFU)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"
+LAB_ENV  = export GOFLAGS='$(GOFLAGS) -count=1' TERRAFORM='$(TERRAFORM)' TOFU='$(TOFU)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$(LAB_PATH)"
+LAB_PATH = $$PATH:/usr/sbin:/sbin:$(TOOLS)
 
 .PHONY: testrun unit-tools acc-tools lab-tools
 testrun: gotestsum
@@ -93,10 +98,11 @@ endef
 
 .PHONY: test-build lab-build race-build
 test-build:
-	@$(call compile,./...)
+	@echo 'Compiling the tests'; $(call compile,./...,$(GUEST) $(TOOLING) $(WIRE) $(SIMULATION)/...); $(call compile,$(MAIN))
 
 # Also builds what the tests would build on first use: the agent with failpoints, the VM image and the packages.
-lab-build: lab-tools test-build
+lab-build: lab-tools
+	@$(call compile,./...)
 	@$(GO) list -export -deps -tags grpcnotrace,failpoints . ./agent/cmd/lvs-agent >/dev/null
 	@[ "$$(id -u)" = 0 ] || exit 0; $(LAB_ENV); $(GO) run ./internal/test/lab/cmd/lab machine true & status=0; \
 	  $(GO) test -vet=off -count=1 -run '^TestPackageAndReleasedAgentBuild$$' ./internal/test/e2e/servicetest || status=$$?; \
@@ -105,15 +111,18 @@ lab-build: lab-tools test-build
 race-build:
 	@export CGO_ENABLED=1; $(call compile,./...,$(NOT_RACE),-race)
 
-.PHONY: quick-suite unit unit-long wire test-tools
+.PHONY: quick-suite unit unit-long unit-sim wire test-tools
 quick-suite:
 	@$(call run-suite,quick,./...,$(GUEST) $(WIRE) ./provider,-- -p 4 -parallel 4 -short)
 
-unit: unit-tools ## run the unit tests; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
+unit: testrun $(if $(findstring wiretest,$(ONLY)),unit-tools) ## run the unit tests; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
 	@$(CGO_ENV); $(call run-suite,unit,$(UNIT),$(NOT_UNIT),-- -p 4 -parallel 4 $(RACE) $(SHORT))
 
-unit-long: unit-tools
+unit-long: testrun
 	@$(CGO_ENV); $(call run-suite,unit-long,$(UNIT),$(NOT_UNIT) $(SIMULATION),-omitted-by unit -- -parallel 4 $(RACE))
+
+unit-sim: testrun
+	@$(call run-suite,sim,$(SIMULATION),,-- $(SHORT))
 
 wire: needed unit-tools ## run the tests that use network namespaces; CI runs them in test-race
 	@$(CGO_ENV); $(call run-suite,wire,$(WIRE),,-- -p 3 -parallel 4 $(RACE))
@@ -129,15 +138,15 @@ build-variants: ## test agent/internal/kernel/rawsys as a debugger builds it, an
 	@$(GO) test -vet=off -tags=portable -run '^TestEventLoop' ./agent/vrrp
 
 .PHONY: testacc testacc-long
-testacc: acc-tools ## run the provider's short acceptance tests; RACE=-race, LVS_ALL_CASES=1 runs all on real Terraform
+testacc: testrun terraform $(if $(LVS_ALL_CASES),acc-tools) ## run the provider's short acceptance tests; RACE=-race, LVS_ALL_CASES=1 runs all on real Terraform
 	@$(ACC_ENV); $(call run-suite,acc,$(ACC),,-- -parallel 8 $(RACE) $(SHORT))
 
 testacc-long: acc-tools
-	@$(ACC_ENV); $(call run-suite,acc-long,$(ACC),,-omitted-by acc -rerun "$$($(GO) list ./provider)" -- -parallel 8 $(RACE))
+	@$(ACC_ENV); $(call run-suite,acc-long,$(ACC),,-omitted-by acc -- -parallel 8 $(RACE))
 
 # These include long tests, because a stale guide should not wait for test-long.
 .PHONY: test-guides
-test-guides: acc-tools ## run the guides' commands that need no kernel, and compare their sample output
+test-guides: testrun terraform build ## run the guides' commands that need no kernel, and compare their sample output
 	@$(ACC_ENV); $(call run-suite,guides,./agent ./provider,,-- -run 'Guide|Runbooks')
 
 .PHONY: testacc-tofu
@@ -152,7 +161,7 @@ lab: lab-tools ## run the tests that need real networks and a kernel with IPVS; 
 lab-long: lab-tools
 	@$(LAB_ENV); $(call run-suite,lab-long,$(GUEST) $(TOOLING),$(CLUSTER),-omitted-by lab --)
 
-lab-main: lab-tools
+lab-main: testrun terraform demo-needed build
 	@$(LAB_ENV); $(call run-suite,main,$(MAIN),,-- -short)
 
 lab-scenarios: lab-tools ## run each real-kernel and systemd scenario, as CI does; ONLY=./internal/test/e2e/pairtest, LAB_JOBS=2
@@ -187,8 +196,8 @@ race-wire: unit-tools
 	@$(CGO_ENV); $(call run-suite,race-wire,$(WIRE),$(GUEST),-- -p 4 -parallel 6 -race)
 
 .PHONY: test-summary
-test-summary: testrun ## summarize the results of the last test, test-long and test-race; fails if a test failed or never ran
-	@$(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES) $(RACE_SUITES)
+test-summary: testrun ## summarize the results of the last test, test-pr, test-long and test-race; fails if a test failed or never ran
+	@$(SUMMARY) -complete $(SHORT_SUITES) $(PR_SUITES) $(LONG_SUITES) $(RACE_SUITES)
 
 .PHONY: testacc-list
 testacc-list: ## list the cases that the last `make testacc` ran for each resource

@@ -1,15 +1,18 @@
 # Prerequisites that the other targets install on demand. Included by the GNUmakefile.
 
+DEBS := internal/tools/debian-packages
+
 .PHONY: needed demo-needed demo-cluster-needed
-demo-needed: NEEDED := $(GUEST_NEEDS)
 demo-cluster-needed: NEEDED := $(GUEST_NEEDS) killall:psmisc
-needed demo-needed demo-cluster-needed:
-	@missing=(); for p in $(NEEDED); do PATH="$$PATH:/usr/sbin:/sbin" command -v "$${p%%:*}" >/dev/null || [[ $$p = /* && -e $${p%%:*} ]] || missing+=("$${p##*:}"); done; \
-	if [ $${#missing[@]} -gt 0 ]; then \
-	  if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
-	    echo "installing $${missing[*]}"; \
-	    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$${missing[@]}"; } >/dev/null; \
-	  else echo "missing: $${missing[*]}; as root: apt-get install $${missing[*]}" >&2; exit 1; fi; fi
+needed demo-cluster-needed:
+	@$(DEBS) install $(NEEDED)
+
+# The demo and `make test` work without these, and say what they lack. The package of ipvsadm would enable a service.
+demo-needed:
+	@[ "$$(id -u)" = 0 ] || exit 0; export PATH="$(LAB_PATH)"; \
+	  if [ -e /proc/net/ip_vs ] || modprobe -q ip_vs 2>/dev/null; then needs=ip:iproute2; \
+	  else needs='$(filter-out ipvsadm:%,$(GUEST_NEEDS))'; fi; \
+	  { $(DEBS) install $$needs && $(DEBS) program '$(TOOLS)' ipvsadm; } || echo 'Continuing without these packages.' >&2
 
 # Terraform and OpenTofu come from conda-forge if micromamba is installed, and otherwise from PATH. TERRAFORM and TOFU
 # are evaluated on each use, so a recipe that depends on the target `terraform` or `tofu` sees what that installed.
@@ -51,10 +54,10 @@ $(TOOLS)/providers: | terraform
 golangci-lint tfplugindocs gotestsum: %: $(TOOLS)/%
 
 # Unpack Prometheus instead of installing it, which would start its service.
-$(TOOLS)/promtool $(TOOLS)/prometheus &:
-	@mkdir -p $(TOOLS) && if command -v promtool >/dev/null && command -v prometheus >/dev/null; then ln -sf "$$(command -v promtool)" "$$(command -v prometheus)" $(TOOLS); else \
-	  download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && apt-get download -qq -o APT::Sandbox::User="$$(id -un)" prometheus && \
-	  dpkg-deb --fsys-tarfile prometheus_*.deb | tar -xm ./usr/bin && mv usr/bin/* $(TOOLS) && rm -r "$$download"; fi
+$(TOOLS)/promtool $(TOOLS)/prometheus:
+	@mkdir -p $(TOOLS); if command -v $(@F) >/dev/null; then ln -sf "$$(command -v $(@F))" '$@'; else \
+	  [ -d '$(TOOLS)/monitoring' ] || $(DEBS) unpack '$(TOOLS)/monitoring' prometheus 'promtool?'; \
+	  ln -sf monitoring/usr/bin/$(@F) '$@'; fi
 
 # The linter reads the standard library only up to the Go series that compiled it, so each series needs its own binary.
 LINTER_VERSION := 2.15.0
@@ -66,24 +69,15 @@ $(TOOLS)/golangci-lint:
 	  ln -sf "$$linter/golangci-lint" '$@'
 
 # The routing daemons and LXC are unpacked for the same reason as Prometheus.
-$(TOOLS)/frr: UNPACKED := frr libyang2 libc-ares2 libprotobuf-c1
-$(TOOLS)/bird: UNPACKED := bird2 libssh-gcrypt-4
-$(TOOLS)/lxc: UNPACKED := lxc liblxc1 liblxc-common
 $(TOOLS)/frr $(TOOLS)/bird $(TOOLS)/lxc:
-	@mkdir -p $(TOOLS) && download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && apt-get download -qq -o APT::Sandbox::User="$$(id -un)" $(UNPACKED) && \
-	  mkdir all && for package in *.deb; do dpkg-deb -x "$$package" all; done && mv all $@ && rm -r "$$download"
+	@$(DEBS) unpack '$@' $(subst bird,bird2,$(@F))
 
 # Debian's kernel for guests that need nftables, with the modules that a guest can use. Installing it would change how the
 # host boots. To test another, unpack it like this and set LVS_LAB_KERNEL.
 KERNEL_MODULES := net lib crypto arch drivers/virtio drivers/char/hw_random fs/9p fs/netfs fs/fscache \
   $(addprefix drivers/net/,veth* macvlan* dummy* vrf*)
 $(TOOLS)/kernel: | needed
-	@mkdir -p $(TOOLS) && download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && \
-	  apt-get download -qq -o APT::Sandbox::User="$$(id -un)" "$$(apt-cache depends linux-image-amd64 | awk '/Depends: linux-image-/ {print $$2}')" && \
-	  mkdir all && dpkg-deb --fsys-tarfile linux-image-*.deb | tar -x -C all --wildcards './boot/vmlinuz-*' '*/modules.builtin*' '*/modules.order' \
-	    $(foreach m,$(KERNEL_MODULES),'*/kernel/$(m)') && \
-	  { [ -e all/lib ] || ln -s usr/lib all/lib; } && PATH="$$PATH:/usr/sbin:/sbin" depmod -b all "$$(ls all/lib/modules)" && \
-	  touch all/boot/lab-kernel && mv all $@ && rm -r "$$download"
+	@$(DEBS) kernel '$@' $(foreach m,$(KERNEL_MODULES),'$(m)')
 
 $(TOOLS)/%: internal/tools/pinned/go.mod
 	@echo 'building $*'; cd internal/tools/pinned && $(GO) build -o $@ $$($(GO) list -f '{{.ImportPath}}' tool | grep '/$*$$')

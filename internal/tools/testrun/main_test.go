@@ -1,9 +1,11 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,7 +51,23 @@ func (s sample) command(wantSuccess bool, wantOutput string, args ...string) {
 func (s sample) run(wantSuccess bool, wantOutput string, args ...string) {
 	s.t.Helper()
 	args = append([]string{"run", "-gotestsum", s.gotestsum, "-packages", samplePackage}, args...)
+	if !slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-timeout") }) {
+		args = append(args, "-timeout=40m")
+	}
 	s.command(wantSuccess, wantOutput, append(args, "-vet=off", "-count=1")...)
+}
+
+// listing returns the flag that lists these tests as flaky.
+func (s sample) listing(tests ...string) string {
+	s.t.Helper()
+	file, text := filepath.Join(s.dir, "flaky"), []byte("# comment\r\n")
+	for _, test := range tests {
+		text = fmt.Appendf(text, "testdata/sample %s a known cause\r\n", test)
+	}
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+	return "-flaky=" + file
 }
 
 func (s sample) wantTrace(want string) {
@@ -72,23 +90,23 @@ func TestLongSuiteRunsExactlyWhatTheShortOneOmitted(t *testing.T) {
 	s.wantTrace(shortTests + " " + longTests)
 }
 
-func TestOnlyOrdinaryLabFailuresAreRerun(t *testing.T) {
+func TestOnlyListedOrdinaryFailuresAreRerun(t *testing.T) {
 	for name, test := range map[string]struct {
-		fault, rerun  string
+		fault, listed string
 		success       bool
 		output, trace string
 	}{
-		"flaky":         {"once", samplePackage, true, "FLAKY in lab: " + samplePackage + " TestFault", shortTests + " TestFault:alone"},
-		"broken":        {"always", samplePackage, false, "FAILED in lab", shortTests + " TestFault:alone"},
-		"not a lab":     {"once", "", false, "FAILED in lab", shortTests},
-		"crash":         {"panic", samplePackage, false, "crash", "TestFault"},
-		"data race":     {"race", samplePackage, false, "TestFault: data race", shortTests},
-		"unmarked skip": {"skip", samplePackage, false, "TestFault: skipped without testmark", shortTests},
-		"unavailable":   {"unavailable", samplePackage, true, "TestFault: requires Terraform 9", shortTests},
+		"flaky":         {"once", "TestFault", true, "FLAKY in lab: " + samplePackage + " TestFault: a known cause", shortTests + " TestFault:alone"},
+		"broken":        {"always", "TestFault", false, "FAILED in lab", shortTests + " TestFault:alone"},
+		"not listed":    {"once", "TestLong", false, "FAILED in lab", shortTests},
+		"crash":         {"panic", "TestFault", false, "crash", "TestFault"},
+		"data race":     {"race", "TestFault", false, "TestFault: data race", shortTests},
+		"unmarked skip": {"skip", "TestFault", false, "TestFault: skipped without testmark", shortTests},
+		"unavailable":   {"unavailable", "TestFault", true, "requires Terraform 9\n  " + samplePackage + " TestFault: a known cause", shortTests},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSample(t, test.fault)
-			s.run(test.success, test.output, "-name=lab", "-rerun="+test.rerun, "--", "-short")
+			s.run(test.success, test.output, "-name=lab", s.listing(test.listed), "--", "-short")
 			s.command(test.success, test.output, "summary", "lab")
 			s.wantTrace(test.trace)
 		})
@@ -107,35 +125,48 @@ func TestRerunOmitsParallelSubtestsThatPassed(t *testing.T) {
 	} {
 		t.Run(fault, func(t *testing.T) {
 			s := newSample(t, "parallel "+fault)
-			s.run(test.success, test.output, "-name=lab", "-rerun="+samplePackage, "--", "-short")
+			s.run(test.success, test.output, "-name=lab", s.listing("TestFault", "TestFault/bad"), "--", "-short")
 			s.wantTrace(test.trace)
 		})
 	}
 }
 
-func TestSubtestThatFirstFailsInARerunGetsItsOwn(t *testing.T) {
-	for failing, test := range map[string]struct {
-		success bool
-		output  string
-		reruns  int
-	}{
-		"a b":   {true, "FLAKY in lab: " + samplePackage + " TestFault/b", 2},
-		"a ab":  {false, "FAILED in lab: " + samplePackage + " TestFault/a", 1},
-		"a b b": {false, "FAILED in lab: " + samplePackage + " TestFault/b", 2},
-		"a b c": {false, "FAILED in lab: " + samplePackage + " TestFault/c", 2},
-	} {
+func TestEntryExcusesNoOtherSubtest(t *testing.T) {
+	for failing, reruns := range map[string]int{"b": 0, "ab": 0, "a b": 1} {
 		t.Run(failing, func(t *testing.T) {
 			s := newSample(t, "serial "+failing)
-			s.run(test.success, test.output, "-name=lab", "-rerun="+samplePackage, "--", "-short")
-			s.wantTrace(shortTests + strings.Repeat(" TestFault:alone", test.reruns))
+			s.run(false, "FAILED in lab: "+samplePackage+" TestFault/b", "-name=lab", s.listing("TestFault", "TestFault/a"), "--", "-short")
+			s.wantTrace(shortTests + strings.Repeat(" TestFault:alone", reruns))
 		})
 	}
+}
+
+func TestEntryNeedsACause(t *testing.T) {
+	s := newSample(t, "")
+	s.run(false, "flaky:2: write a package, a test, and the cause", s.listing("TestFault\n"), "--")
+}
+
+func TestUnavailableTestFailsUnlessALaterSuiteRunsIt(t *testing.T) {
+	s := newSample(t, "unavailable")
+	s.run(true, "", "-name=first", "--")
+	s.command(false, "TestFault never ran", "summary", "-available", "first")
+	s.command(false, "TestFault never ran", "summary", "-complete", "-without=Git", "first")
+	s.command(true, "1 unavailable", "summary", "-complete", "-without=Terraform", "first")
+
+	s.run(true, "", "-name=later", "-omitted-by=first", "--")
+	s.command(true, "0 unavailable", "summary", "-available", "first", "later")
+}
+
+func TestDefaultTimeoutOmitsLongTests(t *testing.T) {
+	s := newSample(t, "")
+	s.run(true, "", "-name=plain", "--", "-timeout=10m")
+	s.wantTrace(shortTests)
 }
 
 func TestRerunInALongSuiteKeepsItsSelection(t *testing.T) {
 	s := newSample(t, "long")
 	s.run(true, "", "-name=short", "--", "-short")
-	s.run(true, "FLAKY in long", "-name=long", "-omitted-by=short", "-rerun="+samplePackage, "--")
+	s.run(true, "FLAKY in long", "-name=long", "-omitted-by=short", s.listing("TestLongCases/a"), "--")
 	s.wantTrace(shortTests + " " + longTests + " TestLongCases/a:alone TestLongCases/#00:alone TestLongCases/[x_(y|z/1:alone")
 }
 
@@ -162,7 +193,7 @@ func TestOnlyTheFullRunRequiresRepeats(t *testing.T) {
 
 func TestSummaryShowsTheFirstFailureOfAFlakyTest(t *testing.T) {
 	s := newSample(t, "once")
-	s.run(true, "", "-name=lab", "-rerun="+samplePackage, "--")
+	s.run(true, "", "-name=lab", s.listing("TestFault"), "--")
 	s.command(true, ": broken\n", "summary", "lab")
 }
 

@@ -25,6 +25,10 @@ func (id testID) parent() testID {
 	return id
 }
 
+func (id testID) isAncestorOf(other testID) bool {
+	return id.Package == other.Package && strings.HasPrefix(other.Test, id.Test+"/")
+}
+
 type status string
 
 const (
@@ -40,7 +44,7 @@ const (
 type result struct {
 	ID     testID
 	Status status
-	// Reason explains an unavailable test, or a failure that a rerun must not excuse.
+	// Reason explains an unavailable or flaky test, or a failure that a rerun must not excuse.
 	Reason string `json:",omitempty"`
 	// FirstFailure is an excerpt of the output of the first attempt that failed.
 	FirstFailure string `json:",omitempty"`

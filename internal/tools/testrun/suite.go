@@ -16,17 +16,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxReruns is how many top-level tests of a suite may fail before that counts as breakage rather than flakiness.
-const maxReruns = 5
-
-// maxAttempts bounds the reruns of a top-level test. The second is for subtests that first failed during the first rerun.
-const maxAttempts = 2
-
 // suite is a set of packages that are tested with the same flags.
 type suite struct {
 	name, dir, gotestsum string
 	packages, flags      []string
-	rerunnable           []string
+	flaky                flakyList
 	omittedBy            string
 	alone                bool
 	output               io.Writer
@@ -45,21 +39,17 @@ func (s suite) run() error {
 	if err != nil {
 		return err
 	}
-	for i, root := range s.toRerun(r) {
-		for attempt := 1; attempt <= maxAttempts; attempt++ {
-			again, err := s.rerun(fmt.Sprintf("%s-rerun-%d-%d", s.name, i+1, attempt), root, tests, r)
-			if err != nil {
-				return err
-			}
-			retry := again.hasOnlyNewFailures(r)
-			if r.merge(again); !retry {
-				break
-			}
+	for i, root := range s.flaky.toRerun(r) {
+		again, err := s.rerun(fmt.Sprintf("%s-rerun-%d", s.name, i+1), root, tests, r)
+		if err != nil {
+			return err
 		}
+		r.merge(again, s.flaky)
 	}
 	if err := r.save(file); err != nil {
 		return err
 	}
+	printUnavailable(s.output, r)
 	printExceptions(s.output, s.name, r)
 	printCrashes(s.output, r)
 	if n := len(r.with(failed)); n > 0 {
@@ -83,16 +73,6 @@ func (s suite) rerun(name string, root testID, tests []testID, before report) (r
 	return s.goTest([]string{root.Package}, subset)
 }
 
-// hasOnlyNewFailures reports whether tests failed in a rerun, and none of them had failed before. A parent of a failed subtest
-// does not count.
-func (r report) hasOnlyNewFailures(before report) bool {
-	failures, earlier := r.with(failed), before.with(failed)
-	return len(failures) > 0 && !slices.ContainsFunc(r.Results, func(test result) bool {
-		isParent := slices.ContainsFunc(failures, func(id testID) bool { return id != test.ID && id.parent() == test.ID })
-		return test.Status == failed && (test.Reason != "" || !isParent && slices.Contains(earlier, test.ID))
-	})
-}
-
 // selection returns what to run. No tests means all tests of the packages.
 func (s suite) selection() (packages []string, tests []testID, err error) {
 	if s.omittedBy == "" {
@@ -103,30 +83,12 @@ func (s suite) selection() (packages []string, tests []testID, err error) {
 		return nil, nil, fmt.Errorf("run `make test` first, which records the tests it omits: %w", err)
 	}
 	for _, p := range s.packages {
-		if ids := slices.DeleteFunc(short.with(omitted), func(id testID) bool { return id.Package != p }); len(ids) > 0 {
+		left := slices.Concat(short.with(omitted), short.with(unavailable))
+		if ids := slices.DeleteFunc(left, func(id testID) bool { return id.Package != p }); len(ids) > 0 {
 			packages, tests = append(packages, p), append(tests, ids...)
 		}
 	}
 	return packages, tests, nil
-}
-
-// toRerun returns the top-level tests that get a second attempt.
-func (s suite) toRerun(r report) (roots []testID) {
-	for _, test := range r.Results {
-		if test.Status != failed {
-			continue
-		}
-		if test.Reason != "" {
-			return nil
-		}
-		if root := test.ID.root(); slices.Contains(s.rerunnable, root.Package) && !slices.Contains(roots, root) {
-			roots = append(roots, root)
-		}
-	}
-	if len(roots) > maxReruns {
-		return nil
-	}
-	return roots
 }
 
 // independentPasses returns the parallel subtests of root that passed while a sibling failed. No sibling can depend on them.
@@ -142,7 +104,7 @@ func (r report) independentPasses(root testID) (ids []testID) {
 }
 
 // merge adds the results of a rerun.
-func (r *report) merge(again report) {
+func (r *report) merge(again report, listed flakyList) {
 	r.Elapsed += again.Elapsed
 	r.FirstRace = cmp.Or(r.FirstRace, again.FirstRace)
 	for _, test := range again.Results {
@@ -151,7 +113,7 @@ func (r *report) merge(again report) {
 		case i < 0:
 			r.Results = append(r.Results, test)
 		case r.Results[i].Status == failed && test.Status == passed:
-			r.Results[i].Status = flaky
+			r.Results[i].Status, r.Results[i].Reason = flaky, listed.cause(test.ID)
 		case test.Status == failed:
 			test.FirstFailure = cmp.Or(r.Results[i].FirstFailure, test.FirstFailure)
 			r.Results[i] = test

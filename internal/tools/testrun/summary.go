@@ -5,15 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 )
 
+// requirements are the kinds of skipped tests that fail a summary.
+type requirements struct {
+	statuses []status
+	// without is something that the host is known to lack, or "".
+	without string
+}
+
+func (r requirements) include(test result) bool {
+	excused := r.without != "" && strings.Contains(test.Reason, r.without)
+	return slices.Contains(r.statuses, test.Status) && !excused
+}
+
 // summarize prints the counts of the suites. It returns an error if a suite failed or did not run, and for each test
 // that one suite skipped with a required status and no other ran.
-func summarize(w io.Writer, dir string, suites []string, required []status) error {
+func summarize(w io.Writer, dir string, suites []string, required requirements) error {
 	var errs []error
 	var all report
 	var exceptions strings.Builder
@@ -38,15 +51,16 @@ func summarize(w io.Writer, dir string, suites []string, required []status) erro
 	}
 	printCrashes(&exceptions, all)
 	total := distinct(all)
+	printUnavailable(w, total)
 	fmt.Fprintf(w, "%s%d tests and subtests: %d passed, %d flaky, %d failed, %d unavailable, %d left to `make test-long`, %d to `make test-all`\n",
 		&exceptions, len(total.Results), len(total.with(passed)), len(total.with(flaky)), len(total.with(failed)),
 		len(total.with(unavailable)), len(total.with(omitted)), len(total.with(repeat)))
 	if n := len(total.with(failed)); n > 0 {
 		errs = append(errs, fmt.Errorf("%d failed", n))
 	}
-	for _, skipped := range required {
-		for _, id := range total.with(skipped) {
-			errs = append(errs, fmt.Errorf("%s never ran", id))
+	for _, test := range total.Results {
+		if required.include(test) {
+			errs = append(errs, fmt.Errorf("%s never ran", test.ID))
 		}
 	}
 	return errors.Join(errs...)
@@ -69,6 +83,23 @@ func distinct(all report) (total report) {
 	return total
 }
 
+// printUnavailable lists the tests that could not run, by what they require.
+func printUnavailable(w io.Writer, r report) {
+	byReason := map[string][]testID{}
+	for _, test := range r.Results {
+		if test.Status == unavailable {
+			byReason[test.Reason] = append(byReason[test.Reason], test.ID)
+		}
+	}
+
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		fmt.Fprintf(w, "Not run, %s\n", reason)
+		for _, id := range byReason[reason] {
+			fmt.Fprintf(w, "  %s\n", id)
+		}
+	}
+}
+
 // printCrashes shows the panic of each test binary that crashed, and counts the tests that it left without a result.
 func printCrashes(w io.Writer, r report) {
 	for _, binary := range r.Results {
@@ -87,7 +118,7 @@ const maxExcerpts = 3
 func printExceptions(w io.Writer, suite string, r report) {
 	excerpts := 0
 	for _, test := range r.Results {
-		if test.Status == failed || test.Status == flaky || test.Status == unavailable {
+		if test.Status == failed || test.Status == flaky {
 			line := fmt.Sprintf("%s in %s: %s: %s", strings.ToUpper(string(test.Status)), suite, test.ID, test.Reason)
 			fmt.Fprintln(w, strings.TrimSuffix(line, ": "))
 		}

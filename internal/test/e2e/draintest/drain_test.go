@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 const instance = "/v1/vrrp-instances/web"
@@ -30,7 +31,7 @@ func TestMain(m *testing.M) {
 
 func TestConnectionsSurviveMovesUntilTheAgentStops(t *testing.T) {
 	if lab.IsGuest() {
-		t.Skip("the guest kernel cannot drain")
+		testmark.Unavailable(t, "root, because the guest kernel cannot drain")
 	}
 
 	site := fixture.MustSite(t, fixture.Config{Readers: true}, 2)

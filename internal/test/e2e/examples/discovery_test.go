@@ -50,7 +50,7 @@ func TestDiscoveryLosesNoRequest(t *testing.T) {
 	await(2, `"found":2`)
 	s.wantHealthy(t)
 	client := traffic.NewProbe(s.Client, netip.MustParseAddrPort(service), 100*time.Millisecond)
-	client.OnlyLoss = true
+	client.Patience = 5 * time.Second
 	lab.Background(t, client.Run)
 
 	must(resolver.Serve(t.Context(), pool...))

@@ -20,6 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 func TestMain(m *testing.M) {
@@ -32,7 +33,14 @@ func TestMain(m *testing.M) {
 		fmt.Println(err)
 		os.Exit(1)
 	}
-	lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm, lab.NeedKeepalived, lab.NeedIptables, lab.NeedRedis)
+
+	// The short test is part of `make test`, so it needs no more than the demo.
+	flag.Parse()
+	needs := []lab.Need{lab.NeedIPVS, lab.NeedIPVSAdm}
+	if testmark.RunsLong() {
+		needs = append(needs, lab.NeedKeepalived, lab.NeedIptables, lab.NeedRedis)
+	}
+	lab.Main(m, needs...)
 }
 
 // deployment is the shared fixture with one example installed on the client.

@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if testing.Short() || runtime.GOARCH != "amd64" { // every test skips itself
+	if !testmark.RunsLong() || runtime.GOARCH != "amd64" { // every test skips itself
 		os.Exit(m.Run())
 	}
 	if err := lab.BuildPrograms("../../../..", "stocktest"); err != nil {

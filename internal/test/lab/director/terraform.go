@@ -94,7 +94,7 @@ func newTerraform(h *lab.Host, binary, configuration, dir, installation string,
 func TLSProvider(root string) (string, error) {
 	found, _ := filepath.Glob(filepath.Join(root, "bin/tools/providers/*/hashicorp/tls/*", runtime.GOOS+"_"+runtime.GOARCH))
 	if len(found) == 0 {
-		return "", errors.New("the hashicorp/tls provider is missing: run make setup")
+		return "", errors.New("the hashicorp/tls provider is missing: run make lab-tools")
 	}
 	return filepath.Abs(found[0])
 }

@@ -18,9 +18,9 @@ type Probe struct {
 	// short of CPU, a fixed rate leaves guests no time for anything but forwarding. Failed requests do not slow it down,
 	// so outages are still measured at the full rate.
 	MaxInterval time.Duration
-	// OnlyLoss, if set before Run, gives a request more time if none of its packets was lost. In a guest, the client, the
+	// Patience, if set before Run, is the timeout of a request that has lost no packet. In a guest, the client, the
 	// servers and the agents share one CPU, and a late response may only mean that a process had to wait for it.
-	OnlyLoss bool
+	Patience time.Duration
 
 	host   *lab.Host
 	target netip.AddrPort
@@ -38,9 +38,6 @@ type Probe struct {
 // probeTimeout is shorter than the first SYN retransmission (1 s, RFC 6298 §2), so a response proves that the service was up
 // when the request was sent.
 const probeTimeout = 900 * time.Millisecond
-
-// stallTimeout replaces probeTimeout under Probe.OnlyLoss.
-const stallTimeout = 5 * time.Second
 
 // NewProbe returns a probe that sends requests from h. The interval is also the resolution of measured gaps. A guest can
 // sustain at most 50 requests per second.
@@ -167,7 +164,12 @@ func (p *Probe) failed(sent time.Time, err error) {
 
 func (p *Probe) request(socket int) {
 	start := time.Now()
-	by, err := fetchName(socket, p.target, p.OnlyLoss)
+	by, err := fetchName(socket, p.target, p.Patience)
+	p.Record(start, by, err)
+}
+
+// Record adds the outcome of a request that has just ended. A client on a simulated network calls it instead of Run.
+func (p *Probe) Record(start time.Time, by string, err error) {
 	if err != nil {
 		p.failed(start, err)
 		return

@@ -38,13 +38,13 @@ func isUnreachable(err error) bool {
 }
 
 // fetchName sends a request on a socket that is connecting, and returns the server name in the response. It closes the socket.
-func fetchName(socket int, target netip.AddrPort, onlyLoss bool) (name string, err error) {
+func fetchName(socket int, target netip.AddrPort, patience time.Duration) (name string, err error) {
 	// os.File can wait on any pollable descriptor, but package net cannot adopt a socket that is still connecting.
 	conn := os.NewFile(uintptr(socket), target.String())
 	defer func() { _ = conn.Close() }()
 	timeout := probeTimeout
-	if onlyLoss {
-		timeout = stallTimeout
+	if patience > 0 {
+		timeout = patience
 		defer time.AfterFunc(probeTimeout, func() {
 			if !lostNothing(conn) {
 				_ = conn.SetDeadline(time.Now()) // fails only if the request has just ended

@@ -96,11 +96,11 @@ func TestProbeDistinguishesASlowServerFromLostPackets(t *testing.T) {
 		t.Fatal(err)
 	}
 	strict, patient := traffic.NewProbe(client, target, 50*time.Millisecond), traffic.NewProbe(client, target, 50*time.Millisecond)
-	patient.OnlyLoss = true
+	patient.Patience = 5 * time.Second
 	lab.Background(t, strict.Run)
 	lab.Background(t, patient.Run)
 	if err := patient.WaitForAnswers(shortContext(t), 5); err != nil || patient.Failures() > 0 || !strings.Contains(strict.Causes(), "timeout") {
-		t.Fatalf("%v; failures with OnlyLoss: %q, without: %q", err, patient.Causes(), strict.Causes())
+		t.Fatalf("%v; failures with Patience: %q, without: %q", err, patient.Causes(), strict.Causes())
 	}
 
 	// A retransmitted SYN would succeed after this outage.
