@@ -58,8 +58,14 @@ func Run(ctx context.Context, seed uint64, job model.Job, dir string, log io.Wri
 	return report, err
 }
 
-// inWorld calls run with a new world, whose directors have booted and are empty.
-func inWorld(ctx context.Context, seed uint64, layout edit.Layout, dir string, log io.Writer, run func(context.Context, *world) error) (err error) {
+// inWorld is withWorld in a synctest bubble.
+func inWorld(ctx context.Context, seed uint64, layout edit.Layout, dir string, log io.Writer, run func(context.Context, *world) error) error {
+	defer time.Sleep(time.Hour) // lets every remaining timer fire
+	return withWorld(ctx, seed, layout, dir, log, run)
+}
+
+// withWorld calls run with a new world, whose directors have booted and are empty.
+func withWorld(ctx context.Context, seed uint64, layout edit.Layout, dir string, log io.Writer, run func(context.Context, *world) error) (err error) {
 	w := &world{seed: seed, layout: layout, log: log, changes: make(chan struct{}, 1), adverts: vrrp.NewMemoryNetwork()}
 	if w.dir, err = os.MkdirTemp(dir, "lvs-sim-"); err != nil {
 		return err
@@ -93,7 +99,6 @@ func (w *world) close(stop func()) (err error) {
 	}
 	w.bgp.Close()
 	w.streams.Close()
-	time.Sleep(time.Hour) // lets every remaining timer fire
 	return errors.Join(err, os.RemoveAll(w.dir))
 }
 

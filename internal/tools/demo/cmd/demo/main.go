@@ -1,72 +1,60 @@
-// Command demo demonstrates the project on a real kernel: Terraform sets up a pair of directors, a client is served
-// through a failover, a plan reports drift, and a destroy removes everything. It exits with status 1 if a step fails.
+// Command demo runs package demo on the most real site that the host allows: its own kernel, a guest kernel, or a
+// simulation. It exits with status 1 if a step fails.
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
-	"os/signal"
-	"path/filepath"
+	"os/exec"
 	"syscall"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/demo"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	status, err := run(ctx)
-	switch {
-	case ctx.Err() != nil:
-		fmt.Fprintln(os.Stderr, "\ndemo: interrupted; its hosts and files were removed")
-		status = 130
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "\ndemo:", err)
-		status = 1
+func main() { demo.Main(run) }
+
+func run(ctx context.Context) (exitStatus int, err error) {
+	if lab.IsGuest() {
+		return 0, showOnKernel(ctx, "on a guest's real kernel")
 	}
-	stop()
-	os.Exit(status)
+
+	noHost := lab.TryHost()
+	if noHost == nil {
+		return 0, showOnKernel(ctx, "in network namespaces on this host's kernel")
+	}
+	fmt.Println("Not using this host's kernel:", noHost)
+
+	noGuest := lab.TryGuest(ctx)
+	if noGuest == nil {
+		return runInGuest(ctx)
+	}
+	fmt.Println("Not using a guest kernel:", noGuest)
+
+	return 0, execSimulation(ctx)
 }
 
-// run runs the demo on this host, or re-executes itself in a guest whose kernel has IPVS.
-func run(ctx context.Context) (status int, err error) {
-	if lab.HasRoot() && lab.HasIPVS() {
-		return 0, show(ctx)
-	}
-	if err := lab.Installed(); err != nil {
-		return 1, err
-	}
+func runInGuest(ctx context.Context) (exitStatus int, err error) {
 	self, err := os.Executable()
 	if err != nil {
-		return 1, err
+		return 0, err
 	}
-	fmt.Println("IPVS is not available on this kernel: booting a guest kernel.")
+	fmt.Println("Booting a guest kernel as an ordinary process.")
 	return lab.Guest{}.Run(ctx, os.Stdout, self)
 }
 
-// show runs the steps in a temporary directory.
-func show(ctx context.Context) error {
-	dir, err := os.MkdirTemp("", "lvs-demo-")
-	if err != nil {
-		return err
+// execSimulation replaces this process. The simulation contains the agent's internals, so it is a separate program, which
+// most hosts never have to compile.
+func execSimulation(ctx context.Context) error {
+	const program = "bin/demo-simulated"
+
+	fmt.Println("Building simulated directors. Terraform, the provider and the agents are real; the kernel and the network are not.")
+	build := exec.CommandContext(ctx, cmp.Or(os.Getenv("GO"), "go"), "build", "-o", program, "./agent/internal/sim/cmd/demo")
+	build.Stdout, build.Stderr = os.Stdout, os.Stderr
+	if err := build.Run(); err != nil {
+		return fmt.Errorf("build %s: %w", program, err)
 	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	root, err := os.Getwd()
-	if err != nil {
-		return err
-	}
-	terraform := os.Getenv("TERRAFORM")
-	if terraform == "" {
-		terraform = "terraform"
-	}
-	d := &demo{
-		progress:  &progress{out: os.Stdout},
-		dir:       dir,
-		agent:     filepath.Join(root, "bin", "lvs-agent"),
-		provider:  filepath.Join(root, "bin", "terraform-provider-lvs"),
-		example:   filepath.Join(root, "examples", "ha-pair-dr"),
-		terraform: terraform,
-	}
-	return d.run(ctx)
+	return syscall.Exec(program, []string{program}, os.Environ())
 }
