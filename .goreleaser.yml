@@ -44,25 +44,35 @@ archives:
     ids: [provider]
     formats: [zip]
     name_template: "{{ .ProjectName }}_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
+    # By default, owners, modes and times come from the build host.
+    builds_info: &program {owner: root, group: root, mode: 0755, mtime: "{{ .CommitDate }}"}
     files:
-      - LICENSE
+      - src: LICENSE
+        info: &data {owner: root, group: root, mode: 0644, mtime: "{{ .CommitDate }}"}
       - src: bin/licenses/provider_{{ .Os }}_{{ .Arch }}/THIRD_PARTY_LICENSES
         strip_parent: true
+        info: *data
 
   - id: agent
     ids: [agent]
     formats: [tar.gz]
     name_template: "lvs-agent_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     wrap_in_directory: true
+    builds_info: *program
     files:
-      - LICENSE
+      - src: LICENSE
+        info: *data
       - src: bin/licenses/agent_{{ .Os }}_{{ .Arch }}/THIRD_PARTY_LICENSES
         strip_parent: true
-      - CHANGELOG.md
+        info: *data
+      - src: CHANGELOG.md
+        info: *data
       - src: agent/packaging/lvs-agent.s*
         dst: packaging
+        info: *data
       - src: agent/packaging/lvs-agent-*
         dst: packaging
+        info: *data
 
 # What each archive is made of, in SPDX.
 sboms:

@@ -22,6 +22,7 @@ overrides:
     depends: [systemd]
 rpm:
   group: System Environment/Daemons
+  buildhost: lvs-director # defaults to the host's name
 
 scripts:
   preinstall: bin/package-files/preinstall.sh
@@ -29,42 +30,57 @@ scripts:
   preremove: agent/packaging/scripts/preremove.sh
   postremove: agent/packaging/scripts/postremove.sh
 
+# Every file has a mode, because the default depends on the umask of the clone and the build.
 contents:
   - src: bin/package-files/lvs-agent
     dst: /usr/bin/lvs-agent
+    file_info: {mode: 0755}
   - src: agent/packaging/lvs-agent.service
     dst: /usr/lib/systemd/system/lvs-agent.service
+    file_info: &data {mode: 0644}
   - src: agent/packaging/lvs-agent-hide-keys.path
     dst: /usr/lib/systemd/system/lvs-agent-hide-keys.path
+    file_info: *data
   - src: agent/packaging/lvs-agent-hide-keys.service
     dst: /usr/lib/systemd/system/lvs-agent-hide-keys.service
+    file_info: *data
   - src: agent/packaging/lvs-agent-shutdown.service
     dst: /usr/lib/systemd/system/lvs-agent-shutdown.service
+    file_info: *data
   - src: agent/packaging/lvs-agent.sysusers
     dst: /usr/lib/sysusers.d/lvs-agent.conf
+    file_info: *data
   - src: agent/packaging/lvs-agent.modules-load
     dst: /usr/lib/modules-load.d/lvs-agent.conf
+    file_info: *data
   - src: agent/packaging/lvs-agent.needrestart
     dst: /etc/needrestart/conf.d/lvs-agent.conf
+    file_info: *data
     type: config
     packager: deb
   - src: agent/packaging/lvs-agent.lintian-overrides
     dst: /usr/share/lintian/overrides/lvs-agent
+    file_info: *data
     packager: deb
   - src: agent/packaging/agent.hcl
     dst: /usr/share/doc/lvs-agent/examples/agent.hcl
+    file_info: *data
     packager: deb
   - src: agent/packaging/copyright
     dst: /usr/share/doc/lvs-agent/copyright
+    file_info: *data
     packager: deb
   - src: bin/package-files/THIRD_PARTY_LICENSES
     dst: /usr/share/doc/lvs-agent/THIRD_PARTY_LICENSES
+    file_info: *data
     packager: deb
   - src: bin/package-files/debian-changelog.gz
     dst: /usr/share/doc/lvs-agent/changelog.gz
+    file_info: *data
     packager: deb
   - src: bin/package-files/changelog.gz
     dst: /usr/share/doc/lvs-agent/NEWS.gz
+    file_info: *data
     packager: deb
   - dst: /usr/share/doc/lvs-agent
     type: dir
@@ -74,10 +90,12 @@ contents:
     packager: rpm
   - src: agent/packaging/agent.hcl
     dst: /usr/share/doc/lvs-agent/examples/agent.hcl
+    file_info: *data
     type: doc
     packager: rpm
   - src: agent/packaging/copyright
     dst: /usr/share/doc/lvs-agent/copyright
+    file_info: *data
     type: doc
     packager: rpm
   - dst: /usr/share/licenses/lvs-agent
@@ -85,25 +103,33 @@ contents:
     packager: rpm
   - src: bin/package-files/THIRD_PARTY_LICENSES
     dst: /usr/share/licenses/lvs-agent/THIRD_PARTY_LICENSES
+    file_info: *data
     type: license
     packager: rpm
   - src: LICENSE
     dst: /usr/share/licenses/lvs-agent/LICENSE
+    file_info: *data
     type: license
     packager: rpm
   - src: bin/package-files/changelog.gz
     dst: /usr/share/doc/lvs-agent/changelog.gz
+    file_info: *data
     type: doc
     packager: rpm
   - src: bin/package-files/man/*.gz
     dst: /usr/share/man/man8/
+    file_info: *data
   - src: bin/package-files/completions/lvs-agent.bash
     dst: /usr/share/bash-completion/completions/lvs-agent
+    file_info: *data
   - src: bin/package-files/completions/lvs-agent.fish
     dst: /usr/share/fish/vendor_completions.d/lvs-agent.fish
+    file_info: *data
   - src: bin/package-files/completions/lvs-agent.zsh
     dst: /usr/share/zsh/vendor-completions/_lvs-agent
+    file_info: *data
     packager: deb
   - src: bin/package-files/completions/lvs-agent.zsh
     dst: /usr/share/zsh/site-functions/_lvs-agent
+    file_info: *data
     packager: rpm

@@ -1,4 +1,4 @@
-// Package version determines a program's version.
+// Package version determines a program's version, and whether its Go toolchain is patched.
 package version
 
 import (

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime"
 	"sync"
 
 	"github.com/coreos/go-systemd/v22/journal"
@@ -75,6 +76,7 @@ func runDaemon(ctx context.Context, loadConfig func() (config.Config, error)) er
 		return c, err
 	}
 
+	warnIfUnpatched(log, runtime.Version())
 	if warning := agent.OpenToAll(c); warning != "" {
 		log.Warn(warning)
 	}

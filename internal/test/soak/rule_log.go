@@ -14,7 +14,7 @@ func logIsExplained() rule {
 	return rule{
 		name: "log", description: "every line at warn or error is explained by a fault of the round",
 		rests: func(_ context.Context, s *site) []string {
-			explained := append(ofTheGuest(), natWarnings)
+			explained := append(ofTheGuest(), natWarnings, unpatchedGo)
 			for _, step := range s.round {
 				explained = append(explained, step.fault().logs...)
 			}
@@ -52,3 +52,6 @@ func ofTheGuest() []string { return []string{"process is not in cgroup", `msg="s
 // natWarnings matches the warnings that the directors are not set up for NAT. That is true and harmless: the NAT services
 // only exercise configuration changes and get no traffic.
 const natWarnings = `\bcode=(forwarding_off|send_redirects)\b`
+
+// unpatchedGo matches the startup warning on a host that could not download the patched Go. It describes the build, not the run.
+const unpatchedGo = "built with a Go version that has known vulnerabilities"

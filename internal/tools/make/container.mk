@@ -3,14 +3,13 @@
 IMAGES ?= bin/container
 
 .PHONY: container
-container: ## build the agent's container images for amd64 and arm64 in bin/container/
+container: patched-go ## build the agent's container images for amd64 and arm64 in bin/container/
 	@mkdir -p '$(IMAGES)' && rm -f '$(IMAGES)'/lvs-agent_*.tar
-	@version='$(PACKAGE_VERSION)' epoch="$${SOURCE_DATE_EPOCH:-$$(internal/tools/source-version epoch)}"; \
-	  work="$$(mktemp -d)"; trap 'rm -r "$$work"' EXIT; \
-	  for arch in $(PACKAGE_ARCHS); do \
-	    GOOS=linux GOARCH=$$arch $(GO) build -ldflags "-s -w -X main.version=$$version" -o "$$work/" ./agent/cmd/lvs-agent; \
-	    $(COLLECT_LICENSES) "$$work/lvs-agent" "$$work"; \
-	    $(GO) run ./internal/tools/release/cmd/build-image -agent "$$work/lvs-agent" -arch $$arch -version "$$version" -epoch "$$epoch" -dir '$(IMAGES)'; done
+	@set -e; VERSION='$(PACKAGE_VERSION)' work="$$(mktemp -d)"; trap 'rm -r "$$work"' EXIT; \
+	  for ARCH in $(PACKAGE_ARCHS); do \
+	    $(call build-agent,"$$work"); \
+	    $(GO) run ./internal/tools/release/cmd/build-image -agent "$$work/lvs-agent" -arch $$ARCH -version "$$VERSION" \
+	      -epoch "$$SOURCE_DATE_EPOCH" -dir '$(IMAGES)'; done
 
 lab-tools: $(addprefix $(TOOLS)/vm-,docker compose podman rpm)
 

@@ -1,8 +1,12 @@
 # Generated documentation. Included by the GNUmakefile.
 
 .PHONY: generate
-generate: tfplugindocs terraform build ## generate docs/ from the schema, templates and examples
+generate: tfplugindocs terraform build agent-info ## generate docs/ from the schema, templates and examples, and the source of the man pages
 	@TERRAFORM='$(TERRAFORM)' TFPLUGINDOCS=$(TOOLS)/tfplugindocs templates/generate
+
+.PHONY: agent-info
+agent-info:
+	@WRITE_AGENT_INFO=1 $(GO) test -count=1 -run '^TestPackagingDescriptionIsCurrent$$' ./agent/cmd/lvs-agent
 
 .PHONY: images
 images: needed ## regenerate the status page screenshots in docs/images/ (4 minutes)

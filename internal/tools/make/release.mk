@@ -5,33 +5,38 @@ PACKAGE_ARCHS   ?= amd64 arm64
 PACKAGE_FORMATS ?= deb rpm
 PACKAGES        ?= bin/packages
 
-packages release release-check release-sample: export SOURCE_DATE_EPOCH ?= $(shell internal/tools/source-version epoch)
+packages container release release-check release-sample: export SOURCE_DATE_EPOCH ?= $(shell internal/tools/source-version epoch)
 release-check release-sample: export SNAPSHOT_VERSION = $(firstword $(subst +, ,$(PACKAGE_VERSION)))
 
-COLLECT_LICENSES = $(GO) run ./internal/tools/release/cmd/collect-licenses
+# build-agent DIRECTORY builds the agent for $$ARCH and $$VERSION, with its licenses. VCS data would differ between a clone
+# and an archive, and with every untracked file.
+define build-agent
+GOOS=linux GOARCH=$$ARCH $(GO) build -buildvcs=false -ldflags "-s -w -X main.version=$$VERSION" -o $(1)/ ./agent/cmd/lvs-agent; \
+$(GO) run ./internal/tools/release/cmd/collect-licenses $(1)/lvs-agent $(1)
+endef
 
+# Recipes that also run on macOS need `set -e`, because its GNU Make 3.81 ignores .SHELLFLAGS.
 .PHONY: packages
-packages: $(TOOLS)/nfpm ## build the agent's deb and rpm packages for amd64 and arm64 in bin/packages/
+packages: patched-go $(TOOLS)/nfpm ## build the agent's deb and rpm packages for amd64 and arm64 in bin/packages/
 	@rm -rf '$(PACKAGES)' bin/package-files && mkdir -p '$(PACKAGES)'
-	@export VERSION='$(PACKAGE_VERSION)'; \
-	  said="$$(PACKAGE_FILES='$(CURDIR)/bin/package-files' $(GO) test -count=1 -run '^TestPackageFiles$$' ./agent/cmd/lvs-agent 2>&1)" || { echo "$$said" >&2; exit 1; }; \
+	@set -e; export VERSION='$(PACKAGE_VERSION)'; \
+	  $(GO) run ./internal/tools/release/cmd/package-files -version "$$VERSION" -epoch "$$SOURCE_DATE_EPOCH" -dir bin/package-files; \
 	  for ARCH in $(PACKAGE_ARCHS); do export ARCH; \
-	    GOOS=linux GOARCH=$$ARCH $(GO) build -ldflags "-s -w -X main.version=$$VERSION" -o bin/package-files/ ./agent/cmd/lvs-agent; \
-	    $(COLLECT_LICENSES) bin/package-files/lvs-agent bin/package-files; \
+	    $(call build-agent,bin/package-files); \
 	    for format in $(PACKAGE_FORMATS); do \
-	      $(TOOLS)/nfpm package --config agent/packaging/nfpm.yml --packager $$format --target '$(PACKAGES)/' >/dev/null; done; done
+	      '$(TOOLS)/nfpm' package --config agent/packaging/nfpm.yml --packager $$format --target '$(PACKAGES)/' >/dev/null; done; done
 	@ls '$(PACKAGES)'/*
 
 .PHONY: lint-packages
 lint-packages: NEEDED += lintian:lintian rpmlint:rpmlint rpm:rpm
 lint-packages: needed ## check the packages with lintian and rpmlint; the overrides are in agent/packaging
-	@$(MAKE) packages PACKAGES=bin/lint-packages PACKAGE_ARCHS="$$($(GO) env GOARCH)" >/dev/null
+	@$(MAKE) packages PACKAGES=bin/lint-packages PACKAGE_ARCHS=$(HOST_ARCH) $(if $(LVS_UNPATCHED_GO),GOTOOLCHAIN=local) >/dev/null
 	@lintian --allow-root --fail-on error,warning bin/lint-packages/*.deb
 	@rpmlint --strict --config agent/packaging/rpmlint.toml bin/lint-packages/*.rpm
 
 release release-check release-sample: NEEDED := gpg:gnupg
 
-CHECK_RELEASE = $(GO) run ./internal/tools/release/cmd/check-release -go '$(PATCHED_GO)' -terraform '$(TERRAFORM)' -tofu '$(TOFU)'
+CHECK_RELEASE = $(GO) run ./internal/tools/release/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)'
 
 # A release does not publish the image, but operators distribute it, so it gets the same checks.
 SNAPSHOT_IMAGES := bin/release-images
@@ -39,12 +44,12 @@ SNAPSHOT_CONTAINER = container IMAGES=$(SNAPSHOT_IMAGES) PACKAGE_VERSION="$$SNAP
 
 # Gives the rest of a recipe line a signing key that is deleted afterward.
 define temporary-key
-GNUPGHOME="$$(mktemp -d)"; export GNUPGHOME GPG_FINGERPRINT=release-check; trap 'gpgconf --kill all; rm -r "$$GNUPGHOME"' EXIT; \
+set -e; GNUPGHOME="$$(mktemp -d)"; export GNUPGHOME GPG_FINGERPRINT=release-check; trap 'gpgconf --kill all; rm -r "$$GNUPGHOME"' EXIT; \
 gpg --batch --quiet --passphrase '' --quick-generate-key release-check rsa2048 sign
 endef
 
 .PHONY: release-check
-release-check: needed terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## build and check a release in dist/ with a temporary key, without publishing it
+release-check: patched-go needed terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## build and check a release in dist/ with a temporary key, without publishing it
 	@$(TOOLS)/goreleaser check
 	@$(MAKE) $(SNAPSHOT_CONTAINER)
 	@$(temporary-key); PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --snapshot --clean; \
@@ -52,7 +57,7 @@ release-check: needed terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## build 
 
 # A cheap subset of release-check: only the host's platform, and no SBOMs.
 .PHONY: release-sample
-release-sample: needed terraform tofu $(TOOLS)/goreleaser ## build and check a release for the host's platform only
+release-sample: patched-go needed terraform tofu $(TOOLS)/goreleaser ## build and check a release for the host's platform only
 	@$(MAKE) $(SNAPSHOT_CONTAINER) PACKAGE_ARCHS="$$($(GO) env GOARCH)"
 	@$(temporary-key); os="$$($(GO) env GOOS)" arch="$$($(GO) env GOARCH)"; \
 	  { echo 'dist: bin/release'; sed -E "s/(goos): \[.*\]/\1: [$$os]/; s/(goarch): \[.*\]/\1: [$$arch]/" .goreleaser.yml; } >bin/release.yml; \
@@ -65,7 +70,7 @@ vulncheck: ## look for published vulnerabilities in the code that the binaries c
 	@$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 . ./agent/cmd/lvs-agent
 
 .PHONY: release
-release: needed terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## create and check a draft GitHub release from the current tag; requires GITHUB_TOKEN and GPG_FINGERPRINT
+release: patched-go needed terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## create and check a draft GitHub release from the current tag; requires GITHUB_TOKEN and GPG_FINGERPRINT
 	@internal/tools/release/sign --check-key
 	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --clean
 	@$(CHECK_RELEASE) dist

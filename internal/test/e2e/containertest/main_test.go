@@ -26,7 +26,8 @@ func TestMain(m *testing.M) { lab.Main(m, lab.NeedMachine) }
 var builtImages = sync.OnceValues(func() (string, error) {
 	const dir = "bin/containertest"
 	cmd := exec.Command("make", "-C", root, "container", "IMAGES="+dir, "PACKAGE_ARCHS="+runtime.GOARCH, "PACKAGE_VERSION=1.0.0+test")
-	cmd.Env = append(os.Environ(), "MAKEFLAGS=") // not those of a make that runs the tests
+	// This replaces the flags of a make that runs the tests, and accepts the test's own Go even if it is unpatched.
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=GOTOOLCHAIN=local")
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("make container: %w\n%s", err, output)
 	}

@@ -38,6 +38,7 @@ func newUser(t *testing.T, env ...string) *user {
 		"GOCACHE=" + goEnv[0], "GOMODCACHE=" + goEnv[1], "PATH=" + goEnv[2] + "/bin:" + os.Getenv("PATH"), "GOPROXY=off",
 		"GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@localhost", "GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@localhost",
 		"GIT_COMMITTER_DATE=" + commitTime,
+		"MAKEFLAGS=GOTOOLCHAIN=local", // the test's own Go, even if it is unpatched
 	}, env...)}
 }
 

@@ -8,8 +8,9 @@ import (
 
 // smallProject creates ~/origin: a repository with the real build files around a program that links quickly.
 const smallProject = `
-mkdir -p origin/{agent,provider,internal/tools}; cd origin
-cp "$CHECKOUT"/{GNUmakefile,LICENSE,.gitignore} .; cp -r "$CHECKOUT"/internal/tools/{make,mirror-provider,release,source-version} internal/tools/
+mkdir -p origin/{agent,provider,internal/{tools,version}}; cd origin
+cp "$CHECKOUT"/{GNUmakefile,LICENSE,.gitignore} .; cp -r "$CHECKOUT"/internal/tools/{make,mirror-provider,release,select-go,source-version} internal/tools/
+printf 'go1.26.10\ngo1.27.3\n' >internal/version/patched-go
 echo 0.4.0 >internal/tools/next-version
 touch go.sum agent/file provider/file
 printf 'module example\ngo 1.26\n' >go.mod
@@ -65,6 +66,18 @@ func TestAnInstalledVersionNeverChanges(t *testing.T) {
 	u.reject(t, `cd src; sed -i s/println/print/ main.go; make install PROVIDER_VERSION=`+smallProjectVersion, "different build")
 	if after := u.run(t, checksums); after != before {
 		t.Errorf("installed files changed from\n%s\nto\n%s", before, after)
+	}
+}
+
+func TestAMirrorDoesNotDependOnTheBuildHost(t *testing.T) {
+	t.Parallel()
+	const list = `; cd bin; find mirror -printf '%p %m\n' -type f -exec sha256sum {} + | sort`
+	u := newUser(t)
+	want := u.run(t, "umask 022"+smallProject+`make mirror`+list, "LICENSE 644")
+	got := u.run(t, `umask 077; git clone -q origin src; cd src
+		TZ=JST-9 GOOS=windows GOARCH=386 GOAMD64=v3 GOARM64=v9.0 GOEXPERIMENT=none GOFIPS140=latest make mirror`+list)
+	if got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
 

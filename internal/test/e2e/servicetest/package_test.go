@@ -20,7 +20,8 @@ var builtPackage = sync.OnceValues(func() (string, error) {
 	const dir = "bin/servicetest/packages"
 	cmd := exec.Command("make", "-C", "../../../..", "packages", "PACKAGES="+dir, "PACKAGE_ARCHS="+runtime.GOARCH,
 		"PACKAGE_FORMATS=deb", "PACKAGE_VERSION=1.0.0")
-	cmd.Env = append(os.Environ(), "MAKEFLAGS=") // not those of a make that runs the tests
+	// This replaces the flags of a make that runs the tests, and accepts the test's own Go even if it is unpatched.
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=GOTOOLCHAIN=local")
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("make the package: %w\n%s", err, output)
 	}

@@ -56,7 +56,8 @@ func releasedPackage(t *testing.T, release string) string {
 	_, err := builtPackage() // which installs nfpm
 	must(t, err)
 	deb := buildRelease(t, release, fmt.Sprintf("bin/packages/lvs-agent_%s_%s.deb", release, runtime.GOARCH),
-		`make packages -o "$ROOT/bin/tools/nfpm" TOOLS="$ROOT/bin/tools" PACKAGE_VERSION="$RELEASE" PACKAGE_FORMATS=deb PACKAGE_ARCHS=`+runtime.GOARCH)
+		`make packages GOTOOLCHAIN=local -o "$ROOT/bin/tools/nfpm" TOOLS="$ROOT/bin/tools" `+
+			`PACKAGE_VERSION="$RELEASE" PACKAGE_FORMATS=deb PACKAGE_ARCHS=`+runtime.GOARCH)
 	if deb == "" {
 		testmark.Unavailable(t, "release "+release+" in the Git history")
 	}

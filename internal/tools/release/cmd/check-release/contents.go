@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"go/version"
 	"path"
 	"runtime/debug"
 	"strings"
@@ -12,17 +11,13 @@ import (
 // thirdPartyLicenses is the file that collect-licenses writes.
 const thirdPartyLicenses = "THIRD_PARTY_LICENSES"
 
-// checkToolchain checks that a program has the security fixes of its Go series. Any other series must be newer than all
-// that are listed.
+// checkToolchain checks that a program has the security fixes of its Go series.
 func (r *release) checkToolchain(name string, info *debug.BuildInfo) {
-	var required string
-	for _, required = range r.patchedGo {
-		if version.Lang(required) == version.Lang(info.GoVersion) {
-			break
-		}
+	if r.goUpgrade == nil {
+		return
 	}
 
-	if version.Compare(info.GoVersion, required) < 0 {
+	if required := r.goUpgrade(info.GoVersion); required != "" {
 		r.errorf("%s: it was built with %s, which has known vulnerabilities: use %s or later", name, info.GoVersion, required)
 	}
 }

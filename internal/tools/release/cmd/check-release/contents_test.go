@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"runtime/debug"
 	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/version"
 )
 
 // licensesOf returns the headings that collect-licenses writes for a program.
@@ -24,14 +26,14 @@ func licensesOf(program []byte) []byte {
 
 func TestVulnerableToolchainsAreRejected(t *testing.T) {
 	t.Parallel()
-	for version, patched := range map[string]bool{
+	for toolchain, patched := range map[string]bool{
 		"go1.25.20": false, "go1.26.8": false, "go1.27rc1": false, "go1.27.2": false, "devel": false,
 		"go1.26.10": true, "go1.27.3": true, "go1.27.10": true, "go1.28.0": true,
 	} {
-		r := &release{patchedGo: []string{"go1.26.10", "go1.27.3"}}
-		r.checkToolchain("a.zip", &debug.BuildInfo{GoVersion: version})
+		r := &release{goUpgrade: version.GoUpgrade}
+		r.checkToolchain("a.zip", &debug.BuildInfo{GoVersion: toolchain})
 		if accepted := r.errs == nil; accepted != patched {
-			t.Errorf("%s: accepted is %t, want %t: %v", version, accepted, patched, r.errs)
+			t.Errorf("%s: accepted is %t, want %t: %v", toolchain, accepted, patched, r.errs)
 		}
 	}
 }

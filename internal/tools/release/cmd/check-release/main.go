@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"os"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/version"
 )
 
 func main() {
@@ -27,7 +29,6 @@ func run(ctx context.Context, args []string) error {
 		"the manifest")
 	packages := flags.String("packages", "bin/packages", "the `directory` with the agent's packages")
 	images := flags.String("images", "", "also check the container images in this `directory`")
-	patchedGo := flags.String("go", "", "the first acceptable `releases` of each Go series, as in PATCHED_GO")
 	sboms := flags.Bool("sbom", true, "whether there are lists of what each archive is made of")
 	terraform := flags.String("terraform", "", "also install the provider with this `binary`, in an empty home directory")
 	tofu := flags.String("tofu", "", "the same with OpenTofu's `binary`")
@@ -37,9 +38,6 @@ func run(ctx context.Context, args []string) error {
 	if flags.NArg() != 1 {
 		return errors.New("name the directory with the files of a release, such as dist")
 	}
-	if *patchedGo == "" {
-		return errors.New("-go is required: run make release-check")
-	}
 	registryManifest, err := os.ReadFile(*manifest)
 	if err != nil {
 		return err
@@ -48,7 +46,7 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	r.patchedGo = strings.Fields(*patchedGo)
+	r.goUpgrade = version.GoUpgrade
 	r.check(strings.Split(*provider, ","), strings.Split(*agent, ","), *sboms)
 	for _, platform := range strings.Split(*agent, ",") {
 		r.checkPackages(platform)

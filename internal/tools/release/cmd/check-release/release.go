@@ -24,6 +24,9 @@ const project = "terraform-provider-lvs"
 
 // release is a directory with the files of a release.
 type release struct {
+	// goUpgrade is version.GoUpgrade. It is nil in tests whose programs may come from an unpatched toolchain.
+	goUpgrade func(toolchain string) string
+
 	files fs.FS
 	// packages is the directory of the agent's packages. They are published from there.
 	packages fs.FS
@@ -32,8 +35,6 @@ type release struct {
 	registryManifest []byte
 	// sums are the published checksums, by file.
 	sums map[string]string
-	// patchedGo has the first acceptable release of each Go series, oldest first.
-	patchedGo []string
 	// errs are the errors that check has found.
 	errs []error
 }
