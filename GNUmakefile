@@ -16,8 +16,9 @@ NEEDED      := $(GUEST_NEEDS) $(PR_NEEDS) killall:psmisc keepalived:keepalived t
 
 # Binaries, tests and linters use the same flags so that they share the build cache, which halves the work on a new host.
 # The race detector needs a separate build with CGO. Debug information is omitted to speed up compiling and linking.
+# VERSION names the commit. VCS data would also differ between a clone and an archive, and with every untracked file.
 export CGO_ENABLED := 0
-export GOFLAGS     := -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false -ldflags=-w
+export GOFLAGS     := -trimpath -buildvcs=false -tags=grpcnotrace -gcflags=all=-dwarf=false -ldflags=-w
 
 # Compilers, linters and Terraform use a fifth less CPU with less frequent garbage collection.
 build lint generate unit unit-sim unit-long testrun generate-check lab testacc testacc-long quick test-build lab-build race-build mutants \

@@ -34,7 +34,7 @@ bench-vrrp: needed build $(TOOLS)/frr ## compare VRRP with keepalived and FRR (a
 
 .PHONY: bench-reboot
 bench-reboot: needed build ## reboot two guests with systemd (as root): broken connections compared with keepalived, and the cost of learning 100,000
-	@$(MAKE) packages PACKAGES=bin/bench-package PACKAGE_ARCHS="$$($(GO) env GOARCH)" PACKAGE_FORMATS=deb >/dev/null
+	@$(MAKE) packages PACKAGES=bin/bench-package PACKAGE_ARCHS="$$($(GO) env GOARCH)" PACKAGE_FORMATS=deb $(if $(LVS_UNPATCHED_GO),GOTOOLCHAIN=local) >/dev/null
 	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-reboot && bin/bench-reboot -package bin/bench-package/*.deb $(BENCH)
 
 .PHONY: bench-tracker

@@ -8,10 +8,9 @@ PACKAGES        ?= bin/packages
 packages container release release-check release-sample: export SOURCE_DATE_EPOCH ?= $(shell internal/tools/source-version epoch)
 release-check release-sample: export SNAPSHOT_VERSION = $(firstword $(subst +, ,$(PACKAGE_VERSION)))
 
-# build-agent DIRECTORY builds the agent for $$ARCH and $$VERSION, with its licenses. VCS data would differ between a clone
-# and an archive, and with every untracked file.
+# build-agent DIRECTORY builds the agent for $$ARCH and $$VERSION, with its licenses.
 define build-agent
-GOOS=linux GOARCH=$$ARCH $(GO) build -buildvcs=false -ldflags "-s -w -X main.version=$$VERSION" -o $(1)/ ./agent/cmd/lvs-agent; \
+GOOS=linux GOARCH=$$ARCH $(GO) build -ldflags "-s -w -X main.version=$$VERSION" -o $(1)/ ./agent/cmd/lvs-agent; \
 $(GO) run ./internal/tools/release/cmd/collect-licenses $(1)/lvs-agent $(1)
 endef
 

@@ -93,12 +93,14 @@ lab-tools: needed unit-tools terraform $(TOOLS)/providers $(TOOLS)/prometheus $(
 
 # compile PATTERNS,EXCLUDED,FLAGS fills the build cache, so that a suite only has to link.
 define compile
-packages="$$($(call select-packages,$(1),$(2)))"; $(GO) list $(3) -export -test -deps $$packages >/dev/null
+packages="$$($(call select-packages,$(1),$(2)))"; $(call progress,Compiling the tests) $(GO) list $(3) -export -test -deps -f '{{""}}' $$packages
 endef
 
 .PHONY: test-build lab-build race-build
+# A failure here only leaves the work to the suites, which report compiler errors. Unlike them, `go list` cannot use a cache
+# with entries of another user, as after `sudo make demo`.
 test-build:
-	@echo 'Compiling the tests'; $(call compile,./...,$(GUEST) $(TOOLING) $(WIRE) $(SIMULATION)/...); $(call compile,$(MAIN))
+	@$(call compile,./...,$(GUEST) $(TOOLING) $(WIRE) $(SIMULATION)/...) || echo 'The suites compile the rest.'
 
 # Also builds what the tests would build on first use: the agent with failpoints, the VM image and the packages.
 lab-build: lab-tools
