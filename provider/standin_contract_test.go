@@ -29,7 +29,7 @@ func toys(lines ...string) (config string) {
 
 // Both must make the same calls, report the same errors, and allow the same operations at the same time.
 func TestStandInBehavesLikeTerraform(t *testing.T) {
-	requireTerraform(t, 11)
+	requireTerraform(t, 15) // which the stand-in models; 1.11 plans a destroy with the private data from before the refresh
 	t.Parallel()
 	for name, configs := range map[string][]string{
 		"destroy first": {

@@ -48,7 +48,11 @@ func TestAsServiceTakesOnItsRights(t *testing.T) {
 			t.Errorf("it has %v", has.names())
 		}
 	})
-	if err != nil || name == "" || (name == "nobody") != root {
+	want := "nobody"
+	if !root {
+		want = (*account)(nil).String()
+	}
+	if err != nil || name != want {
 		t.Errorf("called as %q, %v", name, err)
 	}
 	if _, err := os.ReadFile(private); err != nil {

@@ -141,12 +141,14 @@ func TestLimitsApplyWithoutRoot(t *testing.T) {
 // A program can switch users before its limits are applied. It must still be attributed to its run.
 func TestProgramIsMarkedAtStart(t *testing.T) {
 	s := &supervisorProcess{leaders: map[int]uint64{}}
-	if err := markChildren(supervisorMark, 7); err != nil {
+	// The mark stays on this process. With the ID of one that does not exist, the next supervisor would kill it as a stray.
+	supervisor := uint64(os.Getpid())
+	if err := markChildren(supervisorMark, supervisor); err != nil {
 		t.Fatal(err)
 	}
 	for run := range uint64(3) {
 		cmd := startSleep(t, s, run, maxProcesses)
-		for mark, want := range map[int]uint64{runMark: run, supervisorMark: 7} {
+		for mark, want := range map[int]uint64{runMark: run, supervisorMark: supervisor} {
 			if got, ok := readMark(cmd.Process.Pid, mark); !ok || got != want {
 				t.Errorf("run %d: mark %d is %d, %v, want %d", run, mark, got, ok, want)
 			}

@@ -133,10 +133,11 @@ func skip(output io.Writer, missing error) (exitStatus int) {
 // isRequired reports whether a missing prerequisite is a failure instead of a skip.
 func isRequired() bool { return os.Getenv(testmark.RequiredVariable) == "1" }
 
-// report prints why no tests run, in the format of an unavailable test so that it is listed as one.
+// report prints why no tests run, in the format of an unavailable test so that it is listed as one. Without the last
+// line, `go test -json` would attribute the result of the package to that test.
 func report(output io.Writer, missing error) {
 	reason := strings.Join(strings.Fields(missing.Error()), " ")
-	_, _ = fmt.Fprintf(output, "=== RUN   TestMain\n=== ATTR  TestMain %s the lab (%s)\n--- SKIP: TestMain (0.00s)\n",
+	_, _ = fmt.Fprintf(output, "=== RUN   TestMain\n=== ATTR  TestMain %s the lab (%s)\n--- SKIP: TestMain (0.00s)\nPASS\n",
 		testmark.UnavailableKey, reason)
 }
 
