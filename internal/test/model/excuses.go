@@ -240,11 +240,13 @@ func isLeaving(f episode, episodes []episode) bool {
 // splitting are the faults that make two directors active.
 var splitting = []edit.FaultKind{edit.Partition, edit.Deaf, edit.Mute, edit.Freeze}
 
+// exits are the faults that take a director away from its clients.
+var exits = []edit.FaultKind{edit.Shutdown, edit.Crash, edit.Wipe, edit.Unplug, edit.Partition, edit.Failover}
+
 // unnoticedExits returns when the client may still send to a director that left during a split brain. The other one has
 // been active all along, so VRRP gives it no reason to announce the VIP again. The same goes for a director that yields
 // while its adverts are lost.
 func unnoticedExits(episodes []episode, takeover time.Duration) (all periods) {
-	exits := []edit.FaultKind{edit.Shutdown, edit.Crash, edit.Wipe, edit.Unplug, edit.Partition, edit.Failover}
 	for i, split := range episodes {
 		for j, exit := range episodes {
 			if i != j && slices.Contains(splitting, split.Kind) && slices.Contains(exits, exit.Kind) && split.from <= exit.to && exit.from <= split.to+takeover {

@@ -109,6 +109,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	episodes = append(episodes, r.replicaEpisodes()...)
 	o.episodes, o.before = episodes, t.Prepared
 	o.recovery = t.Prepared.DetectionTime() + t.Prepared.TakeoverTime() + r.site.Slack()
+	o.unfinished = period{applying.from, repaired + o.recovery}
 	o.promise = promiseFor(episodes, t, r.site.Slack())
 	o.excuses = excusesFor(episodes, t, r.topology, applying.to, repaired, r.site.Slack())
 	o.excuses.unserved = append(o.excuses.unserved, o.untilUndone()...)

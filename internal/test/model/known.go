@@ -28,18 +28,6 @@ func (s situation) blocksBothChannels() bool {
 	return s.step.Has(edit.Mute, edit.Deaf) && s.step.Has(secondChannelFaults...)
 }
 
-// stopsHalfway reports whether an apply may leave a moving VIP in both instances, or the backups held.
-func (s situation) stopsHalfway() bool {
-	if strings.Contains(s.output, "Backups Are Held Back") {
-		return true
-	}
-
-	moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
-	rejected := s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")
-	stops := s.step.Has(obstacles...) || s.step.Event == edit.Killed || rejected
-	return moves && stops
-}
-
 // failsDuringSeparation reports whether a loss stems from a fault in the middle of a change of the protocol.
 func (s situation) failsDuringSeparation(detail string) bool {
 	if !s.transition.SeparatesPeers() {
@@ -98,6 +86,9 @@ var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S
 // whose replacement was rejected.
 var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update [AV]|Unable to .* The director rejected this change|[12] failed .* has (no service|removed))`)
 
+// trafficRules are the rules that directors with different VRRP instances can violate.
+var trafficRules = []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival}
+
 var knownFailures = []knownFailure{
 	{
 		// With dr and tunnel, IPVS sends a reused port to its previous server for two minutes, even to a dead or deleted one.
@@ -110,10 +101,11 @@ var knownFailures = []knownFailure{
 		example: "pair/servers/10: +delete-server:1,2.1s,5s",
 	},
 	{
-		missing: "an atomic change of VRRP peers",
-		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
+		// halfway.go has the other cases.
+		missing: atomicPeerChange,
+		rules:   trafficRules,
 		applies: func(s situation, detail string) bool {
-			return s.stopsHalfway() || s.failsDuringSeparation(detail) || s.missesSeparation(detail)
+			return s.failsDuringSeparation(detail) || s.missesSeparation(detail)
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:1,0s,40s",
 	},
@@ -123,6 +115,15 @@ var knownFailures = []knownFailure{
 		rules:   []string{ruleOneHolder},
 		applies: func(s situation, _ string) bool { return s.transition.MovesVIP() && s.transition.ChangesAuth() },
 		example: "pair/group/1: merge-instances vrrp_instance.auth_hmac.active_key=2",
+	},
+	{
+		// A saved plan gives an erased director the new instance, but no service. It wins the election, and only then yields.
+		missing: "a new instance that stays backup on a director without its services",
+		rules:   []string{ruleServed, rulePortReuse},
+		applies: func(s situation, detail string) bool {
+			return s.transition.MovesVIP() && s.step.Has(edit.Wipe) && briefRefusal.MatchString(detail)
+		},
+		example: "pair/servers/1: split-instance @saved +wipe:2,2.112s,1.655s",
 	},
 	{
 		// A new name together with a new address or ID is a destroy and a create, and a create has no form to regress from.
@@ -215,9 +216,35 @@ func KnownFailures() map[string]string {
 	return all
 }
 
-func (r *runner) missingMechanism(v Violation) string {
+// violations returns the rules that an observation violates, with the missing mechanism of each known failure.
+func (s situation) violations(phase string, o observation) (all []Violation) {
+	unexplained := s.withoutHalfwayCosts(o)
+
+	for _, rule := range rules {
+		err := rule.check(o)
+		if err == nil {
+			continue
+		}
+
+		remaining := err
+		if slices.Contains(trafficRules, rule.name) {
+			remaining = rule.check(unexplained)
+		}
+		if remaining == nil {
+			all = append(all, Violation{Rule: rule.name, Detail: phase + ": " + err.Error(), Missing: atomicPeerChange})
+			continue
+		}
+
+		v := Violation{Rule: rule.name, Detail: phase + ": " + remaining.Error()}
+		v.Missing = s.missingMechanism(v)
+		all = append(all, v)
+	}
+	return all
+}
+
+func (s situation) missingMechanism(v Violation) string {
 	for _, k := range knownFailures {
-		if slices.Contains(k.rules, v.Rule) && k.applies(r.situation, v.Detail) {
+		if slices.Contains(k.rules, v.Rule) && k.applies(s, v.Detail) {
 			return k.missing
 		}
 	}

@@ -151,15 +151,13 @@ func (r *runner) expectEmptyPlan(ctx context.Context, c edit.Config) error {
 func (r *runner) judge(phase string, o observation) error {
 	r.logf("output of the %s\n%s%s", phase, o.plan, o.apply.Output)
 	r.output += o.plan + o.apply.Output
-	for _, rule := range rules {
-		if err := rule.check(o); err != nil {
-			r.logf("violation of %q: %v", rule.name, err)
-			v := Violation{Step: r.report.Next - 1, Rule: rule.name, Detail: phase + ": " + err.Error()}
-			if v.Missing = r.missingMechanism(v); v.Missing != "" {
-				r.report.Known = append(r.report.Known, v)
-			} else {
-				r.report.Violations = append(r.report.Violations, v)
-			}
+	for _, v := range r.violations(phase, o) {
+		r.logf("violation of %q: %s", v.Rule, v.Detail)
+		v.Step = r.report.Next - 1
+		if v.Missing != "" {
+			r.report.Known = append(r.report.Known, v)
+		} else {
+			r.report.Violations = append(r.report.Violations, v)
 		}
 	}
 	if o.difference != nil || rightEditsSucceed(o) != nil {

@@ -34,6 +34,8 @@ type observation struct {
 	// before is the configuration at their start, and recovery how long a director needs to take over after one has ended.
 	before   edit.Config
 	recovery time.Duration
+	// unfinished is when the directors may run only a part of the change: from the apply until its repair has taken effect.
+	unfinished period
 	// excuses is what the step's faults may cost.
 	excuses excuses
 	promise promise

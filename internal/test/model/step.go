@@ -110,6 +110,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	case c.class != edit.Request:
 		awaitAftermath(c.to)
 	}
+	o.unfinished = period{0, w.now()}
 	if o.traffic = w.stop(ctx); len(o.losses) > 0 && o.forced {
 		time.Sleep(interruptionMargin) // keep the end of the interruption out of the next change
 	}
