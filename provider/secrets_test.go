@@ -193,3 +193,32 @@ func TestFormerNamesOfSecrets(t *testing.T) {
 		importStep(),
 	)
 }
+
+func TestPlanWarnsOfASecretThatChangesWithoutItsVersion(t *testing.T) {
+	t.Parallel()
+	for want, attributes := range map[string]string{
+		"set auth_pass_wo_version = 2": "version = 2\nauth_pass_wo = \"SECRET\"\nauth_pass_wo_version = 1",
+		"set auth_pass_version = 1":    "version = 2\nauth_pass = \"SECRET\"",
+		"set secret_wo_version = 4": `notify = { a = { webhook = {
+  url = "http://127.0.0.1:1", secret_wo = "SECRET of twenty-four bytes", secret_wo_version = 3 } } }`,
+		"give the new secret a new ID": `auth_hmac = { active_key = 1, keys = { 1 = { secret_wo = "SECRET of more than thirty-two bytes" } } }`,
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			config := twoMemberInstance(newDirectors(t, "d1", "d2"), virtualAddressLine+attributes, "", "")
+			w := quickWorkspace(t, "", "")
+			run := func(secret string, command ...string) string {
+				w.write(t, "main.tf", strings.Replace(config, "SECRET", secret, 1))
+				return strings.Join(strings.Fields(w.must(t, command...)), " ")
+			}
+
+			run("s3cret", "apply", "-auto-approve")
+			if out := run("s3cret", "plan"); strings.Contains(out, "Changed Secret") {
+				t.Errorf("with the same secret: %s", out)
+			}
+			if out := run("s3cret2", "plan"); !strings.Contains(out, want) {
+				t.Errorf("with another secret: %s", out)
+			}
+		})
+	}
+}

@@ -379,6 +379,9 @@ func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOu
 	}
 
 	warnings := spec.Removals(p.secrets)
+	if stored, exists := k.Find(a.store.Desired(), p.key); exists && callerOf(ctx).writesAll() {
+		warnings = append(warnings, spec.UnversionedChanges(&p.value, &stored)...)
+	}
 	if a.dryRunWarnings != nil {
 		warnings = append(warnings, a.dryRunWarnings(p.value)...)
 	}

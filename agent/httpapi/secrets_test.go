@@ -109,6 +109,27 @@ func TestOmittedSecretIsKept(t *testing.T) {
 	}
 }
 
+func TestOnlyAWriterLearnsThatASecretDiffers(t *testing.T) {
+	t.Parallel()
+	with := func(password, version string) string {
+		return `{"version":2,"virtual_router_id":51,"interface":"eth0","virtual_addresses":["192.0.2.100/24"],` +
+			`"auth_pass":"` + password + `","auth_pass_version":` + version + "}"
+	}
+	f := newFixture(t)
+	f.want(t, http.StatusCreated, "PUT", instancePath, with("s3cret", "1"))
+	reader := f.readOnly(t, f.config())
+
+	const dryRun, code = instancePath + "?dry_run=true", string(spec.WarningSecretDiffers)
+	for body, warns := range map[string]bool{with("s3cret", "1"): false, with("s3cret2", "1"): true, with("s3cret2", "2"): false} {
+		if got := f.want(t, http.StatusOK, "PUT", dryRun, body); strings.Contains(got, code) != warns || strings.Contains(got, "s3cret") {
+			t.Errorf("%s: a writer gets %s", body, got)
+		}
+		if got := reader.want(t, http.StatusOK, "PUT", dryRun, body); strings.Contains(got, code) {
+			t.Errorf("%s: a reader gets %s", body, got)
+		}
+	}
+}
+
 func passwordOfServer(d spec.Desired) spec.Secret {
 	for _, server := range d.RealServers.All() {
 		return server.HealthCheck.HTTP.BasicAuth.Password

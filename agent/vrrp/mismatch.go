@@ -128,7 +128,7 @@ func (o Mismatch) explain() (message, fix string) {
 			"use the same version on both"
 	case MismatchAuthentication:
 		return "another router has a different auth_pass, or none; its adverts are dropped, and then both are active",
-			"use the same auth_pass on both"
+			"use the same auth_pass on both; Terraform applies a corrected auth_pass_wo only if you also increase auth_pass_wo_version (in main.tf after lvs-agent convert)"
 	case MismatchTTL:
 		return "another router's adverts are dropped because their TTL or hop limit is too low, so both may be active",
 			"set its TTL to 255 (keepalived: unicast_ttl 255), or, for routed unicast, set unicast_minimum_ttl"

@@ -30,6 +30,7 @@ const (
 	WarningPeerStale           WarningCode = "peer_stale"
 	WarningBFDDown             WarningCode = "bfd_down"
 	WarningHookFails           WarningCode = "hook_fails"
+	WarningKeepalivedRuns      WarningCode = "keepalived_runs"
 )
 
 // Codes of the problems in Serving.
@@ -87,6 +88,7 @@ const (
 // Codes of warnings from a dry run.
 const (
 	WarningSecretRemoved     WarningCode = "secret_removed"
+	WarningSecretDiffers     WarningCode = "secret_differs"
 	WarningIntervalTooShort  WarningCode = "interval_too_short"
 	WarningUnicastPeerRouted WarningCode = "unicast_peer_routed"
 	WarningPrefixTooShort    WarningCode = "prefix_too_short"
@@ -102,6 +104,9 @@ const (
 	WarningNoTracker        WarningCode = "no_tracker"
 	WarningPortReuse        WarningCode = "port_reuse"
 )
+
+// WarningKeepalivedUnchecked is in a dry run and in the log. It is no evidence of trouble, so the status omits it.
+const WarningKeepalivedUnchecked WarningCode = "keepalived_unchecked"
 
 // WarningUnconfirmed is in the response to a verified write that had no witness.
 const WarningUnconfirmed WarningCode = "unconfirmed"

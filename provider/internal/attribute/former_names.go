@@ -54,5 +54,5 @@ func ByAttributeName(e spec.FieldError, at string) string {
 		return e.Detail
 	}
 	field := e.Pointer[strings.LastIndex(e.Pointer, "/")+1:]
-	return regexp.MustCompile(`\b`+regexp.QuoteMeta(field)+`\b`).ReplaceAllString(e.Detail, field+"_wo")
+	return regexp.MustCompile(`\b`+regexp.QuoteMeta(field)+`(_version)?\b`).ReplaceAllString(e.Detail, field+"_wo${1}")
 }

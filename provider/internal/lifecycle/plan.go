@@ -67,6 +67,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(p.plan))
 		r.addPlanErrors(resp, errs)
 		r.addPlanned(resp, p.plan)
+		r.warnOfChangedSecrets(ctx, resp, req.Config, p)
 	} else {
 		r.planChange(ctx, req, resp, p)
 	}
@@ -96,6 +97,11 @@ type planning[M any] struct {
 
 	// replaces means that the key changes, and that this is not a rename in place.
 	replaces bool
+}
+
+// reachable returns the targets that the plan does not skip.
+func (p *planning[M]) reachable() []*cluster.Director {
+	return selectDirectors(p.targets, func(d *cluster.Director) bool { return p.down[d.Name] == nil })
 }
 
 // readPlanRequest reads the configuration, the plan and the prior state. It returns nil if the response has an error.
@@ -231,8 +237,7 @@ func (r *clusterResource[Spec, State, M]) planChange(ctx context.Context, req re
 		if p.replaces {
 			return
 		}
-		reachable := selectDirectors(p.targets, func(d *cluster.Director) bool { return p.down[d.Name] == nil })
-		r.dryRun(ctx, resp, req.Config, p.plan, p.existed, reachable)
+		r.dryRun(ctx, resp, req.Config, p.plan, p.existed, p.reachable())
 	}
 
 	r.addPlanned(resp, p.plan)
