@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"strings"
@@ -22,6 +21,13 @@ func keepalivedRuns() Cause {
 }
 
 func findKeepalivedRuns(_ context.Context, d *Director) (spec.Warnings, error) {
+	for _, w := range d.Status.WarningDetails {
+		if w.Code == spec.WarningKeepalivedRuns {
+			return spec.Warnings{w}, nil
+		}
+	}
+
+	// The agent checks only once a minute, and may lack permission to read the file.
 	running, err := process.Find("keepalived")
 	if err != nil || len(running) == 0 {
 		return nil, err
@@ -37,13 +43,7 @@ func findKeepalivedRuns(_ context.Context, d *Director) (spec.Warnings, error) {
 		return nil, err
 	}
 
-	return spec.Warnings{{
-		Object: spec.Subject{Name: file},
-		Message: fmt.Sprintf("keepalived is running on this host with this file, which also contains %s: keepalived and the "+
-			"agent undo each other's changes", address),
-		Fix: spec.FixByRunning("to stop it and leave its addresses and services in place, run",
-			"systemctl disable keepalived", "systemctl kill --signal=KILL keepalived"),
-	}}, nil
+	return spec.Warnings{spec.KeepalivedConflict(file, address)}, nil
 }
 
 // KeepalivedFile returns the configuration file of a keepalived process.
@@ -60,19 +60,25 @@ func KeepalivedFile(arguments []string) string {
 	return "/etc/keepalived/keepalived.conf"
 }
 
-// virtualAddressIn returns a virtual address of the director that appears in a keepalived.conf outside of comments, or "".
+// virtualAddressIn returns a virtual address of the director that a keepalived.conf lists as a VIP, or "".
 func (d *Director) virtualAddressIn(text string) string {
 	virtual := map[string]bool{}
 	for vip := range d.Desired.InstanceVIPs() {
 		virtual[vip.String()] = true
 	}
 
+	inList := false
 	for line := range strings.Lines(text) {
 		if comment := strings.IndexAny(line, "#!"); comment >= 0 {
 			line = line[:comment]
 		}
 		for _, word := range strings.Fields(line) {
-			if address, _, _ := strings.Cut(word, "/"); virtual[address] {
+			switch address, _, _ := strings.Cut(word, "/"); {
+			case strings.HasPrefix(word, "virtual_ipaddress"):
+				inList = true
+			case word == "}":
+				inList = false
+			case inList && virtual[address]:
 				return address
 			}
 		}

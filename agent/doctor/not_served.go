@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -21,10 +22,15 @@ func findNotServed(_ context.Context, d *Director) (spec.Warnings, error) {
 	if d.Serving == nil {
 		return nil, nil
 	}
+
+	// An earlier cause has reported this director's own keepalived.
+	problems := slices.DeleteFunc(slices.Clone(d.Serving.Problems), func(w spec.Warning) bool {
+		return w.Code == spec.WarningKeepalivedRuns && w.Object.Name == "director "+d.Status.Name
+	})
 	if len(d.Serving.Notes) > 0 {
-		return d.Serving.Problems, errors.New(strings.Join(d.Serving.Notes, "; "))
+		return problems, errors.New(strings.Join(d.Serving.Notes, "; "))
 	}
-	return d.Serving.Problems, nil
+	return problems, nil
 }
 
 func servingAdvice() Cause {

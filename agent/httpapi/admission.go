@@ -63,6 +63,7 @@ func (a *api) admitWrite(ctx context.Context, w trial.Write, r request, decide d
 	// A token's limits cover everything that it causes, including what the director runs or adds for its write.
 	who := callerOf(ctx)
 	w.MayRunScripts = who.writesAll()
+	w.MayCompareSecrets = who.writesAll()
 	if who.limit != nil {
 		w.Permits = who.limit.Permits
 	}

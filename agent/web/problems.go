@@ -46,6 +46,8 @@ func (l *list) addServing(report *spec.Serving) {
 		switch w.Code {
 		case spec.WarningDirectorUnreachable:
 			// addDirector reports this.
+		case spec.WarningKeepalivedRuns:
+			// addObjects reports this.
 		case spec.WarningNotServed:
 			l.addWarning(signBad, w.Object.Name, w)
 		default:

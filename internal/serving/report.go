@@ -30,9 +30,9 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 // reporter builds one report. Services are added before VIPs, because a VIP omits the problems that its services have too.
 type reporter struct {
 	report *spec.Serving
-	// problems has those of the services and VIPs, and unreachable those of the directors.
+	// problems has those of the services and VIPs, and ofDirectors those of the directors.
 	problems    map[spec.WarningCode]spec.Warnings
-	unreachable spec.Warnings
+	ofDirectors spec.Warnings
 	// elsewhere names the objects whose VIP seems to be on a host outside the cluster. elsewhereDetail explains the first.
 	elsewhere       []string
 	elsewhereDetail string
@@ -52,10 +52,11 @@ func (r *reporter) addDirectors(directors []spec.ClusterDirector) Cluster {
 			for name := range d.Snapshot.VirtualServers {
 				r.report.Services[name] = spec.ServiceVerdict{}
 			}
+			r.addKeepalived(d)
 		case d.NoAccess:
 			r.report.Notes = append(r.report.Notes, fmt.Sprintf("director %s: %s", d.Name, d.Error))
 		default:
-			r.unreachable = append(r.unreachable, spec.Warning{
+			r.ofDirectors = append(r.ofDirectors, spec.Warning{
 				Code:    spec.WarningDirectorUnreachable,
 				Object:  spec.Subject{Name: "director " + d.Name},
 				Message: "it cannot be reached: " + d.Error,
@@ -64,6 +65,17 @@ func (r *reporter) addDirectors(directors []spec.ClusterDirector) Cluster {
 	}
 
 	return c
+}
+
+// addKeepalived makes a director's competing keepalived a problem of the cluster, because it endangers a failover in either
+// direction. It changes no verdict, and so moves no VIP.
+func (r *reporter) addKeepalived(d spec.ClusterDirector) {
+	for _, w := range d.Snapshot.WarningDetails {
+		if w.Code == spec.WarningKeepalivedRuns {
+			w.Object = spec.Subject{Name: "director " + d.Name}
+			r.ofDirectors = append(r.ofDirectors, w)
+		}
+	}
 }
 
 func (r *reporter) addServices(j *judge) {
@@ -114,7 +126,7 @@ func (r *reporter) finish(c Cluster) *spec.Serving {
 			report.Problems = append(report.Problems, c.explainDestroyed(w))
 		}
 	}
-	report.Problems = append(report.Problems, r.unreachable...)
+	report.Problems = append(report.Problems, r.ofDirectors...)
 
 	if len(r.elsewhere) > 0 {
 		note := fmt.Sprintf("whether clients reach %s: %s", spec.FirstFew(r.elsewhere), r.elsewhereDetail)

@@ -74,12 +74,8 @@ func ServingProblems() []ServingProblem {
 // Troubles summarizes the problems in one line. It is "" if there are none, or if the receiver is nil.
 func (s *Serving) Troubles() string {
 	all := s.serviceTroubles()
-	if s != nil {
-		for _, w := range s.Problems {
-			if w.Code == WarningDirectorUnreachable {
-				all = append(all, strings.TrimPrefix(w.Object.Name, "director ")+" cannot be reached")
-			}
-		}
+	for _, name := range s.directorsWith(WarningDirectorUnreachable) {
+		all = append(all, name+" cannot be reached")
 	}
 	return strings.Join(all, "; ")
 }
@@ -103,5 +99,27 @@ func (s *Serving) serviceTroubles() (all []string) {
 			all = append(all, kind.Label+": "+FirstFew(names))
 		}
 	}
+
+	if directors := s.directorsWith(WarningKeepalivedRuns); len(directors) > 0 {
+		all = append(all, "keepalived runs on "+FirstFew(directors))
+	}
 	return all
+}
+
+// directorsWith returns the names of the directors that have a problem.
+func (s *Serving) directorsWith(code WarningCode) (names []string) {
+	if s == nil {
+		return nil
+	}
+	for _, w := range s.Problems {
+		if w.Code == code {
+			names = append(names, strings.TrimPrefix(w.Object.Name, "director "))
+		}
+	}
+	return names
+}
+
+// Repeats reports whether a warning of a director is also among the problems.
+func (s *Serving) Repeats(director string, w Warning) bool {
+	return w.Code == WarningKeepalivedRuns && slices.Contains(s.directorsWith(w.Code), director)
 }

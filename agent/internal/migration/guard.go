@@ -8,53 +8,44 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Guard lets a plan pass on a host whose keepalived still runs, and rejects its apply there. A nil Guard finds no keepalived.
+// Guard lets a plan pass on a host whose keepalived still runs, rejects its apply there, and reports a keepalived that returns.
+// A nil Guard finds no keepalived.
 type Guard struct {
-	read func() (spec.Desired, error)
+	read     func() (sighting, error)
+	conflict atomic.Pointer[conflict]
 
-	mu      sync.Mutex
-	readAt  time.Time
-	managed spec.Desired
-	err     error
+	mu     sync.Mutex
+	readAt time.Time
+	seen   sighting
+	err    error
 }
 
 // NewGuard returns a guard for this host.
-func NewGuard() *Guard { return &Guard{read: readManaged} }
-
-func readManaged() (spec.Desired, error) {
-	k, err := Find()
-	if err != nil {
-		return spec.Desired{}, err
-	}
-	expected, err := k.Expect()
-	if err != nil {
-		return spec.Desired{}, err
-	}
-	return expected.Desired(), nil
-}
+func NewGuard() *Guard { return &Guard{read: readSighting} }
 
 // rereadAfter keeps an apply with thousands of objects from listing the processes for each one.
 const rereadAfter = 500 * time.Millisecond
 
-// current returns the objects that keepalived manages.
-func (g *Guard) current() (spec.Desired, error) {
+// current returns the running keepalived.
+func (g *Guard) current() (sighting, error) {
 	if g == nil {
-		return spec.Desired{}, ErrNotRunning
+		return sighting{}, ErrNotRunning
 	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.readAt) > rereadAfter {
-		g.managed, g.err = g.read()
+		g.seen, g.err = g.read()
 		g.readAt = time.Now()
 	}
-	return g.managed, g.err
+	return g.seen, g.err
 }
 
 // Excuse removes the errors that take a VIP of keepalived for the host's own address. Their remedy, to delete the address, would
@@ -67,12 +58,12 @@ func (g *Guard) Excuse(v spec.VRRPInstance, errs spec.FieldErrors) (kept spec.Fi
 			continue
 		}
 
-		managed, err := g.current()
-		if errors.Is(err, fs.ErrPermission) {
-			e.Detail = fmt.Sprintf("this host has %s, which may be a VIP of its running keepalived (%s): "+
-				"on every director, let the agent read that file, with chgrp lvs-agent and chmod g+r", address, err)
+		seen, err := g.current()
+		if isFailedRead(err) {
+			e.Detail = fmt.Sprintf("this host has %s, which may be a VIP of its running keepalived (%s): on every director, %s",
+				address, err, fixForRead(err))
 		}
-		if !hasVIP(managed, address) {
+		if !hasVIP(seen.managed, address) {
 			kept = append(kept, e)
 		}
 	}
@@ -98,13 +89,45 @@ func hasVIP(d spec.Desired, address netip.Addr) bool {
 }
 
 // Admit rejects a write that gives the agent a VIP or a service that keepalived manages here. It admits changes to what the agent
-// already has, because they may be a repair.
-func (g *Guard) Admit(object spec.Subject, before spec.Desired, preview func(spec.Desired) (spec.Desired, error)) error {
+// already has, because they may be a repair. If it cannot check, it admits the write with a warning.
+func (g *Guard) Admit(object spec.Subject, before spec.Desired, preview Preview) (unchecked spec.Warnings, _ error) {
 	if object.Kind != spec.KindVRRPInstance && object.Kind != spec.KindVirtualServer {
+		return nil, nil
+	}
+	seen, err := g.current()
+	return uncheckedWarnings(err), rejectShared(seen.managed, object, before, preview)
+}
+
+// Preview returns the state that a write would produce, or the error that rejects it.
+type Preview func(before spec.Desired) (spec.Desired, error)
+
+// Unchecked returns the warning with which Admit would admit a write.
+func (g *Guard) Unchecked() spec.Warnings {
+	_, err := g.current()
+	return uncheckedWarnings(err)
+}
+
+func uncheckedWarnings(err error) spec.Warnings {
+	if !isFailedRead(err) {
 		return nil
 	}
-	managed, _ := g.current() // without evidence, nothing is rejected
-	if len(managed.VRRPInstances)+len(managed.VirtualServers) == 0 {
+	return spec.Warnings{{
+		Code: spec.WarningKeepalivedUnchecked, Fix: fixForRead(err),
+		Message: fmt.Sprintf("the agent cannot check whether a running keepalived manages the same VIPs or services (%s)", err),
+	}}
+}
+
+func isFailedRead(err error) bool { return err != nil && !errors.Is(err, ErrNotRunning) }
+
+func fixForRead(err error) string {
+	if errors.Is(err, fs.ErrPermission) {
+		return "let the agent read that file, with chgrp lvs-agent and chmod g+r"
+	}
+	return "make sure that lvs-agent convert can read keepalived's configuration at that path"
+}
+
+func rejectShared(managed spec.Desired, object spec.Subject, before spec.Desired, preview Preview) error {
+	if isEmpty(managed) {
 		return nil
 	}
 
@@ -143,4 +166,29 @@ func findService(d spec.Desired, service spec.VirtualServer) string {
 func stillManaged(pointer, what string) spec.FieldErrors {
 	return spec.FieldErrors{{Pointer: pointer, Detail: "keepalived still manages " + what + " on this host: run " +
 		"lvs-agent replace-keepalived here first, or skip this director by stopping its agent and setting LVS_ON_UNREACHABLE=warn"}}
+}
+
+// CheckPassword rejects the plan of an instance that replaces one of keepalived's with another password. By the time of the apply,
+// this host's keepalived has stopped, so only the plan can compare them.
+func (g *Guard) CheckPassword(name string, before spec.Desired, preview Preview) error {
+	seen, _ := g.current() // the plan shows Unchecked
+	if len(seen.managed.VRRPInstances) == 0 {
+		return nil
+	}
+	after, err := preview(before)
+	if err != nil {
+		return err
+	}
+
+	v := after.VRRPInstances[name]
+	takesOver := func(vip netip.Addr) bool { return slices.Contains(v.VIPs(), vip) && !hasVIP(before, vip) }
+	for _, theirs := range seen.managed.VRRPInstances {
+		sameRouter := theirs.VirtualRouterID == v.VirtualRouterID && theirs.Version == v.Version
+		if sameRouter && theirs.AuthPass != v.AuthPass && slices.ContainsFunc(theirs.VIPs(), takesOver) {
+			return spec.FieldErrors{{Pointer: "/auth_pass", Detail: fmt.Sprintf("the password differs from that of the running "+
+				"keepalived, which would cause a split brain: use the one in %s (its first %d bytes, up to any ! or #), "+
+				"and change it only after the migration", seen.file, spec.MaxAuthPass)}}
+		}
+	}
+	return nil
 }

@@ -30,6 +30,8 @@ type Write struct {
 	TrackersMayFail bool
 	// MayRunScripts is set if the client may store a check script, and so may have one run by a dry run.
 	MayRunScripts bool
+	// MayCompareSecrets is set if the client may read secrets. Otherwise a dry run has substitutes for those that it has sent.
+	MayCompareSecrets bool
 	// SharedVIPs are moving here from another object, so another director may still hold them.
 	SharedVIPs []netip.Addr
 	// Preview returns the state that the write would produce, or the error that rejects it.

@@ -82,10 +82,8 @@ func (s flushingStore) Update(decide func(spec.Desired) ([]spec.Change, error)) 
 
 // Admit decides about a write before it is stored: first for the services that it affects, then for BGP.
 func (a *Admitter) Admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
-	if !w.DryRun && !w.Deletes {
-		if err := a.Host.Keepalived.Admit(w.Kind.Named(w.Key), a.Store.Desired(), w.Preview); err != nil {
-			return trial.Admission{}, err
-		}
+	if err := a.checkKeepalived(w); err != nil {
+		return trial.Admission{}, err
 	}
 
 	a.prepareVIPMove(ctx, w)
@@ -107,6 +105,23 @@ func (a *Admitter) Admit(ctx context.Context, w trial.Write) (trial.Admission, e
 		return a.admitPeer(ctx, w, admission)
 	}
 	return admission, nil
+}
+
+// checkKeepalived compares a write with the keepalived that may run on this host.
+func (a *Admitter) checkKeepalived(w trial.Write) error {
+	switch {
+	case w.Deletes:
+		return nil
+	case !w.DryRun:
+		unchecked, err := a.Host.Keepalived.Admit(w.Kind.Named(w.Key), a.Store.Desired(), w.Preview)
+		for _, warning := range unchecked {
+			a.Log.Warn(warning.String(), "code", string(warning.Code))
+		}
+		return err
+	case w.Kind == spec.KindVRRPInstance && w.MayCompareSecrets:
+		return a.Host.Keepalived.CheckPassword(w.Key, a.Store.Desired(), w.Preview)
+	}
+	return nil
 }
 
 // admitAnycast adds the trial of an anycast address to its admission. A delete is an explicit request, and has none.

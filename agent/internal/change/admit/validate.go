@@ -43,11 +43,13 @@ func (a *Admitter) Check(ctx context.Context, object any) spec.FieldErrors {
 func (a *Admitter) DryRunWarnings(object any) spec.Warnings {
 	switch v := object.(type) {
 	case spec.VirtualServer:
+		all := a.Host.Keepalived.Unchecked()
 		if v.Clients != nil && a.Host.Connections != nil {
-			return cutOffWarnings(a.Running(), v, a.Host.Connections())
+			all = append(all, cutOffWarnings(a.Running(), v, a.Host.Connections())...)
 		}
+		return all
 	case spec.VRRPInstance:
-		return a.instanceWarnings(v)
+		return append(a.Host.Keepalived.Unchecked(), a.instanceWarnings(v)...)
 	}
 	return nil
 }

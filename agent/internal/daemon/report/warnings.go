@@ -60,6 +60,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).drainWarnings},
 	{Operator, (*Reporter).sharedVIPWarnings},
 	{Operator, (*Reporter).referenceWarnings},
+	{Operator, (*Reporter).keepalivedWarnings},
 }
 
 // Warnings runs only the sources that an audience may see, so that unauthenticated requests stay cheap.
@@ -82,6 +83,8 @@ func (r *Reporter) storeWarnings() spec.Warnings {
 func (r *Reporter) takeoverWarnings() spec.Warnings { return r.Confirmer.Warnings() }
 
 func (r *Reporter) drainWarnings() spec.Warnings { return r.Drains.Warnings() }
+
+func (r *Reporter) keepalivedWarnings() spec.Warnings { return r.Host.Keepalived.Warnings() }
 
 func (r *Reporter) sharedVIPWarnings() (all spec.Warnings) {
 	for _, m := range r.Store.Desired().SharedVIPs() {
@@ -140,9 +143,12 @@ func (r *Reporter) LogWarnings(ctx context.Context) {
 	for {
 		maps.DeleteFunc(logged, func(_ spec.Warning, at time.Time) bool { return time.Since(at) >= warningRepeat })
 
+		// Listing the processes is too expensive for every status.
+		unchecked := r.Host.Keepalived.Survey(r.Store.Desired())
+
 		// Omit the status of the virtual servers: reading the IPVS table is expensive.
 		all := r.director(ctx, spec.EventsStatus{}, spec.IPVSStatus{}, nil).WarningDetails
-		all = append(all, r.firewallWarnings()...)
+		all = slices.Concat(all, unchecked, r.firewallWarnings())
 		for name := range r.Store.Desired().VirtualServers {
 			for _, w := range r.Checker.Warnings(name) {
 				all = append(all, w.Qualified())

@@ -64,7 +64,7 @@ const connectionCount = 10
 // stepsThatOnlyVerify is how many steps of the guide leave keepalived running.
 const stepsThatOnlyVerify = 2
 
-func TestMigrationTakesFifteenCommands(t *testing.T) {
+func TestMigrationTakesSixteenCommands(t *testing.T) {
 	t.Parallel()
 	commands := 0
 	for _, step := range guideSteps(t, migrationGuide) {
@@ -72,7 +72,7 @@ func TestMigrationTakesFifteenCommands(t *testing.T) {
 			commands += len(step.commands)
 		}
 	}
-	if commands > 15 {
+	if commands > 16 {
 		t.Errorf("the guide has %d commands", commands)
 	}
 }
@@ -81,6 +81,7 @@ func TestMigrationTakesFifteenCommands(t *testing.T) {
 func (m *migration) wantShortcutsRejected(t *testing.T) {
 	t.Helper()
 	m.run(t, guideCommand{prompt: "d1#", line: "! lvs-agent replace-keepalived 2>&1", prints: "migrate the backup first"})
+	m.run(t, guideCommand{prompt: "$", line: "! TF_VAR_auth_pass=2222 terraform plan 2>&1", prints: "the password differs"})
 	m.run(t, guideCommand{prompt: "$", line: "! terraform apply 2>&1", prints: "replace-keepalived"})
 	m.wantAllAsBefore(t)
 }
@@ -246,6 +247,10 @@ func (m *migration) runAsOperator(t *testing.T, c guideCommand) (output string) 
 		return ""
 	case strings.HasPrefix(c.line, "lvs-agent convert"):
 		c.line += " || [ $? = 3 ]" // there are TODOs
+	case strings.HasPrefix(c.line, "export "):
+		c.line = strings.Replace(c.line, "YOUR_AUTH_PASS", "1111", 1)
+	case c.line == "lvs-agent status":
+		c.prints = "backup"
 	case strings.HasSuffix(c.line, "--admit"):
 		m.admitted = make(chan error, 1)
 		m.join = admit(t, m.d1, c, m.admitted)

@@ -19,6 +19,10 @@ func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 	printServing(to, c.Serving)
 	for _, d := range c.Reachable() {
 		for _, w := range d.Status.AllWarnings() {
+			if c.Serving.Repeats(d.Name, w) {
+				continue
+			}
+
 			// A warning may have no subject, or begin with it.
 			namesSubject := w.Code == spec.WarningPeerStale || strings.HasPrefix(w.Message, w.Object.String())
 			if !namesSubject {

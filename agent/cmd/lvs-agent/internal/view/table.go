@@ -24,7 +24,9 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time)
 	printServing(to, verdict)
 	warnings := s.AllWarnings()
 	for _, warning := range warnings.OfKind("") {
-		to.warning(yellow, "WARNING: ", warning)
+		if !verdict.Repeats(s.Name, warning) {
+			to.warning(yellow, "WARNING: ", warning)
+		}
 	}
 
 	tables := []table{instanceTable(s.VRRPInstances, now), warningTable(&spec.VRRPInstanceKind.KindInfo, warnings)}
