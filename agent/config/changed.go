@@ -51,6 +51,7 @@ func (c Config) Changed(other Config) []string {
 	programs("capabilities", func(p Program) any { return p.Capabilities })
 	programs("arguments", func(p Program) any { return p.Arguments })
 	programs("allow", func(p Program) any { return p.Allow })
+	programs("host_environment", func(p Program) any { return p.HostEnvironment })
 
 	compare("tracked_files", slices.Equal(c.TrackedFiles, other.TrackedFiles))
 	compare("metrics.listen", c.MetricsListen == other.MetricsListen)
@@ -79,7 +80,7 @@ func byPath(programs []Program, setting func(Program) any) map[string]any {
 func Reloadable(name string) bool {
 	return slices.Contains([]string{
 		"drift_policy", "on_stop", "auth.clients", "program.user", "program.capabilities", "program.arguments",
-		"program.allow", "tracked_files", "witness",
+		"program.allow", "program.host_environment", "tracked_files", "witness",
 		"partners.endpoints", "partners.cert_file", "partners.ca_file", "partners.use_proxy", "limits.objects", "limits.connections", "log.level",
 	}, name)
 }

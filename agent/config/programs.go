@@ -32,6 +32,8 @@ type programSettings struct {
 	Arguments []string `hcl:"arguments,optional"`
 	// Allow replaces Arguments for a program with several argument lists.
 	Allow []ProgramCall `hcl:"allow,block"`
+	// HostEnvironment runs the program outside the service's sandbox when it is a hook.
+	HostEnvironment bool `hcl:"host_environment,optional"`
 }
 
 // ProgramCall is an allow block: one argument list of a program.

@@ -27,6 +27,8 @@ type Grant struct {
 	Arguments []string
 	// Calls are the only argument lists that a command may have, instead of Arguments.
 	Calls []Call
+	// HostEnvironment runs the program outside the service's sandbox when it is a hook. It requires root and fixed arguments.
+	HostEnvironment bool
 	// Place is the grant's position, such as agent.hcl:12.
 	Place string
 	// Mistake is the grant's parse error, including its position, or nil.

@@ -24,7 +24,7 @@ func grants(c config.Config) []sandbox.Grant {
 	for i, p := range c.Programs {
 		all[i] = sandbox.Grant{
 			Program: p.Path, User: p.User, Capabilities: p.Capabilities, Arguments: p.Arguments,
-			Place: p.Place, Mistake: p.Mistake,
+			HostEnvironment: p.HostEnvironment, Place: p.Place, Mistake: p.Mistake,
 		}
 		for _, call := range p.Allow {
 			all[i].Calls = append(all[i].Calls, sandbox.Call(call))
