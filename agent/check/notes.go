@@ -23,6 +23,8 @@ type roundNotes struct {
 	galeraCommitted atomic.Int64
 	// writeBlock is why a database that passes as primary cannot commit writes, or nil.
 	writeBlock atomic.Pointer[string]
+	// killed names the daemons that a script has left running, or is nil.
+	killed atomic.Pointer[[]string]
 	// unauthorized is set if an HTTP server responds with status 401.
 	unauthorized atomic.Bool
 	// replication is nil unless the round reads the replication state of its database.

@@ -150,7 +150,7 @@ func (n Network) Script(ctx context.Context, script spec.CheckScript) error {
 		return n.runProbes(ctx, check)
 	}
 
-	command := sandbox.Command{Line: script.Command, Content: script.Content}
+	command := sandbox.Command{Line: script.Command, Content: script.Content, OnKilled: notesOf(ctx).noteKilled}
 	return scriptReason(n.Sandbox.Run(ctx, command), command)
 }
 

@@ -22,11 +22,12 @@ type result struct {
 	fullSince time.Time
 	// rivals are the databases on the other directors by check script, if the round could not verify a role.
 	rivals map[string][]Rival
-	// distrusted, galeraCommitted, writeBlock and replica are those of roundNotes.
+	// distrusted, galeraCommitted, writeBlock, replica and killed are those of roundNotes.
 	distrusted      bool
 	galeraCommitted int64
 	writeBlock      *string
 	replica         replicaReading
+	killed          killedDaemons
 	// patroni is the zero value unless Patroni has responded.
 	patroni patroniNotes
 	// leader outlasts the Patroni that has named it.

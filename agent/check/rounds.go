@@ -250,7 +250,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 
 	// The goroutine runs without the lock, so it gets copies of what it needs from the series.
 	run := s.plan
-	before, fullSince := s.last.running, s.last.fullSince
+	before, fullSince, killed := s.last.running, s.last.fullSince, s.last.killed
 	notes := &roundNotes{replication: s.nextReplicationQuery(), cluster: s.cluster}
 	notes.distrusted.Store(s.last.distrusted)
 	notes.galeraCommitted.Store(s.last.galeraCommitted)
@@ -276,6 +276,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 		r.distrusted = notes.distrusted.Load()
 		r.galeraCommitted = notes.galeraCommitted.Load()
 		r.writeBlock = notes.writeBlock.Load()
+		r.killed = killed.next(notes)
 		if isScript {
 			r.replica, r.leader = *notes.replica.Load(), *notes.leader
 		}

@@ -40,7 +40,7 @@ func (p scriptProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		return p.network.Script(ctx, p.script.Spec())
 	}
 
-	command := sandbox.Command{Content: p.script.Content, Environment: []string{
+	command := sandbox.Command{Content: p.script.Content, OnKilled: notesOf(ctx).noteKilled, Environment: []string{
 		EnvVirtualServer + "=" + p.service,
 		EnvServerAddress + "=" + server.Addr().String(),
 		fmt.Sprintf("%s=%d", EnvServerPort, server.Port()),

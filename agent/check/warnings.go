@@ -18,7 +18,7 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	var blocked, expiring, inconclusive, unwritable []*target
+	var blocked, expiring, inconclusive, unwritable, starters []*target
 	var client *x509.Certificate
 	for _, t := range c.servers[virtualServer] {
 		if t.want != nil {
@@ -37,6 +37,9 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 		if t.last.writeBlock != nil {
 			unwritable = append(unwritable, t)
 		}
+		if t.last.killed.again {
+			starters = append(starters, t)
+		}
 		if t.last.expiry != nil {
 			expiring = append(expiring, t)
 		}
@@ -46,6 +49,7 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 		localErrorWarning(blocked),
 		inconclusiveWarning(inconclusive),
 		writeBlockWarning(unwritable),
+		killedDaemonWarning(starters),
 		serverCertificateWarning(expiring),
 		clientCertificateWarning("the health check", client, time.Now()),
 	)
@@ -67,6 +71,8 @@ func (c *Checker) ScriptWarnings() (all spec.Warnings) {
 			warnings = inconclusiveWarning([]*target{t})
 		case t.last.writeBlock != nil:
 			warnings = writeBlockWarning([]*target{t})
+		case t.last.killed.again:
+			warnings = killedDaemonWarning([]*target{t})
 		}
 
 		warnings = append(warnings, dcsWarnings(c.scripts[name])...)

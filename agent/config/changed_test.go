@@ -24,7 +24,7 @@ func TestChangedNamesEverySetting(t *testing.T) {
 	other.Scripts.AllowInline = !base.Scripts.AllowInline
 	var want []string
 	block := ""
-	for line := range strings.Lines(whole + "address_lifetime = 1\ntls {\n minimum_version = 1\n}\nauth {\n clients = 1\n}\npartners {\n endpoints = 1\n use_proxy = 1\n}\nprogram {\n allow = 1\n}\n") {
+	for line := range strings.Lines(whole + "address_lifetime = 1\ntls {\n minimum_version = 1\n}\nauth {\n clients = 1\n}\npartners {\n endpoints = 1\n use_proxy = 1\n}\nprogram {\n allow = 1\n host_environment = 1\n}\n") {
 		if opens := regexp.MustCompile(`^(\w+) .*\{`).FindStringSubmatch(line); opens != nil {
 			block = opens[1] + "."
 		}

@@ -71,7 +71,8 @@ func TestPackagedExampleIsAccurate(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{"name", "tls.cert_file", "tls.key_file", "tls.client_ca_file", "auth.token_file", "auth.clients",
-		"scripts.user", "program.user", "program.capabilities", "program.arguments", "program.allow", "metrics.listen", "partners.endpoints"}
+		"scripts.user", "program.user", "program.capabilities", "program.arguments", "program.allow", "program.host_environment",
+		"metrics.listen", "partners.endpoints"}
 	if diff := cmp.Diff(want, example.Changed(defaults)); diff != "" {
 		t.Errorf("settings that are not the defaults (-want +got):\n%s", diff)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
+	"fmt"
+	"log/slog"
 	"net/http"
 	"sync"
 
@@ -14,6 +16,9 @@ import (
 
 // Network is the Notifier that starts programs and sends requests.
 type Network struct {
+	// Log may be nil.
+	Log *slog.Logger
+
 	sandbox *sandbox.Sandbox
 
 	mu sync.Mutex
@@ -46,6 +51,7 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 		return Rejected, err
 	}
 
+	var whySandboxed error
 	command := sandbox.Command{
 		Line:        v.Command,
 		Added:       arguments(v.Style, n),
@@ -53,6 +59,8 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 		Input:       body,
 
 		TellLeftovers: true,
+		Hook:          true,
+		OnSandboxed:   func(why error) { whySandboxed = why },
 	}
 	if v.Secret != nil {
 		command.Environment = append(command.Environment, EnvSecret+"="+string(v.Secret.Value))
@@ -61,8 +69,16 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 	limited, cancel := context.WithTimeoutCause(ctx, v.Timeout.Std(), timeoutError(v.Timeout))
 	defer cancel()
 	err = w.sandbox.Run(limited, command)
+	result := resultOfRun(ctx, v, err)
+	if whySandboxed != nil {
+		err = w.reportSandboxed(v.Command[0], whySandboxed, err)
+	}
+	return result, err
+}
+
+func resultOfRun(ctx context.Context, v spec.Hook, err error) Result {
 	if err == nil {
-		return Delivered, nil
+		return Delivered
 	}
 
 	_, neverStarted := errors.AsType[*sandbox.StartError](err)
@@ -70,9 +86,24 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 	interrupted := ctx.Err() != nil
 	needsRetry := v.Retry && !succeededWithLeftovers
 	if neverStarted || interrupted || needsRetry {
-		return Undelivered, err
+		return Undelivered
 	}
-	return Delivered, err
+	return Delivered
+}
+
+// reportSandboxed returns the error of a program that did not get the host's environment. Even a success is suspect, because
+// scripts ignore errors. Without systemd it is only logged, because no unit restricts the program.
+func (w *Network) reportSandboxed(program string, why, failure error) error {
+	const message = "the hook ran in the sandbox despite host_environment"
+	switch {
+	case failure != nil:
+		return fmt.Errorf("%w; %s: %w", failure, message, why)
+	case !errors.Is(why, sandbox.ErrNoSystemd):
+		return fmt.Errorf("%s: %w", message, why)
+	case w.Log != nil:
+		w.Log.Info(message, "program", program, "reason", why.Error())
+	}
+	return nil
 }
 
 // withoutSecrets keeps what a program or a webhook endpoint has repeated of a hook's secret out of the log and the status.

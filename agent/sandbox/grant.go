@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +47,7 @@ func (s *Sandbox) SetGrants(all []Grant) {
 		if other, twice := found[g.Program]; twice && g.Mistake == nil {
 			g.Mistake = g.explain(fmt.Errorf("%s names the same program: merge both blocks, with an allow block for each argument list", other.Place))
 		}
-		if err := g.checkCalls(); err != nil && g.Mistake == nil {
+		if err := cmp.Or(g.checkCalls(), g.checkHostEnvironment()); err != nil && g.Mistake == nil {
 			g.Mistake = g.explain(err)
 		}
 		found[g.Program] = g
@@ -189,5 +190,5 @@ func (s *Sandbox) admitGranted(g Grant, c Command) (request, rights, error) {
 		return request{}, rights{}, g.explain(err)
 	}
 
-	return request{File: file, Environment: []string{servicePath}}, r, nil
+	return request{File: file, Environment: []string{servicePath}, onHost: c.Hook && one.leavesSandbox()}, r, nil
 }

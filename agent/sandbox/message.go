@@ -8,6 +8,7 @@ import (
 )
 
 // request is sent by the agent to the supervisor: run a program, check whether it could start, or kill it.
+// Requests and responses must stay compatible between versions: see superviseOnHost.
 type request struct {
 	Run uint64 `json:"run"`
 	// CheckOnly does everything except for running the program.
@@ -23,6 +24,11 @@ type request struct {
 	Limits      Limits   `json:"limits,omitzero"`
 	// TellLeftovers requests Leftovers in the response.
 	TellLeftovers bool `json:"tell_leftovers,omitzero"`
+
+	// isHook is Command.Hook, and onHost is set if the hook's grant lets it leave the sandbox. Neither is sent.
+	isHook, onHost bool
+	// onKilled is Command.OnKilled.
+	onKilled func(daemons []string)
 }
 
 // response is the result of a request.
@@ -39,6 +45,8 @@ type response struct {
 	Exit *exit `json:"exit,omitzero"`
 	// Leftovers are the names of processes that were killed because the program had exited.
 	Leftovers []string `json:"leftovers,omitempty"`
+	// Daemons are the leftovers that were probably intended to keep running.
+	Daemons []string `json:"daemons,omitempty"`
 }
 
 func (a response) failed() bool { return a.Unstarted != "" || a.Lost != "" || a.Exit != nil }
@@ -49,6 +57,14 @@ type exit struct {
 	How    string `json:"how"`
 	Remedy string `json:"remedy,omitzero"`
 	Output string `json:"output,omitzero"`
+}
+
+// unstarted returns the response for a program that failed to start.
+func (r request) unstarted(err error) response {
+	if why := checkInterpreter(r.File); why != nil {
+		err = why
+	}
+	return response{Run: r.Run, Unstarted: plainError(err), Errno: errnoOf(err)}
 }
 
 // ended returns the response for a program that has exited.

@@ -53,8 +53,9 @@ func (s *supervisorProcess) killLeftovers(run uint64) {
 	}
 }
 
-// leftovers returns the names of the processes that a run left running. Its leader has exited, but is not yet reaped.
-func (s *supervisorProcess) leftovers(run uint64) (left []string) {
+// leftovers returns the names of the processes that a run left running, and of those among them that may be daemons.
+// Its leader has exited, but is not yet reaped.
+func (s *supervisorProcess) leftovers(run uint64) (left, daemons []string) {
 	for _, pid := range s.orphans() {
 		if of, known := readMark(pid, runMark); !known || of != run%marks {
 			continue
@@ -65,12 +66,32 @@ func (s *supervisorProcess) leftovers(run uint64) (left []string) {
 			continue
 		}
 		stat, err := p.Stat()
-		isAlive := err == nil && stat.State != "Z"
-		if isAlive && !slices.Contains(left, stat.Comm) {
-			left = append(left, stat.Comm)
+		if err != nil || stat.State == "Z" {
+			continue
+		}
+
+		name := strings.ToValidUTF8(stat.Comm, "?") // the kernel may truncate it inside a character
+		if !slices.Contains(left, name) {
+			left = append(left, name)
+		}
+		if !slices.Contains(daemons, name) && mayBeDaemon(pid, name) {
+			daemons = append(daemons, name)
 		}
 	}
-	return left
+	return left, daemons
+}
+
+// mayBeDaemon is false for what correct scripts leave behind: a watchdog's timer, and the tail of a pipeline.
+func mayBeDaemon(pid int, name string) bool {
+	input, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/0", pid))
+	isExiting := err != nil && !hasArguments(pid)
+	return name != "sleep" && !strings.HasPrefix(input, "pipe:") && !isExiting
+}
+
+// hasArguments is false once a process has released its memory, which it does before it closes its files.
+func hasArguments(pid int) bool {
+	arguments, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	return len(arguments) > 0
 }
 
 // killOrphans kills the orphans of this run and of completed ones, and returns how many it has found. Their children

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/user"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -47,15 +49,25 @@ func contains(text string, words ...string) bool {
 
 // remedy describes which privilege a failed program lacked, and how to grant it. It returns "" if that is unknown.
 func (s *Sandbox) remedy(r request, with rights, output string) string {
+	isDenied := contains(output, "permission denied", "operation not permitted", "you must be root")
+	isRootHook := r.isHook && with.isRoot() && with.capabilities == permittedCapabilities()
+
 	switch {
+	case isRootHook && !r.onHost && (isDenied || contains(output, "read-only file system")):
+		return fmt.Sprintf("it may need to run outside the sandbox: host_environment = true in program %q in agent.hcl allows that, "+
+			"with fixed arguments", r.Line[0])
 	case contains(output, "read-only file system"):
 		return "the agent's service cannot write there: add the directory to ReadWritePaths= with systemctl edit lvs-agent"
 	case contains(output, "address family not supported"):
 		return "the agent's service cannot use this socket family: add it to RestrictAddressFamilies= with systemctl edit lvs-agent"
 	case contains(output, "no new privileges"):
 		return "sudo cannot gain privileges there: " + s.grantLine(r, `user = "NAME"`)
-	case !contains(output, "permission denied", "operation not permitted", "you must be root"):
+	case !isDenied:
 		return ""
+	case deniedHome.MatchString(output):
+		return "the agent's service cannot access home directories: move the file, or set ProtectHome=read-only with systemctl edit lvs-agent"
+	case deniedMail.MatchString(output):
+		return "mail programs cannot gain their privileges there: send the mail by SMTP, or use a webhook"
 	}
 
 	for _, needed := range neededCapabilities {
@@ -73,13 +85,41 @@ func (s *Sandbox) remedy(r request, with rights, output string) string {
 	}
 
 	if !with.isRoot() {
-		return s.grantLine(r, `user = "NAME"`)
+		return with.as.droppedGroups() + s.grantLine(r, `user = "NAME"`)
 	}
+
+	// File permissions cause EACCES. EPERM comes from another capability, or from the unit's system call filter.
 	const files = 1 << unix.CAP_DAC_OVERRIDE
-	if missing := files &^ permittedCapabilities(); missing != 0 {
+	if missing := files &^ permittedCapabilities(); missing != 0 && contains(output, "permission denied") {
 		return "root is subject to file permissions there: to override them, " + capabilityAdvice(missing)
 	}
 	return ""
+}
+
+// These match failures that the unit's sandbox causes, regardless of file permissions.
+var (
+	deniedHome = regexp.MustCompile(`(?im)(^|[^\w/.-])/(home|root|run/user)[/:'"].*permission denied`)
+	deniedMail = regexp.MustCompile(`(?i)\b(exim4?|postdrop|sendmail)\b.*(permission denied|operation not permitted)`)
+)
+
+// droppedGroups begins a remedy with the groups that the user has after a login, but not in the sandbox. It returns "" if
+// there are none.
+func (a *account) droppedGroups() string {
+	if a == nil {
+		return ""
+	}
+
+	ids, _ := groupsOf(a.name, nil) // the rest of the remedy applies without them
+	var dropped []string
+	for _, id := range ids {
+		if group, err := user.LookupGroupId(strconv.Itoa(id)); err == nil && id != a.group() {
+			dropped = append(dropped, group.Name)
+		}
+	}
+	if dropped == nil {
+		return ""
+	}
+	return "it runs without the user's supplementary groups (" + strings.Join(dropped, ", ") + "), so it may need another user: "
 }
 
 // pings matches the error messages of ping, but not those of arping.

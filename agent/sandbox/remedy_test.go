@@ -85,13 +85,17 @@ func TestRemedyGrantsWhatIsMissing(t *testing.T) {
 		{rights{as: nobody}, Command{Content: "#!/bin/sh"}, "/x: Permission denied", `program "FILE" { user = "NAME" } in agent.hcl grants that to a script in a file`},
 		{rights{as: root}, Command{}, "RTNETLINK answers: Operation not permitted", `program "/x" { capabilities = ["net_admin"] } in agent.hcl grants that`},
 		{rights{as: root, capabilities: netAdmin}, Command{}, "/x: Permission denied", missing},
-		{rights{nobody, 1 << unix.CAP_NET_RAW}, Command{Line: []string{"/etc/granted"}}, "RTNETLINK answers: Operation not permitted", `capabilities = ["net_admin", "net_raw"] in program "/etc/granted" grants that: agent.hcl:3`},
-		{rights{nobody, netAdmin}, Command{}, "RTNETLINK answers: Operation not permitted", `program "/x" { user = "NAME" } in agent.hcl grants that`},
+		{rights{as: root}, Command{}, "chown: /x: Operation not permitted", ""},
+		{rights{as: root}, Command{}, "/x: line 2: /home/app/tool: Permission denied", "the agent's service cannot access home directories: move the file, or set ProtectHome=read-only with systemctl edit lvs-agent"},
+		{rights{as: root}, Command{}, "postdrop: warning: create file maildrop/1: Permission denied", "mail programs cannot gain their privileges there: send the mail by SMTP, or use a webhook"},
+		{rights{as: root, capabilities: permittedCapabilities()}, Command{Hook: true}, "/x: Permission denied", `it may need to run outside the sandbox: host_environment = true in program "/x" in agent.hcl allows that, with fixed arguments`},
+		{rights{as: nobody, capabilities: 1 << unix.CAP_NET_RAW}, Command{Line: []string{"/etc/granted"}}, "RTNETLINK answers: Operation not permitted", `capabilities = ["net_admin", "net_raw"] in program "/etc/granted" grants that: agent.hcl:3`},
+		{rights{as: nobody, capabilities: netAdmin}, Command{}, "RTNETLINK answers: Operation not permitted", `program "/x" { user = "NAME" } in agent.hcl grants that`},
 	} {
 		if tt.command.Line == nil {
 			tt.command.Line = []string{"/x"}
 		}
-		got := s.remedy(request{Line: tt.command.Line, Content: tt.command.Content}, tt.with, tt.output)
+		got := s.remedy(request{Line: tt.command.Line, Content: tt.command.Content, isHook: tt.command.Hook}, tt.with, tt.output)
 		if diff := cmp.Diff(tt.want, got); diff != "" {
 			t.Errorf("%s %s (-want +got):\n%s", tt.output, tt.with, diff)
 		}

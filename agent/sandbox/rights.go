@@ -10,12 +10,15 @@ import (
 type rights struct {
 	as           *account // nil is the agent's own user
 	capabilities capabilities
+	onHost       bool // outside the sandbox, where capabilities does not apply
 }
 
 // String formats the privileges for a message, such as "as nobody, without capabilities".
 func (r rights) String() string {
 	text := "as " + r.as.String()
 	switch {
+	case r.onHost:
+		return text + ", in the host's environment"
 	case r.capabilities == 0:
 		return text + ", without capabilities"
 	case r.isRoot() && r.capabilities == permittedCapabilities():

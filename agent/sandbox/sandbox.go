@@ -78,10 +78,16 @@ type Command struct {
 	Content string
 	// Environment has additional variables as NAME=value.
 	Environment []string
-	// Input is the standard input.
+	// Input is the standard input. A hook with Grant.HostEnvironment gets none, because it may have text from API clients.
 	Input []byte
 	// TellLeftovers makes Run return a LeftoverError.
 	TellLeftovers bool
+	// OnKilled is called with the names of the daemons that were killed because the program had exited. It may be nil.
+	OnKilled func(daemons []string)
+	// Hook lets Grant.HostEnvironment apply. Checks do not set it, so that no VIP depends on systemd.
+	Hook bool
+	// OnSandboxed is called before a hook runs in the sandbox despite Grant.HostEnvironment. It may be nil.
+	OnSandboxed func(why error)
 }
 
 // Check reports why this host cannot run a command. It does not run it.
@@ -134,9 +140,25 @@ func (s *Sandbox) Run(ctx context.Context, c Command) error {
 	}
 
 	r.Environment = append(r.Environment, c.Environment...)
-	r.Input = c.Input
 	r.Limits = s.limits
 	r.TellLeftovers = c.TellLeftovers
+	r.isHook = c.Hook
+	r.onKilled = c.OnKilled
+	if !r.onHost {
+		r.Input = c.Input
+		return s.request(ctx, r, with)
+	}
+
+	unit, err := s.startUnit(ctx, with)
+	if err == nil {
+		return runInUnit(ctx, unit, r, with)
+	}
+	if ctx.Err() != nil {
+		return &StartError{reason: "it timed out before it could start"}
+	}
+	if c.OnSandboxed != nil {
+		c.OnSandboxed(err)
+	}
 	return s.request(ctx, r, with)
 }
 
@@ -157,6 +179,9 @@ func (s *Sandbox) request(ctx context.Context, r request, with rights) error {
 		return &StartError{reason: err.Error(), cause: ErrSupervisorLost}
 	}
 
+	if a.Daemons != nil && r.onKilled != nil {
+		r.onKilled(a.Daemons)
+	}
 	if exit := a.Exit; exit != nil && exit.Remedy == "" {
 		exit.Remedy = s.remedy(r, with, exit.Output)
 	}

@@ -19,13 +19,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SupervisorArgument is the only argument of a supervisor process.
+// SupervisorArgument is the first argument of a supervisor process.
 const SupervisorArgument = "keep-programs"
 
 // IsSupervisor reports whether this process was started as a supervisor. Then main has to call Supervise and nothing
 // else.
 func IsSupervisor(arguments []string) bool {
-	return len(arguments) == 2 && arguments[1] == SupervisorArgument
+	return len(arguments) == 2 && arguments[1] == SupervisorArgument || isHostSupervisor(arguments)
 }
 
 // pipeGrace is how long a program's output may stay open after all of its known processes have exited.
@@ -44,10 +44,14 @@ type supervisorProcess struct {
 }
 
 // Supervise runs the programs that the agent requests, until the agent closes the connection or dies. Then it kills all
-// programs and returns.
+// programs and returns. In the transient unit of a hook, the connection is the socket in the arguments of the process.
 func Supervise(requests io.Reader, responses io.Writer) error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("become the subreaper of orphaned processes: %w", err)
+	}
+
+	if isHostSupervisor(os.Args) {
+		return superviseOnHost(os.Args[2])
 	}
 
 	// Signals are ignored, because a service manager may send them to all processes of the agent, and this one must exit
@@ -166,26 +170,24 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 	var cmd *exec.Cmd
 	var err, limitErr error
 	s.runJob(func() {
-		cmd, err = s.start(r.Run, r.Limits.Processes, func() *exec.Cmd { return r.command(ctx, &out, files) })
+		err = r.orWithShell(func(r request) (err error) {
+			cmd, err = s.start(r.Run, r.Limits.Processes, func() *exec.Cmd { return r.command(ctx, &out, files) })
+			return err
+		})
 		if err == nil {
 			limitErr = s.applyLimits(r.Limits, r.Run, cmd.Process.Pid)
 		}
 	})
 	if err != nil {
-		if why := checkInterpreter(r.File); why != nil {
-			err = why
-		}
-		return response{Run: r.Run, Unstarted: plainError(err), Errno: errnoOf(err)}
+		return r.unstarted(err)
 	}
 	if limitErr != nil {
 		_ = cmd.Process.Kill()
 	}
 
 	awaitExit(cmd.Process.Pid)
-	var leftovers []string
-	if r.TellLeftovers {
-		s.runJob(func() { leftovers = s.leftovers(r.Run) })
-	}
+	var leftovers, daemons []string
+	s.runJob(func() { leftovers, daemons = s.leftovers(r.Run) })
 
 	// Kill the other processes of its group, whose id cannot be reused before cmd.Wait.
 	_ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL)
@@ -200,7 +202,10 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 		return response{Run: r.Run, Unstarted: "it was terminated", Line: out.line()}
 	}
 	a := r.ended(err, &out)
-	a.Leftovers = leftovers
+	a.Daemons = daemons
+	if r.TellLeftovers {
+		a.Leftovers = leftovers
+	}
 	return a
 }
 

@@ -65,6 +65,7 @@ const (
 	WarningBackupsActive            WarningCode = "backups_active"
 	WarningCheckCannotRun           WarningCode = "check_cannot_run"
 	WarningCheckInconclusive        WarningCode = "check_inconclusive"
+	WarningCheckStartsProcess       WarningCode = "check_starts_process"
 	WarningNeighborLost             WarningCode = "neighbor_lost"
 	WarningDuplicateAddress         WarningCode = "duplicate_address"
 	WarningTakeoverFailed           WarningCode = "takeover_failed"

@@ -67,6 +67,8 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	vips := &vipprobe.Prober{}
 	neighbors := neighbor.NewKernel(links)
 	programs := NewSandbox(c)
+	notifier := hook.NewNetwork(programs)
+	notifier.Log = log
 	files := check.NewFiles(c.TrackedFiles)
 	units := &check.Units{}
 	resetter := connreset.New(log)
@@ -106,7 +108,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Starter:  connector,
 		Files:    files,
 		Units:    units,
-		Notifier: hook.NewNetwork(programs),
+		Notifier: notifier,
 		Sources:  discovery.HostSources(files.Read),
 
 		CheckCommand:     programs.Check,

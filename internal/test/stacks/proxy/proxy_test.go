@@ -9,7 +9,10 @@ import (
 func TestVIPLeavesCrashedHAProxy(t *testing.T) {
 	t.Parallel()
 	stack := HAProxy()
-	stack.MustSurvive(t, stack.MustDeploy(t), stacks.Crash("haproxy.service"))
+	s := stack.MustDeploy(t)
+	stack.MustSurvive(t, s, stacks.Crash("haproxy.service"))
+
+	t.Run("hooks with host_environment", func(t *testing.T) { testHostEnvironment(t, stack, s, s.Directors[1]) })
 }
 
 func TestVIPLeavesFrozenNginx(t *testing.T) {

@@ -1,0 +1,41 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// killedDaemons names the processes that a script has started, and that the sandbox killed when the script exited.
+type killedDaemons struct {
+	names []string
+	// again is set if the previous round had some too. A script that restarts a daemon does so in every round, whereas a
+	// single leftover may have been about to exit.
+	again bool
+}
+
+func (n *roundNotes) noteKilled(daemons []string) { n.killed.Store(&daemons) }
+
+// next returns the value for the following round.
+func (k killedDaemons) next(notes *roundNotes) killedDaemons {
+	names := notes.killed.Load()
+	if names == nil {
+		return killedDaemons{}
+	}
+	return killedDaemons{names: *names, again: k.names != nil}
+}
+
+func killedDaemonWarning(starters []*target) spec.Warnings {
+	if len(starters) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(starters, compareTargets)
+	return spec.Warnings{{
+		Code: spec.WarningCheckStartsProcess,
+		Message: fmt.Sprintf("%s starts %s, which the agent kills when the script exits",
+			nameChecks(first, len(starters)), oneLine(strings.Join(first.last.killed.names, ", "))),
+		Fix: "run a daemon as a systemd service with Restart=always, or make the script wait for the process",
+	}}
+}

@@ -1,0 +1,140 @@
+package sandbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	systemd "github.com/coreos/go-systemd/v22/daemon"
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"golang.org/x/sys/unix"
+)
+
+// hostSockets begins the names of the abstract sockets on which agents wait for their transient units.
+const hostSockets = "@lvs-agent/hook/"
+
+// socketPrefix begins the names of one agent's sockets.
+func socketPrefix(uid, pid int) string { return fmt.Sprintf("%s%d/%d/", hostSockets, uid, pid) }
+
+// isHostSupervisor reports whether these are the arguments from unitCommand.
+func isHostSupervisor(arguments []string) bool {
+	return len(arguments) == 3 && arguments[1] == SupervisorArgument && strings.HasPrefix(arguments[2], hostSockets)
+}
+
+// superviseOnHost is the main process of a transient unit. It runs one hook, and kills it if the agent closes the connection
+// or dies. It is the installed binary, which may be of another version than the running agent.
+func superviseOnHost(socket string) error {
+	agent, err := dialAgent(socket)
+	if err != nil {
+		return fmt.Errorf("connect to the agent: %w", err)
+	}
+	defer func() { _ = agent.Close() }()
+	_, _ = systemd.SdNotify(true, systemd.SdNotifyReady) // the hook must not inherit NOTIFY_SOCKET
+
+	var r request
+	if err := json.UnmarshalDecode(jsontext.NewDecoder(agent), &r); err != nil {
+		return fmt.Errorf("read the agent's request: %w", err)
+	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	go func() {
+		_, _ = io.Copy(io.Discard, agent)
+		cancel()
+	}()
+
+	s := &supervisorProcess{jobs: make(chan func())}
+	s.responses.Writer = agent
+	go s.runJobs()
+	s.reply(s.runOnHost(ctx, r))
+	return nil
+}
+
+// dialAgent connects only to the process that the socket's name identifies. Once the agent has stopped waiting, any user can
+// listen on that name.
+func dialAgent(socket string) (*net.UnixConn, error) {
+	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: socket})
+	if err != nil {
+		return nil, err
+	}
+
+	peer, err := peerOf(conn)
+	if err == nil && !strings.HasPrefix(socket, socketPrefix(int(peer.Uid), int(peer.Pid))) {
+		err = fmt.Errorf("another process listens on %s", socket)
+	}
+	if err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	return conn, nil
+}
+
+func peerOf(conn *net.UnixConn) (peer *unix.Ucred, err error) {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return nil, err
+	}
+	errControl := raw.Control(func(fd uintptr) { peer, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) })
+	return peer, errors.Join(errControl, err)
+}
+
+// runOnHost runs a hook without limits. Its other processes are killed only if ctx is canceled before it exits.
+func (s *supervisorProcess) runOnHost(ctx context.Context, r request) response {
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		return r.unstarted(err)
+	}
+	defer func() { _ = reader.Close() }()
+
+	r.Environment = append(os.Environ(), r.Environment...)
+	var cmd *exec.Cmd
+	s.runJob(func() {
+		err = r.orWithShell(func(r request) error {
+			cmd = r.command(ctx, writer, nil)
+			return cmd.Start()
+		})
+	})
+	_ = writer.Close()
+	if err != nil {
+		return r.unstarted(err)
+	}
+
+	var out output
+	copied := make(chan error, 1)
+	go func() {
+		_, err := io.Copy(&out, reader)
+		copied <- err
+	}()
+
+	err = cmd.Wait()
+	if err != nil && ctx.Err() != nil {
+		s.killLeftovers(r.Run)
+	}
+
+	_ = reader.SetReadDeadline(time.Now().Add(pipeGrace))
+	if isStillOpen := <-copied != nil; isStillOpen {
+		discardRest(reader)
+	}
+
+	a := r.ended(err, &out)
+	if a.Exit != nil {
+		a.Exit.Remedy = "" // it is about limits
+	}
+	return a
+}
+
+// discardRest leaves a reader for as long as a daemon keeps the hook's output open. Without one, the daemon's next write would
+// kill it with SIGPIPE. This process does not stay itself, because it would keep an old binary in use.
+func discardRest(pipe *os.File) {
+	cat := exec.Command("/bin/cat")
+	cat.Stdin = pipe
+	if err := cat.Start(); err != nil {
+		fmt.Fprintln(os.Stderr, "lvs-agent: keep the hook's output open:", err)
+	}
+}
