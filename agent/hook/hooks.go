@@ -15,7 +15,7 @@ import (
 const Capacity = 10_000
 
 // stopGrace is how long a stopping agent waits for deliveries. The next agent delivers the rest.
-const stopGrace = 5 * time.Second
+const stopGrace = spec.HookStopGrace
 
 // Events is the log of events; see agent/event.
 type Events interface {

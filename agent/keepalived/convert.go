@@ -15,6 +15,9 @@ type Input struct {
 	// Director is its name, or "" for d1, d2 and so on.
 	Director string
 	File     string
+	// ScriptUser runs the scripts for which the file names no user: keepalived_script if the director has that user, or else
+	// root. It is "" if the director's users are unknown.
+	ScriptUser string
 }
 
 // Result is a Terraform configuration with remarks about the conversion.
@@ -135,7 +138,7 @@ func readDirectors(inputs []Input, texts [][]byte, include func(string) ([]byte,
 
 		files := treeOf(in.File, len(inputs) == 1)
 		r := &lineReader{id: name, include: include, tree: files, pwd: files.top}
-		d, err := readDirector(all, known, name, in.File, texts[i], r)
+		d, err := readDirector(all, known, name, in, texts[i], r)
 		if err != nil {
 			return nil, err
 		}
@@ -160,7 +163,7 @@ func readDirectors(inputs []Input, texts [][]byte, include func(string) ([]byte,
 			ids = append(ids, "others")
 		}
 		for _, id := range ids[:min(len(ids), maxDirectors)] {
-			d, err := readDirector(all, known, objectName(id), in.File, texts[i], &lineReader{id: id, include: include, tree: files, pwd: files.top})
+			d, err := readDirector(all, known, objectName(id), in, texts[i], &lineReader{id: id, include: include, tree: files, pwd: files.top})
 			if err != nil {
 				return nil, err
 			}
@@ -182,12 +185,12 @@ func isOneFile(inputs []Input, texts [][]byte) bool {
 }
 
 // readDirector reads the configuration of one director with a new lineReader.
-func readDirector(all *index, known vocabulary[*director], name, file string, text []byte, r *lineReader) (*director, error) {
-	if err := r.read(file, text); err != nil {
+func readDirector(all *index, known vocabulary[*director], name string, in Input, text []byte, r *lineReader) (*director, error) {
+	if err := r.read(in.File, text); err != nil {
 		return nil, err
 	}
 
-	file = shownName(file)
+	file := shownName(in.File)
 	top, odd := parse(r.lines)
 	if err := rejectForeign(file, r, top, known); err != nil {
 		return nil, err
@@ -205,7 +208,7 @@ func readDirector(all *index, known vocabulary[*director], name, file string, te
 	d.checkPasswords(text, r.include)
 	d.completeIPVS()
 	d.completeMails()
-	d.completeUser()
+	d.completeUser(in.ScriptUser)
 	d.remarks = append(d.remarks, d.globals.remarks...)
 	return d, nil
 }
@@ -295,14 +298,13 @@ func (d *director) completeMails() {
 	}
 }
 
-// completeUser applies script_user to the programs that specify no user.
-func (d *director) completeUser() {
+// completeUser applies script_user, or else the host's default user, to the programs that specify no user.
+func (d *director) completeUser(user string) {
 	s := d.globals.user
-	if s == nil {
-		return
+	if s != nil && len(s.words) > 1 {
+		user = userOf(d.globals, s, s.words[1:])
 	}
 
-	user := userOf(d.globals, s, s.words[1:])
 	each := func(u *uses) {
 		for i, one := range u.programs {
 			if one.user == "" && !one.asRoot {

@@ -59,7 +59,7 @@ func TestSamplesBecomeConfigurations(t *testing.T) {
 func TestExampleMatchesConvertOutput(t *testing.T) {
 	t.Parallel()
 	dir := "../../examples/migrate-from-keepalived"
-	inputs := []Input{{"d1", "d1/keepalived.conf"}, {"d2", "d2/keepalived.conf"}}
+	inputs := []Input{{Director: "d1", File: "d1/keepalived.conf"}, {Director: "d2", File: "d2/keepalived.conf"}}
 	texts := make([][]byte, len(inputs))
 	for i, in := range inputs {
 		text, err := os.ReadFile(filepath.Join(dir, in.File))
@@ -76,7 +76,7 @@ func TestExampleMatchesConvertOutput(t *testing.T) {
 
 	result := c.result()
 	for _, r := range result.Remarks {
-		if r.Look && !strings.HasPrefix(r.Detail, "allow it to run") {
+		if r.Look && !strings.HasPrefix(r.Detail, "allow it: program") {
 			t.Errorf("the guide does not resolve this TODO: %s", r)
 		}
 	}
@@ -268,7 +268,7 @@ func TestDirectorsAndObjectsAreDistinguished(t *testing.T) {
 		},
 		"program that the service does not see": {
 			texts: []string{instanceOf("a", 1, "notify /root/tell.sh")},
-			want:  `in agent.hcl on each director; the agent's service cannot access /root`,
+			want:  `as that user; the agent's service cannot access /root`,
 		},
 		"weight without preemption": {
 			texts: []string{instanceOf("a", 1, "nopreempt\ntrack_interface {\n eth9 weight -20\n}")}, want: `TODO d1.conf:7: nopreempt: .*never causes a failover`,
@@ -320,7 +320,7 @@ func FuzzConvert(f *testing.F) {
 		f.Add(text, texts[(i+1)%len(texts)], uint16(2*i))
 	}
 	f.Fuzz(func(t *testing.T, first, second string, line uint16) {
-		inputs := []Input{{"d1", "d1.conf"}, {"d2", "d2.conf"}}[:1+min(1, len(second))]
+		inputs := []Input{{Director: "d1", File: "d1.conf"}, {Director: "d2", File: "d2.conf"}}[:1+min(1, len(second))]
 		converted := func(first string) (*Result, error) {
 			return convert(inputs, [][]byte{[]byte(first), []byte(second)}, nil)
 		}

@@ -13,9 +13,11 @@ import (
 type use struct {
 	program
 	at *statement
-	// user runs the program, and is "" for root. It comes from the line itself, or else from the script_user statement in byDefault.
+	// user runs the program, and is "" if root is only assumed. It comes from the line itself, from the script_user statement in
+	// byDefault, or from Input.ScriptUser.
 	user      string
 	byDefault *statement
+	isHook    bool
 }
 
 // uses are the programs that one object runs.
@@ -42,6 +44,10 @@ type grant struct {
 	positions map[string]int
 	// exact is set if the program may have only the arguments of its calls.
 	exact bool
+	// rootHook and rootCheck are set if root runs the program as such. Only a hook can leave the sandbox.
+	rootHook, rootCheck bool
+	// assumesRoot is set if the program's user depends on whether the director has keepalived_script.
+	assumesRoot bool
 	// copied is set for a program in the agents' own directory, which needs no grant.
 	copied bool
 	// first are the remarks of the object that needs the grant first.
@@ -128,6 +134,15 @@ func (r *remarks) grant(found *grantList, lines []use, command []string) {
 			}
 		}
 		g.add(r, one)
+		g.assumesRoot = g.assumesRoot || u.user == "" && !u.asRoot
+
+		// An earlier line may have given this command another user.
+		isRoot := one.user == "root" && g.calls[g.positions[commandKey(one.arguments)]].user == "root"
+		if isRoot && u.isHook {
+			g.rootHook, g.exact = true, true
+		} else if isRoot {
+			g.rootCheck = true
+		}
 	}
 }
 
@@ -143,9 +158,8 @@ func (g *grant) add(to *remarks, one call) {
 	}
 }
 
-// readOnlySystem describes how root in the agent's service differs from root under keepalived.
-const readOnlySystem = "even as root, it has only the agent's capabilities, and cannot write to /etc, /usr or /boot " +
-	"unless you add the directory to ReadWritePaths= with systemctl edit lvs-agent"
+// assumedRoot explains what only init --keepalived can see.
+const assumedRoot = "if the director has the user keepalived_script, keepalived runs it as that user"
 
 // todo returns the instructions for editing agent.hcl.
 func (g *grant) todo() string {
@@ -157,21 +171,27 @@ func (g *grant) todo() string {
 	case g.exact:
 		todo = fmt.Sprintf("allow it: program %q in agent.hcl on each director, with user = %q and arguments = %s", g.path, first.user, render(listOf(first.arguments)))
 	}
+	if g.rootHook {
+		todo += "; host_environment = true runs the hook outside the agent's sandbox"
+	}
+	if g.assumesRoot {
+		todo += "; " + assumedRoot
+	}
 	if home := g.home(); home != "" {
 		todo += "; " + hiddenHome(home)
-	}
-	if slices.ContainsFunc(g.calls, func(c call) bool { return c.user == "root" }) {
-		todo += "; " + readOnlySystem
 	}
 	return todo
 }
 
 // home returns the directory of the program or its arguments that the agent's service does not see, or "".
 func (g *grant) home() string {
+	hasOtherUser := slices.ContainsFunc(g.calls, func(c call) bool { return c.user != "root" })
+	isSandboxed := g.rootCheck || hasOtherUser
+
 	for _, dir := range []string{"/root", "/home", "/run/user"} {
 		inside := func(name string) bool { return strings.HasPrefix(name, dir+"/") }
 		passesFileInside := func(c call) bool { return slices.ContainsFunc(c.arguments, inside) }
-		argumentInside := g.exact && slices.ContainsFunc(g.calls, passesFileInside)
+		argumentInside := isSandboxed && g.exact && slices.ContainsFunc(g.calls, passesFileInside)
 		if inside(g.path) || argumentInside {
 			return dir
 		}
@@ -191,6 +211,10 @@ func programsFile(all []*grant, files []string) string {
 
 	var b strings.Builder
 	b.WriteString("# What agents need to run the programs that keepalived runs. Add it to /etc/lvs-agent/agent.hcl on each director.\n")
+	if slices.ContainsFunc(all, func(g *grant) bool { return g.assumesRoot }) {
+		b.WriteString("# If a director has the user keepalived_script, that user replaces root where keepalived.conf names none.\n" +
+			"# lvs-agent init --keepalived checks this, and adds the right blocks.\n")
+	}
 	if len(files) > 0 {
 		b.WriteString("\n")
 		writeFields(&b, object{{"tracked_files", listOf(files)}}, "")
@@ -209,6 +233,9 @@ func (g *grant) write(b *strings.Builder) {
 	fields := object{{"user", g.calls[0].user}}
 	if g.exact && len(g.calls) == 1 {
 		fields.set("arguments", listOf(g.calls[0].arguments))
+	}
+	if g.rootHook {
+		fields.set("host_environment", true)
 	}
 
 	b.WriteString("program " + quote(g.path) + " {\n")

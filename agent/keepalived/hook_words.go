@@ -60,6 +60,7 @@ func readHook(to remarkTarget, s *statement, style spec.HookStyle) (spec.Hook, *
 	}
 
 	hook.Command = p.command
-	to.list().note(s, "it is killed after %s, the longest hook timeout; keepalived sets no limit", short(longestHook))
-	return hook, &use{program: p, at: s, user: userOf(to, s, words[1:])}
+	to.list().note(s, "it is killed after %s, the longest hook timeout, or after %s when the agent stops; keepalived sets no limit",
+		short(longestHook), short(spec.Duration(spec.HookStopGrace)))
+	return hook, &use{program: p, at: s, isHook: true, user: userOf(to, s, words[1:])}
 }

@@ -61,7 +61,7 @@ func TestMeaningIsKeptOrATODO(t *testing.T) {
 		"file that adds priority": {fileWith("weight 20", ""), `TODO .* multiplies.* weight = -20, inverse = true`, ""},
 		"several argument lists": {
 			routerWith(`notify_master "/bin/systemctl start a"; notify_backup "/bin/systemctl stop a" b`),
-			`user = "root" allow \{ arguments = \["start", "a"] } allow \{ arguments = \["stop", "a"] user = "b" } }`, "write a script",
+			`user = "root" host_environment = true allow \{ arguments = \["start", "a"] } allow \{ arguments = \["stop", "a"] user = "b" } }`, "write a script",
 		},
 		"gateway next to a VIP":    {routerWith("virtual_ipaddress { 198.51.100.9/24 dev x }; virtual_routes { 10.0.0.0/8 via 198.51.100.1 }"), `via = "198.51.100.1", interface = "x"`, "TODO"},
 		"address listed twice":     {routerWith("virtual_ipaddress { 192.0.2.1 label eth1:1 }"), `TODO .* listed twice`, ""},

@@ -65,6 +65,9 @@ func HookStyles() []string {
 	return []string{string(HookEvent), string(HookKeepalived), string(HookKeepalivedGroup)}
 }
 
+// HookStopGrace is how long hooks may still run when the agent stops, regardless of their timeout.
+const HookStopGrace = 5 * time.Second
+
 // Limits of a hook.
 const (
 	maxHooks           = 16

@@ -6,13 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
-	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -29,6 +27,7 @@ func initCommand() *cobra.Command {
 		Long: "Set up a new director: create a CA, server and Terraform certificates, a token, and agent.hcl.\n\n" +
 			"With --join and a join code from lvs-agent admit, the director joins an existing cluster instead. It generates its\n" +
 			"own private key, receives a certificate from the cluster's CA, and accepts the same tokens.\n\n" +
+			"On a director that is already set up, --keepalived only appends the missing program blocks to agent.hcl.\n\n" +
 			"Existing files are never overwritten, and new files are readable only by their owner.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -41,8 +40,20 @@ func initCommand() *cobra.Command {
 				}
 			}
 
-			if cmd.Flags().Changed("bundle") { // an empty variable must not create a CA here
+			hasBundle := cmd.Flags().Changed("bundle") // an empty variable must not create a CA here
+			if migrates {
+				d.Programs, err = keepalivedPrograms()
+				repeatsAfterMigration := hasBundle && d.IsInstalled() && errors.Is(err, migration.ErrNotRunning)
+				if err != nil && !repeatsAfterMigration {
+					return fmt.Errorf("--keepalived: %w", err)
+				}
+			}
+
+			if hasBundle {
 				return installBundle(cmd, d, bundle)
+			}
+			if formsCluster := admits || d.Join != ""; migrates && d.IsInstalled() && !formsCluster {
+				return addPrograms(cmd, d)
 			}
 
 			if err := checkHostName(d.Name); err != nil {
@@ -54,19 +65,10 @@ func initCommand() *cobra.Command {
 			}
 			d.Others, _ = hostAddresses() // without any there is --address
 
-			if migrates {
-				d.Programs, err = keepalivedPrograms()
-				if err != nil {
-					return fmt.Errorf("--keepalived: %w", err)
-				}
-			}
-
 			if err := d.Make(cmd.Context()); err != nil {
 				return err
 			}
-			if d.Programs != "" {
-				fmt.Fprintf(cmd.OutOrStdout(), "Added to %s:\n%s\n", install.ConfigFile, printableLines(d.Programs))
-			}
+			announcePrograms(cmd.OutOrStdout(), d.Programs)
 
 			if admits {
 				return startPair(cmd, d, admission{dir: d.Dir, migrates: migrates})
@@ -97,34 +99,26 @@ func initCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&migrates, "keepalived", false, "allow the scripts and tracked files of the keepalived that runs on this host")
 
 	cmd.MarkFlagsMutuallyExclusive("admit", "join")
-	for _, flag := range []string{"join", "name", "address", "admit", "keepalived"} {
+	for _, flag := range []string{"join", "name", "address", "admit"} {
 		cmd.MarkFlagsMutuallyExclusive("bundle", flag)
 	}
 	return cmd
 }
 
-// keepalivedPrograms returns the lines of agent.hcl that allow what this host's keepalived runs and tracks.
-func keepalivedPrograms() (string, error) {
-	running, err := migration.Find()
-	if err != nil {
-		return "", err
-	}
-	result, err := keepalived.Convert([]keepalived.Input{running.Input})
-	if err != nil {
-		return "", err
-	}
-
-	_, lines, _ := strings.Cut(result.Programs, "\n") // the first one explains where to add them
-	return lines, nil
-}
-
 func installBundle(cmd *cobra.Command, d install.Director, bundle string) error {
 	d.Address, _ = parseAddress("", apiPort) // most bundles have an address
+	wasInstalled := d.IsInstalled()
 	report, renewed, err := d.InstallBundle(cmd.Context(), bundle)
 	printRenewed(cmd, renewed)
 	if err != nil {
 		return err
 	}
+
+	if wasInstalled && d.Programs != "" {
+		fmt.Fprint(cmd.OutOrStdout(), report)
+		return addPrograms(cmd, d)
+	}
+	announcePrograms(cmd.OutOrStdout(), d.Programs)
 	fmt.Fprint(cmd.OutOrStdout(), report)
 	return startIfRequested(cmd, d)
 }

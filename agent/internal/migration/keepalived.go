@@ -3,9 +3,12 @@
 package migration
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
+	"os/user"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,12 +47,49 @@ func Find() (*Keepalived, error) {
 		return nil, ErrNotRunning
 	}
 
-	input := keepalived.Input{Director: HostID(), File: doctor.KeepalivedFile(running[0].Arguments)}
+	arguments := running[0].Arguments
+	input := keepalived.Input{
+		Director:   cmp.Or(configID(arguments), shortHostName()),
+		File:       doctor.KeepalivedFile(arguments),
+		ScriptUser: scriptUser(),
+	}
 	return &Keepalived{Input: input, processes: running}, nil
 }
 
-// HostID is what keepalived compares @ conditions with: the host's name up to the first dot.
+// HostID is what keepalived compares @ conditions with: its --config-id, or else the host's name up to the first dot.
 func HostID() string {
+	if running, err := Find(); err == nil {
+		return running.Input.Director
+	}
+	return shortHostName()
+}
+
+// configIDOption matches --config-id, and -i after any options without a value. Its group is the value, if that is attached.
+var configIDOption = regexp.MustCompile(`^(?:--config-id=?|-[PCBlDdnRVIXGxaem]*i)(.*)$`)
+
+// configID returns the --config-id of a keepalived process, or "".
+func configID(arguments []string) (id string) {
+	for i, argument := range arguments {
+		switch match := configIDOption.FindStringSubmatch(argument); {
+		case match == nil:
+		case match[1] != "":
+			id = match[1]
+		case i+1 < len(arguments):
+			id = arguments[i+1]
+		}
+	}
+	return id
+}
+
+// scriptUser returns the user that runs scripts for which keepalived.conf names none.
+func scriptUser() string {
+	if found, err := user.Lookup("keepalived_script"); err == nil {
+		return found.Username
+	}
+	return "root"
+}
+
+func shortHostName() string {
 	name, _ := os.Hostname()
 	name, _, _ = strings.Cut(name, ".")
 	if spec.ValidateName(name) != nil {

@@ -17,12 +17,11 @@ provider "lvs" {
 }
 
 # vrrp_instance front (balancing.conf:2)
-# TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": allow it to run there: program
-#   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
-# balancing.conf:10: notify "/etc/keepalived/tell.sh front": it is killed after 5m, the longest hook timeout; keepalived
-#   sets no limit
+# TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": allow it: program "/etc/keepalived/tell.sh" in
+#   agent.hcl on each director, with user = "root" and arguments = ["front"]; host_environment = true runs the hook
+#   outside the agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that user
+# balancing.conf:10: notify "/etc/keepalived/tell.sh front": it is killed after 5m, the longest hook timeout, or after
+#   5s when the agent stops; keepalived sets no limit
 resource "lvs_vrrp_instance" "front" {
   name              = "front"
   virtual_router_id = 41

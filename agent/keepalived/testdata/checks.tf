@@ -17,18 +17,17 @@ provider "lvs" {
 }
 
 # virtual_server 192.0.2.51 80 (checks.conf:2)
-# TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": allow it to run there: program
-#   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
-# checks.conf:7: quorum_up "/etc/keepalived/tell.sh quorum web up": it is killed after 5m, the longest hook timeout;
-#   keepalived sets no limit
-# checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": it is killed after 5m, the longest hook timeout;
-#   keepalived sets no limit
-# checks.conf:11: notify_up "/etc/keepalived/tell.sh server web up": it is killed after 5m, the longest hook timeout;
-#   keepalived sets no limit
+# TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": allow it: program "/etc/keepalived/tell.sh"
+#   in agent.hcl on each director, with an allow block for each of its 4 commands; host_environment = true runs the hook
+#   outside the agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that user
+# checks.conf:7: quorum_up "/etc/keepalived/tell.sh quorum web up": it is killed after 5m, the longest hook timeout, or
+#   after 5s when the agent stops; keepalived sets no limit
+# checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": it is killed after 5m, the longest hook timeout,
+#   or after 5s when the agent stops; keepalived sets no limit
+# checks.conf:11: notify_up "/etc/keepalived/tell.sh server web up": it is killed after 5m, the longest hook timeout, or
+#   after 5s when the agent stops; keepalived sets no limit
 # checks.conf:12: notify_down "/etc/keepalived/tell.sh server web down": it is killed after 5m, the longest hook
-#   timeout; keepalived sets no limit
+#   timeout, or after 5s when the agent stops; keepalived sets no limit
 # checks.conf:20: regex "serv[a-z]+": only the body is searched: keepalived also searches the header of some responses
 resource "lvs_virtual_server" "http" {
   name              = "http"

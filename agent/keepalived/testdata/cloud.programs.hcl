@@ -1,9 +1,15 @@
 # What agents need to run the programs that keepalived runs. Add it to /etc/lvs-agent/agent.hcl on each director.
+# If a director has the user keepalived_script, that user replaces root where keepalived.conf names none.
+# lvs-agent init --keepalived checks this, and adds the right blocks.
 
 program "/opt/cloud/take.sh" {
-  user = "root"
+  user             = "root"
+  arguments        = ["203.0.113.24"]
+  host_environment = true
 }
 
 program "/opt/cloud/tell.sh" {
-  user = "root"
+  user             = "root"
+  arguments        = []
+  host_environment = true
 }

@@ -17,12 +17,11 @@ provider "lvs" {
 }
 
 # vrrp_instance cloud (cloud.conf:1)
-# TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": allow it to run there: program
-#   "/opt/cloud/take.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
-# cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": it is killed after 5m, the longest hook timeout;
-#   keepalived sets no limit
+# TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": allow it: program "/opt/cloud/take.sh" in
+#   agent.hcl on each director, with user = "root" and arguments = ["203.0.113.24"]; host_environment = true runs the
+#   hook outside the agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that user
+# cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": it is killed after 5m, the longest hook timeout, or
+#   after 5s when the agent stops; keepalived sets no limit
 resource "lvs_vrrp_instance" "cloud" {
   name                = "cloud"
   virtual_router_id   = 24
@@ -43,10 +42,11 @@ resource "lvs_vrrp_instance" "cloud" {
 }
 
 # vrrp_instance inner (cloud.conf:19)
-# TODO cloud.conf:16: notify "/opt/cloud/tell.sh": allow it to run there: program "/opt/cloud/tell.sh" { user = "root" }
-#   in agent.hcl on each director; even as root, it has only the agent's capabilities, and cannot write to /etc, /usr or
-#   /boot unless you add the directory to ReadWritePaths= with systemctl edit lvs-agent
-# cloud.conf:16: notify "/opt/cloud/tell.sh": it is killed after 5m, the longest hook timeout; keepalived sets no limit
+# TODO cloud.conf:16: notify "/opt/cloud/tell.sh": allow it: program "/opt/cloud/tell.sh" in agent.hcl on each director,
+#   with user = "root" and arguments = []; host_environment = true runs the hook outside the agent's sandbox; if the
+#   director has the user keepalived_script, keepalived runs it as that user
+# cloud.conf:16: notify "/opt/cloud/tell.sh": it is killed after 5m, the longest hook timeout, or after 5s when the
+#   agent stops; keepalived sets no limit
 resource "lvs_vrrp_instance" "inner" {
   name                = "inner"
   virtual_router_id   = 25

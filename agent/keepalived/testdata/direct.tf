@@ -27,9 +27,8 @@ resource "lvs_ipvs_settings" "all" {
 
 # vrrp_script forwards (direct.d1.conf:7)
 # TODO direct.d1.conf:8: script "/etc/keepalived/forwards.sh": allow it to run there: program
-#   "/etc/keepalived/forwards.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
+#   "/etc/keepalived/forwards.sh" { user = "root" } in agent.hcl on each director; if the director has the user
+#   keepalived_script, keepalived runs it as that user
 resource "lvs_check_script" "forwards" {
   name     = "forwards"
   command  = ["/etc/keepalived/forwards.sh"]
@@ -37,9 +36,8 @@ resource "lvs_check_script" "forwards" {
 }
 
 # TODO direct.d1.conf:63: misc_path "/etc/keepalived/answers.sh 192.0.2.23": allow it to run there: program
-#   "/etc/keepalived/answers.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
+#   "/etc/keepalived/answers.sh" { user = "root" } in agent.hcl on each director; if the director has the user
+#   keepalived_script, keepalived runs it as that user
 resource "lvs_check_script" "answers" {
   name    = "answers"
   command = ["/etc/keepalived/answers.sh", "$${address}"]

@@ -1,5 +1,9 @@
 # What agents need to run the programs that keepalived runs. Add it to /etc/lvs-agent/agent.hcl on each director.
+# If a director has the user keepalived_script, that user replaces root where keepalived.conf names none.
+# lvs-agent init --keepalived checks this, and adds the right blocks.
 
 program "/usr/local/bin/tell" {
-  user = "root"
+  user             = "root"
+  arguments        = ["\"a", "b\"", "c d"]
+  host_environment = true
 }

@@ -31,15 +31,15 @@ resource "lvs_ipvs_settings" "all" {
 
 # vrrp_instance web (parts/10-web.conf:1)
 # TODO parts/10-web.conf:5: priority 0x64: keepalived uses 100: "0x64" is not an integer from 1 to 255
-# TODO parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": allow it to run there: program
-#   "/usr/local/bin/tell" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
+# TODO parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": allow it: program "/usr/local/bin/tell" in
+#   agent.hcl on each director, with user = "root" and arguments = ["\"a", "b\"", "c d"]; host_environment = true runs
+#   the hook outside the agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that
+#   user
 # parts/10-web.conf:5: priority 0x64: it is repeated, and the later one applies
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: brd: the kernel needs no broadcast address
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: scope: it is the default
-# parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": it is killed after 5m, the longest hook timeout;
-#   keepalived sets no limit
+# parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": it is killed after 5m, the longest hook timeout, or
+#   after 5s when the agent stops; keepalived sets no limit
 resource "lvs_vrrp_instance" "web" {
   name              = "web"
   virtual_router_id = 26

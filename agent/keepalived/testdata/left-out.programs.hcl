@@ -1,7 +1,8 @@
 # What agents need to run the programs that keepalived runs. Add it to /etc/lvs-agent/agent.hcl on each director.
 
 program "/etc/keepalived/tell.sh" {
-  user = "root"
+  user             = "root"
+  host_environment = true
   allow {
     arguments = ["up"]
   }

@@ -52,17 +52,16 @@ resource "lvs_check_script" "mail" {
 #   2.3.2 advertises both and drops adverts with another list, so both directors become active: remove the duplicate
 #   from keepalived.conf on all directors first
 # TODO left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: allow it: program
-#   "/etc/keepalived/tell.sh" in agent.hcl on each director, with an allow block for each of its 2 commands; even as
-#   root, it has only the agent's capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to
-#   ReadWritePaths= with systemctl edit lvs-agent
+#   "/etc/keepalived/tell.sh" in agent.hcl on each director, with an allow block for each of its 2 commands;
+#   host_environment = true runs the hook outside the agent's sandbox
 # left-out.conf:48: unicast_src_ip 192.0.2.11/24: a host's address has no prefix length
 # left-out.conf:50: 192.0.2.12/24: a host's address has no prefix length
 # left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: it is killed after 5m, the longest
-#   hook timeout; keepalived sets no limit
-# left-out.conf:62: notify_backup "/etc/keepalived/tell.sh down": it is killed after 5m, the longest hook timeout;
-#   keepalived sets no limit
+#   hook timeout, or after 5s when the agent stops; keepalived sets no limit
+# left-out.conf:62: notify_backup "/etc/keepalived/tell.sh down": it is killed after 5m, the longest hook timeout, or
+#   after 5s when the agent stops; keepalived sets no limit
 # left-out.conf:63: notify_stop "/usr/bin/curl -fs http://192.0.2.9/stopped": it is killed after 5m, the longest hook
-#   timeout; keepalived sets no limit
+#   timeout, or after 5s when the agent stops; keepalived sets no limit
 # Not needed here: // The old machine. (line 60)
 resource "lvs_vrrp_instance" "twice" {
   name                = "twice"

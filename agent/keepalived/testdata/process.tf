@@ -25,17 +25,17 @@ resource "lvs_check_script" "proxy" {
 }
 
 # vrrp_instance EDGE_1 (process.d1.conf:9)
-# TODO process.d1.conf:20: notify "/etc/keepalived/tell.sh": allow it to run there: program "/etc/keepalived/tell.sh" {
-#   user = "root" } in agent.hcl on each director; even as root, it has only the agent's capabilities, and cannot write
-#   to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl edit lvs-agent
-# TODO process.d1.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": allow it to run there: program
-#   "/etc/keepalived/take.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
+# TODO process.d1.conf:20: notify "/etc/keepalived/tell.sh": allow it: program "/etc/keepalived/tell.sh" in agent.hcl on
+#   each director, with user = "root" and arguments = []; host_environment = true runs the hook outside the agent's
+#   sandbox; if the director has the user keepalived_script, keepalived runs it as that user
+# TODO process.d1.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": allow it: program
+#   "/etc/keepalived/take.sh" in agent.hcl on each director, with user = "root" and arguments = ["192.0.2.43"];
+#   host_environment = true runs the hook outside the agent's sandbox; if the director has the user keepalived_script,
+#   keepalived runs it as that user
 # process.d1.conf:20, process.d2.conf:20: notify "/etc/keepalived/tell.sh": it is killed after 5m, the longest hook
-#   timeout; keepalived sets no limit
+#   timeout, or after 5s when the agent stops; keepalived sets no limit
 # process.d1.conf:21, process.d2.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": it is killed after 5m, the
-#   longest hook timeout; keepalived sets no limit
+#   longest hook timeout, or after 5s when the agent stops; keepalived sets no limit
 # Not needed here: state BACKUP (line 10, process.d2.conf:10)
 resource "lvs_vrrp_instance" "edge_1" {
   name              = "EDGE_1"

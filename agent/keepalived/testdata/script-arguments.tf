@@ -17,9 +17,8 @@ provider "lvs" {
 }
 
 # TODO script-arguments.conf:9: misc_path "/opt/radius/check.pl 192.0.2.66 'two words'": allow it to run there: program
-#   "/opt/radius/check.pl" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
+#   "/opt/radius/check.pl" { user = "root" } in agent.hcl on each director; if the director has the user
+#   keepalived_script, keepalived runs it as that user
 resource "lvs_check_script" "check" {
   name    = "check"
   command = ["/opt/radius/check.pl", "$${address}", "two words"]

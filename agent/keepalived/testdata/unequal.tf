@@ -18,8 +18,8 @@ provider "lvs" {
 
 # vrrp_script line (unequal.d1.conf:1)
 # TODO unequal.d1.conf:2: script "/usr/local/bin/line.sh": allow it to run there: program "/usr/local/bin/line.sh" {
-#   user = "root" } in agent.hcl on each director; even as root, it has only the agent's capabilities, and cannot write
-#   to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl edit lvs-agent
+#   user = "root" } in agent.hcl on each director; if the director has the user keepalived_script, keepalived runs it as
+#   that user
 resource "lvs_check_script" "line" {
   name     = "line"
   command  = ["/usr/local/bin/line.sh"]

@@ -26,12 +26,11 @@ resource "lvs_ipvs_settings" "all" {
 }
 
 # vrrp_instance web (d1/keepalived.conf:5)
-# TODO d1/keepalived.conf:18: notify /etc/keepalived/notify.sh: allow it to run there: program
-#   "/etc/keepalived/notify.sh" { user = "root" } in agent.hcl on each director; even as root, it has only the agent's
-#   capabilities, and cannot write to /etc, /usr or /boot unless you add the directory to ReadWritePaths= with systemctl
-#   edit lvs-agent
+# TODO d1/keepalived.conf:18: notify /etc/keepalived/notify.sh: allow it: program "/etc/keepalived/notify.sh" in
+#   agent.hcl on each director, with user = "root" and arguments = []; host_environment = true runs the hook outside the
+#   agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that user
 # d1/keepalived.conf:18, d2/keepalived.conf:18: notify /etc/keepalived/notify.sh: it is killed after 5m, the longest
-#   hook timeout; keepalived sets no limit
+#   hook timeout, or after 5s when the agent stops; keepalived sets no limit
 # Not needed here: state BACKUP (line 6, d2/keepalived.conf:6)
 resource "lvs_vrrp_instance" "web" {
   name              = "web"

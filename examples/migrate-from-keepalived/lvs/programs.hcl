@@ -1,5 +1,9 @@
 # What agents need to run the programs that keepalived runs. Add it to /etc/lvs-agent/agent.hcl on each director.
+# If a director has the user keepalived_script, that user replaces root where keepalived.conf names none.
+# lvs-agent init --keepalived checks this, and adds the right blocks.
 
 program "/etc/keepalived/notify.sh" {
-  user = "root"
+  user             = "root"
+  arguments        = []
+  host_environment = true
 }
