@@ -56,7 +56,7 @@ func (a *Agent) assemble() {
 		Events:   s.Events,
 		Desired:  s.Store.Desired,
 		Store:    store.NotificationsOf(s.Store),
-		Notifier: s.Host.Notifier,
+		Notifier: system.TakeoverHooks{System: s},
 		State:    a.reporter.ObjectState,
 		Log:      s.Log,
 	})

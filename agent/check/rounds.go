@@ -349,6 +349,7 @@ func (c *Checker) finishRound(s *series, r result, canceled bool) {
 			c.recordResult(s, s.isolation.applyTo(r), &changes)
 		}
 		c.scheduleNext(s, r.at)
+		c.decideAtDeadline(s)
 		c.watch(s, r.running)
 	}
 

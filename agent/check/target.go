@@ -16,8 +16,9 @@ import (
 //     does a Galera node without a quorum.
 //   - A local error of the director leaves the health unchanged if excuses allows it, and is otherwise a failure.
 //   - An inconclusive result leaves the health unchanged if keepsHealth allows it, and is otherwise a failure.
+//   - A failure during a hook's restart of the service leaves the health unchanged if awaitsRestart allows it.
 //
-// Two more records serve that last decision. lastConclusive is what the target itself last showed, which may differ from
+// Two more records serve keepsHealth. lastConclusive is what the target itself last showed, which may differ from
 // its health until rise or fall is reached. roleDoubt is why a writer's role may have moved since. Both apply only while
 // the same rounds keep running, and are forgotten when those change or stop. The health outlasts them.
 type target struct {
@@ -58,6 +59,10 @@ type target struct {
 	roleSuspended bool
 	// countedFailure is when the last round with Patroni began that counted toward fall.
 	countedFailure time.Time
+
+	// restarting is set if grace has held back the failure of the last round.
+	grace      restartGrace
+	restarting bool
 }
 
 // configure sets the check. An equal check keeps its counters.
@@ -69,6 +74,7 @@ func (t *target) configure(want *plan) {
 
 	if !t.runsAs(want) {
 		t.forgetEvidence()
+		t.grace.deadline = time.Time{} // a hook does not excuse a mistake in the new check
 		t.lastOutdated = !t.last.at.IsZero()
 	}
 	if !want.setsWeight() {
@@ -99,6 +105,7 @@ func (t *target) configure(want *plan) {
 func (t *target) markDeleted() {
 	t.want, t.run = nil, nil
 	t.missingScript = t.id.script
+	t.restarting = false
 	t.forgetEvidence()
 }
 
@@ -138,8 +145,12 @@ func (t *target) record(r result) (changed bool) {
 	t.runs++
 	t.restoreRole(r)
 	t.healthKept = r.inconclusive != nil && t.keepsHealth(r.inconclusive)
+	t.restarting = !t.healthKept && t.awaitsRestart(r)
+	t.grace.endAfterPass(r)
 
 	switch {
+	case t.restarting:
+		t.failures++
 	case t.healthKept:
 		// The server or its unit may well work, so earlier failures and later ones are not in a row.
 		t.counter.contradicting = 0

@@ -55,7 +55,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 	return spec.CheckScriptState{
 		Passing:      t.counter.health == spec.Healthy,
 		Standby:      t.isStandby(),
-		Inconclusive: t.healthKept && !t.servesInKeptRole(),
+		Inconclusive: t.restarting || t.healthKept && !t.servesInKeptRole(),
 		Unauthorized: t.last.unauthorized,
 		Reason:       t.explain(),
 		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
@@ -74,6 +74,8 @@ func (t *target) explain() string {
 		return elsewhere
 	case t.cannotRun():
 		return "the check cannot run on this director: " + t.last.err.Error()
+	case t.restarting:
+		return "a hook may be restarting the service after the takeover: " + t.last.err.Error()
 	case t.healthKept:
 		return "the check is inconclusive, so its last result stands: " + t.last.err.Error()
 	case t.counter.health == spec.HealthUnknown:

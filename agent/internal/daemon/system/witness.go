@@ -61,7 +61,7 @@ func (o Observed) Excuses(object spec.Subject) bool {
 	if object.Kind == spec.KindVRRPInstance {
 		for name, track := range d.VRRPInstances[object.Name].TrackScripts {
 			passing, known := o.Checker.Script(name)
-			fails := known && passing == track.Inverse
+			fails := known && passing == track.Inverse || o.Checker.Restarting(name)
 			if fails && track.Proves(d.CheckScripts[name]) {
 				return true
 			}
