@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 func TestErrorNamesTheLimitThatAScriptExceeded(t *testing.T) {
@@ -31,6 +33,11 @@ func TestErrorNamesTheLimitThatAScriptExceeded(t *testing.T) {
 		"more than it may":            {`while [ "$(ulimit -t)" = unlimited ]; do :; done; (ulimit -t 100) 2>/dev/null || exit 7`, "exit status 7"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			quotesShell := name == "processes" || name == "processor time of its child"
+			if sh, _ := filepath.EvalSymlinks(shell); quotesShell && filepath.Base(sh) != "dash" {
+				testmark.Unavailable(t, "dash as "+shell)
+			}
+
 			path := write(t, dir, "script", tt.body)
 			l := limits
 			if name == "processes" {

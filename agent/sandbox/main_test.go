@@ -17,6 +17,7 @@ func TestMain(m *testing.M) {
 		_ = Supervise(os.Stdin, os.Stdout)
 		syscall.Exit(0) // os.Exit would wait a second with the race detector
 	}
+	unix.Umask(0o022) // the sandbox rejects directories that the group can write
 	os.Exit(m.Run())
 }
 

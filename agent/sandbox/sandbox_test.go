@@ -133,6 +133,10 @@ func TestScriptResults(t *testing.T) {
 		"has only PATH":               {[]string{write(t, dir, "env", `tr '\0' ' ' </proc/$$/environ; exit 1`)}, waitTimeout, "exit status 1: PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			// Only root can drop groups, or clear the bounding set.
+			if name == "has no group but its own" || name == "has no capability" {
+				needSwitch(t)
+			}
 			if diff := cmp.Diff(tt.want, runScript(t, s, tt.timeout, tt.command...)); diff != "" {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}

@@ -60,9 +60,10 @@ only="$$($(GO) list $(ONLY))" && excluded="$(if $(2),$$($(GO) list $(2)))" && \
 $(GO) list $(1) | { grep -xF "$$only" | grep -vxF "$$excluded" || true; }
 endef
 
-# run-suite NAME,PATTERNS,EXCLUDED,ARGUMENTS. `make lint` vets the tests.
+# run-suite NAME,PATTERNS,EXCLUDED,ARGUMENTS. `make lint` vets the tests. The agent checks the modes of its files, so the
+# tests need a known umask.
 define run-suite
-packages="$$($(call select-packages,$(2),$(3)))"; \
+umask 022; packages="$$($(call select-packages,$(2),$(3)))"; \
 bin/testrun run -dir '$(REPORT)' -gotestsum '$(TOOLS)/gotestsum' -name $(1) -packages "$$packages" \
   -flaky internal/test/flaky.txt $(4) -vet=off -timeout 40m
 endef
