@@ -188,6 +188,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/metric

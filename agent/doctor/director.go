@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -43,6 +44,8 @@ type Director struct {
 	// Run runs a system program that lists firewall rules, and returns its output. The error is fs.ErrNotExist if the
 	// program is not installed.
 	Run func(ctx context.Context, program string, arguments ...string) ([]byte, error)
+	// Scripts is how the agent runs check scripts and hooks.
+	Scripts idiom.Host
 
 	// found holds the findings of earlier causes.
 	found spec.Warnings
@@ -51,6 +54,7 @@ type Director struct {
 	holders      func() ([]holder, error)
 	serverProbes func() ([]serverProbe, error)
 	firewall     func() (*survey, error)
+	scripts      func() *scriptReview
 }
 
 // prepare initializes the shared probes for one pass.
@@ -59,6 +63,7 @@ func (d *Director) prepare(ctx context.Context) *Director {
 	d.holders = sync.OnceValues(func() ([]holder, error) { return d.findHolders(ctx) })
 	d.serverProbes = sync.OnceValues(func() ([]serverProbe, error) { return d.probeServers(ctx) })
 	d.firewall = sync.OnceValues(func() (*survey, error) { return d.surveyFirewall(ctx) })
+	d.scripts = sync.OnceValue(func() *scriptReview { return d.reviewScripts(ctx) })
 	return d
 }
 

@@ -70,6 +70,7 @@ func Causes() []Cause {
 		diskFull(),
 		twoAgents(),
 		keepalivedRuns(),
+		scriptBreaksFailover(),
 		partnerDiffers(),
 		tunnelTooNarrow(),
 		otherWarning(),
@@ -79,6 +80,7 @@ func Causes() []Cause {
 		drainUnsupported(),
 		resetUnsupported(sockdiag.Close),
 		binaryUnlocked(),
+		scriptDiffers(),
 		unprotected(),
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -19,6 +20,10 @@ type Machine struct {
 	Routes []spec.VirtualRoute
 	// Adverts are the distinct adverts that were captured.
 	Adverts []Advert
+	// Scripts is how the host's agent runs scripts.
+	Scripts idiom.Host
+	// Successor has the instances of the agent that takes over the VIPs, if it is known.
+	Successor map[string]spec.VRRPInstance
 }
 
 // KernelService is a service in the kernel's IPVS table. Only the fields that the kernel stores are set.
@@ -55,6 +60,8 @@ type Comparison struct {
 	Director string `json:"director"`
 	// Differences have Look set if they need review. The others are transient, such as a server that is down.
 	Differences []Remark `json:"differences"`
+	// Scripts has the scripts that were not read, and the lines that differ without costing a VIP or a failover.
+	Scripts []Remark `json:"scripts,omitempty"`
 }
 
 // Differ reports whether there is a difference that is not transient.
@@ -155,7 +162,8 @@ func (x *Expected) Compare(m Machine) *Comparison {
 		x.compareInstances(m)
 	}
 	x.unobservable()
-	return &Comparison{Director: x.of.name, Differences: x.sorted()}
+	scripts := x.compareScripts(m)
+	return &Comparison{Director: x.of.name, Differences: x.sorted(), Scripts: scripts}
 }
 
 // unobservable adds what the current state of a host cannot show: known differences in behavior, and reactions to

@@ -57,6 +57,7 @@ func ConvertRecommended(inputs []Input) (*Result, error) {
 		return nil, err
 	}
 
+	c.readScripts()
 	c.recommend()
 	return c.result(), nil
 }
@@ -93,11 +94,15 @@ func objects(directors []*director) (n int) {
 	return n
 }
 
-// convert is Convert for files that are already in memory. A nil include disables includes.
+// convert is Convert for files that are already in memory. A nil include disables includes and the reading of scripts.
 func convert(inputs []Input, texts [][]byte, include func(string) ([]byte, error)) (*Result, error) {
 	c, err := configure(inputs, texts, include)
 	if err != nil {
 		return nil, err
+	}
+
+	if include != nil {
+		c.readScripts()
 	}
 	return c.result(), nil
 }
@@ -196,7 +201,7 @@ func readDirector(all *index, known vocabulary[*director], name string, in Input
 		return nil, err
 	}
 
-	d := &director{name: name, file: file, globals: newGlobals()}
+	d := &director{name: name, file: file, tree: r.tree, globals: newGlobals()}
 	d.remarks = append(r.remarks, odd...)
 	known.read(all, d, top)
 	if len(d.instances) > maxInstances {

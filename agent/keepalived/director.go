@@ -21,6 +21,7 @@ type director struct {
 	services  []*service
 	addresses []*addressGroup
 	file      string
+	tree      tree
 
 	groupNames  set[string]
 	scriptIndex scriptIndex

@@ -9,9 +9,10 @@
 //     tracking.go follow keepalived's rules for numbers, routes and trackers;
 //   - complete_*.go fills in the values that keepalived derives after parsing;
 //   - configuration.go and merge_*.go merge the objects of all directors into one configuration;
+//   - read_scripts.go finds the lines of scripts that behave differently under an agent;
 //   - write.go and hcl.go write it.
 //
 // Anything that cannot be converted produces a Remark.
 //
-// The package reads only the given files and their includes. It does not access an agent, the kernel or the network.
+// The package reads only the given files, their includes and their scripts. It does not access an agent, the kernel or the network.
 package keepalived

@@ -22,6 +22,8 @@ type router struct {
 	others []netip.Addr
 	// recommended are the settings that keepalived.conf does not have.
 	recommended object
+	// hooksStart has the services that its hooks start or restart.
+	hooksStart []string
 }
 
 // member is a director's part in a virtual router.

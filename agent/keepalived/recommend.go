@@ -1,6 +1,10 @@
 package keepalived
 
 import (
+	"path"
+	"slices"
+	"strings"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -21,7 +25,7 @@ func (c *configuration) recommend() {
 
 	for _, r := range c.routers {
 		for _, need := range serving.Unmet(desired, r.name) {
-			c.meet(r, need)
+			c.meet(r, c.withScripts(r, need, desired))
 		}
 	}
 
@@ -35,6 +39,54 @@ func (c *configuration) recommend() {
 			b.todo(b.at, "%s", w)
 		}
 	}
+}
+
+// withScripts adds the decisions that follow from a virtual router's check scripts and hooks.
+func (c *configuration) withScripts(r *router, need serving.Requirement, d spec.Desired) serving.Requirement {
+	switch need.Attribute {
+	case "service_ports":
+		need.Decision += "; because a script can pass while the service is down, also name an lvs_check_script with " +
+			"tcp = { port = PORT } in track_scripts"
+		if c.hookStartsService(r, d) {
+			need.Decision += ", " + onceServiceRunsEverywhere
+		}
+	case "yield_on", "drain_timeout":
+		// A backup without the service never looks fit to take over, and has nothing left to drain.
+		if c.hookStartsService(r, d) {
+			need.Decision = strings.TrimSuffix(onceServiceRunsEverywhere+"; "+need.Decision, "; ")
+		}
+	}
+	return need
+}
+
+const onceServiceRunsEverywhere = "but only once the service runs on all directors: a hook starts it now"
+
+// hookStartsService reports whether a hook in the router's sync group may start a service that the group tracks.
+func (c *configuration) hookStartsService(r *router, d spec.Desired) bool {
+	var started []string
+	var tracked []spec.CheckScript
+	group := d.GroupOf(r.name)
+	for _, other := range c.routers {
+		if !slices.Contains(group, other.name) {
+			continue
+		}
+
+		started = append(started, other.hooksStart...)
+		for name := range other.TrackScripts {
+			tracked = append(tracked, d.CheckScripts[name])
+		}
+	}
+
+	return slices.ContainsFunc(started, func(service string) bool {
+		return slices.ContainsFunc(tracked, func(s spec.CheckScript) bool { return mayTest(s, service) })
+	})
+}
+
+// mayTest reports whether a check script may test a service. Only a process or a unit shows that it tests another one.
+func mayTest(s spec.CheckScript, service string) bool {
+	name := s.Process + strings.TrimSuffix(s.Unit, ".service")
+	isVariable := strings.Contains(service, "$")
+	return name == "" || isVariable || strings.Contains(service, path.Base(name)) || strings.Contains(name, service)
 }
 
 // meet adds one requirement of a virtual router to the configuration.

@@ -41,6 +41,8 @@ Pass the files of all directors in one command, each with its director's name. T
 The configuration is written to standard output, and remarks to standard error. The exit status is 0 if everything
 was converted, 3 if something needs review, and 1 if a file cannot be read.
 
+Scripts are read from the directory of each file. Each line that behaves differently under an agent gets a TODO.
+
 The result behaves like keepalived. --recommended adds the settings that protect a VIP from more failures, and a TODO
 for each one that needs your decision. Apply it with -var migrating=true while a director still runs keepalived.
 

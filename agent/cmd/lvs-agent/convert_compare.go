@@ -16,6 +16,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -44,6 +45,9 @@ func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 	if files[0].Director == "" {
 		files[0].Director = migration.HostID()
 	}
+	if running, err := migration.Find(); err == nil {
+		files[0].ScriptUser = running.Input.ScriptUser
+	}
 
 	expected, err := keepalived.Expect(files)
 	if err != nil {
@@ -70,10 +74,11 @@ func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 }
 
 func printComparison(w io.Writer, c comparison) {
-	if !c.Differ() {
+	if !c.Differ() && len(c.Scripts) == 0 {
 		fmt.Fprintf(w, "No difference on %s.\n", c.Director)
 	}
 	printRemarks(w, c.Differences, true, "Differs:")
+	printRemarks(w, c.Scripts, true, "Scripts that need review:")
 	printRemarks(w, c.Differences, false, "Temporary differences:")
 	if len(c.Unseen) > 0 {
 		fmt.Fprintln(w, "Not compared:")
@@ -98,6 +103,9 @@ func readHostState(ctx context.Context, expected *keepalived.Expected) (m keepal
 	if !doctor.Runs("keepalived") {
 		cannot("keepalived", errors.New("not running on this host, so the comparison uses the state that it left behind"))
 	}
+
+	settings, _ := config.Load(defaultConfigFile) // before init, scripts have the grants that it will write
+	m.Scripts = scriptHost(ctx, settings)
 
 	var err error
 	m.Services, err = readServices(ctx)

@@ -90,6 +90,7 @@ func (p doctorTarget) collect(ctx context.Context) *doctor.Director {
 	d.Unstartable = err
 	if err == nil {
 		d.StateDir, d.Listen = c.StateDir, c.Listen
+		d.Scripts = scriptHost(ctx, c)
 	}
 
 	d.Down = p.queryAgent(ctx, d)

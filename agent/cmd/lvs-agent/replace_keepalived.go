@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -30,14 +32,15 @@ func replaceKeepalivedCommand() *cobra.Command {
 		Long: "Stop and disable this host's keepalived, so that Terraform can configure the agent.\n\n" +
 			"keepalived keeps running unless it matches its configuration file, the agent starts, and the successor can serve the\n" +
 			"VIPs that this host holds. The IPVS table and keepalived's files stay as they are. Run terraform plan before this\n" +
-			"command, and terraform apply after it.",
+			"command, and terraform apply after it.\n\n" +
+			"A line of a script counts as a difference if it can cost a VIP or a failover. Daemons that scripts have started keep running.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd) },
 	}
 
 	cmd.Flags().StringVar(&r.successor, "successor", "", "ADDRESS or ADDRESS:PORT of the agent that takes over the VIPs of this host")
 	cmd.Flags().BoolVar(&r.force, "force", false, "give up the VIPs without checking a successor, such as another keepalived")
-	cmd.Flags().BoolVar(&r.acceptsDifferences, "accept-differences", false, "continue although convert --compare reports differences")
+	cmd.Flags().BoolVar(&r.acceptsDifferences, "accept-differences", false, "continue although convert --compare reports differences, including those in scripts")
 	cmd.MarkFlagsMutuallyExclusive("successor", "force")
 	return cmd
 }
@@ -58,6 +61,9 @@ func (r replacement) run(cmd *cobra.Command) error {
 	}
 
 	held, err := r.prepare(cmd, running)
+	if err == nil {
+		err = spareDaemons(cmd)
+	}
 	if err != nil {
 		return fmt.Errorf("%w\nkeepalived is still running", err)
 	}
@@ -76,8 +82,20 @@ func (r replacement) run(cmd *cobra.Command) error {
 		return errors.Join(killErr, err)
 	}
 
+	// The kill counts as a failure, which leaves systemd degraded.
+	_ = systemctl(ctx, "reset-failed", "keepalived") // a unit that has not failed may be unloaded already
+
 	fmt.Fprintln(cmd.OutOrStdout(), "Stopped and disabled keepalived. This host cannot hold a VIP until you run terraform apply.")
 	return nil
+}
+
+func spareDaemons(cmd *cobra.Command) error {
+	names, err := migration.SpareDaemons(cmd.Context())
+	if len(names) > 0 {
+		fmt.Fprintf(cmd.OutOrStdout(), "keepalived's scripts have started these programs, which keep running: %s. "+
+			"Give each one a systemd unit, so that it starts at boot.\n", spec.Printable(strings.Join(names, ", ")))
+	}
+	return err
 }
 
 // prepare starts the agent, checks that keepalived may stop, and returns the VIPs that it holds.
@@ -92,6 +110,7 @@ func (r replacement) prepare(cmd *cobra.Command, running *migration.Keepalived) 
 	}
 
 	state, unseen := readHostState(ctx, expected)
+	state.Successor = r.successorInstances(ctx)
 	c := comparison{expected.Compare(state), unseen}
 	printComparison(cmd.OutOrStdout(), c)
 	if mayDiffer := c.Differ() || len(unseen) > 0; mayDiffer && !r.acceptsDifferences {
@@ -130,15 +149,7 @@ func (r replacement) checkResignation(ctx context.Context, expected *keepalived.
 		return fmt.Errorf("this host holds %s: migrate the backup first, and pass its address as --successor", held[0])
 	}
 
-	address, err := parseAddress(r.successor, apiPort)
-	if err != nil {
-		return fmt.Errorf("--successor: %q is not an IP address with an optional port", r.successor)
-	}
-	c, err := config.Load(defaultConfigFile)
-	if err != nil {
-		return err
-	}
-	api, err := peers.NewReadClient(&c, r.successor, "https://"+address.String())
+	api, err := r.openSuccessor()
 	if err != nil {
 		return err
 	}
@@ -159,4 +170,34 @@ func (r replacement) checkResignation(ctx context.Context, expected *keepalived.
 			return fmt.Errorf("%s cannot take over, because %w: see lvs-agent status there", spec.Printable(snapshot.Name), err)
 		}
 	}
+}
+
+// successorInstances returns nil if there is no successor, or if it cannot be read, which checkResignation reports.
+func (r replacement) successorInstances(ctx context.Context) map[string]spec.VRRPInstance {
+	if r.successor == "" {
+		return nil
+	}
+	api, err := r.openSuccessor()
+	if err != nil {
+		return nil
+	}
+	defer api.Close()
+
+	snapshot, err := api.Snapshot(ctx)
+	if err != nil {
+		return nil
+	}
+	return spec.Specs(snapshot.VRRPInstances)
+}
+
+func (r replacement) openSuccessor() (*client.Client, error) {
+	address, err := parseAddress(r.successor, apiPort)
+	if err != nil {
+		return nil, fmt.Errorf("--successor: %q is not an IP address with an optional port", r.successor)
+	}
+	c, err := config.Load(defaultConfigFile)
+	if err != nil {
+		return nil, err
+	}
+	return peers.NewReadClient(&c, r.successor, "https://"+address.String())
 }

@@ -20,6 +20,8 @@ provider "lvs" {
 # TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": allow it: program "/etc/keepalived/tell.sh" in
 #   agent.hcl on each director, with user = "root" and arguments = ["front"]; host_environment = true runs the hook
 #   outside the agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that user
+# TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": /etc/keepalived/tell.sh was not read (this host has no
+#   copy): copy it next to keepalived.conf, or run lvs-agent convert --compare on the director
 # balancing.conf:10: notify "/etc/keepalived/tell.sh front": it is killed after 5m, the longest hook timeout, or after
 #   5s when the agent stops; keepalived sets no limit
 resource "lvs_vrrp_instance" "front" {

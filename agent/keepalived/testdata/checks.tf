@@ -17,6 +17,8 @@ provider "lvs" {
 }
 
 # virtual_server 192.0.2.51 80 (checks.conf:2)
+# TODO checks.conf:7: quorum_up "/etc/keepalived/tell.sh quorum web up": /etc/keepalived/tell.sh was not read (this host
+#   has no copy): copy it next to keepalived.conf, or run lvs-agent convert --compare on the director
 # TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": allow it: program "/etc/keepalived/tell.sh"
 #   in agent.hcl on each director, with an allow block for each of its 4 commands; host_environment = true runs the hook
 #   outside the agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that user

@@ -20,6 +20,8 @@ provider "lvs" {
 # TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": allow it: program "/opt/cloud/take.sh" in
 #   agent.hcl on each director, with user = "root" and arguments = ["203.0.113.24"]; host_environment = true runs the
 #   hook outside the agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that user
+# TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": /opt/cloud/take.sh was not read (this host has no
+#   copy): copy it next to keepalived.conf, or run lvs-agent convert --compare on the director
 # cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": it is killed after 5m, the longest hook timeout, or
 #   after 5s when the agent stops; keepalived sets no limit
 resource "lvs_vrrp_instance" "cloud" {
@@ -45,6 +47,8 @@ resource "lvs_vrrp_instance" "cloud" {
 # TODO cloud.conf:16: notify "/opt/cloud/tell.sh": allow it: program "/opt/cloud/tell.sh" in agent.hcl on each director,
 #   with user = "root" and arguments = []; host_environment = true runs the hook outside the agent's sandbox; if the
 #   director has the user keepalived_script, keepalived runs it as that user
+# TODO cloud.conf:16: notify "/opt/cloud/tell.sh": /opt/cloud/tell.sh was not read (this host has no copy): copy it next
+#   to keepalived.conf, or run lvs-agent convert --compare on the director
 # cloud.conf:16: notify "/opt/cloud/tell.sh": it is killed after 5m, the longest hook timeout, or after 5s when the
 #   agent stops; keepalived sets no limit
 resource "lvs_vrrp_instance" "inner" {

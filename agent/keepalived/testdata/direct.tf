@@ -29,6 +29,8 @@ resource "lvs_ipvs_settings" "all" {
 # TODO direct.d1.conf:8: script "/etc/keepalived/forwards.sh": allow it to run there: program
 #   "/etc/keepalived/forwards.sh" { user = "root" } in agent.hcl on each director; if the director has the user
 #   keepalived_script, keepalived runs it as that user
+# TODO direct.d1.conf:8, direct.d2.conf:8: script "/etc/keepalived/forwards.sh": /etc/keepalived/forwards.sh was not
+#   read (this host has no copy): copy it next to keepalived.conf, or run lvs-agent convert --compare on the director
 resource "lvs_check_script" "forwards" {
   name     = "forwards"
   command  = ["/etc/keepalived/forwards.sh"]
@@ -38,6 +40,9 @@ resource "lvs_check_script" "forwards" {
 # TODO direct.d1.conf:63: misc_path "/etc/keepalived/answers.sh 192.0.2.23": allow it to run there: program
 #   "/etc/keepalived/answers.sh" { user = "root" } in agent.hcl on each director; if the director has the user
 #   keepalived_script, keepalived runs it as that user
+# TODO direct.d1.conf:63, direct.d2.conf:63: misc_path "/etc/keepalived/answers.sh 192.0.2.23":
+#   /etc/keepalived/answers.sh was not read (this host has no copy): copy it next to keepalived.conf, or run lvs-agent
+#   convert --compare on the director
 resource "lvs_check_script" "answers" {
   name    = "answers"
   command = ["/etc/keepalived/answers.sh", "$${address}"]

@@ -35,6 +35,8 @@ resource "lvs_ipvs_settings" "all" {
 #   agent.hcl on each director, with user = "root" and arguments = ["\"a", "b\"", "c d"]; host_environment = true runs
 #   the hook outside the agent's sandbox; if the director has the user keepalived_script, keepalived runs it as that
 #   user
+# TODO parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": /usr/local/bin/tell was not read (this host has
+#   no copy): copy it next to keepalived.conf, or run lvs-agent convert --compare on the director
 # parts/10-web.conf:5: priority 0x64: it is repeated, and the later one applies
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: brd: the kernel needs no broadcast address
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: scope: it is the default

@@ -54,6 +54,9 @@ resource "lvs_check_script" "mail" {
 # TODO left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: allow it: program
 #   "/etc/keepalived/tell.sh" in agent.hcl on each director, with an allow block for each of its 2 commands;
 #   host_environment = true runs the hook outside the agent's sandbox
+# TODO left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: /etc/keepalived/tell.sh was
+#   not read (this host has no copy): copy it next to keepalived.conf, or run lvs-agent convert --compare on the
+#   director
 # left-out.conf:48: unicast_src_ip 192.0.2.11/24: a host's address has no prefix length
 # left-out.conf:50: 192.0.2.12/24: a host's address has no prefix length
 # left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: it is killed after 5m, the longest

@@ -28,10 +28,15 @@ resource "lvs_check_script" "proxy" {
 # TODO process.d1.conf:20: notify "/etc/keepalived/tell.sh": allow it: program "/etc/keepalived/tell.sh" in agent.hcl on
 #   each director, with user = "root" and arguments = []; host_environment = true runs the hook outside the agent's
 #   sandbox; if the director has the user keepalived_script, keepalived runs it as that user
+# TODO process.d1.conf:20, process.d2.conf:20: notify "/etc/keepalived/tell.sh": /etc/keepalived/tell.sh was not read
+#   (this host has no copy): copy it next to keepalived.conf, or run lvs-agent convert --compare on the director
 # TODO process.d1.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": allow it: program
 #   "/etc/keepalived/take.sh" in agent.hcl on each director, with user = "root" and arguments = ["192.0.2.43"];
 #   host_environment = true runs the hook outside the agent's sandbox; if the director has the user keepalived_script,
 #   keepalived runs it as that user
+# TODO process.d1.conf:21, process.d2.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43":
+#   /etc/keepalived/take.sh was not read (this host has no copy): copy it next to keepalived.conf, or run lvs-agent
+#   convert --compare on the director
 # process.d1.conf:20, process.d2.conf:20: notify "/etc/keepalived/tell.sh": it is killed after 5m, the longest hook
 #   timeout, or after 5s when the agent stops; keepalived sets no limit
 # process.d1.conf:21, process.d2.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": it is killed after 5m, the

@@ -19,6 +19,8 @@ provider "lvs" {
 # TODO script-arguments.conf:9: misc_path "/opt/radius/check.pl 192.0.2.66 'two words'": allow it to run there: program
 #   "/opt/radius/check.pl" { user = "root" } in agent.hcl on each director; if the director has the user
 #   keepalived_script, keepalived runs it as that user
+# TODO script-arguments.conf:9: misc_path "/opt/radius/check.pl 192.0.2.66 'two words'": /opt/radius/check.pl was not
+#   read (this host has no copy): copy it next to keepalived.conf, or run lvs-agent convert --compare on the director
 resource "lvs_check_script" "check" {
   name    = "check"
   command = ["/opt/radius/check.pl", "$${address}", "two words"]

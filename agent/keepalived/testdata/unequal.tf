@@ -20,6 +20,8 @@ provider "lvs" {
 # TODO unequal.d1.conf:2: script "/usr/local/bin/line.sh": allow it to run there: program "/usr/local/bin/line.sh" {
 #   user = "root" } in agent.hcl on each director; if the director has the user keepalived_script, keepalived runs it as
 #   that user
+# TODO unequal.d1.conf:2: script "/usr/local/bin/line.sh": /usr/local/bin/line.sh was not read (this host has no copy):
+#   copy it next to keepalived.conf, or run lvs-agent convert --compare on the director
 resource "lvs_check_script" "line" {
   name     = "line"
   command  = ["/usr/local/bin/line.sh"]

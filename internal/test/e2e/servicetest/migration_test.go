@@ -95,6 +95,7 @@ func (m *migration) wantProtected(t *testing.T) {
 	// keepalived's last notification on d1 was STOP.
 	m.run(t, guideCommand{prompt: "d1#", line: "cat /run/vrrp-web.state", prints: "MASTER"})
 	for _, d := range m.running {
+		shell(t, d, "! systemctl is-failed keepalived")
 		if output := shell(t, d, "lvs-agent status"); strings.Contains(output, "WARNING") {
 			t.Errorf("there are warnings:\n%s", output)
 		}

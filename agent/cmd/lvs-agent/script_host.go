@@ -1,0 +1,34 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
+	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
+)
+
+// scriptHost describes how this host's agent runs scripts.
+func scriptHost(ctx context.Context, c config.Config) idiom.Host {
+	unit, _ := sandbox.SystemOutput(ctx, "systemctl", "show", "lvs-agent", idiom.UnitProperties) // the default is the packaged unit
+	return idiom.Host{Unit: string(unit), Account: func(command []string) (idiom.Account, bool) { return grantedAccount(c, command) }}
+}
+
+func grantedAccount(c config.Config, command []string) (_ idiom.Account, exists bool) {
+	i := slices.IndexFunc(c.Programs, func(p config.Program) bool { return filepath.Clean(p.Path) == filepath.Clean(command[0]) })
+	if i < 0 {
+		return idiom.Account{}, false
+	}
+
+	program := c.Programs[i]
+	user := cmp.Or(program.User, c.Scripts.User)
+	for _, call := range program.Allow {
+		if slices.Equal(call.Arguments, command[1:]) {
+			user = cmp.Or(call.User, user)
+		}
+	}
+	return idiom.Account{User: user, HostEnvironment: program.HostEnvironment && user == "root"}, true
+}
