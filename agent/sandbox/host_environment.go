@@ -97,6 +97,7 @@ func unitCommand(id, binary, socket string) []string {
 		"--property=Type=notify",            // systemd-run fails if the supervisor cannot connect
 		"--property=KillMode=process",       // daemons outlive the hook
 		"--property=DefaultDependencies=no", // stop hooks run while the host shuts down
+		"--property=UMask=0077",             // files stay private, as under keepalived
 		"--", binary, SupervisorArgument, socket,
 	}
 }

@@ -32,9 +32,16 @@ func (w *walker) assign(at situation, all []*syntax.Assign) {
 		if a.Append {
 			value = w.variables[a.Name.Value] + value
 		}
+
+		// An option that may replace a default file, as in --config) FILE=$2, usually does not.
+		if isOptional := strings.HasPrefix(value, "$") && value != keepalivedPID; isOptional && isDefaultFile(w.variables[a.Name.Value]) {
+			continue
+		}
 		w.variables[a.Name.Value] = value[:min(len(value), maxWord)]
 	}
 }
+
+func isDefaultFile(value string) bool { return path.IsAbs(value) || strings.HasPrefix(value, "~/") }
 
 // fields expands and splits words. Like all expansions, it visits their command substitutions.
 func (w *walker) fields(at situation, words []*syntax.Word) (all []string) {
@@ -128,6 +135,8 @@ func (w *walker) lookUp(at situation, name string) (value string, isSet bool) {
 	case name == "PPID" && at.depth == 1:
 		return keepalivedPID, true
 	}
+
+	w.unsetUses[name] = at
 	return "$" + name, false
 }
 

@@ -124,17 +124,17 @@ func (h Host) Read(script Script) Report {
 		}
 	}
 
-	steps, unread := walk(h, script.Command)
-	r := newReading(h, script, steps)
+	w := walk(h, script.Command)
+	r := newReading(h, script, w.steps)
 
 	var report Report
-	for _, s := range steps {
+	for _, s := range w.steps {
 		if f, found := r.examine(s); found {
 			report.add(f)
 		}
 		report.Starts = append(report.Starts, r.startedServices(s)...)
 	}
-	for _, f := range unread {
+	for _, f := range slices.Concat(w.unread, w.lostVariables(h.inheritedVariables()), h.withoutShebang(script.Command[0])) {
 		report.add(f)
 	}
 	return report

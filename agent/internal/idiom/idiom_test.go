@@ -32,6 +32,9 @@ func read(t *testing.T, as Script, text string) []Finding {
 	}
 
 	as.Command = []string{"/etc/keepalived/main.sh", "check"}
+	if !strings.HasPrefix(text, "#!") {
+		as.Command = append([]string{"/bin/sh"}, as.Command...)
+	}
 	return Host{Copies: func(file string) []string { return []string{filepath.Join(dir, baseName(file))} }}.Read(as).Findings
 }
 

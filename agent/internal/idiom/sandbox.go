@@ -14,6 +14,7 @@ const (
 	textPrograms = "echo printf logger : true dirname basename which type"
 	mailers      = "mail mailx s-nail sendmail mutt exim exim4 postdrop"
 	// privileged programs need devices, system calls or capabilities that the unit denies.
+	//nolint:misspell // the names of programs
 	privileged = `at chattr chgrp chown chroot crontab dmesg drbdadm drbdsetup exportfs hwclock insmod ipmitool lvchange lvs modprobe
 		nsenter ntpdate podman rmmod smartctl swapon umount unshare vgchange wall zfs zpool`
 )

@@ -23,6 +23,8 @@ type walker struct {
 	steps  []step
 	unread []Finding
 	work   int
+	// unsetUses has the last use of each variable that the script has not set.
+	unsetUses map[string]situation
 }
 
 // shell is the state that a child process cannot change.
@@ -47,11 +49,12 @@ func (s situation) inFunction(f function) situation {
 	return s
 }
 
-// walk returns the steps of a command, and the files that it could not read.
-func walk(h Host, command []string) ([]step, []Finding) {
+// walk visits a command and the scripts that it runs.
+func walk(h Host, command []string) *walker {
 	w := &walker{host: h, given: command[1:], shell: shell{dir: "/", variables: map[string]string{"HOME": "~"}, functions: map[string]function{}}}
+	w.unsetUses = map[string]situation{}
 	w.call(situation{after: outcome{ifFailed: true}}, command)
-	return w.steps, w.unread
+	return w
 }
 
 // spend reports whether the walk may continue.
