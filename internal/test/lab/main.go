@@ -66,6 +66,9 @@ const (
 
 func runTests(m interface{ Run() int }, output io.Writer, needs []Need) (exitStatus int) {
 	if err := missingPrograms(needs); err != nil {
+		if needsGuest := missingInKernel(needs) != nil; needsGuest {
+			err = missingPrograms(append(needs, NeedGuest)) // so that one command installs everything
+		}
 		return skip(output, err)
 	}
 	switch err := missingInKernel(needs); {

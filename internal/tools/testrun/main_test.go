@@ -102,7 +102,7 @@ func TestOnlyListedOrdinaryFailuresAreRerun(t *testing.T) {
 		"crash":         {"panic", "TestFault", false, "crash", "TestFault"},
 		"data race":     {"race", "TestFault", false, "TestFault: data race", shortTests},
 		"unmarked skip": {"skip", "TestFault", false, "TestFault: skipped without testmark", shortTests},
-		"unavailable":   {"unavailable", "TestFault", true, "requires Terraform 9\n  " + samplePackage + " TestFault: a known cause", shortTests},
+		"unavailable":   {"unavailable", "TestFault", true, "requires Terraform 9\n  " + samplePackage + " TestFault", shortTests},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSample(t, test.fault)
