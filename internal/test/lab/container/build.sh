@@ -4,7 +4,7 @@ set -eu -o pipefail
 export PATH="$PATH:/usr/sbin:/sbin"
 
 packages=systemd,systemd-sysv,dbus,usr-is-merged,iproute2,iputils-arping,nftables,procps,psmisc,curl,openssl
-packages+=,keepalived,vip-manager,haproxy,nginx-light,unbound,dnsmasq,bind9-dnsutils,conntrack,conntrackd,openssh-server
+packages+=,keepalived,vip-manager,haproxy,nginx-light,unbound,dnsmasq,bind9-dnsutils,conntrack,conntrackd,openssh-server,sudo
 packages+=,postgresql,pgbouncer,patroni,python3-etcd,etcd-server,etcd-client,mariadb-server,redis-server,redis-sentinel
 
 . /etc/os-release
