@@ -69,9 +69,10 @@ func TestAPIGuide_ExamplesWork(t *testing.T) {
 			fmt.Fprintf(&script, "{\n%s} >>other 2>&1\n", b[2])
 		}
 	}
-	here := strings.NewReplacer("/etc/lvs-agent/ca.pem", ca.File(), "TOKEN", "secret", "https://192.0.2.11:8443", "https://"+a.Address().String())
-	cmd := exec.CommandContext(t.Context(), "bash", "-euc", here.Replace(script.String()))
-	cmd.Dir = dir
+	credentials := fmt.Sprintf("mkdir .terraform.d; cp %q .terraform.d/ca.pem; echo secret >.terraform.d/token\n", ca.File())
+	commands := strings.ReplaceAll(script.String(), "https://192.0.2.11:8443", "https://"+a.Address().String())
+	cmd := exec.CommandContext(t.Context(), "bash", "-euc", credentials+commands)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "HOME="+dir)
 	var printed strings.Builder
 	cmd.Stderr = &printed
 	got, err := cmd.Output()
@@ -82,7 +83,9 @@ func TestAPIGuide_ExamplesWork(t *testing.T) {
 	if diff := cmp.Diff(strings.TrimSpace(want.String()), strings.TrimSpace(string(got))); diff != "" {
 		t.Errorf("printed (-guide +got):\n%s", diff)
 	}
-	if info, err := os.Stat(filepath.Join(dir, "backup.db")); err != nil || info.Size() == 0 {
-		t.Errorf("the backup: %v, %v", info, err)
+	for _, secret := range []string{"director.curl", "backup.db"} {
+		if info, err := os.Stat(filepath.Join(dir, secret)); err != nil || info.Size() == 0 || info.Mode().Perm() != 0o600 {
+			t.Errorf("%s is missing, empty or not private: %v, %v", secret, info, err)
+		}
 	}
 }

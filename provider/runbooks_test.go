@@ -49,6 +49,8 @@ func newRunbookSite(t *testing.T) *runbookSite {
 	return s
 }
 
+var sudoOverSSH = regexp.MustCompile(`^ssh -t (\w+) '.*sudo (.*)'$`)
+
 // follow runs the commands under a heading.
 func (s *runbookSite) follow(t *testing.T, heading string) {
 	t.Helper()
@@ -59,9 +61,11 @@ func (s *runbookSite) follow(t *testing.T, heading string) {
 	}
 	var host string
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
-		for line := range strings.SplitSeq(strings.TrimSpace(block[1]), "\n") {
+		for line := range strings.SplitSeq(strings.ReplaceAll(strings.TrimSpace(block[1]), " && \\\n  ", "\n"), "\n") {
 			if name, names := strings.CutPrefix(line, "# on "); names {
 				host = name
+			} else if remote := sudoOverSSH.FindStringSubmatch(line); remote != nil {
+				s.on(t, remote[1], remote[2])
 			} else {
 				s.on(t, host, line)
 			}
@@ -78,14 +82,16 @@ func (s *runbookSite) on(t *testing.T, host, line string) string {
 		s.agents[host] = newAgent(t, host, "", regexp.MustCompile(`(?m)^name .*`).ReplaceAllString(s.content(t, config), ""))
 		s.agents[host].start(t)
 		return ""
-	case strings.HasPrefix(line, "scp root@d1:"):
-		line = strings.Replace(line, "scp root@d1:", "cp ", 1)
+	case strings.HasPrefix(line, "scp d1:"):
+		line = strings.Replace(line, "scp d1:", "cp ", 1)
 	case words[0] == "scp", strings.Contains(line, "/etc/"), strings.HasPrefix(line, "terraform init"):
 		return "" // these need separate hosts, which internal/test/stacks/procedures has
 	case strings.Contains(line, "ci_override.tf"):
 		s.env = append(s.env, "LVS_TOKEN="+s.content(t, s.lastToken))
 	case words[1] == "init":
 		line += " --dir " + host
+	case words[1] == "token" && words[2] == "create" && !strings.Contains(line, "--hash") && !strings.Contains(line, ">"):
+		line += " --config " + config + " >" + words[3] + ".token" // the reader stores the printed token
 	case words[1] == "token":
 		line += " --config " + config
 	case words[1] == "history", words[1] == "drain", words[1] == "status":

@@ -82,8 +82,8 @@ func addServers(
 			service.Destinations[address] = destination
 
 		case drained, destination.Weight == 0:
-			// A check script can set weight 0 under a scheduler for which validation rejects it, so that weight needs the
-			// same precautions as a drain.
+			// Weight 0 is valid with every scheduler, whether it comes from the configuration or a check script, so it needs
+			// the same precautions as a drain.
 			quiesce(table, v, address, destination)
 
 		case state.full && pool.hasRoom && v.CanDrain():

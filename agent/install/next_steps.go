@@ -35,13 +35,10 @@ func (d Director) TerraformSteps(others ...Director) string {
 	for _, member := range append([]Director{d}, others...) {
 		entries.WriteString(member.providerEntry())
 	}
-	host := d.Address.Addr().String()
-	if d.Address.Addr().Is6() {
-		host = "'[" + host + "]'"
-	}
+
 	return fmt.Sprintf(`On the host that runs Terraform, copy the credentials:
 
-    scp root@%s:%s/{%s,%s} %s
+    %s
 
 Then configure the provider:
 
@@ -51,7 +48,15 @@ provider "lvs" {
   ca_cert_file = %q
   token_file   = %q
 }
-`, host, d.absolute().Dir, caFile, tokenFile, credentialsDir, &entries, credentialsDir+caFile, credentialsDir+tokenFile)
+`, d.copyCredentials(), &entries, credentialsDir+caFile, credentialsDir+tokenFile)
+}
+
+// copyCredentials returns a command that needs no root login. sudo may prompt for a password, which takes a terminal, and a
+// terminal cannot carry the archive. So a second connection fetches it.
+func (d Director) copyCredentials() string {
+	return fmt.Sprintf(`ssh -t %[1]s 'umask 077; sudo tar -cC %[2]s %[3]s %[4]s >lvs.tar' && \
+      ssh %[1]s 'cat lvs.tar; rm lvs.tar' | tar -xf - -C %[5]s`,
+		d.Address.Addr(), d.absolute().Dir, caFile, tokenFile, strings.TrimSuffix(credentialsDir, "/"))
 }
 
 func (d Director) absolute() Director {

@@ -34,7 +34,7 @@ func (v *VirtualServer) schedulesAtWeight0() string {
 	switch {
 	case v.Fallback():
 	case v.Scheduler == "dh", v.Scheduler == "sh", v.Scheduler == "mh":
-		// ip_vs_dh.c gives every server its buckets, ip_vs_sh.c and ip_vs_mh.c by its last weight above
+		// ip_vs_dh.c and ip_vs_sh.c give every server buckets, and ip_vs_mh.c does so by its last weight above
 		// 0. Without a fallback flag, connections that hash to a server whose weight is 0 now are dropped.
 		return fmt.Sprintf("scheduler %s keeps assigning clients to a server with weight 0, so their packets are dropped", v.Scheduler)
 	}

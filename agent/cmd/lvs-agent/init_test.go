@@ -72,7 +72,7 @@ func TestInitCreatesTwoDirectorsForOneClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`d1 = { endpoint = "https://127.0.0.1:8443" }`, "scp root@127.0.0.1:" + first + "/{ca.pem,token} "} {
+	for _, want := range []string{`d1 = { endpoint = "https://127.0.0.1:8443" }`, "sudo tar -cC " + first + " ca.pem token "} {
 		if !strings.Contains(printed, want) {
 			t.Errorf("no %s in\n%s", want, printed)
 		}
@@ -232,6 +232,17 @@ func TestJoinCheckRejectsADirectorOfAnotherCluster(t *testing.T) {
 		if err := checkJoin(t.Context(), first, guest); (err == nil) != (join == first) {
 			t.Errorf("--join %q: %v", join, err)
 		}
+	}
+}
+
+func TestTutorialCopiesTheCredentialsAsInitPrints(t *testing.T) {
+	t.Parallel()
+	squeeze := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	printed := install.Director{Dir: "/etc/lvs-agent", Name: "d1", Address: netip.MustParseAddrPort("192.0.2.11:8443")}.TerraformSteps()
+	copying := squeeze(strings.ReplaceAll(strings.Split(printed, "\n\n")[1], "192.0.2.11", "d1"))
+
+	if !strings.Contains(squeeze(string(read(t, "../../..", "docs/guides/getting-started.md"))), "$ "+copying+" $ ") {
+		t.Errorf("the tutorial lacks the command %s", copying)
 	}
 }
 

@@ -16,7 +16,7 @@ if [ "$layout" -gt "$newest" ]; then
 	cat >&2 <<-END
 		lvs-agent: a newer agent has written this director's state (layout $layout), but this package only supports up to
 		layout $newest. Nothing was changed, and the running agent is unaffected.
-		To downgrade anyway, follow "Rollback" in the guide "Upgrading and Rebooting".
+		To downgrade anyway, follow "Roll back the agent" in the guide "Runbooks".
 	END
 	exit 1
 fi

@@ -29,7 +29,7 @@ func TestGuideListsTheRulesInOrderWithTheirCauses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(guide), "## Where a VIP belongs")
+	_, section, _ := strings.Cut(string(guide), "## Placement rules")
 	section, _, _ = strings.Cut(section, "\n## ")
 
 	var documented, coded []string

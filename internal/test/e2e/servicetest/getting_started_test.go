@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -37,6 +38,37 @@ func TestGettingStartedTakesEightCommands(t *testing.T) {
 	}
 }
 
+func TestGettingStartedKeepsTheTokenPrivate(t *testing.T) {
+	t.Parallel()
+	director, home := t.TempDir(), t.TempDir()
+	run := func(dir, program, script string) string {
+		cmd := exec.CommandContext(t.Context(), program, "-ec", "umask 022\n"+script)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "HOME="+dir)
+		output, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", script, err, output)
+		}
+		return string(output)
+	}
+	run(director, "sh", "umask 077; mkdir etc; echo CA >etc/ca.pem; echo secret >etc/token")
+
+	copying := withoutSSH(strings.ReplaceAll(copyCredentials(t), "/etc/lvs-agent", "etc"), func(_, script string) string {
+		output := run(director, "sh", script)
+		if exposed := run(director, "sh", "find . -type f -perm /077"); exposed != "" {
+			t.Errorf("other users of the director can read %s", exposed)
+		}
+		return output
+	})
+
+	got := run(home, "bash", "mkdir .terraform.d\n"+copying+"\ncd .terraform.d; cat ca.pem token; stat -c %a token")
+	if want := "CA\nsecret\n600\n"; got != want {
+		t.Errorf("the files and the token's mode are %q, want %q", got, want)
+	}
+	if left := run(director, "sh", "ls"); left != "etc\n" {
+		t.Errorf("the director is left with %q", left)
+	}
+}
+
 // The test runs the commands of the guide, line by line, on two VMs that have nothing but the package. The last step cuts
 // the active director's power.
 func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
@@ -62,7 +94,7 @@ func TestGettingStartedRealServerSurvivesAReboot(t *testing.T) {
 	must(t, err)
 	must(t, machine.PowerOn(t.Context(), m))
 	installFile(t, m, tutorialExample+"/vip.service", "/etc/systemd/system/vip.service", 0o644)
-	shell(t, m, guideBlock(t, "Run it now and at every boot:"))
+	shell(t, m, guideBlock(t, "As root, run it now and at every boot:"))
 	must(t, m.Reboot(t.Context()), m.WaitBooted(t.Context()))
 	got := shell(t, m, "ip -brief address show lo; sysctl -n net.ipv4.conf.all.arp_ignore net.ipv4.conf.all.arp_announce")
 	if !strings.Contains(got, " 192.0.2.100/32") || !strings.HasSuffix(got, "\n1\n2\n") {
@@ -78,6 +110,17 @@ func tutorialCommands(t *testing.T) (all []guideCommand) {
 		}
 	}
 	return all
+}
+
+// copyCredentials returns the tutorial's command that copies them to the Terraform host.
+func copyCredentials(t *testing.T) string {
+	t.Helper()
+	all := tutorialCommands(t)
+	i := slices.IndexFunc(all, func(c guideCommand) bool { return strings.HasSuffix(c.line, "~/.terraform.d") })
+	if i < 0 {
+		t.Fatalf("no command copies the credentials: %v", all)
+	}
+	return all[i].line
 }
 
 // guideBlock returns the commands after a sentence of the tutorial, from each page that has it.

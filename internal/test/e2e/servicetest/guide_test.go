@@ -100,8 +100,8 @@ func guideSteps(t *testing.T, page string) (steps []guideStep) {
 			steps = append(steps, step)
 		}
 	}
-	if len(steps) < 2 {
-		t.Fatalf("the guide has only the steps %v", steps)
+	if len(steps) == 0 {
+		t.Fatalf("%s has no commands", page)
 	}
 	return steps
 }
@@ -115,10 +115,7 @@ func (g *guide) run(t *testing.T, c guideCommand) (output string) {
 	defer cancel()
 	var err error
 	if c.prompt == "$" {
-		line := c.line
-		if strings.HasPrefix(line, "scp ") {
-			line = g.copied(t, line)
-		}
+		line := withoutSSH(c.line, func(host, script string) string { return shell(t, g.machines[host], "cd /root\n"+script) })
 		output, err = g.shell.Run(ctx, "-ec", strings.Join(append(g.set, line), "\n"))
 		if strings.HasPrefix(line, "export ") || strings.HasPrefix(line, "cd ") {
 			g.set = append(g.set, line)
@@ -135,26 +132,15 @@ func (g *guide) run(t *testing.T, c guideCommand) (output string) {
 	return output
 }
 
-// remoteFile matches a remote path in scp syntax.
-var remoteFile = regexp.MustCompile(`root@(\S+):(\S+)`)
+// sshCall matches a command that the Terraform host runs on a director.
+var sshCall = regexp.MustCompile(`ssh (?:-t )?(d\d) '([^']*)'`)
 
-// copied rewrites an scp from a director as an equivalent command, because lab VMs have no SSH.
-func (g *guide) copied(t *testing.T, line string) string {
-	t.Helper()
-	words := strings.Fields(line)
-	to := words[len(words)-1]
-	script := ""
-	for _, file := range remoteFile.FindAllStringSubmatch(line, -1) {
-		from := g.machines[file[1]]
-		if from == nil {
-			t.Fatalf("%s: there is no %s", line, file[1])
-		}
-		archive := shell(t, from, fmt.Sprintf("cd %s && bash -c 'tar -cz %s' | base64", filepath.Dir(file[2]), filepath.Base(file[2])))
-		extract := "tar -xz -C " + to
-		if strings.Contains(line, " -r ") { // a directory gets the new name
-			extract = fmt.Sprintf("mkdir %s && tar -xz --strip-components=1 -C %[1]s", to)
-		}
-		script += fmt.Sprintf("base64 -d <<'END' | (%s)\n%sEND\n", extract, archive)
-	}
-	return script
+// withoutSSH runs a line's remote commands in order, and replaces each with one that prints its output. Lab VMs have neither SSH
+// nor sudo, so package procedures covers those.
+func withoutSSH(line string, runOn func(host, script string) string) string {
+	return sshCall.ReplaceAllStringFunc(line, func(call string) string {
+		match := sshCall.FindStringSubmatch(call)
+		script := fmt.Sprintf("sudo() { \"$@\"; }\n(%s) >ssh.out\nbase64 -w0 ssh.out\nrm ssh.out", match[2])
+		return fmt.Sprintf("base64 -d <<<'%s'", runOn(match[1], script))
+	})
 }

@@ -10,19 +10,22 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
-const upgradeGuide = "../../../../templates/guides/upgrading.md.tmpl"
+const (
+	upgradeGuide  = "../../../../templates/guides/upgrading.md.tmpl"
+	rollbackGuide = "../../../../templates/guides/runbooks.md.tmpl"
+)
 
 func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
-	upgradeAndRollBack(t, previousRelease, "Rollback", openEchoTraffic)
+	upgradeAndRollBack(t, previousRelease, "Roll back the agent", openEchoTraffic)
 }
 
 func TestUpgradeThatSkipsAReleaseBreaksNoConnection(t *testing.T) {
 	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
 	t.Parallel()
 	for _, release := range []string{"0.3.0", "0.4.0", "0.5.0"} {
-		t.Run(release, func(t *testing.T) { upgradeAndRollBack(t, release, "Rollback", openEchoTraffic) })
+		t.Run(release, func(t *testing.T) { upgradeAndRollBack(t, release, "Roll back the agent", openEchoTraffic) })
 	}
 }
 
@@ -30,7 +33,7 @@ func TestUpgradeThatSkipsAReleaseBreaksNoConnection(t *testing.T) {
 func TestRollbackFromABackupBreaksNoOpenConnection(t *testing.T) {
 	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
 	t.Parallel()
-	upgradeAndRollBack(t, "0.2.0", "Rollback from a backup", openEchoConnections)
+	upgradeAndRollBack(t, "0.2.0", "Roll back from a backup", openEchoConnections)
 }
 
 // upgradeAndRollBack runs the guide's commands on both directors of a serving pair, with both packages in one directory.
@@ -49,14 +52,14 @@ func upgradeAndRollBack(t *testing.T, release, section string, startTraffic func
 	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), tutorialExample, p.running...)
 	copyFile(t, "testdata/vip.tf", filepath.Join(g.shell.Dir(), "main.tf"))
 	copyFile(t, "testdata/echo.tf", filepath.Join(g.shell.Dir(), "web.tf"))
-	for _, line := range []string{"scp root@d1:/etc/lvs-agent/{ca.pem,token} ~/.terraform.d/", "terraform init", "terraform apply"} {
+	for _, line := range []string{copyCredentials(t), "terraform init", "terraform apply"} {
 		g.run(t, guideCommand{prompt: "$", line: line})
 	}
 	p.waitForHolder(t, "d1")
 	p.waitUntilWell(t)
 
 	sections := map[string][]guideCommand{}
-	for _, step := range guideSteps(t, upgradeGuide) {
+	for _, step := range append(guideSteps(t, upgradeGuide), guideSteps(t, rollbackGuide)...) {
 		sections[step.title] = step.commands
 	}
 	versions := strings.NewReplacer("0.7.0", "1.0.0", previousRelease, release)

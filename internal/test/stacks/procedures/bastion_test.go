@@ -52,7 +52,8 @@ func TestFirstApplyThroughTunnel(t *testing.T) {
 	s.run(t, "d1", startNginx)
 	s.run(t, "d2", startNginx)
 	s.write(t, "main.tf", readFile(t, "examples/getting-started/main.tf"))
-	s.run(t, admin, "scp d1:/etc/lvs-agent/{ca.pem,token} .terraform.d; export TF_VAR_interface=eth0; terraform init")
+	s.copyCredentials(t)
+	s.run(t, admin, "export TF_VAR_interface=eth0; terraform init")
 
 	steps := guide(t, "bastion", "Forward a port for each director")
 	documented := readFile(t, "examples/guides/bastion/provider.tf")

@@ -60,7 +60,7 @@ func TestCloudInitCertificates(t *testing.T) {
 	s.expireOnDirectors(t, ca, -week, "server.pem")
 	s.awaitStatus(t, "server.pem expired")
 	s.runWithStatus(t, admin, "terraform apply", 1, "terraform apply -target=module.NAME")
-	s.run(t, admin, "for d in d1 d2; do scp -r ca root@$d:; ssh root@$d lvs-agent renew --ca ca; done")
+	s.run(t, admin, "for d in d1 d2; do scp -r ca $d:; ssh $d sudo lvs-agent renew --ca ca; done")
 	s.wantSettled(t)
 
 	s.follow(t, "new-hosts", "Replace the CA")

@@ -46,7 +46,7 @@ func (s exampleSite) monitorProxy(t *testing.T) {
 
 	create := guide(t, "serving", "Prometheus").quoted(t, "lvs-agent token create")
 	s.enter(t, newCommand("d1", create+" >token"), newCommand("d2", create+" --hash HASH"))
-	s.run(t, admin, get+`/metrics --oauth2-bearer "$(ssh root@d1 cat token)" | grep ^lvs_vrrp_instance_served`, `"proxy"} 1`)
+	s.run(t, admin, get+`/metrics --oauth2-bearer "$(ssh d1 sudo cat token)" | grep ^lvs_vrrp_instance_served`, `"proxy"} 1`)
 }
 
 func (s exampleSite) drillProxy(t *testing.T) {

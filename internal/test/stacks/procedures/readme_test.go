@@ -20,7 +20,7 @@ func TestREADMEExample(t *testing.T) {
 
 	// The hosts have only what the example says that it assumes.
 	s.joinAgents(t)
-	s.run(t, admin, "scp d1:/etc/lvs-agent/{ca.pem,token} "+example.quoted(t, "~/"))
+	s.run(t, admin, "ssh d1 sudo tar -cC /etc/lvs-agent ca.pem token | tar -xC "+example.quoted(t, "~/"))
 	for _, n := range s.Directors {
 		frontend := fmt.Sprintf(haproxyFrontend, example.quoted(t, "bind"), example.quoted(t, "monitor-uri"), n.Name)
 		s.run(t, n.Name, "echo '"+frontend+"' >>/etc/haproxy/haproxy.cfg; systemctl start haproxy")

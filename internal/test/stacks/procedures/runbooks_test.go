@@ -101,7 +101,7 @@ func TestLostCAKey(t *testing.T) {
 }
 
 func (s *site) rejoinWithSavedKey(t *testing.T) {
-	s.run(t, admin, "mkdir ca; scp d1:/etc/lvs-agent/{ca,ca-key}.pem ca; scp -r ca d2:")
+	s.run(t, admin, "ssh d1 sudo tar -cC /etc/lvs-agent ca.pem ca-key.pem | ssh d2 'sudo mkdir /root/ca; sudo tar -xC /root/ca'")
 	s.run(t, "d1", eraseAgent)
 	s.awaitServer(t, "d2")
 	s.startClient(t, "d2", "d1")

@@ -14,16 +14,24 @@ import (
 const commandTimeout = 3 * time.Minute
 
 // keepSession makes the exported variables of one command last for the next, as in a terminal.
-const keepSession = `cd; touch .session; . ./.session; trap 'export -p >~/.session' EXIT` + "\n"
+const keepSession = `touch ~/.session; . ~/.session; trap 'export -p >~/.session' EXIT` + "\n"
 
-// start starts a command in root's home directory. wait checks its exit status and output, and returns the output.
+// enterHome returns the command that changes to the reader's directory on a host. sudo -s stays in the operator's home.
+func enterHome(host string) string {
+	if host == admin {
+		return "cd\n"
+	}
+	return "cd ~" + operator + "\n"
+}
+
+// start starts a command as root. wait checks its exit status and output, and returns the output.
 func (s *site) start(t *testing.T, c command) (output *lab.LogBuffer, wait func() string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), commandTimeout)
 	t.Cleanup(cancel)
 
 	output = &lab.LogBuffer{}
-	cmd := s.hosts[c.host].Command(ctx, "bash", "-e", "-o", "pipefail", "-c", keepSession+c.line)
+	cmd := s.hosts[c.host].Command(ctx, "bash", "-e", "-o", "pipefail", "-c", keepSession+enterHome(c.host)+c.line)
 	cmd.Stdout, cmd.Stderr = output, output
 	began := time.Now()
 	must(t, cmd.Start())
@@ -64,6 +72,8 @@ var (
 	admits = regexp.MustCompile(`^lvs-agent .*\badmit\b`)
 	// placeholder matches a flag whose value the reader copies from the output of an earlier command.
 	placeholder = regexp.MustCompile(`(--join|--hash) (CODE|HASH|\S*…\S*)`)
+	// printsToken matches a command whose output the reader stores, here in the file NAME.token.
+	printsToken = regexp.MustCompile(`^lvs-agent token create (\S+)(?: --(?:scope|expires) \S+)*$`)
 )
 
 // enter runs commands as a reader does, and returns all their output.
@@ -75,6 +85,8 @@ func (s *site) enter(t *testing.T, commands ...command) (output string) {
 			must(t, err)
 			c.line = strings.Replace(c.line, flag[0], printed, 1)
 		}
+
+		c.line = printsToken.ReplaceAllString(c.line, "$0 >$1.token")
 
 		soFar, wait := s.start(t, c)
 		if !admits.MatchString(c.line) {

@@ -10,6 +10,8 @@ import (
 )
 
 const (
+	// operator is the only user who can log in to the hosts other than the admin host. It has sudo.
+	operator   = "sysadmin"
 	startNginx = "hostname >/var/www/html/index.html; systemctl start nginx"
 	// eraseAgent leaves a director as a new installation does.
 	eraseAgent = "systemctl stop lvs-agent; rm -rf /etc/lvs-agent/* /var/lib/lvs-agent/* /run/lvs-agent/*"
@@ -44,6 +46,13 @@ func afterTutorial(t *testing.T) *site {
 	return s
 }
 
+// copyCredentials runs the tutorial's command that copies them from d1.
+func (s *site) copyCredentials(t *testing.T) {
+	t.Helper()
+	s.enter(t, guide(t, "getting-started", "2. Create the VIP").commands(t)[0])
+	s.run(t, admin, "stat -c %a .terraform.d/token", "600")
+}
+
 // joinAgents follows the first step of the tutorial, after the installation. Package servicetest covers the packages.
 func (s *site) joinAgents(t *testing.T) {
 	t.Helper()
@@ -64,7 +73,7 @@ func newSite(t *testing.T) *site {
 // adminSetup confirms each apply, and saves CPU time.
 const adminSetup = `export TF_CLI_ARGS=-no-color TF_CLI_ARGS_apply=-auto-approve CHECKPOINT_DISABLE=1 TF_DISABLE_PLUGIN_TLS=1 GOGC=400
 ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519
-printf '%s\n' 'StrictHostKeyChecking accept-new' 'KexAlgorithms curve25519-sha256' >~/.ssh/config`
+printf '%s\n' 'User ` + operator + `' 'StrictHostKeyChecking accept-new' 'KexAlgorithms curve25519-sha256' >~/.ssh/config`
 
 func (s *site) addAdmin(t *testing.T) {
 	t.Helper()
@@ -83,6 +92,10 @@ func (s *site) addAdmin(t *testing.T) {
 	s.run(t, admin, adminSetup)
 }
 
+const hostSetup = `useradd --create-home --shell /bin/bash ` + operator + `
+echo '` + operator + ` ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/operator
+systemctl start ssh`
+
 // addHost boots a host to which the admin host can log in by name.
 func (s *site) addHost(t *testing.T, name, address string) *stacks.Node {
 	t.Helper()
@@ -92,7 +105,7 @@ func (s *site) addHost(t *testing.T, name, address string) *stacks.Node {
 	s.hosts[name] = n
 
 	key, err := s.hosts[admin].Output(ctx, "echo "+address+" "+name+" >>/etc/hosts; cat ~/.ssh/id_ed25519.pub")
-	must(t, err, n.WriteFile(ctx, "/root/.ssh/authorized_keys", key), n.Run(ctx, "systemctl start ssh"))
+	must(t, err, n.WriteFile(ctx, "/etc/skel/.ssh/authorized_keys", key), n.Run(ctx, hostSetup))
 	return n
 }
 
