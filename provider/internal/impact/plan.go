@@ -34,6 +34,9 @@ type Plan struct {
 	losses []Loss
 	// targets has the objects that the plan deletes or refers to.
 	targets map[spec.Subject]*target
+	// cutovers has the services whose ports the plan frees or wants. lingering is to their steps what quiet is to a collection.
+	cutovers  map[poolID]*cutover
+	lingering time.Duration
 	// planning counts the resources that are being planned, including one that collects.
 	planning int
 	// collecting is set while a resource waits in collect, without mu. At most one does.
@@ -60,6 +63,9 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		offered:  map[string]bool{},
 		targets:  map[spec.Subject]*target{},
 		quiet:    firstQuiet,
+
+		cutovers:  map[poolID]*cutover{},
+		lingering: firstQuiet,
 	}
 }
 

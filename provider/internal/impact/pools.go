@@ -60,9 +60,8 @@ func (p *Plan) AddService(c Change[spec.VirtualServer]) {
 		if existed && givenUp {
 			p.pool(director, s, before.Key).destroyed = true
 		} else if stays {
-			// A new resource may take a service over under a new name.
 			if !existed {
-				before.Key = serviceAt(s, after.Identity())
+				before.Key = p.predecessor(director, s, after.Identity())
 			}
 			p.state.SetName(director, plan.Service(cmp.Or(before.Key, c.Key)), plan.Name{Key: c.Key, Succeeds: !existed})
 			p.pool(director, s, c.Key).kept = true
@@ -70,9 +69,12 @@ func (p *Plan) AddService(c Change[spec.VirtualServer]) {
 	}
 }
 
-func serviceAt(s *spec.Snapshot, identity spec.Identity) string {
+// predecessor returns the service that a new resource takes over under its own name, or "". One that moves away only frees its port.
+func (p *Plan) predecessor(director string, s *spec.Snapshot, identity spec.Identity) string {
 	for name, service := range s.VirtualServers {
-		if service.Spec.Identity() == identity {
+		of := p.cutovers[poolID{director, name}]
+		movesAway := of != nil && of.next != nil
+		if service.Spec.Identity() == identity && !movesAway {
 			return name
 		}
 	}

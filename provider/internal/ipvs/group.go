@@ -48,6 +48,7 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 		return keys
 	}
 	k.Impact = groupImpact
+	k.Cutover = groupCutover
 	k.Alternative = "lvs_real_server"
 	k.Naming = lifecycle.Naming[spec.RealServerGroup]{Attribute: "virtual_server", Parent: spec.KindVirtualServer}
 	return k

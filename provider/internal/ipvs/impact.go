@@ -98,8 +98,13 @@ func groupImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.RealS
 	return slices.Concat(p.AddServers(ctx, c, known), rerouteWarnings(c), stayingClients(c))
 }
 
-// serverImpact treats a real server as a group of one.
 func serverImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.RealServer]) diag.Diagnostics {
+	group := asGroup(c)
+	return slices.Concat(p.AddServers(ctx, group, c.Known("address", "port", "weight")), rerouteWarnings(group), stayingClients(group))
+}
+
+// asGroup treats a real server as a group of one.
+func asGroup(c impact.Change[spec.RealServer]) impact.Change[spec.RealServerGroup] {
 	groupOf := func(key string, v spec.RealServer) spec.RealServerGroup {
 		_, address, _ := strings.Cut(key, "/")
 		return spec.RealServerGroup{Servers: map[string]spec.RealServer{address: v}}
@@ -113,8 +118,7 @@ func serverImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.Real
 	for director, v := range c.After {
 		group.After[director] = groupOf(c.Key, v)
 	}
-
-	return slices.Concat(p.AddServers(ctx, group, c.Known("address", "port", "weight")), rerouteWarnings(group), stayingClients(group))
+	return group
 }
 
 // reroutes reports a switch to or from direct routing. Open connections keep their forwarding method, and IPVS loses

@@ -58,6 +58,7 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 	k.Rollout = verifierFirst(serverChecks)
 	k.Drains = func(_ *spec.Snapshot, key string) []string { return []string{key} }
 	k.Impact = serverImpact
+	k.Cutover = serverCutover
 	k.Alternative = "lvs_real_server_group"
 	k.UpdateOptions = client.PutOptions{Ungroup: true}
 	k.Naming = lifecycle.Naming[spec.RealServer]{Attribute: "virtual_server", Parent: spec.KindVirtualServer}

@@ -22,6 +22,7 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	k.Warnings = virtualServerWarnings
 	k.Outage = serviceOutage
 	k.Impact = serviceImpact
+	k.Cutover = serviceCutover
 	k.Advice = serving.Unprotected
 	k.CheckResults = checkresult.OfService
 	k.Suppressible = suppressible

@@ -24,6 +24,17 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, r.changeOf(ctx, req, resp, prior, plan, replaces))...)
 }
 
+// checkCutover rejects a change that could leave a port without a service. Its arguments are those of warnOfImpact.
+func (r *clusterResource[Spec, State, M]) checkCutover(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse, prior, plan M, replaces bool,
+) {
+	if r.kind.Cutover == nil || !r.cluster.Verify || resp.Diagnostics.HasError() {
+		return
+	}
+
+	resp.Diagnostics.Append(r.kind.Cutover(ctx, r.impact, r.changeOf(ctx, req, resp, prior, plan, replaces))...)
+}
+
 // changeOf returns what a plan does to the object on its directors. The result stays valid after the request.
 func (r *clusterResource[Spec, State, M]) changeOf(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse, prior, plan M, replaces bool,

@@ -78,6 +78,9 @@ type Kind[Spec, State any] struct {
 	Rules conflicts.Rules[Spec]
 	// Impact warns of what clients will notice of a plan. It sees every planned object, changed or not. It may be nil.
 	Impact func(context.Context, *impact.Plan, impact.Change[Spec]) diag.Diagnostics
+	// Cutover rejects a change that could leave a port without a service. Unlike Impact, it also sees the plans that an apply
+	// makes between its writes. It may be nil.
+	Cutover func(context.Context, *impact.Plan, impact.Change[Spec]) diag.Diagnostics
 	// NetImpact is like Impact, but sees a destroy as an update if another resource takes the object over. It is called
 	// repeatedly as the plan grows, and must not block. It may be nil.
 	NetImpact func(impact.Change[Spec]) diag.Diagnostics

@@ -60,6 +60,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	}
 	r.planStatuses(ctx, resp, p)
 	r.planIdentity(ctx, req, resp, p)
+	r.checkCutover(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.warnOfImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 
 	// Even an object that does not change can conflict with the rest of the plan.
