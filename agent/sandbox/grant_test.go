@@ -295,7 +295,10 @@ func TestLeftoversAreReported(t *testing.T) {
 	dir := scriptDir(t)
 	note := noteIn(t, dir)
 	s := newSandbox(t, dir, "nobody")
-	line := []string{write(t, dir, "daemon", daemon+written+"exit $2"), note, "0"}
+
+	// The daemon writes its process ID while it is still a shell.
+	const renamed = `until [ "$(cat "/proc/$(cat "$1")/comm")" = sleep ]; do sleep 0.01; done` + "\n"
+	line := []string{write(t, dir, "daemon", daemon+written+renamed+"exit $2"), note, "0"}
 	err := s.Run(t.Context(), Command{Line: line, TellLeftovers: true})
 	if err == nil || !strings.HasPrefix(err.Error(), "killed the processes that it left running: sleep (run as ") {
 		t.Errorf("got %v", err)
