@@ -55,7 +55,7 @@ provider "lvs" {
 // terminal cannot carry the archive. So a second connection fetches it.
 func (d Director) copyCredentials() string {
 	return fmt.Sprintf(`ssh -t %[1]s 'umask 077; sudo tar -cC %[2]s %[3]s %[4]s >lvs.tar' && \
-      ssh %[1]s 'cat lvs.tar; rm lvs.tar' | tar -xf - -C %[5]s`,
+      ssh %[1]s 'cat lvs.tar; rm lvs.tar' | tar -xof - -C %[5]s`,
 		d.Address.Addr(), d.absolute().Dir, caFile, tokenFile, strings.TrimSuffix(credentialsDir, "/"))
 }
 
