@@ -1,10 +1,6 @@
 package keepalived
 
-import (
-	"time"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-)
+import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
 
 // hookWord returns a parser that converts a notify script to the named hook.
 func hookWord(name string, style spec.HookStyle, states ...spec.InstanceState) func(*instance, *statement) {
@@ -29,8 +25,8 @@ func hookWord(name string, style spec.HookStyle, states ...spec.InstanceState) f
 	}
 }
 
-// longestHook is the longest timeout that a hook may have.
-const longestHook = spec.Duration(5 * time.Minute)
+// longestHook is the timeout of a converted hook, because keepalived has none.
+const longestHook = spec.Duration(spec.MaxHookTimeout)
 
 // readHook reads the program of a notify script, or returns nil.
 func readHook(to remarkTarget, s *statement, style spec.HookStyle) (spec.Hook, *use) {

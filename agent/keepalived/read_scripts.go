@@ -101,8 +101,10 @@ func hookRuns(lines []use, hooks map[string]spec.Hook, owner *remarks, of *route
 	for _, u := range lines {
 		role := idiom.BackupHook
 		for _, hook := range hooks {
-			if slices.Equal(hook.Command, u.command) && idiom.HookRole(hook) == idiom.Hook {
-				role = idiom.Hook
+			// Of the hooks that share a command, one that may run on the VIP's holder decides.
+			own := idiom.HookRole(hook)
+			if slices.Equal(hook.Command, u.command) && role != idiom.Hook && own != idiom.BackupHook {
+				role = own
 			}
 		}
 

@@ -66,8 +66,10 @@ func TestScriptsAreReadAndOnlyCostlyLinesDiffer(t *testing.T) {
 
 func TestRecommendationWaitsIfAHookStartsTheService(t *testing.T) {
 	t.Parallel()
-	for hook, wantSet := range map[string]bool{"systemctl start haproxy": false, "systemctl start cron": true} {
-		result, err := ConvertRecommended(withScript(t, trackingScript(`"pgrep -x haproxy"`, "notify_master /etc/keepalived/s.sh"), hook))
+	for hook, wantSet := range map[string]bool{
+		"systemctl start nginx": false, "systemctl start openresty": false, "docker start lb": false, "systemctl start cron": true,
+	} {
+		result, err := ConvertRecommended(withScript(t, trackingScript(`"pgrep -x nginx"`, "notify_master /etc/keepalived/s.sh"), hook))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -68,11 +68,13 @@ func HookStyles() []string {
 // HookStopGrace is how long hooks may still run when the agent stops, regardless of their timeout.
 const HookStopGrace = 5 * time.Second
 
+// MaxHookTimeout is the longest timeout that a hook may have.
+const MaxHookTimeout = 5 * time.Minute
+
 // Limits of a hook.
 const (
 	maxHooks           = 16
 	minHookTimeout     = 100 * time.Millisecond
-	maxHookTimeout     = 5 * time.Minute
 	defaultHookTimeout = 10 * time.Second
 	minHookRepeat      = time.Second
 	maxHookRepeat      = 24 * time.Hour
@@ -164,8 +166,8 @@ func (v *Hook) validate(kind Kind, syncGroup string) FieldErrors {
 
 	v.validateStyle(&errs, kind, syncGroup)
 	v.validateStates(&errs, kind)
-	if d := v.Timeout.Std(); d < minHookTimeout || d > maxHookTimeout {
-		errs.add("/timeout", "%s is out of range: use %s to %s", d, minHookTimeout, maxHookTimeout)
+	if d := v.Timeout.Std(); d < minHookTimeout || d > MaxHookTimeout {
+		errs.add("/timeout", "%s is out of range: use %s to %s", d, minHookTimeout, MaxHookTimeout)
 	}
 	v.validateProgramOptions(&errs, kind)
 	return errs

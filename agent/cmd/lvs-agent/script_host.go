@@ -5,16 +5,23 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"strings"
+	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 )
 
 // scriptHost describes how this host's agent runs scripts.
 func scriptHost(ctx context.Context, c config.Config) idiom.Host {
 	unit, _ := sandbox.SystemOutput(ctx, "systemctl", "show", "lvs-agent", idiom.UnitProperties) // the default is the packaged unit
-	return idiom.Host{Unit: string(unit), Account: func(command []string) (idiom.Account, bool) { return grantedAccount(c, command) }}
+	return idiom.Host{
+		Unit:    string(unit),
+		Account: func(command []string) (idiom.Account, bool) { return grantedAccount(c, command) },
+		Daemons: sync.OnceValue(migration.Daemons),
+	}
 }
 
 func grantedAccount(c config.Config, command []string) (_ idiom.Account, exists bool) {
@@ -24,11 +31,22 @@ func grantedAccount(c config.Config, command []string) (_ idiom.Account, exists 
 	}
 
 	program := c.Programs[i]
-	user := cmp.Or(program.User, c.Scripts.User)
+	user, capabilities := cmp.Or(program.User, c.Scripts.User), program.Capabilities
 	for _, call := range program.Allow {
-		if slices.Equal(call.Arguments, command[1:]) {
-			user = cmp.Or(call.User, user)
+		if !slices.Equal(call.Arguments, command[1:]) {
+			continue
+		}
+
+		user = cmp.Or(call.User, user)
+		if call.Capabilities != nil {
+			capabilities = call.Capabilities
 		}
 	}
-	return idiom.Account{User: user, HostEnvironment: program.HostEnvironment && user == "root"}, true
+
+	isNetRaw := func(name string) bool { return strings.HasSuffix(strings.ToLower(name), "net_raw") }
+	return idiom.Account{
+		User:            user,
+		HostEnvironment: program.HostEnvironment && user == "root" && capabilities == nil,
+		RawSockets:      slices.ContainsFunc(capabilities, isNetRaw),
+	}, true
 }

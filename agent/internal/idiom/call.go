@@ -1,6 +1,7 @@
 package idiom
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -63,6 +64,11 @@ func (w *walker) call(at situation, words []string) {
 	}
 
 	s, i := step{situation: at, words: words, dir: w.dir}, len(w.steps)
+	s.executable = w.locate(s, words[0])
+	for name := range strings.FieldsSeq(dotFiles[s.program()].variables) {
+		s.credentials = cmp.Or(s.credentials, w.variables[name])
+	}
+
 	w.steps = append(w.steps, s)
 	w.applyBuiltin(s)
 	followed := w.follow(s)
@@ -91,7 +97,9 @@ func (w *walker) applyBuiltin(s step) {
 
 // inputText stands for what a command reads from its pipe.
 func (s step) inputText() string {
-	printsPID := func(earlier step) bool { return earlier.queriesKeepalived() || earlier.has(keepalivedPID) }
+	printsPID := func(earlier step) bool {
+		return earlier.queriesKeepalived() || earlier.has(keepalivedPID) || earlier.reads == keepalivedPID
+	}
 	if slices.ContainsFunc(s.input, printsPID) {
 		return keepalivedPID
 	}
@@ -109,6 +117,7 @@ func (w *walker) follow(s step) bool {
 	case s.is("eval"):
 		w.inline(at, strings.Join(s.arguments(), " "))
 	case s.is("trap"):
+		at.trapped = true
 		w.inline(at.then(outcome{}), first(s.operands()))
 	case s.is("su runuser flock") && code != "":
 		w.inChild(at, nil, func(at situation) { w.inline(at, code) })
@@ -120,7 +129,7 @@ func (w *walker) follow(s step) bool {
 	case s.is(shells) && step{words: afterOptions}.isInitScript():
 		w.call(at, afterOptions)
 	case s.is(shells):
-		return w.script(s, afterOptions)
+		return w.script(s, s.absolute(afterOptions[0]), afterOptions[1:])
 	case s.is(". source"):
 		w.source(s)
 	case s.is("command") && among(first(s.arguments()), "-v -V"):
@@ -134,7 +143,7 @@ func (w *walker) follow(s step) bool {
 		w.skipInterpreted(s)
 		return false
 	default:
-		return s.control().verb == "" && w.script(s, s.words)
+		return s.control().verb == "" && w.script(s, s.executable, s.arguments())
 	}
 	return true
 }

@@ -15,9 +15,13 @@ const (
 	queryVerbs = "status is-active is-failed is-enabled show inspect ps exec"
 	allVerbs   = startVerbs + " " + queryVerbs + " stop kill rm down pause try-restart condrestart reload force-reload enable disable mask"
 
-	daemons = `apache2 caddy coredns dhcpd dnsdist dnsmasq envoy haproxy httpd kamailio lighttpd mariadbd maxscale memcached
-		mongod mysqld mysqld_safe named nginx openresty openvpn pgbouncer pgpool postgres proxysql rabbitmq-server redis-sentinel
-		redis-server slapd smbd squid sshd tengine traefik unbound varnishd vsftpd zabbix_server`
+	daemons = `apache2 caddy chronyd coredns dhcpd dnsdist dnsmasq envoy etcd freeswitch gunicorn haproxy httpd kamailio keydb-server
+		knotd kresd lighttpd mariadbd maxscale memcached mongod mongos mysqld mysqld_safe named nginx nsd ntpd openresty
+		opensips openvpn pdns_recursor pdns_server pgbouncer pgpool php-fpm postgres proxysql rabbitmq-server redis-sentinel
+		redis-server rpcbind slapd smbd squid sshd stunnel tengine traefik unbound uwsgi valkey-server varnishd vsftpd zabbix_proxy
+		zabbix_server`
+	// remoteControls ask a running daemon to start something.
+	remoteControls = "crm gluster incus kubectl lxc machinectl pcs pct qm virsh"
 	// utilities are never a service, whatever their arguments are.
 	utilities = textPrograms + " " + mailers + " [ test awk sed grep egrep cat curl wget sleep touch tee date ip arping ping ps wc sh bash"
 )
@@ -49,12 +53,24 @@ func (s step) control() (c control) {
 	return c
 }
 
+// unitProcesses has the processes of the units that are not named after them.
+var unitProcesses = map[string]string{
+	"bind9": "named", "isc-dhcp-server": "dhcpd", "mariadb": "mysqld", "mysql": "mariadbd", "openresty": "nginx", "samba": "smbd",
+}
+
 // startedServices returns the services that a step starts in any way.
 func (r *reading) startedServices(s step) []string {
-	if c := s.control(); among(c.verb, startVerbs) {
-		return c.services
-	}
-	if r.startsDaemon(s) {
+	c := s.control()
+	switch starts := among(c.verb, startVerbs); {
+	case starts && s.is("docker docker-compose podman nerdctl"):
+		return []string{unknown} // a container's name does not reveal its processes
+	case starts:
+		names := c.services
+		for _, unit := range c.services {
+			names = append(names, strings.Fields(unitProcesses[unit])...)
+		}
+		return names
+	case r.startsDaemon(s):
 		return []string{s.program()}
 	}
 	return nil
@@ -65,7 +81,7 @@ var launcher = regexp.MustCompile(`^(re)?start(up|[-_].*)?\.sh$|[-_]start\.sh$`)
 // startsDaemon reports whether a step starts a service as a descendant of the script.
 func (r *reading) startsDaemon(s step) bool {
 	switch {
-	case len(s.words) == 0 || s.followed || s.is(utilities) || s.is(serviceManagers):
+	case len(s.words) == 0 || s.followed || s.is(utilities) || s.is(serviceManagers) || s.is(remoteControls):
 		return false
 	case s.isInitScript():
 		return s.has("start restart") && !r.defersToSystemd(s.absolute(s.words[0]))
@@ -78,11 +94,26 @@ func (r *reading) startsDaemon(s step) bool {
 	// A script that searches for a process, and also runs its program, is a watchdog.
 	isWatched := r.watched[s.program()] && (s.background || !s.tested && !s.is(clients) && !s.onlyManagesDaemon())
 	staysBehind := s.background && (s.detached || s.is("java") || r.watched[baseName(last(s.operands()))])
-	return isLauncher || isToldToStart || isWatched || staysBehind
+	return isLauncher || isToldToStart || isWatched || staysBehind || r.runsAsDaemon(s)
+}
+
+// runsAsDaemon reports whether the director has a daemon with the program and the operands of a step. That reveals a daemon
+// whose name is in no list.
+func (r *reading) runsAsDaemon(s step) bool {
+	isPiped := slices.ContainsFunc(s.input, func(earlier step) bool { return len(earlier.words) > 0 })
+	isQuery := s.depth == 0 || s.captured || isPiped || s.is(clients) || s.onlyManagesDaemon()
+	if isQuery || r.host.Daemons == nil {
+		return false
+	}
+
+	return slices.ContainsFunc(r.host.Daemons(), func(command []string) bool {
+		isMissing := func(operand string) bool { return !slices.Contains(command, operand) }
+		return baseName(first(command)) == s.program() && !slices.ContainsFunc(s.operands(), isMissing)
+	})
 }
 
 // clients have the name by which scripts search for their servers.
-const clients = "mysql mariadb mongo ssh java python python3 pihole"
+const clients = "asterisk consul java mariadb mongo mysql node nomad perl php pihole python python3 ssh vault"
 
 // onlyManagesDaemon reports whether a daemon's program tests its configuration, or signals a running instance.
 func (s step) onlyManagesDaemon() bool {

@@ -38,6 +38,19 @@ func (w *walker) assign(at situation, all []*syntax.Assign) {
 			continue
 		}
 		w.variables[a.Name.Value] = value[:min(len(value), maxWord)]
+		if a.Name.Value == "PATH" && !w.host.isDirector() {
+			w.mayUseDirectories(at, value)
+		}
+	}
+}
+
+// mayUseDirectories adds a step that decides nothing for each directory of a PATH. Only the director shows which programs they
+// have. Many scripts add ~/bin by habit.
+func (w *walker) mayUseDirectories(at situation, list string) {
+	for dir := range strings.SplitSeq(list, ":") {
+		if !among(dir, "~/bin /root/bin") {
+			w.steps = append(w.steps, step{situation: at.then(regardless(true)), reads: dir})
+		}
 	}
 }
 

@@ -2,10 +2,14 @@ package idiom
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"os/user"
 	"path"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -22,6 +26,8 @@ type Host struct {
 	Unit string
 	// Account returns what agent.hcl grants a command. It may be nil.
 	Account func(command []string) (_ Account, exists bool)
+	// Daemons returns the command lines of the running daemons. It may be nil.
+	Daemons func() [][]string
 }
 
 func (h Host) isDirector() bool { return h.Copies == nil }
@@ -80,7 +86,44 @@ const homes = "/root /home /run/user ~"
 
 // hides reports whether ProtectHome= hides a file.
 func (h Host) hides(file string) bool {
-	return isInside(file, homes) && !among(h.setting("ProtectHome"), "no read-only")
+	inHome := isInside(file, homes) || namedHome.MatchString(file)
+	return inHome && !among(h.setting("ProtectHome"), "no read-only")
+}
+
+var namedHome = regexp.MustCompile(`^~([a-z_][\w.-]*)(/.*)`)
+
+// resolve replaces ~USER, and follows a link that leads into a home directory. Only the director can do either.
+func (h Host) resolve(file string) string {
+	if !h.isDirector() {
+		return file
+	}
+
+	if match := namedHome.FindStringSubmatch(file); match != nil {
+		if account, err := user.Lookup(match[1]); err == nil {
+			file = account.HomeDir + match[2]
+		}
+	}
+	if !path.IsAbs(file) {
+		return file
+	}
+
+	if target, err := filepath.EvalSymlinks(file); err == nil && h.hides(target) {
+		return target
+	}
+	return file
+}
+
+// allowsPing reports whether a user's group may send echo requests without a capability (icmp(7)).
+func (h Host) allowsPing(name string) bool {
+	account, err := user.Lookup(name)
+	if err != nil || !h.isDirector() {
+		return false
+	}
+
+	groups, _ := h.read("/proc/sys/net/ipv4/ping_group_range") // without it, the scan fails
+	var lowest, highest, own int64
+	_, err = fmt.Sscan(groups+" "+account.Gid, &lowest, &highest, &own)
+	return err == nil && lowest <= own && own <= highest
 }
 
 // isReadOnly reports whether the unit prevents writes to a file.
@@ -106,6 +149,9 @@ func (h Host) deniesRoot(file string, access fs.FileMode) bool {
 
 	for file = path.Clean(file); file != "/"; file = path.Dir(file) {
 		info, err := os.Stat(file)
+		if connects := err == nil && info.Mode().Type() == fs.ModeSocket; connects {
+			access = mayWrite
+		}
 		if err == nil && rootPermissions(info)&access == 0 {
 			return true
 		}

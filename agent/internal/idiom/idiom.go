@@ -2,7 +2,7 @@
 // runs a script, and must not depend on other parts of the agent.
 //
 // walk.go, call.go and expand.go turn a script into steps, and outcome.go derives what each step means for the exit status.
-// table.go lists the idioms, which keepalived.go, daemon.go and sandbox.go recognize.
+// table.go lists the idioms, which keepalived.go, daemon.go, duration.go and sandbox.go recognize.
 package idiom
 
 import (
@@ -24,6 +24,8 @@ const (
 	Hook
 	// BackupHook is a script that runs only after the director has given up its VIP.
 	BackupHook
+	// StopHook is a BackupHook that runs when the director leaves the election.
+	StopHook
 )
 
 // TrackerRole returns the role of a script that an instance tracks. others has the known priorities of the other directors.
@@ -42,8 +44,11 @@ func TrackerRole(v spec.VRRPInstance, track spec.Track, others []int) Role {
 // HookRole returns the role of a hook's program.
 func HookRole(h spec.Hook) Role {
 	mayHoldVIP := func(state string) bool { return !among(state, "backup fault initialize") }
-	if len(h.States) == 0 || slices.ContainsFunc(h.States, mayHoldVIP) {
+	switch {
+	case len(h.States) == 0 || slices.ContainsFunc(h.States, mayHoldVIP):
 		return Hook
+	case slices.Contains(h.States, string(spec.InstanceInitialize)):
+		return StopHook
 	}
 	return BackupHook
 }
@@ -61,6 +66,8 @@ type Account struct {
 	User string
 	// HostEnvironment takes a hook out of the sandbox.
 	HostEnvironment bool
+	// RawSockets means that a user other than root has the capability net_raw.
+	RawSockets bool
 }
 
 // CommandOf returns the command of a check script, or one with the same meaning. It is empty for a probe or a file.
@@ -134,7 +141,7 @@ func (h Host) Read(script Script) Report {
 		}
 		report.Starts = append(report.Starts, r.startedServices(s)...)
 	}
-	for _, f := range slices.Concat(w.unread, w.lostVariables(h.inheritedVariables()), h.withoutShebang(script.Command[0])) {
+	for _, f := range slices.Concat(w.unread, w.lostVariables(h.inheritedVariables()), r.unusableFirstLine()) {
 		report.add(f)
 	}
 	return report

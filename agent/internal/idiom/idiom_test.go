@@ -1,9 +1,12 @@
 package idiom
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -16,6 +19,7 @@ var (
 	rootHook  = Script{Role: Hook, Account: Account{User: "root", HostEnvironment: true}}
 	userHook  = Script{Role: Hook, Account: Account{User: "app"}}
 	faultHook = Script{Role: BackupHook, Account: rootHook.Account}
+	stopHook  = Script{Role: StopHook, Account: rootHook.Account}
 )
 
 // read examines text as /etc/keepalived/main.sh, with the argument "check".
@@ -25,6 +29,7 @@ func read(t *testing.T, as Script, text string) []Finding {
 	for name, content := range map[string]string{
 		"main.sh": text, "lib.sh": "\nresign() { systemctl stop keepalived; }", "stop.sh": "service $1 stop; exit 1",
 		"probe": "#!/usr/bin/env python3", "legacy": "#!/bin/sh\n/opt/legacyd",
+		"stop.py": "# pkill keepalived\nprint('service down, stop keepalived')\nrun(['systemctl', 'stop', 'keepalived'])",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
@@ -56,6 +61,7 @@ func TestIdioms(t *testing.T) {
 			"ps ax | grep nginx | grep -v keepalived", "date >>/var/log/keepalived.log 2>&1", "cp /etc/hosts /tmp/",
 			"kill $(cat /etc/keepalived/app.pid)", "systemctl restart keepalived-exporter", "curl a & curl b & wait",
 			"netstat -lntp | grep LISTEN | grep :80 | awk '{print $4}'", "pgrep mysql && mysql -e 'select 1'", ". /etc/profile",
+			"PATH=/bin:~/bin", "virsh start app", "pidof consul && consul members", "ping -c1 a", "sleep 600", `t=$(mktemp); trap 'rm $t' EXIT; test -s $t`,
 		}},
 		{rootCheck, "stops keepalived", costly, []string{
 			"pidof nginx || systemctl stop keepalived.service", "/sbin/service keepalived stop", "/etc/rc.d/init.d/keepalived stop",
@@ -69,6 +75,9 @@ func TestIdioms(t *testing.T) {
 			`u=(nginx keepalived); for s in "${u[@]}"; do systemctl stop $s; done`, "/opt/stop.sh keepalived; exit 0",
 			"(service keepalived stop; exit 1); date", "service keepalived stop; [ -f /x ] && exit 0; exit 1",
 			"if [`ps -C nginx | wc -l` -eq 0];then\r\n service keepalived stop\r\nfi", "ssh -p 22 d2 'pkill keepalived'",
+			"read -r p </run/keepalived.pid; kill $p; date", "while read p; do kill $p; done < <(pgrep keepalived)",
+			"kill $(cat /var/run/keepalived/*.pid); date", `python3 -c "import os; os.system('service keepalived stop')"`,
+			"#!/usr/bin/perl\nsystem(\"killall -9 keepalived\");", "if {{ down }}; then (\n/etc/init.d/keepalived stop\nfi",
 		}},
 		{rootCheck, "stops keepalived", harmless, []string{
 			"if ! pidof nginx; then systemctl stop keepalived; logger down; exit 1; fi; exit 0",
@@ -76,26 +85,44 @@ func TestIdioms(t *testing.T) {
 			"die() { exit 1; }; service keepalived stop; die", "f() { service keepalived stop; return 1; }; f; exit $?",
 		}},
 		{rootCheck, "/etc/keepalived/lib.sh:2 stops", costly, []string{`. "$(cd "$(dirname "$0")" && pwd)/lib.sh"; resign`}},
+		{rootCheck, "/opt/stop.py:3 stops", costly, []string{"python3 /opt/stop.py"}},
 		{weakCheck, "without a weight", costly, []string{"killall keepalived; exit 1"}},
 		{rootHook, "main.sh:2 stops", costly, []string{"\npkill keepalived; exit 1", "\nsh -c 'pkill keepalived'"}},
-		{rootHook, "stops", harmless, []string{"case $3 in FAULT) pkill keepalived;; esac"}},
+		{rootHook, "stops", harmless, []string{
+			"case $3 in FAULT) pkill keepalived;; esac", `if [ "$3" = "FAULT" ] || [[ $3 == BACKUP ]]; then pkill keepalived; fi`,
+		}},
+		{rootHook, "stops", costly, []string{
+			"if [ $3 != FAULT ]; then pkill keepalived; fi", "if [ $3 = FAULT -o -e /a ]; then pkill keepalived; fi",
+			"if [ $3 = FAULT ]; then date; else pkill keepalived; fi",
+		}},
+		{rootHook, "at its timeout", costly, []string{"nginx -g 'daemon off;'", "exec haproxy -db", "pgrep -f app || java -jar /opt/app-1.2.jar"}},
+		{rootHook, "at its timeout", harmless, []string{"while :; do date; sleep 1; done", "sleep 10m", "tail -f /a", "java -jar /opt/a.jar"}},
+		{rootHook, "begins to stop", harmless, []string{"case $3 in STOP) sleep 5;; esac"}},
+		{stopHook, "begins to stop", harmless, []string{"sleep 30; date"}},
+		{stopHook, "", harmless, []string{"sleep 1", "sleep 30 &", "while true; do date && break; done", "nginx -g 'daemon off;' &"}},
+		{rootCheck, "in a trap", harmless, []string{"mkdir /run/l || exit 0; trap 'rmdir /run/l' EXIT"}},
+		{rootCheck, "cannot start", costly, []string{"#!/bin/sh\r\ntrue\r\n"}},
 		{faultHook, "stops", harmless, []string{"pkill keepalived"}},
 		{faultHook, "starts keepalived", costly, []string{"systemctl restart keepalived", "/usr/sbin/keepalived -D"}},
 		{rootHook, "reloads", harmless, []string{"service keepalived reload", "pkill -HUP keepalived"}},
 		{rootHook, "does not read", costly, []string{"cd /etc/keepalived; sed -i s/100/50/ keepalived.conf", "cp /a/keepalived.conf /etc/keepalived/"}},
 		{rootCheck, "queries", costly, []string{"killall -0 keepalived", "systemctl -q is-active keepalived || exit 1", "[[ -f /run/keepalived.pid ]]"}},
+		{rootCheck, "queries", costly, []string{"grep Keepalived_vrrp /var/log/messages | tail -1 | grep -q MASTER"}},
 		{rootCheck, "directly", costly, []string{
 			"/usr/local/nginx/sbin/nginx", "haproxy -D -f /etc/p.cfg", "pgrep -x appd || setsid -f appd 600", "nohup java -jar a.jar &",
 			"pidof appd || /opt/appd -d", "apachectl -k start", "/opt/tomcat/bin/startup.sh", "su - pg -c 'pg_ctl start'", "/etc/init.d/legacy start",
 		}},
 		{rootCheck, "home directories", costly, []string{"/home/app/probe", "mysql --defaults-file=$HOME/c\n[ $? = 0 ]", ". ~/settings; true"}},
-		{rootCheck, "read-only", costly, []string{"set -e; date >/etc/x; true", "n=$(cat /etc/n); echo 1 >/etc/n; exit $n"}},
+		{rootCheck, "home directories", costly, []string{"cd /home/app; ./probe", "~app/probe", "KUBECONFIG=/root/c kubectl get pods"}},
+		{rootCheck, "home directories", harmless, []string{"export PATH=$PATH:/home/app/bin; tool"}},
+		{rootCheck, "read-only", costly, []string{"set -e; date >/etc/x; true", "n=$(cat /etc/n); echo 1 >/etc/n; exit $n", "#!/bin/sh -e\ndate >/etc/x; true"}},
 		{rootCheck, "read-only", harmless, []string{"date | tee -a /usr/local/log; pidof nginx", "date >/etc/x; exit 1", "touch /etc/x || true"}},
 		{rootCheck, "behind a socket", costly, []string{"ss -lntp | grep -q nginx", "n=$(lsof -i:80 | wc -l)"}},
 		{rootCheck, "needs privileges", costly, []string{"ip netns exec a true"}},
 		{rootCheck, "the agent re", harmless, []string{"ipvsadm -d -t a -r b", "ip addr del $VIP dev eth0"}},
 		{rootCheck, "executables", costly, []string{"pidof /usr/sbin/nginx"}},
-		{userCheck, "cannot gain", costly, []string{"sudo ipvsadm -L"}},
+		{userCheck, "cannot gain", costly, []string{"sudo ipvsadm -L", "ping -c1 192.0.2.1"}},
+		{Script{Role: Check, Account: Account{User: "app", RawSockets: true}}, "", harmless, []string{"ping -c1 192.0.2.1"}},
 		{userHook, "host_environment", harmless, []string{"echo | mail root", "(sleep 2; touch /run/x) &", "date >/etc/x", "date >/dev/console"}},
 		{rootHook, "", harmless, []string{"echo | mail root; nginx; date >/etc/x; sudo /home/app/tool &"}},
 		{rootHook, "was not read", harmless, []string{
@@ -129,6 +156,31 @@ func TestDirectorKnowsItsUnitAndPermissions(t *testing.T) {
 	for unit, want := range map[string]int{"": 3, "ProtectHome=no\nReadWritePaths=-/etc/app\nAmbientCapabilities=cap_dac_override": 0} {
 		if got := (Host{Unit: unit}).Read(script).Findings; len(got) != want {
 			t.Errorf("with %q: want %d findings, got %q", unit, want, got)
+		}
+	}
+}
+
+func TestDirectorKnowsItsSocketsLinksAndDaemons(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	socket := filepath.Join(dir, "socket")
+	if err := errors.Join(syscall.Mknod(socket, syscall.S_IFSOCK|0o400, 0), os.Symlink("/home", filepath.Join(dir, "link"))); err != nil {
+		t.Fatal(err)
+	}
+
+	host := Host{Daemons: func() [][]string { return [][]string{{"/opt/appd", "-f", "-c", "/etc/app.conf"}} }}
+	for text, want := range map[string]string{
+		"echo | socat stdio unix-connect:" + socket + ",retry=1": "permissions also apply to root",
+		"ls " + dir + "/link":                "hides home directories",
+		"curl a || appd -c /etc/app.conf":    "starts appd directly",
+		"curl a || /opt/appd </dev/null":     "starts /opt/appd directly",
+		"appd ping; [ -n \"$(/opt/appd)\" ]": "",
+	} {
+		script := rootCheck
+		script.Command = []string{"/bin/sh", "-c", text}
+		found := host.Read(script).Findings
+		if !strings.Contains(fmt.Sprint(found), want) || (len(found) == 0) != (want == "") {
+			t.Errorf("%q: %q, want %q", text, found, want)
 		}
 	}
 }

@@ -12,8 +12,11 @@ var (
 	keepalivedProcess = regexp.MustCompile(`(?i)(^/?|bin/|[|^(])\[?k\]?eepaliv(e|ed|e\[d\])?($|[ |$)/])`)
 	// keepalivedService matches units and containers, but not companions such as keepalived-exporter.
 	keepalivedService = regexp.MustCompile(`(^|[-_=])keepalived([-_]?[0-9]+|[-_](master|backup)|@.*)?$`)
-	// keepalivedState matches the files and the D-Bus name that only a running keepalived provides.
-	keepalivedState = regexp.MustCompile(`/(keepalived\.pid|(keepalived_)?(vrrp|checkers)\.pid|tmp/keepalived\.(data|stats|json))$|^org\.keepalived\.`)
+	// keepalivedState matches the files and the names in D-Bus and SNMP that only a running keepalived provides.
+	keepalivedState = regexp.MustCompile(`/(keepalived|run/keepalived/?\*|(keepalived_)?(vrrp|checkers))\.pid$|` +
+		`/tmp/keepalived\.(data|stats|json)$|^org\.keepalived\.|^KEEPALIVED-MIB`)
+	// keepalivedLog matches the patterns with which scripts find the state in a log.
+	keepalivedLog = regexp.MustCompile(`Keepalived_vrrp|(MASTER|BACKUP|FAULT) STATE`)
 	// harmlessSignal matches the signals that query keepalived, and reloadSignal the one that reloads it.
 	harmlessSignal = regexp.MustCompile(`(?i)^(-|--signal=)?(0|10|12|(SIG)?(USR[12]|RTMIN.*))$`)
 	reloadSignal   = regexp.MustCompile(`(?i)^(-|--signal=)?(1|(SIG)?HUP)$`)
@@ -65,10 +68,11 @@ func (s step) reloadsKeepalived() bool {
 
 func (s step) queriesKeepalived() bool {
 	searches := s.searchesProcesses() && s.hasMatch(keepalivedProcess)
-	readsLog := s.is("journalctl") && s.has("keepalived keepalived.service")
+	readsJournal := s.is("journalctl") && s.has("keepalived keepalived.service Keepalived_vrrp")
+	filtersLog := s.isFilter() && s.hasMatch(keepalivedLog)
 	readsState := !s.is("rm") && slices.ContainsFunc(s.namedFiles(), keepalivedState.MatchString)
 	probes := s.signalsKeepalived() && s.hasMatch(harmlessSignal)
-	return searches || readsLog || readsState || probes || s.controlsKeepalived(queryVerbs)
+	return searches || readsJournal || filtersLog || readsState || probes || s.controlsKeepalived(queryVerbs)
 }
 
 func (s step) changesIPVS() bool {

@@ -43,9 +43,13 @@ func interpreterOf(text string) string {
 	return baseName(first(words))
 }
 
-// script visits the program of a command if it is one of the operator's shell scripts, and reports whether it is.
-func (w *walker) script(s step, command []string) bool {
-	file := w.locate(s, command[0])
+// exitOnErrorLine matches a #! line that has the effect of set -e.
+var exitOnErrorLine = regexp.MustCompile(`^#!.*sh +-[a-z]*e`)
+
+func isBinary(text string) bool { return strings.Contains(text, "\x00") }
+
+// script visits a file that a step runs if it is one of the operator's shell scripts, and reports whether it is.
+func (w *walker) script(s step, file string, arguments []string) bool {
 	isScript := hasScriptSuffix(file) || s.is(shells)
 	isConfigured := s.depth == 0
 	ofSystem := isInside(file, systemDirectories) && !isScript
@@ -54,16 +58,18 @@ func (w *walker) script(s step, command []string) bool {
 	}
 
 	text, err := w.host.read(file)
-	isBinary := strings.Contains(text, "\x00")
-	isShell := !isBinary && (s.is(shells) || among(interpreterOf(text), shells))
+	isShell := !isBinary(text) && (s.is(shells) || among(interpreterOf(text), shells))
 
 	switch {
 	case err == nil && isShell:
-		w.inChild(s.situation, append([]string{file}, command[1:]...), func(at situation) { w.file(at, file, text) })
+		w.inChild(s.situation, append([]string{file}, arguments...), func(at situation) {
+			w.exitsOnError = !s.is(shells) && exitOnErrorLine.MatchString(text)
+			w.file(at, file, text)
+		})
 		return true
 	case ofSystem:
-	case err == nil && (isConfigured || !isBinary):
-		w.skip(file, notShell, reviewManually)
+	case err == nil && (isConfigured || !isBinary(text)):
+		w.skipForeign(s, file, text)
 	case err != nil && (isConfigured || isScript):
 		w.skipUnreadable(file, err)
 	}
@@ -72,7 +78,7 @@ func (w *walker) script(s step, command []string) bool {
 
 // locate returns the file of a program. Without a directory, it is a system program unless PATH has another one first.
 func (w *walker) locate(s step, program string) string {
-	if strings.Contains(program, "/") || s.is(shells) {
+	if strings.Contains(program, "/") {
 		return s.absolute(program)
 	}
 
@@ -128,16 +134,18 @@ func (w *walker) parse(at situation, code string) {
 	}
 
 	// Comments in other encodings are common, and the parser rejects them.
-	code = strings.ToValidUTF8(code, "?")
+	code = strings.ToValidUTF8(strings.TrimPrefix(code, "\ufeff"), "?")
 
 	// A shell also runs the statements before a syntax error.
 	var list []*syntax.Stmt
+	parsedLines := 0
 	for s, err := range syntax.NewParser().StmtsSeq(strings.NewReader(code)) {
 		if err != nil {
 			w.skip(at.file, "syntax error at "+err.Error(), reviewManually)
+			w.search(at, code, parsedLines)
 			continue
 		}
-		list = append(list, s)
+		list, parsedLines = append(list, s), int(s.End().Line())
 	}
 
 	at.depth++
@@ -163,9 +171,47 @@ func (w *walker) skipUnreadable(file string, err error) {
 func (w *walker) skipInterpreted(s step) {
 	switch file := first(s.operands()); {
 	case hasScriptSuffix(file) || path.IsAbs(file):
-		w.skip(s.absolute(file), notShell, reviewManually)
+		text, _ := w.host.read(s.absolute(file)) // it is reported as not read either way
+		w.skipForeign(s, s.absolute(file), text)
 	case s.depth == 0:
-		w.skip("", notShell, reviewManually)
+		w.skipForeign(s, "", file)
+	default:
+		s.inline = true
+		w.search(s.situation, file, 0)
+	}
+}
+
+// skipForeign reports a program that is not a shell script.
+func (w *walker) skipForeign(s step, file, text string) {
+	w.skip(file, notShell, reviewManually)
+	if !isBinary(text) {
+		s.file, s.inline = file, false
+		w.search(s.situation, text, 0)
+	}
+}
+
+var (
+	// punctuation is what other languages put between the words of a command.
+	punctuation = regexp.MustCompile("[\\s\"'`,;()\\[\\]]+")
+	comment     = regexp.MustCompile(`(^|\s)(#|//).*`)
+	// stopCommand is strict, because it also meets the text of messages.
+	stopCommand = regexp.MustCompile(`(systemctl (stop|restart) keepalived(\.service)?|(service |/init\.d/)keepalived (stop|restart)|` +
+		`(killall|pkill)( -\w+)* keepalived) `)
+)
+
+// search finds the usual commands that stop keepalived in code that cannot be parsed, after its first lines. That idiom is worth
+// a guess: unlike the others, it leaves a check that passes.
+func (w *walker) search(at situation, code string, skipped int) {
+	for i, line := range strings.Split(code, "\n") {
+		command := stopCommand.FindString(punctuation.ReplaceAllString(comment.ReplaceAllString(line, "")+" ", " "))
+		if command == "" || i < skipped {
+			continue
+		}
+
+		if !at.inline {
+			at.line = i + 1
+		}
+		w.steps = append(w.steps, step{situation: at.then(outcome{}), words: strings.Fields(command)})
 	}
 }
 

@@ -19,6 +19,9 @@ const (
 		nsenter ntpdate podman rmmod smartctl swapon umount unshare vgchange wall zfs zpool`
 )
 
+// unixAddress matches a socket as socat and URLs write it.
+var unixAddress = regexp.MustCompile(`(?i)^unix(?:-connect|-client)?:/*(/[^,]+)`)
+
 // namedFiles returns the words of a step that may be files that it runs or opens.
 func (s step) namedFiles() []string {
 	_, isWrapper := wrappers[s.program()]
@@ -32,7 +35,10 @@ func (s step) namedFiles() []string {
 	}
 
 	var all []string
-	for _, word := range s.words {
+	for _, word := range append(slices.Clone(s.words), s.credentials) {
+		if socket := unixAddress.FindStringSubmatch(word); socket != nil {
+			word = socket[1]
+		}
 		if _, value, assigns := strings.Cut(word, "="); assigns {
 			word = value
 		}
@@ -82,7 +88,11 @@ func find(files []string, matches func(string) bool) string {
 }
 
 func (r *reading) hiddenFile(s step) string {
-	return find(append(s.namedFiles(), s.writtenFiles()...), r.host.hides)
+	files := slices.Concat(s.namedFiles(), s.writtenFiles(), []string{s.executable})
+	for i, file := range files {
+		files[i] = r.host.resolve(file)
+	}
+	return find(files, r.host.hides)
 }
 
 func (r *reading) readOnlyFile(s step) string { return find(s.writtenFiles(), r.host.isReadOnly) }
@@ -96,7 +106,7 @@ func (r *reading) forbiddenFile(s step) string {
 		return file
 	}
 
-	return find(s.namedFiles(), func(file string) bool {
+	return find(append(s.namedFiles(), strings.Fields(controlFiles[s.program()])...), func(file string) bool {
 		if onlyLooks := s.is("[ test stat"); onlyLooks {
 			return r.host.deniesRoot(path.Dir(file), maySearch)
 		}
@@ -104,11 +114,38 @@ func (r *reading) forbiddenFile(s step) string {
 	})
 }
 
-// dotFiles are where programs look for credentials in the home directory.
-var dotFiles = map[string]string{
-	"mysql": ".my.cnf", "mysqladmin": ".my.cnf", "mariadb": ".my.cnf", "mariadb-admin": ".my.cnf", "psql": ".pgpass",
-	"ssh": ".ssh", "scp": ".ssh", "kubectl": ".kube", "aws": ".aws", "az": ".azure", "oci": ".oci",
-	"gcloud": ".config/gcloud", "hcloud": ".config/hcloud", "doctl": ".config/doctl", "openstack": ".config/openstack",
+// controlFiles are the keys and sockets that a daemon's client uses by default, and that the daemon's user may own.
+var controlFiles = map[string]string{
+	"asterisk":        "/run/asterisk/asterisk.ctl",
+	"birdc":           "/run/bird/bird.ctl",
+	"kamcmd":          "/run/kamailio/kamailio_ctl",
+	"pdns_control":    "/run/pdns/pdns.controlsocket",
+	"rec_control":     "/run/pdns-recursor/pdns_recursor.controlsocket",
+	"rndc":            "/etc/bind/rndc.key /etc/rndc.key",
+	"unbound-control": "/run/unbound.ctl /etc/unbound/unbound_control.key",
+	"vtysh":           "/run/frr/zebra.vty",
+}
+
+// dotFile is where a program looks for credentials in the home directory, unless one of the variables is set.
+type dotFile struct{ name, variables string }
+
+var dotFiles = map[string]dotFile{
+	"aws":           {".aws", "AWS_SHARED_CREDENTIALS_FILE AWS_CONFIG_FILE AWS_ACCESS_KEY_ID"},
+	"az":            {".azure", "AZURE_CONFIG_DIR"},
+	"doctl":         {".config/doctl", "DIGITALOCEAN_ACCESS_TOKEN"},
+	"gcloud":        {".config/gcloud", "CLOUDSDK_CONFIG"},
+	"hcloud":        {".config/hcloud", "HCLOUD_TOKEN"},
+	"kubectl":       {".kube", "KUBECONFIG"},
+	"mariadb":       {".my.cnf", "MYSQL_PWD"},
+	"mariadb-admin": {".my.cnf", "MYSQL_PWD"},
+	"msmtp":         {".msmtprc", ""},
+	"mysql":         {".my.cnf", "MYSQL_PWD"},
+	"mysqladmin":    {".my.cnf", "MYSQL_PWD"},
+	"oci":           {".oci", "OCI_CLI_CONFIG_FILE"},
+	"openstack":     {".config/openstack", "OS_CLIENT_CONFIG_FILE OS_AUTH_URL"},
+	"psql":          {".pgpass", "PGPASSFILE PGPASSWORD"},
+	"scp":           {".ssh", ""},
+	"ssh":           {".ssh", ""},
 }
 
 // ownCredentials matches the options that make a dot file unnecessary.
@@ -116,8 +153,9 @@ var ownCredentials = regexp.MustCompile(`^(--defaults-|--kubeconfig|--password=|
 
 // hiddenCredentials returns a file in the home directory that a program reads by default.
 func (r *reading) hiddenCredentials(s step) string {
-	name := dotFiles[s.program()]
-	if name == "" || !r.host.isDirector() || s.switched || s.hasMatch(ownCredentials) {
+	name := dotFiles[s.program()].name
+	hasOwn := s.credentials != "" || s.hasMatch(ownCredentials)
+	if name == "" || hasOwn || s.switched || !r.host.isDirector() {
 		return ""
 	}
 	account, err := user.Lookup(r.User)
@@ -159,6 +197,14 @@ func (r *reading) needsExecutables(s step) bool {
 
 func (r *reading) losesPtrace() bool {
 	return r.User == "root" && !r.host.hasCapability("cap_sys_ptrace")
+}
+
+// needsRawSockets reports whether a step relies on the file capability of its program. The agent lets its default user ping.
+func (r *reading) needsRawSockets(s step) bool {
+	if r.User == "root" || r.User == "" || r.RawSockets {
+		return false
+	}
+	return s.is("arping check_icmp") || s.is("ping ping4 ping6 fping") && !r.host.allowsPing(r.User)
 }
 
 func (s step) isPrivileged() bool {

@@ -3,6 +3,8 @@ package idiom
 import (
 	"regexp"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // This file has the differences in how a script starts, which no step shows.
@@ -60,16 +62,30 @@ func (w *walker) lostVariables(inherited []variable) (all []Finding) {
 	return all
 }
 
-// withoutShebang reports a script that may be about to run for the first time. keepalived 2.2 fails to start it, and counts that
-// as a passed check.
-func (h Host) withoutShebang(file string) []Finding {
-	text, err := h.read(file)
-	isBinary := strings.Contains(text, "\x00")
-	if err != nil || isBinary || !strings.Contains(file, "/") || strings.HasPrefix(text, "#!") {
+// unusableFirstLine reports a script that keepalived 2.2 fails to start, which it counts as a passed check.
+func (r *reading) unusableFirstLine() []Finding {
+	file := r.Command[0]
+	text, err := r.host.read(file)
+	if err != nil || isBinary(text) || !strings.Contains(file, "/") {
 		return nil
 	}
-	return []Finding{{
-		File: file, Line: 1, Problem: "is not a #! line, so keepalived may never have run the script, but the agent does",
-		Replacement: "begin it with #!/bin/sh or #!/bin/bash, and check that it works",
-	}}
+
+	const cannotStart = ", so the script cannot start, which keepalived ignores but the agent counts as a failure"
+	const andCheck = ", and check that it works"
+	f := Finding{File: file, Line: 1}
+
+	switch interpreter, _ := spec.Interpreter(text); {
+	case strings.HasPrefix(text, "\ufeff#!"):
+		f.Problem, f.Replacement = "begins with a byte-order mark"+cannotStart, "save it as UTF-8 without one"+andCheck
+		f.Costly = r.isCheck()
+	case strings.HasSuffix(interpreter, "\r"):
+		f.Problem, f.Replacement = "has a Windows line ending"+cannotStart, "save it with Unix line endings"+andCheck
+		f.Costly = r.isCheck()
+	case !strings.HasPrefix(text, "#!"):
+		f.Problem = "is not a #! line, so keepalived may never have run the script, but the agent does"
+		f.Replacement = "begin it with #!/bin/sh or #!/bin/bash" + andCheck
+	default:
+		return nil
+	}
+	return []Finding{f}
 }

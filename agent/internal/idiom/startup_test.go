@@ -27,7 +27,7 @@ func TestScriptWithoutAShebangIsNamed(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "check")
 	host := Host{Copies: func(string) []string { return []string{file} }}
-	for text, want := range map[string]int{"true\n": 1, "\n#!/bin/sh\n": 1, "#!/bin/sh\ntrue\n": 0} {
+	for text, want := range map[string]int{"true\n": 1, "\n#!/bin/sh\n": 1, "\ufeff#!/bin/sh\n": 1, "#!/bin/sh\ntrue\n": 0} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

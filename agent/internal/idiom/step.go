@@ -13,8 +13,12 @@ type step struct {
 	words []string
 	// reads and writes are the file of a redirection.
 	reads, writes string
-	// dir is the working directory.
-	dir string
+	// dir is the working directory, and executable the file of the program.
+	dir, executable string
+	// credentials is the value of a variable that replaces the program's file in the home directory.
+	credentials string
+	// endless is set for a loop that nothing leaves, which has no words.
+	endless bool
 	// followed means that the later steps show what the command does: it is a wrapper such as sudo, or a script that was read.
 	followed bool
 }
@@ -37,9 +41,11 @@ type situation struct {
 	elsewhere bool
 	// switched means that the command runs as another user.
 	switched bool
-	// resigned is set in a branch for a state without the VIP.
-	resigned bool
-	// input has the earlier commands of a pipeline.
+	// resigned is set in a branch for a state without the VIP, and stopping in one for the state STOP.
+	resigned, stopping bool
+	// trapped is set in the handler of a signal or of the exit.
+	trapped bool
+	// input has the earlier commands of a pipeline, or the redirection of standard input.
 	input []step
 }
 

@@ -2,7 +2,10 @@ package idiom
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // idiom is something that scripts do under keepalived, and that has another effect under the agent.
@@ -72,6 +75,26 @@ var keepalivedIdioms = []idiom{
 	},
 }
 
+// durationIdioms depend on how keepalived ends a script.
+var durationIdioms = []idiom{
+	{
+		match:       (*reading).neverEnds,
+		problem:     "waits for %s, but the agent kills a hook at its timeout, and delays the next one until then",
+		replacement: "if it keeps running, give it a systemd unit, and use systemctl start",
+		costly:      (*reading).losesService,
+	},
+	{
+		match:       programIf((*reading).outlastsStop),
+		problem:     "waits with %s, but a hook is killed " + spec.HookStopGrace.String() + " after the agent begins to stop",
+		replacement: "start the slow part with systemd-run",
+	},
+	{
+		match:       (*reading).trappedLock,
+		problem:     "removes %s in a trap, which does not run if the agent kills the check at its timeout",
+		replacement: "lock with flock, which needs no cleanup",
+	},
+}
+
 // sandboxIdioms need something that agent/sandbox or lvs-agent.service denies.
 var sandboxIdioms = []idiom{
 	{
@@ -128,6 +151,12 @@ var sandboxIdioms = []idiom{
 		replacement: "remove it, and run the script as the user that it needs",
 	},
 	{
+		match:       programIf((*reading).needsRawSockets),
+		problem:     "runs %s, which cannot gain its privilege in the sandbox",
+		replacement: `add capabilities = ["net_raw"] to the script's program block in agent.hcl`,
+		costly:      (*reading).decidesCheck,
+	},
+	{
 		match:       programIf(func(_ *reading, s step) bool { return s.is(mailers) }),
 		problem:     "sends mail with %s, and local delivery fails in the sandbox",
 		replacement: "send it over SMTP, for example with curl smtp://localhost",
@@ -167,9 +196,11 @@ const (
 	leaveSandbox  = `; or give the hook user = "root", fixed arguments and host_environment = true in agent.hcl`
 )
 
+var idiomsOfAllScripts = slices.Concat(keepalivedIdioms, durationIdioms)
+
 // examine returns the first idiom that a step matches.
 func (r *reading) examine(s step) (_ Finding, found bool) {
-	if f, found := r.firstMatch(keepalivedIdioms, s); found || !r.isSandboxed(s) {
+	if f, found := r.firstMatch(idiomsOfAllScripts, s); found || !r.isSandboxed(s) {
 		return f, found
 	}
 

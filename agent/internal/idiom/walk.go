@@ -3,7 +3,6 @@ package idiom
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
 )
@@ -103,6 +102,9 @@ func (w *walker) statement(at situation, s *syntax.Stmt) {
 
 	for _, r := range s.Redirs {
 		w.redirect(at, r)
+		if r.Op == syntax.RdrIn {
+			at.input = w.steps[len(w.steps)-1:]
+		}
 	}
 	if s.Cmd != nil {
 		w.command(at, s.Cmd)
@@ -146,11 +148,11 @@ func (w *walker) command(at situation, command syntax.Command) {
 	case *syntax.IfClause:
 		for ; c != nil; c = c.Else {
 			w.list(condition, c.Cond)
-			w.list(at, c.Then)
+			w.list(at.ifStateIn(comparedStates(c.Cond)), c.Then)
 		}
 	case *syntax.WhileClause:
 		w.list(condition, c.Cond)
-		w.list(inner, c.Do)
+		w.repeat(inner, c)
 	case *syntax.ForClause:
 		w.loop(inner, c)
 	case *syntax.CaseClause:
@@ -187,6 +189,18 @@ func isCallOf(s *syntax.Stmt, programs string) bool {
 	return is && len(c.Args) > 0 && among(c.Args[0].Lit(), programs)
 }
 
+// repeat visits the body of a while loop, and adds a step if the loop is endless.
+func (w *walker) repeat(at situation, c *syntax.WhileClause) {
+	start := len(w.steps)
+	w.list(at, c.Do)
+
+	isUnconditional := !c.Until && len(c.Cond) == 1 && isCallOf(c.Cond[0], "true :")
+	leaves := func(s step) bool { return s.is("break exit return exec") }
+	if isUnconditional && !slices.ContainsFunc(w.steps[start:], leaves) {
+		w.steps = append(w.steps, step{situation: at, endless: true})
+	}
+}
+
 func (w *walker) loop(at situation, c *syntax.ForClause) {
 	over, hasWords := c.Loop.(*syntax.WordIter)
 	if !hasWords || len(over.Items) == 0 {
@@ -208,7 +222,6 @@ func (w *walker) choose(at situation, c *syntax.CaseClause) {
 		is, _ := path.Match(pattern, value) // a malformed pattern matches nothing
 		return is || pattern == "*"
 	}
-	mayHoldVIP := func(pattern string) bool { return !among(strings.ToLower(pattern), "backup fault stop") }
 
 	for _, item := range c.Items {
 		patterns := w.fields(at, item.Patterns)
@@ -218,7 +231,9 @@ func (w *walker) choose(at situation, c *syntax.CaseClause) {
 		}
 
 		branch := at
-		branch.resigned = at.resigned || !isCertain && !slices.ContainsFunc(patterns, mayHoldVIP)
+		if !isCertain {
+			branch = at.ifStateIn(patterns)
+		}
 		w.list(branch, item.Stmts)
 		if isCertain {
 			return

@@ -45,6 +45,32 @@ func SpareDaemons(ctx context.Context) ([]string, error) {
 	return all, nil
 }
 
+// Daemons returns the command lines of the processes that init or keepalived has adopted. It omits those that it cannot read.
+func Daemons() (commands [][]string) {
+	all, _ := procfs.AllProcs()
+	processes := map[int]procfs.ProcStat{}
+	for _, p := range all {
+		processes[p.PID], _ = p.Stat()
+	}
+
+	for _, p := range all {
+		if !isAdopted(processes, p.PID) {
+			continue
+		}
+		if command, _ := p.CmdLine(); len(command) > 0 {
+			commands = append(commands, command)
+		}
+	}
+	return commands
+}
+
+// isAdopted is false for a running script, whose parent is keepalived's VRRP or checker process instead of the main one.
+func isAdopted(processes map[int]procfs.ProcStat, pid int) bool {
+	parent := processes[processes[pid].PPID]
+	isMainKeepalived := parent.Comm == "keepalived" && processes[parent.PPID].Comm != "keepalived"
+	return parent.PID == 1 || isMainKeepalived
+}
+
 // processesOfService returns the processes in the cgroup of keepalived.service, by PID.
 func processesOfService() (map[int]procfs.ProcStat, error) {
 	all, err := procfs.AllProcs()
