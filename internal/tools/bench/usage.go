@@ -6,14 +6,17 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
 // Usage is the processor time and memory that the processes of a group have used.
 type Usage struct {
-	Time   time.Duration
-	Memory int64 // Resident
-	Files  int64 // FilePages
+	Time time.Duration
+	// Children is the time of the child processes that have exited, such as check scripts.
+	Children time.Duration
+	Memory   int64 // Resident
+	Files    int64 // FilePages
 }
 
 // UsageOf adds up the processes of a process group. It skips those that exit meanwhile.
@@ -31,10 +34,28 @@ func UsageOf(group int) (u Usage) {
 		if unix.ClockGettime(processClock(pid), &ts) == nil {
 			u.Time += time.Duration(ts.Nano())
 		}
+		u.Children += childrenTime(pid)
 		u.Memory += Resident(pid)
 		u.Files += FilePages(pid)
 	}
 	return u
+}
+
+// clockTick is the unit of the times in /proc (USER_HZ).
+const clockTick = 10 * time.Millisecond
+
+// childrenTime returns the processor time of the children that a process has waited for, or 0 if it has exited.
+func childrenTime(pid int) time.Duration {
+	process, err := procfs.NewProc(pid)
+	if err != nil {
+		return 0
+	}
+
+	stat, err := process.Stat()
+	if err != nil {
+		return 0
+	}
+	return time.Duration(stat.CUTime+stat.CSTime) * clockTick
 }
 
 // processClock is the clock of a process's own processor time, exact to the nanosecond where the ticks in

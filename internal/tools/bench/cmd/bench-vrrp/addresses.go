@@ -110,9 +110,12 @@ func (p *pair) addressTakeover(ctx context.Context, v virtualRouters, client *sw
 // body returns the request body that configures a virtual router.
 func (v virtualRouters) body(vrid, priority int) string {
 	var excluded []string
-	group := ""
+	optional := ""
 	if v.addresses > 1 {
-		group = `,"sync_group":"all"` // otherwise each would take over at a time of its own
+		optional = `,"sync_group":"all"` // otherwise each would take over at a time of its own
+	}
+	if v.protected {
+		optional += protectedInstance
 	}
 	for i := 1; i < v.addresses; i++ {
 		excluded = append(excluded, fmt.Sprintf(`{"address":"%s"}`, addressOf(vrid, i)))
@@ -120,7 +123,7 @@ func (v virtualRouters) body(vrid, priority int) string {
 	return fmt.Sprintf(
 		`{"virtual_router_id":%d,"interface":"eth0","priority":%d,"advertisement_interval":%q,`+
 			`"virtual_addresses":["%s"],"excluded_addresses":[%s],"virtual_mac":%t%s}`,
-		vrid, priority, v.interval, virtual(vrid), strings.Join(excluded, ","), v.virtualMAC, group)
+		vrid, priority, v.interval, virtual(vrid), strings.Join(excluded, ","), v.virtualMAC, optional)
 }
 
 // sweeper is a client that pings the last address of each virtual router every millisecond. An agent adds that address

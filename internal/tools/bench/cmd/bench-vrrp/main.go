@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,14 +28,15 @@ type settings struct {
 	interval  time.Duration
 	load      time.Duration
 	cpu       time.Duration
+	vip       time.Duration
 	flood     time.Duration
 	peers     bool
 }
 
 // parts are the parts that can be measured, in that order.
 func parts() []string {
-	return []string{"cut-1s", "cut-100ms", "cut-10ms", "busy-100ms", "stop-1s", "failover-1s", "addresses", "cpu", "load", "load-10ms",
-		"upgrade", "flood"}
+	return []string{"cut-1s", "cut-100ms", "cut-10ms", "busy-100ms", "stop-1s", "failover-1s", "addresses", "vip", "cpu", "load",
+		"load-10ms", "upgrade", "flood"}
 }
 
 func main() { bench.Main("bench-vrrp", run) }
@@ -64,6 +66,8 @@ func measure(ctx context.Context, s settings, dir, part string, r *bench.Report)
 	switch part {
 	case "addresses":
 		return measureAddresses(ctx, s, dir, r)
+	case "vip":
+		return measureVIP(ctx, s, dir, r)
 	case "cpu":
 		return measureCost(ctx, s, dir, r)
 	case "upgrade":
@@ -91,6 +95,7 @@ func readFlags() (s settings, wanted []string, err error) {
 	flag.DurationVar(&s.interval, "interval", 100*time.Millisecond, "how often those advertise")
 	flag.DurationVar(&s.load, "load", time.Minute, "how long the parts load and load-10ms count transitions")
 	flag.DurationVar(&s.cpu, "cpu", 12*time.Second, "how long the part cpu counts processor time")
+	flag.DurationVar(&s.vip, "vip", housekeepingCycle, "how long the part vip counts processor time")
 	flag.BoolVar(&s.peers, "peers", true, "measure keepalived, too, in the parts cpu, flood, load and load-10ms, and smaller numbers of routers in cpu")
 	flag.DurationVar(&s.flood, "flood", 3*time.Second, "how long each flood of the part flood lasts")
 	flag.Parse()
@@ -100,8 +105,11 @@ func readFlags() (s settings, wanted []string, err error) {
 	if s.runs < 1 || s.instances < 1 || s.instances > 255 {
 		return s, nil, errors.New("-runs is 1 or more, -instances 1 to 255")
 	}
+	if s.vip < checkInterval {
+		return s, nil, fmt.Errorf("-vip is %s or more", checkInterval)
+	}
 	s.agent, err = filepath.Abs(s.agent)
-	for _, program := range []string{s.agent, "keepalived", "stress-ng"} {
+	for _, program := range []string{s.agent, "keepalived", "stress-ng", "curl"} {
 		if _, missing := exec.LookPath(program); missing != nil {
 			err = errors.Join(err, missing)
 		}

@@ -52,6 +52,8 @@ type virtualRouters struct {
 	// virtualMAC.
 	addresses  int
 	virtualMAC bool
+	// protected adds checks of a proxy on each director.
+	protected bool
 }
 
 // String describes the workload in reports.
@@ -115,6 +117,13 @@ func (a *agent) start(ctx context.Context) error {
 	if err := a.Start(ctx); err != nil || len(a.puts) > 0 {
 		return err
 	}
+
+	if a.routers.protected {
+		if err := a.putChecks(ctx); err != nil {
+			return err
+		}
+	}
+
 	for vrid := 1; vrid <= a.routers.count; vrid++ {
 		began := time.Now()
 		if err := a.put(ctx, vrid); err != nil {
@@ -161,11 +170,22 @@ type keepalived struct {
 
 func (k *keepalived) start(ctx context.Context) (err error) {
 	config := &strings.Builder{}
-	fmt.Fprintf(config, "global_defs {\n\tvrrp_version 3\n}\n")
+	fmt.Fprintf(config, "global_defs {\n\tvrrp_version 3\n\tscript_user root\n}\n")
+
+	tracking := ""
+	if k.routers.protected {
+		script, err := keepalivedCheck()
+		if err != nil {
+			return err
+		}
+		config.WriteString(script)
+		tracking = "\ttrack_script {\n\t\thttp\n\t}\n"
+	}
+
 	for vrid := 1; vrid <= k.routers.count; vrid++ {
 		fmt.Fprintf(config, "vrrp_instance v%d {\n\tstate BACKUP\n\tinterface eth0\n\tvirtual_router_id "+
-			"%d\n\tpriority %d\n\tadvert_int %g\n\tvirtual_ipaddress {\n\t\t%s\n\t}\n}\n",
-			vrid, vrid, k.priority, k.routers.interval.Seconds(), virtual(vrid))
+			"%d\n\tpriority %d\n\tadvert_int %g\n\tvirtual_ipaddress {\n\t\t%s\n\t}\n%s}\n",
+			vrid, vrid, k.priority, k.routers.interval.Seconds(), virtual(vrid), tracking)
 	}
 	k.running, err = k.host.StartKeepalived(context.WithoutCancel(ctx), config.String(), "--vrrp")
 	return err
