@@ -69,55 +69,40 @@ func TestModulesPassTheirOwnTests(t *testing.T) {
 	}
 }
 
-var (
-	example    = regexp.MustCompile("(?ms)^```hcl\n(.*?)^```$")
-	repository = "github.com/lvs-director/terraform-provider-lvs//"
-)
+var example = regexp.MustCompile("(?ms)^```hcl\n(.*?)^```$")
 
-// copied returns the example of a module's README. The module comes from a Git repository.
-func copied(t *testing.T, git, module string) string {
+// copyModules copies examples/modules into a directory, as the READMEs instruct.
+func copyModules(t *testing.T, dir string) {
+	t.Helper()
+	if err := os.CopyFS(filepath.Join(dir, "modules"), os.DirFS("../examples/modules")); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// copied returns the example of a module's README.
+func copied(t *testing.T, module string) string {
 	t.Helper()
 	readme, err := os.ReadFile(filepath.Join("../examples/modules", module, "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	match := example.FindSubmatch(readme)
-	if match == nil || !strings.Contains(string(match[1]), repository+"examples/modules/"+module+`"`) {
-		t.Fatalf("the README of %s has no example that takes the module from GitHub", module)
+	if match == nil || !strings.Contains(string(match[1]), `source = "./modules/`+module+`"`) {
+		t.Fatalf("the README of %s has no example that takes the module from ./modules", module)
 	}
-	return strings.ReplaceAll(string(match[1]), repository, "git::file://"+git+"//")
-}
-
-// gitRepository returns a repository that has examples/ as it is here.
-func gitRepository(t *testing.T) string {
-	t.Helper()
-	dir := t.TempDir()
-	if err := os.CopyFS(filepath.Join(dir, "examples"), os.DirFS("../examples")); err != nil {
-		t.Fatal(err)
-	}
-	for _, arguments := range [][]string{{"init", "-q"}, {"add", "."},
-		{"-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-q", "-m", "examples"}} {
-		git := exec.CommandContext(t.Context(), "git", arguments...)
-		git.Dir, git.Env = dir, append(os.Environ(), "GIT_CONFIG_GLOBAL=/dev/null")
-		if output, err := git.CombinedOutput(); err != nil {
-			t.Fatalf("git %v: %v\n%s", arguments, err, output)
-		}
-	}
-	return dir
+	return string(match[1])
 }
 
 func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 	t.Parallel()
-	provider, git := buildProvider(t), gitRepository(t)
+	provider := buildProvider(t)
 	t.Run("all", func(t *testing.T) {
 		t.Parallel()
 		w := newWorkspace(t, provider, "", "")
 		var calls strings.Builder
 		for _, name := range modules(t) {
-			if err := os.Mkdir(filepath.Join(w.dir, name), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			w.write(t, filepath.Join(name, "main.tf"), copied(t, git, name))
+			copyModules(t, filepath.Join(w.dir, name))
+			w.write(t, filepath.Join(name, "main.tf"), copied(t, name))
 			fmt.Fprintf(&calls, "module %q {\n  source = \"./%s\"\n}\n", name, name)
 		}
 		w.write(t, "main.tf", calls.String())
@@ -131,7 +116,8 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 			}
 			t.Parallel()
 			w := newWorkspace(t, provider, "", providerBlock(newDirectors(t, "d1", "d2"), "ca_cert_file = null", "token_file = null"))
-			w.write(t, "main.tf", copied(t, git, name))
+			copyModules(t, w.dir)
+			w.write(t, "main.tf", copied(t, name))
 			w.must(t, "get")
 			w.must(t, "apply", "-auto-approve")
 			if output := w.must(t, "plan", "-detailed-exitcode"); !strings.Contains(output, "No changes.") {

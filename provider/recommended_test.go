@@ -1,9 +1,7 @@
 package provider
 
 import (
-	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -19,7 +17,7 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 	examples := exampleFiles(t)
 
 	for name, text := range map[string]string{
-		"README":   readmeConfiguration(t),
+		"README":   readmeBlock(t, `module "proxy"`),
 		"index":    examples["provider/provider.tf"],
 		"tutorial": examples["getting-started/main.tf"],
 		"convert":  recommendedConversion(t),
@@ -29,6 +27,7 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 			directors := newDirectors(t, "d1", "d2")
 			w := terraformWorkspace(t, "", providerBlock(directors, "token_file = null", "ca_cert_file = null"))
 			w.env = append(w.env, "TF_VAR_interface=eth0", "TF_VAR_endpoints={}")
+			copyModules(t, w.dir)
 			w.write(t, "main.tf", text)
 			w.must(t, "get")
 			w.must(t, "apply", "-auto-approve")
@@ -44,20 +43,6 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 			}
 		})
 	}
-}
-
-// readmeConfiguration returns the README's example, with its module from this tree.
-func readmeConfiguration(t *testing.T) string {
-	t.Helper()
-	page, err := os.ReadFile("../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	root, err := filepath.Abs("..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return regexp.MustCompile(`github\.com/\S+//`).ReplaceAllLiteralString(configuration.FindStringSubmatch(string(page))[2], root+"/")
 }
 
 const proxyAndBalancer = `

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -99,13 +100,31 @@ func TestInstallationAsDocumented(t *testing.T) {
 	}
 }
 
-// followReadme runs the README's commands in a shallow clone. Only the agent's port differs.
+// followReadme runs the README's commands in a shallow clone, and compares the plan. Only the agent's port differs.
 func followReadme(t *testing.T, u *user) {
 	t.Helper()
-	commands := strings.Replace(codeBlock(t, "README.md", "terraform init"), "--dev", `--dev --listen "${LVS_ENDPOINT#http://}"`, 1)
-	u.run(t, cli+`git clone -q --depth 1 "file://$ORIGIN" src; cd src
-		sed -i "s,http://127.0.0.1:8443,$LVS_ENDPOINT," examples/quickstart/main.tf
-		`+commands+`wait`, commitVersion, "Resources: 4 added", "all is well")
+	const documented = "http://127.0.0.1:8443"
+	var commands string
+	for _, text := range []string{"terraform init", "terraform plan", "kill "} {
+		commands += codeBlock(t, "README.md", text)
+	}
+	commands = strings.NewReplacer("--dev", `--dev --listen "${LVS_ENDPOINT#http://}"`, documented, "$LVS_ENDPOINT").Replace(commands)
+
+	output := u.run(t, cli+`git clone -q --depth 1 "file://$ORIGIN" src; cd src
+		sed -i "s,`+documented+`,$LVS_ENDPOINT," examples/quickstart/main.tf
+		export TF_CLI_ARGS=-no-color
+		`+commands+`wait`, commitVersion, "Resources: 5 added", "all is well", "Resources: 0 added, 1 changed")
+
+	if plan := codeBlock(t, "README.md", "will be updated in-place"); !strings.Contains(essence(output), essence(plan)) {
+		t.Errorf("the README shows the plan\n%s\nbut its commands print:\n%s", plan, output)
+	}
+}
+
+var unchanged = regexp.MustCompile(`\d+ unchanged \w+`)
+
+// essence removes what the README's plan is not about: the number of other attributes, and the width of columns.
+func essence(plan string) string {
+	return strings.Join(strings.Fields(unchanged.ReplaceAllString(plan, "unchanged")), " ")
 }
 
 // upgrade installs a later commit. The lock file must keep working until init -upgrade.

@@ -3,7 +3,6 @@ package procedures
 import (
 	"fmt"
 	"os/exec"
-	"regexp"
 	"testing"
 )
 
@@ -26,9 +25,9 @@ func TestREADMEExample(t *testing.T) {
 		s.run(t, n.Name, "echo '"+frontend+"' >>/etc/haproxy/haproxy.cfg; systemctl start haproxy")
 	}
 
-	configuration := example.blocks(t, "hcl")[0]
-	s.write(t, "main.tf", configuration)
-	s.useLocalModule(t, configuration)
+	s.cloneModules(t)
+	s.run(t, admin, example.blocks(t, "shell")[0]+"mv modules ~") // the site runs each command in the home directory
+	s.write(t, "main.tf", example.blocks(t, "hcl")[0])
 	s.run(t, admin, example.quoted(t, "terraform init"))
 	wantNoWarning(t, s.run(t, admin, example.quoted(t, "terraform apply")))
 	s.awaitServer(t, "d1")
@@ -38,17 +37,9 @@ func TestREADMEExample(t *testing.T) {
 	s.awaitServer(t, "d2")
 }
 
-var publishedModule = regexp.MustCompile(`(module "\w+") \{\s+source = "github.com/lvs-director/terraform-provider-lvs//(.*)"`)
-
-// useLocalModule overrides a module's source with the same path in this repository, because the site cannot reach GitHub.
-func (s *site) useLocalModule(t *testing.T, configuration string) {
+// cloneModules makes the working directory a clone of this repository, as far as the example needs one.
+func (s *site) cloneModules(t *testing.T) {
 	t.Helper()
-	module := publishedModule.FindStringSubmatch(configuration)
-	if module == nil {
-		t.Fatalf("there is no module of this repository in:\n%s", configuration)
-	}
-	s.write(t, "source_override.tf", fmt.Sprintf(`%s { source = "./%s" }`, module[1], module[2]))
-
 	archive, err := exec.CommandContext(t.Context(), "tar", "-cC", repository, "examples/modules").Output()
 	must(t, err)
 	s.write(t, "modules.tar", string(archive))

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 
@@ -18,6 +19,8 @@ var (
 	pageTemplate string
 	//go:embed details.md.tmpl
 	detailsTemplate string
+	//go:embed reasons.md.tmpl
+	reasonsTemplate string
 	//go:embed readme.md.tmpl
 	readmeTemplate string
 	//go:embed choosing.md.tmpl
@@ -51,8 +54,8 @@ func publishedPaths(root string) paths {
 
 // render returns the content of every generated file by its path.
 func render(r *results, out paths) (map[string]string, error) {
-	readme, readmeErr := blockIn(out.readme, readmeTemplate)
-	choosing, choosingErr := blockIn(out.choosing, choosingTemplate)
+	readme, readmeErr := blocksIn(out.readme, reasonsTemplate, readmeTemplate)
+	choosing, choosingErr := blocksIn(out.choosing, choosingTemplate)
 	if err := errors.Join(readmeErr, choosingErr); err != nil {
 		return nil, err
 	}
@@ -61,11 +64,9 @@ func render(r *results, out paths) (map[string]string, error) {
 	functions := template.FuncMap{
 		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios, "versus": versus,
 		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
-		"ratioMatrix": r.ratioMatrix, "ratioRange": ratioRange,
+		"ratioMatrix": r.ratioMatrix, "ratioRange": ratioRange, "multiple": multiple, "metric": withMetric, "won": r.won,
 		"withheld":      r.withheldTable,
 		"runs":          func() int { return bench.Runs },
-		"smallest":      func(rows []row) []row { return rows[:min(1, len(rows))] },
-		"largest":       func(rows []row) []row { return rows[max(0, len(rows)-1):] },
 		"margin":        func() string { return bench.Percent.Format(100 * margin) },
 		"hasIPVS":       func(part string) bool { return r.reports[part].Machine.IPVS },
 		"inGuest":       func(part string) bool { return r.reports[part].Machine.Guest },
@@ -91,7 +92,7 @@ func render(r *results, out paths) (map[string]string, error) {
 		if err := t.Execute(&text, nil); err != nil {
 			return nil, err
 		}
-		files[document.file] = document.before + text.String() + document.after
+		files[document.file] = text.String()
 	}
 	if len(r.missing) > 0 {
 		return nil, fmt.Errorf("nothing was written, because these results are missing:\n%s", strings.Join(distinct(r.missing), "\n"))
@@ -99,25 +100,39 @@ func render(r *results, out paths) (map[string]string, error) {
 	return files, nil
 }
 
-// document is a file with generated text between two parts that are written by hand.
-type document struct{ file, before, template, after string }
+// document is a file and the template of its whole text.
+type document struct{ file, template string }
 
-func blockIn(file, template string) (document, error) {
+// blocksIn returns a document that keeps the file's handwritten text, and fills its generated blocks with the templates.
+func blocksIn(file string, templates ...string) (document, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return document{}, err
 	}
 
-	before, after, ok := aroundBlock(string(text))
-	if !ok {
-		return document{}, fmt.Errorf("%s needs the lines %q and %q", file, blockStart, blockEnd)
+	handwritten := aroundBlocks(string(text))
+	if len(handwritten) != len(templates)+1 {
+		return document{}, fmt.Errorf("%s needs %d blocks between the lines %q and %q", file, len(templates), blockStart, blockEnd)
 	}
-	return document{file: file, before: before + blockStart, template: template, after: blockEnd + after}, nil
+
+	whole := literal(handwritten[0])
+	for i, block := range templates {
+		whole += blockStart + block + blockEnd + literal(handwritten[i+1])
+	}
+	return document{file: file, template: whole}, nil
 }
 
-// aroundBlock returns the text before and after the generated block.
-func aroundBlock(text string) (before, after string, found bool) {
-	before, rest, _ := strings.Cut(text, blockStart)
-	_, after, found = strings.Cut(rest, blockEnd)
-	return before, after, found
+// literal returns a template that prints the text, which may itself contain the actions of a guide's template.
+func literal(text string) string { return "{{" + strconv.Quote(text) + "}}" }
+
+// aroundBlocks returns the text before, between and after the generated blocks.
+func aroundBlocks(text string) (handwritten []string) {
+	for {
+		before, rest, _ := strings.Cut(text, blockStart)
+		_, after, found := strings.Cut(rest, blockEnd)
+		if !found {
+			return append(handwritten, text)
+		}
+		handwritten, text = append(handwritten, before), after
+	}
 }

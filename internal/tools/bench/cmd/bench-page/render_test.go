@@ -42,7 +42,7 @@ func TestTemplatesHaveNoTypedFigure(t *testing.T) {
 	t.Parallel()
 	partName := regexp.MustCompile(`"vrrp-[a-z]+-\d+m?s"`)
 	figure := regexp.MustCompile(`(?i)\d|\b(two|three|four|five|six|seven|eight|nine|ten|hundred|thousand|twice|half|third|quarter)\b`)
-	for line := range strings.Lines(pageTemplate + detailsTemplate + readmeTemplate + choosingTemplate) {
+	for line := range strings.Lines(pageTemplate + detailsTemplate + reasonsTemplate + readmeTemplate + choosingTemplate) {
 		if figure.MatchString(partName.ReplaceAllString(line, "")) {
 			t.Errorf("typed figure: %s", line)
 		}
@@ -51,10 +51,10 @@ func TestTemplatesHaveNoTypedFigure(t *testing.T) {
 
 func TestReadmeHasNoTypedMeasurement(t *testing.T) {
 	t.Parallel()
-	before, after, _ := aroundBlock(read(t, publishedPaths(root).readme))
+	handwritten := strings.Join(aroundBlocks(read(t, publishedPaths(root).readme)), "")
 	measurement := regexp.MustCompile(`\d ?([µm]?s\b|[KMG]B|%|×)|of a core|(milli)?seconds|keepalived: \d`)
 	limits := strings.NewReplacer("rolled back within 5 s", "", "reports an outage within 10 s", "") // the guarantee is no measurement
-	for line := range strings.Lines(before + after) {
+	for line := range strings.Lines(handwritten) {
 		if measurement.MatchString(limits.Replace(line)) {
 			t.Errorf("measurement outside the generated block: %s", line)
 		}

@@ -139,12 +139,3 @@ func programsOf(rows []row) []string {
 	}
 	return bench.Programs(lines)
 }
-
-// versus compares the agent's medians with keepalived's in a sentence.
-func versus(rows []row) string {
-	var all []string
-	for _, w := range rows {
-		all = append(all, w.medianText(bench.Agent)+" vs. "+w.medianText(keepalived))
-	}
-	return strings.Join(all, ", ")
-}
