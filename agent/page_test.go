@@ -379,7 +379,7 @@ func TestPageShowsLiveChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.awaitText("#addresses", "lb1 was failed over manually")
-	p.awaitText("#addresses", "Rule failed_over keeps the VIPs on lb2 and off lb1")
+	p.awaitText("#addresses", "lb2 has the VIPs, and lb1 stays backup")
 	t.Logf("the failover is shown %d ms after it was asked for", time.Since(begun).Milliseconds())
 	p.awaitText(".moves", "moved from lb1 to lb2: manual failover")
 	p.awaitText("#events", "frontend: backup -> active")

@@ -21,11 +21,12 @@ type director struct {
 
 func directors(c spec.Cluster) []director {
 	var all []director
+	untroubled := overview.Untroubled(c.Verdict())
 	for _, d := range c.Directors {
 		is := director{Name: d.Name, Endpoint: d.Endpoint, Sign: signBad, State: "cannot be reached"}
 		if d.Status != nil {
 			is.Version = d.Status.Version
-			is.Sign, is.State = signOK, spec.AllIsWell
+			is.Sign, is.State = signOK, untroubled
 			if troubles := d.Status.Troubles(); troubles != "" {
 				is.Sign, is.State = signWarn, troubles
 			}

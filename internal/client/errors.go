@@ -118,7 +118,12 @@ func (c *Client) unreachable(op string, err error) error {
 	if errors.Is(err, context.Canceled) {
 		return fmt.Errorf("director %s: %s: %w", c.name, op, err)
 	}
-	return &UnreachableError{Director: c.name, Endpoint: c.endpoint, Op: op, Err: err, proxy: c.proxy}
+
+	err = &UnreachableError{Director: c.name, Endpoint: c.endpoint, Op: op, Err: err, proxy: c.proxy}
+	if c.explain != nil {
+		return c.explain(err)
+	}
+	return err
 }
 
 // responseError converts an error response, which may come from a server other than lvs-agent.
@@ -174,7 +179,7 @@ func diagnose(err error) string {
 	case errors.Is(err, fs.ErrNotExist):
 		return "the socket does not exist: is lvs-agent running, and listening on it?"
 	case errors.Is(err, fs.ErrPermission):
-		return "permission denied: only the socket's owner can use it, so run as the user of lvs-agent"
+		return "permission denied: only the socket's owner can use it, so run the command with sudo"
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
 		return "it did not respond in time: is the director up, and is the port open in its firewall?"
 	}

@@ -18,13 +18,19 @@ type Explanation struct {
 	Commands []string `json:"commands,omitempty"`
 }
 
-// Describe puts an explanation into words. The candidate comes last before the evidence, which calls it "it".
+// Describe puts an explanation into words. The candidate comes last before the evidence, which calls it "it". The rule's name
+// follows, for looking it up.
 func Describe(e spec.Explanation) Explanation {
-	text := fmt.Sprintf("Rule %s keeps the VIPs", e.Rule)
-	if e.Holder != "" {
-		text += " on " + e.Holder + " and"
+	candidate := cmp.Or(e.Candidate, "another director")
+	finding := candidate + " stays backup"
+	if e.Detail == spec.UnreachableCandidate {
+		finding = "the state of " + candidate + " is unknown"
 	}
-	text += fmt.Sprintf(" off %s: %s", cmp.Or(e.Candidate, "the other directors"), e.Detail)
+
+	text := fmt.Sprintf("%s, because %s (rule %s)", finding, e.Detail, e.Rule)
+	if e.Holder != "" {
+		text = e.Holder + " has the VIPs, and " + text
+	}
 
 	words := Explanation{Text: text, Until: e.Until}
 	if e.Fix != "" {

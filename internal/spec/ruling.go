@@ -42,6 +42,9 @@ type Ruling struct {
 	Fix       string    `json:"fix,omitempty" doc:"what ends it"`
 }
 
+// UnreachableCandidate is the Detail of RuleUnreadable if nothing is known about the candidate.
+const UnreachableCandidate = "it cannot be reached: it may be down, or cut off and active too"
+
 // Explanation is a Ruling in the context of the cluster.
 type Explanation struct {
 	Holder string `json:"holder,omitempty" doc:"the director that keeps the VIPs, or its address if it cannot be read"`

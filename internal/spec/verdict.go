@@ -71,6 +71,9 @@ func countIf[V any](objects map[string]V, matches func(V) bool) (n int) {
 func (c Cluster) Verdict() string {
 	all := append(c.Serving.serviceTroubles(), c.misplaced()...)
 
+	// A director can return its status and then fail to return its snapshot, without which nothing is known to be redundant.
+	unjudged := c.Serving.directorsWith(WarningDirectorUnreachable)
+
 	responding := 0
 	troubled := map[string][]string{} // the directors with the same troubles
 	for _, d := range c.Directors {
@@ -78,6 +81,10 @@ func (c Cluster) Verdict() string {
 			all = append(all, d.Name+" cannot be reached")
 			continue
 		}
+		if d.Status.Degraded == "" && slices.Contains(unjudged, d.Name) {
+			all = append(all, d.Name+" cannot be reached")
+		}
+
 		responding++
 		if troubles := d.Status.Troubles(); troubles != "" {
 			troubled[troubles] = append(troubled[troubles], d.Name)

@@ -23,6 +23,8 @@ type connection struct {
 	file string
 	// timeout bounds a request. 0 is the client's default.
 	timeout time.Duration
+	// explain is set once the endpoint is that of the local agent.
+	explain func(error) error
 }
 
 const tokenHelp = "On a director, root needs no flags or token. To reach another director, set --endpoint and LVS_TOKEN."
@@ -46,14 +48,14 @@ func (c *connection) flags(cmd *cobra.Command) {
 
 func (c *connection) open() (_ *client.Client, err error) {
 	if c.endpoint == "" {
-		c.endpoint, err = localEndpoint(c.file)
+		c.endpoint, c.explain, err = localEndpoint(c.file)
 		if err != nil {
 			return nil, err
 		}
 	}
 
 	settings := client.Config{Name: c.endpoint, Endpoint: c.endpoint, Token: c.token, Timeout: c.timeout,
-		UserAgent: "lvs-agent/" + version, UseProxy: true}
+		UserAgent: "lvs-agent/" + version, UseProxy: true, Explain: c.explain}
 	if c.token != "" {
 		settings.TokenSource = "LVS_TOKEN"
 	}
@@ -79,42 +81,41 @@ func (c *connection) run(do func(*cobra.Command, []string, *client.Client) error
 }
 
 // localEndpoint returns the endpoint of the local agent: its socket for root, or else its configured address, if that needs
-// no certificate.
-func localEndpoint(file string) (string, error) {
+// no certificate. explain gives the cause if nothing responds there.
+func localEndpoint(file string) (endpoint string, explain func(error) error, _ error) {
 	c, err := config.Load(file)
 	if err != nil && file == defaultConfigFile {
 		usual := agent.LocalEndpoint(config.Config{StateDir: config.DefaultStateDir})
 		if _, missing := os.Stat(strings.TrimPrefix(usual, "unix://")); missing == nil {
-			return usual, nil // the agent still runs with the last valid file
+			return usual, explainLocal, nil // the agent still runs with the last valid file
 		}
 	}
 
-	notInstalled := errors.Is(err, fs.ErrNotExist) && file == defaultConfigFile
-	if notInstalled || errors.Is(err, fs.ErrPermission) {
-		return "http://" + config.DefaultListen, nil // the address of lvs-agent run --dev
-	}
-	if err != nil {
-		return "", err
+	const dev = "http://" + config.DefaultListen // the address of lvs-agent run --dev
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		// The address is only a guess, so its silence says nothing about the agent.
+		return dev, func(error) error { return explainLocal(err) }, nil
+	case errors.Is(err, fs.ErrNotExist) && file == defaultConfigFile:
+		return dev, func(silent error) error {
+			return fmt.Errorf("this host has no %s: run the command on a director, or set --endpoint (%w)", file, silent)
+		}, nil
+	case err != nil:
+		return "", nil, err
 	}
 
 	if c.Dataplane != config.DataplaneMemory {
 		local := agent.LocalEndpoint(c)
-		path := strings.TrimPrefix(local, "unix://")
-		if _, err = os.Stat(path); err == nil {
-			return local, nil
+		if _, err = os.Stat(strings.TrimPrefix(local, "unix://")); err == nil {
+			return local, explainLocal, nil
 		}
 		if c.TLS != nil {
-			return "", fmt.Errorf(
-				"connect to the local agent: %w: is it running (systemctl status lvs-agent), and are you root? Other users need "+
-					"--endpoint https://%s, --ca-cert-file and LVS_TOKEN",
-				err,
-				c.Listen,
-			)
+			return "", nil, explainLocal(err)
 		}
 	}
 
 	if _, unix := c.UnixSocket(); unix {
-		return c.Listen, nil
+		return c.Listen, explainLocal, nil
 	}
-	return "http://" + c.Listen, nil
+	return "http://" + c.Listen, explainLocal, nil
 }

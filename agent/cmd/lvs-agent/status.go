@@ -28,6 +28,7 @@ func statusCommand() *cobra.Command {
 		Use:   "status [ENDPOINT...]",
 		Short: "Show a director's VRRP instances, services, real servers, checks and drift",
 		Long: "Show a director's VRRP instances, services, real servers, checks and drift. The first line summarizes its health.\n" +
+			"If there is a problem, the next two give its cause, and the command to run next.\n" +
 			"With several endpoints, the directors are shown side by side.\n\n" + tokenHelp,
 		RunE: func(cmd *cobra.Command, endpoints []string) error {
 			cmd.SetContext(client.OmitTraffic(cmd.Context(), !asJSON)) // the tables do not show it
@@ -49,16 +50,19 @@ func statusCommand() *cobra.Command {
 
 			if watching {
 				return view.Watch(cmd.Context(), cmd.OutOrStdout(), func(on view.Screen) error {
+					on.Sudo = usesSudo()
 					_, err := report(on)
 					return err
 				})
 			}
 
-			wrong, err := reportWhenWell(cmd.Context(), view.ScreenOf(cmd.OutOrStdout()), wait, report)
+			on := view.ScreenOf(cmd.OutOrStdout())
+			on.Sudo = usesSudo()
+			wrong, err := reportWhenWell(cmd.Context(), on, wait, report)
 			if err == nil && wrong && check {
 				return exitUnhealthy
 			}
-			return err
+			return asStatus(err, to.file)
 		},
 	}
 
@@ -109,7 +113,7 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	}
 
 	// Neither an older agent nor a degraded one has a verdict, and their status is still worth printing.
-	verdict, err := director.Serving(ctx)
+	verdict, partners, err := readVerdict(ctx, director, asJSON)
 	hasNoVerdict := client.IsStatus(err, http.StatusNotFound) || status.Degraded != ""
 	if err != nil && !hasNoVerdict {
 		return false, err
@@ -119,8 +123,20 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	if asJSON {
 		return wrong, view.PrintJSONLines(on, []*spec.Status{status})
 	}
-	view.PrintStatus(on, *status, verdict, time.Now())
+	view.PrintStatus(on, *status, verdict, time.Now(), partners...)
 	return wrong, nil
+}
+
+// readVerdict returns a director's verdict on the cluster. The text also names the holders, so it needs the partners.
+func readVerdict(ctx context.Context, director *client.Client, asJSON bool) (_ *spec.Serving, partners []spec.ClusterDirector, _ error) {
+	if !asJSON {
+		if cluster, err := director.Cluster(ctx); err == nil && cluster.Serving != nil {
+			return cluster.Serving, cluster.Directors[1:], nil
+		}
+	}
+
+	verdict, err := director.Serving(ctx)
+	return verdict, nil, err
 }
 
 // reportCluster prints several directors side by side, and reports whether something is wrong.

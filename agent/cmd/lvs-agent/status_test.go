@@ -42,7 +42,7 @@ func TestClusterStatusComesFromOneDirector(t *testing.T) {
 	go func() { _ = server.Serve(socket) }()
 	t.Cleanup(func() { _ = server.Close() })
 	output, err := command(t, "status", "--cluster", "unix://"+path)
-	if err != nil || !strings.HasPrefix(output, "d2 cannot be reached\n") || !strings.Contains(output, "d2  connection refused") {
+	if err != nil || !strings.HasPrefix(output, "d2 cannot be reached\nCAUSE: d2 refuses") || !strings.Contains(output, "d2  connection refused") {
 		t.Errorf("it says %q, %v", output, err)
 	}
 	if _, err := command(t, "status", "--cluster", "--check", "unix://"+path); err == nil {
@@ -90,7 +90,7 @@ func TestCommandsFindTheLocalAgent(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := command(t, "status", "--config", file); err == nil || !strings.Contains(err.Error(), "is it running") {
+	if _, err := command(t, "status", "--config", file); err == nil || !strings.Contains(err.Error(), "\nCAUSE: the agent is not running on this host") {
 		t.Errorf("without an agent: %v", err)
 	}
 	statusAt(t, filepath.Join(dir, "api.sock"), "here")

@@ -94,7 +94,7 @@ func (e explainer) addUnreachable(holder *spec.Snapshot, directors []string) {
 		r := spec.Ruling{
 			Rule:      spec.RuleUnreadable,
 			Candidate: director,
-			Detail:    "it cannot be read, so only VRRP decides; if it is the preferred director, it may be down or cut off",
+			Detail:    spec.UnreachableCandidate,
 			Fix:       Standing{Member: Member{Director: &spec.Snapshot{Name: director}}}.repair(),
 		}
 

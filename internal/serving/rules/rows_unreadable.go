@@ -45,7 +45,7 @@ func (c Case) preemptBlindly() Decision {
 		return waitUntil(own.Status.Network.FlappingUntil, networkFlaps)
 
 	case fact != "" && c.Lasted < MaxBusy:
-		generic := fmt.Sprintf("%q in yield_on counts against this director, and the active one cannot be read", fact)
+		generic := fmt.Sprintf("%q in yield_on counts against this director, and the active one cannot be reached", fact)
 		return wait(cmp.Or(own.Status.LocalService.Detail, own.Status.Network.Detail, generic)).after(MaxBusy - c.Lasted).endedBy(own.repair())
 
 	case c.Unsynced != "", c.Incomplete != "":
@@ -63,9 +63,9 @@ func (c Case) yieldBlindly() Decision {
 	hasOutage := own.yieldsOn(spec.YieldOnService) && own.HasStopped()
 	mustKeep := own.Spec.Priority == spec.OwnerPriority || serving.FollowsPrimary(own.Director, own.Spec)
 	if !hasOutage || mustKeep || c.HasResigned {
-		return stay("another director cannot be read").endedBy(own.repair())
+		return stay(spec.UnreachableCandidate).endedBy(own.repair())
 	}
 
-	detail := "this director cannot serve, and cannot read another one: " + own.Status.LocalService.Detail
+	detail := "this director cannot serve, and cannot reach another one: " + own.Status.LocalService.Detail
 	return move(detail).urgently().after(weightsFirst - c.Lasted)
 }

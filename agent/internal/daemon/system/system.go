@@ -200,16 +200,22 @@ func (s *System) Yield(ctx context.Context, object spec.Subject, reason string) 
 	}
 }
 
-// LogRuling logs why the VIPs of an instance do not move to a director.
+// LogRuling logs why a director does not get the VIPs of an instance. That often follows a successful failover.
 func (s *System) LogRuling(instance string, r spec.Ruling) {
-	log := s.Log.With("instance", instance, "rule", string(r.Rule), "to", r.Candidate, "reason", r.Detail)
+	log := s.Log.With("instance", instance, "to", r.Candidate, "reason", r.Detail)
 	if !r.Until.IsZero() {
 		log = log.With("until", r.Until.UTC().Format(time.RFC3339))
 	}
 	if r.Fix != "" {
 		log = log.With("remedy", r.Fix)
 	}
-	log.Info("the VIPs do not move")
+	log = log.With("rule", string(r.Rule))
+
+	if r.Detail == spec.UnreachableCandidate {
+		log.Info("the state of another director is unknown")
+		return
+	}
+	log.Info("a director stays backup")
 }
 
 // AwaitsReadiness reports whether a joining anycast address has to wait for the gate. It must not call the announcer.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -15,7 +16,30 @@ import (
 // some VRRP instances follow: the named ones, or else those that overview.Featured selects.
 func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 	verdict := c.Verdict()
-	to.paragraph(verdictColor(verdict), verdict)
+	printSummary(to, "", verdict, c, c.Directors)
+
+	var findings strings.Builder
+	buffered := to
+	buffered.Writer = &findings
+	printFindings(buffered, c)
+	if verdict != spec.AllIsWell && findings.Len() > 0 {
+		fmt.Fprintln(to)
+	}
+	fmt.Fprintln(to, findings.String())
+
+	to.table(directorTable(c, verdict))
+
+	tables := []table{clusterInstances(c)}
+	for _, kind := range spec.ObjectKinds() {
+		tables = append(tables, clusterConditions(c, kind))
+	}
+	to.sections(append(tables, clusterServices(c)))
+	printVIPs(to, c, instances, time.Now())
+	printExplanations(to, c.Serving, instances, time.Now())
+}
+
+// printFindings lists the problems of the cluster, and the warnings of its directors.
+func printFindings(to Screen, c spec.Cluster) {
 	printServing(to, c.Serving)
 	for _, d := range c.Reachable() {
 		for _, w := range d.Status.AllWarnings() {
@@ -32,17 +56,6 @@ func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 		}
 		printUntrackedFailures(to, d)
 	}
-	fmt.Fprintln(to)
-
-	to.table(directorTable(c))
-
-	tables := []table{clusterInstances(c)}
-	for _, kind := range spec.ObjectKinds() {
-		tables = append(tables, clusterConditions(c, kind))
-	}
-	to.sections(append(tables, clusterServices(c)))
-	printVIPs(to, c, instances, time.Now())
-	printExplanations(to, c.Serving, instances, time.Now())
 }
 
 // printUntrackedFailures names the failing check scripts that the verdict counts, but that are in the table of no VIP.
@@ -63,12 +76,12 @@ func printUntrackedFailures(to Screen, d spec.ClusterDirector) {
 	}
 }
 
-func directorTable(c spec.Cluster) table {
+func directorTable(c spec.Cluster, verdict string) table {
 	t := table{states: 1, until: 2, paint: verdictColor}
 	for _, d := range c.Directors {
 		state := d.Error
 		if d.Status != nil {
-			state = cmp.Or(d.Status.Troubles(), d.Error, spec.AllIsWell)
+			state = cmp.Or(d.Status.Troubles(), d.Error, overview.Untroubled(verdict))
 		}
 		t.add(d.Name, state)
 	}

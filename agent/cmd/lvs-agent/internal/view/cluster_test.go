@@ -32,8 +32,10 @@ func TestDirectorsAreShownSideBySide(t *testing.T) {
 	var got strings.Builder
 	PrintCluster(Screen{Writer: &got}, spec.Cluster{Directors: []spec.ClusterDirector{director("d1", spec.InstanceActive, 3), other}})
 	want := `d2: 1 virtual server down
+CAUSE: d2: virtual server mail is down: it has too few real servers
+NEXT: on d2, run: lvs-agent doctor
 
-d1  all is well
+d1  no local problem
 d2  1 virtual server down
 
 VRRP INSTANCE  d1      d2

@@ -27,7 +27,7 @@ func TestRuleOfManyInstancesIsPrintedOnce(t *testing.T) {
 	printExplanations(Screen{Writer: &named}, verdict, []string{"web77"}, now)
 
 	want := `
-PLACEMENT: web0: Rule damped keeps the VIPs on d2 and off d1: it flaps
+PLACEMENT: web0: d2 has the VIPs, and d1 stays backup, because it flaps (rule damped)
   Expires in 1m0s.
   On d2, run:
     lvs-agent failover web0

@@ -24,6 +24,8 @@ type Screen struct {
 	columns int
 	// colors enables colored output. Color is never the only indicator.
 	colors bool
+	// Sudo means that the reader needs sudo to run a command as root.
+	Sudo bool
 }
 
 // ScreenOf returns the screen that a writer writes to. A pipe or a file has neither width nor colors.

@@ -41,6 +41,13 @@ func TestTablesFitNarrowWindows(t *testing.T) {
 	PrintStatus(Screen{Writer: &got, columns: 60}, busy(), nil, time.Now())
 	want := `d1  1 virtual server down, 1 real server unhealthy, 1
     warning
+CAUSE: d1: real server [2001:db8:0:1::21]:8080 of
+shop-green-frontend is unhealthy: status 503: ]0;owned [2J
+out of order, 故障しています
+NEXT: start or repair the service on
+[2001:db8:0:1::21]:8080. For details, run on d1:
+    lvs-agent doctor
+
 lvs-agent 1.0.0, kernel data plane, IPVS 1.2.1, revision 0
 WARNING: the certificate /etc/lvs-agent/server.pem expires
 on 2027-03-31, and clients reject it from then on
@@ -80,9 +87,9 @@ func TestTablesFitEveryWindow(t *testing.T) {
 	}
 	show := func(columns int) string {
 		var text strings.Builder
-		PrintStatus(Screen{&text, columns, true}, busy(), nil, time.Now())
+		PrintStatus(Screen{Writer: &text, columns: columns, colors: true}, busy(), nil, time.Now())
 		one := busy()
-		PrintCluster(Screen{&text, columns, true}, spec.Cluster{Directors: []spec.ClusterDirector{{Name: "d1", Status: &one}, {Name: "d2", Status: &one}}})
+		PrintCluster(Screen{Writer: &text, columns: columns, colors: true}, spec.Cluster{Directors: []spec.ClusterDirector{{Name: "d1", Status: &one}, {Name: "d2", Status: &one}}})
 		return text.String()
 	}
 	all := letters(show(0))
@@ -133,11 +140,11 @@ func TestColorsRequireTerminalSupport(t *testing.T) {
 		kind, noColor string
 		want          Screen
 	}{
-		{terminal, "xterm-256color", "", Screen{terminal, 80, true}},
-		{terminal, "xterm-256color", "1", Screen{terminal, 80, false}},
-		{terminal, "dumb", "", Screen{terminal, 80, false}},
-		{terminal, "", "", Screen{terminal, 80, false}},
-		{write, "xterm-256color", "", Screen{write, 0, false}},
+		{terminal, "xterm-256color", "", Screen{terminal, 80, true, false}},
+		{terminal, "xterm-256color", "1", Screen{terminal, 80, false, false}},
+		{terminal, "dumb", "", Screen{terminal, 80, false, false}},
+		{terminal, "", "", Screen{terminal, 80, false, false}},
+		{write, "xterm-256color", "", Screen{write, 0, false, false}},
 	} {
 		t.Setenv("TERM", tt.kind)
 		t.Setenv("NO_COLOR", tt.noColor)

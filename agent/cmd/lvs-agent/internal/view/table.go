@@ -8,13 +8,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// PrintStatus prints a status as tables. verdict may be nil. Ages are relative to now.
-func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time) {
-	troubles := strings.Trim(verdict.Troubles()+"; "+s.Troubles(), "; ")
-	to.table(table{rows: [][]string{{s.Name, cmp.Or(troubles, spec.AllIsWell)}}, states: 1, until: 2, paint: verdictColor})
+// PrintStatus prints a status as tables. verdict may be nil. Ages are relative to now. The partners are only for the summary.
+func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time, partners ...spec.ClusterDirector) {
+	directors := slices.Insert(slices.Clone(partners), 0, spec.ClusterDirector{Name: s.Name, Status: &s})
+	printDirectorSummary(to, spec.Cluster{Directors: directors, Serving: verdict})
+
 	to.paragraph(plain, fmt.Sprintf("lvs-agent %s, %s data plane, IPVS %s, revision %d", s.Version, s.Dataplane,
 		ipvsVersion(s), s.Revision))
 
@@ -68,8 +70,11 @@ func printServing(to Screen, verdict *spec.Serving) {
 }
 
 func verdictColor(verdict string) color {
-	if verdict == spec.AllIsWell {
+	switch verdict {
+	case spec.AllIsWell:
 		return green
+	case overview.NoLocalProblem:
+		return plain
 	}
 	return red
 }
