@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
@@ -57,4 +58,29 @@ resource "lvs_real_server" "primary" {
 			ImportStateVerify: true, ImportStateVerifyIdentifierAttribute: "address"},
 		resource.TestStep{Config: config("", ""), Check: stored(nil, false)},
 	)
+}
+
+// Without fail_open, servers that all respond more slowly than the check's timeout get no traffic.
+func TestCompleteExamplesFailOpenWhereThatIsSafe(t *testing.T) {
+	t.Parallel()
+	complete := regexp.MustCompile(`^([^/]+/[^/]+\.tf|modules/[^/]+/README\.md)$`)
+	balances := regexp.MustCompile(`resource "lvs_virtual_server"|modules/(dns|ha-service|nat|services|source-nat|database-writer)"`)
+	unsuitable := regexp.MustCompile(`sorry_server|database-writer"`)
+
+	checked := 0
+	for name, text := range exampleFiles(t) {
+		// The quickstart has no real servers that could serve.
+		if !complete.MatchString(name) || !balances.MatchString(text) || name == "quickstart/main.tf" {
+			continue
+		}
+		checked++
+
+		if got, want := strings.Contains(text, "fail_open = {}"), !unsuitable.MatchString(text); got != want {
+			t.Errorf("examples/%s fails open: %t, want %t", name, got, want)
+		}
+	}
+
+	if checked == 0 {
+		t.Error("no example was found")
+	}
 }

@@ -60,6 +60,9 @@ resource "lvs_virtual_server" "web" {
     # A server that has lost the VIP fails the check.
     require_vip = true
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 resource "lvs_real_server_group" "web" {

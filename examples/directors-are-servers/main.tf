@@ -35,6 +35,9 @@ resource "lvs_virtual_server" "web" {
 
   # Only the active director load balances. The backup serves forwarded connections locally.
   follow = lvs_vrrp_instance.web.name
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 resource "lvs_real_server" "web" {

@@ -41,6 +41,9 @@ resource "lvs_virtual_server" "shop" {
     http = { port = 80, path = "/" }
     tcp  = { port = 443 }
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 resource "lvs_real_server" "shop" {

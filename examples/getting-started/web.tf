@@ -9,6 +9,9 @@ resource "lvs_virtual_server" "web" {
   scheduler         = "wrr"
   forwarding_method = "dr"
   health_check      = { http = { path = var.health_path }, require_vip = true }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 resource "lvs_real_server" "web" {

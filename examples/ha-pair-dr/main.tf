@@ -59,7 +59,7 @@ resource "lvs_virtual_server" "web" {
     require_vip = var.require_vip && var.forwarding_method != "nat"
   }
 
-  # If every server fails its check, suspect the check and keep sending traffic.
+  # If every server fails its check, as under overload, keep sending traffic.
   fail_open = {}
 }
 

@@ -29,7 +29,7 @@ module "web" {
     "10.0.0.22:8080" = {}
   }
 
-  # If every server fails its check, suspect the check and keep sending traffic.
+  # If every server fails its check, as under overload, keep sending traffic.
   fail_open = {}
 
   # Fail over if this director cannot reach any real server.

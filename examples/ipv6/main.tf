@@ -33,6 +33,9 @@ resource "lvs_virtual_server" "web" {
   scheduler         = "wlc"
   forwarding_method = "dr"
   health_check      = { http = { path = "/" }, require_vip = true }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 resource "lvs_real_server" "web" {

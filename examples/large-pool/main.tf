@@ -57,6 +57,9 @@ resource "lvs_virtual_server" "app" {
   forwarding_method = "nat"
   quorum            = { weight = length(local.ports) } # the servers of one host are enough
   health_check      = { interval = "10s", timeout = "2s", fall = 2, tcp = {} }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 resource "lvs_real_server_group" "app" {

@@ -28,6 +28,9 @@ module "web" {
     "192.0.2.21:80" = {}
     "192.0.2.22:80" = {}
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 module "shop" {
@@ -42,6 +45,9 @@ module "shop" {
     "192.0.2.21:80" = {}
     "192.0.2.22:80" = { weight = 2 }
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 # Connections are synced in both directions: each director runs both of the kernel's sync daemons.

@@ -29,6 +29,6 @@ module "web" {
     "198.51.100.22:80" = {}
   }
 
-  # If every server fails its check, suspect the check and keep sending traffic.
+  # If every server fails its check, as under overload, keep sending traffic.
   fail_open = {}
 }

@@ -27,6 +27,6 @@ module "dns" {
   name_servers      = ["192.0.2.21", "192.0.2.22"]
   question          = { name = "example.com" }
 
-  # If every server fails its check, suspect the check and keep sending traffic.
+  # If every server fails its check, as under overload, keep sending traffic.
   fail_open = {}
 }

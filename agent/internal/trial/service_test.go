@@ -19,6 +19,11 @@ func TestWriteMustKeepTheLevelOfTheService(t *testing.T) {
 		"typo": {
 			write(st.Web(typo), "rejected: 2 real servers fail the health check, such as 10.0.0.1:80: status 404. The current check passes, so review health_check.http.path"),
 		},
+		"typo in a service that would fail open": {
+			with(st.Web(`"fail_open":{}`)),
+			write(st.Web(typo, `"fail_open":{}`), "rejected: 2 real servers fail the health check, such as 10.0.0.1:80: status 404. "+
+				"The current check passes, so review health_check.http.path"),
+		},
 		"typo and a new probe": {
 			write(st.Web(`"health_check":{"http":{"path":"/typo"},"dns":{"name":"example.com"}}`),
 				"rejected: 2 real servers fail the health check, such as 10.0.0.1:80: status 404. "+

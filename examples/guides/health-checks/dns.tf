@@ -11,4 +11,7 @@ resource "lvs_virtual_server" "names" {
     tcp  = {}
     ping = {}
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }

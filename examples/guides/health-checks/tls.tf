@@ -12,4 +12,7 @@ resource "lvs_virtual_server" "secure" {
       tls     = { minimum_version = "1.3" }
     }
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }

@@ -11,6 +11,9 @@ resource "lvs_virtual_server" "time" {
     firewall_mark = 7
     udp           = { send_hex = "1b${join("", [for _ in range(47) : "00"])}", expect_hex = "1c" }
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 # Syslog servers never respond, so only an ICMP error reveals a closed port. Without expire_nodest_conn, clients stay
@@ -26,4 +29,7 @@ resource "lvs_virtual_server" "logs" {
   protocol          = "udp"
   forwarding_method = "dr"
   health_check      = { udp = {}, ping = {} }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }

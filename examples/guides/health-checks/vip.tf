@@ -8,4 +8,7 @@ resource "lvs_virtual_server" "portal" {
     http        = { path = "/healthz" }
     require_vip = true
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }

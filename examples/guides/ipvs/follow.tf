@@ -17,6 +17,9 @@ resource "lvs_virtual_server" "mail" {
   forwarding_method = "dr"
   health_check      = { tcp = {}, require_vip = true }
   follow            = lvs_vrrp_instance.mail.name
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }
 
 resource "lvs_real_server" "mail" {

@@ -12,4 +12,7 @@ resource "lvs_virtual_server" "ldap" {
     interval = "5s"
     script   = { name = lvs_check_script.ldap.name }
   }
+
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
 }

@@ -21,6 +21,9 @@ resource "lvs_virtual_server" "web" {
   source_nat        = {} # the servers see 192.0.2.100 as their client
   health_check      = { http = { path = "/" } }
 
+  # If every server fails its check, as under overload, keep sending traffic.
+  fail_open = {}
+
   depends_on = [lvs_ipvs_settings.all]
 }
 
