@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -18,7 +17,7 @@ import (
 // timeoutError is the cause of a context whose timeout has passed.
 type timeoutError struct{ after time.Duration }
 
-func (e timeoutError) Error() string { return fmt.Sprintf("no response within %s", e.after) }
+func (e timeoutError) Error() string { return spec.ReasonNoResponse + e.after.String() }
 
 // withTimeout returns the context for a round.
 func withTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {

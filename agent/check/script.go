@@ -84,7 +84,7 @@ const lowestWeight = 2
 func scriptReason(err error, c sandbox.Command) error {
 	var timeout timeoutError
 	if ended, ok := errors.AsType[*sandbox.EndedError](err); ok && errors.As(err, &timeout) {
-		ended.Cause = fmt.Errorf("killed after the timeout of %s", timeout.after)
+		ended.Cause = errors.New(spec.ReasonKilledAtTimeout + timeout.after.String())
 		return ended
 	}
 

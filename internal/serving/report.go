@@ -227,6 +227,9 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	verdict.Served = served.forAPI()
 	verdict.Path = j.servicePath(first, name)
 	problems = notServed(object, served)
+	if problems != nil && served.Reason != TwoHolders {
+		problems[0].Fix = cmp.Or(j.FixSlowPool(name), problems[0].Fix)
+	}
 
 	// No apply adds a service to a holder on which it is not placed, so the usual fix does not help.
 	holderLacksService := served.Verdict == No && served.Reason == NotConfigured

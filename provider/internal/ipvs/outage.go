@@ -31,7 +31,9 @@ func serviceOutage(c *serving.Judge, name string) (condition string, _ spec.Warn
 	case answer.Verdict == serving.Yes:
 		return redundancyWarning(c, name)
 	}
-	return condition, spec.Warning{Code: spec.WarningServiceDown, Object: spec.KindVirtualServer.Named(name), Message: answer.String()}
+
+	return condition, spec.Warning{Code: spec.WarningServiceDown, Object: spec.KindVirtualServer.Named(name), Message: answer.String(),
+		Fix: c.FixSlowPool(name)}
 }
 
 // redundancyWarning reports a served service that a failover would hurt. It omits what the plan itself shows and repairs.
