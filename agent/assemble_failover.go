@@ -104,6 +104,7 @@ func (a *Agent) newStrangerWatcher() *stranger.Watcher {
 		Status:        s.Engine.InstanceStatus,
 		Reannounce:    s.Engine.Reannounce,
 		HasActivePeer: s.Host.HasActivePeer,
+		Desired:       s.Store.Desired,
 		Changed:       a.invalidateSnapshot,
 		Log:           s.Log,
 		OnPartner: func(ctx context.Context, vip netip.Addr) bool {

@@ -12,7 +12,7 @@ import (
 // Parts of the fixes for real servers.
 const (
 	onServer       = "on the server, now and at every boot, run"
-	hideVIPFromARP = "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2"
+	hideVIPFromARP = spec.HideVIPsFromARP
 )
 
 func serverLacksAddress() Cause {

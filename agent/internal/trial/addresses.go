@@ -55,8 +55,8 @@ func (v *Verifier) tryConflicts(ctx context.Context, name string, added spec.VRR
 	}
 
 	if err := v.AddressConflict(ctx, spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{name: added}}); err != nil {
-		reason := fmt.Sprintf("VRRP instance %q would cause an address conflict: %v. Choose an unused address, or remove it "+
-			"from that host first", name, err)
+		reason := fmt.Sprintf("VRRP instance %q would cause an address conflict: %v; %s; otherwise choose an unused address, "+
+			"or free this one first", name, err, spec.KeepVIPOnServers)
 		return &spec.Regression{RetryFor: siblingWait, Reason: reason}
 	}
 	return ctx.Err()

@@ -67,7 +67,7 @@ func (w *Watcher) Preview(ctx context.Context, instance spec.VRRPInstance) (all 
 			Code: spec.WarningDuplicateAddress, Pointer: v.pointer,
 			Message: fmt.Sprintf("another host (%s) already has %s, and sends no adverts with virtual_router_id %d, so both would get its clients",
 				mac, v.address, instance.VirtualRouterID),
-			Fix: "choose an unused address, or remove it from that host; if that host runs keepalived, use its virtual_router_id",
+			Fix: spec.KeepVIPOnServers + "; if that host runs keepalived, use its virtual_router_id; otherwise choose an unused address",
 		})
 	}
 	return all

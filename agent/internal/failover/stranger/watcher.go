@@ -43,6 +43,8 @@ type Config struct {
 	HasActivePeer func(context.Context, spec.VRRPInstance) bool
 	// OnPartner reports whether another director manages a VIP.
 	OnPartner func(context.Context, netip.Addr) bool
+	// Desired returns the objects of this director. It may be nil, and then no stranger is identified as a real server.
+	Desired func() spec.Desired
 	// Changed is called when a result of Warnings has changed. It must not block.
 	Changed func()
 	Log     *slog.Logger
@@ -74,6 +76,7 @@ type suspect struct {
 	replies, misses int
 	// term is when the instance entered the state in which the replies arrived.
 	term time.Time
+	identity
 }
 
 func (s suspect) isConfirmed() bool { return s.replies >= confirmAfter }
@@ -109,19 +112,26 @@ func (w *Watcher) Warnings(instance string) (all spec.Warnings) {
 
 	for _, address := range slices.SortedFunc(maps.Keys(w.suspects), netip.Addr.Compare) {
 		if v, s := w.vips[address], w.suspects[address]; v.instance == instance && s.isConfirmed() {
-			all = append(all, v.warning(s.mac))
+			all = append(all, v.warning(s))
 		}
 	}
 	return all
 }
 
-func (v vip) warning(mac string) spec.Warning {
-	return spec.Warning{
+func (v vip) warning(s suspect) spec.Warning {
+	w := spec.Warning{
 		Code: spec.WarningDuplicateAddress, Object: spec.KindVRRPInstance.Named(v.instance), Pointer: v.pointer,
-		Message: fmt.Sprintf("another host (%s) also has %s on %s, so clients may reach that host instead", mac, v.address, v.iface),
-		Fix: "find that MAC address in `ip neighbor` or on the switch, and remove the VIP from the host; " +
-			"a real server needs the VIP on lo with arp_ignore = 1, and a director needs a running agent that receives adverts",
+		Message: fmt.Sprintf("another host (%s) also has %s on %s, so clients may reach that host instead", s.mac, v.address, v.iface),
+		Fix: "find that MAC address in `ip neighbor` or on the switch; " + spec.KeepVIPOnServers +
+			"; a director needs a running agent that receives adverts; any other host must give the address up",
 	}
+
+	if s.server.IsValid() {
+		w.Message = fmt.Sprintf("real server %s (%s) replies to ARP or neighbor discovery for %s, so clients may bypass the director",
+			s.server, s.mac, v.address)
+		w.Fix = spec.FixServerExposesVIP(v.address)
+	}
+	return w
 }
 
 // Run works until the context is done.
@@ -206,21 +216,26 @@ func (w *Watcher) round(ctx context.Context) {
 	for _, v := range held {
 		status, _ := w.Status(v.instance)
 
-		switch before, after := w.record(v.address, found[v.address], status.Since); {
+		who := w.identify(ctx, v, found[v.address])
+
+		switch before, after := w.record(v.address, found[v.address], who, status.Since); {
 		case after.isConfirmed() && !before.isConfirmed():
-			w.Log.Warn(v.warning(after.mac).Message, "code", string(spec.WarningDuplicateAddress))
+			w.Log.Warn(v.warning(after).Message, "code", string(spec.WarningDuplicateAddress))
 			w.Changed()
 
 		case before.isConfirmed() && !after.isConfirmed():
 			// The neighbors would keep the stranger's MAC address until their entries expire.
 			w.Reannounce(v.instance)
 			w.Changed()
+
+		case after.isConfirmed() && after.server != before.server:
+			w.Changed()
 		}
 	}
 }
 
 // record adds the result of a round, and requests another one unless the VIP is cleared. mac is "" without a reply.
-func (w *Watcher) record(address netip.Addr, mac string, term time.Time) (before, after suspect) {
+func (w *Watcher) record(address netip.Addr, mac string, who identity, term time.Time) (before, after suspect) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -235,6 +250,7 @@ func (w *Watcher) record(address netip.Addr, mac string, term time.Time) (before
 		after.misses++
 	} else {
 		after.mac, after.replies, after.misses = mac, after.replies+1, 0
+		after.identity = who
 	}
 
 	if after.misses >= clearAfter {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -24,6 +25,8 @@ type lan struct {
 	mac       net.HardwareAddr
 	addresses []string
 	observer  func(neighbor.Reply)
+	// desired is what the director has, and may be nil.
+	desired func() spec.Desired
 
 	gone                  atomic.Bool
 	rounds, announcements atomic.Int32
@@ -71,7 +74,7 @@ func instanceWith(address string) spec.VRRPInstance {
 func (l *lan) watch(t *testing.T, state spec.InstanceState) *Watcher {
 	t.Helper()
 	w := New(Config{
-		Network: l, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
+		Network: l, Desired: l.desired, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		States: func() map[string]spec.InstanceState { return map[string]spec.InstanceState{"web": state} },
 		Status: func(string) (s spec.VRRPInstanceStatus, _ bool) {
 			s.Since = time.Unix(l.lastMove.Load(), 0)
@@ -184,6 +187,52 @@ func TestPreviewWarnsOnlyOfAStranger(t *testing.T) {
 
 			if got := w.Preview(t.Context(), v); (got != nil) != (host == "stranger") {
 				t.Errorf("%s: %v", host, got)
+			}
+		})
+	}
+}
+
+func TestAdviceKeepsTheVIPOnARealServer(t *testing.T) {
+	t.Parallel()
+	const server, other = "192.0.2.21", "192.0.2.22"
+
+	for name, c := range map[string]struct {
+		method     spec.ForwardingMethod
+		servers    []string
+		identified bool
+	}{
+		"direct routing":        {spec.DirectRouting, []string{other, server}, true},
+		"another host":          {spec.DirectRouting, []string{other}, false},
+		"NAT":                   {spec.NAT, []string{server}, false},
+		"directors are servers": {spec.DirectRouting, []string{own, server}, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var desired atomic.Pointer[spec.Desired]
+			desired.Store(&spec.Desired{})
+			l := &lan{mac: otherMAC, addresses: []string{onLink, server}, desired: func() spec.Desired { return *desired.Load() }}
+			w := l.watch(t, spec.InstanceActive)
+			time.Sleep(10 * time.Second)
+
+			// The service is created after its VIP.
+			changes := []spec.Change{{Kind: spec.KindVirtualServer, Key: "web",
+				Value: spec.VirtualServer{Address: netip.MustParseAddr(onLink), Port: 80, ForwardingMethod: c.method}}}
+			for _, address := range c.servers {
+				changes = append(changes, spec.Change{Kind: spec.KindRealServer, Key: "web/" + address + ":80", Value: spec.RealServer{Weight: 1}})
+			}
+			d, err := spec.Desired{}.With(changes...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			desired.Store(&d)
+			time.Sleep(3 * time.Second)
+
+			got := w.Warnings("web")
+			if len(got) != 1 {
+				t.Fatalf("%s: %v", name, got)
+			}
+			identified := strings.HasPrefix(got[0].Message, "real server "+server) && strings.HasSuffix(got[0].Fix, spec.HideVIPsFromARP)
+			if identified != c.identified || !strings.Contains(got[0].Fix, "keep") {
+				t.Errorf("%s: %v", name, got)
 			}
 		})
 	}
