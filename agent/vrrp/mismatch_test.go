@@ -3,12 +3,15 @@ package vrrp
 import (
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -116,4 +119,43 @@ func TestMismatch_WarningClearsWhenTheConfigurationIsCorrected(t *testing.T) {
 	changed.Interval *= 2
 	r.configure(changed)
 	warns("")
+}
+
+// discard is a Conn that sends nowhere.
+type discard struct{ silence }
+
+func (discard) Send([]byte) error { return nil }
+
+// Backups get new addresses first, and reject the holder's adverts until it has them too.
+func TestMismatch_RenumberingLeavesNoWarning(t *testing.T) {
+	t.Parallel()
+	f := newLoopFixture()
+	f.port.conn = discard{}
+	r, now := f.router, kernelScheduler.Now()
+
+	r.machine.Step(now, election.Fault{})
+	r.machine.Step(now, election.Resume{})
+	r.machine.Step(now, election.Startup{})
+	r.reception.standing = standing{state: spec.InstanceActive, priority: 100, holds: true}
+
+	isBlockedAfterRelay := func(date time.Duration) bool {
+		r.relay(f.loop, date, spec.ElectionState{State: spec.InstanceBackup, Source: addr("192.0.2.12"), Priority: 50,
+			Interval: spec.Duration(second), AdvertOverdue: true, AdvertsBlocked: true})
+		return r.reception.isBlocked(kernelScheduler.Now())
+	}
+	if r.machine.State() != spec.InstanceActive || !isBlockedAfterRelay(now) {
+		t.Fatalf("want an active router whose adverts are blocked, got one in state %s", r.machine.State())
+	}
+
+	r.apply(f.loop, now, instanceInput{params: own(100), port: f.port, transport: f.transport,
+		addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.101/24")}})
+	if deadline, _ := r.machine.Deadline(); deadline > now {
+		t.Errorf("the backups keep their warning for %s", deadline-now)
+	}
+	if isBlockedAfterRelay(now + time.Millisecond) {
+		t.Error("the holder warns of its former adverts")
+	}
+	if !isBlockedAfterRelay(now + 2*second) {
+		t.Error("the holder does not warn that its new adverts are blocked")
+	}
 }

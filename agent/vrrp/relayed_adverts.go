@@ -26,6 +26,8 @@ type reception struct {
 	steppedDown time.Duration
 	// started is the time of the first step, and greeted that of the last announcement for a partner's restart.
 	started, greeted time.Duration
+	// adoptedBy is when partners have had time to receive the adverts of the present configuration.
+	adoptedBy time.Duration
 
 	// overdueAt is when the receiver reports that the next advert is missing, or 0 if it expects none.
 	overdueAt atomic.Int64
@@ -74,7 +76,8 @@ func (r *virtualRouter) relay(l *eventLoop, date time.Duration, theirs spec.Elec
 		return
 	}
 
-	if c.standing.holds && theirs.AdvertOverdue && theirs.AdvertsBlocked {
+	missesOwnAdverts := theirs.AdvertOverdue && theirs.AdvertsBlocked && date >= c.adoptedBy
+	if c.standing.holds && missesOwnAdverts {
 		c.blockedUntil.Store(int64(now + own.ActiveDownInterval(own.Interval)))
 	}
 
@@ -178,6 +181,15 @@ func (c *reception) noteGap(now time.Duration, relayed receivedAdvert, downInter
 
 	if relayed.at-c.relayedSince > relayed.Interval*7/4 {
 		c.blockedUntil.Store(int64(now + downInterval))
+	}
+}
+
+// noteNewAdverts discards a holder's evidence that its former adverts were rejected. Backups get a change first, so they may
+// reject those adverts until the holder has it too.
+func (r *virtualRouter) noteNewAdverts(now, interval time.Duration) {
+	if c := &r.reception; c.standing.holds {
+		c.adoptedBy = now + interval
+		c.blockedUntil.Store(0)
 	}
 }
 

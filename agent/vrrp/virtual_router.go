@@ -270,8 +270,11 @@ func (r *virtualRouter) sendTo(l *eventLoop, conn Conn, destination netip.Addr, 
 func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput) {
 	if r.changesAdverts(in) {
 		r.mismatches.clearWarnings()
+		r.noteNewAdverts(now, in.params.Interval)
 		r.doubt()
 	}
+	readvertises := r.machine.Parameters().Interval != in.params.Interval || !slices.Equal(r.addresses, addrs(in.addresses))
+
 	if r.machine.State() == spec.InstanceFault && r.changesReception(in) {
 		r.machine.Step(now, election.Relisten{}) // a router in fault has no actions
 	}
@@ -301,6 +304,9 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	l.groups.move(r, in.group)
 
 	r.step(l, now, election.Configure{Parameters: in.params})
+	if readvertises && r.machine.State() == spec.InstanceActive {
+		r.step(l, now, election.Readvertise{})
+	}
 	l.updateBatchPause()
 
 	// Neither event has an effect if it is repeated, so the previous input does not matter.

@@ -192,3 +192,10 @@ func (m *Machine) reconfigureActive(now time.Duration, old Parameters) {
 		m.deadline = min(m.deadline, now)
 	}
 }
+
+// readvertise ends the mismatch that backups report if they were changed first. A last resort has its own schedule.
+func (m *Machine) readvertise(now time.Duration) {
+	if m.state == spec.InstanceActive && !m.isLastResort() {
+		m.deadline = min(m.deadline, now)
+	}
+}

@@ -59,6 +59,9 @@ type Timer struct{}
 // Configure changes the parameters without leaving the state.
 type Configure struct{ Parameters }
 
+// Readvertise reports that the content of the adverts has changed. An active router makes the next one due immediately.
+type Readvertise struct{}
+
 // Advert is an advert of another router for this virtual router. It has passed all checks.
 type Advert struct {
 	Source   netip.Addr
@@ -98,5 +101,7 @@ func (Reconnected) event() {}
 func (Timer) event() {}
 
 func (Configure) event() {}
+
+func (Readvertise) event() {}
 
 func (Advert) event() {}

@@ -146,6 +146,8 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		m.timer(now)
 	case Configure:
 		m.configure(now, ev.Parameters)
+	case Readvertise:
+		m.readvertise(now)
 	case Advert:
 		m.advert(now, ev)
 	case PlannedAdvert:
