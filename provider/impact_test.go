@@ -9,14 +9,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
-const unlessIt, unlessThem = " Unless Another Resource Keeps It", " Unless Another Resource Keeps Them"
+const unlessIt = " Unless Another Resource Keeps It"
 
 // wantCost returns a plan, and fails the test unless its warnings about traffic are these, sorted and joined by "; ".
 func wantCost(t *testing.T, w workspace, want string, arguments ...string) string {
 	t.Helper()
 	plan := w.must(t, append([]string{"plan"}, arguments...)...)
 	var costs []string
-	for _, match := range regexp.MustCompile(`Warning: ((This Plan|IPVS Settings (?:Stop|End)|VRRP Instance [a-z]|Virtual Server [a-z]).*)`).FindAllStringSubmatch(plan, -1) {
+	for _, match := range regexp.MustCompile(`Warning: ((Withdrawn|This Plan|IPVS Settings (?:Stop|End)|VRRP Instance [a-z]|Virtual Server [a-z]).*)`).FindAllStringSubmatch(plan, -1) {
 		costs = append(costs, match[1])
 	}
 	slices.Sort(costs)
@@ -28,7 +28,7 @@ func wantCost(t *testing.T, w workspace, want string, arguments ...string) strin
 
 func TestPlanReportsHowManyConnectionsItDrains(t *testing.T) {
 	testmark.Long(t) // not parallel: a stall of one second changes what the plan reports
-	for form, unless := range map[string]string{"for_each": unlessThem, "group": ""} {
+	for _, form := range []string{"for_each", "group"} {
 		t.Run(form, func(t *testing.T) {
 			t.Parallel()
 			is := layout{service: "web", form: form, servers: []int{21, 22, 23}}
@@ -37,11 +37,11 @@ func TestPlanReportsHowManyConnectionsItDrains(t *testing.T) {
 				d.setConnections(map[string]uint64{"192.0.2.21:80": 100, "192.0.2.22:80": 240, "192.0.2.23:80": 1})
 			}
 			wantCost(t, w, "")
-			wantCost(t, w, "This Plan Drains 3 Servers With 341 Connections"+unlessThem, "-destroy")
+			wantCost(t, w, "This Plan Drains 3 Servers With 341 Connections", "-destroy")
 			less := is
 			less.servers = []int{23}
 			w.write(t, "resource.tf", less.hcl())
-			wantCost(t, w, "This Plan Drains 2 Servers With 340 Connections"+unless)
+			wantCost(t, w, "This Plan Drains 2 Servers With 340 Connections")
 			is.suffix, is.service = 1, "www" // which takes nothing out of service
 			w.write(t, "resource.tf", is.hcl())
 			wantCost(t, w, "")
@@ -66,7 +66,7 @@ func TestPlanAccountsForEveryServerThatItDrains(t *testing.T) {
 
 	// An idle server counts, and a group under a new name takes over only its own servers.
 	w.write(t, "resource.tf", layout{service: "www", form: "group", servers: []int{21}}.hcl())
-	wantCost(t, w, "This Plan Drains 2 Servers With 1 Connection"+unlessThem)
+	wantCost(t, w, "This Plan Drains 2 Servers With 1 Connection")
 
 	w.write(t, "resource.tf", replaceOnce(t, twoServers().hcl(), "192.0.2.100", "192.0.2.101"))
 	wantCost(t, w, "Virtual Server web Breaks Its Open Connections")
@@ -109,7 +109,7 @@ resource "lvs_vrrp_instance" "test" {
 		{config("d2 = { priority = 100 }", ""), once},
 		{strings.Replace(config(pair, ""), "51", "52", 1), "VRRP Instance web Is Down for About 3.4s"},
 		{strings.Replace(config(pair, ""), `"web"`, `"outside"`, 1), ""},
-		{strings.NewReplacer(`"web"`, `"outside"`, "51", "52").Replace(config(pair, "")), "VRRP Instance web Is Down for About 3.4s" + unlessIt},
+		{strings.NewReplacer(`"web"`, `"outside"`, "51", "52").Replace(config(pair, "")), "VRRP Instance web Is Down for About 3.4s"},
 	} {
 		w.write(t, "main.tf", test.config)
 		wantCost(t, w, test.want)

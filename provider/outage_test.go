@@ -50,6 +50,11 @@ resource "lvs_real_server" "all" {
 	}
 	directors["d2"].setFault(hangUp)
 	wantCost(t, w, down)
+
+	set(spec.ServiceDown, spec.RealServerState{Reason: "no response within 1s"})
+	if plan := wantCost(t, w, down); !strings.Contains(plan, "fail_open") {
+		t.Errorf("want the advice to fail open:\n%s", plan)
+	}
 }
 
 func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {
@@ -60,9 +65,9 @@ func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {
 	}
 	servers := func(form string, last ...int) string { return layout{service: "web", form: form, servers: last}.hcl() }
 	weights := func(of string) string { return strings.TrimSuffix(twoServers().hcl(), "}") + "weight = " + of + "\n}" }
-	const last, unless = "Virtual Server web Loses Its Last Server", " Unless Another Resource Provides One"
+	const last = "Virtual Server web Loses Its Last Server"
 	for _, test := range []struct{ config, want string }{
-		{servers("for_each"), last + unless},
+		{servers("for_each"), last},
 		{weights("0"), last},
 		{weights(`each.value == "192.0.2.21" ? 0 : 1`), ""},
 		{servers("group", 31, 32), ""},
@@ -74,7 +79,7 @@ func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {
 	// The server that stays fails its check.
 	directors["d1"].setConnections(map[string]uint64{"192.0.2.21:80": 0})
 	w.write(t, "resource.tf", servers("for_each", 22))
-	wantCost(t, w, last+unless)
+	wantCost(t, w, last)
 }
 
 func TestPlanWarnsOfDrainingTheLastServer(t *testing.T) {

@@ -46,6 +46,7 @@ const defaultAnnounceTimeout = time.Minute
 type lvsProvider struct {
 	version   string
 	lookupEnv func(string) (string, bool)
+	arguments []string // of Terraform
 	origin    func() client.Origin
 	dial      client.DialFunc // nil for the real network
 	// callTimeout bounds one call to a director; 0 means the client's default.
@@ -261,7 +262,7 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 	}
 
 	c.AnnounceTimeout = cmp.Or(p.announceTimeout, defaultAnnounceTimeout)
-	run := lifecycle.NewRun(c)
+	run := lifecycle.NewRun(c, plansSerially(p.arguments, p.lookupEnv))
 	resp.ResourceData, resp.ListResourceData = run, run
 	resp.DataSourceData = c
 	resp.ActionData = actions.Data{Cluster: c, Impact: run.Impact()}

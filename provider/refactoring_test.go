@@ -36,13 +36,13 @@ func TestPlanWarnsOnlyOfWhatARefactoringLoses(t *testing.T) {
 	relabeled := func(edits ...string) string {
 		return strings.NewReplacer(append(edits, `"old"`, `"new"`)...).Replace(pairInstance + pairSettings)
 	}
-	const releases = "VRRP Instance web Releases 192.0.2.100" + unlessIt
+	const releases = "VRRP Instance web Releases 192.0.2.100"
 	for _, test := range []struct{ config, want string }{
 		{relabeled(), ""},
 		{relabeled(`"web"`, `"www"`, "51", "52"), ""},
 		{relabeled(`"web"`, `"www"`), releases},
 		{relabeled("150", "50"), "VRRP Instance web Fails Over Once"},
-		{"", "IPVS Settings End Connection Sync Unless Another Resource Keeps the Settings; " + releases},
+		{"", "IPVS Settings End Connection Sync; " + releases},
 	} {
 		w.write(t, "pair.tf", test.config)
 		wantCost(t, w, test.want)

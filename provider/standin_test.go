@@ -30,6 +30,8 @@ type standIn struct {
 	// dir and env are the working directory and the environment of the current command.
 	dir string
 	env map[string]string
+	// arguments are those of the current command.
+	arguments []string
 }
 
 // standInAllowed is false in the runs that are about the real program: `make test-all` and `make testacc-tofu`.
@@ -64,6 +66,7 @@ func newStandIn(t *testing.T, tune func(*lvsProvider)) *standIn {
 	s := &standIn{saved: map[string]*tfcore.Plan{}}
 	s.Workspace = tfcore.NewWorkspace(tfcore.Config{Provider: func(run int) (tfprotov6.ProviderServer, func()) {
 		p, exit := newHosted("test", Host{Env: s.env, Workspace: s.dir, Run: strconv.Itoa(run)})
+		p.arguments = s.arguments
 		tune(p)
 		server, err := newServer(p)
 		if err != nil {
@@ -120,7 +123,7 @@ func (s *standIn) run(t *testing.T, w workspace, arguments []string) (output str
 	t.Helper()
 	c, config := parseCommand(t, arguments), w.module(t)
 	s.SetParallelism(c.parallelism)
-	s.dir, s.env = w.dir, map[string]string{}
+	s.dir, s.env, s.arguments = w.dir, map[string]string{}, arguments
 	for _, entry := range w.env {
 		name, value, _ := strings.Cut(entry, "=")
 		s.env[name] = value

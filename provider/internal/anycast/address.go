@@ -37,8 +37,9 @@ func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddres
 	k.Rules = conflicts.AnycastAddress
 	k.Edits = edits.AnycastAddress
 	k.VIPs = &lifecycle.VIPs[spec.AnycastAddress]{
-		Of:   func(v spec.AnycastAddress) []netip.Addr { return v.Addresses },
-		Keep: spec.AnycastAddress.Keeping, Drop: spec.AnycastAddress.WithoutVIPs,
+		Attributes: []string{"addresses"},
+		Of:         func(v spec.AnycastAddress) []netip.Addr { return v.Addresses },
+		Keep:       spec.AnycastAddress.Keeping, Drop: spec.AnycastAddress.WithoutVIPs,
 	}
 	k.AtStake = func(s *spec.Snapshot, name string) []netip.Addr { return s.AnycastAddresses[name].Spec.Addresses }
 	return k

@@ -11,7 +11,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 )
 
 // maxListed is how many servers a warning names.
@@ -84,13 +83,10 @@ func (p *Plan) drainWarning() (diags diag.Diagnostics) {
 		what = fmt.Sprintf("%d More Servers (%d in Total)", len(keys), len(keys)+len(p.drained))
 	}
 
-	offered := false
+	unsure := false
 	for _, key := range keys {
-		offered = offered || p.offered[cluster.NameIn(key)]
+		unsure = unsure || p.mayGetServers(cluster.NameIn(key))
 		p.drained[key] = true
-	}
-	if more := len(keys) - maxListed; more > 0 {
-		keys = append(keys[:maxListed], fmt.Sprintf("%d more", more))
 	}
 
 	summary := fmt.Sprintf("This Plan Drains %s With %d Connection", what, connections)
@@ -98,14 +94,27 @@ func (p *Plan) drainWarning() (diags diag.Diagnostics) {
 		summary += "s"
 	}
 
-	detail := fmt.Sprintf("The plan removes %s. Connections that are still open after drain_timeout break.", diagnostic.JoinNames(keys))
-	if offered {
-		summary += UnlessKept(len(servers))
+	detail := fmt.Sprintf("The plan removes %s. Connections that are still open after drain_timeout break.", listServers(keys))
+	if unsure {
 		detail += " A server stays in service, with its connections, if another resource in this plan has the same virtual " +
 			"server, address and port."
 	}
-	diags.AddWarning(summary, detail)
+	diags.AddWarning(summary+UnlessKept(unsure, len(servers)), detail)
 	return diags
+}
+
+// mayGetServers reports whether there is reason to expect a resource that takes over the servers that a service loses.
+func (p *Plan) mayGetServers(service string) bool {
+	if !p.offered[service] {
+		return false
+	}
+
+	for director := range p.cluster.Directors {
+		if one := p.pools[poolID{director, service}]; one != nil && one.open {
+			return true
+		}
+	}
+	return p.state.MayKeep(spec.KindRealServer) || p.state.MayKeep(spec.KindRealServerGroup)
 }
 
 func total(connections map[string]uint64) (sum uint64) {

@@ -119,7 +119,6 @@ type changes = []resource
 
 func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 	const warns = "Virtual Server web Loses Its Last Server"
-	const unless = warns + " Unless Another Resource Provides One"
 	type given = []spec.Change
 	type test struct {
 		given given
@@ -128,18 +127,18 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 	}
 	clusterstub.Run(t, map[string]test{
 		"one stays":                         {nil, changes{destroy(one)}, ""},
-		"all destroyed":                     {nil, changes{service("web", "web"), destroy(one), destroy(two)}, unless},
+		"all destroyed":                     {nil, changes{service("web", "web"), destroy(one), destroy(two)}, warns},
 		"weight 0":                          {nil, changes{servers(groupChange{before: both, after: weights{1: 0, 2: 0}})}, warns},
-		"unusable servers stay":             {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, changes{destroy(one)}, unless},
+		"unusable servers stay":             {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, changes{destroy(one)}, warns},
 		"fails open":                        {given{st.Web(`"fail_open":{}`), st.Server(90)}, changes{destroy(both)}, ""},
 		"already down":                      {given{st.Drain(1), st.Weight(2, 0), st.Server(90)}, changes{destroy(one)}, ""},
 		"replacement is planned later":      {nil, changes{destroy(both), create(weights{3: 1})}, ""},
-		"replacement without weight":        {nil, changes{destroy(both), create(weights{3: 0})}, unless},
+		"replacement without weight":        {nil, changes{destroy(both), create(weights{3: 0})}, warns},
 		"unknown replacement":               {nil, changes{destroy(both), servers(groupChange{after: weights{}, unknown: true})}, ""},
 		"another resource takes over":       {nil, changes{destroy(both), create(one)}, ""},
 		"service is destroyed":              {nil, changes{destroy(both), service("web", "")}, ""},
 		"service is renamed":                {nil, changes{service("web", "shop"), servers(groupChange{before: both, after: both, renamedTo: "shop"})}, ""},
-		"service passes on without servers": {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, unless},
+		"service passes on without servers": {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, warns},
 		"drains":                            {nil, changes{drain(1), drain(2), drain(2)}, warns},
 		"drain moves on":                    {given{st.Drain(1)}, changes{endDrain(1), drain(2)}, ""},
 	}, func(t *testing.T, c test) {
@@ -153,7 +152,6 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 }
 
 func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
-	const it, them = " Unless Another Resource Keeps It", " Unless Another Resource Keeps Them"
 	type test struct {
 		service            string
 		bothActive, synced bool
@@ -162,18 +160,22 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 		want               string
 	}
 	clusterstub.Run(t, map[string]test{
-		"pair":                 {plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection" + it},
-		"two active":           {bothActive: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections" + it},
-		"two active with sync": {bothActive: true, synced: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection" + it},
-		"UDP flows":            {service: `"protocol":"udp"`, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 11 Connections" + it},
+		"pair":                 {plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
+		"two active":           {bothActive: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections"},
+		"two active with sync": {bothActive: true, synced: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
+		"UDP flows":            {service: `"protocol":"udp"`, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 11 Connections"},
 		"no connections":       {plan: changes{destroy(weights{3: 1})}},
 		"taken over":           {plan: changes{destroy(one), create(one)}},
 		"unknown update":       {plan: changes{servers(groupChange{before: both, after: weights{}, unknown: true})}},
-		"one warning for all":  {plan: changes{destroy(one), destroy(two)}, want: "2 Servers With 2 Connections" + them},
+		"one warning for all":  {plan: changes{destroy(one), destroy(two)}, want: "2 Servers With 2 Connections"},
 		"group shrinks":        {plan: changes{servers(groupChange{before: both, after: two})}, want: "Server web/10.0.0.1:80 With 1 Connection"},
 		"slow director":        {plan: changes{destroy(one), slowly(create(one))}},
+		"unknown heir": {plan: changes{destroy(one), servers(groupChange{after: weights{}, unknown: true})},
+			want: "Server web/10.0.0.1:80 With 1 Connection Unless Another Resource Keeps It"},
+		"late heir": {gap: time.Minute, plan: changes{destroy(both), create(one), create(weights{3: 1})},
+			want: "2 Servers With 2 Connections; Withdrawn: This Plan Drains Server web/10.0.0.1:80"},
 		"slow plan": {gap: time.Minute, plan: changes{destroy(one), destroy(weights{2: 1, 3: 1})},
-			want: "Server web/10.0.0.1:80 With 1 Connection" + it + "; 2 More Servers (3 in Total) With 1 Connection" + them},
+			want: "Server web/10.0.0.1:80 With 1 Connection; 2 More Servers (3 in Total) With 1 Connection"},
 	}, func(t *testing.T, c test) {
 		d := st.State(st.Web(c.service), st.Server(3))
 		cluster, directors := clusterstub.New(t, st.Snapshot(d, "vi"), st.Snapshot(d, st.Flags(map[string]bool{"vi": c.bothActive})))
@@ -187,6 +189,29 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 			clusterstub.Respond(t, director, "status", status)
 		}
 		if got := warnings(t, NewPlan(cluster, &plan.State{}), cmp.Or(c.gap, soon), c.plan...); got != c.want {
+			t.Errorf("%q, want %q", got, c.want)
+		}
+	})
+}
+
+func TestLateResourceWithdrawsOnlyWhatItPrevents(t *testing.T) {
+	const last = "Virtual Server web Loses Its Last Server"
+	type test struct {
+		serial bool
+		plan   changes
+		want   string
+	}
+	clusterstub.Run(t, map[string]test{
+		"new server":     {plan: changes{destroy(both), create(weights{3: 1})}, want: last + "; Withdrawn: " + last},
+		"without weight": {plan: changes{destroy(both), create(weights{3: 0})}, want: last},
+		"lost again": {plan: changes{destroy(both), create(one), drain(1)},
+			want: last + "; Withdrawn: " + last + "; " + last},
+		"serial": {serial: true, plan: changes{destroy(both)}, want: last + " Unless Another Resource Provides One"},
+	}, func(t *testing.T, c test) {
+		cluster, _ := clusterstub.New(t, st.Snapshot(st.State(), "vi"))
+		p := NewPlan(cluster, &plan.State{Serial: c.serial})
+		p.Refreshed()
+		if got := warnings(t, p, time.Minute, c.plan...); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
 		}
 	})

@@ -2,14 +2,19 @@ package impact
 
 import (
 	"context"
+	"maps"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// UnlessKept completes the summary of a warning about n things that a resource gives up. Terraform may plan the resource
-// that keeps them at any later time, so the provider can never rule it out.
-func UnlessKept(n int) string {
-	if n == 1 {
+// UnlessKept completes the summary of a warning about n things that a resource gives up. It returns "" if the loss is sure.
+func UnlessKept(unsure bool, n int) string {
+	switch {
+	case !unsure:
+		return ""
+	case n == 1:
 		return " Unless Another Resource Keeps It"
 	}
 	return " Unless Another Resource Keeps Them"
@@ -29,6 +34,22 @@ func (p *Plan) AddLoss(ctx context.Context, loss Loss) diag.Diagnostics {
 	return p.collect(ctx)
 }
 
+// AddReplacedService is AddLoss for a virtual server that is replaced. warn does not see the directors on which a new
+// resource takes it over.
+func (p *Plan) AddReplacedService(ctx context.Context, c Change[spec.VirtualServer],
+	warn func(Change[spec.VirtualServer]) diag.Diagnostics,
+) diag.Diagnostics {
+	return p.AddLoss(ctx, func() diag.Diagnostics {
+		net := c
+		net.Unsure = p.state.MayKeep(spec.KindVirtualServer)
+		net.Before = maps.Clone(c.Before)
+		maps.DeleteFunc(net.Before, func(director string, service Present[spec.VirtualServer]) bool {
+			return p.state.TakesEndpoint(director, service.Spec.Endpoint())
+		})
+		return warn(net)
+	})
+}
+
 // hasLosses reports whether a loss remains. It drops prevented ones, so that a large plan does not judge them again.
 func (p *Plan) hasLosses() bool {
 	for len(p.losses) > 0 && len(p.losses[0]()) == 0 {
@@ -40,7 +61,10 @@ func (p *Plan) hasLosses() bool {
 // lossWarnings reports each remaining loss once.
 func (p *Plan) lossWarnings() (diags diag.Diagnostics) {
 	for _, loss := range p.losses {
-		diags.Append(loss()...)
+		if shown := loss(); len(shown) > 0 {
+			diags.Append(shown...)
+			p.reported = append(p.reported, &reportedLoss{loss, shown})
+		}
 	}
 	p.losses = nil
 	return diags

@@ -16,7 +16,7 @@ import (
 // Plan collects the changes that one plan makes to the real servers of each service, and its other losses.
 //
 // Terraform presents resources in any order and does not mark the last. So the first resource with something to report
-// waits until the plan goes quiet, and reports for all. Resources that come later, as with -parallelism=1, add lines.
+// waits until the plan goes quiet, and reports for all. A resource that comes later adds a warning, or withdraws one.
 type Plan struct {
 	cluster *cluster.Cluster
 	state   *plan.State
@@ -31,12 +31,16 @@ type Plan struct {
 	offered   map[string]bool
 	refreshed bool
 	// losses are those that were not reported yet.
-	losses []Loss
+	losses   []Loss
+	reported []*reportedLoss
 	// targets has the objects that the plan deletes or refers to.
 	targets map[spec.Subject]*target
 	// cutovers has the services whose ports the plan frees or wants. lingering is to their steps what quiet is to a collection.
 	cutovers  map[poolID]*cutover
 	lingering time.Duration
+	// awaiting is set while a resource waits in Await, and awaitFor is to that what quiet is to a collection.
+	awaiting bool
+	awaitFor time.Duration
 	// planning counts the resources that are being planned, including one that collects.
 	planning int
 	// collecting is set while a resource waits in collect, without mu. At most one does.
@@ -63,6 +67,7 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		offered:  map[string]bool{},
 		targets:  map[spec.Subject]*target{},
 		quiet:    firstQuiet,
+		awaitFor: firstQuiet,
 
 		cutovers:  map[poolID]*cutover{},
 		lingering: firstQuiet,
@@ -103,6 +108,30 @@ func (p *Plan) touch() func() {
 	p.mu.Lock()
 	p.lastActivity = time.Now()
 	return p.mu.Unlock
+}
+
+// Await waits until done reports true or the plan goes quiet, and reports whether it went quiet. Only one resource waits at a
+// time, so that Terraform has room to plan the others. done must not block.
+func (p *Plan) Await(ctx context.Context, done func() bool) (quiet bool) {
+	defer p.touch()()
+
+	if p.awaiting {
+		return false
+	}
+	p.awaiting = true
+	defer func() { p.awaiting = false }()
+
+	for !done() && ctx.Err() == nil {
+		if time.Since(p.lastActivity) >= p.awaitFor {
+			p.awaitFor /= 2
+			return true
+		}
+
+		p.mu.Unlock()
+		time.Sleep(min(p.awaitFor, collectPoll))
+		p.mu.Lock()
+	}
+	return false
 }
 
 // collect waits for the rest of the plan, and returns the new warnings. It returns none if another resource is

@@ -34,8 +34,13 @@ type pool struct {
 	destroyed, kept bool
 }
 
+// presentName returns the name that a planned service has on a director now.
+func (p *Plan) presentName(director, service string) string {
+	return cmp.Or(p.state.PresentName(director, plan.Service(service)).Key, service)
+}
+
 func (p *Plan) pool(director string, s *spec.Snapshot, service string) *pool {
-	id := poolID{director, cmp.Or(p.state.PresentName(director, plan.Service(service)).Key, service)}
+	id := poolID{director, p.presentName(director, service)}
 	if p.pools[id] == nil {
 		p.pools[id] = &pool{
 			snapshot:    s,
@@ -124,10 +129,11 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 		due = due || from.becomesEmpty()
 	}
 
+	withdrawn := p.reviseServers(slices.Sorted(maps.Keys(c.After)), cluster.NameIn(c.Key))
 	if !due {
-		return nil
+		return withdrawn
 	}
-	return p.collect(ctx)
+	return append(withdrawn, p.collect(ctx)...)
 }
 
 // AddMaintenance records that an action drains a server on these directors, or ends its drain. It warns of a drain
@@ -212,11 +218,15 @@ func (p *Plan) emptyWarning(service string, directors []string) diag.Diagnostic 
 	p.emptied[service] = true
 	slices.Sort(directors)
 
-	summary := fmt.Sprintf("Virtual Server %s Loses Its Last Server", service)
-	if p.offered[service] {
+	summary := lastServerSummary(service)
+	if p.mayGetServers(service) {
 		summary += " Unless Another Resource Provides One"
 	}
 	return diag.NewWarningDiagnostic(summary, fmt.Sprintf(
-		"On %s: every healthy real server is removed, drained or given weight 0. Unless another resource in this plan "+
-			"provides a server, new connections fail, or go to the sorry server if there is one.", diagnostic.JoinNames(directors)))
+		"On %s: every healthy real server is removed, drained or given weight 0. New connections fail, or go to the sorry "+
+			"server if there is one.", diagnostic.JoinNames(directors)))
+}
+
+func lastServerSummary(service string) string {
+	return "Virtual Server " + service + " Loses Its Last Server"
 }

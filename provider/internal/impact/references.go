@@ -90,7 +90,8 @@ func (p *Plan) stillUsed(object spec.Subject) (diags diag.Diagnostics) {
 		}
 	}
 
-	list.AddWarnings(&diags, fmt.Sprintf("%s %s Is Deleted While in Use%s", t.title, object.Name, UnlessKept(1)), fmt.Sprintf(
+	unless := UnlessKept(p.state.MayKeep(object.Kind), 1)
+	list.AddWarnings(&diags, fmt.Sprintf("%s %s Is Deleted While in Use%s", t.title, object.Name, unless), fmt.Sprintf(
 		". Keep the object, or remove the reference. Unlike a literal name, lvs_%s.….name follows a rename.", string(object.Kind)))
 	return diags
 }
@@ -98,6 +99,10 @@ func (p *Plan) stillUsed(object spec.Subject) (diags diag.Diagnostics) {
 // isKept reports whether references to an object stay valid on a director although its resource gives it up there.
 func (p *Plan) isKept(director string, object spec.Subject) (kept bool) {
 	id := cluster.ObjectID{Kind: object.Kind, Key: object.Name}
+	if _, proposed := p.state.Proposal(id).On[director]; proposed {
+		return true
+	}
+
 	wants := func(d *plan.Director) bool {
 		_, wanted := d.Wanted[id]
 		return wanted

@@ -16,8 +16,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 
-func serviceImpact(_ context.Context, p *impact.Plan, c impact.Change[spec.VirtualServer]) diag.Diagnostics {
+func serviceImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.VirtualServer]) diag.Diagnostics {
 	p.AddService(c)
+	if c.Replaces {
+		return p.AddReplacedService(ctx, c, serviceWarnings)
+	}
 	return serviceWarnings(c)
 }
 
@@ -52,10 +55,9 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 			diags.AddWarning(name+" May Break Its Open Connections",
 				fmt.Sprintf("Its name or endpoint is not known until apply. Open connections break unless it stays at %s.", from))
 		case c.Replaces:
-			diags.AddWarning(name+" Breaks Its Open Connections"+impact.UnlessKept(1), fmt.Sprintf(
+			diags.AddWarning(name+" Breaks Its Open Connections"+impact.UnlessKept(c.Unsure, 1), fmt.Sprintf(
 				"The name changes together with the endpoint, so Terraform destroys the service at %s and creates one at %s, which "+
-					"serves once its servers are healthy. To avoid that gap, rename it in a separate apply. If another resource in this "+
-					"plan has the old endpoint, as when a list is reordered, that service keeps running.", from, after.Endpoint()))
+					"serves once its servers are healthy. To avoid that gap, rename it in a separate apply.", from, after.Endpoint()))
 		case after.Endpoint() != from:
 			diags.AddWarning(name+" Breaks Its Open Connections",
 				fmt.Sprintf("The service moves from %s to %s, and clients have to reconnect there.", from, after.Endpoint()))

@@ -23,7 +23,7 @@ func settingsImpact(c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics)
 		served, stopped := affectedServices(c.Snapshots[director], before, after)
 
 		var unless string
-		if _, stays := c.After[director]; !stays {
+		if _, stays := c.After[director]; !stays && c.Unsure {
 			unless = " Unless Another Resource Keeps the Settings"
 		}
 

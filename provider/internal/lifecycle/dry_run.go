@@ -19,18 +19,18 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
-// dryRun reports at plan what a director would reject at apply.
+// dryRun reports at plan what a director would reject at apply. It returns the conflicts with other objects, by director.
 func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *resource.ModifyPlanResponse,
 	config tfsdk.Config, plan M, existed bool, targets []*cluster.Director,
-) {
+) map[string]error {
 	if !specKnown(resp.Plan) {
-		return
+		return nil
 	}
 
 	errs, decided := r.kind.Rules.Check(r.conflicts, r.planned(plan))
 	if errs != nil {
 		r.addPlanErrors(resp, errs)
-		return
+		return nil
 	}
 
 	results := r.dryRunOn(ctx, targets, config, plan, existed, ownership.Read(ctx, resp.Private))
@@ -49,11 +49,10 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 	}
 
 	// The directors know only the present form of the object's parent, so a check against its planned form overrules them.
-	if !decided {
-		conflicts := diagnostic.FromErrors(schemaType, plan.ConfigPointer, conflict)
-		summary := r.kind.Title + " Conflicts With Another Object Unless This Plan Changes That Object"
-		conflicts.AddWarnings(&resp.Diagnostics, summary, r.conflictHint())
+	if decided {
+		return nil
 	}
+	return conflict
 }
 
 // dryRunOn returns how each director would respond to the planned write.
@@ -90,17 +89,6 @@ func (r *clusterResource[Spec, State, M]) dryRunOn(ctx context.Context, targets 
 		result.warnings = append(result.warnings, r.kind.Rules.Warnings(r.conflicts, s, r.planned(plan))...)
 		return result, r.kind.Rules.DropDeferred(s, key, err)
 	})
-}
-
-func (r *clusterResource[Spec, State, M]) conflictHint() string {
-	const hint = "\n\nThe apply fails here unless it changes that object first."
-	if r.kind.VIPs != nil {
-		return hint + " An address that this plan removes from that object is no conflict: it moves in either order."
-	}
-	if r.kind.Naming.Endpoint != nil {
-		return hint + " If this plan destroys that object's resource, a new resource with the same endpoint takes it over."
-	}
-	return hint
 }
 
 // dryRunWarnings returns the warnings of a dry run, at the attributes that the directors named.

@@ -81,8 +81,8 @@ type Kind[Spec, State any] struct {
 	// Cutover rejects a change that could leave a port without a service. Unlike Impact, it also sees the plans that an apply
 	// makes between its writes. It may be nil.
 	Cutover func(context.Context, *impact.Plan, impact.Change[Spec]) diag.Diagnostics
-	// NetImpact is like Impact, but sees a destroy as an update if another resource takes the object over. It is called
-	// repeatedly as the plan grows, and must not block. It may be nil.
+	// NetImpact is like Impact, but sees a destroy or a replacement as an update if another resource takes the object over. It
+	// is called repeatedly as the plan grows, and must not block. It may be nil.
 	NetImpact func(impact.Change[Spec]) diag.Diagnostics
 }
 

@@ -31,6 +31,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		defer r.impact.Begin()()
 	}
 
+	repeated := req.State.Raw.IsNull() && private.Get(ctx, req.Private, privatePlan) == r.cluster.PlanID()
 	private.Set(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.PlanID())
 	if req.Plan.Raw.IsNull() {
 		r.planDestroy(ctx, req, resp)
@@ -42,13 +43,17 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		return
 	}
 
+	p.repeated = repeated
+
 	// Find the directors that the configuration names.
 	names, known, errs := p.config.TargetDirectors(r.cluster.DirectorNames())
 	r.addPlanErrors(resp, errs)
 	if !known || errs != nil {
 		r.requireReplacement(ctx, req, resp)
 		resp.Diagnostics.Append(resp.Plan.Set(ctx, p.plan)...)
+		r.propose(resp, p)
 		r.planReferences(ctx, resp, p)
+		r.reviseLosses(resp, p)
 		return
 	}
 	p.names = names
@@ -60,6 +65,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	}
 	r.planStatuses(ctx, resp, p)
 	r.planIdentity(ctx, req, resp, p)
+	r.propose(resp, p)
 	r.checkCutover(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.warnOfImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 
@@ -75,6 +81,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 
 	r.warnOfNetImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.planReferences(ctx, resp, p)
+	r.reviseLosses(resp, p)
 }
 
 // planning has what the steps of one ModifyPlan call share. They fill in the groups of fields from top to bottom.
@@ -84,6 +91,8 @@ type planning[M any] struct {
 	existed             bool
 	before              *placement.Model
 	owner               ownership.Owner
+	// repeated means that this is the second plan of a replacement, as a create. Terraform discards its warnings.
+	repeated bool
 
 	// names and targets are the directors that the configuration names.
 	names   []string
@@ -233,15 +242,17 @@ func (r *clusterResource[Spec, State, M]) planChange(ctx context.Context, req re
 	}
 
 	// Write-only values exist only in the configuration, so it must be fully known for a dry run.
+	var conflicting map[string]error
 	if req.Config.Raw.IsFullyKnown() {
 		// The second plan of a replacement, as a create, does the dry run and records the object.
 		if p.replaces {
 			return
 		}
-		r.dryRun(ctx, resp, req.Config, p.plan, p.existed, p.reachable())
+		conflicting = r.dryRun(ctx, resp, req.Config, p.plan, p.existed, p.reachable())
 	}
 
 	r.addPlanned(resp, p.plan)
+	r.warnOfConflicts(ctx, resp, p, conflicting)
 }
 
 // specKnown reports whether all attributes are known that go into a spec.

@@ -35,24 +35,27 @@ func (r *clusterResource[Spec, State, M]) planReferences(ctx context.Context, re
 		return
 	}
 
-	// Terraform plans the new object of a replacement again, as a create.
-	if p.replaces {
-		r.planLeavingReferences(ctx, resp, p.prior, p.before.DirectorNames())
-		return
-	}
-
 	var all []spec.Subject
 	for _, d := range p.targets {
 		targets := targetsOf(p.plan.ToSpec(d.Name))
-		r.noteDroppedReferences(ctx, resp, p.plan, d, targets)
 		r.impact.AddReferences(d.Name, r.kind.specKind().Named(p.plan.Key()), targets)
 		all = append(all, targets...)
+
+		// Terraform plans the new object of a replacement again, as a create.
+		if !p.replaces {
+			r.noteDroppedReferences(ctx, resp, p.plan, d, targets)
+		}
 	}
 
-	if p.existed {
+	if p.replaces {
+		r.planLeavingReferences(ctx, resp, p.prior, p.before.DirectorNames())
+	} else if p.existed {
 		r.planLeavingReferences(ctx, resp, p.prior, cluster.Without(p.before.DirectorNames(), p.names))
 	}
-	resp.Diagnostics.Append(r.impact.CheckReferences(ctx, all)...)
+
+	if !p.repeated {
+		resp.Diagnostics.Append(r.impact.CheckReferences(ctx, all)...)
+	}
 }
 
 // planLeavingReferences is planReferences for an object that leaves these directors.

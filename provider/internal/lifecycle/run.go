@@ -40,9 +40,9 @@ type Run struct {
 	secondRead   secondRead
 }
 
-// NewRun returns the data that the provider configures its resources with.
-func NewRun(c *cluster.Cluster) *Run {
-	state := &plan.State{}
+// NewRun returns the data that the provider configures its resources with. serial is plan.State.Serial.
+func NewRun(c *cluster.Cluster, serial bool) *Run {
+	state := &plan.State{Serial: serial}
 	transfers := ownership.NewTransfers(c, state)
 
 	return &Run{

@@ -21,6 +21,8 @@ import (
 // VIPs describes a kind whose addresses can move to another object.
 type VIPs[Spec any] struct {
 	Of func(Spec) []netip.Addr
+	// Attributes are those that have the addresses.
+	Attributes []string
 	// Keep adds some addresses of the previous spec to a planned one, and Drop removes them again.
 	Keep func(planned, previous Spec, vips []netip.Addr) Spec
 	Drop func(v Spec, vips []netip.Addr) Spec

@@ -14,8 +14,12 @@ import (
 
 // State is the planned state of a cluster. The zero value is empty. Its lock is held only within its methods.
 type State struct {
+	// Serial means that Terraform plans one resource at a time, so that waiting for the others shows nothing. It never changes.
+	Serial bool
+
 	mu        sync.Mutex
 	directors Directors
+	outlook
 }
 
 // Directors has the planned state by director. The name "" represents Terraform's own state.

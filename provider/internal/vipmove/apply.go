@@ -292,6 +292,12 @@ func readMoves(ctx context.Context, c *cluster.Cluster, plan string) (moves []mo
 	return moves, nil
 }
 
+// Planned returns the addresses that an earlier plan moves, if this process may be applying that plan.
+func Planned(ctx context.Context, c *cluster.Cluster) []netip.Addr {
+	moves, _ := readMoves(ctx, c, "") // the write reports a failure
+	return addresses(slices.DeleteFunc(moves, func(m move) bool { return !m.Planned }))
+}
+
 func addresses(moves []move) (all []netip.Addr) {
 	for _, m := range moves {
 		all = append(all, m.Address)

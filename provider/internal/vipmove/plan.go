@@ -28,6 +28,8 @@ type directorPlan struct {
 	// destroyed has the objects that the plan destroys, and taken the addresses that it gives to another object.
 	destroyed map[spec.Subject]bool
 	taken     map[netip.Addr]bool
+	// givenUp has the addresses that the plan removes from an object.
+	givenUp map[netip.Addr]bool
 }
 
 type note struct {
@@ -69,6 +71,21 @@ func (p *Plan) Takes(d *cluster.Director, vip netip.Addr) bool {
 	return on != nil && on.taken[vip]
 }
 
+// Moving returns the VIPs that an object takes on a director, and that another one gives up.
+func (p *Plan) Moving(d *cluster.Director) (vips []netip.Addr) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if on := p.directors[d]; on != nil {
+		for vip := range on.taken {
+			if on.givenUp[vip] {
+				vips = append(vips, vip)
+			}
+		}
+	}
+	return vips
+}
+
 func (p *Plan) notes(d *cluster.Director, s *spec.Snapshot, c Change) (notes []note) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -87,6 +104,8 @@ func (p *Plan) notes(d *cluster.Director, s *spec.Snapshot, c Change) (notes []n
 
 	// Announce the addresses that the object gives up.
 	for _, vip := range on.present.VIPsOf(c.Present) {
+		on.givenUp[vip] = on.givenUp[vip] || !slices.Contains(planned, vip)
+
 		// An update does not learn the ID of its plan, so even a plain removal needs a note to distinguish it from a move.
 		needsNote := !destroys || on.taken[vip]
 		if needsNote && !slices.Contains(planned, vip) {
@@ -131,6 +150,7 @@ func newDirectorPlan(s *spec.Snapshot) *directorPlan {
 		sources:   map[netip.Addr][]spec.Subject{},
 		destroyed: map[spec.Subject]bool{},
 		taken:     map[netip.Addr]bool{},
+		givenUp:   map[netip.Addr]bool{},
 	}
 
 	for _, object := range p.present.VIPObjects() {

@@ -61,10 +61,10 @@ func instanceImpact(c change) (diags diag.Diagnostics) {
 
 	switch {
 	case c.Replaces:
-		warn(absence(after)+impact.UnlessKept(1),
+		warn(absence(after)+impact.UnlessKept(c.Unsure, 1),
 			"The name changes together with virtual_router_id, interface or the address family, so Terraform "+
-				"replaces the instance. The VIPs are down from the destroy until %s wins a new election. If another resource in "+
-				"this plan has the old name, as when a list is reordered, that instance keeps running.", first)
+				"replaces the instance. The VIPs are down from the destroy until %s wins a new election. To change only the "+
+				"name without an election, do that in a separate apply.", first)
 	case !sameVirtualRouter(former, after):
 		warn(absence(after), "A new virtual_router_id, interface or address family restarts the instance. The VIPs are down "+
 			"until %s wins a new election.", first)
@@ -101,15 +101,14 @@ func releaseWarning(c change, active string, kept []netip.Addr) (diags diag.Diag
 	summary := "VRRP Instance " + before.Key + " Releases " + diagnostic.JoinNames(gone)
 	detail := "Connections to a released VIP break."
 	if len(c.After) == 0 {
-		detail += stoppedServices(c.Snapshots[active], gone) + fmt.Sprintf("\n\nThe instance keeps running if another resource in this "+
-			"plan has name = %q. To change both that name and the resource's address, use a moved block.", before.Key)
+		detail += stoppedServices(c.Snapshots[active], gone) + fmt.Sprintf("\n\nTo give the instance to another resource instead, "+
+			"keep name = %q or use a moved block.", before.Key)
 	}
 	if !c.Replaces {
-		summary += impact.UnlessKept(len(gone))
-		detail += " A VIP stays in service if this plan adds it to an instance with another virtual_router_id, or to an anycast address."
+		detail += " To move a VIP instead, add it in this plan to an instance with another virtual_router_id, or to an anycast address."
 	}
 
-	diags.AddWarning(summary, detail)
+	diags.AddWarning(summary+impact.UnlessKept(c.Unsure, len(gone)), detail)
 	return diags
 }
 

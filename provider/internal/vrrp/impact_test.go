@@ -36,7 +36,7 @@ func TestImpact(t *testing.T) {
 		"restart and priority":    {func(d1, d2 *member) { d1.after.Interface, d2.after.Priority = "eth1", 200 }, away + "; " + failover},
 		"VRID without the active": {func(d1, d2 *member) { d1.leaves, d2.after.VirtualRouterID = true, 52 }, "Is Down for About 3.6s; " + failover},
 		"virtual MAC":             {func(d1, d2 *member) { d1.after.VirtualMAC, d2.after.VirtualMAC = true, true }, "Changes Its MAC Address"},
-		"one VIP less":            {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[:1] }, "Releases 192.0.2.101 Unless Another Resource Keeps It"},
+		"one VIP less":            {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[:1] }, "Releases 192.0.2.101"},
 		"one VIP moves":           {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[1:] }, ""},
 		"catches up":              {func(d1, d2 *member) { d1.state.EffectivePriority, d2.stale = 90, true }, "Fails Back to d2"},
 		"catches up as the lower": {func(_, d2 *member) { d2.stale = true }, ""},

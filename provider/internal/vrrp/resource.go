@@ -38,9 +38,10 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Rules = conflicts.VRRPInstance
 	k.Edits = edits.VRRPInstance
 	k.VIPs = &lifecycle.VIPs[spec.VRRPInstance]{
-		Of:   spec.VRRPInstance.VIPs,
-		Keep: spec.VRRPInstance.Keeping,
-		Drop: spec.VRRPInstance.WithoutExcluded,
+		Attributes: []string{"virtual_addresses", "excluded_addresses"},
+		Of:         spec.VRRPInstance.VIPs,
+		Keep:       spec.VRRPInstance.Keeping,
+		Drop:       spec.VRRPInstance.WithoutExcluded,
 	}
 	k.AtStake = func(s *spec.Snapshot, name string) []netip.Addr { return s.VRRPInstances[name].Spec.VIPs() }
 	return k
