@@ -65,7 +65,7 @@ func TestCompleteExamplesFailOpenWhereThatIsSafe(t *testing.T) {
 	t.Parallel()
 	complete := regexp.MustCompile(`^([^/]+/[^/]+\.tf|modules/[^/]+/README\.md)$`)
 	balances := regexp.MustCompile(`resource "lvs_virtual_server"|modules/(dns|ha-service|nat|services|source-nat|database-writer)"`)
-	unsuitable := regexp.MustCompile(`sorry_server|database-writer"`)
+	unsuitable := regexp.MustCompile(`(?m)^ +sorry_server +=|database-writer"`)
 
 	checked := 0
 	for name, text := range exampleFiles(t) {
