@@ -21,6 +21,8 @@ type inconclusiveError struct {
 	rejected, timedOut bool
 	// serves is set if the database itself has passed, and only its Patroni could not confirm the role.
 	serves bool
+	// unit is set if systemd has not responded.
+	unit spec.UnitEvidence
 }
 
 // Is makes the error match spec.ErrInconclusive.
@@ -88,6 +90,22 @@ func (t *target) keepsRole() bool {
 
 // servesInKeptRole reports whether clients are known to be served, although the role cannot be verified.
 func (t *target) servesInKeptRole() bool { return t.keepsRole() && t.last.inconclusive.serves }
+
+// reloadTime is how long systemd may be busy with a daemon-reload or a daemon-reexec on a loaded host.
+const reloadTime = 30 * time.Second
+
+// unitEvidence is "" unless the health stands because systemd does not respond.
+func (t *target) unitEvidence() spec.UnitEvidence {
+	if !t.healthKept {
+		return ""
+	}
+	return t.last.inconclusive.unit
+}
+
+// awaitsReload reports whether planned work may explain the inconclusive rounds.
+func (t *target) awaitsReload() bool {
+	return t.unitEvidence() != "" && t.last.at.Sub(t.lastConclusive.at) < reloadTime
+}
 
 // full reports whether the last round of a running check found no free connection slot.
 func (t *target) full() bool { return t.run != nil && t.last.full() }

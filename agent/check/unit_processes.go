@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // cgroupRoots are where systemd mounts the cgroup v2 hierarchy: the second one on hosts that also have v1.
@@ -36,4 +38,12 @@ func (p unitProcesses) gone() bool {
 	}
 	events, err := os.ReadFile(string(p))
 	return errors.Is(err, fs.ErrNotExist) || strings.Contains(string(events), "populated 0")
+}
+
+// evidence returns whether a process is known to run.
+func (p unitProcesses) evidence() spec.UnitEvidence {
+	if events, err := os.ReadFile(string(p)); err == nil && strings.Contains(string(events), "populated 1") {
+		return spec.UnitRunning
+	}
+	return spec.UnitUnknown
 }

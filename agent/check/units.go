@@ -65,12 +65,13 @@ func (u *Units) probe(ctx context.Context, name string) error {
 	}
 
 	state, err := u.state(ctx, name)
+	processes := u.processesOf(name)
 	switch {
-	case err != nil && u.processesOf(name).gone():
+	case err != nil && processes.gone():
 		return downError{fmt.Errorf("unit %s has no processes left", name)}
 	case err != nil:
 		// systemd does not respond during a daemon-reload, and the bus may restart. The service runs meanwhile.
-		return inconclusiveError{error: err}
+		return inconclusiveError{error: err, unit: processes.evidence()}
 	case state.active == "active", state.active == "reloading", state.active == "refreshing":
 		u.findProcesses(ctx, name, state.object)
 		return nil
@@ -114,7 +115,9 @@ func (u *Units) processesOf(name string) unitProcesses {
 
 type unitState struct {
 	load, active, sub string
-	object            dbus.BusObject
+	// job is the type of the queued job, or "".
+	job    string
+	object dbus.BusObject
 }
 
 func (u *Units) state(ctx context.Context, name string) (unitState, error) {
@@ -145,7 +148,7 @@ func (u *Units) state(ctx context.Context, name string) (unitState, error) {
 
 	unit := units[0]
 	u.remember(unit.Path, name)
-	return unitState{load: unit.Load, active: unit.Active, sub: unit.Sub, object: conn.Object(systemdService, unit.Path)}, nil
+	return unitState{load: unit.Load, active: unit.Active, sub: unit.Sub, job: unit.JobType, object: conn.Object(systemdService, unit.Path)}, nil
 }
 
 // connect returns the connection, and replaces one that the bus has closed.

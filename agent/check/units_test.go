@@ -21,7 +21,7 @@ func probeUnit(t *testing.T, u *Units, timeout time.Duration) error {
 func TestUnitCheckIsInconclusiveWithoutTheBus(t *testing.T) {
 	t.Parallel()
 	units := &Units{Socket: filepath.Join(t.TempDir(), "bus")}
-	if err := probeUnit(t, units, time.Minute); !errors.Is(err, spec.ErrInconclusive) {
+	if err := probeUnit(t, units, time.Minute); !errors.Is(err, spec.ErrInconclusive) || asInconclusive(err).unit != spec.UnitUnknown {
 		t.Errorf("without a socket: %v", err)
 	}
 
@@ -63,7 +63,7 @@ func TestUnitThatDiesWhileTheBusIsAwayFails(t *testing.T) {
 
 	write("populated 1\n")
 	units := &Units{Socket: filepath.Join(root, "bus"), processes: map[string]unitProcesses{"web.service": processesIn("/", []string{root})}}
-	if err := probeUnit(t, units, time.Minute); !errors.Is(err, spec.ErrInconclusive) {
+	if err := probeUnit(t, units, time.Minute); !errors.Is(err, spec.ErrInconclusive) || asInconclusive(err).unit != spec.UnitRunning {
 		t.Errorf("while it runs: %v", err)
 	}
 
@@ -73,4 +73,19 @@ func TestUnitThatDiesWhileTheBusIsAwayFails(t *testing.T) {
 			t.Errorf("with its control group %s: %v", state, err)
 		}
 	}
+}
+
+func TestOnlyALastingSilenceOfSystemdIsAWarning(t *testing.T) {
+	t.Parallel()
+	onBench(t, scripted(databases(one), "unit"), func(b bench) {
+		b.pass(5 * time.Second)
+		b.prober.set("/unit", inconclusiveError{error: errors.New("systemd cannot be queried"), unit: spec.UnitRunning})
+
+		for _, want := range []int{0, 1} {
+			b.pass(2 * reloadTime / 3)
+			if state, warnings := b.ScriptState("unit"), b.ScriptWarnings(); state.Unit != spec.UnitRunning || len(warnings) != want {
+				b.t.Errorf("%+v with the warnings %v, want %d", state, warnings, want)
+			}
+		}
+	})
 }

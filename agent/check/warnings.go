@@ -67,6 +67,7 @@ func (c *Checker) ScriptWarnings() (all spec.Warnings) {
 		var warnings spec.Warnings
 		switch t := c.scripts[name]; {
 		case t.run == nil: // its last result is stale
+		case t.awaitsReload():
 		case t.healthKept:
 			warnings = inconclusiveWarning([]*target{t})
 		case t.last.writeBlock != nil:

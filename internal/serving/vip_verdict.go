@@ -165,7 +165,7 @@ func lookUp[Spec, State any](all map[string]spec.Object[Spec, State], name strin
 
 // service is Yes unless the director's trackers, hooks or firewall prevent it from serving.
 func (c position) service() Answer {
-	if c.local.Verdict == "" {
+	if c.local.Verdict == "" || c.local.Reason == spec.ReasonSystemdBusy {
 		return yes()
 	}
 	return Answer{Verdict: Verdict(c.local.Verdict), Reason: Reason(c.local.Reason), Detail: c.local.Detail}

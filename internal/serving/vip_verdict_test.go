@@ -73,6 +73,8 @@ func TestVIPWithoutVirtualServers(t *testing.T) {
 		"backup unreachable":      {directors{proxy(active, ""), nil}, "ok unreachable [] 0"},
 		"both proxies are dead":   {directors{proxy(active, "no tracker_fails"), proxy(backup, "no tracker_fails")}, "tracker_fails tracker_fails [not_served] 0"},
 		"hook has not finished":   {directors{proxy(active, "unknown hook_pending"), proxy(backup, "")}, "hook_pending hook_pending [serving_unknown] 0"},
+		"systemd reloads":         {directors{proxy(active, "unknown systemd_busy"), proxy(backup, "unknown systemd_busy")}, "ok ok [] 0"},
+		"database is full":        {directors{proxy(active, "unknown check_inconclusive"), proxy(backup, "")}, "check_inconclusive check_inconclusive [serving_unknown] 0"},
 		"one VIP refuses":         {directors{onlyIPv4, proxy(backup, "")}, "vip_refuses vip_refuses [serving_unknown] 0"},
 		"spare proxy is dead":     {directors{proxy(active, ""), proxy(backup, "no tracker_fails")}, "ok tracker_fails [not_redundant] 0"},
 		"spare has no link":       {directors{proxy(active, ""), proxy(fault, "")}, "ok ineligible [not_redundant] 0"},

@@ -23,6 +23,8 @@ const (
 	ReasonChecksPending = "checks_pending"
 	// ReasonCheckInconclusive means that a check only keeps its last result. See ErrInconclusive.
 	ReasonCheckInconclusive = "check_inconclusive"
+	// ReasonSystemdBusy means that the only doubt is an unresponsive systemd, and that other evidence shows the service to run.
+	ReasonSystemdBusy = "systemd_busy"
 	// ReasonNotForwarded means that the director does not pass the clients' traffic.
 	ReasonNotForwarded = "not_forwarded"
 )

@@ -373,6 +373,8 @@ type CheckScriptState struct {
 	Inconclusive bool   `json:"inconclusive,omitzero" doc:"the last run did not show whether the service works, so an earlier result stands"`
 	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 
+	Unit UnitEvidence `json:"unit,omitempty" enum:"running,unknown" doc:"set while systemd does not respond: whether the unit is known to have processes"`
+
 	Stopped      bool   `json:"stopped,omitzero" doc:"it fails because the service is known not to run: a refused connection, a dead unit or process, or a database that starts or shuts down"`
 	SupersededBy string `json:"superseded_by,omitempty" doc:"director on which a replica of its database has been promoted, or with restarted_writable, that of the real primary"`
 	// RestartedWritable implies SupersededBy, so that older readers see the fence too.

@@ -34,6 +34,9 @@ type tracker struct {
 	passing, known, standby bool
 	// inconclusive means that passing is the result of an earlier round.
 	inconclusive bool
+	// probes means that it connects to a service, and unit is set while systemd does not respond to it.
+	probes bool
+	unit   spec.UnitEvidence
 	// what names it, and reason explains a failure.
 	what, reason string
 }
@@ -49,7 +52,7 @@ func (h Host) Instance(name string, state spec.VRRPInstanceState) spec.Answer {
 		return spec.Answer{}
 	}
 
-	answers := []spec.Answer{judge(trackers, inFault)}
+	var answers []spec.Answer
 	if reason, certain := h.Dropped(name); certain {
 		answers = append(answers, no(spec.ReasonNotForwarded, reason))
 	} else if reason != "" {
@@ -59,7 +62,7 @@ func (h Host) Instance(name string, state spec.VRRPInstanceState) spec.Answer {
 		answers = append(answers, h.hooks(spec.KindVRRPInstance, name, string(state.State)))
 	}
 
-	return worst(answers)
+	return combine(trackers, inFault, worst(answers))
 }
 
 // Trackers returns only the verdict of the trackers that prove the service of an instance. It uses neither Hook nor Dropped.
@@ -108,12 +111,36 @@ func (h Host) Anycast(name string, state spec.AnycastAddressState) spec.Answer {
 		trackers = append(trackers, h.script(script, spec.Track{}))
 	}
 
-	answers := []spec.Answer{judge(trackers, !state.State.Serves())}
+	var hooks spec.Answer
 	if state.State.Serves() {
-		answers = append(answers, h.hooks(spec.KindAnycastAddress, name, string(state.State)))
+		hooks = h.hooks(spec.KindAnycastAddress, name, string(state.State))
 	}
-	return worst(answers)
+	return combine(trackers, !state.State.Serves(), hooks)
 }
+
+// combine returns the worse of the trackers' verdict and another one.
+//
+// A doubt that only a busy systemd causes has a reason of its own, which raises no alarm. Its verdict stays unknown, because
+// a move needs more proof than a report.
+func combine(trackers []tracker, excluded bool, other spec.Answer) spec.Answer {
+	answer := worst([]spec.Answer{judge(trackers, excluded), other})
+	if answer.Reason != spec.ReasonCheckInconclusive || other.Verdict != "" {
+		return answer
+	}
+
+	responds := slices.ContainsFunc(trackers, tracker.showsResponse)
+	unexplained := slices.DeleteFunc(slices.Clone(trackers), func(t tracker) bool {
+		probeVouches := t.unit == spec.UnitUnknown && responds
+		return t.unit == spec.UnitRunning || probeVouches
+	})
+	if judge(unexplained, excluded).Verdict == "" {
+		answer.Reason = spec.ReasonSystemdBusy
+	}
+	return answer
+}
+
+// showsResponse reports whether the service has responded to the tracker's last probe.
+func (t tracker) showsResponse() bool { return t.proves && t.probes && t.passing && !t.inconclusive }
 
 func (h Host) script(name string, track spec.Track) tracker {
 	script, state := h.Desired.CheckScripts[name], h.Script(name)
@@ -126,6 +153,8 @@ func (h Host) script(name string, track spec.Track) tracker {
 		inconclusive: state.Inconclusive,
 		what:         "check script " + name,
 		reason:       state.Reason,
+		probes:       script.HasProbes() && script.Ping == nil, // a ping tests the network
+		unit:         state.Unit,
 	}
 }
 

@@ -16,6 +16,9 @@ func host(changes ...spec.Change) Host {
 			spec.Change{Kind: spec.KindCheckScript, Key: "probe-" + result, Value: st.Decode[spec.CheckScript](`"tcp":{"port":80}`)},
 			spec.Change{Kind: spec.KindCheckScript, Key: "program-" + result, Value: st.Decode[spec.CheckScript](`"command":["/x"]`)})
 	}
+	for _, result := range []string{"running", "unknown", "kept", "stopped"} {
+		changes = append(changes, spec.Change{Kind: spec.KindCheckScript, Key: "unit-" + result, Value: st.Decode[spec.CheckScript](`"unit":"a.service"`)})
+	}
 	return Host{
 		Desired: st.State(changes...),
 		Script: func(name string) spec.CheckScriptState {
@@ -23,6 +26,7 @@ func host(changes ...spec.Change) Host {
 			return map[string]spec.CheckScriptState{
 				"passes": {Passing: true}, "fails": {Reason: "refused"}, "standby": {Standby: true, Reason: "a replica"}, "pending": {Reason: spec.NotCheckedYet},
 				"kept": {Passing: true, Inconclusive: true, Reason: "full"}, "stopped": {Stopped: true, Reason: "refused"},
+				"running": {Passing: true, Inconclusive: true, Unit: spec.UnitRunning}, "unknown": {Passing: true, Inconclusive: true, Unit: spec.UnitUnknown},
 			}[result]
 		},
 		Carrier: func(iface string) error { return map[string]error{"down0": errors.New("down0 is down")}[iface] },
@@ -54,6 +58,14 @@ func TestInstance(t *testing.T) {
 		{`"track_scripts":{"probe-fails":{"weight":-60}}`, active, "no tracker_fails"},
 		{`"track_scripts":{"probe-kept":{}}`, active, "unknown check_inconclusive"},
 		{`"track_scripts":{"probe-kept":{"proves_service":false}}`, active, ""},
+		{`"track_scripts":{"unit-running":{}}`, active, "unknown systemd_busy"},
+		{`"track_scripts":{"unit-unknown":{},"probe-passes":{}}`, active, "unknown systemd_busy"},
+		{`"track_scripts":{"unit-unknown":{},"probe-passes":{"proves_service":false}}`, active, "unknown check_inconclusive"},
+		{`"track_scripts":{"unit-kept":{},"probe-passes":{}}`, active, "unknown check_inconclusive"},
+		{`"track_scripts":{"unit-running":{},"probe-kept":{}}`, active, "unknown check_inconclusive"},
+		{`"track_scripts":{"unit-running":{},"probe-fails":{"weight":-60}}`, active, "no tracker_fails"},
+		{`"track_scripts":{"unit-stopped":{"weight":-60},"probe-passes":{}}`, active, "no tracker_fails"},
+		{`"track_scripts":{"unit-running":{}},` + hook("runs", `,"retry":true`), active, "unknown check_inconclusive"},
 		{`"track_scripts":{"probe-fails":{}}`, fault, "no tracker_fails"},
 		{`"track_scripts":{"probe-pending":{"weight":-60}}`, backup, "unknown checks_pending"},
 		{`"track_scripts":{"probe-fails":{"weight":-60,"proves_service":false}}`, backup, ""},
