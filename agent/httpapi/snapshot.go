@@ -24,6 +24,8 @@ const (
 	eventBatchDelay = 50 * time.Millisecond
 )
 
+const snapshotPath = "/v1/snapshot"
+
 // snapshotInput is the input of the snapshot route.
 type snapshotInput struct {
 	IfNoneMatch  string `header:"If-None-Match" doc:"the ETag of a snapshot: 304 if it is unchanged"`
@@ -51,7 +53,7 @@ type snapshotOutput struct {
 
 func registerSnapshot(h huma.API, a *api) {
 	huma.Register(h, huma.Operation{
-		OperationID: "snapshot", Method: http.MethodGet, Path: "/v1/snapshot", Tags: []string{"director"},
+		OperationID: "snapshot", Method: http.MethodGet, Path: snapshotPath, Tags: []string{"director"},
 		Summary:   "Read all specs, states and drift, with one ETag; with If-None-Match and wait, block until they change",
 		Responses: map[string]*huma.Response{"304": {Description: "the snapshot is unchanged"}},
 	}, func(ctx context.Context, in *snapshotInput) (*snapshotOutput, error) {

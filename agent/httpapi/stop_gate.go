@@ -13,6 +13,9 @@ type stopContextKey struct{}
 // StopGate ends the API of a stopping agent, except for reads of the election. Partners that receive no adverts follow the
 // holder through those, so they must work without interruption until VRRP has resigned.
 //
+// A snapshot that is read for a report passes too, because the holder serves clients while it hands its connections over. Other
+// readers would decide by it, and must not count on a director that is about to leave.
+//
 // A gate closes once. mu ensures that no request joins inFlight after that.
 type StopGate struct {
 	mu       sync.Mutex
@@ -30,7 +33,8 @@ func NewStopGate() *StopGate {
 // Handler puts next behind the gate.
 func (g *StopGate) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == electionPath {
+		isReport := r.URL.Path == snapshotPath && r.Header.Get("For-Report") == "true"
+		if r.URL.Path == electionPath || isReport {
 			next.ServeHTTP(w, r)
 			return
 		}

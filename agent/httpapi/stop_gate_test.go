@@ -9,21 +9,30 @@ import (
 	"time"
 )
 
-func TestClosedStopGateServesOnlyTheElection(t *testing.T) {
+func TestClosedStopGateServesOnlyTheElectionAndReports(t *testing.T) {
 	t.Parallel()
-	for path, waits := range map[string]time.Duration{electionPath + "?prompt=true": 0, "/v1/status": time.Minute} {
+	for _, c := range []struct {
+		path, forReport string
+		waits           time.Duration
+	}{
+		{electionPath + "?prompt=true", "", 0},
+		{snapshotPath, "true", 0},
+		{snapshotPath, "", time.Minute},
+		{"/v1/status", "true", time.Minute},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			gate := NewStopGate()
 			gate.Close()
 
 			serving, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			request := httptest.NewRequestWithContext(context.WithValue(t.Context(), serverContextKey{}, serving), http.MethodGet, path, nil)
+			request := httptest.NewRequestWithContext(context.WithValue(t.Context(), serverContextKey{}, serving), http.MethodGet, c.path, nil)
+			request.Header.Set("For-Report", c.forReport)
 
 			began := time.Now()
 			defer func() {
-				if aborted, took := recover() != nil, time.Since(began); aborted != (waits > 0) || took != waits {
-					t.Errorf("%s took %s, aborted: %t", path, took, aborted)
+				if aborted, took := recover() != nil, time.Since(began); aborted != (c.waits > 0) || took != c.waits {
+					t.Errorf("%+v took %s, aborted: %t", c, took, aborted)
 				}
 			}()
 			gate.Handler(http.NotFoundHandler()).ServeHTTP(httptest.NewRecorder(), request)

@@ -23,7 +23,7 @@ func ReadCluster(ctx context.Context, directors []*client.Client) (*spec.Cluster
 		return nil, err
 	}
 
-	if mayBeMoving(*cluster) {
+	if mayBeMoving(*cluster) || mayHaveLeft(cluster.Serving) {
 		cluster.Directors = readAgain(ctx, all, func(i int) spec.ClusterDirector {
 			one, _ := readOnce(ctx, directors[i:i+1], requestStatus) // after an error, the entry has no snapshot
 			return one[0]

@@ -37,7 +37,7 @@ type member struct {
 	open           func() (Director, error)
 
 	status, statusWithoutTraffic share.Value[spec.ClusterDirector]
-	snapshots                    [Recent + 1]share.Value[spec.ClusterDirector]
+	snapshots, reports           [Recent + 1]share.Value[spec.ClusterDirector]
 
 	// last is the latest snapshot, and etag its ETag. They are set together.
 	mu   sync.Mutex
@@ -72,6 +72,13 @@ func (m *member) readStatus(ctx context.Context) spec.ClusterDirector {
 
 func (m *member) readSnapshot(ctx context.Context, f Freshness) spec.ClusterDirector {
 	return m.read(ctx, &m.snapshots[f], m.snapshotRequest(f))
+}
+
+// readForReport is readSnapshot for a verdict that moves no VIP. It also reaches a director whose agent is stopping.
+func (m *member) readForReport(ctx context.Context, f Freshness) spec.ClusterDirector {
+	return m.read(ctx, &m.reports[f], func(ctx context.Context, d Director, into *spec.ClusterDirector) error {
+		return m.snapshotRequest(f)(client.ForReport(ctx), d, into)
+	})
 }
 
 // A request fills in one part of what is known about a director. The name in the response replaces the configured one.

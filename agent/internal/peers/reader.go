@@ -92,7 +92,8 @@ func NewReader(c Config) *Reader {
 func (c *Reader) Ask(ctx context.Context) spec.Cluster {
 	members := c.everyone()
 	all := each(members, func(m *member) spec.ClusterDirector { return m.readAll(ctx, Current) })
-	if mayBeMoving(spec.Cluster{Directors: all, Serving: c.judge(all)}) {
+	first := spec.Cluster{Directors: all, Serving: c.judge(all)}
+	if mayBeMoving(first) || mayHaveLeft(first.Serving) {
 		all = readAgain(ctx, all, func(i int) spec.ClusterDirector {
 			// Without a new arrival, the first read would count as new enough, and be returned again.
 			return members[i].readAll(share.Arrive(ctx), Current)

@@ -27,6 +27,20 @@ func mayShowMove(report *spec.Serving) bool {
 	return false
 }
 
+// needsSecondRead reports whether a move may explain a verdict.
+func needsSecondRead(report *spec.Serving) bool { return mayShowMove(report) || mayHaveLeft(report) }
+
+// mayHaveLeft reports whether only an unreachable director can hold some VIP. It may have handed that over, and exited, since the
+// others were read.
+func mayHaveLeft(report *spec.Serving) bool {
+	for _, v := range report.VRRPInstances {
+		if serving.Reason(v.Served.Reason) == serving.Unreachable {
+			return true
+		}
+	}
+	return false
+}
+
 // mayBeMoving is mayShowMove for a cluster with statuses. Each was read before its snapshot, so it may still have the former role.
 func mayBeMoving(c spec.Cluster) bool {
 	for _, d := range c.Directors {

@@ -2,6 +2,7 @@ package peers
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -128,4 +129,53 @@ func TestLatePartnerDoesNotHideTheHoldersOutage(t *testing.T) {
 			time.Sleep(maxReuse)
 		}
 	})
+}
+
+// lateHolder responds after a delay, or exits then.
+type lateHolder struct {
+	timedHolder
+	delay time.Duration
+	exits bool
+}
+
+func (d lateHolder) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
+	time.Sleep(d.delay)
+	if d.exits {
+		return nil, errors.New("the connection was closed")
+	}
+	return d.timedHolder.Snapshot(ctx)
+}
+
+func TestProbeReportsOnlyAHolderThatStaysUnreachable(t *testing.T) {
+	t.Parallel()
+	const never = time.Hour
+
+	for name, test := range map[string]struct {
+		delay, taken time.Duration
+		exits        bool
+		want         serving.Reason
+		// again is how long a later probe may take.
+		again time.Duration
+	}{
+		"it is busy":              {delay: time.Second, taken: never, want: serving.OK, again: probeTimeout},
+		"it hands over and exits": {delay: time.Second, taken: time.Second / 2, exits: true, want: serving.OK, again: probeTimeout},
+		"it has no successor":     {taken: never, exits: true, want: serving.Unreachable, again: moveTime},
+		"it hangs":                {delay: requestTimeout, taken: never, exits: true, want: serving.Unreachable, again: probeTimeout},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c, _ := newPair(t)
+			holder := lateHolder{timedHolder{newFake("d2"), time.Now(), 0, test.taken}, test.delay, test.exits}
+			c.config.Self = timedHolder{newFake("d1"), time.Now(), test.taken, 2 * never}
+			c.config.Open = func(string, string) (Director, error) { return holder, nil }
+
+			for _, limit := range []time.Duration{probeTimeout + alarmTimeout, test.again} {
+				began := time.Now()
+				report, err := c.Probe(t.Context())
+				if took := time.Since(began); err != nil || report.VRRPInstances["vi"].Served.Reason != string(test.want) || took > limit {
+					t.Errorf("%s: after %s: %+v, %v", name, took, report, err)
+				}
+				time.Sleep(2 * maxReuse)
+			}
+		})
+	}
 }

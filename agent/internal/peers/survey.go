@@ -13,6 +13,8 @@ const (
 	minReuse, maxReuse = 250 * time.Millisecond, 5 * time.Second
 	// probeTimeout is how long a probe waits for the partners. Monitors give up after a second or more.
 	probeTimeout = 500 * time.Millisecond
+	// alarmTimeout is how much longer it waits if it could only report that the holder has not responded yet.
+	alarmTimeout = 1500 * time.Millisecond
 	// maxStandIn is the age up to which the previous survey replaces one that a slow partner delays.
 	maxStandIn = time.Minute
 )
@@ -22,6 +24,7 @@ const (
 type survey struct {
 	// number orders surveys by their start.
 	number uint64
+	begun  time.Time
 	// early is closed when interim is set, and done when the other fields are.
 	early, done     chan struct{}
 	interim, report *spec.Serving
@@ -46,7 +49,8 @@ func (c *Reader) Serving(ctx context.Context) (*spec.Serving, error) {
 }
 
 // Probe is Serving for monitors, which a dead partner must not delay. A partner that is late counts as unreachable, unless the
-// previous survey reached it: then that one is returned, provided that it hides no outage.
+// previous survey reached it: then that one is returned, provided that it hides no outage. Without such a survey, a holder that
+// is merely busy gets some more time.
 func (c *Reader) Probe(ctx context.Context) (*spec.Serving, error) {
 	s, previous := c.currentSurvey()
 	select {
@@ -55,15 +59,29 @@ func (c *Reader) Probe(ctx context.Context) (*spec.Serving, error) {
 		return nil, context.Cause(ctx)
 	}
 
+	hasPrevious := previous != nil && time.Since(previous.ended) < maxStandIn
 	switch {
 	case s.isDone():
 		return s.report, nil
 	case showsOutage(s.interim):
 		return s.interim, nil
-	case previous != nil && previous.complete && time.Since(previous.ended) < maxStandIn:
+	case hasPrevious && previous.complete:
 		return previous.report, nil
 	}
-	return s.interim, nil
+
+	isKnownAlarm := hasPrevious && needsSecondRead(previous.report)
+	if isKnownAlarm || !needsSecondRead(s.interim) {
+		return s.interim, nil
+	}
+
+	select {
+	case <-s.done:
+		return s.report, nil
+	case <-time.After(time.Until(s.begun.Add(probeTimeout + alarmTimeout))):
+		return s.interim, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
 }
 
 // showsOutage reports whether the directors that have responded have evidence of trouble, which a move does not explain.
@@ -97,7 +115,7 @@ func (c *Reader) currentSurvey() (current, previous *survey) {
 // startSurvey requires c.mu.
 func (c *Reader) startSurvey(f Freshness) *survey {
 	c.surveys++
-	c.survey = &survey{number: c.surveys, early: make(chan struct{}), done: make(chan struct{})}
+	c.survey = &survey{number: c.surveys, begun: time.Now(), early: make(chan struct{}), done: make(chan struct{})}
 	go c.conduct(c.survey, f)
 	return c.survey
 }
@@ -111,7 +129,7 @@ func (c *Reader) conduct(s *survey, f Freshness) {
 	s.report = c.judge(all)
 	work += time.Since(begun)
 
-	if mayShowMove(s.report) {
+	if needsSecondRead(s.report) {
 		s.report = c.judge(s.gatherAgain(members, all, late))
 		work *= 2
 	}
@@ -148,10 +166,10 @@ func (c *Reader) gather(s *survey, members []*member, f Freshness, late <-chan t
 	all = make([]spec.ClusterDirector, len(members))
 	for i := 1; i < len(members); i++ {
 		all[i] = members[i].pending()
-		go func() { responses <- response{i, members[i].readSnapshot(ctx, f)} }()
+		go func() { responses <- response{i, members[i].readForReport(ctx, f)} }()
 	}
 
-	all[0] = members[0].readSnapshot(ctx, f)
+	all[0] = members[0].readForReport(ctx, f)
 	work = time.Since(begun)
 
 	for pending := len(members) - 1; pending > 0; {
@@ -173,7 +191,7 @@ func (s *survey) gatherAgain(members []*member, first []spec.ClusterDirector, la
 	ctx := context.Background() // each read bounds its own time
 	second := make(chan []spec.ClusterDirector, 1)
 	go func() {
-		second <- readAgain(ctx, first, func(i int) spec.ClusterDirector { return members[i].readSnapshot(ctx, Current) })
+		second <- readAgain(ctx, first, func(i int) spec.ClusterDirector { return members[i].readForReport(ctx, Current) })
 	}()
 
 	select {

@@ -108,7 +108,7 @@ func (s *Set) Run(ctx context.Context) {
 	serving.Wait()
 }
 
-// ServeOnlyElection ends all other requests for good, and waits briefly for those in flight.
+// ServeOnlyElection ends all other requests for good, except the reads for a report, and waits briefly for those in flight.
 func (s *Set) ServeOnlyElection() { s.gate.Close() }
 
 // Address returns where the API listens, or nil while its listener is closed.
