@@ -157,6 +157,8 @@ func emitInstance(e metric.Emitter, name string, v spec.VRRPInstanceStatus) {
 	e.Counter("lvs_vrrp_adverts_unsent_total", "Adverts that the kernel failed to send.", v.AdvertsUnsent, spec.VRRPInstanceKind.Label, name)
 	e.Counter("lvs_vrrp_adverts_received_total", "Adverts received and accepted.", v.AdvertsReceived, spec.VRRPInstanceKind.Label, name)
 	e.Counter("lvs_vrrp_became_active_total", "Transitions to the active state.", v.BecameActive, spec.VRRPInstanceKind.Label, name)
+	e.Counter("lvs_vrrp_unplanned_moves_total", "Moves of the VIPs that this director attributes to a failure.",
+		v.UnplannedMoves, spec.VRRPInstanceKind.Label, name)
 	e.Counter("lvs_vrrp_addresses_restored_total", "VIPs restored because they were missing while the instance was active.",
 		v.AddressesRestored, spec.VRRPInstanceKind.Label, name)
 	e.Counter("lvs_vrrp_addresses_evicted_total", "VIPs removed because they were present while the instance was not active.",

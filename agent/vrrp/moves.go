@@ -42,6 +42,8 @@ func (p *lastPeer) ifAlive(now time.Duration) netip.Addr {
 	return p.source
 }
 
+func (p *lastPeer) isSilent(now time.Duration) bool { return p.source.IsValid() && now >= p.aliveUntil }
+
 func (r *virtualRouter) moveWith(peer netip.Addr) Move {
 	return Move{Interface: r.iface, Family: r.family, VirtualRouterID: int(r.vrid), Peer: peer, Requested: r.machine.FailedOver()}
 }

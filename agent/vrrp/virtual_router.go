@@ -95,6 +95,7 @@ type virtualRouter struct {
 	unsent            atomic.Uint64
 	received          atomic.Uint64
 	becameActive      atomic.Uint64
+	unplannedMoves    unplannedMoves
 	drops             dropCounts
 	mismatches        mismatchCounts
 	droppedRival      droppedRival

@@ -19,6 +19,7 @@ func (r *virtualRouter) publishStep(l *eventLoop, now time.Duration, ev election
 	from, changed := r.updateState()
 	after := r.state.Load()
 	r.noteRecall(before, after)
+	r.unplannedMoves.observe(before, after, r.lastPeer.isSilent(now))
 	if after.State == spec.InstanceActive {
 		r.noteElection(now, ev, changed)
 	}
@@ -135,6 +136,7 @@ func (r *virtualRouter) status(now time.Duration) spec.VRRPInstanceStatus {
 		AdvertsSent:       r.sent.Load(),
 		AdvertsReceived:   r.received.Load(),
 		BecameActive:      r.becameActive.Load(),
+		UnplannedMoves:    r.unplannedMoves.count.Load(),
 		Drops:             r.drops.counts(),
 		AdvertsUnsent:     r.unsent.Load(),
 		Oddities:          r.mismatches.counts(),

@@ -60,7 +60,12 @@ groups:
           action: "Run `lvs-agent status` on that director to see the cause."
 
       - alert: LVSRoleFlaps
-        expr: sum by (job, exported_instance) (increase(lvs_vrrp_became_active_total[15m])) > 4
+        # A reboot or a drill moves the VIPs twice. So at least three moves must be unplanned, unless there are more than planned work
+        # explains. increase() extrapolates, so the limits lie between whole numbers.
+        expr: |
+          sum by (job, exported_instance) (increase(lvs_vrrp_became_active_total[15m])) > 12.5
+          or (sum by (job, exported_instance) (increase(lvs_vrrp_became_active_total[15m])) > 4.5
+            unless sum by (job, exported_instance) (increase(lvs_vrrp_unplanned_moves_total[15m])) < 2.5)
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.exported_instance }} is flapping: more than 4 failovers in 15 minutes"

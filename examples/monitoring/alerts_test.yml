@@ -142,11 +142,73 @@ tests:
           - labels: '{alertname="LVSDirectorCannotTakeOver"}'
             value: 1
 
-  - name: a VRRP instance flaps
+  - name: the holder reboots twice, with agents that count no unplanned moves
+    interval: 15s
+    input_series:
+      - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d1",exported_instance="web"}'
+        values: '1x30 _x3 0 1x15 _x3 0 1x40'
+      - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d2",exported_instance="web"}'
+        values: '0x30 1x19 2x45'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
+  - name: the holder reboots twice, and has a drill
+    interval: 15s
+    input_series:
+      - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d1",exported_instance="web"}'
+        values: '1x30 _x3 0 1x15 _x3 0 1x10 2x30'
+      - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d2",exported_instance="web"}'
+        values: '0x30 1x19 2x12 3x32'
+      - series: 'lvs_vrrp_unplanned_moves_total{job="lvs",instance="d1",exported_instance="web"}'
+        values: '0x30 _x3 0x16 _x3 0x42'
+      - series: 'lvs_vrrp_unplanned_moves_total{job="lvs",instance="d2",exported_instance="web"}'
+        values: '0x95'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
+  - name: the holder fails three times
+    interval: 15s
+    input_series:
+      - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d1",exported_instance="web"}'
+        values: '1x32 2x14 3x14 4x30'
+      - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d2",exported_instance="web"}'
+        values: '0x30 1x14 2x14 3x32'
+      - series: 'lvs_vrrp_unplanned_moves_total{job="lvs",instance="d1",exported_instance="web"}'
+        values: '0x30 1x14 2x14 3x32'
+      - series: 'lvs_vrrp_unplanned_moves_total{job="lvs",instance="d2",exported_instance="web"}'
+        values: '0x95'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSRoleFlaps"}'
+            value: 1
+
+  - name: it does so with agents that count no unplanned moves
+    interval: 15s
+    input_series:
+      - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d1",exported_instance="web"}'
+        values: '1x32 2x14 3x14 4x30'
+      - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d2",exported_instance="web"}'
+        values: '0x30 1x14 2x14 3x32'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSRoleFlaps"}'
+            value: 1
+
+  - name: a VRRP instance fails over on request all the time
     interval: 15s
     input_series:
       - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d1",exported_instance="web"}'
         values: '0+1x120'
+      - series: 'lvs_vrrp_unplanned_moves_total{job="lvs",instance="d1",exported_instance="web"}'
+        values: '0x120'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m

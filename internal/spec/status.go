@@ -167,6 +167,7 @@ type VRRPInstanceStatus struct {
 	AdvertsUnsent     uint64            `json:"adverts_unsent" doc:"adverts that the kernel did not accept"`
 	AdvertsReceived   uint64            `json:"adverts_received"`
 	BecameActive      uint64            `json:"became_active"`
+	UnplannedMoves    uint64            `json:"unplanned_moves,omitzero" doc:"times that it lost the VIPs to a fault, a yield or a reduced priority, or took them from a silent router"`
 	AddressesRestored uint64            `json:"addresses_restored" doc:"virtual addresses that were missing while the instance was active, and were restored"`
 	AddressesEvicted  uint64            `json:"addresses_evicted,omitzero" doc:"virtual addresses that were on an interface while the instance was not active, and were removed"`
 	Drops             map[string]uint64 `json:"drops,omitempty" doc:"adverts that were dropped, by reason"`

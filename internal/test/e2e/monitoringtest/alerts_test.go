@@ -276,9 +276,10 @@ func busyDirector(t *testing.T, p *pair) (undo func()) {
 	return func() { close(stop); <-ended }
 }
 
+// flappingRole fails over more often than planned work explains.
 func flappingRole(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	for range 3 {
+	for range 8 {
 		for _, d := range p.Directors {
 			d.MustCall(t, http.MethodPost, "/v1/vrrp-instances/web/failover", "")
 		}
