@@ -55,10 +55,11 @@ func (a *Agent) assemblePartners() {
 
 	s.Partners = peers.NewDirectory(s.Store, s.Reloaded.Load, s.Host.Dial, s.Log)
 	a.snapshots = &snapshot.Cache{
-		Status:   a.reporter.Status,
-		Desired:  s.Store.Desired,
-		Events:   s.Events.Status,
-		Partners: s.Partners.Told,
+		Status:      a.reporter.Status,
+		Desired:     s.Store.Desired,
+		Events:      s.Events.Status,
+		Partners:    s.Partners.Told,
+		JustWritten: a.reporter.JustWritten,
 	}
 	a.directors = peers.NewReader(peers.Config{
 		Name:     s.Config.Name,

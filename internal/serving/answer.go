@@ -68,7 +68,8 @@ const (
 	TakeoverFailed Reason = "takeover_failed"
 	// SyncBlocked means that the director does not get, cannot send, or is behind with connection sync.
 	SyncBlocked Reason = "sync_blocked"
-	// Differs means that the second director has other real servers or another endpoint.
+	// Differs means that the second director has other real servers or another endpoint. The verdict is Unknown for a VIP
+	// that only the holder lacks.
 	Differs Reason = "differs"
 	// SourcesDiffer means that the second director keeps discovering other real servers by the same rule.
 	SourcesDiffer Reason = "sources_differ"

@@ -199,6 +199,7 @@ func (v vip) served() Answer {
 		answer = answer.and(undisputed(v.instanceOf(m), m.addresses...).on(m.director))
 		answer = answer.and(witnessed(m.path, m.director))
 		answer = answer.and(v.holderScripts(m))
+		answer = answer.and(v.holdsAllAddresses(m))
 		holders = append(holders, m.director)
 	}
 
@@ -325,6 +326,11 @@ func (v vip) judge() VIPVerdict {
 	// Without a working writer, there is nothing to replicate.
 	if verdict.Served.Verdict == Yes {
 		v.reviewReplicas(&verdict)
+	}
+
+	// As for a service, a difference is reported only if there is no other problem.
+	if w, found := v.missingParts(); found && verdict.Problems == nil {
+		verdict.Problems = spec.Warnings{w}
 	}
 	return verdict
 }

@@ -49,6 +49,7 @@ type Snapshot struct {
 	// MissedChanges is nil from an agent that predates readiness.
 	MissedChanges []MissedChange    `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
 	Unmanaged     []UnmanagedObject `json:"unmanaged,omitempty" doc:"objects that were created through the API, and that no Terraform resource manages"`
+	JustWritten   []Subject         `json:"just_written,omitempty" doc:"VRRP instances and anycast addresses that changed in the last 30 s, so that other directors may still differ"`
 	// Limited is set by the client if its token is limited to some real servers. The snapshot is the same for all callers.
 	Limited bool `json:"-"`
 	AnycastObjects

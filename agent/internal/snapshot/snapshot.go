@@ -27,9 +27,10 @@ const (
 type Cache struct {
 	Status  func(context.Context) spec.Status
 	Desired func() spec.Desired
-	// Events and Partners may be nil.
-	Events   func() spec.EventsStatus
-	Partners func() spec.Partners
+	// Events, Partners and JustWritten may be nil.
+	Events      func() spec.EventsStatus
+	Partners    func() spec.Partners
+	JustWritten func() []spec.Subject
 
 	invalidations atomic.Uint64
 
@@ -121,6 +122,9 @@ func (c *Cache) build(e Entry, status spec.Status) {
 	body.Unmanaged = desired.Unmanaged(e.begun)
 	if c.Partners != nil {
 		body.Partners = c.Partners()
+	}
+	if c.JustWritten != nil {
+		body.JustWritten = c.JustWritten()
 	}
 	e.Body = &body
 	e.Events = status.Events.Revision

@@ -2,6 +2,7 @@ package report
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/localservice"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
@@ -89,4 +90,18 @@ func (r *Reporter) ObjectState(object spec.Subject) *spec.StateChange {
 		return &spec.StateChange{To: string(v.State), EffectivePriority: v.EffectivePriority, ActiveRouter: v.ActiveRouter}
 	}
 	return nil
+}
+
+// rolloutTime is how long an apply may take from one director to the next.
+const rolloutTime = 30 * time.Second
+
+// JustWritten returns the VRRP instances and anycast addresses that an apply may still be writing to other directors.
+func (r *Reporter) JustWritten() (all []spec.Subject) {
+	for _, e := range r.Events.Since(time.Now().Add(-rolloutTime), spec.EventSpecChanged) {
+		holdsVIPs := e.Kind == spec.KindVRRPInstance || e.Kind == spec.KindAnycastAddress
+		if object := e.Kind.Named(e.Name); holdsVIPs && !slices.Contains(all, object) {
+			all = append(all, object)
+		}
+	}
+	return all
 }
