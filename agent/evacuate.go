@@ -10,6 +10,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/process"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -55,6 +56,18 @@ func (a *Agent) evacuate(ctx context.Context, report func(string)) {
 		groups.Go(func() { a.evacuateGroup(ctx, members, report) })
 	}
 	groups.Wait()
+}
+
+// watchShutdownUnit works until the context is done. The unit evacuates no agent outside lvs-agent.service.
+func (a *Agent) watchShutdownUnit(ctx context.Context) {
+	if a.sys.Host.Units == nil || !process.InAgentService() {
+		return
+	}
+
+	a.sys.ShutdownUnit.Run(ctx, a.sys.Host.Units, func() bool {
+		canDrain := len(a.sys.Partners.Known()) > 0 && len(drainingGroups(a.sys.Running())) > 0
+		return canDrain && !a.sys.Shutdown.Begun.Load()
+	})
 }
 
 // drainingGroups returns the instances with a drain_timeout above zero. Those of a sync group are together.

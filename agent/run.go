@@ -122,6 +122,7 @@ func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { return a.sys.Witness.Run(ctx) })
 	parts.Go(func() error { return a.sys.Reach.Run(ctx) })
 	parts.Go(func() error { return a.sys.Strangers.Run(ctx) })
+	parts.Go(func() error { a.watchShutdownUnit(ctx); return nil })
 	parts.Go(func() error { a.reporter.LogWarnings(ctx); return nil })
 }
 

@@ -42,3 +42,17 @@ func (u *Units) IsRestarting(ctx context.Context) (bool, error) {
 	err = property(job.Path, "Job", "JobType").Store(&jobType)
 	return jobType == "restart", err
 }
+
+// UnitStatus has the states of a unit, as systemctl list-units prints them.
+type UnitStatus struct {
+	Load, Active string
+	// Job is the type of the queued job, or "".
+	Job string
+}
+
+// Status returns the status of a unit, and a channel that is closed at its next change.
+func (u *Units) Status(ctx context.Context, name string) (_ UnitStatus, changed <-chan struct{}, _ error) {
+	changed = u.nextChange(name)
+	state, err := u.state(ctx, name)
+	return UnitStatus{Load: state.load, Active: state.active, Job: state.job}, changed, err
+}

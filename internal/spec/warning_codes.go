@@ -31,6 +31,8 @@ const (
 	WarningBFDDown             WarningCode = "bfd_down"
 	WarningHookFails           WarningCode = "hook_fails"
 	WarningKeepalivedRuns      WarningCode = "keepalived_runs"
+
+	WarningShutdownUnitInactive WarningCode = "shutdown_unit_inactive"
 )
 
 // Codes of the problems in Serving.

@@ -3,13 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/process"
 )
 
 func validateCommand() *cobra.Command {
@@ -59,7 +58,4 @@ func validateCommand() *cobra.Command {
 
 // isInService reports whether the service runs this command before the agent (ExecStartPre=). The agent can start without
 // its API, so an API error must not block it.
-func isInService() bool {
-	group, err := os.ReadFile("/proc/self/cgroup")
-	return err == nil && strings.Contains(string(group), "/lvs-agent.service")
-}
+func isInService() bool { return process.InAgentService() }

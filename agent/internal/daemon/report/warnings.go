@@ -58,6 +58,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).lineageWarnings},
 	{Operator, (*Reporter).takeoverWarnings},
 	{Operator, (*Reporter).drainWarnings},
+	{Operator, (*Reporter).shutdownUnitWarnings},
 	{Operator, (*Reporter).sharedVIPWarnings},
 	{Operator, (*Reporter).referenceWarnings},
 	{Operator, (*Reporter).keepalivedWarnings},
@@ -83,6 +84,8 @@ func (r *Reporter) storeWarnings() spec.Warnings {
 func (r *Reporter) takeoverWarnings() spec.Warnings { return r.Confirmer.Warnings() }
 
 func (r *Reporter) drainWarnings() spec.Warnings { return r.Drains.Warnings() }
+
+func (r *Reporter) shutdownUnitWarnings() spec.Warnings { return r.ShutdownUnit.Warnings() }
 
 func (r *Reporter) keepalivedWarnings() spec.Warnings { return r.Host.Keepalived.Warnings() }
 

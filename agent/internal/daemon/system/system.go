@@ -17,6 +17,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/shutdownunit"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
@@ -83,8 +84,9 @@ type System struct {
 	Witness   *witness.Witness
 	Reach     *reach.Watcher
 
-	Shutdown   Shutdown
-	Priorities *readiness.PlannedPriorities
+	Shutdown     Shutdown
+	ShutdownUnit shutdownunit.Watcher
+	Priorities   *readiness.PlannedPriorities
 	// preserved is set by PreserveElection.
 	preserved atomic.Pointer[spec.Election]
 
