@@ -18,5 +18,7 @@ func TestVIPLeavesCrashedHAProxy(t *testing.T) {
 func TestVIPLeavesFrozenNginx(t *testing.T) {
 	t.Parallel()
 	stack := Nginx()
-	stack.MustSurvive(t, stack.MustDeploy(t), stacks.Freeze("nginx.service"))
+	s := stack.MustDeploy(t)
+	t.Run("alarms", func(t *testing.T) { testAlarms(t, s) })
+	stack.MustSurvive(t, s, stacks.Freeze("nginx.service"))
 }

@@ -1,0 +1,43 @@
+package proxy
+
+import (
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
+)
+
+// systemdIsBusy freezes the bus, which is how a slow daemon-reload looks to the agent. The unit check has to notice that, and
+// /servedz must not.
+const systemdIsBusy = `served() { curl -sS --fail-with-body --cacert /etc/lvs-agent/ca.pem https://192.0.2.11:8443/servedz; }
+systemctl daemon-reload; served
+systemctl daemon-reexec; served
+
+bus=$(systemctl show -P MainPID dbus)
+trap 'kill -CONT $bus' EXIT
+kill -STOP $bus
+for _ in $(seq 100); do
+	served
+	if [[ $(lvs-agent status --json) = *systemd_busy* ]]; then sleep 1; served; exit 0; fi
+	sleep 0.2
+done
+exit 1`
+
+// testAlarms leaves the pair as it was.
+func testAlarms(t *testing.T, s *stacks.Site) {
+	ctx, holder := t.Context(), s.Directors[0]
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	must(holder.Run(ctx, systemdIsBusy))
+	must(s.AwaitAllIsWell(ctx))
+
+	must(holder.Run(ctx, "systemctl stop lvs-agent-shutdown"))
+	must(lab.Await(ctx, func() error { return holder.Run(ctx, "[[ $(lvs-agent status --json) = *shutdown_unit_inactive* ]]") }))
+	must(holder.Run(ctx, "systemctl enable --now lvs-agent-shutdown"))
+	must(s.AwaitAllIsWell(ctx))
+}
