@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
@@ -65,17 +64,17 @@ func TestCompleteExamplesFailOpenWhereThatIsSafe(t *testing.T) {
 	t.Parallel()
 	complete := regexp.MustCompile(`^([^/]+/[^/]+\.tf|modules/[^/]+/README\.md)$`)
 	balances := regexp.MustCompile(`resource "lvs_virtual_server"|modules/(dns|ha-service|nat|services|source-nat|database-writer)"`)
+	failsOpen := regexp.MustCompile(`fail_open += \{\}`)
 	unsuitable := regexp.MustCompile(`(?m)^ +sorry_server +=|database-writer"`)
 
 	checked := 0
 	for name, text := range exampleFiles(t) {
-		// The quickstart has no real servers that could serve.
-		if !complete.MatchString(name) || !balances.MatchString(text) || name == "quickstart/main.tf" {
+		if !complete.MatchString(name) || !balances.MatchString(text) {
 			continue
 		}
 		checked++
 
-		if got, want := strings.Contains(text, "fail_open = {}"), !unsuitable.MatchString(text); got != want {
+		if got, want := failsOpen.MatchString(text), !unsuitable.MatchString(text); got != want {
 			t.Errorf("examples/%s fails open: %t, want %t", name, got, want)
 		}
 	}
