@@ -2,7 +2,6 @@ package system
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
@@ -41,7 +40,7 @@ func restartableScripts(d spec.Desired, instance string) (names []string) {
 			script := d.CheckScripts[name]
 
 			// Protecting writes outranks serving, and any other script of a database's VIP may guard its role too.
-			if mayCheckDatabaseRole(script, d.ServicePortsOf(member)) {
+			if mayCheckDatabaseRole(name, script, d.ServicePortsOf(member)) {
 				return nil
 			}
 
@@ -53,22 +52,4 @@ func restartableScripts(d spec.Desired, instance string) (names []string) {
 		}
 	}
 	return names
-}
-
-var (
-	// writerPaths are those on which only Patroni's primary returns status 200.
-	writerPaths = []string{"/primary", "/master", "/leader", "/read-write"}
-	// databasePorts are the defaults of MySQL, PostgreSQL and Redis.
-	databasePorts = []int{3306, 5432, 6379}
-)
-
-func mayCheckDatabaseRole(script spec.CheckScript, served []spec.ServicePort) bool {
-	queriesDatabase := script.PostgreSQL != nil || script.MySQL != nil || script.Redis != nil
-	asksPatroni := script.HTTP != nil && slices.Contains(writerPaths, script.HTTP.Path)
-
-	// Only the VIP's ports suggest what a program checks.
-	isProgram := len(script.Command) > 0 || script.Content != ""
-	servesDatabase := slices.ContainsFunc(served, func(p spec.ServicePort) bool { return slices.Contains(databasePorts, p.Port) })
-
-	return queriesDatabase || asksPatroni || isProgram && servesDatabase
 }

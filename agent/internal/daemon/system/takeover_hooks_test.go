@@ -1,6 +1,8 @@
 package system
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -8,24 +10,45 @@ import (
 )
 
 func TestGraceCoversServicesButNoRole(t *testing.T) {
+	program := func(text string) spec.CheckScript {
+		file := filepath.Join(t.TempDir(), "check")
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return spec.CheckScript{Command: []string{"/bin/sh", file}}
+	}
+	request := func(port int, path string) spec.CheckScript {
+		return spec.CheckScript{Probes: spec.Probes{HTTP: &spec.HTTPCheck{Port: &port, HTTPRequest: spec.HTTPRequest{Path: path}}}}
+	}
+
 	type tracks = map[string]spec.Track
 	d := spec.Desired{
 		CheckScripts: map[string]spec.CheckScript{
 			"unit": {Unit: "haproxy.service"}, "command": {Command: []string{"/check"}}, "file": {File: "/maintenance"},
-			"patroni": {Probes: spec.Probes{HTTP: &spec.HTTPCheck{HTTPRequest: spec.HTTPRequest{Path: "/primary"}}}},
-			"primary": {Probes: spec.Probes{Redis: &spec.DatabaseCheck{}}},
+			"patroni": request(0, "/primary"), "query": request(0, "/leader?tag_site=a"), "root": request(8008, "/"),
+			"page": request(80, "/"), "proxy": program("killall -0 haproxy"),
+			"file_a":    program("psql -Atc 'select pg_is_in_recovery()' | grep f"),
+			"inline":    {Content: "curl -f localhost:8008/primary"},
+			"chk_mysql": {Command: []string{"/unreadable"}},
+			"primary":   {Probes: spec.Probes{Redis: &spec.DatabaseCheck{}}},
 		},
 		VRRPInstances: map[string]spec.VRRPInstance{
 			"outside":  {SyncGroup: "g", TrackScripts: tracks{"unit": {}, "file": {}}},
 			"inside":   {SyncGroup: "g", TrackScripts: tracks{"command": {}}},
 			"roles":    {TrackScripts: tracks{"unit": {Inverse: true}, "command": {ProvesService: new(false)}}},
 			"patroni":  {TrackScripts: tracks{"patroni": {}}},
+			"query":    {TrackScripts: tracks{"query": {}}},
+			"root":     {TrackScripts: tracks{"root": {}}},
+			"web":      {TrackScripts: tracks{"page": {}, "proxy": {}}},
+			"script":   {TrackScripts: tracks{"file_a": {}, "unit": {}}},
+			"inline":   {TrackScripts: tracks{"inline": {}}},
+			"named":    {TrackScripts: tracks{"chk_mysql": {}}},
 			"migrated": {TrackScripts: tracks{"command": {}}, ServicePorts: []string{"3306"}},
 			"database": {TrackScripts: tracks{"primary": {}, "command": {}}},
 		},
 	}
 
-	covered := map[string][]string{"outside": {"command", "unit"}, "inside": {"command", "unit"}}
+	covered := map[string][]string{"outside": {"command", "unit"}, "inside": {"command", "unit"}, "web": {"page", "proxy"}}
 	for instance := range d.VRRPInstances {
 		want := covered[instance]
 		if got := slices.Sorted(slices.Values(restartableScripts(d, instance))); !slices.Equal(got, want) {
