@@ -108,7 +108,7 @@ const (
 	WarningPortReuse        WarningCode = "port_reuse"
 )
 
-// WarningKeepalivedUnchecked is in a dry run and in the log. It is no evidence of trouble, so the status omits it.
+// WarningKeepalivedUnchecked is in a dry run and in the log. The status has it only if the agent lacks permission to read the file.
 const WarningKeepalivedUnchecked WarningCode = "keepalived_unchecked"
 
 // WarningUnconfirmed is in the response to a verified write that had no witness.

@@ -1,13 +1,15 @@
 package migration
 
 import (
+	"errors"
+	"io/fs"
 	"maps"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// conflict is a keepalived that manages a VIP or a service of the agent.
+// conflict is a keepalived that manages a VIP or a service of the agent, or whose file is closed to it.
 type conflict struct {
 	warning spec.Warning
 	runs    func() bool
@@ -25,12 +27,21 @@ func (g *Guard) Survey(own spec.Desired) (unchecked spec.Warnings) {
 	}
 
 	seen, err := g.current()
+	shared, unchecked := sharedWith(seen.managed, own), uncheckedWarnings(err)
+
+	// Configuration management that starts keepalived again also resets the mode of its file, which often has a password.
+	isDenied := seen.runs != nil && errors.Is(err, fs.ErrPermission)
+
 	var found *conflict
-	if shared := sharedWith(seen.managed, own); len(shared) > 0 && !seen.inContainer {
+	switch {
+	case seen.inContainer:
+	case len(shared) > 0:
 		found = &conflict{spec.KeepalivedConflict(seen.file, spec.FirstFew(shared)), seen.runs}
+	case isDenied:
+		found = &conflict{unchecked[0], seen.runs}
 	}
 	g.conflict.Store(found)
-	return uncheckedWarnings(err)
+	return unchecked
 }
 
 // Warnings returns what the last Survey has found, until that keepalived exits. It never waits for a survey, because the other

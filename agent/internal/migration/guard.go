@@ -121,7 +121,7 @@ func isFailedRead(err error) bool { return err != nil && !errors.Is(err, ErrNotR
 
 func fixForRead(err error) string {
 	if errors.Is(err, fs.ErrPermission) {
-		return "let the agent read that file, with chgrp lvs-agent and chmod g+r"
+		return "let the agent read that file, with chgrp lvs-agent and chmod g+r; after a migration, lvs-agent doctor shows how to stop keepalived"
 	}
 	return "make sure that lvs-agent convert can read keepalived's configuration at that path"
 }

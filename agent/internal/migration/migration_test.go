@@ -77,6 +77,25 @@ func TestReturningKeepalivedIsReportedUntilItExits(t *testing.T) {
 	}
 }
 
+func TestReturningKeepalivedWithAPrivateFileIsReported(t *testing.T) {
+	for name, test := range map[string]struct {
+		cause              error
+		own                spec.Desired
+		inContainer, warns bool
+	}{
+		"after the apply":  {cause: fs.ErrPermission, own: st.State(), warns: true},
+		"before the apply": {cause: fs.ErrPermission},
+		"in a container":   {cause: fs.ErrPermission, own: st.State(), inContainer: true},
+		"without a file":   {cause: fs.ErrNotExist, own: st.State()},
+	} {
+		g := guardSeeing(sighting{inContainer: test.inContainer, runs: func() bool { return true }}, test.cause)
+		g.Survey(test.own)
+		if got := g.Warnings(); (got != nil) != test.warns {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
 func TestPlanNeedsThePasswordOfKeepalived(t *testing.T) {
 	with := func(password string) spec.Desired {
 		return st.With(spec.Desired{}, st.Instance("vi", 100, `"version":2,"auth_pass":"`+password+`"`))

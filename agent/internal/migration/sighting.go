@@ -20,22 +20,24 @@ type sighting struct {
 	runs func() bool
 }
 
+// readSighting also describes the process if only its file cannot be read.
 func readSighting() (sighting, error) {
 	k, err := Find()
 	if err != nil {
 		return sighting{}, err
 	}
-	expected, err := k.Expect()
-	if err != nil {
-		return sighting{}, err
-	}
 
-	return sighting{
+	seen := sighting{
 		file:        k.Input.File,
-		managed:     expected.Desired(),
 		inContainer: rootOf(k.processes[0].PID) != rootOf(os.Getpid()),
 		runs:        func() bool { return slices.ContainsFunc(k.processes, isAlive) },
-	}, nil
+	}
+
+	expected, err := k.Expect()
+	if err == nil {
+		seen.managed = expected.Desired()
+	}
+	return seen, err
 }
 
 func isAlive(p process.Process) bool {
