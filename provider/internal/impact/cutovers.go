@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -178,13 +177,7 @@ func (p *Plan) linger(ctx context.Context, holders []poolID) {
 		p.cutovers[id].steps++
 	}
 
-	pause := p.lingering
-	for time.Since(p.lastActivity) < pause && ctx.Err() == nil {
-		p.mu.Unlock()
-		time.Sleep(min(pause, collectPoll))
-		p.mu.Lock()
-	}
-	p.lingering = min(p.lingering, pause/2)
+	p.awaitQuiet(ctx, &p.lingering, func() bool { return false })
 
 	for _, id := range holders {
 		p.cutovers[id].steps--

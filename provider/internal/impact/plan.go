@@ -121,14 +121,21 @@ func (p *Plan) Await(ctx context.Context, done func() bool) (quiet bool) {
 	p.awaiting = true
 	defer func() { p.awaiting = false }()
 
+	return p.awaitQuiet(ctx, &p.awaitFor, done)
+}
+
+// awaitQuiet waits until done reports true or no resource has been planned for a pause, and reports whether the plan went quiet.
+// It then halves the pause, once for all resources that have waited together. The caller holds mu.
+func (p *Plan) awaitQuiet(ctx context.Context, pause *time.Duration, done func() bool) (quiet bool) {
+	length := *pause
 	for !done() && ctx.Err() == nil {
-		if time.Since(p.lastActivity) >= p.awaitFor {
-			p.awaitFor /= 2
+		if time.Since(p.lastActivity) >= length {
+			*pause = min(*pause, length/2)
 			return true
 		}
 
 		p.mu.Unlock()
-		time.Sleep(min(p.awaitFor, collectPoll))
+		time.Sleep(min(length, collectPoll))
 		p.mu.Lock()
 	}
 	return false
