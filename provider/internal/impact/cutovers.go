@@ -174,13 +174,13 @@ func (p *Plan) linger(ctx context.Context, holders []poolID) {
 	}
 
 	for _, id := range holders {
-		p.cutovers[id].steps++
+		p.cutover(id).steps++
 	}
 
 	p.awaitQuiet(ctx, &p.lingering, func() bool { return false })
 
 	for _, id := range holders {
-		p.cutovers[id].steps--
+		p.cutover(id).steps--
 	}
 }
 
@@ -191,7 +191,7 @@ func (p *Plan) cutoverErrors(holders []poolID) (diags diag.Diagnostics) {
 	directors := map[pair][]string{}
 
 	for _, id := range holders {
-		for _, name := range p.cutovers[id].blockedTakers() {
+		for _, name := range p.cutover(id).blockedTakers() {
 			pairs = append(pairs, pair{id.service, name})
 			directors[pair{id.service, name}] = append(directors[pair{id.service, name}], id.director)
 		}
