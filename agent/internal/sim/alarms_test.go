@@ -95,6 +95,8 @@ func TestOnlyFailuresRaiseAlarms(t *testing.T) {
 		work operation
 		// outage means that /servedz has to fail, and unplanned that a move counts toward LVSRoleFlaps.
 		outage, unplanned bool
+		// gap is how long clients really fail before the VIP has moved. Only a probe in that time can notice it.
+		gap time.Duration
 	}{
 		"balancers reboot":       {site: balancers, work: rollingReboot},
 		"balancers have a drill": {site: balancers, work: drill},
@@ -102,13 +104,13 @@ func TestOnlyFailuresRaiseAlarms(t *testing.T) {
 		"proxies have a drill":   {site: proxies, work: drill},
 
 		"a balancer loses power":                {site: balancers, work: powerLoss, unplanned: true},
-		"a proxy crashes":                       {site: proxies, work: proxyCrash, unplanned: true},
-		"the last working balancer loses power": {balancers, withoutSuccessor(edit.CutOff, powerLoss), true, true},
+		"a proxy crashes":                       {site: proxies, work: proxyCrash, unplanned: true, gap: 5 * time.Second},
+		"the last working balancer loses power": {site: balancers, work: withoutSuccessor(edit.CutOff, powerLoss), outage: true, unplanned: true},
 		"the last working balancer reboots":     {site: balancers, work: withoutSuccessor(edit.CutOff, rollingReboot), outage: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onSite(t, c.site, func(ctx context.Context, w *world) error {
-				alarms, errWork := w.monitor(ctx, c.work)
+				alarms, errWork := w.monitor(ctx, c.work, c.gap)
 				moves, errCount := w.unplannedMoves(ctx)
 				if (len(alarms) > 0) != c.outage || (moves > 0) != c.unplanned {
 					return fmt.Errorf("/servedz has returned %q, and %d moves count as unplanned", alarms, moves)
@@ -168,8 +170,8 @@ func read[T spec.Serving | spec.Status | spec.Object[spec.VRRPInstance, spec.VRR
 	return result, err
 }
 
-// monitor returns the failures that /servedz reports during an operation, on any director that responds.
-func (w *world) monitor(ctx context.Context, work operation) (alarms []string, _ error) {
+// monitor returns the failures that /servedz reports during an operation, on any director that responds. It starts after a delay.
+func (w *world) monitor(ctx context.Context, work operation, delay time.Duration) (alarms []string, _ error) {
 	// The holder has to hand these over.
 	for port := range uint16(200) {
 		if _, err := w.Connect(100+port, netip.MustParseAddrPort("192.0.2.100:80")); err != nil {
@@ -182,6 +184,7 @@ func (w *world) monitor(ctx context.Context, work operation) (alarms []string, _
 	var monitors sync.WaitGroup
 	for i, d := range w.directors {
 		monitors.Go(func() {
+			goroutine.Sleep(polling, delay)
 			for goroutine.Sleep(polling, 100*time.Millisecond) {
 				request, cancel := context.WithTimeout(polling, 3*time.Second)
 				status, body, err := d.Call(request, model.Admin, http.MethodGet, "/servedz", "", nil)
