@@ -203,7 +203,7 @@ var knownFailures = []knownFailure{
 			flaps := s.step.Has(edit.ServerFlaps) && s.transition.Edited.Sets("vrrp_instance.web.track_virtual_servers")
 			return (split || flaps) && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
 		},
-		example: "pair/servers/1: new-vip +mute:1,10s,40s",
+		example: "pair/servers/1: new-vip +mute:1,13s,40s",
 	},
 }
 
