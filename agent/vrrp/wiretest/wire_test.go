@@ -316,8 +316,10 @@ func TestWire_SetAgainSendsNothing(t *testing.T) {
 	)
 	wire.awaitGARP(t, d.host, 0, "192.0.2.100")
 
+	hasTwoAddresses := func(msg []byte) bool { return msg[3] == 2 }
+	isUnchanged := func(msg []byte) bool { return !hasTwoAddresses(msg) }
 	ours := func(f frame) bool {
-		return advertFrom("192.0.2.11", anyAdvert)(f) || garp(arpRequest, "192.0.2.100")(f) ||
+		return advertFrom("192.0.2.11", isUnchanged)(f) || garp(arpRequest, "192.0.2.100")(f) ||
 			garp(arpReply, "192.0.2.100")(f)
 	}
 	before, mark := d.status(), wire.mark()
@@ -330,6 +332,7 @@ func TestWire_SetAgainSendsNothing(t *testing.T) {
 	// After this advert arrives, all earlier ones have arrived, too.
 	v.VirtualAddresses = append(v.VirtualAddresses, netip.MustParsePrefix("192.0.2.102/32"))
 	d.set(web(v))
+	wire.await(t, "the advert with the new address", mark, advertFrom("192.0.2.11", hasTwoAddresses))
 	wire.awaitGARP(t, d.host, mark, "192.0.2.102")
 	if sent := wire.since(mark, ours); len(sent) > 0 {
 		t.Errorf("%d frames were sent about nothing: %x", len(sent), sent)
