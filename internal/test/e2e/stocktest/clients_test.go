@@ -39,6 +39,15 @@ func keepKnocking(t *testing.T, h *lab.Host, endpoints ...netip.AddrPort) {
 	})
 }
 
+// awaitNeighbor waits until a host has resolved an address that it has been knocking on. An emulated director announces a VIP
+// some tenths of a second after adding it. If the host's ARP requests time out in between, its new connections fail too.
+func awaitNeighbor(t *testing.T, h *lab.Host, address netip.Addr) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("%s has resolved %s", h.Name(), address), func() bool {
+		return strings.Contains(run(t, h, "ip", "neighbor", "show", address.String()), "lladdr")
+	})
+}
+
 // putter returns a function that writes an object over one connection, because TLS handshakes are slow on an emulated CPU.
 func (s *site) putter(t *testing.T, d *director.Director, path string) func(body string) {
 	t.Helper()
@@ -79,6 +88,7 @@ func TestRejectedClientGetsNothingDuringUpdatesAndAFailover(t *testing.T) {
 	}
 	keepKnocking(t, stranger, web, web6, web, nat, web, tunnel)
 	s.activate(t)
+	awaitNeighbor(t, stranger, vip)
 
 	links := []link{accepted.connect(t, stranger, netip.AddrPort{}, netip.AddrPortFrom(vip, 85))}
 	for _, to := range []netip.AddrPort{web6, nat, tunnel} {
