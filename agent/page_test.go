@@ -364,7 +364,7 @@ func TestPageShowsLiveChanges(t *testing.T) {
 
 	servers.set("198.51.100.42:443", "connect: connection refused")
 	p.awaitText("#verdict", "1 real server unhealthy")
-	p.awaitText("#problems", "shop: real server 198.51.100.42:443 is unhealthy: connect: connection refused")
+	p.awaitText("#problems", "real server 198.51.100.42:443 of shop is unhealthy: connect: connection refused")
 	for i, d := range directors {
 		if i > 0 {
 			p.awaitText("#services", "drained only on lb1")
@@ -399,7 +399,7 @@ func TestPageShowsLiveChanges(t *testing.T) {
 	p.screenshot("phone")
 
 	servers.set("198.51.100.31:443", markupPayload)
-	p.awaitText("#problems", "api: real server 198.51.100.31:443 is unhealthy: "+markupPayload)
+	p.awaitText("#problems", "real server 198.51.100.31:443 of api is unhealthy: "+markupPayload)
 	announceShop(t, directors[0], servers)
 	p.awaitText("#addresses", "203.0.113.100")
 	p.awaitText("#addresses", "withdrawn: check script uplink fails: "+markupPayload)

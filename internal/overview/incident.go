@@ -271,11 +271,15 @@ func (d diagnosis) localProblem() Incident {
 		var hosts, involved []string
 
 		for _, director := range examined {
-			w := find(director.Status)
+			found := find(director.Status)
+			if len(found) == 0 {
+				continue
+			}
+			w := found[0].Warning
 			first = cmp.Or(first, w)
 
 			// The two ends of one fault, such as blocked adverts, describe it differently, and either may be the cause.
-			isSame := w.Message != "" && w.Message == first.Message
+			isSame := w.Message == first.Message
 			isOtherEnd := w.Code != "" && w.Code == first.Code && w.Fix == first.Fix
 			if isSame {
 				hosts = append(hosts, director.Name)

@@ -9,93 +9,152 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// localFinders cover what spec.Status.Troubles counts, causes before their effects. Each returns its first finding, or zero.
-var localFinders = []func(*spec.Status) spec.Warning{missingIPVS, failingScript, instanceFault, failingService, failingObject, firstWarning, drift}
-
-func missingIPVS(s *spec.Status) spec.Warning {
-	if !s.LacksIPVS() {
-		return spec.Warning{}
-	}
-	return spec.Warning{Message: "IPVS is unavailable: " + s.IPVS.Reason}
+// LocalProblem is something wrong that a director reports about itself.
+type LocalProblem struct {
+	spec.Warning
+	// Grave is set for a failure, as opposed to a risk.
+	Grave bool
+	// Quotation is what a problem of the cluster contains if it describes this one. It is empty if none does.
+	Quotation string
 }
 
-func failingScript(s *spec.Status) spec.Warning {
+// localFinders cover what spec.Status.Troubles counts in a director that is not degraded, causes before their effects.
+var localFinders = []func(*spec.Status) []LocalProblem{
+	missingIPVS, failingScripts, instanceFaults, failingServices, failingObjects, warnings, drift,
+}
+
+// LocalProblems returns all problems of a director.
+func LocalProblems(s *spec.Status) (all []LocalProblem) {
+	for _, find := range localFinders {
+		all = append(all, find(s)...)
+	}
+	return all
+}
+
+func failure(message string) LocalProblem {
+	return LocalProblem{Warning: spec.Warning{Message: message}, Grave: true}
+}
+
+func missingIPVS(s *spec.Status) []LocalProblem {
+	if !s.LacksIPVS() {
+		return nil
+	}
+	return []LocalProblem{failure("IPVS is unavailable: " + s.IPVS.Reason)}
+}
+
+func failingScripts(s *spec.Status) (all []LocalProblem) {
 	for _, name := range slices.Sorted(maps.Keys(s.CheckScripts)) {
 		if script := s.CheckScripts[name]; script.IsTrouble() {
-			return spec.Warning{Message: fmt.Sprintf("check script %s fails: %s", name, script.Reason)}
+			subject := "check script " + name + " fails: "
+			p := failure(subject + script.Reason)
+			p.Quotation = subject
+			all = append(all, p)
 		}
 	}
-	return spec.Warning{}
+	return all
 }
 
-func instanceFault(s *spec.Status) spec.Warning {
+func instanceFaults(s *spec.Status) (all []LocalProblem) {
+	listsScripts := len(failingScripts(s)) > 0
+
 	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
-		if v := s.VRRPInstances[name]; v.IsTrouble() {
-			return spec.Warning{Message: fmt.Sprintf("VRRP instance %s is in fault: %s", name, v.Reason)}
+		v := s.VRRPInstances[name]
+		if isExplained := listsScripts && failsByScript(v); v.IsTrouble() && !isExplained {
+			p := failure(fmt.Sprintf("VRRP instance %s is in fault: %s", name, v.Reason))
+			p.Quotation = v.Reason
+			all = append(all, p)
 		}
 	}
-	return spec.Warning{}
+	return all
 }
 
-func failingService(s *spec.Status) spec.Warning {
+// failsByScript reports whether only failing check scripts count against an instance.
+func failsByScript(v spec.VRRPInstanceStatus) (found bool) {
+	if v.LocalService.Reason != spec.ReasonTrackerFails && v.LocalService.Reason != spec.ReasonTrackerUnproven {
+		return false
+	}
+
+	for _, t := range v.Trackers {
+		switch {
+		case !t.IsAdverse():
+		case t.Kind == spec.TrackerScript && t.Result == spec.TrackerFailing:
+			found = true
+		default:
+			return false
+		}
+	}
+	return found
+}
+
+func failingServices(s *spec.Status) (all []LocalProblem) {
 	for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
 		service := s.VirtualServers[name]
 		if service.State == spec.ServiceDegraded {
-			return spec.Warning{Message: fmt.Sprintf("virtual server %s is degraded: %s", name, service.Reason)}
+			all = append(all, failure(fmt.Sprintf("virtual server %s is degraded: %s", name, service.Reason)))
 		}
 
-		for _, address := range slices.Sorted(maps.Keys(service.RealServers)) {
-			if server := service.RealServers[address]; server.IsTrouble() {
-				return spec.Warning{
-					Message: fmt.Sprintf("real server %s of %s is unhealthy: %s", address, name, server.Reason),
-					Fix:     "start or repair the service on " + address,
-				}
-			}
-		}
-
-		if service.State != spec.ServiceUp {
-			return spec.Warning{Message: "virtual server " + name + " is down: it has too few real servers"}
+		if p, found := unhealthyServers(name, service); found {
+			all = append(all, p)
+		} else if service.State == spec.ServiceDown {
+			all = append(all, failure("virtual server "+name+" is down: it has too few real servers"))
 		}
 	}
-	return spec.Warning{}
+	return all
 }
 
-// failingObject covers the kinds that describe their own problems, such as BGP peers.
-func failingObject(s *spec.Status) spec.Warning {
+// unhealthyServers names only one of many.
+func unhealthyServers(name string, service spec.VirtualServerStatus) (_ LocalProblem, found bool) {
+	var unhealthy []string
+	for address, server := range service.RealServers {
+		if server.IsTrouble() {
+			unhealthy = append(unhealthy, address)
+		}
+	}
+	if len(unhealthy) == 0 {
+		return LocalProblem{}, false
+	}
+
+	first := slices.Min(unhealthy)
+	subject := fmt.Sprintf("real server %s of %s is unhealthy", first, name)
+	if len(unhealthy) > 1 {
+		subject = fmt.Sprintf("%d of %d real servers of %s are unhealthy, such as %s", len(unhealthy), len(service.RealServers), name, first)
+	}
+
+	p := failure(subject + ": " + service.RealServers[first].Reason)
+	p.Fix = "start or repair the service on " + first
+	return p, true
+}
+
+// failingObjects covers the kinds that describe their own problems, such as BGP peers.
+func failingObjects(s *spec.Status) (all []LocalProblem) {
 	for _, kind := range spec.ObjectKinds() {
 		conditions := kind.Conditions(*s)
 		for _, name := range slices.Sorted(maps.Keys(conditions)) {
-			if problem := conditions[name].Problem; problem != "" {
-				return spec.Warning{Message: problem}
+			if c := conditions[name]; c.Problem != "" {
+				all = append(all, LocalProblem{Warning: spec.Warning{Message: c.Problem}, Grave: !c.Serving})
 			}
 		}
 	}
-	return spec.Warning{}
+	return all
 }
 
-func firstWarning(s *spec.Status) spec.Warning {
-	all := s.AllWarnings()
-	if len(all) == 0 {
-		return spec.Warning{}
+func warnings(s *spec.Status) (all []LocalProblem) {
+	for _, w := range s.AllWarnings() {
+		if w.Object.Kind != "" && !strings.HasPrefix(w.Message, w.Object.String()) {
+			w = w.Qualified()
+		}
+		all = append(all, LocalProblem{Warning: w})
 	}
-
-	w := all[0]
-	if w.Object.Kind != "" && !strings.HasPrefix(w.Message, w.Object.String()) {
-		return w.Qualified()
-	}
-	return w
+	return all
 }
 
-func drift(s *spec.Status) spec.Warning {
-	all := s.UnrepairedDrift()
-	if len(all) == 0 {
-		return spec.Warning{}
+func drift(s *spec.Status) (all []LocalProblem) {
+	for _, d := range s.UnrepairedDrift() {
+		object := strings.TrimSpace(d.Kind.Named(d.Name).String() + " " + d.Server)
+		all = append(all, LocalProblem{Warning: spec.Warning{
+			Message: fmt.Sprintf("%s: %s is %s instead of %s", object, d.Field, d.Actual, d.Want),
+			Fix:     spec.FixByRunning("on "+terraformHost+", run", "terraform plan"),
+		}})
 	}
-
-	first := all[0]
-	object := strings.TrimSpace(first.Kind.Named(first.Name).String() + " " + first.Server)
-	return spec.Warning{
-		Message: fmt.Sprintf("%s: %s is %s instead of %s", object, first.Field, first.Actual, first.Want),
-		Fix:     spec.FixByRunning("on "+terraformHost+", run", "terraform plan"),
-	}
+	return all
 }
