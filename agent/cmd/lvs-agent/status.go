@@ -113,10 +113,16 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	}
 
 	// Neither an older agent nor a degraded one has a verdict, and their status is still worth printing.
-	verdict, partners, err := readVerdict(ctx, director, asJSON)
+	verdict, judged, err := readVerdict(ctx, director, asJSON)
 	hasNoVerdict := client.IsStatus(err, http.StatusNotFound) || status.Degraded != ""
 	if err != nil && !hasNoVerdict {
 		return false, err
+	}
+
+	// An election may have ended between the two requests, and the tables must agree with the verdict.
+	var partners []spec.ClusterDirector
+	if len(judged) > 0 {
+		status, partners = cmp.Or(judged[0].Status, status), judged[1:]
 	}
 
 	wrong = status.Troubles() != "" || verdict.Troubles() != ""
@@ -127,11 +133,12 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	return wrong, nil
 }
 
-// readVerdict returns a director's verdict on the cluster. The text also names the holders, so it needs the partners.
-func readVerdict(ctx context.Context, director *client.Client, asJSON bool) (_ *spec.Serving, partners []spec.ClusterDirector, _ error) {
+// readVerdict returns a director's verdict on the cluster. The text also names the holders, so it needs the directors
+// that were judged, of which the queried one is the first.
+func readVerdict(ctx context.Context, director *client.Client, asJSON bool) (_ *spec.Serving, judged []spec.ClusterDirector, _ error) {
 	if !asJSON {
 		if cluster, err := director.Cluster(ctx); err == nil && cluster.Serving != nil {
-			return cluster.Serving, cluster.Directors[1:], nil
+			return cluster.Serving, cluster.Directors, nil
 		}
 	}
 

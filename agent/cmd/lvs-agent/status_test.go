@@ -53,6 +53,24 @@ func TestClusterStatusComesFromOneDirector(t *testing.T) {
 	}
 }
 
+func TestTablesShowTheStatusThatWasJudged(t *testing.T) {
+	t.Parallel()
+	const status = `{"name":"d1","version":"1","ipvs":{"available":true},"vrrp_instances":{"web":{"state":%q}}}`
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/cluster" {
+			fmt.Fprintf(w, `{"serving":{},"directors":[{"name":"d1","status":`+status+`}]}`, "active")
+			return
+		}
+		fmt.Fprintf(w, status, "backup")
+	}))
+	defer server.Close()
+
+	output, err := command(t, "status", server.URL)
+	if err != nil || !strings.Contains(output, "active") || strings.Contains(output, "backup") {
+		t.Errorf("after an election that ended during the command: %q, %v", output, err)
+	}
+}
+
 func TestSeveralEndpointsAreAnErrorOnlyIfNoneResponds(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
