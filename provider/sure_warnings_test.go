@@ -92,6 +92,9 @@ func TestPlanDistinguishesAnOutageFromARelabel(t *testing.T) {
 	)
 	shrunk := instanceHCL("old", `"web"`, 51, "", 100)
 
+	// Directors remember the transfers of earlier plans with the same attributes, and then a create knows that it takes over.
+	neverPlanned := instanceHCL("new", `"web"`, 51, "preempt = true", 100, 101)
+
 	for _, test := range []struct {
 		name, config, command string
 		want                  []string
@@ -104,7 +107,7 @@ func TestPlanDistinguishesAnOutageFromARelabel(t *testing.T) {
 		{"relabel with one VIP less", instanceHCL("new", `"web"`, 51, "", 100), "plan", []string{one}},
 		{"relabel with an unknown value", instanceHCL("new", `"web"`, 51, "sync_group = terraform_data.later.output", 100, 101) + later, "plan", []string{""}},
 		{"serial relabel with moved", relabeled + moved, "plan -parallelism=1", []string{""}},
-		{"serial relabel", relabeled, "plan -parallelism=1", []string{unsure + "; Withdrawn: " + unsure, "VRRP Instance web Already Exists"}},
+		{"serial relabel", neverPlanned, "plan -parallelism=1", []string{unsure + "; Withdrawn: " + unsure, "VRRP Instance web Already Exists"}},
 		{"serial removal", "", "plan -parallelism=1", []string{unsure}},
 		{"unknown name", instanceHCL("new", "terraform_data.later.output", 51, "", 100, 101) + later, "plan", []string{unsure}},
 		{"VIP moves", shrunk + instanceHCL("api", `"api"`, 52, "", 101), "plan", []string{""}},
