@@ -5,6 +5,9 @@ go 1.26.0
 // Health checks must accept the certificates of older appliances, as OpenSSL does.
 godebug x509negativeserial=1
 
+// The Debian packages that make unpacks there may contain Go files.
+ignore ./bin
+
 require (
 	github.com/KimMachineGun/automemlimit v1.0.1
 	github.com/agext/levenshtein v1.2.3
