@@ -30,10 +30,10 @@ import (
 // from opening its API. It checks with the service's privileges. file is the path of the configuration file, or "".
 func CheckStart(ctx context.Context, file string, c config.Config) (errs []error) {
 	check := func(user string) {
-		for _, err := range []error{
-			checkReadable(file), checkState(c), checkTokens(c), listener.TLSFiles(c).Check(), checkAddress(c, c.Listen),
-			checkAddress(c, c.MetricsListen),
-		} {
+		files := []error{checkReadable(file), checkState(c), checkTokens(c)}
+		addresses := []error{checkAddress(c, c.Listen), checkAddress(c, c.MetricsListen)}
+
+		for _, err := range slices.Concat(files, checkTLS(listener.TLSFiles(c)), addresses) {
 			if err != nil {
 				errs = append(errs, explainDenied(err, user))
 			}
@@ -84,6 +84,19 @@ func checkReadable(path string) error {
 		return err
 	}
 	return f.Close()
+}
+
+// checkTLS names every file that the service may not read, because one mistake often affects all, and loading stops at the first.
+func checkTLS(files httpapi.TLSFiles) (errs []error) {
+	for _, path := range []string{files.Cert, files.Key, files.ClientCA} {
+		if err := checkReadable(path); errors.Is(err, fs.ErrPermission) {
+			errs = append(errs, err)
+		}
+	}
+	if errs != nil {
+		return errs
+	}
+	return []error{files.Check()}
 }
 
 // checkState reports why the state could not be opened or created.

@@ -6,11 +6,15 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 )
 
 func TestCheckStartFindsStartupProblems(t *testing.T) {
@@ -44,6 +48,32 @@ func TestCheckStartFindsStartupProblems(t *testing.T) {
 		errs := CheckStart(t.Context(), file, c)
 		if tt.want == "" && len(errs) > 0 || tt.want != "" && (len(errs) != 1 || !strings.Contains(errs[0].Error(), tt.want)) {
 			t.Errorf("%s: %v, want %q", name, errs, tt.want)
+		}
+	}
+}
+
+func TestEveryForbiddenTLSFileIsNamed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	files := httpapi.TLSFiles{Cert: dir + "/server.pem", Key: dir + "/server-key.pem", ClientCA: dir + "/ca.pem"}
+	paths := []string{files.Cert, files.Key, files.ClientCA}
+	for _, path := range paths {
+		if err := os.WriteFile(path, nil, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	found := make(chan []error)
+	go func() {
+		runtime.LockOSThread()   // the thread ends with this goroutine
+		_ = unix.Setfsuid(65534) // only root may, and only root has to
+		found <- checkTLS(files)
+	}()
+
+	report := fmt.Sprint(<-found)
+	for _, path := range paths {
+		if !strings.Contains(report, path+": permission denied") {
+			t.Errorf("%s is missing in %s", path, report)
 		}
 	}
 }
