@@ -93,8 +93,9 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 
 // importBlock returns the instructions for importing an object.
 func (r *clusterResource[Spec, State, M]) importBlock(key string) string {
-	return fmt.Sprintf("If no other configuration manages it, import it: add this block, with the address of this "+
-		"resource, and apply again.\n\nimport {\n  to = %s.%s\n  id = %q\n}\n\n",
+	return fmt.Sprintf("If another resource manages it, as in a second copy of a module, use another name or remove this resource: "+
+		"after an import, it would overwrite the object. If no resource of any configuration does, import it: add this block, with the "+
+		"address of this resource, and apply again.\n\nimport {\n  to = %s.%s\n  id = %q\n}\n\n",
 		r.kind.TypeName, resourceLabel(key), key)
 }
 
