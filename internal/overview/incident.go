@@ -108,7 +108,9 @@ func (d diagnosis) unreachable() Incident {
 	holder, duplicate := d.duplicateAddress()
 
 	// Another agent reports the error, so there is only its text.
-	switch {
+	switch reader := d.Directors[0].Name; {
+	case strings.HasPrefix(why, spec.ReaderAtFault):
+		return Incident{name + " is not queried, because " + nameHost(why, reader), runDoctor("", reader)}
 	case strings.Contains(why, "connection refused"):
 		cause := name + " refuses connections to its API, so its agent is probably stopped"
 		if holder != "" {
@@ -183,9 +185,22 @@ func (d diagnosis) firstProblem(matches func(spec.WarningCode) bool) Incident {
 
 	found := Incident{fmt.Sprintf("%s on %s: %s", w.Object.Name, host, detail), d.follow(w.Fix, host)}
 	if w.Code == spec.WarningNotServed && w.Object.Kind == spec.KindVRRPInstance {
-		return d.vipOutage(w, found)
+		found = d.vipOutage(w, found)
+		found.Next = cmp.Or(d.advisedFailover(w.Object.Name), found.Next)
 	}
 	return found
+}
+
+// advisedFailover returns the step that ends an outage sooner than any repair, or zero. The placement rules advise it only if the
+// backup shows no failure and may take over.
+func (d diagnosis) advisedFailover(instance string) Step {
+	for _, e := range d.Serving.Explanations[instance] {
+		_, command, _ := strings.Cut(e.Fix, "\n")
+		if strings.HasPrefix(command, "lvs-agent failover ") && !strings.Contains(command, "--undo") {
+			return Step{fmt.Sprintf("to move the VIP to %s, run on %s:", e.Candidate, e.Holder), command}
+		}
+	}
+	return Step{}
 }
 
 // attribute separates a problem's director from its evidence. It drops the verdict, which the first line has.

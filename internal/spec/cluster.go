@@ -29,6 +29,9 @@ type ClusterDirector struct {
 	NoAccess bool `json:"-"`
 }
 
+// ReaderAtFault begins the Error of a director if its cause is on the one that queries it.
+const ReaderAtFault = "this director "
+
 // Reachable returns the directors that have a status.
 func (c Cluster) Reachable() []ClusterDirector {
 	return slices.DeleteFunc(slices.Clone(c.Directors), func(d ClusterDirector) bool { return d.Status == nil })

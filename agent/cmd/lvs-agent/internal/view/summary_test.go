@@ -1,6 +1,7 @@
 package view
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -37,6 +38,17 @@ func fails(reason string) change {
 		h.CheckScripts = map[string]spec.CheckScriptStatus{"app": {CheckScriptState: spec.CheckScriptState{Reason: reason}}}
 		h.vi.LocalService = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonTrackerFails, Detail: "check script app fails: " + reason}
 	}
+}
+
+func priority(n int) change {
+	return func(h *host) {
+		h.desired = st.With(h.desired, st.Instance("vi", 100, fmt.Sprintf(`"priority":%d`, n)))
+		h.vi.EffectivePriority = n
+	}
+}
+
+func refusesWitness(h *host) {
+	h.vi.Path = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails, Detail: "connections from d2 to 192.0.2.100:80 are refused"}
 }
 
 func replica(h *host) {
@@ -157,6 +169,14 @@ NEXT: start or repair the service on d1, or correct its check. For details, run 
 not served: vi; d2: 1 check script failing. Clients are not served, although the VIP is on d2.
 CAUSE: vi on d2: check script app fails: unit haproxy.service is inactive (dead); a manual failover keeps the VIP off d1
 NEXT: unless d1 is in maintenance, run on d1: lvs-agent failover --undo vi`},
+	"the proxy no longer listens on the VIP": {[]change{active, priority(150), refusesWitness}, []change{priority(100)}, `
+not served: vi. Clients are not served, although the VIP is on d1.
+CAUSE: vi on d1: connections from d2 to 192.0.2.100:80 are refused
+NEXT: to move the VIP to d2, run on d1: lvs-agent failover vi`},
+	"this director cannot read its CA": {[]change{active}, []change{func(h *host) { h.err = spec.ReaderAtFault + "cannot read the CA" }}, `
+d2 cannot be reached. Clients are served by d1.
+CAUSE: d2 is not queried, because d1 cannot read the CA
+NEXT: on d1, run: lvs-agent doctor`},
 	"a script imitates a unit": {[]change{fails("unit $(reboot) is dead")}, []change{active}, `
 not redundant: vi; d1: 1 check script failing. Clients are served by d2.
 CAUSE: vi on d1: check script app fails: unit $(reboot) is dead
