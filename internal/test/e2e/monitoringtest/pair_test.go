@@ -84,7 +84,10 @@ func (p *pair) noGateway(d *director.Director) string {
 func (p *pair) settle(t *testing.T) {
 	t.Helper()
 	lab.Eventually(t, "d1 alone is active, and all servers are up", func() bool {
-		one, two := status(t, p.D1), status(t, p.D2)
+		// If the host stalls the guest for 5 s, the agent closes a connection that has not sent its request yet.
+		_, one, _ := p.D1.Call(t.Context(), http.MethodGet, "/v1/status", "")
+		_, two, _ := p.D2.Call(t.Context(), http.MethodGet, "/v1/status", "")
+
 		return strings.Contains(one, `"state":"active"`) && strings.Contains(two, `"state":"backup"`) &&
 			strings.Count(one, `"healthy":true`) == 2 && strings.Count(two, `"healthy":true`) == 2
 	})
