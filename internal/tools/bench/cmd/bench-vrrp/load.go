@@ -24,40 +24,27 @@ const (
 // costPeriods is how many times the cost is measured, one period after another.
 const costPeriods = 4
 
-// housekeepingCycle is a period in which each of the agent's periodic jobs runs. With a single instance they are much of the
-// cost, and a median of shorter periods would hide them.
-const housekeepingCycle = time.Minute
-
 // settleTime keeps the backup's startup and the repeated gratuitous ARP out of the cost. For one instance, starting
 // keepalived takes more CPU time than a minute as backup.
 const settleTime = 7 * time.Second
 
-// costCase is a workload, and how often and how long it is measured.
-type costCase struct {
-	routers virtualRouters
-	periods int
-	period  time.Duration
-}
-
-// measureCost compares what virtual routers cost while nothing happens: one with the default interval, a few, more, and many.
+// measureCost compares what virtual routers cost while nothing happens: a few, more, and many. measureVIP covers a single one.
 func measureCost(ctx context.Context, s settings, dir string, r *bench.Report) error {
-	cases := []costCase{{virtualRouters{count: 1, interval: time.Second}, 1, housekeepingCycle}}
-	for _, count := range []int{max(1, s.instances/25), max(1, s.instances/5), s.instances} {
-		cases = append(cases, costCase{virtualRouters{count: count, interval: s.interval}, costPeriods, s.cpu / costPeriods})
-	}
+	counts := []int{max(1, s.instances/25), max(1, s.instances/5), s.instances}
 	if !s.peers {
-		cases = cases[len(cases)-1:]
+		counts = []int{s.instances}
 	}
-	for _, c := range cases {
-		if err := measureCostOf(ctx, s, dir, c, r); err != nil {
+
+	for _, count := range counts {
+		if err := measureCostOf(ctx, s, dir, virtualRouters{count: count, interval: s.interval}, r); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *bench.Report) error {
-	v := c.routers
+func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
+	period := s.cpu / costPeriods
 	s = s.forWorkload(v)
 	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
 		var processor, memory, files [2][2]bench.Values // role, program
@@ -73,15 +60,15 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 				processor[role][i].Program, memory[role][i].Program, files[role][i].Program = p.name, p.name, p.name
 			}
 			first := p.wire.transitionCount()
-			for range c.periods {
+			for range costPeriods {
 				before := [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())}
-				if err := sleep(ctx, c.period); err != nil {
+				if err := sleep(ctx, period); err != nil {
 					return err
 				}
 				for role, d := range []program{p.preferred, p.other} {
 					used := bench.UsageOf(d.group())
 					processor[role][i].Values = append(processor[role][i].Values,
-						(used.Time-before[role].Time).Seconds()/c.period.Seconds())
+						(used.Time-before[role].Time).Seconds()/period.Seconds())
 					memory[role][i].Values = append(memory[role][i].Values, float64(used.Memory))
 					files[role][i].Values = append(files[role][i].Values, float64(used.Files))
 				}

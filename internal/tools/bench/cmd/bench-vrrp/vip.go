@@ -12,6 +12,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
+// housekeepingCycle is a period in which each of the agent's periodic jobs runs. With a single instance they are much of the
+// cost, and a median of shorter periods would hide them.
+const housekeepingCycle = time.Minute
+
 // maxMissedChecks allows for a check at each end of the period, which may or may not count.
 const maxMissedChecks = 2
 
