@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
@@ -52,7 +53,7 @@ func situations() []situation {
 		{"all servers have weight 0", calls("d1 d2", put, web+"/real-servers/192.0.2.21:80 "+web+"/real-servers/192.0.2.22:80", `{"weight":0}`),
 			false, notServed, down, outageAlert},
 		{"all servers are dead", onPair(unplugged(rs1, rs2)), false, notServed, down, outageAlert},
-		{"the active director loses its servers, and cannot yield", withoutSuccessor(cutOff(d1)), false, notServed, down, outageAlert},
+		{"the active director loses its servers, and cannot yield", withoutSuccessor(emptiedByChecks), false, notServed, down, outageAlert},
 		{"the service is deleted from the kernel", withoutSuccessor(deletedFromKernel), false, notServed, down, outageAlert},
 		{"only the active director loses its servers", cutOff(d1), true, notRedundant, "Is Not Redundant", standbyAlert},
 		{"the partner is empty", calls("d2", deleteCall, instance+" "+web+"?cascade=true", ""), true, notRedundant, "missing", standbyAlert},
@@ -161,6 +162,25 @@ func cutOff(of func(*pair) *director.Director) maker {
 		shell(t, of(p.pair), "iptables-legacy -w -I"+rule)
 		return func() { shell(t, of(p.pair), "iptables-legacy -w -D"+rule) }
 	}
+}
+
+// emptiedByChecks returns when d1's table has no usable server. Only the checks are cut off, so clients are served until that
+// write, which can follow the verdict on a busy guest.
+func emptiedByChecks(t *testing.T, p *managedPair) func() {
+	hasServers := func() bool {
+		table, err := p.D1.Table(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Contains(table, "-w 1")
+	}
+	if !hasServers() {
+		t.Fatal("d1 has no server to lose")
+	}
+
+	undo := cutOff(d1)(t, p)
+	lab.Poll(t, 500*time.Millisecond, "d1 has taken both servers out", func() bool { return !hasServers() })
+	return undo
 }
 
 func deletedFromKernel(t *testing.T, p *managedPair) func() {
