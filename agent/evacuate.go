@@ -80,18 +80,15 @@ func drainingGroups(d spec.Desired) [][]string {
 // evacuateGroup starts over if the VIPs return, because the successor may only have restarted its agent or its service.
 func (a *Agent) evacuateGroup(ctx context.Context, members []string, report func(string)) {
 	first := members[0]
-	hasLeft := false
 
 	for ctx.Err() == nil {
 		if err := a.leave(ctx, first, report); err != nil {
-			expectsSuccessor := hasLeft || a.sys.Gate.ExpectsPartner(first)
-			if expectsSuccessor && a.serveAsLastResort(ctx, first, report) {
+			if a.serveAsLastResort(ctx, first, report) {
 				continue
 			}
 			report(fmt.Sprintf("%s: not waiting for its connections: %v", first, err))
 			return
 		}
-		hasLeft = true
 
 		for _, name := range members {
 			a.awaitDrain(ctx, name, report)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // rebootPoll is how often a rebooting host reads its partners.
@@ -59,7 +60,8 @@ func (a *Agent) assistPartners(ctx context.Context) (awaitedBy string) {
 
 // serveAsLastResort delays a reboot while only this host serves an instance. It reports whether the instance can leave now.
 func (a *Agent) serveAsLastResort(ctx context.Context, name string, report func(string)) (canLeave bool) {
-	if !a.sys.Shutdown.Reboots.Load() || !a.isActive(name) || !a.isWorthKeeping(ctx, name) {
+	rebootsAsHolder := a.sys.Shutdown.Reboots.Load() && a.isActive(name)
+	if !rebootsAsHolder || !a.isWorthKeeping(ctx, name) || !a.mayGetSuccessor(ctx, name) {
 		return false
 	}
 
@@ -78,6 +80,15 @@ func (a *Agent) serveAsLastResort(ctx context.Context, name string, report func(
 		}
 	}
 	return false
+}
+
+// mayGetSuccessor is true for a member that is down, since nothing shows whether it is dead or rebooting.
+func (a *Agent) mayGetSuccessor(ctx context.Context, name string) bool {
+	isOnlyMember := a.sys.Store.Desired().Ownerships.Get(spec.KindVRRPInstance, name).HasOneDirector()
+	isSeen, someUnreadable := a.sys.Gate.FindOtherMember(ctx, name)
+
+	mayBeUnseen := someUnreadable && !isOnlyMember
+	return isSeen || mayBeUnseen
 }
 
 // isWorthKeeping is false if the service has stopped here, and for a primary database, which no returning replica can succeed.

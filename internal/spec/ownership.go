@@ -28,6 +28,11 @@ type Ownership struct {
 	Creator string `json:"creator,omitempty"`
 }
 
+// HasOneDirector reports whether the resource has put the object on only one of the provider's several directors.
+func (o Ownership) HasOneDirector() bool {
+	return o.Directors != "" && !strings.Contains(o.Directors, ",")
+}
+
 // KeptReason explains why an object still exists after its Terraform resource deleted it.
 type KeptReason string
 

@@ -46,7 +46,6 @@ func (g *Gate) awaitReadyBackup(ctx context.Context, instance string) facts {
 	var writes backlog
 	for {
 		f := g.facts(ctx)
-		g.reboots.observe(f.others)
 		f.lagging = rules.Lag{instance: writes.lagging(ctx, f, instance, g.Scripts)}
 
 		_, mayPass := f.withoutSuccessor(instance)

@@ -59,7 +59,6 @@ type Gate struct {
 	holdDowns  holdDowns
 	rulings    rulings
 	successors successors
-	reboots    reboots
 
 	// mu guards empty and filled.
 	mu sync.Mutex

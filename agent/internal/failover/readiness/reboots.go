@@ -3,65 +3,19 @@ package readiness
 import (
 	"context"
 	"slices"
-	"sync"
-	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // This file has what a rebooting host needs to know about its partners. docs/decisions/drain.md has the design.
 
-// rebootLasts is for how long a partner that was seen to reboot is expected back.
-const rebootLasts = 5 * time.Minute
-
-// reboots remembers the partners' reboots, because a host that is down cannot report that it will return.
-type reboots struct {
-	mu sync.Mutex
-	// seen is when a director last reported a reboot, for each of its instances.
-	seen map[rebootingInstance]time.Time
+// FindOtherMember reports whether a director that responds has an instance too, and whether any director does not respond.
+func (g *Gate) FindOtherMember(ctx context.Context, instance string) (found, someUnreadable bool) {
+	f := g.facts(ctx)
+	members := f.rank(spec.KindVRRPInstance.Named(instance)).Candidates()
+	return len(members) > 0, len(f.others.Unreachable()) > 0
 }
-
-type rebootingInstance struct{ director, instance string }
-
-func (r *reboots) observe(others serving.Cluster) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	if r.seen == nil {
-		r.seen = map[rebootingInstance]time.Time{}
-	}
-	for director, s := range others {
-		if s == nil {
-			continue
-		}
-		for instance, v := range s.VRRPInstances {
-			key := rebootingInstance{director, instance}
-			switch {
-			case v.Status.Reboot != "":
-				r.seen[key] = time.Now()
-			case v.Status.ShuttingDown, v.Status.State == spec.InstanceActive:
-				delete(r.seen, key) // it is powering off, or is back
-			}
-		}
-	}
-}
-
-func (r *reboots) expectsReturn(instance string) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	for key, seen := range r.seen {
-		if key.instance == instance && time.Since(seen) < rebootLasts {
-			return true
-		}
-	}
-	return false
-}
-
-// ExpectsPartner reports whether another member of an instance was recently seen to reboot.
-func (g *Gate) ExpectsPartner(instance string) bool { return g.reboots.expectsReturn(instance) }
 
 // HasSuccessor reports whether a shutdown could drain an instance to a director that responds.
 func (g *Gate) HasSuccessor(ctx context.Context, instance string) bool {

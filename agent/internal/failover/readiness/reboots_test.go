@@ -3,10 +3,8 @@ package readiness
 import (
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -100,26 +98,4 @@ func TestTwoRebootsNeverWaitForEachOther(t *testing.T) {
 	if got := awaited(); got != [2]string{"d2", ""} {
 		t.Errorf("with two holders, they are awaited by %q", got)
 	}
-}
-
-func TestAPartnerIsExpectedBackOnlyFromARecentReboot(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		for phase, want := range map[spec.RebootPhase]bool{spec.RebootDraining: true, "": false} {
-			partner := clusterOf([]int{150, 100}, nil, nil)["d2"]
-			shutDown(partner, phase)
-
-			var r reboots
-			r.observe(serving.Cluster{"d2": partner})
-			r.observe(serving.Cluster{"d2": nil})
-			if r.expectsReturn("web") != want || r.expectsReturn("other") {
-				t.Errorf("phase %q: want %t, and only for its own instance", phase, want)
-			}
-
-			time.Sleep(rebootLasts)
-			if r.expectsReturn("web") {
-				t.Errorf("phase %q: it is still expected", phase)
-			}
-		}
-	})
 }

@@ -141,7 +141,6 @@ func (y *Yielder) review(ctx context.Context) (again time.Duration) {
 	f.lasted = func(c condition) time.Duration { return y.streaks.observe(c, began) }
 	f.holdDowns, f.resigned = &y.Gate.holdDowns, y.resigned
 	f.lagging = y.backlogs.measure(ctx, f, f.unhurried(objects), y.Gate.Scripts)
-	y.Gate.reboots.observe(f.others)
 
 	freshFacts := sync.OnceValue(func() facts {
 		fresh := y.Gate.untilSuccessors(subjects).facts(ctx)

@@ -101,7 +101,10 @@ var shutdownCases = []shutdownCase{
 	{name: "stop backup", command: scripts{"d2": stopAgent}, takes: noWait},
 
 	{name: "poweroff both", inCI: "haproxy", command: scripts{"d1": "poweroff", "d2": "poweroff"}, takes: noWait, outcome: allBreak},
-	{name: "reboot during a poweroff", command: scripts{"d1": "poweroff", "d2": "sleep 2; reboot"}, takes: noWait, outcome: allBreak},
+	{
+		name: "reboot during a poweroff", endless: true,
+		command: scripts{"d1": "poweroff", "d2": "sleep 2; reboot"}, takes: untilDeadline, outcome: allBreak,
+	},
 	{
 		name: "reboot both", endless: true, bootsAgain: true,
 		command: scripts{"d1": "reboot", "d2": "reboot"}, takes: withinOneDeadline, outcome: allBreak,
@@ -111,17 +114,21 @@ var shutdownCases = []shutdownCase{
 		command: scripts{"d1": "reboot", "d2": awaitVIP + "reboot"}, takes: beforeDeadline, outcome: newOnesWork, prints: "waits for this host",
 	},
 	{
+		name: "reboot both with the backup first", bootsAgain: true,
+		command: scripts{"d1": "sleep 0.5; reboot", "d2": "reboot"}, takes: beforeDeadline, prints: "serving the VIPs until",
+	},
+	{
 		name:    "reboot while the successor's proxy fails",
 		command: scripts{"d1": "reboot", "d2": awaitVIP + "systemctl stop $proxy; sleep 5; systemctl start $proxy"},
 		takes:   untilClosed, outcome: openOnesWork, prints: "serving the VIPs until",
 	},
 	{
 		name: "reboot without the backup's proxy", before: scripts{"d2": "systemctl stop $proxy"},
-		command: rebootD1, takes: noWait, outcome: allBreak, prints: "not waiting",
+		command: rebootD1, endless: true, takes: untilDeadline, outcome: allBreak, prints: "serving the VIPs until",
 	},
 	{
 		name: "reboot without the backup's agent", before: scripts{"d2": stopAgent},
-		command: rebootD1, takes: noWait, outcome: allBreak, prints: "not waiting",
+		command: rebootD1, endless: true, takes: untilDeadline, outcome: allBreak, prints: "serving the VIPs until",
 	},
 	{
 		name: "reboot with a frozen agent", before: scripts{"d1": "systemctl kill --signal=STOP lvs-agent"},
