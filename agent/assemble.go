@@ -177,6 +177,8 @@ func (a *Agent) assembleVRRP() {
 		StartupHold: s.Config.StartupHold,
 		LinkUpHold:  s.Config.LinkUpHold,
 
+		FailsInRestart: s.Checker.FailsInRestart,
+
 		OnAcquiring: s.Acquiring,
 		OnReleasing: s.Releasing,
 

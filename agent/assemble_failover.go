@@ -316,7 +316,7 @@ func (a *Agent) assembleConfirmer() {
 		Name:            s.Config.Name,
 		Running:         s.Running,
 		LocalService:    a.reporter.LocalService,
-		HooksBusy:       s.Hooks.Busy,
+		HooksBusy:       system.TakeoverHooks{System: s}.Busy,
 		Working:         s.Witness.Working,
 		Probe:           s.Witness.Confirm,
 		Clients:         s.Host.Clients,

@@ -1,6 +1,10 @@
 package check
 
-import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
+import (
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
 
 // Verdict is the former name of spec.Health.
 //
@@ -41,3 +45,10 @@ type Assume = AlwaysHealthy
 //
 // Deprecated: Use [Checker.Snapshot].
 func (c *Checker) Remember() Handover { return c.Snapshot() }
+
+// ExpectRestart keeps check scripts that pass now from failing before a deadline. Call the result when the hook has ended.
+//
+// Deprecated: Use BeginRestart.
+func (c *Checker) ExpectRestart(scripts []string, deadline time.Time) (hookEnded func()) {
+	return c.BeginRestart(Restart{Scripts: scripts, Deadline: deadline})
+}

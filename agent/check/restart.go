@@ -1,40 +1,42 @@
 package check
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// restartLag is how long after its end a hook may still stop a service, through a background job or a queued systemd job.
-const restartLag = 2 * time.Second
-
-// restartGrace is the time in which a check script stays passing, because a hook may be restarting its service. It is over at
-// its deadline, or once the script has passed after the last hook. The zero value excuses nothing.
-type restartGrace struct {
-	deadline time.Time
-	// running counts the hooks in progress, and lastExit is when one last ended.
-	running  int
-	lastExit time.Time
+// Restart is a run of a takeover hook, which may restart the services of some check scripts.
+type Restart struct {
+	Hook    spec.HookID
+	Scripts []string
+	// MayCheckRole has those of the scripts whose grace must never exceed the deadline.
+	MayCheckRole []string
+	// Deadline ends the grace of a service that was not seen to return late.
+	Deadline time.Time
 }
 
-// ExpectRestart keeps check scripts that pass now from failing before a deadline. Call the result when the hook has ended.
-func (c *Checker) ExpectRestart(scripts []string, deadline time.Time) (hookEnded func()) {
+// BeginRestart keeps check scripts that pass now from failing for a while. Call the result when the hook has ended.
+func (c *Checker) BeginRestart(r Restart) (hookEnded func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	var graces []*restartGrace
-	for _, name := range scripts {
+	for _, name := range r.Scripts {
 		t := c.scripts[name]
 		if t == nil {
 			continue
 		}
 
 		// A hook explains no failure that precedes it. Otherwise a series of takeovers could extend the grace forever.
-		if t.lastPassed() && deadline.After(t.grace.deadline) {
-			t.grace.deadline = deadline
+		if t.lastPassed() {
+			t.grace.mayCheckRole = slices.Contains(r.MayCheckRole, name)
+			t.grace.grant(r, time.Now())
 		}
 		t.grace.running++
+		t.grace.lastStart = time.Now()
 		graces = append(graces, &t.grace)
 	}
 
@@ -48,7 +50,7 @@ func (c *Checker) ExpectRestart(scripts []string, deadline time.Time) (hookEnded
 	}
 }
 
-// Restarting reports whether a check script passes only because of ExpectRestart.
+// Restarting reports whether a check script passes only because of BeginRestart.
 func (c *Checker) Restarting(script string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -56,19 +58,26 @@ func (c *Checker) Restarting(script string) bool {
 	return t != nil && t.restarting
 }
 
-// endAfterPass ends the grace early, so that a hook which restarts nothing delays as few failovers as possible.
-func (g *restartGrace) endAfterPass(r result) {
-	began := r.at.Add(-r.took)
-	hooksAreOver := g.running == 0 && began.Sub(g.lastExit) >= restartLag
-	if r.err == nil && hooksAreOver {
-		g.deadline = time.Time{}
-	}
+// FailsInRestart reports whether a check script has outlasted its grace, although its service may still be restarting.
+func (c *Checker) FailsInRestart(script string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.scripts[script]
+	return t != nil && t.counter.health == spec.Unhealthy && t.grace.awaitsReturn(time.Now())
+}
+
+// InLongGrace reports whether a hook may be restarting a check script's service, which returned late the last time.
+func (c *Checker) InLongGrace(script string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.scripts[script]
+	return t != nil && t.grace.isLong(time.Now())
 }
 
 // awaitsRestart reports whether the grace holds back a failure. Those before the decisive one count as usual, so that the
 // grace overlaps the time of fall instead of adding to it.
 func (t *target) awaitsRestart(r result) bool {
-	if r.err == nil || !r.at.Before(t.grace.deadline) {
+	if r.err == nil || !r.at.Before(t.grace.attempt.deadline) {
 		return false
 	}
 	return t.counter.health == spec.Healthy && t.counter.after(spec.Unhealthy).health == spec.Unhealthy
@@ -79,7 +88,26 @@ func (c *Checker) decideAtDeadline(s *series) {
 	for _, t := range s.targets {
 		if t.restarting {
 			// A round may start early by up to batchStart.
-			c.advance(s, time.Until(t.grace.deadline)+batchStart)
+			c.advance(s, time.Until(t.grace.attempt.nextDeadline(t.last.at))+batchStart)
 		}
 	}
+}
+
+// slowRestartWarnings names the hooks after which a service keeps failing for longer than any grace that it can get.
+func slowRestartWarnings(t *target) spec.Warnings {
+	late := t.grace.late
+	if time.Since(late.recurred) >= flapGap {
+		return nil
+	}
+
+	fix := "remove the restart from the hook, or reload the service instead"
+	if t.grace.mayCheckRole {
+		fix += "; if the script checks no role, give all of its trackers a weight, which permits a longer restart"
+	}
+	return spec.Warnings{{
+		Code: spec.WarningRestartTooSlow,
+		Message: fmt.Sprintf("check script %s has repeatedly failed right after hook %s ran, for too long to keep the VIPs here",
+			t.id.script, spec.FirstFew(late.hooks)),
+		Fix: fix,
+	}}
 }

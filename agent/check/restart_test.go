@@ -23,7 +23,14 @@ func afterTakeover(t *testing.T, interval time.Duration, fall int, test func(ben
 	})
 }
 
-func (b bench) runHook()   { b.ExpectRestart([]string{"proxy"}, time.Now().Add(5*time.Second))() }
+func (b bench) runHook() { b.runNamedHook("restart") }
+
+func (b bench) runNamedHook(name string, mayCheckRole ...string) {
+	b.BeginRestart(Restart{
+		Hook: spec.HookID{Name: name}, Scripts: []string{"proxy"}, MayCheckRole: mayCheckRole, Deadline: time.Now().Add(5 * time.Second),
+	})()
+}
+
 func (b bench) stopProxy() { b.prober.set("/proxy", errors.New("stopped")) }
 
 func TestRestartByAHookIsShownButIsNoFailure(t *testing.T) {
@@ -77,4 +84,56 @@ func TestGraceEndsEarlyIfTheHookRestartsNothing(t *testing.T) {
 		b.pass(time.Second)
 		b.wantScript("proxy", spec.Unhealthy)
 	})
+}
+
+func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
+	t.Parallel()
+	downFor := func(seconds ...time.Duration) func(bench) {
+		return func(b bench) {
+			for _, s := range seconds {
+				b.runHook()
+				b.stopProxy()
+				b.pass(s * time.Second)
+				b.prober.set("/proxy", nil)
+				b.pass(10 * time.Second)
+			}
+		}
+	}
+	role := []string{"proxy"}
+
+	for name, tt := range map[string]struct {
+		history      func(bench)
+		mayCheckRole []string
+		grace        time.Duration
+		warns        bool
+	}{
+		"on time":               {history: downFor(4), grace: 5 * time.Second},
+		"late":                  {history: downFor(6), grace: longGrace},
+		"late twice":            {history: downFor(6, 29), grace: longGrace},
+		"too late twice":        {history: downFor(58, 32), grace: longGrace, warns: true},
+		"failed":                {history: downFor(62), grace: 5 * time.Second},
+		"late, then on time":    {history: downFor(6, 4), grace: 5 * time.Second},
+		"late, then failed":     {history: downFor(6, 62), grace: 5 * time.Second},
+		"late an hour ago":      {history: func(b bench) { downFor(6)(b); b.pass(time.Hour) }, grace: longGrace},
+		"late, then other hook": {history: func(b bench) { downFor(6)(b); b.runNamedHook("log"); b.pass(time.Minute) }, grace: longGrace},
+		"role, on time":         {history: downFor(4), mayCheckRole: role, grace: 5 * time.Second},
+		"role, late":            {history: downFor(6), mayCheckRole: role},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			afterTakeover(t, time.Second, 1, func(b bench) {
+				tt.history(b)
+				if warnings := b.ScriptWarnings(); (len(warnings) > 0) != tt.warns {
+					b.t.Errorf("warnings: %v", warnings)
+				}
+
+				b.runNamedHook("restart", tt.mayCheckRole...)
+				b.stopProxy()
+				b.pass(tt.grace - 100*time.Millisecond)
+				b.wantScript("proxy", spec.Healthy)
+				b.pass(1100 * time.Millisecond)
+				b.wantScript("proxy", spec.Unhealthy)
+			})
+		})
+	}
 }

@@ -74,7 +74,8 @@ func (t *target) configure(want *plan) {
 
 	if !t.runsAs(want) {
 		t.forgetEvidence()
-		t.grace.deadline = time.Time{} // a hook does not excuse a mistake in the new check
+		t.grace.forget() // a hook does not excuse a mistake in the new check
+		t.restarting = false
 		t.lastOutdated = !t.last.at.IsZero()
 	}
 	if !want.setsWeight() {
@@ -146,7 +147,6 @@ func (t *target) record(r result) (changed bool) {
 	t.restoreRole(r)
 	t.healthKept = r.inconclusive != nil && t.keepsHealth(r.inconclusive)
 	t.restarting = !t.healthKept && t.awaitsRestart(r)
-	t.grace.endAfterPass(r)
 
 	switch {
 	case t.restarting:
@@ -161,6 +161,9 @@ func (t *target) record(r result) (changed bool) {
 		t.count(r)
 	}
 	t.noteSuspension(before)
+	if !t.healthKept {
+		t.grace.observe(r, t.counter.health == spec.Unhealthy)
+	}
 
 	return t.counter.health != before
 }

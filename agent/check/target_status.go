@@ -60,6 +60,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Unauthorized: t.last.unauthorized,
 		Reason:       t.explain(),
 		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
+		Restarting:   t.grace.awaitsReturn(time.Now()),
 		Replica:      t.replicaFacts().link,
 
 		FlappingUntil: t.flaps.flappingUntil(time.Now()),
@@ -76,7 +77,7 @@ func (t *target) explain() string {
 	case t.cannotRun():
 		return "the check cannot run on this director: " + t.last.err.Error()
 	case t.restarting:
-		return "a hook may be restarting the service after the takeover: " + t.last.err.Error()
+		return fmt.Sprintf("hook %s may be restarting the service after the takeover: %v", spec.FirstFew(t.grace.attempt.hooks), t.last.err)
 	case t.healthKept:
 		return "the check is inconclusive, so its last result stands: " + t.last.err.Error()
 	case t.counter.health == spec.HealthUnknown:

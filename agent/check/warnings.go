@@ -76,6 +76,7 @@ func (c *Checker) ScriptWarnings() (all spec.Warnings) {
 			warnings = killedDaemonWarning([]*target{t})
 		}
 
+		warnings = append(warnings, slowRestartWarnings(c.scripts[name])...)
 		warnings = append(warnings, dcsWarnings(c.scripts[name])...)
 		warnings = append(warnings, scriptCertificateWarnings(c.scripts[name], certificates)...)
 		all = append(all, warnings.About(spec.Subject{Name: name})...)

@@ -39,6 +39,8 @@ type Config struct {
 	Services Services
 	// LastResort reports whether a virtual server is up only because it fails open. It may be nil.
 	LastResort func(virtualServer string) bool
+	// FailsInRestart reports whether a check script fails while a hook may still be restarting its service. It may be nil.
+	FailsInRestart func(script string) bool
 	// Fence returns why an instance must be in fault although its check scripts may pass, or "". It may be nil.
 	Fence func(spec.VRRPInstance) string
 	// MayFence reports whether a Fence may end a split brain of an instance, so that the election waits for it. It may be nil.

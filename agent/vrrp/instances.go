@@ -201,6 +201,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 			Preempt:      inst.spec.Preempt,
 			PreemptDelay: inst.spec.PreemptDelay.Std(),
 			NeedsPermit:  e.OnPreempting != nil,
+			Restarting:   e.awaitsRestart(inst.spec),
 			FastPreempt:  hasLocalWeight(inst.spec),
 			Partners:     e.partnerCount(),
 			MayBeFenced:  e.MayFence != nil && e.MayFence(inst.spec),

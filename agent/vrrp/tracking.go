@@ -70,6 +70,11 @@ func (e *Engine) serviceResult(inst *instance, name string) TrackResult {
 	})
 }
 
+// awaitsRestart reports whether a tracked script fails while a hook may still be restarting its service.
+func (e *Engine) awaitsRestart(v spec.VRRPInstance) bool {
+	return e.FailsInRestart != nil && slices.ContainsFunc(sorted(v.TrackScripts), e.FailsInRestart)
+}
+
 // hasLocalWeight reports whether a script or an interface adjusts the priority. Virtual servers do not count: they fail on
 // all directors within one check interval, and the protocol's wait keeps the VIPs from moving back and forth.
 func hasLocalWeight(v spec.VRRPInstance) bool {

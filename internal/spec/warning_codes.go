@@ -74,6 +74,7 @@ const (
 	WarningDrainInterrupted         WarningCode = "drain_interrupted"
 	WarningNetworkFlapping          WarningCode = "network_flapping"
 	WarningCheckFlapping            WarningCode = "check_flapping"
+	WarningRestartTooSlow           WarningCode = "restart_too_slow"
 	WarningLineageUnreadable        WarningCode = "lineage_unreadable"
 	WarningDCSUnreachable           WarningCode = "dcs_unreachable"
 	WarningPrimaryCannotWrite       WarningCode = "primary_cannot_write"

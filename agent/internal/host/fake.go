@@ -69,10 +69,11 @@ func (noNetwork) Handshakes(context.Context, netip.AddrPort, int, map[netip.Addr
 	return spec.Unusable("it has no network")
 }
 
-// Simulation is a simulated host, from one boot to its shutdown. It has no netfilter and runs no hooks. It has
+// Simulation is a simulated host, from one boot to its shutdown. It has no netfilter. It has
 // neighbors if it also implements [neighbor.Network], and drains connections if it implements [detour.Network].
 type Simulation interface {
 	check.Prober
+	hook.Notifier
 	Network
 
 	// WriteToDisk runs a transaction of the state file when the disk is ready for it.
@@ -115,6 +116,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h.Adverts = sim.Adverts()
 	h.NewSpeaker = sim.Speaker
 	h.Prober = sim
+	h.Notifier = sim
 	if listener, ok := sim.(advertListener); ok {
 		h.HasActivePeer = listener.HasActivePeer
 	}

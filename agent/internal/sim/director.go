@@ -62,6 +62,8 @@ type director struct {
 	files    sync.Map // the keys are the paths that a script finds
 	// mySQL, if set, responds to the checks of all local ports.
 	mySQL atomic.Pointer[backend.Database]
+	// program, if set, stands in for the program of every hook.
+	program atomic.Pointer[func(context.Context)]
 }
 
 func (d *director) api() netip.AddrPort {

@@ -14,6 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	agenthost "github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
@@ -22,6 +23,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
@@ -105,6 +107,13 @@ func (h *host) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 		return nil, err
 	}
 	return h.world.streams.Dial(ctx, h.director.caller(), netip.AddrPortFrom(to.Addr(), localPort))
+}
+
+func (h *host) Notify(ctx context.Context, _ spec.HookID, v spec.Hook, _ spec.Notification) (hook.Result, error) {
+	if program := h.director.program.Load(); program != nil && len(v.Command) > 0 {
+		(*program)(ctx)
+	}
+	return hook.Delivered, nil
 }
 
 func (h *host) Adverts() vrrp.Network                  { return h.adverts }

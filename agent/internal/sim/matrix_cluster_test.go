@@ -78,6 +78,8 @@ type service struct {
 	pair, trio         edit.Topology
 	resources, tracker string
 	outage             edit.FaultKind
+	// configuration, if set, replaces the common one.
+	configuration string
 }
 
 var (
@@ -103,6 +105,10 @@ var (
 )
 
 func (s service) hcl(directors int) string {
+	if s.configuration != "" {
+		return s.configuration
+	}
+
 	members := []string{"d1 = { priority = 150 }", "d2 = { priority = 100 }", "d3 = { priority = 90 }"}
 	hcl := s.resources + fmt.Sprintf(instanceHCL, strings.Join(members[:directors], ", "), s.tracker)
 	for _, name := range []string{"required", "preferred", "exporter"} {

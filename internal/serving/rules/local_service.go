@@ -63,6 +63,11 @@ func serviceDeficit(m, other Member) deficit {
 
 // doesBetterThan reports whether the member's service is proven to do better than a failing one, by the same trackers.
 func (m Member) doesBetterThan(other Member) bool {
+	// Its takeover would begin the restart anew.
+	if _, restartsService := m.unfinishedRestart(); restartsService {
+		return false
+	}
+
 	// A stopped service has no client to lose, so one that is slow or not verified improves on it.
 	local := m.Status.LocalService
 	isUnverified := local.Verdict == spec.VerdictUnknown && local.Reason != spec.ReasonChecksPending

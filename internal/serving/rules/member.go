@@ -1,6 +1,9 @@
 package rules
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -77,4 +80,19 @@ func (m Member) failsUnlike(other Member) bool {
 // failsAgain reports whether a member holds the VIPs after a failed takeover, and its witness still cannot connect.
 func (m Member) failsAgain() bool {
 	return m.Status.FailedTakeover != "" && m.Status.Path.Verdict == spec.VerdictNo
+}
+
+// unfinishedRestart describes a tracked script whose service a takeover hook may still be restarting, or returns "". It prefers
+// one that proves the service.
+func (m Member) unfinishedRestart() (reason string, provesService bool) {
+	for _, v := range serving.SyncGroup(m.Director, m.Spec) {
+		for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
+			script, track := m.Director.CheckScripts[name], v.TrackScripts[name]
+			if script.Status.Restarting && !track.Inverse && !provesService {
+				reason = "check script " + name + " has been failing since a takeover hook ran"
+				provesService = track.Proves(script.Spec)
+			}
+		}
+	}
+	return reason, provesService
 }

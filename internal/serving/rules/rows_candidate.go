@@ -99,11 +99,25 @@ func (c Case) candidateIsWorse() Decision {
 	d := c.Candidate.reasonToStayBackup(c.Holder.Member)
 	switch {
 	case d.harm == noHarm:
-		return next
+		return c.candidateIsRestarting()
 	case d.suspected:
 		return wait(d.detail).withVeto().endedBy(c.Candidate.repair())
 	}
 	return stay(d.detail).withVeto().endedBy(c.Candidate.repair())
+}
+
+// candidateIsRestarting lets the restart from the candidate's last takeover finish, because another takeover would begin it anew.
+func (c Case) candidateIsRestarting() Decision {
+	reason, provesService := c.Candidate.unfinishedRestart()
+	if reason == "" {
+		return next
+	}
+
+	// A script that proves nothing must not block the rescue from another failure.
+	if !provesService && c.Holder.failsUnlike(c.Candidate.Member) {
+		return next
+	}
+	return wait(reason).withVeto().endedBy(c.Candidate.repair())
 }
 
 // candidateFailsUnprovenScript guards a request, which overrides the weights. Such a script may well test the service, and since

@@ -2,14 +2,16 @@ package system
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// takeoverGrace is how long after a takeover a hook may keep the tracked service down. It also bounds the extra outage if the
-// service does not come back.
+// takeoverGrace is how long after a takeover a hook may keep the tracked service down, unless that service was seen to return
+// late. It also bounds the extra outage if the service does not come back.
 const takeoverGrace = 5 * time.Second
 
 // TakeoverHooks implements hook.Notifier. Many hooks restart the proxy so that it binds the new VIP. If that counted as a
@@ -21,10 +23,22 @@ func (h TakeoverHooks) Notify(ctx context.Context, id spec.HookID, v spec.Hook, 
 	if len(v.Command) > 0 && isTakeover(n.Event) {
 		// A stored event has no monotonic time, and the wall clock may have been set back since.
 		remaining := takeoverGrace - time.Since(n.Event.Time).Abs()
-		hookEnded := h.Checker.ExpectRestart(restartableScripts(h.Running(), id.Object), time.Now().Add(remaining))
+		d := h.Running()
+
+		hookEnded := h.Checker.BeginRestart(check.Restart{
+			Hook:         id,
+			Scripts:      restartableScripts(d, id.Object),
+			MayCheckRole: possibleRoleChecks(d),
+			Deadline:     time.Now().Add(remaining),
+		})
 		defer hookEnded()
 	}
 	return h.Host.Notifier.Notify(ctx, id, v, n)
+}
+
+// Busy reports whether the hooks of an instance are running, or a restart that is known to outlast them may be.
+func (h TakeoverHooks) Busy(instance spec.Subject) bool {
+	return h.Hooks.Busy(instance) || slices.ContainsFunc(restartableScripts(h.Running(), instance.Name), h.Checker.InLongGrace)
 }
 
 // isTakeover is false for the repetitions of a hook, which go from active to active.
@@ -40,13 +54,34 @@ func restartableScripts(d spec.Desired, instance string) (names []string) {
 			script := d.CheckScripts[name]
 
 			// Protecting writes outranks serving, and any other script of a database's VIP may guard its role too.
-			if mayCheckDatabaseRole(name, script, d.ServicePortsOf(member)) {
+			if mayCheckDatabaseRole(script, d.ServicePortsOf(member)) {
 				return nil
 			}
 
-			// These say where the VIP belongs, not whether a service runs.
-			selectsRole := track.Inverse || track.ProvesService != nil && !*track.ProvesService
-			if !selectsRole && script.File == "" {
+			if !selectsRole(track) && script.File == "" {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// selectsRole reports whether a tracker specifies where the VIP belongs, and not whether a service runs.
+func selectsRole(track spec.Track) bool {
+	provesNothing := track.ProvesService != nil && !*track.ProvesService
+	return track.Inverse || provesNothing
+}
+
+// possibleRoleChecks returns the scripts whose failure may mean that this director must not get clients. All instances count,
+// because those that share a script share its grace.
+func possibleRoleChecks(d spec.Desired) (names []string) {
+	for instance, v := range d.VRRPInstances {
+		for name, track := range v.TrackScripts {
+			script := d.CheckScripts[name]
+
+			// Nothing shows what a program tests, and role checks are usually tracked without a weight.
+			isUnweightedProgram := isProgram(script) && track.Weight == 0
+			if isUnweightedProgram || selectsRole(track) || mayCheckDatabaseRole(script, d.ServicePortsOf(instance)) {
 				names = append(names, name)
 			}
 		}

@@ -48,7 +48,11 @@ func TestGraceCoversServicesButNoRole(t *testing.T) {
 		},
 	}
 
-	covered := map[string][]string{"outside": {"command", "unit"}, "inside": {"command", "unit"}, "web": {"page", "proxy"}}
+	covered := map[string][]string{
+		"outside": {"command", "unit"}, "inside": {"command", "unit"}, "web": {"page", "proxy"},
+		// The text of a program decides nothing.
+		"script": {"file_a", "unit"}, "inline": {"inline"}, "named": {"chk_mysql"},
+	}
 	for instance := range d.VRRPInstances {
 		want := covered[instance]
 		if got := slices.Sorted(slices.Values(restartableScripts(d, instance))); !slices.Equal(got, want) {
@@ -63,5 +67,20 @@ func TestOnlyBecomingActiveIsATakeover(t *testing.T) {
 		if isTakeover(e) != want {
 			t.Errorf("%q: want %t", change, want)
 		}
+	}
+}
+
+func TestAnyUnweightedTrackerMakesAProgramAPossibleRoleCheck(t *testing.T) {
+	program, unit := spec.CheckScript{Command: []string{"/check"}}, spec.CheckScript{Unit: "haproxy.service"}
+	d := spec.Desired{
+		CheckScripts: map[string]spec.CheckScript{"weighted": program, "shared": program, "inline": {Content: "true"}, "unit": unit},
+		VRRPInstances: map[string]spec.VRRPInstance{
+			"a": {TrackScripts: map[string]spec.Track{"weighted": {Weight: 2}, "shared": {Weight: -60}, "unit": {}}},
+			"b": {TrackScripts: map[string]spec.Track{"shared": {}, "inline": {ProvesService: new(true)}}},
+		},
+	}
+
+	if got := slices.Sorted(slices.Values(possibleRoleChecks(d))); !slices.Equal(got, []string{"inline", "shared"}) {
+		t.Errorf("got %q", got)
 	}
 }

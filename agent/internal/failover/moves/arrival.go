@@ -97,7 +97,7 @@ func (c *Confirmer) findBaseline(ctx context.Context, a *arrival) *spec.MoveBase
 	return nil
 }
 
-// awaitHooks returns when each hook has made one attempt. Their timeouts bound the wait.
+// awaitHooks returns when each hook has made one attempt. Their timeouts and the grace for a restart bound the wait.
 func (c *Confirmer) awaitHooks(ctx context.Context, a *arrival) {
 	isBusy := func(instance string) bool { return c.config.HooksBusy(spec.KindVRRPInstance.Named(instance)) }
 

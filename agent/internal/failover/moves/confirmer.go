@@ -21,7 +21,7 @@ type Config struct {
 	State   func(instance string) spec.InstanceState
 	// LocalService returns the verdict of an instance's trackers, hooks and firewall.
 	LocalService func(instance string) spec.Answer
-	// HooksBusy is the method Busy of hook.Hooks.
+	// HooksBusy is the method Busy of system.TakeoverHooks.
 	HooksBusy func(spec.Subject) bool
 
 	// Working and Probe are the methods Working and Confirm of witness.Witness.

@@ -25,6 +25,9 @@ type Parameters struct {
 	PreemptDelay time.Duration
 	// NeedsPermit makes a preemption wait for a Permit.
 	NeedsPermit bool
+	// Restarting means that a hook may still be restarting a tracked service. A drop of the rival's priority then does not
+	// replace the Permit.
+	Restarting bool
 	// FastPreempt skips the timers when a priority drops: an active router advertises it immediately, and a backup that
 	// may preempt the sender waits only fastSkewTime.
 	FastPreempt bool

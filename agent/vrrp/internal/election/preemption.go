@@ -49,7 +49,8 @@ func (r *Rival) excuseDrop(a Advert) {
 }
 
 // AwaitsPermit reports whether the router is preempting, and does so only with a Permit. An owner needs none. Nor does a
-// takeover from a router whose priority has dropped, which is how weighted trackers fail, unless there is a Veto.
+// takeover from a router whose priority has dropped, which is how weighted trackers fail, unless there is a Veto or this router
+// is Restarting.
 func (m *Machine) AwaitsPermit() bool {
 	preempting := m.state == spec.InstanceBackup && m.preemption.Begun
 	if !preempting || !m.params.NeedsPermit {
@@ -57,7 +58,7 @@ func (m *Machine) AwaitsPermit() bool {
 	}
 
 	rivalDropped := m.rival.Priority < m.rival.Highest
-	waived := rivalDropped && !m.preemption.Vetoed
+	waived := rivalDropped && !m.preemption.Vetoed && !m.params.Restarting
 	return !m.params.isOwner() && !waived
 }
 

@@ -38,6 +38,7 @@ type MachineState struct {
 	NextAnnouncement spec.Duration      `json:"announce_from"`
 	AnnounceDue      bool               `json:"announce_due,omitzero"`
 	NeedsPermit      bool               `json:"needs_permit,omitzero"`
+	Restarting       bool               `json:"restarting,omitzero"`
 	FastPreempt      bool               `json:"fast_preempt,omitzero"`
 	Unheard          bool               `json:"unheard,omitzero"`
 	Deaf             bool               `json:"deaf,omitzero"`
@@ -86,6 +87,7 @@ func (m *Machine) Snapshot() MachineState {
 		NextAnnouncement: spec.Duration(m.nextAnnouncement),
 		AnnounceDue:      m.announcementDue,
 		NeedsPermit:      p.NeedsPermit,
+		Restarting:       p.Restarting,
 		FastPreempt:      p.FastPreempt,
 		Unheard:          p.Unheard,
 		Deaf:             p.Deaf,
@@ -116,6 +118,7 @@ func RestoreMachine(s MachineState) *Machine {
 			Grouped:      s.Grouped,
 			TieDelay:     s.TieDelay.Std(),
 			NeedsPermit:  s.NeedsPermit,
+			Restarting:   s.Restarting,
 			FastPreempt:  s.FastPreempt,
 			Unheard:      s.Unheard,
 			Listening:    s.Listening,
