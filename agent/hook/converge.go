@@ -68,7 +68,7 @@ func (h *Hooks) converge(d *deliveries) <-chan time.Time {
 	for _, id := range h.converging {
 		v, _ := desired.Hook(id)
 		state := h.State(id.Kind.Named(id.Object))
-		if state == nil || !v.Converges() || !v.Covers(state.To) {
+		if state == nil || state.Unchecked || !v.Converges() || !v.Covers(state.To) {
 			continue
 		}
 		state.From = state.To
@@ -93,7 +93,7 @@ func (h *Hooks) isObsolete(id spec.HookID, a attempt) bool {
 	}
 
 	now := cmp.Or(h.State(id.Kind.Named(id.Object)), &spec.StateChange{To: finalState(id.Kind)})
-	return now.To != a.notification.Event.State.To
+	return now.Unchecked || now.To != a.notification.Event.State.To
 }
 
 // finalState is the state in which a deleted object remains.

@@ -227,7 +227,12 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 
 	keep := map[spec.HookID][]spec.Notification{}
 	forget := map[spec.HookID][]spec.Notification{}
-	for _, e := range events {
+	for _, published := range events {
+		e, ok := withoutUncheckedFault(published)
+		if !ok {
+			continue
+		}
+
 		if e.Type == spec.EventSpecChanged {
 			h.changed(e, desired)
 		}

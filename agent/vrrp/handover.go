@@ -131,6 +131,7 @@ func (r *virtualRouter) restore(was InstanceHandover) {
 	if shown.State == spec.InstanceBackup {
 		r.fault, r.hold = "", shown.Reason
 	}
+	r.unchecked = shown.UncheckedFrom != ""
 	r.following.Store(r.machine.Following())
 }
 

@@ -40,6 +40,8 @@ type instanceInput struct {
 	electionVIPs []spec.ElectionVIP
 	// fault is why the instance is in the fault state, or "".
 	fault string
+	// unchecked names a required tracker that has no result yet, or is "". See applyUnchecked.
+	unchecked string
 	// hold is why the instance may not become active, or "".
 	hold string
 	// group is the sync group, or "". groupSize is the number of its members.
@@ -67,7 +69,8 @@ func (in *instanceInput) equal(other *instanceInput) bool {
 // sameElection compares what decides the instance's state.
 func (in *instanceInput) sameElection(other *instanceInput) bool {
 	sameGroup := in.group == other.group && in.groupSize == other.groupSize
-	return sameGroup && in.params == other.params && in.fault == other.fault && in.hold == other.hold
+	sameFault := in.fault == other.fault && in.unchecked == other.unchecked
+	return sameGroup && sameFault && in.params == other.params && in.hold == other.hold
 }
 
 // sameNetwork compares the adverts and announcements, and where they are exchanged.
@@ -189,6 +192,9 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 	}
 
 	alignSyncGroups(inputs)
+	for _, in := range inputs {
+		in.applyUnchecked()
+	}
 	return inputs
 }
 
@@ -231,6 +237,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	in.setHold(e.startupHold(inst))
 	in.params.Priority = EffectivePriority(inst.spec.Priority, results)
 	in.fault = e.faultOf(inst, f, results)
+	in.unchecked = firstUnchecked(results)
 
 	hasRouting := len(in.routes) > 0 || len(in.rules) > 0
 	onlyAddresses := !hasRouting && in.virtualLink == "" && !dropsPackets(inst.spec)
@@ -271,7 +278,7 @@ func (e *Engine) resolveSource(inst *instance, f interfaceFacts) interfaceFacts 
 	return f
 }
 
-// faultOf returns why an instance must be in the fault state, or "".
+// faultOf returns the failure that puts an instance in the fault state, or "".
 func (e *Engine) faultOf(inst *instance, f interfaceFacts, results []TrackResult) string {
 	if f.err != nil {
 		return f.err.Error()
@@ -299,7 +306,7 @@ func (e *Engine) faultOf(inst *instance, f interfaceFacts, results []TrackResult
 	}
 
 	for _, t := range results {
-		if t.isFault() {
+		if t.Known && t.isFault() {
 			return t.Reason
 		}
 	}

@@ -76,6 +76,7 @@ func (r *virtualRouter) stateChanged(from spec.InstanceState) spec.Event {
 			To:                string(now.State),
 			EffectivePriority: now.EffectivePriority,
 			ActiveRouter:      now.ActiveRouter,
+			Unchecked:         now.UncheckedFrom != "",
 		},
 	}
 }

@@ -35,7 +35,7 @@ func alignSyncGroups(members map[string]*instanceInput) {
 // alignSyncGroup aligns the members of one group. names must be sorted, so that all directors rank the members alike.
 func alignSyncGroup(group string, names []string, members map[string]*instanceInput) {
 	lowest := uint8(packet.PriorityOwner)
-	var fault, hold string
+	var fault, unchecked, hold string
 	var fast, mayBeFenced bool
 	for _, name := range names {
 		in := members[name]
@@ -44,6 +44,9 @@ func alignSyncGroup(group string, names []string, members map[string]*instanceIn
 		mayBeFenced = mayBeFenced || in.params.MayBeFenced
 		if in.fault != "" && fault == "" {
 			fault = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.fault)
+		}
+		if in.unchecked != "" && unchecked == "" {
+			unchecked = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.unchecked)
 		}
 		if in.hold != "" && hold == "" {
 			hold = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.hold)
@@ -61,6 +64,7 @@ func alignSyncGroup(group string, names []string, members map[string]*instanceIn
 		}
 		in.params.TieDelay = election.TieDelay(in.params, rank)
 		in.fault = cmp.Or(in.fault, fault)
+		in.unchecked = cmp.Or(in.unchecked, unchecked)
 
 		// Only the reason of a hold is shared. A member that is held back is never ready, which keeps the whole group backup.
 		in.hold = cmp.Or(in.hold, hold)

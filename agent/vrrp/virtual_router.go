@@ -59,6 +59,8 @@ type virtualRouter struct {
 	// fault is why the instance is in the fault state, and hold why it is held back. Either may be "".
 	fault string
 	hold  string
+	// unchecked means that the fault is only the lack of a first result.
+	unchecked bool
 	// resigning is why the last Yield began, or "".
 	resigning string
 	// unready is why a preemption has to wait, or "".
@@ -299,6 +301,7 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	r.interfaces = in.interfaces
 	r.electionVIPs = in.electionVIPs
 	r.fault = in.fault
+	r.unchecked = in.unchecked != ""
 	r.hold = in.hold
 	r.hookTimeout = in.hookTimeout
 	r.groupSize = in.groupSize

@@ -27,7 +27,10 @@ func (r *virtualRouter) publishStep(l *eventLoop, now time.Duration, ev election
 	if after.Failover && !before.Failover {
 		l.log(r.failoverEntry(spec.EventFailoverBegun))
 	}
-	if changed {
+	switch {
+	case before.UncheckedFrom != "" && after.UncheckedFrom == "":
+		l.log(r.uncheckedEnded(before.UncheckedFrom))
+	case changed:
 		l.log(logEntry{transition: true, events: []spec.Event{r.stateChanged(from)}})
 	}
 	splitBrainEnded := r.rivalry.step(now, ev, after.State, r.machine.Parameters().Interval, r.hookTimeout)
@@ -66,6 +69,7 @@ func (r *virtualRouter) updateState() (from spec.InstanceState, changed bool) {
 	old := r.state.Load()
 	if old != nil {
 		next.Since = old.Since
+		next.UncheckedFrom = r.uncheckedFrom(old)
 		if *old == next {
 			return old.State, false
 		}

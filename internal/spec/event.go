@@ -95,6 +95,9 @@ type StateChange struct {
 	To                string `json:"to" doc:"VRRP instance: initialize, backup, active, fault; virtual server: up, down; real server: healthy, unhealthy; check script: passing, failing; BGP peer: established, down; anycast address: advertised, last_resort, withdrawn, no_peer"`
 	EffectivePriority int    `json:"effective_priority,omitzero" doc:"of a VRRP instance"`
 	ActiveRouter      string `json:"active_router,omitempty" doc:"for a VRRP instance: primary address of the active router, as far as this director knows"`
+
+	Unchecked     bool          `json:"unchecked,omitzero" doc:"a VRRP instance is in fault only because a check has no result yet; hooks are not notified"`
+	UncheckedFrom InstanceState `json:"unchecked_from,omitempty" enum:"initialize,backup" doc:"at the end of an unchecked fault: the state before it, which hooks receive as from"`
 }
 
 // OddityEvent describes a mismatch in another router's adverts.

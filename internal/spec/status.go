@@ -138,6 +138,8 @@ type VRRPInstanceState struct {
 
 	Wait   BackupWait `json:"wait,omitempty" enum:"takeover,preemption" doc:"on a backup with a reason: whether that prevents any takeover, or only a preemption"`
 	Ruling Ruling     `json:"ruling,omitzero" doc:"why this backup does not preempt, or why this holder keeps VIPs that it would rather give up"`
+
+	UncheckedFrom InstanceState `json:"unchecked_from,omitempty" enum:"initialize,backup" doc:"in a fault that only awaits the first result of a check, and that hooks are not notified of: the state before it"`
 }
 
 // RebootPhase is how far a host's reboot is. It is empty for a poweroff.

@@ -87,7 +87,12 @@ func (r *Reporter) ObjectState(object spec.Subject) *spec.StateChange {
 			return &spec.StateChange{To: string(v.State)}
 		}
 	} else if v, exists := r.Engine.InstanceStatus(object.Name); exists {
-		return &spec.StateChange{To: string(v.State), EffectivePriority: v.EffectivePriority, ActiveRouter: v.ActiveRouter}
+		return &spec.StateChange{
+			To:                string(v.State),
+			EffectivePriority: v.EffectivePriority,
+			ActiveRouter:      v.ActiveRouter,
+			Unchecked:         v.UncheckedFrom != "",
+		}
 	}
 	return nil
 }
