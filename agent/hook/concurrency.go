@@ -9,7 +9,7 @@ import (
 // Limits on concurrent deliveries. When 250 instances change state simultaneously, hooks must not starve the thread that
 // sends adverts.
 const (
-	maxPrograms = 4
+	maxPrograms = spec.MaxHookPrograms
 	maxWebhooks = 32
 	// Hooks whose last attempt failed have separate limits, so that an unresponsive endpoint cannot delay healthy hooks.
 	maxFailingPrograms = 1

@@ -53,7 +53,7 @@ func (d *deliveries) deliverAll(q *hookQueue) {
 			return
 		}
 
-		result, err := d.deliver(q.id, next)
+		result, err := d.deliver(q, next)
 		done := h.finishAttempt(q, next, result, err)
 		if done {
 			pause = firstRetryDelay
@@ -78,7 +78,9 @@ type attempt struct {
 }
 
 // deliver makes an attempt when there is a free slot.
-func (d *deliveries) deliver(id spec.HookID, a attempt) (Result, error) {
+func (d *deliveries) deliver(q *hookQueue, a attempt) (Result, error) {
+	id := q.id
+
 	// With the journal on disk, a crash loses no notification and repeats at most the last one.
 	d.hooks.journal.sync(diskTimeout)
 
@@ -93,6 +95,8 @@ func (d *deliveries) deliver(id spec.HookID, a attempt) (Result, error) {
 	if d.hooks.isObsolete(id, a) {
 		return Rejected, errObsolete
 	}
+
+	d.hooks.startAttempt(q)
 	result, err := d.hooks.Notifier.Notify(d.ctx, id, a.hook, a.notification)
 	if result == Undelivered && d.hooks.isObsolete(id, a) {
 		return Rejected, errObsolete
@@ -141,9 +145,16 @@ func (h *Hooks) next(q *hookQueue) (a attempt, ok bool) {
 	return attempt{hook: v, notification: q.waiting[0], failing: q.failing}, true
 }
 
+func (h *Hooks) startAttempt(q *hookQueue) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	q.started = true
+}
+
 // finishAttempt records the result of an attempt. It returns false if the notification has to be sent again.
 func (h *Hooks) finishAttempt(q *hookQueue, a attempt, result Result, err error) bool {
 	h.mu.Lock()
+	q.started = false
 	h.noteProgress()
 
 	if errors.Is(err, errObsolete) {

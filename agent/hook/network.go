@@ -121,9 +121,27 @@ func withoutSecrets(err error, v spec.Hook) error {
 	}
 
 	if reason := redact.Cut(err.Error(), secrets...); reason != err.Error() {
-		return errors.New(reason)
+		return redactedError{reason: reason, exitedNonzero: isExitStatus(err)}
 	}
 	return err
+}
+
+// redactedError replaces an error that contains a secret, and therefore does not wrap it.
+type redactedError struct {
+	reason        string
+	exitedNonzero bool
+}
+
+func (e redactedError) Error() string { return e.reason }
+
+// isExitStatus reports whether a program has exited by itself with a nonzero status.
+func isExitStatus(err error) bool {
+	if redacted, ok := errors.AsType[redactedError](err); ok {
+		return redacted.exitedNonzero
+	}
+
+	exit, ok := errors.AsType[*sandbox.ExitError](err)
+	return ok && exit.Status > 0
 }
 
 // timeoutError is the cause of a hook's context.

@@ -14,6 +14,8 @@ type hookQueue struct {
 	waiting []spec.Notification
 	// delivering is set while a goroutine delivers the first notification.
 	delivering bool
+	// started is set during an attempt, once it no longer waits for other hooks.
+	started bool
 	// wake interrupts the delay before the next attempt.
 	wake chan struct{}
 	// failing is set if the last attempt failed and will be retried. Changing the hook clears it.
@@ -25,6 +27,8 @@ type hookQueue struct {
 
 	deliveredCount, failures, lost uint64
 	reason                         string
+	// exitedNonzero means that the reason, if any, is the exit status of a program that is not retried.
+	exitedNonzero bool
 }
 
 // add appends a notification. If there are too many, it drops the oldest one that is not being delivered. The next one
@@ -66,6 +70,7 @@ func (q *hookQueue) delivered(r Result, err error) (first spec.Notification) {
 	if err != nil {
 		q.failures++
 		q.reason = err.Error()
+		q.exitedNonzero = isExitStatus(err)
 	}
 
 	if r == Delivered {
@@ -96,6 +101,7 @@ func (q *hookQueue) retry(err error) (changed bool) {
 	q.failing, q.retrying = true, true
 	changed = q.reason != err.Error()
 	q.reason = err.Error()
+	q.exitedNonzero = false
 	return changed
 }
 

@@ -71,6 +71,9 @@ const HookStopGrace = 5 * time.Second
 // MaxHookTimeout is the longest timeout that a hook may have.
 const MaxHookTimeout = 5 * time.Minute
 
+// MaxHookPrograms is how many programs of hooks a director runs concurrently.
+const MaxHookPrograms = 4
+
 // Limits of a hook.
 const (
 	maxHooks           = 16

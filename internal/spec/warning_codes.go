@@ -30,6 +30,7 @@ const (
 	WarningPeerStale           WarningCode = "peer_stale"
 	WarningBFDDown             WarningCode = "bfd_down"
 	WarningHookFails           WarningCode = "hook_fails"
+	WarningHookDelayed         WarningCode = "hook_delayed"
 	WarningKeepalivedRuns      WarningCode = "keepalived_runs"
 
 	WarningShutdownUnitInactive WarningCode = "shutdown_unit_inactive"

@@ -83,6 +83,8 @@ func (r *Reporter) storeWarnings() spec.Warnings {
 
 func (r *Reporter) takeoverWarnings() spec.Warnings { return r.Confirmer.Warnings() }
 
+func (r *Reporter) hookWarnings() spec.Warnings { return r.Hooks.Warnings() }
+
 func (r *Reporter) drainWarnings() spec.Warnings { return r.Drains.Warnings() }
 
 func (r *Reporter) shutdownUnitWarnings() spec.Warnings { return r.ShutdownUnit.Warnings() }
@@ -193,18 +195,6 @@ func (r *Reporter) accessWarnings() (all spec.Warnings) {
 func (r *Reporter) ProgramWarnings() (all spec.Warnings) {
 	for _, err := range r.Host.GrantErrors() {
 		all = append(all, spec.Warning{Code: spec.WarningProgramUnusable, Message: err.Error()})
-	}
-	return all
-}
-
-// hookWarnings reports the hooks whose last attempt failed.
-func (r *Reporter) hookWarnings() (all spec.Warnings) {
-	hooks := r.Hooks.Status()
-	for _, id := range slices.Sorted(maps.Keys(hooks)) {
-		if reason := hooks[id].Reason; reason != "" {
-			all = append(all, spec.Warning{Code: spec.WarningHookFails, Object: spec.Subject{Name: id},
-				Message: "hook " + id + " failed on its last attempt: " + reason})
-		}
 	}
 	return all
 }
