@@ -17,12 +17,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
-
-// successorTimeout covers the first checks of a successor that Terraform has just configured.
-const successorTimeout = 15 * time.Second
 
 func replaceKeepalivedCommand() *cobra.Command {
 	var r replacement
@@ -33,6 +29,7 @@ func replaceKeepalivedCommand() *cobra.Command {
 			"keepalived keeps running unless it matches its configuration file, the agent starts, and the successor can serve the\n" +
 			"VIPs that this host holds. The IPVS table and keepalived's files stay as they are. Run terraform plan before this\n" +
 			"command, and terraform apply after it.\n\n" +
+			"It waits up to 2 minutes for hooks that would delay the successor's takeover, and changes nothing if one still runs.\n\n" +
 			"A line of a script counts as a difference if it can cost a VIP or a failover. Daemons that scripts have started keep running.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd) },
@@ -117,11 +114,38 @@ func (r replacement) prepare(cmd *cobra.Command, running *migration.Keepalived) 
 		return nil, errors.New("the agent may not behave like keepalived: resolve the lines above, or pass --accept-differences")
 	}
 
+	if err := r.awaitSuccessorHooks(cmd, expected); err != nil {
+		return nil, err
+	}
 	if err := systemctl(ctx, "enable", "--now", "lvs-agent"); err != nil {
 		return nil, fmt.Errorf("%w: run lvs-agent validate", err)
 	}
 
-	// The VIPs may have moved during the comparison.
+	// The VIPs may have moved in the meantime.
+	held, err := heldVIPs(expected)
+	if err != nil {
+		return nil, err
+	}
+	return held, r.checkResignation(cmd, expected, held, migration.ReadyTimeout)
+}
+
+// awaitSuccessorHooks runs before the agent starts, so that a hook that takes too long leaves this host unchanged. Other
+// obstacles are left to the final check, because the agent's start may remove them.
+func (r replacement) awaitSuccessorHooks(cmd *cobra.Command, expected *keepalived.Expected) error {
+	held, err := heldVIPs(expected)
+	if err != nil {
+		return err
+	}
+
+	obstacle := r.checkResignation(cmd, expected, held, migration.HookTimeout)
+	if _, busy := errors.AsType[*migration.BusyHookError](obstacle); busy {
+		return obstacle
+	}
+	return cmd.Context().Err()
+}
+
+// heldVIPs returns the VIPs that keepalived holds on this host.
+func heldVIPs(expected *keepalived.Expected) ([]netip.Addr, error) {
 	facts, err := link.Facts()
 	if err != nil {
 		return nil, err
@@ -131,12 +155,11 @@ func (r replacement) prepare(cmd *cobra.Command, running *migration.Keepalived) 
 		addresses[name] = one.Addresses
 	}
 
-	held := migration.Held(expected.Desired(), addresses)
-	return held, r.checkResignation(ctx, expected, held)
+	return migration.Held(expected.Desired(), addresses), nil
 }
 
 // checkResignation reports why clients could lose traffic if keepalived gave up the VIPs that it holds.
-func (r replacement) checkResignation(ctx context.Context, expected *keepalived.Expected, held []netip.Addr) error {
+func (r replacement) checkResignation(cmd *cobra.Command, expected *keepalived.Expected, held []netip.Addr, hookTimeout time.Duration) error {
 	switch {
 	case len(held) == 0:
 		return nil
@@ -155,21 +178,8 @@ func (r replacement) checkResignation(ctx context.Context, expected *keepalived.
 	}
 	defer api.Close()
 
-	deadline := time.Now().Add(successorTimeout)
-	for {
-		snapshot, err := api.Snapshot(ctx)
-		if err != nil {
-			return err
-		}
-
-		err = migration.CheckSuccessor(snapshot, expected.Desired(), held)
-		if err == nil {
-			return nil
-		}
-		if time.Now().After(deadline) || !goroutine.Sleep(ctx, time.Second) {
-			return fmt.Errorf("%s cannot take over, because %w: see lvs-agent status there", spec.Printable(snapshot.Name), err)
-		}
-	}
+	takeover := migration.Takeover{Successor: api, Managed: expected.Desired(), Held: held, Progress: cmd.OutOrStdout()}
+	return takeover.AwaitReady(cmd.Context(), hookTimeout)
 }
 
 // successorInstances returns nil if there is no successor, or if it cannot be read, which checkResignation reports.
