@@ -48,7 +48,7 @@ func (m *anycastAddressModel) CopyWriteOnly(config *anycastAddressModel) {
 	m.configNotify = config.Notify
 }
 
-func (m *anycastAddressModel) ToSpec(string) spec.AnycastAddress {
+func (m *anycastAddressModel) ToSpec(director string) spec.AnycastAddress {
 	v := spec.DefaultAnycastAddress()
 	for _, element := range m.Addresses.Elements() {
 		a, _ := netip.ParseAddr(attribute.StringOf(element)) // invalid ones are reported by the attribute
@@ -62,11 +62,13 @@ func (m *anycastAddressModel) ToSpec(string) spec.AnycastAddress {
 	v.WithdrawDelay = attribute.DurationOr(m.WithdrawDelay, v.WithdrawDelay, v.WithdrawDelay)
 	v.TrackVirtualServers = attribute.StringSet(m.TrackVirtualServers)
 	v.TrackScripts = attribute.StringSet(m.TrackScripts)
-	v.Notify = notify.Spec(m.Notify, m.configNotify)
+	v.Notify = notify.Spec(m.Notify, m.configNotify, director)
 	return v
 }
 
 func (m *anycastAddressModel) FromSpecs(actual map[string]spec.AnycastAddress) {
+	m.Notify, actual = notify.RefreshCommands(m.Notify, actual, addressHooks)
+
 	before := m.ToSpec("")
 	v := drift.MergeAgreed(before, actual)
 
@@ -83,17 +85,33 @@ func (m *anycastAddressModel) FromSpecs(actual map[string]spec.AnycastAddress) {
 	m.Notify = notify.Value(v.Notify, m.Notify)
 }
 
-func (m *anycastAddressModel) Validate(string) spec.FieldErrors {
+func (m *anycastAddressModel) Validate(director string) spec.FieldErrors {
 	v := m.ToSpec("")
 	if m.Peers.IsUnknown() || len(v.Peers) < len(m.Peers.Elements()) {
 		v.Peers = []string{"unknown"} // references are known later
 	}
+	v.Notify = notify.SpecToValidate(m.Notify, m.configNotify, director)
 	return append(spec.ValidateName(m.Key()), v.Validate()...)
 }
 
-func (m *anycastAddressModel) ConfigPointer(_, pointer string) string {
-	return notify.WebhookPointer(m.Notify, pointer)
+func (m *anycastAddressModel) ConfigPointer(director, pointer string) string {
+	return notify.ConfigPointer(m.Notify, director, pointer)
 }
+
+func (m *anycastAddressModel) DirectorsToValidate() []string {
+	return notify.Commands(m.Notify).DirectorsToValidate()
+}
+
+func (m *anycastAddressModel) TargetDirectors(all []string) ([]string, bool, spec.FieldErrors) {
+	targets, known, errs := m.Model.TargetDirectors(all)
+	return targets, known, append(errs, placement.CheckCommands(notify.Commands(m.Notify), targets, all)...)
+}
+
+func (m *anycastAddressModel) PrepareImport(actual map[string]spec.AnycastAddress, _ []string) {
+	m.Notify = notify.PrepareImport(actual, addressHooks)
+}
+
+func addressHooks(v *spec.AnycastAddress) *map[string]spec.Hook { return &v.Notify }
 
 func anycastAddressSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultAnycastAddress()

@@ -3,6 +3,7 @@ package checkscript
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
@@ -25,6 +26,7 @@ type checkScriptModel struct {
 	healthcheck.LocalProbes
 	Name      types.String         `tfsdk:"name"`
 	Command   types.List           `tfsdk:"command"`
+	Commands  types.Map            `tfsdk:"commands"`
 	Content   types.String         `tfsdk:"content"`
 	Process   types.String         `tfsdk:"process"`
 	Arguments types.List           `tfsdk:"arguments"`
@@ -47,9 +49,9 @@ func (m *checkScriptModel) CopyWriteOnly(config *checkScriptModel) {
 
 func (m *checkScriptModel) Key() string { return m.Name.ValueString() }
 
-func (m *checkScriptModel) ToSpec(string) spec.CheckScript {
+func (m *checkScriptModel) ToSpec(director string) spec.CheckScript {
 	v := spec.DefaultCheckScript()
-	v.Command = attribute.StringList(m.Command)
+	v.Command = m.command().On(director)
 	v.Content = stringOrPlaceholder(m.Content, "#!/bin/sh")
 	v.Processes = spec.Processes{
 		Process:   stringOrPlaceholder(m.Process, "process"),
@@ -76,8 +78,10 @@ func stringOrPlaceholder(v types.String, placeholder string) string {
 }
 
 func (m *checkScriptModel) FromSpecs(actual map[string]spec.CheckScript) {
+	command := m.command().Refresh(commandsOf(actual))
+	m.Command, m.Commands = command.Shared, command.ByDirector
+
 	v := drift.MergeAgreed(m.ToSpec(""), actual)
-	m.Command = attribute.StringListValue(v.Command, m.Command)
 	m.Content = attribute.StringOrNull(v.Content, m.Content)
 	m.Process = attribute.StringOrNull(v.Process, m.Process)
 	m.Arguments = attribute.StringListValue(v.Arguments, m.Arguments)
@@ -92,9 +96,13 @@ func (m *checkScriptModel) FromSpecs(actual map[string]spec.CheckScript) {
 	m.Fall = types.Int64Value(int64(v.Fall))
 }
 
-func (m *checkScriptModel) Validate(string) spec.FieldErrors {
-	v := m.ToSpec("")
-	return append(spec.ValidateName(m.Key()), v.Validate()...)
+func (m *checkScriptModel) Validate(director string) spec.FieldErrors {
+	v := m.ToSpec(director)
+	errs := v.Validate()
+	if m.command().IsCheckedAtPlan(director) {
+		errs = slices.DeleteFunc(errs, func(e spec.FieldError) bool { return e.Pointer == "/command" })
+	}
+	return append(spec.ValidateName(m.Key()), errs...)
 }
 
 // ConfigWarnings reports a probe that gets the director blocked.
@@ -130,8 +138,9 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 					"The program must be in the agent's `scripts.directory` or listed in `agent.hcl`, and must be " +
 					"writable only by its owner. In arguments, `$${address}` and `$${port}` expand to the address and " +
 					"port of the real server being checked. A check script has exactly one of `command`, `content`, `process`, `file` " +
-					"and `unit`, or else one or more probes.",
+					"and `unit`, or else one or more probes. `commands` counts as `command`.",
 			},
+			"commands": attribute.CommandsSchema(),
 			"content": schema.StringAttribute{
 				Optional: true,
 				MarkdownDescription: "Text of an inline script, up to 64 KiB, starting with an interpreter line such as " +

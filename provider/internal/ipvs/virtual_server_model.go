@@ -65,7 +65,7 @@ func (m *virtualServerModel) CopyWriteOnly(config *virtualServerModel) {
 	m.configNotify = config.Notify
 }
 
-func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
+func (m *virtualServerModel) ToSpec(director string) spec.VirtualServer {
 	v := spec.DefaultVirtualServer()
 	v.Address = attribute.ParseAddress(m.Address)
 	v.Port = attribute.IntOr(m.Port, 0)
@@ -92,11 +92,13 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.FailOpen = failOpenObject.ReadKnown(m.FailOpen)
 	v.SorryServer = sorryServerObject.ReadKnown(m.SorryServer)
 	v.Follow = attribute.StringOr(m.Follow, "")
-	v.Notify = notify.Spec(m.Notify, m.configNotify)
+	v.Notify = notify.Spec(m.Notify, m.configNotify, director)
 	return v
 }
 
 func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
+	m.Notify, actual = notify.RefreshCommands(m.Notify, actual, virtualServerHooks)
+
 	v := drift.MergeAgreed(m.ToSpec(""), actual)
 	m.Address = attribute.AddressOrNull(v.Address)
 	m.Port = attribute.IntOrNull(v.Port, m.Port)
@@ -142,14 +144,30 @@ func (m *virtualServerModel) specToValidate() spec.VirtualServer {
 	return v
 }
 
-func (m *virtualServerModel) Validate(string) spec.FieldErrors {
+func (m *virtualServerModel) Validate(director string) spec.FieldErrors {
 	v := m.specToValidate()
+	v.Notify = notify.SpecToValidate(m.Notify, m.configNotify, director)
 	return append(spec.ValidateName(m.Key()), v.Validate()...)
 }
 
-func (m *virtualServerModel) ConfigPointer(_, pointer string) string {
-	return notify.WebhookPointer(m.Notify, pointer)
+func (m *virtualServerModel) ConfigPointer(director, pointer string) string {
+	return notify.ConfigPointer(m.Notify, director, pointer)
 }
+
+func (m *virtualServerModel) DirectorsToValidate() []string {
+	return notify.Commands(m.Notify).DirectorsToValidate()
+}
+
+func (m *virtualServerModel) TargetDirectors(all []string) ([]string, bool, spec.FieldErrors) {
+	targets, known, errs := m.Model.TargetDirectors(all)
+	return targets, known, append(errs, placement.CheckCommands(notify.Commands(m.Notify), targets, all)...)
+}
+
+func (m *virtualServerModel) PrepareImport(actual map[string]spec.VirtualServer, _ []string) {
+	m.Notify = notify.PrepareImport(actual, virtualServerHooks)
+}
+
+func virtualServerHooks(v *spec.VirtualServer) *map[string]spec.Hook { return &v.Notify }
 
 func virtualServerSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultVirtualServer()

@@ -21,10 +21,11 @@ func hookObject(states []string, style string) *attribute.Object[spec.Hook] {
 			"command": attribute.StringListField(&v.Command, "Absolute path of a program on the directors, followed by its arguments. "+
 				"Like a check script, it runs without a shell, must be in the agent's `scripts.directory` or listed in `agent.hcl`, and "+
 				"must be writable only by its owner.").
-				IfUnknown(func() { v.Command = []string{"/"} }),
-			"style": attribute.StringField(&v.Style, style),
+				IfUnknown(func() { v.Command = []string{placeholderProgram} }),
+			"commands": commandsField(),
+			"style":    attribute.StringField(&v.Style, style),
 			"webhook": attribute.BindWithConfig(&v.Webhook, webhookObject.Single("Webhook endpoint that receives notifications as POST "+
-				"requests. Conflicts with `command`."), webhookObject.ReadPresent, webhookValue),
+				"requests. Conflicts with `command` and `commands`."), webhookObject.ReadPresent, webhookValue),
 			"states": attribute.Bind(&v.States, schema.SetAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
@@ -82,14 +83,28 @@ func Attribute(of string, states []string, style string) schema.Attribute {
 		"[Hooks](../guides/hooks.md).")
 }
 
-// Spec reads the attribute. config is the same attribute in the configuration, which has the secrets.
-func Spec(value, config types.Map) map[string]spec.Hook { return hook.ReadMap(value, config) }
+// Spec returns the hooks of a director. config is the same attribute in the configuration, which has the secrets.
+func Spec(value, config types.Map, director string) map[string]spec.Hook {
+	hooks := hook.ReadMap(value, config)
+	for name, v := range hooks {
+		if command := commandOf(value, name); command.HasEntry(director) {
+			v.Command = command.On(director)
+			hooks[name] = v
+		}
+	}
+	return hooks
+}
 
 // Value returns the attribute. Without hooks it is null, or an empty map if prior is one.
 func Value(hooks map[string]spec.Hook, prior types.Map) types.Map { return hook.MapValue(hooks, prior) }
 
-// WebhookPointer returns where the secret of a hook appears in the configuration. Other pointers stay as they are.
-func WebhookPointer(notify types.Map, pointer string) string {
+// ConfigPointer returns where a field of a director's hook appears in the configuration. Other pointers stay as they are.
+func ConfigPointer(notify types.Map, director, pointer string) string {
+	return Commands(notify).ConfigPointer(director, webhookPointer(notify, pointer))
+}
+
+// webhookPointer returns where the secret of a hook appears in the configuration. Other pointers stay as they are.
+func webhookPointer(notify types.Map, pointer string) string {
 	name, isHook := strings.CutPrefix(pointer, "/notify/")
 	name, isSecret := strings.CutSuffix(name, "/webhook/secret")
 	if !isHook || !isSecret {

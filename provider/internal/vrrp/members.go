@@ -29,12 +29,15 @@ func (m *instanceModel) DirectorsToValidate() []string {
 	if members := slices.Sorted(maps.Keys(m.Members.Elements())); len(members) > 0 {
 		return members
 	}
+	if m.Members.IsNull() {
+		return notify.Commands(m.Notify).DirectorsToValidate()
+	}
 	return []string{""}
 }
 
 // ConfigPointer maps priority, interface and addresses to a director's member, if they are set there.
 func (m *instanceModel) ConfigPointer(director, pointer string) string {
-	pointer = notify.WebhookPointer(m.Notify, m.authPassPointer(pointer))
+	pointer = notify.ConfigPointer(m.Notify, director, m.authPassPointer(pointer))
 	if m.Members.IsNull() || director == "" {
 		return pointer
 	}
@@ -56,6 +59,11 @@ func (m *instanceModel) ConfigPointer(director, pointer string) string {
 
 // TargetDirectors returns the members.
 func (m *instanceModel) TargetDirectors(all []string) ([]string, bool, spec.FieldErrors) {
+	targets, known, errs := m.memberNames(all)
+	return targets, known, append(errs, placement.CheckCommands(notify.Commands(m.Notify), targets, all)...)
+}
+
+func (m *instanceModel) memberNames(all []string) (names []string, known bool, errs spec.FieldErrors) {
 	switch {
 	case m.Members.IsUnknown():
 		return nil, false, nil
@@ -70,12 +78,13 @@ func (m *instanceModel) TargetDirectors(all []string) ([]string, bool, spec.Fiel
 			strings.Join(all, ", ")}}
 	}
 
-	names := slices.Sorted(maps.Keys(m.Members.Elements()))
+	names = slices.Sorted(maps.Keys(m.Members.Elements()))
 	return names, true, placement.UnknownDirectors("/members", names, all)
 }
 
 // PrepareImport makes a member of each director that has the instance, unless the provider has one director only.
 func (m *instanceModel) PrepareImport(actual map[string]spec.VRRPInstance, all []string) {
+	m.Notify = notify.PrepareImport(actual, instanceHooks)
 	m.Members = types.MapNull(memberType())
 	if len(all) == 1 {
 		return

@@ -69,7 +69,7 @@ func (m *instanceModel) CopyWriteOnly(config *instanceModel) {
 	m.configNotify = config.Notify
 }
 
-// ToSpec returns the instance for a director, with the member's own priority and interface.
+// ToSpec returns the instance for a director, with the member's own priority, interface and hook commands.
 func (m *instanceModel) ToSpec(director string) spec.VRRPInstance {
 	v := m.sharedSpec()
 	v.Priority = attribute.IntOr(m.Priority, spec.DefaultPriority)
@@ -79,6 +79,7 @@ func (m *instanceModel) ToSpec(director string) spec.VRRPInstance {
 		v.Interface = attribute.StringOr(attribute.Get[types.String](member, "interface"), v.Interface)
 	}
 	m.unicastToSpec(&v, director)
+	v.Notify = notify.Spec(m.Notify, m.configNotify, director)
 	return v
 }
 
@@ -119,7 +120,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.YieldOn = attribute.StringSet(m.YieldOn)
 	v.DrainTimeout = attribute.DurationPointer(m.DrainTimeout, 0)
 	v.ServicePorts = attribute.StringList(m.ServicePorts)
-	v.Notify = notify.Spec(m.Notify, m.configNotify)
+	v.Notify = notify.Spec(m.Notify, m.configNotify, "")
 	return v
 }
 
@@ -127,6 +128,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 // directors.
 func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
 	common := m.membersFromSpecs(actual)
+	m.Notify, common = notify.RefreshCommands(m.Notify, common, instanceHooks)
 
 	prior := m.sharedSpec()
 	prior.Priority = 0
@@ -135,6 +137,8 @@ func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
 	m.unicastFromSpecs(actual)
 	m.additionalPeersFromSpecs(actual)
 }
+
+func instanceHooks(v *spec.VRRPInstance) *map[string]spec.Hook { return &v.Notify }
 
 // membersFromSpecs sets the attributes that differ by director. It returns the specs without those differences.
 func (m *instanceModel) membersFromSpecs(actual map[string]spec.VRRPInstance) map[string]spec.VRRPInstance {
@@ -211,6 +215,7 @@ func (m *instanceModel) sharedFromSpec(v spec.VRRPInstance) {
 
 func (m *instanceModel) Validate(director string) spec.FieldErrors {
 	v := m.ToSpec(director)
+	v.Notify = notify.SpecToValidate(m.Notify, m.configNotify, director)
 	if m.SyncGroup.IsUnknown() {
 		v.SyncGroup = "unknown" // so that rules which need a sync group do not fail
 	}

@@ -34,12 +34,14 @@ func scriptEdits(all scope) {
 
 	s.right(`meant=["tcp_check_of_mysql"]`)
 
-	s = s.and(with(`command=; content=; process=; file=; arguments=; quorum=; timeout=; unit=`), does(func(c Config) { c.clearProbes(script) }))
+	s = s.and(with(`command=; commands=; content=; process=; file=; arguments=; quorum=; timeout=; unit=`), does(func(c Config) { c.clearProbes(script) }))
 	probeEdits(s.and(family("script probe"), on(Single, Pair, Anycast)), with(`timeout=`), true)
 	s.right(`unit="lvs-agent.service"`, family(systemdFamily))
 	s.wrong(`unit="lvs-agnet.service"`, family(systemdFamily))
 	s.right(`command=["/run/scripts/true"]; content="#!/bin/sh\nexit 0"; process="lvs-agent"`)
 	s.wrong(`command=["/run/scripts/false"]; command=["/run/scripts/missing"]; content="#!/bin/sh\nexit 1"; process="haproxy"`)
+	s.right(`commands.d1=["/run/scripts/true", "d1"]`, with(`command=["/run/scripts/true"]`))
+	s.wrong(`commands.d9=["/run/scripts/true"]`, with(`command=["/run/scripts/true"]`))
 	s.right(`file="/run/scripts/maintenance"`)
 	s.wrong(`file="/run/scripts/unlisted"`)
 	s.right(`arguments=["run"]; quorum=1`, with(`process="lvs-agent"`))
@@ -51,5 +53,5 @@ func scriptEdits(all scope) {
 		c.resetChecks()
 		c.addScript()
 		c.assign(service+".health_check", slowTiming+`; script.name=lvs_check_script.probe.name`)
-	})).wrong(`command=["/run/scripts/false"]`, with(`content=; file=; unit=`), does(func(c Config) { c.clearProbes(script) }))
+	})).wrong(`command=["/run/scripts/false"]`, with(`commands=; content=; file=; unit=`), does(func(c Config) { c.clearProbes(script) }))
 }

@@ -10,6 +10,8 @@ func hookEdits(s scope, state string) {
 	s = s.and(family("bookkeeping"))
 	program := s.in("notify.program", with(`command=["/run/scripts/true"]`))
 	program.right(`command=["/run/scripts/true", "changed"]; style="event"; timeout="20s"; states=["` + state + `"]`)
+	program.right(`commands.d1=["/run/scripts/true", "d1"]`)
+	program.wrong(`commands.d9=["/run/scripts/true"]`)
 	program.each(Slip, `command=["/run/scripts/false"]`, with(`retry=`))
 	program.in("secret", with(`value_wo=sha1("old"); value_wo_version=1`)).right(`value_wo=sha1("new"); value_wo_version=2`)
 	if state == "down" { // the hooks of a virtual server do not converge
