@@ -63,6 +63,24 @@ func TestWarningsOfTheAgentAreMatchedByCodeAndObject(t *testing.T) {
 	}
 }
 
+func TestPerDirectorCommandsAreNotDifferences(t *testing.T) {
+	t.Parallel()
+	with := func(argument string, timeout spec.Duration) spec.Desired {
+		command := []string{"/x", argument}
+		return spec.Desired{
+			CheckScripts:   map[string]spec.CheckScript{"own": {Command: command, Timeout: timeout}},
+			VirtualServers: map[string]spec.VirtualServer{"web": {Notify: map[string]spec.Hook{"own": {Command: command, Timeout: timeout}}}},
+		}
+	}
+
+	if diffs := differences(with("d1", 1), with("d2", 1)); diffs != nil {
+		t.Errorf("commands count as differences: %q", diffs)
+	}
+	if diff := cmp.Diff([]string{"virtual server web", "check script own"}, differences(with("d1", 1), with("d2", 2))); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestPerDirectorSettingsAreNotDifferences(t *testing.T) {
 	t.Parallel()
 	type settings struct {

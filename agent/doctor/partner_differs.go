@@ -67,7 +67,7 @@ func shared(d spec.Desired, own, other *spec.Snapshot) spec.Desired {
 // differences lists the objects that differ between two directors of a cluster.
 func differences(here, there spec.Desired) (all []string) {
 	all = append(all, unlike("VRRP instance", common(here.VRRPInstances), common(there.VRRPInstances))...)
-	all = append(all, unlike("virtual server", here.VirtualServers, there.VirtualServers)...)
+	all = append(all, unlike("virtual server", commonServices(here.VirtualServers), commonServices(there.VirtualServers))...)
 
 	servers := func(d spec.Desired) map[string]spec.RealServer {
 		byKey := map[string]spec.RealServer{}
@@ -79,9 +79,28 @@ func differences(here, there spec.Desired) (all []string) {
 	}
 	all = append(all, unlike("real server", servers(here), servers(there))...)
 
-	all = append(all, unlike("check script", here.CheckScripts, there.CheckScripts)...)
+	all = append(all, unlike("check script", commonScripts(here.CheckScripts), commonScripts(there.CheckScripts))...)
 	if spec.ETag(commonSettings(here.IPVSSettings)) != spec.ETag(commonSettings(there.IPVSSettings)) {
 		all = append(all, "IPVS settings")
+	}
+	return all
+}
+
+// commonScripts returns check scripts without their commands, which may differ between directors.
+func commonScripts(scripts map[string]spec.CheckScript) map[string]spec.CheckScript {
+	all := map[string]spec.CheckScript{}
+	for name, v := range scripts {
+		v.Command = nil
+		all[name] = v
+	}
+	return all
+}
+
+// commonServices returns virtual servers without the commands of their hooks, which may differ between directors.
+func commonServices(services map[string]spec.VirtualServer) map[string]spec.VirtualServer {
+	all := map[string]spec.VirtualServer{}
+	for name, v := range services {
+		all[name] = v.WithoutHookCommands()
 	}
 	return all
 }

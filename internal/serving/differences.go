@@ -69,10 +69,22 @@ func onlyIn(service, other spec.VirtualServerSnapshot) (addresses []string) {
 // differenceReason returns the cause of a difference between two reachable directors.
 func (c Cluster) differenceReason(name, reference, other string) Reason {
 	a, b := c[reference].VirtualServers[name], c[other].VirtualServers[name]
-	if a.ETag == b.ETag && a.Discovery != nil && spec.Equal(a.Discovery, b.Discovery) {
+	if haveSameSettings(a, b) && a.Discovery != nil && spec.Equal(a.Discovery, b.Discovery) {
 		return SourcesDiffer
 	}
 	return Differs
+}
+
+// haveSameSettings reports whether two directors have the same virtual server. Its ETag also covers the commands of its hooks,
+// which may differ on purpose.
+func haveSameSettings(a, b spec.VirtualServerSnapshot) bool {
+	if a.ETag == b.ETag {
+		return true
+	}
+
+	// Unlike spec.Equal, an ETag ignores secrets, which a partner's snapshot lacks.
+	hooksDiffer := spec.ETag(a.Spec.Notify) != spec.ETag(b.Spec.Notify)
+	return hooksDiffer && spec.ETag(a.Spec.WithoutHookCommands()) == spec.ETag(b.Spec.WithoutHookCommands())
 }
 
 // isIntendedFor reports whether the configuration puts a service of the reference, and its VIP, on another director too.

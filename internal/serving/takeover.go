@@ -110,6 +110,8 @@ func passes(service spec.VirtualServerSnapshot, server realServer) bool {
 // compareServers examines the servers that the candidate would use. current reports whether the holder's configuration
 // gives traffic to one of them, and fenced whether it may have fenced one.
 func compareServers(holder, candidate spec.VirtualServerSnapshot) (current, fenced bool) {
+	serviceChanged := !haveSameSettings(holder, candidate)
+
 	for address, server := range candidate.RealServers {
 		if !server.Status.Healthy || !isEnabled(server) {
 			continue
@@ -121,7 +123,7 @@ func compareServers(holder, candidate spec.VirtualServerSnapshot) (current, fenc
 
 		// Any change to a fenced server or to its service may have demoted the server.
 		if holder.Spec.Fences(there.Spec) || candidate.Spec.Fences(server.Spec) {
-			changed := there.ETag != server.ETag || holder.ETag != candidate.ETag
+			changed := there.ETag != server.ETag || serviceChanged
 			fenced = fenced || !wanted || changed
 		}
 	}

@@ -14,6 +14,7 @@ type changes = []spec.Change
 
 func TestTakeoverLosesOrRescuesAService(t *testing.T) {
 	const fenced = `"on_failure":"remove","drain_timeout":"0s"`
+	const hook1, hook2 = `"notify":{"a":{"command":["/x","1"]}}`, `"notify":{"a":{"command":["/x","2"]}}`
 	for name, c := range map[string]struct {
 		holder, candidate changes
 		holderFails       bool
@@ -28,6 +29,8 @@ func TestTakeoverLosesOrRescuesAService(t *testing.T) {
 		"fenced server was removed": {changes{st.Delete(1)}, changes{st.Server(1, fenced)}, true, "lost"},
 		"fenced server was drained": {changes{st.Web(fenced), st.Drain(1)}, changes{st.Web(fenced)}, false, "lost"},
 		"fenced server was demoted": {changes{st.Web(fenced), st.Server(1, `"backup":true`)}, changes{st.Web(fenced)}, false, "lost"},
+		"fenced, with own hooks":    {changes{st.Web(fenced + "," + hook1)}, changes{st.Web(fenced + "," + hook2)}, true, "rescued"},
+		"own hooks hide no fence":   {changes{st.Web(fenced + "," + hook1)}, changes{st.Web(hook2)}, false, "lost"},
 		"service became fenced":     {changes{st.Web(fenced)}, nil, false, "lost"},
 		"fenced servers are unused": {changes{st.Web(fenced)}, changes{st.Web(fenced), st.Server(90), st.Weight(3, 0), st.Server(4), st.Drain(4)}, false, ""},
 	} {

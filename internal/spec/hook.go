@@ -291,6 +291,17 @@ func (e *FieldErrors) command(at string, command []string) {
 	}
 }
 
+// WithoutHookCommands returns a copy for comparisons between directors, each of which may have its own commands.
+func (v *VirtualServer) WithoutHookCommands() VirtualServer {
+	common := *v
+	common.Notify = maps.Clone(v.Notify)
+	for name, hook := range common.Notify {
+		hook.Command = nil
+		common.Notify[name] = hook
+	}
+	return common
+}
+
 func hookSecrets(hooks map[string]Hook) (all []secretField) {
 	for name, hook := range hooks {
 		if w := hook.Webhook; w != nil {
