@@ -135,7 +135,7 @@ func (d *director) joinGroups() {
 			if first.Notify == nil {
 				first.Notify = map[string]spec.Hook{}
 			}
-			first.Notify["group-"+name] = hook
+			first.Notify[groupHookPrefix+name] = hook
 		}
 	}
 }

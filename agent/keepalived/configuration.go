@@ -42,6 +42,8 @@ func newConfiguration(directors []*director) *configuration {
 	c.validate()
 	c.dropUntracked()
 	c.checkFollowed()
+	c.checkBorrowedCommands()
+	c.checkRoleScripts()
 	c.granted = c.grants()
 	c.files = c.trackedFiles()
 	c.name()
@@ -165,6 +167,7 @@ func (c *configuration) dropUntracked() {
 func (r *router) on(m member) spec.VRRPInstance {
 	v := r.VRRPInstance
 	v.Interface, v.Priority = m.Interface, m.Priority
+	v.Notify = r.hooksOn(m)
 	v.UnicastSource = netip.Addr{}
 	v.UnicastPeers = nil
 	if r.unicasts() {
@@ -188,10 +191,15 @@ func (c *configuration) result() *Result {
 	w := &writer{defaults: newDefaults(), c: c, dir: commonDir(c.directors)}
 	w.write()
 	result := &Result{Main: w.main(), Variables: w.variables(), Programs: programsFile(c.granted, c.files), Remarks: w.all.sorted()}
-	for _, d := range c.directors {
-		result.Directors = append(result.Directors, d.name)
-	}
+	result.Directors = c.directorNames()
 	return result
+}
+
+func (c *configuration) directorNames() (names []string) {
+	for _, d := range c.directors {
+		names = append(names, d.name)
+	}
+	return names
 }
 
 // joinNames joins names into an English list.

@@ -320,6 +320,7 @@ func (d *director) completeUser(user string) {
 
 	for _, v := range d.scripts {
 		each(&v.uses)
+		each(&v.replaced)
 	}
 	for _, v := range d.instances {
 		each(&v.uses)

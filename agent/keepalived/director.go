@@ -47,6 +47,8 @@ type script struct {
 	// shell is a command line that needs a shell. Such a script is omitted.
 	shell   string
 	limited bool
+	// replaced has the command that a built-in check replaces.
+	replaced uses
 	// ownTimeout is the time limit of a command that a built-in check replaces, or 0.
 	ownTimeout spec.Duration
 	tracked    bool

@@ -52,12 +52,29 @@ type grant struct {
 	copied bool
 	// first are the remarks of the object that needs the grant first.
 	first *remarks
+	// onlyOn has the directors that run the program, unless all do. An agent reports a grant for a program that it lacks.
+	onlyOn []string
 }
 
 // grantList has grants in the order of their first use.
 type grantList struct {
 	all    []*grant
 	byPath map[string]*grant
+	// runners has the directors that run each program.
+	runners map[string]set[string]
+}
+
+// runsOn records that directors run a command.
+func (l *grantList) runsOn(command []string, directors ...string) {
+	if len(command) == 0 {
+		return
+	}
+
+	runners := l.runners[command[0]]
+	for _, name := range directors {
+		runners.add(name)
+	}
+	l.runners[command[0]] = runners
 }
 
 // call is one way in which a program runs.
@@ -69,24 +86,34 @@ type call struct {
 
 // grants returns the grants that the configuration's programs need, and adds a remark to the first object that needs each.
 func (c *configuration) grants() []*grant {
-	found := &grantList{byPath: map[string]*grant{}}
+	found := &grantList{byPath: map[string]*grant{}, runners: map[string]set[string]{}}
 	for _, s := range c.scripts {
-		s.grant(found, s.programs, s.Command)
+		for _, d := range c.directors {
+			command := s.commands.on(d.name, s.Command)
+			s.grant(found, s.programs, command)
+			found.runsOn(command, d.name)
+		}
 	}
 	for _, r := range c.routers {
 		for _, m := range r.members {
-			for _, name := range slices.Sorted(maps.Keys(r.Notify)) {
-				r.grant(found, m.programs, r.Notify[name].Command)
+			hooks := r.hooksOn(m)
+			for _, name := range slices.Sorted(maps.Keys(hooks)) {
+				r.grant(found, m.programs, hooks[name].Command)
+				found.runsOn(hooks[name].Command, m.director)
 			}
 		}
 	}
 	for _, b := range c.services {
 		for _, name := range slices.Sorted(maps.Keys(b.Notify)) {
 			b.grant(found, b.programs, b.Notify[name].Command)
+			found.runsOn(b.Notify[name].Command, b.directors...)
 		}
 	}
 
 	for _, g := range found.all {
+		if runners := found.runners[g.path]; len(runners) < len(c.directors) {
+			g.onlyOn = slices.Sorted(maps.Keys(runners))
+		}
 		if !g.copied {
 			g.first.todo(g.calls[0].by, "%s", g.todo())
 		}
@@ -164,12 +191,13 @@ const assumedRoot = "if the director has the user keepalived_script, keepalived 
 // todo returns the instructions for editing agent.hcl.
 func (g *grant) todo() string {
 	first := g.calls[0]
-	todo := fmt.Sprintf("allow it to run there: program %q { user = %q } in agent.hcl on each director", g.path, first.user)
+	where := cmp.Or(joinNames(g.onlyOn), "each director")
+	todo := fmt.Sprintf("allow it to run there: program %q { user = %q } in agent.hcl on %s", g.path, first.user, where)
 	switch {
 	case g.exact && len(g.calls) > 1:
-		todo = fmt.Sprintf("allow it: program %q in agent.hcl on each director, with an allow block for each of its %d commands", g.path, len(g.calls))
+		todo = fmt.Sprintf("allow it: program %q in agent.hcl on %s, with an allow block for each of its %d commands", g.path, where, len(g.calls))
 	case g.exact:
-		todo = fmt.Sprintf("allow it: program %q in agent.hcl on each director, with user = %q and arguments = %s", g.path, first.user, render(listOf(first.arguments)))
+		todo = fmt.Sprintf("allow it: program %q in agent.hcl on %s, with user = %q and arguments = %s", g.path, where, first.user, render(listOf(first.arguments)))
 	}
 	if g.rootHook {
 		todo += "; host_environment = true runs the hook outside the agent's sandbox"
@@ -199,8 +227,14 @@ func (g *grant) home() string {
 	return ""
 }
 
+// hiddenHome returns the advice for a program in a home directory. The agent inspects a program as its own user, so
+// ProtectHome=read-only does not help in /root and /run/user, whose permissions exclude other users.
 func hiddenHome(dir string) string {
-	return "the agent's service cannot access " + dir + ": move the program, or set ProtectHome=read-only with systemctl edit lvs-agent"
+	advice := "the agent's service cannot access " + dir + ": move the program to /etc or /usr"
+	if dir == "/home" {
+		advice += ", or give its directories mode 0755 and set ProtectHome=read-only with systemctl edit lvs-agent"
+	}
+	return advice
 }
 
 // programsFile returns the lines for agent.hcl, or "".
@@ -223,6 +257,9 @@ func programsFile(all []*grant, files []string) string {
 		b.WriteString("\n")
 		if home := g.home(); home != "" {
 			wrap(&b, "TODO "+hiddenHome(home))
+		}
+		if g.onlyOn != nil {
+			wrap(&b, "Only for "+joinNames(g.onlyOn)+".")
 		}
 		g.write(&b)
 	}

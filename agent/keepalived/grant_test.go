@@ -25,3 +25,13 @@ func TestGrantHasTheUserThatKeepalivedUses(t *testing.T) {
 		}
 	}
 }
+
+func TestProtectHomeIsNoRemedyForRootsHome(t *testing.T) {
+	t.Parallel()
+	for program, want := range map[string]bool{"/root/x": false, "/run/user/1000/x": false, "/home/app/x": true} {
+		got := textOf(convertTexts(t, instanceOf("web", 51, "notify "+program)))
+		if strings.Contains(got, "ProtectHome") != want {
+			t.Errorf("%s: want ProtectHome: %t, got %s", program, want, got)
+		}
+	}
+}

@@ -32,6 +32,13 @@ type member struct {
 	*instance
 }
 
+func (r *router) directorNames() (names []string) {
+	for _, m := range r.members {
+		names = append(names, m.director)
+	}
+	return names
+}
+
 // routers matches the instances of all directors.
 func routers(directors []*director) []*router {
 	var all []*router
@@ -46,6 +53,7 @@ func routers(directors []*director) []*router {
 		}
 	}
 
+	alignGroupHooks(all)
 	for _, r := range all {
 		r.merge(len(directors))
 	}
@@ -214,7 +222,7 @@ func (r *router) mergeTracks(kind string, of func(*spec.VRRPInstance) *map[strin
 // compare reports all other fields that differ. The first member's values are used.
 func (r *router) compare() {
 	own := map[string]bool{"interface": true, "priority": true, "preempt": true, "preempt_delay": true, "virtual_addresses": true, "excluded_addresses": true,
-		"track_scripts": true, "track_interfaces": true, "unicast_source": true, "unicast_peers": true, "auth_pass": true}
+		"track_scripts": true, "track_interfaces": true, "unicast_source": true, "unicast_peers": true, "auth_pass": true, "notify": true}
 
 	first := r.members[0]
 	usual := fieldsOf(first.VRRPInstance)
@@ -227,6 +235,7 @@ func (r *router) compare() {
 			}
 		}
 
+		r.compareHooks(first, m)
 		r.compareKeys(first, m)
 		if m.AuthPass != first.AuthPass {
 			r.todo(m.at, "%s and %s have different passwords, so they ignore each other's adverts and both are active: set the correct one", first.director, m.director)

@@ -71,6 +71,7 @@ func (v *script) run(s *statement, p program) {
 	v.Processes = spec.Processes{}
 	v.shell = ""
 	v.programs = nil
+	v.replaced = uses{}
 	v.Unit = ""
 	v.Probes = spec.Probes{}
 	v.ownTimeout = 0
@@ -82,6 +83,7 @@ func (v *script) run(s *statement, p program) {
 		v.Unit = check.unit
 		v.Probes = check.probes
 		v.ownTimeout = check.timeout
+		v.replaced.use(use{program: p, at: s})
 	case p.shell != "":
 		v.shell = p.shell
 	default:

@@ -52,12 +52,7 @@ func (w *writer) write() {
 
 // main returns the configuration without its variables.
 func (w *writer) main() string {
-	var files []string
-	for _, d := range w.c.directors {
-		files = append(files, d.name)
-	}
-
-	head := "# The configuration of keepalived on " + joinNames(files) + ", written by lvs-agent convert.\n"
+	head := "# The configuration of keepalived on " + joinNames(w.c.directorNames()) + ", written by lvs-agent convert.\n"
 	if w.all.hasTODO() {
 		head += "# Lines that need review are marked TODO.\n"
 	}
@@ -289,7 +284,8 @@ func (w *writer) script(s *checkScript) {
 	w.comment(s.at, s.remarks)
 	usual := spec.DefaultCheckScript()
 	usual.Timeout = s.Interval
-	w.resource("lvs_check_script", s.label, append(object{{"name", s.name}}, w.without(fieldsOf(s.CheckScript), fieldsOf(usual))...))
+	fields := append(object{{"name", s.name}}, w.without(fieldsOf(s.CheckScript), fieldsOf(usual))...)
+	w.resource("lvs_check_script", s.label, s.commands.addTo(fields, w.c.directorNames()))
 }
 
 func (w *writer) router(r *router) {
@@ -323,6 +319,11 @@ func (w *writer) router(r *router) {
 	if tracks, has := fields.get("track_scripts").(object); has {
 		for i, f := range tracks {
 			tracks[i].name = w.scriptName(f.name)
+		}
+	}
+	if hooks, has := fields.get("notify").(object); has {
+		for i, f := range hooks {
+			hooks[i].value = r.hookCommands(f.name).addTo(f.value.(object), r.directorNames())
 		}
 	}
 	if r.unicasts() {

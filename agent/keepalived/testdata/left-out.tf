@@ -48,6 +48,10 @@ resource "lvs_check_script" "mail" {
 }
 
 # vrrp_instance twice (left-out.conf:45)
+# TODO after a takeover, a failure of the script page is ignored for up to 5s, because a hook may restart the service:
+#   if the script checks a database's role, exempt it with proves_service = false in track_scripts
+# TODO after a takeover, a failure of the script mail is ignored for up to 5s, because a hook may restart the service:
+#   if the script checks a database's role, exempt it with proves_service = false in track_scripts
 # TODO left-out.conf:54: 192.0.2.43/32: the address is listed twice, and an agent advertises it once; keepalived up to
 #   2.3.2 advertises both and drops adverts with another list, so both directors become active: remove the duplicate
 #   from keepalived.conf on all directors first
