@@ -64,6 +64,9 @@ func (s *Sandbox) remedy(r request, with rights, output string) string {
 		return "sudo cannot gain privileges there: " + s.grantLine(r, `user = "NAME"`)
 	case !isDenied:
 		return ""
+	case deniedRootHome.MatchString(output) && !with.isRoot():
+		// ProtectHome=read-only would not help, because /root has mode 0700.
+		return "only root may enter /root: move the file"
 	case deniedHome.MatchString(output):
 		return "the agent's service cannot access home directories: move the file, or set ProtectHome=read-only with systemctl edit lvs-agent"
 	case deniedMail.MatchString(output):
@@ -98,8 +101,9 @@ func (s *Sandbox) remedy(r request, with rights, output string) string {
 
 // These match failures that the unit's sandbox causes, regardless of file permissions.
 var (
-	deniedHome = regexp.MustCompile(`(?im)(^|[^\w/.-])/(home|root|run/user)[/:'"].*permission denied`)
-	deniedMail = regexp.MustCompile(`(?i)\b(exim4?|postdrop|sendmail)\b.*(permission denied|operation not permitted)`)
+	deniedHome     = regexp.MustCompile(`(?im)(^|[^\w/.-])/(home|root|run/user)[/:'"].*permission denied`)
+	deniedRootHome = regexp.MustCompile(`(?im)(^|[^\w/.-])/root[/:'"].*permission denied`)
+	deniedMail     = regexp.MustCompile(`(?i)\b(exim4?|postdrop|sendmail)\b.*(permission denied|operation not permitted)`)
 )
 
 // droppedGroups begins a remedy with the groups that the user has after a login, but not in the sandbox. It returns "" if

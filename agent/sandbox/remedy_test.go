@@ -87,6 +87,7 @@ func TestRemedyGrantsWhatIsMissing(t *testing.T) {
 		{rights{as: root, capabilities: netAdmin}, Command{}, "/x: Permission denied", missing},
 		{rights{as: root}, Command{}, "chown: /x: Operation not permitted", ""},
 		{rights{as: root}, Command{}, "/x: line 2: /home/app/tool: Permission denied", "the agent's service cannot access home directories: move the file, or set ProtectHome=read-only with systemctl edit lvs-agent"},
+		{rights{as: nobody}, Command{}, "cat: /root/.my.cnf: Permission denied", "only root may enter /root: move the file"},
 		{rights{as: root}, Command{}, "postdrop: warning: create file maildrop/1: Permission denied", "mail programs cannot gain their privileges there: send the mail by SMTP, or use a webhook"},
 		{rights{as: root, capabilities: permittedCapabilities()}, Command{Hook: true}, "/x: Permission denied", `it may need to run outside the sandbox: host_environment = true in program "/x" in agent.hcl allows that, with fixed arguments`},
 		{rights{as: nobody, capabilities: 1 << unix.CAP_NET_RAW}, Command{Line: []string{"/etc/granted"}}, "RTNETLINK answers: Operation not permitted", `capabilities = ["net_admin", "net_raw"] in program "/etc/granted" grants that: agent.hcl:3`},

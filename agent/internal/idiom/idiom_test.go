@@ -86,6 +86,10 @@ func TestIdioms(t *testing.T) {
 		}},
 		{rootCheck, "/etc/keepalived/lib.sh:2 stops", costly, []string{`. "$(cd "$(dirname "$0")" && pwd)/lib.sh"; resign`}},
 		{rootCheck, "/opt/stop.py:3 stops", costly, []string{"python3 /opt/stop.py"}},
+		{rootCheck, "preempt = false", costly, []string{"systemctl stop keepalived", "systemctl start keepalived"}},
+		{weakCheck, "preempt = false", costly, []string{"killall keepalived"}},
+		{rootHook, "preempt = false", costly, []string{"killall keepalived"}},
+		{userCheck, "only root may enter /root", costly, []string{"grep -q a /root/x"}},
 		{weakCheck, "without a weight", costly, []string{"killall keepalived; exit 1"}},
 		{rootHook, "main.sh:2 stops", costly, []string{"\npkill keepalived; exit 1", "\nsh -c 'pkill keepalived'"}},
 		{rootHook, "stops", harmless, []string{
@@ -168,13 +172,18 @@ func TestDirectorKnowsItsSocketsLinksAndDaemons(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	if err := os.Mkdir(filepath.Join(dir, "closed"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
 	host := Host{Daemons: func() [][]string { return [][]string{{"/opt/appd", "-f", "-c", "/etc/app.conf"}} }}
 	for text, want := range map[string]string{
 		"echo | socat stdio unix-connect:" + socket + ",retry=1": "permissions also apply to root",
-		"ls " + dir + "/link":                "hides home directories",
-		"curl a || appd -c /etc/app.conf":    "starts appd directly",
-		"curl a || /opt/appd </dev/null":     "starts /opt/appd directly",
-		"appd ping; [ -n \"$(/opt/appd)\" ]": "",
+		"cat " + dir + "/closed/file":                            "needs the execute permission",
+		"ls " + dir + "/link":                                    "hides home directories",
+		"curl a || appd -c /etc/app.conf":                        "starts appd directly",
+		"curl a || /opt/appd </dev/null":                         "starts /opt/appd directly",
+		"appd ping; [ -n \"$(/opt/appd)\" ]":                     "",
 	} {
 		script := rootCheck
 		script.Command = []string{"/bin/sh", "-c", text}

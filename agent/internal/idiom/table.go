@@ -24,20 +24,20 @@ var keepalivedIdioms = []idiom{
 	{
 		match:       programIf(func(r *reading, s step) bool { return r.Role == WeakCheck && s.stopsKeepalived() }),
 		problem:     "stops keepalived with %s, which moves no VIP of an agent, and a failure of this check may not move it either",
-		replacement: "use exit 1 instead, and make the instance track the script without a weight",
+		replacement: "use exit 1 instead, and make the instance track the script without a weight" + preventFailback,
 		costly:      always,
 	},
 	{
 		match:       program(step.stopsKeepalived),
 		problem:     "stops keepalived with %s, which moves no VIP of an agent",
-		replacement: "use exit 1 instead, and track the script in each instance that must move",
-		forHook:     "remove the line, and make the instance track a check script that fails in this case",
+		replacement: "use exit 1 instead, and track the script in each instance that must move" + preventFailback,
+		forHook:     "remove the line, and make the instance track a check script that fails in this case" + preventFailback,
 		costly:      (*reading).keepsVIP,
 	},
 	{
 		match:       program(step.startsKeepalived),
 		problem:     "starts keepalived with %s, so that it competes with the agent for the VIPs",
-		replacement: "remove the line; a check script gives up the VIP with exit 1, and rejoins the election with exit 0",
+		replacement: "remove the line; a check script gives up the VIP with exit 1, and rejoins the election with exit 0" + preventFailback,
 		costly:      always,
 	},
 	{
@@ -104,10 +104,11 @@ var sandboxIdioms = []idiom{
 		costly:      always,
 	},
 	{
-		match:       (*reading).hiddenFile,
-		problem:     "uses %s, but the sandbox hides home directories",
-		replacement: "move it to /opt or /var/lib, or set ProtectHome=read-only with systemctl edit lvs-agent",
-		costly:      func(r *reading, s step) bool { return r.decidesCheck(s) || r.isCheck() && s.loadsSettings() },
+		match:   (*reading).hiddenFile,
+		problem: "uses %s, but the sandbox hides home directories",
+		replacement: "move it to /opt or /var/lib, or set ProtectHome=read-only with systemctl edit lvs-agent if the " +
+			"script's user may enter its directory; only root may enter /root",
+		costly: func(r *reading, s step) bool { return r.decidesCheck(s) || r.isCheck() && s.loadsSettings() },
 	},
 	{
 		match:       (*reading).hiddenCredentials,
@@ -122,10 +123,11 @@ var sandboxIdioms = []idiom{
 		costly:      (*reading).losesState,
 	},
 	{
-		match:       (*reading).forbiddenFile,
-		problem:     "uses %s, whose permissions also apply to root in the sandbox",
-		replacement: "give the group root access to it, or run the script as its owner",
-		costly:      (*reading).losesState,
+		match:   (*reading).forbiddenFile,
+		problem: "uses %s, whose permissions also apply to root in the sandbox",
+		replacement: "give the group root access to it, or run the script as its owner; in both cases, each directory in its " +
+			"path needs the execute permission, which mode 0600 lacks",
+		costly: (*reading).losesState,
 	},
 	{
 		match:       programIf((*reading).needsExecutables),
@@ -194,6 +196,9 @@ const (
 	nginxLog      = "/var/log/nginx/error.log"
 	useSystemdRun = "run the command through systemd-run --wait --pipe, as root"
 	leaveSandbox  = `; or give the hook user = "root", fixed arguments and host_environment = true in agent.hcl`
+
+	// A stopped keepalived stays out of the election until an operator starts it, whereas a failed check may pass again.
+	preventFailback = "; the VIP can return once the check passes again, so a database also needs preempt = false"
 )
 
 var idiomsOfAllScripts = slices.Concat(keepalivedIdioms, durationIdioms)
