@@ -157,6 +157,7 @@ func (a *Agent) assembleReadiness() {
 
 	s.Gate = readiness.New(readiness.Config{
 		Sources:        current,
+		BlockingHook:   s.Hooks.BlocksTakeover,
 		VetoPreemption: s.Engine.VetoPreemption,
 		Scripts:        a.scriptStatuses,
 		Ruled:          a.ruled,

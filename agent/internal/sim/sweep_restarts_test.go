@@ -183,3 +183,26 @@ func TestPossibleRoleCheckGetsNoLongGraceAndNamesTheHook(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyAWorkingHolderIsKeptWhileTheBackupHookRuns(t *testing.T) {
+	const hooks = `notify = { all = { command = ["/run/scripts/notify"], states = ["active", "backup"], timeout = "2m" } }`
+
+	for name, end := range map[string]func(*cluster){
+		"the hook exits":   func(*cluster) { time.Sleep(time.Minute) },
+		"the holder fails": func(c *cluster) { c.inject(c.d2, edit.ProxyDies); time.Sleep(3 * time.Second) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, 2, proxyPair(hooks), func(c *cluster) {
+				c.d1.program.Store(new(func(ctx context.Context) { _ = pause(ctx, 100*time.Second) }))
+				c.beginFailback()
+				time.Sleep(time.Minute)
+				during := c.holder()
+
+				end(c)
+				if after := c.holder(); during != "d2" || after != "d1" {
+					c.t.Errorf("the holder is %s and then %s, want d2 and d1", during, after)
+				}
+			})
+		})
+	}
+}

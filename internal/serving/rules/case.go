@@ -36,6 +36,8 @@ type Case struct {
 
 	// Unsynced is why the candidate lacks the open connections, and Incomplete why it may lack services that it is about to get.
 	Unsynced, Incomplete string
+	// BlockingHook is a running hook of the candidate that its takeover hook would have to wait for.
+	BlockingHook string
 	// Lagging is why the candidate's database lacks writes from before the request.
 	Lagging string
 	// ready is the result of serving.Cluster.Ready, for an apply.

@@ -231,6 +231,9 @@ func (c Case) candidateIsStarting() Decision {
 			return wait(checks).after(left)
 		case c.Incomplete != "":
 			return wait(c.Incomplete).endedBy(fixByApply)
+		case c.BlockingHook != "" && !c.Holder.MayBeFailing():
+			// The hook's timeout bounds this wait.
+			return wait("its hook " + c.BlockingHook + " is still running, and would delay its takeover hook")
 		}
 		return next
 	}

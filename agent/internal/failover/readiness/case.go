@@ -41,6 +41,9 @@ func (f facts) caseOf(q question, partner rules.Standing) rules.Case {
 
 	if q.object.Kind == spec.KindVRRPInstance {
 		c.Lagging = f.lagging[q.object.Name][c.Candidate.Name]
+		if f.blockingHook != nil {
+			c.BlockingHook = f.blockingHook(q.object.Name)
+		}
 	}
 	return c
 }

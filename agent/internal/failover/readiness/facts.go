@@ -35,6 +35,8 @@ type facts struct {
 	lagging rules.Lag
 	// holdDowns may be nil if there are none.
 	holdDowns *holdDowns
+	// blockingHook is that of Config. It is set only for a preemption.
+	blockingHook func(instance string) string
 	// resigned has the groups that have already been given up for the present stop of their service.
 	resigned map[spec.Subject]bool
 }

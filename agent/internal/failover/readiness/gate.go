@@ -30,7 +30,7 @@ type Candidates struct {
 	SetReadiness func(name, reason string)
 }
 
-// Config is what a Gate needs. Only Scripts and Ruled may be nil.
+// Config is what a Gate needs. Only Scripts, BlockingHook and Ruled may be nil.
 type Config struct {
 	Sources
 	Instances, Addresses Candidates
@@ -40,6 +40,8 @@ type Config struct {
 	ExpectMove func() (left time.Duration)
 	// Scripts reads the positions of the databases, which change too often to be in a snapshot.
 	Scripts func(context.Context) ScriptStatuses
+	// BlockingHook is the method BlocksTakeover of hook.Hooks.
+	BlockingHook func(instance string) string
 	// Ruled is called when the result of Ruling changes. isNew means that another rule applies than before.
 	Ruled func(instance string, r spec.Ruling, isNew bool)
 }
@@ -125,7 +127,7 @@ func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 	}
 
 	f := g.facts(ctx)
-	f.sinceFilled, f.holdDowns = g.sinceFilled(), &g.holdDowns
+	f.sinceFilled, f.holdDowns, f.blockingHook = g.sinceFilled(), &g.holdDowns, g.BlockingHook
 	f.lasted = func(c condition) time.Duration { return g.streaks.observe(c, time.Now()) }
 	f.lagging = g.backlogs.measure(ctx, f, slices.Collect(maps.Keys(instances)), g.Scripts)
 

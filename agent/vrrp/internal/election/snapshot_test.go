@@ -24,6 +24,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 			Preempt:      true,
 			PreemptDelay: 5 * time.Second,
 			NeedsPermit:  true,
+			Restarting:   true,
 			FastPreempt:  true,
 			Unheard:      true,
 			Deaf:         true,
