@@ -89,7 +89,8 @@ func (g *restartGrace) observe(r result, unhealthy bool) {
 		g.attempt.overdue = !r.at.Before(g.attempt.usualDeadline)
 
 		wasLateBefore := !g.late.at.IsZero()
-		if wasLateBefore && g.attempt.overdue && unhealthy {
+		noGraceHelps := g.mayCheckRole || r.at.Sub(g.lastStart) >= longGrace
+		if wasLateBefore && noGraceHelps && g.attempt.overdue && unhealthy {
 			g.late.recurred = r.at
 		}
 	}

@@ -63,7 +63,8 @@ type director struct {
 	// mySQL, if set, responds to the checks of all local ports.
 	mySQL atomic.Pointer[backend.Database]
 	// program, if set, stands in for the program of every hook.
-	program atomic.Pointer[func(context.Context)]
+	program     atomic.Pointer[func(context.Context)]
+	programRuns atomic.Int32
 }
 
 func (d *director) api() netip.AddrPort {

@@ -111,6 +111,7 @@ func (h *host) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 
 func (h *host) Notify(ctx context.Context, _ spec.HookID, v spec.Hook, _ spec.Notification) (hook.Result, error) {
 	if program := h.director.program.Load(); program != nil && len(v.Command) > 0 {
+		h.director.programRuns.Add(1)
 		(*program)(ctx)
 	}
 	return hook.Delivered, nil

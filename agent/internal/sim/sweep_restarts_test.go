@@ -108,6 +108,8 @@ func TestPairWithASlowCheckSettles(t *testing.T) {
 
 func (c *cluster) wantToSettle(restart time.Duration) {
 	got := c.measure(5 * time.Minute)
+	// A holder that resigns in vain runs its hook again, although the VIP has not moved.
+	got.takeovers = max(got.takeovers, int(c.d1.programRuns.Load()+c.d2.programRuns.Load()))
 	c.t.Log(got)
 
 	// Apart from the first failure and one failed check, only the restarts may cost time.

@@ -66,6 +66,12 @@ func (c Case) yieldBlindly() Decision {
 		return stay(spec.UnreachableCandidate).endedBy(own.repair())
 	}
 
+	// If no router takes over, the hook runs again and begins the restart anew. A weight has already offered the VIPs.
+	hasOffered := own.Spec.Preempt && own.lostPriority() > 0
+	if restart, _ := own.unfinishedRestart(); restart != "" && hasOffered {
+		return wait(restart).endedBy(own.repair())
+	}
+
 	detail := "this director cannot serve, and cannot reach another one: " + own.Status.LocalService.Detail
 	return move(detail).urgently().after(weightsFirst - c.Lasted)
 }
