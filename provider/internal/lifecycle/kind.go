@@ -69,6 +69,8 @@ type Kind[Spec, State any] struct {
 	// AtStake returns the VIPs that a director may lose if a change of the object trips a tracker. It may be nil, and
 	// requires Failure.
 	AtStake func(s *spec.Snapshot, key string) []netip.Addr
+	// Reweigh predicts the effect of a change of the trackers. It returns false unless only their weights change. It may be nil.
+	Reweigh func(present map[string]*spec.Object[Spec, State], want func(director string) Spec) (Reweighing, bool)
 	// Election is set for kinds whose directors elect the holder of the VIPs.
 	Election *Election[Spec]
 

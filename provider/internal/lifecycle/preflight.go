@@ -103,7 +103,7 @@ func (r *clusterResource[Spec, State, M]) sendDryRuns(ctx context.Context, diags
 	}
 
 	// A director that may let a tracker fail still has to accept the rest of the change.
-	w.tripping = r.permitTrips(ctx, diags, key, dryRuns)
+	w.tripping = r.permitTrips(ctx, diags, w, key, dryRuns)
 	if w.tripping != nil {
 		tripping, _ := r.cluster.Find(w.tripping)
 		maps.Copy(dryRuns, cluster.InParallel(ctx, tripping, dryRun))

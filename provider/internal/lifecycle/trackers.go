@@ -12,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
 
@@ -27,7 +28,9 @@ type trippedDirectors struct {
 
 // permitTrips returns the directors that rejected a dry run because a tracker would fail there, provided that others
 // accepted it and can serve the VIPs. Such a change is how an operator moves traffic off a sick director.
-func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags *diag.Diagnostics, key string, dryRuns cluster.Outcomes[bool]) []string {
+func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags *diag.Diagnostics, w *write[Spec], key string,
+	dryRuns cluster.Outcomes[bool],
+) []string {
 	var tripping []string
 	for _, d := range slices.Sorted(maps.Keys(dryRuns)) {
 		if client.TripsTracker(dryRuns[d].Err) {
@@ -38,13 +41,20 @@ func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags
 		return nil
 	}
 
+	// New weights make no tracker fail, so only a move of the VIPs can do harm.
+	effect, onlyReweighs := r.reweighing(ctx, w, key, dryRuns)
+	if onlyReweighs && effect.MovesTo == "" {
+		return tripping
+	}
+
 	r.tripped.mu.Lock()
 	defer r.tripped.mu.Unlock()
 
 	now := serving.Cluster(r.cluster.CurrentSnapshots(ctx))
 	var successors []string
 	for d := range dryRuns.Values() {
-		if now[d] != nil && !slices.Contains(r.tripped.names, d) {
+		mayWin := !onlyReweighs || d == effect.MovesTo
+		if mayWin && now[d] != nil && !slices.Contains(r.tripped.names, d) {
 			successors = append(successors, d)
 		}
 	}
@@ -53,6 +63,10 @@ func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags
 	directors, _ := r.cluster.Find(tripping)
 	for _, d := range directors {
 		if now[d.Name] == nil || !r.covered(now, lag, d.Name, d.KeyOf(r.kind.id(key)), successors) {
+			if onlyReweighs {
+				diags.AddError(r.unableTo("Update"), fmt.Sprintf("With the new weights, the VIPs of %s would move to director %s, "+
+					"which is not ready to serve them. To see why, run lvs-agent status --cluster.", key, effect.MovesTo))
+			}
 			return nil
 		}
 	}
@@ -66,6 +80,31 @@ func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags
 	}
 	r.tripped.names = append(r.tripped.names, tripping...)
 	return tripping
+}
+
+// Reweighing is the effect of other weights for the same trackers.
+type Reweighing struct {
+	// MovesTo is the director that the weights give the VIPs to, or "" if they move none.
+	MovesTo string
+}
+
+// reweighing returns false if a write changes more about the trackers than their weights, or if that is unknown.
+func (r *clusterResource[Spec, State, M]) reweighing(ctx context.Context, w *write[Spec], key string, dryRuns cluster.Outcomes[bool],
+) (Reweighing, bool) {
+	if r.kind.Reweigh == nil {
+		return Reweighing{}, false
+	}
+
+	directors, _ := r.cluster.Find(slices.Collect(maps.Keys(dryRuns)))
+	reachable := selectDirectors(directors, func(d *cluster.Director) bool { return !r.maySkip(dryRuns[d.Name].Err) })
+	present := cluster.InParallel(ctx, reachable, func(ctx context.Context, d *cluster.Director) (*spec.Object[Spec, State], error) {
+		return r.kind.collection(d.Client).Get(ctx, d.KeyOf(r.kind.id(key)))
+	})
+
+	if len(present.Errs()) > 0 {
+		return Reweighing{}, false
+	}
+	return r.kind.Reweigh(present.Values(), w.want)
 }
 
 // covered reports whether each VIP that a director may lose has a successor that is ready for it.

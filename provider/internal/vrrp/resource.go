@@ -43,6 +43,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 		Keep:       spec.VRRPInstance.Keeping,
 		Drop:       spec.VRRPInstance.WithoutExcluded,
 	}
+	k.Reweigh = reweigh
 	k.AtStake = func(s *spec.Snapshot, name string) []netip.Addr { return s.VRRPInstances[name].Spec.VIPs() }
 	return k
 }
