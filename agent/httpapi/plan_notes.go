@@ -45,6 +45,7 @@ func registerPlanNotes(h huma.API, a *api) {
 	})
 
 	registerPlanNoteList(h, a)
+	registerSkippedUpdates(h, a)
 }
 
 // registerPlanNoteList adds the routes by which operators inspect and delete notes.

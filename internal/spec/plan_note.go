@@ -22,7 +22,7 @@ type PlanIntent struct {
 
 	Keeps   bool        `json:"keeps,omitzero" doc:"another resource of the plan manages the object afterward"`
 	Creates Fingerprint `json:"creates,omitempty" doc:"hashes of that resource's attributes, if the plan creates it; with edit, the hash of the virtual server after the update; without keeps and edit, the hash of an object that this one no longer refers to afterward"`
-	To      string      `json:"to,omitempty" doc:"ID of that resource, if it is in the state already"`
+	To      string      `json:"to,omitempty" doc:"ID of that resource, if it is in the state already; with edit, that of a resource with unknown values, whose update may do less"`
 	Ungroup bool        `json:"ungroup,omitzero" doc:"the object is a group, and that resource is a single real server"`
 
 	Manages Management `json:"manages,omitempty" enum:"import,state" doc:"a resource is importing the object, or has it in its state, so it is not unmanaged"`

@@ -25,6 +25,9 @@ type Stage struct {
 // Deadline returns when the edit is rolled back, if it can be.
 func (s Stage) Deadline() time.Time { return s.Since.Add(StageLasts) }
 
+// AwaitsWrite reports whether the stage lacks only the rest of its edit, or a trial that passes.
+func (s Stage) AwaitsWrite() bool { return s.Blocked == "" && !s.RolledBack }
+
 // VIPSource is the VRRP instance or anycast address that brings a VIP to a director.
 type VIPSource struct {
 	Kind Kind   `json:"kind"`

@@ -194,10 +194,11 @@ type VirtualServerState struct {
 
 	Discovery *DiscoveryState `json:"discovery,omitzero" doc:"set if the real servers come from DNS or a file"`
 
-	StagedUntil    time.Time        `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration; at this time the change is rolled back if it can be, and otherwise it stays incomplete"`
-	StagedEndpoint string           `json:"staged_endpoint,omitempty" doc:"with staged_until: where the previous configuration serves, such as tcp:192.0.2.100:80"`
-	StagedAddress  string           `json:"staged_address,omitempty" doc:"with staged_until: the VIP of the previous configuration"`
-	StagedMethod   ForwardingMethod `json:"staged_forwarding_method,omitempty" doc:"with staged_until: the forwarding_method of the previous configuration"`
+	StagedUntil      time.Time        `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration; at this time the change is rolled back if it can be, and otherwise it stays incomplete"`
+	StageAwaitsWrite bool             `json:"stage_awaits_write,omitzero" doc:"a verified write of the unchanged virtual server retries the staged change"`
+	StagedEndpoint   string           `json:"staged_endpoint,omitempty" doc:"with staged_until: where the previous configuration serves, such as tcp:192.0.2.100:80"`
+	StagedAddress    string           `json:"staged_address,omitempty" doc:"with staged_until: the VIP of the previous configuration"`
+	StagedMethod     ForwardingMethod `json:"staged_forwarding_method,omitempty" doc:"with staged_until: the forwarding_method of the previous configuration"`
 }
 
 // Fallback describes what the virtual server uses for lack of healthy primary servers, or returns "".

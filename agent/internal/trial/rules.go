@@ -14,6 +14,7 @@ type rule struct {
 // rulesBeforeTrial are in order of precedence.
 var rulesBeforeTrial = []rule{
 	{name: "Unverified", matches: isUnverified, decide: takeEffect},
+	{name: "Untimely retry", matches: isUntimelyRetry, decide: keepStage},
 	{name: "Service is down", matches: serviceIsDown, decide: takeEffect},
 	{name: "Service is destroyed", matches: destroysService, decide: takeEffect},
 	{name: "Replaced by a group", matches: isReplacedByGroup, decide: takeEffect},
@@ -57,6 +58,22 @@ func isUnverified(s *serviceWrite) bool {
 
 	return !s.Verify
 }
+
+// isUntimelyRetry matches a write of an unchanged virtual server that must not decide about its stage. During an outage it would
+// skip the trial, and before the plan's writes of real servers it would fail the apply that corrects them.
+func isUntimelyRetry(s *serviceWrite) bool {
+	putsService := s.Kind == spec.KindVirtualServer && !s.Deletes
+	if !putsService || !s.staged || !s.stored.from.Stages[s.stored.name].AwaitsWrite() {
+		return false
+	}
+
+	was, is := s.stored.services()
+	serversMayFollow := len(s.plan.Weights) > 0 || s.plan.AddsUnknown
+	leavesItToServers := serversMayFollow && !s.plan.Settles
+	return spec.Equal(was, is) && (s.level == down || leavesItToServers)
+}
+
+func keepStage(s *serviceWrite) verdict { return verdict{stage: true, review: s.level == down} }
 
 // serviceIsDown matches every write during an outage. There is no traffic to lose, and the write may be the fix.
 func serviceIsDown(s *serviceWrite) bool { return s.level == down }

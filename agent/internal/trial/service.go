@@ -92,6 +92,10 @@ func (s *serviceWrite) hasMisfits() bool {
 
 // expectsUnknown reports whether servers that the plan could not name may still follow this write.
 func (s *serviceWrite) expectsUnknown() bool {
+	if s.plan.UpdatesUnknown {
+		return true
+	}
+
 	// A group brings all of its servers in one write, even if it turns out to have none.
 	putsGroup := s.Kind == spec.KindRealServerGroup && !s.Deletes
 

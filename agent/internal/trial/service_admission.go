@@ -148,10 +148,12 @@ func (a *serviceAdmission) amend(before, after spec.Desired) ([]spec.Change, err
 	a.final = s
 	a.result = result
 
+	settled := staging.Settle(before, after, s.stored.name, s.By)
 	if result.stage {
-		return s.changesToStage(result, now)
+		changes, err := s.changesToStage(result, now)
+		return append(changes, settled...), err
 	}
-	return s.changesToTakeEffect(now), nil
+	return append(s.changesToTakeEffect(now), settled...), nil
 }
 
 // finalVerdict returns the verdict of the write inside its transaction, or ErrStale if it has to be judged again.

@@ -119,8 +119,7 @@ func (v *Verifier) tryPlacement(s *serviceWrite) error {
 
 	if movesToMissingVIP(s) {
 		_, is := s.whole.services()
-		return &spec.Regression{Reason: wouldStop(s.Key, fmt.Sprintf("no VRRP instance or anycast address has %s. If "+
-			"the address is right, add it to one in this apply or an earlier one", is.Address))}
+		return missingVIPRegression(s.Key, is.Address)
 	}
 	return v.tryFollow(s)
 }

@@ -3,6 +3,7 @@ package trial
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -95,6 +96,9 @@ func (a *vipAdmission) amend(before, after spec.Desired) (changes []spec.Change,
 	for _, name := range a.toStage {
 		changes = append(changes, staging.Begin(before, after, name, "", time.Now())...)
 	}
+	for _, name := range a.affected {
+		changes = append(changes, staging.Settle(before, after, name, a.write.By)...)
+	}
 	return changes, nil
 }
 
@@ -134,6 +138,10 @@ func servicesOnChangedVIPs(w Write, before, after spec.Desired) (names []string)
 func (v *Verifier) servicesToStage(w Write, before, after spec.Desired, affected []string) (names []string, _ error) {
 	running := staging.Effective(before)
 	for _, name := range affected {
+		if failsToBringVIP(w, before, after, name) {
+			return nil, missingVIPRegression(name, after.VirtualServers[name].Address)
+		}
+
 		losesVIP := change{name, before, after}.strandsVIP()
 		if !losesVIP || v.levelOf(running, name) == down {
 			continue
@@ -142,18 +150,35 @@ func (v *Verifier) servicesToStage(w Write, before, after spec.Desired, affected
 		// The VIP may go if it is no longer needed, or moves to another instance.
 		plan := staging.PlanOf(before, after, name, w.By)
 		releasesVIP := plan.Destroys || plan.AddsVIP
+		isTentative := !plan.Destroys && !plan.SurelyAddsVIP
 
 		switch {
 		case plan.MayMove(before):
 			names = append(names, name)
 		case !releasesVIP:
 			return nil, strandedRegression(before, name, &plan)
-		case plan.Presumed, plan.Disputed:
-			// The apply may follow another plan, so the write that justifies the removal may never come.
+		case plan.Presumed, plan.Disputed, isTentative:
+			// The apply may follow another plan or get other values, so the write that justifies the removal may never come.
 			names = append(names, name)
 		}
 	}
 	return names, nil
+}
+
+// failsToBringVIP reports whether a write was the last one that could have added the address which a stage waits for.
+func failsToBringVIP(w Write, before, after spec.Desired, name string) bool {
+	stage, address := before.Stages[name], after.VirtualServers[name].Address
+	if awaitsVIP := stage.VIP != nil && address.IsValid() && after.SourceOf(address) == nil; !awaitsVIP {
+		return false
+	}
+
+	plan := staging.PlanOf(before, after, name, w.By)
+	return plan.Settles && !plan.AddsVIP && !plan.Destroys && !plan.UpdatePending(after)
+}
+
+func missingVIPRegression(service string, address netip.Addr) *spec.Regression {
+	return &spec.Regression{Reason: wouldStop(service, fmt.Sprintf("no VRRP instance or anycast address has %s. If "+
+		"the address is right, add it to one in this apply or an earlier one", address))}
 }
 
 // strandedRegression returns the rejection of a write that removes the address of a served virtual server.

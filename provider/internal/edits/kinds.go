@@ -27,10 +27,15 @@ func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
 
 	was := s.present.Spec
 	s.planned = *c.Spec
-	s.edit.Moves = s.planned.Address != was.Address
 	s.shrinks = s.shrinks || s.planned.Quorum != was.Quorum
-	if s.planned.EditTag() != was.EditTag() {
-		s.edit.Updates = was.EditTag()
+
+	// An unknown value counts as a change even where its placeholder equals the present value.
+	moves := s.planned.Address != was.Address
+	switch {
+	case c.Unknown && c.Owner != "":
+		*s.possibly(c.Owner) = spec.PlannedEdit{Updates: was.EditTag(), Moves: moves}
+	case s.planned.EditTag() != was.EditTag():
+		s.edit.Updates, s.edit.Moves = was.EditTag(), moves
 		if !c.Unknown {
 			s.result = spec.Fingerprint(s.planned.EditTag())
 		}
@@ -54,7 +59,7 @@ func RealServer(d *Director, c Change[spec.RealServer]) {
 	key, err := spec.ParseServerKey(c.Key)
 	switch {
 	case c.Unknown || err != nil:
-		s.edit.AddsUnknown = true
+		s.possibly(c.Owner).AddsUnknown = true
 
 		// The new weight of an existing server may turn out to be 0.
 		if err == nil && s.presentWeight(key.Address) > 0 {
@@ -82,6 +87,12 @@ func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
 	var planned map[string]spec.RealServer
 	switch {
 	case c.Spec != nil && !c.Unknown && keepsServers(s.present.Discovery, c.Spec.Discovery):
+		return
+	case c.Unknown && c.Owner != "":
+		s.possibly(c.Owner).AddsUnknown = true
+		for address := range s.floor {
+			s.lower(address, 0)
+		}
 		return
 	case c.Unknown, c.Spec != nil && c.Spec.Discovery != nil:
 		s.edit.AddsUnknown = true
@@ -149,25 +160,25 @@ func (d *Director) guardMove(from *service, plannedKey string) {
 // VRRPInstance is the Recorder of VRRP instances.
 func VRRPInstance(d *Director, c Change[spec.VRRPInstance]) {
 	if c.Spec != nil {
-		d.changeVIPs(d.snapshot.VRRPInstances[c.Key].Spec.VIPs(), c.Spec.VIPs(), c.Unknown)
+		d.changeVIPs(d.snapshot.VRRPInstances[c.Key].Spec.VIPs(), c.Spec.VIPs(), c.Unknown, c.Owner)
 	}
 }
 
 // AnycastAddress is the Recorder of anycast addresses.
 func AnycastAddress(d *Director, c Change[spec.AnycastAddress]) {
 	if c.Spec != nil {
-		d.changeVIPs(d.snapshot.AnycastAddresses[c.Key].Spec.Addresses, c.Spec.Addresses, c.Unknown)
+		d.changeVIPs(d.snapshot.AnycastAddresses[c.Key].Spec.Addresses, c.Spec.Addresses, c.Unknown, c.Owner)
 	}
 }
 
 // changeVIPs records the addresses that an object gains and loses. An added one may complete the edit of any service.
-func (d *Director) changeVIPs(present, planned []netip.Addr, unknown bool) {
+func (d *Director) changeVIPs(present, planned []netip.Addr, unknown bool, owner string) {
 	if unknown {
 		planned = append(slices.Clip(planned), netip.Addr{})
 	}
 	for _, vip := range planned {
 		if !slices.Contains(present, vip) {
-			d.addedVIPs[vip] = true
+			d.addedVIPs[addedVIP{vip, owner}] = true
 			maps.Copy(d.touched, d.services)
 		}
 	}

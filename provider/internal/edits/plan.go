@@ -5,7 +5,6 @@ package edits
 import (
 	"context"
 	"errors"
-	"net/netip"
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
@@ -33,9 +32,8 @@ type Director struct {
 	// services are those that exist before the plan, by their present name.
 	services map[string]*service
 	// touched are the services that may have something new to announce.
-	touched map[string]*service
-	// addedVIPs has the zero address if the plan adds VIPs that it does not know yet.
-	addedVIPs map[netip.Addr]bool
+	touched   map[string]*service
+	addedVIPs map[addedVIP]bool
 }
 
 // Change is what a plan does to one object on one director.
@@ -45,6 +43,8 @@ type Change[Spec any] struct {
 	// Spec is the planned spec, or nil if the object is deleted. With Unknown it lacks values.
 	Spec    *Spec
 	Unknown bool
+	// Owner is the ID of the resource if the change is an update, and otherwise "".
+	Owner string
 }
 
 // OptionalNoteError is the failure to announce a simple edit. The plan can be applied without that note.
@@ -72,8 +72,9 @@ func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Clu
 	for name, s := range edits.touched {
 		delete(edits.touched, name)
 
-		send := func(edit spec.PlannedEdit) error {
+		send := func(edit spec.PlannedEdit, tentativeFor string) error {
 			intent := spec.PlanIntent{Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, Edit: &edit, Creates: s.result}
+			intent.To = tentativeFor
 			_, err := d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: spec.KindVirtualServer, Key: name, PlanIntent: intent})
 			return err
 		}
@@ -102,7 +103,7 @@ func (p *Plan) of(d *cluster.Director, s *spec.Snapshot) *Director {
 			snapshot:  s,
 			services:  map[string]*service{},
 			touched:   map[string]*service{},
-			addedVIPs: map[netip.Addr]bool{},
+			addedVIPs: map[addedVIP]bool{},
 		}
 	}
 	return p.directors[d]

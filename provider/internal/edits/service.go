@@ -20,6 +20,9 @@ type service struct {
 	result spec.Fingerprint
 	// edit has the flags so far, and the servers that have not been announced yet.
 	edit spec.PlannedEdit
+	// tentative has what resources may do in addition, by their IDs, and unsent those that have not been announced yet.
+	tentative map[string]*spec.PlannedEdit
+	unsent    map[string]bool
 	// resources counts the resources that take part in the edit.
 	resources int
 
@@ -46,6 +49,7 @@ type service struct {
 func newService(present spec.VirtualServerSnapshot) *service {
 	s := &service{present: present, planned: present.Spec, floor: map[netip.AddrPort]int{}}
 	s.edit.Weights = map[netip.AddrPort]int{}
+	s.tentative, s.unsent = map[string]*spec.PlannedEdit{}, map[string]bool{}
 
 	for key, server := range present.RealServers {
 		inService := server.Status.Healthy && server.Status.Drain == nil
@@ -128,19 +132,19 @@ func (s *service) replacesWithoutSpare() bool {
 
 // mayBeRejected reports whether the plan has a write that would stop the service if it is a mistake.
 func (s *service) mayBeRejected() bool {
-	writesWeights := s.reweighs || s.edit.AddsUnknown
+	writesWeights := s.reweighs || s.atMost().AddsUnknown
 	risksQuorum := writesWeights && s.belowQuorum()
 
-	return s.edit.Updates != "" || s.edit.RemovesVIP || s.reroutes || risksQuorum
+	return s.atMost().Updates != "" || s.edit.RemovesVIP || s.reroutes || risksQuorum
 }
 
 // compound reports whether some order of the writes passes through a state that cannot serve.
 func (s *service) compound() bool {
 	// The VIP belongs to another resource, so it can arrive after the service or leave before it.
-	leavesAddress := s.edit.Moves || s.edit.Destroys
+	leavesAddress := s.atMost().Moves || s.edit.Destroys
 	leavesWithVIP := leavesAddress && s.edit.RemovesVIP
 
-	return s.serversDependOnOrder() || s.edit.AddsVIP || leavesWithVIP || s.isStaged()
+	return s.serversDependOnOrder() || s.atMost().AddsVIP || leavesWithVIP || s.isStaged()
 }
 
 // serversDependOnOrder reports whether some order of the writes can leave the service without enough suitable servers.
@@ -154,28 +158,23 @@ func (s *service) serversDependOnOrder() bool {
 
 	// A plan that only destroys servers is an explicit request, and has no other write to wait for.
 	changesQuorum := s.present.Spec.Quorum != s.planned.Quorum
-	mayRegainQuorum := s.reweighs || s.edit.Rechecks || s.edit.AddsUnknown || changesQuorum
+	mayRegainQuorum := s.reweighs || s.edit.Rechecks || s.atMost().AddsUnknown || changesQuorum
 
 	return s.belowQuorum() && mayRegainQuorum
 }
 
-// mayGetVIP reports whether the planned address is among the added VIPs. An unknown address on either side matches any.
-func (s *service) mayGetVIP(added map[netip.Addr]bool) bool {
-	if !s.planned.Address.IsValid() {
-		return len(added) > 0
-	}
-	return added[s.planned.Address] || added[netip.Addr{}]
-}
+// sender sends a note. tentativeFor is the ID of a resource, or "" if the edit is certain.
+type sender func(e spec.PlannedEdit, tentativeFor string) error
 
 // announce sends what is new about a compound edit. A simple edit is announced if its apply could be mistaken for
 // half of another plan: one that the director already has, or a later one that would excuse a mistake or delay a
 // weight of 0. named is set if the plan has a plan_id.
-func (s *service) announce(addedVIPs map[netip.Addr]bool, named bool, send func(spec.PlannedEdit) error) error {
+func (s *service) announce(addedVIPs map[addedVIP]bool, named bool, send sender) error {
 	e := &s.edit
 
 	// A staged service may also lack its VIP, because an earlier apply may have moved it.
-	if e.Moves || e.RemovesVIP || s.isStaged() {
-		e.AddsVIP = s.mayGetVIP(addedVIPs)
+	if s.atMost().Moves || e.RemovesVIP || s.isStaged() {
+		s.expectVIP(addedVIPs)
 	}
 	e.Compound = e.Compound || s.compound()
 
@@ -187,33 +186,45 @@ func (s *service) announce(addedVIPs map[netip.Addr]bool, named bool, send func(
 		return nil
 	}
 
+	err := s.sendNews(send)
+	if err != nil && !e.Compound {
+		return OptionalNoteError{err}
+	}
+	return err
+}
+
+// sendNews sends what has not been announced yet.
+func (s *service) sendNews(send sender) error {
+	for _, owner := range slices.Sorted(maps.Keys(s.unsent)) {
+		if err := send(*s.tentative[owner], owner); err != nil {
+			return err
+		}
+		delete(s.unsent, owner)
+	}
+
 	flags := s.edit
 	flags.Weights, flags.Removes = nil, nil
 	for _, part := range s.parts(flags) {
-		switch err := send(part); {
-		case err == nil:
-		case e.Compound:
+		if err := send(part, ""); err != nil {
 			return err
-		default:
-			return OptionalNoteError{err}
 		}
 	}
 
 	// After a failure these are sent again, because a later resource may make the edit compound.
 	s.sent = spec.ETag(flags)
-	e.Removes = nil
-	e.Weights = map[netip.AddrPort]int{}
+	s.edit.Removes = nil
+	s.edit.Weights = map[netip.AddrPort]int{}
 
 	return nil
 }
 
 // introduce sends one empty note for an edit that needs no other. A director that has seen a plan_id ignores all other plans.
-func (s *service) introduce(send func(spec.PlannedEdit) error) error {
+func (s *service) introduce(send sender) error {
 	if s.introduced {
 		return nil
 	}
 
-	if err := send(spec.PlannedEdit{}); err != nil {
+	if err := send(spec.PlannedEdit{}, ""); err != nil {
 		return OptionalNoteError{err}
 	}
 	s.introduced = true

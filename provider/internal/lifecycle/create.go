@@ -38,6 +38,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 
 	ctx, _, end := r.withTimeout(ctx, &resp.Diagnostics, m, "Create", timeouts.Value.Create)
 	defer end()
+	r.reportSkippedUpdates(ctx, &resp.Diagnostics)
 
 	schemaType := req.Plan.Schema.Type()
 	targets, _ := r.cluster.Find(m.Placement().DirectorNames())

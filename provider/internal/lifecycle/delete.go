@@ -38,6 +38,7 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 
 	ctx, limit, end := r.withTimeout(ctx, &resp.Diagnostics, m, "Delete", timeouts.Value.Delete)
 	defer end()
+	r.reportSkippedUpdates(ctx, &resp.Diagnostics)
 
 	// Find the directors that have the object.
 	o := ownership.Read(ctx, req.Private)

@@ -16,8 +16,9 @@ import (
 )
 
 // planEdit records that the plan writes or deletes an object. plannedKey is the key that its resource has afterward,
-// or "". Edits are recorded even without verify_changes, since a saved plan may be applied with it.
-func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *resource.ModifyPlanResponse, m M, plannedKey string) {
+// or "". owner is the ID of a resource that is updated. Edits are recorded even
+// without verify_changes, since a saved plan may be applied with it.
+func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *resource.ModifyPlanResponse, m M, plannedKey, owner string) {
 	if r.kind.Edits == nil || r.cluster.HasWritten() {
 		return
 	}
@@ -27,7 +28,7 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 	unknown := !deletes && !specKnown(resp.Plan)
 
 	for _, d := range directors {
-		change := edits.Change[Spec]{Key: d.KeyOf(r.kind.id(m.Key())), PlannedKey: plannedKey, Unknown: unknown}
+		change := edits.Change[Spec]{Key: d.KeyOf(r.kind.id(m.Key())), PlannedKey: plannedKey, Unknown: unknown, Owner: owner}
 		if !deletes {
 			change.Spec = new(m.ToSpec(d.Name))
 		}

@@ -40,7 +40,7 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 	}
 
 	r.planRelease(ctx, resp, m, o, m.Placement().DirectorNames())
-	r.planEdit(ctx, resp, m, "")
+	r.planEdit(ctx, resp, m, "", "")
 	r.checkCutover(ctx, req, resp, m, m, false)
 	r.warnOfImpact(ctx, req, resp, m, m, false)
 	r.warnOfNetImpact(ctx, req, resp, m, m, false)

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
@@ -75,6 +76,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		r.addPlanErrors(resp, errs)
 		r.addPlanned(resp, p.plan)
 		r.warnOfChangedSecrets(ctx, resp, req.Config, p)
+		r.planUnchanged(ctx, resp, p)
 	} else {
 		r.planChange(ctx, req, resp, p)
 	}
@@ -222,23 +224,23 @@ func (r *clusterResource[Spec, State, M]) planChange(ctx context.Context, req re
 	resp *resource.ModifyPlanResponse, p *planning[M],
 ) {
 	if p.replaces {
-		r.planEdit(ctx, resp, p.prior, p.plan.Key())
+		r.planEdit(ctx, resp, p.prior, p.plan.Key(), "")
 	} else {
-		r.planEdit(ctx, resp, p.plan, p.plan.Key())
+		r.planEdit(ctx, resp, p.plan, p.plan.Key(), p.owner.ID)
 	}
 
 	// Only the apply determines which directors get the change. With on_unreachable = "warn", any of them may fail or return
 	// until then.
-	allUnknown := p.ignores || r.skipsUnreachable()
-	anyUnknown := allUnknown || len(p.down) > 0
-	if p.existed && anyUnknown {
-		for _, name := range p.names {
-			if allUnknown || p.down[name] != nil {
-				p.statuses[name] = nil
-			}
-		}
-		p.plan.Placement().SetStatuses(p.statuses)
-		resp.Diagnostics.Append(resp.Plan.Set(ctx, p.plan)...)
+	anyMayBeSkipped := p.ignores || r.skipsUnreachable()
+	// This lets planUnchanged keep the update.
+	isTentative := r.kind.Edits != nil && !p.replaces && !specKnown(resp.Plan)
+
+	switch {
+	case !p.existed:
+	case anyMayBeSkipped, isTentative:
+		r.leaveStatusesToApply(ctx, resp, p, p.names)
+	case len(p.down) > 0:
+		r.leaveStatusesToApply(ctx, resp, p, slices.Collect(maps.Keys(p.down)))
 	}
 
 	// Write-only values exist only in the configuration, so it must be fully known for a dry run.
@@ -253,6 +255,17 @@ func (r *clusterResource[Spec, State, M]) planChange(ctx context.Context, req re
 
 	r.addPlanned(resp, p.plan)
 	r.warnOfConflicts(ctx, resp, p, conflicting)
+}
+
+// leaveStatusesToApply makes director_status unknown for some directors, which plans an update.
+func (*clusterResource[Spec, State, M]) leaveStatusesToApply(ctx context.Context, resp *resource.ModifyPlanResponse, p *planning[M],
+	directors []string,
+) {
+	for _, name := range directors {
+		p.statuses[name] = nil
+	}
+	p.plan.Placement().SetStatuses(p.statuses)
+	resp.Diagnostics.Append(resp.Plan.Set(ctx, p.plan)...)
 }
 
 // specKnown reports whether all attributes are known that go into a spec.

@@ -92,6 +92,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		r.addAdvice(ctx, &resp.Diagnostics, m, found.targets)
 		r.showMissed(ctx, &resp.Diagnostics, m, found.targets, statuses)
 		r.showStalePlacement(ctx, m, owner, statuses)
+		r.showStage(ctx, m, found.targets, statuses)
 		r.showPartnerDrift(ctx, m, found.targets, statuses)
 		r.showUnmanaged(ctx, &resp.Diagnostics, m, found.targets, statuses)
 	}

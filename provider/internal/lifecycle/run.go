@@ -27,6 +27,7 @@ type Run struct {
 	transfers    *ownership.Transfers
 	conflicts    *conflicts.Plan
 	edits        edits.Plan
+	skips        edits.Skips
 	impact       *impact.Plan
 	ignored      ignoredChanges
 	missed       *missed.Log

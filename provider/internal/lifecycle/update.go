@@ -36,6 +36,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 
 	ctx, _, end := r.withTimeout(ctx, &resp.Diagnostics, m, "Update", timeouts.Value.Update)
 	defer end()
+	r.reportSkippedUpdates(ctx, &resp.Diagnostics)
 
 	// Find the directors that had the object, and those that are to have it.
 	schemaType := req.Plan.Schema.Type()

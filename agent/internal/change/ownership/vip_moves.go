@@ -120,3 +120,19 @@ func (r Resource) ForgetVIPNotes(d spec.Desired, object spec.Subject, remaining 
 		return superseded || !slices.Contains(remaining, n.VIP.Address)
 	})
 }
+
+// KeepVIPs returns the changes that withdraw the planned removals of an object's addresses, which a plan announces if it does not
+// know them. shared has those that another object has taken meanwhile.
+func (r Resource) KeepVIPs(d spec.Desired, object spec.Subject) (changes []spec.Change, shared []netip.Addr) {
+	changes = d.DeletePlanNotes(object.Kind, object.Name, func(n spec.PlanNote) bool { return n.VIP != nil && !n.VIP.Adds() })
+	if changes == nil {
+		return nil, nil
+	}
+
+	for _, vip := range d.VIPsOf(object) {
+		if slices.ContainsFunc(r.plannedMoves(d, object, vip), func(m spec.VIPMove) bool { return m.Shared }) {
+			shared = append(shared, vip)
+		}
+	}
+	return changes, shared
+}

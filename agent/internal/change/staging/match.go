@@ -13,7 +13,19 @@ import (
 // for the write. The result then exempts the write from verification only where all of them do.
 func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan {
 	matching := func(notes []spec.PlanNote) []*Plan {
+		settles := map[string]bool{}
+		for i, n := range notes {
+			if n.IsTentativeFor(by.ID) {
+				notes[i] = settled(n, before, after, name)
+				settles[n.Plan] = true
+			}
+		}
+
 		plans := plansIn(notes, name)
+		for _, p := range plans {
+			p.Settles = settles[p.id]
+		}
+
 		if by.Undo {
 			// No plan lists the delete that undoes a failed create.
 			return plans

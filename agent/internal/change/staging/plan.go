@@ -23,6 +23,12 @@ type Plan struct {
 	Presumed bool
 	// Disputed is set if another plan accounts for the write too, and leads to a different result.
 	Disputed bool
+	// Settles is set if the plan did not know the values of this write.
+	Settles bool
+	// UpdatesUnknown is set while an update of real servers with unknown values has been neither written nor skipped.
+	UpdatesUnknown bool
+	// SurelyAddsVIP is AddsVIP without the tentative notes.
+	SurelyAddsVIP bool
 
 	id, caller string
 	service    string
@@ -77,6 +83,12 @@ func (p *Plan) add(n spec.PlanNote) {
 	p.Rechecks = p.Rechecks || e.Rechecks
 	p.RemovesVIP = p.RemovesVIP || e.RemovesVIP
 	p.AddsVIP = p.AddsVIP || e.AddsVIP
+
+	if n.IsTentative() {
+		p.UpdatesUnknown = p.UpdatesUnknown || e.AddsUnknown
+	} else {
+		p.SurelyAddsVIP = p.SurelyAddsVIP || e.AddsVIP
+	}
 }
 
 // UpdatePending reports whether the plan has yet to update the virtual server itself.
@@ -102,7 +114,8 @@ func (p *Plan) Deletes(address netip.AddrPort) bool {
 	return p.Compound && p.removed[address] && !p.written[address]
 }
 
-// Awaits reports whether a write that the new form needs is certain to follow.
+// Awaits reports whether a write that the new form needs is certain to follow. That includes a tentative update of the
+// virtual server, because the provider makes one that a stage waits for, even if it changes nothing.
 func (p *Plan) Awaits(d spec.Desired) bool {
 	service := d.VirtualServers[p.service]
 	for address, weight := range p.Weights {
@@ -185,6 +198,8 @@ func Unplanned(conflicts spec.FieldErrors, d spec.Desired, name string, by owner
 
 	// A plan cannot list discovered servers, because they may be found after it was made.
 	replacesDiscovered := plan.AddsUnknown && d.Groups[name].Discovery != nil
+	_, isGroup := d.Groups[name]
+	replacesGroup := plan.UpdatesUnknown && isGroup
 
 	return slices.DeleteFunc(conflicts, func(e spec.FieldError) bool {
 		address, err := netip.ParseAddrPort(strings.TrimPrefix(e.Pointer, spec.PointerToServers))
@@ -193,6 +208,6 @@ func Unplanned(conflicts spec.FieldErrors, d spec.Desired, name string, by owner
 		}
 
 		_, listed := plan.Weights[address]
-		return listed || replacesDiscovered
+		return listed || replacesDiscovered || replacesGroup
 	})
 }

@@ -76,6 +76,7 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 
 	if stage, staged := v.stored.Stages[name]; staged {
 		s.StagedUntil = stage.Deadline()
+		s.StageAwaitsWrite = stage.AwaitsWrite()
 		s.StagedEndpoint = stage.Service.Endpoint()
 		s.StagedMethod = stage.Service.ForwardingMethod
 		if stage.Service.Address.IsValid() {
