@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -23,8 +24,10 @@ import (
 
 // workspace is a copy of an example with a provider that is built from this tree.
 type workspace struct {
-	dir string
-	env []string
+	// pause is the planPause of a stand-in's provider.
+	pause time.Duration
+	dir   string
+	env   []string
 	// standIn, if set, runs the commands in place of Terraform.
 	standIn *standIn
 }

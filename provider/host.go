@@ -32,7 +32,7 @@ func NewServer(version string, host Host) (_ tfprotov6.ProviderServer, exit func
 
 // newStandalone returns a provider that has the process to itself.
 func newStandalone(version string) *lvsProvider {
-	return &lvsProvider{version: version, lookupEnv: os.LookupEnv, arguments: terraformArguments(), origin: ownership.NewOrigin}
+	return &lvsProvider{version: version, lookupEnv: os.LookupEnv, origin: ownership.NewOrigin}
 }
 
 func newHosted(version string, host Host) (_ *lvsProvider, exit func()) {

@@ -46,13 +46,14 @@ const defaultAnnounceTimeout = time.Minute
 type lvsProvider struct {
 	version   string
 	lookupEnv func(string) (string, bool)
-	arguments []string // of Terraform
 	origin    func() client.Origin
 	dial      client.DialFunc // nil for the real network
 	// callTimeout bounds one call to a director; 0 means the client's default.
 	callTimeout time.Duration
 	// announceTimeout is the cluster's AnnounceTimeout; 0 means the default.
 	announceTimeout time.Duration
+	// planPause is how long a resource waits for others to be planned; 0 means the default.
+	planPause time.Duration
 }
 
 // New returns a factory of providers with that version. Each provider has snapshots of its own.
@@ -262,7 +263,7 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 	}
 
 	c.AnnounceTimeout = cmp.Or(p.announceTimeout, defaultAnnounceTimeout)
-	run := lifecycle.NewRun(c, plansSerially(p.arguments, p.lookupEnv))
+	run := lifecycle.NewRun(c, p.planPause)
 	resp.ResourceData, resp.ListResourceData = run, run
 	resp.DataSourceData = c
 	resp.ActionData = actions.Data{Cluster: c, Impact: run.Impact()}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	tfjson "github.com/hashicorp/terraform-json"
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
@@ -30,8 +31,8 @@ type standIn struct {
 	// dir and env are the working directory and the environment of the current command.
 	dir string
 	env map[string]string
-	// arguments are those of the current command.
-	arguments []string
+	// pause is the planPause of the current command.
+	pause time.Duration
 }
 
 // standInAllowed is false in the runs that are about the real program: `make test-all` and `make testacc-tofu`.
@@ -66,7 +67,7 @@ func newStandIn(t *testing.T, tune func(*lvsProvider)) *standIn {
 	s := &standIn{saved: map[string]*tfcore.Plan{}}
 	s.Workspace = tfcore.NewWorkspace(tfcore.Config{Provider: func(run int) (tfprotov6.ProviderServer, func()) {
 		p, exit := newHosted("test", Host{Env: s.env, Workspace: s.dir, Run: strconv.Itoa(run)})
-		p.arguments = s.arguments
+		p.planPause = s.pause
 		tune(p)
 		server, err := newServer(p)
 		if err != nil {
@@ -123,7 +124,7 @@ func (s *standIn) run(t *testing.T, w workspace, arguments []string) (output str
 	t.Helper()
 	c, config := parseCommand(t, arguments), w.module(t)
 	s.SetParallelism(c.parallelism)
-	s.dir, s.env, s.arguments = w.dir, map[string]string{}, arguments
+	s.dir, s.env, s.pause = w.dir, map[string]string{}, w.pause
 	for _, entry := range w.env {
 		name, value, _ := strings.Cut(entry, "=")
 		s.env[name] = value

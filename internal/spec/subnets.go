@@ -37,6 +37,49 @@ func (d Desired) OffSubnetWarnings(v VRRPInstance, subnets func(iface string) []
 	return nil
 }
 
+// LeftSubnetWarnings reports a VIP that v takes from an interface whose subnet contains it to one whose subnets do not. Clients keep
+// their neighbor entries, so the mistake may show only at the next failover. subnets is that of OffSubnetWarnings.
+func (d Desired) LeftSubnetWarnings(v VRRPInstance, subnets func(iface string) []netip.Prefix) (all Warnings) {
+	inSubnet := func(vip netip.Addr, iface string) bool {
+		return slices.ContainsFunc(subnets(iface), func(p netip.Prefix) bool { return p.Contains(vip) })
+	}
+
+	present, planned := d.vipInterfaces(), v.AddressesOn()
+	for _, to := range sortedNames(planned) {
+		for _, prefix := range planned[to] {
+			vip := prefix.Addr()
+			from, exists := present[vip]
+			moves := exists && from != to
+			if !moves || !inSubnet(vip, from) || inSubnet(vip, to) {
+				continue
+			}
+
+			all = append(all, Warning{
+				Code: WarningVIPOffSubnet,
+				Message: fmt.Sprintf("%[1]s moves from %[2]s, whose subnet contains it, to %[3]s, which has no such subnet. A failover "+
+					"then announces it on %[3]s, so clients on %[2]s can lose it", vip, from, to),
+				Fix: "check the interface; to move only the adverts, keep the VIP on " + from + " with address_options",
+			})
+		}
+	}
+	return all
+}
+
+// vipInterfaces returns the interface of each VIP of the VRRP instances. It omits link-local ones, which can be on several.
+func (d Desired) vipInterfaces() map[netip.Addr]string {
+	interfaces := map[netip.Addr]string{}
+	for _, v := range d.VRRPInstances {
+		for iface, vips := range v.AddressesOn() {
+			for _, vip := range vips {
+				if vip.Addr().IsGlobalUnicast() {
+					interfaces[vip.Addr()] = iface
+				}
+			}
+		}
+	}
+	return interfaces
+}
+
 // RoutedNATWarnings reports that a service has a nat server behind a router, unless it had one before. subnets returns all
 // addresses of the host, and is called only for a service with such a method.
 func (d Desired) RoutedNATWarnings(before Desired, service string, subnets func() []netip.Prefix) Warnings {

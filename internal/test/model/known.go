@@ -80,7 +80,7 @@ var abandoned = regexp.MustCompile(`does not accept|no running director`)
 var briefRefusal = regexp.MustCompile(`^\w+: [12] failed .* has no service`)
 
 // separated matches the warnings about a change that a skipped director's adverts no longer fit.
-var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S+ Is Down for`)
+var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S+ (Is|Can Take It) Down for`)
 
 // mistakenPlan matches a rejected write, the moment between the two writes of a new VIP, or the drain of a spare server
 // whose replacement was rejected.
@@ -131,7 +131,7 @@ var knownFailures = []knownFailure{
 		missing: "a rollback of a replacement that does not serve",
 		rules:   []string{ruleMistakes, ruleServed, rulePortReuse, ruleSurvival, ruleStatus},
 		applies: func(s situation, _ string) bool {
-			mistyped := strings.Contains(s.output, "Loses Its Last Server") && strings.Contains(s.output, "does not exist on this director")
+			mistyped := strings.Contains(s.output, "the Last Server of") && strings.Contains(s.output, "does not exist on this director")
 			return s.transition.Class != edit.Right && (mistyped || strings.Contains(s.output, "The name changes together with"))
 		},
 		example: "single/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name closed-port",

@@ -104,10 +104,10 @@ var rules = []struct {
 
 // The warnings by which a plan announces an interruption.
 var (
-	announcesElection = regexp.MustCompile(`Warning: .* Is Down for About (\S+)`)
-	announcesFailover = regexp.MustCompile(`Warning: .* (Fails Over Once|Loses Its Active Director|Is Down Briefly|Changes Its MAC)`)
+	announcesElection = regexp.MustCompile(`Warning: .* Down for About (\S+)`)
+	announcesFailover = regexp.MustCompile(`Warning: .* (Fails Over Once|Cause a Failover|Its Active Director|Down Briefly|Changes Its MAC)`)
 	announcesRisk     = regexp.MustCompile(`Warning: Virtual Server .* (May Be Interrupted|Breaks? Its Open Connections)`)
-	announcesOutage   = regexp.MustCompile(`Warning: .* Loses Its Last Server`)
+	announcesOutage   = regexp.MustCompile(`Warning: .* the Last Server of`)
 )
 
 // interruptionMargin is how much longer than announced an interruption may last.

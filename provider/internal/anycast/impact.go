@@ -33,9 +33,9 @@ func (v view) peerWarnings(c impact.Change[spec.BGPPeer]) (diags diag.Diagnostic
 	}
 
 	if lines != nil {
-		diags.AddWarning(fmt.Sprintf("Changing BGP Peer %s Interrupts Traffic", c.Key), strings.Join(lines, "\n")+
+		diags.AddWarning(fmt.Sprintf("Changing BGP Peer %s May Interrupt Traffic", c.Key), strings.Join(lines, "\n")+
 			"\n\nBGP negotiates these settings when a session opens, so the session must restart. Unless the router has "+
-			"another path, traffic is interrupted for a few seconds.")
+			"another path by then, traffic is interrupted for a few seconds.")
 	}
 	return diags
 }
@@ -75,7 +75,8 @@ func (v view) withdrawal(c impact.Change[spec.AnycastAddress], director string) 
 
 	switch {
 	case c.Replaces:
-		return "changing name and addresses together replaces the object, which withdraws its routes. Change them in separate applies"
+		return "changing name and addresses together replaces the object, which withdraws its routes unless another resource in " +
+			"this plan takes it over. Change them in separate applies"
 	case withdrawsRoutes && !verifiable:
 		return fmt.Sprintf("advertise_by = %q withdraws the current routes. The agent cannot verify that a routing daemon or "+
 			"static routes replace them, so set those up first", next.AdvertiseBy)

@@ -15,11 +15,9 @@ type Outcome int
 const (
 	// Undecided means that only the director understands the conflict.
 	Undecided Outcome = iota
-	// DependsOnOrder means that the plan changes the other object, but that the apply has to do that first.
-	DependsOnOrder
 	// Resolved means that the planned object takes over the other one, or its VIPs.
 	Resolved
-	// Remains means that no resource which is planned so far changes the other object.
+	// Remains means that the apply has to change the other object first, unless a resource that is planned later resolves the conflict.
 	Remains
 )
 
@@ -44,22 +42,14 @@ func (p *Plan) OutcomeOf(c Present) (outcome Outcome) {
 			_, leaves := d.Leaving[id]
 			return leaves && predecessor.Succeeds && id == plan.Service(predecessor.Key)
 		}
-		isInPlan := func(id cluster.ObjectID) bool {
-			_, leaves := d.Leaving[id]
-			_, wanted := d.Wanted[id]
-			renamed := d.PlannedName(id).Key != "" && !d.PlannedName(id).Succeeds
-			return leaves || wanted || renamed
-		}
 
 		switch {
 		case c.Fits(objectsWithout(c.Snapshot, func(cluster.ObjectID) bool { return false })):
 			outcome = Undecided
 		case c.Fits(objectsWithout(c.Snapshot, isTakenOver).Sharing(c.Moving)):
 			outcome = Resolved
-		case !c.Fits(objectsWithout(c.Snapshot, isInPlan)):
-			outcome = Remains
 		default:
-			outcome = DependsOnOrder
+			outcome = Remains
 		}
 	})
 	return outcome

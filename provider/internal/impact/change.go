@@ -22,8 +22,6 @@ type Change[Spec any] struct {
 	Replaces bool
 	// Known reports whether these attributes are known before the apply. After has placeholders for the others.
 	Known func(attributes ...string) bool
-	// Unsure means that there is reason to expect a resource that keeps what this one gives up, although none is planned to.
-	Unsure bool
 	// Moves reports whether another object that is planned so far takes a VIP over without a gap.
 	Moves func(director string, vip netip.Addr) bool
 }

@@ -2,14 +2,12 @@ package impact
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 )
 
 // cutover is what a plan does with the ports that one virtual server, the holder, has on one director. A director rejects
@@ -38,12 +36,14 @@ type cutover struct {
 type taker struct {
 	name string
 	spec spec.VirtualServer
+	// ports describes what it takes.
+	ports string
 	// inherits means that it is new and has the holder's very endpoint, so it can take the holder over under its own name.
 	inherits bool
 }
 
 // blockedTakers returns the takers that would find their ports in use, if the holder takes a step now.
-func (c *cutover) blockedTakers() (names []string) {
+func (c *cutover) blockedTakers() (blocked []taker) {
 	for _, t := range c.takers {
 		takesOver := c.next == nil && t.inherits
 		replacesHolder := c.destroyed && t.name == c.replacement
@@ -52,10 +52,10 @@ func (c *cutover) blockedTakers() (names []string) {
 		holderStays := c.next != nil && sharePorts(c.next, &t.spec)
 
 		if !takesOver && !replacesHolder && !holderStays {
-			names = append(names, t.name)
+			blocked = append(blocked, t)
 		}
 	}
-	return names
+	return blocked
 }
 
 func (p *Plan) cutover(id poolID) *cutover {
@@ -85,7 +85,10 @@ func (p *Plan) CheckServiceCutover(ctx context.Context, c Change[spec.VirtualSer
 
 		isNew := !exists && (!changesInPlace || c.Replaces)
 		of := p.cutover(id)
-		of.takers = append(of.takers, taker{name: c.Key, spec: after, inherits: isNew && holder.Endpoint() == after.Endpoint()})
+		of.takers = append(of.takers, taker{
+			name: c.Key, spec: after, ports: contestedPorts(&holder, &after),
+			inherits: isNew && holder.Endpoint() == after.Endpoint(),
+		})
 		if of.destroyed || of.steps > 0 {
 			unordered = append(unordered, id)
 		}
@@ -96,8 +99,7 @@ func (p *Plan) CheckServiceCutover(ctx context.Context, c Change[spec.VirtualSer
 		return errs
 	}
 
-	p.linger(ctx, moving)
-	return nil
+	return p.linger(ctx, moving)
 }
 
 // recordDeparture returns the directors on which a virtual server gives up ports by an update, and those where it does by a destroy.
@@ -148,7 +150,7 @@ func (p *Plan) CheckServersCutover(ctx context.Context, c Change[spec.RealServer
 
 	errs := p.cutoverErrors(moving)
 	if errs == nil && isFirst {
-		p.linger(ctx, moving)
+		return p.linger(ctx, moving)
 	}
 	return errs
 }
@@ -166,46 +168,21 @@ func (p *Plan) resumeDeparture(id poolID, service spec.VirtualServerSnapshot) {
 	}
 }
 
-// linger keeps a step open until the plan goes quiet, so that a taker which does not depend on it is planned meanwhile. An apply
-// does not wait once it has written. The caller holds mu.
-func (p *Plan) linger(ctx context.Context, holders []poolID) {
+// linger keeps a step open until the plan goes quiet, so that a taker which does not depend on it is planned meanwhile. Such a taker
+// fails, so the step returns the same error, and the holder keeps its port. An apply does not wait once it has written. The caller holds mu.
+func (p *Plan) linger(ctx context.Context, holders []poolID) diag.Diagnostics {
 	if len(holders) == 0 || p.cluster.HasWritten() {
-		return
+		return nil
 	}
 
 	for _, id := range holders {
 		p.cutover(id).steps++
 	}
 
-	p.awaitQuiet(ctx, &p.lingering, func() bool { return false })
+	p.awaitQuiet(ctx, &p.forTakers, func() bool { return p.cutoverErrors(holders) != nil })
 
 	for _, id := range holders {
 		p.cutover(id).steps--
 	}
-}
-
-// cutoverErrors returns one error for each taker that one of these holders blocks.
-func (p *Plan) cutoverErrors(holders []poolID) (diags diag.Diagnostics) {
-	type pair struct{ holder, taker string }
-	var pairs []pair
-	directors := map[pair][]string{}
-
-	for _, id := range holders {
-		for _, name := range p.cutover(id).blockedTakers() {
-			pairs = append(pairs, pair{id.service, name})
-			directors[pair{id.service, name}] = append(directors[pair{id.service, name}], id.director)
-		}
-	}
-
-	// AddError drops the duplicates.
-	for _, one := range pairs {
-		on := slices.Compact(slices.Sorted(slices.Values(directors[one])))
-		diags.AddError(fmt.Sprintf("Unable to Move a Port From Virtual Server %s to %s", one.holder, one.taker), fmt.Sprintf(
-			"On %[3]s, virtual server %[2]q gets an address and port that %[1]q still has. Terraform does not finish the changes "+
-				"of %[1]q first, so the apply could stop halfway and leave that port without a service.\n\n"+
-				"To switch without an outage, keep %[1]q on its port, and replace its real servers with those of %[2]q.\n\n"+
-				"Otherwise, move or remove %[1]q in one apply, and give its port to %[2]q in the next. Clients of that port fail in "+
-				"between. A swap needs a spare port.", one.holder, one.taker, diagnostic.JoinNames(on)))
-	}
-	return diags
+	return p.cutoverErrors(holders)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 )
 
 // maxListed is how many servers a warning names.
@@ -83,38 +84,31 @@ func (p *Plan) drainWarning() (diags diag.Diagnostics) {
 		what = fmt.Sprintf("%d More Servers (%d in Total)", len(keys), len(keys)+len(p.drained))
 	}
 
-	unsure := false
 	for _, key := range keys {
-		unsure = unsure || p.mayGetServers(cluster.NameIn(key))
 		p.drained[key] = true
 	}
 
-	summary := fmt.Sprintf("This Plan Drains %s With %d Connection", what, connections)
+	summary := fmt.Sprintf("This Plan Removes %s With %d Connection", what, connections)
 	if connections > 1 {
 		summary += "s"
 	}
-
-	detail := fmt.Sprintf("The plan removes %s. Connections that are still open after drain_timeout break.", listServers(keys))
-	if unsure {
-		detail += " A server stays in service, with its connections, if another resource in this plan has the same virtual " +
-			"server, address and port."
+	if len(keys) == 1 {
+		summary += " From Its Resource"
+	} else {
+		summary += " From Their Resources"
 	}
-	diags.AddWarning(summary+UnlessKept(unsure, len(servers)), detail)
+
+	diags.AddWarning(summary, fmt.Sprintf("Unless a resource in this plan has the same virtual server, address and port, the apply "+
+		"drains %s, and connections that are still open after drain_timeout break.", listServers(keys)))
 	return diags
 }
 
-// mayGetServers reports whether there is reason to expect a resource that takes over the servers that a service loses.
-func (p *Plan) mayGetServers(service string) bool {
-	if !p.offered[service] {
-		return false
+// listServers names at most maxListed servers.
+func listServers(keys []string) string {
+	if more := len(keys) - maxListed; more > 0 {
+		keys = append(keys[:maxListed:maxListed], fmt.Sprintf("%d more", more))
 	}
-
-	for director := range p.cluster.Directors {
-		if one := p.pools[poolID{director, service}]; one != nil && one.open {
-			return true
-		}
-	}
-	return p.state.MayKeep(spec.KindRealServer) || p.state.MayKeep(spec.KindRealServerGroup)
+	return diagnostic.JoinNames(keys)
 }
 
 func total(connections map[string]uint64) (sum uint64) {

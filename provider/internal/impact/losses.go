@@ -9,18 +9,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// UnlessKept completes the summary of a warning about n things that a resource gives up. It returns "" if the loss is sure.
-func UnlessKept(unsure bool, n int) string {
-	switch {
-	case !unsure:
-		return ""
-	case n == 1:
-		return " Unless Another Resource Keeps It"
-	}
-	return " Unless Another Resource Keeps Them"
-}
-
-// Loss returns the warnings about what a resource gives up, given the resources that are planned so far. It must not block.
+// Loss returns the warnings about what a resource gives up, given the resources that are planned so far. They must stay true
+// whatever is planned later, so a consequence comes with its condition. It must not block.
 type Loss func() diag.Diagnostics
 
 // AddLoss records a loss that other resources may prevent, and returns the warnings that are due.
@@ -41,7 +31,6 @@ func (p *Plan) AddReplacedService(ctx context.Context, c Change[spec.VirtualServ
 ) diag.Diagnostics {
 	return p.AddLoss(ctx, func() diag.Diagnostics {
 		net := c
-		net.Unsure = p.state.MayKeep(spec.KindVirtualServer)
 		net.Before = maps.Clone(c.Before)
 		maps.DeleteFunc(net.Before, func(director string, service Present[spec.VirtualServer]) bool {
 			return p.state.TakesEndpoint(director, service.Spec.Endpoint())
@@ -61,10 +50,7 @@ func (p *Plan) hasLosses() bool {
 // lossWarnings reports each remaining loss once.
 func (p *Plan) lossWarnings() (diags diag.Diagnostics) {
 	for _, loss := range p.losses {
-		if shown := loss(); len(shown) > 0 {
-			diags.Append(shown...)
-			p.reported = append(p.reported, &reportedLoss{loss, shown})
-		}
+		diags.Append(loss()...)
 	}
 	p.losses = nil
 	return diags

@@ -16,7 +16,8 @@ import (
 // Plan collects the changes that one plan makes to the real servers of each service, and its other losses.
 //
 // Terraform presents resources in any order and does not mark the last. So the first resource with something to report
-// waits until the plan goes quiet, and reports for all. A resource that comes later adds a warning, or withdraws one.
+// waits until the plan goes quiet, and reports for all. That only reduces noise: a resource may come at any time, and must not
+// make a warning false.
 type Plan struct {
 	cluster *cluster.Cluster
 	state   *plan.State
@@ -27,33 +28,23 @@ type Plan struct {
 	statuses map[string]*spec.Status
 	// drained and emptied are the servers and services that were reported.
 	drained, emptied map[string]bool
-	// offered has the services that lose a resource with servers, which another resource may take over.
-	offered   map[string]bool
-	refreshed bool
+	refreshed        bool
 	// losses are those that were not reported yet.
-	losses   []Loss
-	reported []*reportedLoss
+	losses []Loss
 	// targets has the objects that the plan deletes or refers to.
 	targets map[spec.Subject]*target
-	// cutovers has the services whose ports the plan frees or wants. lingering is to their steps what quiet is to a collection.
-	cutovers  map[poolID]*cutover
-	lingering time.Duration
-	// awaiting is set while a resource waits in Await, and awaitFor is to that what quiet is to a collection.
-	awaiting bool
-	awaitFor time.Duration
-	// planning counts the resources that are being planned, including one that collects.
-	planning int
-	// collecting is set while a resource waits in collect, without mu. At most one does.
-	collecting   bool
-	lastActivity time.Time
-	// quiet is the pause that ends a collection. It halves each time, which bounds the idle time of a plan.
-	quiet time.Duration
-}
+	// cutovers has the services whose ports the plan frees or wants.
+	cutovers map[poolID]*cutover
 
-const (
-	firstQuiet  = time.Second
-	collectPoll = 50 * time.Millisecond
-)
+	// planning counts the resources that are being planned, including those that wait.
+	planning     int
+	lastActivity time.Time
+	// All warnings share one wait. The cutover guard has its own, so that warnings do not shorten it.
+	forWarnings, forTakers wait
+	// collecting and awaiting are set while a resource is in collect or Await. Each admits one, so that Terraform has room to plan
+	// the others.
+	collecting, awaiting bool
+}
 
 // NewPlan returns a plan without changes.
 func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
@@ -64,13 +55,11 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		statuses: map[string]*spec.Status{},
 		drained:  map[string]bool{},
 		emptied:  map[string]bool{},
-		offered:  map[string]bool{},
 		targets:  map[spec.Subject]*target{},
-		quiet:    firstQuiet,
-		awaitFor: firstQuiet,
+		cutovers: map[poolID]*cutover{},
 
-		cutovers:  map[poolID]*cutover{},
-		lingering: firstQuiet,
+		forWarnings: wait{pause: state.Pause()},
+		forTakers:   wait{pause: state.Pause()},
 	}
 }
 
@@ -110,37 +99,6 @@ func (p *Plan) touch() func() {
 	return p.mu.Unlock
 }
 
-// Await waits until done reports true or the plan goes quiet, and reports whether it went quiet. Only one resource waits at a
-// time, so that Terraform has room to plan the others. done must not block.
-func (p *Plan) Await(ctx context.Context, done func() bool) (quiet bool) {
-	defer p.touch()()
-
-	if p.awaiting {
-		return false
-	}
-	p.awaiting = true
-	defer func() { p.awaiting = false }()
-
-	return p.awaitQuiet(ctx, &p.awaitFor, done)
-}
-
-// awaitQuiet waits until done reports true or no resource has been planned for a pause, and reports whether the plan went quiet.
-// It then halves the pause, once for all resources that have waited together. The caller holds mu.
-func (p *Plan) awaitQuiet(ctx context.Context, pause *time.Duration, done func() bool) (quiet bool) {
-	length := *pause
-	for !done() && ctx.Err() == nil {
-		if time.Since(p.lastActivity) >= length {
-			*pause = min(*pause, length/2)
-			return true
-		}
-
-		p.mu.Unlock()
-		time.Sleep(min(length, collectPoll))
-		p.mu.Lock()
-	}
-	return false
-}
-
 // collect waits for the rest of the plan, and returns the new warnings. It returns none if another resource is
 // collecting. The caller holds mu.
 func (p *Plan) collect(ctx context.Context) diag.Diagnostics {
@@ -150,21 +108,8 @@ func (p *Plan) collect(ctx context.Context) diag.Diagnostics {
 	p.collecting = true
 	defer func() { p.collecting = false }()
 
-	for p.hasNews() {
-		left := p.quiet - time.Since(p.lastActivity)
-		if p.planning > 1 {
-			left = collectPoll
-		}
-		if left <= 0 || ctx.Err() != nil {
-			p.quiet /= 2
-			return slices.Concat(p.drainWarning(), p.emptyWarnings(), p.lossWarnings())
-		}
-
-		p.mu.Unlock()
-		time.Sleep(min(left, collectPoll))
-		p.mu.Lock()
-	}
-	return nil
+	p.awaitQuiet(ctx, &p.forWarnings, func() bool { return !p.hasNews() })
+	return slices.Concat(p.drainWarning(), p.emptyWarnings(), p.lossWarnings())
 }
 
 func (p *Plan) hasNews() bool {

@@ -110,10 +110,6 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 		}
 
 		from := p.pool(director, s, cluster.NameIn(before.Key))
-		if !stays || c.Replaces {
-			p.offered[from.name] = true
-		}
-
 		for address, server := range before.Spec.Servers {
 			weight, planned := from.weights[address]
 			if !planned {
@@ -129,11 +125,10 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 		due = due || from.becomesEmpty()
 	}
 
-	withdrawn := p.reviseServers(slices.Sorted(maps.Keys(c.After)), cluster.NameIn(c.Key))
 	if !due {
-		return withdrawn
+		return nil
 	}
-	return append(withdrawn, p.collect(ctx)...)
+	return p.collect(ctx)
 }
 
 // AddMaintenance records that an action drains a server on these directors, or ends its drain. It warns of a drain
@@ -152,7 +147,7 @@ func (p *Plan) AddMaintenance(snapshots map[string]*spec.Snapshot, key spec.Serv
 	}
 
 	if empty != nil && !p.emptied[key.VirtualServer] {
-		diags.Append(p.emptyWarning(key.VirtualServer, empty))
+		diags.Append(p.emptyWarning("An Action Drains", key.VirtualServer, empty))
 	}
 	return diags
 }
@@ -209,24 +204,17 @@ func (p *Plan) newlyEmpty() map[string][]string {
 func (p *Plan) emptyWarnings() (diags diag.Diagnostics) {
 	services := p.newlyEmpty()
 	for _, name := range slices.Sorted(maps.Keys(services)) {
-		diags.Append(p.emptyWarning(name, services[name]))
+		diags.Append(p.emptyWarning("A Resource Gives Up", name, services[name]))
 	}
 	return diags
 }
 
-func (p *Plan) emptyWarning(service string, directors []string) diag.Diagnostic {
+// emptyWarning reports that no present server of a service stays usable. cause begins the summary.
+func (p *Plan) emptyWarning(cause, service string, directors []string) diag.Diagnostic {
 	p.emptied[service] = true
 	slices.Sort(directors)
 
-	summary := lastServerSummary(service)
-	if p.mayGetServers(service) {
-		summary += " Unless Another Resource Provides One"
-	}
-	return diag.NewWarningDiagnostic(summary, fmt.Sprintf(
-		"On %s: every healthy real server is removed, drained or given weight 0. New connections fail, or go to the sorry "+
-			"server if there is one.", diagnostic.JoinNames(directors)))
-}
-
-func lastServerSummary(service string) string {
-	return "Virtual Server " + service + " Loses Its Last Server"
+	return diag.NewWarningDiagnostic(cause+" the Last Server of Virtual Server "+service, fmt.Sprintf(
+		"On %s: every healthy real server is removed from its resource, drained or given weight 0. Unless the rest of this plan "+
+			"provides a server, new connections fail, or go to the sorry server if there is one.", diagnostic.JoinNames(directors)))
 }

@@ -2,6 +2,7 @@ package impact
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -58,6 +59,15 @@ func (p *Plan) stillHolds(ctx context.Context, id poolID, wanted *spec.VirtualSe
 
 func sharePorts(a, b *spec.VirtualServer) bool {
 	return a.Identity() == b.Identity() || len(a.PortConflict(b, "")) > 0
+}
+
+// contestedPorts describes the ports that a service wants from their holder.
+func contestedPorts(holder, wanted *spec.VirtualServer) string {
+	hasSeveral := holder.HasAdditionalPorts() || wanted.HasAdditionalPorts()
+	if ports, overlaps := wanted.SharedPorts(holder); overlaps && hasSeveral {
+		return fmt.Sprintf("%s port %s of %s", wanted.Protocol, ports, wanted.Address)
+	}
+	return wanted.Endpoint()
 }
 
 // rejectsServers reports whether a present real server does not fit the planned form of its service, as with "dr" and another

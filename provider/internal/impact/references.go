@@ -86,12 +86,12 @@ func (p *Plan) stillUsed(object spec.Subject) (diags diag.Diagnostics) {
 	var list diagnostic.List
 	for _, director := range t.deletedOn {
 		if referrers := t.referrers[director]; referrers != nil && !p.isKept(director, object) {
-			list.Add(director, path.Empty(), fmt.Sprintf("this plan deletes %s, but it %s", object, spec.DescribeReferrers(object, referrers)))
+			list.Add(director, path.Empty(), fmt.Sprintf("unless another resource takes it over, this plan deletes %s, but it %s",
+				object, spec.DescribeReferrers(object, referrers)))
 		}
 	}
 
-	unless := UnlessKept(p.state.MayKeep(object.Kind), 1)
-	list.AddWarnings(&diags, fmt.Sprintf("%s %s Is Deleted While in Use%s", t.title, object.Name, unless), fmt.Sprintf(
+	list.AddWarnings(&diags, fmt.Sprintf("A Resource Gives Up %s %s While It Is in Use", t.title, object.Name), fmt.Sprintf(
 		". Keep the object, or remove the reference. Unlike a literal name, lvs_%s.….name follows a rename.", string(object.Kind)))
 	return diags
 }

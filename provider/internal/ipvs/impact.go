@@ -48,16 +48,18 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 		switch {
 		case !stays:
 			if serving.Carries(c.Snapshots[director], before.Key) {
-				diags.AddWarning(name+" Leaves Active Director "+director,
-					fmt.Sprintf("Connections to %s through %s fail for as long as that director has the VIP.", from, director))
+				diags.AddWarning("The Resource of "+name+" Leaves Active Director "+director,
+					fmt.Sprintf("Unless another resource in this plan serves it there, connections to %s through %s fail for as long as "+
+						"that director has the VIP.", from, director))
 			}
 		case !c.Known("name", "address", "port", "additional_ports", "protocol", "firewall_mark", "family"):
 			diags.AddWarning(name+" May Break Its Open Connections",
 				fmt.Sprintf("Its name or endpoint is not known until apply. Open connections break unless it stays at %s.", from))
 		case c.Replaces:
-			diags.AddWarning(name+" Breaks Its Open Connections"+impact.UnlessKept(c.Unsure, 1), fmt.Sprintf(
-				"The name changes together with the endpoint, so Terraform destroys the service at %s and creates one at %s, which "+
-					"serves once its servers are healthy. To avoid that gap, rename it in a separate apply.", from, after.Endpoint()))
+			diags.AddWarning("Replacing "+name+" Can Break Its Open Connections", fmt.Sprintf(
+				"The name changes together with the endpoint, so Terraform replaces the resource. Unless other resources in this plan "+
+					"take over or give up those endpoints, the service at %s stops, and the one at %s serves only once its servers are "+
+					"healthy. To avoid that gap, rename it in a separate apply.", from, after.Endpoint()))
 		case after.Endpoint() != from:
 			diags.AddWarning(name+" Breaks Its Open Connections",
 				fmt.Sprintf("The service moves from %s to %s, and clients have to reconnect there.", from, after.Endpoint()))
@@ -167,7 +169,8 @@ func stayingClients(c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
 				continue
 			}
 			if why := whyClientsStay(s, service); why != "" {
-				return diag.Diagnostics{diag.NewWarningDiagnostic("Virtual Server "+name+" Keeps Clients on a Server With Weight 0", why)}
+				return diag.Diagnostics{diag.NewWarningDiagnostic("Virtual Server "+name+" May Keep Clients on a Server With Weight 0",
+					"Unless this plan changes the settings that cause it, "+why)}
 			}
 		}
 	}
@@ -185,6 +188,6 @@ func whyClientsStay(s *spec.Snapshot, service spec.VirtualServer) string {
 		return ""
 	}
 
-	return fmt.Sprintf("Persistent clients stay until they pause for %s. %s, or set sysctls.expire_quiescent_template = true in "+
+	return fmt.Sprintf("persistent clients stay until they pause for %s. %s, or set sysctls.expire_quiescent_template = true in "+
 		"lvs_ipvs_settings.", service.Persistence.Timeout, remove)
 }

@@ -22,22 +22,19 @@ func settingsImpact(c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics)
 		before, after := c.Before[director].Spec, c.After[director]
 		served, stopped := affectedServices(c.Snapshots[director], before, after)
 
-		var unless string
-		if _, stays := c.After[director]; !stays && c.Unsure {
-			unless = " Unless Another Resource Keeps the Settings"
-		}
-
 		// AddWarning drops the duplicates of other directors.
 		if stopped != nil {
-			diags.AddWarning("IPVS Settings Stop Virtual Server "+spec.FirstFew(stopped)+unless,
-				"nat needs IP forwarding, which these settings no longer turn on. It returns to the value that the host had before.")
+			diags.AddWarning("IPVS Settings Resource Gives Up IP Forwarding", fmt.Sprintf(
+				"Unless another resource in this plan keeps it on, IP forwarding returns to the value that the host had before. If that "+
+					"is off, virtual server %s stops for as long as it uses nat.", spec.FirstFew(stopped)))
 		}
 
 		endsSync := before.ConnectionSync != nil && after.ConnectionSync == nil
 		canFailOver := served != nil && len(c.Before) > 1
 		if endsSync && canFailOver {
-			diags.AddWarning("IPVS Settings End Connection Sync"+unless,
-				fmt.Sprintf("Without connection_sync, a failover breaks the open connections of virtual server %s.", spec.FirstFew(served)))
+			diags.AddWarning("IPVS Settings Resource Gives Up Connection Sync", fmt.Sprintf(
+				"Unless another resource in this plan keeps connection_sync, a failover breaks the open connections of virtual server %s.",
+				spec.FirstFew(served)))
 		}
 	}
 	return diags

@@ -25,21 +25,18 @@ func (r *clusterResource[Spec, State, M]) warnOfConflicts(ctx context.Context, r
 	}
 
 	outcomeOn := r.conflictOutcomes(ctx, p.plan)
-	anyIs := func(outcomes ...conflicts.Outcome) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Keys(found)), func(d string) bool { return slices.Contains(outcomes, outcomeOn(d)) })
-	}
+	directors := slices.Collect(maps.Keys(found))
+	remainsOn := func(director string) bool { return outcomeOn(director) == conflicts.Remains }
 
 	// Without a refresh, this may be an apply, which does not plan its destroys again.
 	mayWait := r.impact.IsRefreshed() && !p.repeated && !resp.Diagnostics.HasError()
-	wentQuiet := mayWait && r.impact.Await(ctx, func() bool { return !anyIs(conflicts.Remains, conflicts.DependsOnOrder) })
-	sure := wentQuiet && anyIs(conflicts.Remains) && !r.state.MayKeep(r.kind.specKind())
+	if mayWait {
+		r.impact.Await(ctx, func() bool { return !slices.ContainsFunc(directors, remainsOn) })
+	}
 
 	maps.DeleteFunc(found, func(director string, _ error) bool { return outcomeOn(director) == conflicts.Resolved })
 
-	summary, hint := r.kind.Title+" Conflicts With Another Object", "This plan does not change that object, so the apply fails here."
-	if !sure {
-		summary, hint = summary+" Unless This Plan Changes That Object", r.conflictHint()
-	}
+	summary, hint := r.kind.Title+" Conflicts With Another Object", r.conflictHint()
 	diagnostic.FromErrors(resp.Plan.Schema.Type(), p.plan.ConfigPointer, found).AddWarnings(&resp.Diagnostics, summary, "\n\n"+hint)
 }
 

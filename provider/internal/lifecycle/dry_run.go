@@ -97,11 +97,22 @@ func (r *clusterResource[Spec, State, M]) dryRunWarnings(schemaType attr.Type, m
 ) diagnostic.List {
 	var c diagnostic.List
 	for _, director := range slices.Sorted(maps.Keys(results)) {
-		for _, e := range r.kind.render(m, results[director].warnings) {
+		for _, e := range r.kind.render(m, withConditions(results[director].warnings)) {
 			c.AddField(director, schemaType, m.ConfigPointer(director, e.Pointer), e)
 		}
 	}
 	return c
+}
+
+// withConditions qualifies the warnings that depend on a check script, whose resource may be planned later.
+func withConditions(warnings spec.Warnings) spec.Warnings {
+	qualified := slices.Clone(warnings)
+	for i, w := range qualified {
+		if w.Code == spec.WarningYieldWithoutTracker || w.Code == spec.WarningHookStartsTracked {
+			qualified[i].Message += ", unless this plan changes what the trackers check"
+		}
+	}
+	return qualified
 }
 
 // missingSecrets returns omitted secrets that one director can keep and another one, which is new to the object, does

@@ -11,21 +11,15 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
 
-// propose records what a resource takes over from others, or may take over. It precedes every step that waits for other
+// propose records what a resource takes over from others. It precedes every step that waits for other
 // resources, because those may be waiting for this one.
 func (r *clusterResource[Spec, State, M]) propose(resp *resource.ModifyPlanResponse, p *planning[M]) {
 	planned := resp.Plan.Raw
 	known := func(attributes ...string) bool { return attributesKnown(planned, attributes) }
 
-	if r.kind.VIPs != nil {
-		r.state.AddContested(r.gainedByReplacement(p), known(r.kind.VIPs.Attributes...))
-	}
-
-	if p.names == nil || !r.kind.identityKnown(resp.Plan) {
-		r.state.AddUnidentified(r.kind.specKind())
+	if !r.kind.identityKnown(resp.Plan) {
 		return
 	}
 
@@ -45,24 +39,6 @@ func (r *clusterResource[Spec, State, M]) propose(resp *resource.ModifyPlanRespo
 	r.state.Propose(r.kind.id(p.plan.Key()), proposal)
 }
 
-// gainedByReplacement returns the VIPs that a replacement adds. Only its second plan decides whether they move without a gap.
-func (r *clusterResource[Spec, State, M]) gainedByReplacement(p *planning[M]) []netip.Addr {
-	if !p.replaces {
-		return nil
-	}
-
-	had := r.kind.VIPs.Of(p.prior.ToSpec(""))
-	gets := slices.Clone(r.kind.VIPs.Of(p.plan.ToSpec("")))
-	return slices.DeleteFunc(gets, func(vip netip.Addr) bool { return slices.Contains(had, vip) })
-}
-
-// reviseLosses corrects the warnings that were reported before this resource was planned.
-func (r *clusterResource[Spec, State, M]) reviseLosses(resp *resource.ModifyPlanResponse, p *planning[M]) {
-	if !p.repeated && r.kind.Drains == nil && !r.cluster.HasWritten() {
-		resp.Diagnostics.Append(r.impact.Revise()...)
-	}
-}
-
 // warnOfNetImpact warns of what clients will notice of a change, except for what other resources take over. It may wait
 // for those, so it follows every step that they wait for: they may in turn give something to this one.
 func (r *clusterResource[Spec, State, M]) warnOfNetImpact(ctx context.Context, req resource.ModifyPlanRequest,
@@ -73,26 +49,14 @@ func (r *clusterResource[Spec, State, M]) warnOfNetImpact(ctx context.Context, r
 	}
 
 	c := r.changeOf(ctx, req, resp, prior, planned, replaces)
-	released := r.releasedVIPs(c)
 
 	var loss impact.Loss
 	switch {
 	case req.Plan.Raw.IsNull() || replaces:
-		loss = func() diag.Diagnostics {
-			net := r.withHeir(c, prior.Key())
-			net.Unsure = r.state.MayKeep(r.kind.specKind(), released...)
-			return r.kind.NetImpact(net)
-		}
+		loss = func() diag.Diagnostics { return r.kind.NetImpact(r.withHeir(c, prior.Key())) }
 
-	case released != nil:
-		// An apply plans its changes again, without a refresh and in the order of its writes. Its plan may have moved the VIP.
-		movedByPlan := !r.impact.IsRefreshed() && slices.ContainsFunc(vipmove.Planned(ctx, r.cluster), func(vip netip.Addr) bool {
-			return slices.Contains(released, vip)
-		})
-		loss = func() diag.Diagnostics {
-			c.Unsure = movedByPlan || r.state.MayKeep(r.kind.specKind(), released...)
-			return r.kind.NetImpact(c)
-		}
+	case r.releasedVIPs(c) != nil:
+		loss = func() diag.Diagnostics { return r.kind.NetImpact(c) }
 
 	default:
 		resp.Diagnostics.Append(r.kind.NetImpact(c)...)

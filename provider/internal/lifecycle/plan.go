@@ -52,9 +52,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	if !known || errs != nil {
 		r.requireReplacement(ctx, req, resp)
 		resp.Diagnostics.Append(resp.Plan.Set(ctx, p.plan)...)
-		r.propose(resp, p)
 		r.planReferences(ctx, resp, p)
-		r.reviseLosses(resp, p)
 		return
 	}
 	p.names = names
@@ -83,7 +81,6 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 
 	r.warnOfNetImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.planReferences(ctx, resp, p)
-	r.reviseLosses(resp, p)
 }
 
 // planning has what the steps of one ModifyPlan call share. They fill in the groups of fields from top to bottom.

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 )
@@ -113,4 +114,8 @@ func (r *clusterResource[Spec, State, M]) addErrors(diags *diag.Diagnostics, sch
 	failed map[string]error,
 ) {
 	diagnostic.FromErrors(schemaType, m.ConfigPointer, failed).AddErrors(diags, r.unableTo(verb))
+
+	if r.kind.specKind() == spec.KindVirtualServer && anyError(failed, isConflict) {
+		diags.Append(r.impact.MissedCutover(m.Key())...)
+	}
 }

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"maps"
 	"sync"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
@@ -41,9 +42,9 @@ type Run struct {
 	secondRead   secondRead
 }
 
-// NewRun returns the data that the provider configures its resources with. serial is plan.State.Serial.
-func NewRun(c *cluster.Cluster, serial bool) *Run {
-	state := &plan.State{Serial: serial}
+// NewRun returns the data that the provider configures its resources with. pause is that of plan.NewState.
+func NewRun(c *cluster.Cluster, pause time.Duration) *Run {
+	state := plan.NewState(pause)
 	transfers := ownership.NewTransfers(c, state)
 
 	return &Run{

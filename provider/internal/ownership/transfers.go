@@ -28,9 +28,6 @@ type Transfers struct {
 // Heir is the resource that has an object after the plan.
 type Heir = plan.Heir
 
-// maxTransferWait is how long a plan waits in all for resources that give objects away.
-const maxTransferWait = time.Second
-
 // NewTransfers returns the transfers of a plan that has not begun.
 func NewTransfers(c *cluster.Cluster, state *plan.State) *Transfers {
 	return &Transfers{
@@ -148,7 +145,7 @@ func (p *Transfers) AwaitTransfer(director string, ids ...cluster.ObjectID) bool
 		var deadline time.Time
 		p.state.Update(func(plan.Directors) {
 			if p.deadline.IsZero() {
-				p.deadline = time.Now().Add(maxTransferWait)
+				p.deadline = time.Now().Add(p.state.Pause())
 			}
 			deadline = p.deadline
 			changed = p.changed

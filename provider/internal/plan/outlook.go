@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"net/netip"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -19,16 +18,11 @@ type Proposal struct {
 	Endpoint string
 }
 
-// outlook has what the resources that are planned so far take over, or may take over. Entries are only added.
+// outlook has what the resources that are planned so far take over. Entries are only added.
 type outlook struct {
 	proposals map[cluster.ObjectID]Proposal
 	// endpoints has the directors of each Proposal.Endpoint.
 	endpoints map[string][]string
-	// unidentified has the kinds of the resources whose identity or directors are not known until the apply.
-	unidentified []spec.Kind
-	// contested has the VIPs that a resource may take. With anyVIP, that can be any of them.
-	contested []netip.Addr
-	anyVIP    bool
 }
 
 // Propose records what a resource plans for its object.
@@ -60,33 +54,4 @@ func (s *State) TakesEndpoint(director, endpoint string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Contains(s.endpoints[endpoint], director)
-}
-
-// AddUnidentified records a resource that may turn out to have any object of its kind.
-func (s *State) AddUnidentified(kind spec.Kind) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	if !slices.Contains(s.unidentified, kind) {
-		s.unidentified = append(s.unidentified, kind)
-	}
-}
-
-// AddContested records VIPs that a resource may take. known is false if it may take others too.
-func (s *State) AddContested(vips []netip.Addr, known bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	s.contested = append(s.contested, vips...)
-	s.anyVIP = s.anyVIP || !known
-}
-
-// MayKeep reports whether there is reason to expect a resource that keeps an object of this kind, or one of its VIPs, although
-// none is planned to.
-func (s *State) MayKeep(kind spec.Kind, vips ...netip.Addr) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	mayMove := func(vip netip.Addr) bool { return s.anyVIP || slices.Contains(s.contested, vip) }
-	return s.Serial || slices.Contains(s.unidentified, kind) || slices.ContainsFunc(vips, mayMove)
 }

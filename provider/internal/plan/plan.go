@@ -4,9 +4,11 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -14,13 +16,18 @@ import (
 
 // State is the planned state of a cluster. The zero value is empty. Its lock is held only within its methods.
 type State struct {
-	// Serial means that Terraform plans one resource at a time, so that waiting for the others shows nothing. It never changes.
-	Serial bool
+	pause time.Duration
 
 	mu        sync.Mutex
 	directors Directors
 	outlook
 }
+
+// NewState returns an empty state with its own Pause. 0 means the default.
+func NewState(pause time.Duration) *State { return &State{pause: pause} }
+
+// Pause returns how long a resource waits for others to be planned. More may follow after any pause.
+func (s *State) Pause() time.Duration { return cmp.Or(s.pause, time.Second) }
 
 // Directors has the planned state by director. The name "" represents Terraform's own state.
 type Directors map[string]*Director

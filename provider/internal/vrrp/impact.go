@@ -45,6 +45,9 @@ func instanceImpact(c change) (diags diag.Diagnostics) {
 	}
 
 	next := nextActive(c, active)
+	if c.Replaces {
+		return replacementWarnings(c, active, next)
+	}
 	if next == "" {
 		warn("Loses Its Active Director", "%s gives up the VIPs, and every other reachable member is in fault. The apply "+
 			"fails if no member can take them over by then.", active)
@@ -53,20 +56,15 @@ func instanceImpact(c change) (diags diag.Diagnostics) {
 
 	// The first director to be active with the new spec, and what it has now.
 	first, former := active, before
-	if _, stays := c.After[active]; !stays || c.Replaces {
+	if _, stays := c.After[active]; !stays {
 		first = next
 		former.Interface = cmp.Or(c.Before[next].Spec.Interface, c.After[next].Interface)
 	}
 	after := c.After[first]
 
 	switch {
-	case c.Replaces:
-		warn(absence(after)+impact.UnlessKept(c.Unsure, 1),
-			"The name changes together with virtual_router_id, interface or the address family, so Terraform "+
-				"replaces the instance. The VIPs are down from the destroy until %s wins a new election. To change only the "+
-				"name without an election, do that in a separate apply.", first)
 	case !sameVirtualRouter(former, after):
-		warn(absence(after), "A new virtual_router_id, interface or address family restarts the instance. The VIPs are down "+
+		warn("Is "+absence(after), "A new virtual_router_id, interface or address family restarts the instance. The VIPs are down "+
 			"until %s wins a new election.", first)
 	case before.VirtualMAC != after.VirtualMAC && c.Known("virtual_mac"):
 		warn("Changes Its MAC Address", "Neighbors can lose packets to the VIPs until they receive the gratuitous ARP or "+
@@ -74,12 +72,54 @@ func instanceImpact(c change) (diags diag.Diagnostics) {
 	}
 
 	if next != active {
-		warn("Fails Over Once", "%s takes over from %s.%s", next, active, failoverEffects(c, active))
+		warn("Fails Over Once", "%s", failoverText(c, active, next))
 	} else if back := failsBackTo(c, active); back != "" {
 		warn("Fails Back to "+back, "%s has the higher priority, but its configuration is out of date. Once an apply has updated it "+
 			"and it can serve, it takes over from %s.%s", back, active, failoverEffects(c, active))
 	}
 	return append(diags, releaseWarning(c, active, after.VIPs())...)
+}
+
+// replacementWarnings warns of a destroy and a create. Neither happens to an instance that only passes to another resource, as in a
+// reordered list. next is the result of nextActive.
+func replacementWarnings(c change, active, next string) (diags diag.Diagnostics) {
+	const unlessKept = "Unless another resource in this plan keeps the instance, "
+	subject := "Replacing VRRP Instance " + c.Before[active].Key
+
+	if next == "" {
+		diags.AddWarning(subject+" Can Remove Its Active Director", fmt.Sprintf(unlessKept+"%s gives up the VIPs. Every other "+
+			"reachable member is in fault.", active))
+		return diags
+	}
+
+	after := c.After[next]
+	diags.AddWarning(subject+" Can Take It "+absence(after), fmt.Sprintf(
+		"The name changes together with virtual_router_id, interface or the address family, so Terraform replaces the resource. "+
+			unlessKept+"the VIPs are down from the destroy until %s wins a new election. To change only the name without an "+
+			"election, do that in a separate apply.", next))
+
+	if next != active {
+		diags.AddWarning(subject+" Can Cause a Failover", unlessKept+failoverText(c, active, next))
+	}
+	return append(diags, releaseWarning(c, active, after.VIPs())...)
+}
+
+// failoverText describes a move of the VIPs. An apply does not wait for a preemption, so its end is no signal to begin maintenance.
+func failoverText(c change, active, next string) string {
+	if !keepsRunning(c, active) {
+		return fmt.Sprintf("%s takes over from %s, if it is eligible by then.%s", next, active, failoverEffects(c, active))
+	}
+
+	return fmt.Sprintf("%[1]s takes over from %[2]s only when it is ready and outranks %[2]s, which may be after the apply has finished. "+
+		"Until then, stopping a service on %[2]s breaks its sessions.%[3]s\n\n"+
+		"For maintenance, run lvs-agent failover %[4]s on %[2]s instead, and lvs-agent failover --undo %[4]s afterward.",
+		next, active, failoverEffects(c, active), c.Before[active].Key)
+}
+
+// keepsRunning reports whether a director's instance survives the change without a restart.
+func keepsRunning(c change, director string) bool {
+	after, stays := c.After[director]
+	return stays && !c.Replaces && sameVirtualRouter(c.Before[director].Spec, after)
 }
 
 // releaseWarning warns of the active director's VIPs that neither stay in the instance nor move to another object.
@@ -99,7 +139,12 @@ func releaseWarning(c change, active string, kept []netip.Addr) (diags diag.Diag
 	slices.Sort(gone)
 
 	summary := "VRRP Instance " + before.Key + " Releases " + diagnostic.JoinNames(gone)
-	detail := "Connections to a released VIP break."
+	if len(c.After) == 0 || c.Replaces {
+		// The instance itself may pass to another resource, with all of its VIPs.
+		summary = "The Resource of " + summary
+	}
+
+	detail := "Unless another resource in this plan takes over a released VIP, connections to it break."
 	if len(c.After) == 0 {
 		detail += stoppedServices(c.Snapshots[active], gone) + fmt.Sprintf("\n\nTo give the instance to another resource instead, "+
 			"keep name = %q or use a moved block.", before.Key)
@@ -108,7 +153,7 @@ func releaseWarning(c change, active string, kept []netip.Addr) (diags diag.Diag
 		detail += " To move a VIP instead, add it in this plan to an instance with another virtual_router_id, or to an anycast address."
 	}
 
-	diags.AddWarning(summary+impact.UnlessKept(c.Unsure, len(gone)), detail)
+	diags.AddWarning(summary, detail)
 	return diags
 }
 
@@ -123,7 +168,7 @@ func stoppedServices(s *spec.Snapshot, vips []string) string {
 	if served == nil {
 		return ""
 	}
-	return " That stops virtual server " + spec.FirstFew(served) + "."
+	return " That would affect virtual server " + spec.FirstFew(served) + "."
 }
 
 func stateOn(c change, director string) spec.VRRPInstanceState {
@@ -133,14 +178,14 @@ func stateOn(c change, director string) spec.VRRPInstanceState {
 // absence describes how long an instance that restarts takes to become active.
 func absence(v spec.VRRPInstance) string {
 	if v.Priority == spec.OwnerPriority {
-		return "Is Down Briefly" // the address owner does not wait for adverts
+		return "Down Briefly" // the address owner does not wait for adverts
 	}
 	away := spec.ActiveDownInterval(v.Version, v.Priority, v.AdvertisementInterval.Std())
 	precision := 100 * time.Millisecond
 	if away < time.Second {
 		precision = 10 * time.Millisecond
 	}
-	return "Is Down for About " + away.Round(precision).String()
+	return "Down for About " + away.Round(precision).String()
 }
 
 func failoverEffects(c change, active string) (text string) {
@@ -169,9 +214,9 @@ func drainEffect(c change, active string) string {
 	}
 
 	// Only an instance that keeps running, on the same interface, can finish a drain.
-	after, stays := c.After[active]
-	keepsRunning := stays && !c.Replaces && sameVirtualRouter(before, after) && before.VirtualMAC == after.VirtualMAC
-	if !keepsRunning || !after.Drains() {
+	after := c.After[active]
+	keepsInterface := keepsRunning(c, active) && before.VirtualMAC == after.VirtualMAC
+	if !keepsInterface || !after.Drains() {
 		return subject + " can break. To drain them, run lvs-agent failover --wait-for-drain there first."
 	}
 	return subject + " can finish within drain_timeout."

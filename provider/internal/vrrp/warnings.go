@@ -167,7 +167,7 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningPortReuse:            "`expire_nodest_conn` is not set",
 	spec.WarningNoTracker:            "nothing checks the director's own service",
 	spec.WarningPrefixTooShort:       "a VIP's subnet is larger than that of its interface",
-	spec.WarningVIPOffSubnet:         "a new VIP is in no subnet of its interface",
+	spec.WarningVIPOffSubnet:         "a new or moved VIP is in no subnet of its interface",
 	spec.WarningDuplicateAddress:     "another host has a VIP",
 	spec.WarningNotServed:            "the VIPs are not served",
 	spec.WarningUnicastPeerRouted:    "a unicast peer is in another subnet, and `unicast_minimum_ttl` is unset",

@@ -69,6 +69,7 @@ func (a *Admitter) instanceWarnings(v spec.VRRPInstance) spec.Warnings {
 	if a.Host.Forwards {
 		all = append(all, a.Running().OffSubnetWarnings(v, hostAddresses)...)
 	}
+	all = append(all, a.Running().LeftSubnetWarnings(v, hostAddresses)...)
 	return append(all, v.PrefixWarnings(hostAddresses)...)
 }
 

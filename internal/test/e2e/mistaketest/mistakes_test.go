@@ -131,7 +131,7 @@ func TestOneArmedNATIsUnverifiedWithoutAnAlarm(t *testing.T) {
 		mistake{name: "upper_threshold = 1", edit: thresholds, want: "rolled back"},
 	)
 	output, err := s.terraform.Run(t.Context(), "plan", "-destroy", "-target", "lvs_ipvs_settings.all")
-	if !strings.Contains(output, "IPVS Settings Stop Virtual Server web") {
+	if !strings.Contains(output, "IPVS Settings Resource Gives Up IP Forwarding") {
 		t.Errorf("plan: %v: %s", err, output)
 	}
 	s.base = strings.Replace(s.base, "sysctls = { ip_forward = true }", "", 1)
