@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
@@ -118,7 +119,8 @@ const (
 )
 
 func TestPlanRejectsACutoverThatCouldStopHalfway(t *testing.T) {
-	testmark.Long(t) // not parallel: a stall of one second makes a cutover look ordered
+	testmark.Long(t)
+	t.Parallel()
 	oldAt80 := portUser{name: "old", port: 80}
 	both := []portUser{oldAt80, {name: "new", port: 8080}}
 
@@ -135,9 +137,14 @@ func TestPlanRejectsACutoverThatCouldStopHalfway(t *testing.T) {
 			[]portUser{{name: "old", port: 8080, more: "depends_on = [lvs_real_server_group.new]"}, {name: "new", port: 80}}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			directors, w := c.begin(t)
 
 			output, status := w.terraform(t, "plan")
+			if status == 0 {
+				// A stall makes a cutover look ordered.
+				output, status = w.patient().terraform(t, "plan")
+			}
 			if status != 1 || !errorWith("To switch without an outage, keep").MatchString(output) {
 				t.Errorf("the plan exited with %d:\n%s", status, output)
 			}
@@ -208,4 +215,70 @@ func TestApplyKeepsThePortServedIfTheNewServiceComesTooEarly(t *testing.T) {
 		t.Errorf("the apply exited with %d:\n%s", status, output)
 	}
 	wantPorts(t, directors, []portUser{{name: "old", port: 80}, {name: "gate", port: 90}})
+}
+
+func TestRejectedPromotionNamesAlternativesThatWork(t *testing.T) {
+	t.Parallel()
+	oldAt80 := portUser{name: "old", port: 80}
+	c := cutoverCase{[]portUser{oldAt80, {name: "new", port: 8080, more: afterOldServers}}, []portUser{{name: "new", port: 80}}}
+	directors, w := c.begin(t)
+
+	output, _ := w.terraform(t, "plan")
+	wantReport(t, output, `keep "old" on its port, and replace its real servers`)
+	wantReport(t, output, "terraform destroy -refresh=false")
+
+	w.run(t, strings.NewReplacer(".21", ".23", ".22", ".24").Replace(oldAt80.hcl()), "apply", "-auto-approve")
+	wantPorts(t, directors, []portUser{oldAt80})
+
+	w.run(t, portUser{name: "old", port: 8080}.hcl()+c.after[0].hcl(), "destroy", "-auto-approve", "-refresh=false")
+	wantPorts(t, directors, nil)
+}
+
+func TestMissedCutoverNamesThePortAndASecondApplyCompletesIt(t *testing.T) {
+	t.Parallel()
+	c := cutoverCase{[]portUser{{name: "old", port: 80, nat: true}}, []portUser{
+		{name: "old", port: 8080, nat: true},
+		{name: "new", port: 80, more: "depends_on = [lvs_virtual_server.gate]"},
+		{name: "gate", port: 90},
+	}}
+	directors, w := c.begin(t)
+	unverified := w
+	unverified.env = append(slices.Clone(w.env), "LVS_VERIFY_CHANGES=false")
+	unverified.must(t, "plan", "-out=saved")
+
+	// The gate delays "new" until "old" has passed the guard. The write of "old" then waits for the second dry run of "new", which
+	// is that of its create. The last one is rejected here, so that the write cannot overtake it.
+	passed, tried := make(chan struct{}), make(chan struct{})
+	announce := sync.OnceFunc(func() { close(passed) })
+	var dryRuns atomic.Int32
+	for _, d := range directors {
+		d.setFault(func(response http.ResponseWriter, r *http.Request) bool {
+			await := func(event <-chan struct{}) {
+				select {
+				case <-event:
+				case <-r.Context().Done():
+				}
+			}
+
+			isWrite := r.Method == http.MethodPut && !r.URL.Query().Has("dry_run")
+			switch name := path.Base(r.URL.Path); {
+			case name == "gate" && isWrite:
+				await(passed)
+			case name == "old" && isWrite:
+				announce()
+				await(tried)
+			case name == "new" && r.Method == http.MethodPut && int(dryRuns.Add(1)) == 2*len(directors):
+				defer close(tried)
+				return failRequests(http.MethodPut, http.StatusConflict, `{"status":409,"detail":"taken"}`)(response, r)
+			}
+			return false
+		})
+	}
+
+	output, _ := w.terraform(t, "apply", "saved")
+	wantReport(t, output, "Error: Virtual Server new Did Not Get tcp:192.0.2.100:80")
+	wantPorts(t, directors, []portUser{{name: "old", port: 8080}, {name: "gate", port: 90}})
+
+	w.must(t, "apply", "-auto-approve")
+	wantPorts(t, directors, c.after)
 }

@@ -24,7 +24,7 @@ import (
 
 // workspace is a copy of an example with a provider that is built from this tree.
 type workspace struct {
-	// pause is the planPause of a stand-in's provider.
+	// pause is the provider's planPause.
 	pause time.Duration
 	dir   string
 	env   []string
@@ -115,6 +115,9 @@ func (w workspace) terraform(t *testing.T, arguments ...string) (output string, 
 	t.Helper()
 	if w.standIn != nil {
 		return w.standIn.run(t, w, arguments)
+	}
+	if w.pause != 0 {
+		return w.withOwnPause(t, arguments)
 	}
 	return w.tool(t, os.Getenv("TF_ACC_TERRAFORM_PATH"), arguments...)
 }

@@ -201,7 +201,7 @@ func TestServersBecomeAGroupAndBackInAServiceOfAnotherConfiguration(t *testing.T
 	}
 	for _, form := range []string{"for_each", "group", "count"} {
 		w.write(t, "resource.tf", servers(form))
-		if output := w.must(t, "plan"); strings.Count(output, "Warning: ") != 1 {
+		if output := w.patient().must(t, "plan"); strings.Count(output, "Warning: ") != 1 {
 			// that of a provider under development
 			t.Errorf("the plan for %s warns:\n%s", form, output)
 		}

@@ -58,14 +58,15 @@ resource "lvs_real_server" "all" {
 }
 
 func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {
-	testmark.Long(t) // not parallel: a stall of one second changes what the plan reports
+	testmark.Long(t)
+	t.Parallel()
 	directors, w := startServing(t, twoServers())
 	for _, d := range directors {
 		d.setConnections(map[string]uint64{"192.0.2.21:80": 0, "192.0.2.22:80": 0})
 	}
 	servers := func(form string, last ...int) string { return layout{service: "web", form: form, servers: last}.hcl() }
 	weights := func(of string) string { return strings.TrimSuffix(twoServers().hcl(), "}") + "weight = " + of + "\n}" }
-	const last = "Virtual Server web Loses Its Last Server"
+	const last = "A Resource Gives Up the Last Server of Virtual Server web"
 	for _, test := range []struct{ config, want string }{
 		{servers("for_each"), last},
 		{weights("0"), last},
@@ -96,5 +97,5 @@ action "lvs_drain" "web" {
   }
 }`)
 	wantCost(t, w, "", "-invoke=action.lvs_drain.web[0]")
-	wantCost(t, w, "Virtual Server web Loses Its Last Server", "-invoke=action.lvs_drain.web")
+	wantCost(t, w, "An Action Drains the Last Server of Virtual Server web", "-invoke=action.lvs_drain.web")
 }

@@ -24,7 +24,8 @@ resource "lvs_ipvs_settings" "old" {
 )
 
 func TestPlanWarnsOnlyOfWhatARefactoringLoses(t *testing.T) {
-	testmark.Long(t) // not parallel: a stall of one second changes what the plan reports
+	testmark.Long(t)
+	t.Parallel()
 	directors, w, apply := tolerantPair(t)
 	w.write(t, "pair.tf", pairInstance+pairSettings)
 	apply(twoServers())
@@ -36,13 +37,13 @@ func TestPlanWarnsOnlyOfWhatARefactoringLoses(t *testing.T) {
 	relabeled := func(edits ...string) string {
 		return strings.NewReplacer(append(edits, `"old"`, `"new"`)...).Replace(pairInstance + pairSettings)
 	}
-	const releases = "VRRP Instance web Releases 192.0.2.100"
+	const releases = "The Resource of VRRP Instance web Releases 192.0.2.100"
 	for _, test := range []struct{ config, want string }{
 		{relabeled(), ""},
 		{relabeled(`"web"`, `"www"`, "51", "52"), ""},
 		{relabeled(`"web"`, `"www"`), releases},
 		{relabeled("150", "50"), "VRRP Instance web Fails Over Once"},
-		{"", "IPVS Settings End Connection Sync; " + releases},
+		{"", "IPVS Settings Resource Gives Up Connection Sync; " + releases},
 	} {
 		w.write(t, "pair.tf", test.config)
 		wantCost(t, w, test.want)

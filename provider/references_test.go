@@ -127,7 +127,7 @@ func TestChangeOfATrackedScriptIsReportedOnlyIfItFreezesTheTracker(t *testing.T)
 				w.run(t, "", "plan")
 
 				output := w.run(t, test.after, "apply", "-auto-approve")
-				wantReport(t, output, "On "+test.frozenOn+": this plan deletes check script old")
+				wantReport(t, output, "On "+test.frozenOn+": unless another resource takes it over, this plan deletes check script old")
 				wantReport(t, output, "On "+test.frozenOn+": check script old was deleted")
 				return
 			}
@@ -136,7 +136,7 @@ func TestChangeOfATrackedScriptIsReportedOnlyIfItFreezesTheTracker(t *testing.T)
 				wantNoReferenceReport(t, directors["d2"].missingReferences())
 				return false
 			})
-			wantNoReferenceReport(t, w.run(t, test.after, "apply", "-auto-approve"))
+			wantNoReferenceReport(t, w.patient().run(t, test.after, "apply", "-auto-approve"))
 		})
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-plugin"
 	"github.com/hashicorp/terraform-json"
+	tfjson "github.com/hashicorp/terraform-json"
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6/tf6server"
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
@@ -138,10 +139,11 @@ func (w workspace) attached(t *testing.T, server tfprotov6.ProviderServer, argum
 		<-stopped
 	}()
 	at := <-reattach
-	providers, err := json.Marshal(map[string]any{registry + "/hashicorp/lvs": map[string]any{
+	process := map[string]any{
 		"Protocol": at.Protocol, "ProtocolVersion": at.ProtocolVersion, "Pid": at.Pid, "Test": at.Test,
 		"Addr": map[string]string{"Network": at.Addr.Network(), "String": at.Addr.String()},
-	}})
+	}
+	providers, err := json.Marshal(map[string]any{registry + "/hashicorp/lvs": process, registry + "/lvs-director/lvs": process})
 	if err != nil {
 		t.Fatal(err)
 	}

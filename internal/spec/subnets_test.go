@@ -49,3 +49,38 @@ func TestRoutedNATWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestLeftSubnetWarnings(t *testing.T) {
+	subnets := func(iface string) []netip.Prefix {
+		return map[string][]netip.Prefix{
+			"eth0": append(hostSubnets(), netip.MustParsePrefix("2001:db8::11/64")),
+			"eth1": hostSubnets(),
+			"sync": {netip.MustParsePrefix("10.9.0.1/30")},
+		}[iface]
+	}
+
+	for name, test := range map[string]struct {
+		vip, from, to, option string
+		want                  int
+	}{
+		"host address":     {"192.0.2.100/32", "eth0", "sync", "", 1},
+		"with a prefix":    {"192.0.2.100/24", "eth0", "sync", "", 1},
+		"IPv6":             {"2001:db8::1/128", "eth0", "eth1", "", 1},
+		"to no address":    {"192.0.2.100/32", "eth0", "bare", "", 1},
+		"by its options":   {"192.0.2.100/32", "eth0", "eth0", "sync", 1},
+		"only the adverts": {"192.0.2.100/32", "eth0", "sync", "eth0", 0},
+		"same subnet":      {"192.0.2.100/32", "eth0", "eth1", "", 0},
+		"corrected":        {"192.0.2.100/32", "sync", "eth0", "", 0},
+		"routed":           {"203.0.113.1/32", "eth0", "sync", "", 0},
+		"link-local":       {"fe80::1/64", "eth0", "sync", "", 0},
+	} {
+		vip := netip.MustParsePrefix(test.vip)
+		v := VRRPInstance{Interface: test.from, VirtualAddresses: []netip.Prefix{vip}}
+		running := Desired{VRRPInstances: map[string]VRRPInstance{"vi": v}}
+
+		v.Interface, v.AddressOptions = test.to, map[netip.Prefix]AddressOptions{vip: {Interface: test.option}}
+		if got := running.LeftSubnetWarnings(v, subnets); len(got) != test.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}

@@ -106,7 +106,7 @@ var rules = []struct {
 var (
 	announcesElection = regexp.MustCompile(`Warning: .* Down for About (\S+)`)
 	announcesFailover = regexp.MustCompile(`Warning: .* (Fails Over Once|Cause a Failover|Its Active Director|Down Briefly|Changes Its MAC)`)
-	announcesRisk     = regexp.MustCompile(`Warning: Virtual Server .* (May Be Interrupted|Breaks? Its Open Connections)`)
+	announcesRisk     = regexp.MustCompile(`Warning: (?:Replacing )?Virtual Server .* (May Be Interrupted|Breaks? Its Open Connections)`)
 	announcesOutage   = regexp.MustCompile(`Warning: .* the Last Server of`)
 )
 

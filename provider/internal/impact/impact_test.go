@@ -59,7 +59,7 @@ func create(after weights) resource   { return servers(groupChange{after: after}
 
 func slowly(planOne resource) resource {
 	return func(ctx context.Context, p *Plan, snapshots map[string]*spec.Snapshot) diag.Diagnostics {
-		time.Sleep(5 * firstQuiet)
+		time.Sleep(5 * p.state.Pause())
 		return planOne(ctx, p, snapshots)
 	}
 }
@@ -102,7 +102,11 @@ func warnings(t *testing.T, p *Plan, gap time.Duration, resources ...resource) s
 	running.Wait()
 	var summaries []string
 	for _, d := range slices.Concat(results...) {
-		summaries = append(summaries, strings.TrimPrefix(d.Summary(), "This Plan Drains "))
+		if !strings.Contains(d.Detail(), "Unless") {
+			t.Errorf("%q has no condition: %s", d.Summary(), d.Detail())
+		}
+		what, _, _ := strings.Cut(strings.TrimPrefix(d.Summary(), "This Plan Removes "), " From ")
+		summaries = append(summaries, what)
 	}
 	return strings.Join(summaries, "; ")
 }
@@ -118,7 +122,7 @@ const soon = 100 * time.Millisecond
 type changes = []resource
 
 func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
-	const warns = "Virtual Server web Loses Its Last Server"
+	const warns = "A Resource Gives Up the Last Server of Virtual Server web"
 	type given = []spec.Change
 	type test struct {
 		given given
@@ -139,7 +143,7 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 		"service is destroyed":              {nil, changes{destroy(both), service("web", "")}, ""},
 		"service is renamed":                {nil, changes{service("web", "shop"), servers(groupChange{before: both, after: both, renamedTo: "shop"})}, ""},
 		"service passes on without servers": {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, warns},
-		"drains":                            {nil, changes{drain(1), drain(2), drain(2)}, warns},
+		"drains":                            {nil, changes{drain(1), drain(2), drain(2)}, "An Action Drains the Last Server of Virtual Server web"},
 		"drain moves on":                    {given{st.Drain(1)}, changes{endDrain(1), drain(2)}, ""},
 	}, func(t *testing.T, c test) {
 		cluster, _ := clusterstub.New(t, st.Snapshot(st.State(c.given...), "vi"))
@@ -171,9 +175,9 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 		"group shrinks":        {plan: changes{servers(groupChange{before: both, after: two})}, want: "Server web/10.0.0.1:80 With 1 Connection"},
 		"slow director":        {plan: changes{destroy(one), slowly(create(one))}},
 		"unknown heir": {plan: changes{destroy(one), servers(groupChange{after: weights{}, unknown: true})},
-			want: "Server web/10.0.0.1:80 With 1 Connection Unless Another Resource Keeps It"},
+			want: "Server web/10.0.0.1:80 With 1 Connection"},
 		"late heir": {gap: time.Minute, plan: changes{destroy(both), create(one), create(weights{3: 1})},
-			want: "2 Servers With 2 Connections; Withdrawn: This Plan Drains Server web/10.0.0.1:80"},
+			want: "2 Servers With 2 Connections"},
 		"slow plan": {gap: time.Minute, plan: changes{destroy(one), destroy(weights{2: 1, 3: 1})},
 			want: "Server web/10.0.0.1:80 With 1 Connection; 2 More Servers (3 in Total) With 1 Connection"},
 	}, func(t *testing.T, c test) {
@@ -194,22 +198,20 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 	})
 }
 
-func TestLateResourceWithdrawsOnlyWhatItPrevents(t *testing.T) {
-	const last = "Virtual Server web Loses Its Last Server"
+func TestLateResourceAddsNothingToAWarning(t *testing.T) {
+	const last = "A Resource Gives Up the Last Server of Virtual Server web"
 	type test struct {
-		serial bool
-		plan   changes
-		want   string
+		plan changes
+		want string
 	}
 	clusterstub.Run(t, map[string]test{
-		"new server":     {plan: changes{destroy(both), create(weights{3: 1})}, want: last + "; Withdrawn: " + last},
+		"new server":     {plan: changes{destroy(both), create(weights{3: 1})}, want: last},
 		"without weight": {plan: changes{destroy(both), create(weights{3: 0})}, want: last},
 		"lost again": {plan: changes{destroy(both), create(one), drain(1)},
-			want: last + "; Withdrawn: " + last + "; " + last},
-		"serial": {serial: true, plan: changes{destroy(both)}, want: last + " Unless Another Resource Provides One"},
+			want: last},
 	}, func(t *testing.T, c test) {
 		cluster, _ := clusterstub.New(t, st.Snapshot(st.State(), "vi"))
-		p := NewPlan(cluster, &plan.State{Serial: c.serial})
+		p := NewPlan(cluster, &plan.State{})
 		p.Refreshed()
 		if got := warnings(t, p, time.Minute, c.plan...); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)

@@ -53,7 +53,7 @@ func TestPlanReportsIfClientsStayOnAServerWithWeight0(t *testing.T) {
 		}},
 		"persistent": {
 			edit: func(v *spec.VirtualServer) { v.Persistence = new(spec.DefaultPersistence()) },
-			want: "Persistent clients stay until they pause for 5m",
+			want: "persistent clients stay until they pause for 5m",
 		},
 		"persistent and fenced": {edit: func(v *spec.VirtualServer) {
 			v.Persistence = new(spec.DefaultPersistence())

@@ -98,3 +98,18 @@ func TestAMovePromisesADrainOnlyIfTheInstanceKeepsRunning(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAPreemptionWaitsForTheBackup(t *testing.T) {
+	m := newMember(150, spec.InstanceActive)
+	c := change{Snapshots: map[string]*spec.Snapshot{"d1": {}}, Before: map[string]impact.Present[spec.VRRPInstance]{"d1": {Key: "web", Spec: m.before}}}
+	leaves := failoverText(c, "d1", "d2")
+
+	c.After = map[string]spec.VRRPInstance{"d1": m.after}
+	stays := failoverText(c, "d1", "d2")
+
+	for _, text := range []string{"only when it is ready", "lvs-agent failover web on d1", "failover --undo web"} {
+		if !strings.Contains(stays, text) || strings.Contains(leaves, text) {
+			t.Errorf("want %q only in the first of:\n%s\n%s", text, stays, leaves)
+		}
+	}
+}

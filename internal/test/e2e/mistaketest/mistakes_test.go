@@ -74,7 +74,7 @@ func TestMistakesWithIPVS(t *testing.T) {
 		t.Run("the plan of a destroy", func(t *testing.T) {
 			s.write(t)
 			output, err := s.terraform.Run(t.Context(), "plan", "-destroy", "-target", "lvs_vrrp_instance.web")
-			if !strings.Contains(strings.Join(strings.Fields(output), " "), "That stops virtual server web") {
+			if !strings.Contains(strings.Join(strings.Fields(output), " "), "That would affect virtual server web") {
 				t.Errorf("plan: %v: %s", err, output)
 			}
 		})
