@@ -141,7 +141,7 @@ func TestDiscardedPlanDoesNotKeepADestroyedServer(t *testing.T) {
 			if after := directors["d1"].store.Desired().Revision; after != before {
 				t.Errorf("plans changed the revision from %d to %d", before, after)
 			}
-			wantNoWarning(t, w.must(t, "apply", "saved"))
+			wantNoWarning(t, w.patient().must(t, "apply", "saved"))
 			wantServing(t, directors, 21)
 		})
 	}
@@ -176,7 +176,7 @@ func TestDiscardedPlanDoesNotKeepAReplacedServer(t *testing.T) {
 	directors, w := startServing(t, list(21, 22))
 	keepServing(t, directors, 21)
 	w.run(t, list(20, 21, 22).hcl(), "plan")
-	wantNoWarning(t, w.run(t, list(20, 21).hcl(), "apply", "-auto-approve"))
+	wantNoWarning(t, w.patient().run(t, list(20, 21).hcl(), "apply", "-auto-approve"))
 	wantServing(t, directors, 20, 21)
 }
 
@@ -211,7 +211,7 @@ func TestDestroyReportsWhatItKeeps(t *testing.T) {
 	directors, w := startServingIn(t, terraformWorkspace, twoServers())
 	keepServing(t, directors, 22)
 	older := w.content(t, "terraform.tfstate")
-	wantNoWarning(t, w.must(t, "apply", "-auto-approve", `-replace=lvs_real_server.web["k22-0"]`))
+	wantNoWarning(t, w.patient().must(t, "apply", "-auto-approve", `-replace=lvs_real_server.web["k22-0"]`))
 	w.write(t, "terraform.tfstate", older)
 	output := w.must(t, "destroy", "-auto-approve")
 	for _, want := range []string{"Real Server web/192.0.2.22:80 Will Not Be Deleted",

@@ -201,8 +201,7 @@ func TestServersBecomeAGroupAndBackInAServiceOfAnotherConfiguration(t *testing.T
 	}
 	for _, form := range []string{"for_each", "group", "count"} {
 		w.write(t, "resource.tf", servers(form))
-		if output := w.patient().must(t, "plan"); strings.Count(output, "Warning: ") != 1 {
-			// that of a provider under development
+		if output := w.patient().must(t, "plan"); strings.Contains(output, "Warning: ") {
 			t.Errorf("the plan for %s warns:\n%s", form, output)
 		}
 		late := strings.NewReplacer("=> {}", "=> { weight = terraform_data.late.output }", "port           = 80",

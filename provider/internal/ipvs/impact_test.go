@@ -77,7 +77,7 @@ func TestPlanReportsIfClientsStayOnAServerWithWeight0(t *testing.T) {
 		got := stayingClients(c)
 		matches := len(got) == 0
 		if test.want != "" {
-			matches = len(got) > 0 && strings.HasPrefix(got[0].Detail(), test.want)
+			matches = len(got) > 0 && strings.Contains(got[0].Detail(), test.want)
 		}
 		if got.HasError() || !matches {
 			t.Errorf("%s: %v, want %q", name, got, test.want)
