@@ -141,7 +141,7 @@ func TestDiscardedPlanDoesNotKeepADestroyedServer(t *testing.T) {
 			if after := directors["d1"].store.Desired().Revision; after != before {
 				t.Errorf("plans changed the revision from %d to %d", before, after)
 			}
-			wantNoWarning(t, w.patient().must(t, "apply", "saved"))
+			wantNoWarning(t, w.must(t, "apply", "saved"))
 			wantServing(t, directors, 21)
 		})
 	}
@@ -238,7 +238,7 @@ func TestImportTakesOwnershipAtItsFirstWrite(t *testing.T) {
 			wantNoWarning(t, b.run(t, importedServer("x", createFirst), "apply", "-auto-approve", "-replace=lvs_real_server.x"))
 		},
 		"a move to another import": func(t *testing.T, _, b workspace) {
-			wantNoWarning(t, b.run(t, importedServer("y", ""), "apply", "-auto-approve"))
+			wantNoWarning(t, b.patient().run(t, importedServer("y", ""), "apply", "-auto-approve"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -46,5 +46,5 @@ resource "lvs_ipvs_settings" "test" {
 	w.write(t, "main.tf", config(`meant = ["equal_priority", "lone_sync_group", "other_routers"]`, `meant = ["conn_reuse_mode"]`,
 		`meant = ["address_elsewhere", "service_down"]`))
 	w.must(t, "apply", "-auto-approve")
-	wantNoWarning(t, w.patient().must(t, "plan", "-detailed-exitcode"))
+	wantNoWarning(t, w.must(t, "plan", "-detailed-exitcode"))
 }

@@ -118,8 +118,8 @@ func TestPlanDistinguishesAnOutageFromARelabel(t *testing.T) {
 		{"VIP moves", shrunk + instanceHCL("api", `"api"`, 52, "", 101), "plan", []string{""}},
 		{"VIP moves to a dependent", shrunk + instanceHCL("api", `"api"`, 52, "depends_on = [lvs_vrrp_instance.old]", 101), "plan",
 			[]string{one}},
-		{"VIP moves from a dependent", instanceHCL("old", `"web"`, 51, "depends_on = [lvs_vrrp_instance.api]", 100) +
-			instanceHCL("api", `"api"`, 52, "", 101), "plan", []string{"VRRP Instance Conflicts With Another Object"}},
+		{"VIP moves from a dependent", instanceHCL("old", `"web"`, 51, "depends_on = [lvs_vrrp_instance.api]", 101) +
+			instanceHCL("api", `"api"`, 52, "", 100), "plan", []string{"VRRP Instance Conflicts With Another Object"}},
 	} {
 		t.Log(test.name)
 		wantTitles(t, w, test.config, test.command, test.want...)
