@@ -70,7 +70,8 @@ func (p *Plan) checkFollow(o Object[spec.VirtualServer]) spec.FieldErrors {
 
 func followsDeleted(instance string) string {
 	return fmt.Sprintf("this plan deletes VRRP instance %q, so no director would serve the virtual server: follow "+
-		"another instance by reference (lvs_vrrp_instance.….name), or remove follow", instance)
+		"another instance by reference (lvs_vrrp_instance.….name), or remove follow. If the instance only passes to a "+
+		"resource that Terraform plans later, refer to that one", instance)
 }
 
 // removeInstance reports virtual servers that still follow an instance which the plan deletes.
