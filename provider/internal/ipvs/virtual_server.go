@@ -35,5 +35,12 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	}
 	k.Rules = conflicts.VirtualServer
 	k.Edits = edits.VirtualServer
+	k.Stage = serviceStage
+	k.TakesPorts = true
 	return k
+}
+
+func serviceStage(s *spec.Snapshot, name string) (staged, awaitsWrite bool) {
+	status := s.VirtualServers[name].Status
+	return !status.StagedUntil.IsZero(), status.StageAwaitsWrite
 }

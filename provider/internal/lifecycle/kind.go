@@ -64,6 +64,10 @@ type Kind[Spec, State any] struct {
 
 	// Edits records a planned change that may be one half of an edit of a service. It may be nil.
 	Edits edits.Recorder[Spec]
+	// Stage reports whether an object has a staged edit, and whether a write retries that. It may be nil.
+	Stage func(s *spec.Snapshot, key string) (staged, awaitsWrite bool)
+	// TakesPorts is set if a conflict of a write may be a cutover that the plan has missed.
+	TakesPorts bool
 	// VIPs is set for kinds that have VIPs.
 	VIPs *VIPs[Spec]
 	// AtStake returns the VIPs that a director may lose if a change of the object trips a tracker. It may be nil, and

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 )
@@ -115,7 +114,7 @@ func (r *clusterResource[Spec, State, M]) addErrors(diags *diag.Diagnostics, sch
 ) {
 	diagnostic.FromErrors(schemaType, m.ConfigPointer, failed).AddErrors(diags, r.unableTo(verb))
 
-	if r.kind.specKind() == spec.KindVirtualServer && anyError(failed, isConflict) {
+	if r.kind.TakesPorts && anyError(failed, isConflict) {
 		diags.Append(r.impact.MissedCutover(m.Key())...)
 	}
 }

@@ -65,7 +65,7 @@ func (r *clusterResource[Spec, State, M]) showStage(ctx context.Context, m M, ta
 	statuses map[string]*placement.Status,
 ) {
 	// A write without verification would force the staged change.
-	if r.kind.specKind() != spec.KindVirtualServer || !r.cluster.Verify {
+	if r.kind.Stage == nil || !r.cluster.Verify {
 		return
 	}
 
@@ -76,10 +76,10 @@ func (r *clusterResource[Spec, State, M]) showStage(ctx context.Context, m M, ta
 			continue
 		}
 
-		switch status := s.VirtualServers[m.Key()].Status; {
-		case status.StageAwaitsWrite:
+		switch staged, awaitsWrite := r.kind.Stage(s, m.Key()); {
+		case awaitsWrite:
 			waiting = append(waiting, d.Name)
-		case !status.StagedUntil.IsZero():
+		case staged:
 			// The write goes to every director, and must not repeat what one of them has rolled back.
 			return
 		}
