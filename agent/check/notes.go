@@ -13,8 +13,9 @@ type roundNotes struct {
 	hasOneDatabase bool
 	// leader is nil unless the round is that of a check script. It carries over to the next round.
 	leader *namedLeader
-	// cluster is that of the series.
-	cluster *clusterReader
+	// cluster and lateErrors are those of the series.
+	cluster    *clusterReader
+	lateErrors *lateErrors
 	// dials is the number of connections that are being opened.
 	dials atomic.Int32
 	// distrusted is set while a MySQL server's TLS is rejected. It carries over to the next round.

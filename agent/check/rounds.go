@@ -251,7 +251,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	// The goroutine runs without the lock, so it gets copies of what it needs from the series.
 	run := s.plan
 	before, fullSince, killed := s.last.running, s.last.fullSince, s.last.killed
-	notes := &roundNotes{replication: s.nextReplicationQuery(), cluster: s.cluster}
+	notes := &roundNotes{replication: s.nextReplicationQuery(), cluster: s.cluster, lateErrors: &s.lateErrors}
 	notes.distrusted.Store(s.last.distrusted)
 	notes.galeraCommitted.Store(s.last.galeraCommitted)
 	s.notes = notes

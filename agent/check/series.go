@@ -50,6 +50,9 @@ type series struct {
 	changed <-chan struct{}
 	// cancelWatch cancels the wait for a change between two rounds. It is nil without such a wait.
 	cancelWatch context.CancelFunc
+
+	// lateErrors has its own lock.
+	lateErrors lateErrors
 }
 
 // retries reports whether the retry interval applies to the next round. Targets may differ in fall: it applies until all

@@ -14,7 +14,8 @@ import (
 )
 
 // udpProbe succeeds if the server sends the expected response. If none is expected, any response is a success. So is
-// silence for most of the timeout, unless an ICMP error reports that the datagram did not arrive.
+// silence for most of the timeout, unless an ICMP error reports that the datagram did not arrive, or that earlier
+// ones did not.
 type udpProbe struct {
 	dial  dialFunc
 	check spec.UDPCheck
@@ -26,10 +27,25 @@ func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if err != nil {
 		return networkReason(ctx, err)
 	}
-	defer func() { _ = conn.Close() }() // nothing is buffered
 
+	silent, err := p.exchange(ctx, conn)
+
+	// A trial has no later round in which an error could count.
+	if late := notesOf(ctx).lateErrors; late != nil && err == nil {
+		if silent {
+			return late.judgeSilence(conn)
+		}
+		late.noteResponse()
+	}
+
+	_ = conn.Close() // nothing is buffered
+	return err
+}
+
+// exchange sends the datagram. silent means that there was no response, and none was expected.
+func (p udpProbe) exchange(ctx context.Context, conn net.Conn) (silent bool, _ error) {
 	if err := receiveICMPErrors(conn); err != nil {
-		return networkReason(ctx, err)
+		return false, networkReason(ctx, err)
 	}
 	if deadline, ok := ctx.Deadline(); ok {
 		// Only fails on a closed connection.
@@ -38,27 +54,27 @@ func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	defer endWithContext(ctx, conn)()
 
 	if _, err := conn.Write(p.check.Payload()); err != nil {
-		return networkReason(ctx, err)
+		return false, networkReason(ctx, err)
 	}
 
 	datagram := make([]byte, maxDatagram)
 	n, err := conn.Read(datagram)
 	want := p.check.Expected()
-	silent := expired(err) && ctx.Err() == nil
+	silent = expired(err) && ctx.Err() == nil
 
 	switch {
 	case silent && len(want) == 0:
-		return nil
+		return true, nil
 	case err != nil:
-		return networkReason(ctx, err)
+		return false, networkReason(ctx, err)
 	case !bytes.Contains(datagram[:n], want):
-		return fmt.Errorf(
+		return false, fmt.Errorf(
 			"the response does not contain the expected %s: %s",
 			p.expected(),
 			oneLine(string(datagram[:n])),
 		)
 	}
-	return nil
+	return false, nil
 }
 
 // responseTimeout returns how long to wait for a response. If silence is a success, it has to end before the timeout.

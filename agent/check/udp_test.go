@@ -1,6 +1,7 @@
 package check
 
 import (
+	"net"
 	"net/netip"
 	"testing"
 
@@ -61,5 +62,42 @@ func TestUDPUsesTheAddressAndPortOfTheCheck(t *testing.T) {
 		ServerCheck{Server: key("[2001:db8::1]:0"), UDP: &check},
 	); reason != "passed" {
 		t.Error(reason)
+	}
+}
+
+func TestSilenceFailsOnlyAfterTwoLateErrorsInARow(t *testing.T) {
+	t.Parallel()
+	up, down := datagrams(t, func([]byte) [][]byte { return nil }), closedUDPPort(t)
+
+	// On loopback, the error is pending as soon as the write returns.
+	send := func(address string) net.Conn {
+		conn, err := net.Dial("udp", address)
+		if err == nil {
+			_, err = conn.Write([]byte("probe"))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return conn
+	}
+
+	for name, tt := range map[string]struct {
+		watched []string
+		fails   bool
+	}{
+		"one":            {[]string{down}, false},
+		"two":            {[]string{down, down}, true},
+		"two apart":      {[]string{down, up, down}, false},
+		"two, then none": {[]string{down, down, up}, false},
+	} {
+		var late lateErrors
+		for _, address := range tt.watched {
+			late.collect(send(address))
+		}
+
+		late.watching = true // so that no socket outlasts the test
+		if err := late.judgeSilence(send(up)); (err != nil) != tt.fails {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

@@ -42,10 +42,8 @@ func pair(t *testing.T) (director, server *lab.Host) {
 		)
 }
 
-// probe runs one round of a check on a host, and returns the text for the user.
-func probe(t *testing.T, from *lab.Host, timeout time.Duration, to string, c check.ServerCheck) string {
-	t.Helper()
-	prober := check.Network{
+func proberOn(from *lab.Host) check.Network {
+	return check.Network{
 		Dial: func(d *net.Dialer, ctx context.Context, network, address string) (conn net.Conn, err error) {
 			err = from.Do(func() (err error) {
 				conn, err = d.DialContext(ctx, network, address)
@@ -54,6 +52,12 @@ func probe(t *testing.T, from *lab.Host, timeout time.Duration, to string, c che
 			return conn, err
 		},
 	}
+}
+
+// probe runs one round of a check on a host, and returns the text for the user.
+func probe(t *testing.T, from *lab.Host, timeout time.Duration, to string, c check.ServerCheck) string {
+	t.Helper()
+	prober := proberOn(from)
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	c.Server = spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort(to)}

@@ -7,7 +7,7 @@ import (
 
 const udpDescription = "UDP check. Passes if the server sends the expected response. If no response is specified (`udp = " +
 	"{}`), it passes on any response, or when 90% of `timeout` elapses without an ICMP error. In that case, a server that " +
-	"is powered off also passes unless an ICMP error reports it."
+	"is powered off fails once ARP or neighbor discovery has failed twice. Behind a router that sends no ICMP errors, it passes."
 
 var udpCheck = attribute.NewObject(nil, func(v *spec.UDPCheck) attribute.Fields {
 	return attribute.Fields{
