@@ -29,7 +29,7 @@ var (
 	replay     = flag.String("replay", "", "run this `sequence` with the timing of each seed")
 	only       = flag.String("edit", "", "run each edit whose name matches this `regexp`")
 	topologies = flag.String("topology", "anycast,trio,master-master,pair,pair,proxy,single,proxy-trio,database,database-trio", "comma-separated `list` to draw from")
-	scenarios  = flag.String("scenario", "edits,overlaps,overlaps,overlaps,overlaps", "comma-separated `list` to draw from: edits, reboots, overlaps, partial, moves")
+	scenarios  = flag.String("scenario", "edits,overlaps,overlaps,overlaps,overlaps", "comma-separated `list` to draw from: edits, reboots, overlaps, partial, moves, sources")
 	keepGoing  = flag.Bool("keep-going", false, "continue with the next seed after a violation")
 	shrinkFor  = flag.Duration("shrink", time.Minute, "time limit for shrinking a failed sequence")
 	logs       = flag.String("logs", "", "`directory` for the logs of failed and replayed sequences")

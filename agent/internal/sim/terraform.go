@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/tfcore"
 	"github.com/lvs-director/terraform-provider-lvs/provider"
 )
@@ -84,7 +85,8 @@ func (t *terraform) Setenv(name, value string) { t.env[name] = value }
 
 var fileCall = regexp.MustCompile(`\bfile\("([\w.-]+)"\)`)
 
-func (t *terraform) Write(hcl string) (err error) {
+func (t *terraform) Write(hcl string, sources ...edit.Source) (err error) {
+	t.workspace.SetSources(slowSources(sources)...)
 	t.checkout = t.workspace.Fork(tfcore.Config{})
 	t.hcl = fileCall.ReplaceAllStringFunc(hcl, func(call string) string {
 		content, failure := os.ReadFile(filepath.Join(t.world.dir, fileCall.FindStringSubmatch(call)[1]))
@@ -92,6 +94,19 @@ func (t *terraform) Write(hcl string) (err error) {
 		return strconv.Quote(string(content))
 	})
 	return err
+}
+
+func slowSources(sources []edit.Source) (all []tfcore.Source) {
+	for _, s := range sources {
+		read := func(ctx context.Context) {
+			select {
+			case <-time.After(s.Takes):
+			case <-ctx.Done():
+			}
+		}
+		all = append(all, tfcore.Source{User: s.User(), Deferred: s.Kind == edit.Unknown, Read: read})
+	}
+	return all
 }
 
 func (t *terraform) SavePlan(ctx context.Context) (r model.Result) {

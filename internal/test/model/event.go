@@ -117,7 +117,7 @@ func (r *runner) killAndRepeat(ctx context.Context, c change, onChange func()) R
 
 // discardPlan saves a plan and judges that it changed nothing. Later steps show whether it left anything harmful behind.
 func (r *runner) discardPlan(ctx context.Context, t edit.Transition) error {
-	if err := r.terraform.Write(t.Edited.HCL()); err != nil {
+	if err := r.write(r.step, t.Edited); err != nil {
 		return err
 	}
 	w := r.startWatch(ctx, t.Prepared, t.Prepared, t.Prepared)

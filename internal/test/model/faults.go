@@ -40,7 +40,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 		lasting = t.Final
 	}
 	o := observe(t.Class, t.Forced, t.Prepared, lasting)
-	if err := r.terraform.Write(hclFor(step.Pipeline, t.Edited)); err != nil {
+	if err := r.write(step, t.Edited); err != nil {
 		return err
 	}
 	r.terraform.Setenv("LVS_ON_UNREACHABLE", "warn")

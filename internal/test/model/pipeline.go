@@ -9,12 +9,17 @@ import (
 )
 
 // hclFor returns a configuration as a pipeline plans it.
-func hclFor(pipeline edit.Pipeline, c edit.Config) string {
+func hclFor(pipeline edit.Pipeline, c edit.Config, sources ...edit.Source) string {
 	if pipeline != edit.PlanID {
-		return c.HCL()
+		return c.HCL(sources...)
 	}
 
-	return fmt.Sprintf("provider \"lvs\" {\n  plan_id = %q\n}\n", rand.Text()) + c.HCL()
+	return fmt.Sprintf("provider \"lvs\" {\n  plan_id = %q\n}\n", rand.Text()) + c.HCL(sources...)
+}
+
+// write gives Terraform a configuration with the pipeline and the sources of a step.
+func (r *runner) write(step edit.Step, c edit.Config) error {
+	return r.terraform.Write(hclFor(step.Pipeline, c, step.Sources...), step.Sources...)
 }
 
 // applyIn applies the saved plan, or a new one, as a pipeline does.

@@ -45,6 +45,10 @@ type observation struct {
 	difference error
 	// untruth is how a director's verdict contradicts the client afterward.
 	untruth error
+	// falseWarning is a warning that the apply has refuted.
+	falseWarning error
+	// deadPort is what a client gets at the port of a cutover afterward.
+	deadPort error
 }
 
 // observe begins the observation of a change.
@@ -60,6 +64,8 @@ const (
 	ruleRightEdits  = "right edits succeed"
 	ruleMistakes    = "mistakes fail"
 	ruleAnnounced   = "requested outages are announced"
+	ruleWarnings    = "warnings are true"
+	ruleCutover     = "a cutover leaves its port served"
 	ruleServed      = "new connections are served"
 	ruleFollows     = "the VIP follows the service"
 	rulePortReuse   = "reused source ports are served"
@@ -85,6 +91,8 @@ var rules = []struct {
 	{ruleRightEdits, rightEditsSucceed},
 	{ruleMistakes, mistakesFail},
 	{ruleAnnounced, requestsAreAnnounced},
+	{ruleWarnings, func(o observation) error { return o.falseWarning }},
+	{ruleCutover, func(o observation) error { return o.deadPort }},
 	{ruleUndone, failedMovesAreUndone},
 	{ruleNotUndone, workingMovesStay},
 	{ruleServed, func(o observation) error { return o.unserved(fresh) }},

@@ -95,7 +95,8 @@ type Terraform interface {
 	// Directors returns the initial value of LVS_DIRECTORS.
 	Directors() string
 	Setenv(name, value string)
-	Write(hcl string) error
+	// Write replaces the configuration. The resources in it wait for the sources.
+	Write(hcl string, sources ...edit.Source) error
 	SavePlan(context.Context) Result
 	HasChanges(context.Context) (bool, Result)
 	// Apply applies the saved plan, or a new one. It calls onChange when it begins to change resources.

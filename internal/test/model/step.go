@@ -19,7 +19,7 @@ type change struct {
 	lasting edit.Config
 	class   edit.Class
 	forced  bool
-	step    edit.Step // for its event
+	step    edit.Step // for its event and its sources
 }
 
 func rightChange(phase string, from, to edit.Config) change {
@@ -54,6 +54,8 @@ func (r *runner) runStep(ctx context.Context, step edit.Step, current edit.Confi
 	}
 	switch next := rightChange("correction", t.Prepared, t.Final); {
 	case t.Edited.Equal(t.Final):
+	case step.CutsOver() && wrote:
+		err = r.undoCutover(ctx, t)
 	case t.Class == edit.Request, r.report.outages() > known:
 		err = r.restore(ctx, "recovery", t.Final) // the service may be down
 	case t.Class == edit.Right:
@@ -71,7 +73,7 @@ func (r *runner) runStep(ctx context.Context, step edit.Step, current edit.Confi
 
 // apply makes a change and judges it. It reports whether any director stored something.
 func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
-	if err := r.terraform.Write(hclFor(c.step.Pipeline, c.to)); err != nil {
+	if err := r.write(c.step, c.to); err != nil {
 		return false, err
 	}
 	o := observe(c.class, c.forced, c.from, c.lasting)
@@ -105,10 +107,14 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	switch wrote = after != before; {
 	case c.class == edit.Right && o.apply.Err == nil:
 		o.difference = r.settle(ctx, c.to)
+		o.falseWarning = falseWarning(c, o.plan+o.apply.Output)
 	case !wrote && o.apply.Err != nil && c.class != edit.Right:
 		o.difference = r.settle(ctx, c.from)
 	case c.class != edit.Request:
 		awaitAftermath(c.to)
+	}
+	if c.step.CutsOver() {
+		o.deadPort = r.awaitPort(ctx, c.from)
 	}
 	o.unfinished = period{0, w.now()}
 	if o.traffic = w.stop(ctx); len(o.losses) > 0 && o.forced {

@@ -40,11 +40,11 @@ func (w *Workspace) apply(ctx context.Context, plan *Plan, run int) (output stri
 		return "", nil
 	}
 	return w.withProvider(ctx, run, func(ctx context.Context, p *process) error {
-		a := &applier{provider: p, scope: plan.scope.clone(), state: w.state}
+		a := &applier{provider: p, scope: plan.scope.forApply(), state: w.state}
 		if err := p.configure(ctx, a.scope); err != nil {
 			return err
 		}
-		return a.graph(ctx, plan.Changes).walk()
+		return a.graph(ctx, plan).walk()
 	})
 }
 
@@ -73,9 +73,9 @@ func (o ordering) uses(other operation) bool {
 	return slices.Contains(o.dependencies, other.at.resource)
 }
 
-func (a *applier) graph(ctx context.Context, changes []Change) (g graph) {
+func (a *applier) graph(ctx context.Context, plan *Plan) (g graph) {
 	var writes, destroys []operation
-	for _, c := range changes {
+	for _, c := range plan.Changes {
 		old := c.at
 		if c.Action == CreateThenDelete {
 			a.provider.workspace.lastDeposedKey++
@@ -90,7 +90,9 @@ func (a *applier) graph(ctx context.Context, changes []Change) (g graph) {
 			destroys = append(destroys, operation{t, old, c.prior.ordering})
 		}
 	}
+	reads := a.provider.scheduleReads(ctx, &g, plan.sources, true)
 	for _, write := range writes {
+		write.waitForReads(a.scope.module.resources[write.at.resource], reads)
 		for _, other := range writes {
 			if a.scope.module.resources[write.at.resource].uses(other) {
 				write.waitFor(other.task)

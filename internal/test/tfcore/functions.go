@@ -3,6 +3,8 @@ package tfcore
 import (
 	"crypto/sha1"
 	"fmt"
+	"maps"
+	"time"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/ext/tryfunc"
@@ -13,15 +15,16 @@ import (
 )
 
 var functions = map[string]function.Function{
-	"concat": stdlib.ConcatFunc,
-	"format": stdlib.FormatFunc,
-	"keys":   stdlib.KeysFunc,
-	"length": lengthFunc,
-	"values": stdlib.ValuesFunc,
-	"merge":  stdlib.MergeFunc,
-	"range":  stdlib.RangeFunc,
-	"toset":  stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
-	"try":    tryfunc.TryFunc,
+	"concat":    stdlib.ConcatFunc,
+	"format":    stdlib.FormatFunc,
+	"keys":      stdlib.KeysFunc,
+	"length":    lengthFunc,
+	"values":    stdlib.ValuesFunc,
+	"merge":     stdlib.MergeFunc,
+	"range":     stdlib.RangeFunc,
+	"toset":     stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
+	"try":       tryfunc.TryFunc,
+	"timestamp": function.Unpredictable(timestampFunc),
 	"sha1": function.New(&function.Spec{
 		Params: []function.Parameter{{Type: cty.String}},
 		Type:   function.StaticReturnType(cty.String),
@@ -30,6 +33,20 @@ var functions = map[string]function.Function{
 		},
 	}),
 }
+
+// applyFunctions returns the functions of an apply, in which the time is known.
+func applyFunctions() map[string]function.Function {
+	all := maps.Clone(functions)
+	all["timestamp"] = timestampFunc
+	return all
+}
+
+var timestampFunc = function.New(&function.Spec{
+	Type: function.StaticReturnType(cty.String),
+	Impl: func([]cty.Value, cty.Type) (cty.Value, error) {
+		return cty.StringVal(time.Now().UTC().Format(time.RFC3339)), nil
+	},
+})
 
 // lengthFunc also accepts objects, unlike stdlib.LengthFunc.
 var lengthFunc = function.New(&function.Spec{

@@ -25,6 +25,8 @@ type resource struct {
 	arguments hclsyntax.Attributes
 	// Each meta-argument may be nil.
 	count, forEach, dependsOn hclsyntax.Expression
+	// referents are the locals and resources that it refers to, directly or not.
+	referents []string
 	ordering
 }
 
@@ -133,6 +135,7 @@ func (m *module) link() error {
 		if err := m.follow(r.expressions(), []string{r.name}, found); err != nil {
 			return err
 		}
+		r.referents = slices.Collect(maps.Keys(found))
 		for _, other := range m.sorted() {
 			if found[other.name] {
 				r.dependencies = append(r.dependencies, other.name)

@@ -52,6 +52,7 @@ type Plan struct {
 	run, serial int
 	scope       *scope
 	refreshed   state
+	sources     []Source
 }
 
 // Empty reports whether the plan changes and imports no object.
@@ -82,7 +83,7 @@ func (w *Workspace) plan(ctx context.Context, text string, build func(*planner, 
 	if err != nil {
 		return &Plan{Output: err.Error()}, err
 	}
-	plan := &Plan{run: w.newRun(), serial: w.serial, scope: newScope(m), refreshed: maps.Clone(w.state)}
+	plan := &Plan{run: w.newRun(), serial: w.serial, scope: newScope(m), refreshed: maps.Clone(w.state), sources: w.sources}
 	plan.Output, err = w.withProvider(ctx, plan.run, func(ctx context.Context, p *process) error {
 		if err := p.configure(ctx, plan.scope); err != nil {
 			return err
@@ -118,7 +119,9 @@ func (p *planner) converge(ctx context.Context) (g graph) {
 	for _, r := range resources {
 		tasks[r.name] = g.add(r.name, func() error { return p.planResource(ctx, r) })
 	}
+	reads := p.provider.scheduleReads(ctx, &g, p.plan.sources, false)
 	for _, r := range resources {
+		tasks[r.name].waitForReads(r, reads)
 		for _, name := range r.dependencies {
 			tasks[r.name].waitFor(tasks[name])
 		}

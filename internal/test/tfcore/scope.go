@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function"
 	"github.com/zclconf/go-cty/cty/gocty"
 )
 
@@ -27,7 +28,8 @@ func (r *resource) address(i instance) address {
 
 // scope evaluates expressions with the latest planned or applied values of resources.
 type scope struct {
-	module *module
+	module    *module
+	functions map[string]function.Function
 
 	mu        sync.Mutex
 	instances map[*resource][]instance
@@ -35,11 +37,12 @@ type scope struct {
 }
 
 func newScope(m *module) *scope {
-	return &scope{module: m, instances: map[*resource][]instance{}, values: map[address]cty.Value{}}
+	return &scope{module: m, functions: functions, instances: map[*resource][]instance{}, values: map[address]cty.Value{}}
 }
 
-func (s *scope) clone() *scope {
-	return &scope{module: s.module, instances: maps.Clone(s.instances), values: maps.Clone(s.values)}
+// forApply returns a copy of the scope of a plan.
+func (s *scope) forApply() *scope {
+	return &scope{module: s.module, functions: applyFunctions(), instances: maps.Clone(s.instances), values: maps.Clone(s.values)}
 }
 
 func (s *scope) set(at address, v cty.Value) {
@@ -120,7 +123,7 @@ func (s *scope) evaluate(e hclsyntax.Expression, i instance) (cty.Value, error) 
 	for root, members := range roots {
 		variables[root] = cty.ObjectVal(members)
 	}
-	v, diags := e.Value(&hcl.EvalContext{Variables: variables, Functions: functions})
+	v, diags := e.Value(&hcl.EvalContext{Variables: variables, Functions: s.functions})
 	if diags.HasErrors() {
 		return cty.NilVal, diags
 	}

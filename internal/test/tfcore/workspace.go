@@ -3,7 +3,7 @@
 // runs on the clock of testing/synctest.
 //
 // It supports one provider block, locals, simple import blocks, and resources with count, for_each, depends_on and
-// create_before_destroy. Anything else is an error: see Check.
+// create_before_destroy. Anything else is an error: see Check. A Source stands for a data source.
 //
 // Canceling a command's context acts like kill -9. The provider exits, and the results of unfinished operations never
 // reach the state. The command returns once the abandoned calls have ended.
@@ -36,6 +36,7 @@ type Workspace struct {
 	config  Config
 	schemas *schemas
 	state   state
+	sources []Source
 	// serial counts the commands that changed the state.
 	serial                  int
 	lastRun, lastDeposedKey int

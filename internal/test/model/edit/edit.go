@@ -142,7 +142,7 @@ func (s scope) add(class Class, name string, options ...option) {
 var catalog = func() (all []edit) {
 	for _, declare := range []func(scope){
 		serviceEdits, serverEdits, checkEdits, scriptEdits, vrrpEdits, settingsEdits, anycastEdits, peerEdits, migrationEdits,
-		nftablesEdits, clientsEdits, resourceEdits, discoveryEdits,
+		nftablesEdits, clientsEdits, resourceEdits, discoveryEdits, cutoverEdits,
 	} {
 		declare(scope{catalog: &all})
 	}

@@ -52,6 +52,7 @@ func newGenerator(seed uint64) generator {
 	delete(g.families, nftablesFamily)
 	delete(g.families, clientsFamily)
 	delete(g.families, systemdFamily)
+	delete(g.families, cutover)
 	return g
 }
 

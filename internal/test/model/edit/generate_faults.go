@@ -15,13 +15,14 @@ const (
 	Overlaps Scenario = "overlaps" // failures and other actors, during applies and during each other
 	Partial  Scenario = "partial"  // only the overlaps of partial failures
 	Moves    Scenario = "moves"    // only the overlaps of planned moves
+	Sources  Scenario = "sources"  // edits that all have late or unknown values
 )
 
 // Scenarios lists all scenarios.
-var Scenarios = []Scenario{Edits, Reboots, Overlaps, Partial, Moves}
+var Scenarios = []Scenario{Edits, Reboots, Overlaps, Partial, Moves, Sources}
 
 // stepsPer keeps sequences short, so that a run has many focuses and modes. Cheap steps make up for the first apply.
-var stepsPer = map[Scenario]int{Edits: 14, Reboots: 20, Overlaps: 9}
+var stepsPer = map[Scenario]int{Edits: 14, Reboots: 20, Overlaps: 9, Sources: 3}
 
 // Draw returns the sequence of a seed.
 func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
@@ -42,15 +43,17 @@ func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
 		scenario, f = Overlaps, partialFailures
 	}
 
-	c, pipeline := s.Layout.Initial(), newPipelineDraw(seed)
+	c, pipeline, sources := s.Layout.Initial(), newPipelineDraw(seed), newSourceDraw(seed, scenario)
 	add := func(step Step) {
-		step = pipeline.adapt(step, c)
+		step = sources.adapt(pipeline.adapt(step, c), c)
 		if t, ok := step.From(c); ok && len(step.Edits)+len(step.Faults) > 0 {
 			s.Steps, c = append(s.Steps, step), t.Final
 		}
 	}
 	next := g.step
 	switch scenario {
+	case Sources:
+		next = g.spanningStep
 	case Reboots:
 		next = func(c Config) Step {
 			kind, _ := typeOf(pick(g, []FaultKind{Shutdown, Crash}))

@@ -9,8 +9,27 @@ import (
 // namedKinds are the resource types whose objects have a name.
 var namedKinds = []string{"check_script", "vrrp_instance", "bgp_peer", "anycast_address", "virtual_server"}
 
+var resourceTypes = slices.Concat(namedKinds, []string{"real_server", "real_server_group", "ipvs_settings"})
+
 // HCL returns the locals and resources. The provider is configured through its environment variables.
-func (c Config) HCL() string {
+func (c Config) HCL(sources ...Source) string {
+	c = c.folded()
+	for _, s := range sources {
+		c.takeFrom(s)
+	}
+
+	var text strings.Builder
+	text.WriteString("locals " + c.block("local"))
+	for _, kind := range resourceTypes {
+		for _, label := range c.children(kind) {
+			fmt.Fprintf(&text, "resource %q %q %s", "lvs_"+kind, label, c.block(kind+"."+label))
+		}
+	}
+	return text.String()
+}
+
+// folded returns a copy with the real servers where the HCL has them.
+func (c Config) folded() Config {
 	c = c.clone()
 	switch {
 	case c.discovers():
@@ -20,14 +39,7 @@ func (c Config) HCL() string {
 	default:
 		c.foldIntoForEach()
 	}
-	var text strings.Builder
-	text.WriteString("locals " + c.block("local"))
-	for _, kind := range slices.Concat(namedKinds, []string{"real_server", "real_server_group", "ipvs_settings"}) {
-		for _, label := range c.children(kind) {
-			fmt.Fprintf(&text, "resource %q %q %s", "lvs_"+kind, label, c.block(kind+"."+label))
-		}
-	}
-	return text.String()
+	return c
 }
 
 func (c Config) grouped() bool { return c.has(group) }

@@ -37,6 +37,9 @@ func (s Step) String() string {
 	if s.Revert {
 		text += " revert"
 	}
+	for _, source := range s.Sources {
+		text += " " + source.String()
+	}
 	for _, f := range s.Faults {
 		text += " " + f.String()
 	}
@@ -94,6 +97,12 @@ func (s Step) misfit(c Config) string {
 		return ok
 	}
 
+	literal := s
+	literal.Sources = nil
+	if _, ok := literal.From(c); ok {
+		return "a source needs an edit, and a path that the edited configuration has"
+	}
+
 	if appliesWith() {
 		for i, f := range s.Faults {
 			if !appliesWith(f) {
@@ -120,6 +129,12 @@ func parseStep(text string, topology Topology) (s Step, err error) {
 				return s, err
 			}
 			s.Faults = append(s.Faults, f)
+		case strings.HasPrefix(word, "~"):
+			source, err := parseSource(word)
+			if err != nil {
+				return s, err
+			}
+			s.Sources = append(s.Sources, source)
 		case word == "revert":
 			s.Revert = true
 		case slices.Contains(pipelines, Pipeline(word)):

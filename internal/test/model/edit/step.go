@@ -32,6 +32,8 @@ type Step struct {
 	Argument int
 	// Pipeline needs the event Saved.
 	Pipeline Pipeline
+	// Sources apply to the edits, but not to their preparation or correction.
+	Sources []Source
 	// Faults overlap with the apply and with each other. A step with faults needs no edit.
 	Faults []Fault
 }
@@ -148,6 +150,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 	if s.Revert || s.Event == Discarded || t.Final.belowQuorum() {
 		t.Final = t.Prepared
 	}
+	ok = ok && s.sourcesFit(t) && s.cutoverFits()
 	return t, ok && !entersDirectRouting(c, t.Prepared) && !entersDirectRouting(t.Prepared, t.Final) &&
 		(t.Class != Right || !entersDirectRouting(t.Prepared, t.Edited) && !entersDirectRouting(t.Edited, t.Final))
 }

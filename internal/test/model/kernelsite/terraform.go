@@ -7,11 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
 
 const requirements = `terraform {
@@ -67,7 +69,11 @@ func newTerraform(s *site, p Programs, parallelism int) (*terraform, error) {
 
 func (t *terraform) Directors() string { return t.directors }
 
-func (t *terraform) Write(hcl string) error {
+func (t *terraform) Write(hcl string, sources ...edit.Source) error {
+	if slices.ContainsFunc(sources, func(s edit.Source) bool { return s.Takes > 0 }) {
+		return onlySimulated("a slow source")
+	}
+
 	return os.WriteFile(filepath.Join(t.Dir(), "main.tf"), []byte(requirements+hcl), 0o600)
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
 
-// Sequence omits steps, and then the events, reverts, edits and faults of those that remain.
+// Sequence omits steps, and then the events, reverts, edits, sources and faults of those that remain.
 func Sequence(s edit.Sequence, fails func(edit.Sequence) (failed, stop bool)) edit.Sequence {
 	s.Steps = slices.Concat(Rounds(slices.Collect(slices.Chunk(s.Steps, 1)), func(rounds [][]edit.Step) (failed, stop bool) {
 		return fails(edit.Sequence{Layout: s.Layout, Steps: slices.Concat(rounds...)})
@@ -37,6 +37,9 @@ func simpler(step edit.Step) (all []edit.Step) {
 	add(func(s *edit.Step) { s.Revert = false })
 	for i := range step.Edits {
 		add(func(s *edit.Step) { s.Edits = slices.Concat(s.Edits[:i], s.Edits[i+1:]) })
+	}
+	for i := range step.Sources {
+		add(func(s *edit.Step) { s.Sources = slices.Concat(s.Sources[:i], s.Sources[i+1:]) })
 	}
 	for i := range step.Faults {
 		add(func(s *edit.Step) { s.Faults = slices.Concat(s.Faults[:i], s.Faults[i+1:]) })
