@@ -78,7 +78,7 @@ func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
 		return check.Network{Dial: h.dialServer}.Script(ctx, s)
 	case line == "sleep 0.3":
 		return pause(ctx, 300*time.Millisecond)
-	case line == "true", strings.HasSuffix(s.Content, "exit 0"), s.File == "/run/scripts/maintenance",
+	case line == "true", strings.HasPrefix(line, "true "), strings.HasSuffix(s.Content, "exit 0"), s.File == "/run/scripts/maintenance",
 		s.Process == "lvs-agent" && s.Needed() == 1 && (len(s.Arguments) == 0 || slices.Equal(s.Arguments, []string{"run"})):
 		return pause(ctx, 10*time.Millisecond)
 	}
