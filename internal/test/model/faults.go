@@ -79,6 +79,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 		applying.from = w.now()
 		o.apply = r.applyIn(ctx, step.Pipeline, saved, func() {})
 		applying.to = w.now()
+		o.addLateAnnouncements(step)
 		r.logf("end of the apply: %v", o.apply.Err)
 	}
 	faults.Wait()

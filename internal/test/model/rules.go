@@ -59,6 +59,13 @@ func observe(class edit.Class, forced bool, from, lasting edit.Config) observati
 	}
 }
 
+// addLateAnnouncements lets an apply announce what its plan could not know.
+func (o *observation) addLateAnnouncements(step edit.Step) {
+	if step.HasUnknown() {
+		o.plan += o.apply.Output
+	}
+}
+
 // The names of the rules.
 const (
 	ruleRightEdits  = "right edits succeed"

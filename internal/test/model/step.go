@@ -103,6 +103,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	default:
 		o.apply = r.applyIn(ctx, c.step.Pipeline, saved, w.beginChange)
 	}
+	o.addLateAnnouncements(c.step)
 	after, err := r.revisions(ctx)
 	switch wrote = after != before; {
 	case c.class == edit.Right && o.apply.Err == nil:

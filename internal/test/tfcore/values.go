@@ -32,7 +32,31 @@ func same(a, b cty.Value) bool {
 	if a.IsNull() || b.IsNull() {
 		return a.IsNull() == b.IsNull()
 	}
-	return !a.IsKnown() && !b.IsKnown() || a.RawEquals(b)
+	return !a.IsKnown() && !b.IsKnown() || a.RawEquals(b) || unrefined(a).RawEquals(unrefined(b))
+}
+
+// unrefined drops what is known about unknown values, such as that a string is not null. A provider need not preserve it.
+func unrefined(v cty.Value) cty.Value {
+	v, _ = cty.Transform(v, func(_ cty.Path, part cty.Value) (cty.Value, error) { // only this function could fail
+		if !part.IsKnown() {
+			return cty.UnknownVal(part.Type()), nil
+		}
+		return part, nil
+	})
+	return v
+}
+
+// expanded turns an unknown object into one with unknown attributes. Terraform checks the entries of a list or map that way.
+func expanded(entry cty.Value) cty.Value {
+	if entry.IsKnown() {
+		return entry
+	}
+
+	members := map[string]cty.Value{}
+	for name, t := range entry.Type().AttributeTypes() {
+		members[name] = cty.UnknownVal(t)
+	}
+	return cty.ObjectVal(members)
 }
 
 func within(key cty.Value, err error) error {
@@ -103,7 +127,7 @@ func checkPlanned(all attributes, prior, config, planned cty.Value) error {
 	}
 	if !config.Type().IsObjectType() {
 		for key, v := range config.Elements() {
-			if err := checkPlanned(all, child(prior, key), v, child(planned, key)); err != nil {
+			if err := checkPlanned(all, child(prior, key), expanded(v), expanded(child(planned, key))); err != nil {
 				return within(key, err)
 			}
 		}
