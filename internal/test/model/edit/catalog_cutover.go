@@ -2,18 +2,26 @@ package edit
 
 import "slices"
 
-// cutover is the name and the family of the edit that moves the web service to another port, and gives its port to a new
-// service, the taker.
-const cutover = "cutover"
+// A cutover moves the web service to another port, and gives its port to a new service, the taker.
+const (
+	cutover        = "cutover"
+	cutoverWithNAT = cutover + ",nat"
+)
 
 // cutoverEdits declares the cutover. Nothing orders its two services, so a plan that sees both rejects it.
 func cutoverEdits(all scope) {
 	addTaker := func(c Config) { c.addService("taker", "address=local.vip; port="+c.get("local.port")) }
-	all.add(Slip, cutover, family(cutover), onVRRP, when(isPlainDR), does(addTaker), does(toggle("local.port", "80", "8080")))
+	s := all.in(service, family(cutover), onVRRP, when(isPlainDR), does(addTaker))
+
+	// With direct routing, the service leaves its port only together with its servers.
+	s.add(Slip, cutover, does(toggle("local.port", "80", "8080")))
+	s.add(Slip, cutoverWithNAT, given(natNetwork), given(`forwarding_method="nat"`), with(`port=8000`))
 }
 
 // CutsOver reports whether the step gives the port of the web service to another service.
-func (s Step) CutsOver() bool { return slices.Contains(s.Edits, cutover) }
+func (s Step) CutsOver() bool {
+	return slices.Contains(s.Edits, cutover) || slices.Contains(s.Edits, cutoverWithNAT)
+}
 
 // cutoverFits reports whether only the apply of a cutover can leave its port unserved.
 func (s Step) cutoverFits() bool {

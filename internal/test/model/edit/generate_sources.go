@@ -65,6 +65,6 @@ func (g generator) spanningStep(c Config) Step {
 		return g.step(c)
 	}
 
-	names := slices.Concat(g.families["migration"], g.families["resources"], []string{cutover})
+	names := slices.Concat(g.families["migration"], g.families["resources"], []string{cutover, cutoverWithNAT})
 	return Step{Edits: []string{pick(g, names)}, Event: pick(g, []Event{"", Saved})}
 }
