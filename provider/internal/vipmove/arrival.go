@@ -57,7 +57,8 @@ func notArrived(c serving.Cluster, m spec.VIPMove) string {
 
 	before, _ := holders(c, m.From, m.Address)
 	after, reason := holders(c, m.To, m.Address)
-	if len(before) > 0 && len(after) == 0 {
+	mayBeServed := len(before) > 0 || hasBackup(c, m.From, m.Address)
+	if mayBeServed && len(after) == 0 {
 		return cmp.Or(reason, "no reachable director has it")
 	}
 
@@ -73,6 +74,22 @@ func notArrived(c serving.Cluster, m spec.VIPMove) string {
 		}
 	}
 	return ""
+}
+
+// hasBackup reports whether a director is the backup for an address of an instance. A director that does not respond may
+// then hold it, or the backup may be about to take over.
+func hasBackup(c serving.Cluster, object spec.Subject, vip netip.Addr) bool {
+	if object.Kind != spec.KindVRRPInstance {
+		return false
+	}
+
+	for _, s := range c {
+		instance := s.VRRPInstances[object.Name]
+		if instance.Status.State == spec.InstanceBackup && slices.Contains(instance.Spec.VIPs(), vip) {
+			return true
+		}
+	}
+	return false
 }
 
 // holders returns the directors that receive the traffic of an address through an object, and the state of another one.

@@ -219,11 +219,16 @@ func TestArrival(t *testing.T) {
 		want          string
 	}
 	old, both := st.Snapshot(st.State(), "vi"), st.State(arrived, st.Anycast("a", 100))
+	faulty := st.Snapshot(both)
+	instance := faulty.VRRPInstances["vi"]
+	instance.Status.State = spec.InstanceFault
+	faulty.VRRPInstances["vi"] = instance
 	slow := st.State(st.Instance("new", 100, `"advertisement_interval":"10s"`))
 	clusterstub.Run(t, map[string]test{
 		"active elsewhere":        {d1: old, d2: st.Snapshot(both, "new")},
 		"announced":               {d1: old, d2: st.Snapshot(both, "a"), to: spec.KindAnycastAddress.Named("a")},
-		"nothing to lose":         {d1: st.Snapshot(both)},
+		"nothing to lose":         {d1: faulty},
+		"holder does not respond": {d1: st.Snapshot(both), want: "on d1, it is backup"},
 		"slow election":           {d1: old, d2: st.Snapshot(slow), later: st.Snapshot(slow, "new")},
 		"too late":                {d1: old, d2: st.Snapshot(both), later: st.Snapshot(both, "new"), want: "on d2, it is backup"},
 		"new holder cannot serve": {d1: old, d2: st.Snapshot(st.With(both, st.Delete(1), st.Delete(2)), "new"), want: "d2 cannot serve"},
