@@ -116,13 +116,6 @@ func (m *checkScriptModel) ConfigWarnings() spec.Warnings {
 // suppressible lists the codes that lvs_check_script accepts in meant.
 var suppressible = lifecycle.Suppressible{spec.WarningTCPCheckOfMySQL: "a `tcp` probe connects to port 3306"}
 
-// SetComputed sets an omitted timeout to the interval.
-func (m *checkScriptModel) SetComputed() {
-	if m.Timeout.IsUnknown() && !m.Interval.IsUnknown() {
-		m.Timeout = m.Interval
-	}
-}
-
 func checkScriptSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultCheckScript()
 	s := schema.Schema{
@@ -180,7 +173,7 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 				CustomType:    timetypes.GoDurationType{},
 				Optional:      true,
 				Computed:      true, // defaults to the interval, so it is unknown only if the interval is
-				PlanModifiers: []planmodifier.String{unknownIfOmitted{}, attribute.UseStateForEqualDuration()},
+				PlanModifiers: []planmodifier.String{intervalIfOmitted{}, attribute.UseStateForEqualDuration()},
 				MarkdownDescription: "Time after which the run fails and the program and its child processes are killed. " +
 					"Must be greater than `0s` and at most `interval`. Defaults to `interval`.",
 			},

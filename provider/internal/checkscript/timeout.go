@@ -3,22 +3,26 @@ package checkscript
 import (
 	"context"
 
+	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
+	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
-	"github.com/hashicorp/terraform-plugin-framework/types"
 )
 
-// unknownIfOmitted plans an omitted timeout as unknown, so that SetComputed derives it from the new interval and not
-// from the one in the state.
-type unknownIfOmitted struct{}
+// intervalIfOmitted plans an omitted timeout as the planned interval, which may be unknown.
+type intervalIfOmitted struct{}
 
-func (unknownIfOmitted) Description(context.Context) string { return "Defaults to interval." }
+func (intervalIfOmitted) Description(context.Context) string { return "Defaults to interval." }
 
-func (f unknownIfOmitted) MarkdownDescription(ctx context.Context) string { return f.Description(ctx) }
+func (f intervalIfOmitted) MarkdownDescription(ctx context.Context) string { return f.Description(ctx) }
 
-func (unknownIfOmitted) PlanModifyString(_ context.Context, req planmodifier.StringRequest,
+func (intervalIfOmitted) PlanModifyString(ctx context.Context, req planmodifier.StringRequest,
 	resp *planmodifier.StringResponse,
 ) {
-	if req.ConfigValue.IsNull() {
-		resp.PlanValue = types.StringUnknown()
+	if !req.ConfigValue.IsNull() {
+		return
 	}
+
+	var interval timetypes.GoDuration
+	resp.Diagnostics.Append(req.Plan.GetAttribute(ctx, path.Root("interval"), &interval)...)
+	resp.PlanValue = interval.StringValue
 }

@@ -23,8 +23,6 @@ type Model[Spec any] interface {
 	// TargetDirectors returns the directors that the configuration names, out of all of the provider. known is false
 	// while that depends on an unknown value.
 	TargetDirectors(all []string) (targets []string, known bool, errs spec.FieldErrors)
-	// SetComputed sets attributes that follow from others.
-	SetComputed()
 	// PrepareImport sets, on an import, the attributes that FromSpecs keeps as they are, such as members.
 	PrepareImport(actual map[string]Spec, all []string)
 	// FromSpecs sets the attributes from the specs of the directors. Where they differ, an attribute keeps its value.
@@ -49,9 +47,6 @@ func (Defaults[Spec]) DirectorsToValidate() []string { return []string{""} }
 
 // ConfigPointer returns the pointer unchanged.
 func (Defaults[Spec]) ConfigPointer(_, pointer string) string { return pointer }
-
-// SetComputed does nothing.
-func (Defaults[Spec]) SetComputed() {}
 
 // PrepareImport does nothing.
 func (Defaults[Spec]) PrepareImport(map[string]Spec, []string) {}

@@ -132,7 +132,6 @@ func (r *clusterResource[Spec, State, M]) readPlanRequest(ctx context.Context, r
 	}
 
 	copyWriteOnly(p.plan, p.config)
-	p.plan.SetComputed()
 	return p
 }
 
