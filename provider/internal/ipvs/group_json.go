@@ -26,6 +26,10 @@ type requestEncoder struct {
 // encode returns a value as it appears in a request, or nil if it is null or unknown. It converts primitive types as
 // Terraform does for typed attributes.
 func (u *requestEncoder) encode(at jsontext.Pointer, v attr.Value, of tftypes.Type) any {
+	// An unknown object counts as present, because it may be what makes its parent valid.
+	if _, isObject := of.(tftypes.Object); isObject && attribute.IsUnknown(v) {
+		return placeholder(of)
+	}
 	if attribute.IsNullOrUnknown(v) {
 		return nil
 	}
@@ -80,8 +84,8 @@ func (u *requestEncoder) encodeList(at jsontext.Pointer, all []attr.Value, of tf
 	return list
 }
 
-// placeholder returns a value for an unknown element of a list, so that the elements after it keep their index. Errors about
-// it are dropped, so it only has to be of the right type.
+// placeholder returns a value for an unknown object, or for an unknown element of a list, so that the elements after it keep their
+// index. Errors about it are dropped, so it only has to be of the right type.
 func placeholder(of tftypes.Type) any {
 	switch {
 	case of != nil && of.Is(tftypes.Object{}):

@@ -65,7 +65,7 @@ func (v serversValue) Equal(o attr.Value) bool {
 	return ok && v.Dynamic.Equal(other.Dynamic)
 }
 
-// decodeServers reads the servers of a group. An unknown value reads as an omitted one.
+// decodeServers reads the servers of a group. An unknown value reads as an omitted one, and an unknown object as an empty one.
 func decodeServers(v types.Dynamic) (spec.RealServerGroup, spec.FieldErrors) {
 	const at jsontext.Pointer = "/servers"
 	group := spec.RealServerGroup{Servers: map[string]spec.RealServer{}}
