@@ -48,7 +48,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 		o.apply = r.terraform.SavePlan(ctx)
 		o.plan = o.apply.Output
 	}
-	r.logf("start of the faults\n%s", t.Edited.HCL())
+	r.logf("start of the faults\n%s", t.Edited.HCL(step.Sources...))
 	w := r.startWatch(ctx, t.Prepared, t.Edited, lasting)
 	w.beginChange()
 	if !step.Has(edit.ProxySick) { // which the proxy's check may not notice

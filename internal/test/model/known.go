@@ -89,7 +89,9 @@ var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update [AV]|Unable to .*
 // trafficRules are the rules that directors with different VRRP instances can violate.
 var trafficRules = []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival}
 
-var knownFailures = []knownFailure{
+var knownFailures = slices.Concat(knownWithLiterals, knownWithSources)
+
+var knownWithLiterals = []knownFailure{
 	{
 		// With dr and tunnel, IPVS sends a reused port to its previous server for two minutes, even to a dead or deleted one.
 		missing: "a default of conn_reuse_mode = 2",

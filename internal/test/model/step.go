@@ -94,7 +94,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 		return false, err
 	}
 
-	r.logf("start of the %s\n%s", c.phase, c.to.HCL())
+	r.logf("start of the %s\n%s", c.phase, c.to.HCL(c.step.Sources...))
 	w := r.startWatch(ctx, c.from, c.to, c.lasting)
 	switch {
 	case o.apply.Err != nil: // the plan has rejected the change
@@ -115,7 +115,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 		awaitAftermath(c.to)
 	}
 	if c.step.CutsOver() {
-		o.deadPort = r.awaitPort(ctx, c.from)
+		o.deadPort = r.checkCutover(ctx, c, o.apply)
 	}
 	o.unfinished = period{0, w.now()}
 	if o.traffic = w.stop(ctx); len(o.losses) > 0 && o.forced {

@@ -20,17 +20,17 @@ type claim struct {
 var claims = []claim{
 	{regexp.MustCompile(`^Withdrawn`), never},
 	{regexp.MustCompile(`[Tt]he apply fails here`), never},
-	{regexp.MustCompile(`^Virtual Server \S+ Loses Its Last Server`), never},
-	{regexp.MustCompile(`^VRRP Instance \S+ Releases ([\d.]+)`), releasesVIP},
+	{regexp.MustCompile(`(?:Its|the) Last Server`), never},
+	{regexp.MustCompile(`VRRP Instance \S+ Releases ([\d.]+)`), releasesVIP},
 	{regexp.MustCompile(`^VRRP Instance \S+ Is Down`), func(c change, _ string) bool { return c.forced }},
 	{regexp.MustCompile(`^Virtual Server (\S+) Breaks Its Open Connections`), movesService},
-	{regexp.MustCompile(`^This Plan Drains`), removesServer},
-	{regexp.MustCompile(`^IPVS Settings Stop`), never},
-	{regexp.MustCompile(`^IPVS Settings End Connection Sync`), func(c change, _ string) bool { return !c.to.SyncsConnections() }},
+	{regexp.MustCompile(`^This Plan (?:Drains|Removes)`), removesServer},
+	{regexp.MustCompile(`Gives Up IP Forwarding|While It Is in Use`), never},
+	{regexp.MustCompile(`Gives Up Connection Sync`), func(c change, _ string) bool { return !c.to.SyncsConnections() }},
 }
 
 // condition matches a warning that depends on the rest of the plan.
-var condition = regexp.MustCompile(`(?i)\bunless\b|\bif no other\b`)
+var condition = regexp.MustCompile(`(?i)\bunless\b`)
 
 // falseWarning returns the first warning whose claim a successful change has refuted.
 func falseWarning(c change, output string) error {

@@ -15,7 +15,7 @@ func cutoverEdits(all scope) {
 
 	// With direct routing, the service leaves its port only together with its servers.
 	s.add(Slip, cutover, does(toggle("local.port", "80", "8080")))
-	s.add(Slip, cutoverWithNAT, given(natNetwork), given(`forwarding_method="nat"`), with(`port=8000`))
+	s.add(Slip, cutoverWithNAT, natReady, given(`forwarding_method="nat"`), with(`port=8000`))
 }
 
 // CutsOver reports whether the step gives the port of the web service to another service.

@@ -67,6 +67,29 @@ func TestOverlapsHaveEveryFaultAndAreReplayable(t *testing.T) {
 	}
 }
 
+func TestSourcesAreVariedAndReplayable(t *testing.T) {
+	type variant struct {
+		kind    SourceKind
+		changes bool
+	}
+	seen := map[variant]bool{}
+
+	for seed := range uint64(20) {
+		s := Draw(seed, []Scenario{Sources}, Topologies)
+		if parsed, err := ParseReplay(s.String()); err != nil || !cmp.Equal(parsed, s) {
+			t.Errorf("ParseReplay(%q) = %q, %v", s, parsed, err)
+		}
+
+		first, _ := s.Steps[0].From(s.Layout.Initial())
+		for _, source := range s.Steps[0].Sources {
+			seen[variant{source.Kind, first.changes(source.Path)}] = true
+		}
+	}
+	if len(seen) != 4 {
+		t.Errorf("drew only %v", seen)
+	}
+}
+
 func TestStepAppliesOnlyWhereItsClassHolds(t *testing.T) {
 	for text, want := range map[string]bool{
 		"pair/group/1: new-port new-servers":                                      true,

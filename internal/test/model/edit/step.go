@@ -228,7 +228,7 @@ func (s Step) eventFits(t Transition) bool {
 	}
 	switch s.Event {
 	case Down, Dies:
-		return t.redundant() && t.toleratesAbsence()
+		return t.redundant() && t.toleratesAbsence() && !t.separatesSync()
 	case Alone:
 		return t.redundant() && topology == Anycast && t.Class == Mistake && len(s.Edits) == 1 && t.Prepared.hasInitialChecks() &&
 			len(t.Prepared.Services()) == 1 && !t.Prepared.has(service+".fail_open")
@@ -242,6 +242,18 @@ func (s Step) eventFits(t Transition) bool {
 func (t Transition) redundant() bool {
 	n := len(t.Prepared.layout.Topology.Directors())
 	return n > 1 && len(t.Prepared.Carriers()) == n && len(t.Edited.Carriers()) == n
+}
+
+// separatesSync reports whether directors with and without the edits may lose each other's sync messages. The provider rejects
+// such an edit while a director is down.
+func (t Transition) separatesSync() bool {
+	const sync = settings + ".connection_sync"
+	separates := func(attribute string) bool {
+		return attribute != "ttl" && attribute != "refresh" && t.changes(sync+"."+attribute)
+	}
+
+	attributes := slices.Concat(t.Prepared.children(sync), t.Edited.children(sync))
+	return t.Prepared.has(sync) && t.Edited.has(sync) && slices.ContainsFunc(attributes, separates)
 }
 
 // toleratesAbsence reports whether the edit keeps its class while a director is down.

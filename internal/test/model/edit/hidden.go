@@ -1,0 +1,34 @@
+package edit
+
+import (
+	"regexp"
+	"slices"
+)
+
+// The paths of values that a plan needs to relate resources to each other.
+var (
+	namePaths      = regexp.MustCompile(`^\w+\.\w+\.(name|virtual_server)$`)
+	serverKeyPaths = regexp.MustCompile(`^local\.port$|^real_server\.web(\.for_each\.\w+)?(\.(virtual_server|address|port))?$`)
+	vipPaths       = regexp.MustCompile(`^vrrp_instance\.\w+\.(virtual_addresses|members$)`)
+	serverPaths    = regexp.MustCompile(`^real_server(_group)?\.web\.`)
+)
+
+func (s Step) hides(paths *regexp.Regexp) bool {
+	return slices.ContainsFunc(s.Sources, func(source Source) bool { return source.Kind == Unknown && paths.MatchString(source.Path) })
+}
+
+// HidesKey reports whether the plan of a configuration cannot tell which object one of its resources manages.
+func (s Step) HidesKey(c Config) bool {
+	return s.hides(namePaths) || !c.grouped() && s.hides(serverKeyPaths)
+}
+
+// HidesVIPs reports whether the plan cannot tell which VIPs an instance has on a director.
+func (s Step) HidesVIPs() bool { return s.hides(vipPaths) }
+
+// HidesServers reports whether the plan lacks a value of the web service's servers.
+func (s Step) HidesServers() bool { return s.hides(serverPaths) }
+
+// DelaysWrites reports whether the apply waits for a source.
+func (s Step) DelaysWrites() bool {
+	return slices.ContainsFunc(s.Sources, func(source Source) bool { return source.Kind == Unknown && source.Takes > 0 })
+}

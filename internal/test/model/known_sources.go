@@ -1,0 +1,34 @@
+package model
+
+// knownWithSources are the known failures of edits whose plan lacks a value.
+var knownWithSources = []knownFailure{
+	{
+		// Terraform replaces a resource whose key is unknown, even if the key turns out the same. The plan cannot match the create
+		// with a destroy, so the object is deleted first, or the create finds it in the way.
+		missing: "a transfer to a resource whose key is unknown",
+		rules:   []string{ruleRightEdits, ruleMistakes, ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, _ string) bool { return s.step.HidesKey(s.transition.Edited) },
+		example: "single/group/10: real_server.weight=5 ~unknown:virtual_server.web.name,5s",
+	},
+	{
+		// The plan announces no move, so the old instance releases the VIP too early, or the new one is rejected.
+		missing: "a VIP move between instances whose addresses or members are unknown",
+		rules:   []string{ruleRightEdits, ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, _ string) bool { return s.transition.MovesVIP() && s.step.HidesVIPs() },
+		example: "pair/group/10: merge-instances ~unknown:vrrp_instance.web.virtual_addresses,5s",
+	},
+	{
+		// Only the write of the old instance ends a move. Both holders serve while Terraform delays that write.
+		missing: "a VIP move that ends before the old instance is written",
+		rules:   []string{ruleOneHolder},
+		applies: func(s situation, _ string) bool { return s.transition.MovesVIP() && s.step.DelaysWrites() },
+		example: "pair/group/10: split-instance ~unknown:vrrp_instance.web.members.d1.priority,15s",
+	},
+	{
+		// The plan does not know the weights, and the apply does not know whether a later write provides a server.
+		missing: "a warning if unknown values take the last server",
+		rules:   []string{ruleAnnounced},
+		applies: func(s situation, _ string) bool { return s.step.HidesServers() || s.step.HidesKey(s.transition.Edited) },
+		example: "single/group/10: real_server.weight=0 ~unknown:real_server_group.web.servers,0s",
+	},
+}
