@@ -134,6 +134,11 @@ func (m *instanceModel) validateUnicast(director string, errs spec.FieldErrors) 
 			spec.FieldError{Pointer: "/unicast", Detail: "unicast requires members: set members, each with its unicast_address"})
 	}
 
+	// The source and the peers come from the members. Terraform validates them again once they are known.
+	if m.Members.IsUnknown() {
+		return slices.DeleteFunc(errs, func(e spec.FieldError) bool { return e.Pointer == "/unicast_source" || e.Pointer == "/unicast_peers" })
+	}
+
 	alone := len(m.Members.Elements()) < 2 && !m.AdditionalPeers.IsUnknown()
 	duplicates := m.additionalMembers()
 	errs = slices.DeleteFunc(errs, func(e spec.FieldError) bool {
