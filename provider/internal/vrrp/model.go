@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"net/netip"
+	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/cidrtypes"
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
@@ -220,13 +221,32 @@ func (m *instanceModel) Validate(director string) spec.FieldErrors {
 		v.SyncGroup = "unknown" // so that rules which need a sync group do not fail
 	}
 
-	errs := append(spec.ValidateName(m.Key()), m.validateUnicast(director, v.Validate())...)
+	errs := append(spec.ValidateName(m.Key()), m.validateUnicast(director, m.validateInAnyFamily(v))...)
 	if !m.Members.IsNull() && !m.Priority.IsNull() {
 		errs = append(errs,
 			spec.FieldError{Pointer: "/members", Detail: "priority and members are both set: the top-level priority is " +
 				"only for a single director without members"})
 	}
 	return errs
+}
+
+// validateInAnyFamily validates a spec. The first VIP determines the address family, so while it is unknown, only the errors
+// that both families have are certain.
+func (m *instanceModel) validateInAnyFamily(v spec.VRRPInstance) spec.FieldErrors {
+	vips := m.VirtualAddresses.Elements()
+	firstIsUnknown := m.VirtualAddresses.IsUnknown() || len(vips) > 0 && vips[0].IsUnknown()
+	if !firstIsUnknown {
+		return v.Validate()
+	}
+
+	others := v.VirtualAddresses[min(1, len(vips)):]
+	errorsWith := func(first string) spec.FieldErrors {
+		v.VirtualAddresses = append([]netip.Prefix{netip.MustParsePrefix(first)}, others...)
+		return v.Validate()
+	}
+
+	withIPv4, withIPv6 := errorsWith("198.51.100.1/32"), errorsWith("fe80::1/64")
+	return slices.DeleteFunc(withIPv4, func(e spec.FieldError) bool { return !slices.Contains(withIPv6, e) })
 }
 
 func instanceSchema(ctx context.Context) schema.Schema {
