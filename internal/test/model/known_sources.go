@@ -11,6 +11,13 @@ var knownWithSources = []knownFailure{
 		example: "single/group/10: real_server.weight=5 ~unknown:virtual_server.web.name,5s",
 	},
 	{
+		// A new name is a rename only if the rest of the identity is known to stay. Otherwise, Terraform replaces the resource.
+		missing: "a rename of an object whose endpoint or router is unknown",
+		rules:   []string{ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, _ string) bool { return s.step.HidesRename(s.transition) },
+		example: "single/servers/10: virtual_server.name=local.service ~unknown:local.vip,5s",
+	},
+	{
 		// The plan announces no move, so the old instance releases the VIP too early, or the new one is rejected.
 		missing: "a VIP move between instances whose addresses or members are unknown",
 		rules:   []string{ruleRightEdits, ruleServed, rulePortReuse, ruleSurvival},
