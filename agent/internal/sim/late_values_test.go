@@ -18,6 +18,7 @@ func TestSourcesDoNotChangeTheOutcome(t *testing.T) {
 		"an unknown timeout is not omitted":      "single/group/1: check_script.timeout=100ms ~unknown:check_script.probe.timeout,0s",
 		"unicast has unknown members":            "proxy/group/1: vrrp_instance.unicast=true ~unknown:vrrp_instance.web.members,0s",
 		"an unknown VIP is not IPv6":             "proxy/group/1: vrrp_instance.unicast=true ~unknown:local.vip,0s",
+		"an unknown probe may have its own port": "single/group/1: virtual_server.health_check.udp.port=7 ~unknown:virtual_server.web.health_check.udp,0s",
 		"an unknown probe in a group is a probe": "single/group/1: real_server.health_check.http.port=8080 " +
 			`~unknown:real_server_group.web.servers.("192.0.2.22:80").health_check.http,0s`,
 	} {

@@ -38,7 +38,7 @@ func databaseField(engine spec.DatabaseEngine) func(**spec.DatabaseCheck) attrib
 	})
 
 	return func(p **spec.DatabaseCheck) attribute.Field {
-		return check.Field(p, texts.check).IfUnknown(func() { (*p).User = unknownUser })
+		return check.Field(p, texts.check).IfUnknown(func() { (*p).User, (*p).Port = unknownUser, new(unknownPort) })
 	}
 }
 

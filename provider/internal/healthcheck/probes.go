@@ -10,12 +10,12 @@ import (
 // probeFields lists the kinds of probe, which health checks and check scripts share.
 func probeFields(v *spec.Probes) attribute.Fields {
 	return attribute.Fields{
-		"tcp":        tcpCheck.Field(&v.TCP, tcpDescription),
-		"http":       httpCheck.Field(&v.HTTP, httpDescription),
-		"dns":        dnsCheck.Field(&v.DNS, dnsDescription),
-		"grpc":       grpcCheck.Field(&v.GRPC, grpcDescription),
-		"smtp":       smtpCheck.Field(&v.SMTP, smtpDescription),
-		"udp":        udpCheck.Field(&v.UDP, udpDescription),
+		"tcp":        tcpCheck.Field(&v.TCP, tcpDescription).IfUnknown(func() { v.TCP.Port = new(unknownPort) }),
+		"http":       httpCheck.Field(&v.HTTP, httpDescription).IfUnknown(func() { v.HTTP.Port = new(unknownPort) }),
+		"dns":        dnsCheck.Field(&v.DNS, dnsDescription).IfUnknown(func() { v.DNS.Port = new(unknownPort) }),
+		"grpc":       grpcCheck.Field(&v.GRPC, grpcDescription).IfUnknown(func() { v.GRPC.Port = new(unknownPort) }),
+		"smtp":       smtpCheck.Field(&v.SMTP, smtpDescription).IfUnknown(func() { v.SMTP.Port = new(unknownPort) }),
+		"udp":        udpCheck.Field(&v.UDP, udpDescription).IfUnknown(func() { v.UDP.Port = new(unknownPort) }),
 		"ping":       pingCheck.Field(&v.Ping, pingDescription),
 		"postgresql": postgreSQLField(&v.PostgreSQL),
 		"mysql":      mySQLField(&v.MySQL),
@@ -32,3 +32,6 @@ func addressField(p *netip.Addr) attribute.Field {
 func portField(p **int) attribute.Field {
 	return attribute.IntPointerField(p, "Destination port, 1 to 65535. Defaults to the real server's port.")
 }
+
+// unknownPort is the port of a probe that is not known yet. Without one, the probe would have to suit the port of its service.
+const unknownPort = 1
