@@ -11,6 +11,7 @@ func TestSourcesDoNotChangeTheOutcome(t *testing.T) {
 	for name, text := range map[string]string{
 		"a skipped update leaves nothing staged": "single/group/10: blue-green ~unknown:local.vip,0s",
 		"a skipped update excuses no mistake":    "single/group/10: dead-servers ~unknown:local.vip,0s",
+		"unknown weights take the last server":   "single/group/10: real_server.weight=0 ~unknown:real_server_group.web.servers,0s",
 		"an unknown VIP does change":             "single/group/10: new-vip new-servers ~unknown:local.vip,2s",
 		"the old instance of a VIP is late":      "pair/group/10: split-instance ~late:vrrp_instance.web,3s",
 		"the new instance of a VIP is late":      "pair/group/10: split-instance ~late:vrrp_instance.api,3s",

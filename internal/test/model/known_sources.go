@@ -32,10 +32,10 @@ var knownWithSources = []knownFailure{
 		example: "pair/group/10: split-instance ~unknown:vrrp_instance.web.members.d1.priority,15s",
 	},
 	{
-		// The plan does not know the weights, and the apply does not know whether a later write provides a server.
-		missing: "a warning if unknown values take the last server",
+		// The servers are destroyed and created, and a create does not know whether a later one has weight.
+		missing: "a warning if servers with unknown keys all get weight 0",
 		rules:   []string{ruleAnnounced},
-		applies: func(s situation, _ string) bool { return s.step.HidesServers() || s.step.HidesKey(s.transition.Edited) },
-		example: "single/group/10: real_server.weight=0 ~unknown:real_server_group.web.servers,0s",
+		applies: func(s situation, _ string) bool { return s.step.HidesKey(s.transition.Edited) },
+		example: "single/group/10: real_server.weight=0 ~unknown:virtual_server.web.name,0s",
 	},
 }

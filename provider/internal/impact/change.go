@@ -31,3 +31,8 @@ type Present[Spec any] struct {
 	Key  string
 	Spec Spec
 }
+
+// ReplacedForUnknown explains a replacement that known values might have avoided. Terraform fixes the action during the plan.
+const ReplacedForUnknown = "Its name is new or unknown, and the plan lacks a value that it needs to recognize the object. Terraform " +
+	"therefore replaces the resource, even if that value turns out unchanged. Unless another resource takes the object over, it does not " +
+	"serve from the destroy until its replacement is ready. To avoid that, apply the source of the value first, with -target."

@@ -36,6 +36,7 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 		return desiredOf(s).FitRealServerGroup(key, v)
 	}
 	k.Warnings = realServerGroupWarnings
+	k.AfterUpdate = afterGroupUpdate
 	k.CheckResults = checkresult.OfGroup
 	k.Suppressible = suppressibleOfServers
 	k.Rules = conflicts.RealServerGroup

@@ -41,6 +41,7 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 		method := cmp.Or(present.Status.StagedMethod, before.Spec.ForwardingMethod)
 
 		after, stays := c.After[director]
+		isIdentityKnown := c.Known("name", "address", "port", "additional_ports", "protocol", "firewall_mark", "family")
 		hasUDPFlows := after.Protocol == spec.UDP && !before.Spec.OnePacket && hasServers
 		affectsOnlyNewFlows := method != after.ForwardingMethod || after.OnePacket || before.Spec.Scheduler != after.Scheduler
 
@@ -52,9 +53,11 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 					fmt.Sprintf("Unless another resource in this plan serves it there, connections to %s through %s fail for as long as "+
 						"that director has the VIP.", from, director))
 			}
-		case !c.Known("name", "address", "port", "additional_ports", "protocol", "firewall_mark", "family"):
+		case c.Replaces && !isIdentityKnown:
+			diags.AddWarning("Replacing "+name+" Can Break Its Open Connections", impact.ReplacedForUnknown)
+		case !isIdentityKnown:
 			diags.AddWarning(name+" May Break Its Open Connections",
-				fmt.Sprintf("Its name or endpoint is not known until apply. Open connections break unless it stays at %s.", from))
+				fmt.Sprintf("Its endpoint is not known until apply. Open connections break unless it stays at %s.", from))
 		case c.Replaces:
 			diags.AddWarning("Replacing "+name+" Can Break Its Open Connections", fmt.Sprintf(
 				"The name changes together with the endpoint, so Terraform replaces the resource. Unless other resources in this plan "+

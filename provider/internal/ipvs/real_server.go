@@ -51,6 +51,7 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 		return beside.FitRealServer(k, v)
 	}
 	k.Warnings = realServerWarnings
+	k.AfterUpdate = afterServerUpdate
 	k.CheckResults = checkresult.OfServer
 	k.Suppressible = suppressibleOfServers
 	k.Rules = conflicts.RealServer

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
@@ -22,6 +23,13 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 	}
 
 	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, r.changeOf(ctx, req, resp, prior, plan, replaces))...)
+}
+
+// warnAfterUpdate reads only one director, because all have the same object after a successful update.
+func (r *clusterResource[Spec, State, M]) warnAfterUpdate(ctx context.Context, diags *diag.Diagnostics, m M, written []*cluster.Director) {
+	if r.kind.AfterUpdate != nil && len(written) > 0 && !diags.HasError() {
+		diags.Append(r.kind.AfterUpdate(ctx, written[0], m.Key(), m.ToSpec(written[0].Name))...)
+	}
 }
 
 // checkCutover rejects a change that could leave a port without a service. Its arguments are those of warnOfImpact.

@@ -48,6 +48,8 @@ type Kind[Spec, State any] struct {
 	Failure func(s *spec.Snapshot, key string) (why, consequence string)
 	// CheckResults returns the results of the checks that a write of an object can break. It may be nil.
 	CheckResults func(key string, o *spec.Object[Spec, State]) checkresult.Results
+	// AfterUpdate warns of an effect that a plan with unknown values cannot foresee. It may be nil.
+	AfterUpdate func(ctx context.Context, d *cluster.Director, key string, v Spec) diag.Diagnostics
 	// Ineligible returns why a director cannot hold the VIPs of an object that was just written, or "". It may be nil.
 	Ineligible func(*spec.Object[Spec, State]) string
 	// Outage judges an object across its directors. condition completes the summary of the warning, as in "Is Down",

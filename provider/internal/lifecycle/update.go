@@ -106,6 +106,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", remain)
 	r.reportChecks(ctx, &resp.Diagnostics, w, m.Key(), ready)
 	r.warnOfNoHolder(ctx, &resp.Diagnostics, w, m, ready)
+	r.warnAfterUpdate(ctx, &resp.Diagnostics, m, ready)
 
 	// Record how far the change went: the next apply finishes it.
 	complete := r.setProgress(ctx, m, prior, progress[Spec]{

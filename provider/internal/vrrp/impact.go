@@ -39,6 +39,10 @@ func instanceImpact(c change) (diags diag.Diagnostics) {
 	}
 
 	if !c.Known("name", "virtual_router_id", "interface", "members", "virtual_addresses", "excluded_addresses") {
+		if c.Replaces {
+			warn("May Be Interrupted", "%s", impact.ReplacedForUnknown)
+			return diags
+		}
 		warn("May Be Interrupted", "Some of its attributes are not known until apply. A new virtual_router_id or "+
 			"interface restarts the election, and new priorities can move the VIPs away from %s.", active)
 		return diags

@@ -12,7 +12,6 @@ var (
 	servicePaths   = regexp.MustCompile(`^local\.|^anycast_address\.web\.addresses|^virtual_server\.web\.(address|port|protocol|firewall_mark|directors)`)
 	routerPaths    = regexp.MustCompile(`^local\.vip|^vrrp_instance\.web\.(virtual_router_id|interface|virtual_addresses|members)`)
 	vipPaths       = regexp.MustCompile(`^vrrp_instance\.\w+\.(virtual_addresses|members$)`)
-	serverPaths    = regexp.MustCompile(`^real_server(_group)?\.web\.`)
 )
 
 func (s Step) hides(paths *regexp.Regexp) bool {
@@ -32,9 +31,6 @@ func (s Step) HidesRename(t Transition) bool {
 
 // HidesVIPs reports whether the plan cannot tell which VIPs an instance has on a director.
 func (s Step) HidesVIPs() bool { return s.hides(vipPaths) }
-
-// HidesServers reports whether the plan lacks a value of the web service's servers.
-func (s Step) HidesServers() bool { return s.hides(serverPaths) }
 
 // DelaysWrites reports whether the apply waits for a source.
 func (s Step) DelaysWrites() bool {
