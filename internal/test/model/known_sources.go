@@ -36,6 +36,6 @@ var knownWithSources = []knownFailure{
 		missing: "a warning if servers with unknown keys all get weight 0",
 		rules:   []string{ruleAnnounced},
 		applies: func(s situation, _ string) bool { return s.step.HidesKey(s.transition.Edited) },
-		example: "single/group/10: real_server.weight=0 ~unknown:virtual_server.web.name,0s",
+		example: "single/servers/10: real_server.weight=0 ~unknown:real_server.web.port,0s",
 	},
 }
