@@ -115,7 +115,7 @@ resource "lvs_vrrp_instance" "test" {
 		{config("d1 = { priority = 90 }, d2 = { priority = 100 }", ""), once},
 		{config("d1 = { priority = 90 }, d2 = { priority = 100 }", "preempt = false"), ""},
 		{config("d2 = { priority = 100 }", ""), once},
-		{strings.Replace(config(pair, ""), "51", "52", 1), "VRRP Instance web Is Down for About 3.4s"},
+		{strings.Replace(config(pair, ""), "51", "52", 1), "VRRP Instance web Is Down for About 3.4s"}, // not a current message in one literal
 		{strings.Replace(config(pair, ""), `"web"`, `"outside"`, 1), ""},
 		{strings.NewReplacer(`"web"`, `"outside"`, "51", "52").Replace(config(pair, "")), "Replacing VRRP Instance web Can Take It Down for About 3.4s"},
 	} {
