@@ -12,6 +12,11 @@ type Warning struct {
 	Pointer string      `json:"pointer,omitempty" doc:"JSON pointer (RFC 6901) of the field that causes it"`
 	Message string      `json:"message" doc:"what is wrong, and the consequence"`
 	Fix     string      `json:"fix,omitempty" doc:"what to do, followed by one line for each shell command; omitted if there is no advice beyond the message"`
+
+	Director string `json:"director,omitempty" doc:"in a problem of the cluster: the director that has it"`
+	Reason   string `json:"reason,omitempty" doc:"stable code of the cause, such as tracker_fails; later versions add codes"`
+	Evidence string `json:"evidence,omitempty" doc:"what was observed, without the verdict and the director; defaults to the message"`
+	Step     Step   `json:"step,omitzero" doc:"the first thing to do"`
 }
 
 // Subject is what a warning is about: an API object or, without a kind, a part of the host.
