@@ -56,6 +56,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Passing:      t.counter.health == spec.Healthy,
 		Standby:      t.isStandby(),
 		Inconclusive: t.restarting || t.healthKept && !t.servesInKeptRole(),
+		Pending:      t.phase() == spec.CheckPending && !t.restarting && !t.healthKept,
 		Unit:         t.unitEvidence(),
 		Unauthorized: t.last.unauthorized,
 		Reason:       t.explain(),

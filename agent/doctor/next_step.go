@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -34,7 +33,7 @@ var nextSteps = map[spec.WarningCode]string{
 // nextStep returns the fix that doctor prints. The status refers to doctor for some warnings, which would be circular here.
 // That is recognized by the command, because the warning may come from an agent of another version.
 func nextStep(w spec.Warning) string {
-	if strings.Contains(w.Fix, "lvs-agent doctor") {
+	if w.RefersToDoctor() {
 		return cmp.Or(nextSteps[w.Code], stepReadLog)
 	}
 	return cmp.Or(w.Fix, nextSteps[w.Code])

@@ -24,8 +24,8 @@ func findNotServed(_ context.Context, d *Director) (spec.Warnings, error) {
 	}
 
 	// An earlier cause has reported this director's own keepalived.
-	problems := slices.DeleteFunc(slices.Clone(d.Serving.Problems), func(w spec.Warning) bool {
-		return w.Code == spec.WarningKeepalivedRuns && w.Object.Name == "director "+d.Status.Name
+	problems := slices.DeleteFunc(d.Serving.AttributedProblems(), func(w spec.Warning) bool {
+		return w.Code == spec.WarningKeepalivedRuns && w.Director == d.Status.Name
 	})
 	if len(d.Serving.Notes) > 0 {
 		return problems, errors.New(strings.Join(d.Serving.Notes, "; "))

@@ -2,7 +2,6 @@ package web
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -71,8 +70,8 @@ func events(c spec.Cluster) []eventRow {
 	shown := []eventRow{}
 	// last has the latest row of each kind, with the objects that it is about.
 	type group struct {
-		at      int
-		objects map[string]bool
+		at                 int
+		objects, directors map[string]bool
 	}
 	last := map[string]group{}
 
@@ -84,7 +83,8 @@ func events(c spec.Cluster) []eventRow {
 				g.objects[key] = true
 				shown[g.at].More++
 			}
-			if by := shown[g.at].Where; !slices.Contains(strings.Split(by, ", "), e.by) {
+			if !g.directors[e.by] {
+				g.directors[e.by] = true
 				shown[g.at].Where += ", " + e.by
 			}
 			continue
@@ -93,7 +93,7 @@ func events(c spec.Cluster) []eventRow {
 		if len(shown) == maxEventRows {
 			break
 		}
-		last[kind] = group{len(shown), map[string]bool{key: true}}
+		last[kind] = group{len(shown), map[string]bool{key: true}, map[string]bool{e.by: true}}
 		shown = append(shown, eventRow{Time: e.Time, Where: e.by, Text: e.Text()})
 	}
 	return shown

@@ -21,7 +21,7 @@ type director struct {
 
 func directors(c spec.Cluster) []director {
 	var all []director
-	untroubled := overview.Untroubled(c.Verdict())
+	untroubled := overview.Untroubled(c)
 	for _, d := range c.Directors {
 		is := director{Name: d.Name, Endpoint: d.Endpoint, Sign: signBad, State: "cannot be reached"}
 		if d.Status != nil {

@@ -80,7 +80,7 @@ func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
 		Here  string   `json:"here"`
 		Notes []string `json:"notes,omitempty"`
 	}{Text: c.Verdict(), Here: c.Directors[0].Name}
-	headline.Well = headline.Text == spec.AllIsWell
+	headline.Well = c.IsWell()
 	if c.Serving != nil {
 		headline.Notes = c.Serving.Notes
 	}

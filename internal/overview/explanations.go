@@ -23,7 +23,7 @@ type Explanation struct {
 func Describe(e spec.Explanation) Explanation {
 	candidate := cmp.Or(e.Candidate, "another director")
 	finding := candidate + " stays backup"
-	if e.Detail == spec.UnreachableCandidate {
+	if e.IsUnreachable() {
 		finding = "the state of " + candidate + " is unknown"
 	}
 

@@ -9,40 +9,31 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// LocalProblem is something wrong that a director reports about itself.
-type LocalProblem struct {
-	spec.Warning
-	// Grave is set for a failure, as opposed to a risk.
-	Grave bool
-	// Quotation is what a problem of the cluster contains if it describes this one. It is empty if none does.
-	Quotation string
-}
-
 // localFinders cover what spec.Status.Troubles counts in a director that is not degraded, causes before their effects.
-var localFinders = []func(*spec.Status) []LocalProblem{
+var localFinders = []func(*spec.Status) []Problem{
 	missingIPVS, failingScripts, instanceFaults, failingServices, failingObjects, warnings, drift,
 }
 
 // LocalProblems returns all problems of a director.
-func LocalProblems(s *spec.Status) (all []LocalProblem) {
+func LocalProblems(s *spec.Status) (all []Problem) {
 	for _, find := range localFinders {
 		all = append(all, find(s)...)
 	}
 	return all
 }
 
-func failure(message string) LocalProblem {
-	return LocalProblem{Warning: spec.Warning{Message: message}, Grave: true}
+func failure(message string) Problem {
+	return Problem{Warning: spec.Warning{Message: message}, Grave: true}
 }
 
-func missingIPVS(s *spec.Status) []LocalProblem {
+func missingIPVS(s *spec.Status) []Problem {
 	if !s.LacksIPVS() {
 		return nil
 	}
-	return []LocalProblem{failure("IPVS is unavailable: " + s.IPVS.Reason)}
+	return []Problem{failure("IPVS is unavailable: " + s.IPVS.Reason)}
 }
 
-func failingScripts(s *spec.Status) (all []LocalProblem) {
+func failingScripts(s *spec.Status) (all []Problem) {
 	for _, name := range slices.Sorted(maps.Keys(s.CheckScripts)) {
 		if script := s.CheckScripts[name]; script.IsTrouble() {
 			subject := "check script " + name + " fails: "
@@ -54,7 +45,7 @@ func failingScripts(s *spec.Status) (all []LocalProblem) {
 	return all
 }
 
-func instanceFaults(s *spec.Status) (all []LocalProblem) {
+func instanceFaults(s *spec.Status) (all []Problem) {
 	listsScripts := len(failingScripts(s)) > 0
 
 	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
@@ -86,7 +77,7 @@ func failsByScript(v spec.VRRPInstanceStatus) (found bool) {
 	return found
 }
 
-func failingServices(s *spec.Status) (all []LocalProblem) {
+func failingServices(s *spec.Status) (all []Problem) {
 	for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
 		service := s.VirtualServers[name]
 		if service.State == spec.ServiceDegraded {
@@ -103,7 +94,7 @@ func failingServices(s *spec.Status) (all []LocalProblem) {
 }
 
 // unhealthyServers names only one of many.
-func unhealthyServers(name string, service spec.VirtualServerStatus) (_ LocalProblem, found bool) {
+func unhealthyServers(name string, service spec.VirtualServerStatus) (_ Problem, found bool) {
 	var unhealthy []string
 	for address, server := range service.RealServers {
 		if server.IsTrouble() {
@@ -111,7 +102,7 @@ func unhealthyServers(name string, service spec.VirtualServerStatus) (_ LocalPro
 		}
 	}
 	if len(unhealthy) == 0 {
-		return LocalProblem{}, false
+		return Problem{}, false
 	}
 
 	first := slices.Min(unhealthy)
@@ -126,34 +117,35 @@ func unhealthyServers(name string, service spec.VirtualServerStatus) (_ LocalPro
 }
 
 // failingObjects covers the kinds that describe their own problems, such as BGP peers.
-func failingObjects(s *spec.Status) (all []LocalProblem) {
+func failingObjects(s *spec.Status) (all []Problem) {
 	for _, kind := range spec.ObjectKinds() {
 		conditions := kind.Conditions(*s)
 		for _, name := range slices.Sorted(maps.Keys(conditions)) {
 			if c := conditions[name]; c.Problem != "" {
-				all = append(all, LocalProblem{Warning: spec.Warning{Message: c.Problem}, Grave: !c.Serving})
+				all = append(all, Problem{Warning: spec.Warning{Message: c.Problem}, Grave: !c.Serving})
 			}
 		}
 	}
 	return all
 }
 
-func warnings(s *spec.Status) (all []LocalProblem) {
+func warnings(s *spec.Status) (all []Problem) {
 	for _, w := range s.AllWarnings() {
-		if w.Object.Kind != "" && !strings.HasPrefix(w.Message, w.Object.String()) {
-			w = w.Qualified()
+		if w.Object.Kind != "" {
+			w = w.WithSubject()
 		}
-		all = append(all, LocalProblem{Warning: w})
+		all = append(all, Problem{Warning: w})
 	}
 	return all
 }
 
-func drift(s *spec.Status) (all []LocalProblem) {
+func drift(s *spec.Status) (all []Problem) {
 	for _, d := range s.UnrepairedDrift() {
 		object := strings.TrimSpace(d.Kind.Named(d.Name).String() + " " + d.Server)
-		all = append(all, LocalProblem{Warning: spec.Warning{
+		all = append(all, Problem{Warning: spec.Warning{
 			Message: fmt.Sprintf("%s: %s is %s instead of %s", object, d.Field, d.Actual, d.Want),
 			Fix:     spec.FixByRunning("on "+terraformHost+", run", "terraform plan"),
+			Step:    spec.Step{Terraform: true, Command: "terraform plan", Effect: spec.Reads},
 		}})
 	}
 	return all

@@ -6,13 +6,22 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// FixMissed returns the next step for a director that has missed changes. If it has missed only deletions, they may be
+// StepMissed returns the next step for a director that has missed changes. If it has missed only deletions, they may be
 // those of a terraform destroy, after which an apply would create everything again.
-func FixMissed(director string, missed []spec.MissedChange) string {
+func StepMissed(missed []spec.MissedChange) spec.Step {
 	if slices.ContainsFunc(missed, func(m spec.MissedChange) bool { return !m.Deleted }) {
+		return spec.ApplyAgain()
+	}
+	return spec.Repair("lvs-agent catch-up")
+}
+
+// FixMissed is StepMissed as the fix of a warning.
+func FixMissed(director string, missed []spec.MissedChange) string {
+	step := StepMissed(missed)
+	if step.Terraform {
 		return fixDifference
 	}
-	return spec.FixByRunning("on "+director+", run", "lvs-agent catch-up")
+	return spec.FixByRunning("on "+director+", run", step.Command)
 }
 
 // explainDestroyed gives a problem its cause and fix if the object remains only on directors that have missed its deletion.
@@ -34,7 +43,10 @@ func (c Cluster) explainDestroyed(w spec.Warning) spec.Warning {
 	}
 
 	if stale != nil {
-		w.Message += "; Terraform has destroyed it, but could not reach " + spec.FirstFew(stale)
+		cause := "; Terraform has destroyed it, but could not reach " + spec.FirstFew(stale)
+		w.Message += cause
+		w.Evidence += cause
+		w.Step = StepMissed(allMissed).On(spec.FirstFew(stale))
 		w.Fix = FixMissed(spec.FirstFew(stale), allMissed)
 	}
 	return w

@@ -57,7 +57,7 @@ func (v vip) reviewReplicas(verdict *VIPVerdict) {
 
 		warning := func(code spec.WarningCode, finding string) spec.Warning {
 			message := "the database on " + m.director + " " + finding + ": " + link.Detail
-			return spec.Warning{Code: code, Object: v.subject, Message: message, Fix: link.Fix}
+			return spec.Warning{Code: code, Object: v.subject, Message: message, Fix: link.Fix, Step: spec.Step{Host: m.director}}
 		}
 		isHolder := m.director == holder
 

@@ -56,11 +56,7 @@ func (r *reporter) addDirectors(directors []spec.ClusterDirector) Cluster {
 		case d.NoAccess:
 			r.report.Notes = append(r.report.Notes, fmt.Sprintf("director %s: %s", d.Name, d.Error))
 		default:
-			r.ofDirectors = append(r.ofDirectors, spec.Warning{
-				Code:    spec.WarningDirectorUnreachable,
-				Object:  spec.Subject{Name: "director " + d.Name},
-				Message: "it cannot be reached: " + d.Error,
-			})
+			r.ofDirectors = append(r.ofDirectors, d.Unreachable())
 		}
 	}
 
@@ -73,6 +69,7 @@ func (r *reporter) addKeepalived(d spec.ClusterDirector) {
 	for _, w := range d.Snapshot.WarningDetails {
 		if w.Code == spec.WarningKeepalivedRuns {
 			w.Object = spec.Subject{Name: "director " + d.Name}
+			w.Director, w.Evidence = d.Name, w.Message
 			r.ofDirectors = append(r.ofDirectors, w)
 		}
 	}
@@ -120,9 +117,11 @@ func (r *reporter) noteElsewhere(name, detail string) {
 func (r *reporter) finish(c Cluster) *spec.Serving {
 	report := r.report
 	report.Advice = truncated(report.Advice)
+	report.FailingChecks = c.failingChecks()
 
 	for _, kind := range spec.ServingProblems() {
 		for _, w := range truncated(r.problems[kind.Code]) {
+			w.Evidence = cmp.Or(w.Evidence, w.Message)
 			report.Problems = append(report.Problems, c.explainDestroyed(w))
 		}
 	}
@@ -213,9 +212,6 @@ func isUnverified(service spec.VirtualServerSnapshot) bool {
 // report returns the verdict on a service, and its problems. An unreachable director is no problem of the service.
 func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.Warnings) {
 	object := spec.KindVirtualServer.Named(name)
-	add := func(code spec.WarningCode, message, fix string) {
-		problems = append(problems, spec.Warning{Code: code, Object: object, Message: message, Fix: fix})
-	}
 
 	v, first := j.reference(name)
 	served := j.served(name)
@@ -228,13 +224,15 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	verdict.Path = j.servicePath(first, name)
 	problems = notServed(object, served)
 	if problems != nil && served.Reason != TwoHolders {
-		problems[0].Fix = cmp.Or(j.FixSlowPool(name), problems[0].Fix)
+		if fix := j.FixSlowPool(name); fix != "" {
+			problems[0] = advised(problems[0], fix)
+		}
 	}
 
 	// No apply adds a service to a holder on which it is not placed, so the usual fix does not help.
 	holderLacksService := served.Verdict == No && served.Reason == NotConfigured
 	if holderLacksService && !j.isIntendedFor(name, first, served.Director) {
-		problems[0].Fix = "unless the VIP moves within a minute, add " + served.Director + " to the virtual server's directors"
+		problems[0] = advised(problems[0], "unless the VIP moves within a minute, add "+served.Director+" to the virtual server's directors")
 	}
 
 	// While a host outside the cluster holds the VIP, the reference director is its standby.
@@ -244,7 +242,7 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	}
 
 	if active := j.SplitBrain(name); active != "" {
-		add(spec.WarningSplitBrain, active, fixSplitBrain)
+		problems = append(problems, splitBrain(object, active))
 	}
 	if w, found := j.MultiplePrimaries(name); found {
 		problems = append(problems, w)
@@ -264,84 +262,15 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	// A difference is reported only if the service has no other problem so far.
 	for _, d := range j.names() {
 		if difference := j.difference(name, first, d); difference != "" && problems == nil {
-			fix := fixFor(Answer{Reason: j.differenceReason(name, first, d)})
-			add(spec.WarningDirectorsDiffer, "director "+d+" differs: "+difference, fix)
+			problems = append(problems, differs(object, no(j.differenceReason(name, first, d), difference).on(d)))
 		}
 	}
 
 	if address, detail := j.partialDrain(name); address != "" {
-		add(spec.WarningPartialDrain, detail, spec.FixByRunning("to drain it everywhere (or nowhere, with --undo), run",
-			fmt.Sprintf("lvs-agent drain --cluster %s %s", name, address)))
+		problems = append(problems, partlyDrained(object, address, detail))
 	}
 
 	return verdict, problems
-}
-
-// notServed returns the problem of a service or VIP with this verdict, if it has one. An unreachable director and a holder
-// outside the cluster are reported once for all objects.
-func notServed(object spec.Subject, served Answer) spec.Warnings {
-	switch {
-	case served.Reason == TwoHolders:
-		return spec.Warnings{{Code: spec.WarningSplitBrain, Object: object, Message: served.Detail, Fix: fixSplitBrain}}
-	case served.Verdict == No:
-		return spec.Warnings{{Code: spec.WarningNotServed, Object: object, Message: "it is not served: " + served.String(), Fix: fixFor(served)}}
-	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
-		message := "it is not known to be served: " + served.String()
-		return spec.Warnings{{Code: spec.WarningServingUnknown, Object: object, Message: message, Fix: fixFor(served)}}
-	}
-	return nil
-}
-
-func notRedundant(object spec.Subject, why Answer) spec.Warning {
-	return spec.Warning{Code: spec.WarningNotRedundant, Object: object, Message: "it is not redundant: " + why.String(), Fix: fixFor(why)}
-}
-
-var (
-	fixDifference = spec.FixByRunning("on the Terraform host, run", "terraform apply")
-	fixSplitBrain = spec.FixByRunning("on each of them, run", "lvs-agent doctor")
-)
-
-func fixFor(a Answer) string {
-	switch a.Reason {
-	case NotConfigured, NoStandby, Differs, Stale:
-		return fixDifference
-	case Superseded:
-		return fixSuperseded
-	case TakeoverFailed:
-		return spec.FixFailedTakeover(a.Instance)
-	case NotReplicating:
-		return fixNotReplicating
-	case NoFailover:
-		return fixNoFailover
-	case SourcesDiffer:
-		return "give all directors the same DNS responses, or the same discovery file"
-	case PathFails:
-		return spec.FixByRunning("on that director, run", "lvs-agent doctor")
-	case WrongSource:
-		return "make the program respond from the address that was queried (Unbound: interface-automatic: yes), " +
-			"or bind it to the VIP instead of the wildcard address"
-	case VIPRefuses:
-		return "make the service listen on that VIP (for IPv6 in HAProxy: bind :::80 v4v6), or add the port that it does serve to service_ports"
-	case Intercepted:
-		return "look for a DNAT or redirect rule on that director, and remove it or exclude the VIP from it"
-	case NoWeight:
-		return "end a drain with lvs-agent drain --cluster --undo, or give a server weight"
-	case TrackerUnproven:
-		return fixUnclassified
-	case TrackerFails:
-		return "start or repair the service on that director, or correct its check"
-	case ChecksFail, FailOpen, SorryServer:
-		return "repair the real servers, or correct the health check"
-	case NoServers:
-		return "add a real server, or check the source of its discovery"
-	case NoRoute:
-		return "give that director a route to the real servers"
-	case CutOff:
-		return "check that director's cable, switch port and VLAN"
-	case spec.ReasonHookFails:
-		return "repair the hook or its endpoint; the agent retries it"
-	}
-	return ""
 }
 
 func (a Answer) forAPI() spec.Answer {

@@ -49,7 +49,7 @@ func (v vip) reviewFences(verdict *VIPVerdict) {
 
 		fix := fixFence(m.director, instance, database)
 		if i := slices.IndexFunc(verdict.Problems, isConsequence); i >= 0 {
-			verdict.Problems[i].Fix = fix
+			verdict.Problems[i].Fix, verdict.Problems[i].Step = fix, spec.Step{}
 		} else if verdict.Served.Reason == Unreachable {
 			// The other host may be gone for good.
 			message := "it is not known to be served: the database on " + m.director + " is superseded, because " + database.FenceCause()

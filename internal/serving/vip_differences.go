@@ -58,8 +58,8 @@ func (v vip) missingParts() (_ spec.Warning, found bool) {
 				return has
 			})
 			if len(lacking) > 0 && v.isExpectedOn(m, other) {
-				message := fmt.Sprintf("director %s differs: it lacks what %s has: %s", m.director, other.director, spec.FirstFew(lacking))
-				return spec.Warning{Code: spec.WarningDirectorsDiffer, Object: v.subject, Message: message, Fix: fixDifference}, true
+				detail := fmt.Sprintf("it lacks what %s has: %s", other.director, spec.FirstFew(lacking))
+				return differs(v.subject, no(Differs, detail).on(m.director)), true
 			}
 		}
 	}

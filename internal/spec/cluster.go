@@ -21,12 +21,36 @@ type ClusterDirector struct {
 	Endpoint string  `json:"endpoint,omitempty" doc:"where it was queried; omitted for the responding director"`
 	Status   *Status `json:"status,omitzero" doc:"omitted while it cannot be reached"`
 	Error    string  `json:"error,omitempty" doc:"why it cannot be reached, and how to fix that"`
+	// ErrorCode is empty from an older agent. Read it with Failure.
+	ErrorCode ContactFailure `json:"error_code,omitempty" doc:"stable code of the error: refused, silent, reader or other; later versions add codes"`
 	// Events are the latest events in order. They are collected only while a client follows the cluster.
 	Events []Event `json:"-"`
 	// Snapshot is nil if it could not be read. Error has the reason.
 	Snapshot *Snapshot `json:"-"`
 	// NoAccess means that the director may be fine, but there is no credential or endpoint to query it with.
 	NoAccess bool `json:"-"`
+}
+
+// ContactFailure is why a director cannot be queried.
+type ContactFailure string
+
+// The contact failures.
+const (
+	// ContactRefused means that its host rejects connections to the API.
+	ContactRefused ContactFailure = "refused"
+	// ContactSilent means a timeout, or that there is no route.
+	ContactSilent ContactFailure = "silent"
+	// ContactReader means that the querying director lacks a certificate.
+	ContactReader ContactFailure = "reader"
+	ContactOther  ContactFailure = "other"
+)
+
+// Unreachable returns the problem of a director with an Error.
+func (d ClusterDirector) Unreachable() Warning {
+	return Warning{
+		Code: WarningDirectorUnreachable, Object: Subject{Name: "director " + d.Name}, Message: "it cannot be reached: " + d.Error,
+		Director: d.Name, Reason: string(d.Failure()), Evidence: d.Error,
+	}
 }
 
 // ReaderAtFault begins the Error of a director if its cause is on the one that queries it.

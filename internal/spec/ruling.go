@@ -40,6 +40,9 @@ type Ruling struct {
 	Detail    string    `json:"detail" doc:"the evidence, in which it refers to the candidate"`
 	Until     time.Time `json:"until,omitzero" doc:"when the rule expires; omitted if it lasts as long as its cause"`
 	Fix       string    `json:"fix,omitempty" doc:"what ends it"`
+
+	Failover    Step `json:"failover,omitzero" doc:"set if the fix is a failover"`
+	Unreachable bool `json:"unreachable,omitzero" doc:"nothing is known about the candidate"`
 }
 
 // UnreachableCandidate is the Detail of RuleUnreadable if nothing is known about the candidate.

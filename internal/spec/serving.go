@@ -15,6 +15,8 @@ type Serving struct {
 	Advice           Warnings                  `json:"advice,omitempty" doc:"possible problems that the configuration does not let a director judge; they change no exit status"`
 	Notes            []string                  `json:"notes,omitempty" doc:"what this director cannot check in a valid setup"`
 
+	FailingChecks Warnings `json:"failing_checks,omitempty" doc:"the first failing checks of each director, with a step that shows more"`
+
 	Explanations map[string][]Explanation `json:"explanations,omitempty" doc:"by VRRP instance: why its VIPs are not on the preferred director or stay on a failing one, and its standing failovers; they change no exit status"`
 }
 
@@ -108,12 +110,9 @@ func (s *Serving) serviceTroubles() (all []string) {
 
 // directorsWith returns the names of the directors that have a problem.
 func (s *Serving) directorsWith(code WarningCode) (names []string) {
-	if s == nil {
-		return nil
-	}
-	for _, w := range s.Problems {
+	for _, w := range s.AttributedProblems() {
 		if w.Code == code {
-			names = append(names, strings.TrimPrefix(w.Object.Name, "director "))
+			names = append(names, w.Director)
 		}
 	}
 	return names

@@ -282,19 +282,6 @@ const (
 	CheckRunning CheckPhase = "running"
 )
 
-// Phase returns the phase of the server's health check. Older agents report it only as the start of the reason.
-func (s RealServerState) Phase() CheckPhase {
-	switch {
-	case s.CheckPhase != "":
-		return s.CheckPhase
-	case strings.HasPrefix(s.Reason, NotCheckedYet):
-		return CheckPending
-	case strings.HasPrefix(s.Reason, NotCheckedHere):
-		return CheckPaused
-	}
-	return CheckRunning
-}
-
 // DrainState describes a requested drain, during which a server gets no new connections.
 type DrainState struct {
 	Kind     DrainKind `json:"kind" enum:"removal,maintenance" doc:"removal ends with the last connection or at the deadline, maintenance when it is undone"`
@@ -378,6 +365,8 @@ type CheckScriptState struct {
 	Inconclusive bool   `json:"inconclusive,omitzero" doc:"the last run did not show whether the service works, so an earlier result stands"`
 	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 
+	Pending bool `json:"pending,omitzero" doc:"its first run has not ended yet"`
+
 	Unit UnitEvidence `json:"unit,omitempty" enum:"running,unknown" doc:"set while systemd does not respond: whether the unit is known to have processes"`
 
 	Stopped      bool   `json:"stopped,omitzero" doc:"it fails because the service is known not to run: a refused connection, a dead unit or process, or a database that starts or shuts down"`
@@ -397,7 +386,7 @@ func (s CheckScriptState) IsAboutToFail() bool { return s.Passing && s.Reason !=
 
 // IsTrouble reports whether the script has failed. One that is standby or awaits its first run has not.
 func (s CheckScriptState) IsTrouble() bool {
-	return !s.Passing && !s.Standby && s.Reason != NotCheckedYet
+	return !s.Passing && !s.Standby && !s.isPending()
 }
 
 // Known reports whether the script has a result.
@@ -405,7 +394,7 @@ func (s CheckScriptState) Known() bool {
 	if s.Passing {
 		return true
 	}
-	return s.Reason != "" && s.Reason != NotCheckedYet
+	return s.Reason != "" && !s.isPending()
 }
 
 // CheckScriptStatus adds the counters.

@@ -68,7 +68,12 @@ func countIf[V any](objects map[string]V, matches func(V) bool) (n int) {
 
 // Verdict is the first line about a cluster: AllIsWell, or what is not. It begins with the services that are not
 // served or not redundant.
-func (c Cluster) Verdict() string {
+func (c Cluster) Verdict() string { return cmp.Or(c.troubles(), AllIsWell) }
+
+// IsWell reports whether the cluster has no problem.
+func (c Cluster) IsWell() bool { return c.troubles() == "" }
+
+func (c Cluster) troubles() string {
 	all := append(c.Serving.serviceTroubles(), c.misplaced()...)
 
 	// A director can return its status and then fail to return its snapshot, without which nothing is known to be redundant.
@@ -98,7 +103,7 @@ func (c Cluster) Verdict() string {
 		}
 		all = append(all, troubles)
 	}
-	return cmp.Or(strings.Join(all, "; "), c.unconfigured(), AllIsWell)
+	return cmp.Or(strings.Join(all, "; "), c.unconfigured())
 }
 
 // unconfigured describes a cluster whose directors are all empty, or returns "". A reinstalled director sees only itself, and it

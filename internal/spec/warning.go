@@ -120,3 +120,17 @@ func (ws Warnings) Contains(w Warning) bool {
 func (w Warning) rendersAs(text string) bool {
 	return text == w.String() || text == w.Qualified().String()
 }
+
+// RefersToDoctor reports whether the command of the fix is doctor.
+func (w Warning) RefersToDoctor() bool {
+	_, commands := w.Parts()
+	return slices.Contains(commands, DoctorCommand)
+}
+
+// WithSubject is Qualified, unless the message already begins with the subject.
+func (w Warning) WithSubject() Warning {
+	if strings.HasPrefix(w.Message, w.Object.String()) {
+		return w
+	}
+	return w.Qualified()
+}

@@ -165,7 +165,7 @@ func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints
 	} else {
 		view.PrintCluster(on, *cluster, instances...)
 	}
-	return cluster.Verdict() != spec.AllIsWell, err
+	return !cluster.IsWell(), err
 }
 
 // readCluster reads each of several endpoints, or else has one director read its partners. It fails if none responds.

@@ -48,7 +48,7 @@ func Access(c *config.Config, name, endpoint string) (access client.Config, err 
 
 	access.CACert, err = os.ReadFile(caFile)
 	if err != nil {
-		return access, fmt.Errorf(spec.ReaderAtFault+"cannot read the CA of the other directors: %w", err)
+		return access, readerError{fmt.Errorf("cannot read the CA of the other directors: %w", err)}
 	}
 	return access, nil
 }
@@ -80,7 +80,7 @@ func NewReadClient(c *config.Config, name, endpoint string) (*client.Client, err
 // one.
 func readCertificate(file string) ([]byte, error) {
 	if file == "" {
-		return nil, errors.New(spec.ReaderAtFault + "has no client certificate to query it with: set partners.cert_file in agent.hcl")
+		return nil, readerError{errors.New("has no client certificate to query it with: set partners.cert_file in agent.hcl")}
 	}
 
 	data, err := os.ReadFile(file)
@@ -88,14 +88,14 @@ func readCertificate(file string) ([]byte, error) {
 		return data, nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf(spec.ReaderAtFault+"cannot read its client certificate: %w", err)
+		return nil, readerError{fmt.Errorf("cannot read its client certificate: %w", err)}
 	}
 
 	remedy := "run lvs-agent renew on this director"
 	if _, err := os.Lstat(filepath.Join(filepath.Dir(file), CAKeyFile)); err != nil {
 		remedy = "run lvs-agent admit on the director that has the CA's key, and lvs-agent renew --join CODE on this one"
 	}
-	return nil, fmt.Errorf(spec.ReaderAtFault+"has no client certificate to query it with (%s): %s", file, remedy)
+	return nil, readerError{fmt.Errorf("has no client certificate to query it with (%s): %s", file, remedy)}
 }
 
 // isLocalEndpoint reports whether an endpoint, or the address of a listener, is reachable only from the same host.

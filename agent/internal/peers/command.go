@@ -52,7 +52,7 @@ func readOnce(ctx context.Context, directors []*client.Client, first ...request)
 		reading.Go(func() {
 			all[i], errs[i] = m.query(ctx, requests...)
 			if errs[i] != nil {
-				all[i].Error = reasonForOperator(errs[i])
+				all[i].Error, all[i].ErrorCode = reasonForOperator(errs[i]), contactFailure(errs[i])
 			}
 		})
 	}

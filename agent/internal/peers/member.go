@@ -138,7 +138,7 @@ func (m *member) read(ctx context.Context, shared *share.Value[spec.ClusterDirec
 
 		result, err := m.query(ctx, r)
 		if err != nil {
-			result.Error = reason(err)
+			result.Error, result.ErrorCode = reason(err), contactFailure(err)
 			result.NoAccess = result.NoAccess || isDenied(err)
 		}
 		return result
@@ -170,7 +170,7 @@ func (m *member) query(ctx context.Context, requests ...request) (spec.ClusterDi
 }
 
 func (m *member) pending() spec.ClusterDirector {
-	return spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint, Error: "it has not responded yet"}
+	return spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint, Error: "it has not responded yet", ErrorCode: spec.ContactOther}
 }
 
 // reason explains why a director cannot be queried, and how to fix that.

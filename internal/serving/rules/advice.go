@@ -12,9 +12,9 @@ import (
 // advise replaces the advice to fail over if that would be rejected, or would not help.
 func (c Case) advise(d Decision) Decision {
 	if d.Outcome == Move {
-		d.Fix = ""
+		return d.endedBy("")
 	}
-	if d.Fix == "" || c.isBlind() || d.Fix != c.Holder.failOver() {
+	if d.Failover.Command == "" || c.isBlind() {
 		return d
 	}
 
@@ -24,10 +24,12 @@ func (c Case) advise(d Decision) Decision {
 
 	switch {
 	case request.Outcome != Move:
-		d.Fix = request.Fix
+		return d.endedBy(request.Fix)
 	case failsToo:
-		d.Fix = c.Candidate.repair()
+		return d.endedBy(c.Candidate.repair())
 	}
+
+	d.Failover.Condition = "to move the VIP to " + c.Candidate.Director.Name
 	return d
 }
 

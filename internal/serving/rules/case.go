@@ -107,6 +107,12 @@ func (d Decision) withVeto() Decision {
 }
 
 func (d Decision) endedBy(fix string) Decision {
-	d.Fix = fix
+	d.Fix, d.Failover = fix, spec.Step{}
+	return d
+}
+
+func (d Decision) endedByFailover(holder Standing) Decision {
+	d.Fix = holder.failOver()
+	d.Failover = spec.Offer("to move the VIP", "lvs-agent failover "+holder.instance()).On(holder.Director.Name)
 	return d
 }

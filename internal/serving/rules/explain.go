@@ -92,10 +92,11 @@ func (e explainer) addHolder(director string) {
 func (e explainer) addUnreachable(holder *spec.Snapshot, directors []string) {
 	for _, director := range directors {
 		r := spec.Ruling{
-			Rule:      spec.RuleUnreadable,
-			Candidate: director,
-			Detail:    spec.UnreachableCandidate,
-			Fix:       Standing{Member: Member{Director: &spec.Snapshot{Name: director}}}.repair(),
+			Rule:        spec.RuleUnreadable,
+			Candidate:   director,
+			Detail:      spec.UnreachableCandidate,
+			Unreachable: true,
+			Fix:         Standing{Member: Member{Director: &spec.Snapshot{Name: director}}}.repair(),
 		}
 
 		for name, v := range holder.VRRPInstances {

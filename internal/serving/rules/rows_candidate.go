@@ -160,9 +160,9 @@ func (c Case) candidateIsDamped() Decision {
 		// A service that works most of the time is better than that.
 		return next
 	case what == "":
-		return waitUntil(c.HoldDown, hasJustYielded).endedBy(c.Holder.failOver())
+		return waitUntil(c.HoldDown, hasJustYielded).endedByFailover(c.Holder)
 	}
-	return waitUntil(until, what).withVeto().endedBy(c.Holder.failOver())
+	return waitUntil(until, what).withVeto().endedByFailover(c.Holder)
 }
 
 // record describes the past failures of a director that works now, or returns "".

@@ -12,7 +12,7 @@ func (c Case) holderOwnsAddresses() Decision {
 	if c.Holder.Spec.Priority != spec.OwnerPriority {
 		return next
 	}
-	return stay("the owner of the addresses never yields").endedBy(c.Holder.failOver())
+	return stay("the owner of the addresses never yields").endedByFailover(c.Holder)
 }
 
 // holderHasOutage comes before all damping: the holder has nothing to lose, however often this happens.
@@ -23,7 +23,7 @@ func (c Case) holderHasJustYielded() Decision {
 	if c.HoldDown.IsZero() || c.Grounds() == "" {
 		return next
 	}
-	return waitUntil(c.HoldDown, "the holder has just yielded").endedBy(c.Holder.failOver())
+	return waitUntil(c.HoldDown, "the holder has just yielded").endedByFailover(c.Holder)
 }
 
 func (c Case) holderMayBeOverloaded() Decision {
@@ -33,7 +33,7 @@ func (c Case) holderMayBeOverloaded() Decision {
 	// wait is bounded, since the holder may be frozen.
 	left := MaxUncertain - c.Lasted
 	if record := c.Candidate.record(); d.Outcome == Move && c.Cause == Preemption && record != "" && left > 0 {
-		return wait(record + ", and the holder may only be overloaded").after(left).withVeto().endedBy(c.Holder.failOver())
+		return wait(record + ", and the holder may only be overloaded").after(left).withVeto().endedByFailover(c.Holder)
 	}
 	return d
 }
@@ -57,7 +57,7 @@ func (c Case) rescueFrom(rule spec.Rule) Decision {
 	if c.Cause&(Preemption|Yield) == 0 {
 		return d
 	}
-	return d.after(f.settle - c.Lasted).endedBy(c.Holder.failOver())
+	return d.after(f.settle - c.Lasted).endedByFailover(c.Holder)
 }
 
 func (c Case) rescue(failure string) Decision {
@@ -133,11 +133,11 @@ func (c Case) priorityDecides() Decision {
 	case own <= theirs && candidate.lostPriority() > 0:
 		return stay(fmt.Sprintf("its trackers lower its priority to %d, and the holder has %d", own, theirs)).endedBy(candidate.listTrackers())
 	case own <= theirs:
-		return stay(fmt.Sprintf("its priority is %d, and the holder has %d", own, theirs) + c.despiteFailure()).endedBy(holder.failOver())
+		return stay(fmt.Sprintf("its priority is %d, and the holder has %d", own, theirs) + c.despiteFailure()).endedByFailover(holder)
 	case !candidate.Spec.Preempt:
-		return stay("it has preempt = false" + c.despiteFailure()).endedBy(holder.failOver())
+		return stay("it has preempt = false" + c.despiteFailure()).endedByFailover(holder)
 	case candidate.Spec.PreemptDelay > 0:
-		return wait(fmt.Sprintf("it preempts after its preempt_delay of %s", candidate.Spec.PreemptDelay)).endedBy(holder.failOver())
+		return wait(fmt.Sprintf("it preempts after its preempt_delay of %s", candidate.Spec.PreemptDelay)).endedByFailover(holder)
 	}
 	return wait("it is about to preempt")
 }

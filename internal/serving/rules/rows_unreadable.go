@@ -63,7 +63,9 @@ func (c Case) yieldBlindly() Decision {
 	hasOutage := own.yieldsOn(spec.YieldOnService) && own.HasStopped()
 	mustKeep := own.Spec.Priority == spec.OwnerPriority || serving.FollowsPrimary(own.Director, own.Spec)
 	if !hasOutage || mustKeep || c.HasResigned {
-		return stay(spec.UnreachableCandidate).endedBy(own.repair())
+		d := stay(spec.UnreachableCandidate).endedBy(own.repair())
+		d.Unreachable = true
+		return d
 	}
 
 	// If no router takes over, the hook runs again and begins the restart anew. A weight has already offered the VIPs.

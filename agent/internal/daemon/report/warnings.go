@@ -136,6 +136,7 @@ func (*Reporter) exposedKeyWarnings() (all spec.Warnings) {
 			all = append(all, spec.Warning{
 				Code: spec.WarningKeyExposed, Object: spec.Subject{Name: path},
 				Message: path + " is visible to programs that the service runs as root", Fix: spec.FixByRunning("run", "lvs-agent hide-keys"),
+				Step: spec.Repair("lvs-agent hide-keys"),
 			})
 		}
 	}

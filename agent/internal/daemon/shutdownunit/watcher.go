@@ -75,15 +75,16 @@ func (w *Watcher) query(ctx context.Context, systemd Systemd, uptime time.Durati
 
 // warningFor returns nil unless the unit needs an operator. uptime is that of the agent.
 func warningFor(s check.UnitStatus, uptime time.Duration) *spec.Warning {
-	warn := func(problem, instruction, command string) *spec.Warning {
+	warn := func(problem, instruction string, step spec.Step) *spec.Warning {
 		return &spec.Warning{
 			Code:    spec.WarningShutdownUnitInactive,
 			Object:  spec.Subject{Name: unit},
 			Message: "a reboot would break open connections despite drain_timeout, because " + unit + " " + problem,
-			Fix:     spec.FixByRunning(instruction, command),
+			Fix:     spec.FixByRunning(instruction, step.Command),
+			Step:    step,
 		}
 	}
-	const enable = "systemctl enable --now lvs-agent-shutdown"
+	enable := spec.Repair("systemctl enable --now lvs-agent-shutdown")
 
 	switch {
 	case s.Active != "inactive" && s.Active != "failed":
@@ -92,11 +93,12 @@ func warningFor(s check.UnitStatus, uptime time.Duration) *spec.Warning {
 		// That is an explicit request.
 		return nil
 	case s.Load == "not-found":
+		enable.Condition = "after copying it from the release's packaging directory to /etc/systemd/system"
 		return warn("is not installed", "copy it from the release's packaging directory to /etc/systemd/system, and run", enable)
 	case s.Job == "":
 		return warn("is not active", "run", enable)
 	case uptime > bootTime:
-		return warn("still waits for the boot to finish", "to find the unit that delays the boot, run", "systemctl list-jobs")
+		return warn("still waits for the boot to finish", "to find the unit that delays the boot, run", spec.Inspect("find the unit that delays the boot", "systemctl list-jobs"))
 	}
 	return nil
 }

@@ -213,7 +213,7 @@ func (s *System) LogRuling(instance string, r spec.Ruling) {
 	}
 	log = log.With("rule", string(r.Rule))
 
-	if r.Detail == spec.UnreachableCandidate {
+	if r.IsUnreachable() {
 		log.Info("the state of another director is unknown")
 		return
 	}

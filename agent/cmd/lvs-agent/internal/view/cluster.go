@@ -15,19 +15,22 @@ import (
 // PrintCluster prints the directors side by side: a row for each object, and a column for each director. The details of
 // some VRRP instances follow: the named ones, or else those that overview.Featured selects.
 func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
-	verdict := c.Verdict()
-	printSummary(to, "", verdict, c, c.Directors)
+	if c.IsWell() {
+		printAllIsWell(to, "", c)
+	} else {
+		printIncident(to, "", c.Verdict(), c, c.Directors)
+	}
 
 	var findings strings.Builder
 	buffered := to
 	buffered.Writer = &findings
 	printFindings(buffered, c)
-	if verdict != spec.AllIsWell && findings.Len() > 0 {
+	if !c.IsWell() && findings.Len() > 0 {
 		fmt.Fprintln(to)
 	}
 	fmt.Fprintln(to, findings.String())
 
-	to.table(directorTable(c, verdict))
+	to.table(directorTable(c))
 
 	tables := []table{clusterInstances(c)}
 	for _, kind := range spec.ObjectKinds() {
@@ -47,10 +50,8 @@ func printFindings(to Screen, c spec.Cluster) {
 				continue
 			}
 
-			// A warning may have no subject, or begin with it.
-			namesSubject := w.Code == spec.WarningPeerStale || strings.HasPrefix(w.Message, w.Object.String())
-			if !namesSubject {
-				w = w.Qualified()
+			if namesSubject := w.Code == spec.WarningPeerStale; !namesSubject {
+				w = w.WithSubject()
 			}
 			to.warning(yellow, "WARNING: "+d.Name+": ", w)
 		}
@@ -76,12 +77,12 @@ func printUntrackedFailures(to Screen, d spec.ClusterDirector) {
 	}
 }
 
-func directorTable(c spec.Cluster, verdict string) table {
+func directorTable(c spec.Cluster) table {
 	t := table{states: 1, until: 2, paint: verdictColor}
 	for _, d := range c.Directors {
 		state := d.Error
 		if d.Status != nil {
-			state = cmp.Or(d.Status.Troubles(), d.Error, overview.Untroubled(verdict))
+			state = cmp.Or(d.Status.Troubles(), d.Error, overview.Untroubled(c))
 		}
 		t.add(d.Name, state)
 	}

@@ -12,7 +12,7 @@ import (
 func printDirectorSummary(to Screen, c spec.Cluster) {
 	own := c.Directors[0]
 	if troubles := strings.Trim(c.Serving.Troubles()+"; "+own.Status.Troubles(), "; "); troubles != "" {
-		printSummary(to, own.Name, troubles, c, c.Directors[:1])
+		printIncident(to, own.Name, troubles, c, c.Directors[:1])
 		fmt.Fprintln(to)
 		return
 	}
@@ -20,30 +20,27 @@ func printDirectorSummary(to Screen, c spec.Cluster) {
 	for _, partner := range c.Reachable() {
 		if troubles := partner.Status.Troubles(); troubles != "" {
 			verdict := fmt.Sprintf("%s; %s: %s", overview.NoLocalProblem, partner.Name, troubles)
-			printSummary(to, own.Name, verdict, c, []spec.ClusterDirector{partner})
+			printIncident(to, own.Name, verdict, c, []spec.ClusterDirector{partner})
 			fmt.Fprintln(to)
 			return
 		}
 	}
-	printSummary(to, own.Name, spec.AllIsWell, c, nil)
+	printAllIsWell(to, own.Name, c)
 }
 
-// printSummary prints the first lines: whether clients are served, what is wrong, and what to type next. Scripts read the first
-// one, so it begins with the label and the verdict, and has nothing else if all is well.
-func printSummary(to Screen, label, verdict string, c spec.Cluster, examined []spec.ClusterDirector) {
-	clients := overview.Clients(c)
-
-	if verdict == spec.AllIsWell {
-		reminder := overview.Reminder(c)
-		to.headline(label, verdict)
-		if text := strings.TrimSpace(clients + " " + reminder.Cause); text != "" {
-			to.paragraph(plain, text)
-		}
-		to.step(reminder.Next)
-		return
+// printAllIsWell prints the first lines without an incident. Scripts read the first one, so it has only the label and the verdict.
+func printAllIsWell(to Screen, label string, c spec.Cluster) {
+	reminder := overview.Reminder(c)
+	to.headline(label, spec.AllIsWell)
+	if text := strings.TrimSpace(overview.Clients(c) + " " + reminder.Cause); text != "" {
+		to.paragraph(plain, text)
 	}
+	to.step(reminder.Next)
+}
 
-	if clients != "" {
+// printIncident prints the first lines: the verdict with what was observed, the cause, and what to type next.
+func printIncident(to Screen, label, verdict string, c spec.Cluster, examined []spec.ClusterDirector) {
+	if clients := overview.Clients(c); clients != "" {
 		verdict += ". " + clients
 	}
 	to.headline(label, verdict)
@@ -63,13 +60,13 @@ func (s Screen) headline(label, verdict string) {
 }
 
 // step prints the next step, if there is one. A command that does not fit gets its own line, so that it can be pasted.
-func (s Screen) step(next overview.Step) {
+func (s Screen) step(next spec.Step) {
 	if next.Command == "" {
 		return
 	}
 
-	text, command := "NEXT: "+next.Instruction, next.Command
-	if s.Sudo && next.NeedsRoot() {
+	text, command := "NEXT: "+overview.Instruction(next), next.Command
+	if s.Sudo && !next.Terraform {
 		command = "sudo " + command
 	}
 

@@ -36,6 +36,9 @@ func silent(h *host)     { h.err = "it did not respond in time" }
 func fails(reason string) change {
 	return func(h *host) {
 		h.CheckScripts = map[string]spec.CheckScriptStatus{"app": {CheckScriptState: spec.CheckScriptState{Reason: reason}}}
+		if reason == stoppedUnit {
+			h.desired.CheckScripts = map[string]spec.CheckScript{"app": {Unit: "haproxy.service"}}
+		}
 		h.vi.LocalService = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonTrackerFails, Detail: "check script app fails: " + reason}
 	}
 }
@@ -67,6 +70,9 @@ func primary(supersededBy string) change {
 func warns(code spec.WarningCode, message, fix string) change {
 	return func(h *host) { h.WarningFields = spec.Warnings{{Code: code, Message: message, Fix: fix}}.Fields() }
 }
+
+// offers gives the director's warning a step.
+func offers(step spec.Step) change { return func(h *host) { h.WarningDetails[0].Step = step } }
 
 func findsDuplicate(h *host) {
 	h.vi.WarningFields = spec.Warnings{{
@@ -243,7 +249,7 @@ NEXT: repair the real servers, or correct the health check. For details, run on 
 not redundant: web. Clients are served by d1.
 CAUSE: web on d2: it lacks real servers that d1 has: 10.0.0.2:80
 NEXT: on the Terraform host, run: terraform apply`},
-	"a new warning with a command": {[]change{active}, []change{warns("new", "a unit is inactive", spec.FixByRunning("run", "systemctl start a"))}, `
+	"a new warning with a command": {[]change{active}, []change{warns("new", "a unit is inactive", spec.FixByRunning("run", "systemctl start a")), offers(spec.Repair("systemctl start a"))}, `
 d2: 1 warning. Clients are served by d1.
 CAUSE: d2: a unit is inactive
 NEXT: on d2, run: systemctl start a`},

@@ -1,0 +1,120 @@
+package serving
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// This file turns answers into problems, which keep the director and the reason, and get a fix and a step.
+
+var (
+	fixDifference = spec.FixByRunning("on the Terraform host, run", "terraform apply")
+	fixSplitBrain = spec.FixByRunning("on each of them, run", "lvs-agent doctor")
+)
+
+// notServed returns the problem of a service or VIP with this verdict, if it has one. An unreachable director and a holder
+// outside the cluster are reported once for all objects.
+func notServed(object spec.Subject, served Answer) spec.Warnings {
+	switch {
+	case served.Reason == TwoHolders:
+		return spec.Warnings{splitBrain(object, served.Detail)}
+	case served.Verdict == No:
+		return spec.Warnings{served.problem(spec.WarningNotServed, object, "it is not served")}
+	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
+		return spec.Warnings{served.problem(spec.WarningServingUnknown, object, "it is not known to be served")}
+	}
+	return nil
+}
+
+func notRedundant(object spec.Subject, why Answer) spec.Warning {
+	return why.problem(spec.WarningNotRedundant, object, "it is not redundant")
+}
+
+func splitBrain(object spec.Subject, evidence string) spec.Warning {
+	return spec.Warning{
+		Code: spec.WarningSplitBrain, Object: object, Reason: string(TwoHolders), Message: evidence,
+		Fix: fixSplitBrain, Step: spec.Inspect("", spec.DoctorCommand),
+	}
+}
+
+func differs(object spec.Subject, why Answer) spec.Warning {
+	fix, step := why.remedy()
+	return spec.Warning{
+		Code: spec.WarningDirectorsDiffer, Object: object, Reason: string(why.Reason),
+		Message: "director " + why.Director + " differs: " + why.Detail, Fix: fix, Step: step.On(why.Director),
+	}
+}
+
+func partlyDrained(service spec.Subject, server, evidence string) spec.Warning {
+	const choice = "to drain it everywhere (or nowhere, with --undo)"
+	command := fmt.Sprintf("lvs-agent drain --cluster %s %s", service.Name, server)
+	return spec.Warning{Code: spec.WarningPartialDrain, Object: service, Message: evidence, Fix: spec.FixByRunning(choice+", run", command)}
+}
+
+func (a Answer) problem(code spec.WarningCode, object spec.Subject, verdict string) spec.Warning {
+	fix, step := a.remedy()
+	return spec.Warning{
+		Code: code, Object: object, Message: verdict + ": " + a.String(), Fix: fix,
+		Director: a.Director, Reason: string(a.Reason), Evidence: cmp.Or(a.Detail, string(a.Reason)), Step: step,
+	}
+}
+
+// advised replaces the remedy of a problem with one that has no command.
+func advised(w spec.Warning, advice string) spec.Warning {
+	w.Fix, w.Step = advice, spec.Step{Advice: advice}
+	return w
+}
+
+// remedy returns the fix, which follows a message that names the director, and the step, which stands alone.
+func (a Answer) remedy() (fix string, _ spec.Step) {
+	switch a.Reason {
+	case NotConfigured, NoStandby, Differs, Stale:
+		return fixDifference, spec.ApplyAgain()
+	case PathFails:
+		return spec.FixByRunning("on that director, run", spec.DoctorCommand), spec.Inspect("", spec.DoctorCommand)
+	}
+
+	const unnamed = "that director"
+	return a.advice(unnamed), spec.Step{Advice: a.advice(cmp.Or(a.Director, unnamed))}
+}
+
+func (a Answer) advice(host string) string {
+	switch a.Reason {
+	case Superseded:
+		return fixSuperseded
+	case TakeoverFailed:
+		return spec.FixFailedTakeover(a.Instance)
+	case NotReplicating:
+		return fixNotReplicating
+	case NoFailover:
+		return fixNoFailover
+	case SourcesDiffer:
+		return "give all directors the same DNS responses, or the same discovery file"
+	case WrongSource:
+		return "make the program respond from the address that was queried (Unbound: interface-automatic: yes), " +
+			"or bind it to the VIP instead of the wildcard address"
+	case VIPRefuses:
+		return "make the service listen on that VIP (for IPv6 in HAProxy: bind :::80 v4v6), or add the port that it does serve to service_ports"
+	case Intercepted:
+		return "look for a DNAT or redirect rule on " + host + ", and remove it or exclude the VIP from it"
+	case NoWeight:
+		return "end a drain with lvs-agent drain --cluster --undo, or give a server weight"
+	case TrackerUnproven:
+		return fixUnclassified
+	case TrackerFails:
+		return "start or repair the service on " + host + ", or correct its check"
+	case ChecksFail, FailOpen, SorryServer:
+		return "repair the real servers, or correct the health check"
+	case NoServers:
+		return "add a real server, or check the source of its discovery"
+	case NoRoute:
+		return "give " + host + " a route to the real servers"
+	case CutOff:
+		return "check " + host + "'s cable, switch port and VLAN"
+	case spec.ReasonHookFails:
+		return "repair the hook or its endpoint; the agent retries it"
+	}
+	return ""
+}
