@@ -364,7 +364,7 @@ func TestPageShowsLiveChanges(t *testing.T) {
 
 	servers.set("198.51.100.42:443", "connect: connection refused")
 	p.awaitText("#verdict", "1 real server unhealthy")
-	p.awaitText("#problems", "real server 198.51.100.42:443 of shop is unhealthy: connect: connection refused")
+	p.awaitText("#problems", "Real server 198.51.100.42:443 of shop is unhealthy: connect: connection refused")
 	for i, d := range directors {
 		if i > 0 {
 			p.awaitText("#services", "drained only on lb1")
@@ -393,13 +393,13 @@ func TestPageShowsLiveChanges(t *testing.T) {
 	}
 	directors[1].stop()
 	p.awaitText("#verdict", "lb2 cannot be reached")
-	p.awaitText("#problems", "connection refused: is lvs-agent running there")
+	p.awaitText("#problems", "Connection refused: is lvs-agent running there")
 	p.awaitText("#addresses .is", "lb1")
 	p.scheme("light")
 	p.screenshot("phone")
 
 	servers.set("198.51.100.31:443", markupPayload)
-	p.awaitText("#problems", "real server 198.51.100.31:443 of api is unhealthy: "+markupPayload)
+	p.awaitText("#problems", "Real server 198.51.100.31:443 of api is unhealthy: "+markupPayload)
 	announceShop(t, directors[0], servers)
 	p.awaitText("#addresses", "203.0.113.100")
 	p.awaitText("#addresses", "withdrawn: check script uplink fails: "+markupPayload)

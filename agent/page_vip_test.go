@@ -79,6 +79,8 @@ func (p *page) show(c spec.Cluster) {
 	p.do("open the page", chromedp.Navigate(server.URL))
 }
 
+const offersOneCommand = `[...document.querySelectorAll("code")].filter((c) => c.checkVisibility()).length === 1`
+
 func TestPageShowsAVIPWithoutIPVS(t *testing.T) {
 	directors, _ := pair(t, "lb1", "lb2")
 	serveProxy(t, directors)
@@ -94,12 +96,21 @@ func TestPageShowsAVIPWithoutIPVS(t *testing.T) {
 	putProxyCheck(t, directors[0], failingProgram)
 	p.awaitText(".moves", `moved from lb1 to lb2: check script "haproxy" fails`)
 	p.awaitText(".facts .bad", markupPayload)
-	p.awaitText("#problems", "not redundant: director lb1: check script haproxy fails: "+markupPayload)
+	p.awaitText("#problems", "Not redundant. On lb1, check script haproxy fails: "+markupPayload)
+	p.awaitText("#summary", "lb2 has the VIP")
+	p.until(`!!document.querySelector("#verdict .sign.warn") && ` + offersOneCommand)
 	p.until(`document.querySelectorAll("#problems li").length === 1`)
 	if n := eval[int](p, "document.querySelectorAll('img, main script').length"); n != 0 {
 		t.Errorf("a reason has become %d elements", n)
 	}
 	p.fitsBothWidths("vip-failing")
+
+	// Only an outage is red.
+	putProxyCheck(t, directors[1], failingProgram)
+	p.awaitText("#summary", "No director has the VIP.")
+	p.until(`!!document.querySelector("#verdict .sign.bad") && ` + offersOneCommand)
+	p.fitsBothWidths("vip-outage")
+	putProxyCheck(t, directors[1], "/bin/true")
 
 	// The viewer's choice survives updates.
 	p.until(`document.querySelector(".vip .fold").click() ?? true`)

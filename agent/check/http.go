@@ -86,12 +86,18 @@ func (p httpProbe) checkResponse(ctx context.Context, of spec.HTTPRequest, respo
 		if isPatroniStandby(of, response) {
 			return standbyError{errors.New("standby: Patroni reports a replica")}
 		}
+		notesOf(ctx).unexpected.Store(response.StatusCode < http.StatusInternalServerError)
 		return fmt.Errorf("status %d, want %s", response.StatusCode, spec.Join(of.ExpectedStatus, ", "))
 	}
 	if response.StatusCode == http.StatusUnauthorized {
 		notesOf(ctx).unauthorized.Store(true)
 	}
-	return checkBody(ctx, of, responseBody(response))
+
+	if err := checkBody(ctx, of, responseBody(response)); err != nil {
+		notesOf(ctx).unexpected.Store(ctx.Err() == nil) // a body that times out is no response
+		return err
+	}
+	return nil
 }
 
 var errNotHTTP2 = errors.New("the server does not speak HTTP/2")

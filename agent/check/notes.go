@@ -28,6 +28,8 @@ type roundNotes struct {
 	killed atomic.Pointer[[]string]
 	// unauthorized is set if an HTTP server responds with status 401.
 	unauthorized atomic.Bool
+	// unexpected is set if an HTTP response fails the check without being a server error.
+	unexpected atomic.Bool
 	// replication is nil unless the round reads the replication state of its database.
 	replication *replicationQuery
 	// postgreSQLSystem is the database's system identifier, if it could be read. Only a probe with Patroni sets these two.

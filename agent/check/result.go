@@ -34,6 +34,8 @@ type result struct {
 	leader namedLeader
 	// unauthorized is set if the round passed, although an HTTP server responded with status 401.
 	unauthorized bool
+	// unexpected is set if the round failed on an HTTP response that is no server error.
+	unexpected bool
 	// expiry is a server certificate that needs a warning, or nil.
 	expiry *expiry
 	// weight is the server's weight from a check script, or nil.

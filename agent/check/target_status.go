@@ -58,6 +58,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Inconclusive: t.restarting || t.healthKept && !t.servesInKeptRole(),
 		Pending:      t.phase() == spec.CheckPending && !t.restarting && !t.healthKept,
 		Unit:         t.unitEvidence(),
+		Responds:     t.last.unexpected && !t.last.down,
 		Unauthorized: t.last.unauthorized,
 		Reason:       t.explain(),
 		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,

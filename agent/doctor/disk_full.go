@@ -21,7 +21,7 @@ func diskFull() Cause {
 	return Cause{
 		Name:    "disk_full",
 		Symptom: "Changes fail with HTTP 507, or soon will: the disk is full",
-		Remedy:  "Free disk space, for example with `journalctl --vacuum-size=500M` or `apt clean`",
+		Remedy:  "Free disk space. `du -xh --threshold=100M /var` shows what uses it",
 		Free:    true,
 		find:    findDiskFull,
 	}
@@ -36,19 +36,21 @@ func findDiskFull(_ context.Context, d *Director) (spec.Warnings, error) {
 		return nil, fmt.Errorf("check the free disk space of %s: %w", d.StateDir, err)
 	}
 
-	what := ""
+	var what, measure string
 	switch {
 	case disk.Bavail < disk.Blocks/scarceShare && disk.Bavail*uint64(disk.Bsize) < plentyBytes:
-		what = "space"
+		what, measure = "space", "--threshold=100M"
 	case disk.Files > 0 && disk.Ffree < scarceFiles: // file systems without an inode limit report 0
-		what = "inodes"
+		what, measure = "inodes", "--inodes --threshold=1000"
 	default:
 		return nil, nil
 	}
 
+	usage := fmt.Sprintf(`du -xh %s "$(%s)"`, measure, spec.ShellCommand("stat", "-c", "%m", d.StateDir))
 	return spec.Warnings{{
 		Object:  spec.Subject{Name: d.StateDir},
 		Message: fmt.Sprintf("the file system is almost out of %s, and changes cannot be stored once it is full", what),
-		Fix:     spec.FixByRunning("delete unneeded files, for example with", "journalctl --vacuum-size=500M"),
+		Fix:     spec.FixByRunning("delete or move unneeded files; to find them, run", usage),
+		Step:    spec.Inspect("delete or move unneeded files", usage),
 	}}, nil
 }

@@ -36,5 +36,12 @@ func nextStep(w spec.Warning) string {
 	if w.RefersToDoctor() {
 		return cmp.Or(nextSteps[w.Code], stepReadLog)
 	}
-	return cmp.Or(w.Fix, nextSteps[w.Code])
+
+	fix := cmp.Or(w.Fix, nextSteps[w.Code])
+	_, commands := spec.Warning{Fix: fix}.Parts()
+	showsMore := w.Step.Effect == spec.Reads && w.Step.Command != "" && w.Step.Command != spec.DoctorCommand
+	if showsMore && len(commands) == 0 && w.Director != "" {
+		return spec.FixByRunning(fix+"; for details, run on "+w.Director, w.Step.Command)
+	}
+	return fix
 }

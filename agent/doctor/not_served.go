@@ -3,9 +3,9 @@ package doctor
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -23,10 +23,14 @@ func findNotServed(_ context.Context, d *Director) (spec.Warnings, error) {
 		return nil, nil
 	}
 
-	// An earlier cause has reported this director's own keepalived.
-	problems := slices.DeleteFunc(d.Serving.AttributedProblems(), func(w spec.Warning) bool {
-		return w.Code == spec.WarningKeepalivedRuns && w.Director == d.Status.Name
-	})
+	var problems spec.Warnings
+	for _, p := range overview.Rank(spec.Cluster{Serving: d.Serving}, nil) {
+		// An earlier cause has reported this director's own keepalived.
+		if p.Code != spec.WarningKeepalivedRuns || p.Director != d.Status.Name {
+			problems = append(problems, p.Warning)
+		}
+	}
+
 	if len(d.Serving.Notes) > 0 {
 		return problems, errors.New(strings.Join(d.Serving.Notes, "; "))
 	}

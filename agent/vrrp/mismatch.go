@@ -189,6 +189,20 @@ func (c *mismatchCounts) add(o Mismatch) {
 // adverts: a keepalived that drops ours still postpones its next advert for each of them.
 const warningLifetime = time.Hour
 
+const (
+	// clashLifetime applies to an unrelated virtual router, whose silence hides no split brain. It exceeds the longest interval.
+	clashLifetime = 5 * time.Minute
+	// quietTime is the silence after which a warning has the time of its last advert. Before that, each advert would change it.
+	quietTime = 10 * time.Second
+)
+
+func (o Mismatch) lifetime() time.Duration {
+	if o == MismatchVirtualRouterID {
+		return clashLifetime
+	}
+	return warningLifetime
+}
+
 // warn starts or renews a warning.
 func (c *mismatchCounts) warn(o Mismatch, source netip.Addr, now time.Duration) {
 	all := allMismatches()
@@ -230,12 +244,19 @@ func (c *mismatchCounts) clearWarnings() {
 // warnings returns the current mismatches.
 func (c *mismatchCounts) warnings(now time.Duration) (all spec.Warnings) {
 	for i, o := range allMismatches() {
-		if last := time.Duration(c[i].warned.Load()); last != 0 && now-last < warningLifetime {
-			message, fix := o.explain()
-			all = append(all, spec.Warning{
-				Code: spec.WarningOtherRouters, Message: fmt.Sprintf("%s (%s): %s", o, c[i].source.Load(), message), Fix: fix,
-			})
+		last := time.Duration(c[i].warned.Load())
+		silence := now - last
+		if last == 0 || silence >= o.lifetime() {
+			continue
 		}
+
+		message, fix := o.explain()
+		w := spec.Warning{Code: spec.WarningOtherRouters, Message: fmt.Sprintf("%s (%s): %s", o, c[i].source.Load(), message), Fix: fix}
+		if silence >= quietTime {
+			w.Reason = spec.ReasonNotRecent
+			w.Message += " (last seen at " + time.Now().Add(-silence).UTC().Format(time.RFC3339) + ", so it may have ended)"
+		}
+		all = append(all, w)
 	}
 	return all
 }

@@ -58,6 +58,7 @@ func (i *instance) status(name string, now time.Duration) spec.VRRPInstanceStatu
 		}).Fields()
 	}
 
+	status.Interface = i.spec.Interface
 	l, _ := i.spec.VirtualLink()
 	status.VirtualMAC, status.VirtualInterface = l.MAC, l.Name
 	return status

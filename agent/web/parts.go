@@ -54,6 +54,7 @@ type address struct {
 // addresses lists the featured VRRP instances, then the other ones, and then the anycast addresses.
 func addresses(c spec.Cluster) []address {
 	vips := overview.VIPs(c)
+	isWell := c.IsWell()
 	featured := overview.Featured(vips)
 
 	all := []address{}
@@ -64,7 +65,7 @@ func addresses(c spec.Cluster) []address {
 		}
 		listed[v.Name] = true
 
-		a := instanceAddress(c, v)
+		a := instanceAddress(c, v, isWell)
 		a.Details.Featured = i < len(featured)
 		all = append(all, a)
 	}
@@ -72,9 +73,9 @@ func addresses(c spec.Cluster) []address {
 }
 
 // instanceAddress summarizes a VRRP instance on all reachable directors.
-func instanceAddress(c spec.Cluster, vip overview.VIP) address {
+func instanceAddress(c spec.Cluster, vip overview.VIP, isWell bool) address {
 	name := vip.Name
-	a := address{Name: name, Addresses: spec.Strings(vip.Addresses), Details: detailsOf(vip)}
+	a := address{Name: name, Addresses: spec.Strings(vip.Addresses), Details: detailsOf(vip, isWell)}
 
 	var active []string
 	for _, d := range c.Reachable() {
@@ -103,7 +104,7 @@ func instanceAddress(c spec.Cluster, vip overview.VIP) address {
 	case len(active) == 1:
 		a.Why = why(c, name, active[0])
 	default:
-		a.Sign, a.Why = signBad, "split brain: run lvs-agent doctor to find the cause"
+		a.Sign, a.Why = signBad, "split brain"
 	}
 
 	a.showVerdict(vip.Verdict)
@@ -115,9 +116,9 @@ func (a *address) showVerdict(v spec.ServiceVerdict) {
 	switch {
 	case a.Sign != signOK:
 	case v.Served.Verdict == spec.VerdictNo:
-		a.Sign, a.Why = signBad, "not served: "+v.Served.Detail
+		a.Sign, a.Why = signBad, "not served"
 	case v.Served.Verdict == spec.VerdictUnknown:
-		a.Sign, a.Why = signWarn, "not known to be served: "+v.Served.Detail
+		a.Sign, a.Why = signWarn, "not known to be served"
 	case slices.Contains(v.Problems, spec.WarningNotRedundant):
 		a.Sign = signWarn
 	}

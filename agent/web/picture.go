@@ -74,18 +74,7 @@ func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
 	size := len(memo.numbers)
 	p := &pageState{parts: map[string]string{}, rows: make(map[int]row, size), counts: make(map[int]counts, size), lines: map[int][]uint64{}}
 
-	headline := struct {
-		Text  string   `json:"text"`
-		Well  bool     `json:"well"`
-		Here  string   `json:"here"`
-		Notes []string `json:"notes,omitempty"`
-	}{Text: c.Verdict(), Here: c.Directors[0].Name}
-	headline.Well = c.IsWell()
-	if c.Serving != nil {
-		headline.Notes = c.Serving.Notes
-	}
-
-	p.part("verdict", headline)
+	p.part("verdict", headlineOf(c))
 	p.part("directors", directors(c))
 	p.part("addresses", addresses(c))
 	p.part("problems", problems(c))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -19,97 +20,95 @@ type problem struct {
 	Commands string `json:"commands,omitempty"`
 }
 
-// problems returns the cluster's problems with their known fixes, most severe first. A problem that several directors report
-// appears once.
-func problems(c spec.Cluster) []problem {
-	l := &list{all: []problem{}, of: map[problem]int{}}
-	if c.Serving != nil {
-		l.serving = c.Serving.Problems
-		l.addServing(c.Serving)
-	}
-	for _, d := range c.Directors {
-		l.addDirector(d)
-	}
-	for _, d := range c.Reachable() {
-		l.addLocal(d)
-	}
-
-	// signBad sorts before signWarn.
-	slices.SortStableFunc(l.all, func(a, b problem) int { return cmp.Compare(a.Sign, b.Sign) })
-	return l.all[:min(len(l.all), maxProblems)]
-}
-
-// addServing adds the problems of the cluster as a whole.
-func (l *list) addServing(report *spec.Serving) {
-	for _, w := range report.Problems {
-		switch w.Code {
-		case spec.WarningDirectorUnreachable:
-			// addDirector reports this.
-		case spec.WarningKeepalivedRuns:
-			// addLocal reports this.
-		case spec.WarningNotServed:
-			l.addWarning(signBad, w.Object.Name, w)
-		default:
-			l.addWarning(signWarn, w.Object.Name, w)
-		}
-	}
-}
-
-// addDirector adds the problems that affect a whole director. They come first, because the list is limited.
-func (l *list) addDirector(d spec.ClusterDirector) {
-	if d.Status == nil {
-		l.add(signBad, d.Name, "cannot be reached: "+d.Error)
-		return
-	}
-	if d.Status.Degraded != "" {
-		l.add(signBad, d.Name, "degraded: "+d.Status.Degraded)
-	}
-}
-
-// addLocal adds the problems of a reachable director's objects, its drift and its warnings.
-func (l *list) addLocal(d spec.ClusterDirector) {
-	for _, p := range overview.LocalProblems(d.Status) {
-		switch {
-		case p.Quotation != "" && l.quotes(d.Name, p.Quotation):
-		case p.Grave:
-			l.addWarning(signBad, d.Name, p.Warning)
-		default:
-			l.addWarning(signWarn, d.Name, p.Warning)
-		}
-	}
-}
-
 // maxProblems limits the length of the problem list.
 const maxProblems = 100
 
-// list collects problems.
-type list struct {
-	all []problem
-	// of has the place of each problem without its directors.
-	of map[problem]int
-	// serving has the problems of the cluster as a whole.
-	serving spec.Warnings
+// problems returns the cluster's problems in the order of their rank. One that several directors report appears once.
+func problems(c spec.Cluster) []problem {
+	all, places := []problem{}, map[problem]int{}
+	ranked, ofCluster := overview.Rank(c, c.Directors), c.Serving.AttributedProblems()
+	isOutage := overview.Severity(c) == overview.SignBad
+
+	for _, p := range ranked {
+		if p.Local && isRepeated(c, p, ofCluster) {
+			continue
+		}
+
+		where, row := describe(p)
+		if p.Grave && isOutage {
+			row.Sign = signBad
+		}
+		if isInHeadline := p.Message == ranked[0].Message; !isInHeadline || needsWholeFix(p) {
+			row.addFix(p.Warning)
+		}
+
+		if i, known := places[row]; known {
+			all[i].Where += ", " + where
+			continue
+		}
+		places[row] = len(all)
+		row.Where = where
+		all = append(all, row)
+	}
+	return all[:min(len(all), maxProblems)]
 }
 
-// quotes reports whether a problem of the cluster already shows these words about a director.
-func (l *list) quotes(director, words string) bool {
-	return slices.ContainsFunc(l.serving, func(w spec.Warning) bool {
-		_, about, found := strings.Cut(w.Message, "director "+director+": ")
-		return found && strings.Contains(about, words)
+// describe returns the subject of a problem, and its row without that subject and the fix.
+func describe(p overview.Problem) (where string, _ problem) {
+	where, text := p.Director, sentence(p.Message)
+	if p.Code == spec.WarningDirectorUnreachable {
+		text = "It cannot be reached. " + sentence(p.Evidence)
+	}
+
+	for _, kind := range spec.ServingProblems() {
+		if p.Local || kind.Code != p.Code {
+			continue
+		}
+		evidence := p.Evidence
+		if p.Director != "" {
+			evidence = "on " + p.Director + ", " + evidence
+		}
+		where, text = p.Object.Name, sentence(kind.Label)+" "+sentence(evidence)
+	}
+	return cmp.Or(where, p.Object.Name), problem{Sign: signWarn, Text: text}
+}
+
+// needsWholeFix reports whether a fix has more than the step in the headline can hold.
+func needsWholeFix(p overview.Problem) bool {
+	_, commands := p.Parts()
+	return p.Step == spec.Step{} || len(commands) > 1
+}
+
+// addFix omits a mere reference to doctor, which would compete with the command in the headline.
+func (row *problem) addFix(w spec.Warning) {
+	if w.Fix == "" || w.RefersToDoctor() {
+		return
+	}
+	instruction, commands, _ := strings.Cut(w.Fix, "\n")
+	row.Text += " " + sentence(instruction)
+	row.Commands = commands
+}
+
+// isRepeated reports whether a problem of the cluster already describes one of a director.
+func isRepeated(c spec.Cluster, local overview.Problem, ofCluster spec.Warnings) bool {
+	return slices.ContainsFunc(ofCluster, func(w spec.Warning) bool {
+		switch reason := serving.Reason(w.Reason); {
+		case w.Director != local.Director:
+			return false
+		case local.Code == spec.WarningInstanceFault:
+			return w.Object == local.Object && (reason == serving.Ineligible || reason == serving.NoHolder)
+		case local.Code == spec.WarningScriptFailing:
+			return (reason == serving.TrackerFails || reason == serving.TrackerUnproven) && failingScriptsOn(c, w.Director) == 1
+		}
+		return local.Code == spec.WarningKeepalivedRuns && w.Code == local.Code
 	})
 }
 
-func (l *list) addWarning(sign, director string, w spec.Warning) {
-	text, commands := w.Parts()
-	l.add(sign, director, text, commands...)
-}
-
-func (l *list) add(sign, director, text string, commands ...string) {
-	key := problem{Sign: sign, Text: text, Commands: strings.Join(commands, "\n")}
-	if i, known := l.of[key]; known {
-		l.all[i].Where += ", " + director
-		return
+func failingScriptsOn(c spec.Cluster, director string) (n int) {
+	for _, check := range c.Serving.FailingChecks {
+		if check.Director == director && check.Code == spec.WarningScriptFailing {
+			n++
+		}
 	}
-	l.of[key] = len(l.all)
-	l.all = append(l.all, problem{sign, director, text, key.Commands})
+	return n
 }

@@ -5,17 +5,36 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// fate is what becomes of the clients of a VIP or a virtual server.
+// fate is what was observed of a VIP or a virtual server. No director sees what clients get, so it makes no claim about them.
 type fate struct {
 	severity int
-	// words continue "Clients". Scripts search the first line for "not served", so only an outage has those words.
-	words string
+	// subject precedes "the VIP", and finding follows it.
+	subject, finding string
+	// connects means that the finding ends with the ports that a witness reaches.
+	connects bool
+}
+
+func (f fate) sentence(vip string, ports []int) string {
+	text := f.subject + " " + vip + f.finding
+	if !f.connects {
+		return text + "."
+	}
+
+	var numbers []string
+	for _, port := range slices.Compact(slices.Sorted(slices.Values(ports))) {
+		numbers = append(numbers, strconv.Itoa(port))
+	}
+	if len(numbers) == 1 {
+		return text + " on port " + numbers[0] + "."
+	}
+	return text + " on ports " + listOf(numbers) + "."
 }
 
 // The severities of a fate.
@@ -29,7 +48,7 @@ const (
 // maxFates keeps the sentence short if many objects differ.
 const maxFates = 3
 
-// Clients says in one sentence whether clients are served and by which directors, the worst first. It is "" without a verdict.
+// Clients states which directors have the VIPs and what their witnesses see, the worst first. It is "" without a verdict.
 func Clients(c spec.Cluster) string {
 	if c.Serving == nil {
 		return ""
@@ -37,23 +56,27 @@ func Clients(c spec.Cluster) string {
 
 	fates := fatesOf(c)
 	names := map[fate][]string{}
+	ports := map[fate][]int{}
 	for _, name := range slices.Sorted(maps.Keys(fates)) {
-		names[fates[name]] = append(names[fates[name]], name)
+		f := fates[name]
+		names[f] = append(names[f], name)
+		ports[f] = append(ports[f], c.Serving.Services[name].Ports...)
+		ports[f] = append(ports[f], c.Serving.VRRPInstances[name].Ports...)
 	}
 	ordered := slices.SortedFunc(maps.Keys(names), func(a, b fate) int {
-		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(a.words, b.words))
+		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(a.subject, b.subject), cmp.Compare(a.finding, b.finding))
 	})
 
 	switch len(ordered) {
 	case 0:
 		return "No VIP or virtual server is configured."
 	case 1:
-		return "Clients " + ordered[0].words + "."
+		return ordered[0].sentence("the VIP", ports[ordered[0]])
 	}
 
 	var sentences []string
 	for _, f := range ordered[:min(len(ordered), maxFates)] {
-		sentences = append(sentences, "Clients of "+spec.FirstFew(names[f])+" "+f.words+".")
+		sentences = append(sentences, f.sentence("the VIP of "+spec.FirstFew(names[f]), ports[f]))
 	}
 	if len(ordered) > maxFates {
 		sentences = append(sentences, "The tables show the others.")
@@ -102,129 +125,86 @@ func fatesOf(c spec.Cluster) map[string]fate {
 }
 
 func fateOf(verdict spec.ServiceVerdict, p place) fate {
-	holders := listOf(p.holders)
-	isSplit := verdict.Served.Reason == string(serving.TwoHolders) || slices.Contains(verdict.Problems, spec.WarningSplitBrain)
-
-	switch answer := verdict.Served.Verdict; {
-	case isSplit:
-		return fate{split, "are split between " + cmp.Or(holders, "several directors")}
-	case answer == spec.VerdictYes && holders == "":
-		return fate{served, "are served"}
-	case answer == spec.VerdictYes:
-		return fate{served, "are served by " + holders}
-	case answer == spec.VerdictNo && holders == "":
-		return fate{outage, "are not served: no director has the VIP"}
-	case answer == spec.VerdictNo:
-		return fate{outage, "are not served, although the VIP is on " + holders}
-	case holders != "" && verdict.Served.Reason == string(serving.DuplicateAddress):
-		return fate{split, "may be split between " + holders + " and another host"}
-	case holders != "":
-		return fate{inDoubt, "may or may not be served: the VIP is on " + holders}
-	case p.router != "" && verdict.Served.Reason == string(serving.HeldElsewhere):
-		return fate{inDoubt, "go to " + p.router + ", which is not a known director"}
-	case p.router != "":
-		return fate{inDoubt, "may or may not be served: the VIP is on " + p.router + ", which cannot be queried"}
+	f := fate{severity: severityOf(verdict), subject: listOf(p.holders) + " has"}
+	if len(p.holders) > 1 {
+		f.subject = listOf(p.holders) + " have"
 	}
-	return fate{inDoubt, "may or may not be served: no reachable director has the VIP"}
+
+	switch reason := serving.Reason(verdict.Served.Reason); {
+	case len(p.holders) == 0:
+		f.subject = withoutHolder(verdict, p.router)
+	case reason == serving.DuplicateAddress:
+		f.finding = ", and so does another host"
+	case f.severity == split:
+		f.finding = " at the same time"
+	case f.severity != served:
+		f.finding = ", but " + failureOf(verdict)
+	case len(verdict.Ports) > 0 && len(p.holders) == 1:
+		f.finding, f.connects = ", and accepts connections", true
+	case verdict.Path.Verdict == spec.VerdictYes && verdict.Path.Detail == "":
+		f.finding = ", and probes get a response"
+	}
+	return f
 }
 
-// place is where a VIP is.
-type place struct {
-	// holders are the reachable directors that have it, sorted.
-	holders []string
-	// router is the address of the active router that a backup follows.
-	router string
+func severityOf(verdict spec.ServiceVerdict) int {
+	switch reason := serving.Reason(verdict.Served.Reason); {
+	case reason == serving.TwoHolders, reason == serving.DuplicateAddress, slices.Contains(verdict.Problems, spec.WarningSplitBrain):
+		return split
+	case verdict.Served.Verdict == spec.VerdictYes:
+		return served
+	case verdict.Served.Verdict == spec.VerdictNo:
+		return outage
+	}
+	return inDoubt
 }
 
-func (p place) with(other place) place {
-	holders := slices.Sorted(slices.Values(slices.Concat(p.holders, other.holders)))
-	return place{slices.Compact(holders), cmp.Or(p.router, other.router)}
+// withoutHolder returns the subject of a fate if no director reports that it has the VIP.
+func withoutHolder(verdict spec.ServiceVerdict, router string) string {
+	switch {
+	case verdict.Served.Verdict == spec.VerdictYes:
+		return "The status does not show which host has"
+	case verdict.Served.Verdict == spec.VerdictNo:
+		return "No director has"
+	case router == "":
+		return "No reachable director has"
+	case verdict.Served.Reason == string(serving.HeldElsewhere):
+		return router + ", which is not a known director, advertises"
+	}
+	return router + " was the last to advertise"
 }
 
-// locateVIPs returns the place and the addresses of each VRRP instance and anycast address.
-func locateVIPs(c spec.Cluster) (map[spec.Subject]place, map[spec.Subject][]netip.Addr) {
-	places, addresses := map[spec.Subject]place{}, map[spec.Subject][]netip.Addr{}
-	// A director that resigns, or announces a last resort, has the clients only if no other one does.
-	fallbacks := map[spec.Subject]place{}
-
-	for _, d := range c.Reachable() {
-		here := place{holders: []string{d.Name}}
-		for name, v := range d.Status.VRRPInstances {
-			object := spec.KindVRRPInstance.Named(name)
-			for _, prefix := range v.VirtualAddresses {
-				addresses[object] = append(addresses[object], prefix.Addr())
-			}
-
-			switch {
-			case v.State == spec.InstanceActive:
-				places[object] = places[object].with(here)
-			case v.Resigning:
-				fallbacks[object] = fallbacks[object].with(here)
-			case v.State == spec.InstanceBackup:
-				fallbacks[object] = fallbacks[object].with(place{router: v.ActiveRouter})
-			}
-		}
-
-		for name, a := range d.Status.AnycastAddresses {
-			object := spec.KindAnycastAddress.Named(name)
-			addresses[object] = append(addresses[object], a.Addresses...)
-
-			switch a.State {
-			case spec.AnycastAdvertised:
-				places[object] = places[object].with(here)
-			case spec.AnycastLastResort:
-				fallbacks[object] = fallbacks[object].with(here)
-			}
-		}
+// failureOf names the kind of evidence against a holder. The cause has the details.
+func failureOf(verdict spec.ServiceVerdict) string {
+	switch serving.Reason(verdict.Served.Reason) {
+	case serving.PathFails, serving.PathLossy, serving.WitnessIsolated, serving.VIPRefuses:
+		return "the check of the clients' path fails"
+	case serving.TrackerFails, serving.TrackerUnproven:
+		return "a tracked check fails"
+	case serving.ChecksFail, serving.FailOpen, serving.SorryServer:
+		return "the real servers fail their checks"
+	case serving.NoServers, serving.NoWeight:
+		return "no real server takes connections"
+	case serving.Superseded:
+		return "its database is superseded"
+	case serving.CutOff:
+		return "a neighbor on its network does not respond"
 	}
 
-	for object := range addresses {
-		if _, isHeld := places[object]; !isHeld {
-			places[object] = fallbacks[object]
-		}
+	if verdict.Served.Verdict == spec.VerdictNo {
+		return "the traffic does not reach a working service"
 	}
-	return places, addresses
+	return "the service is not known to work"
 }
 
-// locateService returns the VIP of a virtual server, and its place. A firewall mark has no VIP, and other software may manage
-// one. Then the traffic is on the directors that run the service, and among those, on the ones that hold any VIP.
-func locateService(c spec.Cluster, name string, vips map[netip.Addr]place) (netip.Addr, place) {
-	var address netip.Addr
-	var running, holding place
-
-	for _, d := range c.Reachable() {
-		service, has := d.Status.VirtualServers[name]
-		if !has {
-			continue
-		}
-		address = service.Identity.Address
-		if p, isManaged := vips[address]; isManaged {
-			return address, p
-		}
-
-		if service.AddressMissing || service.Standby != "" {
-			continue
-		}
-		here := place{holders: []string{d.Name}}
-		running = running.with(here)
-		for _, p := range vips {
-			if slices.Contains(p.holders, d.Name) {
-				holding = holding.with(here)
-				break
-			}
-		}
+// Severity returns SignBad if there is evidence that clients are affected, and SignWarn for any other problem.
+func Severity(c spec.Cluster) Sign {
+	isOutage := func(w spec.Warning) bool { return tierOf(w.Code) == tierOutage }
+	switch {
+	case c.IsWell():
+		return SignOK
+	case slices.ContainsFunc(c.Serving.AttributedProblems(), isOutage):
+		return SignBad
 	}
-
-	if len(holding.holders) > 0 {
-		return address, holding
-	}
-	return address, running
-}
-
-// listOf joins the names of directors: "d1 and d2".
-func listOf(names []string) string {
-	if len(names) == 2 {
-		return names[0] + " and " + names[1]
-	}
-	return spec.FirstFew(names)
+	return SignWarn
 }

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -27,6 +25,11 @@ func Diagnose(c spec.Cluster, examined []spec.ClusterDirector) Incident {
 		return d.misplaced()
 	}
 
+	found := d.explain(ranked)
+	return d.offerUndo(found, ranked)
+}
+
+func (d diagnosis) explain(ranked []Problem) Incident {
 	switch first := ranked[0]; {
 	case first.tier == tierDegraded:
 		return Incident{first.Director + " is degraded: " + first.Evidence, runDoctor("", first.Director)}
@@ -104,8 +107,8 @@ func (d diagnosis) unreachable(w spec.Warning) Incident {
 		}
 	case code == spec.ContactSilent:
 		return Incident{
-			Cause: name + " does not respond, so it is down, disconnected or behind a firewall",
-			Next:  runDoctor("check that "+name+" is powered on and connected", name),
+			Cause: name + " does not respond to " + reader + ", so it is down, or the network or a firewall separates them",
+			Next:  spec.Inspect("check that "+name+" is powered on and connected", "systemctl status lvs-agent").On(name),
 		}
 	}
 	return Incident{name + " cannot be reached: " + why, runDoctor("", name)}
@@ -140,75 +143,7 @@ func (d diagnosis) clusterProblem(w spec.Warning) Incident {
 	found := Incident{fmt.Sprintf("%s on %s: %s", w.Object.Name, w.Director, w.Evidence), d.stepFor(w, w.Director)}
 	if w.Code == spec.WarningNotServed && w.Object.Kind == spec.KindVRRPInstance {
 		found = d.vipOutage(w, found)
-		found.Next = cmp.Or(d.advisedFailover(w.Object.Name), found.Next)
-	}
-	return found
-}
-
-// advisedFailover returns the step that ends an outage sooner than any repair, or zero. The placement rules advise it only if the
-// backup shows no failure and may take over.
-func (d diagnosis) advisedFailover(instance string) spec.Step {
-	for _, e := range d.Serving.Explanations[instance] {
-		if e.Failover.Command != "" {
-			return e.Failover
-		}
-	}
-	return spec.Step{}
-}
-
-// vipOutage adds why no other director serves instead, because the verdict names only one.
-func (d diagnosis) vipOutage(w spec.Warning, found Incident) Incident {
-	name := w.Object.Name
-	switch serving.Reason(w.Reason) {
-	case serving.TrackerFails, serving.Standby, serving.NoHolder:
-	default:
-		return found
-	}
-
-	var obstacles []string
-	var broken, spare string
-	hosts := map[string][]string{}
-	for _, director := range byName(d.Directors) {
-		v, has := director.Status.VRRPInstances[name]
-		if !has {
-			continue
-		}
-
-		obstacle := v.LocalService.Detail
-		if v.State == spec.InstanceFault {
-			obstacle = cmp.Or(obstacle, v.Reason)
-		}
-		switch {
-		case obstacle == "" && v.Failover:
-			spare = director.Name
-			continue
-		case obstacle == "":
-			continue
-		case !v.IsStandby():
-			broken = cmp.Or(broken, director.Name)
-		}
-
-		if hosts[obstacle] == nil {
-			obstacles = append(obstacles, obstacle)
-		}
-		hosts[obstacle] = append(hosts[obstacle], director.Name)
-	}
-	if len(obstacles) == 0 {
-		return found
-	}
-
-	for i, obstacle := range obstacles {
-		obstacles[i] = "on " + listOf(hosts[obstacle]) + ": " + obstacle
-	}
-	found.Cause = name + " " + strings.Join(obstacles, "; ")
-
-	switch {
-	case spare != "":
-		found.Cause += "; a manual failover keeps the VIP off " + spare
-		found.Next = undoFailover("unless "+spare+" is in maintenance", spare, name)
-	case broken != "" && w.Fix == "":
-		// The verdict may name a standby database, which has nothing to repair.
-		found.Next = d.stepFor(w, broken)
+		found.Next = cmp.Or(d.advisedFailover(w.Object.Name), d.listeners(w), found.Next)
 	}
 	return found
 }

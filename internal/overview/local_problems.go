@@ -14,14 +14,6 @@ var localFinders = []func(*spec.Status) []Problem{
 	missingIPVS, failingScripts, instanceFaults, failingServices, failingObjects, warnings, drift,
 }
 
-// LocalProblems returns all problems of a director.
-func LocalProblems(s *spec.Status) (all []Problem) {
-	for _, find := range localFinders {
-		all = append(all, find(s)...)
-	}
-	return all
-}
-
 func failure(message string) Problem {
 	return Problem{Warning: spec.Warning{Message: message}, Grave: true}
 }
@@ -30,15 +22,17 @@ func missingIPVS(s *spec.Status) []Problem {
 	if !s.LacksIPVS() {
 		return nil
 	}
-	return []Problem{failure("IPVS is unavailable: " + s.IPVS.Reason)}
+
+	p := failure("IPVS is unavailable: " + s.IPVS.Reason)
+	p.Step = spec.Inspect("", spec.DoctorCommand)
+	return []Problem{p}
 }
 
 func failingScripts(s *spec.Status) (all []Problem) {
 	for _, name := range slices.Sorted(maps.Keys(s.CheckScripts)) {
 		if script := s.CheckScripts[name]; script.IsTrouble() {
-			subject := "check script " + name + " fails: "
-			p := failure(subject + script.Reason)
-			p.Quotation = subject
+			p := failure("check script " + name + " fails: " + script.Reason)
+			p.Code, p.Object = spec.WarningScriptFailing, spec.KindCheckScript.Named(name)
 			all = append(all, p)
 		}
 	}
@@ -52,7 +46,7 @@ func instanceFaults(s *spec.Status) (all []Problem) {
 		v := s.VRRPInstances[name]
 		if isExplained := listsScripts && failsByScript(v); v.IsTrouble() && !isExplained {
 			p := failure(fmt.Sprintf("VRRP instance %s is in fault: %s", name, v.Reason))
-			p.Quotation = v.Reason
+			p.Code, p.Object = spec.WarningInstanceFault, spec.KindVRRPInstance.Named(name)
 			all = append(all, p)
 		}
 	}
@@ -112,6 +106,7 @@ func unhealthyServers(name string, service spec.VirtualServerStatus) (_ Problem,
 	}
 
 	p := failure(subject + ": " + service.RealServers[first].Reason)
+	p.Code, p.Object = spec.WarningServerUnhealthy, spec.KindVirtualServer.Named(name)
 	p.Fix = "start or repair the service on " + first
 	return p, true
 }
@@ -131,6 +126,9 @@ func failingObjects(s *spec.Status) (all []Problem) {
 
 func warnings(s *spec.Status) (all []Problem) {
 	for _, w := range s.AllWarnings() {
+		if isAboutNetwork(w) {
+			continue // networkFaults has it
+		}
 		if w.Object.Kind != "" {
 			w = w.WithSubject()
 		}

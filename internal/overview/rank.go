@@ -14,8 +14,6 @@ type Problem struct {
 	Grave bool
 	// Local means that it comes from the status of its Director, and not from the verdict on the cluster.
 	Local bool
-	// Quotation is what a problem of the cluster contains if it describes this one. It is empty if none does.
-	Quotation string
 
 	tier tier
 }
@@ -27,16 +25,30 @@ type tier int
 const (
 	tierOutage tier = iota
 	tierDegraded
+	// A director cannot judge its partners while its own link is down.
+	tierLink
 	tierUnreachable
+	// A partner that is away explains a duplicate address or a lost neighbor, which explain much else.
+	tierNetwork
 	// Stopped replication is the cause of the lost redundancy that comes with it.
 	tierReplication
 	tierCluster
 	tierLocal
+	// tierPast has what may have ended.
+	tierPast
 )
 
 // Rank returns the problems of a cluster and of the examined directors, in the order in which to attend to them.
 func Rank(c spec.Cluster, examined []spec.ClusterDirector) []Problem {
-	all := slices.Concat(clusterProblems(c, examined), degradedDirectors(c), localProblems(examined))
+	all := slices.Concat(clusterProblems(c, examined), degradedDirectors(c), networkFaults(c), localProblems(examined))
+
+	// A definite cause on a director comes before the outage that is its symptom.
+	for i, p := range all {
+		if p.tier == tierOutage && slices.ContainsFunc(all, p.isSymptomOf) {
+			all[i].tier = tierCluster
+		}
+	}
+
 	slices.SortStableFunc(all, func(a, b Problem) int { return cmp.Compare(a.tier, b.tier) })
 	return all
 }
@@ -85,6 +97,9 @@ func localProblems(examined []spec.ClusterDirector) (all []Problem) {
 		for _, director := range byName(examined) {
 			for _, p := range find(director.Status) {
 				p.Director, p.Local, p.tier = director.Name, true, tierLocal
+				if p.Reason == spec.ReasonNotRecent {
+					p.tier = tierPast
+				}
 				all = append(all, p)
 			}
 		}

@@ -42,12 +42,33 @@ func (d diagnosis) stepFor(w spec.Warning, hosts ...string) spec.Step {
 	}
 
 	advice := nameHost(cmp.Or(step.Advice, abridge(w.Fix)), step.Host)
+	return spec.Inspect(advice, d.inspection(w, hosts[0])).On(step.Host)
+}
+
+// inspection returns a command that shows more about a problem than the status does.
+func (d diagnosis) inspection(w spec.Warning, host string) string {
 	for _, check := range d.Serving.FailingChecks {
-		if check.Director == hosts[0] {
-			return spec.Inspect(advice, check.Step.Command).On(hosts[0])
+		if check.Director == host && check.Code == w.Code && check.Object == w.Object {
+			return check.Step.Command
 		}
 	}
-	return runDoctor(advice, step.Host)
+
+	switch w.Code {
+	case spec.WarningAdvertsBlocked, spec.WarningOtherRouters, spec.WarningDuplicateAddress, spec.WarningSyncBlocked,
+		spec.WarningVIPNotAccepted, spec.WarningNotForwarded:
+		// Doctor reads the firewall, captures adverts, and probes the VIP.
+		return spec.DoctorCommand
+	case spec.WarningNeighborLost:
+		return "ip neighbor"
+	case spec.WarningNoRoute:
+		return "ip route show table all"
+	}
+
+	// Commands without a step, such as those of an older agent, have an unknown effect. Doctor prints them with their conditions.
+	if _, commands := w.Parts(); len(commands) > 0 {
+		return spec.DoctorCommand
+	}
+	return spec.AgentLogCommand
 }
 
 // abridge returns the first clause of a fix, for display. Later ones have alternatives and background, and the last one

@@ -2,25 +2,98 @@ package serving
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// failingChecks returns the unit checks that fail. A status lacks their configuration, from which the step is made.
+// failingChecks returns the first failing checks of each director. A status lacks their configuration, from which the step is made.
 func (c Cluster) failingChecks() (all spec.Warnings) {
 	for _, director := range c.names() {
-		if c[director] == nil {
+		s := c[director]
+		if s == nil {
 			continue
 		}
-		for _, name := range slices.Sorted(maps.Keys(c[director].CheckScripts)) {
-			if script := c[director].CheckScripts[name]; script.Status.IsTrouble() && script.Spec.Unit != "" {
-				all = append(all, spec.Warning{
-					Code: spec.WarningScriptFailing, Object: spec.KindCheckScript.Named(name), Message: script.Status.Reason,
-					Director: director, Step: spec.Inspect("", "systemctl status "+script.Spec.Unit),
-				})
-			}
+
+		scripts := failingScripts(s, slices.Sorted(maps.Keys(s.CheckScripts)))
+		for _, w := range slices.Concat(truncated(scripts), failingPools(s, slices.Sorted(maps.Keys(s.VirtualServers)))) {
+			w.Director = director
+			all = append(all, w)
 		}
 	}
 	return all
+}
+
+func failingScripts(s *spec.Snapshot, names []string) (all spec.Warnings) {
+	for _, name := range names {
+		if script, exists := s.CheckScripts[name]; exists && script.Status.IsTrouble() {
+			all = append(all, spec.Warning{
+				Code: spec.WarningScriptFailing, Object: spec.KindCheckScript.Named(name), Message: script.Status.Reason,
+				Step: spec.Inspect("", script.Spec.InspectCommand()),
+			})
+		}
+	}
+	return all
+}
+
+// failingPools returns the first failing real server of some services.
+func failingPools(s *spec.Snapshot, names []string) (all spec.Warnings) {
+	for _, name := range names {
+		service, first := s.VirtualServers[name], ""
+		for address, server := range service.RealServers {
+			if server.Status.IsTrouble() && (first == "" || address < first) {
+				first = address
+			}
+		}
+		if first == "" || len(all) == maxListed {
+			continue
+		}
+
+		server := service.RealServers[first]
+		address, err := netip.ParseAddrPort(first)
+		if check := service.Spec.Resolve(server.Spec).HealthCheck; check != nil && err == nil {
+			all = append(all, spec.Warning{
+				Code: spec.WarningServerUnhealthy, Object: spec.KindVirtualServer.Named(name), Message: server.Status.Reason,
+				Step: spec.Inspect("", check.ProbeCommand(address)),
+			})
+		}
+	}
+	return all
+}
+
+// withCheckCommand gives a problem the command of the failing check that causes it.
+func (c Cluster) withCheckCommand(w spec.Warning) spec.Warning {
+	s := c[w.Director]
+	if s == nil || w.Step.Command != "" {
+		return w
+	}
+
+	var causes spec.Warnings
+	switch Reason(w.Reason) {
+	case ChecksFail, FailOpen, SorryServer, BackupServers:
+		causes = failingPools(s, []string{w.Object.Name})
+	case TrackerFails, TrackerUnproven, Ineligible, NoHolder:
+		causes = failingScripts(s, trackedScripts(s, w.Object))
+	}
+
+	if len(causes) > 0 {
+		w.Step = spec.Inspect(w.Step.Advice, causes[0].Step.Command)
+	}
+	return w
+}
+
+// trackedScripts returns the check scripts on which a VIP depends.
+func trackedScripts(s *spec.Snapshot, object spec.Subject) (names []string) {
+	switch object.Kind {
+	case spec.KindAnycastAddress:
+		return s.AnycastAddresses[object.Name].Spec.TrackScripts
+	case spec.KindVRRPInstance:
+		for _, v := range SyncGroup(s, s.VRRPInstances[object.Name].Spec) {
+			names = slices.AppendSeq(names, maps.Keys(v.TrackScripts))
+		}
+	}
+
+	slices.Sort(names)
+	return names
 }

@@ -55,7 +55,7 @@ func (v vip) multiplePrimaries() (_ spec.Warning, found bool) {
 
 func primariesWarning(object spec.Subject, noun string, primaries []string) spec.Warning {
 	return spec.Warning{
-		Code: spec.WarningMultiplePrimaries, Object: object, Fix: fixPrimaries,
+		Code: spec.WarningMultiplePrimaries, Object: object, Fix: fixPrimaries, Step: spec.Inspect(fixPrimaries, spec.AgentLogCommand),
 		Message: noun + " " + spec.FirstFew(primaries) + " each have the primary role",
 	}
 }

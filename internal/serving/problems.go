@@ -50,7 +50,10 @@ func differs(object spec.Subject, why Answer) spec.Warning {
 func partlyDrained(service spec.Subject, server, evidence string) spec.Warning {
 	const choice = "to drain it everywhere (or nowhere, with --undo)"
 	command := fmt.Sprintf("lvs-agent drain --cluster %s %s", service.Name, server)
-	return spec.Warning{Code: spec.WarningPartialDrain, Object: service, Message: evidence, Fix: spec.FixByRunning(choice+", run", command)}
+	return spec.Warning{
+		Code: spec.WarningPartialDrain, Object: service, Message: evidence, Fix: spec.FixByRunning(choice+", run", command),
+		Step: spec.Inspect("complete or undo the drain with lvs-agent drain --cluster", historyCommand),
+	}
 }
 
 func (a Answer) problem(code spec.WarningCode, object spec.Subject, verdict string) spec.Warning {
@@ -77,7 +80,28 @@ func (a Answer) remedy() (fix string, _ spec.Step) {
 	}
 
 	const unnamed = "that director"
-	return a.advice(unnamed), spec.Step{Advice: a.advice(cmp.Or(a.Director, unnamed))}
+	return a.advice(unnamed), spec.Inspect(a.advice(cmp.Or(a.Director, unnamed)), a.inspection())
+}
+
+// historyCommand shows who changed what.
+const historyCommand = "lvs-agent history"
+
+// inspection returns a command that shows more than the status does, or "" if the reason does not determine one.
+func (a Answer) inspection() string {
+	switch a.Reason {
+	case NotForwarded, NotProgrammed, SyncBlocked, DuplicateAddress, PathLossy, WitnessIsolated, Intercepted:
+		// Doctor reads the firewall and the kernel's table, and probes the network.
+		return spec.DoctorCommand
+	case WrongSource, VIPRefuses, TakeoverFailed:
+		return spec.ListenersCommand
+	case NoWeight, NoServers:
+		return historyCommand
+	case NoRoute:
+		return "ip route show table all"
+	case CutOff, RouterUnconfirmed, spec.ReasonNoNeighbor, spec.ReasonRouterLost, spec.ReasonRouterDown:
+		return "ip neighbor"
+	}
+	return ""
 }
 
 func (a Answer) advice(host string) string {

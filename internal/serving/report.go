@@ -78,11 +78,7 @@ func (r *reporter) addKeepalived(d spec.ClusterDirector) {
 func (r *reporter) addServices(j *judge) {
 	for _, name := range slices.Sorted(maps.Keys(r.report.Services)) {
 		verdict, problems := j.report(name)
-		for _, w := range problems {
-			verdict.Problems = append(verdict.Problems, w.Code)
-			r.problems[w.Code] = append(r.problems[w.Code], w)
-		}
-		r.report.Services[name] = verdict
+		r.report.Services[name] = r.record(j.Cluster, spec.KindVirtualServer.Named(name), verdict, problems)
 
 		if verdict.Served.Reason == string(HeldElsewhere) {
 			r.noteElsewhere(name, verdict.Served.Detail)
@@ -96,16 +92,25 @@ func (r *reporter) addVIPs(j *judge) {
 
 	for _, object := range j.vipObjects() {
 		verdict := j.reportVIP(object, problemsOf)
-		for _, w := range verdict.Problems {
-			r.problems[w.Code] = append(r.problems[w.Code], w)
-		}
 		r.report.Advice = append(r.report.Advice, verdict.Advice...)
-		addVIP(r.report, object, verdict)
+		addVIP(r.report, object, r.record(j.Cluster, object, verdict.forAPI(), verdict.Problems))
 
 		if onlyVIPs && verdict.Served.Reason == HeldElsewhere && !slices.Contains(r.elsewhere, object.Name) {
 			r.noteElsewhere(object.Name, verdict.Served.String())
 		}
 	}
+}
+
+// record takes in the problems of an object, and completes its verdict.
+func (r *reporter) record(c Cluster, object spec.Subject, verdict spec.ServiceVerdict, problems spec.Warnings) spec.ServiceVerdict {
+	c.weigh(&verdict, problems)
+	verdict.Ports = c.witnessedPorts(object)
+
+	for _, w := range problems {
+		verdict.Problems = append(verdict.Problems, w.Code)
+		r.problems[w.Code] = append(r.problems[w.Code], w)
+	}
+	return verdict
 }
 
 func (r *reporter) noteElsewhere(name, detail string) {
@@ -122,7 +127,7 @@ func (r *reporter) finish(c Cluster) *spec.Serving {
 	for _, kind := range spec.ServingProblems() {
 		for _, w := range truncated(r.problems[kind.Code]) {
 			w.Evidence = cmp.Or(w.Evidence, w.Message)
-			report.Problems = append(report.Problems, c.explainDestroyed(w))
+			report.Problems = append(report.Problems, c.explainDestroyed(c.withCheckCommand(w)))
 		}
 	}
 	report.Problems = append(report.Problems, r.ofDirectors...)
@@ -158,15 +163,15 @@ func (c Cluster) vipObjects() []spec.Subject {
 	})
 }
 
-func addVIP(report *spec.Serving, object spec.Subject, verdict VIPVerdict) {
+func (verdict VIPVerdict) forAPI() spec.ServiceVerdict {
 	v := spec.ServiceVerdict{Served: verdict.Served.forAPI(), Path: verdict.Path}
 	if verdict.Redundant.Verdict != "" {
 		v.Redundant = new(verdict.Redundant.forAPI())
 	}
-	for _, w := range verdict.Problems {
-		v.Problems = append(v.Problems, w.Code)
-	}
+	return v
+}
 
+func addVIP(report *spec.Serving, object spec.Subject, v spec.ServiceVerdict) {
 	into := &report.VRRPInstances
 	if object.Kind == spec.KindAnycastAddress {
 		into = &report.AnycastAddresses

@@ -34,63 +34,6 @@ func superseded(s *spec.Snapshot, v spec.VRRPInstance) spec.Answer {
 	return spec.Answer{}
 }
 
-// reviewFences names the ways out for a superseded database, in the gravest problem that it causes.
-func (v vip) reviewFences(verdict *VIPVerdict) {
-	causesOutage := verdict.Served.Reason == NoHolder || verdict.Served.Reason == Superseded
-	isConsequence := func(w spec.Warning) bool {
-		return w.Code == spec.WarningMultiplePrimaries || w.Code == spec.WarningNotServed && causesOutage
-	}
-
-	for _, m := range slices.Concat(v.strongestMembers(), v.members) {
-		instance, database := v.fenceOf(m)
-		if instance == "" {
-			continue
-		}
-
-		fix := fixFence(m.director, instance, database)
-		if i := slices.IndexFunc(verdict.Problems, isConsequence); i >= 0 {
-			verdict.Problems[i].Fix, verdict.Problems[i].Step = fix, spec.Step{}
-		} else if verdict.Served.Reason == Unreachable {
-			// The other host may be gone for good.
-			message := "it is not known to be served: the database on " + m.director + " is superseded, because " + database.FenceCause()
-			verdict.Problems = append(verdict.Problems, spec.Warning{Code: spec.WarningServingUnknown, Object: v.subject, Message: message, Fix: fix})
-		}
-		return
-	}
-}
-
-// fenceOf returns the instance in a member's sync group that tracks a running, superseded database, or "".
-func (v vip) fenceOf(m member) (instance string, database spec.CheckScriptState) {
-	if v.subject.Kind != spec.KindVRRPInstance {
-		return "", database
-	}
-
-	s, own := v.Cluster[m.director], v.instanceOf(m).Spec
-	for _, script := range primaryTrackers(s, SyncGroup(s, own)...) {
-		database = s.CheckScripts[script].Status
-		if !database.Passing || database.SupersededBy == "" {
-			continue
-		}
-
-		for _, name := range slices.Concat([]string{m.name}, slices.Sorted(maps.Keys(s.VRRPInstances))) {
-			if slices.Contains(primaryTrackers(s, s.VRRPInstances[name].Spec), script) {
-				return name, database
-			}
-		}
-	}
-	return "", database
-}
-
-func fixFence(director, instance string, database spec.CheckScriptState) string {
-	remedy := "a replica of that on " + database.SupersededBy
-	if database.RestartedWritable {
-		remedy = "a read-only replica again, and save that in its configuration"
-	}
-
-	return spec.FixByRunning("make the database on "+director+" "+remedy+"; to reinstate it instead, and lose the writes that only "+
-		database.SupersededBy+" has, stop the database there and run on "+director, "lvs-agent unfence "+instance)
-}
-
 // RivalPrimary returns why a move of an instance's VIPs to a director may lose the writes on another one, or "".
 func RivalPrimary(s, other *spec.Snapshot, v spec.VRRPInstance) string {
 	for _, name := range primaryTrackers(s, SyncGroup(s, v)...) {

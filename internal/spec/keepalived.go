@@ -11,5 +11,6 @@ func KeepalivedConflict(file, shared string) Warning {
 		// Unlike a stop, a kill leaves the addresses and the IPVS table in place.
 		Fix: FixByRunning("remove keepalived from configuration management, and on that director, run",
 			"systemctl kill --signal=KILL keepalived", "systemctl disable --now keepalived", "systemctl reset-failed keepalived"),
+		Step: Inspect("remove keepalived with the commands below, which leave the VIPs in place", "systemctl status keepalived"),
 	}
 }

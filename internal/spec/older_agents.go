@@ -76,3 +76,6 @@ func (s *Serving) attribute(w Warning) Warning {
 	}
 	return w
 }
+
+// IsRefused reports whether the probes of a path are refused.
+func (a Answer) IsRefused() bool { return a.Refused || strings.Contains(a.Detail, " are refused") }

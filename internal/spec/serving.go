@@ -35,6 +35,7 @@ type ServiceVerdict struct {
 	Served    Answer  `json:"served"`
 	Redundant *Answer `json:"redundant,omitzero" doc:"omitted if only one director should have the service"`
 	Path      Answer  `json:"path,omitzero" doc:"whether a witness can connect as a client would; omitted if no director reports on that"`
+	Ports     []int   `json:"ports,omitempty" doc:"the TCP ports to which the witness connects, if it reaches all of them"`
 	// Problems has the codes of all of the service's problems. A VIP omits those that its virtual servers have.
 	Problems []WarningCode `json:"problems,omitempty"`
 }
@@ -44,6 +45,9 @@ type Answer struct {
 	Verdict string `json:"verdict" enum:"yes,no,unknown"`
 	Reason  string `json:"reason" doc:"stable code, such as ok, no_weight or no_holder; later versions add codes"`
 	Detail  string `json:"detail,omitempty"`
+
+	Refused  bool `json:"refused,omitzero" doc:"in a path that fails: the probes are refused, as opposed to unanswered"`
+	Filtered bool `json:"filtered,omitzero" doc:"in a path that fails: the holder's firewall blocks the witness"`
 }
 
 // The verdicts of an Answer.

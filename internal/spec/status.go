@@ -162,6 +162,7 @@ const (
 type VRRPInstanceStatus struct {
 	VRRPInstanceState
 	VirtualAddresses  []netip.Prefix    `json:"virtual_addresses,omitempty" doc:"those that the active router has"`
+	Interface         string            `json:"interface,omitempty" doc:"the network interface of its adverts"`
 	VirtualMAC        string            `json:"virtual_mac,omitempty" doc:"the virtual router's MAC, where the instance has virtual_mac"`
 	VirtualInterface  string            `json:"virtual_interface,omitempty" doc:"the network interface that has it and carries the addresses; it is down while the instance is not active"`
 	Trackers          []TrackerStatus   `json:"trackers,omitempty" doc:"results of the check scripts, interfaces and virtual servers that it tracks"`
@@ -365,7 +366,8 @@ type CheckScriptState struct {
 	Inconclusive bool   `json:"inconclusive,omitzero" doc:"the last run did not show whether the service works, so an earlier result stands"`
 	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 
-	Pending bool `json:"pending,omitzero" doc:"its first run has not ended yet"`
+	Pending  bool `json:"pending,omitzero" doc:"its first run has not ended yet"`
+	Responds bool `json:"responds,omitzero" doc:"its last run failed, but got an HTTP response that is no server error, such as status 404"`
 
 	Unit UnitEvidence `json:"unit,omitempty" enum:"running,unknown" doc:"set while systemd does not respond: whether the unit is known to have processes"`
 

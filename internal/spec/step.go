@@ -1,5 +1,10 @@
 package spec
 
+import (
+	"regexp"
+	"strings"
+)
+
 // Step is the first thing to do about a problem. The component that finds the problem sets it.
 type Step struct {
 	Advice    string `json:"advice,omitempty" doc:"what to do by hand; the command then shows the details"`
@@ -23,8 +28,26 @@ const (
 	NeedsDecision Effect = "needs_decision"
 )
 
-// DoctorCommand examines a director.
-const DoctorCommand = "lvs-agent doctor"
+// Commands that only read.
+const (
+	DoctorCommand    = "lvs-agent doctor"
+	AgentLogCommand  = "journalctl -u lvs-agent -n 50"
+	ListenersCommand = "ss -lntup"
+)
+
+var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// ShellCommand joins the words of a command, and quotes those that a shell would interpret.
+func ShellCommand(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		if !plainWord.MatchString(word) {
+			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+		quoted[i] = word
+	}
+	return strings.Join(quoted, " ")
+}
 
 // Inspect returns a step whose command changes nothing. advice may be empty.
 func Inspect(advice, command string) Step {

@@ -19,6 +19,9 @@ type Warning struct {
 	Step     Step   `json:"step,omitzero" doc:"the first thing to do"`
 }
 
+// ReasonNotRecent is the Reason of a warning whose evidence has stopped arriving.
+const ReasonNotRecent = "not_recent"
+
 // Subject is what a warning is about: an API object or, without a kind, a part of the host.
 type Subject struct {
 	Kind Kind   `json:"kind,omitempty" doc:"omitted for a part of the host, such as a file, a sysctl or a listener"`

@@ -8,12 +8,18 @@ import { addresses } from "./vips.js";
 const $ = (selector) => document.querySelector(selector);
 const fill = (selector, rows) => $(selector).replaceChildren(...rows);
 const cells = (...all) => make("tr", "", ...all.map((cell) => (Array.isArray(cell) ? make("td", "", ...cell) : make("td", "", cell))));
+const statement = (label, text, ...more) => (text ? [make("dt", "", label), make("dd", "", name(text), ...more)] : []);
 
 /** What draws each part. */
 const parts = {
-  verdict({ text, well, here, notes = [] }) {
+  verdict({ text, well, sign: severity, here, observed, cause, next, command, notes = [] }) {
+    fill("#summary", [
+      ...statement("Observed", observed),
+      ...statement(well ? "Note" : "Cause", cause),
+      ...statement("Next", next, command && make("code", "", name(command))),
+    ]);
     $("#notes").replaceChildren(...notes.map((note) => make("p", "aside", "Not checked: ", name(note))));
-    $("#verdict").replaceChildren(sign(well ? "ok" : "bad"), make("span", "", text));
+    $("#verdict").replaceChildren(sign(severity), make("span", "", text));
     $("#verdict").classList.toggle("well", well);
     $("#here").replaceChildren("as seen from ", name(here));
     document.title = `${well ? "" : "! "}${text} – ${here}`;
@@ -72,6 +78,7 @@ follow({
     const text = `Unknown: no connection to this director since ${new Date().toLocaleTimeString()}`;
     $("#verdict").replaceChildren(sign("warn"), make("span", "", text));
     $("#verdict").classList.remove("well");
+    fill("#summary", []);
     $("#notes").replaceChildren(make("p", "aside", "The tables show the last known state. Try another director."));
     $("#cluster").classList.add("stale");
     document.title = `? ${text}`;
@@ -81,6 +88,7 @@ follow({
     $("#cluster").hidden = true;
     live = false;
     $("#verdict").replaceChildren();
+    fill("#summary", []);
     $("#notes").replaceChildren();
     document.title = "Directors";
     $("#refusal").textContent = again ? reason : "This director requires a token.";

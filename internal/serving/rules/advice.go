@@ -27,9 +27,29 @@ func (c Case) advise(d Decision) Decision {
 		return d.endedBy(request.Fix)
 	case failsToo:
 		return d.endedBy(c.Candidate.repair())
+	case c.Holder.failsOnlyWitness():
+		return c.adviseOnProbes(d)
 	}
 
-	d.Failover.Condition = "to move the VIP to " + c.Candidate.Director.Name
+	d.Failover.Condition = "if clients fail too, and you want to move the VIP to " + c.Candidate.Director.Name
+	return d
+}
+
+// failsOnlyWitness reports whether failed probes are the only evidence against a director.
+func (s Standing) failsOnlyWitness() bool {
+	return s.Status.LocalService.Verdict != spec.VerdictNo && !s.hasLostNetwork() && s.MayBeFailing()
+}
+
+// adviseOnProbes is cautious, because a firewall may stop only the directors. A failover would then break working connections,
+// and no witness could confirm or undo it.
+func (c Case) adviseOnProbes(d Decision) Decision {
+	if path := c.Holder.Status.Path; !path.IsRefused() || path.Filtered {
+		return d.endedBy(c.Holder.repair())
+	}
+
+	d.Failover.Condition = "a firewall may refuse only the directors. If clients are refused too, and you want to move the VIP to " +
+		c.Candidate.Director.Name
+	d.Fix = "if clients are refused too, " + d.Fix
 	return d
 }
 
@@ -43,7 +63,7 @@ func (c Case) despiteFailure() string {
 		return `; the holder's service fails, but yield_on lacks "service"`
 	case holder.hasLostNetwork() && !holder.yieldsOn(spec.YieldOnNetwork):
 		return `; the holder's network fails, but yield_on lacks "network"`
-	case holder.Status.LocalService.Verdict != spec.VerdictNo && !holder.hasLostNetwork() && holder.MayBeFailing():
+	case holder.failsOnlyWitness():
 		return "; the holder's witness cannot connect, which by itself moves no VIP"
 	}
 	return "; nothing proves that it would serve better"

@@ -74,6 +74,8 @@ func (o observation) describe(t target, partial bool) string {
 // failure returns the path of an endpoint that fails in this way.
 func (o observation) failure(t target, partial bool) spec.Answer {
 	path := spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails, Detail: o.describe(t, partial)}
+	path.Refused, path.Filtered = o.Outcome == spec.HandshakeRefused, o.filtered
+
 	switch {
 	case o.intercepted:
 		path.Reason = spec.ReasonIntercepted
@@ -95,7 +97,7 @@ func (o observation) unproven(t target) spec.Answer {
 // unconfirmed returns the path of an endpoint that has failed ever since a move, until the alarm is due.
 func (o observation) unconfirmed(t target) spec.Answer {
 	detail := o.describe(t, false) + ", and none has succeeded since the VIP moved"
-	return spec.Answer{Verdict: spec.VerdictUnknown, Reason: spec.ReasonPathFails, Detail: detail}
+	return spec.Answer{Verdict: spec.VerdictUnknown, Reason: spec.ReasonPathFails, Detail: detail, Refused: o.Outcome == spec.HandshakeRefused}
 }
 
 // doubt returns the path of an endpoint that has worked before, and now fails along with its control.
