@@ -159,3 +159,19 @@ func TestMismatch_RenumberingLeavesNoWarning(t *testing.T) {
 		t.Error("the holder does not warn that its new adverts are blocked")
 	}
 }
+
+func TestClashThatHasEndedIsDatedAndExpires(t *testing.T) {
+	t.Parallel()
+	var c mismatchCounts
+	c.warn(MismatchVirtualRouterID, netip.MustParseAddr("192.0.2.9"), second)
+	c.warn(MismatchVersion, netip.MustParseAddr("192.0.2.9"), second)
+
+	for silence, want := range map[time.Duration]bool{quietTime - 1: false, quietTime: true} {
+		if w := c.warnings(second + silence)[0]; strings.Contains(w.Message, "last seen at") != want {
+			t.Errorf("after %s, the warning is %q", silence, w)
+		}
+	}
+	if got := c.warnings(second + clashLifetime); len(got) != 1 {
+		t.Errorf("only the version should remain: %q", got.Strings())
+	}
+}

@@ -134,14 +134,14 @@ func TestPageExplainsWhyADirectorIsActive(t *testing.T) {
 	dead := two("d1", nil)
 	dead.Directors[1].Status = nil
 	for want, c := range map[string]spec.Cluster{
-		"it was active first":                                 two("d1", nil),
-		"its priority, 150, is the highest":                   set(two("d1", nil), 0, func(v *spec.VRRPInstanceStatus) { v.EffectivePriority = 150 }),
-		"it was already active, and d2 does not preempt it":   set(two("d1", nil), 1, func(v *spec.VRRPInstanceStatus) { v.EffectivePriority = 150 }),
-		"d1 was failed over manually":                         set(two("d2", nil), 0, func(v *spec.VRRPInstanceStatus) { v.Failover = true }),
-		"d1 is in the fault state":                            set(two("d2", nil), 0, func(v *spec.VRRPInstanceStatus) { v.State = spec.InstanceFault }),
-		"d2 cannot be reached":                                dead,
-		"no reachable director is active":                     two("none", nil),
-		"split brain: run lvs-agent doctor to find the cause": set(two("d1", nil), 1, func(v *spec.VRRPInstanceStatus) { v.State = spec.InstanceActive }),
+		"it was active first":                               two("d1", nil),
+		"its priority, 150, is the highest":                 set(two("d1", nil), 0, func(v *spec.VRRPInstanceStatus) { v.EffectivePriority = 150 }),
+		"it was already active, and d2 does not preempt it": set(two("d1", nil), 1, func(v *spec.VRRPInstanceStatus) { v.EffectivePriority = 150 }),
+		"d1 was failed over manually":                       set(two("d2", nil), 0, func(v *spec.VRRPInstanceStatus) { v.Failover = true }),
+		"d1 is in the fault state":                          set(two("d2", nil), 0, func(v *spec.VRRPInstanceStatus) { v.State = spec.InstanceFault }),
+		"d2 cannot be reached":                              dead,
+		"no reachable director is active":                   two("none", nil),
+		"split brain":                                       set(two("d1", nil), 1, func(v *spec.VRRPInstanceStatus) { v.State = spec.InstanceActive }),
 	} {
 		if diff := cmp.Diff(want, addresses(c)[0].Why); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -25,8 +26,7 @@ func Diagnose(c spec.Cluster, examined []spec.ClusterDirector) Incident {
 		return d.misplaced()
 	}
 
-	found := d.explain(ranked)
-	return d.offerUndo(found, ranked)
+	return d.offerUndo(d.explain(ranked), ranked)
 }
 
 func (d diagnosis) explain(ranked []Problem) Incident {
@@ -34,7 +34,13 @@ func (d diagnosis) explain(ranked []Problem) Incident {
 	case first.tier == tierDegraded:
 		return Incident{first.Director + " is degraded: " + first.Evidence, runDoctor("", first.Director)}
 	case first.tier == tierUnreachable:
-		return d.unreachable(first.Warning)
+		found := d.unreachable(first.Warning)
+		if i := slices.IndexFunc(ranked, func(p Problem) bool { return p.Reason == string(serving.Superseded) }); i >= 0 {
+			// The fence is why no other director has taken over.
+			found.Cause += "; " + ranked[i].Evidence
+			found.Next.Advice = "check " + first.Director + " and its database, which may have newer writes"
+		}
+		return found
 	case first.Local:
 		return d.localProblem(first, ranked)
 	default:

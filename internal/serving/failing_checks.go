@@ -55,7 +55,7 @@ func failingPools(s *spec.Snapshot, names []string) (all spec.Warnings) {
 		if check := service.Spec.Resolve(server.Spec).HealthCheck; check != nil && err == nil {
 			all = append(all, spec.Warning{
 				Code: spec.WarningServerUnhealthy, Object: spec.KindVirtualServer.Named(name), Message: server.Status.Reason,
-				Step: spec.Inspect("", check.ProbeCommand(address)),
+				Step: spec.Inspect("", check.InspectCommand(address)),
 			})
 		}
 	}

@@ -19,11 +19,19 @@ func (v *CheckScript) InspectCommand() string {
 	case v.File != "":
 		return ShellCommand("stat", v.File)
 	}
-	return v.ProbeCommand(netip.AddrPortFrom(LocalAddress(), 0))
+	return v.probeCommand(netip.AddrPortFrom(LocalAddress(), 0))
 }
 
-// ProbeCommand returns a command that repeats a probe of a server, or shows whether the server is there.
-func (p *Probes) ProbeCommand(server netip.AddrPort) string {
+// InspectCommand returns the command for a real server.
+func (v *HealthCheck) InspectCommand(server netip.AddrPort) string {
+	if v.RequireVIP {
+		return DoctorCommand // no standard tool probes the VIP on one server
+	}
+	return v.probeCommand(server)
+}
+
+// probeCommand returns a command that repeats a probe of a server, or shows whether the server is there.
+func (p *Probes) probeCommand(server netip.AddrPort) string {
 	kinds := p.probeKinds().configured()
 	switch {
 	case len(kinds) == 0:
