@@ -114,7 +114,7 @@ func (d diagnosis) unreachable(w spec.Warning) Incident {
 	case code == spec.ContactSilent:
 		return Incident{
 			Cause: name + " does not respond to " + reader + ", so it is down, or the network or a firewall separates them",
-			Next:  spec.Inspect("check that "+name+" is powered on and connected", "systemctl status lvs-agent").On(name),
+			Next:  runDoctor("check that "+name+" is running and connected, and that its API port is open", name),
 		}
 	}
 	return Incident{name + " cannot be reached: " + why, runDoctor("", name)}

@@ -29,6 +29,7 @@ func networkFaults(c spec.Cluster) (all []Problem) {
 			}
 		}
 		add(tierLink, deadLinks(c, director.Status))
+		add(tierLink, missingAddress(director.Status))
 		add(tierNetwork, networkWarnings(director.Status))
 		add(tierNetwork, lostPool(c, director.Status))
 	}
@@ -82,6 +83,26 @@ func deadLinks(c spec.Cluster, s *spec.Status) (all spec.Warnings) {
 		all = append(all, w)
 	}
 	return all
+}
+
+// missingAddress returns the first interface that is up, but has no address from which an instance in fault could send adverts.
+func missingAddress(s *spec.Status) spec.Warnings {
+	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
+		v := s.VRRPInstances[name]
+		link := s.Facts.Interfaces[v.Interface]
+		if !v.IsTrouble() || !link.Running || len(v.VirtualAddresses) == 0 {
+			continue
+		}
+
+		family := spec.FamilyOf(v.VirtualAddresses[0].Addr())
+		if !slices.ContainsFunc(link.Addresses, func(p netip.Prefix) bool { return spec.FamilyOf(p.Addr()) == family }) {
+			return spec.Warnings{{
+				Message: fmt.Sprintf("interface %s has no %s address", v.Interface, family),
+				Step:    spec.Inspect("restore it with the host's network manager", spec.ShellCommand("ip", "address", "show", v.Interface)),
+			}}
+		}
+	}
+	return nil
 }
 
 // isConfigured reports whether a VRRP instance or connection sync uses an interface.

@@ -40,11 +40,14 @@ func (p *Probes) probeCommand(server netip.AddrPort) string {
 		return p.HTTP.curl(p.HTTP.describe().destination(server))
 	}
 
-	to := kinds[0].destination(server).Addr()
-	if to.IsLoopback() {
+	switch to := kinds[0].destination(server); {
+	case to.Addr().IsLoopback():
 		return ListenersCommand
+	case p.TCP != nil:
+		return ShellCommand("curl", "-gv", "-m", "5", "--noproxy", "*", "telnet://"+p.TCP.describe().destination(server).String())
+	default:
+		return ShellCommand("ping", "-c", "3", to.Addr().String())
 	}
-	return ShellCommand("ping", "-c", "3", to.String())
 }
 
 func (k kindCheck) destination(server netip.AddrPort) netip.AddrPort {

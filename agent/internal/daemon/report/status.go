@@ -82,8 +82,8 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 	status.Addresses = stored.OwnAddresses(interfaces)
 	warnings := r.Warnings(Operator)
 	if err == nil && r.Host.Netfilter {
+		status.Facts.Interfaces = interfaces
 		host := doctor.Director{Desired: stored, Status: status, StateDir: r.Config.StateDir}
-		host.Status.Facts.Interfaces = interfaces
 		warnings = append(warnings, doctor.HostWarnings(&host)...)
 	}
 	status.WarningFields = warnings.Fields()

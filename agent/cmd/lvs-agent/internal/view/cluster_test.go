@@ -33,7 +33,7 @@ func TestDirectorsAreShownSideBySide(t *testing.T) {
 	PrintCluster(Screen{Writer: &got}, spec.Cluster{Directors: []spec.ClusterDirector{director("d1", spec.InstanceActive, 3), other}})
 	want := `d2: 1 virtual server down
 CAUSE: d2: virtual server mail is down: it has too few real servers
-NEXT: on d2, run: lvs-agent doctor
+NEXT: on d2, run: journalctl -u lvs-agent -n 50
 
 d1  no local problem
 d2  1 virtual server down

@@ -78,9 +78,14 @@ func unplugged(link string) change {
 	}
 }
 
+func losesAddress(h *host) {
+	h.vi.Interface, h.Facts.Interfaces = "eth0", map[string]spec.NetworkInterface{"eth0": {Up: true, Running: true}}
+}
+
 func losesPool(h *host) {
+	h.VirtualServers["web"] = st.Status(h.desired, func(netip.AddrPort) bool { return false })
 	for address, server := range h.VirtualServers["web"].RealServers {
-		server.Healthy, server.Weight, server.Reason = false, 0, "no route to host"
+		server.Reason = "no route to host"
 		h.VirtualServers["web"].RealServers[address] = server
 	}
 }
@@ -349,6 +354,8 @@ NEXT: on d1, run: lvs-agent doctor`},
 vi is not active on any reachable director; d2 cannot be reached; 1 VRRP instance in fault. No reachable director has the VIP.
 CAUSE: d1: interface eth0 has no carrier
 NEXT: check its cable, and the port at the other end. For details, run on d1: ip -s link show eth0`},
+	"this director has lost its address": {[]change{inFault, losesAddress}, []change{silent}, `
+x`},
 	"an unused port is unplugged": {[]change{active, unplugged("eth2")}, []change{silent}, `
 d2 cannot be reached. d1 has the VIP.
 CAUSE: d2 does not respond to d1, so it is down, or the network or a firewall separates them

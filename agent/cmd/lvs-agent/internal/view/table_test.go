@@ -81,7 +81,7 @@ func TestStatusTables(t *testing.T) {
 	}
 	want := `d1  1 real server unhealthy, 2 differences from the desired state, 3 warnings
 CAUSE: d1: real server 192.0.2.22:80 of web is unhealthy: connection refused
-NEXT: start or repair the service on 192.0.2.22:80. For details, run on d1: lvs-agent doctor
+NEXT: start or repair the service on 192.0.2.22:80. For details, run on d1: journalctl -u lvs-agent -n 50
 
 lvs-agent 1.0.0, kernel data plane, IPVS 1.2.1, revision 17
 
