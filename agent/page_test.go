@@ -393,7 +393,7 @@ func TestPageShowsLiveChanges(t *testing.T) {
 	}
 	directors[1].stop()
 	p.awaitText("#verdict", "lb2 cannot be reached")
-	p.awaitText("#problems", "Connection refused: is lvs-agent running there")
+	p.awaitText("#problems", "connection refused: is lvs-agent running there")
 	p.awaitText("#addresses .is", "lb1")
 	p.scheme("light")
 	p.screenshot("phone")

@@ -727,7 +727,7 @@ func TestScriptHealth(t *testing.T) {
 		b.wantScript("none", spec.HealthUnknown)
 		want := map[string]spec.CheckScriptStatus{
 			"gateway": {
-				CheckScriptState: spec.CheckScriptState{Reason: "not checked yet"},
+				CheckScriptState: spec.CheckScriptState{Pending: true, Reason: "not checked yet"},
 				Check:            spec.CheckFacts{PassesNeeded: 2, Phase: spec.CheckPending},
 			},
 		}

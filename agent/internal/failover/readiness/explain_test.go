@@ -32,7 +32,7 @@ func TestExplanations(t *testing.T) {
 		"weight":                {"", "", 150, weight, "priority", "status --instance web"},
 		"no preemption":         {"", "", 150, noPreempt, "priority", "on d1, run:\nlvs-agent failover web"},
 		"no preemption, stale":  {"", "stale", 150, noPreempt, "priority", "terraform apply"},
-		"only the witness":      {"witness", "", 90, nil, "priority", "on d1, run:\nlvs-agent failover web"},
+		"only the witness":      {"witness", "", 90, nil, "priority", "on d1, run:\nlvs-agent doctor"},
 		"both pools are failed": {"no-pool", "no-pool", 90, nil, "priority", "doctor"},
 	} {
 		cluster := clusterOf([]int{100, c.priority}, profile{c.holder}, profile{c.backup})

@@ -46,7 +46,7 @@ shop-green-frontend is unhealthy: status 503: ]0;owned [2J
 out of order, 故障しています
 NEXT: start or repair the service on
 [2001:db8:0:1::21]:8080. For details, run on d1:
-    lvs-agent doctor
+    journalctl -u lvs-agent -n 50
 
 lvs-agent 1.0.0, kernel data plane, IPVS 1.2.1, revision 0
 WARNING: the certificate /etc/lvs-agent/server.pem expires
