@@ -183,11 +183,11 @@ func TestAnycastAddressesAreShownOnEachDirector(t *testing.T) {
 		t.Errorf("addresses (-want +got):\n%s", diff)
 	}
 	wantProblems := []problem{
-		{signBad, "dead", "cannot be reached: no answer", ""},
-		{signBad, "a3", "anycast address shop: no peer: no answer", ""},
-		{signBad, "a3", "BGP peer router is down: no answer", ""},
-		{signBad, "a5", "anycast address shop: withdrawn: shop is down", ""},
-		{signWarn, "a2", "anycast address shop: last resort: shop is down", ""},
+		{signWarn, "dead", "It cannot be reached. No answer.", ""},
+		{signWarn, "a3", "Anycast address shop: no peer: no answer.", ""},
+		{signWarn, "a3", "BGP peer router is down: no answer.", ""},
+		{signWarn, "a5", "Anycast address shop: withdrawn: shop is down.", ""},
+		{signWarn, "a2", "Anycast address shop: last resort: shop is down.", ""},
 	}
 	if diff := cmp.Diff(wantProblems, problems(c)); diff != "" {
 		t.Errorf("problems (-want +got):\n%s", diff)

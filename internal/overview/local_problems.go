@@ -11,7 +11,7 @@ import (
 
 // localFinders cover what spec.Status.Troubles counts in a director that is not degraded, causes before their effects.
 var localFinders = []func(*spec.Status) []Problem{
-	missingIPVS, failingScripts, instanceFaults, failingServices, failingObjects, warnings, drift,
+	missingIPVS, failingScripts, instanceFaults, failingServices, failingObjects, impairedObjects, warnings, drift,
 }
 
 func failure(message string) Problem {
@@ -111,8 +111,16 @@ func unhealthyServers(name string, service spec.VirtualServerStatus) (_ Problem,
 	return p, true
 }
 
-// failingObjects covers the kinds that describe their own problems, such as BGP peers.
-func failingObjects(s *spec.Status) (all []Problem) {
+func failingObjects(s *spec.Status) []Problem {
+	return slices.DeleteFunc(objectProblems(s), func(p Problem) bool { return !p.Grave })
+}
+
+func impairedObjects(s *spec.Status) []Problem {
+	return slices.DeleteFunc(objectProblems(s), func(p Problem) bool { return p.Grave })
+}
+
+// objectProblems covers the kinds that describe their own problems, such as BGP peers.
+func objectProblems(s *spec.Status) (all []Problem) {
 	for _, kind := range spec.ObjectKinds() {
 		conditions := kind.Conditions(*s)
 		for _, name := range slices.Sorted(maps.Keys(conditions)) {

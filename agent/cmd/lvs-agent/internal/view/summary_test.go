@@ -243,11 +243,11 @@ NEXT: on d2, run: systemctl status lvs-agent`},
 	"the holder's API is silent": {[]change{func(h *host) { h.vi.ActiveRouter = "192.0.2.12" }}, []change{silent}, `
 vi is not active on any reachable director; d2 cannot be reached. 192.0.2.12 was the last to advertise the VIP.
 CAUSE: d2 does not respond to d1, so it is down, or the network or a firewall separates them
-NEXT: check that d2 is powered on and connected. For details, run on d2: systemctl status lvs-agent`},
+NEXT: check that d2 is running and connected, and that its API port is open. For details, run on d2: lvs-agent doctor`},
 	"only the snapshot fails": {[]change{active}, []change{silent, func(h *host) { h.hasStatus = true }}, `
 d2 cannot be reached. d1 has the VIP.
 CAUSE: d2 does not respond to d1, so it is down, or the network or a firewall separates them
-NEXT: check that d2 is powered on and connected. For details, run on d2: systemctl status lvs-agent`},
+NEXT: check that d2 is running and connected, and that its API port is open. For details, run on d2: lvs-agent doctor`},
 	"the backup is degraded": {[]change{active}, []change{silent, func(h *host) { h.hasStatus, h.Degraded = true, "state.db is corrupt" }}, `
 d2: degraded. d1 has the VIP.
 CAUSE: d2 is degraded: state.db is corrupt
@@ -289,11 +289,11 @@ NEXT: make the database on d1 a replica of that on d2. For details, run on d1: j
 	"one real server is down": {[]change{active, balances(1, 91)}, []change{balances(1, 91)}, `
 1 real server unhealthy. d1 has the VIP.
 CAUSE: d1 and d2: real server 10.0.0.91:80 of web is unhealthy: connection refused
-NEXT: start or repair the service on 10.0.0.91:80. For details, run on d1 and d2: ping -c 3 10.0.0.91`},
+NEXT: start or repair the service on 10.0.0.91:80. For details, run on d1 and d2: curl -gv -m 5 --noproxy '*' telnet://10.0.0.91:80`},
 	"all real servers are down": {[]change{active, balances(91, 92)}, []change{balances(91, 92)}, `
 not served: web; 1 virtual server down, 2 real servers unhealthy. d1 has the VIP, but the real servers fail their checks.
 CAUSE: web on d1: 2 of 2 real servers fail their health checks, such as 10.0.0.91:80: connection refused
-NEXT: repair the real servers, or correct the health check. For details, run on d1: ping -c 3 10.0.0.91`},
+NEXT: repair the real servers, or correct the health check. For details, run on d1: curl -gv -m 5 --noproxy '*' telnet://10.0.0.91:80`},
 	"the backup lacks a real server": {[]change{active, balances(1, 2)}, []change{balances(1)}, `
 not redundant: web. d1 has the VIP.
 CAUSE: web on d2: it lacks real servers that d1 has: 10.0.0.2:80
@@ -330,9 +330,9 @@ not served: vi. d2 has the VIP, but the check of the clients' path fails.
 CAUSE: vi on d2: connections from d2 to 192.0.2.100:80 are refused; a manual failover keeps the VIP off d1
 NEXT: if clients fail, and d1 is ready to serve again, run on d1: lvs-agent failover --undo vi`},
 	"the successor loses its real servers": {[]change{failedOver, balances(1)}, []change{active, balances(1), losesPool}, `
-not known to be served: web; d2: 1 real server unhealthy. d2 has the VIP, but the service is not known to work.
-CAUSE: d2: all real servers of web fail their health checks, although some pass on d1: 10.0.0.1:80: no route to host
-NEXT: check the switch port, VLAN, routes and firewalls between d2 and the real servers. For details, run on d2: ping -c 3 10.0.0.1`},
+not served: web; d2: 1 virtual server down, 1 real server unhealthy. d2 has the VIP, but the real servers fail their checks.
+CAUSE: d2: all real servers of web fail their health checks, although some pass on d1: 10.0.0.1:80: no route to host; a manual failover keeps the VIP off d1
+NEXT: if clients fail, and d1 is ready to serve again, run on d1: lvs-agent failover --undo vi`},
 	"the former holder fails too": {[]change{failedOver, fails(stoppedUnit)}, []change{active, refusesWitness}, `
 not served: vi; d1: 1 check script failing. d2 has the VIP, but the check of the clients' path fails.
 CAUSE: vi on d2: connections from d2 to 192.0.2.100:80 are refused
@@ -355,19 +355,21 @@ vi is not active on any reachable director; d2 cannot be reached; 1 VRRP instanc
 CAUSE: d1: interface eth0 has no carrier
 NEXT: check its cable, and the port at the other end. For details, run on d1: ip -s link show eth0`},
 	"this director has lost its address": {[]change{inFault, losesAddress}, []change{silent}, `
-x`},
+vi is not active on any reachable director; d2 cannot be reached; 1 VRRP instance in fault. No reachable director has the VIP.
+CAUSE: d1: interface eth0 has no IPv4 address
+NEXT: restore it with the host's network manager. For details, run on d1: ip address show eth0`},
 	"an unused port is unplugged": {[]change{active, unplugged("eth2")}, []change{silent}, `
 d2 cannot be reached. d1 has the VIP.
 CAUSE: d2 does not respond to d1, so it is down, or the network or a firewall separates them
-NEXT: check that d2 is powered on and connected. For details, run on d2: systemctl status lvs-agent`},
+NEXT: check that d2 is running and connected, and that its API port is open. For details, run on d2: lvs-agent doctor`},
 	"the inside port is unplugged": {[]change{active, balances(1), missesSync}, []change{balances(1), missesSync, unplugged("eth1")}, `
 not redundant: web; 1 warning. d1 has the VIP.
 CAUSE: d2: interface eth1 has no carrier
 NEXT: check its cable, and the port at the other end. For details, run on d2: ip -s link show eth1`},
 	"the inside port passes nothing": {[]change{active, balances(1), missesSync}, []change{balances(1), missesSync, losesPool}, `
-not redundant: web; d1: 1 warning; d2: 1 real server unhealthy, 1 warning. d1 has the VIP.
+not redundant: web; d1: 1 warning; d2: 1 virtual server down, 1 real server unhealthy, 1 warning. d1 has the VIP.
 CAUSE: d2: all real servers of web fail their health checks, although some pass on d1: 10.0.0.1:80: no route to host
-NEXT: check the switch port, VLAN, routes and firewalls between d2 and the real servers. For details, run on d2: ping -c 3 10.0.0.1`},
+NEXT: check the switch port, VLAN, routes and firewalls between d2 and the real servers. For details, run on d2: curl -gv -m 5 --noproxy '*' telnet://10.0.0.1:80`},
 	"a fence beside a primary": {fenced, []change{active, mariaDB, checkIs(spec.CheckScriptState{Passing: true})}, `
 multiple primaries: vi; not redundant: vi; d1: 1 VRRP instance in fault. d2 has the VIP.
 CAUSE: vi: the databases on d1, d2 each have the primary role
@@ -383,7 +385,7 @@ NEXT: check d2 and its database, which may have newer writes. For details, run o
 	"a fence whose successor is away": {fenced, []change{silent}, `
 not known to be served: vi; vi is not active on any reachable director; d2 cannot be reached; 1 VRRP instance in fault. No reachable director has the VIP.
 CAUSE: d2 does not respond to d1, so it is down, or the network or a firewall separates them; the database on d1 is superseded, because its replica on d2 has been promoted
-NEXT: check d2 and its database, which may have newer writes. For details, run on d2: systemctl status lvs-agent`},
+NEXT: check d2 and its database, which may have newer writes. For details, run on d2: lvs-agent doctor`},
 }
 
 func TestSummaryOfAnIncident(t *testing.T) {
