@@ -33,6 +33,7 @@ const (
 	ledgerDemoted   = "demoted"
 	ledgerLineage   = "lineage"
 	ledgerOverrides = "lineage_overrides"
+	ledgerGateways  = "gateways"
 	ledgerRouters   = "routers"
 	ledgerDrains    = "vip_drains"
 )

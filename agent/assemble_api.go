@@ -52,11 +52,12 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Neighbors: s.Reach.Neighborhood,
 
 		// Writes.
-		Admit:        a.admitter.Admit,
-		SpecWarnings: a.admitter.DryRunWarnings,
-		ProbeVIPs:    s.Strangers.Preview,
-		Writes:       a.writes,
-		MaxObjects:   s.MaxObjects,
+		Admit:           a.admitter.Admit,
+		RoutingWarnings: a.reporter.RoutingWarnings,
+		SpecWarnings:    a.admitter.DryRunWarnings,
+		ProbeVIPs:       s.Strangers.Preview,
+		Writes:          a.writes,
+		MaxObjects:      s.MaxObjects,
 		Discover: func(ctx context.Context, service string, rule *spec.Discovery) httpapi.Lookup {
 			return s.Host.Sources.NewWrite(ctx, service, rule)
 		},

@@ -8,6 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/moves"
@@ -33,6 +34,7 @@ func (a *Agent) assembleFailover() {
 
 	// These collect the facts.
 	a.assemblePartners()
+	s.Gateways = a.newDefaultRouteTracker()
 	s.Reach = a.newReach()
 	s.Strangers = a.newStrangerWatcher()
 	a.assembleLineage()
@@ -69,6 +71,15 @@ func (a *Agent) assemblePartners() {
 	})
 }
 
+func (a *Agent) newDefaultRouteTracker() *defaultroute.Tracker {
+	return &defaultroute.Tracker{
+		Read:    a.sys.Host.DefaultRoutes,
+		Boot:    a.sys.Host.Settings.BootID,
+		Ledger:  store.LedgerOf[defaultroute.Record](a.sys.Store, ledgerGateways),
+		Changed: a.invalidateSnapshot,
+	}
+}
+
 func (a *Agent) newReach() *reach.Watcher {
 	s, h := a.sys, a.sys.Host
 
@@ -83,6 +94,7 @@ func (a *Agent) newReach() *reach.Watcher {
 		Unresolved:   h.UnresolvedNeighbors,
 		UseOwnSource: h.UseOwnSource,
 		Partners:     s.Partners.Known,
+		OnRound:      s.Gateways.Observe,
 		Ask:          s.Partners.Neighbors,
 		Ledger:       store.LedgerOf[reach.KnownRouter](s.Store, ledgerRouters),
 		Log:          s.Log,

@@ -40,8 +40,8 @@ func findNotServed(_ context.Context, d *Director) (spec.Warnings, error) {
 func servingAdvice() Cause {
 	return Cause{
 		Name:    "serving_advice",
-		Symptom: "Advice: a backup is in the fault state, so it may be unable to take over; or a database is not known to replicate",
-		Remedy:  "Set `proves_service` on the tracker, or grant the privilege that the advice names",
+		Symptom: "Advice: a backup is in the fault state, a database is not known to replicate, or a director lacks a default route",
+		Remedy:  "Set `proves_service` on the tracker, grant the privilege that the advice names, or add the route",
 		Advises: true,
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			if d.Serving == nil {

@@ -93,6 +93,8 @@ type Config struct {
 	Events Events
 	// Publish receives the events of requests that store nothing. It may be nil.
 	Publish func(...spec.Event)
+	// RoutingWarnings returns the virtual routes and rules that a stored instance cannot install. It may be nil.
+	RoutingWarnings func(instance string) spec.Warnings
 	// SpecWarnings returns the warnings of a dry run that depend on this host. v is as for Director.Check. It may be nil.
 	SpecWarnings func(v any) spec.Warnings
 	// ProbeVIPs returns the warnings of a dry run that need probes of the network. It may be nil.
@@ -150,14 +152,15 @@ type api struct {
 	waiters    waiters
 	maxObjects func() int // may be nil; 0 means no limit
 	// capacity is accessed only within Store.Update.
-	capacity       capacity
-	events         Events
-	requests       requestEvents
-	partners       Partners                  // may be nil
-	dryRunWarnings func(v any) spec.Warnings // may be nil
-	probeVIPs      func(context.Context, spec.VRRPInstance) spec.Warnings
-	facts          func() (spec.Facts, error)
-	log            *slog.Logger
+	capacity        capacity
+	events          Events
+	requests        requestEvents
+	partners        Partners                            // may be nil
+	routingWarnings func(instance string) spec.Warnings // may be nil
+	dryRunWarnings  func(v any) spec.Warnings           // may be nil
+	probeVIPs       func(context.Context, spec.VRRPInstance) spec.Warnings
+	facts           func() (spec.Facts, error)
+	log             *slog.Logger
 
 	snapshots *snapshot.Cache
 }
@@ -181,23 +184,24 @@ func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() 
 func Routes(c Config) http.Handler {
 	c.applyDeprecated()
 	a := &api{
-		store:          c.Store,
-		history:        c.History,
-		director:       c.Director,
-		discover:       c.Discover,
-		admit:          c.Admit,
-		routers:        c.Routers,
-		writes:         c.Writes,
-		waiters:        newWaiters(),
-		maxObjects:     c.MaxObjects,
-		events:         c.Events,
-		requests:       requestEvents{publish: c.Publish},
-		partners:       c.Partners,
-		dryRunWarnings: c.SpecWarnings,
-		probeVIPs:      c.ProbeVIPs,
-		facts:          c.Facts,
-		log:            c.Log,
-		snapshots:      c.snapshots(),
+		store:           c.Store,
+		history:         c.History,
+		director:        c.Director,
+		discover:        c.Discover,
+		admit:           c.Admit,
+		routers:         c.Routers,
+		writes:          c.Writes,
+		waiters:         newWaiters(),
+		maxObjects:      c.MaxObjects,
+		events:          c.Events,
+		requests:        requestEvents{publish: c.Publish},
+		partners:        c.Partners,
+		routingWarnings: c.RoutingWarnings,
+		dryRunWarnings:  c.SpecWarnings,
+		probeVIPs:       c.ProbeVIPs,
+		facts:           c.Facts,
+		log:             c.Log,
+		snapshots:       c.snapshots(),
 	}
 
 	mux := http.NewServeMux()

@@ -322,9 +322,10 @@ func (p *pendingPut[Spec, State]) response(ctx context.Context, a *api, write *a
 	if p.creates {
 		status = http.StatusCreated
 	}
+	routing := p.routingWarnings(a) // first, because it waits for the kernel
 	out := p.kind.output(a.director.StatusOf(ctx, p.kind.Kind, p.key), status, p.key, p.value)
 
-	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses(), p.layoutWarnings(a))
+	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses(), p.layoutWarnings(a), routing)
 	if len(warnings) > 0 {
 		out.Body.SetWarnings(warnings)
 	}
@@ -344,6 +345,14 @@ func (p *pendingPut[Spec, State]) warnings(stored spec.Desired) (all spec.Warnin
 		})
 	}
 	return all
+}
+
+// routingWarnings returns the virtual routes and rules that a stored instance cannot install.
+func (p *pendingPut[Spec, State]) routingWarnings(a *api) spec.Warnings {
+	if p.kind.Kind != spec.KindVRRPInstance || a.routingWarnings == nil {
+		return nil
+	}
+	return a.routingWarnings(p.key).About(p.kind.Kind.Named(p.key))
 }
 
 // layoutWarnings returns what a stored write of a service or its servers requires of the network.

@@ -19,12 +19,12 @@ import (
 const protocolMark = 112
 
 // EnsureRoutes adds missing routes and corrects existing ones. It continues after a failure. A foreign route with the same
-// destination, metric and table is left in place and reported as an error.
+// destination, metric and table is left in place, and is an error unless it has the same effect.
 func (k *Kernel) EnsureRoutes(routes []spec.VirtualRoute) error {
 	var errs []error
 	for _, r := range routes {
 		if err := k.netlink.ensureRoute(r); err != nil {
-			errs = append(errs, fmt.Errorf("add the route to %s: %w", nameOf(r), err))
+			errs = append(errs, &spec.RouteError{Route: r, Obstacle: k.netlink.obstacleOf(r, err), Err: err})
 		}
 	}
 	return errors.Join(errs...)
@@ -35,21 +35,10 @@ func (k *Kernel) RemoveRoutes(routes []spec.VirtualRoute) error {
 	var errs []error
 	for _, r := range routes {
 		if err := k.netlink.removeRoute(r); err != nil {
-			errs = append(errs, fmt.Errorf("remove the route to %s: %w", nameOf(r), err))
+			errs = append(errs, fmt.Errorf("remove the route to %s: %w", r.Describe(), err))
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// nameOf formats a route for error messages.
-func nameOf(r spec.VirtualRoute) string {
-	if r.Interface == "" {
-		return fmt.Sprintf("%s (%s)", r.Destination, r.Type)
-	}
-	if r.AnyInterface {
-		return fmt.Sprintf("%s via %s", r.Destination, r.Via)
-	}
-	return fmt.Sprintf("%s on %s", r.Destination, r.Interface)
 }
 
 // RetainRoutes removes all of our routes that are not listed.
@@ -138,7 +127,10 @@ func (d kernelDevice) correctRoute(r spec.VirtualRoute, route *netlink.Route) er
 	if err != nil {
 		return err // the route may be missing in an interrupted list
 	}
-	return errors.New("an unmanaged route with this metric exists: use another metric, or remove that route")
+	if d.hostRoutes(family).fulfill(r, *route) {
+		return nil
+	}
+	return errRouteTaken
 }
 
 // sameNextHop reports whether two routes with the same key have the same type and next hop. b may leave the interface to the

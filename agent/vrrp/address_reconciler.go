@@ -55,6 +55,8 @@ type client interface {
 	restored(addresses []netip.Prefix)
 	// evicted reports addresses that were on an interface although the client is not active, and were removed.
 	evicted(addresses []netip.Prefix)
+	// attempted reports the result of a task. err is also nil if the task is no longer needed.
+	attempted(task kernelTask, err error)
 	// warn reports a failure that the reconciler retries.
 	warn(what string, err error)
 }
@@ -283,6 +285,9 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	if !w.active {
 		a.notifyReleasing(state, w)
 		state.forgetAnnouncements()
+		for _, obsolete := range []kernelTask{addRoutes, addRules, announceVIPs} {
+			c.attempted(obsolete, nil)
+		}
 		standby = w.virtual
 		w = &desired{}
 	}
@@ -291,6 +296,7 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	routes := without(state.routes, w.routes)
 	rules := without(state.rules, w.rules)
 	if len(gone) == 0 && len(routes) == 0 && len(rules) == 0 {
+		c.attempted(removeUnwanted, nil)
 		state.removeRetry = time.Time{}
 		return false
 	}
@@ -312,9 +318,10 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 			return a.addresses.Remove(iface, addresses)
 		})
 	}
-	if err = errors.Join(ruleErr, err); err != nil {
+	err = errors.Join(ruleErr, err)
+	c.attempted(removeUnwanted, err)
+	if err != nil {
 		state.removeRetry = time.Now().Add(addressRetry)
-		c.warn("remove virtual addresses and routes", err)
 		return false
 	}
 
@@ -474,12 +481,9 @@ func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, a
 		c.restored(prefixesOf(missing))
 	}
 
-	if err := a.routes.EnsureRoutes(w.routes); err != nil {
-		c.warn("add the virtual routes", err) // the next pass tries again
-	}
-	if err := a.rules.EnsureRules(w.rules); err != nil {
-		c.warn("add the virtual rules", err)
-	}
+	// After a failure, the next poll tries again.
+	c.attempted(addRoutes, a.routes.EnsureRoutes(w.routes))
+	c.attempted(addRules, a.rules.EnsureRules(w.rules))
 	goroutine.Wake(w.inService)
 
 	tookOver := state.fulfilled == nil || state.fulfilled.takeovers != w.takeovers

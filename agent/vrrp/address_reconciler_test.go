@@ -195,6 +195,12 @@ func (w *fakeClient) evicted(addresses []netip.Prefix) {
 	w.strays = append(w.strays, addresses...)
 }
 
+func (w *fakeClient) attempted(task kernelTask, err error) {
+	if err != nil {
+		w.warn(task.String(), err)
+	}
+}
+
 func (w *fakeClient) warn(string, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

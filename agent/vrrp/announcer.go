@@ -48,7 +48,9 @@ func (a *addressReconciler) announceDue(c client, state *applied) {
 
 func (a *addressReconciler) announceRequested(c client, state *applied) {
 	now := time.Now()
-	if a.announce(c, state.unannounced) {
+	err := a.announce(state.unannounced)
+	c.attempted(announceVIPs, err)
+	if err == nil {
 		state.clearUnannounced()
 	} else {
 		state.announceRetry = now.Add(addressRetry)
@@ -69,18 +71,17 @@ func (a *addressReconciler) announceScheduled(c client, state *applied) {
 	order, addresses := state.schedule.order, state.fulfilled.addresses
 	from, to := state.schedule.nextBatch(time.Now(), len(addresses))
 	if from < to {
-		a.announce(c, order.batch(addresses, from, to))
+		// A repetition is not retried, so nothing would clear its failure from the status.
+		if err := a.announce(order.batch(addresses, from, to)); err != nil {
+			c.warn(announceVIPs.String(), err)
+		}
 	}
 }
 
-func (a *addressReconciler) announce(c client, addresses []placedVIP) (done bool) {
-	err := byInterface(addresses, func(iface string, addresses []netip.Prefix) error {
+func (a *addressReconciler) announce(addresses []placedVIP) error {
+	return byInterface(addresses, func(iface string, addresses []netip.Prefix) error {
 		return a.addresses.Announce(iface, addrs(addresses))
 	})
-	if err != nil {
-		c.warn("announce the virtual addresses", err)
-	}
-	return err == nil
 }
 
 // takeTurn reports whether a client may repeat its announcements now. Otherwise it has a turn reserved.

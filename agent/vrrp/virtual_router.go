@@ -36,6 +36,8 @@ type virtualRouter struct {
 	onPreempting, onElected, onSuccession, onDoubt func()
 	// publish is called on other goroutines. It may be nil.
 	publish func(...spec.Event)
+	// kernelFailures is written by the reconciler, and read by the status.
+	kernelFailures kernelFailures
 
 	machine     *election.Machine
 	port        *port // nil until the interface exists

@@ -129,7 +129,7 @@ func (r *virtualRouter) activeRouterName(a netip.Addr) string {
 
 // status may be called from any goroutine.
 func (r *virtualRouter) status(now time.Duration) spec.VRRPInstanceStatus {
-	state, warnings := *r.state.Load(), r.mismatches.warnings(now)
+	state, warnings := *r.state.Load(), append(r.mismatches.warnings(now), r.kernelFailures.warnings()...)
 	if r.reception.isBlocked(now) {
 		state.AdvertsBlocked = true
 		warnings = append(warnings, blockedAdvertsWarning(state))

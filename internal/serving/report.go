@@ -22,6 +22,7 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 	j := r.addDirectors(directors).judge(servesClients)
 	r.addServices(j)
 	r.addVIPs(j)
+	r.addDefaultRoutes(j.Cluster)
 	r.report.Notes = append(r.report.Notes, j.unauthorizedNotes()...)
 
 	return r.finish(j.Cluster)

@@ -106,6 +106,9 @@ func (s *Serving) serviceTroubles() (all []string) {
 		}
 	}
 
+	if directors := slices.Compact(s.directorsWith(WarningDefaultRouteLost)); len(directors) > 0 {
+		all = append(all, "default route lost on "+FirstFew(directors))
+	}
 	if directors := s.directorsWith(WarningKeepalivedRuns); len(directors) > 0 {
 		all = append(all, "keepalived runs on "+FirstFew(directors))
 	}

@@ -18,6 +18,7 @@ func NextSnapshot(previous *Snapshot, d Desired, s Status) Snapshot {
 		WarningFields: s.WarningFields,
 		Ownerships:    d.OwnershipReports(),
 		Addresses:     s.Addresses,
+		DefaultRoutes: s.DefaultRoutes,
 		MissedChanges: d.MissedChanges(),
 		MovesVIPs:     d.movesVIPs(),
 

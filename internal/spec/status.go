@@ -50,6 +50,7 @@ type Snapshot struct {
 	MissedChanges []MissedChange    `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
 	Unmanaged     []UnmanagedObject `json:"unmanaged,omitempty" doc:"objects that were created through the API, and that no Terraform resource manages"`
 	JustWritten   []Subject         `json:"just_written,omitempty" doc:"VRRP instances and anycast addresses that changed in the last 30 s, so that other directors may still differ"`
+	DefaultRoutes DefaultRoutes     `json:"default_routes,omitempty" doc:"the host's default routes by family; omitted if they are not watched"`
 	// Limited is set by the client if its token is limited to some real servers. The snapshot is the same for all callers.
 	Limited bool `json:"-"`
 	AnycastObjects
@@ -87,6 +88,7 @@ type Status struct {
 	Hooks map[string]HookStatus `json:"hooks,omitempty" doc:"hooks that have had a notification since the agent started, by kind, object and name: vrrp_instance/web/pager"`
 	Drift []Drift               `json:"drift"`
 
+	DefaultRoutes DefaultRoutes  `json:"default_routes,omitempty" doc:"the host's default routes by family; omitted if they are not watched"`
 	MissedChanges []MissedChange `json:"missed_changes,omitempty" doc:"Terraform writes that other directors have missed"`
 }
 

@@ -48,6 +48,8 @@ const (
 	WarningReplicationUnknown  WarningCode = "replication_unknown"
 	WarningPartialDrain        WarningCode = "partial_drain"
 	WarningDirectorUnreachable WarningCode = "director_unreachable"
+	WarningDefaultRouteLost    WarningCode = "default_route_lost"
+	WarningDefaultRouteDiffers WarningCode = "default_route_differs"
 )
 
 // Codes of warnings in the status of an object.
@@ -62,6 +64,9 @@ const (
 	WarningNotForwarded   WarningCode = "not_forwarded"
 	WarningFirewallDrops  WarningCode = "firewall_drops"
 	WarningSourceSeparate WarningCode = "source_nat_separate"
+	WarningRouteMissing   WarningCode = "route_missing"
+	WarningRuleMissing    WarningCode = "rule_missing"
+	WarningKernelRejects  WarningCode = "kernel_rejects"
 
 	WarningServersStarting          WarningCode = "servers_starting"
 	WarningFailingOpen              WarningCode = "failing_open"

@@ -80,7 +80,11 @@ type Host struct {
 	// Clients is sockdiag.Clients, or nil.
 	Clients func(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
 
-	// These three are methods of neighbor.Kernel, and nil on other hosts.
+	// RouteObstacles is the method of link.Kernel, and nil on other hosts.
+	RouteObstacles func(routes []spec.VirtualRoute, vips []netip.Prefix) []spec.RouteError
+
+	// These four are methods of neighbor.Kernel, and nil on other hosts.
+	DefaultRoutes       func() (spec.DefaultRoutes, error)
 	RecentNeighbors     func(iface string) ([]netip.Addr, error)
 	UnresolvedNeighbors func(iface string) int
 	UseOwnSource        func(interfaces map[spec.Family][]string) error

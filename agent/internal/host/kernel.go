@@ -91,6 +91,8 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Neighbors:           neighbors,
 		ARPBudget:           neighbors.Budget,
 		HasActivePeer:       doctor.HasActivePeer,
+		RouteObstacles:      links.RouteObstacles,
+		DefaultRoutes:       neighbors.DefaultRoutes,
 		RecentNeighbors:     neighbors.Recent,
 		UnresolvedNeighbors: neighbors.Unresolved,
 		UseOwnSource:        neighbors.UseOwnSource,

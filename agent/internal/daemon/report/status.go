@@ -65,6 +65,7 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 		IPVSSettings:  settings,
 		VRRPInstances: r.Engine.Status(),
 		CheckScripts:  r.Lineage.Complete(r.Checker.Scripts()),
+		DefaultRoutes: r.Gateways.Routes(),
 		Hooks:         r.Hooks.Status(),
 		Certificates:  listener.Certificates(r.Config),
 		Drift:         slices.Concat(drift, settingsDrift, r.Rules.Drift(), repairedLately(r.Events)),

@@ -19,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/shutdownunit"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/moves"
@@ -83,6 +84,7 @@ type System struct {
 	Strangers *stranger.Watcher
 	Witness   *witness.Witness
 	Reach     *reach.Watcher
+	Gateways  *defaultroute.Tracker
 
 	Shutdown     Shutdown
 	ShutdownUnit shutdownunit.Watcher

@@ -59,6 +59,8 @@ type Config struct {
 	// Partners returns the other directors, and Ask calls Neighborhood on one of them.
 	Partners func() spec.Partners
 	Ask      func(ctx context.Context, partner string) (_ *spec.Neighborhood, responded bool)
+	// OnRound is called on another goroutine in each round that has a network. It may be nil.
+	OnRound func()
 	// Changed is called when a result of State has changed. It must not block.
 	Changed func()
 	Ledger  Ledger
@@ -205,6 +207,9 @@ func (w *Watcher) round(ctx context.Context) {
 	}
 	if reconfigured || routesAreOld {
 		w.sizeBudget()
+	}
+	if w.OnRound != nil && len(w.networks) > 0 {
+		w.background.Go(w.OnRound)
 	}
 	if w.rounds == 0 {
 		w.publish() // a preemption has to wait for the first results

@@ -12,6 +12,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // listingShare limits listing the routes to a small part of the time, because a host may have a full BGP table.
@@ -19,9 +21,10 @@ const listingShare, maxListingAge = 200, 30 * time.Second
 
 // routerCache shares one listing of the routes among all interfaces. mu is held during a listing.
 type routerCache struct {
-	mu      sync.Mutex
-	byIndex map[int][]netip.Addr
-	expires time.Time
+	mu       sync.Mutex
+	byIndex  map[int][]netip.Addr
+	defaults spec.DefaultRoutes
+	expires  time.Time
 	// changes is subscribed to the kernel's notifications, or nil. Nothing waits on it, so busy routes wake no thread.
 	changes *os.File
 }
@@ -76,18 +79,28 @@ func (k *Kernel) Routers(iface string) ([]netip.Addr, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	began := time.Now()
-	outdated := began.After(c.expires) && c.mayHaveChanged()
-	if outdated || c.byIndex == nil {
-		if c.byIndex, err = listRouters(); err != nil {
-			return nil, fmt.Errorf("list the routes: %w", err)
-		}
-		c.expires = began.Add(min(listingShare*time.Since(began), maxListingAge))
+	if err := c.refresh(); err != nil {
+		return nil, err
 	}
 	return slices.Clone(c.byIndex[from.index]), nil
 }
 
-func listRouters() (map[int][]netip.Addr, error) {
+// refresh lists the routes if they may have changed. It requires mu.
+func (c *routerCache) refresh() (err error) {
+	began := time.Now()
+	outdated := began.After(c.expires) && c.mayHaveChanged()
+	if outdated || c.byIndex == nil {
+		c.defaults = spec.DefaultRoutes{spec.IPv4: {State: spec.DefaultRouteAbsent}, spec.IPv6: {State: spec.DefaultRouteAbsent}}
+		if c.byIndex, err = listRouters(c.defaults); err != nil {
+			return fmt.Errorf("list the routes: %w", err)
+		}
+		c.expires = began.Add(min(listingShare*time.Since(began), maxListingAge))
+	}
+	return nil
+}
+
+// listRouters returns the routers by interface index, and adds the default routes to found.
+func listRouters(found spec.DefaultRoutes) (map[int][]netip.Addr, error) {
 	defaults, others := map[int][]netip.Addr{}, map[int][]netip.Addr{}
 	add := func(index int, gateway net.IP, via netlink.Destination, isDefault bool) {
 		if via, ok := via.(*netlink.Via); ok {
@@ -109,6 +122,7 @@ func listRouters() (map[int][]netip.Addr, error) {
 
 	anyTable := &netlink.Route{Table: unix.RT_TABLE_UNSPEC}
 	err := netlink.RouteListFilteredIter(netlink.FAMILY_ALL, anyTable, netlink.RT_FILTER_TABLE, func(r netlink.Route) bool {
+		noteDefaultRoute(found, r)
 		isDefault := r.Dst == nil || r.Dst.IP.IsUnspecified()
 		add(r.LinkIndex, r.Gw, r.Via, isDefault)
 		for _, hop := range r.MultiPath {
