@@ -2,7 +2,7 @@
 
 # Packages whose tests need a kernel with IPVS (the host's or a guest's). The slowest come first, so that none runs alone at
 # the end.
-SLOW_GUEST := $(addprefix ./internal/test/e2e/,servicetest monitoringtest pairtest containertest mistaketest convertedtest examples doctortest) \
+SLOW_GUEST := $(addprefix ./internal/test/e2e/,servicetest monitoringtest pairtest containertest mistaketest convertedtest examples doctortest advicetest) \
   ./internal/test/model/cmd/... ./internal/test/soak/cmd/...
 GUEST := $(SLOW_GUEST) ./agent/.../kerneltest $(addprefix ./internal/,test/e2e/... test/lab/... test/stacks/... tools/demo/...)
 
