@@ -53,12 +53,16 @@ func (d diagnosis) inspection(w spec.Warning, host string) string {
 		}
 	}
 
+	if w.Reason == spec.ReasonNotRecent {
+		return spec.AgentLogCommand // doctor sees only the present
+	}
+
 	switch w.Code {
-	case spec.WarningAdvertsBlocked, spec.WarningOtherRouters, spec.WarningDuplicateAddress, spec.WarningSyncBlocked,
+	case spec.WarningAdvertsBlocked, spec.WarningOtherRouters, spec.WarningSyncBlocked,
 		spec.WarningVIPNotAccepted, spec.WarningNotForwarded:
 		// Doctor reads the firewall, captures adverts, and probes the VIP.
 		return spec.DoctorCommand
-	case spec.WarningNeighborLost:
+	case spec.WarningNeighborLost, spec.WarningDuplicateAddress:
 		return "ip neighbor"
 	case spec.WarningNoRoute:
 		return "ip route show table all"

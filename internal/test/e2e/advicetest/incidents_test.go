@@ -15,7 +15,7 @@ var incidentsWithoutIPVS = []incident{
 		name: "VRID clash has ended", layout: proxyPair,
 		fault:  (*site).clashBriefly,
 		client: served, verdict: `d1 has the VIP`, cause: `192.0.2.50.*same virtual_router_id.*last seen at \d`,
-		shows: `time=.*192\.0\.2\.50`, knownGap: "doctor only repeats status",
+		shows: `time=.*192\.0\.2\.50`,
 	},
 	{
 		name: "firewalls drop all but the clients", layout: proxyPair, lasts: adviceDelay,
@@ -127,7 +127,7 @@ var incidentsWithoutIPVS = []incident{
 			s.run("c d2", "ip neighbor replace "+vip+" dev eth0 lladdr 02:00:00:00:00:50")
 		},
 		client: unserved, verdict: `^not served`, cause: `02:00:00:00:00:50.* also has 192.0.2.100`,
-		never: `failover`, shows: `192\.0\.2\.50 .*02:00:00:00:00:50`, knownGap: "doctor only repeats status",
+		never: `failover`, shows: `192\.0\.2\.50 .*02:00:00:00:00:50`,
 	},
 	{
 		name: "backup's firewall drops adverts", layout: proxyPair,

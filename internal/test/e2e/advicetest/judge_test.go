@@ -31,8 +31,6 @@ type incident struct {
 	repairs bool
 	// shows matches evidence in the command's output that status did not have.
 	shows string
-	// knownGap says why the command does not show that yet. The row fails once it does.
-	knownGap string
 }
 
 func (i incident) run(t *testing.T) {
@@ -109,14 +107,9 @@ func (i incident) follow(s *site, said report) {
 	}
 
 	evidence := regexp.MustCompile(i.shows).FindString(output)
-	switch {
-	case i.knownGap != "" && evidence == "":
-		s.t.Logf("KNOWN GAP: %s", i.knownGap)
-	case i.knownGap != "":
-		s.t.Error("the command helps now: remove knownGap")
-	case evidence == "":
+	if evidence == "" {
 		s.t.Errorf("the command's output does not match %s", i.shows)
-	case strings.Contains(said.text, evidence):
+	} else if strings.Contains(said.text, evidence) {
 		s.t.Errorf("the command only repeats %q from status", evidence)
 	}
 
