@@ -31,7 +31,7 @@ func headlineOf(c spec.Cluster) headline {
 	if !h.Well {
 		incident = overview.Diagnose(c, c.Directors)
 	}
-	h.Cause = withPeriod(incident.Cause)
+	h.Cause = withPeriod(incident.Cause.Sentence())
 	if incident.Next.Command != "" {
 		h.Next, h.Command = capitalize(overview.Instruction(incident.Next)), incident.Next.Command
 	}

@@ -11,7 +11,7 @@ import (
 
 // Incident is the one finding that an operator should attend to first. The zero value means that there is none.
 type Incident struct {
-	Cause string
+	Cause Cause
 	Next  spec.Step
 }
 
@@ -32,12 +32,12 @@ func Diagnose(c spec.Cluster, examined []spec.ClusterDirector) Incident {
 func (d diagnosis) explain(ranked []Problem) Incident {
 	switch first := ranked[0]; {
 	case first.tier == tierDegraded:
-		return Incident{first.Director + " is degraded: " + first.Evidence, runDoctor("", first.Director)}
+		return Incident{because(first.Director + " is degraded: " + first.Evidence), runDoctor("", first.Director)}
 	case first.tier == tierUnreachable:
 		found := d.unreachable(first.Warning)
 		if i := slices.IndexFunc(ranked, func(p Problem) bool { return p.Reason == string(serving.Superseded) }); i >= 0 {
 			// The fence is why no other director has taken over.
-			found.Cause += "; " + ranked[i].Evidence
+			found.Cause.Evidence += "; " + ranked[i].Evidence
 			found.Next.Advice = "check " + first.Director + " and its database, which may have newer writes"
 		}
 		return found
@@ -68,7 +68,7 @@ func Reminder(c spec.Cluster) Incident {
 
 		slices.Sort(names)
 		return Incident{
-			Cause: fmt.Sprintf("A manual failover keeps %s off %s.", spec.FirstFew(names), d.Name),
+			Cause: because(fmt.Sprintf("A manual failover keeps %s off %s.", spec.FirstFew(names), d.Name)),
 			Next:  undoFailover("when "+d.Name+" may serve again", d.Name, names[0]),
 		}
 	}
@@ -99,25 +99,25 @@ func (d diagnosis) unreachable(w spec.Warning) Incident {
 
 	switch reader := d.Directors[0].Name; {
 	case code == spec.ContactReader:
-		return Incident{name + " is not queried, because " + nameHost(why, reader), runDoctor("", reader)}
+		return Incident{because(name + " is not queried, because " + nameHost(why, reader)), runDoctor("", reader)}
 	case code == spec.ContactRefused:
 		cause := name + " refuses connections to its API, so its agent is probably stopped"
 		if holder != "" {
 			cause += "; " + duplicate
 		}
-		return Incident{cause, spec.Inspect("", "systemctl status lvs-agent").On(name)}
+		return Incident{because(cause), spec.Inspect("", "systemctl status lvs-agent").On(name)}
 	case holder != "":
 		return Incident{
-			Cause: fmt.Sprintf("probably a split brain: %s cannot be reached, and %s", name, duplicate),
+			Cause: because(fmt.Sprintf("probably a split brain: %s cannot be reached, and %s", name, duplicate)),
 			Next:  runDoctor("look for a firewall between the directors", min(holder, name), max(holder, name)),
 		}
 	case code == spec.ContactSilent:
 		return Incident{
-			Cause: name + " does not respond to " + reader + ", so it is down, or the network or a firewall separates them",
+			Cause: because(name + " does not respond to " + reader + ", so it is down, or the network or a firewall separates them"),
 			Next:  runDoctor("check that "+name+" is running and connected, and that its API port is open", name),
 		}
 	}
-	return Incident{name + " cannot be reached: " + why, runDoctor("", name)}
+	return Incident{because(name + " cannot be reached: " + why), runDoctor("", name)}
 }
 
 // duplicateAddress returns a holder that has found one of its VIPs on another host, and that evidence.
@@ -137,16 +137,16 @@ func (d diagnosis) clusterProblem(w spec.Warning) Incident {
 	case w.Code == spec.WarningSplitBrain:
 		places, _ := locateVIPs(d.Cluster)
 		return Incident{
-			Cause: w.Object.Name + ": " + w.Evidence + ", so the directors do not receive or accept each other's adverts",
+			Cause: Cause{Object: w.Object.Name, Evidence: w.Evidence + ", so the directors do not receive or accept each other's adverts"},
 			Next:  runDoctor("", d.orAll(places[w.Object].holders)...),
 		}
 	case w.Director == "":
-		return Incident{w.Object.Name + ": " + w.Evidence, d.stepFor(w, d.Reachable()[0].Name)}
+		return Incident{Cause{Object: w.Object.Name, Evidence: w.Evidence}, d.stepFor(w, d.Reachable()[0].Name)}
 	case w.Object.Kind == "":
-		return Incident{w.Director + ": " + w.Evidence, d.stepFor(w, w.Director)}
+		return Incident{Cause{Hosts: w.Director, Evidence: w.Evidence}, d.stepFor(w, w.Director)}
 	}
 
-	found := Incident{fmt.Sprintf("%s on %s: %s", w.Object.Name, w.Director, w.Evidence), d.stepFor(w, w.Director)}
+	found := Incident{Cause{Object: w.Object.Name, Hosts: w.Director, Evidence: w.Evidence}, d.stepFor(w, w.Director)}
 	if w.Code == spec.WarningNotServed && w.Object.Kind == spec.KindVRRPInstance {
 		found = d.vipOutage(w, found)
 		found.Next = cmp.Or(d.advisedFailover(w.Object.Name), d.listeners(w), found.Next)
@@ -173,7 +173,8 @@ func (d diagnosis) localProblem(first Problem, ranked []Problem) Incident {
 		}
 	}
 
-	return Incident{listOf(slices.Compact(hosts)) + ": " + first.Message, d.stepFor(first.Warning, slices.Compact(involved)...)}
+	cause := Cause{Hosts: listOf(slices.Compact(hosts)), Evidence: first.Message}
+	return Incident{cause, d.stepFor(first.Warning, slices.Compact(involved)...)}
 }
 
 // misplaced covers what only the cluster's first line reports: no configuration, or no holder or two without a verdict.
@@ -183,9 +184,9 @@ func (d diagnosis) misplaced() Incident {
 	case examined.IsWell():
 		return Incident{}
 	case len(VIPs(d.Cluster)) == 0:
-		return Incident{"no configuration has been applied", spec.ApplyAgain()}
+		return Incident{because("no configuration has been applied"), spec.ApplyAgain()}
 	}
-	return Incident{examined.Verdict(), runDoctor("", d.orAll(nil)...)}
+	return Incident{because(examined.Verdict()), runDoctor("", d.orAll(nil)...)}
 }
 
 // byName returns the reachable directors in an order that does not depend on which one was queried.

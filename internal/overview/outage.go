@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -48,10 +47,10 @@ func (d diagnosis) vipOutage(w spec.Warning, found Incident) Incident {
 		return found
 	}
 
-	for i, obstacle := range obstacles {
-		obstacles[i] = "on " + listOf(hosts[obstacle]) + ": " + obstacle
+	found.Cause = Cause{Object: name, Hosts: listOf(hosts[obstacles[0]]), Evidence: obstacles[0]}
+	for _, other := range obstacles[1:] {
+		found.Cause.Evidence += "; on " + listOf(hosts[other]) + ": " + other
 	}
-	found.Cause = name + " " + strings.Join(obstacles, "; ")
 
 	// The verdict may name a standby database, which has nothing to repair.
 	if broken != "" && w.Fix == "" && w.Step.Command == "" {
@@ -103,7 +102,7 @@ func (d diagnosis) offerUndo(found Incident, ranked []Problem) Incident {
 			continue
 		}
 
-		found.Cause += "; a manual failover keeps the VIP off " + spare.Name
+		found.Cause.Evidence += "; a manual failover keeps the VIP off " + spare.Name
 		found.Next = undoFailover("if clients fail, and "+spare.Name+" is ready to serve again", spare.Name, instance)
 		break
 	}

@@ -32,7 +32,7 @@ func printDirectorSummary(to Screen, c spec.Cluster) {
 func printAllIsWell(to Screen, label string, c spec.Cluster) {
 	reminder := overview.Reminder(c)
 	to.headline(label, spec.AllIsWell)
-	if text := strings.TrimSpace(overview.Clients(c) + " " + reminder.Cause); text != "" {
+	if text := strings.TrimSpace(overview.Clients(c) + " " + reminder.Cause.String()); text != "" {
 		to.paragraph(plain, text)
 	}
 	to.step(reminder.Next)
@@ -45,8 +45,8 @@ func printIncident(to Screen, label, verdict string, c spec.Cluster, examined []
 	}
 	to.headline(label, verdict)
 
-	if incident := overview.Diagnose(c, examined); incident.Cause != "" {
-		to.paragraph(plain, "CAUSE: "+incident.Cause)
+	if incident := overview.Diagnose(c, examined); incident.Cause.Evidence != "" {
+		to.paragraph(plain, "CAUSE: "+incident.Cause.String())
 		to.step(incident.Next)
 	}
 }

@@ -349,7 +349,7 @@ NEXT: start or repair the service on d1, or correct its check. For details, run 
 	"another host refuses for the VIP": {[]change{active, priority(150), refusesWitness, findsDuplicate}, []change{priority(100)}, `
 not served: vi; d1: 1 warning. d1 has the VIP, but the check of the clients' path fails.
 CAUSE: d1: another host also has the VIP
-NEXT: on d1, run: lvs-agent doctor`},
+NEXT: on d1, run: ip neighbor`},
 	"this director is unplugged": {[]change{inFault, unplugged("eth0")}, []change{silent}, `
 vi is not active on any reachable director; d2 cannot be reached; 1 VRRP instance in fault. No reachable director has the VIP.
 CAUSE: d1: interface eth0 has no carrier
