@@ -2,6 +2,7 @@ package spec
 
 import (
 	"cmp"
+	"net/http"
 	"net/netip"
 	"path"
 )
@@ -58,7 +59,9 @@ func (k kindCheck) destination(server netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(cmp.Or(k.address, server.Addr()), port)
 }
 
-func (v *HTTPCheck) onlyReads() bool { return v.Method != "POST" && v.Method != "PUT" }
+func (v *HTTPCheck) onlyReads() bool {
+	return v.Method != http.MethodPost && v.Method != http.MethodPut
+}
 
 // curl returns the first request without its credentials and additional headers.
 func (v *HTTPCheck) curl(to netip.AddrPort) string {
