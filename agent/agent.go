@@ -6,6 +6,20 @@
 //	                             |\-> ruleset -> nftables
 //	                             |\-> bgp -> routers
 //	                              \-> ipvssettings -> ipvs, sysctl
+//
+// assemble.go constructs the components, and run.go starts them. The four main Terraform resources are types in
+// internal/spec, and these packages put them into effect:
+//
+//	lvs_vrrp_instance   spec.VRRPInstance   agent/vrrp
+//	lvs_check_script    spec.CheckScript    agent/check
+//	lvs_virtual_server  spec.VirtualServer  agent/balance
+//	lvs_real_server     spec.RealServer     agent/balance
+//
+// The VRRP election is the state machine in agent/vrrp/internal/election, starting at machine.go. Whether a VIP may leave a
+// director that is still alive is a separate decision, in internal/serving/rules/table.go.
+//
+// The IPVS reconciler is agent/balance, starting at pass.go. It derives the desired table from the objects and the servers'
+// health, and writes the difference to the kernel through agent/ipvs.
 package agent
 
 import (

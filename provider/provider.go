@@ -1,6 +1,19 @@
 // Package provider is the Terraform provider. It compares a configuration with the directors of a cluster, and changes
 // the directors through the API of their agents.
 //
+// This package has the provider block, and lists the resources. Each resource is in a package of provider/internal:
+//
+//	lvs_vrrp_instance   vrrp/model.go
+//	lvs_check_script    checkscript/model.go
+//	lvs_virtual_server  ipvs/virtual_server_model.go
+//	lvs_real_server     ipvs/real_server_model.go
+//
+// Those files have the schemas and their conversions. The other resources are in ipvs, ipvssettings and anycast. All of them
+// share one implementation of plan, apply, read and import, in provider/internal/lifecycle.
+//
+// The provider takes no part in a failover. The VRRP election (agent/vrrp/internal/election) and the IPVS reconciler
+// (agent/balance) run in the agents.
+//
 // It uses internal/client for the API, and internal/spec for the objects and their validation. It must not import
 // anything from agent/.
 package provider
