@@ -9,18 +9,25 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// letters returns the causes as the guide abbreviates them.
-func (c Cause) letters() (text string) {
-	if c&anyMove == anyMove {
-		return "All"
-	}
-
+// inWords returns the causes as the guide lists them, in lower case.
+func (c Cause) inWords() string {
+	names := []string{"preemption", "yield", "failover", "resumption", "shutdown", "undo", "apply"}
+	var included, omitted []string
 	for i, cause := range []Cause{Preemption, Yield, Failover, Resumption, Shutdown, Undo, Apply} {
 		if c&cause != 0 {
-			text += "PYFRSUA"[i : i+1]
+			included = append(included, names[i])
+		} else {
+			omitted = append(omitted, names[i])
 		}
 	}
-	return text
+
+	switch len(omitted) {
+	case 0:
+		return "all"
+	case 1:
+		return "all but " + omitted[0]
+	}
+	return strings.Join(included, ", ")
 }
 
 func TestGuideListsTheRulesInOrderWithTheirCauses(t *testing.T) {
@@ -33,11 +40,11 @@ func TestGuideListsTheRulesInOrderWithTheirCauses(t *testing.T) {
 	section, _, _ = strings.Cut(section, "\n## ")
 
 	var documented, coded []string
-	for _, cells := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) \\|").FindAllStringSubmatch(section, -1) {
-		documented = append(documented, cells[1]+" "+cells[2])
+	for _, cells := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\| ([\\w, ]+) \\|").FindAllStringSubmatch(section, -1) {
+		documented = append(documented, cells[1]+" "+strings.ToLower(cells[2]))
 	}
 	for _, r := range table {
-		coded = append(coded, string(r.rule)+" "+r.causes.letters())
+		coded = append(coded, string(r.rule)+" "+r.causes.inWords())
 	}
 
 	if diff := cmp.Diff(coded, documented); diff != "" {
