@@ -10,7 +10,7 @@ const adviceSummary = " Is Not Fully Protected"
 
 func TestPlanAdvisesAPairUntilProtectedOrSuppressed(t *testing.T) {
 	t.Parallel()
-	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(newDirectors(t, "d1", "d2")))
+	w := quickWorkspace(t, "testdata/gateway", providerBlock(newDirectors(t, "d1", "d2")))
 	const pair = `
 resource "lvs_vrrp_instance" "web" {
   name              = "web"

@@ -38,7 +38,7 @@ resource "lvs_vrrp_instance" %[1]q {
 
 func TestMembersOfEqualPriorityAreAWarning(t *testing.T) {
 	t.Parallel()
-	w := quickWorkspace(t, "../examples/resources/lvs_check_script",
+	w := quickWorkspace(t, "testdata/gateway",
 		providerBlock(newDirectors(t, "d1", "d2")))
 	config := strings.Replace(goodInstance, "  track_scripts          = { gateway = { weight = -60 } }\n", "", 1)
 	const warning = "d1 and d2 have the same priority, 100"
@@ -57,7 +57,7 @@ func TestMembersOfEqualPriorityAreAWarning(t *testing.T) {
 
 func TestWeightWithoutPreemptionIsAWarning(t *testing.T) {
 	t.Parallel()
-	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(newDirectors(t, "d1", "d2")))
+	w := quickWorkspace(t, "testdata/gateway", providerBlock(newDirectors(t, "d1", "d2")))
 	const track = "track_scripts          = { gateway = { weight = -60 } }"
 	for lines, want := range map[string]bool{
 		track: false, track + "\npreempt = false": true, "track_scripts = { gateway = {} }\npreempt = false": false,
@@ -72,7 +72,7 @@ func TestWeightWithoutPreemptionIsAWarning(t *testing.T) {
 
 func TestWeightThatCannotCloseTheGapIsAWarning(t *testing.T) {
 	t.Parallel()
-	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(newDirectors(t, "d1", "d2")))
+	w := quickWorkspace(t, "testdata/gateway", providerBlock(newDirectors(t, "d1", "d2")))
 
 	// The priorities are 150 and 100.
 	const track = "track_scripts          = { gateway = { weight = -60 } }"

@@ -175,7 +175,7 @@ func TestDirectorThatAnswersGarbageChangesNothing(t *testing.T) {
 func TestStateShowsWhichDirectorsAFailedUpdateReached(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := terraformWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(directors))
+	w := terraformWorkspace(t, "testdata/gateway", providerBlock(directors))
 	w.must(t, "apply", "-auto-approve")
 	file := filepath.Join(w.dir, "resource.tf")
 	text, err := os.ReadFile(file)

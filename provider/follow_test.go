@@ -92,7 +92,7 @@ func TestRealServerThatIsADirectorIsAWarning(t *testing.T) {
 	for name, address := range map[string]string{"d1": "192.0.2.11", "d2": "192.0.2.12"} {
 		directors[name].setAddresses(netip.MustParseAddr(address))
 	}
-	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(directors))
+	w := quickWorkspace(t, "testdata/gateway", providerBlock(directors))
 	plan := func(method, line string) string {
 		t.Helper()
 		w.write(t, "web.tf", strings.Replace(followConfig("web", bothMembers, line), `"dr"`, `"`+method+`"`, 1)+`

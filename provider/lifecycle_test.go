@@ -220,7 +220,7 @@ func TestInterruptInTheMiddleOfACreateLeavesNothing(t *testing.T) {
 	provider := buildProvider(t)
 	directors := newDirectors(t, "d1", "d2")
 	d1, d2 := directors["d1"], directors["d2"]
-	w := newWorkspace(t, provider, "../examples/resources/lvs_check_script", providerBlock(directors))
+	w := newWorkspace(t, provider, "testdata/gateway", providerBlock(directors))
 	writing := make(chan struct{}, 1)
 	d2.setFault(func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method != http.MethodPut || r.URL.Query().Get("dry_run") == "true" {

@@ -80,7 +80,7 @@ func TestPlanOfManyServersMakesOneRequestToEachDirector(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := terraformWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(directors))
+	w := terraformWorkspace(t, "testdata/gateway", providerBlock(directors))
 	servers := func(count, weight int) string {
 		return fmt.Sprintf(`
 resource "lvs_virtual_server" "web" {

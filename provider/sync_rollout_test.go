@@ -10,7 +10,7 @@ import (
 func TestChangeOfConnectionSyncReachesAllDirectorsOrNone(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(directors, `on_unreachable = "warn"`))
+	w := quickWorkspace(t, "testdata/gateway", providerBlock(directors, `on_unreachable = "warn"`))
 	apply := func(port int) string {
 		w.write(t, "settings.tf", fmt.Sprintf(`resource "lvs_ipvs_settings" "all" { connection_sync = { interface = "eth0", port = %d } }`, port))
 		output, _ := w.terraform(t, "apply", "-auto-approve")

@@ -154,7 +154,7 @@ func TestHalfDoneChangeThatStopsAdvertsIsUndoneOrWarnedOf(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	makeActive(directors, "d1")
-	w := quickWorkspace(t, "../examples/resources/lvs_check_script",
+	w := quickWorkspace(t, "testdata/gateway",
 		providerBlock(directors, `on_unreachable = "warn"`))
 	config := func(vrid string) {
 		w.write(t, "instance.tf",

@@ -1,2 +1,2 @@
 # Import by name.
-terraform import lvs_check_script.gateway gateway
+terraform import lvs_check_script.haproxy_unit haproxy-unit

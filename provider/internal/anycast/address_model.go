@@ -153,7 +153,7 @@ func anycastAddressSchema(ctx context.Context) schema.Schema {
 			"track_scripts": nameSetAttribute("Check scripts (`lvs_check_script`) that must pass."),
 			"notify": notify.Attribute("the address", spec.AnycastStates(), "How the program receives the notification. "+
 				"`event` passes it as JSON on standard input and adds no arguments."),
-			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
+			"timeouts":        lifecycle.TimeoutsAttribute(ctx, lifecycle.TimeoutNotes{}),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),
 		},

@@ -214,7 +214,7 @@ func bgpPeerSchema(ctx context.Context) schema.Schema {
 				"the source address of the route to the router."),
 			"router_ids": directorAddressesAttribute("BGP identifier in IPv4 notation, by director name. Defaults to the " +
 				"local address of a session, or to a generated identifier over IPv6."),
-			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
+			"timeouts":        lifecycle.TimeoutsAttribute(ctx, lifecycle.TimeoutNotes{}),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),
 		},

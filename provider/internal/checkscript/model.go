@@ -119,9 +119,9 @@ var suppressible = lifecycle.Suppressible{spec.WarningTCPCheckOfMySQL: "a `tcp` 
 func checkScriptSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultCheckScript()
 	s := schema.Schema{
-		MarkdownDescription: "Manages a check that runs on the directors: probes of a local service such as `http`, a " +
-			"systemd `unit` or a `process` that must be running, a tracked `file`, or a program. VRRP instances track it with " +
-			"`track_scripts`, and virtual servers use it to check real servers with `health_check.script`.",
+		MarkdownDescription: "Manages a check that each director (a host that runs `lvs-agent`) performs, like `vrrp_script` in " +
+			"keepalived. It can watch a systemd `unit`, a `process` or a `file`, send a probe such as `http` to a local service, " +
+			"or run a program. VRRP instances use it to move their VIPs, and virtual servers to check their real servers.",
 		Attributes: map[string]schema.Attribute{
 			"name": attribute.Name("check script"),
 			"command": schema.ListAttribute{
@@ -164,8 +164,8 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 			},
 			"unit": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Name of a systemd unit that must be active or reloading, such as `haproxy.service`. " +
-					"A change is detected immediately. The director needs D-Bus.",
+				MarkdownDescription: "Name of a systemd unit that must be active or reloading, such as `haproxy.service`. systemd " +
+					"notifies the agent over D-Bus, which the director must have, so a change is detected immediately.",
 			},
 			"meant":    suppressible.Attribute(),
 			"interval": attribute.Duration(d.Interval, "Interval between runs, measured from start to start: `10ms` to `24h`."),
@@ -181,7 +181,7 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 				"considered passing, 1 to 255."),
 			"fall": attribute.Int(d.Fall, "Number of consecutive failures before a passing script is "+
 				"considered failing, 1 to 255."),
-			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
+			"timeouts":        lifecycle.TimeoutsAttribute(ctx, lifecycle.TimeoutNotes{}),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),
 		},

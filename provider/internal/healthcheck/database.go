@@ -21,9 +21,9 @@ func databaseField(engine spec.DatabaseEngine) func(**spec.DatabaseCheck) attrib
 			"address": addressField(&v.Address),
 			"port":    portField(&v.Port),
 			"user":    attribute.OptionalStringField(&v.User, texts.user).IfUnknown(func() { v.User = unknownUser }),
-			"role": attribute.OptionalStringField(&v.Role, "Role that the server must have: "+texts.roles+". A server in another "+
-				"role is [standby](../guides/health-checks.md#database-checks). Two servers that pass `primary` are a problem. If "+
-				"unset, any role passes."),
+			"role": attribute.OptionalStringField(&v.Role, "Role that the server must have: "+texts.roles+". A working server in "+
+				"another role does not pass, but is reported as [standby](../guides/health-checks.md#database-checks), which "+
+				"raises no alert. If two servers pass `primary`, status reports `multiple_primaries`. If unset, any role passes."),
 			"tls": tlsCheck.Field(&v.TLS, "Requires TLS. `tls = {}` verifies the server's certificate. If unset, the connection is "+
 				"unencrypted."),
 		}

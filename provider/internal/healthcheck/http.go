@@ -11,7 +11,7 @@ import (
 )
 
 const httpDescription = "HTTP check. Passes if the response has the expected status and body. The body is limited to 1 MiB. `http " +
-	"= {}` requests `/`."
+	"= { port = 80 }` requests `/`, and accepts any 2xx status."
 
 var httpCheck = attribute.NewObject(spec.DefaultHTTPCheck, func(v *spec.HTTPCheck) attribute.Fields {
 	return attribute.Fields{

@@ -31,6 +31,9 @@ func (m *LocalProbes) byName() map[string]*types.Object {
 }
 
 // LocalAttributes returns the schema of LocalProbes: that of health_check, with the defaults of a director.
+//
+// Both have the same attributes, so validation and not the schema requires a destination. A description that ends in
+// "Required." makes templates/list-required.awk list the attribute accordingly.
 func LocalAttributes() map[string]schema.Attribute {
 	all := map[string]schema.Attribute{}
 	for name, f := range probeFields(&spec.Probes{}) {
@@ -40,7 +43,8 @@ func LocalAttributes() map[string]schema.Attribute {
 
 		address.MarkdownDescription = "Destination IP address. Required."
 		if port, connects := a.Attributes["port"].(schema.Int64Attribute); connects {
-			address.MarkdownDescription = "Destination IP address. Defaults to `127.0.0.1`. It cannot be a VIP of an instance that tracks the script."
+			address.MarkdownDescription = "Destination IP address. Defaults to `127.0.0.1`. It cannot be a VIP of an instance " +
+				"that tracks the script, because a backup does not have that address."
 			port.MarkdownDescription = "Destination port, 1 to 65535. Required."
 			a.Attributes["port"] = port
 		}

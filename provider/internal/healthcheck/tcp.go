@@ -5,8 +5,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 )
 
-const tcpDescription = "TCP check. Passes if the server accepts a connection and sends the expected text, if any. `tcp = " +
-	"{}` only connects."
+const tcpDescription = "TCP check. Passes if the server accepts a connection and sends the expected text, if any. `tcp = { port = " +
+	"80 }` only connects."
 
 var tcpCheck = attribute.NewObject(nil, func(v *spec.TCPCheck) attribute.Fields {
 	return attribute.Fields{

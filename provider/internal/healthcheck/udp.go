@@ -5,9 +5,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 )
 
-const udpDescription = "UDP check. Passes if the server sends the expected response. If no response is specified (`udp = " +
-	"{}`), it passes on any response, or when 90% of `timeout` elapses without an ICMP error. In that case, a server that " +
-	"is powered off fails once ARP or neighbor discovery has failed twice. Behind a router that sends no ICMP errors, it passes."
+const udpDescription = "UDP check. Passes if the server sends the expected response. Without `expect` or `expect_hex`, silence " +
+	"passes too: the check passes on any response, or when 90% of `timeout` elapses without an ICMP error. A server that is " +
+	"powered off then fails once ARP or neighbor discovery has failed twice. Behind a router that sends no ICMP errors, it " +
+	"passes."
 
 var udpCheck = attribute.NewObject(nil, func(v *spec.UDPCheck) attribute.Fields {
 	return attribute.Fields{

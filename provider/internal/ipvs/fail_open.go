@@ -15,7 +15,8 @@ var failOpenObject = attribute.NewObject(nil, func(v *spec.FailOpen) attribute.F
 })
 
 func failOpenAttribute() schema.Attribute {
-	return failOpenObject.Single("Keeps sending traffic to servers that fail their health checks while too few pass. Drained " +
-		"and weight-0 servers stay out. `{}` fails open only while no server passes. Not allowed for a fenced service " +
-		"(`on_failure = \"remove\"` with `drain_timeout = \"0s\"`). Disabled by default.")
+	return failOpenObject.Single("Keeps sending traffic to servers that fail their health checks while too few pass, because " +
+		"servers that all fail together often still work. `{}` does so only while no server passes. Drained servers and those " +
+		"with weight 0 get no traffic even then. Not allowed for a service that must cut a failed server off, such as a database " +
+		"writer (`on_failure = \"remove\"` with `drain_timeout = \"0s\"`). Disabled by default.")
 }

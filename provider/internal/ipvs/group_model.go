@@ -105,7 +105,7 @@ func realServerGroupSchema(ctx context.Context) schema.Schema {
 			"discovery": discoveryObject.Single("Has each director find the servers in DNS or in a file. The servers that it finds " +
 				"are not in the Terraform state, and are not drift. See [Real Servers from DNS or a File](../guides/discovery.md)."),
 			"meant":           suppressibleOfServers.Attribute(),
-			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
+			"timeouts":        lifecycle.TimeoutsAttribute(ctx, serverTimeoutNotes),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),
 		},

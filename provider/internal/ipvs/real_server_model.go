@@ -136,8 +136,9 @@ func (m *realServerModel) Ignorable() *lifecycle.Ignorable[spec.RealServer] {
 
 func realServerSchema(ctx context.Context) schema.Schema {
 	s := schema.Schema{
-		MarkdownDescription: "Manages a real server (backend) of a virtual server. It is identified by its virtual " +
-			"server, address and port, and changing any of them forces replacement.",
+		MarkdownDescription: "Manages one backend of a virtual server, like `real_server` in keepalived, on all directors (the " +
+			"hosts that run `lvs-agent`). It is identified by its virtual server, address and port, so changing any of them " +
+			"forces replacement.",
 		Attributes: map[string]schema.Attribute{
 			"virtual_server": schema.StringAttribute{
 				Required: true,
@@ -161,7 +162,7 @@ func realServerSchema(ctx context.Context) schema.Schema {
 					"`firewall_mark` or port `0`.",
 			},
 			"meant":           suppressibleOfServers.Attribute(),
-			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
+			"timeouts":        lifecycle.TimeoutsAttribute(ctx, serverTimeoutNotes),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),
 		},
@@ -184,8 +185,8 @@ func serverAttributes() map[string]schema.Attribute {
 		// It has no schema default, so that a state without the attribute plans no change even with -refresh=false.
 		"backup": schema.BoolAttribute{
 			Optional: true,
-			MarkdownDescription: "Makes this a backup server: it is health-checked, but takes traffic only while the " +
-				"primary servers are below the service's `quorum`. Defaults to `false`.",
+			MarkdownDescription: "Makes this a backup server. It is health-checked, but gets traffic only while the total weight " +
+				"of the other healthy servers is below the virtual server's `quorum`. Defaults to `false`.",
 		},
 		"forwarding_method": schema.StringAttribute{
 			Optional: true,
@@ -213,8 +214,8 @@ func serverAttributes() map[string]schema.Attribute {
 				"table, and `quiesce` sets its weight to 0. `quiesce` is rejected where weight 0 does not stop new " +
 				"traffic. Defaults to the virtual server's setting.",
 		},
-		"drain_timeout": attribute.OptionalDuration("How long to wait for connections to close when the server is " +
-			"removed: `0s` (remove immediately) to `24h`. Defaults to the virtual server's setting."),
+		"drain_timeout": attribute.OptionalDuration("How long the server's connections may take to finish when you remove it from " +
+			"the configuration: `0s` (remove immediately) to `24h`. Defaults to the virtual server's setting."),
 		"slow_start": attribute.OptionalDuration("How long the server's weight takes to ramp up after it becomes " +
 			"healthy: `1s` to `1h`, or `0s` to disable slow start. Defaults to the virtual server's setting."),
 	}

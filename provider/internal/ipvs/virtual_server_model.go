@@ -172,8 +172,9 @@ func virtualServerHooks(v *spec.VirtualServer) *map[string]spec.Hook { return &v
 func virtualServerSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultVirtualServer()
 	return schema.Schema{
-		MarkdownDescription: "Manages an IPVS virtual server: a VIP and port whose connections the directors balance " +
-			"across real servers (`lvs_real_server`).",
+		MarkdownDescription: "Manages an IPVS service, like `virtual_server` in keepalived: a virtual IP address (VIP) and port " +
+			"whose connections the kernel balances across real servers (`lvs_real_server`). One resource configures the service " +
+			"on all directors, the hosts that run `lvs-agent`.",
 		Attributes: map[string]schema.Attribute{
 			"name": attribute.MutableName("virtual server", "Renaming is done in place and keeps real servers and "+
 				"connections. Changing `address`, `port`, `protocol` or `firewall_mark` in the same apply forces "+
@@ -231,26 +232,28 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"persistence": persistenceAttribute(),
 			"one_packet": attribute.Bool(false, "Whether to schedule each packet independently, without tracking "+
 				"connections. Use it on UDP or firewall mark services with single-packet requests, such as DNS."),
-			"health_check": healthcheck.Attribute("Health check that each director runs against the real servers. At " +
-				"least one check type is required, and all configured types must pass. A server enters service after its " +
-				"first successful check. After `fall` consecutive failures, it is taken out according to `on_failure`. " +
-				"If unset, every server counts as healthy. A real server can override the check."),
+			"health_check": healthcheck.Attribute("Health check that each director runs against the real servers, such as `{ tcp " +
+				"= {} }` or `{ http = { path = \"/healthz\" } }`. At least one check type is required, and all configured types " +
+				"must pass. A server enters service after its first successful check. After `fall` consecutive failures, it is " +
+				"taken out according to `on_failure`. If unset, every server counts as healthy. A real server can override the " +
+				"check."),
 			"initial_state": attribute.String(string(d.InitialState), "State of a real server before its first check. "+
 				"With `down`, it stays out of the IPVS table until it passes. With `up`, it is in service until it "+
 				"fails. Servers that are already in the table when the agent starts keep their state. A real server can "+
 				"override this setting."),
 			"on_failure": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Action when a real server fails its health check: `remove` deletes it from the " +
-					"IPVS table, and `quiesce` sets its weight to 0 so that established connections can finish. Defaults " +
-					"to `quiesce`, except where weight 0 does not stop new traffic: with the `dh` scheduler, with `sh` " +
-					"or `mh` without the fallback flag, over UDP (existing flows stay on the server) and with " +
-					"`persistence` (clients return to it). In those cases it defaults to `remove` and `quiesce` is " +
-					"rejected, except with `persistence`, where the `expire_quiescent_template` sysctl makes it work. A " +
-					"real server can override this setting.",
+				MarkdownDescription: "What happens to a real server that fails its health check. `remove` deletes it from the " +
+					"IPVS table. `quiesce` sets its weight to 0, like keepalived's `inhibit_on_failure`, so that established " +
+					"connections can finish. The default is `quiesce` wherever weight 0 stops new traffic. It does not with the " +
+					"`dh` scheduler, with `sh` or `mh` without the fallback flag, over UDP (existing flows stay on the server), " +
+					"or with `persistence` (known clients return to it). There, the default is `remove` and `quiesce` is " +
+					"rejected, although the `expire_quiescent_template` sysctl allows it with `persistence`. A real server can " +
+					"override this setting.",
 			},
-			"drain_timeout": attribute.Duration(d.DrainTimeout, "How long to wait for connections to close when a real "+
-				"server is removed: `0s` (remove immediately) to `24h`. A real server can override this setting."),
+			"drain_timeout": attribute.Duration(d.DrainTimeout, "How long a real server that you remove from the configuration "+
+				"stays in the IPVS table with weight 0, so that its connections can finish: `0s` (remove immediately) to `24h`. "+
+				"It leaves earlier if they have closed. A real server can override this setting."),
 			"slow_start": attribute.Duration(d.SlowStart, "How long a real server's weight takes to ramp up from 1 to "+
 				"its full value after it becomes healthy: `1s` to `1h`, or `0s` to disable slow start. It has no effect "+
 				"at weight 1, so use larger weights, such as 100. A real server can override this setting."),
@@ -268,7 +271,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"notify": notify.Attribute("the virtual server and its real servers", spec.VirtualServerStates(),
 				"How the program receives the notification. `event` passes it as JSON on standard input. The keepalived "+
 					"styles apply only to VRRP instances."),
-			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
+			"timeouts":        lifecycle.TimeoutsAttribute(ctx, serviceTimeoutNotes),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),
 			"meant":           suppressible.Attribute(),

@@ -75,7 +75,7 @@ func addressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 var suppressible = lifecycle.Suppressible{
 	spec.WarningAddressElsewhere: "no VRRP instance has the VIP",
 	spec.WarningNotRedundant:     "no second director can serve it",
-	spec.WarningUnconfirmed:      "no witness can confirm a change",
+	spec.WarningUnconfirmed:      "no backup director can test a change by connecting to the VIP",
 	spec.WarningNoHealthCheck:    "a real server has no health check",
 	spec.WarningServiceDown:      "the service is down",
 	spec.WarningTCPCheckOfMySQL:  "a `tcp` check connects to port 3306",

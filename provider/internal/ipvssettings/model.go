@@ -175,5 +175,5 @@ func ipvsSettingsSchema(ctx context.Context) schema.Schema {
 
 // suppressible lists the codes that lvs_ipvs_settings accepts in meant.
 var suppressible = lifecycle.Suppressible{
-	spec.WarningConnReuseMode: "`conn_reuse_mode = 0` cancels the effect of `expire_nodest_conn`",
+	spec.WarningConnReuseMode: "a `conn_reuse_mode` of 0 cancels the effect of `expire_nodest_conn`",
 }

@@ -27,8 +27,8 @@ var sysctlsObject = attribute.NewObject(nil, func(v *spec.IPVSSysctls) attribute
 		"ip_forward": attribute.BoolPointerField(&v.IPForward, "Whether the host forwards IPv4 packets, as the `nat` forwarding "+
 			"method requires. This is a host-wide setting."),
 		"ipv6_forward": attribute.BoolPointerField(&v.IPv6Forward, "Whether the host forwards IPv6 packets "+
-			"(`net.ipv6.conf.all.forwarding`). A forwarding host ignores router advertisements unless the interface has `accept_ra "+
-			"= 2`."),
+			"(`net.ipv6.conf.all.forwarding`). A forwarding host ignores router advertisements unless the interface has "+
+			"`accept_ra` set to 2."),
 		"ip_nonlocal_bind": attribute.BoolPointerField(&v.IPNonlocalBind, "Whether programs may bind an IPv4 address that the host "+
 			"does not have, so that a proxy which listens only on the VIP can start on a backup. This is a host-wide setting."),
 		"ipv6_nonlocal_bind": attribute.BoolPointerField(&v.IPv6NonlocalBind, "The same for IPv6 (`net.ipv6.ip_nonlocal_bind`)."),

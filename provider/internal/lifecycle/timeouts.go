@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
@@ -28,20 +29,21 @@ func (p *TimeoutsModel) OperationTimeouts() (timeouts.Value, string) { return p.
 // TimeoutDefaultText completes the first sentence in the description of a timeout.
 const TimeoutDefaultText = ", such as `90s`. Defaults to `20m`."
 
-const startupText = " If set, it also replaces the two minutes for which a change waits for new real servers."
+// TimeoutNotes has what only one resource adds to the descriptions of its timeouts. Each is empty or complete sentences.
+type TimeoutNotes struct{ Create, Update, Delete string }
 
 // TimeoutsAttribute returns the schema of timeouts.
-func TimeoutsAttribute(ctx context.Context) schema.Attribute {
+func TimeoutsAttribute(ctx context.Context, notes TimeoutNotes) schema.Attribute {
+	describe := func(verb, onTimeout, note string) string {
+		return strings.TrimSpace("How long to wait for the directors to " + verb + " the object" + TimeoutDefaultText +
+			" On timeout, " + onTimeout + ". " + note)
+	}
+
 	return timeouts.Attributes(ctx, timeouts.Opts{
 		Create: true, Update: true, Delete: true,
-		CreateDescription: "How long to wait for the directors to create the object" + TimeoutDefaultText + " On " +
-			"timeout, the creation is rolled back." + startupText,
-		UpdateDescription: "How long to wait for the directors to update the object" + TimeoutDefaultText + " On " +
-			"timeout, the state records the progress and the next apply continues. A change that makes directors drop " +
-			"each other's adverts is still completed on all of them." + startupText,
-		DeleteDescription: "How long a destroy waits for the directors, and for real servers to drain" + TimeoutDefaultText + " " +
-			"On timeout, the destroy fails, the directors keep draining until `drain_timeout`, and the next destroy " +
-			"checks their progress.",
+		CreateDescription: describe("create", "the creation is rolled back", notes.Create),
+		UpdateDescription: describe("update", "the state records the progress and the next apply continues", notes.Update),
+		DeleteDescription: describe("delete", "the destroy fails and the next destroy continues", notes.Delete),
 	})
 }
 

@@ -36,8 +36,9 @@ func hookObject(states []string, style string) *attribute.Object[spec.Hook] {
 			}, attribute.Unary(attribute.StringSet), attribute.Unary(attribute.StringSetValue)),
 			"timeout": attribute.DurationField(&v.Timeout, "Time after which the program and its child processes are killed, or the "+
 				"webhook request fails: `100ms` to `5m`."),
-			"retry": attribute.OptionalBoolField(&v.Retry, "Whether to run `command` again after a failure, until it succeeds or the "+
-				"state changes. The VIPs count as served only once it has succeeded. Not for virtual servers. Defaults to `false`."),
+			"retry": attribute.OptionalBoolField(&v.Retry, "Whether to run `command` again after a failure, until it succeeds or "+
+				"the state changes. Use it for a hook that clients depend on, such as one that moves a cloud address: status "+
+				"reports the VIPs as not served until it has succeeded. Not for virtual servers. Defaults to `false`."),
 			"repeat": attribute.OptionalDurationField(&v.Repeat, "Time after each run of `command` at which it runs again, while the "+
 				"state lasts: `1s` to `24h`. Not for virtual servers. If unset, it is not repeated."),
 			"secret": secretObject.Field(&v.Secret, "Credential that `command` receives in the environment variable `LVS_SECRET`."),

@@ -50,8 +50,9 @@ func (c *Status) WithDrift(text string) *Status {
 	return &Status{State: Drifted, Drift: strings.TrimPrefix(c.Drift+"; "+text, "; ")}
 }
 
-const statusDescription = "Status of the object on each director, by director name. A plan expects `in_sync` everywhere, " +
-	"so drift on a single director appears as an in-place update."
+const statusDescription = "Status of the object on each director, by director name. A plan expects `in_sync` everywhere. If the " +
+	"object was changed or lost on one director, the plan therefore shows an in-place update of this attribute, and the apply " +
+	"repairs that director."
 
 // DirectorsAttribute returns the schema of directors.
 func DirectorsAttribute() schema.Attribute {

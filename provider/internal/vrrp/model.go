@@ -252,8 +252,9 @@ func (m *instanceModel) validateInAnyFamily(v spec.VRRPInstance) spec.FieldError
 func instanceSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultVRRPInstance()
 	s := schema.Schema{
-		MarkdownDescription: "Manages a VRRP virtual router (RFC 9568): a set of VIPs that one director holds at a time " +
-			"and that fail over to the others. One resource configures all members, so their VIPs and VRID always match.",
+		MarkdownDescription: "Manages a VRRP virtual router (RFC 9568), like `vrrp_instance` in keepalived: a set of virtual IP " +
+			"addresses (VIPs) that one host has at a time, and that move to another if it fails. These hosts run `lvs-agent`, and " +
+			"are called directors. One resource configures all of them, so their VIPs and virtual router ID always match.",
 		Attributes: map[string]schema.Attribute{
 			"name": attribute.MutableName("VRRP instance", "Renaming is done in place and does not cause a failover. "+
 				"Changing `virtual_router_id`, `interface` or the address family in the same apply forces replacement."),
@@ -275,14 +276,16 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"Defaults to `100`. With `members`, set the priority on each member instead.",
 			},
 			"preempt": attribute.Bool(d.Preempt,
-				"Whether a backup takes over from an active director with a lower priority. An active director always "+
-					"yields to a higher priority."),
+				"Whether a backup takes the VIPs from an active director that has a lower priority, as after a reboot. `false` is "+
+					"keepalived's `nopreempt`. It restrains only backups: an active director always steps down when it receives an "+
+					"advert with a higher priority."),
 			"preempt_delay": attribute.Duration(d.PreemptDelay,
 				"How long to wait before preempting an active director with a lower priority, measured from its first "+
 					"received advert: `0s` to `1000s`. The delay does not apply if the active director stops or fails."),
 			"advertisement_interval": attribute.Duration(d.AdvertisementInterval,
-				"Interval between adverts: `10ms` to `40.95s` in steps of `10ms`, or `1s` to `255s` in whole seconds "+
-					"with version 2. Failover after a crash takes slightly more than three intervals."),
+				"Interval between the active director's advertisements (adverts), `advert_int` in keepalived: `10ms` to `40.95s` "+
+					"in steps of `10ms`, or `1s` to `255s` in whole seconds with version 2. Failover after a crash takes slightly "+
+					"more than three intervals."),
 			"virtual_addresses": schema.ListAttribute{
 				ElementType:   cidrtypes.IPPrefixType{},
 				Required:      true,
@@ -323,23 +326,28 @@ func instanceSchema(ctx context.Context) schema.Schema {
 			"yield_on": schema.SetAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
-				MarkdownDescription: "Failures that move the VIPs to a director without them, whatever the weights and `preempt`. " +
-					"With `service`, a tracker that proves the service fails; the VIPs then also stay away from a service that fails " +
-					"repeatedly. With `network`, the director has lost its router or receives nothing. With `superseded`, a replica of " +
-					"its database has been promoted, or its database was a replica and restarted writable. " +
-					"By default, only weights move them. Requires agents of 0.5.0 or later. See " +
-					"[Following the service](../guides/local-services.md#following-the-service).",
+				MarkdownDescription: "Failures that make the active director give the VIPs to a backup that does not have the " +
+					"same failure, whatever the weights and `preempt` are. `service`: a tracker that tests the service fails (see " +
+					"`proves_service`); the VIPs then also stay away from a director whose service fails repeatedly. `network`: " +
+					"the director has lost its router, or receives nothing. `superseded`: its database is no longer the rightful " +
+					"primary, because a replica has been promoted, or because it was a replica and restarted writable. If unset, " +
+					"these failures move the VIPs only through the trackers' weights, as in keepalived. Requires agents of 0.5.0 " +
+					"or later. See [Following the service](../guides/local-services.md#following-the-service).",
 			},
-			"drain_timeout": attribute.OptionalDuration("How long TCP connections to a program on the director, such as a proxy, " +
-				"may finish there after a voluntary move of the VIPs. The rest are then reset, and `0s` resets them immediately. " +
-				"By default, a move breaks them without a reset. Requires agents of 0.5.0 or later. See " +
-				"[Draining connections](../guides/local-services.md#draining-connections)."),
+			"drain_timeout": attribute.OptionalDuration("How long open TCP connections to a program on the director, such as a " +
+				"proxy, may continue there after a planned move of the VIPs. The new active director forwards their packets " +
+				"meanwhile. Connections that remain at the timeout are reset, and `0s` resets them immediately. If unset, a move " +
+				"breaks them without a reset. Requires agents of 0.5.0 or later. See [Draining " +
+				"connections](../guides/local-services.md#draining-connections)."),
 			"service_ports": schema.ListAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
-				MarkdownDescription: "Ports on which programs of the directors serve the VIPs, such as `[443, \"53/udp\"]`, up to " +
-					"64. Status and `lvs-agent doctor` check that the host firewall passes them. Defaults to the ports of the " +
-					"probes that prove the service, except `http` and `grpc` on ports other than 80 and 443.",
+				MarkdownDescription: "Ports on which clients reach a program on the directors through the VIPs, such as `[443, " +
+					"\"53/udp\"]`, up to 64. A backup director [probes them](../guides/serving.md#the-witness), so that status " +
+					"can report an outage, and status and `lvs-agent doctor` check that the host firewall passes them. To also " +
+					"fail over when a program stops listening, track a check of its port. Defaults to the local ports that the " +
+					"tracked check scripts with `proves_service` probe, except those of `http` and `grpc` probes other than 80 " +
+					"and 443, which are often only for monitoring.",
 			},
 			"track_interfaces": trackAttribute("Network interfaces of the directors",
 				"it is up and has a carrier"),
@@ -349,12 +357,15 @@ func instanceSchema(ctx context.Context) schema.Schema {
 				"the arguments of a keepalived notify script, such as `INSTANCE name MASTER 150`. `keepalived_group`, "+
 				"for an instance in a sync group, appends arguments such as `GROUP group MASTER 0`. These two styles use "+
 				"the states `MASTER`, `BACKUP`, `FAULT` and `STOP`."),
-			"timeouts": lifecycle.TimeoutsAttribute(ctx),
+			"timeouts": lifecycle.TimeoutsAttribute(ctx, lifecycle.TimeoutNotes{
+				Update: "A change that makes the directors drop each other's adverts is completed on all of them despite the " +
+					"timeout, because they could otherwise all become active.",
+			}),
 			"directors": schema.SetAttribute{
 				ElementType: types.StringType,
 				Computed:    true,
-				MarkdownDescription: "Names of the member directors. Other resources can reference this, for example " +
-					"`directors = lvs_vrrp_instance.web.directors`.",
+				MarkdownDescription: "Names of the member directors. To put another resource on the same directors, set its " +
+					"`directors` to this, such as `lvs_vrrp_instance.web.directors`.",
 			},
 			"director_status": placement.StatusAttribute(),
 			"meant":           suppressible.Attribute(),

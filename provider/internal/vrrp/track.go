@@ -9,20 +9,24 @@ import (
 
 var trackObject = attribute.NewObject(nil, func(v *spec.Track) attribute.Fields {
 	return attribute.Fields{
-		"weight": attribute.IntField(&v.Weight, "Priority adjustment, -253 to 253. A positive weight raises the priority while the "+
-			"tracker passes, and a negative weight lowers it while the tracker fails. With 0, the instance is in `fault` while the "+
-			"tracker fails."),
+		"weight": attribute.IntField(&v.Weight, "Priority adjustment, -253 to 253. A positive weight raises the priority while "+
+			"the tracker passes, and a negative weight lowers it while the tracker fails. It causes a failover only if it "+
+			"outweighs the gap between the members' priorities. With 0, a failure puts the instance in `fault`, where this "+
+			"director does not take the VIPs even if no other one can."),
 		"inverse": attribute.BoolField(&v.Inverse, "Whether to invert the result. A negative weight then applies while the tracker "+
 			"passes and a positive weight while it fails. With weight 0, the instance is in `fault` while the tracker passes."),
-		"proves_service": attribute.BoolPointerField(&v.ProvesService, "Whether a director on which the tracker fails cannot serve "+
-			"the VIPs. If `true`, status reports them as not served or not redundant, and an apply that makes the tracker fail on "+
-			"every director is rejected. Set `false` for a tracker that only selects a role or a preference. Defaults to `true` for "+
-			"a check script with probes or a `unit`, unless `inverse` is set. See [VIPs](../guides/serving.md#vips).").
+		"proves_service": attribute.BoolPointerField(&v.ProvesService, "Whether this tracker tests the service that clients use, "+
+			"so that a director on which it fails cannot serve them. If `true`, status reports a failure on the active director "+
+			"as an outage, and one on a backup as lost redundancy. `yield_on` can act on it, and an apply that makes it fail on "+
+			"every director is rejected. Set `false` for a tracker that only selects a role or expresses a preference. Defaults "+
+			"to `true` for a check script with probes or a `unit`, unless `inverse` is set. For other trackers, [status cannot "+
+			"tell](../guides/serving.md#vips) until you set it.").
 			IfUnknown(func() { v.ProvesService = nil }),
 	}
 })
 
 // trackAttribute is a map of tracked objects that change the priority. passes describes when one of them passes.
 func trackAttribute(description, passes string) schema.Attribute {
-	return trackObject.Map(description + " to track, by name. Each adjusts the priority, and passes while " + passes + ".")
+	return trackObject.Map(description + " to track, by name. Each entry is a *tracker*, which adjusts the director's priority by " +
+		"its `weight`. It passes while " + passes + ".")
 }
