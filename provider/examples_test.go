@@ -163,6 +163,12 @@ func appliedExamples() []string {
 	}
 }
 
+// isExcerpt reports whether an example only shows how to write an attribute or a resource, and omits the rest of a service.
+func isExcerpt(example string) bool {
+	isReference := strings.HasPrefix(example, "resources/") || strings.HasPrefix(example, "data-sources/")
+	return isReference || example == "guides/vrrp" || example == "guides/limits"
+}
+
 // validExamples are those that are validated and not applied.
 func validExamples() []string {
 	return []string{"provider", "guides/index", "guides/maintenance", "guides/pipelines"}
@@ -187,8 +193,12 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 			w.env = append(w.env, "TF_VAR_webhook_secret=what-signs-all-the-webhooks-of-a-test", "TF_VAR_database_password=secret", "TF_VAR_cloud_token=secret",
 				"TF_VAR_vrrp_key="+strings.Repeat("5a", 32))
 			w.must(t, "apply", "-auto-approve")
-			if output := w.must(t, "plan", "-detailed-exitcode"); !strings.Contains(output, "No changes.") {
+			output := w.must(t, "plan", "-detailed-exitcode")
+			if !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)
+			}
+			if strings.Contains(output, adviceSummary) && !isExcerpt(example) {
+				t.Errorf("people copy this example, but its plan warns:\n%s", output)
 			}
 			w.must(t, "destroy", "-auto-approve")
 			for name, d := range directors {

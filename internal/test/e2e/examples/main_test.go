@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -115,6 +116,9 @@ func (s *deployment) wantNoChanges(t *testing.T) {
 	changes, plan, err := s.tf.HasChanges(t.Context())
 	if err != nil || changes {
 		t.Fatalf("the plan after the apply has changes (%v):\n%s", err, plan)
+	}
+	if strings.Contains(plan, "Is Not Fully Protected") {
+		t.Errorf("people copy this example, but its plan warns:\n%s", plan)
 	}
 }
 
