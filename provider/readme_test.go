@@ -40,6 +40,16 @@ func readmeBlock(t *testing.T, text string) string {
 	return ""
 }
 
+func TestReadmeShowsTheTutorialsPair(t *testing.T) {
+	t.Parallel()
+	swapProxies := strings.NewReplacer("nginx.service", "haproxy.service", "haproxy.service", "nginx.service")
+	want := swapProxies.Replace(exampleFiles(t)["getting-started/main.tf"])
+
+	if diff := cmp.Diff(want, strings.TrimSpace(readmeBlock(t, "haproxy.service"))); diff != "" {
+		t.Errorf("the README does not show examples/getting-started/main.tf for HAProxy (-file +README):\n%s", diff)
+	}
+}
+
 // This compares the plan's values. internal/test/e2e/installtest compares Terraform's rendering.
 func TestReadmeExampleAppliesAndShowsDrift(t *testing.T) {
 	t.Parallel()

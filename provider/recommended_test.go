@@ -15,9 +15,11 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	examples := exampleFiles(t)
+	const members = "members = { d1 = { priority = 150 }, d2 = { priority = 100 } }" // which a single director does not need
 
 	for name, text := range map[string]string{
-		"README":   readmeBlock(t, `module "proxy"`),
+		"README":   readmeBlock(t, "haproxy.service"),
+		"Try it":   strings.Replace(examples["quickstart/main.tf"], "service_ports", members+"\nservice_ports", 1),
 		"index":    examples["provider/provider.tf"],
 		"tutorial": examples["getting-started/main.tf"],
 		"convert":  recommendedConversion(t),
@@ -25,7 +27,7 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
-			w := terraformWorkspace(t, "", providerBlock(directors, "token_file = null", "ca_cert_file = null"))
+			w := terraformWorkspace(t, "", providerBlock(directors, "endpoint = null", "token_file = null", "ca_cert_file = null"))
 			w.env = append(w.env, "TF_VAR_interface=eth0", "TF_VAR_endpoints={}")
 			copyModules(t, w.dir)
 			w.write(t, "main.tf", text)

@@ -20,9 +20,23 @@ variable "interface" {
   description = "The directors' network interface, as in `ip -brief address`"
 }
 
-resource "lvs_check_script" "nginx" {
-  name = "nginx"
-  unit = "nginx.service"
+# Fails as soon as the proxy exits.
+resource "lvs_check_script" "unit" {
+  name = "proxy-unit"
+  unit = "nginx.service" # or "haproxy.service"
+}
+
+# These two fail if the proxy hangs, or stops serving one port.
+resource "lvs_check_script" "http" {
+  name = "proxy-http"
+  http = { port = 80, path = "/healthz" }
+  fall = 2
+}
+
+resource "lvs_check_script" "https" {
+  name = "proxy-https"
+  http = { port = 443, path = "/healthz", tls = { verify = false } }
+  fall = 2
 }
 
 resource "lvs_vrrp_instance" "web" {
@@ -30,12 +44,16 @@ resource "lvs_vrrp_instance" "web" {
   virtual_router_id = 51 # unique on the network
   interface         = var.interface
   virtual_addresses = ["192.0.2.100/24"]
-  service_ports     = [80] # which the backup probes on the VIP
-  track_scripts     = { (lvs_check_script.nginx.name) = { weight = -60 } }
-  yield_on          = ["service", "network"] # prefer a host whose nginx and network work
+  service_ports     = [80, 443]              # which the backup probes on the VIP
+  yield_on          = ["service", "network"] # prefer a host whose proxy and network work
   drain_timeout     = "5m"                   # let open connections finish after a planned move
   members = {
     d1 = { priority = 150 } # the highest priority holds the VIP
     d2 = { priority = 100 }
+  }
+  track_scripts = {
+    (lvs_check_script.unit.name)  = { weight = -60 }
+    (lvs_check_script.http.name)  = { weight = -60 }
+    (lvs_check_script.https.name) = { weight = -60 }
   }
 }

@@ -15,6 +15,13 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
+# The module checks the unit and port 80.
+resource "lvs_check_script" "https" {
+  name = "proxy-https"
+  http = { port = 443, path = var.health_path, tls = { verify = false } }
+  fall = 2
+}
+
 module "proxy" {
   source = "../modules/proxy-pair"
 
@@ -24,5 +31,7 @@ module "proxy" {
   interface         = var.interface
   unit              = var.unit
   health_path       = var.health_path
+  service_ports     = [80, 443]
+  track_scripts     = { (lvs_check_script.https.name) = { weight = -60 } }
   recommended       = true
 }

@@ -30,7 +30,7 @@ variable "unit" {
 }
 
 variable "health_path" {
-  description = "Path on port 80 for which the proxy returns 200."
+  description = "Path on ports 80 and 443 for which the proxy returns 200."
   type        = string
   default     = "/healthz"
 }

@@ -21,12 +21,13 @@ resource "lvs_vrrp_instance" "vip" {
   virtual_router_id = 51
   interface         = "eth0"
   virtual_addresses = ["192.0.2.100/24"]
+  service_ports     = [80]
   track_scripts     = { (lvs_check_script.proxy.name) = { weight = -60 } }
   yield_on          = ["service", "network"] # prefer a host whose proxy and network work
   drain_timeout     = "5m"                   # let open connections finish after a planned move
 }
 
-# These two balance another port of the VIP across backends.
+# These three balance another port of the VIP across backends.
 resource "lvs_virtual_server" "app" {
   name              = "app"
   address           = "192.0.2.100"
@@ -41,4 +42,9 @@ resource "lvs_real_server" "app" {
   virtual_server = lvs_virtual_server.app.name
   address        = each.value
   port           = 8080
+}
+
+resource "lvs_ipvs_settings" "all" {
+  connection_sync = { interface = "eth0", sync_id = 51 } # open connections survive a failover
+  sysctls         = { ip_forward = true, expire_nodest_conn = true }
 }

@@ -241,7 +241,7 @@ func TestTutorialCopiesTheCredentialsAsInitPrints(t *testing.T) {
 	printed := install.Director{Dir: "/etc/lvs-agent", Name: "d1", Address: netip.MustParseAddrPort("192.0.2.11:8443")}.TerraformSteps()
 	copying := squeeze(strings.ReplaceAll(strings.Split(printed, "\n\n")[1], "192.0.2.11", "d1"))
 
-	if !strings.Contains(squeeze(string(read(t, "../../..", "docs/guides/getting-started.md"))), "$ "+copying+" $ ") {
+	if !strings.Contains(squeeze(string(read(t, "../../..", "docs/guides/getting-started.md"))), "$ "+copying+" ```") {
 		t.Errorf("the tutorial lacks the command %s", copying)
 	}
 }

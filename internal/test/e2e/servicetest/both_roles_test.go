@@ -141,6 +141,7 @@ func newBothRoles(t *testing.T) *bothRoles {
 	}
 	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), bothRolesExample, b.running...)
 	g.run(t, guideCommand{prompt: "$", line: echoService})
+	g.run(t, guideCommand{prompt: "$", line: copyCredentials(t)})
 	for _, step := range guideSteps(t, bothRolesExample+"/README.md") {
 		for _, c := range step.commands {
 			t.Logf("%s %s\n%s", c.prompt, c.line, g.run(t, c))

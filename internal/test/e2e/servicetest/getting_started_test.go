@@ -30,9 +30,10 @@ const (
 // tutorialPages create the VIP, and then balance a service on it.
 var tutorialPages = []string{"../../../../templates/guides/getting-started.md.tmpl", "../../../../templates/guides/choosing.md.tmpl"}
 
+// Besides the proxy's own setup and certificate, the first apply is at most the eighth command.
 func TestGettingStartedTakesEightCommands(t *testing.T) {
 	t.Parallel()
-	all := tutorialCommands(t)
+	all := stepCommands(t, tutorialPages[0], "1. Install the agents", "3. Create the VIP")
 	if n := 1 + slices.IndexFunc(all, func(c guideCommand) bool { return strings.HasPrefix(c.line, "terraform apply") }); n == 0 || n > 8 {
 		t.Errorf("the first apply is command %d: %v", n, all)
 	}
@@ -171,9 +172,10 @@ func (p *pair) followTutorial(t *testing.T, g guide, commands []guideCommand) {
 			for _, m := range p.running {
 				installFile(t, m, packageWith(t, "1.0.0", "", ""), "/root/lvs-agent.deb", 0o644)
 			}
-		case strings.HasSuffix(c.line, ".deb nginx"): // the image has the package, with its service disabled
-			c.line += "; systemctl start nginx"
-			g.runShown(t, c)
+		case strings.HasPrefix(c.line, copyCertificate):
+			p.setUpProxies(t, g, "nginx")
+		case c.line == "lvs-agent status --cluster", strings.HasSuffix(c.line, "https://192.0.2.100/"):
+			output = g.awaitShown(t, c)
 		case strings.HasSuffix(c.line, "--admit"): // which waits for the next command
 			join = admit(t, p.d1, c, admitted)
 		case join != "":
@@ -193,6 +195,26 @@ func (p *pair) followTutorial(t *testing.T, g guide, commands []guideCommand) {
 	}
 	p.stopClient = lab.Background(t, p.client.Run)
 	p.waitForBothServers(t)
+}
+
+// copyCertificate starts the last command with a prompt in the tutorial's setup of the proxy.
+const copyCertificate = "scp vip.pem"
+
+// setUpProxies copies the tutorial's certificate to the VMs, which have no SSH, and runs its commands for a proxy.
+func (p *pair) setUpProxies(t *testing.T, g guide, proxy string) {
+	t.Helper()
+	page, err := os.ReadFile(tutorialPages[0])
+	must(t, err)
+	configure := regexp.MustCompile("apt install " + proxy + "\n```\n[^`]*```shell\n([^`]+)").FindSubmatch(page)
+	if configure == nil {
+		t.Fatalf("the tutorial does not configure %s", proxy)
+	}
+
+	for _, m := range p.running {
+		installFile(t, m, filepath.Join(g.shell.Dir(), "vip.pem"), "/root/vip.pem", 0o600)
+		// The image has the package, with its service disabled.
+		shell(t, m, fmt.Sprintf("cd /root\nsystemctl enable --now %s\n%s", proxy, configure[1]))
+	}
 }
 
 // wantRejectionOnTheStatusPage opens the page with the tutorial's credentials, and reads its stream.

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -104,6 +105,20 @@ func guideSteps(t *testing.T, page string) (steps []guideStep) {
 		t.Fatalf("%s has no commands", page)
 	}
 	return steps
+}
+
+// stepCommands returns the commands of the sections with these titles.
+func stepCommands(t *testing.T, page string, titles ...string) (all []guideCommand) {
+	t.Helper()
+	steps := guideSteps(t, page)
+	for _, title := range titles {
+		i := slices.IndexFunc(steps, func(step guideStep) bool { return step.title == title })
+		if i < 0 {
+			t.Fatalf("%s has no commands under %q", page, title)
+		}
+		all = append(all, steps[i].commands...)
+	}
+	return all
 }
 
 var isPrompt = regexp.MustCompile(`^(d\d#|\$)$`)

@@ -66,7 +66,7 @@ const stepsThatOnlyVerify = 2
 
 func TestMigrationTakesSixteenCommands(t *testing.T) {
 	t.Parallel()
-	commands := 0
+	commands := 1 // the guide links to the command that copies the credentials
 	for _, step := range guideSteps(t, migrationGuide) {
 		if step.title != "Rollback" {
 			commands += len(step.commands)
@@ -249,6 +249,7 @@ func (m *migration) runAsOperator(t *testing.T, c guideCommand) (output string) 
 	case strings.HasPrefix(c.line, "lvs-agent convert"):
 		c.line += " || [ $? = 3 ]" // there are TODOs
 	case strings.HasPrefix(c.line, "export "):
+		m.run(t, guideCommand{prompt: "$", line: copyCredentials(t)})
 		c.line = strings.Replace(c.line, "YOUR_AUTH_PASS", "1111", 1)
 	case c.line == "lvs-agent status":
 		c.prints = "backup"

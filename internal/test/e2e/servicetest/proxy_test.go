@@ -17,27 +17,9 @@ import (
 
 const proxyGuide = "../../../../templates/guides/proxy.md.tmpl"
 
-// proxies has the script that makes each proxy respond with its host's name, and to /healthz as in the guide.
-//
-// Without maxconn, each new HAProxy worker initializes tables for 524,288 descriptors while no worker accepts connections.
-// In a VM on a busy host, that makes a reload an outage of several seconds, which rightly moves the VIP.
-var proxies = map[string]string{
-	"haproxy": `cat >>/etc/haproxy/haproxy.cfg <<END
-global
-  maxconn 1000
-frontend web
-  bind :80
-  monitor-uri /healthz
-  http-request return content-type text/plain string $(hostname)
-END`,
-	"nginx": `cat >/etc/nginx/sites-enabled/default <<END
-server {
-  listen 80;
-  location = /healthz { return 200; }
-  location / { return 200 $(hostname); }
-}
-END`,
-}
+// limitHAProxy sets maxconn. Without it, each new HAProxy worker initializes tables for 524,288 descriptors while no worker
+// accepts connections. In a VM on a busy host, that makes a reload an outage of several seconds, which rightly moves the VIP.
+const limitHAProxy = `sed -i '/^global/a maxconn 1000' /etc/haproxy/haproxy.cfg`
 
 // proxyPair is two hosts that run a proxy, and a client of their VIP.
 type proxyPair struct {
@@ -59,7 +41,7 @@ func TestVIPFollowsHAProxy(t *testing.T) {
 // The log has the client's gaps with both programs.
 func TestVIPFollowsEachProxyLikeKeepalived(t *testing.T) {
 	testmark.Full(t, "TestVIPFollowsHAProxy")
-	for proxy := range proxies {
+	for _, proxy := range []string{"haproxy", "nginx"} {
 		t.Run(proxy, func(t *testing.T) {
 			t.Parallel()
 			p := newProxyPair(t, proxy)
@@ -76,7 +58,7 @@ func TestVIPFollowsEachProxyLikeKeepalived(t *testing.T) {
 	}
 }
 
-// newProxyPair follows the guide, including its mistake.
+// newProxyPair applies the guide's module to the tutorial's proxies, and makes the guide's mistake.
 func newProxyPair(t *testing.T, proxy string) *proxyPair {
 	t.Helper()
 	go func() { _, _ = builtPackage() }()
@@ -85,21 +67,29 @@ func newProxyPair(t *testing.T, proxy string) *proxyPair {
 	defer p.logJournals(t)
 	p.joinAgents(t)
 	for _, m := range p.running {
-		shell(t, m, fmt.Sprintf("%s\nsystemctl enable --now %s lvs-agent", proxies[proxy], proxy))
+		shell(t, m, limitHAProxy+"\nsystemctl enable --now lvs-agent")
 	}
 	p.client = traffic.NewProbe(network.Host(t, "client", "192.0.2.1/24"), netip.AddrPortFrom(virtualAddress, 80), 40*time.Millisecond)
 	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), "../../../../examples/proxy-pair", p.running...)
 	g.shell.Setenv("TF_VAR_unit", proxy+".service")
-	steps := guideSteps(t, proxyGuide)
-	for _, c := range steps[0].commands {
+	g.run(t, guideCommand{prompt: "$", line: copyCredentials(t)})
+	for _, c := range stepCommands(t, tutorialPages[0], "2. Set up the proxy") {
+		if !strings.HasPrefix(c.line, copyCertificate) {
+			g.runShown(t, c)
+		}
+	}
+	p.setUpProxies(t, g, proxy)
+
+	for _, c := range stepCommands(t, proxyGuide, "The same pair as a module") {
 		g.runShown(t, c)
 	}
 	lab.Background(t, p.client.Run)
 	p.waitForResponsesFrom(t, "d1")
 	p.undisturbed(t, "a typo", func() {
-		for _, c := range steps[1].commands {
-			g.runShown(t, c)
-		}
+		apply := stepCommands(t, proxyGuide, "A mistake in a check")[0]
+		apply.line += " -var unit=ngnix.service"
+		g.runShown(t, apply)
+		g.run(t, guideCommand{prompt: "$", line: "terraform plan", prints: "No changes."})
 	})
 	return p
 }

@@ -65,13 +65,13 @@ func withoutProxy(t *testing.T, dir string, commands []guideCommand) (kept []gui
 	t.Helper()
 	file := filepath.Join(dir, "main.tf")
 	text, err := os.ReadFile(file)
-	check := regexp.MustCompile(`resource "lvs_check_script"[^}]*}|track_scripts.*|service_ports.*|"service", `)
+	check := regexp.MustCompile(`(?s:resource "lvs_check_script".*?\n}|track_scripts.*?\n  })|service_ports.*|"service", `)
 	must(t, err, os.WriteFile(file, check.ReplaceAll(text, nil), 0o600))
-	skipped := regexp.MustCompile(`nginx|/var/www|doctor`) // the test runs doctor afterward
+	skipped := regexp.MustCompile(`nginx|vip\.pem|doctor`) // the test runs doctor afterward
 	for _, c := range commands {
-		c.line = strings.NewReplacer(".deb nginx", ".deb", tutorialInterface, "eth0").Replace(c.line)
+		c.line = strings.ReplaceAll(c.line, tutorialInterface, "eth0")
 		switch {
-		case strings.HasSuffix(c.line, "http://192.0.2.100/"):
+		case strings.HasSuffix(c.line, "://192.0.2.100/"):
 			c = guideCommand{prompt: "d2#", line: "ping -c 1 192.0.2.100"}
 		case c.prompt != "$" && !strings.HasSuffix(c.line, "--admit"), strings.HasPrefix(c.line, "terraform apply") && c.prints == "":
 			c.transcript = ""

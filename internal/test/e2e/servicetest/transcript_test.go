@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 // runShown runs a command, and checks the exit status and output that the page shows for it.
@@ -17,6 +20,16 @@ func (g *guide) runShown(t *testing.T, c guideCommand) (output string) {
 	if line := missingLine(c.transcript, output); line != "" {
 		t.Errorf("%s does not print the line %q", c.line, line)
 	}
+	return output
+}
+
+// awaitShown repeats a command until it prints what the page shows, because a reader types more slowly than the VIP moves.
+func (g *guide) awaitShown(t *testing.T, c guideCommand) (output string) {
+	t.Helper()
+	lab.Poll(t, time.Second, c.line+" prints "+c.transcript, func() bool {
+		output = g.run(t, guideCommand{prompt: c.prompt, line: c.line + " || true"})
+		return missingLine(c.transcript, output) == ""
+	})
 	return output
 }
 

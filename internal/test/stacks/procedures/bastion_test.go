@@ -16,7 +16,7 @@ func (s *site) useBastion(t *testing.T) {
 	s.addHost(t, "bastion", "192.0.2.3")
 	s.run(t, admin, "cp main.tf direct; ip route add prohibit 192.0.2.8/29")
 	change := func(fall int) {
-		s.edit(t, `name = "nginx"(\nfall = \d)?`, fmt.Sprintf("name = \"nginx\"\nfall = %d", fall))
+		s.edit(t, `name = "proxy-unit"(\nfall = \d)?`, fmt.Sprintf("name = \"proxy-unit\"\nfall = %d", fall))
 	}
 	forward := func() string { return s.follow(t, "bastion", "Forward a port for each director") }
 
@@ -49,8 +49,7 @@ func TestFirstApplyThroughTunnel(t *testing.T) {
 	s := newSite(t)
 	s.joinAgents(t)
 	s.addHost(t, "bastion", "192.0.2.3")
-	s.run(t, "d1", startNginx)
-	s.run(t, "d2", startNginx)
+	s.setUpProxies(t, nginx)
 	s.write(t, "main.tf", readFile(t, "examples/getting-started/main.tf"))
 	s.copyCredentials(t)
 	s.run(t, admin, "export TF_VAR_interface=eth0; terraform init")
@@ -58,7 +57,7 @@ func TestFirstApplyThroughTunnel(t *testing.T) {
 	steps := guide(t, "bastion", "Forward a port for each director")
 	documented := readFile(t, "examples/guides/bastion/provider.tf")
 	s.edit(t, providerBlock, partnerEndpoint.ReplaceAllString(documented, ""))
-	wantOutput(t, s.enter(t, steps.commands(t)...), steps.quoted(t, "Cannot Reach"), "partner_endpoint", "2 added")
+	wantOutput(t, s.enter(t, steps.commands(t)...), steps.quoted(t, "Cannot Reach"), "partner_endpoint", "4 added")
 	s.awaitServer(t, "d1")
 
 	s.startClient(t, "d1")

@@ -22,8 +22,8 @@ const (
 	requestTimeout = 2500 * time.Millisecond
 )
 
-// startClient sends requests to the VIP until the test or subtest ends. The directors must serve them in this order. The
-// tutorial has no drain_timeout, so each move may break the request that is in flight, but no other request may fail.
+// startClient sends requests to the VIP until the test or subtest ends. The directors must serve them in this order. Each
+// move may break the request that is in flight, but no other request may fail.
 func (s *site) startClient(t *testing.T, want ...string) {
 	t.Helper()
 	var servers []string

@@ -80,9 +80,8 @@ func withCloudInitCredentials(t *testing.T) *site {
 	s.run(t, admin, "install jq /usr/bin; terraform init")
 
 	s.follow(t, "new-hosts", "Renew certificates")
-	for _, n := range s.Directors {
-		s.run(t, n.Name, "hostname >/var/www/html/index.html; systemctl enable --now nginx lvs-agent")
-	}
+	s.setUpProxies(t, nginx)
+	s.onBoth(t, "systemctl enable --now lvs-agent")
 	s.run(t, admin, "terraform apply")
 	must(t, s.AwaitAllIsWell(t.Context()))
 	return s

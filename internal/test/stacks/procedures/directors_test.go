@@ -21,7 +21,8 @@ func (s *site) addAndRemoveDirector(t *testing.T) {
 func (s *site) addThirdDirector(t *testing.T) {
 	t.Helper()
 	s.addDirector(t, "d3", "192.0.2.13")
-	s.run(t, "d3", startNginx)
+	s.run(t, admin, "ssh d1 sudo cat /etc/nginx/vip.pem | ssh d3 'cat >vip.pem'")
+	s.setUpProxy(t, "d3")
 
 	adding := guide(t, "runbooks", "Add or replace a director")
 	for _, lines := range addedLine.FindAllStringSubmatch(adding.blocks(t, "diff")[0], -1) {
@@ -109,7 +110,7 @@ func (s *site) reboot(t *testing.T) {
 	steps := guide(t, "upgrading", "Reboot a director")
 
 	s.run(t, "d1", steps.quoted(t, "lvs-agent status"), "all is well")
-	must(t, s.hosts["d1"].ShutDown(t.Context(), "systemctl enable nginx ssh; "+steps.quoted(t, "reboot")))
+	must(t, s.hosts["d1"].ShutDown(t.Context(), s.proxy.adapt("systemctl enable nginx ssh; ")+steps.quoted(t, "reboot")))
 	s.awaitServer(t, "d2")
 	must(t, s.hosts["d1"].Boot(t.Context()))
 

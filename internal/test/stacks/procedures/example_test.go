@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,16 +25,17 @@ func withExample(t *testing.T, example string, stack stacks.Stack) exampleSite {
 	t.Helper()
 	s := exampleSite{site: newSite(t), example: example, stack: stack}
 	s.joinAgents(t)
-	s.copyExample(t)
+	s.copyCredentials(t)
+	s.copyExample(t, example)
 	return s
 }
 
-func (s exampleSite) copyExample(t *testing.T) {
+func (s *site) copyExample(t *testing.T, example string) {
 	t.Helper()
-	archive, err := exec.CommandContext(t.Context(), "tar", "-cC", repository+"/examples", "modules", s.example).Output()
+	archive, err := exec.CommandContext(t.Context(), "tar", "-cC", repository+"/examples", "modules", example).Output()
 	must(t, err)
 	s.write(t, "examples.tar", string(archive))
-	s.run(t, admin, "tar -xf examples.tar -C ..; cp ../"+s.example+"/*.tf .")
+	s.run(t, admin, "tar -xf examples.tar -C ..; cp ../"+example+"/*.tf .")
 }
 
 func (s exampleSite) startService(t *testing.T) {
@@ -50,22 +52,27 @@ func (s exampleSite) applyExample(t *testing.T) (output string) {
 	return output
 }
 
-// perform runs commands, after which a director must serve the client. A reader types more slowly than a check fails, so a
-// status command that does not wait is repeated until it prints what the page shows.
+// perform runs commands, after which a director must serve the client.
 func (s exampleSite) perform(t *testing.T, server string, commands ...command) {
 	t.Helper()
+	s.observe(t, commands...)
+	must(t, s.stack.AwaitServer(t.Context(), s.Site, server))
+}
+
+// observe runs commands and shows their effect. A reader types more slowly than a check fails, so a request to the VIP, or a
+// status command that does not wait, is repeated until it prints what the page shows.
+func (s *site) observe(t *testing.T, commands ...command) {
+	t.Helper()
 	for _, c := range commands {
-		switch c.line {
-		case clusterStatus:
+		switch {
+		case c.line == clusterStatus, strings.HasSuffix(c.line, "://"+stacks.VIP+"/"):
 			s.awaitOutput(t, c.host, c.line, c.shown...)
-		case "terraform apply":
+		case c.line == "terraform apply":
 			wantNoWarning(t, s.enter(t, c))
 		default:
 			s.enter(t, c)
 		}
 	}
-
-	must(t, s.stack.AwaitServer(t.Context(), s.Site, server))
 }
 
 const clusterStatus = "lvs-agent status --cluster"
@@ -79,7 +86,7 @@ func (s *site) awaitOutput(t *testing.T, host, line string, texts ...string) {
 
 	var output string
 	err := lab.Await(ctx, func() (err error) {
-		output, err = s.hosts[host].Output(t.Context(), line)
+		output, err = s.hosts[host].Output(t.Context(), enterHome(host)+line)
 		return errors.Join(err, checkOutput(output, texts...), lab.Sleep(t.Context(), pace))
 	})
 

@@ -28,8 +28,6 @@ var drainProgress = regexp.MustCompile(`\d+ connections open, \S+`)
 
 func (s *site) drainConnection(t *testing.T) {
 	s.startClient(t, "d1", "d2", "d1")
-	s.edit(t, "members =", "drain_timeout = \"5m\"\nmembers =")
-	wantNoWarning(t, s.run(t, admin, "terraform apply"))
 
 	open, err := s.Client.DialContext(t.Context(), "tcp", stacks.VIP+":80")
 	must(t, err)
@@ -62,6 +60,9 @@ func (s *site) duplicateVIP(t *testing.T) {
 	s.startClient(t, "d1")
 }
 
+// listenOnlyOnVIP replaces the wildcard listeners in nginx's files with one on the VIP, and one for the checks.
+const listenOnlyOnVIP = `sed -Ei '/listen \[/d; s/listen ([0-9].*;)/listen ` + stacks.VIP + `:\1 listen 127.0.0.1:\1/' `
+
 func (s *site) bindOnlyVIP(t *testing.T) {
 	s.startClient(t, "d1", "d2")
 	ctx, d2 := t.Context(), s.hosts["d2"]
@@ -69,9 +70,8 @@ func (s *site) bindOnlyVIP(t *testing.T) {
 
 	s.write(t, "bind.tf", readFile(t, "examples/guides/local-services/nonlocal-bind.tf"))
 	wantNoWarning(t, s.run(t, admin, "terraform apply"))
-	must(t,
-		d2.WriteFile(ctx, "/etc/nginx/sites-enabled/default", "server { listen "+stacks.VIP+":80; root /var/www/html; }"),
-		d2.WriteFile(ctx, "/etc/systemd/system/nginx.service.d/vip.conf", "[Unit]\n"+order+"\n"))
+	s.run(t, "d2", listenOnlyOnVIP+nginxSite+" /etc/nginx/snippets/vip.conf")
+	must(t, d2.WriteFile(ctx, "/etc/systemd/system/nginx.service.d/vip.conf", "[Unit]\n"+order+"\n"))
 
 	// A container keeps its network's sysctls through a reboot, unlike a host.
 	s.run(t, "d2", "systemctl enable nginx; systemctl stop lvs-agent; sysctl net.ipv4.ip_nonlocal_bind=0")

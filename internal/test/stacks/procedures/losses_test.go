@@ -51,7 +51,7 @@ func TestLossOfStateWithoutBackup(t *testing.T) {
 	s.run(t, "d1", steps.quoted(t, "lvs-agent restore --empty"))
 	s.run(t, "d1", steps.quoted(t, "ip address del")+" "+stacks.VIP+"/24 dev eth0")
 	s.startClient(t, "d2", "d1")
-	s.run(t, admin, "terraform apply", `"missing"`, "2 changed")
+	s.run(t, admin, "terraform apply", `"missing"`, "4 changed")
 
 	s.awaitServer(t, "d1")
 	s.wantSettled(t)
@@ -65,14 +65,14 @@ func TestCatchUpAfterMissedDestroy(t *testing.T) {
 	catchUp := steps.quoted(t, "lvs-agent catch-up")
 
 	s.run(t, "d2", "systemctl stop lvs-agent")
-	s.run(t, admin, steps.quoted(t, "LVS_ON_UNREACHABLE")+" terraform apply -destroy", "2 destroyed")
+	s.run(t, admin, steps.quoted(t, "LVS_ON_UNREACHABLE")+" terraform apply -destroy", "4 destroyed")
 	s.run(t, "d2", "systemctl start lvs-agent")
 	s.awaitOutput(t, "d2", clusterStatus, "PROBLEM", catchUp, steps.quoted(t, "this director has missed"), catchUp)
 	s.run(t, "d1", "! "+clusterStatus+" | grep 'terraform apply'")
 
-	s.run(t, "d2", catchUp+" --dry-run", "would delete … web", "would delete … nginx")
-	s.run(t, "d2", catchUp, "deleted … web", "deleted … nginx")
+	s.run(t, "d2", catchUp+" --dry-run", "would delete … web", "would delete … proxy-unit")
+	s.run(t, "d2", catchUp, "deleted … web", "deleted … proxy-unit")
 	s.run(t, "d2", catchUp, "no other director knows of a change")
 	s.run(t, "d2", "! ip address | grep "+stacks.VIP)
-	must(t, s.AwaitAllIsWell(t.Context()))
+	s.awaitOutput(t, "d2", clusterStatus, "No VIP or virtual server is configured", "d2 no local problem", "d1 no local problem")
 }

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks/proxy"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
@@ -12,64 +11,42 @@ import (
 func TestProxyPagesWorkInOrder(t *testing.T) {
 	testmark.Full(t, "TestGettingStartedEndsWithAServiceThatSurvives", "TestVIPFollowsHAProxy")
 	t.Parallel()
-	s := exampleSite{site: afterTutorial(t), example: "proxy-pair", stack: proxy.HAProxy()}
+	s := afterTutorialWith(t, haproxy)
 
 	inTurn(t,
-		step{"proxy", s.replaceTutorial},
+		step{"redirect", s.redirectHAProxy},
 		step{"monitoring", s.monitorProxy},
-		step{"drill", s.drillProxy},
-		step{"reboot", s.rebootProxy},
+		step{"drill", s.drill},
+		step{"reboot", s.reboot},
 		step{"upgrade", s.upgradeInPlace})
 }
 
-// forProxy replaces the name of the tutorial's instance with that of the proxy example.
-func forProxy(line string) string { return strings.ReplaceAll(line, "web", "proxy") }
+// redirectHAProxy removes the redirect again, because the client does not follow it.
+func (s *site) redirectHAProxy(t *testing.T) {
+	rule := strings.TrimSpace(guide(t, "proxy", "Redirect HTTP to HTTPS").blocks(t, "haproxy")[0])
+	s.onBoth(t, "sed -i.good '/monitor-uri/a "+rule+"' "+haproxyConfig+"; systemctl reload haproxy")
+	s.wantRedirect(t)
 
-func (s exampleSite) replaceTutorial(t *testing.T) {
-	setup := guide(t, "proxy", "Setup")
-	s.run(t, admin, setup.quoted(t, "terraform destroy")+" -auto-approve", "2 destroyed")
-	for _, n := range s.Directors {
-		s.run(t, n.Name, "systemctl disable --now nginx")
-	}
-
-	s.copyExample(t)
-	s.startService(t)
-	s.perform(t, "d1", setup.commands(t)...)
+	s.onBoth(t, "mv "+haproxyConfig+".good "+haproxyConfig+"; systemctl reload haproxy")
+	s.awaitServer(t, "d1")
 }
 
-func (s exampleSite) monitorProxy(t *testing.T) {
+func (s *site) monitorProxy(t *testing.T) {
 	const get = "curl -sS --fail-with-body --cacert ~/.terraform.d/ca.pem https://192.0.2.12:8443"
 	endpoint := guide(t, "serving", "Monitoring endpoint")
 	for _, request := range []string{"/servedz", "/servedz?vrrp_instance", "/servedz?redundant"} {
-		s.awaitOutput(t, admin, get+forProxy(endpoint.quoted(t, request)), "ok")
+		s.awaitOutput(t, admin, get+endpoint.quoted(t, request), "ok")
 	}
 
 	create := guide(t, "serving", "Prometheus").quoted(t, "lvs-agent token create")
 	s.enter(t, newCommand("d1", create+" >token"), newCommand("d2", create+" --hash HASH"))
-	s.run(t, admin, get+`/metrics --oauth2-bearer "$(ssh d1 sudo cat token)" | grep ^lvs_vrrp_instance_served`, `"proxy"} 1`)
-}
-
-func (s exampleSite) drillProxy(t *testing.T) {
-	commands := guide(t, "serving", "Failover drill").commands(t)
-	for i, server := range []string{"d1", "d2", "d1"} {
-		s.perform(t, server, newCommand("d1", forProxy(commands[i].line)))
-	}
-	s.wantSettled(t)
-}
-
-func (s exampleSite) rebootProxy(t *testing.T) {
-	steps := guide(t, "upgrading", "Reboot a director")
-	s.perform(t, "d1", newCommand("d1", steps.quoted(t, "lvs-agent status")))
-
-	must(t, s.hosts["d1"].ShutDown(t.Context(), "systemctl enable haproxy ssh; "+steps.quoted(t, "reboot")))
-	must(t, s.stack.AwaitServer(t.Context(), s.Site, "d2"), s.hosts["d1"].Boot(t.Context()))
-	must(t, s.stack.AwaitServer(t.Context(), s.Site, "d1"))
-	s.wantSettled(t)
+	s.run(t, admin, get+`/metrics --oauth2-bearer "$(ssh d1 sudo cat token)" | grep ^lvs_vrrp_instance_served`, `"web"} 1`)
 }
 
 // upgradeInPlace runs the command that a package runs. Package servicetest covers the packages.
-func (s exampleSite) upgradeInPlace(t *testing.T) {
+func (s *site) upgradeInPlace(t *testing.T) {
 	upgrade := guide(t, "upgrading", "Upgrade the agent").quoted(t, "lvs-agent upgrade")
-	s.perform(t, "d1", newCommand("d2", upgrade), newCommand("d1", upgrade))
+	s.startClient(t, "d1")
+	s.enter(t, newCommand("d2", upgrade), newCommand("d1", upgrade))
 	s.wantSettled(t)
 }

@@ -63,8 +63,8 @@ func TestUnattendedSetup(t *testing.T) {
 	s.enter(t, parseBlock(blocks[0], true)...)
 	for _, n := range s.Directors {
 		s.run(t, admin, "scp "+n.Name+".bundle "+n.Name+":")
-		s.run(t, n.Name, startNginx)
 	}
+	s.setUpProxies(t, nginx)
 	s.enter(t, parseBlock(blocks[1], true)...)
 
 	s.write(t, "main.tf", readFile(t, "examples/getting-started/main.tf"))
@@ -83,7 +83,8 @@ func TestLostCAKey(t *testing.T) {
 	s := afterTutorial(t)
 
 	inTurn(t, step{"with a copy of the key", s.rejoinWithSavedKey})
-	for _, heading := range []string{"Replace the director that held the CA key", "Keep the new CA on a director"} {
+	const onDirector = "Keep the new CA on a director"
+	for _, heading := range []string{"Replace the director that held the CA key", onDirector} {
 		inTurn(t, step{heading, func(t *testing.T) {
 			s.run(t, admin, "cp .terraform.d/token leaked")
 			s.run(t, "d1", eraseAgent)
@@ -91,6 +92,10 @@ func TestLostCAKey(t *testing.T) {
 			s.startClient(t, "d2", "d1")
 
 			s.follow(t, "runbooks", heading)
+			if heading == onDirector {
+				s.copyCredentials(t)
+				s.run(t, admin, guide(t, "runbooks", heading).quoted(t, "terraform apply"))
+			}
 
 			s.awaitServer(t, "d1")
 			s.wantSettled(t)

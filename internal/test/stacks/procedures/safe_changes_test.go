@@ -17,7 +17,7 @@ func TestSafeChangesGuide(t *testing.T) {
 
 func (s *site) rollBack(t *testing.T) {
 	s.edit(t, "members =", "accept_mode = false\nmembers =")
-	s.runWithStatus(t, admin, "terraform apply", 1, "the change was rolled back: connections from d2 to 192.0.2.100:80")
+	s.runWithStatus(t, admin, "terraform apply", 1, "the change was rolled back: connections from d2 to 192.0.2.100:")
 
 	s.startClient(t, "d1")
 	s.edit(t, "accept_mode = false\n", "")
@@ -30,7 +30,7 @@ const secondInstance = `resource "lvs_vrrp_instance" "second" {
   interface         = var.interface
   virtual_addresses = ["192.0.2.100/24"]
   service_ports     = [80]
-  track_scripts     = { (lvs_check_script.nginx.name) = { weight = -60 } }
+  track_scripts     = { (lvs_check_script.unit.name) = { weight = -60 } }
   members           = { d1 = { priority = 150 }, d2 = { priority = 100 } }
 }`
 

@@ -55,6 +55,13 @@ func (s *site) run(t *testing.T, host, line string, texts ...string) (output str
 	return s.runWithStatus(t, host, line, 0, texts...)
 }
 
+// onBoth runs a command on d1, and then on d2.
+func (s *site) onBoth(t *testing.T, line string) {
+	t.Helper()
+	s.run(t, "d1", line)
+	s.run(t, "d2", line)
+}
+
 func (s *site) runWithStatus(t *testing.T, host, line string, status int, texts ...string) (output string) {
 	t.Helper()
 	_, wait := s.start(t, command{host: host, line: line, status: status, shown: texts})

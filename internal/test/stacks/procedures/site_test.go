@@ -2,8 +2,6 @@ package procedures
 
 import (
 	"runtime"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
@@ -11,8 +9,7 @@ import (
 
 const (
 	// operator is the only user who can log in to the hosts other than the admin host. It has sudo.
-	operator   = "sysadmin"
-	startNginx = "hostname >/var/www/html/index.html; systemctl start nginx"
+	operator = "sysadmin"
 	// eraseAgent leaves a director as a new installation does.
 	eraseAgent = "systemctl stop lvs-agent; rm -rf /etc/lvs-agent/* /var/lib/lvs-agent/* /run/lvs-agent/*"
 )
@@ -21,43 +18,10 @@ const (
 type site struct {
 	*stacks.Site
 	hosts map[string]*stacks.Node
+	// proxy is set once the directors run it.
+	proxy tutorialProxy
 	// admitting waits for a running lvs-agent admit, or is nil.
 	admitting func() string
-}
-
-// afterTutorial returns a site on which the first two steps of the tutorial are done: d1 serves the VIP with nginx.
-func afterTutorial(t *testing.T) *site {
-	t.Helper()
-	s := newSite(t)
-	s.joinAgents(t)
-	for _, n := range s.Directors {
-		s.run(t, n.Name, "systemctl start nginx")
-	}
-
-	commands := guide(t, "getting-started", "2. Create the VIP").commands(t)
-	for i := range commands {
-		commands[i].line = strings.ReplaceAll(commands[i].line, "ens3", "eth0") // "apply with your interface"
-	}
-	s.write(t, "main.tf", readFile(t, "examples/getting-started/main.tf"))
-	s.enter(t, commands...)
-
-	// This replies to Terraform's prompt in the other guides.
-	s.write(t, "terraform.tfvars", `interface = "eth0"`)
-	return s
-}
-
-// copyCredentials runs the tutorial's command that copies them from d1.
-func (s *site) copyCredentials(t *testing.T) {
-	t.Helper()
-	s.enter(t, guide(t, "getting-started", "2. Create the VIP").commands(t)[0])
-	s.run(t, admin, "stat -c %a .terraform.d/token", "600")
-}
-
-// joinAgents follows the first step of the tutorial, after the installation. Package servicetest covers the packages.
-func (s *site) joinAgents(t *testing.T) {
-	t.Helper()
-	commands := guide(t, "getting-started", "1. Install the agents").commands(t)
-	s.enter(t, slices.DeleteFunc(commands, func(c command) bool { return strings.Contains(c.line, ".deb") })...)
 }
 
 // newSite returns d1, d2 and the admin host, with the programs installed but not set up.
