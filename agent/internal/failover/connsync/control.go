@@ -55,8 +55,10 @@ func (c control) isHello() bool { return c.kind == hello || c.kind == helloBehin
 
 func (c control) size() int { return controlHeader + 2*len(c.sourcePorts) + len(c.records) }
 
-func (c control) encode(syncID uint8) []byte {
-	b := append(make([]byte, 0, c.size()), 0, syncID)
+func (c control) encode(syncID uint8) []byte { return c.appendTo(make([]byte, 0, c.size()), syncID) }
+
+func (c control) appendTo(b []byte, syncID uint8) []byte {
+	b = append(b, 0, syncID)
 	b = append(b, controlMagic...)
 	b = append(b, byte(c.kind))
 	b = binary.BigEndian.AppendUint64(b, uint64(c.from))

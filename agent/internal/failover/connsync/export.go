@@ -21,6 +21,7 @@ type exporter struct {
 	origins []origin
 	ports   []uint16
 	message control
+	encoded []byte
 }
 
 // origin is the index of the record that an entry is read for, and the source address of its service.
@@ -88,7 +89,8 @@ func (x *exporter) flush() {
 	}
 
 	c.kind, c.from = translated, x.id
-	err := x.network.Send(c.encode(x.syncID))
+	x.encoded = c.appendTo(x.encoded[:0], x.syncID)
+	err := x.network.Send(x.encoded)
 	c.records, c.sourcePorts = c.records[:0], c.sourcePorts[:0]
 
 	// Other errors also stop the hellos, so the peers notice them.

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -118,7 +119,7 @@ func TestForwardedSYNShowsItsServer(t *testing.T) {
 				},
 			}
 			see := func(packet []byte, direction uint8) (Opening, bool) {
-				return m.see(append([]byte("second--------"), packet...), &unix.SockaddrLinklayer{Ifindex: 2, Hatype: unix.ARPHRD_ETHER, Pkttype: direction})
+				return m.see(append([]byte("second--------"), packet...), rawsys.Origin{Interface: 2, HardwareType: unix.ARPHRD_ETHER, PacketType: direction})
 			}
 			for cut := range original {
 				see(original[:cut], unix.PACKET_HOST)

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockfilter"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -83,11 +84,9 @@ func (s *sockets) WatchOpenings(ctx context.Context, servers Servers, report fun
 	m := synMatcher{servers: servers, neighbors: kernelNeighbors, pending: map[syn]netip.AddrPort{}, clients: map[uint32]netip.AddrPort{}}
 
 	// A busy agent lags behind the kernel. If it stops, the connections in the socket's queue are the ones that move.
-	return receiveAll(ctx, f, func(frame []byte, from unix.Sockaddr) {
-		if link, ok := from.(*unix.SockaddrLinklayer); ok {
-			if o, found := m.see(frame, link); found {
-				report(o)
-			}
+	return receiveAll(ctx, f, func(frame []byte, from rawsys.Origin) {
+		if o, found := m.see(frame, from); found {
+			report(o)
 		}
 	})
 }
@@ -119,14 +118,14 @@ type synMatcher struct {
 }
 
 // see takes a captured packet, and returns the opening that it completes.
-func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ Opening, found bool) {
-	hop := nextHop{index: link.Ifindex}
-	if link.Hatype == unix.ARPHRD_ETHER && len(packet) >= ethernetHeader {
+func (m *synMatcher) see(packet []byte, link rawsys.Origin) (_ Opening, found bool) {
+	hop := nextHop{index: link.Interface}
+	if link.HardwareType == unix.ARPHRD_ETHER && len(packet) >= ethernetHeader {
 		hop.mac = string(packet[:6])
 		packet = packet[ethernetHeader:]
 	}
 
-	if link.Pkttype != unix.PACKET_OUTGOING {
+	if link.PacketType != unix.PACKET_OUTGOING {
 		m.noteIncoming(packet)
 		return Opening{}, false
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
 )
 
 // moving returns two directors in a planned move, and a function that makes the first forward a SYN.
@@ -107,7 +109,7 @@ func TestQueuedPacketsAreReadAfterTheContextIsDone(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	got := ""
-	err = receiveAll(ctx, to, func(datagram []byte, _ unix.Sockaddr) {
+	err = receiveAll(ctx, to, func(datagram []byte, _ rawsys.Origin) {
 		if got += string(datagram); got == "a" {
 			cancel()
 			_ = to.SetReadDeadline(time.Now()) // receive does so a moment later

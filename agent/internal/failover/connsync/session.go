@@ -43,7 +43,8 @@ const (
 type Network interface {
 	// Listen calls handle for each message, from several goroutines, until the context is done.
 	Listen(ctx context.Context, handle func([]byte, Arrival)) error
-	// Send sends a message to the other hosts. It returns errInterfaceGone if the network has to be opened again.
+	// Send sends a message to the other hosts, and does not retain it. It returns errInterfaceGone if the network has to be
+	// opened again.
 	Send(message []byte) error
 	// Feed gives up to window messages to this host's backup daemon, and returns when that has read them.
 	Feed(ctx context.Context, messages [][]byte) error

@@ -108,6 +108,7 @@ func (h *host) Listen(ctx context.Context, handle func([]byte, Arrival)) error {
 }
 
 func (h *host) Send(message []byte) error {
+	message = slices.Clone(message) // the caller reuses its buffer
 	h.lan.mu.Lock()
 	defer h.lan.mu.Unlock()
 	if h.dropsOut {

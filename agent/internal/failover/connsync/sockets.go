@@ -12,6 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
 )
 
 // receiveBuffer holds the messages of a burst of connections while the agent is busy.
@@ -151,8 +153,8 @@ func (s *sockets) prepareFeeder(fd int) error {
 func (s *sockets) Listen(ctx context.Context, handle func([]byte, Arrival)) error {
 	readers, ctx := errgroup.WithContext(ctx)
 	readers.Go(func() error {
-		return receive(ctx, s.member, func(message []byte, from unix.Sockaddr) {
-			fromOwnFeeder := portOf(from) == s.feederPort && s.feeding.Load()
+		return receive(ctx, s.member, func(message []byte, from rawsys.Origin) {
+			fromOwnFeeder := from.Port == s.feederPort && s.feeding.Load()
 			if !fromOwnFeeder {
 				handle(message, Received)
 			}
@@ -163,7 +165,7 @@ func (s *sockets) Listen(ctx context.Context, handle func([]byte, Arrival)) erro
 }
 
 // receive reads datagrams until the context is done.
-func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)) error {
+func receive(ctx context.Context, f *os.File, handle func([]byte, rawsys.Origin)) error {
 	raw, err := f.SyscallConn()
 	if err != nil {
 		return err
@@ -174,31 +176,32 @@ func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)
 
 	buffer := make([]byte, 1<<16)
 	var failure error
-	for failure == nil && err == nil {
-		err = raw.Read(func(fd uintptr) (done bool) {
-			n, from, err := unix.Recvfrom(int(fd), buffer, 0)
-			switch {
-			case err == nil:
-				handle(buffer[:n], from)
-			case errors.Is(err, unix.EAGAIN):
-				return false
-			case !isTransient(err):
-				failure = err
-			}
-			return true
-		})
+	readOne := func(fd uintptr) (done bool) {
+		n, from, err := rawsys.ReceiveFrom(int(fd), buffer)
+		switch {
+		case err == nil:
+			handle(buffer[:n], from)
+		case errors.Is(err, unix.EAGAIN):
+			return false
+		case !isTransient(err):
+			failure = err
+		}
+		return true
 	}
 
+	for failure == nil && err == nil {
+		err = raw.Read(readOne)
+	}
 	return cmp.Or(ctx.Err(), failure, err)
 }
 
 // receiveAll is like receive, and also reads the datagrams that are queued when the context is done.
-func receiveAll(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)) error {
+func receiveAll(ctx context.Context, f *os.File, handle func([]byte, rawsys.Origin)) error {
 	return errors.Join(receive(ctx, f, handle), drain(f, handle))
 }
 
 // drain makes a socket accept no more datagrams, and reads those in its queue.
-func drain(f *os.File, handle func([]byte, unix.Sockaddr)) (failure error) {
+func drain(f *os.File, handle func([]byte, rawsys.Origin)) (failure error) {
 	raw, err := f.SyscallConn()
 	if err != nil {
 		return err
@@ -207,7 +210,7 @@ func drain(f *os.File, handle func([]byte, unix.Sockaddr)) (failure error) {
 	err = raw.Control(func(fd uintptr) {
 		failure = dropEverything(int(fd))
 		for buffer := make([]byte, 1<<16); failure == nil; {
-			if n, from, err := unix.Recvfrom(int(fd), buffer, 0); err == nil {
+			if n, from, err := rawsys.ReceiveFrom(int(fd), buffer); err == nil {
 				handle(buffer[:n], from)
 			} else if !isTransient(err) {
 				failure = err

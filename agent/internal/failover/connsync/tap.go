@@ -7,6 +7,7 @@ import (
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockfilter"
 )
 
@@ -50,9 +51,9 @@ func dropEverything(fd int) error { return sockfilter.Attach(fd, bpf.RetConstant
 
 func (s *sockets) listenOnTap(ctx context.Context, handle func([]byte, Arrival)) error {
 	var outgoing reassembly
-	return receive(ctx, s.tap, func(packet []byte, from unix.Sockaddr) {
+	return receive(ctx, s.tap, func(packet []byte, from rawsys.Origin) {
 		how, datagrams := OnWire, &reassembly{}
-		if link, ok := from.(*unix.SockaddrLinklayer); ok && link.Pkttype == unix.PACKET_OUTGOING {
+		if from.PacketType == unix.PACKET_OUTGOING {
 			how, datagrams = Sent, &outgoing
 		}
 

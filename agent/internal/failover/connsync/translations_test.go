@@ -107,3 +107,35 @@ func TestSourcePortsReachPresentAndLaterPeers(t *testing.T) {
 		}
 	})
 }
+
+// countingNetwork discards the messages that it counts.
+type countingNetwork struct {
+	Network
+	sent int
+}
+
+func (n *countingNetwork) Send([]byte) error {
+	n.sent++
+	return nil
+}
+
+// Garbage that grows with the traffic makes the collector run, which costs as much as copying hundreds of connections.
+func TestSendingPorts_DoesNotAllocateForEachMessage(t *testing.T) {
+	network, table := &countingNetwork{}, &fakeConntrack{sources: map[netip.AddrPort]netip.AddrPort{}}
+	x := &exporter{session: &session{network: network, Config: Config{Sources: func() Sources { return translating }, Conntrack: table}}}
+
+	records := make([]record, exportBatch)
+	for n := range records {
+		e := entry(n, "ESTABLISHED")
+		records[n] = recordOf(e, Destination{Server: e.Server, Method: spec.NAT})
+		table.sources[e.Client] = netip.AddrPortFrom(testSource, uint16(1024+n))
+	}
+
+	allocations := testing.AllocsPerRun(3, func() {
+		network.sent = 0
+		x.sendPorts(t.Context(), records)
+	})
+	if int(allocations) >= network.sent/2 {
+		t.Errorf("%v allocations for %d messages", allocations, network.sent)
+	}
+}

@@ -45,9 +45,10 @@ func (e *Entry) reply() tuple { return tuple{e.Protocol, e.Server, e.Source} }
 type Table struct {
 	mu   sync.Mutex
 	conn *nlbatch.Conn
-	// found and remaining are buffers for one batch.
+	// found, remaining and results are buffers for one batch. An entry takes up to three messages.
 	found     [batchSize]stored
 	remaining [batchSize]Entry
+	results   [3 * batchSize]error
 }
 
 // Close closes the socket. The next use opens another.
@@ -79,6 +80,11 @@ func (t *Table) inBatches(entries []Entry, do func([]Entry) error) (err error) {
 	return nil
 }
 
+// send returns the result of each message, which is valid until the next call.
+func (t *Table) send(ctx context.Context, r *nlbatch.Request) ([]error, error) {
+	return t.conn.BatchInto(ctx, r, t.results[:])
+}
+
 // Export sets the Source of each entry that the kernel has with that server, and clears that of the others. It also
 // turns off their TCP window checks: while another director forwards a connection, the window here goes stale.
 func (t *Table) Export(ctx context.Context, entries []Entry) error {
@@ -103,7 +109,7 @@ func (t *Table) Export(ctx context.Context, entries []Entry) error {
 			}
 		}
 
-		_, err = t.conn.Batch(ctx, r) // an entry may have expired since
+		_, err = t.send(ctx, r) // an entry may have expired since
 		return err
 	})
 }

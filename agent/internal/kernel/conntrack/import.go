@@ -29,7 +29,7 @@ func (t *Table) createOpen(ctx context.Context, batch []Entry) (remaining []Entr
 		}
 	}
 
-	results, err := t.conn.Batch(ctx, r)
+	results, err := t.send(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (t *Table) overwrite(ctx context.Context, batch []Entry) error {
 		addCreate(r, e)
 	}
 
-	results, err := t.conn.Batch(ctx, r)
+	results, err := t.send(ctx, r)
 	for _, result := range results {
 		// Packets create and end entries at any time.
 		if result != nil && !errors.Is(result, unix.ENOENT) && !errors.Is(result, unix.EEXIST) {

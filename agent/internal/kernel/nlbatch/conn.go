@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/vishvananda/netlink/nl"
@@ -73,12 +74,18 @@ func (c *Conn) NewRequest() *Request {
 // Batch sends messages that return no data, and returns the result of each. It requests one acknowledgment, for the
 // last message; the kernel reports failures of the others unasked. If err is not nil, a nil result means "unknown".
 func (c *Conn) Batch(ctx context.Context, r *Request) (results []error, err error) {
+	return c.BatchInto(ctx, r, nil)
+}
+
+// BatchInto is like Batch, and stores the results in buffer if they fit.
+func (c *Conn) BatchInto(ctx context.Context, r *Request, buffer []error) (results []error, err error) {
 	if r.count == 0 {
 		return nil, nil
 	}
 
 	r.acknowledgeLast()
-	results = make([]error, r.count)
+	results = slices.Grow(buffer[:0], r.count)[:r.count]
+	clear(results)
 	err = c.Exchange(ctx, r, func(reply Reply) (bool, error) {
 		results[reply.Index] = reply.Err()
 		return reply.Index == r.count-1, nil

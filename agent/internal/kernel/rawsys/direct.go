@@ -103,6 +103,27 @@ func (s *sockaddr) setInterface(index int) {
 	s.size = unix.SizeofSockaddrLinklayer
 }
 
+func recvfrom(fd int, buffer []byte) (int, Origin, error) {
+	var address unix.RawSockaddrAny
+	size := uint32(unix.SizeofSockaddrAny)
+	n, _, errno := unix.Syscall6(unix.SYS_RECVFROM, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(buffer))), uintptr(len(buffer)),
+		0, uintptr(unsafe.Pointer(&address)), uintptr(unsafe.Pointer(&size)))
+	if errno != 0 {
+		return 0, Origin{}, errno
+	}
+
+	var from Origin
+	switch address.Addr.Family {
+	case unix.AF_INET, unix.AF_INET6:
+		// In both families, the port follows the family, in network byte order.
+		from.Port = int(binary.BigEndian.Uint16((*[2]byte)(unsafe.Pointer(&address.Addr.Data))[:]))
+	case unix.AF_PACKET:
+		link := (*unix.RawSockaddrLinklayer)(unsafe.Pointer(&address))
+		from = Origin{Interface: int(link.Ifindex), HardwareType: link.Hatype, PacketType: link.Pkttype}
+	}
+	return int(n), from, nil
+}
+
 // receiveCall holds the arguments of recvmmsg(2).
 type receiveCall struct {
 	vectors [maxReceived]unix.Iovec

@@ -84,6 +84,24 @@ func (s *sockaddr) setInterface(index int) {
 	s.link = unix.SockaddrLinklayer{Ifindex: index}
 }
 
+func recvfrom(fd int, buffer []byte) (int, Origin, error) {
+	n, address, err := unix.Recvfrom(fd, buffer, 0)
+	if err != nil {
+		return 0, Origin{}, err
+	}
+
+	var from Origin
+	switch a := address.(type) {
+	case *unix.SockaddrInet4:
+		from.Port = a.Port
+	case *unix.SockaddrInet6:
+		from.Port = a.Port
+	case *unix.SockaddrLinklayer:
+		from = Origin{Interface: a.Ifindex, HardwareType: a.Hatype, PacketType: a.Pkttype}
+	}
+	return n, from, nil
+}
+
 // receiveCall reads one datagram at a time.
 type receiveCall struct{}
 

@@ -71,8 +71,9 @@ func TestImport_KeepsTheNewestEntryOfEachPort(t *testing.T) {
 	}
 }
 
-func TestCopying_DoesNotAllocateForEachEntry(t *testing.T) {
-	table, entries := newTable(t), make([]conntrack.Entry, 640)
+func TestCopying_DoesNotAllocateForEachBatch(t *testing.T) {
+	const batches = 10
+	table, entries := newTable(t), make([]conntrack.Entry, 64*batches)
 	for i := range entries {
 		entries[i] = connection("192.0.2.", i, i)
 	}
@@ -81,7 +82,7 @@ func TestCopying_DoesNotAllocateForEachEntry(t *testing.T) {
 		must(t, table.Import(t.Context(), entries))
 		must(t, table.Export(t.Context(), entries))
 	})
-	if int(allocations) > len(entries)/4 {
-		t.Errorf("%v allocations for %d entries", allocations, len(entries))
+	if allocations >= batches {
+		t.Errorf("%v allocations for %d batches", allocations, batches)
 	}
 }
