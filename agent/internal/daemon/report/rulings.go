@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
@@ -44,15 +45,7 @@ func (r *Reporter) logRulingsUntil(ctx context.Context, end <-chan time.Time, lo
 }
 
 func (r *Reporter) logRulings(ctx context.Context, logged loggedRulings) {
-	cluster := serving.Cluster{}
-	maps.Copy(cluster, r.Yielder.Polled.Others(ctx))
-	own := r.Yielder.Polled.Self(ctx)
-	if ctx.Err() != nil {
-		return
-	}
-	cluster[""] = own
-
-	news := logged.replace(own, rules.Explain(cluster))
+	news := logged.lookUp(ctx, r.Yielder.Polled, r.Engine.Status())
 	for _, instance := range slices.Sorted(maps.Keys(news)) {
 		for _, ruling := range news[instance] {
 			if passesByItself := ruling.Rule == spec.RulePriority && ruling.Fix == ""; !passesByItself {
@@ -65,6 +58,27 @@ func (r *Reporter) logRulings(ctx context.Context, logged loggedRulings) {
 	if len(news) > 0 {
 		goroutine.Wake(r.PlacementEvents())
 	}
+}
+
+// lookUp returns the rulings on this director that it has not logged yet.
+func (l loggedRulings) lookUp(ctx context.Context, from readiness.Sources, instances map[string]spec.VRRPInstanceStatus) map[string][]spec.Ruling {
+	cluster := serving.Cluster{}
+	maps.Copy(cluster, from.Others(ctx))
+
+	// Without another director, only a failover adds a ruling to those that the gate and the yielder log. That is
+	// cheap to rule out, and a snapshot is expensive.
+	hasFailedOver := func(s spec.VRRPInstanceStatus) bool { return s.Failover }
+	if len(cluster) == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(instances)), hasFailedOver) {
+		clear(l)
+		return nil
+	}
+
+	own := from.Self(ctx)
+	if ctx.Err() != nil {
+		return nil
+	}
+	cluster[""] = own
+	return l.replace(own, rules.Explain(cluster))
 }
 
 // replace records the result of a lookup, and returns the rulings on this director that it has not logged yet.
