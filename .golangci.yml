@@ -224,7 +224,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
         system:
           list-mode: lax
-          files: ["**/agent/vrrp/internal/{socket,realtime}/*.go", "**/internal/kernel/{rawsys,nlbatch,mobyipvs}/*.go", "**/internal/hostinfo/**"]
+          files: ["**/agent/vrrp/internal/{socket,realtime}/*.go", "**/internal/kernel/{rawsys,nlbatch,rtwatch,mobyipvs}/*.go", "**/internal/hostinfo/**"]
           allow:
             - github.com/lvs-director/terraform-provider-lvs/internal/spec
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys

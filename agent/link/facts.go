@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,6 +21,11 @@ func Facts() (spec.Facts, error) {
 
 	interfaces, err := InterfaceFacts()
 	return spec.Facts{KernelRelease: unix.ByteSliceToString(name.Release[:]), Interfaces: interfaces}, err
+}
+
+// NewInterfaceCache returns a cache of InterfaceFacts, for callers that ask periodically.
+func NewInterfaceCache() *rtwatch.Cache[map[string]spec.NetworkInterface] {
+	return rtwatch.NewCache(rtwatch.Links|rtwatch.Addresses, InterfaceFacts)
 }
 
 // InterfaceFacts returns all network interfaces with all of their addresses, by name. It omits the copy of a VIP that

@@ -111,6 +111,7 @@ func openKernelDevice(virtual *virtualLinks) (kernelDevice, error) {
 	return kernelDevice{
 		handle:    handle,
 		filtering: filtering,
+		ofHost:    openHostRouteCaches(filtering),
 		lister:    lister,
 		batch:     batch,
 		virtual:   virtual,
@@ -130,6 +131,7 @@ func (k *Kernel) Close() error {
 func (d kernelDevice) close() {
 	d.handle.Close()
 	d.filtering.Close()
+	d.ofHost.close()
 	d.lister.close()
 	d.batch.conn.Close()
 }
@@ -139,6 +141,7 @@ type kernelDevice struct {
 	handle *netlink.Handle
 	// filtering is the handle for dumps that the kernel filters.
 	filtering *netlink.Handle
+	ofHost    hostRouteCaches
 	lister    *addressLister
 	batch     *batcher
 	virtual   *virtualLinks

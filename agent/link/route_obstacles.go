@@ -8,6 +8,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -82,18 +83,44 @@ func (d kernelDevice) lacksSource(r spec.VirtualRoute) bool {
 // hostRoutes are the routes of the host's network configuration, or nil if they are unknown.
 type hostRoutes []netlink.Route
 
-// hostRoutes omits those of routing daemons, which may have a million, and those of keepalived, which leave with its VIPs.
+// hostRoutes returns those of some families.
 func (d kernelDevice) hostRoutes(families ...int) (all hostRoutes) {
 	for _, family := range families {
-		for _, protocol := range []int{unix.RTPROT_KERNEL, unix.RTPROT_BOOT, unix.RTPROT_STATIC, unix.RTPROT_RA, unix.RTPROT_DHCP} {
-			some, err := routesOf(d.filtering, family, protocol)
-			if err != nil {
-				return nil
-			}
-			all = append(all, some...)
+		some, err := d.ofHost[family].Get()
+		if err != nil {
+			return nil
 		}
+		all = append(all, some...)
 	}
 	return all
+}
+
+// hostRouteCaches has the host's routes by family. Every status needs them, and each container adds some.
+type hostRouteCaches map[int]*rtwatch.Cache[hostRoutes]
+
+func openHostRouteCaches(filtering *netlink.Handle) hostRouteCaches {
+	return hostRouteCaches{
+		netlink.FAMILY_V4: rtwatch.NewCache(rtwatch.IPv4Routes, func() (hostRoutes, error) { return listHostRoutes(filtering, netlink.FAMILY_V4) }),
+		netlink.FAMILY_V6: rtwatch.NewCache(rtwatch.IPv6Routes, func() (hostRoutes, error) { return listHostRoutes(filtering, netlink.FAMILY_V6) }),
+	}
+}
+
+func (all hostRouteCaches) close() {
+	for _, c := range all {
+		c.Close()
+	}
+}
+
+// listHostRoutes omits those of routing daemons, which may have a million, and those of keepalived, which leave with its VIPs.
+func listHostRoutes(filtering *netlink.Handle, family int) (all hostRoutes, _ error) {
+	for _, protocol := range []int{unix.RTPROT_KERNEL, unix.RTPROT_BOOT, unix.RTPROT_STATIC, unix.RTPROT_RA, unix.RTPROT_DHCP} {
+		some, err := routesOf(filtering, family, protocol)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, some...)
+	}
+	return all, nil
 }
 
 // inPlaceOf returns the route with the same key as a virtual one, or nil.

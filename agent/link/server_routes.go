@@ -10,6 +10,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
 )
 
 // serverRoutesTTL is how long lookups are cached. Each takes a system call, and there may be thousands.
@@ -20,6 +22,8 @@ const serverRoutesTTL = 3 * time.Second
 type ServerRoutes struct {
 	mu     sync.Mutex
 	handle *netlink.Handle
+	// vrfs exists as long as handle does.
+	vrfs *rtwatch.Cache[[]vrfSubnet]
 	// The rest is a cache.
 	began  time.Time
 	routes map[netip.Addr]serverRoute
@@ -80,11 +84,12 @@ func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
 			return serverRoute{}
 		}
 		s.handle = handle
+		s.vrfs = rtwatch.NewCache(rtwatch.Links|rtwatch.Addresses, func() ([]vrfSubnet, error) { return vrfSubnets(handle) })
 	}
 	if expired {
 		s.began = time.Now()
 		s.routes = map[netip.Addr]serverRoute{}
-		s.inVRFs = vrfSubnets(s.handle)
+		s.inVRFs, _ = s.vrfs.Get() // a subnet that cannot be read is no problem
 	}
 
 	found, err := s.handle.RouteGet(server.AsSlice())
@@ -99,29 +104,31 @@ func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
 	return route
 }
 
-// vrfSubnets omits what it cannot read.
-func vrfSubnets(handle *netlink.Handle) (all []vrfSubnet) {
-	links, _ := retryInterrupted(handle.LinkList)
+// vrfSubnets returns what it could read even with an error.
+func vrfSubnets(handle *netlink.Handle) (all []vrfSubnet, err error) {
+	links, err := retryInterrupted(handle.LinkList)
 	for _, l := range links {
 		if vrfOf(l) == 0 {
 			continue
 		}
-		addresses, _ := retryInterrupted(func() ([]netlink.Addr, error) { return handle.AddrList(l, netlink.FAMILY_ALL) })
+		addresses, errAddresses := retryInterrupted(func() ([]netlink.Addr, error) { return handle.AddrList(l, netlink.FAMILY_ALL) })
+		err = errors.Join(err, errAddresses)
 		for _, a := range addresses {
 			if p, err := netip.ParsePrefix(a.IPNet.String()); err == nil && !p.Addr().IsLinkLocalUnicast() {
 				all = append(all, vrfSubnet{p.Masked(), l})
 			}
 		}
 	}
-	return all
+	return all, err
 }
 
-// Close releases the netlink socket.
+// Close releases the netlink sockets.
 func (s *ServerRoutes) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.handle != nil {
 		s.handle.Close()
+		s.vrfs.Close()
 		s.handle = nil
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockdiag"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
@@ -64,6 +65,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 
 	latency := &vrrp.WakeupLatency{}
 	routes := &link.ServerRoutes{}
+	interfaces := link.NewInterfaceCache()
 	vips := &vipprobe.Prober{}
 	neighbors := neighbor.NewKernel(links)
 	programs := NewSandbox(c)
@@ -75,7 +77,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	detours := detour.NewKernel()
 
 	h := &Host{
-		Network:   kernelNetwork{routes, vips},
+		Network:   kernelNetwork{routes, interfaces, vips},
 		Forwards:  true,
 		Balances:  !balancing.inMemory,
 		Netfilter: true,
@@ -131,6 +133,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		},
 		Close: func() error {
 			routes.Close()
+			interfaces.Close()
 			vips.Close()
 			resetter.Close()
 			detours.Close()
@@ -153,7 +156,8 @@ func KernelSettings(kernel ipvssettings.IPVS) (Settings, error) {
 }
 
 type kernelNetwork struct {
-	routes *link.ServerRoutes
+	routes     *link.ServerRoutes
+	interfaces *rtwatch.Cache[map[string]spec.NetworkInterface]
 	*vipprobe.Prober
 }
 
@@ -163,9 +167,10 @@ func (kernelNetwork) NextHop(from, to netip.Addr) (vipprobe.Hop, bool) {
 
 func (kernelNetwork) Responds(ctx context.Context, h vipprobe.Hop) bool { return h.Responds(ctx) }
 
-func (kernelNetwork) Interfaces() (map[string]spec.NetworkInterface, error) {
-	return link.InterfaceFacts()
+func (n kernelNetwork) Interfaces() (map[string]spec.NetworkInterface, error) {
+	return n.interfaces.Get()
 }
+
 func (kernelNetwork) IsLocal(address netip.Addr) bool { return link.IsLocal(address) }
 
 func (n kernelNetwork) RouteProblem(server netip.Addr, direct bool) link.RouteProblem {

@@ -58,3 +58,22 @@ func TestKernel_ForeseesTheRoutesThatFail(t *testing.T) {
 		t.Errorf("a route on the network of a VIP: %v", got)
 	}
 }
+
+func TestKernel_RouteObstaclesFollowTheHostsRoutes(t *testing.T) {
+	t.Parallel()
+	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24", "2001:db8::11/64")
+	k := open(t, h, &link.MemoryLedger{})
+
+	for destination, gateways := range map[string][2]string{"0.0.0.0/0": {"192.0.2.1", "192.0.2.2"}, "::/0": {"2001:db8::1", "2001:db8::2"}} {
+		virtual := []spec.VirtualRoute{route(destination, func(r *spec.VirtualRoute) { r.Via = netip.MustParseAddr(gateways[1]) })}
+
+		for _, verb := range []string{"add", "del", "add"} {
+			if err := h.IP(t.Context(), "route "+verb+" "+destination+" via "+gateways[0]); err != nil {
+				t.Fatal(err)
+			}
+			if got := k.RouteObstacles(virtual, nil); (got != nil) != (verb == "add") {
+				t.Errorf("after route %s %s: %v", verb, destination, got)
+			}
+		}
+	}
+}

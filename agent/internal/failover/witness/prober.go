@@ -52,8 +52,8 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	probe := visitor{Prober: p, request: r, running: running, homes: homes, virtual: virtual}
 	probe.election = sync.OnceValues(func() (spec.Election, error) { return p.Election(ctx) })
 	services := running.IndexServices()
-	own := p.Addresses()
-	isOwn := func(server netip.AddrPort) bool { return slices.Contains(own, server.Addr()) }
+	own := sync.OnceValue(p.Addresses) // only a service with real servers needs them
+	isOwn := func(server netip.AddrPort) bool { return slices.Contains(own(), server.Addr()) }
 
 	enabled := p.Enabled()
 	admitted := enabled && p.await(ctx, costOf(r))

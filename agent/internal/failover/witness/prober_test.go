@@ -42,6 +42,22 @@ func TestProberSendsOnlyWhereItCanWitness(t *testing.T) {
 	}
 }
 
+func TestProberReadsTheHostsAddressesOnlyForRealServers(t *testing.T) {
+	withoutServers := st.State()
+	withoutServers.RealServers = nil
+
+	for want, state := range []spec.Desired{withoutServers, st.State()} {
+		p, reads := newProber(), 0
+		p.States = func() (stored, running spec.Desired) { return state, state }
+		p.Addresses = func() []netip.Addr { reads++; return nil }
+
+		got := p.Probe(t.Context(), spec.WitnessRequest{Endpoints: []netip.AddrPort{endpoint, endpoint}, Handshakes: 1}).Results[endpoint]
+		if got != answered || reads != want {
+			t.Errorf("result %+v after %d reads, want %d", got, reads, want)
+		}
+	}
+}
+
 func TestDisconnectedProberAbstains(t *testing.T) {
 	for disconnected, want := range map[bool]spec.HandshakeOutcome{false: spec.HandshakeSilent, true: spec.HandshakeUnusable} {
 		p := newProber()

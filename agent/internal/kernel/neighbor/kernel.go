@@ -36,6 +36,7 @@ type Kernel struct {
 	links  Links
 	routes routerCache
 	table  table
+	ports  ports
 
 	mu       sync.Mutex
 	closed   bool
@@ -48,12 +49,13 @@ type Kernel struct {
 
 // NewKernel returns a Kernel that has opened nothing yet.
 func NewKernel(links Links) *Kernel {
-	return &Kernel{
-		Budget:  NewBudget(new(ports).of),
+	k := &Kernel{
 		links:   links,
 		senders: map[string]sender{},
 		waiting: map[netip.Addr][]chan received{},
 	}
+	k.Budget = NewBudget(k.ports.of)
+	return k
 }
 
 // Solicit implements Network.
@@ -263,6 +265,7 @@ func (k *Kernel) Close() (err error) {
 
 	k.routes.close()
 	k.table.close()
+	k.ports.close()
 
 	// Closing waits for the readers, which take the lock.
 	if k.arp != nil {

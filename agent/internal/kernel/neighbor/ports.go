@@ -3,10 +3,13 @@ package neighbor
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
 )
 
 // maxStacking bounds the search through interfaces on top of each other, such as a macvlan on a VLAN of a bridge on a bond.
@@ -17,6 +20,8 @@ type ports struct {
 	mu     sync.Mutex
 	byName map[string]string
 	read   time.Time
+	// listing is nil before the first use.
+	listing *rtwatch.Cache[map[string]string]
 }
 
 // of returns a name that all interfaces on one port have in common. An interface that cannot be read is its own port.
@@ -24,12 +29,32 @@ func (p *ports) of(iface string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
+	if p.listing == nil {
+		p.listing = rtwatch.NewCache(rtwatch.Links, listPorts)
+	}
+
+	// Containers may come and go all the time, so not every change causes a listing.
 	if _, known := p.byName[iface]; !known || time.Since(p.read) >= senderLasts {
-		links, _ := netlink.LinkList()
-		p.byName, p.read = portsOf(links), time.Now()
+		current, _ := p.listing.Get()
+		p.byName, p.read = maps.Clone(current), time.Now()
 		p.byName[iface] = cmp.Or(p.byName[iface], iface)
 	}
 	return p.byName[iface]
+}
+
+func (p *ports) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if p.listing != nil {
+		p.listing.Close()
+	}
+}
+
+// listPorts returns what it could read even with an error. The map is never nil.
+func listPorts() (map[string]string, error) {
+	links, err := netlink.LinkList()
+	return portsOf(links), err
 }
 
 func portsOf(links []netlink.Link) map[string]string {

@@ -1,11 +1,9 @@
 package neighbor
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +11,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -25,46 +24,26 @@ type routerCache struct {
 	byIndex  map[int][]netip.Addr
 	defaults spec.DefaultRoutes
 	expires  time.Time
-	// changes is subscribed to the kernel's notifications, or nil. Nothing waits on it, so busy routes wake no thread.
-	changes *os.File
+	// changes is nil before the first listing.
+	changes *rtwatch.Subscription
 }
 
-// mayHaveChanged discards the notifications since the last call, and reports whether there may have been any.
-func (c *routerCache) mayHaveChanged() (changed bool) {
+// mayHaveChanged reports whether the routes may have changed since the last call.
+func (c *routerCache) mayHaveChanged() bool {
 	if c.changes == nil {
-		c.changes = subscribeToRoutes()
+		c.changes = rtwatch.Subscribe(rtwatch.IPv4Routes | rtwatch.IPv6Routes)
 		return true
 	}
-
-	for {
-		// An overflow is an error, which leaves the remaining notifications to the next call.
-		if _, _, err := unix.Recvfrom(int(c.changes.Fd()), nil, unix.MSG_DONTWAIT); err != nil {
-			return changed || !errors.Is(err, unix.EAGAIN)
-		}
-		changed = true
-	}
-}
-
-// subscribeToRoutes returns nil after an error, so that the routes are listed each time.
-func subscribeToRoutes() *os.File {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
-	if err != nil {
-		return nil
-	}
-
-	// IPv4 routes disappear with their link or address, without a notification of their own.
-	const groups = unix.RTMGRP_IPV4_ROUTE | unix.RTMGRP_IPV6_ROUTE | unix.RTMGRP_LINK | unix.RTMGRP_IPV4_IFADDR
-	if unix.Bind(fd, &unix.SockaddrNetlink{Groups: groups}) != nil {
-		_ = unix.Close(fd)
-		return nil
-	}
-	return os.NewFile(uintptr(fd), "route notifications")
+	return c.changes.MayHaveChanged()
 }
 
 func (c *routerCache) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	_ = c.changes.Close() // it may be nil
+
+	if c.changes != nil {
+		c.changes.Close()
+	}
 }
 
 // Routers implements Network. It reads all routing tables. A default route hides the other gateways of its interface and family,

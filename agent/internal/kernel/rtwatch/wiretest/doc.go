@@ -1,0 +1,2 @@
+// Package wiretest tests package rtwatch against a real kernel.
+package wiretest
