@@ -167,6 +167,8 @@ type instance struct {
 	claimErr error
 	// serviceResults are the last known results of tracked virtual servers.
 	serviceResults map[string]bool
+	// polled is what the last update has read.
+	polled polledState
 	// restored means that the instance was stored before the agent started, so another router may be active already.
 	restored bool
 	// established is the first value of restored, until the instance has a router.

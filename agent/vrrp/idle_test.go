@@ -2,6 +2,7 @@ package vrrp_test
 
 import (
 	"net/netip"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,7 +30,7 @@ func TestEngine_PollsOnlyForWhatTheKernelDoesNotReport(t *testing.T) {
 	}{
 		"plain":       {func(*spec.VRRPInstance) {}, false},
 		"fault":       {func(v *spec.VRRPInstance) { v.Interface = "missing" }, true},
-		"tracker":     {func(v *spec.VRRPInstance) { v.TrackScripts = map[string]spec.Track{"ok": {}} }, true},
+		"tracker":     {func(v *spec.VRRPInstance) { v.TrackScripts = map[string]spec.Track{"ok": {}} }, false},
 		"virtual MAC": {func(v *spec.VRRPInstance) { v.VirtualMAC = true }, true},
 		"accept_mode": {func(v *spec.VRRPInstance) { v.AcceptMode = false }, true},
 		"route": {func(v *spec.VRRPInstance) {
@@ -58,4 +59,70 @@ func TestEngine_PollsOnlyForWhatTheKernelDoesNotReport(t *testing.T) {
 			})
 		})
 	}
+}
+
+// countedInterfaces counts how often the engine inspects an interface.
+type countedInterfaces struct {
+	vrrp.Interfaces
+	inspections atomic.Int64
+}
+
+func (c *countedInterfaces) Carrier(iface string) (int, error) {
+	c.inspections.Add(1)
+	return c.Interfaces.Carrier(iface)
+}
+
+func TestEngine_PollsTrackersWithoutReadingTheKernel(t *testing.T) {
+	t.Parallel()
+	const poll = 5 * time.Second
+
+	synctest.Test(t, func(t *testing.T) {
+		var interfaces countedInterfaces
+		var partners atomic.Int64
+		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{}, func(c *vrrp.Config) {
+			interfaces.Interfaces, c.Interfaces = c.Interfaces, &interfaces
+			c.PartnerCount = func() int { return int(partners.Load()) }
+		})
+		d.scripts.pass("ok")
+		v := steady(100)
+		v.TrackScripts = map[string]spec.Track{"ok": {}}
+		d.set(web(v))
+		eventually(t, "it is active", d.is(spec.InstanceActive))
+
+		// Each minute has one verification, at a time that the test does not know.
+		pollsThatInspect := func(polls int) (count int) {
+			for range polls {
+				before := interfaces.inspections.Load()
+				time.Sleep(poll)
+				synctest.Wait()
+				if interfaces.inspections.Load() > before {
+					count++
+				}
+			}
+			return count
+		}
+		time.Sleep(poll)
+		if got := pollsThatInspect(24); got != 2 {
+			t.Errorf("the interface was inspected in %d polls of two minutes, want 2", got)
+		}
+
+		// None of the following changes comes with a Trigger.
+		for range 2 {
+			partners.Add(1)
+			if pollsThatInspect(1) == 0 {
+				t.Error("a new partner caused no update")
+			}
+		}
+
+		for _, want := range []spec.InstanceState{spec.InstanceFault, spec.InstanceActive, spec.InstanceFault} {
+			d.scripts.set("ok", want == spec.InstanceActive)
+			if want == spec.InstanceActive {
+				time.Sleep(poll) // for the election
+			}
+			pollsThatInspect(1)
+			if got := d.status().State; got != want {
+				t.Errorf("the state is %s, want %s", got, want)
+			}
+		}
+	})
 }

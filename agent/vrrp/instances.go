@@ -47,7 +47,7 @@ type instanceInput struct {
 	// group is the sync group, or "". groupSize is the number of its members.
 	group     string
 	groupSize int
-	// plain means that the instance has no trackers, and puts nothing but addresses into the kernel.
+	// plain means that the instance puts nothing but addresses into the kernel.
 	plain bool
 }
 
@@ -200,6 +200,8 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 
 // inputFor computes an instance's input from the current state of its interface.
 func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
+	inst.polled = e.readPolledState(inst)
+
 	in := instanceInput{
 		params: election.Parameters{
 			Version:      uint8(inst.spec.Version),
@@ -207,10 +209,10 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 			Preempt:      inst.spec.Preempt,
 			PreemptDelay: inst.spec.PreemptDelay.Std(),
 			NeedsPermit:  e.OnPreempting != nil,
-			Restarting:   e.awaitsRestart(inst.spec),
+			Restarting:   inst.polled.restarting,
 			FastPreempt:  hasLocalWeight(inst.spec),
-			Partners:     e.partnerCount(),
-			MayBeFenced:  e.MayFence != nil && e.MayFence(inst.spec),
+			Partners:     inst.polled.partners,
+			MayBeFenced:  inst.polled.mayBeFenced,
 		},
 		addresses:   inst.spec.VirtualAddresses,
 		placedVIPs:  placeVIPs(inst.spec),
@@ -233,15 +235,14 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	in.params.Listening = f.err == nil
 	in.params.Unheard = f.err == nil && e.awaitsForwarding(inst)
 
-	results := e.trackResults(inst)
+	results := inst.polled.results
 	in.setHold(e.startupHold(inst))
 	in.params.Priority = EffectivePriority(inst.spec.Priority, results)
 	in.fault = e.faultOf(inst, f, results)
 	in.unchecked = firstUnchecked(results)
 
 	hasRouting := len(in.routes) > 0 || len(in.rules) > 0
-	onlyAddresses := !hasRouting && in.virtualLink == "" && !dropsPackets(inst.spec)
-	in.plain = onlyAddresses && len(results) == 0
+	in.plain = !hasRouting && in.virtualLink == "" && !dropsPackets(inst.spec)
 
 	// An instance on a broken interface keeps its virtual port, to send priority 0 through it.
 	if f.err != nil {

@@ -2,6 +2,7 @@ package vrrp
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
@@ -9,7 +10,7 @@ import (
 )
 
 const (
-	// pollInterval is how often the instances are verified if one needs polling, and verifyInterval how often otherwise.
+	// pollInterval is how often the instances are verified if one needs polling or has changed, and verifyInterval how often otherwise.
 	pollInterval   = housekeeping.Interval
 	verifyInterval = 12 * pollInterval
 	// hintGap is the minimum time between checks that hints trigger. Hints come in bursts, partly because of addresses that
@@ -37,7 +38,7 @@ func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-c
 			e.update()
 		case <-poll:
 			poll = housekeeping.Next(pollInterval)
-			if e.needsPolling() {
+			if e.needsPolling() || e.polledStateHasChanged() {
 				e.verify()
 			}
 		case <-verify:
@@ -52,8 +53,8 @@ func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-c
 	}
 }
 
-// needsPolling reports whether anything may change without a hint. The kernel reports changes of interfaces and addresses,
-// which is all that a plain, working instance depends on.
+// needsPolling reports whether the kernel has to be read. It reports changes of interfaces and addresses, which is all that a
+// plain, working instance needs from it.
 func (e *Engine) needsPolling() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -66,6 +67,47 @@ func (e *Engine) needsPolling() bool {
 		}
 	}
 	return e.unwatched.Load() || e.filterErr != nil
+}
+
+// polledState is what an instance's input takes from other components. It may change without a Trigger, as when a result
+// expires, and is much cheaper to read than the kernel.
+type polledState struct {
+	results                 []TrackResult
+	restarting, mayBeFenced bool
+	partners                int
+}
+
+func (s polledState) equal(other polledState) bool {
+	sameTrackers := slices.Equal(s.results, other.results) && s.restarting == other.restarting && s.mayBeFenced == other.mayBeFenced
+	return sameTrackers && s.partners == other.partners
+}
+
+func (e *Engine) readPolledState(inst *instance) polledState {
+	return polledState{
+		restarting:  e.awaitsRestart(inst.spec),
+		mayBeFenced: e.MayFence != nil && e.MayFence(inst.spec),
+		partners:    e.partnerCount(),
+		results:     e.trackResults(inst),
+	}
+}
+
+// polledStateHasChanged compares each instance with its last update. That also renews the tracker results that are kept for
+// a restart.
+func (e *Engine) polledStateHasChanged() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	// The kept results belong to the next process now.
+	if e.suspended {
+		return false
+	}
+
+	for _, inst := range e.instances {
+		if !e.readPolledState(inst).equal(inst.polled) {
+			return true
+		}
+	}
+	return false
 }
 
 // verify compares the interfaces and addresses with the kernel's.
