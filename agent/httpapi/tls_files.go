@@ -72,7 +72,7 @@ func readCertificates(path string) []*x509.Certificate {
 	if err != nil {
 		return nil
 	}
-	all, _ := pemfile.Certificates(data)
+	all, _ := parsedCertificates.get(func() ([]*x509.Certificate, error) { return pemfile.Certificates(data) }, data)
 	return all
 }
 
@@ -92,7 +92,7 @@ func (f TLSFiles) keyPair() (_ tls.Certificate, err error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return pemfile.KeyPair(certificate, key)
+	return parsedKeyPairs.get(func() (tls.Certificate, error) { return pemfile.KeyPair(certificate, key) }, certificate, key)
 }
 
 // clientCAs reads the CAs of client certificates. The pool is never nil, which would trust the system's CAs.
@@ -105,7 +105,7 @@ func (f TLSFiles) clientCAs() (*x509.CertPool, error) {
 	if err != nil {
 		return x509.NewCertPool(), fmt.Errorf("read client_ca_file: %w", err)
 	}
-	pool, err := pemfile.Pool(data)
+	pool, err := parsedPools.get(func() (*x509.CertPool, error) { return pemfile.Pool(data) }, data)
 	if err != nil {
 		return x509.NewCertPool(), fmt.Errorf("read client_ca_file %s: %w", f.ClientCA, err)
 	}
