@@ -113,6 +113,7 @@ func (a *Agent) assembleBalancing() {
 		Units:     h.Units,
 		Changed:   s.HealthChanged,
 		Presence:  s,
+		LastTick:  h.LastTick,
 		Publish:   s.Publish,
 		Log:       s.Log,
 

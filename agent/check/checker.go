@@ -52,6 +52,9 @@ type Config struct {
 	// called once for each check. If it is nil, the points are random, so that the checks of one director, or of two,
 	// do not all start together.
 	Jitter func() float64
+	// LastTick rounds a time down to a multiple of a period, at which the agent's other periodic jobs run. A few check
+	// scripts then start at those times instead of a random point. It may be nil.
+	LastTick func(t time.Time, period time.Duration) time.Time
 }
 
 // Checker runs the checks that Set configures, and tracks the health of each target.
@@ -69,6 +72,7 @@ type Checker struct {
 	alone       func(context.Context) bool
 	limit       int
 	jitter      func() float64
+	lastTick    func(time.Time, time.Duration) time.Time
 	presence    Presence
 
 	// starter is also where Run sleeps.
@@ -164,6 +168,7 @@ func New(c Config) *Checker {
 		alone:           c.Alone,
 		limit:           c.Limit,
 		jitter:          c.Jitter,
+		lastTick:        c.LastTick,
 		presence:        c.Presence,
 		presenceStale:   true,
 		starter:         c.Starter,

@@ -45,6 +45,9 @@ func (f *fakeProber) Server(ctx context.Context, check ServerCheck) error {
 }
 
 func (f *fakeProber) Script(ctx context.Context, script spec.CheckScript) error {
+	if script.Process != "" {
+		return f.probe(ctx, script.Process)
+	}
 	return f.probe(ctx, script.Command[0])
 }
 

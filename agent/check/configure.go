@@ -240,6 +240,7 @@ func (c *Checker) stopChecks(t *target) {
 
 	delete(c.series, s.key())
 	s.stopWatching()
+	s.stopWatchingExits()
 
 	switch {
 	case s.end != nil:

@@ -61,13 +61,18 @@ func (p httpProbe) exchange(ctx context.Context, server netip.AddrPort, of spec.
 		return fmt.Errorf("the path %q cannot be requested", oneLine(of.Path))
 	}
 
-	requestCtx, done := context.WithCancel(ctx)
-	defer done()
-	transport, err := p.transport(requestCtx, server, of)
-	if err != nil {
-		return err
+	var transport http.RoundTripper = plainTransport{p.dial, server}
+	if !isPlain(p.check, request) {
+		requestCtx, done := context.WithCancel(ctx)
+		defer done()
+
+		full, err := p.transport(requestCtx, server, of)
+		if err != nil {
+			return err
+		}
+		defer full.CloseIdleConnections()
+		transport = full
 	}
-	defer transport.CloseIdleConnections()
 
 	response, err := p.send(transport, request)
 	if err != nil {
@@ -151,7 +156,7 @@ func (p httpProbe) transport(ctx context.Context, server netip.AddrPort, of spec
 }
 
 // send sends the request. Unless redirects are followed, a redirect is the final response.
-func (p httpProbe) send(transport *http.Transport, request *http.Request) (*http.Response, error) {
+func (p httpProbe) send(transport http.RoundTripper, request *http.Request) (*http.Response, error) {
 	if !p.check.FollowRedirects {
 		return transport.RoundTrip(request)
 	}
@@ -241,7 +246,7 @@ func httpReason(ctx context.Context, err error) error {
 		strings.HasPrefix(text, "connection error: "),
 		strings.Contains(text, "no application protocol"):
 		return errNotHTTP2
-	case strings.Contains(text, "response headers exceeded"):
+	case errors.Is(err, errHeaderTooLong), strings.Contains(text, "response headers exceeded"):
 		return fmt.Errorf("the response header is longer than %d KiB", maxHeader>>10)
 	case strings.Contains(text, "server closed idle connection"):
 		return networkReason(ctx, io.EOF)

@@ -169,19 +169,18 @@ func (n Network) runProbes(ctx context.Context, check ServerCheck) error {
 		return errors.New("the health check names nothing to check")
 	}
 
+	run := func(p namedProbe) error { return check.withoutPasswords(p.Probe(ctx, check.Server.Address)) }
+	if len(probes) == 1 {
+		return run(probes[0]) // another goroutine would wake another thread
+	}
+
 	results := make([]error, len(probes))
 	var round sync.WaitGroup
 	for i, p := range probes {
-		round.Go(func() {
-			err := p.Probe(ctx, check.Server.Address)
-			results[i] = check.withoutPasswords(err)
-		})
+		round.Go(func() { results[i] = run(p) })
 	}
 	round.Wait()
 
-	if len(probes) == 1 {
-		return results[0]
-	}
 	return combineResults(probes, results)
 }
 

@@ -144,8 +144,9 @@ func (r RunningProcesses) stillRunning() bool {
 	return true
 }
 
-// wait returns true when one of the processes exits, and false when the context is done.
-func (r RunningProcesses) wait(ctx context.Context) bool {
+// wait returns true when one of the processes exits, and false when the context is done. It calls skipped for each
+// process that it cannot watch.
+func (r RunningProcesses) wait(ctx context.Context, skipped func()) bool {
 	ended := make(chan struct{}, len(r.processes))
 	for _, p := range r.processes {
 		file, err := p.open()
@@ -153,7 +154,8 @@ func (r RunningProcesses) wait(ctx context.Context) bool {
 			return true
 		}
 		if err != nil {
-			continue // kernels before 5.3 have no pidfd: the next round finds out
+			skipped() // kernels before 5.3 have no pidfd: the next round finds out
+			continue
 		}
 		defer func() { _ = file.Close() }() // also stops the goroutine below
 

@@ -154,6 +154,13 @@ func TestProcessExitStartsARoundImmediately(t *testing.T) {
 		}
 	}
 	await(true)
+
+	// Further rounds keep the watch of the first one, which then has to notice the exit.
+	first := exitWatchAfterRound(t, c, "proxy")
+	if second := exitWatchAfterRound(t, c, "proxy"); first == nil || second != first {
+		t.Errorf("the watch %p was replaced by %p", first, second)
+	}
+
 	end()
 	await(false)
 	if got := c.Scripts()["proxy"].Reason; got != "no process "+filepath.Base(path)+" is running" {
@@ -165,6 +172,27 @@ func TestProcessExitStartsARoundImmediately(t *testing.T) {
 	}
 }
 
+// exitWatchAfterRound runs a round of a script whose series is waiting, and returns the watch that the series has then.
+func exitWatchAfterRound(t *testing.T, c *Checker, script string) *exitWatch {
+	t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	target := c.scripts[script]
+	before := target.runs
+	c.advance(target.series, 0)
+
+	for deadline := time.Now().Add(longTimeout); target.runs == before; {
+		if time.Now().After(deadline) {
+			t.Fatal("no round has run")
+		}
+		c.mu.Unlock()
+		time.Sleep(time.Millisecond)
+		c.mu.Lock()
+	}
+	return target.series.exits
+}
+
 // A round first checks the processes of the last one. Another process may have got the same number.
 func TestFoundProcessesAreCheckedAgain(t *testing.T) {
 	path := program(t, "lvs-proxy-still")
@@ -174,16 +202,16 @@ func TestFoundProcessesAreCheckedAgain(t *testing.T) {
 		t.Fatal("it does not run")
 	}
 	reused := RunningProcesses{found.wanted, []process{{found.processes[0].proc, 1}}}
-	if reused.stillRunning() || !reused.wait(t.Context()) {
+	if reused.stillRunning() || !reused.wait(t.Context(), func() {}) {
 		t.Error("a process that began at another time is taken for it")
 	}
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
-	if found.wait(stopped) {
+	if found.wait(stopped, func() {}) {
 		t.Error("it has ended")
 	}
 	end()
-	if found.stillRunning() || !found.wait(t.Context()) {
+	if found.stillRunning() || !found.wait(t.Context(), func() {}) {
 		t.Error("it has not ended")
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -59,6 +58,7 @@ func (c *Checker) stopRounds() {
 	}
 	for _, s := range c.series {
 		s.stopWatching()
+		s.stopWatchingExits()
 	}
 	c.mu.Unlock()
 
@@ -335,13 +335,10 @@ func (c *Checker) finishRound(s *series, r result, canceled bool) {
 		c.stuck--
 	}
 
-	// A first round makes room for the next one. Its series then moves to a random phase of the interval.
-	if s.last.at.IsZero() {
+	// A first round makes room for the next one.
+	isFirstRound := s.last.at.IsZero()
+	if isFirstRound {
 		c.firstOver = c.firstOver.Add(-firstStep)
-
-		// The rounds end up jitter-0.5 intervals later, so 0.5 keeps their phase. They may only move earlier (see shift),
-		// which makes that 0.5-jitter, modulo one interval. Adding 1 keeps the remainder from being negative.
-		s.offset = time.Duration(math.Mod(1.5-c.jitter(), 1) * float64(s.round.interval))
 	}
 
 	var changes healthChanges
@@ -349,9 +346,12 @@ func (c *Checker) finishRound(s *series, r result, canceled bool) {
 		if !counted {
 			c.recordResult(s, s.isolation.applyTo(r), &changes)
 		}
+		c.choosePhase(s, isFirstRound)
 		c.scheduleNext(s, r.at)
 		c.decideAtDeadline(s)
 		c.watch(s, r.running)
+	} else {
+		s.stopWatchingExits() // there is no next round to advance
 	}
 
 	// Run sleeps until nextWakeup, and does not know of a free slot or an earlier round.
@@ -384,20 +384,6 @@ func (c *Checker) scheduleNext(s *series, now time.Time) {
 	}
 
 	c.waiting.add(s)
-}
-
-// shift returns how much earlier the next round starts. A gap is never longer than the interval, which would delay the detection
-// of a failure, nor shorter than half of it, which would weaken rise and fall.
-func (s *series) shift(now time.Time) time.Duration {
-	step := s.offset
-	if step > s.round.interval/2 {
-		step /= 2
-	}
-
-	untilNextRound := s.lastDue.Add(s.round.interval).Sub(now)
-	step = max(0, min(step, untilNextRound))
-	s.offset -= step
-	return step
 }
 
 // advance makes the next round of a waiting series start within a delay.

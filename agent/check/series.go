@@ -35,7 +35,7 @@ type series struct {
 	needsTimeout bool
 	// notes are those of the current round, if it has a goroutine.
 	notes *roundNotes
-	// offset is how much earlier the rounds still have to move to reach their random phase.
+	// offset is how much earlier the rounds still have to move to reach their phase.
 	offset time.Duration
 	// stuck is set if the current round hangs, and no longer counts toward the limit.
 	stuck bool
@@ -50,6 +50,8 @@ type series struct {
 	changed <-chan struct{}
 	// cancelWatch cancels the wait for a change between two rounds. It is nil without such a wait.
 	cancelWatch context.CancelFunc
+	// exits watches the processes that the last round has found, also during the next one. It is nil without any.
+	exits *exitWatch
 
 	// lateErrors has its own lock.
 	lateErrors lateErrors

@@ -2,6 +2,8 @@ package check
 
 import (
 	"context"
+	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -25,13 +27,68 @@ func (c *Checker) nextChange(r round) <-chan struct{} {
 // watch starts the next round of a waiting series early if its tracked file or unit changes, or if one of the processes
 // that the last round found exits.
 func (c *Checker) watch(s *series, found *RunningProcesses) {
+	hasProcesses := found != nil && len(found.processes) > 0
+	if !hasProcesses || !s.exits.covers(found) {
+		s.stopWatchingExits()
+	}
+
 	switch changed := s.changed; {
 	case s.round.followsPatroni():
 		c.watchPatroni(s)
-	case found != nil && len(found.processes) > 0:
-		c.advanceAfter(s, 0, found.wait)
+	case hasProcesses:
+		c.watchExits(s, found)
 	case changed != nil:
 		c.advanceAfter(s, changeDelay, func(ctx context.Context) bool { return awaitClose(ctx, changed) })
+	}
+}
+
+// exitWatch waits for the exit of any of some processes. It lasts as long as the rounds find the same ones, because opening
+// it costs more than a round.
+type exitWatch struct {
+	processes []process
+	cancel    context.CancelFunc
+	// incomplete is set if one of the processes could not be watched. The next round then tries again.
+	incomplete atomic.Bool
+}
+
+// covers reports whether w, which may be nil, watches exactly the processes that a round has found.
+func (w *exitWatch) covers(found *RunningProcesses) bool {
+	return w != nil && !w.incomplete.Load() && slices.Equal(w.processes, found.processes)
+}
+
+// watchExits starts a watch, unless the series still has one.
+func (c *Checker) watchExits(s *series, found *RunningProcesses) {
+	if s.exits != nil {
+		return
+	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+	w := &exitWatch{processes: found.processes, cancel: cancel}
+	s.exits = w
+
+	c.rounds.Go(func() {
+		if !found.wait(ctx, func() { w.incomplete.Store(true) }) {
+			return
+		}
+
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if ctx.Err() != nil {
+			return
+		}
+
+		// A current round may have missed the exit. It then starts another watch, which finds the process gone.
+		s.stopWatchingExits()
+		if s.end == nil {
+			c.advance(s, 0)
+		}
+	})
+}
+
+func (s *series) stopWatchingExits() {
+	if s.exits != nil {
+		s.exits.cancel()
+		s.exits = nil
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
@@ -70,13 +71,15 @@ type Host struct {
 	Timestamps    *vrrp.Timestamps
 	WakeupLatency *vrrp.WakeupLatency
 	Starter       check.Starter
-	Files         *check.Files
-	Units         *check.Units
-	Facts         func() (spec.Facts, error)
-	Modules       func() (ipvs.Modules, error)
-	Connections   func() iter.Seq[conntable.Entry]
-	PrepareReset  func([]ipvs.Op) (reset func())
-	CloseSockets  func(local []netip.AddrPort) (closed int, _ error)
+	// LastTick is that of check.Config. Simulated hosts have none, because they share a process and would all have one phase.
+	LastTick     func(time.Time, time.Duration) time.Time
+	Files        *check.Files
+	Units        *check.Units
+	Facts        func() (spec.Facts, error)
+	Modules      func() (ipvs.Modules, error)
+	Connections  func() iter.Seq[conntable.Entry]
+	PrepareReset func([]ipvs.Op) (reset func())
+	CloseSockets func(local []netip.AddrPort) (closed int, _ error)
 	// Clients is sockdiag.Clients, or nil.
 	Clients func(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
 
@@ -113,6 +116,7 @@ type Host struct {
 
 // Network inspects the host's addresses, routes and neighbors.
 type Network interface {
+	// Interfaces returns a map that the caller must not modify.
 	Interfaces() (map[string]spec.NetworkInterface, error)
 	// IsLocal reports whether the host accepts packets to an address.
 	IsLocal(netip.Addr) bool

@@ -14,6 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
@@ -110,6 +111,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 
 		Prober:   check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units, Listeners: sockdiag.Listeners},
 		Starter:  connector,
+		LastTick: housekeeping.Floor,
 		Files:    files,
 		Units:    units,
 		Notifier: notifier,
