@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
@@ -23,10 +25,6 @@ const (
 
 // costPeriods is how many times the cost is measured, one period after another.
 const costPeriods = 4
-
-// settleTime keeps the backup's startup and the repeated gratuitous ARP out of the cost. For one instance, starting
-// keepalived takes more CPU time than a minute as backup.
-const settleTime = 7 * time.Second
 
 // measureCost compares what virtual routers cost while nothing happens: a few, more, and many. measureVIP covers a single one.
 func measureCost(ctx context.Context, s settings, dir string, r *bench.Report) error {
@@ -43,48 +41,25 @@ func measureCost(ctx context.Context, s settings, dir string, r *bench.Report) e
 	return nil
 }
 
+// measureCostOf runs the pairs concurrently, so that other load on the host affects both programs.
 func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
-	period := s.cpu / costPeriods
 	s = s.forWorkload(v)
 	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
-		var processor, memory, files [2][2]bench.Values // role, program
-		var transitions []bench.Values
-		for i, p := range s.measured(ours, theirs) {
-			if err := p.startInTurn(ctx, v); err != nil {
+		pairs := s.measured(ours, theirs)
+		costs := make([]steadyCost, len(pairs))
+
+		all, ctx := errgroup.WithContext(ctx)
+		for i, p := range pairs {
+			all.Go(func() (err error) {
+				costs[i], err = p.costOfRouters(ctx, v, s.cpu/costPeriods)
 				return err
-			}
-			if err := sleep(ctx, settleTime); err != nil {
-				return err
-			}
-			for role := range processor {
-				processor[role][i].Program, memory[role][i].Program, files[role][i].Program = p.name, p.name, p.name
-			}
-			first := p.wire.transitionCount()
-			for range costPeriods {
-				before := [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())}
-				if err := sleep(ctx, period); err != nil {
-					return err
-				}
-				for role, d := range []program{p.preferred, p.other} {
-					used := bench.UsageOf(d.group())
-					processor[role][i].Values = append(processor[role][i].Values,
-						(used.Time-before[role].Time).Seconds()/period.Seconds())
-					memory[role][i].Values = append(memory[role][i].Values, float64(used.Memory))
-					files[role][i].Values = append(files[role][i].Values, float64(used.Files))
-				}
-			}
-			transitions = append(transitions, bench.Peer(p.name, float64(p.wire.transitionCount()-first)))
-			if err := errors.Join(p.preferred.stop(), p.other.stop()); err != nil {
-				return err
-			}
+			})
 		}
-		for role, name := range []string{"active", "backup"} {
-			what := fmt.Sprintf("%s, %s", v, name)
-			r.Add(what+": CPU", bench.Core, bench.Bound{Regression: bench.TimeRegression}, processor[role][:]...)
-			r.Add(what+": memory", bench.Bytes, bench.Bound{Regression: bench.MemoryRegression}, memory[role][:]...)
-			r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files[role][:]...)
-			r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
+		if err := all.Wait(); err != nil {
+			return err
 		}
+
+		addSteadyCosts(r, v, costs)
 		if a, ok := ours.preferred.(*agent); ok && len(a.puts) >= 2*medianPuts {
 			r.Add("  a PUT of one of the first of them", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(a.puts[:medianPuts]...)...))
 			r.Add("  a PUT of one of the last", bench.Seconds, bench.Bound{},
@@ -92,6 +67,68 @@ func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters
 		}
 		return nil
 	})
+}
+
+// steadyCost is what a pair used while nothing happened. Each array has the active director first, with a value for each period.
+type steadyCost struct {
+	program                    string
+	cpu, memory, files         [2][]float64
+	transitions, announcements int
+}
+
+func (p *pair) costOfRouters(ctx context.Context, v virtualRouters, period time.Duration) (cost steadyCost, err error) {
+	if err := p.startInTurn(ctx, v); err != nil {
+		return cost, err
+	}
+	defer func() { err = errors.Join(err, p.preferred.stop(), p.other.stop()) }()
+
+	if err := p.settle(ctx); err != nil {
+		return cost, err
+	}
+
+	transitionsBefore := p.wire.transitionCount()
+	for range costPeriods {
+		before := [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())}
+		if err := sleep(ctx, period); err != nil {
+			return cost, err
+		}
+
+		for role, d := range []program{p.preferred, p.other} {
+			used := bench.UsageOf(d.group())
+			cost.cpu[role] = append(cost.cpu[role], (used.Time-before[role].Time).Seconds()/period.Seconds())
+			cost.memory[role] = append(cost.memory[role], float64(used.Memory))
+			cost.files[role] = append(cost.files[role], float64(used.Files))
+		}
+	}
+
+	cost.program = p.name
+	cost.transitions = p.wire.transitionCount() - transitionsBefore
+	cost.announcements, err = p.announcements.take()
+	return cost, err
+}
+
+func addSteadyCosts(r *bench.Report, v virtualRouters, costs []steadyCost) {
+	each := func(values func(steadyCost) []float64) (all []bench.Values) {
+		for _, c := range costs {
+			all = append(all, bench.Peer(c.program, values(c)...))
+		}
+		return all
+	}
+	transitions := each(func(c steadyCost) []float64 { return []float64{float64(c.transitions)} })
+	announcements := each(func(c steadyCost) []float64 { return []float64{float64(c.announcements)} })
+
+	for role, name := range []string{"active", "backup"} {
+		cpu := each(func(c steadyCost) []float64 { return c.cpu[role] })
+		memory := each(func(c steadyCost) []float64 { return c.memory[role] })
+		files := each(func(c steadyCost) []float64 { return c.files[role] })
+
+		what := fmt.Sprintf("%s, %s", v, name)
+		r.Add(what+": CPU", bench.Core, bench.Bound{Regression: bench.TimeRegression}, cpu...)
+		r.Add(what+": memory", bench.Bytes, bench.Bound{Regression: bench.MemoryRegression}, memory...)
+		r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files...)
+		r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
+		r.AddControl("  gratuitous ARP", bench.Number, 1, announcements...)
+	}
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

@@ -42,6 +42,7 @@ type pair struct {
 	name             string  // of the program
 	preferred, other program // on D1 and D2
 	wire             *wire
+	announcements    *announcementCounter
 }
 
 // virtualRouters are those of both directors, numbered from 1 on.
@@ -75,7 +76,10 @@ func newPair(ctx context.Context, name, binary, dir string) (_ *pair, err error)
 			err = errors.Join(err, p.close())
 		}
 	}()
-	p.wire, err = watch(p.Client)
+	if p.wire, err = watch(p.Client); err != nil {
+		return p, err
+	}
+	p.announcements, err = countAnnouncements(p.Client)
 	return p, err
 }
 
@@ -91,6 +95,9 @@ func (p *pair) close() error {
 	var errs []error
 	if p.wire != nil {
 		errs = append(errs, p.wire.close())
+	}
+	if p.announcements != nil {
+		errs = append(errs, p.announcements.close())
 	}
 	return errors.Join(append(errs, p.Close())...)
 }

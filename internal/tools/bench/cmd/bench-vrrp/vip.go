@@ -24,6 +24,8 @@ type vipCost struct {
 	used        [2]bench.Usage
 	checks      [2]int64
 	transitions int
+	// announcements is not a running total.
+	announcements int
 }
 
 // measureVIP compares the cost of one VIP, without checks and with those of the module proxy-pair. The four pairs run
@@ -84,7 +86,7 @@ func (p *pair) costOfVIP(ctx context.Context, v virtualRouters, period time.Dura
 	}
 	defer func() { err = errors.Join(err, p.preferred.stop(), p.other.stop()) }()
 
-	if err := errors.Join(p.introducePartners(ctx), sleep(ctx, settleTime)); err != nil {
+	if err := errors.Join(p.introducePartners(ctx), p.settle(ctx)); err != nil {
 		return cost, err
 	}
 
@@ -92,7 +94,10 @@ func (p *pair) costOfVIP(ctx context.Context, v virtualRouters, period time.Dura
 	if err := sleep(ctx, period); err != nil {
 		return cost, err
 	}
-	return p.costSoFar(&proxies).since(before), p.verifyChecksPass(ctx)
+	cost = p.costSoFar(&proxies).since(before)
+
+	cost.announcements, err = p.announcements.take()
+	return cost, errors.Join(err, p.verifyChecksPass(ctx))
 }
 
 func (p *pair) costSoFar(proxies *[2]proxy) vipCost {
@@ -142,12 +147,14 @@ func addVIPCosts(r *bench.Report, v virtualRouters, period time.Duration, costs 
 		memory := both(func(c vipCost) float64 { return float64(c.used[role].Memory) })
 		files := both(func(c vipCost) float64 { return float64(c.used[role].Files) })
 		transitions := both(func(c vipCost) float64 { return float64(c.transitions) })
+		announcements := both(func(c vipCost) float64 { return float64(c.announcements) })
 
 		what := workload + ", " + name
 		r.Add(what+": CPU", bench.Core, bench.Bound{Regression: bench.TimeRegression}, cpu...)
 		r.Add(what+": memory", bench.Bytes, bench.Bound{Regression: bench.MemoryRegression}, memory...)
 		r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files...)
 		r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
+		r.AddControl("  gratuitous ARP", bench.Number, 1, announcements...)
 
 		if v.protected {
 			due := float64(period / checkInterval)
