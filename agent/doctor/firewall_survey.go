@@ -30,7 +30,7 @@ func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 		return nil, errors.New("the firewall's rules cannot be read")
 	}
 
-	rules, err := firewall.Read(ctx, d.Run)
+	rules, err := firewall.Read(ctx, d.Run, firewall.AllSets)
 	if err != nil {
 		return nil, fmt.Errorf("read the firewall's rules: %w", err)
 	}

@@ -32,7 +32,7 @@ type Cache struct {
 	Run Runner
 	Log *slog.Logger
 	// read and generation replace the kernel in tests.
-	read       func(context.Context, Runner) (*Host, error)
+	read       func(context.Context, Runner, Depth) (*Host, error)
 	generation func(last generation) generation
 
 	mu      sync.Mutex
@@ -79,7 +79,7 @@ func (c *Cache) refresh(done func()) {
 		ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 		defer cancel()
 		var err error
-		rules, err = c.read(ctx, c.Run)
+		rules, err = c.read(ctx, c.Run, SmallSets)
 		if err != nil {
 			failure = err.Error()
 		} else {

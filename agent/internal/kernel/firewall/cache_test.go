@@ -24,7 +24,7 @@ func (k *fakeKernel) cache(takes time.Duration) *Cache {
 		generation: func(generation) generation {
 			return generation{nftables: true, id: k.id.Load(), legacy: k.legacy.Load()}
 		},
-		read: func(context.Context, Runner) (*Host, error) {
+		read: func(context.Context, Runner, Depth) (*Host, error) {
 			k.reads.Add(1)
 			if time.Sleep(takes); k.fail.Load() {
 				return nil, errors.New("nft is not installed")

@@ -22,7 +22,7 @@ func TestFateOfAPacketBehindALimit(t *testing.T) {
 func TestUpdateOfASetMayCarryALimit(t *testing.T) {
 	tables, err := parseNftables([]byte(`{"nftables": [{"table": {"family": "ip", "name": "t"}},
 		{"chain": {"family": "ip", "table": "t", "name": "c", "hook": "input"}},
-		{"rule": {"family": "ip", "table": "t", "chain": "c", "expr": [{"set": {"op": "update", "set": "@s"}}, {"drop": null}]}}]}`))
+		{"rule": {"family": "ip", "table": "t", "chain": "c", "expr": [{"set": {"op": "update", "set": "@s"}}, {"drop": null}]}}]}`), asListed)
 	if got := newRuleset(tables).Fate(syn(vip4, 80)); err != nil || got != MayDrop {
 		t.Errorf("fate %d and error %v, want that it may drop", got, err)
 	}

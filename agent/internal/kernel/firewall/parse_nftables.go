@@ -6,10 +6,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
-// parseNftables reads the output of nft --json list ruleset.
-func parseNftables(listed []byte) (all []*table, err error) {
+// setReader returns a set or map of a listing with its elements. ok is false if those stay unknown.
+type setReader func(declaration node) (set node, ok bool)
+
+// asListed is the setReader of a listing that includes the elements.
+func asListed(set node) (node, bool) { return set, true }
+
+// parseNftables reads the output of nft --json list ruleset. It calls readSet once for each set that a rule needs.
+func parseNftables(listed []byte, readSet setReader) (all []*table, err error) {
 	var root node
 	if err := json.Unmarshal(listed, &root); err != nil {
 		return nil, fmt.Errorf("parse the output of nft: %w", err)
@@ -24,8 +31,8 @@ func parseNftables(listed []byte) (all []*table, err error) {
 		t := tables[[2]string{family, v.get("table").text}]
 
 		switch {
-		case kind == "table" && slices.Contains([]string{"ip", "ip6", "inet"}, family):
-			t = &nftTable{&table{family: family, name: name, chains: map[string]*chain{}}, map[string]node{}}
+		case kind == "table" && slices.Contains([]string{"ip", "ip6", "inet"}, family) && !slices.Contains(agentTables, name):
+			t = &nftTable{&table{family: family, name: name, chains: map[string]*chain{}}, map[string]func() (node, bool){}}
 			tables[[2]string{family, name}] = t
 			all = append(all, t.table)
 		case t == nil:
@@ -38,7 +45,12 @@ func parseNftables(listed []byte) (all []*table, err error) {
 			}
 			t.chains[name] = c
 		case kind == "set", kind == "map":
-			t.sets[name] = v
+			// What such a set lists now may have expired, or been added to, when a packet arrives.
+			flags := v.get("flags").words()
+			filledAtRunTime := slices.Contains(flags, "dynamic") || slices.Contains(flags, "timeout")
+			if !filledAtRunTime {
+				t.sets[name] = sync.OnceValues(func() (node, bool) { return readSet(v) })
+			}
 		case kind == "rule":
 			rules = append(rules, v)
 		}
@@ -46,6 +58,9 @@ func parseNftables(listed []byte) (all []*table, err error) {
 
 	for _, v := range rules {
 		t := tables[[2]string{v.get("family").text, v.get("table").text}]
+		if t == nil {
+			continue
+		}
 		if c := t.chains[v.get("chain").text]; c != nil {
 			c.rules = append(c.rules, t.rules(v.get("expr").list)...)
 		}
@@ -56,7 +71,8 @@ func parseNftables(listed []byte) (all []*table, err error) {
 // nftTable is a table while it is parsed.
 type nftTable struct {
 	*table
-	sets map[string]node
+	// sets has the named sets and maps whose elements only change with the ruleset.
+	sets map[string]func() (set node, ok bool)
 }
 
 // rules translates the statements of one rule. Each verdict, and each element of a verdict map, becomes a rule.
@@ -129,15 +145,16 @@ func (t *nftTable) verdict(statement node) rule {
 	return rule{action: action, target: target}
 }
 
-// elements returns the members of a set, or a single value. A set that is filled at run time is not complete.
+// elements returns the members of a set, or a single value. A set that was not read is not complete.
 func (t *nftTable) elements(v node) (all []node, complete bool) {
 	switch name, named := strings.CutPrefix(v.text, "@"); {
-	case named:
-		set, ok := t.sets[name]
-		flags := set.get("flags").words()
-		return set.get("elem").list, ok && !slices.Contains(flags, "dynamic") && !slices.Contains(flags, "timeout")
+	case named && t.sets[name] != nil:
+		set, ok := t.sets[name]()
+		return set.get("elem").list, ok
+	case named, v.has(unreadLiteral):
+		return nil, false
 	case v.get("set").list != nil:
-		return v.get("set").list, true
+		return v.get("set").list, len(v.get("set").list) > 0 // a rule cannot contain an empty set
 	case v.has("set"):
 		return []node{v.get("set")}, true
 	case v.list != nil:
@@ -165,7 +182,6 @@ func (t *nftTable) comparison(left node, operator string, right node) match {
 func (t *nftTable) membership(left, right node) match {
 	elements, complete := t.elements(right)
 	if !complete {
-		// Even the listed elements may have expired since.
 		return always(maybe)
 	}
 

@@ -33,7 +33,7 @@ type Host struct {
 }
 
 // Read reads the rules of this network namespace. It loads no kernel module for a backend that is not in use.
-func Read(ctx context.Context, run Runner) (*Host, error) {
+func Read(ctx context.Context, run Runner, depth Depth) (*Host, error) {
 	h := &Host{files: os.DirFS("/")}
 	tables, err := readLegacy(ctx, run)
 	if err != nil {
@@ -45,7 +45,7 @@ func Read(ctx context.Context, run Runner) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
-	more, err := readNftables(ctx, run, chains)
+	more, err := readNftables(ctx, run, chains, depth)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func untracks(r *nftables.Rule) bool {
 
 // readNftables reads the base chains with iptables-nft-save where it can, because nft does not show iptables extensions,
 // and with nft otherwise.
-func readNftables(ctx context.Context, run Runner, chains []*nftables.Chain) (all []*table, _ error) {
+func readNftables(ctx context.Context, run Runner, chains []*nftables.Chain, depth Depth) (all []*table, _ error) {
 	for _, backend := range []struct{ family, program string }{{"ip", "iptables-nft"}, {"ip6", "ip6tables-nft"}} {
 		if !slices.ContainsFunc(chains, func(c *nftables.Chain) bool { return familyNames[c.Table.Family] == backend.family }) {
 			continue
@@ -173,10 +173,10 @@ func readNftables(ctx context.Context, run Runner, chains []*nftables.Chain) (al
 		return all, nil
 	}
 
-	native, err := listWithNft(ctx, run)
+	native, err := listWithNft(ctx, run, depth)
 	for _, t := range native {
 		for _, c := range t.chains {
-			if slices.Contains(agentTables, t.name) || isSaved(t.family, t.name, c.name) {
+			if isSaved(t.family, t.name, c.name) {
 				c.hook = ""
 			}
 		}

@@ -25,7 +25,7 @@ func load(t testing.TB, file string) *Ruleset {
 	case strings.HasPrefix(file, "ufw"):
 		return newRuleset(parseIptables("iptables-nft", string(text)))
 	}
-	tables, err := parseNftables(text)
+	tables, err := parseNftables(text, asListed)
 	if err != nil {
 		t.Fatal(err)
 	}
