@@ -11,6 +11,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
@@ -24,6 +25,7 @@ func NewAddressResource() resource.Resource {
 
 func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddressState] {
 	k := lifecycle.NewKind(spec.AnycastAddressKind)
+	k.Dependencies = attribute.Dependencies{"/peers": {"/advertise_by"}}
 	k.Warnings = anycastAddressWarnings
 	k.Failure = anycastAddressFailure
 	k.Outage = lifecycle.VIPOutage(spec.KindAnycastAddress, k.Failure)

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -24,6 +25,7 @@ func NewResource() resource.Resource {
 
 func checkScriptKind() lifecycle.Kind[spec.CheckScript, spec.CheckScriptStatus] {
 	k := lifecycle.NewKind(spec.CheckScriptKind)
+	k.Dependencies = attribute.Dependencies{"/postgresql/patroni": {"../role"}}
 	k.Failure = checkScriptFailure
 	k.CheckResults = checkresult.OfScript
 	k.Suppressible = suppressible

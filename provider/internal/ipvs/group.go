@@ -6,6 +6,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
@@ -31,6 +32,12 @@ func byService() lifecycle.Identity {
 
 func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerGroupStatus] {
 	k := lifecycle.NewKind(spec.RealServerGroupKind)
+	k.Dependencies = attribute.Dependencies{
+		"/servers/*/health_check/timeout":            {"../interval", "../retry_interval"},
+		"/servers/*/health_check/postgresql/patroni": {"../role"},
+		"/servers/*/tunnel/port":                     {"../type"},
+		"/servers/*/tunnel/checksum":                 {"../type"},
+	}
 	k.Identity = byService()
 	k.Fit = func(s *spec.Snapshot, key string, v spec.RealServerGroup, _ client.PutOptions) spec.Fit {
 		return desiredOf(s).FitRealServerGroup(key, v)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
@@ -38,6 +39,7 @@ func byServer() lifecycle.Identity {
 
 func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 	k := lifecycle.NewKind(spec.RealServerKind)
+	k.Dependencies = attribute.Dependencies{"/health_check/postgresql/patroni": {"../role"}}
 	k.Identity = byServer()
 	k.Fit = func(s *spec.Snapshot, key string, v spec.RealServer, o client.PutOptions) spec.Fit {
 		k, err := spec.ParseServerKey(key)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
@@ -19,6 +20,13 @@ func NewVirtualServerResource() resource.Resource {
 
 func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerStatus] {
 	k := lifecycle.NewKind(spec.VirtualServerKind)
+	k.Dependencies = attribute.Dependencies{
+		"/protocol":                        {"/health_check"},
+		"/on_failure":                      {"/scheduler_flags"},
+		"/health_check/postgresql/patroni": {"../role"},
+		"/sorry_server/address":            {"../forwarding_method", "/forwarding_method", "/address", "/family"},
+		"/sorry_server/port":               {"../forwarding_method", "/forwarding_method", "/port", "/firewall_mark", "/additional_ports"},
+	}
 	k.Warnings = virtualServerWarnings
 	k.Outage = serviceOutage
 	k.Impact = serviceImpact

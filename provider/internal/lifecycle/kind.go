@@ -10,6 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
@@ -24,6 +25,8 @@ type Kind[Spec, State any] struct {
 	// TypeName is the name of the Terraform resource. Title is its name in summaries of diagnostics.
 	TypeName, Title string
 	Identity        Identity
+	// Dependencies defers errors that an unknown value of another attribute may cause.
+	Dependencies attribute.Dependencies
 
 	// Rollout decides how an update reaches the directors.
 	Rollout rollout.Strategy[Spec]

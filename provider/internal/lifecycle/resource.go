@@ -83,7 +83,8 @@ func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, re
 	for _, director := range m.DirectorsToValidate() {
 		for _, e := range m.Validate(director) {
 			at := attribute.Path(req.Config.Schema.Type(), m.ConfigPointer(director, e.Pointer))
-			if attribute.KnownAndValid(ctx, req.Config, at) && !attribute.IsOmittedSecret(ctx, req.Config, at) {
+			isCertain := attribute.KnownAndValid(ctx, req.Config, at) && !r.kind.Dependencies.Await(ctx, req.Config, e.Pointer)
+			if isCertain && !attribute.IsOmittedSecret(ctx, req.Config, at) {
 				invalid.Add(director, at, attribute.NameIfAbsent(ctx, req.Config, at)+e.Detail)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -25,6 +26,12 @@ func sameVirtualRouter(a, b spec.VRRPInstance) bool {
 
 func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k := lifecycle.NewKind(spec.VRRPInstanceKind)
+	k.Dependencies = attribute.Dependencies{
+		"/auth_pass":               {"/version"},
+		"/advertisement_interval":  {"/version"},
+		"/address_options/*":       {"/virtual_addresses"},
+		"/virtual_routes/*/onlink": {"../via"},
+	}
 	k.Warnings = instanceWarnings
 	k.Advice = serving.Unprotected
 	k.Suppressible = suppressible
