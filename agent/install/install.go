@@ -109,17 +109,30 @@ func (d Director) Make(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(d.stateDir(), 0o700); err != nil {
-		return err
-	}
 
 	uid, gid, service := d.serviceIDs()
-	return d.createAll(files, func(path string) error {
+	giveToAgent := func(path string) error {
 		if !service {
 			return nil
 		}
 		return os.Chown(path, uid, gid)
-	})
+	}
+	if err := d.createStateDir(giveToAgent); err != nil {
+		return err
+	}
+	return d.createAll(files, giveToAgent)
+}
+
+// createStateDir gives a new directory to the agent, so that it passes validation before the first start. It leaves an existing
+// one to systemd, which changes the owner of the contents only if that of the directory is wrong.
+func (d Director) createStateDir(giveToAgent func(path string) error) error {
+	_, err := os.Stat(d.stateDir())
+	existed := err == nil
+
+	if err := os.MkdirAll(d.stateDir(), 0o700); err != nil || existed {
+		return err
+	}
+	return giveToAgent(d.stateDir())
 }
 
 // createAll creates the files, and calls giveToAgent for those that the agent reads. After an error it leaves none of them,

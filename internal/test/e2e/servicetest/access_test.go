@@ -33,6 +33,7 @@ func TestAccessControl(t *testing.T) {
 		lvs-agent init --address 192.0.2.11
 		echo 'program "/usr/bin/read-keys" { user = "root" }' >>/etc/lvs-agent/agent.hcl
 		echo 'log { level = "error" }' >>/etc/lvs-agent/agent.hcl
+		lvs-agent validate
 		systemctl set-property lvs-agent MemoryMax=128M
 		systemctl start lvs-agent
 		curl -sSf --unix-socket /var/lib/lvs-agent/api.sock -X PUT http://agent/v1/check-scripts/keys \
