@@ -33,6 +33,16 @@ var fileCall = regexp.MustCompile(`file\("[^"]*"\)`)
 func (v validator) wantValid(layout Layout, step Step, edited Config) {
 	v.Helper()
 	text := fileCall.ReplaceAllString(edited.HCL(step.Sources...), "timestamp()")
+
+	// Validation takes every reference for unknown, which would hide errors.
+	locals := edited.folded()
+	for _, source := range step.Sources {
+		locals.takeFrom(source)
+	}
+	for _, name := range locals.children("local") {
+		text = strings.ReplaceAll(text, "local."+name, "("+locals.expression("local."+name)+")")
+	}
+
 	if _, err := v.workspace.Validate(v.Context(), text); err != nil {
 		v.Errorf("%s: %v", Sequence{Layout: layout, Steps: []Step{step}}, err)
 	}
