@@ -61,7 +61,7 @@ func TestUnknownValueMakesNoOtherOneInvalid(t *testing.T) {
 		{"pair/group/1: check_script.postgresql.patroni.port=8080", "check_script.probe.postgresql.role"},
 		{"pair/group/1: virtual_server.health_check.postgresql.patroni.port=8080", "virtual_server.web.health_check.postgresql.role"},
 		{"pair/group/1: virtual_server.health_check.udp.address=192.0.2.25", "virtual_server.web.health_check.udp.port"},
-		{"anycast/group/1: virtual_server.sorry_server.address=192.0.2.25", "virtual_server.web.port"},
+		{"pair/group/1: virtual_server.sorry_server.address=192.0.2.25 virtual_server.persistence.timeout=1s", "virtual_server.web.port"},
 		{"pair/group/1: real_server.health_check.grpc.address=192.0.2.25", server + ".health_check.interval"},
 		{"anycast/group/1: real_server.tunnel.port=6080", server + ".tunnel.type"},
 		{"anycast/group/1: virtual_server.on_failure=quiesce", "virtual_server.web.scheduler_flags"},
