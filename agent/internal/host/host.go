@@ -48,6 +48,8 @@ type Host struct {
 
 	// Forwards is false if no packet passes through the host, and Netfilter if it has no nftables and no firewall.
 	Forwards, Netfilter bool
+	// firewallRoutes is set with Netfilter.
+	firewallRoutes flows.RouteReader
 	// Balances is false if the IPVS table has no effect on packets.
 	Balances bool
 
@@ -188,7 +190,7 @@ func (h *Host) WatchFirewall(log *slog.Logger) *flows.Watch {
 	cache := &firewall.Cache{Run: sandbox.SystemOutput, Log: log}
 	return &flows.Watch{Rules: cache.Rules, Host: func() (flows.Director, error) {
 		interfaces, err := h.Interfaces()
-		routes, errRoutes := flows.ReadRoutes()
+		routes, errRoutes := h.firewallRoutes.Read()
 		return flows.Director{Interfaces: interfaces, Routes: routes}, errors.Join(err, errRoutes)
 	}}
 }

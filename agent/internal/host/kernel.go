@@ -18,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockdiag"
@@ -67,6 +68,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	latency := &vrrp.WakeupLatency{}
 	routes := &link.ServerRoutes{}
 	interfaces := link.NewInterfaceCache()
+	firewallRoutes := flows.NewRouteReader()
 	vips := &vipprobe.Prober{}
 	neighbors := neighbor.NewKernel(links)
 	programs := NewSandbox(c)
@@ -82,6 +84,8 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Forwards:  true,
 		Balances:  !balancing.inMemory,
 		Netfilter: true,
+
+		firewallRoutes: firewallRoutes,
 
 		Adverts:       vrrp.RawNetwork{},
 		Timestamps:    timestamps,
@@ -136,6 +140,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Close: func() error {
 			routes.Close()
 			interfaces.Close()
+			firewallRoutes.Close()
 			vips.Close()
 			resetter.Close()
 			detours.Close()

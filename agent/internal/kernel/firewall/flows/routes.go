@@ -8,6 +8,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
 )
 
 // Routes is what flows need to know of the host's interfaces and routes.
@@ -36,8 +38,27 @@ type hop struct {
 }
 
 // ReadRoutes returns the routes of this host. They cache what they look up, and are not safe for concurrent use.
-func ReadRoutes() (Routes, error) {
-	links, err := netlink.LinkList()
+func ReadRoutes() (Routes, error) { return readRoutes(netlink.LinkList) }
+
+// RouteReader is ReadRoutes for periodic callers. It lists the interfaces only after a change, because a host with containers
+// has hundreds.
+type RouteReader struct {
+	links *rtwatch.Cache[[]netlink.Link]
+}
+
+// NewRouteReader returns a RouteReader that has to be closed.
+func NewRouteReader() RouteReader {
+	return RouteReader{rtwatch.NewCache(rtwatch.Links, netlink.LinkList)}
+}
+
+// Read returns the current routes.
+func (r RouteReader) Read() (Routes, error) { return readRoutes(r.links.Get) }
+
+// Close releases the reader's socket.
+func (r RouteReader) Close() { r.links.Close() }
+
+func readRoutes(listLinks func() ([]netlink.Link, error)) (Routes, error) {
+	links, err := listLinks()
 	if err != nil {
 		return nil, fmt.Errorf("list the interfaces: %w", err)
 	}
