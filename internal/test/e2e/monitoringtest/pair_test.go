@@ -62,7 +62,8 @@ func (p *pair) configure(t *testing.T, d *director.Director) {
 	program := func(name string) string { return filepath.Join(p.Agent.Dir, "scripts", name) }
 	for _, object := range []struct{ path, text string }{
 		{"ipvs-settings", settings},
-		{"check-scripts/gateway", fmt.Sprintf(`{"command":[%q,%q],"interval":"3s","fall":2,"rise":1}`, program("gateway"), p.noGateway(d))},
+		// The tests share the guest's only CPU, so on a busy host, two runs in a row can time out.
+		{"check-scripts/gateway", fmt.Sprintf(`{"command":[%q,%q],"interval":"3s","fall":4,"rise":1}`, program("gateway"), p.noGateway(d))},
 		{"vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,"advertisement_interval":"1s",
 			"virtual_addresses":["192.0.2.100/24"],"track_scripts":{"gateway":{}},"notify":{"log":{"command":[%q]}}}`, priority, program("told"))},
 		{"virtual-servers/web", `{"address":"192.0.2.100","port":80,"forwarding_method":"dr","health_check":` + check + `}`},
