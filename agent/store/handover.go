@@ -3,8 +3,10 @@ package store
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
@@ -24,9 +26,9 @@ func (suspendedError) Is(target error) bool { return target == syscall.EBUSY }
 // copySuffix is appended to the file's name to name its copy.
 const copySuffix = ".lent"
 
-// Suspend closes the file, so that another process can open it. Desired keeps working, and every change fails with
-// ErrSuspended. Suspend makes a copy of the file for Continue, since another version of the agent may write what this one
-// cannot read. After an error nothing has changed.
+// Suspend closes the file, so that another process can open it. Desired keeps working, and every change but
+// [Ledger.Set] fails with ErrSuspended. Suspend makes a copy of the file for Continue, since another version of the agent may
+// write what this one cannot read. After an error nothing has changed.
 func (s *Store) Suspend() error {
 	if s.db == nil {
 		return errInMemory
@@ -76,7 +78,16 @@ func (s *Store) Continue() error {
 	}
 
 	s.suspended = ""
+	s.queuePostponedLedgers()
 	return nil
+}
+
+// PostponedLedgers returns the names of the ledgers that have been set since Suspend. Another process does not see those
+// entries.
+func (s *Store) PostponedLedgers() []string {
+	s.ledgerMu.Lock()
+	defer s.ledgerMu.Unlock()
+	return slices.Sorted(maps.Keys(s.postponed))
 }
 
 // RemoveCopy removes the copy when another process has taken over the file.

@@ -57,6 +57,42 @@ func TestSuspend_ContinueRestoresTheFile(t *testing.T) {
 	}
 }
 
+func TestSuspend_PostponesLedgersThatAreSet(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		end  func(*Store) error
+		want string
+	}{
+		"a failed handover stores the latest entries": {(*Store).Continue, "latest"},
+		"a completed handover leaves the file alone":  {(*Store).RemoveCopy, "before"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			path := filepath.Join(t.TempDir(), "state.db")
+			s := open(t, path)
+			ledger := LedgerOf[string](s, "observations")
+			if err := errors.Join(ledger.Set("before"), s.Suspend()); err != nil {
+				t.Fatal(err)
+			}
+
+			if err := errors.Join(ledger.Set("during"), ledger.Set("latest")); err != nil {
+				t.Errorf("Set while suspended: %v", err)
+			}
+			if diff := cmp.Diff([]string{"observations"}, s.PostponedLedgers()); diff != "" {
+				t.Errorf("postponed ledgers (-want +got):\n%s", diff)
+			}
+
+			if err := errors.Join(tt.end(s), s.Close()); err != nil {
+				t.Fatal(err)
+			}
+			stored, err := LedgerOf[string](open(t, path), "observations").Entries()
+			if diff := cmp.Diff([]string{tt.want}, stored); err != nil || diff != "" {
+				t.Errorf("stored entries (%v, -want +got):\n%s", err, diff)
+			}
+		})
+	}
+}
+
 func TestRemoveCopy_LeavesNoFileBehind(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -58,7 +58,7 @@ func (l *Ledger[T]) Record(entries ...T) error {
 	if err == nil && len(l.last.all) > 0 {
 		data = slices.Concat(l.last.data[:len(l.last.data)-1], []byte(","), data[1:])
 	}
-	if err := l.write(data, err); err != nil {
+	if err := l.write(data, err, l.store.saveLedger); err != nil {
 		return err
 	}
 
@@ -71,7 +71,7 @@ func (l *Ledger[T]) Record(entries ...T) error {
 
 // Forget removes entries.
 func (l *Ledger[T]) Forget(entries ...T) error {
-	return l.replace(func(all []T) []T {
+	return l.replace(l.store.saveLedger, func(all []T) []T {
 		gone := make(map[T]bool, len(entries))
 		for _, e := range entries {
 			gone[e] = true
@@ -81,9 +81,14 @@ func (l *Ledger[T]) Forget(entries ...T) error {
 }
 
 // Set replaces all entries. It writes nothing if they are the same.
-func (l *Ledger[T]) Set(entries ...T) error { return l.replace(func([]T) []T { return entries }) }
+//
+// It stores what the agent has observed, and that goes on during a handover. So unlike Record, on which a change of the
+// kernel depends, it does not fail while the store is suspended: Continue writes the entries.
+func (l *Ledger[T]) Set(entries ...T) error {
+	return l.replace(l.store.saveOrPostponeLedger, func([]T) []T { return entries })
+}
 
-func (l *Ledger[T]) replace(change func([]T) []T) error {
+func (l *Ledger[T]) replace(save saveFunc, change func([]T) []T) error {
 	l.store.ledgerMu.Lock()
 	defer l.store.ledgerMu.Unlock()
 	if err := l.read(); err != nil {
@@ -92,7 +97,7 @@ func (l *Ledger[T]) replace(change func([]T) []T) error {
 
 	all := change(l.last.all)
 	data, err := spec.Encode(all)
-	if err := l.write(data, err); err != nil {
+	if err := l.write(data, err, save); err != nil {
 		return err
 	}
 	l.remember(all)
@@ -126,8 +131,11 @@ func (l *Ledger[T]) remember(all []T) {
 	}
 }
 
-// write puts all entries on disk, encoded as data unless that has failed.
-func (l *Ledger[T]) write(data []byte, err error) error {
+// saveFunc saves the encoded entries of a ledger.
+type saveFunc func(name string, data []byte) error
+
+// write saves all entries, encoded as data unless that has failed.
+func (l *Ledger[T]) write(data []byte, err error, save saveFunc) error {
 	switch {
 	case err != nil:
 	case bytes.Equal(data, l.last.data):
@@ -135,7 +143,7 @@ func (l *Ledger[T]) write(data []byte, err error) error {
 	case l.store.degraded != nil:
 		err = l.store.degraded
 	case l.store.db != nil:
-		err = l.store.saveLedger(l.name, data)
+		err = save(l.name, data)
 	}
 	if err != nil {
 		return fmt.Errorf("write the ledger of %s: %w", l.name, err)

@@ -28,10 +28,7 @@ func (s *Store) saveLedger(name string, data []byte) error {
 	w.mu.Lock()
 	before := maps.Clone(w.unsaved)
 	stalled := w.result != nil
-	if w.unsaved == nil {
-		w.unsaved = map[string][]byte{}
-	}
-	w.unsaved[name] = data
+	w.queue(name, data)
 	result := s.startFlush()
 	w.mu.Unlock()
 
@@ -51,6 +48,36 @@ func (s *Store) saveLedger(name string, data []byte) error {
 		}
 		return err
 	}
+}
+
+// saveOrPostponeLedger is saveLedger, but leaves the write to Continue while the store is suspended. The caller holds ledgerMu.
+func (s *Store) saveOrPostponeLedger(name string, data []byte) error {
+	if s.suspended != "" {
+		s.postponed[name] = true
+		return nil
+	}
+	return s.saveLedger(name, data)
+}
+
+// queuePostponedLedgers starts to write what was set while the store was suspended. The caller holds ledgerMu.
+func (s *Store) queuePostponedLedgers() {
+	w := &s.ledgerWriter
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	for name := range s.postponed {
+		w.queue(name, s.ledgers[name])
+		s.startFlush()
+	}
+	clear(s.postponed)
+}
+
+// queue adds a ledger to the next flush. The caller holds w.mu.
+func (w *ledgerWriter) queue(name string, data []byte) {
+	if w.unsaved == nil {
+		w.unsaved = map[string][]byte{}
+	}
+	w.unsaved[name] = data
 }
 
 // syncLedgers waits until all ledgers are on disk. The caller holds ledgerMu.

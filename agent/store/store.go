@@ -44,9 +44,12 @@ type Store struct {
 	// historyIndex describes the history in the file. writing guards it.
 	historyIndex historyIndex
 
-	// ledgerMu guards ledgers, which has the encoded entries of each ledger, whether or not they have reached the disk.
-	ledgerMu     longlock.Mutex
-	ledgers      map[string][]byte
+	// ledgerMu guards the next two fields.
+	ledgerMu longlock.Mutex
+	// ledgers has the encoded entries of each ledger, whether or not they have reached the disk.
+	ledgers map[string][]byte
+	// postponed names the ledgers that were set while the store was suspended.
+	postponed    map[string]bool
 	ledgerWriter ledgerWriter
 
 	space    diskSpace
@@ -60,10 +63,11 @@ type Store struct {
 func InMemory() *Store {
 	empty := spec.Desired{}.Clone()
 	return &Store{
-		desired: empty,
-		pending: empty,
-		ledgers: map[string][]byte{},
-		wrap:    func(transaction func() error) error { return transaction() },
+		desired:   empty,
+		pending:   empty,
+		ledgers:   map[string][]byte{},
+		postponed: map[string]bool{},
+		wrap:      func(transaction func() error) error { return transaction() },
 	}
 }
 
