@@ -254,6 +254,7 @@ func sorryServers(t *testing.T, s *deployment) {
 }
 
 func checkSorryServer(t *testing.T, s *deployment) {
+	wantActive(t, s.D1, s.D2, vip)
 	s.wantResponses(t, service, "rs1", "rs2")
 	// Simulate unplugged cables on the servers.
 	for _, h := range s.servers {
@@ -360,10 +361,14 @@ func checkWriterIsFollowed(t *testing.T, s *deployment) {
 	s.wantResponses(t, writer, "rs1")
 	s.stopWriter()
 	traffic.ServeWeb(t, s.servers[1], 8008)
-	lab.Eventually(t, "d1 has the second server alone", func() bool {
-		got := table(t, s.D1)
-		return strings.Contains(got, "-r 192.0.2.22:5432 ") && !strings.Contains(got, "-r 192.0.2.21:5432 ")
-	})
+
+	// Each director checks at its own time, and d2 holds the VIP at first if the apply has reached it earlier.
+	for _, d := range s.Directors {
+		lab.Eventually(t, d.Host.Name()+" has the second server alone", func() bool {
+			got := table(t, d)
+			return strings.Contains(got, "-r 192.0.2.22:5432 ") && !strings.Contains(got, "-r 192.0.2.21:5432 ")
+		})
+	}
 	s.wantResponses(t, writer, "rs2")
 }
 
