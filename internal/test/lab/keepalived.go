@@ -48,7 +48,10 @@ func (k *Keepalived) start(ctx context.Context, h *Host, wrapper []string, confi
 	}
 	// Run in the foreground, log to standard error, and use private PID files. The default ones would allow only one
 	// keepalived across all namespaces.
-	argv := []string{"keepalived", "--dont-fork", "--log-console", "--log-detail",
+	//
+	// Without a syslog daemon, syslog would write to /dev/console. If that is a serial port, the log of 50 instances stalls
+	// a CPU for longer than a VRRP timeout.
+	argv := []string{"keepalived", "--dont-fork", "--no-syslog", "--log-console", "--log-detail",
 		"--use-file", file,
 		"--pid", filepath.Join(k.dir, "keepalived.pid"),
 		"--vrrp_pid", filepath.Join(k.dir, "vrrp.pid"),
