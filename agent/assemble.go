@@ -114,6 +114,7 @@ func (a *Agent) assembleBalancing() {
 		Changed:   s.HealthChanged,
 		Presence:  s,
 		LastTick:  h.LastTick,
+		Jitter:    h.Jitter,
 		Publish:   s.Publish,
 		Log:       s.Log,
 

@@ -79,6 +79,9 @@ type Simulation interface {
 	// WriteToDisk runs a transaction of the state file when the disk is ready for it.
 	WriteToDisk(transaction func() error) error
 
+	// Jitter is that of check.Config.
+	Jitter() float64
+
 	Listen(address string) (net.Listener, error)
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	OpenSync(iface string, group netip.AddrPort) (connsync.Network, error)
@@ -116,6 +119,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h.Adverts = sim.Adverts()
 	h.NewSpeaker = sim.Speaker
 	h.Prober = sim
+	h.Jitter = sim.Jitter
 	h.Notifier = sim
 	if listener, ok := sim.(advertListener); ok {
 		h.HasActivePeer = listener.HasActivePeer

@@ -74,7 +74,9 @@ type Host struct {
 	WakeupLatency *vrrp.WakeupLatency
 	Starter       check.Starter
 	// LastTick is that of check.Config. Simulated hosts have none, because they share a process and would all have one phase.
-	LastTick     func(time.Time, time.Duration) time.Time
+	LastTick func(time.Time, time.Duration) time.Time
+	// Jitter is that of check.Config. Only simulated hosts have one, which depends on their seed.
+	Jitter       func() float64
 	Files        *check.Files
 	Units        *check.Units
 	Facts        func() (spec.Facts, error)

@@ -93,6 +93,10 @@ func (h *host) WriteToDisk(transaction func() error) error {
 	return transaction()
 }
 
+func (h *host) Jitter() float64 {
+	return h.world.jitter([]byte(h.director.name), time.Second).Seconds()
+}
+
 func (h *host) Listen(address string) (net.Listener, error) {
 	at := h.director.api()
 	if strings.HasPrefix(address, "unix://") {

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/membgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
@@ -48,8 +49,8 @@ type world struct {
 
 var _ model.MoveSite = (*world)(nil)
 
-// Run runs a job in a new world, and has to be called in a synctest bubble. The seed selects latencies and Terraform's
-// order. The directors' disks are in dir, and log must be safe for concurrent use.
+// Run runs a job in a new world, and has to be called in a synctest bubble. The seed selects latencies, the phases of
+// periodic jobs and Terraform's order. The directors' disks are in dir, and log must be safe for concurrent use.
 func Run(ctx context.Context, seed uint64, job model.Job, dir string, log io.Writer) (report model.Report, err error) {
 	err = inWorld(ctx, seed, job.Sequence.Layout, dir, log, func(ctx context.Context, w *world) (err error) {
 		report, err = job.Run(ctx, w, io.Discard, log)
@@ -72,6 +73,8 @@ func withWorld(ctx context.Context, seed uint64, layout edit.Layout, dir string,
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer func() { err = errors.Join(err, w.close(stop)) }()
+
+	housekeeping.SetEpoch(time.Now().Add(-w.jitter([]byte("epoch"), time.Hour)))
 	for i, name := range w.layout.Topology.Directors() {
 		w.directors = append(w.directors, &director{world: w, name: name, number: byte(11 + i)})
 	}

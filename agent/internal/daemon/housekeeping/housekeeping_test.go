@@ -26,3 +26,15 @@ func TestJobsFallDueTogether(t *testing.T) {
 		}
 	})
 }
+
+func TestSetEpochDecidesThePhase(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, age := range []time.Duration{time.Second, 3 * time.Second} {
+			now := time.Now()
+			SetEpoch(now.Add(-age))
+			if got := (<-Next(Interval)).Sub(now); got != Interval-age {
+				t.Errorf("with an epoch %s ago, a job is due after %s, want %s", age, got, Interval-age)
+			}
+		}
+	})
+}
