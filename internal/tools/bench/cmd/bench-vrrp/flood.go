@@ -66,7 +66,7 @@ func measureFlood(ctx context.Context, s settings, dir string, r *bench.Report) 
 	for _, v := range flooded(s) {
 		err := comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
 			seen := map[*pair][]floodResult{}
-			for _, p := range s.forWorkload(v).measured(ours, theirs) {
+			for _, p := range s.measured(ours, theirs) {
 				if err := p.startInTurn(ctx, v); err != nil && p == ours {
 					return err
 				}

@@ -43,7 +43,6 @@ func measureCost(ctx context.Context, s settings, dir string, r *bench.Report) e
 
 // measureCostOf runs the pairs concurrently, so that other load on the host affects both programs.
 func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
-	s = s.forWorkload(v)
 	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
 		pairs := s.measured(ours, theirs)
 		costs := make([]steadyCost, len(pairs))
@@ -164,15 +163,6 @@ func (p *pair) waitForElection(ctx context.Context, v virtualRouters) error {
 	return p.wire.waitForActive(ctx, v.count, bench.Address1(), quiet)
 }
 
-// maxCompared is the largest number of instances with which keepalived is measured. With 250 on a small host, it fails
-// the control: its pair is unstable without any fault.
-const maxCompared = 50
-
-func (s settings) forWorkload(v virtualRouters) settings {
-	s.peers = s.peers && v.count <= maxCompared
-	return s
-}
-
 // measured returns the pairs that the -peers flag selects.
 func (s settings) measured(ours, theirs *pair) []*pair {
 	if s.peers {
@@ -183,7 +173,6 @@ func (s settings) measured(ours, theirs *pair) []*pair {
 
 // measureUnderLoad counts transitions while all cores are busy, and compares the adverts with a thread that only sleeps.
 func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
-	s = s.forWorkload(v)
 	if s.peers {
 		if err := measureIdleControl(ctx, s, dir, v, r); err != nil {
 			return err
