@@ -30,6 +30,8 @@ type roundNotes struct {
 	unauthorized atomic.Bool
 	// unexpected is set if an HTTP response fails the check without being a server error.
 	unexpected atomic.Bool
+	// unitMissing is set if systemd has no unit of the check's name.
+	unitMissing atomic.Bool
 	// replication is nil unless the round reads the replication state of its database.
 	replication *replicationQuery
 	// postgreSQLSystem is the database's system identifier, if it could be read. Only a probe with Patroni sets these two.

@@ -36,6 +36,8 @@ type result struct {
 	unauthorized bool
 	// unexpected is set if the round failed on an HTTP response that is no server error.
 	unexpected bool
+	// unitMissing is that of roundNotes.
+	unitMissing bool
 	// expiry is a server certificate that needs a warning, or nil.
 	expiry *expiry
 	// weight is the server's weight from a check script, or nil.

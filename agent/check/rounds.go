@@ -274,6 +274,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 		r.patroni = notes.patroni
 		r.unauthorized = r.err == nil && notes.unauthorized.Load()
 		r.unexpected = r.err != nil && notes.unexpected.Load()
+		r.unitMissing = notes.unitMissing.Load()
 		r.distrusted = notes.distrusted.Load()
 		r.galeraCommitted = notes.galeraCommitted.Load()
 		r.writeBlock = notes.writeBlock.Load()

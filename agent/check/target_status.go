@@ -58,6 +58,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Inconclusive: t.restarting || t.healthKept && !t.servesInKeptRole(),
 		Pending:      t.phase() == spec.CheckPending && !t.restarting && !t.healthKept,
 		Unit:         t.unitEvidence(),
+		UnitMissing:  t.last.unitMissing,
 		Responds:     t.last.unexpected && !t.last.down,
 		Unauthorized: t.last.unauthorized,
 		Reason:       t.explain(),

@@ -76,6 +76,7 @@ func (u *Units) probe(ctx context.Context, name string) error {
 		u.findProcesses(ctx, name, state.object)
 		return nil
 	case state.load == "not-found":
+		notesOf(ctx).unitMissing.Store(true)
 		return downError{fmt.Errorf("unit %s does not exist", name)}
 	}
 	return downError{fmt.Errorf("unit %s is %s (%s)", name, oneLine(state.active), oneLine(state.sub))}

@@ -41,15 +41,29 @@ func (c Cluster) doubtAbout(outage spec.Warning, path spec.Answer) (doubt string
 	case reason == TrackerFails && path.Verdict != spec.VerdictNo && stillResponds(c[outage.Director], outage.Object):
 		return "; the service responds, so only the check's request may be failing",
 			spec.Step{Advice: "test from a client, and correct the check or the page that it requests"}
+	case reason == TrackerFails && path.Verdict == spec.VerdictYes && onlyMissesUnits(c[outage.Director], outage.Object):
+		return "; the VIP accepts connections, so only the unit's name may be wrong",
+			spec.Inspect("correct the unit in the check script, or install it", "systemctl list-units --type=service")
 	}
 	return "", spec.Step{}
 }
 
 // stillResponds reports whether every failing check of a VIP gets a response that is no server error.
 func stillResponds(s *spec.Snapshot, object spec.Subject) bool {
+	return allFailures(s, object, func(check spec.CheckScriptState) bool { return check.Responds })
+}
+
+// onlyMissesUnits reports whether every failing check of a VIP names a unit that does not exist. Unlike a unit that has
+// stopped, that is no evidence about the service.
+func onlyMissesUnits(s *spec.Snapshot, object spec.Subject) bool {
+	return allFailures(s, object, func(check spec.CheckScriptState) bool { return check.UnitMissing })
+}
+
+// allFailures reports whether a check of a VIP fails, and every such check matches.
+func allFailures(s *spec.Snapshot, object spec.Subject, matches func(spec.CheckScriptState) bool) bool {
 	failing := failingScripts(s, trackedScripts(s, object))
-	showsFailure := func(w spec.Warning) bool { return !s.CheckScripts[w.Object.Name].Status.Responds }
-	return len(failing) > 0 && !slices.ContainsFunc(failing, showsFailure)
+	differs := func(w spec.Warning) bool { return !matches(s.CheckScripts[w.Object.Name].Status) }
+	return len(failing) > 0 && !slices.ContainsFunc(failing, differs)
 }
 
 // witnessedPorts returns the TCP ports of an object, if its witness reaches all of them.

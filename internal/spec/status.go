@@ -373,6 +373,8 @@ type CheckScriptState struct {
 
 	Unit UnitEvidence `json:"unit,omitempty" enum:"running,unknown" doc:"set while systemd does not respond: whether the unit is known to have processes"`
 
+	UnitMissing bool `json:"unit_missing,omitzero" doc:"its last run failed because systemd has no unit of that name"`
+
 	Stopped      bool   `json:"stopped,omitzero" doc:"it fails because the service is known not to run: a refused connection, a dead unit or process, or a database that starts or shuts down"`
 	Restarting   bool   `json:"restarting,omitzero" doc:"it began to fail just after a recent takeover hook, which may be restarting the service"`
 	SupersededBy string `json:"superseded_by,omitempty" doc:"director on which a replica of its database has been promoted, or with restarted_writable, that of the real primary"`

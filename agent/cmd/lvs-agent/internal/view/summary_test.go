@@ -193,6 +193,13 @@ func summaryOf(to Screen, show func(Screen)) string {
 
 const stoppedUnit = "unit haproxy.service is inactive (dead)"
 
+func tracksMissingUnit(h *host) {
+	const reason = "unit nginx.service does not exist"
+	tracks(`"unit":"nginx.service"`)(h)
+	fails(reason)(h)
+	checkIs(spec.CheckScriptState{Reason: reason, Stopped: true, UnitMissing: true})(h)
+}
+
 var incidents = map[string]struct {
 	d1, d2 []change
 	want   string
@@ -342,6 +349,14 @@ NEXT: make the service listen on the VIP. For details, run on d2: ss -lntup`},
 not known to be served: vi; d1: 1 check script failing. d1 has the VIP, but a tracked check fails.
 CAUSE: vi on d1: check script app fails: status 404; the service responds, so only the check's request may be failing
 NEXT: test from a client, and correct the check or the page that it requests. For details, run on d1: curl -gisS -m 5 --noproxy '*' 'http://127.0.0.1:80/healthz?a&b'`},
+	"the unit's name is wrong": {[]change{active, tracksMissingUnit, witnessed}, []change{tracksMissingUnit}, `
+not known to be served: vi; 1 check script failing. d1 has the VIP, but a tracked check fails.
+CAUSE: vi on d1: check script app fails: unit nginx.service does not exist; the VIP accepts connections, so only the unit's name may be wrong
+NEXT: correct the unit in the check script, or install it. For details, run on d1: systemctl list-units --type=service`},
+	"the unit is missing, and nothing connects": {[]change{active, tracksMissingUnit, ignoresWitness}, []change{tracksMissingUnit}, `
+not served: vi; 1 check script failing. d1 has the VIP, but a tracked check fails.
+CAUSE: vi on d1 and d2: check script app fails: unit nginx.service does not exist
+NEXT: start or repair the service on d1, or correct its check. For details, run on d1: journalctl -u nginx.service -n 50`},
 	"the check gets a server error": {[]change{active, healthz, fails("status 502"), witnessed}, []change{healthz, fails("status 502")}, `
 not served: vi; 1 check script failing. d1 has the VIP, but a tracked check fails.
 CAUSE: vi on d1 and d2: check script app fails: status 502
