@@ -250,8 +250,8 @@ func (a *Agent) finishHandover(next *handover.Successor) {
 		a.sys.Log.Warn("the events of this agent are lost", "error", err)
 	}
 
-	if ledgers := a.sys.Store.PostponedLedgers(); len(ledgers) > 0 {
-		a.sys.Log.Info("what this agent observed during the handover is not stored", "ledgers", ledgers)
+	for _, ledger := range a.sys.Store.PostponedLedgers() {
+		a.sys.Log.Info("what this agent observed during the handover is not stored", "kind", ledger)
 	}
 	if err := a.sys.Store.RemoveCopy(); err != nil {
 		a.sys.Log.Warn("a copy of the state is left behind", "error", err)
