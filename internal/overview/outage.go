@@ -53,10 +53,29 @@ func (d diagnosis) vipOutage(w spec.Warning, found Incident) Incident {
 	}
 
 	// The verdict may name a standby database, which has nothing to repair.
-	if broken != "" && w.Fix == "" && w.Step.Command == "" {
+	switch hasStep := w.Fix != "" || w.Step.Command != ""; {
+	case hasStep:
+	case broken != "":
 		found.Next = d.stepFor(d.failingScriptOn(broken), broken)
+	case d.hasOnlyStandbys(name):
+		found.Next.Advice = assignRole
 	}
 	return found
+}
+
+// assignRole has a condition, because a second primary would accept writes of its own.
+const assignRole = "unless another host has the database role or a cluster manager assigns it, give it to the most current database"
+
+// hasOnlyStandbys reports whether every member of an instance is known to wait for its database to get the tracked role.
+func (d diagnosis) hasOnlyStandbys(instance string) bool {
+	mayHaveRole := func(director spec.ClusterDirector) bool {
+		if director.Status == nil {
+			return true
+		}
+		v, isMember := director.Status.VRRPInstances[instance]
+		return isMember && !v.IsStandby()
+	}
+	return !slices.ContainsFunc(d.Directors, mayHaveRole)
 }
 
 // failingScriptOn returns a director's first failing check script, or the zero value.

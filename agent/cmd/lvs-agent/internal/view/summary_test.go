@@ -285,6 +285,14 @@ NEXT: allow VRRP. For details, run on d1 and d2: lvs-agent doctor`},
 not served: vi; vi is not active on any reachable director; d2: 1 VRRP instance in fault, 1 check script failing. No director has the VIP.
 CAUSE: vi on d1: check script app: it is a replica; on d2: check script app fails: connection refused
 NEXT: on d2, run: journalctl -u lvs-agent -n 50`},
+	"two replicas": {[]change{replica}, []change{replica}, `
+not served: vi; vi is not active on any reachable director. No director has the VIP.
+CAUSE: vi on d1 and d2: check script app: it is a replica
+NEXT: unless another host has the database role or a cluster manager assigns it, give it to the most current database. For details, run on d1: journalctl -u lvs-agent -n 50`},
+	"a replica whose primary is cut off": {[]change{replica}, []change{silent}, `
+vi is not active on any reachable director; d2 cannot be reached. No reachable director has the VIP.
+CAUSE: d2 does not respond to d1, so it is down, or the network or a firewall separates them
+NEXT: check that d2 is running and connected, and that its API port is open. For details, run on d2: lvs-agent doctor`},
 	"two primaries": {[]change{active, primary("")}, []change{primary("")}, `
 multiple primaries: vi. d1 has the VIP.
 CAUSE: vi: the databases on d1, d2 each have the primary role
