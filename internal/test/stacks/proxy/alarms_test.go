@@ -23,6 +23,21 @@ for _ in $(seq 100); do
 done
 exit 1`
 
+// onlyUnknownUnitIsMissing checks a unit that is inactive and one that does not exist. Both checks fail, but status may take
+// only the first for an outage.
+const onlyUnknownUnitIsMissing = `api() { curl -sS --fail-with-body --unix-socket /var/lib/lvs-agent/api.sock http://localhost/v1/check-scripts/other "$@"; }
+failure() {
+	api -X PUT --json "{\"unit\": \"$1\"}" >/dev/null
+	for _ in $(seq 100); do
+		if api | grep '"stopped":true'; then break; fi
+		sleep 0.2
+	done
+	api -X DELETE >/dev/null
+}
+[[ $(failure mistyped.service) = *'"unit_missing":true'* ]] || { echo 'the unknown unit is not reported as missing'; exit 1; }
+inactive=$(failure rescue.service)
+[[ $inactive && $inactive != *unit_missing* ]] || { echo "the inactive unit is reported as: $inactive"; exit 1; }`
+
 // testAlarms leaves the pair as it was.
 func testAlarms(t *testing.T, s *stacks.Site) {
 	ctx, holder := t.Context(), s.Directors[0]
@@ -34,6 +49,7 @@ func testAlarms(t *testing.T, s *stacks.Site) {
 	}
 
 	must(holder.Run(ctx, systemdIsBusy))
+	must(holder.Run(ctx, onlyUnknownUnitIsMissing))
 	must(s.AwaitAllIsWell(ctx))
 
 	must(holder.Run(ctx, "systemctl stop lvs-agent-shutdown"))
