@@ -237,9 +237,19 @@ func (m *Machine) Reboot(ctx context.Context) error {
 		return err
 	}
 	if err := line.waitForBoot(ctx, boots+1); err != nil {
-		return fmt.Errorf("reboot %s: %w", m.name, err)
+		return fmt.Errorf("reboot %s: %w; its console:\n%s", m.name, err, m.console())
 	}
 	return nil
+}
+
+// console returns the end of the kernel's output, or "" while the power is off.
+func (m *Machine) console() string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.kernel == nil {
+		return ""
+	}
+	return m.kernel.Console.String()
 }
 
 // WaitBooted waits until systemd has finished starting up.
