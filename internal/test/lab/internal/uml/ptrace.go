@@ -25,8 +25,11 @@ var faultSource []byte
 //go:embed boot/clock.c
 var clockSource []byte
 
+//go:embed boot/reboot.c
+var rebootSource []byte
+
 func librarySource() []byte {
-	return slices.Concat(ptraceSource, imageSource, faultSource, clockSource)
+	return slices.Concat(ptraceSource, imageSource, faultSource, clockSource, rebootSource)
 }
 
 // PtraceLibrary returns the path of the library that is preloaded into the guest kernel; see the C files in boot. It is
