@@ -121,6 +121,7 @@ func TestVIPLeavesProxyThatListensOnlyOnLoopback(t *testing.T) {
 	s.run(t, "d1", narrow)
 	s.awaitOutput(t, "d1", clusterStatus, "not served: web", "192.0.2.100:443 are refused", "web active backup")
 	s.run(t, "d1", repair)
+	s.wantSettled(t) // an apply reports the outage until the witness has probed again
 
 	for _, n := range s.Directors {
 		must(t, n.CopyFile(t.Context(), repository+"/examples/guides/proxy/listens-on-vip", script))
