@@ -15,11 +15,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/ruleset"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -57,9 +59,12 @@ func (a *Agent) assemble() {
 		Events:   s.Events,
 		Desired:  s.Store.Desired,
 		Store:    store.NotificationsOf(s.Store),
-		Notifier: system.TakeoverHooks{System: s},
-		State:    a.reporter.ObjectState,
-		Log:      s.Log,
+		Notifier: system.TakeoverHooks{
+			System: s,
+			Others: func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, peers.Current) },
+		},
+		State: a.reporter.ObjectState,
+		Log:   s.Log,
 	})
 	s.Verifier = a.admitter.NewVerifier(a.applier.Flush)
 

@@ -91,8 +91,9 @@ func (a *Agent) mayGetSuccessor(ctx context.Context, name string) bool {
 	return isSeen || mayBeUnseen
 }
 
-// isWorthKeeping is false if the service has stopped here, and for a primary database, which no returning replica can succeed.
+// isWorthKeeping is false if this host serves no client, because its wait would only prolong the outage. It is also false for a
+// primary database, which no returning replica can succeed.
 func (a *Agent) isWorthKeeping(ctx context.Context, name string) bool {
-	own := rules.MemberOn(a.snapshots.Recent(ctx).Body, name)
-	return !own.HasStopped() && !own.FollowsPrimary()
+	own := a.snapshots.Recent(ctx).Body
+	return !rules.MemberOn(own, name).FollowsPrimary() && !a.reporter.ServesNoClient(own, name)
 }

@@ -14,8 +14,10 @@ type Restart struct {
 	Scripts []string
 	// MayCheckRole has those of the scripts whose grace must never exceed the deadline.
 	MayCheckRole []string
-	// Deadline ends the grace of a service that was not seen to return late.
+	// Deadline ends the usual grace.
 	Deadline time.Time
+	// LateElsewhere reports whether one of the scripts is late on another director. It may block, and may be nil.
+	LateElsewhere func() bool
 }
 
 // BeginRestart keeps check scripts that pass now from failing for a while. Call the result when the hook has ended.
@@ -34,11 +36,14 @@ func (c *Checker) BeginRestart(r Restart) (hookEnded func()) {
 		if t.lastPassed() {
 			t.grace.mayCheckRole = slices.Contains(r.MayCheckRole, name)
 			t.grace.grant(r, time.Now())
+		} else {
+			t.grace.deny(r)
 		}
 		t.grace.running++
 		t.grace.lastStart = time.Now()
 		graces = append(graces, &t.grace)
 	}
+	c.lengthenGraces(graces, r.LateElsewhere)
 
 	return func() {
 		c.mu.Lock()
@@ -47,6 +52,31 @@ func (c *Checker) BeginRestart(r Restart) (hookEnded func()) {
 			g.running--
 			g.lastExit = time.Now()
 		}
+	}
+}
+
+// lengthenGraces gives longGrace to the scripts that were late, if the VIPs bounce. The evidence of one script counts for all,
+// because a unit may show a restart in which a probe only times out. The caller holds c.mu.
+func (c *Checker) lengthenGraces(graces []*restartGrace, lateElsewhere func() bool) {
+	lengthen := func() {
+		for _, g := range graces {
+			g.lengthen()
+		}
+	}
+
+	switch {
+	case !slices.ContainsFunc(graces, (*restartGrace).mayLengthen):
+	case slices.ContainsFunc(graces, (*restartGrace).showsBounce):
+		lengthen()
+	case lateElsewhere != nil:
+		// The hook must not wait for a partner. The usual grace covers that time.
+		go func() {
+			if lateElsewhere() {
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				lengthen()
+			}
+		}()
 	}
 }
 
@@ -66,7 +96,7 @@ func (c *Checker) FailsInRestart(script string) bool {
 	return t != nil && t.counter.health == spec.Unhealthy && t.grace.awaitsReturn(time.Now())
 }
 
-// InLongGrace reports whether a hook may be restarting a check script's service, which returned late the last time.
+// InLongGrace reports whether a hook may be restarting a check script's service, and has longer than usual for that.
 func (c *Checker) InLongGrace(script string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -95,19 +125,19 @@ func (c *Checker) decideAtDeadline(s *series) {
 
 // slowRestartWarnings names the hooks after which a service keeps failing for longer than any grace that it can get.
 func slowRestartWarnings(t *target) spec.Warnings {
-	late := t.grace.late
-	if time.Since(late.recurred) >= flapGap {
+	tooSlow := t.grace.tooSlow
+	if time.Since(tooSlow.at) >= flapGap {
 		return nil
 	}
 
-	fix := "remove the restart from the hook, or reload the service instead"
+	fix := "find out why the check fails when this director gets the VIPs; if the hook restarts the service, reload it instead"
 	if t.grace.mayCheckRole {
 		fix += "; if the script checks no role, give all of its trackers a weight, which permits a longer restart"
 	}
 	return spec.Warnings{{
 		Code: spec.WarningRestartTooSlow,
-		Message: fmt.Sprintf("check script %s has repeatedly failed right after hook %s ran, for too long to keep the VIPs here",
-			t.id.script, spec.FirstFew(late.hooks)),
+		Message: fmt.Sprintf("check script %s has repeatedly failed right after a takeover, which runs hook %s",
+			t.id.script, spec.FirstFew(tooSlow.hooks)),
 		Fix: fix,
 	}}
 }

@@ -8,23 +8,27 @@ import (
 const (
 	// restartLag is how long after its end a hook may still stop a service, through a background job or a queued systemd job.
 	restartLag = 2 * time.Second
-	// longGrace is for a service that has returned late. Without it, each director would lose the VIPs just before its service
-	// is back, forever.
+	// longGrace ends a bounce in which each takeover fails just before the service is back, so that moving the VIPs does not help.
 	longGrace = 30 * time.Second
 	// returnLimit separates a late return from a failed restart. It allows for a second restart, by the hook for the backup state.
 	returnLimit = 2 * longGrace
+	// stallTime separates the prompt failure of a service that restarts from that of one which keeps its clients waiting.
+	stallTime = 500 * time.Millisecond
 )
 
 // restartGrace keeps a check script passing while a takeover hook may be restarting its service. The zero value excuses nothing.
 //
 // An attempt opens with a hook that finds the script passing. Its outcome decides the next grace:
 //
-//	The service                                  The next grace
-//	does not fail after the usual deadline       is the usual one
-//	fails then, but returns within returnLimit   is longGrace, or none if the script may check a role
-//	does not return                              is the usual one
+//	The service                                    The next grace
+//	does not fail after the usual deadline         is the usual one
+//	is late: it returns, but after that deadline   is the usual one, or none if the script may check a role
+//	is late, and no other director did better      is longGrace
+//	is late twice in a row, and does not stall     is longGrace
+//	outlasts longGrace, or does not return         is the usual one, and earlier attempts no longer count
 //
-// The long grace does not expire, because damping and preempt_delay can postpone the next takeover for any time.
+// One late return may be a crash, and a stall on one director is an overload that a move ends. Late returns do not expire,
+// because damping and preempt_delay can postpone the next takeover for any time.
 type restartGrace struct {
 	// running counts the hooks in progress. lastStart is when one last began, and lastExit when one last ended.
 	running             int
@@ -33,6 +37,14 @@ type restartGrace struct {
 	mayCheckRole bool
 	attempt      restartAttempt
 	late         lateReturn
+	// tooSlow is when the service last failed for longer than any grace that it can get, after a late return.
+	tooSlow hookTime
+}
+
+// hookTime is a time after a takeover, with the hooks that had run.
+type hookTime struct {
+	at    time.Time
+	hooks []string
 }
 
 // restartAttempt follows a service through a takeover. It is open if it has hooks.
@@ -40,18 +52,25 @@ type restartAttempt struct {
 	hooks []string
 	// deadline ends the grace. It differs from usualDeadline only after a late return.
 	deadline, usualDeadline time.Time
+	// long means that the attempt has longGrace, and exhausted that the service has outlasted it.
+	long, exhausted bool
+	// failedPromptly means that some round has failed without a stall.
+	failedPromptly bool
+	// retaken means that the VIPs came back while the service was overdue, so no other director did better.
+	retaken bool
 	// down means that the last round failed, and overdue that it did so after usualDeadline.
 	down, overdue bool
 	// rising means that the last round passed, but the script is not healthy yet.
 	rising bool
 }
 
-// lateReturn is when a service came back after the usual deadline, and the hooks that had run. It is zero if there was none.
+// lateReturn is when a service last came back after the usual deadline. It is zero if it has been on time since.
 type lateReturn struct {
-	at    time.Time
-	hooks []string
-	// recurred is when the service last outlasted the grace that followed a late return.
-	recurred time.Time
+	hookTime
+	// prompt means that it failed without a stall.
+	prompt bool
+	// bounces means that this director's own evidence justifies longGrace.
+	bounces bool
 }
 
 // grant opens an attempt, or adds a hook to the open one.
@@ -63,21 +82,50 @@ func (g *restartGrace) grant(r Restart, now time.Time) {
 	if r.Deadline.After(a.usualDeadline) {
 		a.usualDeadline = r.Deadline
 	}
+	a.exhausted = false
 
 	switch {
 	case g.mayCheckRole && now.Sub(g.late.at) < flapGap:
 		// A grace that is too short only prolongs the outage.
 		a.deadline = time.Time{}
-	case g.mayCheckRole, g.late.at.IsZero():
-		a.deadline = a.usualDeadline
-	default:
-		// This counts from the hook's start, since the hook may have waited for another one.
+	case a.long:
 		a.deadline = now.Add(longGrace)
+	default:
+		a.deadline = a.usualDeadline
 	}
 }
 
-// observe takes the result of a conclusive round. unhealthy is the script's health after it.
-func (g *restartGrace) observe(r result, unhealthy bool) {
+// mayLengthen reports whether the open attempt follows a late return, and lacks only the evidence for longGrace.
+func (g *restartGrace) mayLengthen() bool {
+	return len(g.attempt.hooks) > 0 && !g.attempt.long && !g.mayCheckRole && !g.late.at.IsZero()
+}
+
+// lengthen counts from the hook's start, since the hook may have waited for another one.
+func (g *restartGrace) lengthen() {
+	if g.mayLengthen() {
+		g.attempt.long, g.attempt.deadline = true, g.lastStart.Add(longGrace)
+	}
+}
+
+func (g *restartGrace) showsBounce() bool { return g.late.bounces }
+
+// deny takes a hook that finds the script failing. It gets no grace.
+func (g *restartGrace) deny(r Restart) {
+	// The hooks of one takeover share a deadline, up to the time that it takes to compute it.
+	isNewTakeover := r.Deadline.Sub(g.attempt.usualDeadline) > restartLag
+	if g.attempt.overdue && isNewTakeover {
+		g.attempt.retaken = true
+	}
+}
+
+// isLate reports whether the service was late after its last takeover, or is overdue now.
+func (g *restartGrace) isLate() bool {
+	isOverdue := g.attempt.overdue && !g.attempt.exhausted
+	return isOverdue || !g.late.at.IsZero()
+}
+
+// observe takes the result of a conclusive round, and that round's timeout. unhealthy is the script's health after it.
+func (g *restartGrace) observe(r result, timeout time.Duration, unhealthy bool) {
 	switch {
 	case len(g.attempt.hooks) == 0:
 	case r.err == nil:
@@ -85,23 +133,37 @@ func (g *restartGrace) observe(r result, unhealthy bool) {
 	case r.at.Sub(g.lastStart) >= returnLimit:
 		g.forget()
 	default:
-		g.attempt.down, g.attempt.rising = true, false
-		g.attempt.overdue = !r.at.Before(g.attempt.usualDeadline)
+		g.observeFailure(r, timeout, unhealthy)
+	}
+}
 
-		wasLateBefore := !g.late.at.IsZero()
-		noGraceHelps := g.mayCheckRole || r.at.Sub(g.lastStart) >= longGrace
-		if wasLateBefore && noGraceHelps && g.attempt.overdue && unhealthy {
-			g.late.recurred = r.at
-		}
+func (g *restartGrace) observeFailure(r result, timeout time.Duration, unhealthy bool) {
+	a := &g.attempt
+	a.down, a.rising = true, false
+	a.overdue = !r.at.Before(a.usualDeadline)
+
+	isPrompt := r.down || r.took < min(stallTime, timeout/2)
+	a.failedPromptly = a.failedPromptly || isPrompt
+	if !a.overdue || !unhealthy {
+		return
+	}
+
+	switch {
+	case a.long && !r.at.Before(a.deadline):
+		a.long, a.exhausted = false, true
+		g.late = lateReturn{}
+		g.tooSlow = hookTime{r.at, a.hooks}
+	case g.mayCheckRole && !g.late.at.IsZero():
+		g.tooSlow = hookTime{r.at, a.hooks}
 	}
 }
 
 func (g *restartGrace) observePass(r result, unhealthy bool) {
 	a := &g.attempt
-	if a.overdue {
-		g.late.at, g.late.hooks = r.at, a.hooks
+	if a.overdue && !a.exhausted {
+		g.noteLateReturn(r.at)
 	}
-	a.down, a.overdue = false, false
+	a.down, a.overdue, a.failedPromptly, a.retaken = false, false, false, false
 
 	// A takeover before rise is reached would restart the service without a grace.
 	a.rising = unhealthy
@@ -118,18 +180,32 @@ func (g *restartGrace) observePass(r result, unhealthy bool) {
 
 	// The hook of another instance may only log, which shows nothing about the one that restarts the service.
 	missesHook := slices.ContainsFunc(g.late.hooks, func(hook string) bool { return !slices.Contains(a.hooks, hook) })
-	wasOnTime := g.late.at.Before(a.usualDeadline)
+	wasOnTime := g.late.at.Before(a.usualDeadline) && !a.exhausted
 	if wasOnTime && !missesHook {
-		g.late = lateReturn{}
+		g.late, g.tooSlow = lateReturn{}, hookTime{}
 	}
 	g.attempt = restartAttempt{}
 }
 
+// noteLateReturn counts each takeover once, although the service may fail and return several times after it.
+func (g *restartGrace) noteLateReturn(at time.Time) {
+	a, before := g.attempt, g.late
+	if isCounted := !before.at.Before(a.usualDeadline); isCounted {
+		g.late.at = at
+		return
+	}
+
+	twiceInRow := before.prompt && a.failedPromptly
+	g.late = lateReturn{hookTime: hookTime{at, a.hooks}, prompt: a.failedPromptly, bounces: twiceInRow || a.retaken}
+}
+
 // forget ends the grace, and makes the next one the usual one.
-func (g *restartGrace) forget() { g.attempt, g.late = restartAttempt{}, lateReturn{} }
+func (g *restartGrace) forget() {
+	g.attempt, g.late, g.tooSlow = restartAttempt{}, lateReturn{}, hookTime{}
+}
 
 func (g *restartGrace) isLong(now time.Time) bool {
-	return g.attempt.deadline.After(g.attempt.usualDeadline) && now.Before(g.attempt.deadline)
+	return g.attempt.long && now.Before(g.attempt.deadline)
 }
 
 // awaitsReturn reports whether the service went down after a hook, and may still be restarting. Its grace may be over.

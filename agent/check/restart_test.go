@@ -25,10 +25,10 @@ func afterTakeover(t *testing.T, interval time.Duration, fall int, test func(ben
 
 func (b bench) runHook() { b.runNamedHook("restart") }
 
-func (b bench) runNamedHook(name string, mayCheckRole ...string) {
-	b.BeginRestart(Restart{
-		Hook: spec.HookID{Name: name}, Scripts: []string{"proxy"}, MayCheckRole: mayCheckRole, Deadline: time.Now().Add(5 * time.Second),
-	})()
+func (b bench) runNamedHook(name string) { b.BeginRestart(restartBy(name))() }
+
+func restartBy(hook string) Restart {
+	return Restart{Hook: spec.HookID{Name: hook}, Scripts: []string{"proxy"}, Deadline: time.Now().Add(5 * time.Second)}
 }
 
 func (b bench) stopProxy() { b.prober.set("/proxy", errors.New("stopped")) }
@@ -99,25 +99,45 @@ func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
 			}
 		}
 	}
+	flapsAfterOneHook := func(b bench) {
+		hookEnded := b.BeginRestart(restartBy("restart"))
+		for range 2 {
+			b.stopProxy()
+			b.pass(6 * time.Second)
+			b.prober.set("/proxy", nil)
+			b.pass(2 * time.Second)
+		}
+		hookEnded()
+		b.pass(10 * time.Second)
+	}
 	role := []string{"proxy"}
 
 	for name, tt := range map[string]struct {
-		history      func(bench)
-		mayCheckRole []string
-		grace        time.Duration
-		warns        bool
+		history       func(bench)
+		mayCheckRole  []string
+		lateElsewhere bool
+		grace         time.Duration
+		warns         bool
 	}{
-		"on time":               {history: downFor(4), grace: 5 * time.Second},
-		"late":                  {history: downFor(6), grace: longGrace},
-		"late twice":            {history: downFor(6, 29), grace: longGrace},
-		"too late twice":        {history: downFor(58, 32), grace: longGrace, warns: true},
-		"failed":                {history: downFor(62), grace: 5 * time.Second},
-		"late, then on time":    {history: downFor(6, 4), grace: 5 * time.Second},
-		"late, then failed":     {history: downFor(6, 62), grace: 5 * time.Second},
-		"late an hour ago":      {history: func(b bench) { downFor(6)(b); b.pass(time.Hour) }, grace: longGrace},
-		"late, then other hook": {history: func(b bench) { downFor(6)(b); b.runNamedHook("log"); b.pass(time.Minute) }, grace: longGrace},
-		"role, on time":         {history: downFor(4), mayCheckRole: role, grace: 5 * time.Second},
-		"role, late":            {history: downFor(6), mayCheckRole: role},
+		"on time":                   {history: downFor(4), grace: 5 * time.Second},
+		"on time, late elsewhere":   {history: downFor(4), lateElsewhere: true, grace: 5 * time.Second},
+		"late":                      {history: downFor(6), grace: 5 * time.Second},
+		"late here and elsewhere":   {history: downFor(6), lateElsewhere: true, grace: longGrace},
+		"late twice":                {history: downFor(6, 29), grace: longGrace},
+		"late three times":          {history: downFor(6, 6, 29), grace: longGrace},
+		"late twice after one hook": {history: flapsAfterOneHook, grace: 5 * time.Second},
+		"long grace has run out":    {history: downFor(58, 6, 32), lateElsewhere: true, grace: 5 * time.Second, warns: true},
+		"run out, then late":        {history: downFor(6, 6, 32, 6), grace: 5 * time.Second, warns: true},
+		"run out, then on time":     {history: downFor(6, 6, 32, 4), grace: 5 * time.Second},
+		"failed":                    {history: downFor(62), lateElsewhere: true, grace: 5 * time.Second},
+		"late twice, then on time":  {history: downFor(6, 6, 4), grace: 5 * time.Second},
+		"late, on time and late":    {history: downFor(6, 4, 6), grace: 5 * time.Second},
+		"late twice, then failed":   {history: downFor(6, 6, 62), grace: 5 * time.Second},
+		"late twice an hour ago":    {history: func(b bench) { downFor(6, 6)(b); b.pass(time.Hour) }, grace: longGrace},
+		"late twice, other hook":    {history: func(b bench) { downFor(6, 6)(b); b.runNamedHook("log"); b.pass(time.Minute) }, grace: longGrace},
+		"role, late elsewhere too":  {history: downFor(6, 6), mayCheckRole: role, lateElsewhere: true},
+		"role, on time":             {history: downFor(4), mayCheckRole: role, grace: 5 * time.Second},
+		"role, late":                {history: downFor(6), mayCheckRole: role},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -127,7 +147,9 @@ func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
 					b.t.Errorf("warnings: %v", warnings)
 				}
 
-				b.runNamedHook("restart", tt.mayCheckRole...)
+				next := restartBy("restart")
+				next.MayCheckRole, next.LateElsewhere = tt.mayCheckRole, func() bool { return tt.lateElsewhere }
+				b.BeginRestart(next)()
 				b.stopProxy()
 				b.pass(tt.grace - 100*time.Millisecond)
 				b.wantScript("proxy", spec.Healthy)

@@ -162,7 +162,7 @@ func (t *target) record(r result) (changed bool) {
 	}
 	t.noteSuspension(before)
 	if !t.healthKept {
-		t.grace.observe(r, t.counter.health == spec.Unhealthy)
+		t.grace.observe(r, t.timeout(), t.counter.health == spec.Unhealthy)
 	}
 
 	return t.counter.health != before
@@ -211,6 +211,14 @@ func (t *target) failureReason(r result) string {
 		return r.err.Error()
 	}
 	return fmt.Sprintf("%v; its role cannot be verified, and %s", r.err, t.roleDoubt.reason)
+}
+
+// timeout returns that of the rounds that run, or 0.
+func (t *target) timeout() time.Duration {
+	if t.run == nil {
+		return 0
+	}
+	return t.run.round.timeout
 }
 
 // lastPassed reports whether there has been a round, and the last one passed.

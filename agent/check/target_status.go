@@ -64,6 +64,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Reason:       t.explain(),
 		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
 		Restarting:   t.grace.awaitsReturn(time.Now()),
+		Late:         t.grace.isLate(),
 		Replica:      t.replicaFacts().link,
 
 		FlappingUntil: t.flaps.flappingUntil(time.Now()),

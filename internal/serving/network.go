@@ -7,6 +7,13 @@ func MayBeCutOff(s spec.VRRPInstanceState) bool {
 	return s.Network.Reason != "" && s.Network.Reason != spec.ReasonRouterDown
 }
 
+// IsCutOff reports whether the network is known to keep clients from a director. Silence alone does not show that, because a
+// partner that is down may be its only known neighbor.
+func IsCutOff(n spec.NetworkState) bool {
+	lostEveryNeighbor := n.Reason == spec.ReasonNoNeighbor && n.NoRouter
+	return n.Reason == spec.ReasonCutOff || lostEveryNeighbor
+}
+
 // NetworkDeficit returns why an instance may reach its clients worse than that of another director, or "". proven means that
 // the other director has reached a router that this one has lost.
 func NetworkDeficit(own, other spec.VRRPInstanceState, otherDirector string) (detail string, proven bool) {

@@ -30,6 +30,16 @@ func CanServe(s *spec.Snapshot, name string) Answer {
 	return p.judge(service.Spec, service.Status)
 }
 
+// MayForward reports whether a director may pass some clients of a service to a server. Unlike in CanServe, any server counts.
+func MayForward(s *spec.Snapshot, name string) bool {
+	can := CanServe(s, name)
+	hasFallback := can.Reason == FailOpen || can.Reason == BackupServers || can.Reason == SorryServer
+	if hasFallback {
+		return s.VirtualServers[name].Status.NotForwarded == ""
+	}
+	return can.Verdict != No
+}
+
 // Service is CanServe for a caller that has the status of one service instead of a snapshot.
 func Service(v spec.VirtualServer, status spec.VirtualServerStatus) Answer {
 	var p pool

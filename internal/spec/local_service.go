@@ -104,15 +104,15 @@ func (d Desired) ServicePortsOf(instance string) (ports []ServicePort) {
 
 	for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 		if script := d.CheckScripts[name]; v.TrackScripts[name].Proves(script) {
-			ports = append(ports, script.clientPorts()...)
+			ports = append(ports, script.ClientPorts()...)
 		}
 	}
 	return ports
 }
 
-// clientPorts returns the local ports of a script's probes that clients use too. HTTP and gRPC probes often have a port of
+// ClientPorts returns the local ports of a script's probes that clients use too. HTTP and gRPC probes often have a port of
 // their own, which a firewall closes on purpose.
-func (v *CheckScript) clientPorts() (ports []ServicePort) {
+func (v *CheckScript) ClientPorts() (ports []ServicePort) {
 	for _, k := range v.probeKinds().configured() {
 		remote := k.address.IsValid() && !k.address.IsLoopback()
 		if k.port == nil || remote {

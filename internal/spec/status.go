@@ -377,6 +377,7 @@ type CheckScriptState struct {
 
 	Stopped      bool   `json:"stopped,omitzero" doc:"it fails because the service is known not to run: a refused connection, a dead unit or process, or a database that starts or shuts down"`
 	Restarting   bool   `json:"restarting,omitzero" doc:"it began to fail just after a recent takeover hook, which may be restarting the service"`
+	Late         bool   `json:"late,omitzero" doc:"it failed just after the last takeover hook, for longer than the usual grace"`
 	SupersededBy string `json:"superseded_by,omitempty" doc:"director on which a replica of its database has been promoted, or with restarted_writable, that of the real primary"`
 	// RestartedWritable implies SupersededBy, so that older readers see the fence too.
 	RestartedWritable bool `json:"restarted_writable,omitzero" doc:"its database was a replica, and became writable by restarting beside a live primary"`

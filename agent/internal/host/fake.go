@@ -15,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -96,6 +97,7 @@ type Simulation interface {
 	Settings() Settings
 	Connections() iter.Seq[conntable.Entry]
 	SetClientFilters(restricted []spec.VirtualServer, witnesses []netip.Addr)
+	Firewall() *flows.Watch
 }
 
 // advertListener is a Simulation that provides Host.HasActivePeer.
@@ -136,6 +138,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h.OpenSync = sim.OpenSync
 	h.Sources = sim.Sources()
 	h.SimulateFilters = sim.SetClientFilters
+	h.simulatedFirewall = sim.Firewall()
 	h.Facts = func() (f spec.Facts, err error) {
 		f.Interfaces, err = sim.Interfaces()
 		return f, err

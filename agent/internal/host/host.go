@@ -50,6 +50,8 @@ type Host struct {
 	Forwards, Netfilter bool
 	// firewallRoutes is set with Netfilter.
 	firewallRoutes flows.RouteReader
+	// simulatedFirewall is nil outside a simulation.
+	simulatedFirewall *flows.Watch
 	// Balances is false if the IPVS table has no effect on packets.
 	Balances bool
 
@@ -186,6 +188,9 @@ func LinkLedgers(s *store.Store) link.Ledgers {
 
 // WatchFirewall returns a watch of the host's firewall.
 func (h *Host) WatchFirewall(log *slog.Logger) *flows.Watch {
+	if h.simulatedFirewall != nil {
+		return h.simulatedFirewall
+	}
 	if !h.Netfilter {
 		return &flows.Watch{Rules: func() *firewall.Host { return nil }}
 	}

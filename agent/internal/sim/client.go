@@ -181,6 +181,8 @@ func (d *director) requestProxy(path string) error {
 	switch {
 	case d.has(edit.ProxyDies):
 		return fmt.Errorf("the proxy on %s is down: %w", d.name, syscall.ECONNREFUSED)
+	case d.stalls.Load():
+		return dropped("the proxy on " + d.name + " stalls")
 	case d.has(edit.ProxySick) && path != "/":
 		return fmt.Errorf("the proxy on %s responds with status 502", d.name)
 	}

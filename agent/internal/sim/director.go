@@ -19,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/tokenfile"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
@@ -65,6 +66,11 @@ type director struct {
 	// program, if set, stands in for the program of every hook.
 	program     atomic.Pointer[func(context.Context)]
 	programRuns atomic.Int32
+	// stalls makes the proxy respond to nothing. closedPort, if set, refuses the checks of one local port.
+	stalls     atomic.Bool
+	closedPort atomic.Int32
+	// rules is nil without a firewall.
+	rules atomic.Pointer[firewall.Host]
 }
 
 func (d *director) api() netip.AddrPort {

@@ -62,6 +62,9 @@ func (h *host) reaches(server netip.Addr) bool {
 func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
 	line := strings.TrimPrefix(strings.Join(s.Command, " "), "/run/scripts/")
 	if path, fetches := strings.CutPrefix(line, "wget -qO- http://127.0.0.1"); fetches {
+		if h.director.stalls.Load() {
+			return pause(ctx, time.Hour)
+		}
 		return cmp.Or(pause(ctx, 10*time.Millisecond), h.director.requestProxy(path))
 	}
 	if path, tests := strings.CutPrefix(line, "test ! -e "); tests {
@@ -90,6 +93,10 @@ func (h *host) dialServer(_ *net.Dialer, ctx context.Context, network, address s
 	switch respond := backend.UDP[to.Port()]; {
 	case err != nil:
 		return nil, err
+	case to.Addr().IsLoopback() && h.director.stalls.Load():
+		return nil, pause(ctx, time.Hour)
+	case to.Addr().IsLoopback() && h.director.closedPort.Load() == int32(to.Port()):
+		return nil, syscall.ECONNREFUSED
 	case to.Addr().IsLoopback() && h.world.layout.Topology.HasDatabases():
 		return h.world.databases.dial(h.director.name), nil
 	case to.Addr().IsLoopback() && h.director.mySQL.Load() != nil:

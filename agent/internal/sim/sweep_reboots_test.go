@@ -3,10 +3,13 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
@@ -80,4 +83,89 @@ func TestRebootWaitsOnlyIfAnotherMemberMayTakeOver(t *testing.T) {
 			})
 		})
 	}
+}
+
+// withCheck adds a check script to proxyPair, and tracks it with some attributes.
+func withCheck(s service, check, track string) service {
+	tracker := "track_scripts     = { (lvs_check_script.other.name) = { " + track + " },"
+	s.configuration = strings.Replace(s.configuration, "track_scripts     = {", tracker, 1) + fmt.Sprintf(scriptHCL, "other", check)
+	return s
+}
+
+func TestRebootWaitsOnlyIfTheHolderServesSomeClients(t *testing.T) {
+	const (
+		probe      = "tcp  = { port = 80 }"
+		program    = `command = ["/run/scripts/wget", "-qO-", "http://127.0.0.1/healthz"]`
+		preference = `command = ["/run/scripts/test", "!", "-e", "/run/preferred"]`
+	)
+	var (
+		pair      = proxyPair(recommended)
+		withUnit  = withCheck(pair, `unit = "lvs-agent.service"`, "weight = -60")
+		twoPorts  = withCheck(proxyPair(recommended, `["80"]`, `["80", "443"]`), "tcp = { port = 443 }", "weight = -60")
+		byProgram = proxyPair(recommended, probe, program, "weight = -60", "weight = -60, proves_service = true")
+		noPorts   = proxyPair(recommended, probe, program, `service_ports     = ["80"]`, "")
+
+		hang      = func(c *cluster) { c.d1.stalls.Store(true) }
+		close443  = func(c *cluster) { c.d1.closedPort.Store(443) }
+		failOther = func(c *cluster) { c.failScript(c.d1, "preferred") }
+	)
+	inject := func(fault edit.FaultKind) func(*cluster) { return func(c *cluster) { c.inject(c.d1, fault) } }
+	drop := func(match string) func(*cluster) {
+		return func(c *cluster) {
+			c.d1.rules.Store(firewall.FromIptables("*filter\n:INPUT ACCEPT [0:0]\n-A INPUT " + match + " -j DROP\n"))
+		}
+	}
+
+	for name, tt := range map[string]struct {
+		service service
+		prepare func(*cluster)
+		waits   bool
+	}{
+		"proxy hangs":                       {pair, hang, false},
+		"proxy hangs, and its unit runs":    {withUnit, hang, false},
+		"program check fails":               {byProgram, inject(edit.ProxySick), false},
+		"both ports are closed":             {twoPorts, inject(edit.ProxyDies), false},
+		"firewall drops the port":           {pair, drop("-p tcp --dport 80"), false},
+		"firewall drops every unknown port": {noPorts, drop("-i eth0"), false},
+		"one port is closed, one dropped":   {twoPorts, func(c *cluster) { close443(c); drop("-p tcp --dport 80")(c) }, false},
+		"no neighbor or router responds":    {pair, inject(edit.LosesRouter), false},
+		"firewall drops a virtual server":   {balancer, drop("-p tcp --dport 80"), false},
+		"every real server fails":           {balancer, func(c *cluster) { c.must(c.SetServer(model.HostAddress(21), false)) }, false},
+
+		"one of two ports is closed":      {twoPorts, close443, true},
+		"firewall drops one of two ports": {twoPorts, drop("-p tcp --dport 443"), true},
+		"firewall drops an unknown port":  {noPorts, drop("-p tcp --dport 80"), true},
+		"firewall drops the API":          {pair, drop("-p tcp --dport 8443"), true},
+		"preference fails":                {withCheck(pair, preference, "weight = -5, proves_service = false"), failOther, true},
+		"unclassified program fails":      {withCheck(pair, preference, "weight = -5"), failOther, true},
+		"virtual server works":            {balancer, func(*cluster) {}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, 2, tt.service, func(c *cluster) {
+				c.must(c.d2.Crash())
+				tt.prepare(c)
+				time.Sleep(settleTime)
+
+				began := time.Now()
+				c.d1.evacuate(forReboot)
+				if took := time.Since(began); (took > 10*time.Second) != tt.waits {
+					c.t.Errorf("the reboot waited for %s", took)
+				}
+			})
+		})
+	}
+}
+
+// Its adverts still leave, so the backup does not take over by itself.
+func TestRebootOfAHolderThatReceivesNothingDoesNotWait(t *testing.T) {
+	withCluster(t, 2, proxyPair(`drain_timeout = "5m"`), func(c *cluster) {
+		c.inject(c.d1, edit.SendOnly)
+		time.Sleep(settleTime)
+
+		began := time.Now()
+		c.d1.evacuate(forReboot)
+		if took := time.Since(began); took > 10*time.Second {
+			c.t.Errorf("the reboot waited for %s", took)
+		}
+	})
 }

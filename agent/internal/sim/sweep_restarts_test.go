@@ -35,14 +35,24 @@ var hookSetups = []hookSetup{
 }
 
 // restartsIn makes a director's hook restart its proxy. A restart during another one starts over.
-func (s hookSetup) restartsIn(d *director, takes time.Duration) {
+func (s hookSetup) restartsIn(d *director, takes time.Duration) { s.failsFor(d, takes, refuses) }
+
+// symptom is how a proxy fails.
+type symptom func(d *director, fails bool)
+
+func refuses(d *director, fails bool)    { _ = d.SetFault(edit.ProxyDies, fails) } // it never fails
+func returns5xx(d *director, fails bool) { _ = d.SetFault(edit.ProxySick, fails) } // it never fails
+func stalls(d *director, fails bool)     { d.stalls.Store(fails) }
+
+// failsFor makes a director's proxy fail for some time after each run of its hook.
+func (s hookSetup) failsFor(d *director, takes time.Duration, fail symptom) {
 	var restarts atomic.Int32
 	d.program.Store(new(func(ctx context.Context) {
 		own := restarts.Add(1)
-		_ = d.SetFault(edit.ProxyDies, true) // it never fails
+		fail(d, true)
 		time.AfterFunc(takes, func() {
 			if restarts.Load() == own {
-				_ = d.SetFault(edit.ProxyDies, false)
+				fail(d, false)
 			}
 		})
 
@@ -87,7 +97,13 @@ func TestPairSettlesAfterAnyRestart(t *testing.T) {
 						setup.restartsIn(c.d1, seconds(takes))
 						setup.restartsIn(c.d2, seconds(takes))
 						incident.begin(c)
-						c.wantToSettle(seconds(takes))
+
+						// If d1 preempts just before d2 is late, nothing shows yet that a move does not help.
+						takeovers := 4
+						if incident.name == "failback" && setup.waits && takes > 5 && takes < 10 {
+							takeovers = 5
+						}
+						c.wantToSettle(seconds(takes), takeovers)
 					})
 				})
 			}
@@ -102,19 +118,102 @@ func TestPairWithASlowCheckSettles(t *testing.T) {
 		setup.restartsIn(c.d1, 25*time.Second)
 		setup.restartsIn(c.d2, 25*time.Second)
 		c.beginFailback()
-		c.wantToSettle(25 * time.Second)
+		c.wantToSettle(25*time.Second, 4)
 	})
 }
 
-func (c *cluster) wantToSettle(restart time.Duration) {
+// checkedByProgram is a pair whose check shows only an exit status.
+func checkedByProgram(attributes string) service {
+	return proxyPair(attributes, "tcp  = { port = 80 }", `command = ["/run/scripts/wget", "-qO-", "http://127.0.0.1/healthz"]`)
+}
+
+func TestPairSettlesHoweverTheRestartShows(t *testing.T) {
+	testmark.Long(t)
+
+	for _, tt := range []struct {
+		name      string
+		fail      symptom
+		both      bool
+		noAPI     bool
+		takeovers int
+	}{
+		{name: "exit status on one host", fail: refuses, takeovers: 5},
+		{name: "server error on one host", fail: returns5xx, takeovers: 5},
+		{name: "server error on both", fail: returns5xx, both: true, takeovers: 4},
+		{name: "timeouts on both", fail: stalls, both: true, takeovers: 4},
+		{name: "exit status on both, without the API", fail: refuses, both: true, noAPI: true, takeovers: 7},
+	} {
+		for _, setup := range []hookSetup{hookSetups[0], hookSetups[3]} {
+			for _, takes := range []time.Duration{10 * time.Second, 25 * time.Second} {
+				t.Run(fmt.Sprintf("%s/%s/%s", tt.name, setup.name, takes), func(t *testing.T) {
+					withCluster(t, 2, checkedByProgram(setup.attributes), func(c *cluster) {
+						setup.failsFor(c.d1, takes, tt.fail)
+						if tt.both {
+							setup.failsFor(c.d2, takes, tt.fail)
+						}
+						if tt.noAPI {
+							c.inject(c.d1, edit.Unreadable)
+							c.inject(c.d2, edit.Unreadable)
+						}
+
+						c.beginFailback()
+						c.wantToSettle(takes, tt.takeovers)
+					})
+				})
+			}
+		}
+	}
+}
+
+// A move helps in all of these, so no failure may get more than the usual grace.
+func TestFailuresOnOneHostEarnNoLongGrace(t *testing.T) {
+	testmark.Long(t)
+
+	for name, tt := range map[string]struct {
+		service  service
+		fail     symptom
+		failures int
+	}{
+		"proxy crashes twice":            {proxyPair(recommended + takeoverHook), refuses, 2},
+		"role is lost twice":             {checkedByProgram(takeoverHook), returns5xx, 2},
+		"proxy stalls under its traffic": {proxyPair(recommended + takeoverHook), stalls, 6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, 2, tt.service, func(c *cluster) {
+				hookSetup{}.failsFor(c.d1, 12*time.Second, tt.fail)
+				fail := *c.d1.program.Load()
+				before := c.d1.programRuns.Load()
+				runs := func() int { return int(c.d1.programRuns.Load() - before) }
+				c.d1.program.Store(new(func(ctx context.Context) {
+					if runs() <= tt.failures {
+						fail(ctx)
+					}
+				}))
+
+				c.beginFailback()
+				var got cost
+				for range 10 {
+					got.outage += c.measure(3 * time.Minute).outage
+					c.call(c.d1, http.MethodDelete, "/failover", "") // a takeover that was undone is not repeated by itself
+				}
+				c.t.Log(got.outage)
+				if most := time.Duration(tt.failures) * 7 * time.Second; runs() <= tt.failures || got.outage > most {
+					c.t.Errorf("after %d takeovers by d1; want %d, and at most %s down", runs(), tt.failures+1, most)
+				}
+			})
+		})
+	}
+}
+
+func (c *cluster) wantToSettle(restart time.Duration, takeovers int) {
 	got := c.measure(5 * time.Minute)
 	// A holder that resigns in vain runs its hook again, although the VIP has not moved.
 	got.takeovers = max(got.takeovers, int(c.d1.programRuns.Load()+c.d2.programRuns.Load()))
 	c.t.Log(got)
 
 	// Apart from the first failure and one failed check, only the restarts may cost time.
-	if most := 8*time.Second + time.Duration(got.takeovers)*restart; got.takeovers == 0 || got.takeovers > 4 || got.outage > most {
-		c.t.Errorf("want 1 to 4 takeovers, and at most %s down", most)
+	if most := 8*time.Second + time.Duration(got.takeovers)*restart; got.takeovers == 0 || got.takeovers > takeovers || got.outage > most {
+		c.t.Errorf("want 1 to %d takeovers, and at most %s down", takeovers, most)
 	}
 	if later := c.measure(30 * time.Minute); later != (cost{}) {
 		c.t.Errorf("in the next 30 minutes: %s", later)

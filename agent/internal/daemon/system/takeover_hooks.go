@@ -7,16 +7,24 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// takeoverGrace is how long after a takeover a hook may keep the tracked service down, unless that service was seen to return
-// late. It also bounds the extra outage if the service does not come back.
+// takeoverGrace is how long after a takeover a hook may keep the tracked service down, unless the VIPs have begun to
+// bounce. It also bounds the extra outage if the service does not come back.
 const takeoverGrace = 5 * time.Second
+
+// partnerReadTimeout keeps a dead director from delaying the response of another one beyond takeoverGrace.
+const partnerReadTimeout = 2 * time.Second
 
 // TakeoverHooks implements hook.Notifier. Many hooks restart the proxy so that it binds the new VIP. If that counted as a
 // failure, the VIP would move to the other director, whose hook would do the same.
-type TakeoverHooks struct{ *System }
+type TakeoverHooks struct {
+	*System
+	// Others returns the snapshots of the other directors. Only Notify needs it.
+	Others func(context.Context) serving.Cluster
+}
 
 // Notify runs a hook, and first warns the checker if it may restart a tracked service.
 func (h TakeoverHooks) Notify(ctx context.Context, id spec.HookID, v spec.Hook, n spec.Notification) (hook.Result, error) {
@@ -24,16 +32,32 @@ func (h TakeoverHooks) Notify(ctx context.Context, id spec.HookID, v spec.Hook, 
 		// A stored event has no monotonic time, and the wall clock may have been set back since.
 		remaining := takeoverGrace - time.Since(n.Event.Time).Abs()
 		d := h.Running()
+		scripts := restartableScripts(d, id.Object)
 
 		hookEnded := h.Checker.BeginRestart(check.Restart{
-			Hook:         id,
-			Scripts:      restartableScripts(d, id.Object),
-			MayCheckRole: possibleRoleChecks(d),
-			Deadline:     time.Now().Add(remaining),
+			Hook:          id,
+			Scripts:       scripts,
+			MayCheckRole:  possibleRoleChecks(d),
+			Deadline:      time.Now().Add(remaining),
+			LateElsewhere: func() bool { return h.isLateElsewhere(context.WithoutCancel(ctx), scripts) },
 		})
 		defer hookEnded()
 	}
 	return h.Host.Notifier.Notify(ctx, id, v, n)
+}
+
+// isLateElsewhere reports whether one of some check scripts outlasted the usual grace after another director's last takeover.
+func (h TakeoverHooks) isLateElsewhere(ctx context.Context, scripts []string) bool {
+	ctx, cancel := context.WithTimeout(ctx, partnerReadTimeout)
+	defer cancel()
+
+	for _, other := range h.Others(ctx) {
+		isLate := func(name string) bool { return other.CheckScripts[name].Status.Late }
+		if other != nil && slices.ContainsFunc(scripts, isLate) {
+			return true
+		}
+	}
+	return false
 }
 
 // Busy reports whether the hooks of an instance are running, or a restart that is known to outlast them may be.

@@ -68,7 +68,7 @@ func (d *Director) All() []Flow {
 }
 
 func (d *Director) outsideVRFs(all []Flow) []Flow {
-	return slices.DeleteFunc(all, func(f Flow) bool { return d.Routes.inVRF(cmp.Or(f.Parent, f.Packet.In, f.Packet.Out)) })
+	return slices.DeleteFunc(all, func(f Flow) bool { return d.Routes.InVRF(cmp.Or(f.Parent, f.Packet.In, f.Packet.Out)) })
 }
 
 func (d *Director) vrrpFlows() (all []Flow) {
@@ -179,7 +179,7 @@ const bgpPort, bfdPort, multihopBFDPort = 179, 3784, 4784
 func (d *Director) bgpFlows() (all []Flow) {
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.BGPPeers)) {
 		v := d.Desired.BGPPeers[name]
-		iface, own, ok := d.Routes.to(v.Router())
+		iface, own, ok := d.Routes.To(v.Router())
 		if !ok {
 			continue // the session's status reports it
 		}
@@ -231,7 +231,7 @@ func (d *Director) apiFlows() (all []Flow) {
 	}
 
 	for _, partner := range d.partnerAPIs() {
-		iface, own, ok := d.Routes.to(partner.Addr())
+		iface, own, ok := d.Routes.To(partner.Addr())
 		if !ok {
 			continue
 		}

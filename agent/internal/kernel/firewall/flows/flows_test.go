@@ -13,13 +13,13 @@ import (
 // oneRouter is a host with 192.0.2.11 on eth0, and a default route.
 type oneRouter struct{}
 
-func (oneRouter) to(a netip.Addr) (string, netip.Addr, bool) {
+func (oneRouter) To(a netip.Addr) (string, netip.Addr, bool) {
 	own := netip.MustParseAddr("192.0.2.11")
 	return "eth0", own, a != own
 }
-func (oneRouter) gateways(netip.Addr) []string        { return []string{"eth0"} }
-func (oneRouter) inVRF(iface string) bool             { return iface == "red0" }
-func (oneRouter) receivesNoTraffic(iface string) bool { return iface == "lo" }
+func (oneRouter) Gateways(netip.Addr) []string        { return []string{"eth0"} }
+func (oneRouter) InVRF(iface string) bool             { return iface == "red0" }
+func (oneRouter) ReceivesNoTraffic(iface string) bool { return iface == "lo" }
 
 func TestFlowsOfADirector(t *testing.T) {
 	t.Parallel()

@@ -14,14 +14,14 @@ import (
 
 // Routes is what flows need to know of the host's interfaces and routes.
 type Routes interface {
-	// to returns the interface and source address of packets to another host.
-	to(netip.Addr) (iface string, source netip.Addr, ok bool)
-	// gateways returns the interfaces that have a route through a router, in the family of an address.
-	gateways(netip.Addr) []string
-	// inVRF reports whether an interface is in a VRF, where rules see other interface names.
-	inVRF(iface string) bool
-	// receivesNoTraffic reports whether an interface has addresses but receives no traffic: the loopback or a dummy.
-	receivesNoTraffic(iface string) bool
+	// To returns the interface and source address of packets to another host.
+	To(netip.Addr) (iface string, source netip.Addr, ok bool)
+	// Gateways returns the interfaces that have a route through a router, in the family of an address.
+	Gateways(netip.Addr) []string
+	// InVRF reports whether an interface is in a VRF, where rules see other interface names.
+	InVRF(iface string) bool
+	// ReceivesNoTraffic reports whether an interface has addresses but receives no traffic: the loopback or a dummy.
+	ReceivesNoTraffic(iface string) bool
 }
 
 type hostRoutes struct {
@@ -84,7 +84,7 @@ func readRoutes(listLinks func() ([]netlink.Link, error)) (Routes, error) {
 	return h, nil
 }
 
-func (h *hostRoutes) to(a netip.Addr) (iface string, source netip.Addr, ok bool) {
+func (h *hostRoutes) To(a netip.Addr) (iface string, source netip.Addr, ok bool) {
 	next, known := h.hops[a]
 	if !known {
 		routes, err := netlink.RouteGetWithOptions(a.AsSlice(), &netlink.RouteGetOptions{Oif: a.Zone()})
@@ -98,7 +98,7 @@ func (h *hostRoutes) to(a netip.Addr) (iface string, source netip.Addr, ok bool)
 	return next.iface, next.source, next.source.IsValid()
 }
 
-func (h *hostRoutes) gateways(a netip.Addr) (all []string) {
+func (h *hostRoutes) Gateways(a netip.Addr) (all []string) {
 	for _, r := range h.viaRouters() {
 		if (r.Family == netlink.FAMILY_V6) == a.Is6() {
 			all = append(all, h.links[r.LinkIndex].Attrs().Name)
@@ -107,7 +107,7 @@ func (h *hostRoutes) gateways(a netip.Addr) (all []string) {
 	return all
 }
 
-func (h *hostRoutes) inVRF(iface string) bool {
+func (h *hostRoutes) InVRF(iface string) bool {
 	l := h.names[iface]
 	if l == nil {
 		return false
@@ -116,7 +116,7 @@ func (h *hostRoutes) inVRF(iface string) bool {
 	return master != nil && master.Type() == "vrf"
 }
 
-func (h *hostRoutes) receivesNoTraffic(iface string) bool {
+func (h *hostRoutes) ReceivesNoTraffic(iface string) bool {
 	if iface == "lo" {
 		return true
 	}

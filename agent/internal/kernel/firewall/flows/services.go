@@ -31,10 +31,27 @@ type Service struct {
 // real servers.
 func LocalServices(d spec.Desired, instance string) (all []Service) {
 	for _, p := range d.ServicePortsOf(instance) {
-		for _, vip := range d.VRRPInstances[instance].VIPs() {
-			if !vip.IsLinkLocalUnicast() {
-				all = append(all, Service{Spec: spec.VirtualServer{Address: vip, Protocol: p.Protocol, Port: p.Port}})
-			}
+		all = append(all, LocalServicesOn(d, instance, p)...)
+	}
+	return all
+}
+
+// LocalServicesOn is LocalServices for one port.
+func LocalServicesOn(d spec.Desired, instance string, p spec.ServicePort) (all []Service) {
+	for _, vip := range d.VRRPInstances[instance].VIPs() {
+		if !vip.IsLinkLocalUnicast() {
+			all = append(all, Service{Spec: spec.VirtualServer{Address: vip, Protocol: p.Protocol, Port: p.Port}})
+		}
+	}
+	return all
+}
+
+// EveryLocalService is LocalServices for all TCP and UDP ports.
+func EveryLocalService(d spec.Desired, instance string) (all []Service) {
+	for _, protocol := range []spec.Protocol{spec.TCP, spec.UDP} {
+		for _, s := range LocalServicesOn(d, instance, spec.ServicePort{Protocol: protocol, Port: 1}) {
+			s.Spec.AdditionalPorts = []string{"2-65535"}
+			all = append(all, s)
 		}
 	}
 	return all
@@ -124,7 +141,7 @@ func (d *Director) vipEntrances() map[netip.Addr][]entrance {
 					// The macvlan has no routes other than the virtual ones.
 					e = entrance{iface: link.Name, parent: iface, asymmetric: len(v.VirtualRoutes) == 0}
 				}
-				if !d.Routes.receivesNoTraffic(iface) {
+				if !d.Routes.ReceivesNoTraffic(iface) {
 					all[p.Addr()] = []entrance{e}
 				}
 			}
@@ -138,7 +155,7 @@ func (d *Director) vipEntrances() map[netip.Addr][]entrance {
 func (d *Director) routedEntrances(vip netip.Addr) (all []entrance) {
 	for _, name := range slices.Sorted(maps.Keys(d.Interfaces)) {
 		inSubnet := func(p netip.Prefix) bool { return p.Contains(vip) && !p.IsSingleIP() }
-		if !d.Routes.receivesNoTraffic(name) && slices.ContainsFunc(d.Interfaces[name].Addresses, inSubnet) {
+		if !d.Routes.ReceivesNoTraffic(name) && slices.ContainsFunc(d.Interfaces[name].Addresses, inSubnet) {
 			return []entrance{{iface: name}}
 		}
 	}
@@ -149,7 +166,7 @@ func (d *Director) routedEntrances(vip netip.Addr) (all []entrance) {
 		}
 	}
 
-	if gateways := d.Routes.gateways(vip); all == nil && len(gateways) == 1 && !vip.IsLoopback() {
+	if gateways := d.Routes.Gateways(vip); all == nil && len(gateways) == 1 && !vip.IsLoopback() {
 		return []entrance{{iface: gateways[0]}}
 	}
 	return all
@@ -165,7 +182,7 @@ func (d *Director) laterPackets(s Service, first Flow) (all []Later) {
 	var direct []netip.AddrPort
 	for _, address := range slices.SortedFunc(maps.Keys(s.Servers), netip.AddrPort.Compare) {
 		server := s.Servers[address]
-		iface, _, remote := d.Routes.to(address.Addr())
+		iface, _, remote := d.Routes.To(address.Addr())
 		switch {
 		case !remote:
 		case server.Method(&s.Spec) != spec.NAT:
