@@ -1,22 +1,19 @@
 package firewall
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"slices"
-
-	"github.com/go-json-experiment/json/jsontext"
+	"sync"
 )
 
-// Depth is how much of the nftables sets a read includes. A set that was not read may match any packet, so it never
-// makes a drop certain.
+// Depth is which nftables sets a read lists. It changes the cost, and no result.
 type Depth int
 
 const (
 	// AllSets suits a command that runs once.
 	AllSets Depth = iota
-	// SmallSets omits large sets, such as blocklists, for a daemon that reads again after every change.
+	// SmallSets leaves large sets of addresses, such as blocklists, in the kernel, for a daemon that reads again after every
+	// change. The rules then query the kernel, so evaluate them in the network namespace where they were read.
 	SmallSets
 )
 
@@ -33,11 +30,12 @@ func listWithNft(ctx context.Context, run Runner, depth Depth) ([]*table, error)
 	arguments, readSet := []string{"--json", "list", "ruleset"}, asListed
 	if !allSmall {
 		arguments = slices.Insert(arguments, 0, "--terse")
-		readSet = func(declaration node) (node, bool) {
-			if depth == SmallSets && !isAmong(small, declaration) {
-				return node{}, false
+		readSet = func(declaration node) namedSet {
+			set := namedSet{list: sync.OnceValues(func() (node, bool) { return listSet(ctx, run, declaration) })}
+			if depth == SmallSets && !slices.Contains(small, idOf(declaration)) {
+				set.addresses = newAddressSet(ctx, run, declaration)
 			}
-			return listSet(ctx, run, declaration)
+			return set
 		}
 	}
 
@@ -45,21 +43,21 @@ func listWithNft(ctx context.Context, run Runner, depth Depth) ([]*table, error)
 	if err != nil {
 		return nil, err
 	}
-	if depth == SmallSets {
-		listed = withoutLargeLiterals(listed)
-	}
 	return parseNftables(listed, readSet)
 }
 
-func isAmong(sets []setID, declaration node) bool {
-	return slices.ContainsFunc(sets, func(s setID) bool {
-		inTable := familyNames[s.family] == declaration.get("family").text && s.table == declaration.get("table").text
-		return inTable && s.name == declaration.get("name").text
-	})
+func idOf(declaration node) setID {
+	id := setID{table: declaration.get("table").text, name: declaration.get("name").text}
+	for family, name := range familyNames {
+		if name == declaration.get("family").text {
+			id.family = family
+		}
+	}
+	return id
 }
 
-// listSet lists a set or map with its elements. That fails if it is gone, or if nft's syntax cannot express its name.
-func listSet(ctx context.Context, run Runner, declaration node) (set node, ok bool) {
+// listSet lists the elements of a set or map. That fails if it is gone, or if nft's syntax cannot express its name.
+func listSet(ctx context.Context, run Runner, declaration node) (elements node, ok bool) {
 	kind := "set"
 	if declaration.has("map") {
 		kind = "map"
@@ -72,52 +70,15 @@ func listSet(ctx context.Context, run Runner, declaration node) (set node, ok bo
 	}
 
 	listed, err := run(ctx, "nft", "--json", "list", kind, family, table, name)
-	var root node
-	if err != nil || json.Unmarshal(listed, &root) != nil {
+	if err != nil {
 		return node{}, false
 	}
+
+	root, _ := parseListing(listed) // an invalid listing has no items
 	for _, item := range root.get("nftables").list {
 		if item.has(kind) {
-			return item.get(kind), true
+			return item.get(kind, "elem"), true
 		}
 	}
 	return node{}, false
-}
-
-const (
-	// maxLiteralBytes is the size of about 1,000 prefixes in a listing.
-	maxLiteralBytes = 48 << 10
-	// unreadLiteral is the key that replaces "set" in a literal whose elements were omitted.
-	unreadLiteral = "unread"
-)
-
-// withoutLargeLiterals removes the elements of large sets that are written into a rule, as in "ip saddr { … } drop".
-// Even a terse listing has those. It leaves invalid JSON to the parser.
-func withoutLargeLiterals(listed []byte) []byte {
-	if len(listed) <= maxLiteralBytes {
-		return listed
-	}
-
-	var shortened []byte
-	var copied int64
-	decoder := jsontext.NewDecoder(bytes.NewBuffer(listed), jsontext.AllowInvalidUTF8(true))
-	for {
-		token, err := decoder.ReadToken()
-		if err != nil {
-			return append(shortened, listed[copied:]...)
-		}
-
-		container, position := decoder.StackIndex(decoder.StackDepth())
-		isKey := container == '{' && position%2 == 1
-		if !isKey || token.String() != "set" || decoder.PeekKind() != '[' {
-			continue
-		}
-
-		start := decoder.InputOffset() - int64(len(`"set"`))
-		if decoder.SkipValue() == nil && decoder.InputOffset()-start > maxLiteralBytes {
-			shortened = append(shortened, listed[copied:start]...)
-			shortened = append(shortened, `"`+unreadLiteral+`": true`...)
-			copied = decoder.InputOffset()
-		}
-	}
 }

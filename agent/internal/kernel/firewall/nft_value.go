@@ -1,10 +1,13 @@
 package firewall
 
 import (
-	"encoding/json"
+	"bytes"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
 )
 
 // node is a value in the output of nft --json, where most positions can hold a scalar, a list or an object.
@@ -12,19 +15,85 @@ type node struct {
 	text   string // a string, number or boolean
 	list   []node
 	fields map[string]node
+	// encoded replaces list for the elements of a set. There may be very many, and a node is far larger than its JSON.
+	encoded jsontext.Value
 }
 
-func (n *node) UnmarshalJSON(data []byte) error {
-	switch data[0] {
-	case '{':
-		return json.Unmarshal(data, &n.fields)
-	case '[':
-		return json.Unmarshal(data, &n.list)
-	case '"':
-		return json.Unmarshal(data, &n.text)
+func parseListing(listed []byte) (node, error) { return decodeNode(newDecoder(listed)) }
+
+func newDecoder(encoded []byte) *jsontext.Decoder {
+	return jsontext.NewDecoder(bytes.NewBuffer(encoded), jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
+}
+
+func decodeNode(d *jsontext.Decoder) (n node, _ error) {
+	token, err := d.ReadToken()
+	if err != nil {
+		return node{}, err
 	}
-	n.text = string(data)
-	return nil
+
+	switch token.Kind() {
+	case '{':
+		n.fields = map[string]node{}
+		for d.PeekKind() != '}' {
+			key, value, err := decodeField(d)
+			if err != nil {
+				return node{}, err
+			}
+			n.fields[key] = value
+		}
+	case '[':
+		n.list = []node{}
+		for d.PeekKind() != ']' {
+			item, err := decodeNode(d)
+			if err != nil {
+				return node{}, err
+			}
+			n.list = append(n.list, item)
+		}
+	default:
+		return node{text: token.String()}, nil
+	}
+
+	_, err = d.ReadToken() // the closing bracket
+	return n, err
+}
+
+func decodeField(d *jsontext.Decoder) (key string, value node, _ error) {
+	token, err := d.ReadToken()
+	if err != nil {
+		return "", node{}, err
+	}
+	key = token.String()
+
+	if hasElements := (key == "set" || key == "elem") && d.PeekKind() == '['; hasElements {
+		encoded, err := d.ReadValue()
+		return key, node{encoded: encoded.Clone()}, err
+	}
+	value, err = decodeNode(d)
+	return key, value, err
+}
+
+// members decodes the elements of a set one at a time.
+func (n node) members() iter.Seq[node] {
+	return func(yield func(node) bool) {
+		d := newDecoder(n.encoded)
+		if _, err := d.ReadToken(); err != nil {
+			return // nft omits the elements of an empty set
+		}
+		for d.PeekKind() != ']' {
+			if member, err := decodeNode(d); err != nil || !yield(member) { // decodeField has validated them
+				return
+			}
+		}
+	}
+}
+
+// isEmpty reports whether a set has no members.
+func (n node) isEmpty() bool {
+	for range n.members() {
+		return false
+	}
+	return true
 }
 
 // get returns the value at a path of keys, or the zero node.

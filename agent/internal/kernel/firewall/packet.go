@@ -1,6 +1,9 @@
 package firewall
 
-import "net/netip"
+import (
+	"net/netip"
+	"slices"
+)
 
 // Hook is a netfilter hook.
 type Hook string
@@ -80,6 +83,11 @@ func At(a netip.Addr, ports Ports) Endpoint {
 // Anywhere returns the endpoint with any address of the same family as a.
 func Anywhere(a netip.Addr) Endpoint {
 	return Endpoint{Addresses: netip.PrefixFrom(a.WithZone(""), 0).Masked()}
+}
+
+// includes reports whether the endpoint may have this address.
+func (e *Endpoint) includes(a netip.Addr) bool {
+	return e.Addresses.Contains(a) && !slices.ContainsFunc(e.Except, func(x netip.Prefix) bool { return x.Contains(a) })
 }
 
 // Packet describes a class of packets.

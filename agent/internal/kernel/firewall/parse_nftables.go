@@ -1,24 +1,34 @@
 package firewall
 
 import (
-	"encoding/json"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 )
 
-// setReader returns a set or map of a listing with its elements. ok is false if those stay unknown.
-type setReader func(declaration node) (set node, ok bool)
+// namedSet is a set or map whose elements only change with the ruleset.
+type namedSet struct {
+	// list returns the elements. ok is false if those stay unknown.
+	list func() (elements node, ok bool)
+	// addresses is set for a large set of addresses, which can be searched without its list.
+	addresses *addressSet
+}
+
+// setReader returns the set or map that a listing declares.
+type setReader func(declaration node) namedSet
 
 // asListed is the setReader of a listing that includes the elements.
-func asListed(set node) (node, bool) { return set, true }
+func asListed(set node) namedSet {
+	return namedSet{list: func() (node, bool) { return set.get("elem"), true }}
+}
 
 // parseNftables reads the output of nft --json list ruleset. It calls readSet once for each set that a rule needs.
-func parseNftables(listed []byte, readSet setReader) (all []*table, err error) {
-	var root node
-	if err := json.Unmarshal(listed, &root); err != nil {
+func parseNftables(listed []byte, readSet setReader) (all []*table, _ error) {
+	root, err := parseListing(listed)
+	if err != nil {
 		return nil, fmt.Errorf("parse the output of nft: %w", err)
 	}
 
@@ -32,7 +42,7 @@ func parseNftables(listed []byte, readSet setReader) (all []*table, err error) {
 
 		switch {
 		case kind == "table" && slices.Contains([]string{"ip", "ip6", "inet"}, family) && !slices.Contains(agentTables, name):
-			t = &nftTable{&table{family: family, name: name, chains: map[string]*chain{}}, map[string]func() (node, bool){}}
+			t = &nftTable{&table{family: family, name: name, chains: map[string]*chain{}}, map[string]func() namedSet{}}
 			tables[[2]string{family, name}] = t
 			all = append(all, t.table)
 		case t == nil:
@@ -49,7 +59,7 @@ func parseNftables(listed []byte, readSet setReader) (all []*table, err error) {
 			flags := v.get("flags").words()
 			filledAtRunTime := slices.Contains(flags, "dynamic") || slices.Contains(flags, "timeout")
 			if !filledAtRunTime {
-				t.sets[name] = sync.OnceValues(func() (node, bool) { return readSet(v) })
+				t.sets[name] = sync.OnceValue(func() namedSet { return readSet(v) })
 			}
 		case kind == "rule":
 			rules = append(rules, v)
@@ -72,10 +82,10 @@ func parseNftables(listed []byte, readSet setReader) (all []*table, err error) {
 type nftTable struct {
 	*table
 	// sets has the named sets and maps whose elements only change with the ruleset.
-	sets map[string]func() (set node, ok bool)
+	sets map[string]func() namedSet
 }
 
-// rules translates the statements of one rule. Each verdict, and each element of a verdict map, becomes a rule.
+// rules translates the statements of one rule. Each verdict, also of a verdict map, becomes a rule.
 func (t *nftTable) rules(statements []node) (all []rule) {
 	var matches []match
 	add := func(verdict node, also ...match) {
@@ -93,14 +103,8 @@ func (t *nftTable) rules(statements []node) (all []rule) {
 			// The update of a set may carry a limit, which some versions of nft omit from their output.
 			matches = append(matches, always(maybe))
 		case "vmap":
-			elements, complete := t.elements(v.get("data"))
-			if !complete {
-				add(node{}, always(maybe))
-			}
-			for _, e := range elements {
-				if len(e.list) == 2 {
-					add(e.list[1], t.comparison(v.get("key"), "==", e.list[0].element()))
-				}
+			for _, b := range t.branches(v.get("key"), v.get("data")) {
+				add(b.verdict, hasHeaders(v.get("key")), anyOf(b.keys...))
 			}
 		case "reject":
 			add(statement, rejectable(v.get("type").text))
@@ -108,6 +112,37 @@ func (t *nftTable) rules(statements []node) (all []rule) {
 			add(statement)
 		}
 	}
+	return all
+}
+
+// branch is a verdict of a verdict map, with the keys that lead to it.
+type branch struct {
+	verdict node
+	keys    []match
+}
+
+// branches groups the elements of a verdict map, so that a large map does not become as many rules.
+func (t *nftTable) branches(key, data node) (all []*branch) {
+	elements, complete := t.elements(data)
+	if !complete {
+		return []*branch{{keys: []match{always(maybe)}}}
+	}
+
+	byVerdict := map[[2]string]*branch{}
+	for e := range elements {
+		if len(e.list) != 2 {
+			continue
+		}
+
+		kind, v := e.list[1].only()
+		id := [2]string{kind, v.get("target").text}
+		if byVerdict[id] == nil {
+			byVerdict[id] = &branch{verdict: e.list[1]}
+			all = append(all, byVerdict[id])
+		}
+		byVerdict[id].keys = append(byVerdict[id].keys, t.test(key, "==", e.list[0].element()))
+	}
+
 	return all
 }
 
@@ -145,25 +180,30 @@ func (t *nftTable) verdict(statement node) rule {
 	return rule{action: action, target: target}
 }
 
-// elements returns the members of a set, or a single value. A set that was not read is not complete.
-func (t *nftTable) elements(v node) (all []node, complete bool) {
+// elements returns the members of a set, or a single value. A set whose members are unknown is not complete.
+func (t *nftTable) elements(v node) (all iter.Seq[node], complete bool) {
 	switch name, named := strings.CutPrefix(v.text, "@"); {
 	case named && t.sets[name] != nil:
-		set, ok := t.sets[name]()
-		return set.get("elem").list, ok
-	case named, v.has(unreadLiteral):
+		elements, ok := t.sets[name]().list()
+		return elements.members(), ok
+	case named:
 		return nil, false
-	case v.get("set").list != nil:
-		return v.get("set").list, len(v.get("set").list) > 0 // a rule cannot contain an empty set
+	case v.get("set").encoded != nil:
+		return v.get("set").members(), !v.get("set").isEmpty() // a rule cannot contain an empty set
 	case v.has("set"):
-		return []node{v.get("set")}, true
+		return slices.Values([]node{v.get("set")}), true
 	case v.list != nil:
-		return v.list, true
+		return slices.Values(v.list), true
 	}
-	return []node{v}, true
+	return slices.Values([]node{v}), true
 }
 
 func (t *nftTable) comparison(left node, operator string, right node) match {
+	return allOf(hasHeaders(left), t.test(left, operator, right))
+}
+
+// test is a comparison for a packet that has the headers which it reads.
+func (t *nftTable) test(left node, operator string, right node) match {
 	m, ok := flagComparison(left, operator, right)
 	if !ok {
 		m = t.membership(left, right)
@@ -176,18 +216,31 @@ func (t *nftTable) comparison(left node, operator string, right node) match {
 	default:
 		m = always(maybe)
 	}
-	return allOf(hasHeaders(left), m)
+	return m
 }
 
 func (t *nftTable) membership(left, right node) match {
+	if name, named := strings.CutPrefix(right.text, "@"); named && t.sets[name] != nil {
+		if large := t.sets[name]().addresses; large != nil {
+			return large.membership(left)
+		}
+	}
+
 	elements, complete := t.elements(right)
 	if !complete {
 		return always(maybe)
 	}
+	return equalsAny(left, elements)
+}
 
+func equalsAny(left node, elements iter.Seq[node]) match {
 	var alternatives []match
-	for _, e := range elements {
+	for e := range elements {
 		alternatives = append(alternatives, equals(left, e.element()))
+	}
+
+	if len(alternatives) == 1 {
+		return alternatives[0]
 	}
 	return anyOf(alternatives...)
 }

@@ -3,27 +3,31 @@ package firewall
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/google/nftables"
 	"github.com/mdlayher/netlink"
-	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
-
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/nlbatch"
 )
 
-// elementBudget is how many elements of named sets one read of the agent parses. Each takes up to 2 KB meanwhile, and every
-// ban in a blocklist causes another read. The kernel stores a range or a prefix as two elements.
+// elementBudget is how many elements of named sets count as small. Every ban in a blocklist causes another read, and nft is
+// slow to list elements. The kernel stores a range or a prefix as two.
 const elementBudget = 2000
 
 // setID identifies a named set or map in the kernel.
 type setID struct {
 	family      nftables.TableFamily
 	table, name string
+}
+
+// selector returns the attributes that name the set in a request for its elements.
+func (s setID) selector() []netlink.Attribute {
+	return []netlink.Attribute{
+		{Type: unix.NFTA_SET_ELEM_LIST_TABLE, Data: []byte(s.table + "\x00")},
+		{Type: unix.NFTA_SET_ELEM_LIST_SET, Data: []byte(s.name + "\x00")},
+	}
 }
 
 // smallSets returns the smallest named sets that together stay within elementBudget, and whether those are all.
@@ -77,11 +81,7 @@ func namedSets(ctx context.Context) (all []setID, _ error) {
 
 // countElements returns the size of a set, or some number above elementBudget. Most kernels have no request for the size.
 func countElements(ctx context.Context, set setID) (count int, _ error) {
-	selector := []netlink.Attribute{
-		{Type: unix.NFTA_SET_ELEM_LIST_TABLE, Data: []byte(set.table + "\x00")},
-		{Type: unix.NFTA_SET_ELEM_LIST_SET, Data: []byte(set.name + "\x00")},
-	}
-	err := dump(ctx, unix.NFT_MSG_GETSETELEM, set.family, selector, func(_ nftables.TableFamily, d *netlink.AttributeDecoder) bool {
+	err := dump(ctx, unix.NFT_MSG_GETSETELEM, set.family, set.selector(), func(_ nftables.TableFamily, d *netlink.AttributeDecoder) bool {
 		for d.Next() {
 			if d.Type() == unix.NFTA_SET_ELEM_LIST_ELEMENTS {
 				d.Nested(func(elements *netlink.AttributeDecoder) error {
@@ -96,39 +96,4 @@ func countElements(ctx context.Context, set setID) (count int, _ error) {
 		return 0, nil // the set has just been deleted
 	}
 	return count, err
-}
-
-// dumpHandler receives one message of a listing, and reports whether it wants more.
-type dumpHandler func(nftables.TableFamily, *netlink.AttributeDecoder) (more bool)
-
-// dump requests a listing from nftables. The kernel produces only as much of it as is read.
-func dump(ctx context.Context, request uint16, family nftables.TableFamily, selector []netlink.Attribute, handle dumpHandler) error {
-	attributes, err := netlink.MarshalAttributes(selector)
-	if err != nil {
-		return err
-	}
-
-	// Only closing the socket abandons a listing.
-	conn, err := nlbatch.Open(netns.None(), unix.NETLINK_NETFILTER, readTimeout)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-
-	header := []byte{byte(family), unix.NFNETLINK_V0, 0, 0} // struct nfgenmsg
-	r := conn.NewRequest()
-	r.Add(unix.NFNL_SUBSYS_NFTABLES<<8|request, unix.NLM_F_DUMP, func(b []byte) []byte { return slices.Concat(b, header, attributes) })
-
-	return conn.Exchange(ctx, r, func(reply nlbatch.Reply) (last bool, _ error) {
-		if reply.Type == unix.NLMSG_DONE || reply.Type == unix.NLMSG_ERROR || len(reply.Body) < len(header) {
-			return true, reply.Err()
-		}
-
-		d, err := netlink.NewAttributeDecoder(reply.Body[len(header):])
-		if err != nil {
-			return true, err
-		}
-		d.ByteOrder = binary.BigEndian
-		return !handle(nftables.TableFamily(reply.Body[0]), d), nil
-	})
 }

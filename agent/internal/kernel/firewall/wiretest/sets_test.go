@@ -77,11 +77,21 @@ func (h *host) read(depth firewall.Depth) (rules *firewall.Host) {
 	return rules
 }
 
+// syn returns a client's first packet. The unspecified address stands for any client, as in status.
 func syn(client string, port uint16) firewall.Packet {
+	address, vip := netip.MustParseAddr(client), netip.MustParseAddr("192.0.2.100")
+	if address.Is6() {
+		vip = netip.MustParseAddr("2001:db8::100")
+	}
+
+	from := firewall.At(address, firewall.Ports{})
+	if address.IsUnspecified() {
+		from = firewall.Anywhere(vip)
+		from.Except = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+	}
 	return firewall.Packet{
 		Path: firewall.Input, In: "eth0", Protocol: firewall.TCP, Flags: firewall.SYN, State: firewall.New,
-		From: firewall.At(netip.MustParseAddr(client), firewall.Ports{}),
-		To:   firewall.At(netip.MustParseAddr("192.0.2.100"), firewall.Port(port)),
+		From: from, To: firewall.At(vip, firewall.Port(port)),
 	}
 }
 
@@ -89,40 +99,96 @@ func filter(declarations, rules string) string {
 	return "table inet filter {\n" + declarations + "\nchain input {\ntype filter hook input priority 0;\n" + rules + "\n}\n}\n"
 }
 
-// A certain drop can move a VIP. So the agent must not find one in a set that it has not read, whichever way a rule uses it.
-func TestLargeSetMakesNoDropCertain(t *testing.T) {
+// fate evaluates a packet in the host's namespace, where the rules look up addresses.
+func (h *host) fate(rules *firewall.Host, p firewall.Packet) (fate firewall.Fate) {
+	h.t.Helper()
+	if err := h.Do(func() error { fate = rules.Fate(p); return nil }); err != nil {
+		h.t.Fatal(err)
+	}
+	return fate
+}
+
+// padded returns the elements of a set: some that matter, and count more in a format with two numbers.
+func padded(elements, format string, count int) string {
+	all := []string{elements}
+	for i := range count {
+		all = append(all, fmt.Sprintf(format, 100+i/50, i%50*2+1))
+	}
+	return "{ " + strings.Join(all, ", ") + " }"
+}
+
+// The witness takes an uncertain fate for a rate limit, and only a certain drop can move a VIP.
+func TestSizeOfASetChangesNoFate(t *testing.T) {
 	t.Parallel()
 	const passes, mayDrop, drops = firewall.Passes, firewall.MayDrop, firewall.Drops
-	large := addresses(5000)
-	named := "set hosts { type ipv4_addr; elements = " + large + "; }"
-	intervals := "set hosts { type ipv4_addr; flags interval; elements = " + large + "; }"
-	verdicts := "map hosts { type ipv4_addr : verdict; elements = " + strings.NewReplacer(",", " : accept,", " }", " : accept }").Replace(large) + "; }"
+	const (
+		anyone, anyone6 = "0.0.0.0", "::"
+		hosts           = "set s { type ipv4_addr; elements = ELEMENTS; }"
+		ranges          = "set s { type ipv4_addr; flags interval; elements = ELEMENTS; }"
+		ranges6         = "set s { type ipv6_addr; flags interval; elements = ELEMENTS; }"
+		pairs           = "set s { type ipv4_addr . inet_service; flags interval; elements = ELEMENTS; }"
+		verdicts        = "chain shut { drop; }\nmap s { type ipv4_addr : verdict; elements = ELEMENTS; }"
+		host, prefix    = "11.0.%d.%d", "11.%d.%d.0/24"
+	)
+	type fates = map[string]firewall.Fate
 
 	for name, c := range map[string]struct {
-		rules string
-		// These are what doctor finds.
-		member, stranger firewall.Fate
+		set, rules, elements, padding string
+		want                          fates
 	}{
-		"blocklist":          {filter(named, "ip saddr @hosts drop"), drops, passes},
-		"allow-list":         {filter(named, "ip saddr @hosts accept; drop"), passes, drops},
-		"negated allow-list": {filter(intervals, "ip saddr != @hosts drop"), passes, drops},
-		"verdict map":        {filter(verdicts, "ip saddr vmap @hosts; drop"), passes, drops},
-		"literal":            {filter("", "ip saddr "+large+" tcp dport { 80, 443 } accept; drop"), passes, drops},
+		"blocklist":  {hosts, "ip saddr @s drop", member, host, fates{member: drops, stranger: passes, anyone: mayDrop, "2001:db8::1": passes}},
+		"allow-list": {hosts, "ip saddr @s accept; drop", member, host, fates{member: passes, stranger: drops, anyone: mayDrop}},
+		"negated":    {ranges, "ip saddr != @s drop", "100.64.0.0/10", prefix, fates{member: passes, stranger: drops, anyone: mayDrop}},
+		"edges of ranges": {ranges, "ip saddr @s drop", "10.0.0.0/24, 10.0.1.0-10.0.1.9, 240.0.0.0/4", prefix, fates{
+			"1.1.1.1": passes, "9.255.255.255": passes, "10.0.0.0": drops, "10.0.0.255": drops, "10.0.1.0": drops, "10.0.1.9": drops,
+			"10.0.1.10": passes, "239.255.255.255": passes, "255.255.255.255": drops,
+		}},
+		"IPv6": {ranges6, "ip6 saddr @s drop", "2001:db8:1::/48", "2001:db8:f:%d:%d::/80", fates{
+			"2001:db8:1::7": drops, "2001:db8:2::": passes, anyone6: mayDrop, member: passes,
+		}},
+		"typeof":            {"set s { typeof ip saddr; elements = ELEMENTS; }", "ip saddr @s drop", member, host, fates{member: drops, stranger: passes}},
+		"catch-all":         {hosts, "ip saddr @s accept; drop", member + ", *", host, fates{member: passes, stranger: mayDrop}},
+		"VIP":               {hosts, "ip daddr @s drop", "192.0.2.100", host, fates{member: drops, anyone: drops}},
+		"other VIPs":        {hosts, "ip daddr @s drop", "192.0.2.101", host, fates{member: passes, anyone: passes}},
+		"admits no client":  {hosts, "ip saddr @s accept; drop", "127.0.0.1", "127.0.%d.%d", fates{member: drops, anyone: drops}},
+		"unknown field":     {hosts, "ct original ip saddr @s drop", member, host, fates{member: mayDrop, stranger: mayDrop}},
+		"ports":             {"set s { type inet_service; elements = ELEMENTS; }", "tcp dport @s drop", "80", "%d%02d", fates{member: drops, anyone: drops}},
+		"pairs":             {pairs, "ip saddr . tcp dport @s drop", member + " . 80", prefix + " . 80", fates{member: drops, stranger: passes, anyone: mayDrop}},
+		"pairs, other port": {pairs, "ip saddr . tcp dport @s accept; drop", member + " . 22", prefix + " . 22", fates{member: drops, anyone: drops}},
+		"verdict map": {verdicts, "ip saddr vmap @s", member + " : jump shut, 10.0.0.1 : drop", host + " : accept", fates{
+			member: drops, "10.0.0.1": drops, "11.0.100.1": passes, stranger: passes, anyone: mayDrop,
+		}},
+		"literal":     {"", "ip saddr ELEMENTS tcp dport { 80, 443 } accept; drop", member, prefix, fates{member: passes, stranger: drops, anyone: mayDrop}},
+		"literal map": {"", "ip saddr vmap ELEMENTS; drop", member + " : accept", prefix + " : drop", fates{member: passes, stranger: drops}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			h := hostWith(t, c.rules)
-			ofAgent, ofDoctor := h.read(firewall.SmallSets), h.read(firewall.AllSets)
-
-			for client, want := range map[string]firewall.Fate{member: c.member, stranger: c.stranger} {
-				if got := ofAgent.Fate(syn(client, 80)); got != mayDrop {
-					t.Errorf("%s: the agent finds fate %d, want %d", client, got, mayDrop)
-				}
-				if got := ofDoctor.Fate(syn(client, 80)); got != want {
-					t.Errorf("%s: doctor finds fate %d, want %d", client, got, want)
+			for _, size := range []int{10, 4500} {
+				h := hostWith(t, strings.Replace(filter(c.set, c.rules), "ELEMENTS", padded(c.elements, c.padding, size), 1))
+				for reader, depth := range map[string]firewall.Depth{"the agent": firewall.SmallSets, "doctor": firewall.AllSets} {
+					rules := h.read(depth)
+					for client, want := range c.want {
+						if got := h.fate(rules, syn(client, 80)); got != want {
+							t.Errorf("%d elements, from %s: %s finds fate %d, want %d", size, client, reader, got, want)
+						}
+					}
 				}
 			}
 		})
+	}
+}
+
+// The rules may be a second older than the kernel's sets.
+func TestDeletedAllowListMakesNoDropCertain(t *testing.T) {
+	t.Parallel()
+	h := hostWith(t, filter("set hosts { type ipv4_addr; elements = "+addresses(5000)+"; }", "ip saddr @hosts accept; drop"))
+	rules := h.read(firewall.SmallSets)
+
+	if _, err := h.Output(t.Context(), "nft", "flush ruleset"); err != nil {
+		t.Fatal(err)
+	}
+	if got := h.fate(rules, syn(member, 80)); got != firewall.MayDrop {
+		t.Errorf("a former member has fate %d, want %d", got, firewall.MayDrop)
 	}
 }
 
@@ -151,9 +217,12 @@ func TestBlocklistIsNotListedAndHidesNoOtherRule(t *testing.T) {
 			got := h.read(firewall.SmallSets)
 
 			for port, want := range map[uint16]firewall.Fate{80: firewall.Passes, 81: firewall.Drops, 82: firewall.Drops, 83: firewall.Drops} {
-				if fate := got.Fate(syn(stranger, port)); fate != want {
+				if fate := h.fate(got, syn(stranger, port)); fate != want {
 					t.Errorf("port %d has fate %d, want %d", port, fate, want)
 				}
+			}
+			for _, client := range []string{member, stranger, "0.0.0.0"} {
+				h.fate(got, syn(client, 22)) // this reaches the blocklist
 			}
 			if h.listed > 10<<10 {
 				t.Errorf("nft printed %d bytes, so it listed the addresses", h.listed)
