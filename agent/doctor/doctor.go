@@ -64,6 +64,7 @@ func Causes() []Cause {
 		sendRedirects(),
 		udpFlowsStay(),
 		addressesTaken(),
+		networkdKeepsRoutes(),
 		conntrackFull(),
 		certificateEnds(),
 		clockWrong(),

@@ -114,35 +114,42 @@ func TestPerDirectorSettingsAreNotDifferences(t *testing.T) {
 	}
 }
 
-func TestNetworkManagersThatRemoveAddressesAreDetected(t *testing.T) {
+func TestOnlyTheDropInThatDoctorAdvisedIsToBeDeleted(t *testing.T) {
 	t.Parallel()
-	const link, network = "run/systemd/netif/links/2", "etc/systemd/network/10-eth0.network"
-	const managed = "ADMIN_STATE=configured\nNETWORK_FILE=/" + network + "\n"
+	const network, keeps = "etc/systemd/network/10-eth0.network", "[Network]\nKeepConfiguration=static\n"
+	const dropIn = network + ".d/lvs-agent.conf"
 	for name, tt := range map[string]struct {
-		files map[string]string
-		want  string
+		file, text string
+		deleted    bool
 	}{
-		"no systemd-networkd":    {nil, ""},
-		"unmanaged":              {map[string]string{link: "ADMIN_STATE=unmanaged\n"}, ""},
-		"managed":                {map[string]string{link: managed, network: "[Match]\nName=eth0\n"}, "/" + network},
-		"keeps what DHCP gave":   {map[string]string{link: managed, network: "[Network]\nKeepConfiguration=dhcp\n"}, "/" + network},
-		"keeps static addresses": {map[string]string{link: managed, network: "[Network]\nKeepConfiguration = static\n"}, ""},
-		"keeps them by another file": {map[string]string{
-			link: managed, network: "[Match]\nName=eth0\n", network + ".d/lvs-agent.conf": "[Network]\nKeepConfiguration=yes\n",
-		}, ""},
-		"another file says no": {map[string]string{
-			link: managed, network: "[Network]\nKeepConfiguration=yes\n", network + ".d/other.conf": "[Network]\nKeepConfiguration=no\n",
-		}, "/" + network},
+		"no drop-in":             {network, "[Match]\nName=eth0\n", false},
+		"the drop-in":            {dropIn, keeps, true},
+		"the operator's own":     {network + ".d/other.conf", keeps, false},
+		"the drop-in, rewritten": {dropIn, "[Network]\nKeepConfiguration=dhcp\n", false},
 	} {
 		root := t.TempDir()
-		for file, text := range tt.files {
-			write(t, filepath.Join(root, file), text)
+		write(t, filepath.Join(root, tt.file), tt.text)
+		found, err := findNetworkdDropIns(root)
+		if err != nil {
+			t.Fatal(err)
 		}
-		if got, err := networkdTakes(root, 2); got != tt.want || err != nil {
-			t.Errorf("%s: %q, %v, want %q", name, got, err, tt.want)
+
+		var got, want []string
+		for _, w := range found {
+			_, commands := w.Parts()
+			got = append(got, commands...)
+		}
+		if tt.deleted {
+			want = []string{"rm '" + filepath.Join(root, tt.file) + "'"}
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%s: commands (-want +got):\n%s", name, diff)
 		}
 	}
+}
 
+func TestInterfacesOfNetworkManagerAreDetected(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	write(t, filepath.Join(root, "run/NetworkManager/devices/2"), "[device]\nmanaged=true\n")
 	write(t, filepath.Join(root, "run/NetworkManager/devices/3"), "[device]\nmanaged=false\n")

@@ -159,9 +159,9 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 // binary_unlocked is in TestPackageScripts of servicetest, and reset_unsupported in resetUnsupported.
 // serving_advice only passes on the agent's verdict. The script causes need no network, and have a unit test in agent/doctor.
 func elsewhere() []string {
-	return []string{"addresses_taken", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed", "firewall_tracking", "serving",
-		"local_clients", "drain_unsupported", "serving_advice", "unprotected", "binary_unlocked", "reset_unsupported",
-		"script_breaks_failover", "script_differs"}
+	return []string{"addresses_taken", "networkd_keeps_routes", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed",
+		"firewall_tracking", "serving", "local_clients", "drain_unsupported", "serving_advice", "unprotected", "binary_unlocked",
+		"reset_unsupported", "script_breaks_failover", "script_differs"}
 }
 
 func TestEveryCauseHasALab(t *testing.T) {

@@ -8,7 +8,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// followDoctor applies doctor's fix, which keeps systemd-networkd from removing the VIP.
+// followDoctor runs after a restart of systemd-networkd, which needs no fix. It adds the drop-in that doctor used to advise,
+// and deletes it as doctor advises now.
 func (p *pair) followDoctor(t *testing.T) {
 	t.Helper()
 	examine := func() (r doctor.Report) {
@@ -27,20 +28,24 @@ func (p *pair) followDoctor(t *testing.T) {
 		return s.VRRPInstances["web"].AddressesRestored
 	}
 
-	found := examine().Findings
-	if len(found) != 1 || found[0].Name != "addresses_taken" {
-		t.Fatalf("found %q, want what systemd-networkd does", found)
-	}
-	before := restored()
-	if before == 0 {
+	if restored() == 0 {
 		t.Error("systemd-networkd was restarted, and took no virtual address")
 	}
+	if found := examine().Findings; len(found) > 0 {
+		t.Errorf("found %q, although the agent restores its addresses", found)
+	}
+
+	shell(t, p.d1, `
+		mkdir -p /etc/systemd/network/old.network.d
+		printf '[Network]\nKeepConfiguration=static\n' >/etc/systemd/network/old.network.d/lvs-agent.conf`)
+	found := examine().Findings
+	if len(found) != 1 || found[0].Name != "networkd_keeps_routes" {
+		t.Fatalf("found %q, want the drop-in", found)
+	}
+
 	_, command, _ := strings.Cut(found[0].Remedy, "\n")
-	shell(t, p.d1, command+"\nsystemctl restart systemd-networkd")
+	shell(t, p.d1, command)
 	if found := examine().Findings; len(found) > 0 {
 		t.Errorf("after %s there is %q", command, found)
-	}
-	if after := restored(); after != before {
-		t.Errorf("after %s an address had to be put back %d times", command, after-before)
 	}
 }

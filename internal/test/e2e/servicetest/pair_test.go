@@ -52,7 +52,7 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 		// The interface loses its own address for a second or two on a slow host. The director stays active for three
 		// advertisement intervals, which are still 1 s at this point.
 		{"restart of systemd-networkd", d1("systemctl restart systemd-networkd"), stays},
-		{"restart of systemd-networkd as doctor advises", p.followDoctor, stays},
+		{"deletion of a drop-in as doctor advises", p.followDoctor, stays},
 		{"stop after the upgrade", p.stop, leaves},
 		{"start with the unit of the package", d1(`
 			systemctl start lvs-agent
