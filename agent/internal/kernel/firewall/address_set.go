@@ -8,13 +8,12 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/google/nftables"
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 )
 
-// catchAll is NFT_SET_ELEM_CATCHALL, the flag of the element "*".
-const catchAll = 0x2
+// sampleSize is how many elements of an addressSet are read.
+const sampleSize = 100
 
 // addressSet is a large set of addresses or ranges that stays in the kernel. It gives the same results as its listing would.
 // It is safe for concurrent use.
@@ -23,7 +22,7 @@ type addressSet struct {
 	// sample has the first address of at least two elements.
 	sample []netip.Addr
 	// list is for the questions that neither a lookup nor the sample answers.
-	list func() (elements node, ok bool)
+	list setLister
 
 	mu sync.Mutex
 	// known has the results of lookups. A change of the set causes another read, and so another addressSet.
@@ -31,7 +30,7 @@ type addressSet struct {
 }
 
 // newAddressSet returns nil for anything but a set of several addresses.
-func newAddressSet(ctx context.Context, run Runner, declaration node) *addressSet {
+func newAddressSet(ctx context.Context, declaration node, list setLister) *addressSet {
 	key := declaration.get("type")
 	ofAddresses := key.text == "ipv4_addr" || key.text == "ipv6_addr" || addressSides[expressionName(key.get("typeof"))] != nil
 	if !ofAddresses || declaration.has("map") {
@@ -44,11 +43,6 @@ func newAddressSet(ctx context.Context, run Runner, declaration node) *addressSe
 		return nil
 	}
 
-	list := func() (node, bool) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout) // the read has ended by then
-		defer cancel()
-		return listSet(ctx, run, declaration)
-	}
 	return &addressSet{id: id, sample: sample, list: list, known: map[netip.Addr]truth{}}
 }
 
@@ -63,7 +57,7 @@ func (s *addressSet) membership(left node) match {
 
 	listed := sync.OnceValue(func() match {
 		if elements, ok := s.list(); ok {
-			return equalsAny(left, elements.members())
+			return equalsAny(left, elements)
 		}
 		return always(maybe)
 	})
@@ -144,46 +138,12 @@ func hasElement(ctx context.Context, set setID, describe func(*netlink.Attribute
 	return exists(ctx, unix.NFT_MSG_GETSETELEM, set.family, append(set.selector(), elements))
 }
 
-// sampleAddresses returns the first address of each element in the first message of a set's listing.
 func sampleAddresses(ctx context.Context, set setID) (sample []netip.Addr, _ error) {
-	collect := func(element *netlink.AttributeDecoder) error {
-		if a, ok := firstAddress(element); ok {
+	err := visitElements(ctx, set, func(e element) bool {
+		if a, ok := netip.AddrFromSlice([]byte(e.first)); ok && !e.endsRange {
 			sample = append(sample, a)
 		}
-		return nil
-	}
-
-	err := dump(ctx, unix.NFT_MSG_GETSETELEM, set.family, set.selector(), func(_ nftables.TableFamily, d *netlink.AttributeDecoder) bool {
-		for d.Next() {
-			if d.Type() == unix.NFTA_SET_ELEM_LIST_ELEMENTS {
-				d.Nested(func(elements *netlink.AttributeDecoder) error {
-					for elements.Next() {
-						elements.Nested(collect)
-					}
-					return nil
-				})
-			}
-		}
-		return false
+		return len(sample) < sampleSize
 	})
 	return sample, err
-}
-
-// firstAddress returns the key of an element, unless that only marks the end of a range.
-func firstAddress(element *netlink.AttributeDecoder) (a netip.Addr, ok bool) {
-	endsRange := false
-	for element.Next() {
-		switch element.Type() {
-		case unix.NFTA_SET_ELEM_FLAGS:
-			endsRange = element.Uint32()&unix.NFT_SET_ELEM_INTERVAL_END != 0
-		case unix.NFTA_SET_ELEM_KEY:
-			element.Nested(func(key *netlink.AttributeDecoder) error {
-				if key.Next() {
-					a, ok = netip.AddrFromSlice(key.Bytes())
-				}
-				return nil
-			})
-		}
-	}
-	return a, ok && !endsRange
 }

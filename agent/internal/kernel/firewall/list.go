@@ -2,18 +2,19 @@ package firewall
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"sync"
 )
 
-// Depth is which nftables sets a read lists. It changes the cost, and no result.
+// Depth is which sets a read lists with nft. It changes the cost, and no result.
 type Depth int
 
 const (
 	// AllSets suits a command that runs once.
 	AllSets Depth = iota
-	// SmallSets leaves large sets of addresses, such as blocklists, in the kernel, for a daemon that reads again after every
-	// change. The rules then query the kernel, so evaluate them in the network namespace where they were read.
+	// SmallSets gets what it needs of large sets, such as blocklists, from the kernel, for a daemon that reads again after every
+	// change. Its rules look up addresses, so evaluate them in the network namespace where they were read.
 	SmallSets
 )
 
@@ -31,11 +32,10 @@ func listWithNft(ctx context.Context, run Runner, depth Depth) ([]*table, error)
 	if !allSmall {
 		arguments = slices.Insert(arguments, 0, "--terse")
 		readSet = func(declaration node) namedSet {
-			set := namedSet{list: sync.OnceValues(func() (node, bool) { return listSet(ctx, run, declaration) })}
 			if depth == SmallSets && !slices.Contains(small, idOf(declaration)) {
-				set.addresses = newAddressSet(ctx, run, declaration)
+				return largeSet(ctx, run, declaration)
 			}
-			return set
+			return namedSet{list: sync.OnceValues(func() (iter.Seq[node], bool) { return listSet(ctx, run, declaration) })}
 		}
 	}
 
@@ -44,6 +44,20 @@ func listWithNft(ctx context.Context, run Runner, depth Depth) ([]*table, error)
 		return nil, err
 	}
 	return parseNftables(listed, readSet)
+}
+
+// largeSet reads a set in the cheapest way that its type allows.
+func largeSet(ctx context.Context, run Runner, declaration node) namedSet {
+	list := sync.OnceValues(func() (iter.Seq[node], bool) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout) // an addressSet may ask after the read
+		defer cancel()
+
+		if elements, ok := dumpSet(ctx, declaration); ok {
+			return elements, true
+		}
+		return listSet(ctx, run, declaration)
+	})
+	return namedSet{list: list, addresses: newAddressSet(ctx, declaration, list)}
 }
 
 func idOf(declaration node) setID {
@@ -57,7 +71,7 @@ func idOf(declaration node) setID {
 }
 
 // listSet lists the elements of a set or map. That fails if it is gone, or if nft's syntax cannot express its name.
-func listSet(ctx context.Context, run Runner, declaration node) (elements node, ok bool) {
+func listSet(ctx context.Context, run Runner, declaration node) (elements iter.Seq[node], ok bool) {
 	kind := "set"
 	if declaration.has("map") {
 		kind = "map"
@@ -66,19 +80,19 @@ func listSet(ctx context.Context, run Runner, declaration node) (elements node, 
 	// nft parses its arguments as commands, so a name must not be able to add one.
 	family, table, name := declaration.get("family").text, declaration.get("table").text, declaration.get("name").text
 	if !nftIdentifier.MatchString(table) || !nftIdentifier.MatchString(name) {
-		return node{}, false
+		return nil, false
 	}
 
 	listed, err := run(ctx, "nft", "--json", "list", kind, family, table, name)
 	if err != nil {
-		return node{}, false
+		return nil, false
 	}
 
 	root, _ := parseListing(listed) // an invalid listing has no items
 	for _, item := range root.get("nftables").list {
 		if item.has(kind) {
-			return item.get(kind, "elem"), true
+			return item.get(kind, "elem").members(), true
 		}
 	}
-	return node{}, false
+	return nil, false
 }

@@ -11,18 +11,20 @@ import (
 
 // namedSet is a set or map whose elements only change with the ruleset.
 type namedSet struct {
-	// list returns the elements. ok is false if those stay unknown.
-	list func() (elements node, ok bool)
+	list setLister
 	// addresses is set for a large set of addresses, which can be searched without its list.
 	addresses *addressSet
 }
+
+// setLister returns the elements of a set, each of which is valid until the next. ok is false if those stay unknown.
+type setLister func() (elements iter.Seq[node], ok bool)
 
 // setReader returns the set or map that a listing declares.
 type setReader func(declaration node) namedSet
 
 // asListed is the setReader of a listing that includes the elements.
 func asListed(set node) namedSet {
-	return namedSet{list: func() (node, bool) { return set.get("elem"), true }}
+	return namedSet{list: func() (iter.Seq[node], bool) { return set.get("elem").members(), true }}
 }
 
 // parseNftables reads the output of nft --json list ruleset. It calls readSet once for each set that a rule needs.
@@ -184,8 +186,7 @@ func (t *nftTable) verdict(statement node) rule {
 func (t *nftTable) elements(v node) (all iter.Seq[node], complete bool) {
 	switch name, named := strings.CutPrefix(v.text, "@"); {
 	case named && t.sets[name] != nil:
-		elements, ok := t.sets[name]().list()
-		return elements.members(), ok
+		return t.sets[name]().list()
 	case named:
 		return nil, false
 	case v.get("set").encoded != nil:

@@ -158,6 +158,23 @@ func TestSizeOfASetChangesNoFate(t *testing.T) {
 		"verdict map": {verdicts, "ip saddr vmap @s", member + " : jump shut, 10.0.0.1 : drop", host + " : accept", fates{
 			member: drops, "10.0.0.1": drops, "11.0.100.1": passes, stranger: passes, anyone: mayDrop,
 		}},
+		"map of ranges": {
+			"chain shut { drop; }\nmap s { type ipv4_addr : verdict; flags interval; elements = ELEMENTS; }", "ip saddr vmap @s; drop",
+			"10.0.0.0/24 : accept, 10.0.1.0/24 : goto shut, 10.0.2.0/24 : return, 10.0.3.0/24 : continue, 240.0.0.0/4 : accept", prefix + " : accept",
+			fates{
+				"9.255.255.255": drops, "10.0.0.0": passes, "10.0.0.255": passes, "10.0.1.0": drops, "10.0.2.255": passes, "10.0.3.0": drops,
+				"11.100.1.255": passes, "11.100.2.0": drops, "255.255.255.255": passes,
+			},
+		},
+		"triples": {
+			"set s { type ipv6_addr . inet_proto . inet_service; elements = ELEMENTS; }", "ip6 saddr . meta l4proto . th dport != @s drop",
+			"2001:db8::1 . tcp . 80, 2001:db8::2 . udp . 80", "2001:db8:f::%d:%d . tcp . 80",
+			fates{"2001:db8::1": passes, "2001:db8::2": drops, anyone6: mayDrop},
+		},
+		"with an interface": {
+			"set s { type ifname . ipv4_addr; elements = ELEMENTS; }", "iifname . ip saddr @s drop", `"eth0" . ` + member, `"eth1" . ` + host,
+			fates{member: drops, "11.0.100.1": passes},
+		},
 		"literal":     {"", "ip saddr ELEMENTS tcp dport { 80, 443 } accept; drop", member, prefix, fates{member: passes, stranger: drops, anyone: mayDrop}},
 		"literal map": {"", "ip saddr vmap ELEMENTS; drop", member + " : accept", prefix + " : drop", fates{member: passes, stranger: drops}},
 	} {
@@ -206,8 +223,12 @@ func TestBlocklistIsNotListedAndHidesNoOtherRule(t *testing.T) {
 	}
 
 	for name, ruleset := range map[string]string{
-		"timeouts":     filter(small+"\nset bans { type ipv4_addr; timeout 4h; elements = "+addresses(10000)+"; }", rules),
-		"static":       filter(small+"\nset bans { type ipv4_addr; elements = "+addresses(10000)+"; }", rules),
+		"timeouts": filter(small+"\nset bans { type ipv4_addr; timeout 4h; elements = "+addresses(10000)+"; }", rules),
+		"static":   filter(small+"\nset bans { type ipv4_addr; elements = "+addresses(10000)+"; }", rules),
+		"pairs": filter(small+"\nset bans { type ipv4_addr . inet_service; elements = "+padded(member+" . 22", "11.0.%d.%d . 22", 5000)+"; }",
+			strings.Replace(rules, "ip saddr @bans", "ip saddr . tcp dport @bans", 1)),
+		"verdict map": filter(small+"\nmap bans { type ipv4_addr : verdict; elements = "+padded(member+" : drop", "11.0.%d.%d : drop", 5000)+"; }",
+			strings.Replace(rules, "@bans drop", "vmap @bans", 1)),
 		"many sets":    filter(small+"\nset bans { type ipv4_addr; }\n"+manySets, rules),
 		"other family": filter(small+"\nset bans { type ipv4_addr; }", rules) + "table netdev n { set s { type ipv4_addr; elements = " + addresses(10000) + "; }; }\n",
 	} {
