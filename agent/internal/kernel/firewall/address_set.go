@@ -21,8 +21,6 @@ type addressSet struct {
 	id setID
 	// sample has the first address of at least two elements.
 	sample []netip.Addr
-	// list is for the questions that neither a lookup nor the sample answers.
-	list setLister
 
 	mu sync.Mutex
 	// known has the results of lookups. A change of the set causes another read, and so another addressSet.
@@ -30,7 +28,7 @@ type addressSet struct {
 }
 
 // newAddressSet returns nil for anything but a set of several addresses.
-func newAddressSet(ctx context.Context, declaration node, list setLister) *addressSet {
+func newAddressSet(ctx context.Context, declaration node) *addressSet {
 	key := declaration.get("type")
 	ofAddresses := key.text == "ipv4_addr" || key.text == "ipv6_addr" || addressSides[expressionName(key.get("typeof"))] != nil
 	if !ofAddresses || declaration.has("map") {
@@ -43,24 +41,16 @@ func newAddressSet(ctx context.Context, declaration node, list setLister) *addre
 		return nil
 	}
 
-	return &addressSet{id: id, sample: sample, list: list, known: map[netip.Addr]truth{}}
+	return &addressSet{id: id, sample: sample, known: map[netip.Addr]truth{}}
 }
 
-var addressSides = map[string]side{"ip saddr": source, "ip6 saddr": source, "ip daddr": destination, "ip6 daddr": destination}
-
-// membership matches the packets for which an expression is in the set.
-func (s *addressSet) membership(left node) match {
+// membership matches the packets for which an expression is in the set. It calls ofAllElements only for what neither a lookup
+// nor the sample decides.
+func (s *addressSet) membership(left node, ofAllElements func() match) match {
 	end := addressSides[expressionName(left)]
 	if end == nil {
 		return always(maybe)
 	}
-
-	listed := sync.OnceValue(func() match {
-		if elements, ok := s.list(); ok {
-			return equalsAny(left, elements)
-		}
-		return always(maybe)
-	})
 
 	return func(p *Packet) truth {
 		e := end(p)
@@ -74,7 +64,7 @@ func (s *addressSet) membership(left node) match {
 		if isAnywhere := e.Addresses.Bits() == 0; isAnywhere && slices.ContainsFunc(s.sample, e.includes) {
 			return maybe
 		}
-		return listed()(p)
+		return ofAllElements()(p)
 	}
 }
 

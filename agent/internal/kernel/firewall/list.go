@@ -33,7 +33,7 @@ func listWithNft(ctx context.Context, run Runner, depth Depth) ([]*table, error)
 		arguments = slices.Insert(arguments, 0, "--terse")
 		readSet = func(declaration node) namedSet {
 			if depth == SmallSets && !slices.Contains(small, idOf(declaration)) {
-				return largeSet(ctx, run, declaration)
+				return newLargeSet(ctx, run, declaration)
 			}
 			return namedSet{list: sync.OnceValues(func() (iter.Seq[node], bool) { return listSet(ctx, run, declaration) })}
 		}
@@ -44,20 +44,6 @@ func listWithNft(ctx context.Context, run Runner, depth Depth) ([]*table, error)
 		return nil, err
 	}
 	return parseNftables(listed, readSet)
-}
-
-// largeSet reads a set in the cheapest way that its type allows.
-func largeSet(ctx context.Context, run Runner, declaration node) namedSet {
-	list := sync.OnceValues(func() (iter.Seq[node], bool) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout) // an addressSet may ask after the read
-		defer cancel()
-
-		if elements, ok := dumpSet(ctx, declaration); ok {
-			return elements, true
-		}
-		return listSet(ctx, run, declaration)
-	})
-	return namedSet{list: list, addresses: newAddressSet(ctx, declaration, list)}
 }
 
 func idOf(declaration node) setID {

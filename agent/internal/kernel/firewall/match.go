@@ -120,20 +120,22 @@ func (end side) address(value string) match {
 		return always(maybe)
 	}
 
-	return func(p *Packet) truth {
-		e := end(p)
-		low := e.Addresses.Masked().Addr()
-		high := lastAddress(e.Addresses)
-		switch {
-		case last.Less(low) || high.Less(first):
-			return no
-		case slices.ContainsFunc(e.Except, func(x netip.Prefix) bool { return x.Contains(first) && x.Contains(last) }):
-			return no
-		case !low.Less(first) && !last.Less(high):
-			return yes
-		}
-		return maybe
+	return func(p *Packet) truth { return end.hasAddressIn(p, first, last) }
+}
+
+func (end side) hasAddressIn(p *Packet, first, last netip.Addr) truth {
+	e := end(p)
+	low := e.Addresses.Masked().Addr()
+	high := lastAddress(e.Addresses)
+	switch {
+	case last.Less(low) || high.Less(first):
+		return no
+	case slices.ContainsFunc(e.Except, func(x netip.Prefix) bool { return x.Contains(first) && x.Contains(last) }):
+		return no
+	case !low.Less(first) && !last.Less(high):
+		return yes
 	}
+	return maybe
 }
 
 func addressRange(value string) (first, last netip.Addr, ok bool) {
@@ -174,20 +176,22 @@ func (end side) port(value string) match {
 		return always(maybe)
 	}
 
-	return func(p *Packet) truth {
-		ports := end(p).Ports
-		if ports == (Ports{}) {
-			ports = ephemeral
-		}
+	return func(p *Packet) truth { return end.hasPortIn(p, first, last) }
+}
 
-		switch low, high := int(ports.First), int(ports.Last); {
-		case p.Protocol == VRRP || last < low || high < first:
-			return no
-		case first <= low && high <= last:
-			return yes
-		}
-		return maybe
+func (end side) hasPortIn(p *Packet, first, last int) truth {
+	ports := end(p).Ports
+	if ports == (Ports{}) {
+		ports = ephemeral
 	}
+
+	switch low, high := int(ports.First), int(ports.Last); {
+	case p.Protocol == VRRP || last < low || high < first:
+		return no
+	case first <= low && high <= last:
+		return yes
+	}
+	return maybe
 }
 
 // parseFlags combines the names of TCP flags.

@@ -12,11 +12,11 @@ import (
 // namedSet is a set or map whose elements only change with the ruleset.
 type namedSet struct {
 	list setLister
-	// addresses is set for a large set of addresses, which can be searched without its list.
-	addresses *addressSet
+	// large, if it is not nil, can spare the list.
+	large *largeSet
 }
 
-// setLister returns the elements of a set, each of which is valid until the next. ok is false if those stay unknown.
+// setLister returns the elements of a set. ok is false if those stay unknown.
 type setLister func() (elements iter.Seq[node], ok bool)
 
 // setReader returns the set or map that a listing declares.
@@ -125,6 +125,12 @@ type branch struct {
 
 // branches groups the elements of a verdict map, so that a large map does not become as many rules.
 func (t *nftTable) branches(key, data node) (all []*branch) {
+	if large := t.largeSet(data); large != nil {
+		if packed := large.branches(key); packed != nil {
+			return packed
+		}
+	}
+
 	elements, complete := t.elements(data)
 	if !complete {
 		return []*branch{{keys: []match{always(maybe)}}}
@@ -182,6 +188,14 @@ func (t *nftTable) verdict(statement node) rule {
 	return rule{action: action, target: target}
 }
 
+// largeSet returns the large set that a value names, or nil.
+func (t *nftTable) largeSet(v node) *largeSet {
+	if name, named := strings.CutPrefix(v.text, "@"); named && t.sets[name] != nil {
+		return t.sets[name]().large
+	}
+	return nil
+}
+
 // elements returns the members of a set, or a single value. A set whose members are unknown is not complete.
 func (t *nftTable) elements(v node) (all iter.Seq[node], complete bool) {
 	switch name, named := strings.CutPrefix(v.text, "@"); {
@@ -221,10 +235,8 @@ func (t *nftTable) test(left node, operator string, right node) match {
 }
 
 func (t *nftTable) membership(left, right node) match {
-	if name, named := strings.CutPrefix(right.text, "@"); named && t.sets[name] != nil {
-		if large := t.sets[name]().addresses; large != nil {
-			return large.membership(left)
-		}
+	if large := t.largeSet(right); large != nil {
+		return large.membership(left)
 	}
 
 	elements, complete := t.elements(right)
@@ -276,16 +288,33 @@ func expressionName(n node) string {
 	return ""
 }
 
-var nftFields = map[string]field{
-	"meta nfproto": family, "meta protocol": family, "meta l4proto": protocol, "ip protocol": protocol, "ip6 nexthdr": protocol,
-	"meta iif": inInterface, "meta iifname": inInterface, "meta oif": outInterface, "meta oifname": outInterface,
-	"ip saddr": side(source).address, "ip6 saddr": side(source).address,
-	"ip daddr": side(destination).address, "ip6 daddr": side(destination).address,
-	"tcp sport": side(source).port, "udp sport": side(source).port, "sctp sport": side(source).port, "th sport": side(source).port,
-	"tcp dport": side(destination).port, "udp dport": side(destination).port,
-	"sctp dport": side(destination).port, "th dport": side(destination).port,
-	"ct state": state, "ct status": connectionStatus, "meta pkttype": castType, "fib daddr type": castType,
-	"fib saddr iif oif": reversePath, "fib saddr iif check": reversePath,
+var (
+	addressSides = map[string]side{"ip saddr": source, "ip6 saddr": source, "ip daddr": destination, "ip6 daddr": destination}
+	portSides    = map[string]side{
+		"tcp sport": source, "udp sport": source, "sctp sport": source, "th sport": source,
+		"tcp dport": destination, "udp dport": destination, "sctp dport": destination, "th dport": destination,
+	}
+	protocolFields = []string{"meta l4proto", "ip protocol", "ip6 nexthdr"}
+
+	otherFields = map[string]field{
+		"meta nfproto": family, "meta protocol": family,
+		"meta iif": inInterface, "meta iifname": inInterface, "meta oif": outInterface, "meta oifname": outInterface,
+		"ct state": state, "ct status": connectionStatus, "meta pkttype": castType, "fib daddr type": castType,
+		"fib saddr iif oif": reversePath, "fib saddr iif check": reversePath,
+	}
+)
+
+// nftField returns the field that an expression reads, or nil.
+func nftField(expression string) field {
+	switch {
+	case addressSides[expression] != nil:
+		return addressSides[expression].address
+	case portSides[expression] != nil:
+		return portSides[expression].port
+	case slices.Contains(protocolFields, expression):
+		return protocol
+	}
+	return otherFields[expression]
 }
 
 func connectionStatus(value string) match {
@@ -314,7 +343,7 @@ func equals(left, right node) match {
 		return allOf(all...)
 	}
 
-	f := nftFields[expressionName(left)]
+	f := nftField(expressionName(left))
 	if value, ok := right.literal(); ok && f != nil {
 		return f(value)
 	}

@@ -32,14 +32,24 @@ type verdict struct {
 	chain string
 }
 
-// allElements fails if the ruleset changes meanwhile, because the kernel may then skip elements.
-func allElements(ctx context.Context, set setID) (all []element, ok bool) {
+// visitAllElements is not complete if the ruleset changes meanwhile, because the kernel may then skip elements.
+func visitAllElements(ctx context.Context, set setID, visit func(element)) (complete bool) {
 	before := readGeneration(generation{})
 	err := visitElements(ctx, set, func(e element) bool {
-		all = append(all, e)
+		visit(e)
 		return true
 	})
-	return all, err == nil && readGeneration(before).id == before.id
+	return err == nil && readGeneration(before).id == before.id
+}
+
+// visitAllRanges is visitAllElements for a set that stores each range as two elements.
+func visitAllRanges(ctx context.Context, set setID, visit func(element)) (complete bool) {
+	var all []element
+	complete = visitAllElements(ctx, set, func(e element) { all = append(all, e) })
+	for _, e := range joinRanges(all) {
+		visit(e)
+	}
+	return complete
 }
 
 // visitElements passes each element of a set to visit, until that returns false.
