@@ -55,20 +55,20 @@ func visitAllRanges(ctx context.Context, set setID, visit func(element)) (comple
 // visitElements passes each element of a set to visit, until that returns false.
 func visitElements(ctx context.Context, set setID, visit func(element) (more bool)) error {
 	more := true
-	visitAll := func(list *netlink.AttributeDecoder) error {
-		for more && list.Next() {
-			var e element
-			list.Nested(e.decode)
-			more = visit(e)
-		}
-		return nil
-	}
-
 	return dump(ctx, unix.NFT_MSG_GETSETELEM, set.family, set.selector(), func(_ nftables.TableFamily, d *netlink.AttributeDecoder) bool {
 		for d.Next() {
-			if d.Type() == unix.NFTA_SET_ELEM_LIST_ELEMENTS {
-				d.Nested(visitAll)
+			if d.Type() != unix.NFTA_SET_ELEM_LIST_ELEMENTS {
+				continue
 			}
+
+			d.Nested(func(list *netlink.AttributeDecoder) error {
+				for more && list.Next() {
+					var e element
+					list.Nested(e.decode)
+					more = visit(e)
+				}
+				return nil
+			})
 		}
 		return more
 	})
