@@ -132,7 +132,7 @@ func upgrade(t *testing.T, u *user) {
 	t.Helper()
 	u.run(t, `cd src; GIT_COMMITTER_DATE=2021-01-01T00:00:00Z git commit -qam later; make install`)
 	u.run(t, cli+`cd work; terraform validate; rm -r .terraform; terraform init -lockfile=readonly`, commitVersion)
-	u.run(t, cli+`cd work; terraform init -upgrade; terraform validate`, "0.7.20210101000000")
+	u.run(t, cli+`cd work; terraform init -upgrade; terraform validate`, "0.8.20210101000000")
 }
 
 // useMirror follows the guide's section for teams, with this platform.

@@ -14,13 +14,14 @@ import (
 
 const (
 	firstRelease    = "0.1.0"
-	previousRelease = "0.7.0"
+	previousRelease = "0.8.0"
 	repository      = "../../../.."
 )
 
 var releaseCommits = map[string]string{
 	"0.1.0": "6bde822", "0.2.0": "7a2eca3", "0.3.0": "7154154a", "0.4.0": "5afcfebb", "0.5.0": "3d38ecaf", "0.6.0": "68096810",
 	"0.7.0": "7a263206",
+	"0.8.0": "fa051b43",
 }
 
 // `make lab-build` runs this first, so that no compiler runs alongside the VMs.
@@ -32,6 +33,7 @@ func TestPackageAndReleasedAgentBuild(t *testing.T) {
 	releasedPackage(t, "0.5.0") // the last one without the shutdown unit
 	if os.Getenv("LVS_ALL_CASES") != "" {
 		releasedPackage(t, "0.6.0")
+		releasedPackage(t, "0.7.0")
 		releasedPackage(t, "0.4.0")
 		releasedPackage(t, "0.3.0")
 		releasedPackage(t, "0.2.0")

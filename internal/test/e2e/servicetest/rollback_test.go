@@ -24,7 +24,7 @@ func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 func TestUpgradeThatSkipsAReleaseBreaksNoConnection(t *testing.T) {
 	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
 	t.Parallel()
-	for _, release := range []string{"0.3.0", "0.4.0", "0.5.0", "0.6.0"} {
+	for _, release := range []string{"0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"} {
 		t.Run(release, func(t *testing.T) { upgradeAndRollBack(t, release, "Roll back the agent", openEchoTraffic) })
 	}
 }
@@ -62,7 +62,7 @@ func upgradeAndRollBack(t *testing.T, release, section string, startTraffic func
 	for _, step := range append(guideSteps(t, upgradeGuide), guideSteps(t, rollbackGuide)...) {
 		sections[step.title] = step.commands
 	}
-	versions := strings.NewReplacer("0.8.0", "1.0.0", previousRelease, release)
+	versions := strings.NewReplacer("0.9.0", "1.0.0", previousRelease, release)
 	follow := func(title, version string) {
 		for _, m := range []*machine.Machine{p.d2, p.d1} {
 			g.machines["d2"] = m
