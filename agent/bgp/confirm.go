@@ -26,7 +26,7 @@ func (n *neighbor) confirm(ctx context.Context, conn Conn) (confirmed bool) {
 			n.report(Session{Established: true})
 			return true
 		case time.Since(since) > confirmTimeout:
-			n.report(Session{Reason: whyUnconfirmed(n.config.Peer)})
+			n.report(Session{Reason: whyUnconfirmed(n.config.Peer), unconfirmed: true})
 		}
 	}
 }

@@ -135,7 +135,7 @@ func (n *neighbor) serve(ctx context.Context, conn Conn) {
 
 	// If the router was dropping this director's packets, that is the cause of whichever timer expired.
 	reason := whyEnded(err, v)
-	if is := n.status(); !is.confirming && is.Reason == whyUnconfirmed(v) {
+	if n.status().unconfirmed {
 		reason = whyUnconfirmed(v)
 	}
 	n.report(Session{Reason: reason, rejected: rejectsOpen(err)})

@@ -122,7 +122,7 @@ func (r *retention) warnings() (all spec.Warnings) {
 			Code: spec.WarningBGPPeerRetained, Object: spec.KindBGPPeer.Named(name),
 			Message: fmt.Sprintf("BGP peer %s is deleted but stays connected until %s, because an anycast address still uses it",
 				name, r.peers[name].UTC().Format("2006-01-02 15:04 MST")),
-			Fix: "replace it in the peers of the address, or remove the address from this director",
+			Fix: "replace it in the peers of the address, or remove the address from the director",
 		})
 	}
 	return all

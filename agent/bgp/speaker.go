@@ -44,6 +44,8 @@ type Session struct {
 	rejected bool
 	// confirming means that it is about to count as established, or to get a reason. The router may have the routes already.
 	confirming bool
+	// unconfirmed means that the router acknowledges nothing on a session that this director considers established.
+	unconfirmed bool
 }
 
 // byAddress keys peers by address, so that a rename does not affect a session.

@@ -130,7 +130,7 @@ func slowRestartWarnings(t *target) spec.Warnings {
 		return nil
 	}
 
-	fix := "find out why the check fails when this director gets the VIPs; if the hook restarts the service, reload it instead"
+	fix := "find out why the check fails when the director gets the VIPs; if the hook restarts the service, reload it instead"
 	if t.grace.mayCheckRole {
 		fix += "; if the script checks no role, give all of its trackers a weight, which permits a longer restart"
 	}

@@ -24,9 +24,10 @@ func findNotServed(_ context.Context, d *Director) (spec.Warnings, error) {
 	}
 
 	var problems spec.Warnings
-	for _, p := range overview.Rank(spec.Cluster{Serving: d.Serving}, nil) {
+	for _, p := range d.problems().Listed() {
 		// An earlier cause has reported this director's own keepalived.
-		if p.Code != spec.WarningKeepalivedRuns || p.Director != d.Status.Name {
+		isReported := p.Code == spec.WarningKeepalivedRuns && p.Director == d.Status.Name
+		if p.Source == overview.FromServing && !isReported {
 			problems = append(problems, p.Warning)
 		}
 	}
@@ -35,6 +36,11 @@ func findNotServed(_ context.Context, d *Director) (spec.Warnings, error) {
 		return problems, errors.New(strings.Join(d.Serving.Notes, "; "))
 	}
 	return problems, nil
+}
+
+// problems returns those that status has about the cluster and this director.
+func (d *Director) problems() overview.Problems {
+	return overview.ProblemsOf(spec.Cluster{Directors: []spec.ClusterDirector{{Name: d.Status.Name, Status: &d.Status}}, Serving: d.Serving})
 }
 
 func servingAdvice() Cause {

@@ -21,15 +21,15 @@ type headline struct {
 	Notes    []string `json:"notes,omitempty"`
 }
 
-func headlineOf(c spec.Cluster) headline {
-	h := headline{Text: c.Verdict(), Well: c.IsWell(), Sign: overview.Severity(c), Here: c.Directors[0].Name, Observed: overview.Clients(c)}
+func headlineOf(c spec.Cluster, found overview.Problems) headline {
+	h := headline{Text: found.Verdict(c.Directors), Well: found.IsWell(), Sign: found.Sign(), Here: c.Directors[0].Name, Observed: overview.Clients(c)}
 	if c.Serving != nil {
 		h.Notes = c.Serving.Notes
 	}
 
 	incident := overview.Reminder(c)
 	if !h.Well {
-		incident = overview.Diagnose(c, c.Directors)
+		incident = overview.Diagnose(c, found)
 	}
 	h.Cause = withPeriod(incident.Cause.Sentence())
 	if incident.Next.Command != "" {

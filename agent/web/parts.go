@@ -19,16 +19,15 @@ type director struct {
 	Endpoint string `json:"endpoint,omitempty"`
 }
 
-func directors(c spec.Cluster) []director {
+func directors(c spec.Cluster, found overview.Problems) []director {
 	var all []director
-	untroubled := overview.Untroubled(c)
 	for _, d := range c.Directors {
 		is := director{Name: d.Name, Endpoint: d.Endpoint, Sign: signBad, State: "cannot be reached"}
 		if d.Status != nil {
 			is.Version = d.Status.Version
-			is.Sign, is.State = signOK, untroubled
-			if troubles := d.Status.Troubles(); troubles != "" {
-				is.Sign, is.State = signWarn, troubles
+			is.Sign, is.State = signOK, found.StateOf(d.Name)
+			if !found.Of(d.Name).IsWell() {
+				is.Sign = signWarn
 			}
 		}
 		all = append(all, is)
@@ -52,9 +51,8 @@ type address struct {
 }
 
 // addresses lists the featured VRRP instances, then the other ones, and then the anycast addresses.
-func addresses(c spec.Cluster) []address {
+func addresses(c spec.Cluster, isWell bool) []address {
 	vips := overview.VIPs(c)
-	isWell := c.IsWell()
 	featured := overview.Featured(vips)
 
 	all := []address{}

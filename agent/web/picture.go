@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -74,10 +75,11 @@ func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
 	size := len(memo.numbers)
 	p := &pageState{parts: map[string]string{}, rows: make(map[int]row, size), counts: make(map[int]counts, size), lines: map[int][]uint64{}}
 
-	p.part("verdict", headlineOf(c))
-	p.part("directors", directors(c))
-	p.part("addresses", addresses(c))
-	p.part("problems", problems(c))
+	found := overview.ProblemsOf(c)
+	p.part("verdict", headlineOf(c, found))
+	p.part("directors", directors(c, found))
+	p.part("addresses", addresses(c, found.IsWell()))
+	p.part("problems", problems(found))
 	p.part("events", events(c))
 
 	memo.begin(now)

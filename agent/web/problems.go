@@ -2,11 +2,9 @@ package web
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -24,21 +22,16 @@ type problem struct {
 const maxProblems = 100
 
 // problems returns the cluster's problems in the order of their rank. One that several directors report appears once.
-func problems(c spec.Cluster) []problem {
+func problems(found overview.Problems) []problem {
 	all, places := []problem{}, map[problem]int{}
-	ranked, ofCluster := overview.Rank(c, c.Directors), c.Serving.AttributedProblems()
-	isOutage := overview.Severity(c) == overview.SignBad
+	ranked, isOutage := found.Listed(), found.Sign() == overview.SignBad
 
 	for _, p := range ranked {
-		if p.Local && isRepeated(c, p, ofCluster) {
-			continue
-		}
-
 		where, row := describe(p)
-		if p.Grave && isOutage {
+		if p.Severity >= spec.Failure && isOutage {
 			row.Sign = signBad
 		}
-		if isInHeadline := p.Message == ranked[0].Message; !isInHeadline || needsWholeFix(p) {
+		if isInHeadline := p.Code == ranked[0].Code && p.Object == ranked[0].Object; !isInHeadline || needsWholeFix(p) {
 			row.addFix(p.Warning)
 		}
 
@@ -55,13 +48,13 @@ func problems(c spec.Cluster) []problem {
 
 // describe returns the subject of a problem, and its row without that subject and the fix.
 func describe(p overview.Problem) (where string, _ problem) {
-	where, text := p.Director, sentence(p.Message)
+	where, text := p.Director, sentence(p.Text)
 	if p.Code == spec.WarningDirectorUnreachable {
 		text = "It cannot be reached. " + sentence(p.Evidence)
 	}
 
 	for _, kind := range spec.ServingProblems() {
-		if p.Local || kind.Code != p.Code {
+		if p.Source != overview.FromServing || kind.Code != p.Code {
 			continue
 		}
 		evidence := p.Evidence
@@ -76,7 +69,8 @@ func describe(p overview.Problem) (where string, _ problem) {
 // needsWholeFix reports whether a fix has more than the step in the headline can hold.
 func needsWholeFix(p overview.Problem) bool {
 	_, commands := p.Parts()
-	return p.Step == spec.Step{} || len(commands) > 1
+	onlyPointsToDoctor := len(commands) > 0 && p.Step.Command == spec.DoctorCommand
+	return p.Step == spec.Step{} || onlyPointsToDoctor || len(commands) > 1
 }
 
 // addFix omits a mere reference to doctor, which would compete with the command in the headline.
@@ -87,28 +81,4 @@ func (row *problem) addFix(w spec.Warning) {
 	instruction, commands, _ := strings.Cut(w.Fix, "\n")
 	row.Text += " " + sentence(instruction)
 	row.Commands = commands
-}
-
-// isRepeated reports whether a problem of the cluster already describes one of a director.
-func isRepeated(c spec.Cluster, local overview.Problem, ofCluster spec.Warnings) bool {
-	return slices.ContainsFunc(ofCluster, func(w spec.Warning) bool {
-		switch reason := serving.Reason(w.Reason); {
-		case w.Director != local.Director:
-			return false
-		case local.Code == spec.WarningInstanceFault:
-			return w.Object == local.Object && (reason == serving.Ineligible || reason == serving.NoHolder)
-		case local.Code == spec.WarningScriptFailing:
-			return (reason == serving.TrackerFails || reason == serving.TrackerUnproven) && failingScriptsOn(c, w.Director) == 1
-		}
-		return local.Code == spec.WarningKeepalivedRuns && w.Code == local.Code
-	})
-}
-
-func failingScriptsOn(c spec.Cluster, director string) (n int) {
-	for _, check := range c.Serving.FailingChecks {
-		if check.Director == director && check.Code == spec.WarningScriptFailing {
-			n++
-		}
-	}
-	return n
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -143,7 +144,7 @@ func TestPageExplainsWhyADirectorIsActive(t *testing.T) {
 		"no reachable director is active":                   two("none", nil),
 		"split brain":                                       set(two("d1", nil), 1, func(v *spec.VRRPInstanceStatus) { v.State = spec.InstanceActive }),
 	} {
-		if diff := cmp.Diff(want, addresses(c)[0].Why); diff != "" {
+		if diff := cmp.Diff(want, addresses(c, overview.ProblemsOf(c).IsWell())[0].Why); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
 	}
@@ -179,7 +180,7 @@ func TestAnycastAddressesAreShownOnEachDirector(t *testing.T) {
 	for i := range want {
 		want[i].Since = since
 	}
-	if diff := cmp.Diff(want, addresses(c)[1:], cmpopts.EquateEmpty()); diff != "" { // the first one is a VRRP instance's
+	if diff := cmp.Diff(want, addresses(c, overview.ProblemsOf(c).IsWell())[1:], cmpopts.EquateEmpty()); diff != "" { // the first one is a VRRP instance's
 		t.Errorf("addresses (-want +got):\n%s", diff)
 	}
 	wantProblems := []problem{
@@ -189,7 +190,7 @@ func TestAnycastAddressesAreShownOnEachDirector(t *testing.T) {
 		{signWarn, "a5", "Anycast address shop: withdrawn: shop is down.", ""},
 		{signWarn, "a2", "Anycast address shop: last resort: shop is down.", ""},
 	}
-	if diff := cmp.Diff(wantProblems, problems(c)); diff != "" {
+	if diff := cmp.Diff(wantProblems, problems(overview.ProblemsOf(c))); diff != "" {
 		t.Errorf("problems (-want +got):\n%s", diff)
 	}
 }

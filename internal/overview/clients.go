@@ -196,15 +196,3 @@ func failureOf(verdict spec.ServiceVerdict) string {
 	}
 	return "the service is not known to work"
 }
-
-// Severity returns SignBad if there is evidence that clients are affected, and SignWarn for any other problem.
-func Severity(c spec.Cluster) Sign {
-	isOutage := func(w spec.Warning) bool { return tierOf(w.Code) == tierOutage }
-	switch {
-	case c.IsWell():
-		return SignOK
-	case slices.ContainsFunc(c.Serving.AttributedProblems(), isOutage):
-		return SignBad
-	}
-	return SignWarn
-}

@@ -15,24 +15,30 @@ type Incident struct {
 	Next  spec.Step
 }
 
-// Diagnose explains the first problem that Rank returns.
-func Diagnose(c spec.Cluster, examined []spec.ClusterDirector) Incident {
+// Diagnose explains the first of a cluster's problems, if any alarms.
+func Diagnose(c spec.Cluster, all Problems) Incident {
+	if all.IsWell() {
+		return Incident{}
+	}
 	if c.Serving == nil {
 		c.Serving = &spec.Serving{}
 	}
 
-	d, ranked := diagnosis{c, examined}, Rank(c, examined)
+	ranked := all.Listed()
 	if len(ranked) == 0 {
-		return d.misplaced()
+		ranked = all // what implies them is not among these
 	}
 
+	d := diagnosis{c}
 	return d.offerUndo(d.explain(ranked), ranked)
 }
 
-func (d diagnosis) explain(ranked []Problem) Incident {
+func (d diagnosis) explain(ranked Problems) Incident {
 	switch first := ranked[0]; {
 	case first.tier == tierDegraded:
-		return Incident{because(first.Director + " is degraded: " + first.Evidence), runDoctor("", first.Director)}
+		return Incident{because(first.Director + " is degraded: " + first.Message), stepFor(first.Warning, first.Director)}
+	case first.tier == tierPlacement:
+		return Incident{because(cmp.Or(first.Evidence, first.Message)), stepFor(first.Warning, d.orAll(nil)...)}
 	case first.tier == tierUnreachable:
 		found := d.unreachable(first.Warning)
 		if i := slices.IndexFunc(ranked, func(p Problem) bool { return p.Reason == string(serving.Superseded) }); i >= 0 {
@@ -41,8 +47,8 @@ func (d diagnosis) explain(ranked []Problem) Incident {
 			found.Next.Advice = "check " + first.Director + " and its database, which may have newer writes"
 		}
 		return found
-	case first.Local:
-		return d.localProblem(first, ranked)
+	case first.Source == FromDirector:
+		return localIncident(first, ranked)
 	default:
 		return d.clusterProblem(first.Warning)
 	}
@@ -75,21 +81,7 @@ func Reminder(c spec.Cluster) Incident {
 	return Incident{}
 }
 
-// NoLocalProblem is the state of a director that reports nothing itself, in a cluster that has a problem.
-const NoLocalProblem = "no local problem"
-
-// Untroubled returns the state of a director without troubles in a cluster.
-func Untroubled(c spec.Cluster) string {
-	if c.IsWell() {
-		return spec.AllIsWell
-	}
-	return NoLocalProblem
-}
-
-type diagnosis struct {
-	spec.Cluster
-	examined []spec.ClusterDirector
-}
+type diagnosis struct{ spec.Cluster }
 
 func (d diagnosis) unreachable(w spec.Warning) Incident {
 	name, why, code := w.Director, w.Evidence, spec.ContactFailure(w.Reason)
@@ -141,12 +133,12 @@ func (d diagnosis) clusterProblem(w spec.Warning) Incident {
 			Next:  runDoctor("", d.orAll(places[w.Object].holders)...),
 		}
 	case w.Director == "":
-		return Incident{Cause{Object: w.Object.Name, Evidence: w.Evidence}, d.stepFor(w, d.Reachable()[0].Name)}
+		return Incident{Cause{Object: w.Object.Name, Evidence: w.Evidence}, stepFor(w, d.Reachable()[0].Name)}
 	case w.Object.Kind == "":
-		return Incident{Cause{Hosts: w.Director, Evidence: w.Evidence}, d.stepFor(w, w.Director)}
+		return Incident{Cause{Hosts: w.Director, Evidence: w.Evidence}, stepFor(w, w.Director)}
 	}
 
-	found := Incident{Cause{Object: w.Object.Name, Hosts: w.Director, Evidence: w.Evidence}, d.stepFor(w, w.Director)}
+	found := Incident{Cause{Object: w.Object.Name, Hosts: w.Director, Evidence: w.Evidence}, stepFor(w, w.Director)}
 	if w.Code == spec.WarningNotServed && w.Object.Kind == spec.KindVRRPInstance {
 		found = d.vipOutage(w, found)
 		found.Next = cmp.Or(d.advisedFailover(w.Object.Name), d.listeners(w), found.Next)
@@ -154,39 +146,19 @@ func (d diagnosis) clusterProblem(w spec.Warning) Incident {
 	return found
 }
 
-// localProblem explains what a director reports about itself, together with the others that report it too.
-func (d diagnosis) localProblem(first Problem, ranked []Problem) Incident {
-	var hosts, involved []string
-	for _, p := range ranked {
-		if p.tier != first.tier {
-			break
-		}
+// localIncident explains what a director reports about itself. Others with the same problem may describe it differently, as the
+// two ends of blocked adverts do, and any of them may have the cause.
+func localIncident(first Problem, ranked Problems) Incident {
+	hosts := ranked.where(func(p Problem) bool {
+		isSameKind := p.Source == FromDirector && p.tier == first.tier && p.Code == first.Code
+		return isSameKind && p.Object == first.Object && p.Step.Command == first.Step.Command
+	}).directors()
 
-		// The two ends of one fault, such as blocked adverts, describe it differently, and either may be the cause.
-		isSame := p.Message == first.Message
-		isOtherEnd := p.Code != "" && p.Code == first.Code && p.Object == first.Object && p.Step == first.Step
-		if isSame {
-			hosts = append(hosts, p.Director)
-		}
-		if isSame || isOtherEnd {
-			involved = append(involved, p.Director)
-		}
+	cause := Cause{Hosts: first.Director, Evidence: first.Text}
+	if len(hosts) > 1 {
+		cause.Evidence += " (also on " + listOf(hosts[1:]) + ")"
 	}
-
-	cause := Cause{Hosts: listOf(slices.Compact(hosts)), Evidence: first.Message}
-	return Incident{cause, d.stepFor(first.Warning, slices.Compact(involved)...)}
-}
-
-// misplaced covers what only the cluster's first line reports: no configuration, or no holder or two without a verdict.
-func (d diagnosis) misplaced() Incident {
-	examined := spec.Cluster{Directors: d.examined}
-	switch {
-	case examined.IsWell():
-		return Incident{}
-	case len(VIPs(d.Cluster)) == 0:
-		return Incident{because("no configuration has been applied"), spec.ApplyAgain()}
-	}
-	return Incident{because(examined.Verdict()), runDoctor("", d.orAll(nil)...)}
+	return Incident{cause, stepFor(first.Warning, hosts...)}
 }
 
 // byName returns the reachable directors in an order that does not depend on which one was queried.

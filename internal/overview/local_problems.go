@@ -6,49 +6,98 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// localFinders cover what spec.Status.Troubles counts in a director that is not degraded, causes before their effects.
-var localFinders = []func(*spec.Status) []Problem{
-	missingIPVS, failingScripts, instanceFaults, failingServices, failingObjects, impairedObjects, warnings, drift,
+// inspected is a reachable director.
+type inspected struct {
+	*spec.Status
+	name    string
+	cluster spec.Cluster
+	// reported has its problems in the agent's verdict.
+	reported spec.Warnings
 }
 
-func failure(message string) Problem {
-	return Problem{Warning: spec.Warning{Message: message}, Grave: true}
-}
-
-func missingIPVS(s *spec.Status) []Problem {
-	if !s.LacksIPVS() {
-		return nil
+// localProblems returns what the directors report about themselves, causes before their effects.
+func localProblems(c spec.Cluster) (all Problems) {
+	var directors []inspected
+	for _, d := range byName(c.Directors) {
+		elsewhere := func(w spec.Warning) bool { return w.Director != d.Name }
+		reported := slices.DeleteFunc(c.Serving.AttributedProblems(), elsewhere)
+		directors = append(directors, inspected{Status: d.Status, name: d.Name, cluster: c, reported: reported})
 	}
 
-	p := failure("IPVS is unavailable: " + s.IPVS.Reason)
-	p.Step = spec.Inspect("", spec.DoctorCommand)
-	return []Problem{p}
-}
-
-func failingScripts(s *spec.Status) (all []Problem) {
-	for _, name := range slices.Sorted(maps.Keys(s.CheckScripts)) {
-		if script := s.CheckScripts[name]; script.IsTrouble() {
-			p := failure("check script " + name + " fails: " + script.Reason)
-			p.Code, p.Object = spec.WarningScriptFailing, spec.KindCheckScript.Named(name)
-			all = append(all, p)
+	for _, find := range []func(inspected) Problems{
+		inspected.agent, inspected.scripts, inspected.instances, inspected.services,
+		inspected.failingObjects, inspected.impairedObjects, inspected.warnings, inspected.drift,
+	} {
+		for _, d := range directors {
+			all = append(all, find(d)...)
 		}
 	}
 	return all
 }
 
-func instanceFaults(s *spec.Status) (all []Problem) {
-	listsScripts := len(failingScripts(s)) > 0
+// problem returns one that the status shows only as a state. text names the object, and message does not.
+func (d inspected) problem(code spec.WarningCode, object spec.Subject, message, text string) Problem {
+	p := newProblem(spec.Warning{Code: code, Object: object, Director: d.name, Message: message}, FromDirector, tierLocal)
+	p.Text, p.Step = text, code.Step()
+	p.Step.Advice = "" // the text has the reason, to which general advice adds nothing
+	return p
+}
 
-	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
-		v := s.VRRPInstances[name]
-		if isExplained := listsScripts && failsByScript(v); v.IsTrouble() && !isExplained {
-			p := failure(fmt.Sprintf("VRRP instance %s is in fault: %s", name, v.Reason))
-			p.Code, p.Object = spec.WarningInstanceFault, spec.KindVRRPInstance.Named(name)
+func (d inspected) agent() (all Problems) {
+	if d.Degraded != "" {
+		p := d.problem(spec.WarningDegraded, spec.Subject{}, d.Degraded, "degraded: "+d.Degraded)
+		p.tier = tierDegraded
+		all = append(all, p)
+	}
+	if d.LacksIPVS() {
+		all = append(all, d.problem(spec.WarningIPVSMissing, spec.Subject{}, d.IPVS.Reason, "IPVS is unavailable: "+d.IPVS.Reason))
+	}
+	return all
+}
+
+// scripts includes those that prove no service, because one may watch conntrackd or an upstream resolver.
+func (d inspected) scripts() (all Problems) {
+	for _, name := range slices.Sorted(maps.Keys(d.CheckScripts)) {
+		if script := d.CheckScripts[name]; script.IsTrouble() {
+			object := spec.KindCheckScript.Named(name)
+			p := d.problem(spec.WarningScriptFailing, object, "the script is failing: "+script.Reason, "check script "+name+" fails: "+script.Reason)
+			p.Step.Command = checkCommand(d.cluster, d.name, object)
 			all = append(all, p)
 		}
+	}
+
+	// The verdict quotes one failing script.
+	if len(all) == 1 {
+		all[0].Implied = slices.ContainsFunc(d.reported, hasReason(serving.TrackerFails, serving.TrackerUnproven))
+	}
+	return all
+}
+
+func hasReason(reasons ...serving.Reason) func(spec.Warning) bool {
+	return func(w spec.Warning) bool { return slices.Contains(reasons, serving.Reason(w.Reason)) }
+}
+
+func (d inspected) instances() (all Problems) {
+	listsScripts := len(d.scripts()) > 0
+
+	for _, name := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
+		v, object := d.VRRPInstances[name], spec.KindVRRPInstance.Named(name)
+		if !v.IsTrouble() {
+			continue
+		}
+
+		quotesFault := func(w spec.Warning) bool {
+			return w.Object == object && hasReason(serving.Ineligible, serving.NoHolder)(w)
+		}
+		p := d.problem(spec.WarningInstanceFault, object, "the instance is in the fault state: "+v.Reason,
+			fmt.Sprintf("VRRP instance %s is in fault: %s", name, v.Reason))
+		isByScript := listsScripts && failsByScript(v)
+		p.Implied = isByScript || slices.ContainsFunc(d.reported, quotesFault)
+		all = append(all, p)
 	}
 	return all
 }
@@ -71,88 +120,117 @@ func failsByScript(v spec.VRRPInstanceStatus) (found bool) {
 	return found
 }
 
-func failingServices(s *spec.Status) (all []Problem) {
-	for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
-		service := s.VirtualServers[name]
-		if service.State == spec.ServiceDegraded {
-			all = append(all, failure(fmt.Sprintf("virtual server %s is degraded: %s", name, service.Reason)))
-		}
+func (d inspected) services() (all Problems) {
+	for _, name := range slices.Sorted(maps.Keys(d.VirtualServers)) {
+		service, object := d.VirtualServers[name], spec.KindVirtualServer.Named(name)
+		unhealthy := d.unhealthyServers(name)
 
-		if p, found := unhealthyServers(name, service); found {
+		switch service.State {
+		case spec.ServiceUp:
+		case spec.ServiceDegraded:
+			all = append(all, d.problem(spec.WarningServiceDegraded, object, "the service is degraded: "+service.Reason,
+				fmt.Sprintf("virtual server %s is degraded: %s", name, service.Reason)))
+		default:
+			why := "it has too few real servers"
+			if service.State != spec.ServiceDown {
+				why = "the agent has not applied it yet"
+			}
+			p := d.problem(spec.WarningServiceDown, object, why, "virtual server "+name+" is down: "+why)
+			p.Implied = len(unhealthy) > 0
 			all = append(all, p)
-		} else if service.State == spec.ServiceDown {
-			all = append(all, failure("virtual server "+name+" is down: it has too few real servers"))
 		}
+		all = append(all, unhealthy...)
 	}
 	return all
 }
 
-// unhealthyServers names only one of many.
-func unhealthyServers(name string, service spec.VirtualServerStatus) (_ Problem, found bool) {
+// unhealthyServers lets the first one of a service stand for all.
+func (d inspected) unhealthyServers(name string) (all Problems) {
+	servers := d.VirtualServers[name].RealServers
+
 	var unhealthy []string
-	for address, server := range service.RealServers {
+	for address, server := range servers {
 		if server.IsTrouble() {
 			unhealthy = append(unhealthy, address)
 		}
 	}
-	if len(unhealthy) == 0 {
-		return Problem{}, false
+	slices.Sort(unhealthy)
+
+	for i, address := range unhealthy {
+		subject := fmt.Sprintf("real server %s of %s is unhealthy", address, name)
+		if len(unhealthy) > 1 {
+			subject = fmt.Sprintf("%d of %d real servers of %s are unhealthy, such as %s", len(unhealthy), len(servers), name, address)
+		}
+
+		reason := servers[address].Reason
+		p := d.problem(spec.WarningServerUnhealthy, spec.KindRealServer.Named(name+"/"+address),
+			"the server fails its health check: "+reason, subject+": "+reason)
+		p.Step.Advice, p.Implied = "start or repair the service on "+address, i > 0
+		p.Step.Command = checkCommand(d.cluster, d.name, spec.KindVirtualServer.Named(name))
+		all = append(all, p)
 	}
-
-	first := slices.Min(unhealthy)
-	subject := fmt.Sprintf("real server %s of %s is unhealthy", first, name)
-	if len(unhealthy) > 1 {
-		subject = fmt.Sprintf("%d of %d real servers of %s are unhealthy, such as %s", len(unhealthy), len(service.RealServers), name, first)
-	}
-
-	p := failure(subject + ": " + service.RealServers[first].Reason)
-	p.Code, p.Object = spec.WarningServerUnhealthy, spec.KindVirtualServer.Named(name)
-	p.Fix = "start or repair the service on " + first
-	return p, true
+	return all
 }
 
-func failingObjects(s *spec.Status) []Problem {
-	return slices.DeleteFunc(objectProblems(s), func(p Problem) bool { return !p.Grave })
+func (d inspected) failingObjects() Problems {
+	return d.objects().where(func(p Problem) bool { return p.Severity == spec.Failure })
 }
 
-func impairedObjects(s *spec.Status) []Problem {
-	return slices.DeleteFunc(objectProblems(s), func(p Problem) bool { return p.Grave })
+func (d inspected) impairedObjects() Problems {
+	return d.objects().where(func(p Problem) bool { return p.Severity != spec.Failure })
 }
 
-// objectProblems covers the kinds that describe their own problems, such as BGP peers.
-func objectProblems(s *spec.Status) (all []Problem) {
+// objects covers the kinds that describe their own problems, such as BGP peers.
+func (d inspected) objects() (all Problems) {
 	for _, kind := range spec.ObjectKinds() {
-		conditions := kind.Conditions(*s)
+		conditions := kind.Conditions(*d.Status)
 		for _, name := range slices.Sorted(maps.Keys(conditions)) {
-			if c := conditions[name]; c.Problem != "" {
-				all = append(all, Problem{Warning: spec.Warning{Message: c.Problem}, Grave: !c.Serving})
+			c := conditions[name]
+			if c.Problem == "" {
+				continue
 			}
+
+			p := d.problem(kind.Problem, kind.Kind.Named(name), c.Problem, c.Problem)
+			if c.Serving {
+				p.Severity = spec.Risk
+			}
+			all = append(all, p)
 		}
 	}
 	return all
 }
 
-func warnings(s *spec.Status) (all []Problem) {
-	for _, w := range s.AllWarnings() {
-		if isAboutNetwork(w) {
-			continue // networkFaults has it
+func (d inspected) warnings() (all Problems) {
+	for _, w := range d.AllWarnings() {
+		w.Director = d.name
+		p := newProblem(w, FromDirector, tierLocal)
+		p.isWarning = true
+
+		switch {
+		case w.Code == spec.WarningDuplicateAddress, w.Code == spec.WarningNeighborLost:
+			p.tier = tierNetwork
+		case w.Object.Kind != "":
+			p.Text = w.WithSubject().Message
 		}
-		if w.Object.Kind != "" {
-			w = w.WithSubject()
+		if w.Reason == spec.ReasonNotRecent {
+			p.tier = tierPast
 		}
-		all = append(all, Problem{Warning: w})
+
+		// The verdict repeats a warning that concerns the whole cluster, such as a running keepalived.
+		p.Implied = slices.ContainsFunc(d.reported, func(other spec.Warning) bool { return other.Code == w.Code })
+		all = append(all, p)
 	}
 	return all
 }
 
-func drift(s *spec.Status) (all []Problem) {
-	for _, d := range s.UnrepairedDrift() {
-		object := strings.TrimSpace(d.Kind.Named(d.Name).String() + " " + d.Server)
-		all = append(all, Problem{Warning: spec.Warning{
-			Message: fmt.Sprintf("%s: %s is %s instead of %s", object, d.Field, d.Actual, d.Want),
-			Fix:     spec.FixByRunning("on "+terraformHost+", run", "terraform plan"),
-			Step:    spec.Step{Terraform: true, Command: "terraform plan", Effect: spec.Reads},
-		}})
+func (d inspected) drift() (all Problems) {
+	for _, drift := range d.UnrepairedDrift() {
+		object := drift.Kind.Named(drift.Name)
+		message := fmt.Sprintf("%s is %s instead of %s", drift.Field, drift.Actual, drift.Want)
+
+		p := d.problem(spec.WarningDrift, object, message, strings.TrimSpace(object.String()+" "+drift.Server)+": "+message)
+		p.Fix = spec.FixByRunning("on "+terraformHost+", run", p.Step.Command)
+		all = append(all, p)
 	}
 	return all
 }

@@ -15,22 +15,17 @@ import (
 // This file finds the faults of a director's network, which show elsewhere as refused probes, a silent partner or blocked
 // connection sync.
 
-// networkFaults covers all directors, because the verdict has the symptoms of all.
-func networkFaults(c spec.Cluster) (all []Problem) {
-	if c.IsWell() {
-		return nil // these explain problems, and raise no alarm themselves
-	}
-
+// networkFaults returns notices for all directors, because the verdict has the symptoms of all.
+func networkFaults(c spec.Cluster) (all Problems) {
 	for _, director := range byName(c.Directors) {
 		add := func(t tier, found spec.Warnings) {
 			for _, w := range found {
 				w.Director = director.Name
-				all = append(all, Problem{Warning: w, Local: true, tier: t})
+				all = append(all, newProblem(w.WithStep(), FromDirector, t))
 			}
 		}
 		add(tierLink, deadLinks(c, director.Status))
 		add(tierLink, missingAddress(director.Status))
-		add(tierNetwork, networkWarnings(director.Status))
 		add(tierNetwork, lostPool(c, director.Status))
 	}
 	return all
@@ -47,20 +42,12 @@ func (p Problem) isSymptomOf(cause Problem) bool {
 	case serving.PathFails, serving.Intercepted:
 		return onSameDirector && cause.Code != spec.WarningNeighborLost
 	case serving.ChecksFail, serving.SorryServer, serving.NoRoute, serving.CutOff:
-		isLostPool := cause.Code == spec.WarningServerUnhealthy && cause.Object == p.Object
+		isLostPool := cause.Code == spec.WarningServersUnreachable && cause.Object == p.Object
 		return onSameDirector && (cause.tier == tierLink || isLostPool)
 	case serving.TwoHolders:
 		return cause.tier == tierLink
 	}
 	return false
-}
-
-func isAboutNetwork(w spec.Warning) bool {
-	return w.Code == spec.WarningDuplicateAddress || w.Code == spec.WarningNeighborLost
-}
-
-func networkWarnings(s *spec.Status) spec.Warnings {
-	return slices.DeleteFunc(slices.Clone(s.AllWarnings()), func(w spec.Warning) bool { return !isAboutNetwork(w) })
 }
 
 // deadLinks returns the interfaces that a director needs, and that are down.
@@ -72,6 +59,7 @@ func deadLinks(c spec.Cluster, s *spec.Status) (all spec.Warnings) {
 		}
 
 		w := spec.Warning{
+			Code: spec.WarningLinkDown, Object: spec.Subject{Name: name},
 			Message: "interface " + name + " has no carrier",
 			Step:    spec.Inspect("check its cable, and the port at the other end", spec.ShellCommand("ip", "-s", "link", "show", name)),
 		}
@@ -97,6 +85,7 @@ func missingAddress(s *spec.Status) spec.Warnings {
 		family := spec.FamilyOf(v.VirtualAddresses[0].Addr())
 		if !slices.ContainsFunc(link.Addresses, func(p netip.Prefix) bool { return spec.FamilyOf(p.Addr()) == family }) {
 			return spec.Warnings{{
+				Code: spec.WarningAddressMissing, Object: spec.Subject{Name: v.Interface},
 				Message: fmt.Sprintf("interface %s has no %s address", v.Interface, family),
 				Step:    spec.Inspect("restore it with the host's network manager", spec.ShellCommand("ip", "address", "show", v.Interface)),
 			}}
@@ -150,9 +139,10 @@ func lostPool(c spec.Cluster, s *spec.Status) spec.Warnings {
 		for _, partner := range partners {
 			if reason := failsOnlyHere(s.VirtualServers[name], partner.Status.VirtualServers[name]); reason != "" {
 				return spec.Warnings{{
-					Code: spec.WarningServerUnhealthy, Object: spec.KindVirtualServer.Named(name),
+					Code: spec.WarningServersUnreachable, Object: spec.KindVirtualServer.Named(name),
 					Message: fmt.Sprintf("all real servers of %s fail their health checks, although some pass on %s: %s", name, partner.Name, reason),
-					Step:    spec.Step{Advice: "check the switch port, VLAN, routes and firewalls between " + s.Name + " and the real servers"},
+					Step: spec.Inspect("check the switch port, VLAN, routes and firewalls between "+s.Name+" and the real servers",
+						checkCommand(c, s.Name, spec.KindVirtualServer.Named(name))),
 				}}
 			}
 		}

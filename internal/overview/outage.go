@@ -53,10 +53,11 @@ func (d diagnosis) vipOutage(w spec.Warning, found Incident) Incident {
 	}
 
 	// The verdict may name a standby database, which has nothing to repair.
-	switch hasStep := w.Fix != "" || w.Step.Command != ""; {
-	case hasStep:
+	hasCommand := w.Step.Command != "" && w.Step.Command != w.Code.Step().Command
+	switch {
+	case w.Fix != "" || hasCommand:
 	case broken != "":
-		found.Next = d.stepFor(d.failingScriptOn(broken), broken)
+		found.Next = stepFor(d.failingScriptOn(broken), broken)
 	case d.hasOnlyStandbys(name):
 		found.Next.Advice = assignRole
 	}
@@ -108,7 +109,7 @@ func (d diagnosis) listeners(w spec.Warning) spec.Step {
 }
 
 // offerUndo replaces the step during an outage, if a manual failover keeps the VIP off a director that shows no fault.
-func (d diagnosis) offerUndo(found Incident, ranked []Problem) Incident {
+func (d diagnosis) offerUndo(found Incident, ranked Problems) Incident {
 	i := slices.IndexFunc(ranked, func(p Problem) bool { return p.Code == spec.WarningNotServed })
 	if i < 0 || ranked[0].Code == spec.WarningDuplicateAddress {
 		return found // a move does not take an address from another host

@@ -33,49 +33,37 @@ func undoFailover(condition, host, name string) spec.Step {
 	return spec.Offer(condition, "lvs-agent failover --undo "+name).On(host)
 }
 
-// stepFor completes the step of a problem on some hosts. Without a command of its own, it gets one that shows more.
-func (d diagnosis) stepFor(w spec.Warning, hosts ...string) spec.Step {
-	step := w.Step.On(cmp.Or(w.Step.Host, listOf(hosts)))
-	isSafe := step.Effect == spec.Reads || step.Effect == spec.Repairs
-	if step.Command != "" && (isSafe || step.Condition != "") {
-		return step
+// stepFor returns the step of a problem on some hosts.
+func stepFor(w spec.Warning, hosts ...string) spec.Step {
+	host := cmp.Or(w.Step.Host, listOf(hosts))
+
+	isSafe := w.Step.Effect == spec.Reads || w.Step.Effect == spec.Repairs
+	if w.Step.Command != "" && (isSafe || w.Step.Condition != "") {
+		return w.Step.On(host)
 	}
 
-	advice := nameHost(cmp.Or(step.Advice, abridge(w.Fix)), step.Host)
-	return spec.Inspect(advice, d.inspection(w, hosts[0])).On(step.Host)
+	// Only an older agent sends no step that can be shown.
+	advice := nameHost(cmp.Or(w.Step.Advice, abridge(w.Fix)), host)
+	w.Step = spec.Step{}
+	step := w.WithStep().Step
+	step.Advice = advice
+	return step.On(host)
 }
 
-// inspection returns a command that shows more about a problem than the status does.
-func (d diagnosis) inspection(w spec.Warning, host string) string {
-	for _, check := range d.Serving.FailingChecks {
-		if check.Director == host && check.Code == w.Code && check.Object == w.Object {
-			return check.Step.Command
+// checkCommand returns the command that shows why a check fails on a director. Only the agent's verdict has it, because a status
+// lacks the configuration.
+func checkCommand(c spec.Cluster, director string, object spec.Subject) string {
+	if c.Serving != nil {
+		for _, check := range c.Serving.FailingChecks {
+			if check.Director == director && check.Object == object {
+				return check.Step.Command
+			}
 		}
-	}
-
-	if w.Reason == spec.ReasonNotRecent {
-		return spec.AgentLogCommand // doctor sees only the present
-	}
-
-	switch w.Code {
-	case spec.WarningAdvertsBlocked, spec.WarningOtherRouters, spec.WarningSyncBlocked,
-		spec.WarningVIPNotAccepted, spec.WarningNotForwarded:
-		// Doctor reads the firewall, captures adverts, and probes the VIP.
-		return spec.DoctorCommand
-	case spec.WarningNeighborLost, spec.WarningDuplicateAddress:
-		return "ip neighbor"
-	case spec.WarningNoRoute:
-		return "ip route show table all"
-	}
-
-	// Commands without a step, such as those of an older agent, have an unknown effect. Doctor prints them with their conditions.
-	if _, commands := w.Parts(); len(commands) > 0 {
-		return spec.DoctorCommand
 	}
 	return spec.AgentLogCommand
 }
 
-// abridge returns the first clause of a fix, for display. Later ones have alternatives and background, and the last one
+// abridge returns the first clause of an older agent's fix. Later ones have alternatives and background, and the last one
 // introduces any commands.
 func abridge(fix string) string {
 	instruction, _, hasCommands := strings.Cut(fix, "\n")

@@ -18,7 +18,7 @@ func TestCompetingKeepalivedIsAProblemThatChangesNoVerdict(t *testing.T) {
 	pair[1].Snapshot.WarningDetails = spec.Warnings{spec.KeepalivedConflict("keepalived.conf", "192.0.2.100")}
 	after := Report(pair)
 
-	if got := after.Troubles(); got != "keepalived runs on d2" {
+	if got := after.Problems; len(got) != 1 || got[0].Code != spec.WarningKeepalivedRuns || got[0].Director != "d2" {
 		t.Errorf("the headline is %q", got)
 	}
 	if diff := cmp.Diff(before.VRRPInstances, after.VRRPInstances); diff != "" {

@@ -3,6 +3,8 @@ package serving
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -52,8 +54,26 @@ func partlyDrained(service spec.Subject, server, evidence string) spec.Warning {
 	command := fmt.Sprintf("lvs-agent drain --cluster %s %s", service.Name, server)
 	return spec.Warning{
 		Code: spec.WarningPartialDrain, Object: service, Message: evidence, Fix: spec.FixByRunning(choice+", run", command),
-		Step: spec.Inspect("complete or undo the drain with lvs-agent drain --cluster", historyCommand),
+		Step: spec.Inspect("complete the drain with "+command+", or end it with --undo", historyCommand),
 	}
+}
+
+// withUndrain gives a service without weight the command that ends one of its drains, if it has any.
+func (c Cluster) withUndrain(w spec.Warning) spec.Warning {
+	s := c[w.Director]
+	if s == nil || Reason(w.Reason) != NoWeight {
+		return w
+	}
+
+	servers := s.VirtualServers[w.Object.Name].RealServers
+	for _, address := range slices.Sorted(maps.Keys(servers)) {
+		if server := servers[address]; inMaintenance(server) && server.Spec.Weight > 0 {
+			w.Step = spec.Offer("when "+address+" may get clients again", "lvs-agent drain --cluster --undo "+w.Object.Name+" "+address)
+			w.Fix = spec.FixByRunning(w.Step.Condition+", run", w.Step.Command)
+			break
+		}
+	}
+	return w
 }
 
 func (a Answer) problem(code spec.WarningCode, object spec.Subject, verdict string) spec.Warning {
@@ -124,7 +144,7 @@ func (a Answer) advice(host string) string {
 	case Intercepted:
 		return "look for a DNAT or redirect rule on " + host + ", and remove it or exclude the VIP from it"
 	case NoWeight:
-		return "end a drain with lvs-agent drain --cluster --undo, or give a server weight"
+		return "end a drain, or give a server weight"
 	case TrackerUnproven:
 		return fixUnclassified
 	case TrackerFails:

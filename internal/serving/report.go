@@ -128,10 +128,10 @@ func (r *reporter) finish(c Cluster) *spec.Serving {
 	for _, kind := range spec.ServingProblems() {
 		for _, w := range truncated(r.problems[kind.Code]) {
 			w.Evidence = cmp.Or(w.Evidence, w.Message)
-			report.Problems = append(report.Problems, c.explainDestroyed(c.withCheckCommand(w)))
+			report.Problems = append(report.Problems, c.explainDestroyed(c.withUndrain(c.withCheckCommand(w))))
 		}
 	}
-	report.Problems = append(report.Problems, r.ofDirectors...)
+	report.Problems = append(report.Problems, r.ofDirectors...).WithSteps()
 
 	if len(r.elsewhere) > 0 {
 		note := fmt.Sprintf("whether clients reach %s: %s", spec.FirstFew(r.elsewhere), r.elsewhereDetail)

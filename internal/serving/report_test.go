@@ -68,8 +68,8 @@ func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 		for i, s := range c.directors {
 			directors = append(directors, spec.ClusterDirector{Name: "d" + string(rune('1'+i)), Snapshot: s})
 		}
-		if report := serving.Report(directors); report.Services["web"].Served.Verdict != c.served || report.Troubles() != c.troubles {
-			t.Errorf("%s: served %s, %q; want %s, %q", name, report.Services["web"].Served.Verdict, report.Troubles(), c.served, c.troubles)
+		if report := serving.Report(directors); report.Services["web"].Served.Verdict != c.served || troublesOf(report) != c.troubles {
+			t.Errorf("%s: served %s, %q; want %s, %q", name, report.Services["web"].Served.Verdict, troublesOf(report), c.served, c.troubles)
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (j *judge) addShortfall(short *Shortfall, director, other string, vip netip
 		}
 		if server := missedDrain(here, there); server != "" {
 			short.Outdated = fmt.Sprintf(
-				"it lacks the drain of real server %s/%s: run lvs-agent drain --cluster, with or without --undo", name, server)
+				"it lacks the drain of real server %[1]s/%[2]s: run lvs-agent drain --cluster %[1]s %[2]s, with or without --undo", name, server)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
@@ -70,12 +71,12 @@ func TestSecondPrimaryIsReadyOnlyIfItSupersedesTheHolder(t *testing.T) {
 
 func TestReinstalledDirectorFailsTheCheckOnBothSides(t *testing.T) {
 	t.Parallel()
-	if got := reportOn(proxy(spec.InstanceActive, ""), st.Snapshot(spec.Desired{})).Troubles(); got != "not redundant: vi" {
+	if got := troublesOf(reportOn(proxy(spec.InstanceActive, ""), st.Snapshot(spec.Desired{}))); got != "not redundant: vi" {
 		t.Errorf("the holder reports %q", got)
 	}
 
 	alone := spec.Cluster{Directors: []spec.ClusterDirector{{Name: "d2", Status: &spec.Status{}}}}
-	if alone.Verdict() == spec.AllIsWell {
+	if overview.ProblemsOf(alone).IsWell() {
 		t.Error("the reinstalled director reports no problem")
 	}
 }

@@ -91,8 +91,8 @@ func TestVIPWithoutVirtualServers(t *testing.T) {
 		if got := fmt.Sprint(v.Served.Reason, " ", redundant, " ", v.Problems, " ", len(report.Advice)); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
-		if troubled := strings.Contains(report.Troubles(), "vi"); troubled != (v.Problems != nil) {
-			t.Errorf("%s: the summary is %q", name, report.Troubles())
+		if troubled := strings.Contains(troublesOf(report), "vi"); troubled != (v.Problems != nil) {
+			t.Errorf("%s: the summary is %q", name, troublesOf(report))
 		}
 	}
 }

@@ -8,6 +8,9 @@ import (
 // ReaderName is the common name of the certificate with which a director queries its partners. It has read-only access.
 const ReaderName = "lvs-agent-reader"
 
+// AllIsWell is the verdict on a director or cluster without an alarm.
+const AllIsWell = "all is well"
+
 // Cluster is the status of all directors, as one of them sees it.
 type Cluster struct {
 	Directors []ClusterDirector `json:"directors" doc:"the responding director first, then the others that it knows, by name"`
@@ -59,6 +62,16 @@ const ReaderAtFault = "this director "
 // Reachable returns the directors that have a status.
 func (c Cluster) Reachable() []ClusterDirector {
 	return slices.DeleteFunc(slices.Clone(c.Directors), func(d ClusterDirector) bool { return d.Status == nil })
+}
+
+// Resigning returns the director that serves the VIPs of an instance while it awaits a successor, or "".
+func (c Cluster) Resigning(instance string) string {
+	for _, d := range c.Reachable() {
+		if d.Status.VRRPInstances[instance].Resigning {
+			return d.Name
+		}
+	}
+	return ""
 }
 
 // NamesIn returns the sorted keys that some objects have on any director.

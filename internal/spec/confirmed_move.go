@@ -51,5 +51,5 @@ const EventMoveUndone EventType = "move_undone"
 
 // FixFailedTakeover returns the next step for a director that has a FailedTakeover.
 func FixFailedTakeover(instance string) string {
-	return "check that director's listening addresses, firewall, routes and hooks, and then run lvs-agent failover --undo " + instance + " there"
+	return "check the director's listening addresses, firewall, routes and hooks, and then run lvs-agent failover --undo " + instance + " there"
 }

@@ -54,11 +54,12 @@ type KindInfo struct {
 	// The remaining fields are optional.
 
 	// renameDependents returns the changes to other objects when one is renamed.
+	// Problem is the code of a Condition with a problem.
+	Problem WarningCode
+
 	renameDependents func(d Desired, before, after string) []Change
 	hooks            func(d Desired, name string) map[string]Hook
 	conditions       func(Status) map[string]Condition
-	// oneProblem and manyProblems follow the number of conditions with a problem in Status.Troubles.
-	oneProblem, manyProblems string
 }
 
 // StoredKinds returns all kinds that a director stores: objects and records.

@@ -92,9 +92,9 @@ var CheckScriptKind = namedKind[CheckScript, CheckScriptStatus, Object[CheckScri
 var AnycastAddressKind = namedKind[AnycastAddress, AnycastAddressState, Object[AnycastAddress, AnycastAddressState]]{
 	KindInfo: KindInfo{
 		Kind: KindAnycastAddress, Noun: "anycast address", Route: "/v1/anycast-addresses/{name}", Label: "anycast_address",
-		Renamable:  true,
-		hooks:      func(d Desired, name string) map[string]Hook { return d.AnycastAddresses[name].Notify },
-		oneProblem: "anycast address not advertised", manyProblems: "anycast addresses not advertised",
+		Renamable: true,
+		hooks:     func(d Desired, name string) map[string]Hook { return d.AnycastAddresses[name].Notify },
+		Problem:   WarningAnycastNotAdvertised,
 	},
 	validate:  (*AnycastAddress).Validate,
 	fit:       Desired.FitAnycastAddress,
@@ -110,7 +110,7 @@ var BGPPeerKind = namedKind[BGPPeer, BGPPeerState, Object[BGPPeer, BGPPeerState]
 	KindInfo: KindInfo{
 		Kind: KindBGPPeer, Noun: "BGP peer", Route: "/v1/bgp-peers/{name}", Label: "bgp_peer",
 		Renamable: true, renameDependents: Desired.renameAdvertisedTo, InUse: Desired.peerInUse,
-		oneProblem: "BGP peer down", manyProblems: "BGP peers down",
+		Problem: WarningBGPSession,
 	},
 	validate:  (*BGPPeer).Validate,
 	fit:       Desired.FitBGPPeer,

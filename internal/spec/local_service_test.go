@@ -102,17 +102,3 @@ func TestRoleCheckExcludesFailOpen(t *testing.T) {
 		t.Errorf("errors at %q", got)
 	}
 }
-
-func TestOnlyAServiceNeedsIPVS(t *testing.T) {
-	t.Parallel()
-	s := spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"db": {VRRPInstanceState: spec.VRRPInstanceState{
-		State: spec.InstanceFault, LocalService: spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonStandby},
-	}}}}
-	if got := s.Troubles(); got != "" {
-		t.Errorf("a standby director without IPVS: %s", got)
-	}
-	s.VirtualServers = map[string]spec.VirtualServerStatus{"web": {VirtualServerState: spec.VirtualServerState{State: spec.ServiceUp}}}
-	if got := s.Troubles(); got != "no IPVS" {
-		t.Errorf("with a virtual server: %q", got)
-	}
-}

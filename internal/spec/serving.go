@@ -1,11 +1,5 @@
 package spec
 
-import (
-	"maps"
-	"slices"
-	"strings"
-)
-
 // Serving describes the service that a cluster's clients get, as seen by one director.
 type Serving struct {
 	Services         map[string]ServiceVerdict `json:"services" doc:"every virtual server that any director has, by name"`
@@ -75,57 +69,4 @@ func ServingProblems() []ServingProblem {
 		{WarningDirectorsDiffer, "directors differ"},
 		{WarningPartialDrain, "partially drained"},
 	}
-}
-
-// Troubles summarizes the problems in one line. It is "" if there are none, or if the receiver is nil.
-func (s *Serving) Troubles() string {
-	all := s.serviceTroubles()
-	for _, name := range s.directorsWith(WarningDirectorUnreachable) {
-		all = append(all, name+" cannot be reached")
-	}
-	return strings.Join(all, "; ")
-}
-
-func (s *Serving) serviceTroubles() (all []string) {
-	if s == nil {
-		return nil
-	}
-
-	for _, kind := range ServingProblems() {
-		var names []string
-		for _, of := range JudgedKinds() {
-			verdicts := s.Verdicts(of)
-			for _, name := range slices.Sorted(maps.Keys(verdicts)) {
-				if slices.Contains(verdicts[name].Problems, kind.Code) && !slices.Contains(names, name) {
-					names = append(names, name)
-				}
-			}
-		}
-		if len(names) > 0 {
-			all = append(all, kind.Label+": "+FirstFew(names))
-		}
-	}
-
-	if directors := slices.Compact(s.directorsWith(WarningDefaultRouteLost)); len(directors) > 0 {
-		all = append(all, "default route lost on "+FirstFew(directors))
-	}
-	if directors := s.directorsWith(WarningKeepalivedRuns); len(directors) > 0 {
-		all = append(all, "keepalived runs on "+FirstFew(directors))
-	}
-	return all
-}
-
-// directorsWith returns the names of the directors that have a problem.
-func (s *Serving) directorsWith(code WarningCode) (names []string) {
-	for _, w := range s.AttributedProblems() {
-		if w.Code == code {
-			names = append(names, w.Director)
-		}
-	}
-	return names
-}
-
-// Repeats reports whether a warning of a director is also among the problems.
-func (s *Serving) Repeats(director string, w Warning) bool {
-	return w.Code == WarningKeepalivedRuns && slices.Contains(s.directorsWith(w.Code), director)
 }

@@ -138,6 +138,19 @@ const (
 	WarningLoneSyncGroup        WarningCode = "lone_sync_group"
 )
 
+// Codes of the problems that status and the page derive from the statuses of the directors.
+const (
+	WarningDegraded           WarningCode = "degraded"
+	WarningIPVSMissing        WarningCode = "ipvs_missing"
+	WarningDrift              WarningCode = "drift"
+	WarningNotActive          WarningCode = "not_active"
+	WarningActiveTwice        WarningCode = "active_twice"
+	WarningUnconfigured       WarningCode = "unconfigured"
+	WarningLinkDown           WarningCode = "link_down"
+	WarningAddressMissing     WarningCode = "address_missing"
+	WarningServersUnreachable WarningCode = "servers_unreachable"
+)
+
 // Codes of warnings that the provider derives from its configuration and its directors.
 const (
 	WarningEqualPriority         WarningCode = "equal_priority"

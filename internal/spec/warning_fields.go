@@ -11,7 +11,7 @@ type WarningFields struct {
 
 // Fields returns the warnings as a response carries them.
 func (ws Warnings) Fields() WarningFields {
-	return WarningFields{Warnings: ws.Strings(), WarningDetails: ws}
+	return WarningFields{Warnings: ws.Strings(), WarningDetails: ws.WithSteps()}
 }
 
 // WarningsOf returns the warnings. owner is the object whose status contains them, or zero for the director.

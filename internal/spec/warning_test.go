@@ -13,9 +13,9 @@ import (
 
 func TestWarnings_AreSentAsTextAndStructured(t *testing.T) {
 	t.Parallel()
-	ws := Warnings{{Code: WarningSecretRemoved, Pointer: "/password", Message: "gone", Fix: "set it"}}.About(KindBGPPeer.Named("r1"))
+	ws := Warnings{{Code: WarningSecretRemoved, Pointer: "/password", Message: "gone", Fix: "set it", Step: Repair("true")}}.About(KindBGPPeer.Named("r1"))
 	const details = `"warning_details":[{"code":"secret_removed","object":{"kind":"bgp_peer","name":"r1"},` +
-		`"pointer":"/password","message":"gone","fix":"set it"}]`
+		`"pointer":"/password","message":"gone","fix":"set it","step":{"command":"true","effect":"repairs"}}]`
 	status, err := Encode(Status{WarningFields: ws.Fields()})
 	if want := `"warnings":["gone: set it"],` + details; err != nil || !strings.Contains(string(status), want) {
 		t.Errorf("status is %s, %v, want %s in it", status, err, want)

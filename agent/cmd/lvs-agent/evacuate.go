@@ -76,7 +76,7 @@ func systemdProperty(ctx context.Context, name string, unit ...string) (string, 
 	args := append([]string{"show", "--property=" + name, "--value"}, unit...)
 	value, err := exec.CommandContext(ctx, "systemctl", args...).Output()
 	if err != nil {
-		return "", fmt.Errorf("systemctl %s: %w: without systemd, use lvs-agent failover --wait-for-drain", strings.Join(args, " "), err)
+		return "", fmt.Errorf("systemctl %s: %w: without systemd, use lvs-agent failover --wait-for-drain NAME", strings.Join(args, " "), err)
 	}
 	return strings.TrimSpace(string(value)), nil
 }
@@ -85,7 +85,7 @@ func systemdProperty(ctx context.Context, name string, unit ...string) (string, 
 func serveEvacuations(ctx context.Context, a evacuation.Agent, log *slog.Logger) (stop func()) {
 	stop, err := evacuation.Serve(ctx, a)
 	if err != nil {
-		log.Warn("a shutdown will not wait for open connections; run lvs-agent failover --wait-for-drain first", "error", err)
+		log.Warn("a shutdown will not wait for open connections; run lvs-agent failover --wait-for-drain NAME first", "error", err)
 		return func() {}
 	}
 	return stop

@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -125,7 +126,8 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 		status, partners = cmp.Or(judged[0].Status, status), judged[1:]
 	}
 
-	wrong = status.Troubles() != "" || verdict.Troubles() != ""
+	alone := spec.Cluster{Directors: []spec.ClusterDirector{{Name: status.Name, Status: status}}, Serving: verdict}
+	wrong = !overview.ProblemsOf(alone).SeenFrom(status.Name).IsWell()
 	if asJSON {
 		return wrong, view.PrintJSONLines(on, []*spec.Status{status})
 	}
@@ -165,7 +167,7 @@ func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints
 	} else {
 		view.PrintCluster(on, *cluster, instances...)
 	}
-	return !cluster.IsWell(), err
+	return !overview.ProblemsOf(*cluster).IsWell(), err
 }
 
 // readCluster reads each of several endpoints, or else has one director read its partners. It fails if none responds.

@@ -83,7 +83,7 @@ func tokenCreateCommand() *cobra.Command {
 		}
 
 		fmt.Fprintf(cmd.ErrOrStderr(), "The token is shown only once. To add it to the other directors, run this command on each:\n\n"+
-			"    lvs-agent token create %s %s --hash %s\n\n", entry.Name, flags, entry.Hash)
+			"    lvs-agent token create %s --hash %s\n\n", entry.Name+" "+flags, entry.Hash)
 		_, err = fmt.Fprintln(cmd.OutOrStdout(), secret)
 		return err
 	})

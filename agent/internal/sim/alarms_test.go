@@ -17,6 +17,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
@@ -128,7 +129,7 @@ func TestStoppingHolderIsReadWhileItHandsOver(t *testing.T) {
 		time.Sleep(time.Millisecond)
 
 		report, err := read[spec.Serving](ctx, w.director("d2"), "/v1/serving")
-		if troubles := report.Troubles(); strings.Contains(troubles, "cannot be reached") {
+		if troubles := overview.ProblemsOf(spec.Cluster{Serving: &report}).Verdict(nil); strings.Contains(troubles, "cannot be reached") {
 			err = errors.New(troubles)
 		}
 		return errors.Join(err, <-stopped)

@@ -221,7 +221,7 @@ func drainEffect(c change, active string) string {
 	after := c.After[active]
 	keepsInterface := keepsRunning(c, active) && before.VirtualMAC == after.VirtualMAC
 	if !keepsInterface || !after.Drains() {
-		return subject + " can break. To drain them, run lvs-agent failover --wait-for-drain there first."
+		return subject + " can break. To drain them, run lvs-agent failover --wait-for-drain NAME there first."
 	}
 	return subject + " can finish within drain_timeout."
 }

@@ -24,7 +24,7 @@ func (r *Reporter) networkWarning(instance string) (_ spec.Warning, found bool) 
 		return spec.Warning{
 			Code:    spec.WarningNeighborLost,
 			Message: n.Detail,
-			Fix:     "check the neighbor, this director's switch port and VLAN, and any filter of ARP or ICMPv6",
+			Fix:     "check the neighbor, the director's switch port and VLAN, and any filter of ARP or ICMPv6",
 		}, true
 	}
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
@@ -201,7 +202,7 @@ func (s *site) killDuring(t *testing.T, edit []string) {
 		t.Fatal(err)
 	}
 	all, _ := s.verdict(t)
-	t.Logf("RESULT lost %d requests, longest gap %s: %s", s.client.Failures(), s.client.Gap().Round(100*time.Millisecond), all.Troubles())
+	t.Logf("RESULT lost %d requests, longest gap %s: %s", s.client.Failures(), s.client.Gap().Round(100*time.Millisecond), overview.ProblemsOf(spec.Cluster{Serving: &all}).Verdict(nil))
 	s.write(t)
 	if changes, plan, err := s.terraform.HasChanges(t.Context()); !changes {
 		t.Errorf("the plan does not show that d2 still has the mistake: %v\n%s", err, plan)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
@@ -63,7 +64,7 @@ func (s *site) suffer(t *testing.T, outages ...outage) {
 				})
 				_ = s.client.WaitForAnswers(t.Context(), 2) // awaitWell checks that
 				all, _ := s.verdict(t)
-				t.Logf("RESULT repaired, longest gap %s: %s", s.client.Gap().Round(100*time.Millisecond), all.Troubles())
+				t.Logf("RESULT repaired, longest gap %s: %s", s.client.Gap().Round(100*time.Millisecond), overview.ProblemsOf(spec.Cluster{Serving: &all}).Verdict(nil))
 			} else {
 				var web spec.ServiceVerdict
 				lab.Poll(t, 200*time.Millisecond, "the status reports "+o.want, func() bool {

@@ -1,7 +1,6 @@
 package view
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,22 +14,23 @@ import (
 // PrintCluster prints the directors side by side: a row for each object, and a column for each director. The details of
 // some VRRP instances follow: the named ones, or else those that overview.Featured selects.
 func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
-	if c.IsWell() {
+	problems := overview.ProblemsOf(c)
+	if problems.IsWell() {
 		printAllIsWell(to, "", c)
 	} else {
-		printIncident(to, "", c.Verdict(), c, c.Directors)
+		printIncident(to, "", problems.Verdict(c.Directors), c, problems)
 	}
 
 	var findings strings.Builder
 	buffered := to
 	buffered.Writer = &findings
-	printFindings(buffered, c)
-	if !c.IsWell() && findings.Len() > 0 {
+	printFindings(buffered, c, problems)
+	if !problems.IsWell() && findings.Len() > 0 {
 		fmt.Fprintln(to)
 	}
 	fmt.Fprintln(to, findings.String())
 
-	to.table(directorTable(c))
+	to.table(directorTable(c, problems))
 
 	tables := []table{clusterInstances(c)}
 	for _, kind := range spec.ObjectKinds() {
@@ -42,14 +42,10 @@ func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 }
 
 // printFindings lists the problems of the cluster, and the warnings of its directors.
-func printFindings(to Screen, c spec.Cluster) {
+func printFindings(to Screen, c spec.Cluster, problems overview.Problems) {
 	printServing(to, c.Serving)
 	for _, d := range c.Reachable() {
-		for _, w := range d.Status.AllWarnings() {
-			if c.Serving.Repeats(d.Name, w) {
-				continue
-			}
-
+		for _, w := range problems.Of(d.Name).Warnings() {
 			if namesSubject := w.Code == spec.WarningPeerStale; !namesSubject {
 				w = w.WithSubject()
 			}
@@ -77,12 +73,12 @@ func printUntrackedFailures(to Screen, d spec.ClusterDirector) {
 	}
 }
 
-func directorTable(c spec.Cluster) table {
+func directorTable(c spec.Cluster, problems overview.Problems) table {
 	t := table{states: 1, until: 2, paint: verdictColor}
 	for _, d := range c.Directors {
 		state := d.Error
-		if d.Status != nil {
-			state = cmp.Or(d.Status.Troubles(), d.Error, overview.Untroubled(c))
+		if lacksOnlySnapshot := d.Error != "" && problems.Of(d.Name).IsWell(); d.Status != nil && !lacksOnlySnapshot {
+			state = problems.StateOf(d.Name)
 		}
 		t.add(d.Name, state)
 	}

@@ -9,21 +9,21 @@ import (
 )
 
 // printDirectorSummary prints the summary for the first director. Its partners' own troubles matter only if it has none.
-func printDirectorSummary(to Screen, c spec.Cluster) {
+func printDirectorSummary(to Screen, c spec.Cluster, all overview.Problems) {
 	own := c.Directors[0]
-	if troubles := strings.Trim(c.Serving.Troubles()+"; "+own.Status.Troubles(), "; "); troubles != "" {
-		printIncident(to, own.Name, troubles, c, c.Directors[:1])
+	for i, d := range c.Reachable() {
+		seen := all.SeenFrom(d.Name)
+		if seen.IsWell() {
+			continue
+		}
+
+		verdict := seen.Verdict([]spec.ClusterDirector{d})
+		if isPartner := i > 0; isPartner {
+			verdict = fmt.Sprintf("%s; %s: %s", overview.NoLocalProblem, d.Name, verdict)
+		}
+		printIncident(to, own.Name, verdict, c, seen)
 		fmt.Fprintln(to)
 		return
-	}
-
-	for _, partner := range c.Reachable() {
-		if troubles := partner.Status.Troubles(); troubles != "" {
-			verdict := fmt.Sprintf("%s; %s: %s", overview.NoLocalProblem, partner.Name, troubles)
-			printIncident(to, own.Name, verdict, c, []spec.ClusterDirector{partner})
-			fmt.Fprintln(to)
-			return
-		}
 	}
 	printAllIsWell(to, own.Name, c)
 }
@@ -39,13 +39,13 @@ func printAllIsWell(to Screen, label string, c spec.Cluster) {
 }
 
 // printIncident prints the first lines: the verdict with what was observed, the cause, and what to type next.
-func printIncident(to Screen, label, verdict string, c spec.Cluster, examined []spec.ClusterDirector) {
+func printIncident(to Screen, label, verdict string, c spec.Cluster, problems overview.Problems) {
 	if clients := overview.Clients(c); clients != "" {
 		verdict += ". " + clients
 	}
 	to.headline(label, verdict)
 
-	if incident := overview.Diagnose(c, examined); incident.Cause.Evidence != "" {
+	if incident := overview.Diagnose(c, problems); incident.Cause.Evidence != "" {
 		to.paragraph(plain, "CAUSE: "+incident.Cause.String())
 		to.step(incident.Next)
 	}

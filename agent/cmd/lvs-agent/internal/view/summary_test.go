@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
@@ -279,7 +280,7 @@ NEXT: on d2, run: systemctl status lvs-agent`},
 		[]change{active, warns(spec.WarningAdvertsBlocked, "its adverts are blocked", "allow VRRP")},
 		[]change{warns(spec.WarningAdvertsBlocked, "it receives no adverts", "allow VRRP")}, `
 1 warning. d1 has the VIP.
-CAUSE: d1: its adverts are blocked
+CAUSE: d1: its adverts are blocked (also on d2)
 NEXT: allow VRRP. For details, run on d1 and d2: lvs-agent doctor`},
 	"the primary has crashed": {[]change{replica}, []change{inFault, fails("connection refused")}, `
 not served: vi; vi is not active on any reachable director; d2: 1 VRRP instance in fault, 1 check script failing. No director has the VIP.
@@ -303,7 +304,7 @@ CAUSE: vi on d1: its database is superseded, because its replica on d2 has been 
 NEXT: make the database on d1 a replica of that on d2. For details, run on d1: journalctl -u lvs-agent -n 50`},
 	"one real server is down": {[]change{active, balances(1, 91)}, []change{balances(1, 91)}, `
 1 real server unhealthy. d1 has the VIP.
-CAUSE: d1 and d2: real server 10.0.0.91:80 of web is unhealthy: connection refused
+CAUSE: d1: real server 10.0.0.91:80 of web is unhealthy: connection refused (also on d2)
 NEXT: start or repair the service on 10.0.0.91:80. For details, run on d1 and d2: curl -gv -m 5 --noproxy '*' telnet://10.0.0.91:80`},
 	"all real servers are down": {[]change{active, balances(91, 92)}, []change{balances(91, 92)}, `
 not served: web; 1 virtual server down, 2 real servers unhealthy. d1 has the VIP, but the real servers fail their checks.
@@ -320,7 +321,7 @@ NEXT: on d2, run: systemctl start a`},
 	"a new warning with advice": {[]change{active}, []change{warns("new", "it is hot", "cool this director; it then recovers")}, `
 d2: 1 warning. d1 has the VIP.
 CAUSE: d2: it is hot
-NEXT: cool d2. For details, run on d2: journalctl -u lvs-agent -n 50`},
+NEXT: cool this director; it then recovers. For details, run on d2: journalctl -u lvs-agent -n 50`},
 	"a new warning with a risky command": {[]change{active}, []change{warns("new", "it is stuck", spec.FixByRunning("run", "reboot"))}, `
 d2: 1 warning. d1 has the VIP.
 CAUSE: d2: it is stuck
@@ -427,14 +428,16 @@ func TestEveryProblemHasACauseAndACommand(t *testing.T) {
 	for first, a := range incidents {
 		for second, b := range incidents {
 			c := pairOf(a.d1, b.d2)
-			isTroubled := func(d spec.ClusterDirector) bool { return d.Status == nil || d.Status.Troubles() != "" }
+			problems := overview.ProblemsOf(c)
+			isTroubled := func(d spec.ClusterDirector) bool { return d.Status == nil || !problems.Of(d.Name).IsWell() }
 			hasTrouble := len(c.Serving.Problems) > 0 || slices.ContainsFunc(c.Directors, isTroubled)
 
 			own := *c.Directors[0].Status
 			ofCluster := summaryOf(Screen{}, func(to Screen) { PrintCluster(to, c) })
 			ofDirector := summaryOf(Screen{}, func(to Screen) { PrintStatus(to, own, c.Serving, time.Now(), c.Directors[1]) })
 
-			for got, verdict := range map[string]string{ofCluster: c.Verdict(), ofDirector: "d1  " + c.Serving.Troubles()} {
+			ofServing := strings.TrimPrefix(overview.ProblemsOf(spec.Cluster{Serving: c.Serving}).Verdict(nil), spec.AllIsWell)
+			for got, verdict := range map[string]string{ofCluster: problems.Verdict(c.Directors), ofDirector: "d1  " + ofServing} {
 				lines := strings.Split(got, "\n")
 				if strings.HasSuffix(lines[0], spec.AllIsWell) && !hasTrouble {
 					continue

@@ -15,7 +15,9 @@ import (
 // PrintStatus prints a status as tables. verdict may be nil. Ages are relative to now. The partners are only for the summary.
 func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time, partners ...spec.ClusterDirector) {
 	directors := slices.Insert(slices.Clone(partners), 0, spec.ClusterDirector{Name: s.Name, Status: &s})
-	printDirectorSummary(to, spec.Cluster{Directors: directors, Serving: verdict})
+	c := spec.Cluster{Directors: directors, Serving: verdict}
+	problems := overview.ProblemsOf(c)
+	printDirectorSummary(to, c, problems)
 
 	to.paragraph(plain, fmt.Sprintf("lvs-agent %s, %s data plane, IPVS %s, revision %d", s.Version, s.Dataplane,
 		ipvsVersion(s), s.Revision))
@@ -24,11 +26,9 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time,
 		to.paragraph(red, "DEGRADED: "+s.Degraded)
 	}
 	printServing(to, verdict)
-	warnings := s.AllWarnings()
+	warnings := problems.Of(s.Name).Warnings()
 	for _, warning := range warnings.OfKind("") {
-		if !verdict.Repeats(s.Name, warning) {
-			to.warning(yellow, "WARNING: ", warning)
-		}
+		to.warning(yellow, "WARNING: ", warning)
 	}
 
 	tables := []table{instanceTable(s.VRRPInstances, now), warningTable(&spec.VRRPInstanceKind.KindInfo, warnings)}
