@@ -10,8 +10,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// rebootPoll is how often a rebooting host reads its partners.
-const rebootPoll = 500 * time.Millisecond
+const (
+	// rebootPoll is how often a rebooting host reads its partners.
+	rebootPoll = 500 * time.Millisecond
+	// outageLimit is how long a waiting host may fail its clients. A shorter stall costs them less than its reboot would.
+	outageLimit = 10 * time.Second
+)
 
 // EvacuateForReboot is Evacuate for a host that will return. Its wait postpones that return, so the host remains the last resort
 // for its VIPs meanwhile.
@@ -71,11 +75,14 @@ func (a *Agent) serveAsLastResort(ctx context.Context, name string, report func(
 	defer a.invalidateSnapshot()
 	defer a.sys.Shutdown.Serving.Add(-1)
 
+	lastServed := time.Now()
 	for goroutine.Sleep(ctx, rebootPoll) {
-		if !a.isActive(name) || a.sys.Gate.HasSuccessor(ctx, name) {
+		switch {
+		case !a.isActive(name) || a.sys.Gate.HasSuccessor(ctx, name):
 			return true
-		}
-		if !a.isWorthKeeping(ctx, name) {
+		case a.isWorthKeeping(ctx, name):
+			lastServed = time.Now()
+		case time.Since(lastServed) >= outageLimit || a.hasStopped(ctx, name):
 			return false
 		}
 	}
@@ -89,6 +96,10 @@ func (a *Agent) mayGetSuccessor(ctx context.Context, name string) bool {
 
 	mayBeUnseen := someUnreadable && !isOnlyMember
 	return isSeen || mayBeUnseen
+}
+
+func (a *Agent) hasStopped(ctx context.Context, name string) bool {
+	return rules.MemberOn(a.snapshots.Recent(ctx).Body, name).HasStopped()
 }
 
 // isWorthKeeping is false if this host serves no client, because its wait would only prolong the outage. It is also false for a

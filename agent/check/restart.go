@@ -16,8 +16,9 @@ type Restart struct {
 	MayCheckRole []string
 	// Deadline ends the usual grace.
 	Deadline time.Time
-	// LateElsewhere reports whether one of the scripts is late on another director. It may block, and may be nil.
-	LateElsewhere func() bool
+	// LateElsewhere reports whether one of the scripts is late on the director that had the VIPs before. known is false if no
+	// other director can be read. It may block, and may be nil.
+	LateElsewhere func() (late, known bool)
 }
 
 // BeginRestart keeps check scripts that pass now from failing for a while. Call the result when the hook has ended.
@@ -57,7 +58,7 @@ func (c *Checker) BeginRestart(r Restart) (hookEnded func()) {
 
 // lengthenGraces gives longGrace to the scripts that were late, if the VIPs bounce. The evidence of one script counts for all,
 // because a unit may show a restart in which a probe only times out. The caller holds c.mu.
-func (c *Checker) lengthenGraces(graces []*restartGrace, lateElsewhere func() bool) {
+func (c *Checker) lengthenGraces(graces []*restartGrace, lateElsewhere func() (late, known bool)) {
 	lengthen := func() {
 		for _, g := range graces {
 			g.lengthen()
@@ -66,12 +67,15 @@ func (c *Checker) lengthenGraces(graces []*restartGrace, lateElsewhere func() bo
 
 	switch {
 	case !slices.ContainsFunc(graces, (*restartGrace).mayLengthen):
-	case slices.ContainsFunc(graces, (*restartGrace).showsBounce):
+	case slices.ContainsFunc(graces, (*restartGrace).wasLateTwice):
 		lengthen()
 	case lateElsewhere != nil:
+		wasRetaken := slices.ContainsFunc(graces, (*restartGrace).wasRetaken)
+
 		// The hook must not wait for a partner. The usual grace covers that time.
 		go func() {
-			if lateElsewhere() {
+			late, known := lateElsewhere()
+			if seemsLate := !known && wasRetaken; late || seemsLate {
 				c.mu.Lock()
 				defer c.mu.Unlock()
 				lengthen()

@@ -23,7 +23,7 @@ const (
 //	The service                                    The next grace
 //	does not fail after the usual deadline         is the usual one
 //	is late: it returns, but after that deadline   is the usual one, or none if the script may check a role
-//	is late, and no other director did better      is longGrace
+//	is late, as it is on the predecessor           is longGrace
 //	is late twice in a row, and does not stall     is longGrace
 //	outlasts longGrace, or does not return         is the usual one, and earlier attempts no longer count
 //
@@ -56,7 +56,7 @@ type restartAttempt struct {
 	long, exhausted bool
 	// failedPromptly means that some round has failed without a stall.
 	failedPromptly bool
-	// retaken means that the VIPs came back while the service was overdue, so no other director did better.
+	// retaken means that the VIPs came back while the service was overdue, which suggests that no other director did better.
 	retaken bool
 	// down means that the last round failed, and overdue that it did so after usualDeadline.
 	down, overdue bool
@@ -69,8 +69,8 @@ type lateReturn struct {
 	hookTime
 	// prompt means that it failed without a stall.
 	prompt bool
-	// bounces means that this director's own evidence justifies longGrace.
-	bounces bool
+	// twice means that the return before it was late and prompt too. retaken is that of its attempt.
+	twice, retaken bool
 }
 
 // grant opens an attempt, or adds a hook to the open one.
@@ -107,7 +107,8 @@ func (g *restartGrace) lengthen() {
 	}
 }
 
-func (g *restartGrace) showsBounce() bool { return g.late.bounces }
+func (g *restartGrace) wasLateTwice() bool { return g.late.twice }
+func (g *restartGrace) wasRetaken() bool   { return g.late.retaken }
 
 // deny takes a hook that finds the script failing. It gets no grace.
 func (g *restartGrace) deny(r Restart) {
@@ -195,8 +196,7 @@ func (g *restartGrace) noteLateReturn(at time.Time) {
 		return
 	}
 
-	twiceInRow := before.prompt && a.failedPromptly
-	g.late = lateReturn{hookTime: hookTime{at, a.hooks}, prompt: a.failedPromptly, bounces: twiceInRow || a.retaken}
+	g.late = lateReturn{hookTime: hookTime{at, a.hooks}, prompt: a.failedPromptly, twice: before.prompt && a.failedPromptly, retaken: a.retaken}
 }
 
 // forget ends the grace, and makes the next one the usual one.

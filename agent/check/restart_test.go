@@ -110,6 +110,12 @@ func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
 		hookEnded()
 		b.pass(10 * time.Second)
 	}
+	isRetaken := func(b bench) {
+		b.runHook()
+		b.stopProxy()
+		b.pass(8 * time.Second)
+		downFor(4)(b)
+	}
 	role := []string{"proxy"}
 
 	for name, tt := range map[string]struct {
@@ -119,25 +125,26 @@ func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
 		grace         time.Duration
 		warns         bool
 	}{
-		"on time":                   {history: downFor(4), grace: 5 * time.Second},
-		"on time, late elsewhere":   {history: downFor(4), lateElsewhere: true, grace: 5 * time.Second},
-		"late":                      {history: downFor(6), grace: 5 * time.Second},
-		"late here and elsewhere":   {history: downFor(6), lateElsewhere: true, grace: longGrace},
-		"late twice":                {history: downFor(6, 29), grace: longGrace},
-		"late three times":          {history: downFor(6, 6, 29), grace: longGrace},
-		"late twice after one hook": {history: flapsAfterOneHook, grace: 5 * time.Second},
-		"long grace has run out":    {history: downFor(58, 6, 32), lateElsewhere: true, grace: 5 * time.Second, warns: true},
-		"run out, then late":        {history: downFor(6, 6, 32, 6), grace: 5 * time.Second, warns: true},
-		"run out, then on time":     {history: downFor(6, 6, 32, 4), grace: 5 * time.Second},
-		"failed":                    {history: downFor(62), lateElsewhere: true, grace: 5 * time.Second},
-		"late twice, then on time":  {history: downFor(6, 6, 4), grace: 5 * time.Second},
-		"late, on time and late":    {history: downFor(6, 4, 6), grace: 5 * time.Second},
-		"late twice, then failed":   {history: downFor(6, 6, 62), grace: 5 * time.Second},
-		"late twice an hour ago":    {history: func(b bench) { downFor(6, 6)(b); b.pass(time.Hour) }, grace: longGrace},
-		"late twice, other hook":    {history: func(b bench) { downFor(6, 6)(b); b.runNamedHook("log"); b.pass(time.Minute) }, grace: longGrace},
-		"role, late elsewhere too":  {history: downFor(6, 6), mayCheckRole: role, lateElsewhere: true},
-		"role, on time":             {history: downFor(4), mayCheckRole: role, grace: 5 * time.Second},
-		"role, late":                {history: downFor(6), mayCheckRole: role},
+		"on time":                        {history: downFor(4), grace: 5 * time.Second},
+		"on time, late elsewhere":        {history: downFor(4), lateElsewhere: true, grace: 5 * time.Second},
+		"late":                           {history: downFor(6), grace: 5 * time.Second},
+		"late here and elsewhere":        {history: downFor(6), lateElsewhere: true, grace: longGrace},
+		"late twice":                     {history: downFor(6, 29), grace: longGrace},
+		"late three times":               {history: downFor(6, 6, 29), grace: longGrace},
+		"late twice after one hook":      {history: flapsAfterOneHook, grace: 5 * time.Second},
+		"retaken from a working partner": {history: isRetaken, grace: 5 * time.Second},
+		"long grace has run out":         {history: downFor(58, 6, 32), lateElsewhere: true, grace: 5 * time.Second, warns: true},
+		"run out, then late":             {history: downFor(6, 6, 32, 6), grace: 5 * time.Second, warns: true},
+		"run out, then on time":          {history: downFor(6, 6, 32, 4), grace: 5 * time.Second},
+		"failed":                         {history: downFor(62), lateElsewhere: true, grace: 5 * time.Second},
+		"late twice, then on time":       {history: downFor(6, 6, 4), grace: 5 * time.Second},
+		"late, on time and late":         {history: downFor(6, 4, 6), grace: 5 * time.Second},
+		"late twice, then failed":        {history: downFor(6, 6, 62), grace: 5 * time.Second},
+		"late twice an hour ago":         {history: func(b bench) { downFor(6, 6)(b); b.pass(time.Hour) }, grace: longGrace},
+		"late twice, other hook":         {history: func(b bench) { downFor(6, 6)(b); b.runNamedHook("log"); b.pass(time.Minute) }, grace: longGrace},
+		"role, late elsewhere too":       {history: downFor(6, 6), mayCheckRole: role, lateElsewhere: true},
+		"role, on time":                  {history: downFor(4), mayCheckRole: role, grace: 5 * time.Second},
+		"role, late":                     {history: downFor(6), mayCheckRole: role},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -148,7 +155,7 @@ func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
 				}
 
 				next := restartBy("restart")
-				next.MayCheckRole, next.LateElsewhere = tt.mayCheckRole, func() bool { return tt.lateElsewhere }
+				next.MayCheckRole, next.LateElsewhere = tt.mayCheckRole, func() (bool, bool) { return tt.lateElsewhere, true }
 				b.BeginRestart(next)()
 				b.stopProxy()
 				b.pass(tt.grace - 100*time.Millisecond)

@@ -74,6 +74,11 @@ func ValidUnit(name string) bool {
 	return errs == nil
 }
 
+// ProbesLoopback reports whether a probe of the script is known to go to the director itself.
+func (v *CheckScript) ProbesLoopback() bool {
+	return slices.ContainsFunc(v.probeKinds().configured(), func(k kindCheck) bool { return !k.address.IsValid() || k.address.IsLoopback() })
+}
+
 // probeOf returns a probe of the script that goes to one of some addresses, or "".
 func (v *CheckScript) probeOf(vips []netip.Addr) (kind string, vip netip.Addr) {
 	for _, k := range v.probeKinds().configured() {

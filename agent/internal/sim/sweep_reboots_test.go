@@ -99,11 +99,12 @@ func TestRebootWaitsOnlyIfTheHolderServesSomeClients(t *testing.T) {
 		preference = `command = ["/run/scripts/test", "!", "-e", "/run/preferred"]`
 	)
 	var (
-		pair      = proxyPair(recommended)
-		withUnit  = withCheck(pair, `unit = "lvs-agent.service"`, "weight = -60")
-		twoPorts  = withCheck(proxyPair(recommended, `["80"]`, `["80", "443"]`), "tcp = { port = 443 }", "weight = -60")
-		byProgram = proxyPair(recommended, probe, program, "weight = -60", "weight = -60, proves_service = true")
-		noPorts   = proxyPair(recommended, probe, program, `service_ports     = ["80"]`, "")
+		pair        = proxyPair(recommended)
+		withUnit    = withCheck(pair, `unit = "lvs-agent.service"`, "weight = -60")
+		twoPorts    = withCheck(proxyPair(recommended, `["80"]`, `["80", "443"]`), "tcp = { port = 443 }", "weight = -60")
+		withBackend = withCheck(proxyPair(recommended, `["80"]`, `["80", "443"]`), `tcp = { address = "192.0.2.21", port = 80 }`, "weight = -60")
+		byProgram   = proxyPair(recommended, probe, program, "weight = -60", "weight = -60, proves_service = true")
+		noPorts     = proxyPair(recommended, probe, program, `service_ports     = ["80"]`, "")
 
 		hang      = func(c *cluster) { c.d1.stalls.Store(true) }
 		close443  = func(c *cluster) { c.d1.closedPort.Store(443) }
@@ -121,16 +122,17 @@ func TestRebootWaitsOnlyIfTheHolderServesSomeClients(t *testing.T) {
 		prepare func(*cluster)
 		waits   bool
 	}{
-		"proxy hangs":                       {pair, hang, false},
-		"proxy hangs, and its unit runs":    {withUnit, hang, false},
-		"program check fails":               {byProgram, inject(edit.ProxySick), false},
-		"both ports are closed":             {twoPorts, inject(edit.ProxyDies), false},
-		"firewall drops the port":           {pair, drop("-p tcp --dport 80"), false},
-		"firewall drops every unknown port": {noPorts, drop("-i eth0"), false},
-		"one port is closed, one dropped":   {twoPorts, func(c *cluster) { close443(c); drop("-p tcp --dport 80")(c) }, false},
-		"no neighbor or router responds":    {pair, inject(edit.LosesRouter), false},
-		"firewall drops a virtual server":   {balancer, drop("-p tcp --dport 80"), false},
-		"every real server fails":           {balancer, func(c *cluster) { c.must(c.SetServer(model.HostAddress(21), false)) }, false},
+		"proxy hangs":                         {pair, hang, false},
+		"proxy hangs, and its unit runs":      {withUnit, hang, false},
+		"program check fails":                 {byProgram, inject(edit.ProxySick), false},
+		"both ports are closed":               {twoPorts, inject(edit.ProxyDies), false},
+		"proxy stops, and a backend responds": {withBackend, inject(edit.ProxyDies), false},
+		"firewall drops the port":             {pair, drop("-p tcp --dport 80"), false},
+		"firewall drops every unknown port":   {noPorts, drop("-i eth0"), false},
+		"one port is closed, one dropped":     {twoPorts, func(c *cluster) { close443(c); drop("-p tcp --dport 80")(c) }, false},
+		"no neighbor or router responds":      {pair, inject(edit.LosesRouter), false},
+		"firewall drops a virtual server":     {balancer, drop("-p tcp --dport 80"), false},
+		"every real server fails":             {balancer, func(c *cluster) { c.must(c.SetServer(model.HostAddress(21), false)) }, false},
 
 		"one of two ports is closed":      {twoPorts, close443, true},
 		"firewall drops one of two ports": {twoPorts, drop("-p tcp --dport 443"), true},
@@ -168,4 +170,22 @@ func TestRebootOfAHolderThatReceivesNothingDoesNotWait(t *testing.T) {
 			c.t.Errorf("the reboot waited for %s", took)
 		}
 	})
+}
+
+func TestRebootOutwaitsOnlyAShortStall(t *testing.T) {
+	for stall, waits := range map[time.Duration]bool{6 * time.Second: true, never: false} {
+		t.Run(stall.String(), func(t *testing.T) {
+			withCluster(t, 2, proxyPair(recommended), func(c *cluster) {
+				c.must(c.d2.Crash())
+				time.AfterFunc(5*time.Second, func() { c.d1.stalls.Store(true) })
+				time.AfterFunc(5*time.Second+min(stall, time.Minute), func() { c.d1.stalls.Store(false) })
+
+				began := time.Now()
+				c.d1.evacuate(forReboot)
+				if took := time.Since(began); (took > 20*time.Second) != waits {
+					c.t.Errorf("the reboot waited for %s", took)
+				}
+			})
+		})
+	}
 }

@@ -205,6 +205,27 @@ func TestFailuresOnOneHostEarnNoLongGrace(t *testing.T) {
 	}
 }
 
+func TestLateReturnOnAThirdDirectorEarnsNoLongGrace(t *testing.T) {
+	testmark.Long(t)
+	trio := proxyPair(takeoverHook, "d2 = { priority = 100 }", "d2 = { priority = 100 }, d3 = { priority = 95 }")
+	trio.trio = edit.ProxyTrio
+
+	withCluster(t, 3, trio, func(c *cluster) {
+		hookSetup{}.restartsIn(c.directors[2], 12*time.Second)
+		c.injectFor(c.d1, edit.Unplug, time.Minute)
+		c.injectFor(c.d2, edit.Unplug, time.Minute)
+		time.Sleep(3 * time.Minute)
+
+		// d2 takes over on time before each attempt of d1.
+		hookSetup{}.failsFor(c.d1, 12*time.Second, stalls)
+		c.beginFailback()
+		got := c.measure(2 * time.Minute)
+		if attempts := time.Duration(got.takeovers+1) / 2; attempts < 2 || got.outage > attempts*7*time.Second {
+			c.t.Errorf("%s; want several attempts of at most 7 s", got)
+		}
+	})
+}
+
 func (c *cluster) wantToSettle(restart time.Duration, takeovers int) {
 	got := c.measure(5 * time.Minute)
 	// A holder that resigns in vain runs its hook again, although the VIP has not moved.

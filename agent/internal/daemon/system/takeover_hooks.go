@@ -39,25 +39,41 @@ func (h TakeoverHooks) Notify(ctx context.Context, id spec.HookID, v spec.Hook, 
 			Scripts:       scripts,
 			MayCheckRole:  possibleRoleChecks(d),
 			Deadline:      time.Now().Add(remaining),
-			LateElsewhere: func() bool { return h.isLateElsewhere(context.WithoutCancel(ctx), scripts) },
+			LateElsewhere: func() (bool, bool) { return h.isLateOnPredecessor(context.WithoutCancel(ctx), id.Object, scripts) },
 		})
 		defer hookEnded()
 	}
 	return h.Host.Notifier.Notify(ctx, id, v, n)
 }
 
-// isLateElsewhere reports whether one of some check scripts outlasted the usual grace after another director's last takeover.
-func (h TakeoverHooks) isLateElsewhere(ctx context.Context, scripts []string) bool {
+// isLateOnPredecessor implements check.Restart.LateElsewhere. A third director that was late once shows nothing about this move.
+func (h TakeoverHooks) isLateOnPredecessor(ctx context.Context, instance string, scripts []string) (late, known bool) {
 	ctx, cancel := context.WithTimeout(ctx, partnerReadTimeout)
 	defer cancel()
 
-	for _, other := range h.Others(ctx) {
-		isLate := func(name string) bool { return other.CheckScripts[name].Status.Late }
-		if other != nil && slices.ContainsFunc(scripts, isLate) {
-			return true
+	previous := predecessor(h.Others(ctx), instance)
+	if previous == nil {
+		return false, false
+	}
+	return slices.ContainsFunc(scripts, func(name string) bool { return previous.CheckScripts[name].Status.Late }), true
+}
+
+// predecessor returns the director that still is active, or else the one whose instance has changed its state last, or nil.
+func predecessor(others serving.Cluster, instance string) (last *spec.Snapshot) {
+	for _, other := range others {
+		if other == nil {
+			continue
+		}
+
+		switch v, isMember := other.VRRPInstances[instance]; {
+		case !isMember:
+		case v.Status.State == spec.InstanceActive:
+			return other
+		case last == nil || v.Status.Since.After(last.VRRPInstances[instance].Status.Since):
+			last = other
 		}
 	}
-	return false
+	return last
 }
 
 // Busy reports whether the hooks of an instance are running, or a restart that is known to outlast them may be.

@@ -61,10 +61,13 @@ func (h Host) serviceChecks(instance string) (all []serviceCheck) {
 	return all
 }
 
-// allFail judges by the checks that use the service, if there are any. The others pass while it hangs.
+// allFail judges by the checks that show the most. A unit passes while its service hangs, and a probe of another address may
+// test a backend.
 func allFail(checks []serviceCheck) bool {
-	if slices.ContainsFunc(checks, serviceCheck.usesService) {
-		checks = slices.DeleteFunc(slices.Clone(checks), func(c serviceCheck) bool { return !c.usesService() })
+	for _, isBetter := range []func(serviceCheck) bool{serviceCheck.usesService, serviceCheck.usesLocalService} {
+		if slices.ContainsFunc(checks, isBetter) {
+			checks = slices.DeleteFunc(slices.Clone(checks), func(c serviceCheck) bool { return !isBetter(c) })
+		}
 	}
 
 	mayPass := func(c serviceCheck) bool { return !c.fails() }
@@ -76,6 +79,10 @@ func (c serviceCheck) usesService() bool {
 	isProgram := len(c.script.Command) > 0 || c.script.Content != ""
 	isProbe := c.script.HasProbes() && c.script.Ping == nil
 	return isProgram || isProbe
+}
+
+func (c serviceCheck) usesLocalService() bool {
+	return c.usesService() && (!c.script.HasProbes() || c.script.ProbesLoopback())
 }
 
 // fails is false for a response such as 404, after which only the check may be wrong.
