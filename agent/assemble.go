@@ -89,7 +89,7 @@ func (a *Agent) assembleCommits() {
 		a.applier.Committed(d, changes)
 		s.Discovery.Committed(changes)
 		s.Hooks.Committed(d, changes)
-		s.Confirmer.Committed(d, changes)
+		s.Probation.Committed(d, changes)
 		s.Events.Publish(system.SpecChanges(d, changes, entry)...)
 	})
 }

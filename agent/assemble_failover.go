@@ -48,7 +48,7 @@ func (a *Agent) assembleFailover() {
 
 	// These follow up on a move.
 	a.assembleDrains()
-	a.assembleConfirmer()
+	a.assembleProbation()
 }
 
 // assemblePartners constructs the components that read this director and the others.
@@ -321,17 +321,17 @@ func (a *Agent) assembleDrains() {
 	})
 }
 
-// assembleConfirmer constructs the component that undoes a move to a director that does not serve.
-func (a *Agent) assembleConfirmer() {
+// assembleProbation constructs the component that undoes a move to a director that does not serve.
+func (a *Agent) assembleProbation() {
 	s := a.sys
 
-	s.Confirmer = moves.New(moves.Config{
+	s.Probation = moves.New(moves.Config{
 		Name:            s.Config.Name,
 		Running:         s.Running,
 		LocalService:    a.reporter.LocalService,
 		HooksBusy:       system.TakeoverHooks{System: s}.Busy,
 		Working:         s.Witness.Working,
-		Probe:           s.Witness.Confirm,
+		Probe:           s.Witness.ProbeMove,
 		Clients:         s.Host.Clients,
 		Partners:        s.Partners.Known,
 		ReturnObstacles: s.Gate.ReturnObstacles,

@@ -61,7 +61,7 @@ func (r routers) resign(ctx context.Context, name string, cause rules.Cause) (*m
 		return nil, err
 	}
 
-	departure := r.sys.Confirmer.Depart(name, caveat)
+	departure := r.sys.Probation.Depart(name, caveat)
 	err := r.sys.Engine.Failover(ctx, name)
 
 	// A failover continues without its caller, and then still has to be confirmed.
@@ -80,7 +80,7 @@ func (r routers) requireSuccessor(ctx context.Context, name string, cause rules.
 }
 
 func (r routers) EndFailover(name string) error {
-	r.sys.Confirmer.Reinstate(name)
+	r.sys.Probation.Reinstate(name)
 	return asConflict(r.sys.Engine.EndFailover(name), name)
 }
 

@@ -117,7 +117,7 @@ func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { return a.sys.Discovery.Run(ctx) })
 	parts.Go(func() error { return a.sys.Monitor.Run(ctx) })
 	parts.Go(func() error { return a.sys.Yielder.Run(ctx) })
-	parts.Go(func() error { return a.sys.Confirmer.Run(ctx) })
+	parts.Go(func() error { return a.sys.Probation.Run(ctx) })
 	parts.Go(func() error { return a.sys.Arbiter.Run(ctx) })
 	parts.Go(func() error { return a.sys.Witness.Run(ctx) })
 	parts.Go(func() error { return a.sys.Reach.Run(ctx) })

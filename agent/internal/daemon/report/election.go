@@ -20,7 +20,7 @@ func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 		if s.Claim.Exists() {
 			s.Claim.ServiceFails = r.yieldsForService(name, s.State)
 			s.Claim.NetworkFails = r.yieldsForNetwork(name)
-			s.Claim.Defers = s.Claim.Defers || r.Confirmer.FailedTakeover(name) != "" || r.Shutdown.Begun.Load()
+			s.Claim.Defers = s.Claim.Defers || r.Probation.FailedTakeover(name) != "" || r.Shutdown.Begun.Load()
 		}
 		if s.AwaitsSuccessor {
 			s.Successor = r.Gate.Successor(name)
@@ -29,7 +29,7 @@ func (r *Reporter) Election(ctx context.Context) (spec.Election, error) {
 			s.Standby = r.localHost(r.Running()).Trackers(name).Reason == spec.ReasonStandby
 		}
 		s.Promoted = promoted[name]
-		s.Baseline, s.Move = r.Confirmer.Baseline(name), r.Confirmer.Move(name)
+		s.Baseline, s.Move = r.Probation.Baseline(name), r.Probation.Move(name)
 		e.Instances[name] = s
 	}
 

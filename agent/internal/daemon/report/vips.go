@@ -26,9 +26,9 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		v.Drain = r.Drains.Status(name)
 		v.ShuttingDown, v.Reboot = r.Shutdown.Begun.Load(), r.Shutdown.RebootPhase()
 		v.PlannedPriority = r.Priorities.Of(name)
-		v.Move = r.Confirmer.Move(name)
+		v.Move = r.Probation.Move(name)
 		v.Ruling = r.Gate.Ruling(name, v.VRRPInstanceState)
-		v.FailedTakeover = r.Confirmer.FailedTakeover(name)
+		v.FailedTakeover = r.Probation.FailedTakeover(name)
 		if v.State == spec.InstanceActive {
 			v.Path = r.Witness.Path(spec.KindVRRPInstance.Named(name))
 			v.WarningFields = slices.Concat(v.WarningDetails, r.Strangers.Warnings(name)).Fields()

@@ -81,7 +81,7 @@ func (r *Reporter) storeWarnings() spec.Warnings {
 	return nil
 }
 
-func (r *Reporter) takeoverWarnings() spec.Warnings { return r.Confirmer.Warnings() }
+func (r *Reporter) takeoverWarnings() spec.Warnings { return r.Probation.Warnings() }
 
 func (r *Reporter) hookWarnings() spec.Warnings { return r.Hooks.Warnings() }
 

@@ -15,8 +15,8 @@ func (s *System) Publish(events ...spec.Event) {
 	s.Events.Publish(events...)
 
 	for _, e := range events {
-		if s.Confirmer != nil {
-			s.Confirmer.Observe(e)
+		if s.Probation != nil {
+			s.Probation.Observe(e)
 		}
 		s.Tenure.Note(e)
 		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {

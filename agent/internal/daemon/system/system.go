@@ -78,7 +78,7 @@ type System struct {
 	Gate      *readiness.Gate
 	Arbiter   *succession.Arbiter
 	Yielder   *readiness.Yielder
-	Confirmer *moves.Confirmer
+	Probation *moves.Probation
 	Monitor   *readiness.Monitor
 	Relay     *relay.Relay
 	Strangers *stranger.Watcher

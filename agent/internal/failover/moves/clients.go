@@ -9,12 +9,12 @@ import (
 // clientsByEndpoint has the remote ends of the TCP connections to this director's own programs.
 type clientsByEndpoint = map[netip.AddrPort][]netip.AddrPort
 
-func (c *Confirmer) listClients(_ context.Context, endpoints []netip.AddrPort) clientsByEndpoint {
-	if c.config.Clients == nil {
+func (p *Probation) listClients(_ context.Context, endpoints []netip.AddrPort) clientsByEndpoint {
+	if p.config.Clients == nil {
 		return nil
 	}
 
-	clients, _ := c.config.Clients(endpoints) // without them, only the witness counts
+	clients, _ := p.config.Clients(endpoints) // without them, only the witness counts
 	return clients
 }
 

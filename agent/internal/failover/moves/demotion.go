@@ -21,19 +21,19 @@ type Ledger interface {
 }
 
 // FailedTakeover returns the evidence for which an instance is demoted, or "".
-func (c *Confirmer) FailedTakeover(instance string) string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.demotions[instance]
+func (p *Probation) FailedTakeover(instance string) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.demotions[instance]
 }
 
 // Warnings reports the demotions.
-func (c *Confirmer) Warnings() (all spec.Warnings) {
-	for _, d := range c.listDemotions() {
+func (p *Probation) Warnings() (all spec.Warnings) {
+	for _, d := range p.listDemotions() {
 		all = append(all, spec.Warning{
 			Code:    spec.WarningTakeoverFailed,
 			Object:  spec.KindVRRPInstance.Named(d.Instance),
-			Message: "a move to " + c.config.Name + " was undone, so it takes over only from a failed director (" + d.Evidence + ")",
+			Message: "a move to " + p.config.Name + " was undone, so it takes over only from a failed director (" + d.Evidence + ")",
 			Fix:     spec.FixFailedTakeover(d.Instance),
 		})
 	}
@@ -41,22 +41,22 @@ func (c *Confirmer) Warnings() (all spec.Warnings) {
 }
 
 // Reinstate ends the demotion of an instance and its sync group.
-func (c *Confirmer) Reinstate(instance string) { c.reinstate(c.config.Running().GroupOf(instance)) }
+func (p *Probation) Reinstate(instance string) { p.reinstate(p.config.Running().GroupOf(instance)) }
 
 // Committed ends the demotions that a write may have repaired. Other writes do not count, because each further attempt of a
 // broken director costs seconds of traffic. It does not block.
-func (c *Confirmer) Committed(d spec.Desired, changes []spec.Change) {
-	for _, demotion := range c.listDemotions() {
+func (p *Probation) Committed(d spec.Desired, changes []spec.Change) {
+	for _, demotion := range p.listDemotions() {
 		if slices.ContainsFunc(changes, func(change spec.Change) bool { return affects(d, change, demotion.Instance) }) {
-			c.reinstate(d.GroupOf(demotion.Instance))
+			p.reinstate(d.GroupOf(demotion.Instance))
 		}
 	}
 
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for _, change := range changes {
 		if change.Kind == spec.KindVRRPInstance && change.Value == nil {
-			delete(c.results, change.Key)
+			delete(p.results, change.Key)
 		}
 	}
 }
@@ -78,54 +78,54 @@ func affects(d spec.Desired, change spec.Change, instance string) bool {
 	}
 }
 
-func (c *Confirmer) demote(group []string, evidence string) {
-	c.mu.Lock()
+func (p *Probation) demote(group []string, evidence string) {
+	p.mu.Lock()
 	for _, name := range group {
-		c.demotions[name] = evidence
+		p.demotions[name] = evidence
 	}
-	c.mu.Unlock()
+	p.mu.Unlock()
 
-	c.config.Changed()
-	c.post(c.saveDemotions)
+	p.config.Changed()
+	p.post(p.saveDemotions)
 }
 
-func (c *Confirmer) reinstate(group []string) {
-	c.mu.Lock()
-	before := len(c.demotions)
-	maps.DeleteFunc(c.demotions, func(name, _ string) bool { return slices.Contains(group, name) })
-	changed := len(c.demotions) < before
-	c.mu.Unlock()
+func (p *Probation) reinstate(group []string) {
+	p.mu.Lock()
+	before := len(p.demotions)
+	maps.DeleteFunc(p.demotions, func(name, _ string) bool { return slices.Contains(group, name) })
+	changed := len(p.demotions) < before
+	p.mu.Unlock()
 
 	if changed {
-		c.config.Changed()
-		c.post(c.saveDemotions)
+		p.config.Changed()
+		p.post(p.saveDemotions)
 	}
 }
 
-func (c *Confirmer) listDemotions() (all []Demotion) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (p *Probation) listDemotions() (all []Demotion) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 
-	for _, name := range slices.Sorted(maps.Keys(c.demotions)) {
-		all = append(all, Demotion{Instance: name, Evidence: c.demotions[name]})
+	for _, name := range slices.Sorted(maps.Keys(p.demotions)) {
+		all = append(all, Demotion{Instance: name, Evidence: p.demotions[name]})
 	}
 	return all
 }
 
-func (c *Confirmer) loadDemotions() {
-	stored, err := c.config.Ledger.Entries()
+func (p *Probation) loadDemotions() {
+	stored, err := p.config.Ledger.Entries()
 	if err != nil {
-		c.config.Log.Warn("cannot read which takeovers have failed", "error", err)
+		p.config.Log.Warn("cannot read which takeovers have failed", "error", err)
 	}
 
 	for _, d := range stored {
-		c.demotions[d.Instance] = d.Evidence
+		p.demotions[d.Instance] = d.Evidence
 	}
 }
 
 // saveDemotions is a task of Run, so that an undo never waits for the disk.
-func (c *Confirmer) saveDemotions(context.Context) {
-	if err := c.config.Ledger.Set(c.listDemotions()...); err != nil {
-		c.config.Log.Warn("cannot store which takeovers have failed", "error", err)
+func (p *Probation) saveDemotions(context.Context) {
+	if err := p.config.Ledger.Set(p.listDemotions()...); err != nil {
+		p.config.Log.Warn("cannot store which takeovers have failed", "error", err)
 	}
 }

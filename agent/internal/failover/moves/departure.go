@@ -16,7 +16,7 @@ import (
 const (
 	// pickupTimeout is how long the two sides of a move look for each other.
 	pickupTimeout = 3 * time.Second
-	// silenceTimeout is how long a former holder waits for a successor that has begun to confirm, and no longer responds.
+	// silenceTimeout is how long a former holder waits for a successor whose probation has begun, and that no longer responds.
 	silenceTimeout = 10 * time.Second
 )
 
@@ -34,14 +34,14 @@ type Departure struct {
 
 // Depart announces the failover of an instance. For one that is not active, it returns the departure in progress, so that a
 // repeated request gets the same result, or else nil. A caveat is added to the detail of a result that is no failure.
-func (c *Confirmer) Depart(instance, caveat string) *Departure {
-	if c.config.State(instance) == spec.InstanceActive {
-		return c.depart(instance, caveat)
+func (p *Probation) Depart(instance, caveat string) *Departure {
+	if p.config.State(instance) == spec.InstanceActive {
+		return p.depart(instance, caveat)
 	}
 
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.departures[instance]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.departures[instance]
 }
 
 // Abandon ends a departure whose failover did not take place. The receiver may be nil.
@@ -68,44 +68,44 @@ func (d *Departure) Await(ctx context.Context) spec.Move {
 func (d *Departure) isOpen() bool { return d != nil && !d.returned.Load() && !d.abandoned.Load() }
 
 // Baseline returns what the successor of an instance has to serve, or nil.
-func (c *Confirmer) Baseline(instance string) *spec.MoveBaseline {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (p *Probation) Baseline(instance string) *spec.MoveBaseline {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 
-	if d := c.departures[instance]; d.isOpen() && len(d.baseline.Endpoints) > 0 {
+	if d := p.departures[instance]; d.isOpen() && len(d.baseline.Endpoints) > 0 {
 		return &d.baseline
 	}
 	return nil
 }
 
-func (c *Confirmer) depart(instance, caveat string) *Departure {
-	d := &Departure{group: c.config.Running().GroupOf(instance), caveat: caveat, done: make(chan struct{})}
-	d.baseline = spec.MoveBaseline{Began: time.Now().Round(0), Endpoints: c.served(d.group)}
+func (p *Probation) depart(instance, caveat string) *Departure {
+	d := &Departure{group: p.config.Running().GroupOf(instance), caveat: caveat, done: make(chan struct{})}
+	d.baseline = spec.MoveBaseline{Began: time.Now().Round(0), Endpoints: p.served(d.group)}
 
-	c.mu.Lock()
-	if begun := c.departures[instance]; begun.isOpen() {
-		c.mu.Unlock()
+	p.mu.Lock()
+	if begun := p.departures[instance]; begun.isOpen() {
+		p.mu.Unlock()
 		return begun
 	}
 	for _, name := range d.group {
-		c.departures[name] = d
+		p.departures[name] = d
 	}
-	c.mu.Unlock()
+	p.mu.Unlock()
 
-	c.report(d.group, spec.Move{Phase: spec.MoveConfirming, Began: d.baseline.Began})
-	c.post(func(ctx context.Context) {
-		c.workers.Go(func() { c.finish(d, c.follow(ctx, d)) })
+	p.report(d.group, spec.Move{Phase: spec.MoveConfirming, Began: d.baseline.Began})
+	p.post(func(ctx context.Context) {
+		p.workers.Go(func() { p.finish(d, p.follow(ctx, d)) })
 	})
 	return d
 }
 
 // served returns the endpoints of a baseline. It has none if this director is failing, because the move may end an outage.
-func (c *Confirmer) served(group []string) (endpoints []netip.AddrPort) {
+func (p *Probation) served(group []string) (endpoints []netip.AddrPort) {
 	for _, name := range group {
-		if c.config.LocalService(name).Verdict == spec.VerdictNo {
+		if p.config.LocalService(name).Verdict == spec.VerdictNo {
 			return nil
 		}
-		endpoints = append(endpoints, c.config.Working(name)...)
+		endpoints = append(endpoints, p.config.Working(name)...)
 	}
 
 	slices.SortFunc(endpoints, netip.AddrPort.Compare)
@@ -113,11 +113,11 @@ func (c *Confirmer) served(group []string) (endpoints []netip.AddrPort) {
 }
 
 // follow reads the partners until one of them has the result, or the VIPs are back.
-func (c *Confirmer) follow(ctx context.Context, d *Departure) spec.Move {
+func (p *Probation) follow(ctx context.Context, d *Departure) spec.Move {
 	if len(d.baseline.Endpoints) == 0 {
 		return unconfirmed("no port was known to work before the move")
 	}
-	if len(c.config.Partners()) == 0 {
+	if len(p.config.Partners()) == 0 {
 		return unconfirmed("this director knows no other one that could report the result")
 	}
 
@@ -126,17 +126,17 @@ func (c *Confirmer) follow(ctx context.Context, d *Departure) spec.Move {
 	var evidence string
 	var returned time.Time
 
-	for time.Since(deadline) < c.elections.delay() && pause(ctx, began) {
+	for time.Since(deadline) < p.elections.delay() && pause(ctx, began) {
 		if d.abandoned.Load() {
 			return unconfirmed("no director took over")
 		}
 
 		// With a long advertisement interval, the takeover itself takes a while.
-		if c.config.State(d.group[0]) == spec.InstanceInitialize {
+		if p.config.State(d.group[0]) == spec.InstanceInitialize {
 			deadline = time.Now().Add(pickupTimeout)
 		}
 
-		for _, successor := range c.elections.since(ctx, began, d.group[0]) {
+		for _, successor := range p.elections.since(ctx, began, d.group[0]) {
 			switch m := successor.Move; {
 			case !m.Began.Equal(d.baseline.Began):
 				// That director has no part in this move.
@@ -166,16 +166,16 @@ func (c *Confirmer) follow(ctx context.Context, d *Departure) spec.Move {
 	return spec.Move{Phase: spec.MoveUndone, Detail: cmp.Or(evidence, "the successor lost the VIPs again before it served them")}
 }
 
-func (c *Confirmer) finish(d *Departure, result spec.Move) {
+func (p *Probation) finish(d *Departure, result spec.Move) {
 	result.Began = d.baseline.Began
 	if d.caveat != "" && !result.Failed() {
 		result.Detail = strings.TrimPrefix(result.Detail+"; WARNING: "+d.caveat, "; ")
 	}
-	c.report(d.group, result)
+	p.report(d.group, result)
 
-	c.mu.Lock()
-	maps.DeleteFunc(c.departures, func(_ string, other *Departure) bool { return other == d })
-	c.mu.Unlock()
+	p.mu.Lock()
+	maps.DeleteFunc(p.departures, func(_ string, other *Departure) bool { return other == d })
+	p.mu.Unlock()
 
 	d.result = result
 	close(d.done)

@@ -42,25 +42,25 @@ func (s streak) isConclusive() bool {
 
 // judge probes until every endpoint has worked once, or a failure has lasted. An endpoint that has worked gets no further
 // probes, so they cannot run into a rate limit.
-func (c *Confirmer) judge(ctx context.Context, a *arrival, baseline []netip.AddrPort) spec.Move {
+func (p *Probation) judge(ctx context.Context, a *arrival, baseline []netip.AddrPort) spec.Move {
 	open := slices.Clone(baseline)
 	began := time.Now()
 	var failures streak
 
 	for !a.ended.Load() {
 		round := time.Now()
-		answers := c.probes.get(ctx, open)
+		answers := p.probes.get(ctx, open)
 		open = slices.DeleteFunc(open, func(e netip.AddrPort) bool { return answers[e].Verdict == spec.VerdictYes })
 
-		evidence := cmp.Or(c.failedHook(a.group), failedProbe(open, answers))
+		evidence := cmp.Or(p.failedHook(a.group), failedProbe(open, answers))
 		failures = failures.extend(evidence != "", round)
 		switch {
 		case failures.isConclusive():
-			return c.conclude(ctx, a, open, answers)
+			return p.conclude(ctx, a, open, answers)
 		case evidence != "":
 			// The failure may still pass.
 		case len(open) == 0:
-			return spec.Move{Phase: spec.MoveConfirmed, Detail: "director " + c.config.Name + " accepts connections to " + list(baseline)}
+			return spec.Move{Phase: spec.MoveConfirmed, Detail: "director " + p.config.Name + " accepts connections to " + list(baseline)}
 		case time.Since(began) >= failureTime:
 			return unconfirmed(cmp.Or(answers[open[0]].Detail, "no witness can probe "+list(open)))
 		}
@@ -70,13 +70,13 @@ func (c *Confirmer) judge(ctx context.Context, a *arrival, baseline []netip.Addr
 		}
 	}
 
-	return unconfirmed("director " + c.config.Name + " is no longer active")
+	return unconfirmed("director " + p.config.Name + " is no longer active")
 }
 
 // conclude returns the result of a failure that has lasted. New clients outweigh the witness: a filter in the network may
 // block only its probes, and a busy program accepts only some connections.
-func (c *Confirmer) conclude(ctx context.Context, a *arrival, open []netip.AddrPort, answers map[netip.AddrPort]spec.Answer) spec.Move {
-	clients := c.clients.get(ctx, open)
+func (p *Probation) conclude(ctx context.Context, a *arrival, open []netip.AddrPort, answers map[netip.AddrPort]spec.Answer) spec.Move {
+	clients := p.clients.get(ctx, open)
 
 	// A witness that is wrong about one port of a VIP proves nothing about its idle ports.
 	reached := map[netip.Addr]bool{}
@@ -91,7 +91,7 @@ func (c *Confirmer) conclude(ctx context.Context, a *arrival, open []netip.AddrP
 		return answers[e].Reason != spec.ReasonWrongSource && reached[e.Addr()]
 	})
 
-	if evidence := cmp.Or(c.failedHook(a.group), failedProbe(unserved, answers)); evidence != "" {
+	if evidence := cmp.Or(p.failedHook(a.group), failedProbe(unserved, answers)); evidence != "" {
 		return spec.Move{Phase: spec.MoveFailed, Detail: evidence}
 	}
 	if failure := failedProbe(open, answers); failure != "" {
@@ -102,9 +102,9 @@ func (c *Confirmer) conclude(ctx context.Context, a *arrival, open []netip.AddrP
 
 // failedHook describes a hook that has to succeed and has not, or returns "". A witness may reach the VIPs without the
 // floating address or the route that such a hook moves.
-func (c *Confirmer) failedHook(group []string) string {
+func (p *Probation) failedHook(group []string) string {
 	for _, name := range group {
-		if local := c.config.LocalService(name); local.Verdict == spec.VerdictNo && local.Reason == spec.ReasonHookFails {
+		if local := p.config.LocalService(name); local.Verdict == spec.VerdictNo && local.Reason == spec.ReasonHookFails {
 			return local.Detail
 		}
 	}
@@ -121,14 +121,14 @@ func failedProbe(endpoints []netip.AddrPort, answers map[netip.AddrPort]spec.Ans
 }
 
 // probeAll makes one round for the endpoints of all moves.
-func (c *Confirmer) probeAll(ctx context.Context, endpoints []netip.AddrPort) map[netip.AddrPort]spec.Answer {
+func (p *Probation) probeAll(ctx context.Context, endpoints []netip.AddrPort) map[netip.AddrPort]spec.Answer {
 	all := map[netip.AddrPort]spec.Answer{}
 	var mu sync.Mutex
 
 	var requests sync.WaitGroup
 	for chunk := range slices.Chunk(endpoints, spec.MaxWitnessEndpoints) {
 		requests.Go(func() {
-			answers := c.config.Probe(ctx, chunk)
+			answers := p.config.Probe(ctx, chunk)
 
 			mu.Lock()
 			defer mu.Unlock()

@@ -29,9 +29,9 @@ func (w *Witness) Working(instance string) (all []netip.AddrPort) {
 	return slices.Compact(all)
 }
 
-// Confirm probes endpoints that worked on the former holder, once each. No means that one fails although the witness reaches
+// ProbeMove probes endpoints that worked on the former holder, once each. No means that one fails although the witness reaches
 // this director, and no rate limit explains that. A lost packet can cause it, so the caller has to repeat the call.
-func (w *Witness) Confirm(ctx context.Context, endpoints []netip.AddrPort) map[netip.AddrPort]spec.Answer {
+func (w *Witness) ProbeMove(ctx context.Context, endpoints []netip.AddrPort) map[netip.AddrPort]spec.Answer {
 	targets := slices.DeleteFunc(w.targets(w.director.Running()), func(t target) bool {
 		return t.unfit != "" || !slices.Contains(endpoints, t.endpoint)
 	})

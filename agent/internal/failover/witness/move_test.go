@@ -27,11 +27,11 @@ func TestConfirmationWithThreeDirectors(t *testing.T) {
 		f.partners, f.results = spec.Partners{"d2": "", "d3": ""}, test.before
 
 		run(t, f, func(t *testing.T, w *Witness) {
-			w.Confirm(t.Context(), []netip.AddrPort{endpoint})
+			w.ProbeMove(t.Context(), []netip.AddrPort{endpoint})
 			f.after(0, func() { f.results = test.after })
 
 			began := time.Now()
-			got := w.Confirm(t.Context(), []netip.AddrPort{endpoint})[endpoint]
+			got := w.ProbeMove(t.Context(), []netip.AddrPort{endpoint})[endpoint]
 			if took := time.Since(began); got.Verdict != test.want || took >= requestTimeout {
 				t.Errorf("%s: got %+v after %s, want %s without a timeout", name, got, took, test.want)
 			}

@@ -57,7 +57,7 @@ func TestFailureOnANewHolderNeedsTheControl(t *testing.T) {
 		f.results["d2"], f.host = test.seen, test.host
 		run(t, f, func(t *testing.T, w *Witness) {
 			time.Sleep(deadline)
-			path, move := w.Path(web), w.Confirm(t.Context(), []netip.AddrPort{endpoint})[endpoint]
+			path, move := w.Path(web), w.ProbeMove(t.Context(), []netip.AddrPort{endpoint})[endpoint]
 			if path.Verdict != test.want || move.Verdict != test.want {
 				t.Errorf("%s: path %+v and move %+v, want %s", name, path, move, test.want)
 			}

@@ -1,4 +1,4 @@
-// Package moves confirms that a director serves the VIPs that it has taken by a failover or a preemption, and otherwise
+// Package moves puts a director on probation after it has taken VIPs by a failover or a preemption. If it does not serve, it
 // returns them. docs/decisions/confirmed-moves.md has the design.
 package moves
 
@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Config is what a Confirmer needs. All fields but Clients are required.
+// Config is what a Probation needs. All fields but Clients are required.
 type Config struct {
 	// Name is this director's name.
 	Name    string
@@ -24,7 +24,7 @@ type Config struct {
 	// HooksBusy is the method Busy of system.TakeoverHooks.
 	HooksBusy func(spec.Subject) bool
 
-	// Working and Probe are the methods Working and Confirm of witness.Witness.
+	// Working and Probe are the methods Working and ProbeMove of witness.Witness.
 	Working func(instance string) []netip.AddrPort
 	Probe   func(context.Context, []netip.AddrPort) map[netip.AddrPort]spec.Answer
 	// Clients is sockdiag.Clients.
@@ -44,11 +44,11 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Confirmer has both sides of a move. The former holder publishes a baseline, and waits. The successor reads that baseline,
+// Probation has both sides of a move. The former holder publishes a baseline, and waits. The successor reads that baseline,
 // decides, and publishes the result. Neither does any work between moves.
 //
 // The members of a sync group share one departure or arrival, which has one goroutine.
-type Confirmer struct {
+type Probation struct {
 	config    Config
 	wake      chan struct{}
 	elections elections
@@ -68,9 +68,9 @@ type Confirmer struct {
 	demotions  map[string]string
 }
 
-// New returns a Confirmer with the demotions that the previous agent has stored.
-func New(config Config) *Confirmer {
-	c := &Confirmer{
+// New returns a Probation with the demotions that the previous agent has stored.
+func New(config Config) *Probation {
+	p := &Probation{
 		config:     config,
 		wake:       make(chan struct{}, 1),
 		departures: map[string]*Departure{},
@@ -78,29 +78,29 @@ func New(config Config) *Confirmer {
 		results:    map[string]spec.Move{},
 		demotions:  map[string]string{},
 	}
-	c.elections = elections{partners: config.Partners, read: config.Election, workers: &c.workers, latest: map[string]reading{}}
-	c.probes.lookUp = c.probeAll
-	c.clients.lookUp = c.listClients
-	c.obstacles.lookUp = config.ReturnObstacles
+	p.elections = elections{partners: config.Partners, read: config.Election, workers: &p.workers, latest: map[string]reading{}}
+	p.probes.lookUp = p.probeAll
+	p.clients.lookUp = p.listClients
+	p.obstacles.lookUp = config.ReturnObstacles
 
-	c.loadDemotions()
-	return c
+	p.loadDemotions()
+	return p
 }
 
 // Run works until the context is done.
-func (c *Confirmer) Run(ctx context.Context) error {
-	defer c.workers.Wait()
+func (p *Probation) Run(ctx context.Context) error {
+	defer p.workers.Wait()
 
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case <-c.wake:
+		case <-p.wake:
 		}
 
-		c.mu.Lock()
-		tasks := c.tasks
-		c.tasks = nil
-		c.mu.Unlock()
+		p.mu.Lock()
+		tasks := p.tasks
+		p.tasks = nil
+		p.mu.Unlock()
 
 		for _, task := range tasks {
 			task(ctx)
@@ -109,53 +109,53 @@ func (c *Confirmer) Run(ctx context.Context) error {
 	return nil
 }
 
-func (c *Confirmer) post(task func(context.Context)) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (p *Probation) post(task func(context.Context)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 
-	c.tasks = append(c.tasks, task)
-	goroutine.Wake(c.wake)
+	p.tasks = append(p.tasks, task)
+	goroutine.Wake(p.wake)
 }
 
 // Observe takes each event of this director. It does not block.
-func (c *Confirmer) Observe(e spec.Event) {
+func (p *Probation) Observe(e spec.Event) {
 	if e.Kind != spec.KindVRRPInstance || e.Type != spec.EventStateChanged {
 		return
 	}
 
 	switch from, to := spec.InstanceState(e.State.From), spec.InstanceState(e.State.To); {
 	case from == spec.InstanceBackup && to == spec.InstanceActive:
-		c.post(func(ctx context.Context) { c.arrive(ctx, e.Name) })
+		p.post(func(ctx context.Context) { p.arrive(ctx, e.Name) })
 	case from == spec.InstanceActive && to != spec.InstanceActive:
-		c.post(func(context.Context) {
-			c.endArrival(e.Name)
+		p.post(func(context.Context) {
+			p.endArrival(e.Name)
 
 			// An instance that resigns goes to initialize or fault instead.
 			if preempted := to == spec.InstanceBackup; preempted {
-				c.depart(e.Name, "")
+				p.depart(e.Name, "")
 			}
 		})
 	}
 }
 
 // Move returns the result of an instance's latest failover or preemption.
-func (c *Confirmer) Move(instance string) spec.Move {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.results[instance]
+func (p *Probation) Move(instance string) spec.Move {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.results[instance]
 }
 
 // report publishes the phase of a move. A final phase never replaces a later move.
-func (c *Confirmer) report(group []string, m spec.Move) {
-	c.mu.Lock()
+func (p *Probation) report(group []string, m spec.Move) {
+	p.mu.Lock()
 	for _, name := range group {
-		if m.Phase == spec.MoveConfirming || c.results[name].Began.Equal(m.Began) {
-			c.results[name] = m
+		if m.Phase == spec.MoveConfirming || p.results[name].Began.Equal(m.Began) {
+			p.results[name] = m
 		}
 	}
-	c.mu.Unlock()
+	p.mu.Unlock()
 
-	c.config.Changed()
+	p.config.Changed()
 }
 
 // The limits of a pause.

@@ -42,7 +42,7 @@ type pair struct {
 	scene
 	desired   spec.Desired
 	began     time.Time
-	directors map[string]*Confirmer
+	directors map[string]*Probation
 
 	mu     sync.Mutex
 	holder string
@@ -64,7 +64,7 @@ func newPair(t *testing.T, s scene) *pair {
 	instance := spec.VRRPInstance{SyncGroup: "all", VirtualAddresses: []netip.Prefix{netip.PrefixFrom(endpoint.Addr(), 24)}}
 	p := &pair{scene: s, began: time.Now(), holder: "a"}
 	p.desired.VRRPInstances = map[string]spec.VRRPInstance{"inside": instance, "web": instance}
-	p.directors = map[string]*Confirmer{"a": New(p.config("a", "b")), "b": New(p.config("b", "a"))}
+	p.directors = map[string]*Probation{"a": New(p.config("a", "b")), "b": New(p.config("b", "a"))}
 
 	var running sync.WaitGroup
 	for _, c := range p.directors {
