@@ -73,7 +73,13 @@ func (a *Agent) assemblePartners() {
 
 func (a *Agent) newDefaultRouteTracker() *defaultroute.Tracker {
 	return &defaultroute.Tracker{
-		Read:    a.sys.Host.DefaultRoutes,
+		Read: a.sys.Host.DefaultRoutes,
+		VIPs: func() (all []netip.Addr) {
+			for vip := range a.sys.Running().InstanceVIPs() {
+				all = append(all, vip)
+			}
+			return all
+		},
 		Boot:    a.sys.Host.Settings.BootID,
 		Ledger:  store.LedgerOf[defaultroute.Record](a.sys.Store, ledgerGateways),
 		Changed: a.invalidateSnapshot,

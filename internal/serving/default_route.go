@@ -1,6 +1,7 @@
 package serving
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -81,6 +82,10 @@ func (g routeGap) problem() spec.Warning {
 		Message: fmt.Sprintf("it holds a VIP and has lost its %s default route, while %s has one, so clients behind a router may get no response",
 			g.family, g.partner),
 	}
+	if g.route.NoCarrier {
+		w.Message += ": " + cmp.Or(g.route.Interface, "each interface of the route") + " has no carrier"
+		return w.InspectWith("check the cable and the switch port", "ip link")
+	}
 	if !g.route.Via.IsValid() || g.route.Interface == "" {
 		return w.InspectWith("restore the route from the host's network configuration", g.family.IPCommand()+" route")
 	}
@@ -96,11 +101,16 @@ func (g routeGap) advice() spec.Warning {
 	if g.route.State == spec.DefaultRouteLost {
 		lacks = "has lost its"
 	}
+	fix := "check the host's network configuration"
+	if g.route.NoCarrier {
+		fix = "restore the carrier of " + cmp.Or(g.route.Interface, "the route's interfaces")
+	}
+
 	return spec.Warning{
 		Code:     spec.WarningDefaultRouteDiffers,
 		Director: g.director,
 		Object:   spec.Subject{Name: "director " + g.director},
 		Message:  fmt.Sprintf("it %s %s default route, while %s has one (virtual routes do not count)", lacks, g.family, g.partner),
-		Fix:      "if it has to reach clients behind a router, check the host's network configuration",
+		Fix:      "if it has to reach clients behind a router, " + fix,
 	}
 }

@@ -3,6 +3,7 @@ package serving_test
 import (
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -23,6 +24,15 @@ func TestReport_DefaultRoutes(t *testing.T) {
 			VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {VRRPInstanceState: spec.VRRPInstanceState{State: state}}},
 		})
 		return spec.ClusterDirector{Name: name, Snapshot: &s}
+	}
+
+	// Adding a route that still exists would fail.
+	unplugged := spec.DefaultRoutes{spec.IPv4: {
+		State: spec.DefaultRouteLost, Via: netip.MustParseAddr("192.0.2.1"), Interface: "eth1", NoCarrier: true,
+	}}
+	found := serving.Report([]spec.ClusterDirector{director("d1", spec.InstanceActive, unplugged), director("d2", spec.InstanceBackup, has)}).Problems
+	if len(found) != 1 || !strings.HasSuffix(found[0].Message, "eth1 has no carrier") || found[0].Step.Command != "ip link" {
+		t.Errorf("without a carrier: %+v", found)
 	}
 
 	for name, c := range map[string]struct {

@@ -93,7 +93,7 @@ type Host struct {
 	RouteObstacles func(routes []spec.VirtualRoute, vips []netip.Prefix) []spec.RouteError
 
 	// These four are methods of neighbor.Kernel, and nil on other hosts.
-	DefaultRoutes       func() (spec.DefaultRoutes, error)
+	DefaultRoutes       func(vips []netip.Addr, former spec.DefaultRoutes) (spec.DefaultRoutes, error)
 	RecentNeighbors     func(iface string) ([]netip.Addr, error)
 	UnresolvedNeighbors func(iface string) int
 	UseOwnSource        func(interfaces map[spec.Family][]string) error

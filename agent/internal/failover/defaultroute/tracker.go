@@ -4,6 +4,7 @@ package defaultroute
 
 import (
 	"maps"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -12,6 +13,9 @@ import (
 
 // lostAfter outlasts a network manager that deletes a route and adds it again.
 const lostAfter = 2 * time.Second
+
+// carrierLostAfter outlasts a link that renegotiates.
+const carrierLostAfter = 5 * time.Second
 
 // Record is a default route that the host has had. An operator may restart the agent during the outage, so it is stored.
 type Record struct {
@@ -29,7 +33,8 @@ type Ledger interface {
 // Tracker follows the default routes. It has no loop of its own.
 type Tracker struct {
 	// Read is nil on a host without routes.
-	Read   func() (spec.DefaultRoutes, error)
+	Read   func(vips []netip.Addr, former spec.DefaultRoutes) (spec.DefaultRoutes, error)
+	VIPs   func() []netip.Addr
 	Boot   string
 	Ledger Ledger
 	// Changed is called when the result of Routes has changed.
@@ -59,12 +64,12 @@ func (t *Tracker) Observe() {
 	}
 	defer t.observing.Unlock()
 
-	current, err := t.Read()
-	if err != nil {
-		return // the next call tries again
-	}
 	if t.had == nil {
 		t.load()
+	}
+	current, err := t.Read(t.VIPs(), t.had)
+	if err != nil {
+		return // the next call tries again
 	}
 
 	stored := maps.Clone(t.had)
@@ -79,8 +84,11 @@ func (t *Tracker) Observe() {
 }
 
 func (t *Tracker) judge(family spec.Family, current spec.DefaultRoute) spec.DefaultRoute {
+	// A route without a carrier shows that the host should have one, even if the agent has never seen it work.
+	if current.State == spec.DefaultRoutePresent || current.NoCarrier {
+		t.had[family] = spec.DefaultRoute{State: spec.DefaultRoutePresent, Via: current.Via, Interface: current.Interface}
+	}
 	if current.State == spec.DefaultRoutePresent {
-		t.had[family] = spec.DefaultRoute{State: current.State, Via: current.Via, Interface: current.Interface}
 		delete(t.missingSince, family)
 		return current
 	}
@@ -92,8 +100,13 @@ func (t *Tracker) judge(family spec.Family, current spec.DefaultRoute) spec.Defa
 	if t.missingSince[family].IsZero() {
 		t.missingSince[family] = time.Now()
 	}
-	if time.Since(t.missingSince[family]) >= lostAfter {
-		former.State = spec.DefaultRouteLost
+
+	grace := lostAfter
+	if current.NoCarrier {
+		grace = carrierLostAfter
+	}
+	if time.Since(t.missingSince[family]) >= grace {
+		former.State, former.NoCarrier = spec.DefaultRouteLost, current.NoCarrier
 	}
 	former.Virtual = current.Virtual
 	return former

@@ -1,8 +1,9 @@
 package neighbor
 
 import (
-	"maps"
+	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -13,46 +14,101 @@ import (
 // virtualRouteProtocol is how package link marks virtual routes.
 const virtualRouteProtocol = 112
 
-// DefaultRoutes returns the default routes of the main table, each present or absent. It shares its listing with Routers.
-func (k *Kernel) DefaultRoutes() (spec.DefaultRoutes, error) {
-	c := &k.routes
+// defaultRoute is a default route of any table.
+type defaultRoute struct {
+	family, table int
+	via           netip.Addr
+	iface         string
+	virtual       bool
+	noCarrier     bool
+}
+
+// DefaultRoutes returns the default route that responses from the VIPs can take, present or absent. former has the last
+// routes that were present. It shares its listing with Routers.
+func (k *Kernel) DefaultRoutes(vips []netip.Addr, former spec.DefaultRoutes) (spec.DefaultRoutes, error) {
+	listed, err := k.routes.defaultRoutes()
+	if err != nil {
+		return nil, err
+	}
+
+	all := spec.DefaultRoutes{}
+	for family, number := range map[spec.Family]int{spec.IPv4: netlink.FAMILY_V4, spec.IPv6: netlink.FAMILY_V6} {
+		var usable, elsewhere []defaultRoute
+		for _, r := range listed {
+			switch {
+			case r.family != number:
+			case r.table == unix.RT_TABLE_MAIN:
+				usable = append(usable, r)
+			default:
+				elsewhere = append(elsewhere, r)
+			}
+		}
+
+		// Few hosts get here, so the rules are not worth a cache.
+		if summarize(usable).State != spec.DefaultRoutePresent && len(elsewhere) > 0 {
+			rules, err := netlink.RuleList(number)
+			if err != nil {
+				return nil, fmt.Errorf("list the routing rules: %w", err)
+			}
+			usable = append(usable, selectedBy(rules, elsewhere, vips, former[family])...)
+		}
+		all[family] = summarize(usable)
+	}
+	return all, nil
+}
+
+// defaultRoutes returns the current listing, which is replaced and never modified.
+func (c *routerCache) defaultRoutes() ([]defaultRoute, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if err := c.refresh(); err != nil {
-		return nil, err
-	}
-	return maps.Clone(c.defaults), nil
+	err := c.refresh()
+	return c.defaults, err
 }
 
-// noteDefaultRoute records a route if it is the preferred default route, which the kernel lists first.
-func noteDefaultRoute(all spec.DefaultRoutes, r netlink.Route) {
-	if r.Table != unix.RT_TABLE_MAIN || r.Type != unix.RTN_UNICAST || prefixLength(r) != 0 {
-		return
-	}
-
-	var family spec.Family
-	switch r.Family {
-	case netlink.FAMILY_V4:
-		family = spec.IPv4
-	case netlink.FAMILY_V6:
-		family = spec.IPv6
-	default:
-		return
-	}
-
-	route := all[family]
-	switch {
-	case r.Protocol == virtualRouteProtocol, r.Protocol == unix.RTPROT_KEEPALIVED:
-		route.Virtual = true
-	case route.State != spec.DefaultRoutePresent:
-		via, _ := netip.AddrFromSlice(r.Gw)
-		route.State, route.Via = spec.DefaultRoutePresent, via.Unmap()
-		if l, err := netlink.LinkByIndex(r.LinkIndex); err == nil {
-			route.Interface = l.Attrs().Name
+// summarize describes the preferred route that has a carrier, which the kernel lists first, or else one that has none.
+func summarize(routes []defaultRoute) spec.DefaultRoute {
+	best, virtual := spec.DefaultRoute{State: spec.DefaultRouteAbsent}, false
+	for _, r := range routes {
+		switch {
+		case r.virtual:
+			virtual = virtual || !r.noCarrier
+		case best.State == spec.DefaultRoutePresent:
+		case !r.noCarrier:
+			best = spec.DefaultRoute{State: spec.DefaultRoutePresent, Via: r.via, Interface: r.iface}
+		case !best.NoCarrier:
+			best.Via, best.Interface, best.NoCarrier = r.via, r.iface, true
 		}
 	}
-	all[family] = route
+
+	best.Virtual = virtual
+	return best
+}
+
+// asDefaultRoute converts a route if it is a default route.
+func asDefaultRoute(r netlink.Route) (_ defaultRoute, ok bool) {
+	if r.Type != unix.RTN_UNICAST || prefixLength(r) != 0 {
+		return defaultRoute{}, false
+	}
+
+	via, _ := netip.AddrFromSlice(r.Gw)
+	route := defaultRoute{
+		family: r.Family, table: r.Table, via: via.Unmap(), noCarrier: !hasCarrier(r),
+		virtual: r.Protocol == virtualRouteProtocol || r.Protocol == unix.RTPROT_KEEPALIVED,
+	}
+	if l, err := netlink.LinkByIndex(r.LinkIndex); err == nil {
+		route.iface = l.Attrs().Name
+	}
+	return route, true
+}
+
+// hasCarrier reports whether any hop of a route can send. The kernel keeps a route without a carrier, and only marks it.
+func hasCarrier(r netlink.Route) bool {
+	const down = unix.RTNH_F_LINKDOWN | unix.RTNH_F_DEAD
+	if len(r.MultiPath) == 0 {
+		return r.Flags&down == 0
+	}
+	return slices.ContainsFunc(r.MultiPath, func(hop *netlink.NexthopInfo) bool { return hop.Flags&down == 0 })
 }
 
 func prefixLength(r netlink.Route) (bits int) {

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rtwatch"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // listingShare limits listing the routes to a small part of the time, because a host may have a full BGP table.
@@ -22,7 +21,7 @@ const listingShare, maxListingAge = 200, 30 * time.Second
 type routerCache struct {
 	mu       sync.Mutex
 	byIndex  map[int][]netip.Addr
-	defaults spec.DefaultRoutes
+	defaults []defaultRoute
 	expires  time.Time
 	// changes is nil before the first listing.
 	changes *rtwatch.Subscription
@@ -69,8 +68,7 @@ func (c *routerCache) refresh() (err error) {
 	began := time.Now()
 	outdated := began.After(c.expires) && c.mayHaveChanged()
 	if outdated || c.byIndex == nil {
-		c.defaults = spec.DefaultRoutes{spec.IPv4: {State: spec.DefaultRouteAbsent}, spec.IPv6: {State: spec.DefaultRouteAbsent}}
-		if c.byIndex, err = listRouters(c.defaults); err != nil {
+		if c.byIndex, c.defaults, err = listRouters(); err != nil {
 			return fmt.Errorf("list the routes: %w", err)
 		}
 		c.expires = began.Add(min(listingShare*time.Since(began), maxListingAge))
@@ -78,8 +76,8 @@ func (c *routerCache) refresh() (err error) {
 	return nil
 }
 
-// listRouters returns the routers by interface index, and adds the default routes to found.
-func listRouters(found spec.DefaultRoutes) (map[int][]netip.Addr, error) {
+// listRouters returns the routers by interface index, and the default routes of all tables.
+func listRouters() (_ map[int][]netip.Addr, found []defaultRoute, _ error) {
 	defaults, others := map[int][]netip.Addr{}, map[int][]netip.Addr{}
 	add := func(index int, gateway net.IP, via netlink.Destination, isDefault bool) {
 		if via, ok := via.(*netlink.Via); ok {
@@ -101,7 +99,9 @@ func listRouters(found spec.DefaultRoutes) (map[int][]netip.Addr, error) {
 
 	anyTable := &netlink.Route{Table: unix.RT_TABLE_UNSPEC}
 	err := netlink.RouteListFilteredIter(netlink.FAMILY_ALL, anyTable, netlink.RT_FILTER_TABLE, func(r netlink.Route) bool {
-		noteDefaultRoute(found, r)
+		if route, ok := asDefaultRoute(r); ok {
+			found = append(found, route)
+		}
 		isDefault := r.Dst == nil || r.Dst.IP.IsUnspecified()
 		add(r.LinkIndex, r.Gw, r.Via, isDefault)
 		for _, hop := range r.MultiPath {
@@ -110,7 +110,7 @@ func listRouters(found spec.DefaultRoutes) (map[int][]netip.Addr, error) {
 		return true
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	for index, routers := range others {
@@ -119,5 +119,5 @@ func listRouters(found spec.DefaultRoutes) (map[int][]netip.Addr, error) {
 		}
 		defaults[index] = append(defaults[index], slices.DeleteFunc(routers, hidden)...)
 	}
-	return defaults, nil
+	return defaults, found, nil
 }

@@ -20,10 +20,14 @@ type Groups uint32
 const (
 	Links     Groups = unix.RTMGRP_LINK
 	Addresses Groups = unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR
-	// IPv4Routes includes links and addresses, because routes disappear with those without a notification of their own.
-	IPv4Routes Groups = unix.RTMGRP_IPV4_ROUTE | unix.RTMGRP_IPV4_IFADDR | Links
-	// IPv6Routes includes links for the same reason, which applies with skip_notify_on_dev_down.
-	IPv6Routes Groups = unix.RTMGRP_IPV6_ROUTE | Links
+	// IPv4Routes includes links, addresses and nexthop objects, because routes disappear with those without a notification of their own.
+	IPv4Routes Groups = unix.RTMGRP_IPV4_ROUTE | unix.RTMGRP_IPV4_IFADDR | Links | nexthops
+	// IPv6Routes includes links and nexthop objects for the same reason, which applies with skip_notify_on_dev_down, and
+	// without nexthop_compat_mode.
+	IPv6Routes Groups = unix.RTMGRP_IPV6_ROUTE | Links | nexthops
+
+	// nexthops has no RTMGRP constant. A kernel without nexthop objects accepts the bit.
+	nexthops Groups = 1 << (unix.RTNLGRP_NEXTHOP - 1)
 )
 
 // noSocket is the descriptor of a Subscription that could not be opened, or has been closed.
