@@ -81,6 +81,7 @@ func Causes() []Cause {
 		drainUnsupported(),
 		resetUnsupported(sockdiag.Close),
 		binaryUnlocked(),
+		unitDisabled(),
 		scriptDiffers(),
 		unprotected(),
 	}

@@ -156,12 +156,12 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 
 // elsewhere are causes that have their own tests: followDoctor and managedFirewalls in servicetest, foreignTable,
 // statefulFirewall, localClients, drainUnsupported, advise in mistaketest, and the situations of monitoringtest.
-// binary_unlocked is in TestPackageScripts of servicetest, and reset_unsupported in resetUnsupported.
+// binary_unlocked and unit_disabled are in TestPackageScripts of servicetest, and reset_unsupported in resetUnsupported.
 // serving_advice only passes on the agent's verdict. The script causes need no network, and have a unit test in agent/doctor.
 func elsewhere() []string {
 	return []string{"addresses_taken", "networkd_keeps_routes", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed",
 		"firewall_tracking", "serving", "local_clients", "drain_unsupported", "serving_advice", "unprotected", "binary_unlocked",
-		"reset_unsupported", "script_breaks_failover", "script_differs"}
+		"reset_unsupported", "script_breaks_failover", "script_differs", "unit_disabled"}
 }
 
 func TestEveryCauseHasALab(t *testing.T) {

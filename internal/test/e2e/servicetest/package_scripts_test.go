@@ -18,6 +18,14 @@ func TestPackageScripts(t *testing.T) {
 	installFile(t, m, deb, "/root/lvs-agent.deb", 0o644)
 
 	t.Run("upgrade", func(t *testing.T) { testUpgradeFromUnitWithoutLock(t, m) })
+	t.Run("disabled unit", func(t *testing.T) {
+		for _, verb := range []string{"disable", "enable"} {
+			report := shell(t, m, "systemctl "+verb+" lvs-agent; lvs-agent doctor --json || [ $? = 1 ]")
+			if strings.Contains(report, `"code":"unit_disabled"`) != (verb == "disable") {
+				t.Errorf("after systemctl %s, doctor reports %s", verb, report)
+			}
+		}
+	})
 	t.Run("low memory limit", func(t *testing.T) {
 		shell(t, m, "systemctl set-property --runtime lvs-agent MemoryMax=128M; lvs-agent upgrade")
 		if !advisesLock(t, m) {
