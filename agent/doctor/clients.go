@@ -27,9 +27,7 @@ func natClients(own map[netip.Addr]string, ownsConntrack func() bool) map[netip.
 
 // ownsConntrack reports whether net.ipv4.vs.conntrack is on for source NAT, and not at the user's request.
 func (d *Director) ownsConntrack() bool {
-	v := d.Desired.IPVSSettings
-	requested := v != nil && v.Sysctls != nil && v.Sysctls.Conntrack != nil
-	if requested {
+	if requested := d.configuredSysctls().Conntrack != nil; requested {
 		return false
 	}
 	return d.Translating || len(d.Desired.SourceNATServices()) > 0

@@ -18,6 +18,8 @@ type survey struct {
 	flows []flows.Flow
 	// misplaced has the macvlans that firewalld blocks in its default zone. Their flows are those of the parent's zone.
 	misplaced map[string]zoneChange
+	// conntrackFix is set if net.ipv4.vs.conntrack is off although the configuration enables it.
+	conntrackFix string
 }
 
 type zoneChange struct{ from, to string }
@@ -53,7 +55,11 @@ func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 		Translates: len(d.Desired.SourceNATServices()) > 0,
 	}
 	needs.Desired.BGPPeers = spec.Specs(d.Own.BGPPeers)
-	return newSurvey(rules, needs.All()), nil
+	s := newSurvey(rules, needs.All())
+	if !needs.Tracks && isOn(d.configuredSysctls().Conntrack) {
+		s.conntrackFix = "net.ipv4.vs.conntrack is 0, which is drift from conntrack = true in lvs_ipvs_settings: " + d.driftFix()
+	}
+	return s, nil
 }
 
 func newSurvey(rules *firewall.Host, needed []flows.Flow) *survey {

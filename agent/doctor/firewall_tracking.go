@@ -35,8 +35,11 @@ func (s *survey) misjudged() (all blockages) {
 
 func (s *survey) allowLater(later flows.Later, b firewall.Block) firewall.Advice {
 	managed := b.Manager() == firewall.Firewalld || b.Manager() == firewall.UFW
+	needsConntrack := managed && later.NAT && later.Packet.State != firewall.Established
 	switch {
-	case managed && later.NAT && later.Packet.State != firewall.Established:
+	case needsConntrack && s.conntrackFix != "":
+		return firewall.Note(s.conntrackFix)
+	case needsConntrack:
 		return firewall.Note("set sysctls = { conntrack = true } in lvs_ipvs_settings, after you have fixed any firewall finding " +
 			"of a dr or tunnel service")
 	case b.Configurable():

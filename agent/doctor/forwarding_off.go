@@ -18,12 +18,14 @@ func forwardingOff() Cause {
 }
 
 func findForwardingOff(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+	configured := d.configuredSysctls()
 	for _, kind := range []struct {
 		family             spec.Family
 		setting, attribute string
+		configured         *bool
 	}{
-		{spec.IPv4, "net.ipv4.ip_forward", "ip_forward"},
-		{spec.IPv6, "net.ipv6.conf.all.forwarding", "ipv6_forward"},
+		{spec.IPv4, "net.ipv4.ip_forward", "ip_forward", configured.IPForward},
+		{spec.IPv6, "net.ipv6.conf.all.forwarding", "ipv6_forward", configured.IPv6Forward},
 	} {
 		if on, known := d.Status.IPVSSettings.Sysctls[kind.setting]; !known || on != 0 {
 			continue
@@ -32,13 +34,19 @@ func findForwardingOff(_ context.Context, d *Director) (all spec.Warnings, _ err
 		server, ok := d.firstServer(func(key spec.ServerKey, _ *spec.VirtualServer, method spec.ForwardingMethod) bool {
 			return method == spec.NAT && spec.FamilyOf(key.Address.Addr()) == kind.family
 		})
-		if ok {
-			all = append(all, spec.Warning{
-				Object:  spec.Subject{Name: kind.setting},
-				Message: fmt.Sprintf("the value is 0, so clients receive no responses from real servers with forwarding_method nat, such as %s", server),
-				Fix:     fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", kind.attribute),
-			})
+		if !ok {
+			continue
 		}
+
+		w := spec.Warning{
+			Object:  spec.Subject{Name: kind.setting},
+			Message: fmt.Sprintf("the value is 0, so clients receive no responses from real servers with forwarding_method nat, such as %s", server),
+			Fix:     fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", kind.attribute),
+		}
+		if isOn(kind.configured) {
+			w = d.asDrift(w, kind.attribute)
+		}
+		all = append(all, w)
 	}
 	return all, nil
 }

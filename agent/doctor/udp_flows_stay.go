@@ -30,13 +30,18 @@ func findUDPFlowsStay(_ context.Context, d *Director) (spec.Warnings, error) {
 		if v.Protocol != spec.UDP || v.OnePacket || len(d.Desired.RealServers[name]) < 2 {
 			continue
 		}
-		return spec.Warnings{{
+
+		w := spec.Warning{
 			Object: spec.Subject{Name: setting},
 			Message: fmt.Sprintf("the value is 0: when a real server is removed from a UDP service such as %s, its clients that "+
 				"keep their source port get no response for up to %s",
 				name, d.Status.IPVSSettings.Timeouts.UDP),
 			Fix: "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings, or one_packet = true on the virtual server if each request is one packet",
-		}}, nil
+		}
+		if isOn(d.configuredSysctls().ExpireNodestConn) {
+			w = d.asDrift(w, "expire_nodest_conn")
+		}
+		return spec.Warnings{w}, nil
 	}
 	return nil, nil
 }
