@@ -51,7 +51,7 @@ type address struct {
 }
 
 // addresses lists the featured VRRP instances, then the other ones, and then the anycast addresses.
-func addresses(c spec.Cluster, isWell bool) []address {
+func addresses(c spec.Cluster, hasNextStep bool) []address {
 	vips := overview.VIPs(c)
 	featured := overview.Featured(vips)
 
@@ -63,7 +63,7 @@ func addresses(c spec.Cluster, isWell bool) []address {
 		}
 		listed[v.Name] = true
 
-		a := instanceAddress(c, v, isWell)
+		a := instanceAddress(c, v, hasNextStep)
 		a.Details.Featured = i < len(featured)
 		all = append(all, a)
 	}
@@ -71,9 +71,9 @@ func addresses(c spec.Cluster, isWell bool) []address {
 }
 
 // instanceAddress summarizes a VRRP instance on all reachable directors.
-func instanceAddress(c spec.Cluster, vip overview.VIP, isWell bool) address {
+func instanceAddress(c spec.Cluster, vip overview.VIP, hasNextStep bool) address {
 	name := vip.Name
-	a := address{Name: name, Addresses: spec.Strings(vip.Addresses), Details: detailsOf(vip, isWell)}
+	a := address{Name: name, Addresses: spec.Strings(vip.Addresses), Details: detailsOf(vip, hasNextStep)}
 
 	var active []string
 	for _, d := range c.Reachable() {

@@ -78,7 +78,7 @@ func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
 	found := overview.ProblemsOf(c)
 	p.part("verdict", headlineOf(c, found))
 	p.part("directors", directors(c, found))
-	p.part("addresses", addresses(c, found.IsWell()))
+	p.part("addresses", addresses(c, overview.HasNextStep(c, found)))
 	p.part("problems", problems(found))
 	p.part("events", events(c))
 

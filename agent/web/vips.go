@@ -22,7 +22,7 @@ type move struct {
 	Text string    `json:"text"`
 }
 
-func detailsOf(v overview.VIP, isWell bool) *details {
+func detailsOf(v overview.VIP, hasNextStep bool) *details {
 	all := &details{Rows: v.Rows()}
 	for _, d := range v.Directors {
 		all.Directors = append(all.Directors, d.Name)
@@ -31,8 +31,8 @@ func detailsOf(v overview.VIP, isWell bool) *details {
 		all.Moves = append(all.Moves, move{m.Time, m.String()})
 	}
 	for _, e := range v.Explanations {
-		// During an incident, the headline has the one command to run.
-		if !isWell {
+		// The headline has the one command to run.
+		if hasNextStep {
 			e.Fix = ""
 		}
 		all.Explanations = append(all.Explanations, overview.Describe(e))

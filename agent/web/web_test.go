@@ -144,7 +144,7 @@ func TestPageExplainsWhyADirectorIsActive(t *testing.T) {
 		"no reachable director is active":                   two("none", nil),
 		"split brain":                                       set(two("d1", nil), 1, func(v *spec.VRRPInstanceStatus) { v.State = spec.InstanceActive }),
 	} {
-		if diff := cmp.Diff(want, addresses(c, overview.ProblemsOf(c).IsWell())[0].Why); diff != "" {
+		if diff := cmp.Diff(want, addresses(c, overview.HasNextStep(c, overview.ProblemsOf(c)))[0].Why); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
 	}
@@ -180,7 +180,7 @@ func TestAnycastAddressesAreShownOnEachDirector(t *testing.T) {
 	for i := range want {
 		want[i].Since = since
 	}
-	if diff := cmp.Diff(want, addresses(c, overview.ProblemsOf(c).IsWell())[1:], cmpopts.EquateEmpty()); diff != "" { // the first one is a VRRP instance's
+	if diff := cmp.Diff(want, addresses(c, overview.HasNextStep(c, overview.ProblemsOf(c)))[1:], cmpopts.EquateEmpty()); diff != "" { // the first one is a VRRP instance's
 		t.Errorf("addresses (-want +got):\n%s", diff)
 	}
 	wantProblems := []problem{

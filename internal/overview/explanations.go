@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 	"time"
 
@@ -18,8 +17,10 @@ type Explanation struct {
 	Commands []string `json:"commands,omitempty"`
 }
 
-// Describe puts an explanation into words. The candidate comes last before the evidence, which calls it "it". The rule's name
-// follows, for looking it up.
+// HasNextStep reports whether the first lines of status and of the page offer a command. An explanation then adds none.
+func HasNextStep(c spec.Cluster, all Problems) bool { return !all.IsWell() || Reminder(c).Next.Command != "" }
+
+// Describe puts an explanation into words. The candidate comes last before the evidence, which calls it "it".
 func Describe(e spec.Explanation) Explanation {
 	candidate := cmp.Or(e.Candidate, "another director")
 	finding := candidate + " stays backup"
@@ -27,7 +28,7 @@ func Describe(e spec.Explanation) Explanation {
 		finding = "the state of " + candidate + " is unknown"
 	}
 
-	text := fmt.Sprintf("%s, because %s (rule %s)", finding, e.Detail, e.Rule)
+	text := finding + ", because " + e.Detail
 	if e.Holder != "" {
 		text = e.Holder + " has the VIPs, and " + text
 	}

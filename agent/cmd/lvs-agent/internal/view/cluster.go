@@ -38,7 +38,7 @@ func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 	}
 	to.sections(append(tables, clusterServices(c)))
 	printVIPs(to, c, instances, time.Now())
-	printExplanations(to, c.Serving, instances, time.Now())
+	printExplanations(to, c, instances, time.Now())
 }
 
 // printFindings lists the problems of the cluster, and the warnings of its directors.

@@ -36,13 +36,15 @@ func placements(byInstance map[string][]spec.Explanation, names []string) (all [
 	return all
 }
 
-// printExplanations prints why VIPs are not where an operator would expect them. verdict may be nil.
-func printExplanations(to Screen, verdict *spec.Serving, names []string, now time.Time) {
-	if verdict == nil {
+// printExplanations prints why VIPs are not where an operator would expect them. Status offers one command, so a fix appears
+// only if none precedes it, or if the operator has asked about the instance.
+func printExplanations(to Screen, c spec.Cluster, names []string, now time.Time) {
+	if c.Serving == nil {
 		return
 	}
 
-	for _, p := range placements(verdict.Explanations, names) {
+	hasCommand := overview.HasNextStep(c)
+	for _, p := range placements(c.Serving.Explanations, names) {
 		words := overview.Describe(p.Explanation)
 		fmt.Fprintln(to)
 		to.paragraph(plain, "PLACEMENT: "+p.instance+": "+words.Text)
@@ -50,12 +52,13 @@ func printExplanations(to Screen, verdict *spec.Serving, names []string, now tim
 		if !words.Until.IsZero() {
 			to.paragraph(plain, "  Expires in "+roughly(words.Until.Sub(now))+".")
 		}
-		if words.Fix != "" {
+		if words.Fix != "" && (!hasCommand || len(names) > 0) {
+			hasCommand = true
 			to.paragraph(plain, "  "+words.Fix)
 			to.commands(words.Commands)
 		}
 		if len(p.alike) > 0 {
-			to.paragraph(plain, "  The same rule applies to "+spec.FirstFew(p.alike)+". For details, add --instance NAME.")
+			to.paragraph(plain, "  The same applies to "+spec.FirstFew(p.alike)+". For details, add --instance NAME.")
 		}
 	}
 }

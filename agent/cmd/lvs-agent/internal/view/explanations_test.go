@@ -22,16 +22,19 @@ func TestRuleOfManyInstancesIsPrintedOnce(t *testing.T) {
 		}}}
 	}
 
+	c := pairOf([]change{active}, nil)
+	c.Serving = verdict
+
 	var all, named strings.Builder
-	printExplanations(Screen{Writer: &all}, verdict, nil, now)
-	printExplanations(Screen{Writer: &named}, verdict, []string{"web77"}, now)
+	printExplanations(Screen{Writer: &all}, c, nil, now)
+	printExplanations(Screen{Writer: &named}, c, []string{"web77"}, now)
 
 	want := `
-PLACEMENT: web0: d2 has the VIPs, and d1 stays backup, because it flaps (rule damped)
+PLACEMENT: web0: d2 has the VIPs, and d1 stays backup, because it flaps
   Expires in 1m0s.
   On d2, run:
     lvs-agent failover web0
-  The same rule applies to web1, web10, web100 and 246 more. For details, add --instance NAME.
+  The same applies to web1, web10, web100 and 246 more. For details, add --instance NAME.
 `
 	if diff := cmp.Diff(want, all.String()); diff != "" {
 		t.Errorf("printed (-want +got):\n%s", diff)
@@ -41,7 +44,20 @@ PLACEMENT: web0: d2 has the VIPs, and d1 stays backup, because it flaps (rule da
 	}
 }
 
-func TestEachFormOfStatusHasTheRuleAsText(t *testing.T) {
+func TestPlacementAddsNoSecondCommand(t *testing.T) {
+	t.Parallel()
+	for name, incident := range incidents {
+		var out strings.Builder
+		PrintCluster(Screen{Writer: &out}, pairOf(incident.d1, incident.d2))
+
+		before, placement, _ := strings.Cut(out.String(), "PLACEMENT:")
+		if strings.Contains(before, "NEXT:") && strings.Contains(placement, "lvs-agent ") {
+			t.Errorf("%s:\n%s", name, &out)
+		}
+	}
+}
+
+func TestEachFormOfStatusExplainsThePlacement(t *testing.T) {
 	t.Parallel()
 	c := draining(time.Now())
 	c.Serving = &spec.Serving{Explanations: map[string][]spec.Explanation{
@@ -55,8 +71,8 @@ func TestEachFormOfStatusHasTheRuleAsText(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, got := range []string{one.String(), cluster.String(), asJSON.String()} {
-		if !strings.Contains(got, "failed_over") || strings.Contains(got, "\x1b") {
+	for got, want := range map[string]string{one.String(): "stays backup", cluster.String(): "stays backup", asJSON.String(): "failed_over"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "\x1b") {
 			t.Errorf("printed %q", got)
 		}
 	}

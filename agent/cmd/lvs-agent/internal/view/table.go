@@ -40,7 +40,7 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time,
 		scriptTable(s.CheckScripts), hookTable(s.Hooks), syncTable(s.IPVSSettings), driftTable(s.Drift, now),
 	)
 	to.sections(tables)
-	printExplanations(to, verdict, nil, now)
+	printExplanations(to, c, nil, now)
 }
 
 // sections prints the tables that have rows, each after a blank line.
