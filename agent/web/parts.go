@@ -109,7 +109,8 @@ func instanceAddress(c spec.Cluster, vip overview.VIP, hasNextStep bool) address
 	return a
 }
 
-// showVerdict replaces a good sign if the holder does not serve, or no other director could.
+// showVerdict replaces a good sign if the holder does not serve. The headline reports a lack of redundancy, which is
+// no fault of the holder.
 func (a *address) showVerdict(v spec.ServiceVerdict) {
 	switch {
 	case a.Sign != signOK:
@@ -117,8 +118,6 @@ func (a *address) showVerdict(v spec.ServiceVerdict) {
 		a.Sign, a.Why = signBad, "not served"
 	case v.Served.Verdict == spec.VerdictUnknown:
 		a.Sign, a.Why = signWarn, "not known to be served"
-	case slices.Contains(v.Problems, spec.WarningNotRedundant):
-		a.Sign = signWarn
 	}
 }
 
@@ -147,6 +146,8 @@ func why(c spec.Cluster, instance, holder string) string {
 			return d.Name + " was failed over manually"
 		case v.IsStandby():
 			return d.Name + " is standby"
+		case failure(v) != "":
+			return fmt.Sprintf("%s failed (%s)", d.Name, failure(v))
 		case v.State == spec.InstanceFault:
 			return d.Name + " is in the fault state"
 		case v.EffectivePriority > best:
@@ -169,4 +170,15 @@ func why(c spec.Cluster, instance, holder string) string {
 		return fmt.Sprintf("it was already active, and %s does not preempt it", rival)
 	}
 	return "it was active first"
+}
+
+// failure returns what has failed on a director, or "". The problems have the evidence.
+func failure(v spec.VRRPInstanceStatus) string {
+	for _, tracker := range v.Trackers {
+		// An inverse tracker fails while all is well.
+		if tracker.Result == spec.TrackerFailing && !tracker.Inverse {
+			return tracker.Label() + " is failing"
+		}
+	}
+	return ""
 }

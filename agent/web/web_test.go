@@ -295,3 +295,20 @@ func TestPageOmitsBookkeepingAndKeepsDifferentChangesApart(t *testing.T) {
 		t.Errorf("events (-want +got):\n%s", diff)
 	}
 }
+
+func TestFailoverIsTheNewsAndItsSuccessorIsHealthy(t *testing.T) {
+	t.Parallel()
+	c := two("d2", nil)
+	failed, successor := c.Directors[0].Status.VRRPInstances["web"], c.Directors[1].Status.VRRPInstances["web"]
+	failed.EffectivePriority, successor.EffectivePriority = 90, 100
+	failed.Trackers = []spec.TrackerStatus{{Kind: "check_script", Name: "proxy", Result: spec.TrackerFailing}}
+	c.Directors[0].Status.VRRPInstances["web"], c.Directors[1].Status.VRRPInstances["web"] = failed, successor
+	c.Serving = &spec.Serving{VRRPInstances: map[string]spec.ServiceVerdict{"web": {
+		Served: spec.Answer{Verdict: spec.VerdictYes}, Problems: []spec.WarningCode{spec.WarningNotRedundant},
+	}}}
+
+	const want = "ok d2: d1 failed (check script proxy is failing)"
+	if a := addresses(c)[0]; a.Sign+" "+a.Holder+": "+a.Why != want {
+		t.Errorf("%s %s: %s, want %s", a.Sign, a.Holder, a.Why, want)
+	}
+}
