@@ -255,7 +255,7 @@ func TestConcurrentDrainActionsLeaveEnoughServers(t *testing.T) {
 		all.Go(func() {
 			_, output := r.invoke("lvs_drain", map[string]any{"virtual_server": "web", "address": fmt.Sprintf("192.0.2.2%d", n),
 				"port": 80, "min_remaining": 3, "wait": "1m"})
-			if strings.Contains(output, "only 2 other servers would accept connections on d1, and min_remaining is 3") {
+			if strings.Contains(output, "only 2 other servers would accept connections on d1, and min_remaining is 3") { // not a current message in one literal
 				rejected.Add(1)
 			}
 		})

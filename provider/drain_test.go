@@ -27,7 +27,7 @@ func TestDestroyWaitsUntilAServersConnectionsHaveClosed(t *testing.T) {
 			PreConfig: func() { d2.busy.Store(true) },
 			Config:    service,
 			ExpectError: errorWith(
-				`real server "web/192.0.2.21:80" still exists after 6s (1 connections left, which are cut at `),
+				`real server "web/192.0.2.21:80" still exists after 6s (1 connection left, to be cut at `),
 		},
 		resource.TestStep{
 			PreConfig: func() {

@@ -24,6 +24,9 @@ type RunningProcesses struct {
 
 // Error describes the success.
 func (r RunningProcesses) Error() string {
+	if len(r.processes) == 1 {
+		return "1 of its processes is running"
+	}
 	return fmt.Sprintf("%d of its processes are running", len(r.processes))
 }
 

@@ -78,6 +78,8 @@ func (u *Units) probe(ctx context.Context, name string) error {
 	case state.load == "not-found":
 		notesOf(ctx).unitMissing.Store(true)
 		return downError{fmt.Errorf("unit %s does not exist", name)}
+	case state.active == "failed":
+		return downError{fmt.Errorf("unit %s has failed", name)}
 	}
 	return downError{fmt.Errorf("unit %s is %s (%s)", name, oneLine(state.active), oneLine(state.sub))}
 }

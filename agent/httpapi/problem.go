@@ -49,7 +49,7 @@ func invalidFields(status int, errs spec.FieldErrors) *problem {
 		shown = append(shown, spec.FieldError{Pointer: abbreviate(e.Pointer), Detail: abbreviate(e.Detail)})
 	}
 	if omitted := len(errs) - len(shown); omitted > 0 {
-		shown = append(shown, spec.FieldError{Detail: fmt.Sprintf("%d more errors are omitted", omitted)})
+		shown = append(shown, spec.FieldError{Detail: spec.Count(omitted, "more error") + " omitted"})
 	}
 	return newProblem(status, shown.Error(), shown)
 }

@@ -25,16 +25,16 @@ func (d InstanceDrain) String() string {
 	switch d.Phase {
 	case spec.VIPDraining:
 		left := max(0, time.Until(d.Deadline)).Round(time.Second)
-		return fmt.Sprintf("%s is draining: %s open, %s until the timeout", d.Instance, connections(d.Connections), left)
+		return fmt.Sprintf("%s is draining: %s open, %s until the timeout", d.Instance, spec.Count(d.Connections, "connection"), left)
 	case spec.VIPDrained:
 		if d.Reset > 0 {
-			return fmt.Sprintf("the last drain of %s completed: %s from the successor itself reset", d.Instance, connections(d.Reset))
+			return fmt.Sprintf("the last drain of %s completed: %s from the successor itself reset", d.Instance, spec.Count(d.Reset, "connection"))
 		}
 		return fmt.Sprintf("the last drain of %s completed: no connection was reset", d.Instance)
 	case spec.VIPDrainTimedOut:
-		return fmt.Sprintf("the last drain of %s reached drain_timeout: %s reset", d.Instance, connections(d.Reset))
+		return fmt.Sprintf("the last drain of %s reached drain_timeout: %s reset", d.Instance, spec.Count(d.Reset, "connection"))
 	case spec.VIPDrainAborted:
-		return fmt.Sprintf("the last drain of %s was aborted (%s): %s reset", d.Instance, spec.Printable(d.Reason), connections(d.Reset))
+		return fmt.Sprintf("the last drain of %s was aborted (%s): %s reset", d.Instance, spec.Printable(d.Reason), spec.Count(d.Reset, "connection"))
 	default:
 		return d.Instance + " has no drain to wait for: it sets no drain_timeout, or its VIPs have not left since the agent started"
 	}
@@ -47,13 +47,6 @@ func DescribeMove(m spec.Move) string {
 		text += ": " + m.Detail
 	}
 	return spec.Printable(text)
-}
-
-func connections(n int) string {
-	if n == 1 {
-		return "1 connection"
-	}
-	return fmt.Sprintf("%d connections", n)
 }
 
 // AwaitVIPDrain waits until a VRRP instance and its sync group have no connections from before a move left on the director.

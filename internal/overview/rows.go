@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -143,24 +142,17 @@ func (d Director) moveIsOutdated() bool {
 // drainCell has no sign for a drain that is over, because nothing remains to be done.
 func (d Director) drainCell() Cell {
 	drain := d.Drain
-	reset := connections(drain.Reset) + " reset"
+	reset := spec.Count(drain.Reset, "connection") + " reset"
 
 	switch drain.Phase {
 	case spec.VIPDraining:
-		return Cell{Sign: SignLeave, Text: "draining", Until: drain.Deadline, Detail: connections(drain.Connections) + " open"}
+		return Cell{Sign: SignLeave, Text: "draining", Until: drain.Deadline, Detail: spec.Count(drain.Connections, "connection") + " open"}
 	case spec.VIPDrainTimedOut:
 		return Cell{Text: "timed out", Ago: drain.Since, Detail: reset}
 	case spec.VIPDrainAborted:
 		return Cell{Text: "aborted", Ago: drain.Since, Detail: reset + ": " + drain.Reason}
 	}
 	return Cell{Text: string(drain.Phase), Ago: drain.Since}
-}
-
-func connections(n int) string {
-	if n == 1 {
-		return "1 connection"
-	}
-	return fmt.Sprintf("%d connections", n)
 }
 
 func (d Director) servedCell() Cell {

@@ -29,3 +29,11 @@ func FirstN(names []string, n int) string {
 	}
 	return text
 }
+
+// Count returns a number with its noun, such as "1 connection" or "2 connections". The noun must have a regular plural.
+func Count[N int | uint32 | uint64 | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

@@ -220,7 +220,7 @@ func (s RealServerGroupStatus) Leaving() string {
 	if len(s.RealServers) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d connections left to %d servers", left, len(s.RealServers))
+	return Count(left, "connection") + " left to " + Count(len(s.RealServers), "server")
 }
 
 func (v *RealServerGroup) secrets() (all []secretField) {

@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -327,9 +326,9 @@ func (s RealServerStatus) Leaving() string {
 	if s.Drain == nil || s.Drain.Kind != DrainRemoval {
 		return ""
 	}
-	text := fmt.Sprintf("%d connections left", s.ConnectionsLeft)
+	text := Count(s.ConnectionsLeft, "connection") + " left"
 	if !s.Drain.Deadline.IsZero() {
-		text += ", which are cut at " + s.Drain.Deadline.Format(time.RFC3339)
+		text += ", to be cut at " + s.Drain.Deadline.Format(time.RFC3339)
 	}
 	return text
 }

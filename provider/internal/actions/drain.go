@@ -171,8 +171,8 @@ func (a *drainAction) startDrain(
 		if err != nil {
 			return "", err
 		}
-		return fmt.Sprintf("%s is draining %s: %d connections left", d.Name, server,
-			object.Status.ActiveConnections), nil
+		return fmt.Sprintf("%s is draining %s: %s left", d.Name, server,
+			spec.Count(object.Status.ActiveConnections, "connection")), nil
 	})
 	return done, true
 }
@@ -219,11 +219,11 @@ func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics,
 	for _, name := range slices.Sorted(maps.Keys(seen.Values())) {
 		if remain := seen.Values()[name]; remain < least {
 			diags.AddAttributeError(path.Root("min_remaining"), "Unable to "+a.verb, fmt.Sprintf("%s was not drained: "+
-				"only %d other servers would accept connections on %s, and min_remaining is %d. Try again when more "+
+				"only %s would accept connections on %s, and min_remaining is %d. Try again when more "+
 				"servers are in service.\n\nIf this apply updates several hosts, repeating it will not help: Terraform "+
 				"starts all drains of a resource before it updates any instance. Apply with -target for one host at a "+
 				"time, starting with the drained one, or chain the hosts as the maintenance guide shows.", leaving,
-				remain, name, least))
+				spec.Count(remain, "other server"), name, least))
 		}
 	}
 	return !diags.HasError()
@@ -278,12 +278,12 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 			resp.SendProgress(action.InvokeProgressEvent{Message: server + " has no connections left"})
 			return
 		case ctx.Err() != nil:
-			resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %d connections after %s. They "+
-				"break if the server stops.", server, most, wait))
+			resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %s after %s. Open connections "+
+				"break if the server stops.", server, spec.Count(most, "connection"), wait))
 			return
 		case time.Since(lastReport) >= progressInterval:
 			lastReport = time.Now()
-			resp.SendProgress(action.InvokeProgressEvent{Message: fmt.Sprintf("%s has %d connections left", server, most)})
+			resp.SendProgress(action.InvokeProgressEvent{Message: fmt.Sprintf("%s has %s left", server, spec.Count(most, "connection"))})
 		}
 
 		goroutine.Sleep(ctx, connectionPoll)

@@ -1,8 +1,6 @@
 package drift
 
 import (
-	"fmt"
-
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -56,7 +54,7 @@ func groupOwnerDrift(s *spec.Snapshot, service string) []spec.Drift {
 		return nil
 	}
 	return []spec.Drift{{Kind: spec.KindRealServerGroup, Name: service, Field: OwnerField,
-		Actual: fmt.Sprintf("%d individual servers", len(v.RealServers)), Want: "the group"}}
+		Actual: spec.Count(len(v.RealServers), "individual server"), Want: "the group"}}
 }
 
 // serverOwnerDrift returns the drift of a real server that belongs to a group.

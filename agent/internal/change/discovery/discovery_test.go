@@ -110,7 +110,7 @@ func TestBadLookupsRemoveNothing(t *testing.T) {
 		"[\n{":                {"1 2", "line 2: the file is incomplete"},
 		fileOf(outside):       {"1 2", "all of its servers are rejected, such as 10.1.0.1:80: it is outside discovery.networks"},
 		fileOf(dead):          {"1 2 66", "no longer lists 2 of the real servers"},
-		fileOf(1, outside, 2): {"1 2", "1 of 3 servers from /web.json are rejected"},
+		fileOf(1, outside, 2): {"1 2", "1 of 3 servers from /web.json is rejected"},
 	} {
 		withDirector(t, func(d *director) {
 			d.serve(text, time.Minute)

@@ -85,7 +85,11 @@ func (l listing) rejections(rule *spec.Discovery) spec.Warnings {
 		return nil
 	}
 
-	message := fmt.Sprintf("%d of %d servers from %s are rejected, such as %s",
-		len(l.rejected), len(l.rejected)+len(l.servers), rule.Source(), l.rejected[0])
+	verdict := "are rejected, such as"
+	if len(l.rejected) == 1 {
+		verdict = "is rejected:"
+	}
+	message := fmt.Sprintf("%d of %s from %s %s %s",
+		len(l.rejected), spec.Count(len(l.rejected)+len(l.servers), "server"), rule.Source(), verdict, l.rejected[0])
 	return spec.Warnings{{Code: spec.WarningDiscoveryRejected, Message: message}}
 }

@@ -129,7 +129,7 @@ func serverCell(service spec.VirtualServerStatus, server string) string {
 	if r.Drain != nil {
 		return serverState(r, time.Now())
 	}
-	return fmt.Sprintf("%s, %d connections", health(r.RealServerState), r.ActiveConnections)
+	return health(r.RealServerState) + ", " + spec.Count(r.ActiveConnections, "connection")
 }
 
 // sideBySide returns an empty table with some leading columns, and then a column of states for each director.

@@ -112,7 +112,7 @@ func PrintHistory(to Screen, h spec.History) {
 			}
 		}
 		if e.More > 0 {
-			to.paragraph(plain, fmt.Sprintf("  and %d more objects", e.More))
+			to.paragraph(plain, "  and "+spec.Count(e.More, "more object"))
 		}
 	}
 
