@@ -50,7 +50,7 @@ resource "lvs_check_script" "db" {
   name    = "db"
   command = ["/etc/lvs-agent/scripts/check"]
 }`)
-		if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, "a Has No Possible Holder") != want {
+		if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, "a Cannot Be Active on Any Director") != want {
 			t.Errorf("the script is %s on d2:\n%s", onD2, output)
 		}
 	}

@@ -59,7 +59,7 @@ func (v VIP) Rows() (rows []Row) {
 	for _, check := range v.checks() {
 		add(check.Label(), func(d Director) Cell { return d.checkCell(check) })
 	}
-	add("witness", Director.witnessCell)
+	add("test client", Director.witnessCell)
 	add("planned move", Director.moveCell)
 	add("drain", Director.drainCell)
 	add("last served", Director.servedCell)

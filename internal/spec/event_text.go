@@ -80,7 +80,7 @@ func (e Event) describe() string {
 	case EventPathFailed:
 		return "clients cannot connect"
 	case EventPathRestored:
-		return "the witness no longer fails"
+		return "test connections no longer fail"
 	case EventMoveUndone:
 		return "takeover undone"
 	case EventRolledBack:

@@ -60,11 +60,11 @@ func (c Case) despiteFailure() string {
 	case c.Cause != Yield:
 		return ""
 	case failsService(holder.Member) && !holder.yieldsOn(spec.YieldOnService):
-		return `; the holder's service fails, but yield_on lacks "service"`
+		return `; the active director's service fails, but yield_on lacks "service"`
 	case holder.hasLostNetwork() && !holder.yieldsOn(spec.YieldOnNetwork):
-		return `; the holder's network fails, but yield_on lacks "network"`
+		return `; the active director's network fails, but yield_on lacks "network"`
 	case holder.failsOnlyWitness():
-		return "; the holder's witness cannot connect, which by itself moves no VIP"
+		return "; test connections to the VIP fail, but that alone does not cause a failover"
 	}
 	return "; nothing proves that it would serve better"
 }

@@ -23,7 +23,7 @@ func (c Case) holderHasJustYielded() Decision {
 	if c.HoldDown.IsZero() || c.Grounds() == "" {
 		return next
 	}
-	return waitUntil(c.HoldDown, "the holder has just yielded").endedByFailover(c.Holder)
+	return waitUntil(c.HoldDown, "the active director gave up the VIPs only a moment ago").endedByFailover(c.Holder)
 }
 
 func (c Case) holderMayBeOverloaded() Decision {
@@ -33,7 +33,7 @@ func (c Case) holderMayBeOverloaded() Decision {
 	// wait is bounded, since the holder may be frozen.
 	left := MaxUncertain - c.Lasted
 	if record := c.Candidate.record(); d.Outcome == Move && c.Cause == Preemption && record != "" && left > 0 {
-		return wait(record + ", and the holder may only be overloaded").after(left).withVeto().endedByFailover(c.Holder)
+		return wait(record + ", and the active director may only be overloaded").after(left).withVeto().endedByFailover(c.Holder)
 	}
 	return d
 }
@@ -100,7 +100,7 @@ func (c Case) holderFailsTracker() Decision {
 	}
 
 	// A director that has missed a change may merely lack the failing tracker, so its move is not urgent.
-	d := move("a tracker counts against the holder")
+	d := move("a tracked check counts against the active director")
 	d.Urgent = candidate.Outdated == ""
 	return d
 }
@@ -124,6 +124,7 @@ func (c Case) holderIsOutdated() Decision {
 func (c Case) priorityDecides() Decision {
 	holder, candidate := c.Holder, c.Candidate
 	own, theirs := candidate.Status.EffectivePriority, holder.Status.EffectivePriority
+	comparison := fmt.Sprintf("%d, and the active director's is %d", own, theirs)
 
 	switch {
 	case c.Cause == Preemption:
@@ -131,9 +132,9 @@ func (c Case) priorityDecides() Decision {
 	case c.Cause == Yield && failsService(holder.Member) && failsService(candidate.Member):
 		return stay("its service fails too").endedBy(candidate.repair())
 	case own <= theirs && candidate.lostPriority() > 0:
-		return stay(fmt.Sprintf("its trackers lower its priority to %d, and the holder has %d", own, theirs)).endedBy(candidate.listTrackers())
+		return stay("its tracked checks lower its priority to " + comparison).endedBy(candidate.listTrackers())
 	case own <= theirs:
-		return stay(fmt.Sprintf("its priority is %d, and the holder has %d", own, theirs) + c.despiteFailure()).endedByFailover(holder)
+		return stay("its priority is " + comparison + c.despiteFailure()).endedByFailover(holder)
 	case !candidate.Spec.Preempt:
 		return stay("it has preempt = false" + c.despiteFailure()).endedByFailover(holder)
 	case candidate.Spec.PreemptDelay > 0:

@@ -41,6 +41,6 @@ func (r *clusterResource[Spec, State, M]) warnOfNoHolder(ctx context.Context, di
 		Message: "The change is applied, but none of these directors can hold the VIPs: " + strings.Join(reasons, "; "),
 	}
 	for _, shown := range r.kind.render(m, spec.Warnings{warning}) {
-		diags.AddWarning(r.kind.Title+" "+m.Key()+" Has No Possible Holder", shown.Detail)
+		diags.AddWarning(r.kind.Title+" "+m.Key()+" Cannot Be Active on Any Director", shown.Detail)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // operator who removed them. The log keeps the record.
 const interruptionNotice = 15 * time.Second
 
-const rulesWereMissing = "the nftables rules of its drain were missing for a moment, which resets the former holder's busy connections"
+const rulesWereMissing = "the nftables rules of its drain were missing for a moment, which resets busy connections to the previously active director"
 
 // reports has a copy of each router's state for readers. It omits routers that have nothing to do with drains.
 type reports struct {

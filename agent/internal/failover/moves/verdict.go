@@ -62,7 +62,7 @@ func (p *Probation) judge(ctx context.Context, a *arrival, baseline []netip.Addr
 		case len(open) == 0:
 			return spec.Move{Phase: spec.MoveConfirmed, Detail: "director " + p.config.Name + " accepts connections to " + list(baseline)}
 		case time.Since(began) >= failureTime:
-			return unconfirmed(cmp.Or(answers[open[0]].Detail, "no witness can probe "+list(open)))
+			return unconfirmed(cmp.Or(answers[open[0]].Detail, "no other director can test "+list(open)))
 		}
 
 		if !goroutine.Sleep(ctx, time.Until(round.Add(roundInterval))) {

@@ -64,7 +64,7 @@ func (y *Yielder) resumeFailover(ctx context.Context, f facts, instance string, 
 	}
 
 	c.Rule = cmp.Or(c.Rule, spec.RuleHeld)
-	c.Detail = cmp.Or(c.Detail, "no backup is available") + "; the holder's failover resumes afterward"
+	c.Detail = cmp.Or(c.Detail, "no backup is available") + "; the manual failover resumes afterward"
 	c.Fix = spec.FixByRunning("to keep the VIPs on "+f.own.Name+", run there", "lvs-agent failover --undo "+instance)
 	c.Failover = spec.Step{} // it belongs to the replaced fix
 	return c.Decision

@@ -63,7 +63,7 @@ func (w *Witness) ProbeMove(ctx context.Context, endpoints []netip.AddrPort) map
 
 	for _, endpoint := range endpoints {
 		if _, known := answers[endpoint]; !known {
-			answers[endpoint] = unverified("the new holder does not probe " + endpoint.String())
+			answers[endpoint] = unverified("the new active director does not test " + endpoint.String())
 		}
 	}
 	return answers

@@ -172,10 +172,10 @@ func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessReque
 	return func(endpoint netip.AddrPort) spec.Handshakes {
 		result, known := report.Results[endpoint]
 		if !known || result.Outcome == spec.HandshakeUnusable {
-			return spec.Unusable(partner + " cannot be a witness: " + cmp.Or(result.Reason, absent))
+			return spec.Unusable(partner + " cannot make test connections: " + cmp.Or(result.Reason, absent))
 		}
 		if r.UDP != report.UDP {
-			return spec.Unusable(partner + " cannot be a witness for UDP: its agent is too old")
+			return spec.Unusable(partner + " cannot test UDP: its agent is too old")
 		}
 
 		w.probes.Add(uint64(result.Answered))

@@ -42,8 +42,8 @@ func (o observation) gap() string {
 	if !o.OneWay {
 		return ""
 	}
-	return o.witness + " reaches the nat servers, but their responses to it bypass the holder, so it cannot test the return path: " +
-		"clients are served only if that leads through the directors, or with source_nat"
+	return o.witness + " cannot test the return path, because the real servers' responses to it bypass the active director: " +
+		"with nat, their route to the clients must lead through the active director, unless you set source_nat"
 }
 
 // describe explains a failure. partial means that other handshakes were answered.
@@ -84,7 +84,7 @@ func (o observation) failure(t target, partial bool) spec.Answer {
 	case partial:
 		path.Reason = spec.ReasonPathLossy
 	case o.controlled && o.Control == spec.HandshakeAnswered:
-		path.Detail += ", although the holder responds on its own address"
+		path.Detail += ", although the active director responds on its own address"
 	}
 	return path
 }

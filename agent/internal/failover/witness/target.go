@@ -107,7 +107,7 @@ func targetsOf(d spec.Desired, selected func(instance string) bool) (all []targe
 		case anycast[v.Address]:
 			t.unfit = "every director has an anycast address"
 		case v.Protocol != spec.TCP || v.Port == 0:
-			t.unfit = "a witness needs a TCP port"
+			t.unfit = "a test connection needs a TCP port"
 		}
 		if v.Protocol != spec.SCTP {
 			balanced[t.socket()] = true
@@ -138,7 +138,7 @@ func localTargets(d spec.Desired, name string, balanced map[socket]bool) (all []
 
 	needsPorts := len(vips) > 0 && len(d.VirtualServers) == 0 && !d.IsGateway(name)
 	if all == nil && needsPorts {
-		return []target{{object: object, unfit: "a witness needs a TCP port in service_ports"}}
+		return []target{{object: object, unfit: "a test connection needs a TCP port in service_ports"}}
 	}
 	return all
 }

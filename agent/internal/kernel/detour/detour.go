@@ -14,7 +14,7 @@ const Lease = 5 * time.Second
 // The reasons why connections cannot finish on the former holder.
 var (
 	ErrUnsupported = errors.New("the kernel lacks a feature")
-	ErrNoNeighbor  = errors.New("the former holder has no address on the VIP's network")
+	ErrNoNeighbor  = errors.New("the previously active director has no address on the VIP's network")
 	ErrFull        = errors.New("the successor has accepted more connections than it can track")
 	ErrVRF         = errors.New("connections cannot drain on an interface in a VRF")
 )

@@ -15,7 +15,7 @@ func TestGatewayGuide(t *testing.T) {
 	wantNoWarning(t, s.applyExample(t))
 	setup := guide(t, "gateway", "Setup")
 	s.perform(t, "d1", setup.commands(t)...)
-	s.awaitOutput(t, "d1", clusterStatus, setup.quoted(t, "witness"))
+	s.awaitOutput(t, "d1", clusterStatus, setup.quoted(t, "test client"))
 
 	drill := guide(t, "gateway", "Drill").commands(t)
 	s.perform(t, "d2", drill[0])

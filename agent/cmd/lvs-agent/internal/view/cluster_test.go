@@ -53,7 +53,7 @@ web                            up                      up
                 192.0.2.21:80  healthy, 3 connections  healthy, 0 connections
 
 VIP - (web)    d1                     d2
-  witness      not checked            -
+  test client  not checked            -
   last served  unknown (older agent)  unknown (older agent)
 `
 	if diff := cmp.Diff(want, trimLines(got.String())); diff != "" {

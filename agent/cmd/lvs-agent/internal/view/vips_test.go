@@ -40,7 +40,7 @@ func TestVIPIsShownInDetail(t *testing.T) {
 	want := `
 VIP 192.0.2.100 (web)  d1                                               d2        d3
   check script nginx   passing                                          passing   ?
-  witness              -                                                connects  ?
+  test client          -                                                connects  ?
   drain                draining for at most 4m0s (12 connections open)  -         ?
   last served          1m0s ago                                         now       ?
   1m0s ago, moved from d1 to d2: manual failover
