@@ -16,11 +16,13 @@ const virtualRouteProtocol = 112
 
 // defaultRoute is a default route of any table.
 type defaultRoute struct {
-	family, table int
-	via           netip.Addr
-	iface         string
-	virtual       bool
-	noCarrier     bool
+	family, table, metric int
+	via                   netip.Addr
+	iface                 string
+	virtual               bool
+	noCarrier             bool
+	// traps means that the kernel still sends packets to this route without a carrier, instead of trying a higher metric.
+	traps bool
 }
 
 // DefaultRoutes returns the default route that responses from the VIPs can take, present or absent. former has the last
@@ -70,7 +72,9 @@ func (c *routerCache) defaultRoutes() ([]defaultRoute, error) {
 func summarize(routes []defaultRoute) spec.DefaultRoute {
 	best, virtual := spec.DefaultRoute{State: spec.DefaultRouteAbsent}, false
 	for _, r := range routes {
+		hides := func(o defaultRoute) bool { return o.traps && o.table == r.table && o.metric < r.metric }
 		switch {
+		case slices.ContainsFunc(routes, hides):
 		case r.virtual:
 			virtual = virtual || !r.noCarrier
 		case best.State == spec.DefaultRoutePresent:
@@ -93,22 +97,26 @@ func asDefaultRoute(r netlink.Route) (_ defaultRoute, ok bool) {
 
 	via, _ := netip.AddrFromSlice(r.Gw)
 	route := defaultRoute{
-		family: r.Family, table: r.Table, via: via.Unmap(), noCarrier: !hasCarrier(r),
-		virtual: r.Protocol == virtualRouteProtocol || r.Protocol == unix.RTPROT_KEEPALIVED,
+		family: r.Family, table: r.Table, metric: r.Priority, via: via.Unmap(),
+		noCarrier: !hasHopWithout(r, unix.RTNH_F_LINKDOWN|unix.RTNH_F_DEAD),
+		virtual:   r.Protocol == virtualRouteProtocol || r.Protocol == unix.RTPROT_KEEPALIVED,
 	}
+
+	// With ignore_routes_with_linkdown, the kernel marks the route as dead too. IPv6 avoids a router that does not respond.
+	route.traps = route.noCarrier && r.Family == netlink.FAMILY_V4 && hasHopWithout(r, unix.RTNH_F_DEAD)
+
 	if l, err := netlink.LinkByIndex(r.LinkIndex); err == nil {
 		route.iface = l.Attrs().Name
 	}
 	return route, true
 }
 
-// hasCarrier reports whether any hop of a route can send. The kernel keeps a route without a carrier, and only marks it.
-func hasCarrier(r netlink.Route) bool {
-	const down = unix.RTNH_F_LINKDOWN | unix.RTNH_F_DEAD
+// hasHopWithout reports whether any hop of a route has none of the flags. The kernel keeps a route without a carrier, and only marks it.
+func hasHopWithout(r netlink.Route, flags int) bool {
 	if len(r.MultiPath) == 0 {
-		return r.Flags&down == 0
+		return r.Flags&flags == 0
 	}
-	return slices.ContainsFunc(r.MultiPath, func(hop *netlink.NexthopInfo) bool { return hop.Flags&down == 0 })
+	return slices.ContainsFunc(r.MultiPath, func(hop *netlink.NexthopInfo) bool { return hop.Flags&flags == 0 })
 }
 
 func prefixLength(r netlink.Route) (bits int) {

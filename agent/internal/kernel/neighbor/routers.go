@@ -30,7 +30,7 @@ type routerCache struct {
 // mayHaveChanged reports whether the routes may have changed since the last call.
 func (c *routerCache) mayHaveChanged() bool {
 	if c.changes == nil {
-		c.changes = rtwatch.Subscribe(rtwatch.IPv4Routes | rtwatch.IPv6Routes)
+		c.changes = rtwatch.Subscribe(rtwatch.IPv4Routes | rtwatch.IPv6Routes | rtwatch.IPv4Settings)
 		return true
 	}
 	return c.changes.MayHaveChanged()

@@ -25,6 +25,8 @@ const (
 	// IPv6Routes includes links and nexthop objects for the same reason, which applies with skip_notify_on_dev_down, and
 	// without nexthop_compat_mode.
 	IPv6Routes Groups = unix.RTMGRP_IPV6_ROUTE | Links | nexthops
+	// IPv4Settings has the sysctls of interfaces that affect routing, such as ignore_routes_with_linkdown.
+	IPv4Settings Groups = 1 << (unix.RTNLGRP_IPV4_NETCONF - 1)
 
 	// nexthops has no RTMGRP constant. A kernel without nexthop objects accepts the bit.
 	nexthops Groups = 1 << (unix.RTNLGRP_NEXTHOP - 1)

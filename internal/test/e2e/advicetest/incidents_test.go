@@ -158,6 +158,16 @@ var incidentsWithoutIPVS = []incident{
 		repairs: true,
 	},
 	{
+		name: "holder's default route loses its carrier", layout: proxyPair,
+		fault: func(s *site) {
+			s.run("d1", "ip link add uplink up type veth peer name switch") // the peer stays down
+			s.run("d1", "ip address add 10.8.0.11/24 dev uplink")
+			s.run("d1", "ip route replace default via 10.8.0.1")
+		},
+		client: unserved, verdict: `default route lost on d1.*d1 has the VIP`, cause: `^d1: .*uplink has no carrier`,
+		shows: `NO-CARRIER`,
+	},
+	{
 		name: "primary database stops", layout: databasePair,
 		fault:  func(s *site) { s.stopDatabase["d1"]() },
 		client: unserved, verdict: `^not served`, cause: `on d1: .*connection refused; on d2: .*replica`,

@@ -3,7 +3,6 @@ package wiretest
 import (
 	"fmt"
 	"net/netip"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -68,6 +67,9 @@ func TestDefaultRoutesFollowTheKernel(t *testing.T) {
 				t.Parallel()
 				s := newSite(t, "192.0.2.11/24")
 				must(t, s.director.IP(t.Context(), uplinks))
+				if name == "second route" {
+					must(t, s.director.SetSysctl(skipsLinkdown, "1"))
+				}
 
 				former := spec.DefaultRoutes{}
 				for _, step := range steps {
@@ -81,16 +83,32 @@ func TestDefaultRoutesFollowTheKernel(t *testing.T) {
 	}
 }
 
+const skipsLinkdown = "net.ipv4.conf.all.ignore_routes_with_linkdown"
+
+func TestSecondRouteCountsOnlyIfTheKernelUsesIt(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "192.0.2.11/24")
+	must(t, s.director.IP(t.Context(), uplinks+`route add default via 198.51.100.1 metric 10
+route add default via 203.0.113.1 metric 20
+link set far1 down`))
+
+	for _, step := range []struct{ skips, want, used string }{{"0", "absent up1 without carrier", "up1"}, {"1", "present up2", "up2"}} {
+		must(t, s.director.SetSysctl(skipsLinkdown, step.skips))
+		must(t, s.director.Do(func() error {
+			return s.awaitDefaultRoute(spec.IPv4, spec.DefaultRoutes{}, routeStep{skipsLinkdown + "=" + step.skips, step.want})
+		}))
+
+		if route, err := s.director.Output(t.Context(), "ip", "route", "get", "10.0.0.1"); err != nil || !strings.Contains(route, step.used) {
+			t.Errorf("the kernel does not use %s: %s, %v", step.used, route, err)
+		}
+	}
+}
+
 // ip runs a command for a family, which ip does not infer for rules.
 func (s site) ip(t *testing.T, family spec.Family, command string) {
 	t.Helper()
-	arguments := strings.Fields(family.IPCommand() + " " + command)
-	must(t, s.director.Do(func() error {
-		if output, err := exec.CommandContext(t.Context(), arguments[0], arguments[1:]...).CombinedOutput(); err != nil {
-			return fmt.Errorf("%s: %w: %s", arguments, err, output)
-		}
-		return nil
-	}))
+	_, err := s.director.Output(t.Context(), strings.Fields(family.IPCommand()+" "+command)...)
+	must(t, err)
 }
 
 // awaitDefaultRoute waits until the result has lasted for longer than the kernel delays the notifications of a link, so that a
