@@ -18,7 +18,9 @@ type Explanation struct {
 }
 
 // HasNextStep reports whether the first lines of status and of the page offer a command. An explanation then adds none.
-func HasNextStep(c spec.Cluster, all Problems) bool { return !all.IsWell() || Reminder(c).Next.Command != "" }
+func HasNextStep(c spec.Cluster, all Problems) bool {
+	return !all.IsWell() || Reminder(c).Next.Command != ""
+}
 
 // Describe puts an explanation into words. The candidate comes last before the evidence, which calls it "it".
 func Describe(e spec.Explanation) Explanation {

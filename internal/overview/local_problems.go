@@ -30,7 +30,7 @@ func localProblems(c spec.Cluster) (all Problems) {
 
 	for _, find := range []func(inspected) Problems{
 		inspected.agent, inspected.scripts, inspected.instances, inspected.services,
-		inspected.failingObjects, inspected.impairedObjects, inspected.warnings, inspected.drift,
+		inspected.failingObjects, inspected.impairedObjects, inspected.drift, inspected.warnings,
 	} {
 		for _, d := range directors {
 			all = append(all, find(d)...)
@@ -68,6 +68,11 @@ func (d inspected) scripts() (all Problems) {
 			p.Step.Command = checkCommand(d.cluster, d.name, object)
 			all = append(all, p)
 		}
+	}
+
+	// Only the agent's verdict knows what each script checks, and lists the most definite failure first.
+	if i := slices.IndexFunc(all, func(p Problem) bool { return p.Object == firstFailingScript(d.cluster, d.name).Object }); i > 0 {
+		all[0], all[i] = all[i], all[0]
 	}
 
 	// The verdict quotes one failing script.
@@ -229,8 +234,24 @@ func (d inspected) drift() (all Problems) {
 		message := fmt.Sprintf("%s is %s instead of %s", drift.Field, drift.Actual, drift.Want)
 
 		p := d.problem(spec.WarningDrift, object, message, strings.TrimSpace(object.String()+" "+drift.Server)+": "+message)
-		p.Fix = spec.FixByRunning("on "+terraformHost+", run", p.Step.Command)
+		p.Step = p.Code.Step()
+		if explainsOutage := slices.ContainsFunc(d.reported, func(w spec.Warning) bool { return mayCause(drift, w) }); explainsOutage {
+			p.tier = tierDrift
+		}
 		all = append(all, p)
 	}
 	return all
+}
+
+// mayCause reports whether drift can explain why a director does not serve a virtual server.
+func mayCause(drift spec.Drift, w spec.Warning) bool {
+	isOfService := drift.Kind == spec.KindVirtualServer || drift.Kind == spec.KindRealServer
+	concerns := drift.Kind == spec.KindIPVSSettings || isOfService && drift.Name == w.Object.Name
+	return concerns && isForwardingFailure(w)
+}
+
+// isForwardingFailure reports whether the clients of a virtual server fail although its real servers work.
+func isForwardingFailure(w spec.Warning) bool {
+	failsInKernel := hasReason(serving.PathFails, serving.PathLossy, serving.NotForwarded, serving.NotProgrammed)
+	return w.Object.Kind == spec.KindVirtualServer && failsInKernel(w)
 }

@@ -31,13 +31,13 @@ func networkFaults(c spec.Cluster) (all Problems) {
 	return all
 }
 
-// isSymptomOf reports whether a fault of the network can explain an outage.
+// isSymptomOf reports whether drift or a fault of the network can explain an outage.
 func (p Problem) isSymptomOf(cause Problem) bool {
+	onSameDirector := p.Director == cause.Director
 	if cause.tier != tierLink && cause.tier != tierNetwork {
-		return false
+		return cause.tier == tierDrift && onSameDirector && isForwardingFailure(p.Warning)
 	}
 
-	onSameDirector := p.Director == cause.Director
 	switch serving.Reason(p.Reason) {
 	case serving.PathFails, serving.Intercepted:
 		return onSameDirector && cause.Code != spec.WarningNeighborLost

@@ -57,7 +57,7 @@ func (d diagnosis) vipOutage(w spec.Warning, found Incident) Incident {
 	switch {
 	case w.Fix != "" || hasCommand:
 	case broken != "":
-		found.Next = stepFor(d.failingScriptOn(broken), broken)
+		found.Next = stepFor(firstFailingScript(d.Cluster, broken), broken)
 	case d.hasOnlyStandbys(name):
 		found.Next.Advice = assignRole
 	}
@@ -79,9 +79,9 @@ func (d diagnosis) hasOnlyStandbys(instance string) bool {
 	return !slices.ContainsFunc(d.Directors, mayHaveRole)
 }
 
-// failingScriptOn returns a director's first failing check script, or the zero value.
-func (d diagnosis) failingScriptOn(host string) spec.Warning {
-	for _, check := range d.Serving.FailingChecks {
+// firstFailingScript returns the most definite failure among a director's check scripts, or the zero value.
+func firstFailingScript(c spec.Cluster, host string) spec.Warning {
+	for _, check := range cmp.Or(c.Serving, &spec.Serving{}).FailingChecks {
 		if check.Director == host && check.Code == spec.WarningScriptFailing {
 			return check
 		}

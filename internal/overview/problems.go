@@ -46,6 +46,8 @@ const (
 	tierUnreachable
 	// A partner that is away explains a duplicate address or a lost neighbor, which explain much else.
 	tierNetwork
+	// tierDrift has only the drift that can explain an outage.
+	tierDrift
 	// Stopped replication is the cause of the lost redundancy that comes with it.
 	tierReplication
 	tierCluster

@@ -53,8 +53,15 @@ func (ps Problems) servingPhrases() (all []string) {
 		return taken
 	}
 
+	unserved := rest.withCode(spec.WarningNotServed).objectNames()
 	for _, kind := range spec.ServingProblems() {
-		if names := take(kind.Code).objectNames(); len(names) > 0 {
+		names := take(kind.Code).objectNames()
+
+		// A virtual server and its VIP often share a name, which cannot be both unserved and in doubt.
+		if kind.Code == spec.WarningServingUnknown {
+			names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(unserved, name) })
+		}
+		if len(names) > 0 {
 			all = append(all, kind.Label+": "+spec.FirstFew(names))
 		}
 	}

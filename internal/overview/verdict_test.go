@@ -106,3 +106,41 @@ func TestAProblemOfALaterVersionAlarms(t *testing.T) {
 		t.Errorf("the incident is %+v", incident)
 	}
 }
+
+func TestANameIsNotBothUnservedAndInDoubt(t *testing.T) {
+	t.Parallel()
+	inDoubt := spec.ServiceVerdict{Problems: []spec.WarningCode{spec.WarningServingUnknown}}
+	c := spec.Cluster{Serving: &spec.Serving{
+		Services:      map[string]spec.ServiceVerdict{"web": {Problems: []spec.WarningCode{spec.WarningNotServed}}},
+		VRRPInstances: map[string]spec.ServiceVerdict{"web": inDoubt, "mail": inDoubt},
+	}}
+
+	if got := ProblemsOf(c).Verdict(nil); got != "not served: web; not known to be served: mail" {
+		t.Errorf("the verdict is %q", got)
+	}
+}
+
+func TestDriftComesBeforeOnlyTheOutageThatItCanExplain(t *testing.T) {
+	t.Parallel()
+	forwarding := spec.Drift{Kind: spec.KindIPVSSettings, Name: "default", Field: "net.ipv4.ip_forward", Actual: "0", Want: "1"}
+	weight := spec.Drift{Kind: spec.KindRealServer, Name: "mail", Field: "weight", Actual: "0", Want: "1"}
+
+	for _, tt := range []struct {
+		drift  spec.Drift
+		reason string
+		want   spec.WarningCode
+	}{
+		{forwarding, spec.ReasonPathFails, spec.WarningDrift},
+		{forwarding, "checks_fail", spec.WarningNotServed},
+		{weight, spec.ReasonPathFails, spec.WarningNotServed},
+	} {
+		outage := spec.Warning{Code: spec.WarningNotServed, Object: spec.KindVirtualServer.Named("web"), Director: "d1", Reason: tt.reason, Evidence: "x"}
+		all := ProblemsOf(spec.Cluster{
+			Directors: []spec.ClusterDirector{{Name: "d1", Status: &spec.Status{Drift: []spec.Drift{tt.drift}}}},
+			Serving:   &spec.Serving{Problems: spec.Warnings{outage}},
+		})
+		if all[0].Code != tt.want {
+			t.Errorf("with %s and %s, the first problem is %s", tt.drift.Field, tt.reason, all[0].Code)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package serving
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
@@ -16,7 +17,7 @@ func (c Cluster) failingChecks() (all spec.Warnings) {
 			continue
 		}
 
-		scripts := failingScripts(s, slices.Sorted(maps.Keys(s.CheckScripts)))
+		scripts := failingScripts(s, allScripts(s))
 		for _, w := range slices.Concat(truncated(scripts), failingPools(s, slices.Sorted(maps.Keys(s.VirtualServers)))) {
 			w.Director = director
 			all = append(all, w)
@@ -25,7 +26,15 @@ func (c Cluster) failingChecks() (all spec.Warnings) {
 	return all
 }
 
-func failingScripts(s *spec.Snapshot, names []string) (all spec.Warnings) {
+// failingScripts returns the most definite failure first.
+func failingScripts(s *spec.Snapshot, tracks map[string]spec.Track) (all spec.Warnings) {
+	definiteness := func(name string) spec.Definiteness {
+		return tracks[name].Definiteness(s.CheckScripts[name].Spec, s.CheckScripts[name].Status)
+	}
+	names := slices.SortedFunc(maps.Keys(tracks), func(a, b string) int {
+		return cmp.Or(cmp.Compare(definiteness(b), definiteness(a)), cmp.Compare(a, b))
+	})
+
 	for _, name := range names {
 		if script, exists := s.CheckScripts[name]; exists && script.Status.IsTrouble() {
 			all = append(all, spec.Warning{
@@ -35,6 +44,14 @@ func failingScripts(s *spec.Snapshot, names []string) (all spec.Warnings) {
 		}
 	}
 	return all
+}
+
+func allScripts(s *spec.Snapshot) map[string]spec.Track {
+	tracks := map[string]spec.Track{}
+	for name := range s.CheckScripts {
+		tracks[name] = spec.Track{}
+	}
+	return tracks
 }
 
 // failingPools returns the first failing real server of some services.
@@ -84,16 +101,17 @@ func (c Cluster) withCheckCommand(w spec.Warning) spec.Warning {
 }
 
 // trackedScripts returns the check scripts on which a VIP depends.
-func trackedScripts(s *spec.Snapshot, object spec.Subject) (names []string) {
+func trackedScripts(s *spec.Snapshot, object spec.Subject) map[string]spec.Track {
+	tracks := map[string]spec.Track{}
 	switch object.Kind {
 	case spec.KindAnycastAddress:
-		return s.AnycastAddresses[object.Name].Spec.TrackScripts
+		for _, name := range s.AnycastAddresses[object.Name].Spec.TrackScripts {
+			tracks[name] = spec.Track{}
+		}
 	case spec.KindVRRPInstance:
 		for _, v := range SyncGroup(s, s.VRRPInstances[object.Name].Spec) {
-			names = slices.AppendSeq(names, maps.Keys(v.TrackScripts))
+			maps.Copy(tracks, v.TrackScripts)
 		}
 	}
-
-	slices.Sort(names)
-	return names
+	return tracks
 }

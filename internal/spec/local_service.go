@@ -37,6 +37,31 @@ func (t Track) Proves(script CheckScript) bool {
 	return script.IsBuiltIn() && !t.Inverse
 }
 
+// Definiteness is how much the failure of a tracked script tells about the cause. A greater value comes first in a diagnosis.
+type Definiteness int
+
+// The values of Definiteness.
+const (
+	// Incidental is the failure of a tracker that only expresses a preference, or whose unit may have the wrong name.
+	Incidental Definiteness = iota
+	// Symptom is that of a probe or a program.
+	Symptom
+	// ProgramDown is that of a unit or a process, which makes the probes of its service fail too.
+	ProgramDown
+)
+
+// Definiteness classifies a failing script.
+func (t Track) Definiteness(script CheckScript, state CheckScriptState) Definiteness {
+	isPreference := t.Inverse || t.ProvesService != nil && !*t.ProvesService
+	switch {
+	case isPreference, state.UnitMissing:
+		return Incidental
+	case script.Unit != "", script.Process != "":
+		return ProgramDown
+	}
+	return Symptom
+}
+
 // IsStandby reports whether the director only waits for its database to get the tracked role.
 func (s VRRPInstanceState) IsStandby() bool {
 	return s.State != InstanceActive && s.LocalService.Reason == ReasonStandby

@@ -64,7 +64,7 @@ var warningKinds = map[WarningCode]warningKind{
 	WarningScriptFailing:        inLog(Failure, "start or repair the service that it checks, or correct the check"),
 	WarningAnycastNotAdvertised: inLog(Failure, ""),
 	WarningBGPSession:           inLog(Failure, "compare the addresses, AS numbers and password with the router's, and allow TCP port 179"),
-	WarningDrift:                ofConfiguration,
+	WarningDrift:                inLog(Risk, "find what has changed it; the agent restores it, or else terraform apply does"),
 
 	WarningLinkDown:           {Notice, Inspect("", "ip link")},
 	WarningAddressMissing:     {Notice, Inspect("", "ip address")},

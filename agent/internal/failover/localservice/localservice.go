@@ -37,6 +37,8 @@ type tracker struct {
 	// probes means that it connects to a service, and unit is set while systemd does not respond to it.
 	probes bool
 	unit   spec.UnitEvidence
+	// definiteness is valid only for a failing check script.
+	definiteness spec.Definiteness
 	// what names it, and reason explains a failure.
 	what, reason string
 }
@@ -155,6 +157,7 @@ func (h Host) script(name string, track spec.Track) tracker {
 		reason:       state.Reason,
 		probes:       script.HasProbes() && script.Ping == nil, // a ping tests the network
 		unit:         state.Unit,
+		definiteness: track.Definiteness(script, state),
 	}
 }
 
@@ -198,7 +201,16 @@ func judge(trackers []tracker, excluded bool) spec.Answer {
 		}
 	}
 
-	return worst(answers)
+	// The verdict and its reason stay, so that the explanation moves no VIP.
+	answer := worst(answers)
+	if i := slices.IndexFunc(trackers, tracker.showsProgramDown); i >= 0 && answer.Reason == spec.ReasonTrackerFails {
+		answer.Detail = trackers[i].failure()
+	}
+	return answer
+}
+
+func (t tracker) showsProgramDown() bool {
+	return t.known && !t.passing && t.definiteness == spec.ProgramDown
 }
 
 // judge returns what a tracker shows about the local service, or the zero value if it shows no problem.
