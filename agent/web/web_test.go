@@ -308,7 +308,7 @@ func TestFailoverIsTheNewsAndItsSuccessorIsHealthy(t *testing.T) {
 	}}}
 
 	const want = "ok d2: d1 failed (check script proxy is failing)"
-	if a := addresses(c)[0]; a.Sign+" "+a.Holder+": "+a.Why != want {
+	if a := addresses(c, true)[0]; a.Sign+" "+a.Holder+": "+a.Why != want {
 		t.Errorf("%s %s: %s, want %s", a.Sign, a.Holder, a.Why, want)
 	}
 }

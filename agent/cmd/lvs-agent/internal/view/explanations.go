@@ -43,7 +43,7 @@ func printExplanations(to Screen, c spec.Cluster, names []string, now time.Time)
 		return
 	}
 
-	hasCommand := overview.HasNextStep(c)
+	hasCommand := overview.HasNextStep(c, overview.ProblemsOf(c))
 	for _, p := range placements(c.Serving.Explanations, names) {
 		words := overview.Describe(p.Explanation)
 		fmt.Fprintln(to)
