@@ -22,6 +22,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/unanswered"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -405,6 +406,22 @@ func (a *Agent) assembleWitness() {
 	s.Witness.Firewall = s.FateOfProbe
 	s.Witness.Trace = s.Host.Trace
 	a.writes = confirm.New(observed)
+
+	s.Unanswered = unanswered.New(unanswered.Config{
+		Held: func() map[string]spec.VirtualServer {
+			if !a.witnesses() || !s.Host.Balances {
+				return nil
+			}
+			return s.HeldServices()
+		},
+		InService:       s.ServersInService,
+		Table:           observed.Table,
+		Directors:       s.DirectorAddresses,
+		RewritesClients: s.RewritesClients,
+		Probe:           s.ProbeServers,
+		Changed:         a.invalidateSnapshot,
+		Log:             s.Log,
+	})
 }
 
 // witnesses reports whether this director sends probes to other directors' VIPs, and requests probes of its own.

@@ -95,7 +95,7 @@ func (a *Agent) mayGetSuccessor(ctx context.Context, name string) bool {
 	isSeen, someUnreadable := a.sys.Gate.FindOtherMember(ctx, name)
 
 	mayBeUnseen := someUnreadable && !isOnlyMember
-	return isSeen || mayBeUnseen
+	return isSeen || mayBeUnseen && !a.isFilteredFromPartners(ctx)
 }
 
 func (a *Agent) hasStopped(ctx context.Context, name string) bool {

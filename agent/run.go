@@ -120,6 +120,7 @@ func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
 	parts.Go(func() error { return a.sys.Probation.Run(ctx) })
 	parts.Go(func() error { return a.sys.Arbiter.Run(ctx) })
 	parts.Go(func() error { return a.sys.Witness.Run(ctx) })
+	parts.Go(func() error { return a.sys.Unanswered.Run(ctx) })
 	parts.Go(func() error { return a.sys.Reach.Run(ctx) })
 	parts.Go(func() error { return a.sys.Strangers.Run(ctx) })
 	parts.Go(func() error { a.watchShutdownUnit(ctx); return nil })

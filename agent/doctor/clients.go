@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"iter"
 	"net/netip"
 	"slices"
@@ -14,7 +15,7 @@ const connectionSample = 3000
 
 // natClients returns some clients that this director has recently forwarded, by VIP and port. It returns none if
 // the user's netfilter rules may rewrite their addresses, because then the real servers need no route to them.
-func natClients(own map[netip.Addr]string, ownsConntrack func() bool) map[netip.AddrPort][]netip.Addr {
+func natClients(own map[netip.Addr]string, partners []netip.Addr, ownsConntrack func() bool) map[netip.AddrPort][]netip.Addr {
 	conntrack, err := sysctl.Named("net.ipv4.vs.conntrack").Int()
 	if err != nil {
 		return nil
@@ -22,7 +23,21 @@ func natClients(own map[netip.Addr]string, ownsConntrack func() bool) map[netip.
 	if conntrack != 0 && !ownsConntrack() {
 		return nil
 	}
-	return clientsIn(conntable.All(), own)
+	return clientsIn(conntable.All(), own, partners)
+}
+
+// partnerAddresses returns those of the other directors. Their test connections are in the table too, and the route back to them
+// shows nothing about that to the clients.
+func (d *Director) partnerAddresses(ctx context.Context) (all []netip.Addr) {
+	if d.Partners == nil {
+		return nil
+	}
+
+	partners, _ := d.Partners(ctx) // the cause partner_differs reports those that cannot be read
+	for _, s := range partners {
+		all = append(all, s.Addresses...)
+	}
+	return all
 }
 
 // ownsConntrack reports whether net.ipv4.vs.conntrack is on for source NAT, and not at the user's request.
@@ -34,7 +49,7 @@ func (d *Director) ownsConntrack() bool {
 }
 
 // clientsIn returns up to probeAttempts remote clients for each of the director's own VIPs, by port and under port 0.
-func clientsIn(table iter.Seq[conntable.Entry], own map[netip.Addr]string) map[netip.AddrPort][]netip.Addr {
+func clientsIn(table iter.Seq[conntable.Entry], own map[netip.Addr]string, partners []netip.Addr) map[netip.AddrPort][]netip.Addr {
 	clients := map[netip.AddrPort][]netip.Addr{}
 	read := 0
 	for e := range table {
@@ -46,7 +61,7 @@ func clientsIn(table iter.Seq[conntable.Entry], own map[netip.Addr]string) map[n
 		_, fromHere := own[e.Client.Addr()]
 		_, hasVIP := own[e.Virtual.Addr()]
 		forwardedHere := hasVIP && e.Local && !e.IsTemplate()
-		if !forwardedHere || fromHere {
+		if !forwardedHere || fromHere || slices.Contains(partners, e.Client.Addr()) {
 			continue
 		}
 

@@ -44,6 +44,10 @@ func (d *Director) isDetailedEarlier(w spec.Warning) bool {
 	case spec.WarningFirewallDrops:
 		_, err := d.firewall()
 		return err == nil
+	case spec.WarningClientsUnanswered:
+		if d.hasFound("server_lacks_address", "server_lacks_route") {
+			return true
+		}
 	case spec.WarningDuplicateAddress:
 		if d.hasFound("server_answers_arp", "adverts_unheard", "adverts_at_odds", "adverts_dropped") {
 			return true

@@ -41,13 +41,16 @@ type serverProbe struct {
 	clients []netip.Addr
 	// alive means that the server responds on its own address, and listens that it accepts connections there.
 	alive, listens bool
-	// sent means that the SYN was sent.
-	sent bool
+	// sent means that the SYN was sent, and unreachable that its next hop could not be resolved.
+	sent, unreachable bool
 }
 
 // probeServers sends a SYN to each real server that can be probed and responds on its own address.
 func (d *Director) probeServers(ctx context.Context) ([]serverProbe, error) {
-	all := withoutDuplicates(d.plannedProbes())
+	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr {
+		return natClients(d.ownAddresses(), d.partnerAddresses(ctx), d.ownsConntrack)
+	})
+	all := withoutDuplicates(d.plannedProbes(func(service netip.AddrPort) []netip.Addr { return clients()[service] }))
 
 	var prober vipprobe.Prober
 	defer prober.Close()
@@ -71,10 +74,9 @@ func (d *Director) probeServers(ctx context.Context) ([]serverProbe, error) {
 
 // plannedProbes returns sorted probes for the real servers that pass their checks, or may fail them for lack of the VIP. It
 // skips NAT services without clients, and firewall marks, whose addresses are not known.
-func (d *Director) plannedProbes() (all []serverProbe) {
+func (d *Director) plannedProbes(clientsOf func(service netip.AddrPort) []netip.Addr) (all []serverProbe) {
 	own := d.ownAddresses()
 	virtual := d.Desired.InstanceVIPs()
-	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr { return natClients(own, d.ownsConntrack) })
 
 	for key, v := range d.Desired.RealServers.All() {
 		service := d.Desired.VirtualServers[key.VirtualServer]
@@ -103,12 +105,12 @@ func (d *Director) plannedProbes() (all []serverProbe) {
 		if method == spec.NAT {
 			a.To = netip.AddrPortFrom(key.Address.Addr(), cmp.Or(key.Address.Port(), port))
 			if source := service.SourceAddress(); !source.IsValid() {
-				a.clients = clients()[netip.AddrPortFrom(service.Address, uint16(service.Port))]
+				a.clients = clientsOf(netip.AddrPortFrom(service.Address, uint16(service.Port)))
 			} else if _, hasSource := own[source]; hasSource {
 				a.clients = []netip.Addr{source}
 				a.translated = true
 			}
-			if a.clients == nil {
+			if len(a.clients) == 0 {
 				continue
 			}
 		}
@@ -158,8 +160,8 @@ func (a *serverProbe) probe(ctx context.Context, prober *vipprobe.Prober) (err e
 		cancel()
 	}
 
-	a.sent = err == nil
-	if a.sent || errors.Is(err, vipprobe.ErrNoSource) || errors.Is(err, syscall.EHOSTUNREACH) {
+	a.sent, a.unreachable = err == nil, errors.Is(err, syscall.EHOSTUNREACH)
+	if a.sent || a.unreachable || errors.Is(err, vipprobe.ErrNoSource) {
 		return nil
 	}
 	if errors.Is(err, syscall.EPERM) {

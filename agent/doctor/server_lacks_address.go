@@ -68,13 +68,15 @@ func findServerLacksAddress(_ context.Context, d *Director) (all spec.Warnings, 
 // vipProblem explains why a server that responds on its own address does not serve the VIP, if the probe shows that.
 func (d *Director) vipProblem(a serverProbe) (_ spec.Warning, found bool) {
 	vip := a.To.Addr()
-	f := spec.Warning{Object: spec.KindRealServer.Named(a.key.String())}
+	f := spec.Warning{Object: spec.KindRealServer.Named(a.key.String()), Reason: spec.ReasonServerLacksVIP}
 
 	switch {
 	case a.method != spec.Tunnel && a.Router.IsValid():
+		f.Reason = spec.ReasonServerBehindRouter
 		f.Message = fmt.Sprintf("the server is behind the router %s, and direct routing cannot cross a router: packets to %s are routed back", a.Router, vip)
 		f.Fix = "move the server to a network that the director is attached to, or use forwarding_method tunnel"
 	case a.Refused && a.listens:
+		f.Reason = spec.ReasonServerRefuses
 		f.Message = fmt.Sprintf("the server has %s, but nothing listens there on port %d: connections are refused", vip, a.To.Port())
 		f.Fix = "make the application listen on all addresses, or also on the VIP"
 	case a.Answered || !a.sent:
@@ -90,6 +92,7 @@ func (d *Director) vipProblem(a serverProbe) (_ spec.Warning, found bool) {
 		f.Message = fmt.Sprintf("the server responds on its own address, but not on the VIP %s: it lacks the address, or its "+
 			"firewall drops the packets", vip)
 		f.Fix = addVIPFix(vip)
+		f.Step = spec.Inspect(fmt.Sprintf("give %s the VIP %s, hidden from ARP and NDP", a.Server, vip), spec.DoctorCommand)
 	}
 	return f, true
 }

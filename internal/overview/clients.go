@@ -183,6 +183,8 @@ func failureOf(verdict spec.ServiceVerdict) string {
 		return "a tracked check fails"
 	case serving.ChecksFail, serving.FailOpen, serving.SorryServer:
 		return "the real servers fail their checks"
+	case serving.Unanswered:
+		return "its clients cannot connect to the real servers"
 	case serving.NoServers, serving.NoWeight:
 		return "no real server takes connections"
 	case serving.Superseded:

@@ -217,12 +217,18 @@ func (d inspected) warnings() (all Problems) {
 		case w.Object.Kind != "":
 			p.Text = w.WithSubject().Message
 		}
+		if w.Code == spec.WarningClientsUnanswered {
+			p.tier = tierForwarding
+		}
 		if w.Reason == spec.ReasonNotRecent {
 			p.tier = tierPast
 		}
 
 		// The verdict repeats a warning that concerns the whole cluster, such as a running keepalived.
-		p.Implied = slices.ContainsFunc(d.reported, func(other spec.Warning) bool { return other.Code == w.Code })
+		p.Implied = slices.ContainsFunc(d.reported, func(other spec.Warning) bool {
+			isItsOutage := w.Code == spec.WarningClientsUnanswered && other.Object == w.Object && hasReason(serving.Unanswered)(other)
+			return other.Code == w.Code || isItsOutage
+		})
 		all = append(all, p)
 	}
 	return all
@@ -236,7 +242,7 @@ func (d inspected) drift() (all Problems) {
 		p := d.problem(spec.WarningDrift, object, message, strings.TrimSpace(object.String()+" "+drift.Server)+": "+message)
 		p.Step = p.Code.Step()
 		if explainsOutage := slices.ContainsFunc(d.reported, func(w spec.Warning) bool { return mayCause(drift, w) }); explainsOutage {
-			p.tier = tierDrift
+			p.tier = tierForwarding
 		}
 		all = append(all, p)
 	}
@@ -252,6 +258,6 @@ func mayCause(drift spec.Drift, w spec.Warning) bool {
 
 // isForwardingFailure reports whether the clients of a virtual server fail although its real servers work.
 func isForwardingFailure(w spec.Warning) bool {
-	failsInKernel := hasReason(serving.PathFails, serving.PathLossy, serving.NotForwarded, serving.NotProgrammed)
+	failsInKernel := hasReason(serving.PathFails, serving.PathLossy, serving.NotForwarded, serving.NotProgrammed, serving.Unanswered)
 	return w.Object.Kind == spec.KindVirtualServer && failsInKernel(w)
 }

@@ -35,7 +35,7 @@ func networkFaults(c spec.Cluster) (all Problems) {
 func (p Problem) isSymptomOf(cause Problem) bool {
 	onSameDirector := p.Director == cause.Director
 	if cause.tier != tierLink && cause.tier != tierNetwork {
-		return cause.tier == tierDrift && onSameDirector && isForwardingFailure(p.Warning)
+		return cause.Code == spec.WarningDrift && cause.tier == tierForwarding && onSameDirector && isForwardingFailure(p.Warning)
 	}
 
 	switch serving.Reason(p.Reason) {

@@ -46,8 +46,8 @@ const (
 	tierUnreachable
 	// A partner that is away explains a duplicate address or a lost neighbor, which explain much else.
 	tierNetwork
-	// tierDrift has only the drift that can explain an outage.
-	tierDrift
+	// tierForwarding has the drift that can explain an outage, and then the real servers that do not respond.
+	tierForwarding
 	// Stopped replication is the cause of the lost redundancy that comes with it.
 	tierReplication
 	tierCluster

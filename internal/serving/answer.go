@@ -86,6 +86,8 @@ const (
 	// PathFails and Intercepted mean that a witness cannot connect, or reaches something other than the virtual server.
 	PathFails   Reason = spec.ReasonPathFails
 	Intercepted Reason = spec.ReasonIntercepted
+	// Unanswered means that clients arrive, and that no real server responds to them. Only a report has it.
+	Unanswered Reason = "unanswered"
 	// WrongSource means that a UDP service responds from another address than the VIP.
 	WrongSource Reason = spec.ReasonWrongSource
 	// SecondPrimary means that the holder's database is a primary too, and is not known to be superseded.

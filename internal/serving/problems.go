@@ -76,6 +76,18 @@ func (c Cluster) withUndrain(w spec.Warning) spec.Warning {
 	return w
 }
 
+// withForwardingFix gives unanswered clients the remedy that the director's probe has found.
+func (c Cluster) withForwardingFix(w spec.Warning) spec.Warning {
+	if s := c[w.Director]; s != nil && Reason(w.Reason) == Unanswered {
+		for _, cause := range s.VirtualServers[w.Object.Name].WarningDetails {
+			if cause.Code == spec.WarningClientsUnanswered {
+				w.Fix, w.Step = cause.Fix, cause.Step
+			}
+		}
+	}
+	return w
+}
+
 func (a Answer) problem(code spec.WarningCode, object spec.Subject, verdict string) spec.Warning {
 	fix, step := a.remedy()
 	return spec.Warning{

@@ -128,7 +128,7 @@ func (r *reporter) finish(c Cluster) *spec.Serving {
 	for _, kind := range spec.ServingProblems() {
 		for _, w := range truncated(r.problems[kind.Code]) {
 			w.Evidence = cmp.Or(w.Evidence, w.Message)
-			report.Problems = append(report.Problems, c.explainDestroyed(c.withUndrain(c.withCheckCommand(w))))
+			report.Problems = append(report.Problems, c.explainDestroyed(c.withForwardingFix(c.withUndrain(c.withCheckCommand(w)))))
 		}
 	}
 	report.Problems = append(report.Problems, r.ofDirectors...).WithSteps()
@@ -187,6 +187,8 @@ func addVIP(report *spec.Serving, object spec.Subject, v spec.ServiceVerdict) {
 func servesClients(s *spec.Snapshot, name string) Answer {
 	answer := CanServe(s, name)
 	switch {
+	case answer.Verdict == Yes && s.VirtualServers[name].Status.Unanswered != "":
+		return no(Unanswered, s.VirtualServers[name].Status.Unanswered)
 	case answer.Reason == BackupServers && poolOf(s.VirtualServers[name]).serving > 0:
 		answer.Verdict = Yes
 	case answer.Reason == FailOpen:

@@ -193,6 +193,8 @@ type VirtualServerState struct {
 	NoRoute        string `json:"no_route,omitempty" doc:"why IPVS has no route to any of the healthy real servers"`
 	NotForwarded   string `json:"not_forwarded,omitempty" doc:"why this director does not forward the traffic: its firewall drops it, or source NAT or additional ports do not work"`
 	Path           Answer `json:"path,omitzero" doc:"on the director that has the VIP: whether another director can connect to the service"`
+	// Unanswered is only for reports. Elections and applies must not depend on it.
+	Unanswered string `json:"unanswered,omitempty" doc:"on the director that has the VIP: why clients arrive, but no real server responds to them"`
 
 	Discovery *DiscoveryState `json:"discovery,omitzero" doc:"set if the real servers come from DNS or a file"`
 

@@ -83,7 +83,7 @@ var warningKinds = map[WarningCode]warningKind{
 
 // plainWarnings has the remaining codes, by their kind.
 var plainWarnings = map[warningKind][]WarningCode{
-	inDoctor(Risk, ""): {WarningOtherRouters, WarningSyncBlocked, WarningVIPNotAccepted, WarningNotForwarded},
+	inDoctor(Risk, ""): {WarningClientsUnanswered, WarningOtherRouters, WarningSyncBlocked, WarningVIPNotAccepted, WarningNotForwarded},
 	inLog(Risk, ""): {
 		WarningUnclassified, WarningStateUnwritable, WarningListenerClosed, WarningCertificateEnds, WarningWebhookCAExpires,
 		WarningReloadFailed, WarningCredentialsUnusable, WarningKeyExposed, WarningCAKeyReadable, WarningProgramUnusable,

@@ -62,6 +62,10 @@ func (noNetwork) RouteProblem(netip.Addr, bool) link.RouteProblem         { retu
 func (noNetwork) Unforwardable(context.Context, spec.Desired, bool) error { return nil }
 func (noNetwork) AddressConflict(context.Context, spec.Desired) error     { return nil }
 
+func (noNetwork) Unanswered(context.Context, spec.Desired, []netip.Addr) map[netip.AddrPort]spec.Warning {
+	return nil
+}
+
 func (noNetwork) NextHop(_, _ netip.Addr) (vipprobe.Hop, bool) { return vipprobe.Hop{}, false }
 func (noNetwork) Responds(context.Context, vipprobe.Hop) bool  { return true }
 func (noNetwork) Sockets() []Socket                            { return nil }

@@ -188,6 +188,10 @@ func (kernelNetwork) Unforwardable(ctx context.Context, d spec.Desired, translat
 	return doctor.Unforwardable(ctx, withInterfaces(doctor.Director{Desired: d, Translating: translating}))
 }
 
+func (kernelNetwork) Unanswered(ctx context.Context, d spec.Desired, clients []netip.Addr) map[netip.AddrPort]spec.Warning {
+	return doctor.Unanswered(ctx, withInterfaces(doctor.Director{Desired: d}), clients)
+}
+
 func (kernelNetwork) AddressConflict(ctx context.Context, d spec.Desired) error {
 	return doctor.AddressConflict(ctx, withInterfaces(doctor.Director{Desired: d}))
 }

@@ -164,6 +164,23 @@ func (h *host) Unforwardable(ctx context.Context, d spec.Desired, _ bool) (err e
 	return cmp.Or(pause(ctx, packetTimeout), err)
 }
 
+// Unanswered probes nat servers as if from any client, because the site has one return route for all.
+func (h *host) Unanswered(ctx context.Context, d spec.Desired, _ []netip.Addr) map[netip.AddrPort]spec.Warning {
+	problems := map[netip.AddrPort]spec.Warning{}
+	for key, server := range d.RealServers.All() {
+		service := d.VirtualServers[key.VirtualServer]
+		p := pathTo(key.Address, netip.AddrPortFrom(service.Address, uint16(service.Port)), server.Method(&service), server.TunnelOptions(&service))
+		if err := h.reachServer(p); err != nil {
+			problems[key.Address] = spec.Warning{Reason: spec.ReasonServerSilent, Message: err.Error()}
+		}
+	}
+
+	if len(problems) > 0 {
+		_ = pause(ctx, 2*packetTimeout) // the caller discards the result of a shutdown
+	}
+	return problems
+}
+
 // AddressConflict fails if another host responds to ARP for a VIP, and sends no adverts for its instance.
 func (h *host) AddressConflict(ctx context.Context, d spec.Desired) error {
 	if pause(ctx, packetTimeout) == nil && h.director.exchangesOn(lan) {

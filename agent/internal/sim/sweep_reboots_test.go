@@ -189,3 +189,17 @@ func TestRebootOutwaitsOnlyAShortStall(t *testing.T) {
 		})
 	}
 }
+
+// The agent has no rules to read here, as on a host without nft.
+func TestRebootOfAHolderThatDropsItsPartnersResponsesDoesNotWait(t *testing.T) {
+	withCluster(t, 2, proxyPair(recommended), func(c *cluster) {
+		c.inject(c.d1, edit.CannotRead)
+		time.Sleep(settleTime)
+
+		began := time.Now()
+		c.d1.evacuate(forReboot)
+		if took := time.Since(began); took > 10*time.Second {
+			c.t.Errorf("the reboot waited for %s", took)
+		}
+	})
+}

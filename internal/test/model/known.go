@@ -131,7 +131,7 @@ var knownWithLiterals = []knownFailure{
 		// A new name together with a new address or ID is a destroy and a create, and a create has no form to regress from.
 		// So are new resources for the real servers of a mistyped service. The plan warns that the old one loses them.
 		missing: "a rollback of a replacement that does not serve",
-		rules:   []string{ruleMistakes, ruleServed, rulePortReuse, ruleSurvival, ruleStatus},
+		rules:   []string{ruleMistakes, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, _ string) bool {
 			mistyped := strings.Contains(s.output, "the Last Server of") && strings.Contains(s.output, "does not exist on this director")
 			return s.transition.Class != edit.Right && (mistyped || strings.Contains(s.output, "The name changes together with"))

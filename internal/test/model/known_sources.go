@@ -6,7 +6,7 @@ var knownWithSources = []knownFailure{
 		// Terraform replaces a resource whose key is unknown, even if the key turns out the same. The plan cannot match the create
 		// with a destroy, so the object is deleted first, or the create finds it in the way. A create is not rolled back.
 		missing: "a transfer to a resource whose key is unknown",
-		rules:   []string{ruleRightEdits, ruleMistakes, ruleServed, rulePortReuse, ruleSurvival, ruleStatus},
+		rules:   []string{ruleRightEdits, ruleMistakes, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, _ string) bool { return s.step.HidesKey(s.transition.Edited) },
 		example: "single/group/10: real_server.weight=5 ~unknown:virtual_server.web.name,5s",
 	},

@@ -32,6 +32,7 @@ func (counterCollector) Describe(ch chan<- *prometheus.Desc) {
 		emitNetwork(e, "", spec.NetworkState{})
 		emitDrain(e, "", spec.VIPDrain{}, 0)
 		emitDrops(e, "", "", 0)
+		emitUnanswered(e, "", "", "")
 	}), ch)
 }
 
@@ -46,6 +47,11 @@ func (r *Reporter) emitCounters(e metric.Emitter) {
 		emitNetwork(e, name, r.Reach.State(name))
 		if v.DrainTimeout != nil {
 			emitDrain(e, name, r.Drains.Status(name), r.Drains.Resets(name))
+		}
+	}
+	for name, finding := range r.Unanswered.Findings() {
+		for server, problem := range finding.Servers {
+			emitUnanswered(e, name, server.String(), problem.Reason)
 		}
 	}
 	for name, drops := range r.Rules.Drops() {

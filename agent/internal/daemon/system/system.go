@@ -35,6 +35,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/unanswered"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
@@ -85,6 +86,8 @@ type System struct {
 	Witness   *witness.Witness
 	Reach     *reach.Watcher
 	Gateways  *defaultroute.Tracker
+
+	Unanswered *unanswered.Watch
 
 	Shutdown     Shutdown
 	ShutdownUnit shutdownunit.Watcher

@@ -17,6 +17,13 @@ type sourceKey struct {
 	vip     netip.Addr
 }
 
+// Sources returns the addresses from which the partners have probed this director's VIPs.
+func (w *Witness) Sources() []netip.Addr {
+	w.admitting.Lock()
+	defer w.admitting.Unlock()
+	return slices.Collect(maps.Values(w.sources))
+}
+
 // askAdmitted sends a request. It repeats the request if a client filter may have dropped probes from a new address.
 func (w *Witness) askAdmitted(ctx context.Context, partner string, r spec.WitnessRequest) (spec.WitnessReport, error) {
 	w.admitting.Lock()

@@ -1,0 +1,194 @@
+package unanswered
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+var (
+	vip      = netip.MustParseAddrPort("192.0.2.100:80")
+	rs1, rs2 = netip.MustParseAddrPort("10.0.0.21:80"), netip.MustParseAddrPort("10.0.0.22:80")
+	client   = netip.MustParseAddr("198.51.100.1")
+	scanner  = netip.MustParseAddr("203.0.113.9")
+	partner  = netip.MustParseAddr("192.0.2.12")
+)
+
+// site is a director with one service.
+type site struct {
+	*Watch
+	service  spec.VirtualServer
+	servers  map[netip.AddrPort]spec.RealServer
+	isBackup bool
+	rewrites bool
+	table    []conntable.Entry
+	// silent has the servers that respond to no probe, except to one from admitted.
+	silent   map[netip.AddrPort]bool
+	admitted netip.Addr
+
+	probes, read int
+}
+
+func newSite(method spec.ForwardingMethod) *site {
+	s := &site{
+		service: spec.VirtualServer{Address: vip.Addr(), Port: 80, Protocol: spec.TCP, ForwardingMethod: method},
+		servers: map[netip.AddrPort]spec.RealServer{rs1: {}, rs2: {}},
+		silent:  map[netip.AddrPort]bool{},
+	}
+	s.Watch = New(Config{
+		Held: func() map[string]spec.VirtualServer {
+			if s.isBackup {
+				return nil
+			}
+			return map[string]spec.VirtualServer{"web": s.service}
+		},
+		InService:       func(string) map[netip.AddrPort]spec.RealServer { return maps.Clone(s.servers) },
+		Table:           s.entries,
+		Directors:       func() map[netip.Addr]bool { return map[netip.Addr]bool{partner: true} },
+		RewritesClients: func() bool { return s.rewrites },
+		Probe:           s.probe,
+		Changed:         func() {},
+		Log:             slog.New(slog.DiscardHandler),
+	})
+	s.rounds(1)
+	return s
+}
+
+func (s *site) entries() iter.Seq[conntable.Entry] {
+	return func(yield func(conntable.Entry) bool) {
+		for _, e := range s.table {
+			if s.read++; !yield(e) {
+				return
+			}
+		}
+	}
+}
+
+func (s *site) probe(_ context.Context, _ string, servers []netip.AddrPort, clients []netip.Addr) map[netip.AddrPort]spec.Warning {
+	problems := map[netip.AddrPort]spec.Warning{}
+	for _, server := range servers {
+		s.probes++
+		if s.silent[server] && !slices.Contains(clients, s.admitted) {
+			problems[server] = spec.Warning{Message: "silence"}
+		}
+	}
+	return problems
+}
+
+// connect adds an entry for each of some servers.
+func (s *site) connect(from netip.Addr, state string, servers ...netip.AddrPort) {
+	for _, server := range servers {
+		source := netip.AddrPortFrom(from, uint16(1000+len(s.table)))
+		s.table = append(s.table, conntable.Entry{Protocol: "TCP", State: state, Client: source, Virtual: vip, Server: server, Local: true})
+	}
+}
+
+func (s *site) rounds(n int) {
+	for range n {
+		s.round(context.Background())
+	}
+}
+
+func (s *site) silence(servers ...netip.AddrPort) {
+	for _, server := range servers {
+		s.silent[server] = true
+	}
+}
+
+func (s *site) verdict() string {
+	f := s.Findings()["web"]
+	if f.All {
+		return "all"
+	}
+	return fmt.Sprint(len(f.Servers))
+}
+
+func TestVerdicts(t *testing.T) {
+	t.Parallel()
+	const stuck, done = "SYN_RECV", "FIN_WAIT"
+	dr, nat := spec.DirectRouting, spec.NAT
+	breaks := func(s *site) { s.silence(rs1, rs2); s.connect(client, stuck, rs1, rs2); s.rounds(3) }
+	works := func(s *site) { s.connect(client, done, rs1, rs2); s.rounds(1) }
+
+	for name, tt := range map[string]struct {
+		method spec.ForwardingMethod
+		story  func(*site)
+		want   string
+	}{
+		"no server responds":                   {dr, breaks, "all"},
+		"old connections remain":               {nat, func(s *site) { s.connect(client, "ESTABLISHED", rs1, rs2); s.rounds(1); breaks(s) }, "all"},
+		"the clients have left":                {nat, func(s *site) { breaks(s); s.table = nil }, "all"},
+		"only one gets a client":               {dr, func(s *site) { s.silence(rs1, rs2); s.connect(client, stuck, rs1) }, "all"},
+		"only the witness passes":              {nat, func(s *site) { breaks(s); s.connect(partner, done, rs1, rs2) }, "all"},
+		"one of two is broken":                 {dr, func(s *site) { s.silence(rs1); s.connect(client, stuck, rs1); s.connect(client, done, rs2) }, "1"},
+		"a closed port, unchecked":             {nat, func(s *site) { s.silence(rs1, rs2); s.connect(client, "CLOSE", rs1) }, "all"},
+		"known clients fail behind a firewall": {dr, func(s *site) { s.silence(rs1, rs2); works(s); breaks(s) }, "all"},
+
+		"idle":                 {dr, func(s *site) { s.silence(rs1, rs2) }, "0"},
+		"half-open monitors":   {dr, func(s *site) { s.connect(client, stuck, rs1, rs2) }, "0"},
+		"one-armed nat":        {nat, func(s *site) { s.silence(rs1, rs2); s.connect(partner, stuck, rs1, rs2) }, "0"},
+		"clients reset":        {dr, func(s *site) { s.silence(rs1, rs2); s.connect(client, "CLOSE", rs1, rs2) }, "0"},
+		"a firewall, scanners": {dr, func(s *site) { s.silence(rs1, rs2); works(s); s.connect(scanner, stuck, rs1, rs2) }, "0"},
+		"nat, forged sources": {nat, func(s *site) {
+			s.silence(rs1, rs2)
+			s.admitted = client
+			works(s)
+			s.connect(scanner, stuck, rs1, rs2)
+		}, "0"},
+		"nat, masqueraded": {nat, func(s *site) { s.rewrites = true; breaks(s) }, "0"},
+		"synced connections": {dr, func(s *site) {
+			s.silence(rs1, rs2)
+			s.connect(client, stuck, rs1)
+			s.table[0].Local = false
+		}, "0"},
+
+		"a probe passes again": {dr, func(s *site) { breaks(s); clear(s.silent) }, "0"},
+		"a client is served":   {dr, func(s *site) { breaks(s); s.table = nil; works(s) }, "0"},
+		"checks remove them":   {dr, func(s *site) { breaks(s); s.servers = nil }, "0"},
+		"the VIP has moved":    {dr, func(s *site) { breaks(s); s.isBackup = true }, "0"},
+		"another method":       {nat, func(s *site) { breaks(s); s.table, s.service.ForwardingMethod = nil, dr }, "0"},
+	} {
+		s := newSite(tt.method)
+		tt.story(s)
+		s.rounds(3)
+
+		if got := s.verdict(); got != tt.want {
+			t.Errorf("%s: the failing servers are %s, want %s", name, got, tt.want)
+		}
+	}
+}
+
+func TestOneFailedProbeIsNoFinding(t *testing.T) {
+	t.Parallel()
+	s := newSite(spec.DirectRouting)
+	s.silence(rs1, rs2)
+	s.connect(client, "SYN_RECV", rs1)
+
+	if s.rounds(2); s.probes == 0 || s.verdict() != "0" {
+		t.Errorf("after %d probes, the failing servers are %s", s.probes, s.verdict())
+	}
+}
+
+func TestCostDoesNotGrowWithTheTable(t *testing.T) {
+	t.Parallel()
+	s := newSite(spec.DirectRouting)
+
+	for range 5 {
+		for range 5000 {
+			s.connect(client, "ESTABLISHED", rs1, rs2)
+		}
+		s.table = append(s.table[len(s.table)/2:], s.table[:len(s.table)/2]...)
+		s.rounds(1)
+	}
+	if s.read != 5*sampleSize || s.probes != 2 {
+		t.Errorf("five rounds read %d entries, and made %d probes", s.read, s.probes)
+	}
+}
