@@ -81,8 +81,20 @@ groups:
           summary: "{{ $labels.instance }} is overloaded and sends adverts more than 0.1 s late"
           action: Find what is using its CPUs, or use a longer `advertisement_interval`.
 
+      - alert: LVSClientsCannotConnect
+        # The agent has already confirmed this with repeated probes, so it needs no delay.
+        expr: |
+          max by (job, virtual_server, real_server, reason) (lvs_real_server_unanswered)
+            and on (job, virtual_server) lvs_virtual_server_served == 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients of {{ $labels.virtual_server }} cannot connect to {{ $labels.real_server }} ({{ $labels.reason }})"
+          action: "Run `lvs-agent status` on any director to see the remedy."
+
       - alert: LVSServiceIsNotServed
-        expr: min by (job, virtual_server) (lvs_virtual_server_served) == 0
+        expr: |
+          min by (job, virtual_server) (lvs_virtual_server_served) == 0
+            unless on (job, virtual_server) lvs_real_server_unanswered
         for: 30s
         labels: { severity: critical }
         annotations:

@@ -442,6 +442,20 @@ tests:
           - labels: '{alertname="LVSServiceIsNotServed"}'
             value: 1
 
+  - name: the real servers lack the VIP
+    interval: 15s
+    input_series:
+      - series: 'lvs_virtual_server_served{job="lvs",instance="d1",virtual_server="web"}'
+        values: '1x4 0x100'
+      - series: 'lvs_real_server_unanswered{job="lvs",instance="d1",virtual_server="web",real_server="192.0.2.21:80",reason="lacks_vip"}'
+        values: '_x5 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - labels: '{alertname="LVSClientsCannotConnect"}'
+            value: 1
+
   - name: the backup is not ready
     interval: 15s
     input_series:

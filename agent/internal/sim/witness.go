@@ -39,6 +39,9 @@ func (h *host) handshake(from, to netip.AddrPort) error {
 	if !h.director.exchangesOn(lan) {
 		return dropped("the witness is not on the LAN")
 	}
+	if to.Port() == apiPort {
+		return h.reachAPI(to)
+	}
 	if owner := w.ownerOf(to.Addr()); owner != nil {
 		return owner.acceptOnOwnAddress()
 	}
@@ -49,6 +52,17 @@ func (h *host) handshake(from, to netip.AddrPort) error {
 	}
 	_, err := c.send(syn)
 	return err
+}
+
+// reachAPI is a probe of another director's API. It bypasses only the firewall of this host.
+func (h *host) reachAPI(api netip.AddrPort) error {
+	for _, d := range h.world.directors {
+		isFiltered := d.has(edit.APIDown) || d.has(edit.Unreadable)
+		if d.api() == api && d.online() && d.exchangesOn(lan) && !isFiltered {
+			return nil
+		}
+	}
+	return dropped(api.String() + " does not respond")
 }
 
 // acceptOnOwnAddress responds to a witness's control probe.

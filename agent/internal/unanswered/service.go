@@ -44,7 +44,8 @@ func newService(v spec.VirtualServer) *service {
 }
 
 func (s *service) forwardsAs(v spec.VirtualServer) bool {
-	return v.Address == s.spec.Address && v.Port == s.spec.Port && v.SourceAddress() == s.spec.SourceAddress()
+	hasSameEndpoint := v.Address == s.spec.Address && v.Port == s.spec.Port
+	return hasSameEndpoint && v.ForwardingMethod == s.spec.ForwardingMethod && v.SourceAddress() == s.spec.SourceAddress()
 }
 
 func (s *service) needsReview(seen observations) bool { return len(seen) > 0 || s.hasFailures() }
