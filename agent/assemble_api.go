@@ -61,6 +61,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Discover: func(ctx context.Context, service string, rule *spec.Discovery) httpapi.Lookup {
 			return s.Host.Sources.NewWrite(ctx, service, rule)
 		},
+		FirstServerWarnings: a.admitter.FirstServerWarnings,
 	}
 	for _, intercept := range interceptors {
 		intercept(&api)

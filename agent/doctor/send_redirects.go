@@ -35,8 +35,8 @@ func findSendRedirects(_ context.Context, d *Director) (all spec.Warnings, _ err
 		if server, found := d.redirectedServer(iface, carriers[iface]); found {
 			all = append(all, spec.Warning{
 				Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.send_redirects", iface)},
-				Message: fmt.Sprintf("the value is 1 for this interface or for all, and real server %s is on its VIP's network: ICMP "+
-					"redirects make it respond directly to clients, which discard those responses",
+				Message: fmt.Sprintf("nat server %s on its VIP's network needs a return route through this director, or source_nat. "+
+					"If it has that route, ICMP redirects can later override it, because the value is 1 for this interface or for all",
 					server),
 				Fix: persistently(iface, "send_redirects=0"),
 			})

@@ -95,6 +95,8 @@ type Config struct {
 	Publish func(...spec.Event)
 	// RoutingWarnings returns the virtual routes and rules that a stored instance cannot install. It may be nil.
 	RoutingWarnings func(instance string) spec.Warnings
+	// FirstServerWarnings returns why a virtual server cannot forward to its first real servers, once they are stored. It may be nil.
+	FirstServerWarnings func(ctx context.Context, service string) spec.Warnings
 	// SpecWarnings returns the warnings of a dry run that depend on this host. v is as for Director.Check. It may be nil.
 	SpecWarnings func(v any) spec.Warnings
 	// ProbeVIPs returns the warnings of a dry run that need probes of the network. It may be nil.
@@ -162,6 +164,8 @@ type api struct {
 	facts           func() (spec.Facts, error)
 	log             *slog.Logger
 
+	firstServerWarnings func(ctx context.Context, service string) spec.Warnings // may be nil
+
 	snapshots *snapshot.Cache
 }
 
@@ -202,6 +206,8 @@ func Routes(c Config) http.Handler {
 		facts:           c.Facts,
 		log:             c.Log,
 		snapshots:       c.snapshots(),
+
+		firstServerWarnings: c.FirstServerWarnings,
 	}
 
 	mux := http.NewServeMux()

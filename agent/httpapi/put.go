@@ -49,6 +49,21 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	r request,
 ) (*objectOutput[Spec, State], error) {
 	p := &pendingPut[Spec, State]{kind: k, key: key, request: r, caller: callerOf(ctx).name}
+	out, err := p.run(ctx, a, body)
+	if err != nil || r.dryRun {
+		return out, err
+	}
+
+	// These may take a probe, which must not delay other writes, so they come after this one has ended.
+	if layout := p.layoutWarnings(ctx, a); len(layout) > 0 {
+		out.Body.SetWarnings(slices.Concat(out.Body.WarningDetails, layout))
+	}
+	return out, nil
+}
+
+// run takes the request through its steps.
+func (p *pendingPut[Spec, State]) run(ctx context.Context, a *api, body []byte) (*objectOutput[Spec, State], error) {
+	k, key, r := p.kind, p.key, p.request
 	if err := p.validate(ctx, a, body); err != nil {
 		return nil, err
 	}
@@ -325,7 +340,7 @@ func (p *pendingPut[Spec, State]) response(ctx context.Context, a *api, write *a
 	routing := p.routingWarnings(a) // first, because it waits for the kernel
 	out := p.kind.output(a.director.StatusOf(ctx, p.kind.Kind, p.key), status, p.key, p.value)
 
-	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses(), p.layoutWarnings(a), routing)
+	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses(), routing)
 	if len(warnings) > 0 {
 		out.Body.SetWarnings(warnings)
 	}
@@ -356,20 +371,31 @@ func (p *pendingPut[Spec, State]) routingWarnings(a *api) spec.Warnings {
 }
 
 // layoutWarnings returns what a stored write of a service or its servers requires of the network.
-func (p *pendingPut[Spec, State]) layoutWarnings(a *api) spec.Warnings {
-	changesService := p.kind.Kind == spec.KindVirtualServer || isServerKind(p.kind.Kind)
-	if !changesService || a.facts == nil {
+func (p *pendingPut[Spec, State]) layoutWarnings(ctx context.Context, a *api) (all spec.Warnings) {
+	if changesService := p.kind.Kind == spec.KindVirtualServer || isServerKind(p.kind.Kind); !changesService {
 		return nil
 	}
 
 	service, _, _ := strings.Cut(p.key, "/")
-	return a.store.Desired().RoutedNATWarnings(p.before, service, func() (all []netip.Prefix) {
-		facts, _ := a.facts() // without addresses, nothing is reported
-		for _, iface := range facts.Interfaces {
-			all = append(all, iface.Addresses...)
-		}
-		return all
-	})
+	addsFirstServers := isServerKind(p.kind.Kind) && len(p.before.RealServers[service]) == 0
+	if addsFirstServers && a.firstServerWarnings != nil {
+		all = a.firstServerWarnings(ctx, service)
+	}
+
+	return append(all, a.store.Desired().ReturnRouteWarnings(p.before, service, a.hostAddresses)...)
+}
+
+// hostAddresses returns the addresses of all interfaces, or none if they are not known.
+func (a *api) hostAddresses() (all []netip.Prefix) {
+	if a.facts == nil {
+		return nil
+	}
+
+	facts, _ := a.facts()
+	for _, iface := range facts.Interfaces {
+		all = append(all, iface.Addresses...)
+	}
+	return all
 }
 
 // dryRun returns the response that the PUT would get, with warnings.

@@ -80,14 +80,14 @@ func (d Desired) vipInterfaces() map[netip.Addr]string {
 	return interfaces
 }
 
-// RoutedNATWarnings reports that a service has a nat server behind a router, unless it had one before. subnets returns all
-// addresses of the host, and is called only for a service with such a method.
-func (d Desired) RoutedNATWarnings(before Desired, service string, subnets func() []netip.Prefix) Warnings {
-	servers := d.plainNATServers(service)
-	if len(servers) == 0 {
+// ReturnRouteWarnings reports the layouts in which a service's nat servers are unlikely to respond through the director by
+// themselves, unless it had such a server before. subnets returns all addresses of the host, and is called only for a service
+// with that method.
+func (d Desired) ReturnRouteWarnings(before Desired, service string, subnets func() []netip.Prefix) Warnings {
+	if len(d.plainNATServers(service)) == 0 {
 		return nil
 	}
-	local := subnets()
+	local := slices.Clone(subnets())
 	if len(local) == 0 {
 		return nil
 	}
@@ -98,11 +98,17 @@ func (d Desired) RoutedNATWarnings(before Desired, service string, subnets func(
 			local = append(local, vips...)
 		}
 	}
+
+	return append(d.routedNATWarnings(before, service, local), d.oneArmedNATWarnings(before, service, local)...)
+}
+
+// routedNATWarnings reports the first nat server behind a router.
+func (d Desired) routedNATWarnings(before Desired, service string, local []netip.Prefix) Warnings {
 	isLocal := func(server netip.Addr) bool {
 		return slices.ContainsFunc(local, func(p netip.Prefix) bool { return p.Contains(server) })
 	}
 
-	routed := slices.DeleteFunc(servers, isLocal)
+	routed := slices.DeleteFunc(d.plainNATServers(service), isLocal)
 	if len(routed) == 0 || len(slices.DeleteFunc(before.plainNATServers(service), isLocal)) > 0 {
 		return nil
 	}
@@ -112,6 +118,33 @@ func (d Desired) RoutedNATWarnings(before Desired, service string, subnets func(
 			"through the active director", slices.MinFunc(routed, netip.Addr.Compare)),
 		Fix: "test it as a client; without such a route, set source_nat = {} in lvs_virtual_server",
 	}}
+}
+
+// oneArmedNATWarnings reports the first nat server on the subnet of its VIP.
+func (d Desired) oneArmedNATWarnings(before Desired, service string, local []netip.Prefix) Warnings {
+	servers := d.oneArmedServers(service, local)
+	if len(servers) == 0 || len(before.oneArmedServers(service, local)) > 0 {
+		return nil
+	}
+
+	return Warnings{{
+		Code: WarningNATOneArmed, Object: KindVirtualServer.Named(service),
+		Message: fmt.Sprintf("real server %s is on the subnet of the VIP %s, so with nat a client is served only if the server's "+
+			"return route to it leads through the active director. By default, a server responds directly to clients on its "+
+			"subnet, and through its gateway to others", slices.MinFunc(servers, netip.Addr.Compare), d.VirtualServers[service].Address),
+		Fix: "test it as a client; if it hangs, set source_nat = {} in lvs_virtual_server, or on each server route the clients through a VIP",
+	}}
+}
+
+// oneArmedServers returns the plain nat servers that share one of the host's subnets with their VIP. It omits the host itself,
+// whose responses need no route.
+func (d Desired) oneArmedServers(service string, local []netip.Prefix) []netip.Addr {
+	vip := d.VirtualServers[service].Address
+	return slices.DeleteFunc(d.plainNATServers(service), func(server netip.Addr) bool {
+		isHost := slices.ContainsFunc(local, func(p netip.Prefix) bool { return p.Addr() == server })
+		sharesSubnet := slices.ContainsFunc(local, func(p netip.Prefix) bool { return p.Contains(vip) && p.Contains(server) })
+		return isHost || !sharesSubnet
+	})
 }
 
 // plainNATServers returns the nat servers of a service that respond to the clients' own addresses.

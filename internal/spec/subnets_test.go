@@ -24,7 +24,7 @@ func TestOffSubnetWarnings(t *testing.T) {
 	}
 }
 
-func TestRoutedNATWarnings(t *testing.T) {
+func TestReturnRouteWarnings(t *testing.T) {
 	state := func(v VirtualServer, server string) Desired {
 		d := Desired{VirtualServers: map[string]VirtualServer{"web": v}}
 		d.RealServers = map[string]map[netip.AddrPort]RealServer{"web": {netip.MustParseAddrPort(server): {}}}
@@ -44,7 +44,7 @@ func TestRoutedNATWarnings(t *testing.T) {
 		"source NAT":            {after: state(translated, far)},
 		"tunnel":                {after: state(VirtualServer{ForwardingMethod: Tunnel}, far)},
 	} {
-		if got := c.after.RoutedNATWarnings(c.before, "web", hostSubnets); len(got) != c.want {
+		if got := c.after.ReturnRouteWarnings(c.before, "web", hostSubnets); len(got) != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

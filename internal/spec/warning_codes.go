@@ -122,8 +122,13 @@ const WarningKeepalivedUnchecked WarningCode = "keepalived_unchecked"
 // WarningUnconfirmed is in the response to a verified write that had no witness.
 const WarningUnconfirmed WarningCode = "unconfirmed"
 
-// WarningNATServerRouted is in the response to the write that gives a service its first nat server behind a router.
-const WarningNATServerRouted WarningCode = "nat_server_routed"
+// Codes of warnings in the response to the write that gives a service its first servers, or its first of that kind.
+const (
+	WarningNATServerRouted    WarningCode = "nat_server_routed"
+	WarningNATOneArmed        WarningCode = "nat_one_armed"
+	WarningNATNeedsForwarding WarningCode = "nat_needs_forwarding"
+	WarningServerIgnoresVIP   WarningCode = "server_ignores_vip"
+)
 
 // Codes of warnings that clients derive from the state of an object.
 const (

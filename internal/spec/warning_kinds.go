@@ -83,7 +83,9 @@ var warningKinds = map[WarningCode]warningKind{
 
 // plainWarnings has the remaining codes, by their kind.
 var plainWarnings = map[warningKind][]WarningCode{
-	inDoctor(Risk, ""): {WarningClientsUnanswered, WarningOtherRouters, WarningSyncBlocked, WarningVIPNotAccepted, WarningNotForwarded},
+	inDoctor(Risk, ""): {
+		WarningClientsUnanswered, WarningOtherRouters, WarningSyncBlocked, WarningVIPNotAccepted, WarningNotForwarded, WarningServerIgnoresVIP,
+	},
 	inLog(Risk, ""): {
 		WarningUnclassified, WarningStateUnwritable, WarningListenerClosed, WarningCertificateEnds, WarningWebhookCAExpires,
 		WarningReloadFailed, WarningCredentialsUnusable, WarningKeyExposed, WarningCAKeyReadable, WarningProgramUnusable,
@@ -103,7 +105,7 @@ var plainWarnings = map[warningKind][]WarningCode{
 		WarningObjectLimit, WarningClientsCutOff, WarningNoConnectionSync, WarningNoHealthCheck, WarningNoTracker, WarningPortReuse,
 		WarningNATServerRouted, WarningAddressElsewhere, WarningLoneSyncGroup, WarningEqualPriority, WarningWeightTooSmall,
 		WarningYieldWithoutTracker, WarningWeightWithoutPreempt, WarningHookStartsTracked, WarningTCPCheckOfMySQL,
-		WarningConnReuseMode, WarningClientCertificateEnds, WarningProviderCAExpires,
+		WarningConnReuseMode, WarningClientCertificateEnds, WarningProviderCAExpires, WarningNATOneArmed, WarningNATNeedsForwarding,
 	},
 }
 

@@ -128,9 +128,10 @@ type Network interface {
 	IsLocal(netip.Addr) bool
 	// RouteProblem returns why IPVS cannot send to a real server.
 	RouteProblem(server netip.Addr, direct bool) link.RouteProblem
-	// Unforwardable, Unanswered and AddressConflict probe the network. Package doctor describes them.
+	// Unforwardable, Unanswered, IgnoredVIPs and AddressConflict probe the network. Package doctor describes them.
 	Unforwardable(ctx context.Context, d spec.Desired, translating bool) error
 	Unanswered(ctx context.Context, d spec.Desired, clients []netip.Addr) map[netip.AddrPort]spec.Warning
+	IgnoredVIPs(context.Context, spec.Desired) spec.Warnings
 	AddressConflict(context.Context, spec.Desired) error
 	// Handshakes and NextHop are those of package vipprobe, and Responds is its Hop.Responds.
 	Handshakes(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes

@@ -192,6 +192,10 @@ func (kernelNetwork) Unanswered(ctx context.Context, d spec.Desired, clients []n
 	return doctor.Unanswered(ctx, withInterfaces(doctor.Director{Desired: d}), clients)
 }
 
+func (kernelNetwork) IgnoredVIPs(ctx context.Context, d spec.Desired) spec.Warnings {
+	return doctor.IgnoredVIPs(ctx, withInterfaces(doctor.Director{Desired: d}))
+}
+
 func (kernelNetwork) AddressConflict(ctx context.Context, d spec.Desired) error {
 	return doctor.AddressConflict(ctx, withInterfaces(doctor.Director{Desired: d}))
 }

@@ -181,6 +181,22 @@ func (h *host) Unanswered(ctx context.Context, d spec.Desired, _ []netip.Addr) m
 	return problems
 }
 
+// IgnoredVIPs reports the servers that can be reached, but drop the packets for their VIP.
+func (h *host) IgnoredVIPs(_ context.Context, d spec.Desired) (all spec.Warnings) {
+	for key, server := range d.RealServers.All() {
+		service := d.VirtualServers[key.VirtualServer]
+		if service.FirewallMark != 0 || !h.reaches(key.Address.Addr()) {
+			continue
+		}
+
+		virtual := netip.AddrPortFrom(service.Address, uint16(service.Port))
+		if err := h.reachServer(pathTo(key.Address, virtual, server.Method(&service), server.TunnelOptions(&service))); isDropped(err) {
+			all = append(all, spec.Warning{Object: spec.KindRealServer.Named(key.String()), Message: err.Error()})
+		}
+	}
+	return all
+}
+
 // AddressConflict fails if another host responds to ARP for a VIP, and sends no adverts for its instance.
 func (h *host) AddressConflict(ctx context.Context, d spec.Desired) error {
 	if pause(ctx, packetTimeout) == nil && h.director.exchangesOn(lan) {

@@ -38,6 +38,7 @@ type Run struct {
 	tripped      trippedDirectors
 	unmanaged    unmanaged.Reporter
 	checks       checkresult.Reporter
+	layouts      layoutReporter
 	judge        sharedJudge
 	secondRead   secondRead
 }

@@ -58,10 +58,16 @@ func (w *write[Spec]) options(d *cluster.Director, o client.PutOptions) client.P
 // and only by resources that can suppress it.
 func (r *clusterResource[Spec, State, M]) addWarnings(diags *diag.Diagnostics, w *write[Spec], m M, verb string) {
 	_, suppressible := r.kind.Suppressible[spec.WarningUnconfirmed]
+	responses := map[string]spec.Warnings{}
 	for director, warnings := range w.warnings.Range {
-		for _, warning := range warnings.(spec.Warnings) {
+		responses[director.(string)] = warnings.(spec.Warnings)
+	}
+	diags.Append(r.layouts.report(responses)...)
+
+	for director, warnings := range responses {
+		for _, warning := range warnings {
 			shown := r.kind.render(m, spec.Warnings{warning})
-			if len(shown) == 0 {
+			if len(shown) == 0 || isAboutLayout(warning) {
 				continue
 			}
 

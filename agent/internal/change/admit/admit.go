@@ -1,10 +1,12 @@
 // Package admit decides whether this director accepts a write: it validates the object against the host, and runs its trial.
+// It also finds the warnings about a write that depend on the host.
 package admit
 
 import (
 	"context"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
@@ -17,7 +19,14 @@ import (
 )
 
 // Admitter decides about writes.
-type Admitter struct{ *system.System }
+type Admitter struct {
+	*system.System
+
+	// requested is the last request for the IPVS settings, or nil.
+	requested atomic.Pointer[settingsRequest]
+	// slowProbes counts the recent probes of first servers that had to wait.
+	slowProbes atomic.Int32
+}
 
 // NewVerifier returns the verifier for System.Verifier. flush returns when all commits are applied.
 func (a *Admitter) NewVerifier(flush func(context.Context)) *trial.Verifier {
@@ -93,6 +102,7 @@ func (a *Admitter) Admit(ctx context.Context, w trial.Write) (trial.Admission, e
 		return admission, err
 	}
 
+	a.noteSettings(w)
 	a.announcePriority(ctx, w)
 	if !w.Verify {
 		return admission, nil

@@ -1,0 +1,45 @@
+package doctor
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// quickDialTimeout is short, because an apply waits for it, and its servers need not exist yet.
+const quickDialTimeout = 400 * time.Millisecond
+
+// IgnoredVIPs returns the problem of each real server that responds promptly on its own address, but does not serve its VIP.
+// It needs the interfaces in Status.Facts, and a Desired with only a few servers, none of which uses nat.
+func IgnoredVIPs(ctx context.Context, d *Director) (all spec.Warnings) {
+	var prober vipprobe.Prober
+	defer prober.Close()
+
+	probes := withoutDuplicates(d.plannedProbes(func(netip.AddrPort) []netip.Addr { return nil }))
+	var running sync.WaitGroup
+	for i := range probes {
+		running.Go(func() {
+			dialing, cancel := context.WithTimeout(ctx, quickDialTimeout)
+			defer cancel()
+
+			if probes[i].dial(dialing); probes[i].alive {
+				_ = probes[i].probe(ctx, &prober) // a probe that was not sent finds no problem
+			}
+		})
+	}
+	running.Wait()
+
+	for _, a := range probes {
+		// A refused TCP connection shows only that the server has the VIP, unless the service uses TCP.
+		a.listens = a.listens && d.Desired.VirtualServers[a.key.VirtualServer].Protocol == spec.TCP
+
+		if problem, found := d.vipProblem(a); found {
+			all = append(all, problem)
+		}
+	}
+	return all
+}
