@@ -2,6 +2,7 @@ package spec
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 )
 
@@ -30,22 +31,37 @@ func TestReturnRouteWarnings(t *testing.T) {
 		d.RealServers = map[string]map[netip.AddrPort]RealServer{"web": {netip.MustParseAddrPort(server): {}}}
 		return d
 	}
-	const near, far = "192.0.2.21:80", "198.51.100.21:80"
-	nat, translated := VirtualServer{ForwardingMethod: NAT}, VirtualServer{ForwardingMethod: NAT, SourceNAT: &SourceNAT{}}
+	subnets := func() []netip.Prefix {
+		return append(hostSubnets(), netip.MustParsePrefix("10.0.0.11/24"), netip.MustParsePrefix("2001:db8::11/64"))
+	}
+	const inside, flat, far = "10.0.0.21:80", "192.0.2.21:80", "198.51.100.21:80"
+	vip := netip.MustParseAddr("192.0.2.100")
+	nat, translated := VirtualServer{Address: vip, ForwardingMethod: NAT}, VirtualServer{Address: vip, ForwardingMethod: NAT, SourceNAT: &SourceNAT{}}
+	nat6 := VirtualServer{Address: netip.MustParseAddr("2001:db8::100"), ForwardingMethod: NAT}
 
 	for name, c := range map[string]struct {
 		before, after Desired
-		want          int
+		want          []WarningCode
 	}{
-		"behind a router":       {state(nat, near), state(nat, far), 1},
-		"source NAT is removed": {state(translated, far), state(nat, far), 1},
-		"as before":             {state(nat, far), state(nat, far), 0},
-		"on the subnet":         {after: state(nat, near)},
+		"behind a router":       {state(nat, inside), state(nat, far), []WarningCode{WarningNATServerRouted}},
+		"source NAT is removed": {state(translated, far), state(nat, far), []WarningCode{WarningNATServerRouted}},
+		"as before":             {before: state(nat, far), after: state(nat, far)},
+		"on another subnet":     {after: state(nat, inside)},
 		"source NAT":            {after: state(translated, far)},
 		"tunnel":                {after: state(VirtualServer{ForwardingMethod: Tunnel}, far)},
+
+		"one-armed":                 {after: state(nat, flat), want: []WarningCode{WarningNATOneArmed}},
+		"one-armed IPv6":            {after: state(nat6, "[2001:db8::21]:80"), want: []WarningCode{WarningNATOneArmed}},
+		"one-armed as before":       {before: state(nat, "192.0.2.22:80"), after: state(nat, flat)},
+		"one-armed with source NAT": {after: state(translated, flat)},
+		"the director itself":       {after: state(nat, "192.0.2.11:80")},
 	} {
-		if got := c.after.ReturnRouteWarnings(c.before, "web", hostSubnets); len(got) != c.want {
-			t.Errorf("%s: %v", name, got)
+		var got []WarningCode
+		for _, w := range c.after.ReturnRouteWarnings(c.before, "web", subnets) {
+			got = append(got, w.Code)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -185,7 +185,9 @@ func (h *host) Unanswered(ctx context.Context, d spec.Desired, _ []netip.Addr) m
 func (h *host) IgnoredVIPs(_ context.Context, d spec.Desired) (all spec.Warnings) {
 	for key, server := range d.RealServers.All() {
 		service := d.VirtualServers[key.VirtualServer]
-		if service.FirewallMark != 0 || !h.reaches(key.Address.Addr()) {
+		address := key.Address.Addr()
+		responds := h.reaches(address) && h.world.servers[address] != nil && h.world.isReachable(address)
+		if service.FirewallMark != 0 || !responds {
 			continue
 		}
 
