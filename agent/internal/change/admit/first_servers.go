@@ -69,8 +69,9 @@ func (a *Admitter) FirstServerWarnings(ctx context.Context, name string) spec.Wa
 	if family := service.AddressFamily(); remoteNAT.IsValid() && !a.willForward(family) {
 		all = append(all, spec.Warning{
 			Code: spec.WarningNATNeedsForwarding, Object: spec.KindVirtualServer.Named(name),
-			Message: fmt.Sprintf("IP forwarding is off, so the responses of nat servers such as %s reach no client", remoteNAT),
-			Fix:     fmt.Sprintf("unless this apply still does so, set sysctls = { %s = true } in lvs_ipvs_settings", spec.ForwardingSysctl(family)),
+			Message: fmt.Sprintf("IP forwarding is off. Unless another resource of this apply enables it, the responses of nat "+
+				"servers such as %s reach no client", remoteNAT),
+			Fix: fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", spec.ForwardingSysctl(family)),
 		})
 	}
 	return all
@@ -112,8 +113,7 @@ func (a *Admitter) ignoredVIPWarnings(ctx context.Context, d spec.Desired, name 
 
 	return spec.Warnings{{
 		Code: spec.WarningServerIgnoresVIP, Object: spec.KindVirtualServer.Named(name), Fix: problems[0].Fix,
-		Message: fmt.Sprintf("real server %s fails a test connection from this director. Unless a firewall blocks only that test, "+
-			"it serves no client, and the other servers may need the same fix. The test shows that %s",
-			problems[0].Object.Name, problems[0].Message),
+		Message: fmt.Sprintf("real server %s serves no client, unless a firewall blocks only the director's test connection. "+
+			"The other servers may need the same fix. In that test, %s", problems[0].Object.Name, problems[0].Message),
 	}}
 }
