@@ -67,10 +67,10 @@ func (ps Problems) servingPhrases() (all []string) {
 	}
 
 	for _, kind := range []spec.ServingProblem{
-		{Code: spec.WarningDefaultRouteLost, Label: "default route lost"}, {Code: spec.WarningKeepalivedRuns, Label: "keepalived runs"},
+		{Code: spec.WarningDefaultRouteLost, Label: "default route lost on"}, {Code: spec.WarningKeepalivedRuns, Label: "keepalived runs on"},
 	} {
 		if directors := take(kind.Code).directors(); len(directors) > 0 {
-			all = append(all, kind.Label+" on "+spec.FirstFew(directors))
+			all = append(all, kind.Label+" "+spec.FirstFew(directors))
 		}
 	}
 	return appendCount(all, len(rest), "other problem", "other problems")
