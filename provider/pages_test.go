@@ -22,7 +22,7 @@ func appliedInTheLab() []string {
 	return []string{"anycast", "ha-pair-dr", "ha-pair-nat", "master-master", "tunnel", "ipv6", "fwmark", "sorry-server", "udp-dns",
 		"large-pool", "source-nat", "directors-are-servers", "database-writer", "migrate-from-keepalived/lvs", "proxy-pair",
 		"kubernetes-api", "database-primary", "gateway", "dns-pair", "discovery", "getting-started", "guides/bastion", "new-hosts",
-		"guides/dns", "guides/proxy"}
+		"guides/dns", "guides/proxy", "load-balancing", "load-balancing/dr", "load-balancing/nat"}
 }
 
 // Every configuration in examples/ is applied by a test, or validated.

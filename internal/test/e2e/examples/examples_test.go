@@ -410,6 +410,7 @@ func TestEveryExampleIsTested(t *testing.T) {
 		"migrate-from-keepalived": "by servicetest",
 		"getting-started":         "by servicetest",
 		"discovery":               "by TestDiscoveryLosesNoRequest",
+		"load-balancing":          "by servicetest",
 		"new-hosts":               "by servicetest",
 		"proxy-pair":              "by servicetest",
 		"dns-pair":                "by stacks/resolver",

@@ -28,7 +28,7 @@ const (
 )
 
 // tutorialPages create the VIP, and then balance a service on it.
-var tutorialPages = []string{"../../../../templates/guides/getting-started.md.tmpl", "../../../../templates/guides/choosing.md.tmpl"}
+var tutorialPages = []string{"../../../../templates/guides/getting-started.md.tmpl", balancingGuide}
 
 // Besides the proxy's own setup and certificate, the first apply is at most the eighth command.
 func TestGettingStartedTakesEightCommands(t *testing.T) {
@@ -76,10 +76,11 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	network := lab.Start(t)
-	p := bootPair(t, network, nil, func(m *machine.Machine) { m.RenameInterface(tutorialInterface) })
+	p := bootPair(t, network, nil, func(m *machine.Machine) { m.RenameInterfaces(tutorialInterface) })
 	defer p.logJournals(t)
 	g := p.prepareTutorial(t, network)
 	p.followTutorial(t, g, tutorialCommands(t))
+	g.run(t, guideCommand{prompt: "$", line: "terraform plan", prints: "No changes."})
 	wantRejectionOnTheStatusPage(t, g)
 	if found := shell(t, p.d2, "ls /etc/lvs-agent"); found != "agent.hcl\nca.pem\nreader.pem\nserver-key.pem\nserver.pem\ntokens\n" {
 		t.Errorf("d2 has got\n%s", found)
@@ -94,8 +95,8 @@ func TestGettingStartedRealServerSurvivesAReboot(t *testing.T) {
 	m, err := machine.Add(lab.Start(t), "rs1", netip.MustParsePrefix("192.0.2.21/24"))
 	must(t, err)
 	must(t, machine.PowerOn(t.Context(), m))
-	installFile(t, m, tutorialExample+"/vip.service", "/etc/systemd/system/vip.service", 0o644)
-	shell(t, m, guideBlock(t, "As root, run it now and at every boot:"))
+	installFile(t, m, vipUnit, "/etc/systemd/system/vip.service", 0o644)
+	shell(t, m, stepCommands(t, balancingGuide, directRouting.section)[0].line)
 	must(t, m.Reboot(t.Context()), m.WaitBooted(t.Context()))
 	got := shell(t, m, "ip -brief address show lo; sysctl -n net.ipv4.conf.all.arp_ignore net.ipv4.conf.all.arp_announce")
 	if !strings.Contains(got, " 192.0.2.100/32") || !strings.HasSuffix(got, "\n1\n2\n") {
@@ -103,14 +104,32 @@ func TestGettingStartedRealServerSurvivesAReboot(t *testing.T) {
 	}
 }
 
+// tutorialCommands returns the commands of Getting Started, and then those that add a balanced service to its pair.
 func tutorialCommands(t *testing.T) (all []guideCommand) {
 	t.Helper()
-	for _, page := range tutorialPages {
-		for _, step := range guideSteps(t, page) {
-			all = append(all, step.commands...)
-		}
+	for _, step := range guideSteps(t, tutorialPages[0]) {
+		all = append(all, step.commands...)
+	}
+
+	setInterface := stepCommands(t, balancingGuide, "3. Configure Terraform")[0]
+	all = append(all, setInterface)
+
+	// This pair already has its instance and checks, and serves more ports.
+	onProxyPair := strings.NewReplacer("6 added", "4 added", "to 192.0.2.100:8080", "…")
+	for _, c := range stepCommands(t, balancingGuide, "5. Create the service", "9. Fail over", "6. Make a mistake") {
+		c.transcript = onProxyPair.Replace(c.transcript)
+		all = append(all, c)
 	}
 	return all
+}
+
+var vrrpInstanceBlock = regexp.MustCompile(`(?s)resource "lvs_vrrp_instance".*?\n}\n`)
+
+// addBalancedService saves web.tf as the load balancing tutorial describes it for the pair from Getting Started.
+func addBalancedService(t *testing.T, g guide) {
+	t.Helper()
+	text, err := os.ReadFile(directRouting.configuration())
+	must(t, err, os.WriteFile(filepath.Join(g.shell.Dir(), "web.tf"), vrrpInstanceBlock.ReplaceAll(text, nil), 0o600))
 }
 
 // copyCredentials returns the tutorial's command that copies them to the Terraform host.
@@ -127,7 +146,7 @@ func copyCredentials(t *testing.T) string {
 // guideBlock returns the commands after a sentence of the tutorial, from each page that has it.
 func guideBlock(t *testing.T, after string) string {
 	t.Helper()
-	pattern := regexp.MustCompile(regexp.QuoteMeta(after) + "\n\n```\n([^`]+)")
+	pattern := regexp.MustCompile(regexp.QuoteMeta(after) + "\n\n```(?:shell)?\n([^`]+)")
 
 	var commands []byte
 	for _, page := range tutorialPages {
@@ -149,14 +168,13 @@ func (p *pair) prepareTutorial(t *testing.T, network *lab.Network) guide {
 	t.Helper()
 	for name, address := range map[string]string{"rs1": "192.0.2.21/24", "rs2": "192.0.2.22/24"} {
 		host := network.Host(t, name, address)
-		_, err := host.Output(t.Context(), "sh", "-c", "sed -n s/^ExecStart=//p "+tutorialExample+"/vip.service | sh -e")
+		_, err := host.Output(t.Context(), "sh", "-c", "sed -n s/^ExecStart=//p "+vipUnit+" | sh -e")
 		must(t, err)
 		traffic.ServeWeb(t, host, tutorialPort)
 	}
 	p.client = traffic.NewProbe(network.Host(t, "client", "192.0.2.1/24"), netip.AddrPortFrom(virtualAddress, tutorialPort), 40*time.Millisecond)
 	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), tutorialExample, p.running...)
 	g.shell.Setenv("TF_CLI_ARGS", "-no-color")
-	must(t, os.Remove(filepath.Join(g.shell.Dir(), "web.tf")))
 	return g
 }
 
@@ -190,7 +208,7 @@ func (p *pair) followTutorial(t *testing.T, g guide, commands []guideCommand) {
 		}
 		t.Logf("%5.1f s: %s %s\n%s", time.Since(began).Seconds(), c.prompt, c.line, output)
 		if strings.HasPrefix(c.line, "terraform apply") { // all later ones include the service
-			copyFile(t, tutorialExample+"/web.tf", filepath.Join(g.shell.Dir(), "web.tf"))
+			addBalancedService(t, g)
 		}
 	}
 	p.stopClient = lab.Background(t, p.client.Run)

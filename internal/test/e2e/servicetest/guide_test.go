@@ -17,8 +17,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
 )
 
-// guide runs the commands of a page of the documentation, each on the host that its prompt names: d1#, d2#, or $ for the one
-// with Terraform.
+// guide runs the commands of a page of the documentation, each on the host that its prompt names: d1#, rs1# and so on, or $
+// for the one with Terraform.
 type guide struct {
 	machines map[string]*machine.Machine
 	shell    *director.Terraform
@@ -26,8 +26,8 @@ type guide struct {
 	set []string
 }
 
-// newGuide returns a guide for these directors. The Terraform host has a copy of the directory, and works in it.
-func newGuide(t *testing.T, admin *lab.Host, dir string, directors ...*machine.Machine) guide {
+// newGuide returns a guide for these VMs. The Terraform host has a copy of the directory, and works in it.
+func newGuide(t *testing.T, admin *lab.Host, dir string, machines ...*machine.Machine) guide {
 	t.Helper()
 	programs := t.TempDir()
 	for name, file := range map[string]string{"terraform": terraformBinary(t), "lvs-agent": lab.Program("lvs-agent")} {
@@ -36,8 +36,8 @@ func newGuide(t *testing.T, admin *lab.Host, dir string, directors ...*machine.M
 		}
 	}
 	g := guide{machines: map[string]*machine.Machine{}}
-	for _, d := range directors {
-		g.machines[d.Name()] = d
+	for _, m := range machines {
+		g.machines[m.Name()] = m
 	}
 	var err error
 	if g.shell, err = director.InstallTerraform(admin, "bash", lab.Program("terraform-provider-lvs"), dir, t.TempDir(), nil); err != nil {
@@ -121,7 +121,7 @@ func stepCommands(t *testing.T, page string, titles ...string) (all []guideComma
 	return all
 }
 
-var isPrompt = regexp.MustCompile(`^(d\d#|\$)$`)
+var isPrompt = regexp.MustCompile(`^((d|rs)\d#|\$)$`)
 
 // run runs a command, and returns what it prints. A command must fail if the page shows an error for it.
 func (g *guide) run(t *testing.T, c guideCommand) (output string) {

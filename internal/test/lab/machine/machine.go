@@ -36,8 +36,8 @@ type Machine struct {
 	bare      bool   // without a disk
 	stock     *Stock // nil for user-mode Linux
 	cloudInit bool
-	// firstInterface replaces the name eth0 if it is set.
-	firstInterface string
+	// interfaceNames replace the names eth0, eth1 and so on.
+	interfaceNames []string
 
 	mu     sync.Mutex
 	cables []*cable

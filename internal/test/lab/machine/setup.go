@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// RenameInterface renames eth0 of a machine that Add has returned. Call it before the first boot.
-func (m *Machine) RenameInterface(name string) { m.firstInterface = name }
+// RenameInterfaces renames eth0, eth1 and so on of a machine that Add has returned. Call it before the first boot.
+func (m *Machine) RenameInterfaces(names ...string) { m.interfaceNames = names }
 
 func (m *Machine) interfaceName(index int) string {
-	if index == 0 && m.firstInterface != "" {
-		return m.firstInterface
+	if index < len(m.interfaceNames) {
+		return m.interfaceNames[index]
 	}
 	return fmt.Sprintf("eth%d", index)
 }

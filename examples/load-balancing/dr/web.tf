@@ -1,5 +1,15 @@
-variable "health_path" {
-  default = "/"
+resource "lvs_vrrp_instance" "web" {
+  name              = "web"
+  virtual_router_id = 51 # unique on the network
+  interface         = var.interface
+  virtual_addresses = ["192.0.2.100/24"]
+  members = {
+    d1 = { priority = 150 } # the highest priority holds the VIP
+    d2 = { priority = 100 }
+  }
+  track_scripts = {
+    (lvs_check_script.router.name) = { weight = -60, proves_service = false }
+  }
 }
 
 resource "lvs_virtual_server" "web" {
@@ -8,7 +18,7 @@ resource "lvs_virtual_server" "web" {
   port              = 8080
   scheduler         = "wrr"
   forwarding_method = "dr"
-  health_check      = { http = { path = var.health_path }, require_vip = true }
+  health_check      = { http = { path = "/" }, require_vip = true }
 
   # If every server fails its check, as under overload, keep sending traffic.
   fail_open = {}
