@@ -89,6 +89,7 @@ type Checker struct {
 	configured map[string]configured
 	// scripts are the check scripts with rounds of their own.
 	scripts map[string]*target
+	uses    programUses
 	series  map[probeKey]*series
 	// leaderReview is nil until a round needs it: see nextLeaderReview.
 	leaderReview chan struct{}
@@ -177,6 +178,7 @@ func New(c Config) *Checker {
 		servers:         spec.Servers[*target]{},
 		configured:      map[string]configured{},
 		scripts:         map[string]*target{},
+		uses:            programUses{trials: map[string]int{}},
 		series:          map[probeKey]*series{},
 	}
 }
@@ -231,6 +233,9 @@ func (c *Checker) ScriptState(name string) spec.CheckScriptState {
 	if t, ok := c.scripts[name]; ok {
 		return t.scriptState()
 	}
+	if _, exists := c.uses.programs[name]; exists {
+		return idleState()
+	}
 	return spec.CheckScriptState{}
 }
 
@@ -240,6 +245,11 @@ func (c *Checker) Scripts() map[string]spec.CheckScriptStatus {
 	defer c.mu.Unlock()
 
 	all := make(map[string]spec.CheckScriptStatus, len(c.scripts))
+	for name := range c.uses.programs {
+		if c.scripts[name] == nil {
+			all[name] = spec.CheckScriptStatus{CheckScriptState: idleState(), Check: spec.CheckFacts{Phase: spec.CheckPaused}}
+		}
+	}
 	for name, t := range c.scripts {
 		all[name] = spec.CheckScriptStatus{
 			CheckScriptState: t.scriptState(),

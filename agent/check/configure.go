@@ -16,6 +16,11 @@ func (c *Checker) Set(d spec.Desired, changed ...string) {
 	c.recordPresence(d, changed)
 	c.updatePresence()
 
+	var programs map[string]programScript
+	if len(changed) == 0 {
+		programs = programsOf(d)
+	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -27,10 +32,13 @@ func (c *Checker) Set(d spec.Desired, changed ...string) {
 		for _, name := range changed {
 			c.setServers(d, p, name, c.configured[name])
 		}
+		c.uses.noteServices(d, changed)
+		c.setPrograms()
 	} else {
 		for name := range d.VirtualServers {
 			c.applyRename(d, name)
 		}
+		c.uses.reset(d, programs)
 		c.setAll(d, p)
 	}
 
@@ -57,7 +65,11 @@ func (c *Checker) applyRename(d spec.Desired, name string) {
 func (c *Checker) SetInstances(d spec.Desired) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.forgetScripts(d)
+	c.uses.noteTrackers(d)
+	c.setPrograms()
+	c.wake()
 }
 
 // forgetScripts stops the checks of deleted scripts, and discards the results on which no instance depends.
@@ -69,6 +81,7 @@ func (c *Checker) forgetScripts(d spec.Desired) {
 
 		c.stopChecks(t)
 		t.markDeleted()
+		delete(c.uses.programs, name)
 		if !tracked(d, name) {
 			delete(c.scripts, name)
 		}
@@ -77,8 +90,11 @@ func (c *Checker) forgetScripts(d spec.Desired) {
 
 func (c *Checker) setAll(d spec.Desired, p planner) {
 	c.forgetScripts(d)
-	for name := range d.CheckScripts {
-		c.scripts[name] = c.configure(c.scripts[name], targetID{script: name}, p.script(name), false)
+	c.setPrograms()
+	for name, script := range d.CheckScripts {
+		if !script.IsProgram() {
+			c.setScript(name, p.script(name), false)
+		}
 	}
 
 	for name := range c.servers {

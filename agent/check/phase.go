@@ -38,9 +38,8 @@ func (c *Checker) choosePhase(s *series, isFirstRound bool) {
 func (c *Checker) aligns(s *series) bool {
 	script := s.round.script
 	isCheckScript := s.round.server == nil
-	runsProgram := len(script.Command) > 0 || script.Content != ""
 
-	return c.lastTick != nil && isCheckScript && !runsProgram && len(c.series) <= maxAligned
+	return c.lastTick != nil && isCheckScript && !script.IsProgram() && len(c.series) <= maxAligned
 }
 
 // isSteady reports whether the last round has passed, and no target is waiting for more passes.

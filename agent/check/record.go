@@ -69,7 +69,7 @@ func (c *Checker) reportLocalError(s *series, r result) {
 // reportHealth publishes a change of a script's health. The balancer publishes those of servers, because their state
 // depends on more than health.
 func (c *Checker) reportHealth(t *target, before spec.Health) {
-	if !t.id.isScript() {
+	if !t.id.isScript() || t.onTrial {
 		return
 	}
 

@@ -105,7 +105,7 @@ var (
 	signalsNothing = regexp.MustCompile(`(?m)^[^#\n]*\bp?kill(all)?\b.*\s-(0|s 0)\b`)
 )
 
-// maxScript is the number of bytes of a script to search for such commands.
+// maxScript is the number of bytes of a program that programText reads.
 const maxScript = 64 << 10
 
 // signalsOthers reports whether a script failed because it may not signal a process. It looks at the script's output,
@@ -114,18 +114,27 @@ func signalsOthers(exit *sandbox.ExitError, c sandbox.Command) bool {
 	if exit.Line != "" {
 		return notSignalled.MatchString(exit.Output) // killall prints another message after it
 	}
-	if c.Content != "" {
-		return signalsNothing.MatchString(c.Content)
+	return signalsNothing.MatchString(programText(c.Content, c.Line))
+}
+
+// programText returns an inline script, or else the start of a command's program. It is "" if that cannot be read.
+func programText(content string, command []string) string {
+	if content != "" {
+		return content
 	}
 
-	file, err := os.Open(c.Line[0])
+	// Opening a FIFO would block.
+	if info, err := os.Stat(command[0]); err != nil || !info.Mode().IsRegular() {
+		return ""
+	}
+	file, err := os.Open(command[0])
 	if err != nil {
-		return false
+		return ""
 	}
 	defer func() { _ = file.Close() }()
 
-	text, err := io.ReadAll(io.LimitReader(file, maxScript))
-	return err == nil && signalsNothing.Match(text)
+	text, _ := io.ReadAll(io.LimitReader(file, maxScript)) // a part is as useful
+	return string(text)
 }
 
 // SuggestProcess returns advice for a command that only looks for a process, to be appended to why it cannot run. It

@@ -35,6 +35,8 @@ type target struct {
 	missingScript string
 	// paused is set while the check waits for its virtual address to be active here.
 	paused bool
+	// onTrial is set while an idle script runs only for a write that would track it.
+	onTrial bool
 
 	counter counter
 	// reason is why the last round failed, or why the target is unhealthy.

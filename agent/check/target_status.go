@@ -57,6 +57,7 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Standby:      t.isStandby(),
 		Inconclusive: t.restarting || t.healthKept && !t.servesInKeptRole(),
 		Pending:      t.phase() == spec.CheckPending && !t.restarting && !t.healthKept,
+		Idle:         t.onTrial,
 		Unit:         t.unitEvidence(),
 		UnitMissing:  t.last.unitMissing,
 		Responds:     t.last.unexpected && !t.last.down,
@@ -69,6 +70,11 @@ func (t *target) scriptState() spec.CheckScriptState {
 
 		FlappingUntil: t.flaps.flappingUntil(time.Now()),
 	}
+}
+
+// idleState is the state of a script without rounds of its own.
+func idleState() spec.CheckScriptState {
+	return spec.CheckScriptState{Idle: true, Pending: true, Reason: "it runs only in the health checks of real servers"}
 }
 
 // explain returns the reason for the health, for the user, or "".

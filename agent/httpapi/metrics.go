@@ -132,6 +132,9 @@ func emitStatus(e metric.Emitter, s spec.Status) {
 	}
 
 	for name, v := range s.CheckScripts {
+		if v.Idle {
+			continue // a gauge of 0 would read as a failure
+		}
 		e.Gauge("lvs_check_script_passing", "1 while the check script passes.", boolean(v.Passing), spec.CheckScriptKind.Label, name)
 		e.Counter("lvs_check_script_runs_total", "Runs of the check script.", v.Runs, spec.CheckScriptKind.Label, name)
 		e.Counter("lvs_check_script_failures_total", "Failed runs of the check script.", v.Failures, spec.CheckScriptKind.Label, name)

@@ -136,7 +136,10 @@ func (d Desired) MissingReferences() References {
 }
 
 // MissingReferences is Desired.MissingReferences for the objects of a snapshot.
-func (s *Snapshot) MissingReferences() References {
+func (s *Snapshot) MissingReferences() References { return s.referrers().MissingReferences() }
+
+// referrers returns the objects of a snapshot that can refer to others, and the check scripts.
+func (s *Snapshot) referrers() Desired {
 	d := Desired{
 		VRRPInstances:    Specs(s.VRRPInstances),
 		AnycastAddresses: Specs(s.AnycastAddresses),
@@ -153,7 +156,7 @@ func (s *Snapshot) MissingReferences() References {
 			_ = d.Set(Change{Kind: KindRealServer, Key: name + "/" + address, Value: server.Spec})
 		}
 	}
-	return d.MissingReferences()
+	return d
 }
 
 // DroppedReference returns the PlanIntent.Creates of a note whose object no longer refers to a target after the plan.

@@ -369,7 +369,8 @@ type CheckScriptState struct {
 	Inconclusive bool   `json:"inconclusive,omitzero" doc:"the last run did not show whether the service works, so an earlier result stands"`
 	Reason       string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 
-	Pending  bool `json:"pending,omitzero" doc:"its first run has not ended yet"`
+	Pending  bool `json:"pending,omitzero" doc:"its first run has not ended yet, or it is idle"`
+	Idle     bool `json:"idle,omitzero" doc:"it is a program for real servers that nothing tracks, so only those servers have results"`
 	Responds bool `json:"responds,omitzero" doc:"its last run failed, but got an HTTP response that is no server error, such as status 404"`
 
 	Unit UnitEvidence `json:"unit,omitempty" enum:"running,unknown" doc:"set while systemd does not respond: whether the unit is known to have processes"`
@@ -392,9 +393,9 @@ type CheckScriptState struct {
 // IsAboutToFail reports whether the last run did not pass, although there have not been enough failures to count.
 func (s CheckScriptState) IsAboutToFail() bool { return s.Passing && s.Reason != "" }
 
-// IsTrouble reports whether the script has failed. One that is standby or awaits its first run has not.
+// IsTrouble reports whether the script has failed. One that is standby, is idle or awaits its first run has not.
 func (s CheckScriptState) IsTrouble() bool {
-	return !s.Passing && !s.Standby && !s.isPending()
+	return !s.Passing && !s.Standby && !s.Idle && !s.isPending()
 }
 
 // Known reports whether the script has a result.

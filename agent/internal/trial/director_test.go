@@ -116,6 +116,8 @@ func (d *director) TryScript(_ context.Context, s spec.Desired, name string) err
 	return runScript(s, name)
 }
 
+func (d *director) RunIdle([]string) (idle []string, release func()) { return nil, func() {} }
+
 func (d *director) Script(name string) (passing, known bool) {
 	return (runScript(d.Desired(), name) == nil) != time.Now().Before(d.staleUntil), true
 }

@@ -25,6 +25,7 @@ type Checks interface {
 	TryServers(ctx context.Context, d spec.Desired, service string) iter.Seq2[netip.AddrPort, spec.TrialResult]
 	RetryServers(ctx context.Context, d spec.Desired, service string) iter.Seq2[netip.AddrPort, spec.TrialResult]
 	TryScript(ctx context.Context, d spec.Desired, name string) error
+	RunIdle(scripts []string) (idle []string, release func())
 	Script(name string) (passing, known bool)
 	Scripts() map[string]spec.CheckScriptStatus
 }
@@ -96,9 +97,9 @@ func (v *Verifier) Admit(ctx context.Context, w Write) (Admission, error) {
 	case spec.KindCheckScript:
 		return v.admitScript(ctx, w)
 	case spec.KindVRRPInstance:
-		return v.admitInstance(ctx, w)
+		return v.admitTracker(ctx, w, v.admitInstance)
 	case spec.KindAnycastAddress:
-		return v.admitVIPs(ctx, w)
+		return v.admitTracker(ctx, w, v.admitVIPs)
 	case spec.KindIPVSSettings:
 		return Admission{}, v.admitSettings(w)
 	}

@@ -35,9 +35,9 @@ type result struct {
 // Results has one director's results, by check script or real server.
 type Results map[spec.Subject]result
 
-// OfScript returns the result of a check script. One that needs a real server has none by itself.
+// OfScript returns the result of a check script. One that is for real servers has none by itself.
 func OfScript(name string, o *spec.Object[spec.CheckScript, spec.CheckScriptStatus]) Results {
-	if o.Spec.NeedsServer() {
+	if o.Status.Idle || o.Spec.NeedsServer() {
 		return nil
 	}
 	return Results{spec.KindCheckScript.Named(name): lastRound(o.Status.Check)}

@@ -234,6 +234,8 @@ func serverState(r spec.RealServerStatus, now time.Time) string {
 
 func scriptState(s spec.CheckScriptState) string {
 	switch {
+	case s.Idle:
+		return "idle"
 	case s.Passing:
 		return "passing"
 	case s.Standby:
