@@ -236,6 +236,10 @@ func TestDirectorsAndObjectsAreDistinguished(t *testing.T) {
 				" real_server 192.0.2.22 81 {\n MISC_CHECK {\n misc_path \"/x http://192.0.2.22:81/ 81 80s\"\n }\n }\n}"},
 			want: `"http://\$\$\{address}:\$\$\{port}/",\s+"\$\$\{port}",\s+"80s"`, not: `x-2`,
 		},
+		"password in a check's option":   {texts: []string{server(`misc_path "/x --password=lantern"`)}, want: `misc_path …: its arguments seem to contain a password`},
+		"password of a known program":    {texts: []string{server(`misc_path "/usr/bin/mysqladmin -plantern ping"`)}, want: `seem to contain a password`},
+		"password in a hook's URL":       {texts: []string{instanceOf("a", 1, `notify_master "/x https://u:lantern@h/"`)}, want: `seem to contain a password`},
+		"options that are no password":   {texts: []string{server(`misc_path "/x -p80 --password-file /y http://h:80/"`)}, want: `"-p80"`, not: `seem to contain`},
 		"arguments that are no address":  {texts: []string{server(`misc_path "/x 192.0.2.20 80"`)}, want: `"192.0.2.20", "80"]`},
 		"a word that stands there twice": {texts: []string{instanceOf("a", 1, "priority 7\npriority 8")}, want: `d1.conf:7: priority 7: it is repeated, and the later one applies(?s:.*)priority = 8`},
 		"one file for all hosts, given for each": {

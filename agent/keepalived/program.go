@@ -51,8 +51,9 @@ func readProgram(to remarkTarget, s *statement) program {
 	return p
 }
 
-// report adds a TODO if the command is not the one that keepalived runs.
+// report adds a TODO if the command is not the one that keepalived runs, and a note if it has a password.
 func (p program) report(to remarkTarget, s *statement) {
+	p.notePassword(to, s)
 	if p.trimmed {
 		to.list().differ(s, "its redirection or exit is removed: keepalived uses no shell, and passes those words as arguments")
 	}
