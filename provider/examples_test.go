@@ -169,6 +169,29 @@ func isExcerpt(example string) bool {
 	return isReference || example == "guides/vrrp" || example == "guides/limits"
 }
 
+// addOmitted adds what an example leaves to the reader, such as its real servers, so that its plan has no reason to warn.
+func (w workspace) addOmitted(t *testing.T, example string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("testdata", "omitted", example+".tf"))
+	if errors.Is(err, os.ErrNotExist) {
+		return
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.write(t, "omitted.tf", string(text))
+}
+
+// wantQuietPlan checks the plan of an applied example. An excerpt may only get advice about what it omits.
+func wantQuietPlan(t *testing.T, example, plan string) {
+	t.Helper()
+	for _, title := range director.Warnings(plan) {
+		if isExpected := isExcerpt(example) && strings.HasSuffix(title, adviceSummary); !isExpected {
+			t.Errorf("people copy this example, but its plan warns with %q:\n%s", title, plan)
+		}
+	}
+}
+
 // validExamples are those that are validated and not applied.
 func validExamples() []string {
 	return []string{"provider", "guides/index", "guides/maintenance", "guides/pipelines"}
@@ -190,6 +213,10 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 				open = quickWorkspace
 			}
 			w := open(t, dir, block)
+			w.addOmitted(t, example)
+			if example == "guides/discovery" {
+				w.replaceConsul(t)
+			}
 			w.env = append(w.env, "TF_VAR_webhook_secret=what-signs-all-the-webhooks-of-a-test", "TF_VAR_database_password=secret", "TF_VAR_cloud_token=secret",
 				"TF_VAR_vrrp_key="+strings.Repeat("5a", 32))
 			w.must(t, "apply", "-auto-approve")
@@ -197,9 +224,7 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 			if !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)
 			}
-			if strings.Contains(output, adviceSummary) && !isExcerpt(example) {
-				t.Errorf("people copy this example, but its plan warns:\n%s", output)
-			}
+			wantQuietPlan(t, example, output)
 			w.must(t, "destroy", "-auto-approve")
 			for name, d := range directors {
 				if got := d.store.Desired(); len(got.VRRPInstances)+len(got.VirtualServers)+len(got.RealServers)+

@@ -120,9 +120,11 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 			w.write(t, "main.tf", copied(t, name))
 			w.must(t, "get")
 			w.must(t, "apply", "-auto-approve")
-			if output := w.must(t, "plan", "-detailed-exitcode"); !strings.Contains(output, "No changes.") {
+			output := w.must(t, "plan", "-detailed-exitcode")
+			if !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)
 			}
+			wantQuietPlan(t, "modules/"+name, output)
 			w.must(t, "destroy", "-auto-approve")
 		})
 	}

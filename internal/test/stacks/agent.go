@@ -104,14 +104,3 @@ func (s *Site) Apply(ctx context.Context, configuration string) (output string, 
 	}
 	return output, nil
 }
-
-// Warnings returns the titles of the warnings in Terraform's output, except the one that the lab's provider causes.
-func Warnings(output string) (titles []string) {
-	for line := range strings.Lines(output) {
-		title, isWarning := strings.CutPrefix(strings.TrimSpace(line), "Warning: ")
-		if isWarning && !strings.HasPrefix(title, "Provider development overrides") {
-			titles = append(titles, title)
-		}
-	}
-	return titles
-}

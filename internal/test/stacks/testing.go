@@ -46,11 +46,16 @@ func mustSite(t *testing.T, directors int, runtime container.Runtime) *Site {
 	return s
 }
 
-// MustDeploy returns a site on which the stack is deployed with the agent.
+// MustDeploy returns a site on which the stack is deployed with the agent, and settled.
 func (k Stack) MustDeploy(t *testing.T) *Site {
 	t.Helper()
 	s := mustSite(t, k.Directors, k.Runtime)
 	if err := k.Deploy(t.Context(), s); err != nil {
+		t.Fatal(err)
+	}
+
+	// Deploy has awaited status --check. The plan cannot wait until the end of the test, whose fault lasts.
+	if err := s.Terraform.CheckPlan(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	return s

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 )
 
 const (
@@ -46,7 +47,7 @@ func (k Stack) applyModule(ctx context.Context, s *Site) error {
 	if err != nil {
 		return err
 	}
-	if len(Warnings(output)) > 0 {
+	if len(director.Warnings(output)) > 0 {
 		return fmt.Errorf("a correct configuration gives warnings:\n%s", output)
 	}
 

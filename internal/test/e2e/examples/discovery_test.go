@@ -55,7 +55,7 @@ func TestDiscoveryLosesNoRequest(t *testing.T) {
 
 	must(resolver.Serve(t.Context(), pool...))
 	await(50, `"found":50`)
-	s.wantNoChanges(t)
+	s.wantSettled(t)
 
 	resolver.Stop()
 	must(errors.Join(s.D1.Stop(), s.D1.Host.Reboot()))
@@ -74,4 +74,5 @@ func TestDiscoveryLosesNoRequest(t *testing.T) {
 	if client.Failures() > 0 || client.Answers()["added"] == 0 {
 		t.Errorf("want no failure, and responses from the added servers: %s", client.Causes())
 	}
+	s.wantSettled(t)
 }

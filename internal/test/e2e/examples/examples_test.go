@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -19,8 +21,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
-// Each example is applied to two directors. After that a plan finds no change, lvs-agent doctor finds nothing wrong, clients
-// are served as the example describes, and a destroy leaves nothing behind.
+// Each example is applied to two directors. After that lvs-agent doctor finds nothing wrong, clients are served as the
+// example describes, the directors settle, and a destroy leaves nothing behind.
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -59,11 +61,11 @@ func TestExamples(t *testing.T) {
 				s.terraform(t, "get")
 			}
 			s.terraform(t, "apply", "-auto-approve")
-			s.wantNoChanges(t)
 			if name != "database-writer" && name != "kubernetes-api" { // their servers are down at first, or all but one
 				s.wantHealthy(t)
 			}
 			tt.check(t, s)
+			s.wantSettled(t)
 			s.terraform(t, "destroy", "-auto-approve", "-refresh=false") // the plan has just refreshed the state
 			for _, d := range s.Directors {
 				if got := table(t, d); got != "" {
@@ -347,20 +349,41 @@ func checkEachPacketIsScheduled(t *testing.T, s *deployment) {
 	}
 }
 
-// databaseServers adds two servers, of which the first is the writer: only it responds on Patroni's port.
+// databaseServers adds two servers, of which the first is the writer: Patroni reports the other as a replica.
 func databaseServers(t *testing.T, s *deployment) {
 	s.servers = []*lab.Host{
 		web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{5432}, vip),
 		web(t, s.Network, "rs2", "192.0.2.22/24", []uint16{5432}, vip),
 	}
-	s.stopWriter = traffic.ServeWeb(t, s.servers[0], 8008)
+	for i, h := range s.servers {
+		servePatroni(t, h, func() bool { return int(s.writer.Load()) == i })
+	}
+}
+
+func servePatroni(t *testing.T, h *lab.Host, isPrimary func() bool) {
+	listener, err := h.Listen(t.Context(), "tcp", ":8008")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	respond := func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		role := "primary"
+		if !isPrimary() {
+			role = "replica"
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		fmt.Fprintf(w, `{"state": "running", "role": %q, "patroni": {"version": "4.0.4", "scope": "db"}}`, role)
+	}
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(respond)}}
+	server.Start()
+	t.Cleanup(server.Close)
 }
 
 func checkWriterIsFollowed(t *testing.T, s *deployment) {
 	const writer = vip + ":5432"
 	s.wantResponses(t, writer, "rs1")
-	s.stopWriter()
-	traffic.ServeWeb(t, s.servers[1], 8008)
+	s.writer.Store(1)
 
 	// Each director checks at its own time, and d2 holds the VIP at first if the apply has reached it earlier.
 	for _, d := range s.Directors {

@@ -2,7 +2,6 @@ package examples
 
 import (
 	"bufio"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -41,6 +40,7 @@ func checkVIPFollowsAPIServer(t *testing.T, s *deployment) {
 	s.wantHealthy(t)
 	stop()
 	wantActive(t, s.D2, s.D1, vip)
+	startAPIServer(t, s.D1)
 }
 
 // redisOnDirectors makes d2 the primary, although d1 has the higher priority.
@@ -81,11 +81,7 @@ func checkSupersededPrimaryLosesVIP(t *testing.T, s *deployment) {
 
 // checkOnD1 returns the status of the only check script.
 func checkOnD1(t *testing.T, s *deployment) (only spec.CheckScriptStatus) {
-	var status spec.Status
-	if err := json.Unmarshal([]byte(s.D1.MustCall(t, http.MethodGet, "/v1/status", "")), &status); err != nil {
-		t.Fatal(err)
-	}
-	for _, only = range status.CheckScripts {
+	for _, only = range statusOf(t, s.D1).CheckScripts {
 		break
 	}
 	return only
@@ -93,20 +89,9 @@ func checkOnD1(t *testing.T, s *deployment) (only spec.CheckScriptStatus) {
 
 // checkFullPrimaryKeepsVIP fills the primary on d1, which keeps the VIP until the replica on d2 is promoted.
 func checkFullPrimaryKeepsVIP(t *testing.T, s *deployment) {
-	session, err := s.Client.DialContext(t.Context(), "tcp", vip+":6379")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = session.Close() }()
-	replies := bufio.NewReader(session)
-	send := func(command, want string) {
-		t.Helper()
-		_ = session.SetDeadline(time.Now().Add(30 * time.Second))
-		fmt.Fprintf(session, "%s\r\n", command)
-		if reply, err := replies.ReadString('\n'); strings.TrimSpace(reply) != want {
-			t.Fatalf("%s: %q, %v", command, reply, err)
-		}
-	}
+	send := openRedis(t, s.Client, vip)
+	sendLocally := openRedis(t, s.D1.Host, "127.0.0.1") // for the repair, when there is no free slot
+	sendLocally("PING", "+PONG")
 
 	send("CONFIG SET maxclients 1", "+OK")
 	const fall = 3
@@ -119,6 +104,29 @@ func checkFullPrimaryKeepsVIP(t *testing.T, s *deployment) {
 
 	run(t, s.D2.Host, "redis-cli", "replicaof", "no", "one")
 	wantActive(t, s.D2, s.D1, vip)
+
+	sendLocally("CONFIG SET maxclients 100", "+OK")
+	run(t, s.D1.Host, "redis-cli", "replicaof", "192.0.2.12", "6379")
+}
+
+// openRedis opens a session, and returns a function that sends a command and checks the reply.
+func openRedis(t *testing.T, h *lab.Host, address string) (send func(command, want string)) {
+	t.Helper()
+	session, err := h.DialContext(t.Context(), "tcp", address+":6379")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = session.Close() })
+
+	replies := bufio.NewReader(session)
+	return func(command, want string) {
+		t.Helper()
+		_ = session.SetDeadline(time.Now().Add(30 * time.Second))
+		fmt.Fprintf(session, "%s\r\n", command)
+		if reply, err := replies.ReadString('\n'); strings.TrimSpace(reply) != want {
+			t.Fatalf("%s: %q, %v", command, reply, err)
+		}
+	}
 }
 
 func checkGateway(t *testing.T, s *deployment) {
@@ -130,4 +138,5 @@ func checkGateway(t *testing.T, s *deployment) {
 	run(t, s.D1.Host, "ip", "link", "set", "eth1", "down")
 	wantActive(t, s.D2, s.D1, vip, "10.0.0.1")
 	s.wantResponses(t, "10.0.0.21:8080", "rs1")
+	run(t, s.D1.Host, "ip", "link", "set", "eth1", "up")
 }

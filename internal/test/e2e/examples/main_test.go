@@ -13,7 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -50,15 +50,31 @@ type deployment struct {
 	tf *director.Terraform
 	// servers are those that a check cuts off.
 	servers []*lab.Host
-	// stopWriter stops the endpoint that identifies the first server as the database writer.
-	stopWriter func()
+	// writer is the index of the server that Patroni reports as the primary.
+	writer atomic.Int32
+	// settled is set by wantSettled, and cleared by any later Terraform command but destroy.
+	settled bool
 }
 
 // newDeployment makes the network, and installs the agents and the example with these variables. It starts no agent.
 func newDeployment(t *testing.T, example string, variables map[string]string) *deployment {
 	t.Helper()
 	readers := example == "database-primary" // a full primary keeps its VIP only if it can read the other director
-	s := &deployment{Pair: fixture.MustPair(t, fixture.Config{IPv6: true, Readers: readers})}
+	return newDeploymentOf(t, filepath.Join(dir, example), fixture.Config{IPv6: true, Readers: readers}, variables)
+}
+
+// newDeploymentOf is newDeployment for any configuration. The test fails unless it ends with wantSettled.
+func newDeploymentOf(t *testing.T, configuration string, config fixture.Config, variables map[string]string) *deployment {
+	t.Helper()
+	s := &deployment{Pair: fixture.MustPair(t, config)}
+
+	// The servers have stopped by then, so a cleanup cannot make the check itself.
+	t.Cleanup(func() {
+		if !s.settled && !t.Failed() {
+			t.Error("the test does not end with wantSettled")
+		}
+	})
+
 	terraform, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +82,7 @@ func newDeployment(t *testing.T, example string, variables map[string]string) *d
 	all := s.TerraformVariables()
 	maps.Copy(all, variables)
 	s.tf, err = director.DevelopTerraform(s.Client, terraform, lab.Program("terraform-provider-lvs"),
-		filepath.Join(dir, example), s.SharedDir, all)
+		configuration, s.SharedDir, all)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,6 +110,7 @@ func web(t *testing.T, n *lab.Network, name, address string, ports []uint16, vip
 // terraform runs a command that has to succeed.
 func (s *deployment) terraform(t *testing.T, arguments ...string) {
 	t.Helper()
+	s.settled = s.settled && arguments[0] == "destroy"
 	if output, err := s.tf.Run(t.Context(), arguments...); err != nil {
 		t.Fatalf("terraform %v: %v\n%s", arguments, err, output)
 	}
@@ -110,16 +127,11 @@ func (s *deployment) wantHealthy(t *testing.T) {
 	}
 }
 
-// wantNoChanges checks that a plan finds no changes.
-func (s *deployment) wantNoChanges(t *testing.T) {
+// wantSettled checks that status --check passes, and that a plan has neither changes nor warnings.
+func (s *deployment) wantSettled(t *testing.T) {
 	t.Helper()
-	changes, plan, err := s.tf.HasChanges(t.Context())
-	if err != nil || changes {
-		t.Fatalf("the plan after the apply has changes (%v):\n%s", err, plan)
-	}
-	if strings.Contains(plan, "Is Not Fully Protected") {
-		t.Errorf("people copy this example, but its plan warns:\n%s", plan)
-	}
+	s.MustSettle(t, s.tf)
+	s.settled = true
 }
 
 // wantResponses sends requests from the client until each of these servers has responded. No other server may respond.

@@ -77,4 +77,8 @@ func changeToServersWithoutVIP(t *testing.T, requireVIP, noTunnel, noVIP string)
 		t.Fatal(err)
 	}
 	s.wantResponses(t, "192.0.2.101:80", "new")
+
+	s.tf.Setenv("TF_VAR_real_servers", `{ rs = { address = "192.0.2.23" } }`)
+	s.tf.Setenv("TF_VAR_virtual_address", "192.0.2.101/24")
+	s.wantSettled(t)
 }

@@ -86,6 +86,7 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 		t.Errorf("d2 has got\n%s", found)
 	}
 	wantValidateAsTheService(t, p.d1)
+	p.wantSettled(t, g)
 	p.pullThePlug(t)
 }
 

@@ -89,8 +89,7 @@ func (m *migration) wantShortcutsRejected(t *testing.T) {
 // wantProtected checks that the agents run the notify script, and that nothing is left to do.
 func (m *migration) wantProtected(t *testing.T) {
 	t.Helper()
-	m.waitUntilWell(t)
-	m.run(t, guideCommand{prompt: "$", line: "terraform plan", prints: "No changes."})
+	m.wantSettled(t, m.guide)
 
 	// keepalived's last notification on d1 was STOP.
 	m.run(t, guideCommand{prompt: "d1#", line: "cat /run/vrrp-web.state", prints: "MASTER"})

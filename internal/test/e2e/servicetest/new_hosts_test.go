@@ -43,11 +43,11 @@ func TestOneApplyCreatesAServingPairAndAnotherReplacesAHost(t *testing.T) {
 	lab.Background(t, p.client.Run)
 	p.waitForResponsesFrom(t, "d1")
 	t.Logf("from nothing to a served client: %s", time.Since(began).Round(time.Second))
-	cloud.terraform(t, "plan", "-detailed-exitcode")
 	for _, m := range p.running {
 		shell(t, m, "cloud-init status --wait; [ ! -e /etc/lvs-agent/ca-key.pem ]; [ ! -e /etc/lvs-agent/token ]")
 	}
 	p.waitUntilWell(t)
+	must(t, cloud.tf.CheckPlan(t.Context()))
 
 	wantNoLoss := openEchoTraffic(t, client)
 	p.client.Reset()
@@ -62,7 +62,7 @@ func TestOneApplyCreatesAServingPairAndAnotherReplacesAHost(t *testing.T) {
 	if p.client.Answers()["d2"] == 0 || p.client.Gap() > maxGap {
 		t.Error("d2 did not serve without interruption")
 	}
-	cloud.terraform(t, "plan", "-detailed-exitcode")
+	must(t, cloud.tf.CheckPlan(t.Context()))
 
 	cloud.renew(t, p.d2)
 	shell(t, p.d1, "netplan apply")

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 )
@@ -140,6 +141,17 @@ func (p *pair) waitUntilWell(t *testing.T) {
 	t.Helper()
 	for _, m := range p.running {
 		shell(t, m, "for _ in $(seq 60); do lvs-agent status --cluster --check >/dev/null && exit; sleep 1; done; lvs-agent status --cluster --check")
+	}
+}
+
+// wantSettled is the ending of a test that follows a guide: no director reports a problem, and a plan has neither changes nor
+// warnings.
+func (p *pair) wantSettled(t *testing.T, g guide) {
+	t.Helper()
+	p.waitUntilWell(t)
+	plan := g.run(t, guideCommand{prompt: "$", line: "terraform plan -detailed-exitcode -no-color", prints: "No changes."})
+	if len(director.Warnings(plan)) > 0 {
+		t.Errorf("the plan warns:\n%s", plan)
 	}
 }
 

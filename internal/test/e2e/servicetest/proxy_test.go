@@ -89,7 +89,7 @@ func newProxyPair(t *testing.T, proxy string) *proxyPair {
 		apply := stepCommands(t, proxyGuide, "A mistake in a check")[0]
 		apply.line += " -var unit=ngnix.service"
 		g.runShown(t, apply)
-		g.run(t, guideCommand{prompt: "$", line: "terraform plan", prints: "No changes."})
+		p.wantSettled(t, g)
 	})
 	return p
 }

@@ -86,9 +86,6 @@ func countResponses(connections []net.Conn) map[string]int {
 func TestExampleKeepsConnectionsToNginx(t *testing.T) {
 	s := newSite(t, "")
 	w := s.example(t)
-	if changes, plan, err := w.HasChanges(t.Context()); err != nil || changes {
-		t.Fatalf("the plan after the apply has changes (%v):\n%s", err, plan)
-	}
 	for _, d := range s.Directors {
 		if output, err := s.command(t, d, "doctor"); err != nil {
 			t.Errorf("%v\n%s", err, output)
@@ -121,6 +118,7 @@ func TestExampleKeepsConnectionsToNginx(t *testing.T) {
 	failBack()
 	wantAll("after the failback")
 
+	s.MustSettle(t, w.Terraform)
 	w.must(t, "destroy", "-auto-approve")
 	for _, d := range s.Directors {
 		if left := run(t, d.Host, "nft", "list", "ruleset") + run(t, d.Host, "sysctl", "-n", "net.ipv4.vs.conntrack"); left != "0\n" {
@@ -161,9 +159,7 @@ func TestApplyRejectsChangesThatWouldStopTheService(t *testing.T) {
 		}
 		edit(c.mistake, c.right)
 	}
-	if changes, plan, err := w.HasChanges(t.Context()); err != nil || changes {
-		t.Errorf("the directors have kept a mistake (%v):\n%s", err, plan)
-	}
+	s.MustSettle(t, w.Terraform)
 	if probe.Failures() > 0 || len(probe.Answers()) != 2 {
 		t.Errorf("%d requests failed, and the responses are from %v", probe.Failures(), probe.Answers())
 	}

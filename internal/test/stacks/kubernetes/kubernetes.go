@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
 )
 
@@ -76,7 +77,7 @@ func expiredCertificate() stacks.Fault {
 		}
 
 		output, err := s.Apply(ctx, moduleWith(expiredUser))
-		if err == nil && len(stacks.Warnings(output)) == 0 {
+		if err == nil && len(director.Warnings(output)) == 0 {
 			return fmt.Errorf("an expired certificate gives no warning:\n%s", output)
 		}
 		return err

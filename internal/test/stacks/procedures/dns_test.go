@@ -50,4 +50,5 @@ func TestVIPLeavesHostWhoseSecondUnitFails(t *testing.T) {
 	s.wantSettled(t)
 
 	s.perform(t, "d2", newCommand("d1", "systemctl kill --signal STOP unbound"))
+	s.run(t, "d1", "systemctl kill --signal CONT unbound")
 }

@@ -25,6 +25,7 @@ func TestEventsGuide(t *testing.T) {
 	// A restart discards the events that this client has missed.
 	s.run(t, "d1", "systemctl restart lvs-agent")
 	s.run(t, admin, stream.line+" -w 'status %{http_code}'", "status 410")
+	s.run(t, "d1", "systemctl start nginx")
 }
 
 // awaitStream starts a command that runs until the test ends, and waits until it has printed what the page shows.

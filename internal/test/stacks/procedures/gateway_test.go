@@ -32,4 +32,5 @@ func TestGatewayGuide(t *testing.T) {
 
 	s.run(t, "d1", "systemctl stop conntrackd")
 	s.perform(t, "d1", parseBlock(nat.blocks(t, "")[0], false)...)
+	s.run(t, "d1", "systemctl start conntrackd")
 }

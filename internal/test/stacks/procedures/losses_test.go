@@ -75,4 +75,5 @@ func TestCatchUpAfterMissedDestroy(t *testing.T) {
 	s.run(t, "d2", catchUp, "no other director knows of a change")
 	s.run(t, "d2", "! ip address | grep "+stacks.VIP)
 	s.awaitOutput(t, "d2", clusterStatus, "No VIP or virtual server is configured", "d2 no local problem", "d1 no local problem")
+	s.run(t, admin, "terraform apply", "4 added")
 }

@@ -91,7 +91,7 @@ func TestVIPMovesOnlyToAHostWithHTTPS(t *testing.T) {
 	testmark.Full(t, "TestTutorialWithHAProxy")
 	t.Parallel()
 	s := afterTutorial(t)
-	s.startClient(t, "d1", "d2")
+	s.startClient(t, "d1", "d2", "d1")
 	drill := s.tutorialCommands(t, "Break HTTPS")
 	breakHTTPS, reload, repair := drill[0].line, drill[1].line, drill[4].line
 
@@ -105,6 +105,9 @@ func TestVIPMovesOnlyToAHostWithHTTPS(t *testing.T) {
 	s.run(t, "d2", repair+"; "+reload)
 	s.awaitOutput(t, admin, "curl -sS --cacert vip.crt https://"+stacks.VIP, "d2")
 	s.awaitServer(t, "d2")
+
+	s.run(t, "d1", repair+"; "+reload)
+	s.awaitServer(t, "d1")
 }
 
 func TestVIPLeavesProxyThatListensOnlyOnLoopback(t *testing.T) {
@@ -139,6 +142,9 @@ func TestVIPLeavesProxyThatListensOnlyOnLoopback(t *testing.T) {
 	s.run(t, "d2", "nft 'table ip drill { chain in { type nat hook prerouting priority -100; tcp dport 8080 dnat to "+stacks.VIP+":80; }; }'")
 	s.run(t, admin, "curl -sS http://"+stacks.VIP+":8080", "d2")
 	s.runWithStatus(t, "d2", script+" "+stacks.VIP+" 8080", 1)
+
+	s.run(t, "d2", "nft delete table ip drill")
+	s.run(t, "d1", repair)
 }
 
 // withProxyModule returns a site that is ready for the module, with the tutorial's HAProxy.
@@ -159,18 +165,22 @@ func TestProxyModuleFollowsHTTPS(t *testing.T) {
 	s.observe(t, guide(t, "proxy", "The same pair as a module").commands(t)...)
 	s.wantSettled(t)
 
-	s.enter(t, s.tutorialCommands(t, "Break HTTPS")[:2]...)
+	drill := s.tutorialCommands(t, "Break HTTPS")
+	breakHTTPS, reload, repair := drill[0], drill[1], drill[4]
+	s.enter(t, breakHTTPS, reload)
 	s.awaitServer(t, "d2")
+	s.enter(t, repair, reload)
 }
 
 func TestProxyThatNeverListenedOnTheVIP(t *testing.T) {
 	testmark.Full(t, "TestWorstEndpointDecidesUnlessItWasNeverOpen")
 	t.Parallel()
 	s := withProxyModule(t)
-	s.onBoth(t, "sed -i 's/:::/127.0.0.1:/; s/ v4v6//' "+haproxyConfig+"; systemctl restart haproxy")
+	s.onBoth(t, "sed -i.good 's/:::/127.0.0.1:/; s/ v4v6//' "+haproxyConfig+"; systemctl restart haproxy")
 
 	// The last command expects that all is well.
 	setup := guide(t, "proxy", "The same pair as a module").commands(t)
 	s.enter(t, setup[:len(setup)-1]...)
 	s.awaitOutput(t, "d1", clusterStatus, "not served: proxy", "192.0.2.100:80 are refused")
+	s.onBoth(t, "mv "+haproxyConfig+".good "+haproxyConfig+"; systemctl restart haproxy")
 }

@@ -1,9 +1,11 @@
 package procedures
 
 import (
+	"context"
 	"runtime"
 	"testing"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
 )
 
@@ -24,13 +26,20 @@ type site struct {
 	admitting func() string
 }
 
-// newSite returns d1, d2 and the admin host, with the programs installed but not set up.
+// newSite returns d1, d2 and the admin host, with the programs installed but not set up. The test must leave the site
+// settled, so one that causes a fault also repairs it.
 func newSite(t *testing.T) *site {
 	t.Helper()
 	s := &site{Site: stacks.MustSite(t, 0), hosts: map[string]*stacks.Node{}}
 	s.addAdmin(t)
 	s.addDirector(t, "d1", "192.0.2.11")
 	s.addDirector(t, "d2", "192.0.2.12")
+
+	t.Cleanup(func() {
+		if !t.Failed() && !t.Skipped() {
+			s.wantSettled(t)
+		}
+	})
 	return s
 }
 
@@ -84,13 +93,20 @@ func (s *site) addDirector(t *testing.T, name, address string) {
 // wantSettled checks that all directors report no problem, and that a plan has no change or warning.
 func (s *site) wantSettled(t *testing.T) {
 	t.Helper()
-	must(t, s.AwaitAllIsWell(t.Context()))
-	wantNoWarning(t, s.run(t, admin, "terraform plan -detailed-exitcode"))
+	ctx := context.WithoutCancel(t.Context()) // which is canceled before a test's cleanup
+	must(t, s.AwaitAllIsWell(ctx))
+
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	plan, err := s.hosts[admin].Output(ctx, keepSession+enterHome(admin)+"terraform plan -detailed-exitcode")
+	t.Logf("terraform plan\n%s", plan)
+	must(t, err)
+	wantNoWarning(t, plan)
 }
 
 func wantNoWarning(t *testing.T, output string) {
 	t.Helper()
-	if titles := stacks.Warnings(output); len(titles) > 0 {
+	if titles := director.Warnings(output); len(titles) > 0 {
 		t.Errorf("Terraform warns: %q", titles)
 	}
 }

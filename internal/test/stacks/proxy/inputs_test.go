@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/stacks"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
@@ -43,14 +44,14 @@ func TestCommonInputsAreAddedToARunningPair(t *testing.T) {
 	}
 
 	output, err := s.Apply(ctx, strings.TrimSuffix(stack.Configuration, "}\n")+fmt.Sprintf(commonInputs, d1.Address, d2.Address, secret))
-	if err != nil || len(stacks.Warnings(output)) > 0 {
+	if err != nil || len(director.Warnings(output)) > 0 {
 		t.Fatalf("apply: %v\n%s", err, output)
 	}
 	if err := s.AwaitAllIsWell(ctx); err != nil {
 		t.Fatal(err)
 	}
 
-	if plan, err := s.Terraform.Run(ctx, "plan", "-detailed-exitcode"); err != nil || len(stacks.Warnings(plan)) > 0 {
+	if plan, err := s.Terraform.Run(ctx, "plan", "-detailed-exitcode"); err != nil || len(director.Warnings(plan)) > 0 {
 		t.Errorf("second plan: %v\n%s", err, plan)
 	}
 	if state, err := s.Terraform.Run(ctx, "show", "-json"); err != nil || strings.Contains(state, secret) {
