@@ -1,5 +1,5 @@
 resource "lvs_real_server" "rest_web" {
   virtual_server = lvs_virtual_server.web.name
-  address        = "192.0.2.21"
+  address        = "2001:db8::21"
   port           = lvs_virtual_server.web.port
 }

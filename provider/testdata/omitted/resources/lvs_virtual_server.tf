@@ -1,5 +1,6 @@
-resource "lvs_real_server" "rest_web" {
+resource "lvs_real_server" "rest" {
+  for_each       = toset(["192.0.2.21", "192.0.2.22", "192.0.2.23"])
   virtual_server = lvs_virtual_server.web.name
-  address        = "192.0.2.21"
+  address        = each.value
   port           = lvs_virtual_server.web.port
 }
