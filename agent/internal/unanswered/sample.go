@@ -25,23 +25,45 @@ const (
 
 type connection struct{ client, virtual, server netip.AddrPort }
 
-// sample has the TCP connections that this director has scheduled for clients, among the first entries of its table. It is nil
-// if none was taken.
-type sample map[connection]progress
+// sample has the first entries of the table. The zero value means that none was taken.
+type sample struct {
+	// listed has the entries in the kernel's order.
+	listed []connection
+	// progress has all of them. It is 0 unless this director has scheduled the entry for a TCP client.
+	progress map[connection]progress
+}
 
 func readSample(table iter.Seq[conntable.Entry], directors map[netip.Addr]bool) sample {
-	s, read := sample{}, 0
+	s := sample{progress: map[connection]progress{}}
 	for e := range table {
+		c := connection{e.Client, e.Virtual, e.Server}
 		if e.Protocol == "TCP" && e.Local && !e.IsTemplate() && !directors[e.Client.Addr()] {
-			s[connection{e.Client, e.Virtual, e.Server}] = progressOf(e.State)
+			s.progress[c] = progressOf(e.State)
+		} else if _, isListed := s.progress[c]; !isListed {
+			s.progress[c] = 0
 		}
 
-		read++
-		if read == sampleSize {
+		s.listed = append(s.listed, c)
+		if len(s.listed) == sampleSize {
 			break
 		}
 	}
 	return s
+}
+
+// coveredBy returns the entries in the part of the table that an earlier sample has read too. As entries expire, a sample of a large
+// table reaches further, and the old connections that it finds there would look new.
+func (s sample) coveredBy(previous sample) []connection {
+	if len(previous.listed) < sampleSize {
+		return s.listed
+	}
+
+	for i, c := range slices.Backward(s.listed) {
+		if _, isShared := previous.progress[c]; isShared {
+			return s.listed[:i+1]
+		}
+	}
+	return nil
 }
 
 func progressOf(state string) progress {
@@ -66,15 +88,15 @@ type observations map[netip.AddrPort]*observation
 // since compares two samples. An old connection proves nothing, because its entry outlasts a failure by up to 15 minutes.
 func (s sample) since(previous sample, services map[string]spec.VirtualServer) map[string]observations {
 	all := map[string]observations{}
-	if previous == nil || len(s) == 0 {
+	if previous.progress == nil || len(s.listed) == 0 {
 		return all
 	}
 
 	serviceAt := indexOf(services)
-	for c, now := range s {
-		before := previous[c]
+	for _, c := range s.coveredBy(previous) {
+		before, now := previous.progress[c], s.progress[c]
 		isStuck := now == halfOpen && before == halfOpen
-		isNew := now != halfOpen && (before == 0 || before == halfOpen)
+		isNew := (now == reset || now == established) && (before == 0 || before == halfOpen)
 		if !isStuck && !isNew {
 			continue
 		}

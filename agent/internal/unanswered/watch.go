@@ -96,7 +96,7 @@ func (w *Watch) round(ctx context.Context) {
 	maps.DeleteFunc(w.services, func(name string, s *service) bool { return !s.forwardsAs(held[name]) })
 
 	if len(held) == 0 {
-		w.previous = nil
+		w.previous = sample{}
 		w.publish()
 		return
 	}

@@ -192,3 +192,23 @@ func TestCostDoesNotGrowWithTheTable(t *testing.T) {
 		t.Errorf("five rounds read %d entries, and made %d probes", s.read, s.probes)
 	}
 }
+
+func TestOldConnectionsThatEnterTheSampleEndNoFinding(t *testing.T) {
+	t.Parallel()
+	s := newSite(spec.DirectRouting)
+	s.connect(client, "FIN_WAIT", rs1, rs2)
+	s.connect(client, "SYN_RECV", rs1, rs2)
+	for range sampleSize {
+		s.connect(client, "FIN_WAIT", rs1, rs2)
+	}
+	s.rounds(1)
+
+	s.silence(rs1, rs2)
+	for range alarmRounds {
+		s.table = slices.Delete(s.table, 4, 14) // they expire
+		s.rounds(1)
+	}
+	if s.verdict() != "all" {
+		t.Errorf("the failing servers are %s, want all", s.verdict())
+	}
+}
