@@ -16,6 +16,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
@@ -38,6 +39,7 @@ func causes() []cause {
 		{"a director has lost its state", lostState, []string{"LVSDirectorIsDegraded"}},
 		{"a service has no servers", unplugged(rs1, rs2), []string{"LVSRealServerIsDown", "LVSServiceIsDown"}},
 		{"a real server is dead", unplugged(rs2), []string{"LVSRealServerIsDown"}},
+		{"the servers lack the VIP", serversWithoutVIP, []string{"LVSClientsCannotConnect"}},
 		{"drift is not repaired", changedWeight, []string{"LVSDriftStays"}},
 		{"sync has stopped", stoppedSync, []string{"LVSDriftStays", "LVSSyncHasStopped"}},
 		{"a certificate ends", endingCertificate, []string{"LVSCertificateEnds"}},
@@ -188,6 +190,25 @@ func unplugged(servers ...func(*pair) *lab.Host) func(*testing.T, *pair) func() 
 				}
 			}
 		}
+	}
+}
+
+// serversWithoutVIP has a client connect to servers that pass their checks and drop its packets.
+func serversWithoutVIP(t *testing.T, p *pair) (undo func()) {
+	t.Helper()
+	change := func(verb string) {
+		for _, rs := range p.Servers {
+			if err := rs.Host.IP(t.Context(), "address "+verb+" 192.0.2.100/32 dev lo"); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+
+	change("del")
+	stop := lab.Background(t, traffic.NewProbe(p.Client, netip.MustParseAddrPort("192.0.2.100:80"), 500*time.Millisecond).Run)
+	return func() {
+		stop()
+		change("add")
 	}
 }
 
