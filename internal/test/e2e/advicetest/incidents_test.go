@@ -228,7 +228,7 @@ var incidentsWithIPVS = []incident{
 	{
 		name: "all real servers lose the VIP", layout: webBalancer,
 		fault:  func(s *site) { s.run("rs1 rs2", "ip address del "+vip+"/32 dev lo") },
-		client: unserved, verdict: `^not served`, cause: `192.0.2.100:80 get no response`,
-		never: `failover`, shows: `own address, but not on the VIP`,
+		client: unserved, verdict: `^not served`, cause: `cannot connect to 2 real servers.*own address, but not on the VIP`,
+		never: `failover`, shows: `192\.0\.2\.22:80\s+the server responds on its own address, but not on the VIP`,
 	},
 }
