@@ -26,7 +26,7 @@ func TestWeightIsThatOfTheLastPass(t *testing.T) {
 		}
 		b.pass(100 * time.Millisecond)
 		b.wantServer(key(one), spec.Healthy, "")
-		want(0, false, 2) // the script succeeds
+		want(0, false, 1) // the server becomes healthy; its script has no rounds of its own
 		b.prober.set(ofOne, Weight(7))
 		want(7, true, 1)
 		b.wantServer(key(one), spec.Healthy, "its check script sets the weight to 7")
