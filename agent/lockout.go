@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"net/url"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -17,16 +17,7 @@ const connectTimeout = 1500 * time.Millisecond
 // isFilteredFromPartners reports whether this host's firewall drops what a running partner sends to it. That needs no rules,
 // which the agent cannot read without nft. No partner can become a successor then, so a reboot has nothing to wait for.
 func (a *Agent) isFilteredFromPartners(ctx context.Context) bool {
-	for _, endpoint := range a.sys.Partners.Known() {
-		parsed, err := url.Parse(endpoint)
-		if err != nil {
-			continue
-		}
-		if api, err := netip.ParseAddrPort(parsed.Host); err == nil && a.dropsResponses(ctx, api) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(a.sys.Partners.Known().Addresses(), func(api netip.AddrPort) bool { return a.dropsResponses(ctx, api) })
 }
 
 // dropsResponses reports whether a host responds to a probe that bypasses the input firewall, and not to a connection. The probes

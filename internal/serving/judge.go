@@ -12,6 +12,8 @@ import (
 // concurrent use.
 type judge struct {
 	Cluster
+	// isReport means that no election or apply depends on the result.
+	isReport bool
 	canServe func(s *spec.Snapshot, name string) Answer
 
 	// These are the caches of movingWith, standsBy and nameOn.

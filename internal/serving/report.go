@@ -20,6 +20,7 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 	}
 
 	j := r.addDirectors(directors).judge(servesClients)
+	j.isReport = true
 	r.addServices(j)
 	r.addVIPs(j)
 	r.addDefaultRoutes(j.Cluster)
@@ -197,6 +198,11 @@ func servesClients(s *spec.Snapshot, name string) Answer {
 		return unknown(spec.ReasonCheckInconclusive, "every real server in use is full or rejects the check's login")
 	}
 	return answer
+}
+
+func hasUnansweredServers(s *spec.Snapshot, service string) bool {
+	isUnanswered := func(w spec.Warning) bool { return w.Code == spec.WarningClientsUnanswered }
+	return slices.ContainsFunc(s.VirtualServers[service].WarningDetails, isUnanswered)
 }
 
 // isUnverified reports whether the check of every server that takes connections is inconclusive. That moves no VIP, because

@@ -18,6 +18,9 @@ func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 			s.RealServers[address] = server
 		}
 	}
+	unanswered := func(s *service) { s.Status.Unanswered = "the servers lack the VIP" }
+	lossy := func(s *service) { s.Status.Path = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonPathLossy} }
+	oneUnanswered := func(s *service) { lossy(s); s.WarningDetails = spec.Warnings{{Code: spec.WarningClientsUnanswered}} }
 	lacking := func(s *spec.Snapshot) *spec.Snapshot { s.VirtualServers = nil; return s }
 	hearing := func(s *spec.Snapshot, router string) *spec.Snapshot {
 		vi := s.VRRPInstances["vi"]
@@ -55,6 +58,9 @@ func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 		"all in fault":               {all{director(spec.InstanceFault, passing), director(spec.InstanceFault, passing)}, "no", "not served: web"},
 		"backup servers fail":        {all{with(director(active, failing), func(s *service) { s.Status.BackupsActive = true })}, "no", "not served: web"},
 		"every server is full":       {all{with(director(active, passing), full), with(director(backup, passing), full)}, "unknown", "not known to be served: web"},
+		"no server responds":         {all{with(director(active, passing), unanswered), director(backup, passing)}, "no", "not served: web"},
+		"some probes are lost":       {all{with(director(active, passing), lossy), director(backup, passing)}, "unknown", "not known to be served: web"},
+		"one server explains that":   {all{with(director(active, passing), oneUnanswered), director(backup, passing)}, "yes", ""},
 		"drained everywhere":         {all{director(active, passing, drained), director(backup, passing, drained)}, "yes", ""},
 		"empty partner":              {all{director(active, passing), {}}, "yes", "not redundant: web"},
 		"other servers":              {all{director(active, passing), director(backup, passing, passing)}, "yes", "not redundant: web"},

@@ -60,7 +60,11 @@ func (j *judge) servedBy(holders []string, name string) Answer {
 
 		// In a split brain, what seems to intercept the probes is the other active director.
 		path := j.servicePath(d, name)
-		if len(holders) == 1 || path.Reason != spec.ReasonIntercepted {
+		isOtherHolder := len(holders) > 1 && path.Reason == spec.ReasonIntercepted
+
+		// A warning names the real servers that lose the probes, and the others serve.
+		isExplained := j.isReport && path.Reason == spec.ReasonPathLossy && hasUnansweredServers(j.Cluster[d], name)
+		if !isOtherHolder && !isExplained {
 			answer = answer.and(witnessed(path, d))
 		}
 	}

@@ -1,7 +1,11 @@
 package spec
 
 import (
+	"cmp"
 	"maps"
+	"net"
+	"net/netip"
+	"net/url"
 	"slices"
 )
 
@@ -85,6 +89,20 @@ func NamesIn[V any](c Cluster, objects func(*Status) map[string]V) (names []stri
 
 // Partners are the other directors of a cluster: their endpoints, by name.
 type Partners map[string]string
+
+// Addresses returns the endpoints whose host is an IP address.
+func (p Partners) Addresses() (all []netip.AddrPort) {
+	for _, name := range slices.Sorted(maps.Keys(p)) {
+		endpoint, err := url.Parse(p[name])
+		if err != nil {
+			continue
+		}
+		if api, err := netip.ParseAddrPort(net.JoinHostPort(endpoint.Hostname(), cmp.Or(endpoint.Port(), "443"))); err == nil {
+			all = append(all, api)
+		}
+	}
+	return all
+}
 
 // maxPartners is several times the size of the largest clusters. Each partner is queried separately.
 const maxPartners = 64

@@ -58,6 +58,10 @@ func (s *System) DirectorAddresses() map[netip.Addr]bool {
 		all[source] = true
 	}
 
+	for _, api := range s.Partners.Known().Addresses() {
+		all[api.Addr()] = true
+	}
+
 	interfaces, _ := s.Host.Interfaces() // the status logs the error
 	for _, i := range interfaces {
 		for _, p := range i.Addresses {

@@ -30,7 +30,8 @@ type service struct {
 
 // server is the evidence about a real server that is in service.
 type server struct {
-	method spec.ForwardingMethod
+	method    spec.ForwardingMethod
+	isChecked bool
 	// failures counts the failed probes in a row, and problem is the result of the last one.
 	failures int
 	problem  spec.Warning
@@ -66,12 +67,8 @@ func (s *service) observe(seen observations, inService map[netip.AddrPort]spec.R
 	var suspects, uncalibrated, idle []netip.AddrPort
 	var servesSome bool
 	for _, address := range slices.SortedFunc(maps.Keys(s.servers), netip.AddrPort.Compare) {
-		one, o := s.servers[address], seen.of(address)
-
-		// A nat server with a closed port resets its clients. A health check would have removed it.
-		if one.method == spec.NAT && s.spec.Resolve(inService[address]).HealthCheck == nil {
-			o.stuck = append(o.stuck, o.refused...)
-		}
+		one := s.servers[address]
+		o := one.interpret(seen.of(address))
 
 		switch {
 		case len(o.served) > 0:
@@ -105,17 +102,44 @@ func (s *service) track(inService map[netip.AddrPort]spec.RealServer, rewritesCl
 	})
 
 	for address, v := range inService {
-		if s.servers[address] != nil {
-			continue
-		}
+		one := s.servers[address]
+		if one == nil {
+			one = &server{method: v.Method(&s.spec)}
+			s.servers[address] = one
 
-		// A probe of a nat server comes from a client's address, which its firewall admits like the client.
-		one := &server{method: v.Method(&s.spec)}
-		if one.method == spec.NAT && s.spec.SourceNAT == nil {
-			one.calibrated, one.blind = true, rewritesClients()
+			// A probe of a nat server comes from a client's address, which its firewall admits like the client.
+			if one.method == spec.NAT && s.spec.SourceNAT == nil {
+				one.calibrated, one.blind = true, rewritesClients()
+			}
 		}
-		s.servers[address] = one
+		one.isChecked = s.spec.Resolve(v).HealthCheck != nil
 	}
+}
+
+// interpret decides what the connections that were reset show.
+func (one *server) interpret(o observation) observation {
+	switch {
+	case one.method != spec.NAT:
+		// The director sees only the client's packets, and a client resets a connection only after a response.
+		o.served = slices.Concat(o.served, o.refused)
+	case !one.isChecked:
+		// The server's port may be closed, which a health check would have found.
+		o.stuck = slices.Concat(o.stuck, o.refused)
+	}
+	return o
+}
+
+// isBlind judges a server that has served no client yet by the others, which probably have the same firewall.
+func (s *service) isBlind(one *server) bool {
+	if one.calibrated {
+		return one.blind
+	}
+	for _, other := range s.servers {
+		if other.blind {
+			return true
+		}
+	}
+	return false
 }
 
 // probeSources returns the clients from which to probe nat servers. One that was served prevents an alarm if only the forged
@@ -129,7 +153,8 @@ func (s *service) record(probed []netip.AddrPort, problems map[netip.AddrPort]sp
 	wasServed := func(client netip.Addr) bool { return slices.Contains(s.served, client) }
 
 	for _, address := range probed {
-		one, o := s.servers[address], seen.of(address)
+		one := s.servers[address]
+		o := one.interpret(seen.of(address))
 		problem, fails := problems[address]
 
 		switch {
@@ -137,7 +162,7 @@ func (s *service) record(probed []netip.AddrPort, problems map[netip.AddrPort]sp
 			one.calibrated, one.blind = true, fails
 		case !fails:
 			one.failures = 0
-		case one.blind && !slices.ContainsFunc(o.stuck, wasServed):
+		case s.isBlind(one) && !slices.ContainsFunc(o.stuck, wasServed):
 			// The firewall that drops the probe may drop these clients on purpose.
 		default:
 			one.failures++

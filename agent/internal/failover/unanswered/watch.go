@@ -110,6 +110,7 @@ func (w *Watch) round(ctx context.Context) {
 		if w.services[name] == nil {
 			w.services[name] = newService(held[name])
 		}
+		w.services[name].spec = held[name] // its health check may have changed
 	}
 
 	w.reviewAll(ctx, observed, directors)

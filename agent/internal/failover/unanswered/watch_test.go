@@ -137,6 +137,16 @@ func TestVerdicts(t *testing.T) {
 		"one-armed nat":        {nat, func(s *site) { s.silence(rs1, rs2); s.connect(partner, stuck, rs1, rs2) }, "0"},
 		"clients reset":        {dr, func(s *site) { s.silence(rs1, rs2); s.connect(client, "CLOSE", rs1, rs2) }, "0"},
 		"a firewall, scanners": {dr, func(s *site) { s.silence(rs1, rs2); works(s); s.connect(scanner, stuck, rs1, rs2) }, "0"},
+		"a firewall, resets and a monitor": {dr, func(s *site) {
+			s.silence(rs1, rs2)
+			s.connect(client, "CLOSE", rs1, rs2)
+			s.connect(scanner, stuck, rs1, rs2)
+		}, "0"},
+		"a firewall, and a server with only a monitor": {dr, func(s *site) {
+			s.silence(rs1, rs2)
+			s.connect(client, done, rs1)
+			s.connect(scanner, stuck, rs2)
+		}, "0"},
 		"nat, forged sources": {nat, func(s *site) {
 			s.silence(rs1, rs2)
 			s.admitted = client

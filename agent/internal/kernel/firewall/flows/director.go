@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strconv"
 
@@ -139,7 +138,7 @@ func (d *Director) neighbors(iface string, group netip.Addr) firewall.Endpoint {
 	for _, p := range d.Interfaces[iface].Addresses {
 		if group.Is4() && p.Addr().Is4() && !p.IsSingleIP() {
 			e := firewall.Endpoint{Addresses: p.Masked()}
-			for _, partner := range d.partnerAPIs() {
+			for _, partner := range d.Partners.Addresses() {
 				if p.Contains(partner.Addr()) && partner.Addr() != p.Addr() {
 					e.Likely = partner.Addr()
 				}
@@ -210,18 +209,6 @@ func (d *Director) bgpFlows() (all []Flow) {
 	return all
 }
 
-// partnerAPIs returns the API endpoints of the directors that are known by IP address. This one may be among them.
-func (d *Director) partnerAPIs() (all []netip.AddrPort) {
-	for _, name := range slices.Sorted(maps.Keys(d.Partners)) {
-		if u, err := url.Parse(d.Partners[name]); err == nil {
-			if at, err := netip.ParseAddrPort(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))); err == nil {
-				all = append(all, at)
-			}
-		}
-	}
-	return all
-}
-
 func (d *Director) apiFlows() (all []Flow) {
 	address, portText, _ := net.SplitHostPort(d.Listen) // a Unix socket has no port
 	number, err := strconv.Atoi(portText)
@@ -230,7 +217,7 @@ func (d *Director) apiFlows() (all []Flow) {
 		return nil
 	}
 
-	for _, partner := range d.partnerAPIs() {
+	for _, partner := range d.Partners.Addresses() {
 		iface, own, ok := d.Routes.To(partner.Addr())
 		if !ok {
 			continue

@@ -123,7 +123,7 @@ func (d *Director) anyClient(vip netip.Addr) firewall.Endpoint {
 	for _, prefix := range []string{"0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "::/127", "fe80::/10", "ff00::/8"} {
 		e.Except = append(e.Except, netip.MustParsePrefix(prefix))
 	}
-	for _, partner := range d.partnerAPIs() {
+	for _, partner := range d.Partners.Addresses() {
 		e.Except = append(e.Except, host(partner.Addr()).Addresses)
 	}
 	return e
