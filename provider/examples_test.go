@@ -291,6 +291,13 @@ func validateWith(t *testing.T, tools, examples []string) {
 			all := terraformWorkspace(t, "../examples", "")
 			for _, example := range examples {
 				w := workspace{dir: filepath.Join(all.dir, example), env: all.env}
+
+				// Each variant of this tutorial adds a file to its common one.
+				if strings.HasPrefix(example, "load-balancing/") {
+					if err := os.Symlink("../main.tf", filepath.Join(w.dir, "main.tf")); err != nil {
+						t.Fatal(err)
+					}
+				}
 				w.override(t, "") // some pages omit the provider's source
 				for _, command := range []string{"get", "validate"} {
 					if output, exitCode := w.tool(t, tool, command); exitCode != 0 {
