@@ -10,11 +10,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// quickDialTimeout is short, because an apply waits for it, and its servers need not exist yet.
-const quickDialTimeout = 400 * time.Millisecond
+// quickKnockTimeout is short, because an apply waits for it, and its servers need not exist yet.
+const quickKnockTimeout = 400 * time.Millisecond
 
 // IgnoredVIPs returns the problem of each real server that responds promptly on its own address, but does not serve its VIP.
 // It needs the interfaces in Status.Facts, and a Desired with only a few servers, none of which uses nat.
+// Like Unanswered, it completes no handshake.
 func IgnoredVIPs(ctx context.Context, d *Director) (all spec.Warnings) {
 	var prober vipprobe.Prober
 	defer prober.Close()
@@ -23,10 +24,10 @@ func IgnoredVIPs(ctx context.Context, d *Director) (all spec.Warnings) {
 	var running sync.WaitGroup
 	for i := range probes {
 		running.Go(func() {
-			dialing, cancel := context.WithTimeout(ctx, quickDialTimeout)
+			knocking, cancel := context.WithTimeout(ctx, quickKnockTimeout)
 			defer cancel()
 
-			if probes[i].dial(dialing); probes[i].alive {
+			if probes[i].knock(knocking, &prober); probes[i].alive {
 				_ = probes[i].probe(ctx, &prober) // a probe that was not sent finds no problem
 			}
 		})

@@ -11,7 +11,7 @@ import (
 
 // A server that lacks the VIP may route the request to the active director, whose response would hide the fault. The hop
 // limits prevent that. A handshake gets one hop for a container on the server: IPVS would need a second one. An echo
-// request gets none, because the director itself would reply. A server behind NAT is addressed directly.
+// request gets none, because the director itself would reply. A request for the server's own address needs no limit.
 const (
 	handshakeHops = 2
 	echoHops      = 1

@@ -96,7 +96,7 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 		r.from = netip.AddrPortFrom(source, port)
 		hops = handshakeHops
 	}
-	if req.Client.IsValid() {
+	if addressedDirectly := req.To.Addr() == req.Server; addressedDirectly || req.Client.IsValid() {
 		hops = routedHops
 	}
 
