@@ -41,10 +41,8 @@ func (v RealServer) PrimaryWeight() int {
 
 // SameReach reports whether two forms of a server have the same health check and forwarding, apart from secrets.
 func (v RealServer) SameReach(other RealServer) bool {
-	reach := func(v RealServer) RealServer {
-		return RealServer{HealthCheck: v.HealthCheck, ForwardingMethod: v.ForwardingMethod, Tunnel: v.Tunnel}
-	}
-	return reach(v) == reach(other) || ETag(reach(v)) == ETag(reach(other))
+	own, theirs := v.Only(ChangesReach), other.Only(ChangesReach)
+	return own == theirs || ETag(own) == ETag(theirs)
 }
 
 func (e *PlannedEdit) validate() (errs FieldErrors) {

@@ -94,16 +94,7 @@ func (e *effect) addInstance(before spec.Desired, name string, is spec.VRRPInsta
 
 // The following functions clear the fields that cannot change the path of a packet. Trials cover health checks and trackers.
 
-func serverPath(v spec.RealServer) string {
-	v.Description = ""
-	v.HealthCheck = nil
-	v.InitialState = ""
-	v.OnFailure = ""
-	v.DrainTimeout = nil
-	v.SlowStart = nil
-
-	return spec.ETag(v)
-}
+func serverPath(v spec.RealServer) string { return spec.ETag(v.Only(spec.ChangesPath)) }
 
 func servicePath(v spec.VirtualServer) spec.VirtualServer {
 	v.HealthCheck = nil

@@ -30,10 +30,9 @@ func (c change) mayHurt() bool {
 
 		// A lower weight is harmless as long as the server reaches the quorum by itself.
 		lighter := server.Weight < min(old.Weight, is.Quorum.Weight+is.Quorum.Hysteresis)
-		if lighter || server.Backup != old.Backup {
-			return true
-		}
-		if !sameCheck(old.HealthCheck, server.HealthCheck) || pathOf(was, old) != pathOf(is, server) {
+		before, after := old.Only(spec.NeedsTrial), server.Only(spec.NeedsTrial)
+		differs := before != after && !spec.Equal(before, after)
+		if lighter || differs || pathOf(was, old) != pathOf(is, server) {
 			return true
 		}
 	}

@@ -124,17 +124,8 @@ func (l *Limit) covers(address netip.Addr) bool {
 // errDiscovery keeps a limited token from choosing which DNS servers and files the agent reads.
 var errDiscovery = errors.New("only a token with the scope write can set or remove discovery")
 
-// isPlain reports whether a server sets only the fields that are known to be harmless, so that new fields start as forbidden.
-func isPlain(v spec.RealServer) bool {
-	return v == spec.RealServer{
-		Description:    v.Description,
-		Weight:         v.Weight,
-		Backup:         v.Backup,
-		UpperThreshold: v.UpperThreshold,
-		LowerThreshold: v.LowerThreshold,
-		SlowStart:      v.SlowStart,
-	}
-}
+// isPlain reports whether a server sets only the fields that a limited token may set.
+func isPlain(v spec.RealServer) bool { return v.Only(spec.NeedsWriteScope) == spec.RealServer{} }
 
 // Permits checks everything that a request would change in a state.
 func (l *Limit) Permits(d spec.Desired, changes []spec.Change) error {
