@@ -61,7 +61,7 @@ linters:
         # The layers of the provider: DESIGN.md, "The provider". A package that is not listed is in the top layer.
         provider-layer-1:
           list-mode: lax
-          files: ["**/provider/internal/{attribute,drift,private}/**", "!$test"]
+          files: ["**/provider/internal/{attribute,drift,private,wait}/**", "!$test"]
           deny: &upward
             - pkg: github.com/lvs-director/terraform-provider-lvs/provider
               desc: a package of the provider imports only lower layers
@@ -72,6 +72,7 @@ linters:
             - &attribute github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute$
             - &drift github.com/lvs-director/terraform-provider-lvs/provider/internal/drift$
             - &private github.com/lvs-director/terraform-provider-lvs/provider/internal/private$
+            - &wait github.com/lvs-director/terraform-provider-lvs/provider/internal/wait$
           deny: *upward
         provider-layer-3:
           list-mode: lax
@@ -80,6 +81,7 @@ linters:
             - *attribute
             - *drift
             - *private
+            - *wait
             - &diagnostic github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic$
             - &healthcheck github.com/lvs-director/terraform-provider-lvs/provider/internal/healthcheck$
             - &notify github.com/lvs-director/terraform-provider-lvs/provider/internal/notify$
@@ -98,6 +100,7 @@ linters:
             - *attribute
             - *drift
             - *private
+            - *wait
             - *diagnostic
             - *healthcheck
             - *notify
@@ -112,6 +115,7 @@ linters:
             - *attribute
             - *drift
             - *private
+            - *wait
             - *diagnostic
             - *healthcheck
             - *notify
@@ -128,6 +132,7 @@ linters:
             - *attribute
             - *drift
             - *private
+            - *wait
             - *diagnostic
             - *healthcheck
             - *notify
@@ -151,6 +156,7 @@ linters:
             - *attribute
             - *drift
             - *private
+            - *wait
             - *diagnostic
             - *healthcheck
             - *notify

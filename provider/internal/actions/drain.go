@@ -19,11 +19,11 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 type drainAction struct{ clusterAction }
@@ -135,9 +135,9 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 
 	directors, _ := a.cluster.Find(names)
 	server := m.key().String()
-	wait := attribute.DurationOr(m.Wait, 0, 0).Std()
+	limit := attribute.DurationOr(m.Wait, 0, 0).Std()
 	if m.Undo.ValueBool() {
-		a.report(resp, endDrain(ctx, directors, server, wait))
+		a.report(resp, endDrain(ctx, directors, server, limit))
 		return
 	}
 
@@ -147,9 +147,9 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 	}
 	a.report(resp, done)
 
-	if wait > 0 && !resp.Diagnostics.HasError() {
+	if limit > 0 && !resp.Diagnostics.HasError() {
 		drained := slices.DeleteFunc(directors, func(d *cluster.Director) bool { return done[d.Name].Err != nil })
-		a.awaitConnections(ctx, resp, drained, server, wait)
+		a.awaitConnections(ctx, resp, drained, server, limit)
 	}
 }
 
@@ -177,12 +177,12 @@ func (a *drainAction) startDrain(
 	return done, true
 }
 
-// endDrain returns a server to service, after it has had up to wait to pass a health check. It returns a message for each director.
-func endDrain(ctx context.Context, directors []*cluster.Director, server string, wait time.Duration) cluster.Outcomes[string] {
+// endDrain returns a server to service, after it has had up to limit to pass a health check. It returns a message for each director.
+func endDrain(ctx context.Context, directors []*cluster.Director, server string, limit time.Duration) cluster.Outcomes[string] {
 	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
 		var unhealthy error
-		if wait > 0 {
-			unhealthy = awaitHealthy(ctx, d, server, wait)
+		if limit > 0 {
+			unhealthy = awaitHealthy(ctx, d, server, limit)
 		}
 
 		// The drain ends either way: Terraform does not repeat the action, and the check keeps a failing server out.
@@ -250,16 +250,20 @@ func othersInService(group spec.RealServerGroup, status spec.RealServerGroupStat
 
 // awaitConnections waits until a server has no connections left, and periodically reports their number.
 func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeResponse, directors []*cluster.Director, server string,
-	wait time.Duration,
+	limit time.Duration,
 ) {
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-
 	const (
 		connectionPoll   = 500 * time.Millisecond
 		progressInterval = 10 * time.Second
 	)
-	for lastReport := time.Now(); ; {
+	closing := wait.For{
+		What:      "the connections of " + server + " to close",
+		Directors: cluster.Names(directors), Limit: limit, Poll: connectionPoll,
+	}
+
+	var most uint64
+	lastReport := time.Now()
+	err := closing.Until(ctx, func() (bool, error) {
 		left := cluster.InParallel(context.WithoutCancel(ctx), directors, func(ctx context.Context, d *cluster.Director) (uint64, error) {
 			object, err := d.Client.RealServers().Get(ctx, server)
 			if err != nil {
@@ -270,22 +274,19 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 		a.addErrors(&resp.Diagnostics, left.Errs(), len(left.Values()))
 
 		// With connection sync, every director counts the same connections.
-		most := slices.Max(append(slices.Collect(maps.Values(left.Values())), 0))
-		switch {
-		case resp.Diagnostics.HasError():
-			return
-		case most == 0:
-			resp.SendProgress(action.InvokeProgressEvent{Message: server + " has no connections left"})
-			return
-		case ctx.Err() != nil:
-			resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %s after %s. Open connections "+
-				"break if the server stops.", server, spec.Count(most, "connection"), wait))
-			return
-		case time.Since(lastReport) >= progressInterval:
+		most = slices.Max(append(slices.Collect(maps.Values(left.Values())), 0))
+		if most > 0 && time.Since(lastReport) >= progressInterval {
 			lastReport = time.Now()
 			resp.SendProgress(action.InvokeProgressEvent{Message: fmt.Sprintf("%s has %s left", server, spec.Count(most, "connection"))})
 		}
+		return most == 0 || resp.Diagnostics.HasError(), nil
+	})
 
-		goroutine.Sleep(ctx, connectionPoll)
+	switch {
+	case err != nil:
+		resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %s after %s. Open connections "+
+			"break if the server stops.", server, spec.Count(most, "connection"), limit))
+	case !resp.Diagnostics.HasError():
+		resp.SendProgress(action.InvokeProgressEvent{Message: server + " has no connections left"})
 	}
 }

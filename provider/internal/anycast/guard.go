@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // announcePoll is the polling interval while waiting for an announcement.
@@ -81,25 +81,29 @@ func guardedStep[Spec any](c rollout.Change[Spec], target *cluster.Director, aff
 // awaitAnnounced waits until one of the directors announces an anycast address, and otherwise returns their reasons.
 // It does not wait if none of them has the address.
 func awaitAnnounced(ctx context.Context, timeout time.Duration, name string, directors ...*cluster.Director) error {
-	for deadline := time.Now().Add(timeout); ; {
-		var reasons []string
+	var reasons []string
+	announcement := wait.For{
+		What:      "anycast address " + name + " to be advertised",
+		Directors: cluster.Names(directors), Limit: timeout, Poll: announcePoll,
+	}
+
+	err := announcement.Until(ctx, func() (bool, error) {
+		reasons = nil
 		for _, d := range directors {
 			switch object, err := d.Client.AnycastAddresses().Get(ctx, name); {
 			case client.IsStatus(err, http.StatusNotFound):
 			case err != nil:
 				reasons = append(reasons, err.Error())
 			case object.Status.State.Serves():
-				return nil
+				return true, nil
 			default:
 				reasons = append(reasons, d.Name+": "+object.Status.Summary())
 			}
 		}
-
-		if reasons == nil {
-			return nil
-		}
-		if time.Now().After(deadline) || !goroutine.Sleep(ctx, announcePoll) {
-			return errors.New(strings.Join(reasons, "; "))
-		}
+		return reasons == nil, nil
+	})
+	if err != nil {
+		return errors.New(strings.Join(reasons, "; "))
 	}
+	return nil
 }

@@ -4,12 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // peerRollout changes one director at a time, starting with those that have the least to lose. A step that restarts
@@ -107,7 +106,11 @@ func awaitWithdrawal(ctx context.Context, before *spec.Snapshot, key string) err
 
 	address := before.AnycastAddresses[key]
 	hadRoutes := address.Status.State.Serves() && address.Spec.AdvertiseBy != spec.AdvertiseByNobody
-	if hadRoutes && !goroutine.Sleep(ctx, address.Spec.WithdrawDelay.Std()) {
+	withdrawal := wait.For{
+		What:      "the withdraw_delay of anycast address " + key,
+		Directors: []string{before.Name}, Limit: address.Spec.WithdrawDelay.Std(),
+	}
+	if hadRoutes && !withdrawal.Sleep(ctx) {
 		return ctx.Err()
 	}
 	return nil
@@ -138,22 +141,26 @@ func dropStep[Spec any](c rollout.Change[Spec], lost func(s *spec.Snapshot, key 
 // that are about to announce them.
 func awaitCover(
 	ctx context.Context, c *cluster.Cluster, leaving []*cluster.Director, lost func(*cluster.Director, *spec.Snapshot) []route,
-) []route {
-	for deadline := time.Now().Add(c.AnnounceTimeout); ; {
+) (uncovered []route) {
+	cover := wait.For{
+		What:      "other directors to advertise the routes",
+		Directors: cluster.Names(leaving), Limit: c.AnnounceTimeout, Poll: announcePoll,
+	}
+
+	// The caller reports what remains uncovered.
+	_ = cover.Until(ctx, func() (bool, error) {
 		now := currentView(ctx, c)
 		others := now.without(leaving...)
-		var uncovered []route
+
+		uncovered = nil
 		for _, d := range leaving {
 			if s := now[d.Name]; s != nil {
 				uncovered = append(uncovered, others.uncovered(lost(d, s))...)
 			}
 		}
-
-		coverExpected := slices.ContainsFunc(uncovered, others.expects)
-		if !coverExpected || time.Now().After(deadline) || !goroutine.Sleep(ctx, announcePoll) {
-			return uncovered
-		}
-	}
+		return !slices.ContainsFunc(uncovered, others.expects), nil
+	})
+	return uncovered
 }
 
 // stake ranks the traffic on routes: 0 without routes, 1 if all are last resorts, and otherwise 2.

@@ -3,6 +3,7 @@ package checkresult
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 const (
@@ -85,6 +87,10 @@ func (w Write) await(ctx context.Context, seen byDirector, interim outcome, b *b
 	deadline := b.begin(total)
 	defer b.end()
 
+	// The pauses grow, because most checks finish in milliseconds.
+	if left := time.Until(deadline).Round(time.Second); left > 0 && seen.has(interim) {
+		wait.For{What: "the first check results of " + w.Object.String(), Directors: slices.Sorted(maps.Keys(seen)), Limit: left}.Log(ctx)
+	}
 	for pause := firstPause; seen.has(interim) && time.Now().Before(deadline); pause = min(2*pause, longestPause) {
 		if !goroutine.Sleep(ctx, min(pause, time.Until(deadline))) {
 			return

@@ -91,3 +91,11 @@ func Without(names, other []string) []string {
 
 // PlanID returns the ID of the plan that this provider instance makes.
 func (c *Cluster) PlanID() string { return c.Origin.Replan }
+
+// Names returns those of some directors.
+func Names(directors []*Director) (names []string) {
+	for _, d := range directors {
+		names = append(names, d.Name)
+	}
+	return names
+}

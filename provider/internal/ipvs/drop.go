@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 const (
@@ -23,17 +23,16 @@ const (
 // would keep receiving traffic that it can no longer serve.
 func mayDrop(id cluster.ObjectID) func(context.Context, *cluster.Director) error {
 	return func(ctx context.Context, d *cluster.Director) error {
-		for deadline := time.Now().Add(vipLeaves); time.Now().Before(deadline); {
+		departure := wait.For{
+			What:      "the VIP of " + cluster.NameIn(id.Key) + " to leave",
+			Directors: []string{d.Name}, Limit: vipLeaves, Poll: vipPoll,
+		}
+		err := departure.Until(ctx, func() (bool, error) {
 			s, err := d.FreshSnapshot(ctx)
-			if err != nil {
-				return err
-			}
-			if !s.Verifies || !servesWith(s, d.KeyOf(id)) {
-				return nil
-			}
-			if !goroutine.Sleep(ctx, vipPoll) {
-				return ctx.Err()
-			}
+			return err == nil && (!s.Verifies || !servesWith(s, d.KeyOf(id))), err
+		})
+		if !wait.IsTimeout(err) || ctx.Err() != nil {
+			return err
 		}
 
 		return fmt.Errorf("director %s has the VIP of virtual server %q, and cannot serve it without this %s. First take the "+

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // awaitGone waits until a deleted object is gone from the directors, or serves again for another resource, and returns the
@@ -29,26 +29,31 @@ func (r *clusterResource[Spec, State, M]) awaitGone(ctx context.Context, m M, di
 const drainPoll = 500 * time.Millisecond
 
 func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, key string, limit time.Duration) error {
+	drain := wait.For{
+		What:      fmt.Sprintf("the connections of %s %q to close", k.specKind(), key),
+		Directors: []string{d.Name}, Poll: drainPoll,
+	}
+
 	last := ""
-	for {
+	err := drain.Until(ctx, func() (bool, error) {
 		object, err := k.collection(d.Client).Get(ctx, key)
-		if err == nil {
-			status, leaves := any(object.Status).(interface{ Leaving() string })
-			if !leaves || status.Leaving() == "" {
-				return nil
-			}
-			last = " (" + status.Leaving() + ")"
+		if client.IsStatus(err, http.StatusNotFound) {
+			return true, nil
+		}
+		if err != nil {
+			return false, err
 		}
 
-		switch {
-		case client.IsStatus(err, http.StatusNotFound):
-			return nil
-		case ctx.Err() != nil:
-			return fmt.Errorf("director %s: %s %q still exists after %s%s: run the destroy again to keep waiting, or "+
-				"raise timeouts.delete", d.Name, k.specKind(), key, limit, last)
-		case err != nil:
-			return err
+		status, leaves := any(object.Status).(interface{ Leaving() string })
+		if !leaves || status.Leaving() == "" {
+			return true, nil
 		}
-		goroutine.Sleep(ctx, drainPoll)
+		last = " (" + status.Leaving() + ")"
+		return false, nil
+	})
+	if err == nil || ctx.Err() == nil {
+		return err
 	}
+	return fmt.Errorf("director %s: %s %q still exists after %s%s: run the destroy again to keep waiting, or "+
+		"raise timeouts.delete", d.Name, k.specKind(), key, limit, last)
 }

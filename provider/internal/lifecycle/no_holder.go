@@ -7,10 +7,10 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // warnOfNoHolder reports a write after which no director can hold the VIPs. It is no error, because a VIP may precede its service.
@@ -22,7 +22,7 @@ func (r *clusterResource[Spec, State, M]) warnOfNoHolder(ctx context.Context, di
 	}
 
 	// The responses may predate the effect of the write.
-	goroutine.Sleep(ctx, serving.MoveTime)
+	wait.For{What: "the write of " + m.Key() + " to take effect", Directors: cluster.Names(directors), Limit: serving.MoveTime}.Sleep(ctx)
 	objects := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (*spec.Object[Spec, State], error) {
 		return r.kind.collection(d.Client).Get(ctx, m.Key())
 	}).Values()

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // A change that moves a VIP between writable databases waits as long as a failover does.
@@ -34,11 +34,19 @@ func awaitReplication(ctx context.Context, c *cluster.Cluster, now serving.Clust
 		}).Values()
 	}
 
-	first, deadline := read(), time.Now().Add(replicationWait)
-	lag := lagBehind(held, first, first)
-	for len(lag) > 0 && time.Now().Before(deadline) && goroutine.Sleep(ctx, replicationPoll) {
-		lag = lagBehind(held, first, read())
-	}
+	var first map[string]*spec.Status
+	var lag rules.Lag
+	catchUp := wait.For{What: "replicas to catch up with the databases", Directors: holders, Limit: replicationWait, Poll: replicationPoll}
+
+	// The caller reports the remaining lag.
+	_ = catchUp.Until(ctx, func() (bool, error) {
+		current := read()
+		if first == nil {
+			first = current
+		}
+		lag = lagBehind(held, first, current)
+		return len(lag) == 0, nil
+	})
 	return lag
 }
 

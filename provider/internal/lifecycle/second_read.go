@@ -4,10 +4,10 @@ import (
 	"context"
 	"maps"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // secondRead distinguishes a split brain from a move between the reads of two directors. All resources share one.
@@ -20,7 +20,7 @@ type secondRead struct {
 // update returns newer snapshots. A director that fails now keeps its first one, which may be the only evidence.
 func (s *secondRead) update(ctx context.Context, c *cluster.Cluster, first serving.Cluster) serving.Cluster {
 	s.once.Do(func() {
-		goroutine.Sleep(ctx, serving.MoveTime)
+		wait.For{What: "a possible move of a VIP to end", Limit: serving.MoveTime}.Sleep(ctx)
 		s.snapshots = c.CurrentSnapshots(ctx)
 	})
 

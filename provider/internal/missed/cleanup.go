@@ -12,10 +12,10 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client/catchup"
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // PlanCleanup returns what an apply would delete, by director. Terraform never calls a destroyed resource again, so the
@@ -199,10 +199,11 @@ func awaitFirstChecks(ctx context.Context, d *cluster.Director) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 
-	for ctx.Err() == nil {
-		if s, err := d.Client.Snapshot(ctx); err != nil || !serving.Starting(s) {
-			return
-		}
-		goroutine.Sleep(ctx, 250*time.Millisecond)
-	}
+	startup := wait.For{What: "the first health checks and BGP sessions", Directors: []string{d.Name}, Poll: 250 * time.Millisecond}
+
+	// The cleanup continues in any case.
+	_ = startup.Until(ctx, func() (bool, error) {
+		s, err := d.Client.Snapshot(ctx)
+		return err == nil && !serving.Starting(s), err
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 const (
@@ -22,29 +23,37 @@ const (
 
 // awaitArrival waits until the new objects serve these addresses as well as the old ones do.
 func awaitArrival(ctx context.Context, c *cluster.Cluster, moves []move) (obstacle error) {
+	if len(moves) == 0 {
+		return nil
+	}
+
+	// The limit depends on the election of the first address that has not arrived.
 	began := time.Now()
-	for len(moves) > 0 {
+	arrival := wait.For{What: fmt.Sprintf("%s %q to serve %s", moves[0].To.Kind, moves[0].To.Name, moves[0].Address), Poll: arrivalPoll}
+
+	err := arrival.Until(ctx, func() (bool, error) {
 		now := serving.Cluster(c.CurrentSnapshots(ctx))
 		if ctx.Err() != nil {
-			return cmp.Or(obstacle, context.Cause(ctx))
+			return false, context.Cause(ctx)
 		}
 
 		moves = slices.DeleteFunc(slices.Clone(moves), func(m move) bool { return notArrived(now, m.VIPMove) == "" })
 		if len(moves) == 0 {
-			break
+			return true, nil
 		}
 
 		m := moves[0]
 		obstacle = fmt.Errorf("%s stays in %s %q, because %s %q does not serve it: %s. Fix that, or revert the move, and apply again",
 			m.Address, m.From.Kind, m.From.Name, m.To.Kind, m.To.Name, notArrived(now, m.VIPMove))
-		if time.Since(began) > electionTime(now, m.To)+arrivalMargin {
-			if !c.Verify {
-				return nil
-			}
-			return obstacle
-		}
 
-		time.Sleep(arrivalPoll)
+		isOverdue := time.Since(began) > electionTime(now, m.To)+arrivalMargin
+		if isOverdue && c.Verify {
+			return false, obstacle
+		}
+		return isOverdue, nil
+	})
+	if err != nil {
+		return cmp.Or(obstacle, err)
 	}
 	return nil
 }

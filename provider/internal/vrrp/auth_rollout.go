@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // interimAuth returns the two settings that take a director from one auth_hmac to another. With accept, it sends as before
@@ -131,15 +131,20 @@ func rejectAuthChange(c instanceChange, unreachable []string) rollout.Plan {
 func awaitAuthenticated(ctx context.Context, d *cluster.Director, name string, limit time.Duration) error {
 	var last *spec.VRRPInstanceStatus
 	var failure error
-	for deadline := time.Now().Add(limit); time.Now().Before(deadline); {
+	signed := wait.For{
+		What:      "an authenticated advert of VRRP instance " + name,
+		Directors: []string{d.Name}, Limit: limit, Poll: electionPoll,
+	}
+
+	err := signed.Until(ctx, func() (bool, error) {
 		object, err := d.Client.VRRPInstances().Get(ctx, name)
 		if err != nil {
-			return err
+			return false, err
 		}
 
 		switch s := object.Status; {
 		case s.State != spec.InstanceBackup || s.ActiveRouter == "":
-			return nil
+			return true, nil
 		case last == nil:
 			last = &s
 		case hmacMismatches(s) > hmacMismatches(*last):
@@ -148,12 +153,12 @@ func awaitAuthenticated(ctx context.Context, d *cluster.Director, name string, l
 			last = &s
 		case s.AdvertsReceived > last.AdvertsReceived+1:
 			// One more advert proves nothing, because the previous status may already have counted its mismatch.
-			return nil
+			return true, nil
 		}
-
-		if !goroutine.Sleep(ctx, electionPoll) {
-			return ctx.Err()
-		}
+		return false, nil
+	})
+	if wait.IsTimeout(err) && ctx.Err() == nil {
+		return failure
 	}
-	return failure
+	return err
 }

@@ -9,11 +9,11 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-log/tflog"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 type instanceChange = rollout.Change[spec.VRRPInstance]
@@ -65,11 +65,14 @@ func guardDeparture(plan rollout.Plan, c instanceChange, failsOver bool) {
 // awaitSuccessor returns an error if every remaining member stays in fault. A new member may only be waiting for the first
 // result of a tracker.
 func awaitSuccessor(ctx context.Context, c instanceChange) error {
-	waiting, cancel := context.WithTimeout(ctx, electionMargin)
-	defer cancel()
+	var faults []string
+	successor := wait.For{
+		What:      "VRRP instance " + c.ID.Key + " to leave the fault state",
+		Directors: cluster.Names(c.Keep), Limit: electionMargin, Poll: electionPoll,
+	}
 
-	for {
-		var faults []string
+	err := successor.Until(ctx, func() (bool, error) {
+		faults = nil
 		states := currentStates(ctx, c, c.Keep)
 		for _, name := range slices.Sorted(maps.Keys(states)) {
 			if s := states[name]; s.State == spec.InstanceFault {
@@ -78,15 +81,13 @@ func awaitSuccessor(ctx context.Context, c instanceChange) error {
 		}
 
 		// A member that cannot be read may work, so only a known fault of every member counts.
-		if len(faults) < len(c.Keep)+len(c.Skipped) {
-			return nil
-		}
-
-		if !goroutine.Sleep(waiting, electionPoll) {
-			return fmt.Errorf("this director keeps VRRP instance %q, because it holds the VIPs and every remaining member is in "+
-				"fault (%s). Repair a member and apply again. %s", c.ID.Key, strings.Join(faults, "; "), diagnostic.VerifyHint)
-		}
+		return len(faults) < len(c.Keep)+len(c.Skipped), nil
+	})
+	if err != nil {
+		return fmt.Errorf("this director keeps VRRP instance %q, because it holds the VIPs and every remaining member is in "+
+			"fault (%s). Repair a member and apply again. %s", c.ID.Key, strings.Join(faults, "; "), diagnostic.VerifyHint)
 	}
+	return nil
 }
 
 // failOverFirst has an active director that loses the instance fail over, and reports whether there was one.

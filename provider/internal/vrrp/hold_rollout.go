@@ -12,10 +12,10 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // planWithHold plans a change that separates the active director from its backups until all have it. The backups get it
@@ -141,29 +141,27 @@ func (r *holdRollout) report() diag.Diagnostics {
 
 // awaitAdvert returns an error if a backup accepts no advert in time, so that it would become active too.
 func awaitAdvert(ctx context.Context, d *cluster.Director, name string, limit time.Duration) (received bool, _ error) {
-	var first *spec.VRRPInstanceStatus
-	for deadline := time.Now().Add(limit); ; time.Sleep(advertPoll) {
+	var first, last *spec.VRRPInstanceStatus
+	advert := wait.For{What: "an advert of VRRP instance " + name, Directors: []string{d.Name}, Limit: limit, Poll: advertPoll}
+
+	err := advert.Until(ctx, func() (bool, error) {
 		object, err := d.Client.VRRPInstances().Get(ctx, name)
 		if err != nil {
-			return false, nil //nolint:nilerr // the write that follows reports it
-		}
-		s := object.Status
-		if first == nil {
-			first = &s
+			return false, err
 		}
 
-		switch {
-		case s.State != spec.InstanceBackup:
-			return false, nil
-		case s.AdvertsReceived != first.AdvertsReceived:
-			return true, nil
-		case time.Now().After(deadline):
-			hint := cmp.Or(strings.Join(s.Warnings, "; "),
-				"check that the firewalls and the network pass IP protocol 112 between the directors")
-			return false, fmt.Errorf("with this change, %s receives no adverts from the active director, "+
-				"which would cause a split brain (%s)", d.Name, hint)
-		}
+		first, last = cmp.Or(first, &object.Status), &object.Status
+		isBackup := last.State == spec.InstanceBackup
+		received = isBackup && last.AdvertsReceived != first.AdvertsReceived
+		return received || !isBackup, nil
+	})
+
+	if !wait.IsTimeout(err) || ctx.Err() != nil {
+		return received, nil //nolint:nilerr // the write that follows reports any other error
 	}
+
+	hint := cmp.Or(strings.Join(last.Warnings, "; "), "check that the firewalls and the network pass IP protocol 112 between the directors")
+	return false, fmt.Errorf("with this change, %s receives no adverts from the active director, which would cause a split brain (%s)", d.Name, hint)
 }
 
 // awaitActive waits until a director is active in an instance, fails to respond, or the limit is reached. It returns
@@ -172,17 +170,17 @@ func awaitActive(ctx context.Context, d *cluster.Director, name string, limit ti
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	for {
-		object, err := d.Client.VRRPInstances().Get(ctx, name)
-		if err != nil {
-			return last
-		}
+	activation := wait.For{What: "VRRP instance " + name + " to become active", Directors: []string{d.Name}, Poll: electionPoll}
 
-		last = object.Status.VRRPInstanceState
-		if last.State == spec.InstanceActive || !goroutine.Sleep(ctx, electionPoll) {
-			return last
+	// The caller judges the state.
+	_ = activation.Until(ctx, func() (bool, error) {
+		object, err := d.Client.VRRPInstances().Get(ctx, name)
+		if err == nil {
+			last = object.Status.VRRPInstanceState
 		}
-	}
+		return last.State == spec.InstanceActive, err
+	})
+	return last
 }
 
 // notActive reports a director that did not regain the active role. A fault that the trial could not foresee is an
