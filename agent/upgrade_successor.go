@@ -101,6 +101,7 @@ func (a *Agent) takeOver(ctx, working context.Context) error {
 		a.sys.Log.Warn("earlier events are not available: event clients must resynchronize", "error", err)
 	} else {
 		a.sys.Events.Restore(before.Events, before.Revision)
+		a.sys.Reverted.Note(before.Events...)
 		a.sys.Hooks.ContinueAfter(before.Hooks)
 	}
 

@@ -117,7 +117,8 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 		"on_unmanaged": schema.StringAttribute{
 			Optional:   true,
 			Validators: []validator.String{stringvalidator.OneOf("warn", "drift", "ignore")},
-			MarkdownDescription: "How a plan reports objects that were created through the API and that no resource manages: `warn`, " +
+			MarkdownDescription: "How a plan reports objects that were created through the API and that no resource manages, and other " +
+				"programs' IPVS services on the address of a virtual server: `warn`, " +
 				"`ignore`, or `drift`, which also makes `-detailed-exitcode` return 2. An apply never deletes them. Defaults to the " +
 				"environment variable `LVS_ON_UNMANAGED`, or else to `warn`.",
 		},

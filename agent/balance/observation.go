@@ -26,7 +26,9 @@ type observation struct {
 	keys  map[string]ipvs.ServiceKey
 	// standby has those that are not in desired because of their VRRP instance.
 	standby standby
-	states  states
+	// leftovers has the agent's own services that are in the table although no virtual server has them any more.
+	leftovers ipvs.Table
+	states    states
 	// degraded has the reason that each failed virtual server could not be applied, by name.
 	degraded map[string]string
 
@@ -62,6 +64,7 @@ func (s *observation) part(of scope, desired spec.Desired) observation {
 	p.desired = pick(s.desired, p.services)
 	p.names = pick(s.names, p.services)
 	p.standby = pick(s.standby, p.services)
+	p.leftovers = pick(s.leftovers, p.services)
 	p.keys = pick(s.keys, names)
 	p.states = s.states.part(names)
 	return p
@@ -82,6 +85,7 @@ func (s *observation) merge(p observation) {
 	replace(s.desired, p.desired, p.services)
 	replace(s.names, p.names, p.services)
 	replace(s.standby, p.standby, p.services)
+	replace(s.leftovers, p.leftovers, p.services)
 
 	names := p.scope.sorted()
 	replace(s.keys, p.keys, names)
@@ -107,6 +111,7 @@ func (s *observation) clone() observation {
 	c.names = maps.Clone(s.names)
 	c.keys = maps.Clone(s.keys)
 	c.standby = maps.Clone(s.standby)
+	c.leftovers = maps.Clone(s.leftovers)
 	c.states = s.states.clone()
 	return c
 }
@@ -178,18 +183,6 @@ func (s *observation) repaired(d spec.Drift) bool {
 		return has
 	}
 	return !has && d.Field == fieldPresent
-}
-
-// foreign returns the sorted services in the table that belong to no virtual server. Any that the agent owns are about to
-// be removed.
-func (s *observation) foreign() []string {
-	var foreign []string
-	for _, key := range s.table.Keys() {
-		if _, configured := s.names[key]; !configured {
-			foreign = append(foreign, key.String())
-		}
-	}
-	return foreign
 }
 
 // replace replaces the entries of a map under these keys with those of another map. Keys that the other one does not have

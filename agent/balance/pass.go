@@ -116,6 +116,7 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 
 	// Publish the observation and the events.
 	seen.degraded = failures(err)
+	seen.leftovers = b.leftovers(seen)
 	b.setObserved(seen)
 	b.watch.Passed(func(d spec.Drift) bool { return r.changed.has(d.Name) }, seen.drift(), seen.repaired)
 	b.publishStates(r.changed, part, seen)

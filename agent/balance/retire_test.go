@@ -49,6 +49,9 @@ func TestMovedAnycastService_KeepsItsFormerEndpointForTheWithdrawDelay(t *testin
 					if found := d.drift(); len(found) > 0 {
 						t.Errorf("the former endpoint counts as drift: %q", found)
 					}
+					if status, _ := d.Overview(t.Context()); len(status.UnmanagedServices) > 0 {
+						t.Errorf("the former endpoint counts as unmanaged: %q", status.UnmanagedServices)
+					}
 					time.Sleep(time.Second)
 					d.wants(tableOf(endpoint)...)
 				})

@@ -22,7 +22,7 @@ func (b *Balancer) Status(ctx context.Context) (map[string]spec.VirtualServerSta
 	if desired != nil {
 		services = b.serviceStatuses(*desired, seen)
 	}
-	kernel, drift := seen.overview(desired != nil)
+	kernel, drift := seen.overview(desired)
 	return services, kernel, drift
 }
 
@@ -30,15 +30,17 @@ func (b *Balancer) Status(ctx context.Context) (map[string]spec.VirtualServerSta
 func (b *Balancer) Overview(ctx context.Context) (spec.IPVSStatus, []spec.Drift) {
 	b.Refresh(ctx)
 	desired, seen := b.current()
-	return seen.overview(desired != nil)
+	return seen.overview(desired)
 }
 
-// overview returns the status of IPVS and the table's drift. known means that the desired state is set, so foreign services
-// can be identified.
-func (s *observation) overview(known bool) (spec.IPVSStatus, []spec.Drift) {
+// overview returns the status of IPVS and the table's drift. Foreign services cannot be identified while desired is nil.
+func (s *observation) overview(desired *spec.Desired) (spec.IPVSStatus, []spec.Drift) {
 	kernel := spec.IPVSStatus{Available: s.version != "", Version: s.version, Reason: s.reason}
-	if known {
+	if desired != nil {
 		kernel.ForeignServices = s.foreign()
+	}
+	if len(kernel.ForeignServices) > 0 {
+		kernel.UnmanagedServices = s.unmanaged(*desired)
 	}
 	return kernel, s.drift()
 }

@@ -18,7 +18,21 @@ type Watch struct {
 	Publish func(...spec.Event)
 
 	left []spec.Drift // drift that remained after the last pass
-	open []spec.Drift // drift that was reported and is not yet repaired
+	open []reported   // drift that is not yet repaired
+}
+
+// reported is drift that was reported, with the policy at that time.
+type reported struct {
+	spec.Drift
+	policy Policy
+}
+
+// repair is empty under the policy Report, because plans show such drift until an apply or another program repairs it.
+func (r reported) repair() spec.RepairKind {
+	if r.policy == Report {
+		return ""
+	}
+	return spec.RepairReverted
 }
 
 // Notice reports new drift. fromApplied and fromDesired are the kernel's differences from the last applied state and from
@@ -34,8 +48,8 @@ func (w *Watch) Notice(fromApplied, fromDesired []spec.Drift, policy Policy) {
 			continue
 		}
 
-		w.open = slices.DeleteFunc(w.open, func(old spec.Drift) bool { return place(old) == place(d) })
-		w.open = append(w.open, d)
+		w.open = slices.DeleteFunc(w.open, func(old reported) bool { return place(old.Drift) == place(d) })
+		w.open = append(w.open, reported{d, policy})
 		w.report(d, policy)
 	}
 }
@@ -58,10 +72,10 @@ func (w *Watch) report(d spec.Drift, policy Policy) {
 func (w *Watch) Passed(examined func(spec.Drift) bool, left []spec.Drift, repaired func(spec.Drift) bool) {
 	w.left = append(slices.DeleteFunc(w.left, examined), left...)
 
-	w.open = slices.DeleteFunc(w.open, func(d spec.Drift) bool {
-		gone := !slices.ContainsFunc(w.left, func(other spec.Drift) bool { return place(other) == place(d) })
-		if gone && repaired(d) {
-			w.Publish(d.Event(spec.EventDriftRepaired))
+	w.open = slices.DeleteFunc(w.open, func(d reported) bool {
+		gone := !slices.ContainsFunc(w.left, func(other spec.Drift) bool { return place(other) == place(d.Drift) })
+		if gone && repaired(d.Drift) {
+			w.Publish(d.RepairEvent(d.repair()))
 		}
 		return gone
 	})

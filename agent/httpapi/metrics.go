@@ -99,6 +99,13 @@ func emitStatus(e metric.Emitter, s spec.Status) {
 	e.Gauge("lvs_drift", "Number of differences between the desired state and the kernel.",
 		float64(len(s.UnrepairedDrift())))
 
+	var recurred int64
+	if at := s.RevertedDrift.LastRecurrence(); !at.IsZero() {
+		recurred = at.Unix()
+	}
+	e.Gauge("lvs_drift_recurred_timestamp_seconds",
+		"Time of the last repair of a difference that keeps coming back, in seconds since the Unix epoch, or 0.", float64(recurred))
+
 	for _, c := range s.Certificates {
 		e.Gauge("lvs_certificate_expiry_timestamp_seconds", "Expiry time of the certificate, in seconds since the Unix epoch.", float64(c.Ends.Unix()), "file",
 			c.File)

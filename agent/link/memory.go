@@ -309,6 +309,11 @@ func (m *Memory) EnsureRoutes(routes []spec.VirtualRoute) error {
 	return nil
 }
 
+// EnsureRoute adds a route, and reports whether it was missing.
+func (m *Memory) EnsureRoute(r spec.VirtualRoute) (written bool, err error) {
+	return addMissing(m.host, &m.host.routes, []spec.VirtualRoute{r}), nil
+}
+
 // RemoveRoutes removes the routes.
 func (m *Memory) RemoveRoutes(routes []spec.VirtualRoute) error {
 	dropMatching(m.host, &m.host.routes, func(r spec.VirtualRoute) bool { return slices.Contains(routes, r) })

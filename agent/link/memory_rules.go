@@ -12,6 +12,11 @@ func (m *Memory) EnsureRules(rules []spec.VirtualRule) error {
 	return nil
 }
 
+// EnsureRule adds a policy rule, and reports whether it was missing.
+func (m *Memory) EnsureRule(r spec.VirtualRule) (written bool, err error) {
+	return addMissing(m.host, &m.host.rules, []spec.VirtualRule{r}), nil
+}
+
 // RemoveRules removes the policy rules.
 func (m *Memory) RemoveRules(rules []spec.VirtualRule) error {
 	dropMatching(m.host, &m.host.rules, func(r spec.VirtualRule) bool { return slices.Contains(rules, r) })
@@ -25,15 +30,17 @@ func (m *Memory) RetainRules(rules []spec.VirtualRule) error {
 }
 
 // addMissing adds to the device's routes or rules.
-func addMissing[T comparable](d *memoryDevice, list *[]T, wanted []T) {
+func addMissing[T comparable](d *memoryDevice, list *[]T, wanted []T) (added bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, v := range wanted {
 		if !slices.Contains(*list, v) {
 			*list = append(*list, v)
 			d.writes++
+			added = true
 		}
 	}
+	return added
 }
 
 // dropMatching removes from the device's routes or rules.

@@ -23,11 +23,19 @@ const protocolMark = 112
 func (k *Kernel) EnsureRoutes(routes []spec.VirtualRoute) error {
 	var errs []error
 	for _, r := range routes {
-		if err := k.netlink.ensureRoute(r); err != nil {
-			errs = append(errs, &spec.RouteError{Route: r, Obstacle: k.netlink.obstacleOf(r, err), Err: err})
-		}
+		_, err := k.EnsureRoute(r)
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+// EnsureRoute is EnsureRoutes for one route. It reports whether it has added or corrected it.
+func (k *Kernel) EnsureRoute(r spec.VirtualRoute) (written bool, err error) {
+	written, err = k.netlink.ensureRoute(r)
+	if err != nil {
+		return false, &spec.RouteError{Route: r, Obstacle: k.netlink.obstacleOf(r, err), Err: err}
+	}
+	return written, nil
 }
 
 // RemoveRoutes removes our routes. It ignores missing ones.
@@ -79,13 +87,14 @@ func (d kernelDevice) routes(family int) ([]netlink.Route, error) {
 	return routesOf(d.filtering, family, protocolMark)
 }
 
-func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
+func (d kernelDevice) ensureRoute(r spec.VirtualRoute) (written bool, err error) {
 	route, err := d.routeOf(r)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if r.OwnSource {
-		return d.preferOwnSource(r, route)
+		// It comes and goes with its VIP, so it is never reported.
+		return false, d.preferOwnSource(r, route)
 	}
 
 	err = d.handle.RouteAdd(route)
@@ -95,7 +104,7 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 		err = d.handle.RouteAdd(route)
 	}
 	if !errors.Is(err, unix.EEXIST) {
-		return err
+		return err == nil, err
 	}
 
 	return d.correctRoute(r, route)
@@ -106,7 +115,7 @@ func isUnreachable(err error) bool {
 }
 
 // correctRoute replaces the existing route with the same key if it is ours and differs.
-func (d kernelDevice) correctRoute(r spec.VirtualRoute, route *netlink.Route) error {
+func (d kernelDevice) correctRoute(r spec.VirtualRoute, route *netlink.Route) (written bool, err error) {
 	family := netlink.FAMILY_V4
 	if r.Destination.Addr().Is6() {
 		family = netlink.FAMILY_V6
@@ -119,18 +128,18 @@ func (d kernelDevice) correctRoute(r spec.VirtualRoute, route *netlink.Route) er
 			continue
 		}
 		if sameNextHop(o, *route, r.Source.IsValid()) {
-			return nil
+			return false, nil
 		}
-		return d.handle.RouteReplace(route)
+		return true, d.handle.RouteReplace(route)
 	}
 
 	if err != nil {
-		return err // the route may be missing in an interrupted list
+		return false, err // the route may be missing in an interrupted list
 	}
 	if d.hostRoutes(family).fulfill(r, *route) {
-		return nil
+		return false, nil
 	}
-	return errRouteTaken
+	return false, errRouteTaken
 }
 
 // sameNextHop reports whether two routes with the same key have the same type and next hop. b may leave the interface to the

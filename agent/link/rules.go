@@ -17,11 +17,19 @@ import (
 func (k *Kernel) EnsureRules(rules []spec.VirtualRule) error {
 	var errs []error
 	for _, r := range rules {
-		if err := k.netlink.handle.RuleAdd(kernelRule(r)); err != nil && !errors.Is(err, unix.EEXIST) {
-			errs = append(errs, fmt.Errorf("add the rule with priority %d: %w", r.Priority, err))
-		}
+		_, err := k.EnsureRule(r)
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+// EnsureRule adds a policy rule if it is missing, and reports whether it was.
+func (k *Kernel) EnsureRule(r spec.VirtualRule) (written bool, err error) {
+	err = k.netlink.handle.RuleAdd(kernelRule(r))
+	if err != nil && !errors.Is(err, unix.EEXIST) {
+		return false, fmt.Errorf("add the rule with priority %d: %w", r.Priority, err)
+	}
+	return err == nil, nil
 }
 
 // RemoveRules removes our policy rules. It ignores missing ones.

@@ -53,6 +53,8 @@ type client interface {
 	failed(err error)
 	// restored reports addresses that were missing on an active client and were added again.
 	restored(addresses []netip.Prefix)
+	// restoredRouting is restored for routes and rules.
+	restoredRouting(routing)
 	// evicted reports addresses that were on an interface although the client is not active, and were removed.
 	evicted(addresses []netip.Prefix)
 	// attempted reports the result of a task. err is also nil if the task is no longer needed.
@@ -92,6 +94,8 @@ type applied struct {
 	// routes and rules may be in the kernel.
 	routes []spec.VirtualRoute
 	rules  []spec.VirtualRule
+	// confirmed were in the kernel after the last pass. It is empty while fulfilled is nil.
+	confirmed routing
 	// fulfilled is the last desired state that was applied completely.
 	fulfilled *desired
 	// unannounced are due for announcement immediately, or at announceRetry after a failure. first is set if neighbors cannot
@@ -481,9 +485,7 @@ func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, a
 		c.restored(prefixesOf(missing))
 	}
 
-	// After a failure, the next poll tries again.
-	c.attempted(addRoutes, a.routes.EnsureRoutes(w.routes))
-	c.attempted(addRules, a.rules.EnsureRules(w.rules))
+	a.addRouting(c, state, w)
 	goroutine.Wake(w.inService)
 
 	tookOver := state.fulfilled == nil || state.fulfilled.takeovers != w.takeovers
@@ -607,6 +609,7 @@ func (s *applied) isEmpty() bool { return len(s.addresses)+len(s.routes)+len(s.r
 // forgetAnnouncements is called when the desired state is no longer applied.
 func (s *applied) forgetAnnouncements() {
 	s.fulfilled = nil
+	s.confirmed = routing{}
 	s.schedule = announcementSchedule{}
 	s.clearUnannounced()
 }

@@ -189,6 +189,8 @@ func (w *fakeClient) restored(addresses []netip.Prefix) {
 	w.stolen = append(w.stolen, addresses...)
 }
 
+func (*fakeClient) restoredRouting(routing) {}
+
 func (w *fakeClient) evicted(addresses []netip.Prefix) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -278,6 +278,31 @@ func TestEngine_StopKeepsTheAddressUntilAnotherDirectorIsActive(t *testing.T) {
 	})
 }
 
+func TestEngine_RestoredRouteIsPublishedButNotOneThatItAdds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
+		v := instance(150)
+		for _, network := range []string{"198.51.100.0/24", "203.0.113.0/24"} {
+			v.VirtualRoutes = append(slices.Clip(v.VirtualRoutes), spec.VirtualRoute{Destination: netip.MustParsePrefix(network)})
+			d.set(web(v))
+			eventually(t, "it has the routes", func() bool { return len(d.machine.Routes()) == len(v.Routes()) })
+		}
+
+		if err := d.machine.RemoveRoutes(v.Routes()[:1]); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		const route = "198.51.100.0/24 on eth0"
+		want := []spec.Event{{Type: spec.EventDriftRepaired, Kind: spec.KindVRRPInstance, Name: "web",
+			Drift: &spec.DriftEvent{Field: "virtual_routes", Actual: "without " + route, Want: route, Repair: spec.RepairRestored}}}
+		if diff := cmp.Diff(want, d.events.of(spec.EventDriftRepaired)); diff != "" {
+			t.Errorf("events (-want +got):\n%s", diff)
+		}
+	})
+}
+
 func TestEngine_RestoredAddressIsCountedAndPublished(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -288,7 +313,7 @@ func TestEngine_RestoredAddressIsCountedAndPublished(t *testing.T) {
 		eventually(t, "it is counted", func() bool { return d.status().AddressesRestored == 1 })
 		eventually(t, "it is back", d.is(spec.InstanceActive))
 		want := []spec.Event{{Type: spec.EventDriftRepaired, Kind: spec.KindVRRPInstance, Name: "web",
-			Drift: &spec.DriftEvent{Field: "virtual_addresses", Actual: "without 192.0.2.100/24", Want: "192.0.2.100/24"}}}
+			Drift: &spec.DriftEvent{Field: "virtual_addresses", Actual: "without 192.0.2.100/24", Want: "192.0.2.100/24", Repair: spec.RepairRestored}}}
 		if diff := cmp.Diff(want, d.events.of(spec.EventDriftRepaired)); diff != "" {
 			t.Errorf("what was told (-want +got):\n%s", diff)
 		}

@@ -93,16 +93,18 @@ func mismatchEvent(instance string, m Mismatch, source netip.Addr) spec.Event {
 
 // addressesRestored returns the events for missing addresses that were restored.
 func addressesRestored(instance string, addresses []netip.Prefix) []spec.Event {
-	var events []spec.Event
+	var items []string
 	for _, p := range addresses {
-		d := spec.Drift{
-			Kind:   spec.KindVRRPInstance,
-			Name:   instance,
-			Field:  "virtual_addresses",
-			Actual: "without " + p.String(),
-			Want:   p.String(),
-		}
-		events = append(events, d.Event(spec.EventDriftRepaired))
+		items = append(items, p.String())
+	}
+	return restoredEvents(instance, "virtual_addresses", items)
+}
+
+// restoredEvents returns the events for the missing items of an attribute that were restored.
+func restoredEvents(instance, field string, items []string) (events []spec.Event) {
+	for _, item := range items {
+		d := spec.Drift{Kind: spec.KindVRRPInstance, Name: instance, Field: field, Actual: "without " + item, Want: item}
+		events = append(events, d.RepairEvent(spec.RepairRestored))
 	}
 	return events
 }
@@ -118,7 +120,7 @@ func addressesEvicted(instance string, addresses []netip.Prefix) []spec.Event {
 			Actual: p.String(),
 			Want:   "without " + p.String() + " while not active",
 		}
-		events = append(events, d.Event(spec.EventDriftRepaired))
+		events = append(events, d.RepairEvent(spec.RepairReverted))
 	}
 	return events
 }

@@ -19,10 +19,12 @@ type headline struct {
 	Next     string   `json:"next,omitempty"`
 	Command  string   `json:"command,omitempty"`
 	Notes    []string `json:"notes,omitempty"`
+	Reverted []string `json:"reverted,omitempty"`
 }
 
 func headlineOf(c spec.Cluster, found overview.Problems) headline {
 	h := headline{Text: found.Verdict(c.Directors), Well: found.IsWell(), Sign: found.Sign(), Here: c.Directors[0].Name, Observed: overview.Clients(c)}
+	h.Reverted = overview.RevertedDrift(c)
 	if c.Serving != nil {
 		h.Notes = c.Serving.Notes
 	}

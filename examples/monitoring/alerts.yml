@@ -264,6 +264,14 @@ groups:
           summary: The kernel of {{ $labels.instance }} differs from the desired state
           action: "Run `lvs-agent status` to list the differences, and `terraform apply` to fix them."
 
+      - alert: LVSDriftRecurs
+        # The window outlasts the pause between two runs of an hourly job.
+        expr: time() - lvs_drift_recurred_timestamp_seconds < 2 * 3600
+        labels: { severity: warning }
+        annotations:
+          summary: Another program keeps changing the kernel of {{ $labels.instance }}, and the agent keeps undoing that
+          action: "Run `lvs-agent status` on that director to list the changes, and stop the program that makes them."
+
       - alert: LVSSyncHasStopped
         expr: |
           sum by (job, instance) (lvs_ipvs_sync_daemon_running) == 0

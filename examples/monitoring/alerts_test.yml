@@ -332,6 +332,20 @@ tests:
           - labels: '{alertname="LVSDriftStays"}'
             value: 1
 
+  - name: a program keeps changing the IPVS table, until it is stopped after 10 minutes
+    interval: 15s
+    input_series:
+      - series: 'lvs_drift_recurred_timestamp_seconds{job="lvs",instance="d1"}'
+        values: '0+15x40 600x600'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples:
+          - labels: '{alertname="LVSDriftRecurs"}'
+            value: 1
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h15m
+
   - name: the sync daemon of one director has stopped
     interval: 15s
     input_series:

@@ -108,15 +108,23 @@ type OddityEvent struct {
 
 // DriftEvent is a Drift without its object, which the event names.
 type DriftEvent struct {
-	Field  string `json:"field"`
-	Actual string `json:"actual" doc:"the value that another program set"`
-	Want   string `json:"want"`
+	Field  string     `json:"field"`
+	Actual string     `json:"actual" doc:"the value that another program set"`
+	Want   string     `json:"want"`
+	Repair RepairKind `json:"repair,omitempty" enum:"reverted,restored" doc:"in drift_repaired, if the agent did it by itself: restored for a missing VIP, route or rule, otherwise reverted"`
 }
 
 // Event returns an event of that type about the difference.
 func (d Drift) Event(t EventType) Event {
 	return Event{Type: t, Kind: d.Kind, Name: d.Name, Server: d.Server,
 		Drift: &DriftEvent{Field: d.Field, Actual: d.Actual, Want: d.Want}}
+}
+
+// RepairEvent returns the event for the repair of the difference.
+func (d Drift) RepairEvent(how RepairKind) Event {
+	e := d.Event(EventDriftRepaired)
+	e.Drift.Repair = how
+	return e
 }
 
 // Repaired returns the difference that an event of the type EventDriftRepaired is about.

@@ -22,6 +22,9 @@ func NextSnapshot(previous *Snapshot, d Desired, s Status) Snapshot {
 		MissedChanges: d.MissedChanges(),
 		MovesVIPs:     d.movesVIPs(),
 
+		RevertedDrift:     s.RevertedDrift,
+		UnmanagedServices: s.IPVS.UnmanagedServices,
+
 		// Clients detect the agent's features by these fields.
 		PlanNotes:  true,
 		Verifies:   true,

@@ -50,6 +50,10 @@ type Snapshot struct {
 	Unmanaged     []UnmanagedObject `json:"unmanaged,omitempty" doc:"objects that were created through the API, and that no Terraform resource manages"`
 	JustWritten   []Subject         `json:"just_written,omitempty" doc:"VRRP instances and anycast addresses that changed in the last 30 s, so that other directors may still differ"`
 	DefaultRoutes DefaultRoutes     `json:"default_routes,omitempty" doc:"the host's default routes by family; omitted if they are not watched"`
+
+	RevertedDrift     RevertedDrifts `json:"reverted_drift,omitzero" doc:"changes by other programs that the agent has undone in about the last day; a restart forgets them"`
+	UnmanagedServices []string       `json:"unmanaged_services,omitempty" doc:"as ipvs.unmanaged_services in the status"`
+
 	// Limited is set by the client if its token is limited to some real servers. The snapshot is the same for all callers.
 	Limited bool `json:"-"`
 	AnycastObjects
@@ -89,6 +93,7 @@ type Status struct {
 
 	DefaultRoutes DefaultRoutes  `json:"default_routes,omitempty" doc:"the host's default routes by family; omitted if they are not watched"`
 	MissedChanges []MissedChange `json:"missed_changes,omitempty" doc:"Terraform writes that other directors have missed"`
+	RevertedDrift RevertedDrifts `json:"reverted_drift,omitzero" doc:"changes by other programs that the agent has undone in about the last day; a restart forgets them"`
 }
 
 // UnrepairedDrift returns the drift that still exists.
@@ -103,6 +108,8 @@ type IPVSStatus struct {
 	Reason    string `json:"reason,omitempty" doc:"why it is not available, and what to load"`
 	// ForeignServices are never touched.
 	ForeignServices []string `json:"foreign_services,omitempty" doc:"services in the kernel's table that this agent does not manage, such as tcp/192.0.2.200:80"`
+	// UnmanagedServices are likely mistakes. Services on other addresses are not, because kube-proxy may use any VIP.
+	UnmanagedServices []string `json:"unmanaged_services,omitempty" doc:"the foreign services on the address of a virtual server; empty while keepalived may manage them"`
 }
 
 // InstanceState is a state of a VRRP instance: RFC 9568's three, and fault.
@@ -433,18 +440,6 @@ type SyncDaemon struct {
 	Port      int        `json:"port"`
 	TTL       int        `json:"ttl"`
 	MaxLength int        `json:"max_length"`
-}
-
-// Drift is one difference between a director's desired state and its kernel.
-type Drift struct {
-	Kind   Kind   `json:"kind"`
-	Name   string `json:"name" doc:"name of the instance or service; default for the IPVS settings"`
-	Server string `json:"server,omitempty" doc:"address:port of the real server"`
-	Field  string `json:"field"`
-	Actual string `json:"actual"`
-	Want   string `json:"want"`
-	// Repaired is only set for drift that was repaired.
-	Repaired time.Time `json:"repaired,omitzero" doc:"when it was repaired; omitted until then"`
 }
 
 // Problem is an error response (RFC 9457).

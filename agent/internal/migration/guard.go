@@ -20,6 +20,7 @@ import (
 type Guard struct {
 	read     func() (sighting, error)
 	conflict atomic.Pointer[conflict]
+	services atomic.Pointer[servicesVerdict]
 
 	mu     sync.Mutex
 	readAt time.Time
@@ -46,6 +47,12 @@ func (g *Guard) current() (sighting, error) {
 		g.readAt = time.Now()
 	}
 	return g.seen, g.err
+}
+
+// MayRun reports whether keepalived runs on this host, or the agent cannot tell.
+func (g *Guard) MayRun() bool {
+	_, err := g.current()
+	return !errors.Is(err, ErrNotRunning)
 }
 
 // Excuse removes the errors that take a VIP of keepalived for the host's own address. Their remedy, to delete the address, would

@@ -108,6 +108,17 @@ default via 192.0.2.1 dev eth0`
 		}
 	}
 
+	// The agent reports each write as drift.
+	for _, r := range all {
+		if written, err := k.EnsureRoute(r); written || err != nil {
+			t.Errorf("the existing route to %s: written %t, %v", r.Describe(), written, err)
+		}
+	}
+	run(t, h, "ip", "route", "del", "default")
+	if written, err := k.EnsureRoute(all[0]); !written || err != nil {
+		t.Errorf("the deleted route: written %t, %v", written, err)
+	}
+
 	// With another gateway it is the same route, changed.
 	all[0].Via = netip.MustParseAddr("192.0.2.2")
 	if err := k.EnsureRoutes(all[:1]); err != nil {

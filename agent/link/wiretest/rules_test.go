@@ -36,6 +36,11 @@ func TestKernel_ChangesOnlyTheRulesThatItIsGiven(t *testing.T) {
 	}
 	check(k.EnsureRules(rules), foreign+narrow+wide+six)
 	check(k.EnsureRules(rules), foreign+narrow+wide+six)
+	for _, r := range rules {
+		if written, err := k.EnsureRule(r); written || err != nil {
+			t.Errorf("the existing rule %+v: written %t, %v", r, written, err)
+		}
+	}
 	check(k.RetainRules(rules), foreign+narrow+wide+six)
 	check(k.RemoveRules(rules[1:2]), foreign+narrow+six)
 	check(k.RemoveRules(rules[1:2]), foreign+narrow+six)

@@ -12,13 +12,16 @@ const statement = (label, text, ...more) => (text ? [make("dt", "", label), make
 
 /** What draws each part. */
 const parts = {
-  verdict({ text, well, sign: severity, here, observed, cause, next, command, notes = [] }) {
+  verdict({ text, well, sign: severity, here, observed, cause, next, command, notes = [], reverted = [] }) {
     fill("#summary", [
       ...statement("Observed", observed),
       ...statement(well ? "Note" : "Cause", cause),
       ...statement("Next", next, command && make("code", "", name(command))),
     ]);
-    $("#notes").replaceChildren(...notes.map((note) => make("p", "aside", "Not checked: ", name(note))));
+    $("#notes").replaceChildren(
+      ...notes.map((note) => make("p", "aside", "Not checked: ", name(note))),
+      ...reverted.map((line) => make("p", "aside", "Reverted on ", name(line))),
+    );
     $("#verdict").replaceChildren(sign(severity), make("span", "", text));
     $("#verdict").classList.toggle("well", well);
     $("#here").replaceChildren("as seen from ", name(here));

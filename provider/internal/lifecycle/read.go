@@ -95,6 +95,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		r.showStage(ctx, m, found.targets, statuses)
 		r.showPartnerDrift(ctx, m, found.targets, statuses)
 		r.showUnmanaged(ctx, &resp.Diagnostics, m, found.targets, statuses)
+		r.reverted.report(ctx, &resp.Diagnostics, responding(found.targets, found.seen))
 	}
 	for _, name := range found.removed {
 		statuses[name] = m.Placement().StatusOn(name)

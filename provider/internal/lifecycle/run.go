@@ -37,6 +37,7 @@ type Run struct {
 	deleted      deletedTargets
 	tripped      trippedDirectors
 	unmanaged    unmanaged.Reporter
+	reverted     revertedReporter
 	checks       checkresult.Reporter
 	layouts      layoutReporter
 	judge        sharedJudge

@@ -1,18 +1,15 @@
-// Package unmanaged reports the objects that were created through the API and that no resource manages. It never deletes
-// one, because it may be serving clients.
+// Package unmanaged reports what no resource manages: objects that were created through the API, and services that another
+// program has put on the address of a virtual server. It never deletes one, because it may be serving clients.
 package unmanaged
 
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -85,59 +82,4 @@ func Claim(ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Di
 			diags.AddWarning("Import Was Not Recorded", err.Error()+"\n\nPlans may report the object as unmanaged until a refresh succeeds.")
 		}
 	}
-}
-
-// Reporter reports once for a plan. The zero value is ready for use.
-type Reporter struct {
-	mu       longlock.Mutex
-	reported map[string]bool // by director
-}
-
-// maxListed is how many objects a warning names.
-const maxListed = 20
-
-// Report warns of the unmanaged objects on those directors that no earlier call has covered. If they count as drift, it returns
-// a description for the director_status of the calling resource. own is that resource's object.
-func (r *Reporter) Report(ctx context.Context, diags *diag.Diagnostics, policy cluster.UnmanagedPolicy, directors []*cluster.Director,
-	own cluster.ObjectID,
-) (drift string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	anyUncovered := slices.ContainsFunc(directors, func(d *cluster.Director) bool { return !r.reported[d.Name] })
-	if policy == cluster.UnmanagedIsIgnored || !anyUncovered {
-		return ""
-	}
-
-	var lines, names []string
-	for _, o := range Find(cluster.Snapshots(ctx, directors).Values()) {
-		isOwn := o.Type == "lvs_"+string(own.Kind) && o.ImportID == own.Key
-		isNew := slices.ContainsFunc(o.Directors, func(d string) bool { return !r.reported[d] })
-		if isNew && !isOwn {
-			names = append(names, o.Type+" "+o.ImportID)
-			lines = append(lines, fmt.Sprintf("  %s %s on %s, created by %q", o.Type, o.ImportID, strings.Join(o.Directors, ", "), o.CreatedBy))
-		}
-	}
-
-	if r.reported == nil {
-		r.reported = map[string]bool{}
-	}
-	for _, d := range directors {
-		r.reported[d.Name] = true
-	}
-	if lines == nil {
-		return ""
-	}
-
-	if len(lines) > maxListed {
-		lines = append(lines[:maxListed], fmt.Sprintf("  and %d more: see the data source lvs_unmanaged_objects", len(names)-maxListed))
-	}
-	diags.AddWarning("Directors Have Unmanaged Objects", "These were created through the API, and no resource manages them:\n\n"+
-		strings.Join(lines, "\n")+"\n\nAn apply leaves them in service. Import them, or delete them through the API. "+
-		`If another tool manages them, set on_unmanaged = "ignore" in the provider.`)
-
-	if policy != cluster.UnmanagedIsDrift {
-		return ""
-	}
-	return "unmanaged objects: " + spec.FirstFew(names)
 }

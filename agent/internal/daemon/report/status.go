@@ -69,6 +69,10 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 		Hooks:         r.Hooks.Status(),
 		Certificates:  listener.Certificates(r.Config),
 		Drift:         slices.Concat(drift, settingsDrift, r.Rules.Drift(), repairedLately(r.Events)),
+		RevertedDrift: r.Reverted.Recent(time.Now()),
+	}
+	if r.Host.Keepalived.MayManage(table.UnmanagedServices) {
+		status.IPVS.UnmanagedServices = nil
 	}
 	status.BGPPeers, status.AnycastAddresses = r.Announcer.Status()
 	if missed := stored.MissedChanges(); len(missed) > 0 {

@@ -13,6 +13,7 @@ import (
 // Publish publishes events, and logs those that are transitions: a line each, with the same keys whatever has changed.
 func (s *System) Publish(events ...spec.Event) {
 	s.Events.Publish(events...)
+	s.Reverted.Note(events...)
 
 	for _, e := range events {
 		if s.Probation != nil {

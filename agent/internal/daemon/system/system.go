@@ -17,6 +17,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/listener"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/reverted"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/shutdownunit"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/defaultroute"
@@ -56,6 +57,7 @@ type System struct {
 	Host      *host.Host
 	Store     *store.Store
 	Events    *event.Log
+	Reverted  reverted.Record
 	Listeners *listener.Set
 	// Running returns the state that the components implement. It differs from the stored one during a staged change.
 	Running func() spec.Desired

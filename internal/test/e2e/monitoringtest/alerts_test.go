@@ -41,6 +41,7 @@ func causes() []cause {
 		{"a real server is dead", unplugged(rs2), []string{"LVSRealServerIsDown"}},
 		{"the servers lack the VIP", serversWithoutVIP, []string{"LVSClientsCannotConnect"}},
 		{"drift is not repaired", changedWeight, []string{"LVSDriftStays"}},
+		{"drift recurs", recurringStrayVIP, []string{"LVSDriftRecurs"}},
 		{"sync has stopped", stoppedSync, []string{"LVSDriftStays", "LVSSyncHasStopped"}},
 		{"a certificate ends", endingCertificate, []string{"LVSCertificateEnds"}},
 		{"adverts are late", busyDirector, []string{"LVSAdvertsAreLate"}},
@@ -257,6 +258,17 @@ func changedWeight(t *testing.T, p *pair) (undo func()) {
 	const set = "ipvsadm -e -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w "
 	shell(t, p.D1, set+"9")
 	return func() { shell(t, p.D1, set+"1") }
+}
+
+// recurringStrayVIP keeps adding the VIP to the backup, whose agent removes it under either drift policy.
+func recurringStrayVIP(t *testing.T, p *pair) (undo func()) {
+	t.Helper()
+	for range 3 {
+		shell(t, p.D2, "ip address add 192.0.2.100/24 dev eth0; while ip -o address | grep -qF 192.0.2.100/; do sleep 0.1; done")
+	}
+
+	// A restart forgets the repairs, which would keep the alert firing for two hours.
+	return func() { killed(d2)(t, p)() }
 }
 
 func stoppedSync(t *testing.T, p *pair) (undo func()) {

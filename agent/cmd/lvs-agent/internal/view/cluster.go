@@ -53,6 +53,9 @@ func printFindings(to Screen, c spec.Cluster, problems overview.Problems) {
 		}
 		printUntrackedFailures(to, d)
 	}
+	for _, line := range overview.RevertedDrift(c) {
+		to.paragraph(plain, "REVERTED: "+line)
+	}
 }
 
 // printUntrackedFailures names the failing check scripts that the verdict counts, but that are in the table of no VIP.

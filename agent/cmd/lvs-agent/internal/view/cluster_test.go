@@ -3,6 +3,7 @@ package view
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -71,6 +72,27 @@ func TestClusterShowsTheWarningsThatItCounts(t *testing.T) {
 	PrintCluster(Screen{Writer: &got}, spec.Cluster{Directors: []spec.ClusterDirector{{Name: "d1", Error: "timeout"}, other}})
 	if want := "WARNING: d2: virtual server web: the list is stale\n"; !strings.Contains(got.String(), want) {
 		t.Errorf("want %q in:\n%s", want, &got)
+	}
+}
+
+func TestRevertedDriftIsShownWithoutAnAlarm(t *testing.T) {
+	t.Parallel()
+	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	forwarding := spec.Drift{Kind: spec.KindIPVSSettings, Field: "ip_forward", Actual: "false", Want: "true", Repaired: at}
+	d := director("d1", spec.InstanceActive, 0)
+	d.Status.Drift = []spec.Drift{forwarding}
+	d.Status.RevertedDrift = spec.RevertedDrifts{Latest: []spec.RevertedDrift{{Drift: forwarding, Count: 2, First: at}}, Total: 2}
+
+	var got strings.Builder
+	PrintCluster(Screen{Writer: &got}, spec.Cluster{Directors: []spec.ClusterDirector{d}})
+	const want = "REVERTED: d1: IPVS settings: ip_forward was false, want true " +
+		"(2 times since 2026-01-02 03:04:05 UTC, last at 2026-01-02 03:04:05 UTC), and 1 more\n"
+	if !strings.HasPrefix(got.String(), spec.AllIsWell) || !strings.Contains(got.String(), want) {
+		t.Errorf("want %q in:\n%s", want, &got)
+	}
+
+	if rows := driftTable(*d.Status, at.Add(time.Second)).rows; len(rows) != 1 || rows[0][5] != "1s ago, 2 times" {
+		t.Errorf("the director's own table has %q", rows)
 	}
 }
 

@@ -37,7 +37,7 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time,
 	}
 	tables = append(tables,
 		serviceTable(s.VirtualServers, now), warningTable(&spec.VirtualServerKind.KindInfo, warnings),
-		scriptTable(s.CheckScripts), hookTable(s.Hooks), syncTable(s.IPVSSettings), driftTable(s.Drift, now),
+		scriptTable(s.CheckScripts), hookTable(s.Hooks), syncTable(s.IPVSSettings), driftTable(s, now),
 	)
 	to.sections(tables)
 	printExplanations(to, c, nil, now)
@@ -168,10 +168,26 @@ func syncTable(settings spec.IPVSSettingsState) table {
 	return t
 }
 
-func driftTable(drift []spec.Drift, now time.Time) table {
+func driftTable(s spec.Status, now time.Time) table {
 	t := table{head: []string{"DRIFT", "SERVER", "FIELD", "ACTUAL", "WANT", "REPAIRED"}}
-	for _, d := range drift {
-		t.add(driftObject(d), dash(d.Server), d.Field, d.Actual, d.Want, ago(d.Repaired, now))
+	add := func(d spec.Drift, repaired string) {
+		t.add(driftObject(d), dash(d.Server), d.Field, d.Actual, d.Want, repaired)
+	}
+
+	reverted := s.RevertedDrift.Latest
+	for _, d := range s.Drift {
+		isListedBelow := !d.Repaired.IsZero() && slices.ContainsFunc(reverted, func(r spec.RevertedDrift) bool { return r.Repeats(d) })
+		if !isListedBelow {
+			add(d, ago(d.Repaired, now))
+		}
+	}
+
+	for _, r := range reverted {
+		repaired := ago(r.Repaired, now)
+		if r.Count > 1 {
+			repaired += fmt.Sprintf(", %d times", r.Count)
+		}
+		add(r.Drift, repaired)
 	}
 	return t
 }

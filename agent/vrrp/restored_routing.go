@@ -1,0 +1,96 @@
+package vrrp
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// routeWriter and ruleWriter are the Routes and Rules that can tell whether they had to write to the kernel.
+type (
+	routeWriter interface {
+		EnsureRoute(spec.VirtualRoute) (written bool, err error)
+	}
+	ruleWriter interface {
+		EnsureRule(spec.VirtualRule) (written bool, err error)
+	}
+)
+
+// routing is a set of routes and rules.
+type routing struct {
+	routes []spec.VirtualRoute
+	rules  []spec.VirtualRule
+}
+
+// addRouting adds the missing routes and rules of an active client, and reports those that another program has removed or
+// changed. After a failure, the next poll tries again.
+func (a *addressReconciler) addRouting(c client, state *applied, w *desired) {
+	var restored routing
+	var err error
+
+	state.confirmed.routes, restored.routes, err = ensureEach(w.routes, state.confirmed.routes, a.ensureRoute)
+	c.attempted(addRoutes, err)
+	state.confirmed.rules, restored.rules, err = ensureEach(w.rules, state.confirmed.rules, a.ensureRule)
+	c.attempted(addRules, err)
+
+	if len(restored.routes)+len(restored.rules) > 0 && !a.removedSome {
+		c.restoredRouting(restored)
+	}
+}
+
+// ensureEach returns the items that are in the kernel now, and those of them that were there before but had to be written again.
+func ensureEach[T comparable](wanted, before []T, ensure func(T) (bool, error)) (present, restored []T, errs error) {
+	for _, item := range wanted {
+		written, err := ensure(item)
+		if err != nil {
+			errs = errors.Join(errs, err)
+			continue
+		}
+
+		present = append(present, item)
+		if written && slices.Contains(before, item) {
+			restored = append(restored, item)
+		}
+	}
+	return present, restored, errs
+}
+
+func (a *addressReconciler) ensureRoute(r spec.VirtualRoute) (written bool, err error) {
+	if writer, ok := a.routes.(routeWriter); ok {
+		return writer.EnsureRoute(r)
+	}
+	return false, a.routes.EnsureRoutes([]spec.VirtualRoute{r})
+}
+
+func (a *addressReconciler) ensureRule(r spec.VirtualRule) (written bool, err error) {
+	if writer, ok := a.rules.(ruleWriter); ok {
+		return writer.EnsureRule(r)
+	}
+	return false, a.rules.EnsureRules([]spec.VirtualRule{r})
+}
+
+func (r *virtualRouter) restoredRouting(restored routing) {
+	var routes, rules []string
+	for _, route := range restored.routes {
+		routes = append(routes, route.Describe())
+	}
+	for _, rule := range restored.rules {
+		rules = append(rules, fmt.Sprintf("priority %d to table %d", rule.Priority, rule.Table))
+	}
+
+	r.reportRestored("virtual_routes", routes)
+	r.reportRestored("virtual_rules", rules)
+}
+
+// reportRestored logs one line for all items of an attribute, because a restart of the network removes them together.
+func (r *virtualRouter) reportRestored(field string, items []string) {
+	if len(items) == 0 {
+		return
+	}
+	if r.publish != nil {
+		r.publish(restoredEvents(r.name(), field, items)...)
+	}
+	r.log().Warn("restored missing virtual routes or rules", "field", field, "want", spec.FirstFew(items))
+}
