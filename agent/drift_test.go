@@ -13,6 +13,7 @@ import (
 
 // setWeightByHand changes the kernel's table, and waits for the next comparison.
 func (a *servingAgent) setWeightByHand(server netip.AddrPort, weight uint32) {
+	synctest.Wait() // a pass takes a change between its read and its write for a failed write, and does not report it
 	a.table.Edit(func(table ipvs.Table) {
 		for _, service := range table {
 			d := service.Destinations[server]

@@ -27,7 +27,7 @@ func TestPlanReportsWhatOtherProgramsDidToTheKernel(t *testing.T) {
 	directors := newDirectors(t, "d1", "d2")
 	w := terraformWorkspace(t, "", providerBlock(directors))
 	w.write(t, "main.tf", serviceWithServer)
-	w.must(t, "apply")
+	w.must(t, "apply", "-auto-approve")
 
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	weight := spec.Drift{Kind: spec.KindRealServer, Name: "web", Server: "192.0.2.21:80", Field: "weight", Actual: "0", Want: "1", Repaired: at}
