@@ -107,10 +107,15 @@ type servingAgent struct {
 	links    *link.Memory
 }
 
-func startAgent(t *testing.T, state *store.Store) *servingAgent {
+func startAgent(t *testing.T, state *store.Store, changes ...func(*servingAgent, *host.Host)) *servingAgent {
 	t.Helper()
 	a := &servingAgent{t: t, backends: &backends{}, table: &watchedTable{Fake: ipvs.NewFake()}}
-	a.Agent = withDataplane(t, state, func(p *host.Host) { p.Table, p.Prober, a.links = a.table, a.backends, p.Links.(*link.Memory) })
+	a.Agent = withDataplane(t, state, func(p *host.Host) {
+		p.Table, p.Prober, a.links = a.table, a.backends, p.Links.(*link.Memory)
+		for _, change := range changes {
+			change(a, p)
+		}
+	})
 	a.sys.Verifier.Forwarding = a.sys.Settings.Forwarding
 	begin(t, a.Agent)
 	<-a.Started()

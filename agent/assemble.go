@@ -134,6 +134,7 @@ func (a *Agent) assembleBalancing() {
 		PrepareReset:    h.PrepareReset,
 		Expiring:        s.Expiring,
 		Barred:          func(name string) string { return s.Rules.Unfiltered(name) },
+		VIPIsGone:       a.applier.VIPIsGone,
 
 		Checks:  s.Checker,
 		Weights: s.Checker.Weight,

@@ -30,6 +30,15 @@ func TestMayManage(t *testing.T) {
 	}
 }
 
+func TestMayRun(t *testing.T) {
+	t.Parallel()
+	for err, want := range map[error]bool{nil: true, fs.ErrPermission: true, ErrNotRunning: false} {
+		if got := guardOf(spec.Desired{}, err).MayRun(); got != want {
+			t.Errorf("after %v: got %t", err, got)
+		}
+	}
+}
+
 func TestMayManageLooksAgainForOtherServicesAndAfterAWhile(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

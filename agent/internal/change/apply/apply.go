@@ -36,6 +36,8 @@ type Applier struct {
 	sources atomic.Pointer[natSources]
 	started atomic.Bool
 
+	released releasedVIPs
+
 	// passing is held while the components get a state. It guards the next two fields. following is the last result of
 	// System.Followers.
 	passing   longlock.Mutex

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/system"
@@ -62,6 +63,9 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 
 	d := without(staging.Effective(s.state), withheld)
 	a.draining.update(a.Running(), d)
+	if done.all || done.stageEnded || len(done.instances) > 0 {
+		a.released.update(a.Running(), d, time.Now())
+	}
 	a.publish(d)
 	defer a.sys.Witness.Trigger()
 
