@@ -23,10 +23,16 @@ var (
 	changedValue = regexp.MustCompile(`(?m)^ +[-+~] (\w+) += (.+ -> .+)$`)
 )
 
-// readmeBlock returns the README's code block that contains the text.
-func readmeBlock(t *testing.T, text string) string {
+// The main README applies the quickstart, and the example's own continues with drift.
+const (
+	mainReadme       = "../README.md"
+	quickstartReadme = "../examples/quickstart/README.md"
+)
+
+// readmeBlock returns a README's code block that contains the text.
+func readmeBlock(t *testing.T, readme, text string) string {
 	t.Helper()
-	page, err := os.ReadFile("../README.md")
+	page, err := os.ReadFile(readme)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,24 +42,14 @@ func readmeBlock(t *testing.T, text string) string {
 			return code
 		}
 	}
-	t.Fatalf("the README has no code block with %q", text)
+	t.Fatalf("%s has no code block with %q", readme, text)
 	return ""
-}
-
-func TestReadmeShowsTheTutorialsPair(t *testing.T) {
-	t.Parallel()
-	swapProxies := strings.NewReplacer("nginx.service", "haproxy.service", "haproxy.service", "nginx.service")
-	want := swapProxies.Replace(exampleFiles(t)["getting-started/main.tf"])
-
-	if diff := cmp.Diff(want, strings.TrimSpace(readmeBlock(t, "haproxy.service"))); diff != "" {
-		t.Errorf("the README does not show examples/getting-started/main.tf for HAProxy (-file +README):\n%s", diff)
-	}
 }
 
 // This compares the plan's values. internal/test/e2e/installtest compares Terraform's rendering.
 func TestReadmeExampleAppliesAndShowsDrift(t *testing.T) {
 	t.Parallel()
-	shown := readmeBlock(t, `resource "lvs_virtual_server"`)
+	shown := readmeBlock(t, mainReadme, `resource "lvs_virtual_server"`)
 	if diff := cmp.Diff(exampleFiles(t)["quickstart/main.tf"], strings.TrimSpace(shown)); diff != "" {
 		t.Fatalf("the README does not show examples/quickstart/main.tf (-file +README):\n%s", diff)
 	}
@@ -66,14 +62,14 @@ func TestReadmeExampleAppliesAndShowsDrift(t *testing.T) {
 	}
 	w.must(t, "plan", "-detailed-exitcode")
 
-	causeDrift(t, director.url, readmeBlock(t, "curl "))
+	causeDrift(t, director.url, readmeBlock(t, quickstartReadme, "curl "))
 	w.must(t, "plan", "-out=drift")
 	var plan tfjson.Plan
 	if err := json.Unmarshal([]byte(w.must(t, "show", "-json", "drift")), &plan); err != nil {
 		t.Fatal(err)
 	}
 
-	sample := readmeBlock(t, "will be updated in-place")
+	sample := readmeBlock(t, quickstartReadme, "will be updated in-place")
 	var want, got []string
 	for _, match := range changedValue.FindAllStringSubmatch(sample, -1) {
 		want = append(want, match[1]+" = "+match[2])

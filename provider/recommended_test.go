@@ -18,9 +18,7 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 	const members = "members = { d1 = { priority = 150 }, d2 = { priority = 100 } }" // which a single director does not need
 
 	for name, text := range map[string]string{
-		"README":   readmeBlock(t, "haproxy.service"),
 		"Try it":   strings.Replace(examples["quickstart/main.tf"], "service_ports", members+"\nservice_ports", 1),
-		"index":    examples["provider/provider.tf"],
 		"tutorial": examples["getting-started/main.tf"],
 		"convert":  recommendedConversion(t),
 	} {

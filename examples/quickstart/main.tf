@@ -9,7 +9,7 @@ provider "lvs" {
   endpoint = "http://127.0.0.1:8443" # lvs-agent run --dev
 }
 
-# A VIP that follows a healthy proxy needs only these two resources.
+# These two keep the VIP on a host whose proxy works.
 resource "lvs_check_script" "proxy" {
   name = "proxy"
   http = { port = 80, path = "/healthz" }
@@ -23,18 +23,19 @@ resource "lvs_vrrp_instance" "vip" {
   virtual_addresses = ["192.0.2.100/24"]
   service_ports     = [80]
   track_scripts     = { (lvs_check_script.proxy.name) = { weight = -60 } }
-  yield_on          = ["service", "network"] # prefer a host whose proxy and network work
-  drain_timeout     = "5m"                   # let open connections finish after a planned move
+  yield_on          = ["service", "network"] # leave a host where either fails
+  drain_timeout     = "5m"                   # let open connections finish
 }
 
-# These three balance another port of the VIP across backends.
+# The rest balances another port across backends.
 resource "lvs_virtual_server" "app" {
   name              = "app"
   address           = "192.0.2.100"
   port              = 8080
   forwarding_method = "nat"
+  source_nat        = {} # the backends need no changes
   health_check      = { http = { path = "/healthz" } }
-  fail_open         = {} # keep serving if the check fails on every backend
+  fail_open         = {} # keep serving if every check fails
 }
 
 resource "lvs_real_server" "app" {
@@ -45,6 +46,6 @@ resource "lvs_real_server" "app" {
 }
 
 resource "lvs_ipvs_settings" "all" {
-  connection_sync = { interface = "eth0", sync_id = 51 } # open connections survive a failover
+  connection_sync = { interface = "eth0", sync_id = 51 } # connections survive a failover
   sysctls         = { ip_forward = true, expire_nodest_conn = true }
 }

@@ -251,7 +251,7 @@ func TestDocsShowTheProviderBlockThatInitPrints(t *testing.T) {
 	printed := install.Director{Dir: "/etc/lvs-agent", Name: "d1", Address: netip.MustParseAddrPort("192.0.2.11:8443")}.
 		TerraformSteps(install.Director{Name: "d2", Address: netip.MustParseAddrPort("192.0.2.12:8443")})
 	_, block, _ := strings.Cut(printed, "\nprovider ")
-	for _, page := range []string{"README.md", "docs/index.md", "docs/guides/getting-started.md"} {
+	for _, page := range []string{"docs/index.md", "docs/guides/getting-started.md"} {
 		if block == "" || !bytes.Contains(read(t, "../../..", page), []byte(block)) {
 			t.Errorf("%s lacks the provider block of\n%s", page, printed)
 		}

@@ -100,14 +100,16 @@ func TestInstallationAsDocumented(t *testing.T) {
 	}
 }
 
-// followReadme runs the README's commands in a shallow clone, and compares the plan. Only the agent's port differs.
+// followReadme runs the commands of the README and of its quickstart in a shallow clone, and compares the plan. Only the
+// agent's port differs.
 func followReadme(t *testing.T, u *user) {
 	t.Helper()
 	const documented = "http://127.0.0.1:8443"
-	var commands string
-	for _, text := range []string{"terraform init", "terraform plan", "kill "} {
-		commands += codeBlock(t, "README.md", text)
-	}
+	const quickstart = "examples/quickstart/README.md"
+	commands := codeBlock(t, "README.md", "terraform init") +
+		codeBlock(t, quickstart, "terraform plan") +
+		codeBlock(t, quickstart, "terraform apply") +
+		codeBlock(t, "README.md", "kill ")
 	commands = strings.NewReplacer("--dev", `--dev --listen "${LVS_ENDPOINT#http://}"`, documented, "$LVS_ENDPOINT").Replace(commands)
 
 	output := u.run(t, cli+`git clone -q --depth 1 "file://$ORIGIN" src; cd src
@@ -115,7 +117,7 @@ func followReadme(t *testing.T, u *user) {
 		export TF_CLI_ARGS=-no-color
 		`+commands+`wait`, commitVersion, "Resources: 6 added", "all is well", "Resources: 0 added, 1 changed")
 
-	if plan := codeBlock(t, "README.md", "will be updated in-place"); !strings.Contains(essence(output), essence(plan)) {
+	if plan := codeBlock(t, quickstart, "will be updated in-place"); !strings.Contains(essence(output), essence(plan)) {
 		t.Errorf("the README shows the plan\n%s\nbut its commands print:\n%s", plan, output)
 	}
 }

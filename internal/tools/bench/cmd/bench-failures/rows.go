@@ -224,7 +224,7 @@ var rows = []row{
 		metrics: []metric{wrongWrites.atMost(0)},
 	},
 	{
-		name: "power", scenario: "holder loses power",
+		name: "power", scenario: "active director loses power",
 		design: proxyPair,
 		steps:  []step{powerOff}, watch: short, server: d2,
 		metrics: []metric{outage.within(downInterval)},

@@ -19,8 +19,6 @@ var (
 	pageTemplate string
 	//go:embed details.md.tmpl
 	detailsTemplate string
-	//go:embed reasons.md.tmpl
-	reasonsTemplate string
 	//go:embed readme.md.tmpl
 	readmeTemplate string
 	//go:embed choosing.md.tmpl
@@ -54,7 +52,7 @@ func publishedPaths(root string) paths {
 
 // render returns the content of every generated file by its path.
 func render(r *results, out paths) (map[string]string, error) {
-	readme, readmeErr := blocksIn(out.readme, reasonsTemplate, readmeTemplate)
+	readme, readmeErr := blocksIn(out.readme, readmeTemplate)
 	choosing, choosingErr := blocksIn(out.choosing, choosingTemplate)
 	if err := errors.Join(readmeErr, choosingErr); err != nil {
 		return nil, err

@@ -42,7 +42,7 @@ func TestTemplatesHaveNoTypedFigure(t *testing.T) {
 	t.Parallel()
 	partName := regexp.MustCompile(`"vrrp-[a-z]+-\d+m?s"`)
 	figure := regexp.MustCompile(`(?i)\d|\b(two|three|four|five|six|seven|eight|nine|ten|hundred|thousand|twice|half|third|quarter)\b`)
-	for line := range strings.Lines(pageTemplate + detailsTemplate + reasonsTemplate + readmeTemplate + choosingTemplate) {
+	for line := range strings.Lines(pageTemplate + detailsTemplate + readmeTemplate + choosingTemplate) {
 		if figure.MatchString(partName.ReplaceAllString(line, "")) {
 			t.Errorf("typed figure: %s", line)
 		}
