@@ -1,5 +1,5 @@
 variable "patroni" {
-  description = "Set this to `true` or `{}` if Patroni manages PostgreSQL, so that the VIP follows its leader. It takes the `port` (8008) and `tls` of the REST API and the `dcs_endpoints` of etcd or another store, and needs agents of 0.5.0 or later."
+  description = "Set this to `true` or `{}` if Patroni manages PostgreSQL, so that the VIP follows its leader. It takes the `port` (8008) and `tls` of the REST API and the `dcs_endpoints` of etcd or another store."
   type        = any
   default     = null
 

@@ -71,7 +71,7 @@ variable "settings" {
 }
 
 variable "recommended" {
-  description = "Sets yield_on, which moves the addresses away from a host that has lost its upstream router. It needs agents of 0.5.0 or later."
+  description = "Sets yield_on, which moves the addresses away from a host that has lost its upstream router."
   type        = bool
   default     = false
   nullable    = false

@@ -49,14 +49,14 @@ variable "service_ports" {
 }
 
 variable "recommended" {
-  description = "Keeps the VIP away from a host whose service fails repeatedly or that has lost its router, and lets open connections finish after a planned move. It needs agents of 0.5.0 or later."
+  description = "Keeps the VIP away from a host whose service fails repeatedly or that has lost its router, and lets open connections finish after a planned move."
   type        = bool
   default     = false
   nullable    = false
 }
 
 variable "drain_timeout" {
-  description = "How long open connections can finish on the former holder after a planned move. Defaults to 5m with recommended."
+  description = "How long open connections can finish on the previous director after a planned move. Defaults to 5m with recommended."
   type        = string
   default     = null
 }

@@ -331,13 +331,13 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"`proves_service`); the VIPs then also stay away from a director whose service fails repeatedly. `network`: " +
 					"the director has lost its router, or receives nothing. `superseded`: its database is no longer the rightful " +
 					"primary, because a replica has been promoted, or because it was a replica and restarted writable. If unset, " +
-					"these failures move the VIPs only through the trackers' weights, as in keepalived. Requires agents of 0.5.0 " +
-					"or later. See [Following the service](../guides/local-services.md#following-the-service).",
+					"these failures move the VIPs only through the trackers' weights, as in keepalived. See " +
+					"[Following the service](../guides/local-services.md#following-the-service).",
 			},
 			"drain_timeout": attribute.OptionalDuration("How long open TCP connections to a program on the director, such as a " +
 				"proxy, may continue there after a planned move of the VIPs. The new active director forwards their packets " +
 				"meanwhile. Connections that remain at the timeout are reset, and `0s` resets them immediately. If unset, a move " +
-				"breaks them without a reset. Requires agents of 0.5.0 or later. See [Draining " +
+				"breaks them without a reset. See [Draining " +
 				"connections](../guides/local-services.md#draining-connections)."),
 			"service_ports": schema.ListAttribute{
 				ElementType: types.StringType,

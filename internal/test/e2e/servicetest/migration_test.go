@@ -19,6 +19,7 @@ import (
 
 const (
 	migrationGuide   = "../../../../templates/guides/migrating.md.tmpl"
+	drillGuide       = "../../../../templates/guides/serving.md.tmpl"
 	migrationExample = "../../../../examples/migrate-from-keepalived"
 )
 
@@ -49,6 +50,7 @@ func TestMigrationFromKeepalivedBreaksNothing(t *testing.T) {
 	m.follow(t, steps[:stepsThatOnlyVerify])
 	m.wantShortcutsRejected(t)
 	m.follow(t, steps[stepsThatOnlyVerify:back])
+	m.follow(t, []guideStep{failoverAndReturn(t)})
 	m.wantAllAsBefore(t)
 	m.wantProtected(t)
 	m.wantAfterReboot(t, "lvs-agent", "keepalived")
@@ -64,9 +66,23 @@ const connectionCount = 10
 // stepsThatOnlyVerify is how many steps of the guide leave keepalived running.
 const stepsThatOnlyVerify = 2
 
+// failoverAndReturn returns the two moves of the drill that the guide links to.
+func failoverAndReturn(t *testing.T) guideStep {
+	t.Helper()
+	const title = "Failover drill"
+	moves := slices.DeleteFunc(stepCommands(t, drillGuide, title), func(c guideCommand) bool {
+		return !strings.HasPrefix(c.line, "lvs-agent failover")
+	})
+	if len(moves) != 2 {
+		t.Fatalf("the drill has the moves %v, want a failover and its undo", moves)
+	}
+	return guideStep{title: title, commands: moves}
+}
+
 func TestMigrationTakesSixteenCommands(t *testing.T) {
 	t.Parallel()
-	commands := 1 // the guide links to the command that copies the credentials
+	// The guide links to the command that copies the credentials, and to the drill.
+	commands := 1 + len(failoverAndReturn(t).commands)
 	for _, step := range guideSteps(t, migrationGuide) {
 		if step.title != "Rollback" {
 			commands += len(step.commands)

@@ -81,11 +81,11 @@ func (s section) quoted(t *testing.T, prefix string) string {
 func (s *site) drill(t *testing.T) {
 	s.startClient(t, "d1", "d2", "d1")
 	commands := guide(t, "serving", "Failover drill").commands(t)
+	check, failOver, undo := commands[0], commands[1], commands[2]
 
-	s.run(t, "d1", commands[0].line)
-	s.run(t, "d1", commands[1].line)
+	s.enter(t, check, failOver)
 	s.awaitServer(t, "d2")
-	s.run(t, "d1", commands[2].line)
+	s.enter(t, undo)
 
 	s.awaitServer(t, "d1")
 	s.wantSettled(t)

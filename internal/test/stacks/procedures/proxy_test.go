@@ -65,24 +65,25 @@ func (s *site) misspellUnit(t *testing.T) {
 }
 
 func (s *site) drillProxyFailures(t *testing.T) {
-	drill := guide(t, "proxy", "Drill")
-	commands, blocks := drill.commands(t), drill.blocks(t, "")
+	commands := guide(t, "serving", "Test the checks").commands(t)
 	s.observe(t, commands[:2]...)
 	s.awaitServer(t, "d2")
 	s.observe(t, commands[2:]...)
 	s.awaitServer(t, "d1")
 	s.wantSettled(t)
 
-	// The hosts have nft, but not the page's iptables.
+	messages := guide(t, "proxy", "Network failures").blocks(t, "")
+	advertsBlocked, routerLost := messages[0], messages[1]
+
 	s.onBoth(t, fmt.Sprintf(dropPackets, "ip", "input", "ip protocol 112"))
-	s.awaitOutput(t, "d1", clusterStatus, blocks[1])
+	s.awaitOutput(t, "d1", clusterStatus, advertsBlocked)
 	s.awaitServer(t, "d1")
 	s.onBoth(t, "nft delete table ip drill")
 	must(t, s.AwaitAllIsWell(t.Context()))
 
 	router := s.run(t, "d1", "ip -brief neighbor show "+stacks.RouterAddress+" | grep -oE '(..:){5}..'")
 	s.run(t, "d1", fmt.Sprintf(dropPackets, "netdev", "ingress device eth0", "ether saddr "+strings.TrimSpace(router)))
-	s.awaitOutput(t, "d1", clusterStatus, blocks[2])
+	s.awaitOutput(t, "d1", clusterStatus, routerLost)
 	s.awaitServer(t, "d2")
 }
 
@@ -92,7 +93,7 @@ func TestVIPMovesOnlyToAHostWithHTTPS(t *testing.T) {
 	t.Parallel()
 	s := afterTutorial(t)
 	s.startClient(t, "d1", "d2", "d1")
-	drill := s.tutorialCommands(t, "Break HTTPS")
+	drill := s.tutorialCommands(t, failoverStep)
 	breakHTTPS, reload, repair := drill[0].line, drill[1].line, drill[4].line
 
 	s.run(t, "d2", breakHTTPS+"; "+reload)
@@ -165,7 +166,7 @@ func TestProxyModuleFollowsHTTPS(t *testing.T) {
 	s.observe(t, guide(t, "proxy", "The same pair as a module").commands(t)...)
 	s.wantSettled(t)
 
-	drill := s.tutorialCommands(t, "Break HTTPS")
+	drill := s.tutorialCommands(t, failoverStep)
 	breakHTTPS, reload, repair := drill[0], drill[1], drill[4]
 	s.enter(t, breakHTTPS, reload)
 	s.awaitServer(t, "d2")

@@ -39,15 +39,20 @@ func TestTutorialWithNginx(t *testing.T) {
 
 func (s *site) drillTutorial(t *testing.T) {
 	t.Helper()
-	s.startClient(t, "d1", "d2", "d1", "d2", "d1")
-	for _, heading := range []string{"Move the VIP", "Break HTTPS"} {
-		s.observe(t, s.tutorialCommands(t, heading)...)
-		s.awaitServer(t, "d1")
-	}
+	inTurn(t, step{"failover drill", s.drill}, step{"broken HTTPS", s.breakHTTPS})
+}
+
+// failoverStep is the heading of the tutorial's step that breaks HTTPS on d1, and repairs it.
+const failoverStep = "4. Test a failover"
+
+func (s *site) breakHTTPS(t *testing.T) {
+	s.startClient(t, "d1", "d2", "d1")
+	s.observe(t, s.tutorialCommands(t, failoverStep)...)
+	s.awaitServer(t, "d1")
 	s.wantSettled(t)
 }
 
-// afterTutorial returns a site on which the tutorial is done, except for the drill: d1 serves the VIP with nginx.
+// afterTutorial returns a site on which the tutorial is done, except for its last step: d1 serves the VIP with nginx.
 func afterTutorial(t *testing.T) *site {
 	t.Helper()
 	return afterTutorialWith(t, nginx)
