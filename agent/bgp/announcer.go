@@ -100,6 +100,8 @@ type Announcer struct {
 	// failure is the text of the last pass's error, or "".
 	failure string
 
+	confirmed kernelRoutes
+
 	// inForce is the desired state of the last pass, including what is retained, and verdicts are its decisions.
 	inForce  spec.Desired
 	verdicts map[string]verdict
@@ -329,7 +331,7 @@ func (a *Announcer) pass() (again time.Duration) {
 	desired.BGPPeers = a.retained.extendPeers(desired, a.inForce.BGPPeers, a.Speaker.Peers())
 
 	// The host accepts packets before any router learns the route.
-	failure := a.Routes.SetLocal(a.retained.localVIPs(desired, a.inForce, a.verdicts))
+	failure := a.setLocal(a.retained.localVIPs(desired, a.inForce, a.verdicts))
 
 	a.applyRenames(desired)
 	verdicts, again := a.judge(desired, failure)
@@ -340,7 +342,7 @@ func (a *Announcer) pass() (again time.Duration) {
 	if a.settled {
 		failure = errors.Join(failure, a.Speaker.Set(a.trial.applyTo(wanted)))
 	}
-	failure = errors.Join(failure, a.Routes.SetAnnounced(routes))
+	failure = errors.Join(failure, a.setAnnounced(routes))
 
 	a.logFailure(failure)
 	a.observe(desired, verdicts, a.retained.warnings())

@@ -18,16 +18,28 @@ const anycastMark = 113
 // SetLocal replaces the set of anycast addresses for which the kernel accepts packets. It uses local routes rather than
 // interface addresses, which a routing daemon would prefer to announce.
 func (k *Kernel) SetLocal(addresses []netip.Addr) error {
+	_, err := k.EnsureLocal(addresses)
+	return err
+}
+
+// EnsureLocal is SetLocal, and also returns the addresses whose routes were missing.
+func (k *Kernel) EnsureLocal(addresses []netip.Addr) (added []netip.Addr, err error) {
 	return k.netlink.setAnycast(addresses, unix.RTN_LOCAL, unix.RT_TABLE_LOCAL)
 }
 
 // SetAnnounced replaces the anycast routes in the main table, from which routing daemons export them. They carry no
 // traffic, because the local table takes precedence.
 func (k *Kernel) SetAnnounced(addresses []netip.Addr) error {
+	_, err := k.EnsureAnnounced(addresses)
+	return err
+}
+
+// EnsureAnnounced is SetAnnounced, and also returns the addresses whose routes were missing.
+func (k *Kernel) EnsureAnnounced(addresses []netip.Addr) (added []netip.Addr, err error) {
 	return k.netlink.setAnycast(addresses, unix.RTN_BLACKHOLE, unix.RT_TABLE_MAIN)
 }
 
-func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error {
+func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) (added []netip.Addr, _ error) {
 	var errs []error
 	existing := map[netip.Addr]bool{}
 	for _, family := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
@@ -60,17 +72,20 @@ func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error 
 		if kind == unix.RTN_LOCAL {
 			loopback, err := d.link("lo")
 			if err != nil {
-				return errors.Join(append(errs, err)...)
+				return added, errors.Join(append(errs, err)...)
 			}
 			route.LinkIndex = loopback.Attrs().Index
 			route.Scope = netlink.SCOPE_HOST
 		}
 
-		if err := d.handle.RouteAdd(route); err != nil && !errors.Is(err, unix.EEXIST) {
+		switch err := d.handle.RouteAdd(route); {
+		case err == nil:
+			added = append(added, a)
+		case !errors.Is(err, unix.EEXIST):
 			errs = append(errs, fmt.Errorf("add the route to anycast address %s: %w", a, err))
 		}
 	}
-	return errors.Join(errs...)
+	return added, errors.Join(errs...)
 }
 
 // SetLocal does nothing: a simulated host accepts packets to any address.

@@ -93,18 +93,9 @@ func mismatchEvent(instance string, m Mismatch, source netip.Addr) spec.Event {
 
 // addressesRestored returns the events for missing addresses that were restored.
 func addressesRestored(instance string, addresses []netip.Prefix) []spec.Event {
-	var items []string
+	var events []spec.Event
 	for _, p := range addresses {
-		items = append(items, p.String())
-	}
-	return restoredEvents(instance, "virtual_addresses", items)
-}
-
-// restoredEvents returns the events for the missing items of an attribute that were restored.
-func restoredEvents(instance, field string, items []string) (events []spec.Event) {
-	for _, item := range items {
-		d := spec.Drift{Kind: spec.KindVRRPInstance, Name: instance, Field: field, Actual: "without " + item, Want: item}
-		events = append(events, d.RepairEvent(spec.RepairRestored))
+		events = append(events, spec.KindVRRPInstance.Named(instance).RestoredEvent("virtual_addresses", p.String()))
 	}
 	return events
 }

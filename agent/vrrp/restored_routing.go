@@ -89,8 +89,13 @@ func (r *virtualRouter) reportRestored(field string, items []string) {
 	if len(items) == 0 {
 		return
 	}
+
+	var events []spec.Event
+	for _, item := range items {
+		events = append(events, spec.KindVRRPInstance.Named(r.name()).RestoredEvent(field, item))
+	}
 	if r.publish != nil {
-		r.publish(restoredEvents(r.name(), field, items)...)
+		r.publish(events...)
 	}
 	r.log().Warn("restored missing virtual routes or rules", "field", field, "want", spec.FirstFew(items))
 }

@@ -127,6 +127,11 @@ func (d Drift) RepairEvent(how RepairKind) Event {
 	return e
 }
 
+// RestoredEvent returns the event for a missing address, route or rule of the object that the agent has added again.
+func (s Subject) RestoredEvent(field, item string) Event {
+	return Drift{Kind: s.Kind, Name: s.Name, Field: field, Actual: "without " + item, Want: item}.RepairEvent(RepairRestored)
+}
+
 // Repaired returns the difference that an event of the type EventDriftRepaired is about.
 func (e Event) Repaired() Drift {
 	return Drift{Kind: e.Kind, Name: e.Name, Server: e.Server,
