@@ -207,7 +207,8 @@ func TestDrainActionWaitsUntilConnectionsHaveClosed(t *testing.T) {
 	r := newRPC(t, directors)
 	server := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": 80, "wait": "1s"}
 	if progress, output := r.invoke("lvs_drain", server); !strings.Contains(output,
-		"Connections Still Open: web/192.0.2.21:80 still has 3 connections after 1s") {
+		"Connections Still Open: web/192.0.2.21:80 still has 3 connections (timed out after 1s of waiting for the "+
+			"connections of web/192.0.2.21:80 to close on d1, d2)") {
 		t.Errorf("with connections that stay it said %q and %q", progress, output)
 	}
 	server["wait"] = "1m"
@@ -298,7 +299,8 @@ func TestUndoWaitsForANewPassingCheck(t *testing.T) {
 	}
 	undo := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": 80, "undo": true, "wait": "300ms"}
 	pass(nil, nil)
-	if _, failure := r.invoke("lvs_drain", undo); !strings.Contains(failure, "not healthy after 300ms") || len(d.takeRequests("DELETE")) != 1 {
+	const timedOut = "timed out after 300ms of waiting for real server web/192.0.2.21:80 to pass its health check on d1"
+	if _, failure := r.invoke("lvs_drain", undo); !strings.Contains(failure, timedOut) || len(d.takeRequests("DELETE")) != 1 {
 		t.Errorf("with an old result: got %q, want a timeout and the end of the drain", failure)
 	}
 	d.setFault(pass)

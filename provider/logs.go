@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-log/tflog"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // logExchange writes a request to a director, and its outcome, to Terraform's log: see TF_LOG.
@@ -21,6 +22,11 @@ func logExchange(ctx context.Context, e client.Exchange) {
 		fields["status"] = e.Status
 	}
 	tflog.Debug(ctx, "Request to a director", fields)
+}
+
+// logWait logs a wait inside the client like the provider's own.
+func logWait(ctx context.Context, w client.Wait) (end func(error)) {
+	return wait.For{What: w.What, Directors: []string{w.Director}, Limit: w.Limit}.Begin(ctx)
 }
 
 // unreadLogs returns the environment variables that switch off the logs of the provider and the libraries below it, or nil

@@ -258,6 +258,7 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 	c, err := m.cluster(p.lookupEnv, readCredential, client.Config{
 		Timeout:   p.callTimeout,
 		Observe:   logExchange,
+		OnWait:    logWait,
 		Dial:      p.dial,
 		UserAgent: "terraform-provider-lvs/" + p.version,
 	})

@@ -258,7 +258,8 @@ func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o Dele
 
 	var received http.Header
 	r.received = &received
-	err := whileStarting(ctx, func() error { return c.client.call(ctx, c.op("delete", key), r, nil) })
+	op := c.op("delete", key)
+	err := c.client.whileStarting(ctx, op, func() error { return c.client.call(ctx, op, r, nil) })
 	return Deletion{Kept: spec.KeptReason(received.Get("Terraform-Kept")), StillUsed: received.Get("Terraform-Still-Used")}, err
 }
 
@@ -272,7 +273,7 @@ func (c Collection[Spec, State]) Rename(ctx context.Context, key, to, owner stri
 
 func (c Collection[Spec, State]) object(ctx context.Context, op string, r request) (*spec.Object[Spec, State], error) {
 	var object spec.Object[Spec, State]
-	if err := whileStarting(ctx, func() error { return c.client.call(ctx, op, r, &object) }); err != nil {
+	if err := c.client.whileStarting(ctx, op, func() error { return c.client.call(ctx, op, r, &object) }); err != nil {
 		return nil, err
 	}
 	if object.ETag == "" {

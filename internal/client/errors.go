@@ -25,6 +25,8 @@ type Error struct {
 	Director, Op string
 	// Problem is the body of the response. Its Status is the HTTP status.
 	Problem spec.Problem
+	// RepeatedFor is the limit up to which the client repeats a rejected write, or 0 if it does not.
+	RepeatedFor time.Duration
 
 	tokenSource string
 }

@@ -16,22 +16,37 @@ const movePoll = 500 * time.Millisecond
 func (c *Client) Failover(ctx context.Context, name string) (*spec.Object[spec.VRRPInstance, spec.VRRPInstanceStatus], error) {
 	op, instances := "fail over VRRP instance "+name, c.VRRPInstances()
 	instance, err := instances.object(ctx, op, request{method: http.MethodPost, path: instances.path(name, "failover"), minTimeout: failoverTimeout})
+	if err != nil || instance.Status.Move.Phase != spec.MoveConfirming {
+		return instance, err
+	}
 
 	// Hooks may run for longer than a request may take.
-	for err == nil && instance.Status.Move.Phase == spec.MoveConfirming {
+	end := c.beginWait(ctx, "the result of the failover of VRRP instance "+name, 0)
+	instance, err = c.awaitMove(ctx, op, name)
+	end(err)
+	return instance, err
+}
+
+// awaitMove reads an instance until its move has a result.
+func (c *Client) awaitMove(ctx context.Context, op, name string) (*instanceObject, error) {
+	for {
 		select {
 		case <-ctx.Done():
 			return nil, c.unreachable(op, ctx.Err())
 		case <-time.After(movePoll):
 		}
 
-		instance, err = instances.Get(ctx, name)
-		if err == nil && instance.Status.Move.Failed() {
+		instance, err := c.VRRPInstances().Get(ctx, name)
+		switch {
+		case err != nil:
+			return nil, err
+		case instance.Status.Move.Failed():
 			problem := spec.Problem{Status: http.StatusConflict, Detail: instance.Status.Move.Failure(name)}
 			return nil, &Error{Director: c.name, Op: op, Problem: problem}
+		case instance.Status.Move.Phase != spec.MoveConfirming:
+			return instance, nil
 		}
 	}
-	return instance, err
 }
 
 // Unfence lets the superseded database of a VRRP instance have the VIPs again. Without one, it returns an error of status 409.

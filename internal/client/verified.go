@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
@@ -33,8 +34,11 @@ func WithStartupWait(ctx context.Context, wait time.Duration) context.Context {
 }
 
 // whileStarting repeats a rejected write for as long as new servers may still be starting.
-func whileStarting(ctx context.Context, call func() error) error {
+func (c *Client) whileStarting(ctx context.Context, op string, call func() error) (result error) {
 	began := time.Now()
+	end := func(error) {}
+	defer func() { end(result) }()
+
 	var last error
 	for pause := firstRepeat; ; pause = min(2*pause, lastRepeat) {
 		err := call()
@@ -52,10 +56,14 @@ func whileStarting(ctx context.Context, call func() error) error {
 		if own, set := ctx.Value(startupWaitKey{}).(time.Duration); set && rejected.Problem.Starting {
 			wait = own
 		}
+		rejected.RepeatedFor = wait
 		if time.Since(began) >= wait {
 			return err
 		}
 
+		if last == nil {
+			end = c.beginWait(ctx, fmt.Sprintf("the trial of %q to pass", op), wait)
+		}
 		last = err
 		if !goroutine.Sleep(ctx, pause) {
 			return err

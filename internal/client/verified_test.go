@@ -27,7 +27,14 @@ func TestOwnTimeoutAppliesOnlyToStartingServers(t *testing.T) {
 				ctx, cancel = context.WithTimeout(WithStartupWait(ctx, c.own), c.own)
 				defer cancel()
 			}
-			err := whileStarting(ctx, func() error {
+			var waits []time.Duration
+			var ended error
+			client := &Client{onWait: func(_ context.Context, w Wait) func(error) {
+				waits = append(waits, w.Limit)
+				return func(err error) { ended = err }
+			}}
+
+			err := client.whileStarting(ctx, "put", func() error {
 				select {
 				case <-ctx.Done():
 					return ctx.Err()
@@ -37,6 +44,9 @@ func TestOwnTimeoutAppliesOnlyToStartingServers(t *testing.T) {
 			})
 			if took := time.Since(began); !IsRegression(err) || took < c.want || took > c.want+10*time.Second {
 				t.Errorf("%+v: %v after %s", c, err, took)
+			}
+			if len(waits) != 1 || waits[0] != c.want || !IsRegression(ended) {
+				t.Errorf("%+v: it reports waits of %v that end with %v", c, waits, ended)
 			}
 		})
 	}

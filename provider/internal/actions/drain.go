@@ -284,8 +284,8 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 
 	switch {
 	case err != nil:
-		resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %s after %s. Open connections "+
-			"break if the server stops.", server, spec.Count(most, "connection"), limit))
+		resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %s (%s). Open connections "+
+			"break if the server stops.", server, spec.Count(most, "connection"), err))
 	case !resp.Diagnostics.HasError():
 		resp.SendProgress(action.InvokeProgressEvent{Message: server + " has no connections left"})
 	}

@@ -39,6 +39,6 @@ func awaitHealthy(ctx context.Context, d *cluster.Director, server string, limit
 	if !wait.IsTimeout(err) || ctx.Err() != nil {
 		return err
 	}
-	return fmt.Errorf("director %s: %s is not healthy after %s: %s. It gets connections once it passes its health check",
-		d.Name, server, limit, cmp.Or(last.Reason, "too few checks have finished"))
+	return fmt.Errorf("%w: %s. It gets connections once it passes its health check",
+		err, cmp.Or(last.Reason, "too few checks have finished"))
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 type failoverAction struct{ clusterAction }
@@ -149,7 +150,15 @@ func (a *failoverAction) handOver(ctx context.Context, m failoverModel, from *cl
 
 	switch {
 	case m.WaitForDrain.ValueBool():
-		if err := from.Client.AwaitVIPDrain(ctx, name, report); err != nil {
+		drain := wait.For{What: "the connections of VRRP instance " + name + " to close", Directors: []string{from.Name}}
+		if object.Spec.DrainTimeout != nil {
+			drain.Limit = object.Spec.DrainTimeout.Std()
+		}
+
+		end := drain.Begin(ctx)
+		err := from.Client.AwaitVIPDrain(ctx, name, report)
+		end(err)
+		if err != nil {
 			resp.Diagnostics.AddError("Unable to Wait for Drain", fmt.Sprintf("%s: %s", from.Name, err))
 		}
 	case object.Status.Drain.Phase != "":

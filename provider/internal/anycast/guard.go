@@ -2,7 +2,6 @@ package anycast
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -103,7 +102,7 @@ func awaitAnnounced(ctx context.Context, timeout time.Duration, name string, dir
 		return reasons == nil, nil
 	})
 	if err != nil {
-		return errors.New(strings.Join(reasons, "; "))
+		return fmt.Errorf("%w: %s", err, strings.Join(reasons, "; "))
 	}
 	return nil
 }

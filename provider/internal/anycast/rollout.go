@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -33,7 +34,7 @@ func peerRollout(ctx context.Context, c rollout.Change[spec.BGPPeer]) (plan roll
 			step.After = guarded.After
 			step.Before = func(ctx context.Context, d *cluster.Director) error {
 				// Routes that stay uncovered do not fail the step, because peerImpact has warned of them in the plan.
-				awaitCover(ctx, c.Cluster, step.Directors, interrupted)
+				_, _ = awaitCover(ctx, c.Cluster, step.Directors, interrupted)
 				return guarded.Before(ctx, d)
 			}
 		}
@@ -125,30 +126,34 @@ func dropStep[Spec any](c rollout.Change[Spec], lost func(s *spec.Snapshot, key 
 
 	step.Lock = &c.Cluster.FailoverLock
 	step.Before = func(ctx context.Context, _ *cluster.Director) error {
-		uncovered := awaitCover(ctx, c.Cluster, c.Drop, func(d *cluster.Director, s *spec.Snapshot) []route {
+		uncovered, timeout := awaitCover(ctx, c.Cluster, c.Drop, func(d *cluster.Director, s *spec.Snapshot) []route {
 			return slices.DeleteFunc(lost(s, d.KeyOf(c.ID)), func(r route) bool { return r.lastResort })
 		})
-		if len(uncovered) > 0 {
-			return fmt.Errorf("no remaining director advertises %s: add or repair the other directors in one apply and remove "+
-				"this one in the next, or set verify_changes = false", uncovered[0].vip)
+		if len(uncovered) == 0 {
+			return nil
 		}
-		return nil
+
+		problem := "no remaining director advertises " + uncovered[0].vip.String()
+		if timeout != nil {
+			problem += " (" + timeout.Error() + ")"
+		}
+		return fmt.Errorf("%s: add or repair the other directors in one apply and remove this one in the next, or set "+
+			"verify_changes = false", problem)
 	}
 	return step
 }
 
 // awaitCover returns the routes of the leaving directors that no other director covers. It first waits for directors
-// that are about to announce them.
+// that are about to announce them, and returns the error of that wait too.
 func awaitCover(
 	ctx context.Context, c *cluster.Cluster, leaving []*cluster.Director, lost func(*cluster.Director, *spec.Snapshot) []route,
-) (uncovered []route) {
+) (uncovered []route, timeout error) {
 	cover := wait.For{
-		What:      "other directors to advertise the routes",
-		Directors: cluster.Names(leaving), Limit: c.AnnounceTimeout, Poll: announcePoll,
+		What:      "the routes of " + strings.Join(cluster.Names(leaving), ", ") + " to be advertised",
+		Directors: cluster.Without(c.DirectorNames(), cluster.Names(leaving)), Limit: c.AnnounceTimeout, Poll: announcePoll,
 	}
 
-	// The caller reports what remains uncovered.
-	_ = cover.Until(ctx, func() (bool, error) {
+	timeout = cover.Until(ctx, func() (bool, error) {
 		now := currentView(ctx, c)
 		others := now.without(leaving...)
 
@@ -160,7 +165,7 @@ func awaitCover(
 		}
 		return !slices.ContainsFunc(uncovered, others.expects), nil
 	})
-	return uncovered
+	return uncovered, timeout
 }
 
 // stake ranks the traffic on routes: 0 without routes, 1 if all are last resorts, and otherwise 2.

@@ -3,7 +3,6 @@ package checkresult
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -87,16 +86,25 @@ func (w Write) await(ctx context.Context, seen byDirector, interim outcome, b *b
 	deadline := b.begin(total)
 	defer b.end()
 
-	// The pauses grow, because most checks finish in milliseconds.
-	if left := time.Until(deadline).Round(time.Second); left > 0 && seen.has(interim) {
-		wait.For{What: "the first check results of " + w.Object.String(), Directors: slices.Sorted(maps.Keys(seen)), Limit: left}.Log(ctx)
+	left := time.Until(deadline)
+	if left <= 0 {
+		return
 	}
-	for pause := firstPause; seen.has(interim) && time.Now().Before(deadline); pause = min(2*pause, longestPause) {
-		if !goroutine.Sleep(ctx, min(pause, time.Until(deadline))) {
-			return
+
+	results := wait.For{What: "the first check results of " + w.Object.String(), Directors: cluster.Names(w.Directors), Limit: left}
+	pause := firstPause
+
+	// The caller warns of the checks that still have no result.
+	_ = results.UntilWith(ctx, func() (bool, error) { return !seen.has(interim), nil }, func() bool {
+		left := time.Until(deadline)
+		if left <= 0 || !goroutine.Sleep(ctx, min(pause, left)) {
+			return false
 		}
+
+		pause = min(2*pause, longestPause)
 		w.refresh(ctx, seen)
-	}
+		return true
+	})
 }
 
 // refresh replaces the results of the directors that respond.

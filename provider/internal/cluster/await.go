@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-log/tflog"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // NotReadyError means that a new director did not come up.
@@ -53,9 +54,11 @@ func (d *Director) Await(ctx context.Context, limit time.Duration) error {
 
 	bounded, cancel := context.WithDeadline(ctx, since.Add(limit))
 	defer cancel()
+	end := wait.For{What: "the agent to start", Directors: []string{d.Name}}.Begin(bounded)
 	phase, err := d.Client.Await(bounded, func(s client.Phase) {
 		tflog.Info(ctx, fmt.Sprintf("director %s after %s of %s: %s", d.Name, time.Since(since).Round(time.Second), limit, s))
 	})
+	end(err)
 
 	d.mu.Lock()
 	defer d.mu.Unlock()

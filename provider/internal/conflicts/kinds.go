@@ -18,7 +18,7 @@ var VirtualServer = Rules[spec.VirtualServer]{
 			o.refersTo(p, "/follow", spec.KindVRRPInstance, o.Spec("").Follow),
 		)
 	},
-	afterAdd: (*Plan).checkFollow,
+	afterAdd: checkFollow,
 	deferred: concernsOwnedServer,
 }
 
@@ -73,7 +73,7 @@ var VRRPInstance = Rules[spec.VRRPInstance]{
 		tracked := slices.Sorted(maps.Keys(o.Spec("").TrackVirtualServers))
 		return append(instanceConflicts(p, o), o.refersTo(p, "/track_virtual_servers", spec.KindVirtualServer, tracked...)...)
 	},
-	onRemove: (*Plan).removeInstance,
+	onRemove: removeInstance,
 	warn:     plannedHookWarnings,
 }
 

@@ -2,6 +2,7 @@ package conflicts
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -49,7 +50,7 @@ func instanceID(name string) cluster.ObjectID {
 }
 
 // checkFollow reports that a planned virtual server does not find the instance that it follows.
-func (p *Plan) checkFollow(o Object[spec.VirtualServer]) spec.FieldErrors {
+func checkFollow(ctx context.Context, p *Plan, o Object[spec.VirtualServer]) spec.FieldErrors {
 	instance := o.Spec("").Follow
 	var having, deleted []string
 	p.with(func(v view) {
@@ -62,7 +63,7 @@ func (p *Plan) checkFollow(o Object[spec.VirtualServer]) spec.FieldErrors {
 		return spec.FieldErrors{{Pointer: "/directors", Detail: fmt.Sprintf(
 			"VRRP instance %q, which the virtual server follows, is not on %s: set directors = "+
 				"lvs_vrrp_instance.….directors, using the name of that resource", instance, diagnostic.JoinNames(absent))}}
-	case len(having) == 0 && !p.staysElsewhere(instance, deleted):
+	case len(having) == 0 && !p.staysElsewhere(ctx, instance, deleted):
 		return spec.FieldErrors{{Pointer: "/follow", Detail: followsDeleted(instance)}}
 	}
 	return nil
@@ -75,7 +76,7 @@ func followsDeleted(instance string) string {
 }
 
 // removeInstance reports virtual servers that still follow an instance which the plan deletes.
-func (p *Plan) removeInstance(name string, directors []string) spec.FieldErrors {
+func removeInstance(ctx context.Context, p *Plan, name string, directors []string) spec.FieldErrors {
 	var followers []string
 	p.with(func(v view) {
 		for _, director := range directors {
@@ -89,7 +90,7 @@ func (p *Plan) removeInstance(name string, directors []string) spec.FieldErrors 
 	})
 
 	slices.Sort(followers)
-	if len(followers) == 0 || p.staysElsewhere(name, directors) {
+	if len(followers) == 0 || p.staysElsewhere(ctx, name, directors) {
 		return nil
 	}
 
@@ -98,9 +99,9 @@ func (p *Plan) removeInstance(name string, directors []string) spec.FieldErrors 
 }
 
 // staysElsewhere reports whether the instance passes to another resource of the same plan, and so is not deleted.
-func (p *Plan) staysElsewhere(instance string, directors []string) bool {
+func (p *Plan) staysElsewhere(ctx context.Context, instance string, directors []string) bool {
 	for _, director := range directors {
-		if !p.transfers.AwaitTransfer(director, instanceID(instance)) {
+		if !p.transfers.AwaitTransfer(ctx, director, instanceID(instance)) {
 			return false
 		}
 	}

@@ -4,6 +4,7 @@
 package conflicts
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -73,15 +74,15 @@ type Object[Spec any] struct {
 type Rules[Spec any] struct {
 	// onAdd runs before the object is added, and afterAdd without the lock.
 	onAdd    func(view, Object[Spec]) spec.FieldErrors
-	afterAdd func(*Plan, Object[Spec]) spec.FieldErrors
-	onRemove func(p *Plan, key string, directors []string) spec.FieldErrors
+	afterAdd func(context.Context, *Plan, Object[Spec]) spec.FieldErrors
+	onRemove func(ctx context.Context, p *Plan, key string, directors []string) spec.FieldErrors
 	fit      func(view, Object[Spec]) (errs spec.FieldErrors, decided bool)
 	warn     func(view, *spec.Snapshot, Object[Spec]) spec.Warnings
 	deferred func(s *spec.Snapshot, key string, conflict spec.FieldError) bool
 }
 
 // Add records an object, and reports its conflicts with those planned before.
-func (r Rules[Spec]) Add(p *Plan, o Object[Spec]) (errs spec.FieldErrors) {
+func (r Rules[Spec]) Add(ctx context.Context, p *Plan, o Object[Spec]) (errs spec.FieldErrors) {
 	p.with(func(v view) {
 		if r.onAdd != nil {
 			errs = r.onAdd(v, o)
@@ -99,7 +100,7 @@ func (r Rules[Spec]) Add(p *Plan, o Object[Spec]) (errs spec.FieldErrors) {
 	})
 
 	if r.afterAdd != nil {
-		errs = append(errs, r.afterAdd(p, o)...)
+		errs = append(errs, r.afterAdd(ctx, p, o)...)
 	}
 	return errs
 }
@@ -115,11 +116,11 @@ func (v view) onAny(directors []string, check func(director string, after spec.D
 }
 
 // Remove records that these directors lose an object, and reports planned objects that still need it.
-func (r Rules[Spec]) Remove(p *Plan, key string, directors []string) spec.FieldErrors {
+func (r Rules[Spec]) Remove(ctx context.Context, p *Plan, key string, directors []string) spec.FieldErrors {
 	if r.onRemove == nil {
 		return nil
 	}
-	return r.onRemove(p, key, directors)
+	return r.onRemove(ctx, p, key, directors)
 }
 
 // Check compares an object with the planned form of its parent. If decided is true, this result replaces the conflicts

@@ -1,6 +1,7 @@
 package conflicts
 
 import (
+	"context"
 	"net/netip"
 	"strings"
 	"testing"
@@ -15,7 +16,7 @@ type planStep func(*Plan) spec.FieldErrors
 
 func add[Spec any](rules Rules[Spec], kind spec.Kind, key string, v Spec) planStep {
 	return func(p *Plan) spec.FieldErrors {
-		return rules.Add(p, Object[Spec]{
+		return rules.Add(context.Background(), p, Object[Spec]{
 			ID: cluster.ObjectID{Kind: kind, Key: key}, TypeName: "lvs_" + string(kind), Directors: []string{"d1"},
 			Spec:    func(string) Spec { return v },
 			Pointer: func(_, pointer string) string { return pointer },
@@ -45,7 +46,7 @@ func TestConflictIsFoundInEitherOrder(t *testing.T) {
 		p.state.SetName("", cluster.ObjectID{Kind: spec.KindVRRPInstance, Key: "old"}, plan.Name{Key: "web"})
 		return instance(p)
 	}
-	deleteInstance := func(p *Plan) spec.FieldErrors { return VRRPInstance.Remove(p, "old", []string{"d1"}) }
+	deleteInstance := func(p *Plan) spec.FieldErrors { return VRRPInstance.Remove(t.Context(), p, "old", []string{"d1"}) }
 
 	for name, test := range map[string]struct {
 		a, b planStep

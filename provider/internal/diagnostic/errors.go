@@ -25,7 +25,7 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 		case client.IsRolledBack(err):
 			c.Add(director, path.Empty(), apiErr.Reason()+rollbackHint)
 		case client.IsRegression(err):
-			c.Add(director, path.Empty(), apiErr.Reason()+regressionHint)
+			c.Add(director, path.Empty(), apiErr.Reason()+regressionHint+repetitionHint(apiErr))
 		case ok && len(apiErr.Problem.Errors) > 0:
 			for _, e := range apiErr.Problem.Errors {
 				e.Detail += versionHint(apiErr)
@@ -60,6 +60,14 @@ const NotConfigured = "The provider's directors, on_unreachable or adopt_existin
 func UnreachableText(err error) string {
 	gone, _ := errors.AsType[*client.UnreachableError](err)
 	return gone.Reason()
+}
+
+// repetitionHint explains the time that a rejected write has taken.
+func repetitionHint(apiErr *client.Error) string {
+	if apiErr.RepeatedFor == 0 {
+		return ""
+	}
+	return "\n\nThe provider waited up to " + apiErr.RepeatedFor.String() + " for the trial of this change to pass."
 }
 
 // versionHint explains a request that an agent does not understand. A provider sends only what an agent of its own

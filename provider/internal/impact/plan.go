@@ -40,7 +40,7 @@ type Plan struct {
 	planning     int
 	lastActivity time.Time
 	// All warnings share one wait. The cutover guard has its own, so that warnings do not shorten it.
-	forWarnings, forTakers wait
+	forWarnings, forTakers sharedWait
 	// collecting and awaiting are set while a resource is in collect or Await. Each admits one, so that Terraform has room to plan
 	// the others.
 	collecting, awaiting bool
@@ -58,8 +58,8 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		targets:  map[spec.Subject]*target{},
 		cutovers: map[poolID]*cutover{},
 
-		forWarnings: wait{pause: state.Pause()},
-		forTakers:   wait{pause: state.Pause()},
+		forWarnings: sharedWait{pause: state.Pause()},
+		forTakers:   sharedWait{pause: state.Pause()},
 	}
 }
 

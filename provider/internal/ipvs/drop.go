@@ -35,9 +35,9 @@ func mayDrop(id cluster.ObjectID) func(context.Context, *cluster.Director) error
 			return err
 		}
 
-		return fmt.Errorf("director %s has the VIP of virtual server %q, and cannot serve it without this %s. First take the "+
+		return fmt.Errorf("director %s has the VIP of virtual server %q, and cannot serve it without this %s (%w). First take the "+
 			"director out of the VRRP instance or anycast address, in an earlier apply or with depends_on. %s",
-			d.Name, cluster.NameIn(id.Key), id.Kind, diagnostic.VerifyHint)
+			d.Name, cluster.NameIn(id.Key), id.Kind, err, diagnostic.VerifyHint)
 	}
 }
 

@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"context"
+
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -20,9 +22,9 @@ func (r *clusterResource[Spec, State, M]) planned(m M) conflicts.Object[Spec] {
 }
 
 // addPlanned records an object that is fully known, and reports its conflicts with those planned before.
-func (r *clusterResource[Spec, State, M]) addPlanned(resp *resource.ModifyPlanResponse, m M) {
+func (r *clusterResource[Spec, State, M]) addPlanned(ctx context.Context, resp *resource.ModifyPlanResponse, m M) {
 	if specKnown(resp.Plan) {
-		r.addPlanErrors(resp, r.kind.Rules.Add(r.conflicts, r.planned(m)))
+		r.addPlanErrors(resp, r.kind.Rules.Add(ctx, r.conflicts, r.planned(m)))
 	}
 }
 

@@ -79,7 +79,7 @@ func (r *clusterResource[Spec, State, M]) dryRunOn(ctx context.Context, targets 
 
 		o := options
 		if !existed {
-			o.Ungroup = r.transfers.MayUngroup(d, s, r.kind.id(key))
+			o.Ungroup = r.transfers.MayUngroup(ctx, d, s, r.kind.id(key))
 		}
 		if err := r.kind.checkRename(ctx, d, key, r.putOptions(ctx, d, key, owner, o)); err != nil {
 			return dryRunResult{}, err

@@ -33,7 +33,7 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 			continue
 		}
 
-		mayTakeOver := r.isLeftOver(ctx, directors, d, id.Key) || r.transfers.MayCreate(d, s, id)
+		mayTakeOver := r.isLeftOver(ctx, directors, d, id.Key) || r.transfers.MayCreate(ctx, d, s, id)
 		if !mayTakeOver {
 			on = append(on, d.Name)
 		}

@@ -189,7 +189,7 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 		r.sendNotes(ctx, resp, m, d, r.transfers.AddLeaving(d.Name, id, acting, endpoint, servers)...)
 
 		ownedByOther := current.Owner != "" && !o.Owns(current)
-		if ownedByOther && !r.transfers.AwaitTransfer(d.Name, id) {
+		if ownedByOther && !r.transfers.AwaitTransfer(ctx, d.Name, id) {
 			kept[d.Name] = spec.KeptOtherOwner
 		}
 		if !ownedByOther {
@@ -198,7 +198,7 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 	}
 
 	r.warnOfKept(&resp.Diagnostics, id.Key, "Will Not Be Deleted", kept)
-	r.addPlanErrors(resp, r.kind.Rules.Remove(r.conflicts, m.Key(), names))
+	r.addPlanErrors(resp, r.kind.Rules.Remove(ctx, r.conflicts, m.Key(), names))
 }
 
 // actingID returns the ID under which a director knows the resource: its own, or the one that it was imported from.

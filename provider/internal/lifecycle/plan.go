@@ -72,7 +72,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	if resp.Diagnostics.HasError() || resp.Plan.Raw.Equal(req.State.Raw) {
 		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(p.plan))
 		r.addPlanErrors(resp, errs)
-		r.addPlanned(resp, p.plan)
+		r.addPlanned(ctx, resp, p.plan)
 		r.warnOfChangedSecrets(ctx, resp, req.Config, p)
 		r.planUnchanged(ctx, resp, p)
 	} else {
@@ -249,7 +249,7 @@ func (r *clusterResource[Spec, State, M]) planChange(ctx context.Context, req re
 		conflicting = r.dryRun(ctx, resp, req.Config, p.plan, p.existed, p.reachable())
 	}
 
-	r.addPlanned(resp, p.plan)
+	r.addPlanned(ctx, resp, p.plan)
 	r.warnOfConflicts(ctx, resp, p, conflicting)
 }
 

@@ -20,11 +20,11 @@ const replicationWait, replicationPoll = 15 * time.Second, 500 * time.Millisecon
 type heldDatabase struct{ director, instance, script string }
 
 // awaitReplication returns the databases that do not catch up with what those on some holders have written so far. It omits
-// those whose position cannot be read.
-func awaitReplication(ctx context.Context, c *cluster.Cluster, now serving.Cluster, holders []string) rules.Lag {
+// those whose position cannot be read. timeout is set if there are any.
+func awaitReplication(ctx context.Context, c *cluster.Cluster, now serving.Cluster, holders []string) (lag rules.Lag, timeout error) {
 	held := heldDatabases(now, holders)
 	if len(held) == 0 {
-		return nil
+		return nil, nil
 	}
 
 	reachable, _ := c.Find(slices.Collect(maps.Keys(now)))
@@ -35,11 +35,9 @@ func awaitReplication(ctx context.Context, c *cluster.Cluster, now serving.Clust
 	}
 
 	var first map[string]*spec.Status
-	var lag rules.Lag
 	catchUp := wait.For{What: "replicas to catch up with the databases", Directors: holders, Limit: replicationWait, Poll: replicationPoll}
 
-	// The caller reports the remaining lag.
-	_ = catchUp.Until(ctx, func() (bool, error) {
+	timeout = catchUp.Until(ctx, func() (bool, error) {
 		current := read()
 		if first == nil {
 			first = current
@@ -47,7 +45,7 @@ func awaitReplication(ctx context.Context, c *cluster.Cluster, now serving.Clust
 		lag = lagBehind(held, first, current)
 		return len(lag) == 0, nil
 	})
-	return lag
+	return lag, timeout
 }
 
 func heldDatabases(now serving.Cluster, directors []string) (held []heldDatabase) {

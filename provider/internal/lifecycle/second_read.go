@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -20,7 +21,7 @@ type secondRead struct {
 // update returns newer snapshots. A director that fails now keeps its first one, which may be the only evidence.
 func (s *secondRead) update(ctx context.Context, c *cluster.Cluster, first serving.Cluster) serving.Cluster {
 	s.once.Do(func() {
-		wait.For{What: "a possible move of a VIP to end", Limit: serving.MoveTime}.Sleep(ctx)
+		wait.For{What: "a possible move of a VIP to end", Directors: slices.Sorted(maps.Keys(first)), Limit: serving.MoveTime}.Sleep(ctx)
 		s.snapshots = c.CurrentSnapshots(ctx)
 	})
 

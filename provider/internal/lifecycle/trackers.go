@@ -59,13 +59,16 @@ func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags
 		}
 	}
 
-	lag := awaitReplication(ctx, r.cluster, now, tripping)
+	lag, timeout := awaitReplication(ctx, r.cluster, now, tripping)
 	directors, _ := r.cluster.Find(tripping)
 	for _, d := range directors {
 		if now[d.Name] == nil || !r.covered(now, lag, d.Name, d.KeyOf(r.kind.id(key)), successors) {
 			if onlyReweighs {
 				diags.AddError(r.unableTo("Update"), fmt.Sprintf("With the new weights, the VIPs of %s would move to director %s, "+
 					"which is not ready to serve them. To see why, run lvs-agent status --cluster.", key, effect.MovesTo))
+			}
+			if timeout != nil {
+				diags.AddWarning("A Replica Is Behind", "The VIPs cannot move to a database that lacks earlier writes: "+timeout.Error()+".")
 			}
 			return nil
 		}

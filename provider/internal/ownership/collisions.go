@@ -1,6 +1,7 @@
 package ownership
 
 import (
+	"context"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -45,13 +46,13 @@ func collisions(s *spec.Snapshot, id cluster.ObjectID, exists bool, endpoint str
 }
 
 // MayCreate reports whether a create may take over an object that the director has already.
-func (p *Transfers) MayCreate(d *cluster.Director, s *spec.Snapshot, id cluster.ObjectID) bool {
+func (p *Transfers) MayCreate(ctx context.Context, d *cluster.Director, s *spec.Snapshot, id cluster.ObjectID) bool {
 	service, _, _ := strings.Cut(id.Key, "/")
 
 	// A group that replaces single servers takes over all of them.
 	if id.Kind == spec.KindRealServerGroup && !s.VirtualServers[service].RealServerGroup {
 		for address := range s.VirtualServers[service].RealServers {
-			if !p.MayCreate(d, s, cluster.ObjectID{Kind: spec.KindRealServer, Key: cluster.JoinKey(service, address)}) {
+			if !p.MayCreate(ctx, d, s, cluster.ObjectID{Kind: spec.KindRealServer, Key: cluster.JoinKey(service, address)}) {
 				return false
 			}
 		}
@@ -61,12 +62,12 @@ func (p *Transfers) MayCreate(d *cluster.Director, s *spec.Snapshot, id cluster.
 	if s.Ownerships.Get(id.Kind, id.Key).Released {
 		return true
 	}
-	return p.MayUngroup(d, s, id) || p.AwaitTransfer(d.Name, id)
+	return p.MayUngroup(ctx, d, s, id) || p.AwaitTransfer(ctx, d.Name, id)
 }
 
 // MayUngroup reports whether a real server may be created by itself although a group owns all servers of its virtual
 // server.
-func (p *Transfers) MayUngroup(d *cluster.Director, s *spec.Snapshot, id cluster.ObjectID) bool {
+func (p *Transfers) MayUngroup(ctx context.Context, d *cluster.Director, s *spec.Snapshot, id cluster.ObjectID) bool {
 	service, _, _ := strings.Cut(id.Key, "/")
 	if id.Kind != spec.KindRealServer || !s.VirtualServers[service].RealServerGroup {
 		return false
@@ -78,5 +79,5 @@ func (p *Transfers) MayUngroup(d *cluster.Director, s *spec.Snapshot, id cluster
 	}
 
 	group := cluster.ObjectID{Kind: spec.KindRealServerGroup, Key: service}
-	return s.Ownerships.Get(group.Kind, group.Key).Released || p.AwaitTransfer(d.Name, group)
+	return s.Ownerships.Get(group.Kind, group.Key).Released || p.AwaitTransfer(ctx, d.Name, group)
 }

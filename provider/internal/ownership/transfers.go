@@ -1,12 +1,13 @@
 package ownership
 
 import (
-	"slices"
+	"context"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 // Transfers finds the objects that the current plan takes from one resource and gives to another: a for_each key is renamed,
@@ -135,33 +136,51 @@ func (p *Transfers) AddRename(director string, former cluster.ObjectID, name str
 	})
 }
 
-// AwaitTransfer reports whether one of these objects of a director passes on. The resource that gives it away may be planned
+// AwaitTransfer reports whether an object of a director passes on. The resource that gives it away may be planned
 // later, so it waits for a moment. With one slot (-parallelism=1) that resource cannot be planned meanwhile, which is
 // why the wait is short.
-func (p *Transfers) AwaitTransfer(director string, ids ...cluster.ObjectID) bool {
-	for {
-		var transferred bool
-		var changed <-chan struct{}
-		var deadline time.Time
-		p.state.Update(func(plan.Directors) {
-			if p.deadline.IsZero() {
-				p.deadline = time.Now().Add(p.state.Pause())
-			}
-			deadline = p.deadline
-			changed = p.changed
-
-			if t := p.byDirector[director]; t != nil {
-				transferred = slices.ContainsFunc(ids, func(id cluster.ObjectID) bool { return t.transferred[id] })
-			}
-		})
-		if transferred {
-			return true
+func (p *Transfers) AwaitTransfer(ctx context.Context, director string, id cluster.ObjectID) bool {
+	var deadline time.Time
+	p.state.Update(func(plan.Directors) {
+		if p.deadline.IsZero() {
+			p.deadline = time.Now().Add(p.state.Pause())
 		}
+		deadline = p.deadline
+	})
 
+	transferred, changed := p.isTransferred(director, id)
+	left := time.Until(deadline)
+	if transferred || left <= 0 {
+		return transferred
+	}
+
+	other := wait.For{
+		What:      "Terraform to plan another resource that has " + id.Kind.Named(id.Key).String(),
+		Directors: []string{director}, Limit: left,
+	}
+	isFound := func() (bool, error) {
+		transferred, changed = p.isTransferred(director, id)
+		return transferred, nil
+	}
+
+	err := other.UntilWith(ctx, isFound, func() bool {
 		select {
 		case <-changed:
+			return true
 		case <-time.After(time.Until(deadline)):
 			return false
 		}
-	}
+	})
+	return err == nil
+}
+
+// isTransferred reports whether an object is known to pass on. changed is closed when that may have changed.
+func (p *Transfers) isTransferred(director string, id cluster.ObjectID) (transferred bool, changed <-chan struct{}) {
+	p.state.Update(func(plan.Directors) {
+		changed = p.changed
+		if t := p.byDirector[director]; t != nil {
+			transferred = t.transferred[id]
+		}
+	})
+	return transferred, changed
 }

@@ -102,7 +102,7 @@ func TestCreateOfAnExistingObjectNeedsATransfer(t *testing.T) {
 		p, began := NewTransfers(&cluster.Cluster{}, &planned.State{}), time.Now()
 		p.AddWanted("d1", c.created, Heir{}, "")
 		defer time.AfterFunc(100*time.Millisecond, func() { p.AddLeaving("d1", c.destroyed, "old", "", nil) }).Stop()
-		if got := p.MayCreate(&cluster.Director{Name: "d1"}, st.Snapshot(st.State(c.given...)), c.created); got != c.want || time.Since(began) > time.Second {
+		if got := p.MayCreate(t.Context(), &cluster.Director{Name: "d1"}, st.Snapshot(st.State(c.given...)), c.created); got != c.want || time.Since(began) > time.Second {
 			t.Errorf("%t after %s", got, time.Since(began))
 		}
 	})
@@ -149,7 +149,7 @@ func TestOlderAgentGetsOnlyTransfers(t *testing.T) {
 		for _, w := range directors[0].Writes() {
 			got += w.Path
 		}
-		if transferred := p.AwaitTransfer("d1", service("web")); got != c.want || err != nil || transferred {
+		if transferred := p.AwaitTransfer(t.Context(), "d1", service("web")); got != c.want || err != nil || transferred {
 			t.Errorf("sent %q, want %q; transferred: %t, %v", got, c.want, transferred, err)
 		}
 	})

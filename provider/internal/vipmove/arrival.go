@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -22,40 +23,75 @@ const (
 )
 
 // awaitArrival waits until the new objects serve these addresses as well as the old ones do.
-func awaitArrival(ctx context.Context, c *cluster.Cluster, moves []move) (obstacle error) {
+func awaitArrival(ctx context.Context, c *cluster.Cluster, moves []move) error {
 	if len(moves) == 0 {
 		return nil
 	}
 
-	// The limit depends on the election of the first address that has not arrived.
-	began := time.Now()
-	arrival := wait.For{What: fmt.Sprintf("%s %q to serve %s", moves[0].To.Kind, moves[0].To.Name, moves[0].Address), Poll: arrivalPoll}
+	a := &arrival{cluster: c, began: time.Now(), pending: moves}
+	if !a.read(ctx) {
+		return context.Cause(ctx)
+	}
 
-	err := arrival.Until(ctx, func() (bool, error) {
-		now := serving.Cluster(c.CurrentSnapshots(ctx))
-		if ctx.Err() != nil {
-			return false, context.Cause(ctx)
+	// Each address in turn is the one that the log names. The limits of all count from the same beginning.
+	for len(a.pending) > 0 {
+		m := a.pending[0]
+		err := a.awaitFirst(ctx)
+		if err == nil {
+			continue
 		}
 
-		moves = slices.DeleteFunc(slices.Clone(moves), func(m move) bool { return notArrived(now, m.VIPMove) == "" })
-		if len(moves) == 0 {
-			return true, nil
+		if isOverdue := ctx.Err() == nil; isOverdue && !c.Verify {
+			return nil
 		}
-
-		m := moves[0]
-		obstacle = fmt.Errorf("%s stays in %s %q, because %s %q does not serve it: %s. Fix that, or revert the move, and apply again",
-			m.Address, m.From.Kind, m.From.Name, m.To.Kind, m.To.Name, notArrived(now, m.VIPMove))
-
-		isOverdue := time.Since(began) > electionTime(now, m.To)+arrivalMargin
-		if isOverdue && c.Verify {
-			return false, obstacle
-		}
-		return isOverdue, nil
-	})
-	if err != nil {
-		return cmp.Or(obstacle, err)
+		return fmt.Errorf("%s stays in %s %q, because %s %q does not serve it: %s (%w). Fix that, or revert the move, and apply again",
+			m.Address, m.From.Kind, m.From.Name, m.To.Kind, m.To.Name, notArrived(a.now, m.VIPMove), err)
 	}
 	return nil
+}
+
+// arrival is the progress of one awaitArrival.
+type arrival struct {
+	cluster *cluster.Cluster
+	began   time.Time
+	// now is the last complete read, and pending has the moves that no read has shown to be complete.
+	now     serving.Cluster
+	pending []move
+}
+
+// read updates the progress, unless the context has ended.
+func (a *arrival) read(ctx context.Context) (ok bool) {
+	now := serving.Cluster(a.cluster.CurrentSnapshots(ctx))
+	if ctx.Err() != nil {
+		return false
+	}
+
+	a.now = now
+	a.pending = slices.DeleteFunc(slices.Clone(a.pending), func(m move) bool { return notArrived(now, m.VIPMove) == "" })
+	return true
+}
+
+// awaitFirst waits until the first pending move is complete. Its only error is a wait.TimeoutError.
+func (a *arrival) awaitFirst(ctx context.Context) error {
+	m := a.pending[0]
+
+	// A director that responds only later may have a longer election.
+	left := func() time.Duration { return electionTime(a.now, m.To) + arrivalMargin - time.Since(a.began) }
+	hasArrived := func() (bool, error) { return len(a.pending) == 0 || a.pending[0] != m, nil }
+
+	served := wait.For{What: fmt.Sprintf("%s to serve %s", m.To, m.Address), Directors: having(a.now, m.To), Limit: left()}
+	return served.UntilWith(ctx, hasArrived, func() bool { return left() >= 0 && goroutine.Sleep(ctx, arrivalPoll) && a.read(ctx) })
+}
+
+// having returns the directors that have a VRRP instance or an anycast address.
+func having(c serving.Cluster, object spec.Subject) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c)), func(d string) bool {
+		_, exists := c[d].VRRPInstances[object.Name]
+		if object.Kind == spec.KindAnycastAddress {
+			_, exists = c[d].AnycastAddresses[object.Name]
+		}
+		return !exists
+	})
 }
 
 // notArrived returns what clients would lose if the old object gave up the address now, or "".

@@ -157,8 +157,12 @@ func awaitAuthenticated(ctx context.Context, d *cluster.Director, name string, l
 		}
 		return false, nil
 	})
-	if wait.IsTimeout(err) && ctx.Err() == nil {
-		return failure
+	switch {
+	case !wait.IsTimeout(err) || ctx.Err() != nil:
+		return err
+	case failure == nil:
+		// Without adverts, there is no evidence that any would be dropped.
+		return nil
 	}
-	return err
+	return fmt.Errorf("%w: %w", failure, err)
 }

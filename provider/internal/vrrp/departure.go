@@ -85,7 +85,7 @@ func awaitSuccessor(ctx context.Context, c instanceChange) error {
 	})
 	if err != nil {
 		return fmt.Errorf("this director keeps VRRP instance %q, because it holds the VIPs and every remaining member is in "+
-			"fault (%s). Repair a member and apply again. %s", c.ID.Key, strings.Join(faults, "; "), diagnostic.VerifyHint)
+			"fault (%s): %w. Repair a member and apply again. %s", c.ID.Key, strings.Join(faults, "; "), err, diagnostic.VerifyHint)
 	}
 	return nil
 }

@@ -90,14 +90,14 @@ func (r *holdRollout) awaitActiveAgain(ctx context.Context, d *cluster.Director)
 		return nil
 	}
 
-	state := awaitActive(ctx, d, r.change.ID.Key, r.election+electionMargin)
+	state, err := awaitActive(ctx, d, r.change.ID.Key, r.election+electionMargin)
 	if state.State == spec.InstanceActive {
 		r.activeAgain.Store(true)
 	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.problems.Append(notActive(d.Name, r.change.ID.Key, state, r.change.Cluster.Verify)...)
+	r.problems.Append(notActive(d.Name, r.change.ID.Key, state, err, r.change.Cluster.Verify)...)
 	return nil
 }
 
@@ -112,7 +112,8 @@ func (r *holdRollout) verifyReception(ctx context.Context, d *cluster.Director) 
 
 	// A holder that has failed in the meantime is silent too, but needs its backup.
 	stillActive := func(holder *cluster.Director) bool {
-		return awaitActive(ctx, holder, r.change.ID.Key, holderTimeout).State == spec.InstanceActive
+		state, _ := awaitActive(ctx, holder, r.change.ID.Key, holderTimeout)
+		return state.State == spec.InstanceActive
 	}
 
 	// The holder is also queried after the first missed advert. Otherwise the hold would outlast the protocol's takeover time.
@@ -161,35 +162,43 @@ func awaitAdvert(ctx context.Context, d *cluster.Director, name string, limit ti
 	}
 
 	hint := cmp.Or(strings.Join(last.Warnings, "; "), "check that the firewalls and the network pass IP protocol 112 between the directors")
-	return false, fmt.Errorf("with this change, %s receives no adverts from the active director, which would cause a split brain (%s)", d.Name, hint)
+	return false, fmt.Errorf("with this change, %s receives no adverts from the active director, which would cause a split "+
+		"brain (%s): %w", d.Name, hint, err)
 }
 
 // awaitActive waits until a director is active in an instance, fails to respond, or the limit is reached. It returns
-// the last state that it read.
-func awaitActive(ctx context.Context, d *cluster.Director, name string, limit time.Duration) (last spec.VRRPInstanceState) {
+// the last state that it read, and why that is not active.
+func awaitActive(ctx context.Context, d *cluster.Director, name string, limit time.Duration) (last spec.VRRPInstanceState, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
 	activation := wait.For{What: "VRRP instance " + name + " to become active", Directors: []string{d.Name}, Poll: electionPoll}
 
-	// The caller judges the state.
-	_ = activation.Until(ctx, func() (bool, error) {
+	err := activation.Until(ctx, func() (bool, error) {
 		object, err := d.Client.VRRPInstances().Get(ctx, name)
-		if err == nil {
+		switch {
+		case err == nil:
 			last = object.Status.VRRPInstanceState
+		case ctx.Err() != nil:
+			// The limit has cut the request short, which is a timeout and no failure of the director.
+			return false, nil
 		}
 		return last.State == spec.InstanceActive, err
 	})
-	return last
+	return last, err
 }
 
 // notActive reports a director that did not regain the active role. A fault that the trial could not foresee is an
 // error, since the other directors have the same change.
-func notActive(director, instance string, s spec.VRRPInstanceState, verify bool) (diags diag.Diagnostics) {
+func notActive(director, instance string, s spec.VRRPInstanceState, waitErr error, verify bool) (diags diag.Diagnostics) {
 	const summary = "Director Is No Longer Active"
+	reason := cmp.Or(s.Reason, "no reason given")
+	if wait.IsTimeout(waitErr) {
+		reason += "; " + waitErr.Error()
+	}
 	detail := fmt.Sprintf("Director %s was active in VRRP instance %q. After the change its state is %s (%s). Check with "+
 		"lvs-agent status --cluster that another director has the VIPs, and revert the change if none does.",
-		director, instance, cmp.Or(s.State, "unknown"), cmp.Or(s.Reason, "no reason given"))
+		director, instance, cmp.Or(s.State, "unknown"), reason)
 
 	switch {
 	case s.State == spec.InstanceFault && verify:

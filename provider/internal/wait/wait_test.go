@@ -31,6 +31,8 @@ func TestUntil(t *testing.T) {
 			logs: []string{"waiting up to 10s", "stopped waiting for a drain on d1, d2 after 10s"}},
 		"the context ends first": {doneAfter: time.Hour, deadline: 4 * time.Second, took: 4 * time.Second, timesOut: true,
 			logs: []string{"waiting up to 4s", "stopped waiting"}},
+		"fails later": {doneAfter: 2 * time.Second, deadline: time.Hour, failure: broken, took: 2 * time.Second,
+			logs: []string{"waiting up to 10s", "stopped waiting for a drain on d1, d2 after 2s"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var log strings.Builder
@@ -39,7 +41,12 @@ func TestUntil(t *testing.T) {
 
 			began := time.Now()
 			err := For{What: "a drain", Directors: []string{"d1", "d2"}, Limit: 10 * time.Second, Poll: time.Second}.Until(ctx,
-				func() (bool, error) { return time.Since(began) >= tt.doneAfter, tt.failure })
+				func() (bool, error) {
+					if time.Since(began) < tt.doneAfter {
+						return false, nil
+					}
+					return true, tt.failure
+				})
 
 			if IsTimeout(err) != tt.timesOut || !tt.timesOut && !errors.Is(err, tt.failure) || time.Since(began) != tt.took {
 				t.Errorf("%s: %v after %s", name, err, time.Since(began))
@@ -53,5 +60,30 @@ func TestUntil(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestTimeoutNamesTheWaitAndComesAtTheLimit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		drain := For{What: "a drain", Directors: []string{"d1"}, Limit: 100 * time.Millisecond, Poll: time.Second}
+		err := drain.Until(t.Context(), func() (bool, error) { return false, nil })
+
+		const want = "timed out after 100ms of waiting for a drain on d1"
+		if err == nil || err.Error() != want || time.Since(began) != drain.Limit {
+			t.Errorf("%v after %s, want %q", err, time.Since(began), want)
+		}
+	})
+}
+
+func TestSleepWithoutALimitLogsNothing(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	ctx, cancel := context.WithTimeout(tflogtest.RootLogger(t.Context(), &log), time.Hour)
+	defer cancel()
+
+	if lasted := (For{What: "a delay"}).Sleep(ctx); !lasted || log.Len() > 0 {
+		t.Errorf("Sleep = %v, and logs %s", lasted, &log)
 	}
 }
