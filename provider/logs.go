@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -22,6 +23,11 @@ func logExchange(ctx context.Context, e client.Exchange) {
 		fields["status"] = e.Status
 	}
 	tflog.Debug(ctx, "Request to a director", fields)
+
+	for _, staged := range e.Staged {
+		tflog.Info(ctx, fmt.Sprintf("%s has staged the change of virtual server %s by the rule %s: %s",
+			e.Director, staged.VirtualServer, staged.Rule, cmp.Or(staged.Rule.Reason(), "see the agent's documentation")))
+	}
 }
 
 // logWait logs a wait inside the client like the provider's own.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
@@ -177,6 +178,22 @@ func (w *admittedWrite) guesses() spec.Warnings {
 	w.release()
 
 	return w.stored.Guesses(w.api.store.Desired())
+}
+
+// stagedBy returns the response header with the stages that the applied write has left.
+func (w *admittedWrite) stagedBy() string {
+	if w.admission.Staged == nil {
+		return ""
+	}
+
+	// Releasing the admission may end a stage.
+	w.release()
+
+	stages := w.api.store.Desired().Stages
+	return slices.DeleteFunc(w.admission.Staged(), func(s spec.StagedWrite) bool {
+		_, remains := stages[s.VirtualServer]
+		return !remains
+	}).String()
 }
 
 // release reports to the director that the admission is no longer needed. It is idempotent.

@@ -130,6 +130,7 @@ func (p *pendingDelete[Spec, State]) response(a *api, write *admittedWrite) *del
 		out.Kept = string(spec.KeptStaged)
 	}
 
+	out.StagedBy = write.stagedBy()
 	out.StillUsed = p.stillUsed(a.store.Desired())
 	return out
 }

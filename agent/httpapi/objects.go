@@ -15,9 +15,10 @@ import (
 
 // objectOutput is the output of GET and PUT.
 type objectOutput[Spec, State any] struct {
-	Status int
-	ETag   string `header:"ETag"`
-	Body   spec.Object[Spec, State]
+	Status   int
+	ETag     string `header:"ETag"`
+	StagedBy string `header:"Staged-By" doc:"after a write that is staged: the virtual servers that keep their previous configuration, and by which rule, such as web=incomplete_plan"`
+	Body     spec.Object[Spec, State]
 }
 
 // NamePath is the path of an object that has a name. It is exported, like the other parts of an input, because huma
@@ -172,6 +173,7 @@ func (o DeleteOptions) request() (request, error) {
 // deleteOutput is the output of DELETE: 204, or 202 for an object that drains.
 type deleteOutput struct {
 	Status    int
+	StagedBy  string `header:"Staged-By" doc:"after a write that is staged: the virtual servers that keep their previous configuration, and by which rule, such as web=incomplete_plan"`
 	Kept      string `header:"Terraform-Kept" doc:"with an owner: why the object was not deleted: transferred, unknown_plan, other_owner, has_servers or change_staged"`
 	StillUsed string `header:"Terraform-Still-Used" doc:"with a plan: describes the objects that refer to the deleted one, unless that plan removes their references"`
 }

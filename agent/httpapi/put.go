@@ -344,6 +344,7 @@ func (p *pendingPut[Spec, State]) response(ctx context.Context, a *api, write *a
 	if len(warnings) > 0 {
 		out.Body.SetWarnings(warnings)
 	}
+	out.StagedBy = write.stagedBy()
 	return out
 }
 

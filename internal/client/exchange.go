@@ -3,9 +3,11 @@ package client
 import (
 	"net/http"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Exchange describes a request to a director and its outcome. It omits headers and bodies, which contain secrets.
+// Exchange describes a request to a director and its outcome. It omits bodies and raw headers, which contain secrets.
 type Exchange struct {
 	Director string
 	Method   string
@@ -16,6 +18,8 @@ type Exchange struct {
 	Err    error
 	// Duration is the time until the response headers arrived.
 	Duration time.Duration
+	// Staged has the stages that a write has left. Agents before 0.9.0 report none.
+	Staged spec.StagedWrites
 }
 
 // observer is a transport that reports each request.
@@ -33,6 +37,7 @@ func (o observer) RoundTrip(r *http.Request) (*http.Response, error) {
 			Duration: time.Since(began)}
 		if resp != nil {
 			e.Status = resp.StatusCode
+			e.Staged = spec.ParseStagedWrites(resp.Header.Get("Staged-By"))
 		}
 		o.config.Observe(r.Context(), e)
 	}

@@ -73,7 +73,9 @@ func isUntimelyRetry(s *serviceWrite) bool {
 	return spec.Equal(was, is) && (s.level == down || leavesItToServers)
 }
 
-func keepStage(s *serviceWrite) verdict { return verdict{stage: true, review: s.level == down} }
+func keepStage(s *serviceWrite) verdict {
+	return verdict{stagedBy: spec.StagedUntimelyRetry, review: s.level == down}
+}
 
 // serviceIsDown matches every write during an outage. There is no traffic to lose, and the write may be the fix.
 func serviceIsDown(s *serviceWrite) bool { return s.level == down }
@@ -105,7 +107,7 @@ func takeEffectWithinStage(s *serviceWrite) verdict {
 	// This may be the last write that the stage has waited for. A blocked stage is reviewed periodically anyway.
 	mayBeComplete := blocked == "" && !awaitsMoreWrites(s)
 
-	return verdict{stage: true, blocked: blocked, immediate: s.reweighed(), review: mayBeComplete}
+	return verdict{stagedBy: spec.StagedShrinks, blocked: blocked, immediate: s.reweighed(), review: mayBeComplete}
 }
 
 // removesFencedServer matches if the write or its plan takes out a fenced server. That may be a demoted database writer,
@@ -123,13 +125,15 @@ func undoesCreate(s *serviceWrite) bool { return s.By.Undo }
 func stageIfOnlyNewServersRemain(s *serviceWrite) verdict {
 	// The edit has failed, so its undo must not end the stage.
 	if s.staged {
-		return verdict{stage: true}
+		return verdict{stagedBy: spec.StagedUndo}
 	}
 
 	// Without an old server, this director has already switched to the new ones, and undoing their creates would leave none.
 	hasSwitched := s.plan.Compound && !s.keepsOldServer()
-
-	return verdict{stage: hasSwitched && s.stored.mayHurt()}
+	if hasSwitched && s.stored.mayHurt() {
+		return verdict{stagedBy: spec.StagedUndo}
+	}
+	return verdict{}
 }
 
 // movesToMissingVIP matches a move of the virtual server to an address that the director lacks, and will not get. No later
@@ -145,16 +149,19 @@ func awaitsMoreWrites(s *serviceWrite) bool { return s.plan.Awaits(s.stored.to) 
 // stageIfHarmful keeps the previous form running if the write is not safe without the rest of its plan.
 func stageIfHarmful(s *serviceWrite) verdict {
 	if s.staged {
-		return s.stageVerdict("")
+		return s.stageVerdict(spec.StagedIncompletePlan, "")
 	}
 
 	mayLoseTraffic := s.stored.mayHurt() && !s.removesSpareServers()
 	if mayLoseTraffic || s.hasMisfits() {
-		return verdict{stage: true}
+		return verdict{stagedBy: spec.StagedIncompletePlan}
 	}
 
 	// With initial_state = "up", a dead replacement would get traffic before the trial of the last write rejects it.
-	return verdict{stage: s.plan.Compound && s.stored.addsUnchecked()}
+	if s.plan.Compound && s.stored.addsUnchecked() {
+		return verdict{stagedBy: spec.StagedIncompletePlan}
+	}
+	return verdict{}
 }
 
 // emptiesService matches if the write or its plan takes out every remaining server, which is an explicit request.

@@ -12,8 +12,8 @@ import (
 
 // verdict is what happens to an admitted write. The zero value puts the stored form of the virtual server into effect.
 type verdict struct {
-	// stage stores the write, and keeps the previous form running. The other fields apply only if it is set.
-	stage bool
+	// stagedBy is set to store the write, and keep the previous form running. The other fields apply only then.
+	stagedBy spec.StageRule
 	// blocked is for spec.Stage.Blocked.
 	blocked string
 	// immediate lists the servers whose stored weight or deletion takes effect within the stage.
@@ -21,6 +21,8 @@ type verdict struct {
 	// review requests a check afterward of whether the stage can end.
 	review bool
 }
+
+func (v verdict) stages() bool { return v.stagedBy != "" }
 
 // serviceWrite is a write of a virtual server or of its real servers, as seen against one stored state. It belongs to one
 // request, which builds a new one whenever the state may have changed.

@@ -52,7 +52,7 @@ func (v *Verifier) admitService(ctx context.Context, w Write, name string) (_ Ad
 		a.unlock()
 		return Admission{}, err
 	}
-	return Admission{Amend: a.amend, Done: func() { a.done(ctx) }}, nil
+	return Admission{Amend: a.amend, Staged: a.staged, Done: func() { a.done(ctx) }}, nil
 }
 
 // needsDecision filters out the writes that cannot matter.
@@ -149,7 +149,7 @@ func (a *serviceAdmission) amend(before, after spec.Desired) ([]spec.Change, err
 	a.result = result
 
 	settled := staging.Settle(before, after, s.stored.name, s.By)
-	if result.stage {
+	if result.stages() {
 		changes, err := s.changesToStage(result, now)
 		return append(changes, settled...), err
 	}
@@ -171,7 +171,7 @@ func (a *serviceAdmission) finalVerdict(s *serviceWrite) (verdict, error) {
 	}
 
 	// A token's limits cover everything that it causes, and the end of a stage puts the whole edit into effect.
-	endsStage := s.staged && !result.stage
+	endsStage := s.staged && !result.stages()
 	if endsStage && !s.mayFinish(s.stored.to) {
 		return s.withinStage(decided), nil
 	}
@@ -214,6 +214,13 @@ func (s *serviceWrite) changesToTakeEffect(now time.Time) []spec.Change {
 		changes = slices.Concat(changes, staging.Finish(s.stored.to, s.stored.name, now))
 	}
 	return changes
+}
+
+func (a *serviceAdmission) staged() spec.StagedWrites {
+	if !a.result.stages() {
+		return nil
+	}
+	return spec.StagedWrites{{VirtualServer: a.final.stored.name, Rule: a.result.stagedBy}}
 }
 
 // done ends the stage if the write has completed it, and unlocks the service.

@@ -40,7 +40,7 @@ func (v *Verifier) tryWrite(ctx context.Context, s *serviceWrite) (verdict, erro
 
 	// The new form works, but its plan has yet to remove the servers that no longer fit, or to add the VIP.
 	if s.hasMisfits() || s.whole.strandsVIP() {
-		return s.stageVerdict(""), nil
+		return s.stageVerdict(spec.StagedMisfit, ""), nil
 	}
 
 	// Clients may have connected during the trial.
@@ -48,7 +48,7 @@ func (v *Verifier) tryWrite(ctx context.Context, s *serviceWrite) (verdict, erro
 
 	// The switch waits if the rest of the plan may remove the servers that have connections.
 	if _, isRegression := errors.AsType[*spec.Regression](err); isRegression && v.tryPlannedDirectRouting(ctx, s) == nil {
-		return verdict{stage: true}, nil
+		return verdict{stagedBy: spec.StagedDirectRouting}, nil
 	}
 	return verdict{}, err
 }
@@ -73,7 +73,7 @@ func (v *Verifier) tryPlannedDirectRouting(ctx context.Context, s *serviceWrite)
 // afterFailedTrial stages a write whose failed trial shows no mistake, and returns the error for any other.
 func (s *serviceWrite) afterFailedTrial(err error) (verdict, error) {
 	if ignored, ok := errors.AsType[vipIgnoredError](err); ok {
-		return s.stageVerdict(ignored.Error()), nil
+		return s.stageVerdict(spec.StagedVIPNotAccepted, ignored.Error()), nil
 	}
 	if _, isRegression := errors.AsType[*spec.Regression](err); !isRegression {
 		return verdict{}, err
@@ -82,13 +82,13 @@ func (s *serviceWrite) afterFailedTrial(err error) (verdict, error) {
 	switch {
 	case s.Deletes && s.independent():
 		// Neither form serves without the server, but the delete is an explicit request.
-		return verdict{stage: true, immediate: s.reweighed()}, nil
+		return verdict{stagedBy: spec.StagedFailedTrial, immediate: s.reweighed()}, nil
 	case s.expectsUnknown():
 		// The servers that are still to come may let the new form serve.
-		return verdict{stage: true}, nil
+		return verdict{stagedBy: spec.StagedFailedTrial}, nil
 	case s.Deletes && !s.plan.WritesServers():
 		// The write only removes a server from a form that did not serve.
-		return verdict{stage: true}, nil
+		return verdict{stagedBy: spec.StagedFailedTrial}, nil
 	}
 	return verdict{}, err
 }

@@ -111,8 +111,8 @@ func (s *serviceWrite) release(now time.Time) []spec.Change {
 
 // stageVerdict returns the verdict that stages a write. The parts of it that need not wait take effect within the stage, if
 // that still serves afterward.
-func (s *serviceWrite) stageVerdict(blocked string) verdict {
-	result := verdict{stage: true, blocked: blocked}
+func (s *serviceWrite) stageVerdict(rule spec.StageRule, blocked string) verdict {
+	result := verdict{stagedBy: rule, blocked: blocked}
 	switch {
 	case s.independent():
 		result.immediate = s.reweighed()
@@ -138,12 +138,12 @@ func (s *serviceWrite) withinStage(explicit bool) verdict {
 	name := s.stored.name
 	blocked := s.stored.from.Stages[name].Blocked
 	if !explicit {
-		result := s.stageVerdict("")
+		result := s.stageVerdict(spec.StagedTokenLimit, "")
 		result.blocked = blocked
 		return result
 	}
 
-	result := verdict{stage: true, blocked: blocked, immediate: s.reweighed()}
+	result := verdict{stagedBy: spec.StagedTokenLimit, blocked: blocked, immediate: s.reweighed()}
 	for address := range s.stored.to.RealServers[name] {
 		if _, existed := s.stored.from.RealServers[name][address]; !existed {
 			result.immediate = append(result.immediate, address)

@@ -28,7 +28,7 @@ func TestStageThatLacksOnlyItsVIPKeepsNoSpareServer(t *testing.T) {
 		removal := change{"web", before, st.With(before, st.Delete(2))}
 		s := serviceWrite{stored: removal, whole: removal, healthy: []netip.AddrPort{c.healthy}}
 		s.Kind, s.plan.Weights = spec.KindRealServer, c.planned
-		if got := s.stageVerdict(c.blocked).immediate; !slices.Equal(got, c.immediate) {
+		if got := s.stageVerdict(spec.StagedIncompletePlan, c.blocked).immediate; !slices.Equal(got, c.immediate) {
 			t.Errorf("%s: %v leave immediately, want %v", name, got, c.immediate)
 		}
 	}

@@ -41,7 +41,7 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 		unlock()
 		return Admission{}, err
 	}
-	return Admission{Valid: a.valid, Amend: a.amend, Done: func() { a.done(ctx) }}, nil
+	return Admission{Valid: a.valid, Amend: a.amend, Staged: a.staged, Done: func() { a.done(ctx) }}, nil
 }
 
 // tryVIPs runs the trials of the written object itself.
@@ -100,6 +100,13 @@ func (a *vipAdmission) amend(before, after spec.Desired) (changes []spec.Change,
 		changes = append(changes, staging.Settle(before, after, name, a.write.By)...)
 	}
 	return changes, nil
+}
+
+func (a *vipAdmission) staged() (all spec.StagedWrites) {
+	for _, name := range a.toStage {
+		all = append(all, spec.StagedWrite{VirtualServer: name, Rule: spec.StagedVIPRemoved})
+	}
+	return all
 }
 
 func (a *vipAdmission) done(ctx context.Context) {

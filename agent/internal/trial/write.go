@@ -54,6 +54,8 @@ type Admission struct {
 	// Amend returns more changes to store, given the states before and after the write inside its transaction. It must
 	// not block, may run more than once, and may be nil.
 	Amend func(before, after spec.Desired) ([]spec.Change, error)
+	// Staged returns what the last call of Amend has staged. It may be nil.
+	Staged func() spec.StagedWrites
 	// Done is called after the write has been applied or has failed. It may be nil.
 	Done func()
 }
