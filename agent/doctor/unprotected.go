@@ -43,7 +43,9 @@ func findUnprotected(_ context.Context, d *Director) (found spec.Warnings, _ err
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(d.Own.VirtualServers)) {
-		for _, w := range serving.Unprotected(d.Own, spec.KindVirtualServer.Named(name)) {
+		service := d.Own.VirtualServers[name]
+		unchecked := serving.UncheckedServers(service.Spec, spec.Specs(service.RealServers))
+		for _, w := range unchecked.About(spec.KindVirtualServer.Named(name)) {
 			addOnce(w)
 		}
 	}

@@ -7,21 +7,12 @@ import (
 // Unprotected returns what a failure would still cost the clients of a VRRP instance or a virtual server, with the line that
 // prevents it. It is advice for directors that share a VIP, and never a problem.
 // It is the part of Unmet that plans report.
-func Unprotected(s *spec.Snapshot, object spec.Subject) (all spec.Warnings) {
+func Unprotected(d spec.Desired, object spec.Subject) (all spec.Warnings) {
 	if object.Kind == spec.KindVirtualServer {
-		service := s.VirtualServers[object.Name]
-		return UncheckedServers(service.Spec, spec.Specs(service.RealServers)).About(object)
+		return UncheckedServers(d.VirtualServers[object.Name], d.RealServers[object.Name]).About(object)
 	}
-	if _, exists := s.VRRPInstances[object.Name]; !exists {
+	if _, exists := d.VRRPInstances[object.Name]; !exists {
 		return nil
-	}
-
-	d := spec.Desired{VRRPInstances: spec.Specs(s.VRRPInstances), VirtualServers: map[string]spec.VirtualServer{}}
-	for name, service := range s.VirtualServers {
-		d.VirtualServers[name] = service.Spec
-	}
-	if s.IPVSSettings != nil {
-		d.IPVSSettings = &s.IPVSSettings.Spec
 	}
 
 	for _, r := range unmetBasics(d, object.Name) {
@@ -31,7 +22,7 @@ func Unprotected(s *spec.Snapshot, object spec.Subject) (all spec.Warnings) {
 }
 
 // UncheckedServers warns if a virtual server could avoid a failed real server, but does not check it.
-func UncheckedServers(service spec.VirtualServer, servers map[string]spec.RealServer) spec.Warnings {
+func UncheckedServers[Address comparable](service spec.VirtualServer, servers map[Address]spec.RealServer) spec.Warnings {
 	for _, server := range servers {
 		if len(servers) > 1 && service.Resolve(server).HealthCheck == nil {
 			return spec.Warnings{{

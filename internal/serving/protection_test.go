@@ -28,9 +28,9 @@ func TestUnprotected(t *testing.T) {
 		"a gateway":         {st.With(spec.Desired{}, st.Instance("vi", 100, `"yield_on":["network"]`)), "[]"},
 		"a tracked VIP":     {st.With(spec.Desired{}, st.Instance("vi", 100, `"track_interfaces":{"eth1":{}}`)), "[]"},
 	} {
-		s, codes := st.Snapshot(test.desired, "vi"), []spec.WarningCode{}
+		codes := []spec.WarningCode{}
 		for _, object := range []spec.Subject{spec.KindVRRPInstance.Named("vi"), spec.KindVirtualServer.Named("web")} {
-			for _, w := range serving.Unprotected(s, object) {
+			for _, w := range serving.Unprotected(test.desired, object) {
 				codes = append(codes, w.Code)
 			}
 		}

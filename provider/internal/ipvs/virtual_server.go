@@ -4,7 +4,6 @@ package ipvs
 import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult"
@@ -31,7 +30,7 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	k.Outage = serviceOutage
 	k.Impact = serviceImpact
 	k.Cutover = serviceCutover
-	k.Advice = serving.Unprotected
+	k.Protection = &lifecycle.Protection[spec.VirtualServer]{GetsAdvice: true}
 	k.CheckResults = checkresult.OfService
 	k.Suppressible = suppressible
 	k.Rollout = planServiceRollout

@@ -42,8 +42,8 @@ type Kind[Spec, State any] struct {
 	// Warnings returns what a user should know about an object on a director although no plan can repair it. It is nil
 	// for kinds without warnings.
 	Warnings func(s *spec.Snapshot, key string) spec.Warnings
-	// Advice returns what an object on several directors is not protected against. It may be nil.
-	Advice func(*spec.Snapshot, spec.Subject) spec.Warnings
+	// Protection is set for the kinds that serving.Unprotected reads.
+	Protection *Protection[Spec]
 	// Suppressible lists the warnings that meant can suppress. It is nil for kinds without that attribute.
 	Suppressible Suppressible
 	// Failure returns why an object fails on a director, or "", and what follows if it fails on all of them. It is nil

@@ -65,6 +65,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	r.planStatuses(ctx, resp, p)
 	r.planIdentity(ctx, req, resp, p)
 	r.propose(resp, p)
+	r.planProtection(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.checkCutover(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.warnOfImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 
@@ -81,6 +82,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 
 	r.warnOfNetImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.planReferences(ctx, resp, p)
+	r.addAdvice(ctx, resp, p)
 }
 
 // planning has what the steps of one ModifyPlan call share. They fill in the groups of fields from top to bottom.

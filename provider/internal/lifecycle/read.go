@@ -89,7 +89,6 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		statuses[name] = r.observedStatus(m, name, found.key, seen)
 	}
 	if !found.imported && len(actual) > 0 {
-		r.addAdvice(ctx, &resp.Diagnostics, m, found.targets)
 		r.showMissed(ctx, &resp.Diagnostics, m, found.targets, statuses)
 		r.showStalePlacement(ctx, m, owner, statuses)
 		r.showStage(ctx, m, found.targets, statuses)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
@@ -33,7 +32,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 		"/virtual_routes/*/onlink": {"../via"},
 	}
 	k.Warnings = instanceWarnings
-	k.Advice = serving.Unprotected
+	k.Protection = &lifecycle.Protection[spec.VRRPInstance]{GetsAdvice: true}
 	k.Suppressible = suppressible
 	k.Failure = instanceFailure
 	k.Ineligible = ineligible
