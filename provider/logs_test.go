@@ -195,3 +195,25 @@ func secretsIn(at string, attributes []*tfprotov6.SchemaAttribute) (paths []stri
 	}
 	return paths
 }
+
+func TestLogNamesWaitsAndTheRuleOfAStage(t *testing.T) {
+	t.Parallel()
+	is := layout{service: "web", form: "for_each", servers: []int{21}}
+	directors, w := startServingIn(t, terraformWorkspace, is)
+	endConnections(directors)
+
+	// Under the same key, Terraform deletes the only server before it creates the replacement.
+	is.servers = []int{22}
+	w.write(t, "resource.tf", strings.Replace(is.hcl(), "k22", "k21", 1))
+	w.env = append(w.env, "TF_LOG_PROVIDER=info")
+	output := w.must(t, "apply", "-auto-approve")
+
+	for _, want := range []string{
+		"d1 has staged the change of virtual server web by the rule incomplete_plan: the plan has yet to add weight",
+		"for Terraform to plan another resource",
+	} {
+		if !strings.Contains(output, want) {
+			t.Errorf("the log lacks %q:\n%s", want, output)
+		}
+	}
+}
