@@ -121,8 +121,8 @@ var rules = []struct {
 var (
 	announcesElection = regexp.MustCompile(`Warning: .* Down for About (\S+)`)
 	announcesFailover = regexp.MustCompile(`Warning: .* (Fails Over Once|Cause a Failover|Its Active Director|Down Briefly|Changes Its MAC)`)
-	announcesRisk     = regexp.MustCompile(`Warning: (?:Replacing )?Virtual Server .* (May Be Interrupted|Breaks? Its Open Connections)`)
-	announcesOutage   = regexp.MustCompile(`Warning: .* the Last Server of`)
+	announcesRisk     = regexp.MustCompile(`Warning: (?:Replacing )?Virtual Server .* (May Be Interrupted|Breaks? Its Open Connections|Cause an Outage)`)
+	announcesOutage   = regexp.MustCompile(`Warning: (.* the Last Server of|Replacing the Servers of)`)
 )
 
 // interruptionMargin is how much longer than announced an interruption may last.

@@ -46,6 +46,15 @@ func addressImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.Any
 }
 
 func (v view) addressWarnings(c impact.Change[spec.AnycastAddress]) (diags diag.Diagnostics) {
+	if c.Replaces && !c.Known("name", "addresses") {
+		for director, before := range c.Before {
+			if c.Snapshots[director].AnycastAddresses[before.Key].Status.State.Serves() {
+				return diag.Diagnostics{impact.ReplacedForUnknown("Anycast Address " + before.Key)}
+			}
+		}
+		return nil
+	}
+
 	affected := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.After)) {
 		if effect := v.withdrawal(c, name); effect != "" {

@@ -77,3 +77,16 @@ func TestPlanAnnouncesAnUnverifiableWithdrawal(t *testing.T) {
 		wantWarning(t, name, v.addressWarnings(editOnD1(v, "web", v["d1"].AnycastAddresses["web"].Spec, tt.edit)), tt.want)
 	}
 }
+
+func TestUnknownNameIsAnOutageOnlyOfAnAdvertisedAddress(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[spec.AnycastState]string{
+		spec.AnycastAdvertised: "Replacing Anycast Address web Can Cause an Outage",
+		spec.AnycastWithdrawn:  "",
+	} {
+		v := view{"d1": announcing(state, "192.0.2.1")}
+		c := editOnD1(v, "web", v["d1"].AnycastAddresses["web"].Spec, func(*spec.AnycastAddress) {})
+		c.Key, c.Replaces, c.Known = "", true, func(...string) bool { return false }
+		wantWarning(t, string(state), v.addressWarnings(c), want)
+	}
+}

@@ -5,6 +5,8 @@ package impact
 import (
 	"net/netip"
 
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -32,7 +34,12 @@ type Present[Spec any] struct {
 	Spec Spec
 }
 
-// ReplacedForUnknown explains a replacement that known values might have avoided. Terraform fixes the action during the plan.
-const ReplacedForUnknown = "Its name is new or unknown, and the plan lacks a value that it needs to recognize the object. Terraform " +
-	"therefore replaces the resource, even if that value turns out unchanged. Unless another resource takes the object over, it does not " +
-	"serve from the destroy until its replacement is ready. To avoid that, apply the source of the value first, with -target."
+// ReplacedForUnknown warns of the replacement of a serving object, which known values might have avoided. Terraform fixes the action
+// during the plan. An update is no alternative: it would leave the object in service if the value turned out to be another name.
+func ReplacedForUnknown(title string) diag.Diagnostic {
+	return diag.NewWarningDiagnostic("Replacing "+title+" Can Cause an Outage",
+		"A name, a virtual_server or another value that identifies the object is not known until apply. Terraform therefore replaces "+
+			"the resource, even if that value turns out unchanged. Unless another resource takes the object over, clients are not served "+
+			"from the destroy until the replacement is ready.\n\nTo avoid the outage, first apply only the source of the value, with "+
+			"terraform apply -target=ADDRESS. Then plan again.")
+}

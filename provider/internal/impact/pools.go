@@ -30,6 +30,8 @@ type pool struct {
 	maintenance map[string]bool
 	// shrinks means that the plan takes a server out, and open that it has servers that are not known yet.
 	shrinks, open bool
+	// hasUnknownParent means that a server is replaced because its virtual_server is not known yet.
+	hasUnknownParent bool
 	// destroyed and kept mean that a resource gives up the service itself, and that one plans it.
 	destroyed, kept bool
 }
@@ -110,6 +112,7 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 		}
 
 		from := p.pool(director, s, cluster.NameIn(before.Key))
+		from.hasUnknownParent = from.hasUnknownParent || (c.Replaces && !c.Known("virtual_server"))
 		for address, server := range before.Spec.Servers {
 			weight, planned := from.weights[address]
 			if !planned {
@@ -204,6 +207,13 @@ func (p *Plan) newlyEmpty() map[string][]string {
 func (p *Plan) emptyWarnings() (diags diag.Diagnostics) {
 	services := p.newlyEmpty()
 	for _, name := range slices.Sorted(maps.Keys(services)) {
+		hasUnknownParent := func(director string) bool { return p.pools[poolID{director, name}].hasUnknownParent }
+		if slices.ContainsFunc(services[name], hasUnknownParent) {
+			p.emptied[name] = true
+			diags.Append(ReplacedForUnknown("the Servers of Virtual Server " + name))
+			continue
+		}
+
 		diags.Append(p.emptyWarning("A Resource Gives Up", name, services[name]))
 	}
 	return diags

@@ -54,7 +54,9 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 						"that director has the VIP.", from, director))
 			}
 		case c.Replaces && !isIdentityKnown:
-			diags.AddWarning("Replacing "+name+" Can Break Its Open Connections", impact.ReplacedForUnknown)
+			if serving.MayForward(c.Snapshots[director], before.Key) {
+				diags.Append(impact.ReplacedForUnknown(name))
+			}
 		case !isIdentityKnown:
 			diags.AddWarning(name+" May Break Its Open Connections",
 				fmt.Sprintf("Its endpoint is not known until apply. Open connections break unless it stays at %s.", from))

@@ -40,8 +40,7 @@ func instanceImpact(c change) (diags diag.Diagnostics) {
 
 	if !c.Known("name", "virtual_router_id", "interface", "members", "virtual_addresses", "excluded_addresses") {
 		if c.Replaces {
-			warn("May Be Interrupted", "%s", impact.ReplacedForUnknown)
-			return diags
+			return diag.Diagnostics{impact.ReplacedForUnknown("VRRP Instance " + c.Before[active].Key)}
 		}
 		warn("May Be Interrupted", "Some of its attributes are not known until apply. A new virtual_router_id or "+
 			"interface restarts the election, and new priorities can move the VIPs away from %s.", active)
