@@ -205,12 +205,12 @@ func TestLogNamesWaitsAndTheRuleOfAStage(t *testing.T) {
 	// Under the same key, Terraform deletes the only server before it creates the replacement.
 	is.servers = []int{22}
 	w.write(t, "resource.tf", strings.Replace(is.hcl(), "k22", "k21", 1))
-	w.env = append(w.env, "TF_LOG_PROVIDER=info")
+	w.env = append(w.env, "TF_LOG_PROVIDER=info", "TF_LOG_PROVIDER_LVS=info") // TestMain has switched the second one off
 	output := w.must(t, "apply", "-auto-approve")
 
 	for _, want := range []string{
 		"d1 has staged the change of virtual server web by the rule incomplete_plan: the plan has yet to add weight",
-		"for Terraform to plan another resource",
+		"waiting for the rest of the plan",
 	} {
 		if !strings.Contains(output, want) {
 			t.Errorf("the log lacks %q:\n%s", want, output)

@@ -32,10 +32,9 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 			copyModules(t, w.dir)
 			w.write(t, "main.tf", text)
 			w.must(t, "get")
-			if output := w.patient().must(t, "plan"); strings.Contains(output, adviceSummary) {
-				t.Errorf("the first plan has advice:\n%s", output)
+			if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, adviceSummary) {
+				t.Errorf("the first apply has advice:\n%s", output)
 			}
-			w.must(t, "apply", "-auto-approve")
 
 			desired := directors["d1"].store.Desired()
 			if len(desired.VRRPInstances) == 0 {

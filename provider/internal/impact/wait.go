@@ -38,10 +38,10 @@ func (p *Plan) awaitQuiet(ctx context.Context, w *sharedWait, done func() bool) 
 	defer func() { w.waiters-- }()
 
 	pause := w.pause
-	nextResource := wait.For{What: "Terraform to plan another resource", Limit: pause}
+	rest := wait.For{What: "the rest of the plan (until " + pause.String() + " passes without another resource)"}
 
 	// Silence is the usual end, and the caller then decides with what is planned so far.
-	_ = nextResource.UntilWith(ctx, func() (bool, error) { return done(), ctx.Err() }, func() bool {
+	_ = rest.UntilWith(ctx, func() (bool, error) { return done(), ctx.Err() }, func() bool {
 		left := pause - time.Since(p.lastActivity)
 		if p.othersAreBusy(w) {
 			left = pollInterval
