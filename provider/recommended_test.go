@@ -22,13 +22,15 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 		"Try it":   strings.Replace(examples["quickstart/main.tf"], "service_ports", members+"\nservice_ports", 1),
 		"index":    examples["provider/provider.tf"],
 		"tutorial": examples["getting-started/main.tf"],
+		"dr":       examples["load-balancing/main.tf"] + "\n" + examples["load-balancing/dr/web.tf"],
+		"nat":      examples["load-balancing/main.tf"] + "\n" + examples["load-balancing/nat/web.tf"],
 		"convert":  recommendedConversion(t),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			w := terraformWorkspace(t, "", providerBlock(directors, "endpoint = null", "token_file = null", "ca_cert_file = null"))
-			w.env = append(w.env, "TF_VAR_interface=eth0", "TF_VAR_endpoints={}")
+			w.env = append(w.env, "TF_VAR_interface=eth0", "TF_VAR_backend_interface=eth0", "TF_VAR_endpoints={}")
 			copyModules(t, w.dir)
 			w.write(t, "main.tf", text)
 			w.must(t, "get")

@@ -84,10 +84,26 @@ func (p *Plan) AddOutcome(o Outcome) {
 	}
 	if !isOfServers(o.Object.Kind) {
 		d.hasUnknownInstances = d.hasUnknownInstances || !o.IsKnown
-		for name := range d.VRRPInstances {
-			a.open[spec.KindVRRPInstance.Named(name)] = true
+		for name, instance := range d.VRRPInstances {
+			if d.mayExpose(o, name, instance) {
+				a.open[spec.KindVRRPInstance.Named(name)] = true
+			}
 		}
 	}
+}
+
+// mayExpose reports whether an outcome can give an instance new advice. Judging one reads every virtual server, which a large plan
+// cannot afford for all pairs.
+func (d *plannedDirector) mayExpose(o Outcome, name string, instance spec.VRRPInstance) bool {
+	switch stays := len(o.After) > 0; {
+	case stays && o.Object.Kind == spec.KindVirtualServer:
+		service := d.VirtualServers[o.Object.Name]
+		return !service.Address.IsValid() || service.Follow == name || slices.Contains(instance.VIPs(), service.Address)
+	case stays && o.Object.Kind == spec.KindVRRPInstance:
+		// The members of a sync group share their trackers.
+		return instance.SyncGroup != ""
+	}
+	return true
 }
 
 func isOfServers(kind spec.Kind) bool {
