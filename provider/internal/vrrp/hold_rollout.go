@@ -180,8 +180,7 @@ func awaitActive(ctx context.Context, d *cluster.Director, name string, limit ti
 		case err == nil:
 			last = object.Status.VRRPInstanceState
 		case ctx.Err() != nil:
-			// The limit has cut the request short, which is a timeout and no failure of the director.
-			return false, nil
+			return false, nil //nolint:nilerr // the limit has cut the request short, which Until reports as a timeout
 		}
 		return last.State == spec.InstanceActive, err
 	})
