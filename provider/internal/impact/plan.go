@@ -35,12 +35,13 @@ type Plan struct {
 	targets map[spec.Subject]*target
 	// cutovers has the services whose ports the plan frees or wants.
 	cutovers map[poolID]*cutover
+	advice   advice
 
 	// planning counts the resources that are being planned, including those that wait.
 	planning     int
 	lastActivity time.Time
 	// All warnings share one wait. The cutover guard has its own, so that warnings do not shorten it.
-	forWarnings, forTakers wait
+	forWarnings, forTakers sharedWait
 	// collecting and awaiting are set while a resource is in collect or Await. Each admits one, so that Terraform has room to plan
 	// the others.
 	collecting, awaiting bool
@@ -57,9 +58,17 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		emptied:  map[string]bool{},
 		targets:  map[spec.Subject]*target{},
 		cutovers: map[poolID]*cutover{},
+		advice: advice{
+			directors: map[string]*plannedDirector{},
+			advisees:  map[spec.Subject]Advisee{},
+			open:      map[spec.Subject]bool{},
+			reported:  map[reportedAdvice]bool{},
+			// Every plan with advice pays for this wait, and the resources that it delays must still be in time for the others.
+			wait: sharedWait{pause: state.Pause() / 4},
+		},
 
-		forWarnings: wait{pause: state.Pause()},
-		forTakers:   wait{pause: state.Pause()},
+		forWarnings: sharedWait{pause: state.Pause()},
+		forTakers:   sharedWait{pause: state.Pause()},
 	}
 }
 

@@ -65,6 +65,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	r.planStatuses(ctx, resp, p)
 	r.planIdentity(ctx, req, resp, p)
 	r.propose(resp, p)
+	r.planProtection(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.checkCutover(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.warnOfImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 
@@ -72,7 +73,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	if resp.Diagnostics.HasError() || resp.Plan.Raw.Equal(req.State.Raw) {
 		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(p.plan))
 		r.addPlanErrors(resp, errs)
-		r.addPlanned(resp, p.plan)
+		r.addPlanned(ctx, resp, p.plan)
 		r.warnOfChangedSecrets(ctx, resp, req.Config, p)
 		r.planUnchanged(ctx, resp, p)
 	} else {
@@ -81,6 +82,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 
 	r.warnOfNetImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.planReferences(ctx, resp, p)
+	r.addAdvice(ctx, resp, p)
 }
 
 // planning has what the steps of one ModifyPlan call share. They fill in the groups of fields from top to bottom.
@@ -249,7 +251,7 @@ func (r *clusterResource[Spec, State, M]) planChange(ctx context.Context, req re
 		conflicting = r.dryRun(ctx, resp, req.Config, p.plan, p.existed, p.reachable())
 	}
 
-	r.addPlanned(resp, p.plan)
+	r.addPlanned(ctx, resp, p.plan)
 	r.warnOfConflicts(ctx, resp, p, conflicting)
 }
 
