@@ -108,6 +108,9 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a held backup is released in time if the holder fails":        "proxy/servers/10: vrrp_instance.unicast_ttl=64 +disk-stall:2,10.199s,24.757s +unplug:1,10.711s,19.514s",
 		"connection sync survives a stall after the test write":        "master-master/group/10: ipvs_settings.connection_sync.port=8849 +disk-stall:2,10.105s,68.538s +crash:1,56.308s,9.393s",
 		"connection sync stays as it is on a full disk":                "master-master/group/10: ipvs_settings.connection_sync.port=8849 +wipe:1,10.461s,20s +disk-full:2,134ms,17.795s",
+		"a new VIP excuses no closed tunnel":                           "trio/group/10: new-vip virtual_server.health_check.require_vip=true,closed-tunnel",
+		"nor one that only some servers have got":                      "pair/servers/10: new-vip real_server.tunnel.port=6081",
+		"a new VIP hides no missing return route":                      "pair/group/10: new-vip virtual_server.forwarding_method=nat,no-return-route",
 	} {
 		t.Run(name, func(t *testing.T) { expectNoViolation(t, text, 3) })
 	}

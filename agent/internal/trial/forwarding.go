@@ -70,6 +70,9 @@ func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPo
 	if err := cmp.Or(v.tryNAT(c), v.trySource(c), v.tryFirewall(c)); err != nil {
 		return err
 	}
+	if err := v.tryPathApartFromVIP(ctx, c); err != nil {
+		return err
+	}
 
 	// One server that responds passes the probe, so a server that keeps its path would hide a failure of the rerouted ones.
 	running, rerouted, someUnchanged := c.comparePaths()
@@ -104,6 +107,51 @@ func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPo
 		regression.RetryFor = startupWait
 		regression.Starting = true
 	case usesNAT(c.to, c.name, is.AddressFamily()):
+		// The same apply may add the gateway.
+		regression.RetryFor = siblingWait
+	}
+	return regression
+}
+
+// tryPathApartFromVIP rejects a change of the VIP that also reaches running servers in another way, if they drop those packets
+// even for the VIP that they serve now. Otherwise a mistake in the forwarding method or the tunnel would pass for a missing VIP.
+func (v *Verifier) tryPathApartFromVIP(ctx context.Context, c change) error {
+	was, is := c.services()
+	movesWithinFamily := was.Address != is.Address && was.Address.BitLen() == is.Address.BitLen()
+	if !movesWithinFamily {
+		return nil
+	}
+
+	atOldVIP := c
+	is.Address = was.Address
+	atOldVIP.to.VirtualServers = map[string]spec.VirtualServer{c.name: *is}
+
+	_, rerouted, _ := atOldVIP.comparePaths()
+	rerouted = v.withoutFailing(c.name, rerouted)
+	if len(rerouted) == 0 {
+		return nil
+	}
+
+	// A server may accept the new path only for the new VIP. With nat, that probe passes unsent until the director holds the VIP.
+	planned := sample(c.to, c.name, rerouted)
+	translates := usesNAT(planned, c.name, is.AddressFamily())
+	if !translates && v.Unforwardable(ctx, planned) == nil {
+		return ctx.Err()
+	}
+
+	err := v.Unforwardable(ctx, sample(atOldVIP.to, c.name, rerouted))
+	if err == nil {
+		return ctx.Err()
+	}
+
+	// As in tryPath, silence counts only if the running form does better.
+	runningIsSilent := v.Unforwardable(ctx, sample(c.from, c.name, rerouted)) != nil
+	if runningIsSilent || ctx.Err() != nil {
+		return ctx.Err()
+	}
+
+	regression := &spec.Regression{Reason: wouldStop(c.name, err.Error())}
+	if translates {
 		// The same apply may add the gateway.
 		regression.RetryFor = siblingWait
 	}

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ func (v *Verifier) try(ctx context.Context, whole change, keep level) error {
 	was, is := c.services()
 	lacksOnlyVIP := trial.weight+trial.withoutVIP >= needed
 	if was.Address != is.Address && lacksOnlyVIP {
-		return vipIgnoredError{errors.New(trial.explain(needed))}
+		return cmp.Or[error](v.tryPathApartFromVIP(ctx, c), vipIgnoredError{errors.New(trial.explain(needed))})
 	}
 
 	// Servers that have just failed are not the change's fault.

@@ -71,6 +71,49 @@ func TestServiceKeepsItsVIP(t *testing.T) {
 	}.run(t)
 }
 
+func TestNewVIPExcusesNoBrokenPath(t *testing.T) {
+	hasNewVIP := with(st.Instance("new", 101))
+	noTunnel := dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.Tunnel })
+	scenarios{
+		"no tunnel":                 {hasNewVIP, noTunnel, write(st.Web(newVIP, tunnel), "rejected: no response")},
+		"no tunnel, and VIP checks": {hasNewVIP, noTunnel, write(st.Web(newVIP, tunnel, needsVIP), "rejected: no response")},
+		"no return route": {
+			hasNewVIP,
+			// Only the holder of a VIP can probe nat servers.
+			dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.NAT && p.vip == st.VIP(100) }),
+			write(st.Web(newVIP, nat), "retry: no response", dryRun),
+			write(st.Web(newVIP, nat), "retry: no response"),
+		},
+		"no tunnel on one server of a stage": {
+			hasNewVIP,
+			noTunnel,
+			staged(st.Web(newVIP), st.Server(2, tunnel)),
+			reviewAfter(time.Hour, "staged 1 2"),
+		},
+		"a tunnel only for the new VIP": {
+			hasNewVIP,
+			dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.Tunnel && p.vip == st.VIP(100) }),
+			write(st.Web(newVIP, tunnel), "runs 1 2"),
+		},
+		"a tunnel, but not the VIP": {
+			hasNewVIP,
+			dropsIf(func(p path, _ netip.AddrPort) bool { return p.vip == st.VIP(101) }),
+			write(st.Web(newVIP, tunnel), "blocked 1 2"),
+		},
+		"the network hides all replies": {
+			hasNewVIP,
+			dropsIf(func(path, netip.AddrPort) bool { return true }),
+			write(st.Web(newVIP, tunnel, needsVIP), "blocked 1 2"),
+		},
+		"new servers have neither VIP": {
+			hasNewVIP,
+			dropsIf(func(_ path, server netip.AddrPort) bool { return server == st.Address(3) }),
+			staged(st.Delete(1), st.Delete(2), st.Server(3)),
+			write(st.Web(newVIP, tunnel), "blocked 1 2"),
+		},
+	}.run(t)
+}
+
 func TestNewVIPTakesNoAddressThatIsInUse(t *testing.T) {
 	also := func(prefix string) spec.Change {
 		return st.Instance("vi", 100, `"excluded_addresses":[{"address":"`+prefix+`"}]`)
