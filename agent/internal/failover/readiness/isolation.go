@@ -113,16 +113,36 @@ func (f facts) isIsolated(instance string) bool {
 }
 
 // rivals returns the other directors' instances that hold an instance's VIPs. If none does and this director is stale,
-// they are the current ones that are about to.
+// they are the current ones that are about to, and those that have replaced the VIPs.
 func (f facts) rivals(instance string) []rules.Member {
 	if active := f.activeElsewhere(instance); len(active) > 0 || f.cluster().Missed(self) == nil {
 		return active
 	}
 
-	return f.elsewhere(instance, func(director string, status spec.VRRPInstanceState) bool {
+	aboutToHold := f.elsewhere(instance, func(director string, status spec.VRRPInstanceState) bool {
 		wouldTakeOver := status.State == spec.InstanceBackup && !status.Failover && status.Reason == ""
 		return wouldTakeOver && f.cluster().Missed(director) == nil
 	})
+	return append(aboutToHold, f.activeWithNewVIPs(instance)...)
+}
+
+// activeWithNewVIPs returns the current directors on which the Terraform resource of an instance is active, whatever its VIPs.
+// A stale instance that became active for the former VIPs would stay so when it catches up, and take the new ones without a
+// handover.
+func (f facts) activeWithNewVIPs(instance string) (found []rules.Member) {
+	owner := f.own.OwnershipOf(spec.KindVRRPInstance, instance).Owner
+	for director, s := range f.others {
+		if s == nil {
+			continue
+		}
+
+		other := s.VRRPInstances[instance]
+		sameResource := owner != "" && owner == s.OwnershipOf(spec.KindVRRPInstance, instance).Owner
+		if sameResource && other.Status.State == spec.InstanceActive && f.cluster().Missed(director) == nil {
+			found = append(found, rules.Member{Director: s, Object: other})
+		}
+	}
+	return found
 }
 
 func (f facts) activeElsewhere(instance string) []rules.Member {

@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"context"
+	"net/netip"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -70,6 +71,42 @@ func TestOnlyAStaleDirectorDefersToABackupThatCanTakeOver(t *testing.T) {
 		}
 		if got := len(facts{own: own, others: serving.Cluster{"d2": other}}.rivals("web")); got != c.rivals {
 			t.Errorf("%s: %d rivals, want %d", name, got, c.rivals)
+		}
+	}
+}
+
+func TestStaleDirectorLeavesItsFormerVIPsAlone(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		owner, otherOwner string
+		other             spec.InstanceState
+		stale, otherStale bool
+		held              bool
+	}{
+		"the resource is active with new VIPs": {owner: "a", otherOwner: "a", other: spec.InstanceActive, stale: true, held: true},
+		"it is in fault there":                 {owner: "a", otherOwner: "a", other: spec.InstanceFault, stale: true},
+		"no change was missed":                 {owner: "a", otherOwner: "a", other: spec.InstanceActive},
+		"both are stale":                       {owner: "a", otherOwner: "a", other: spec.InstanceActive, stale: true, otherStale: true},
+		"another resource has the same name":   {owner: "a", otherOwner: "b", other: spec.InstanceActive, stale: true},
+		"neither has a resource":               {other: spec.InstanceActive, stale: true},
+	} {
+		own, other := backupDirector(150, healthy), backupDirector(100, healthy)
+		editInstance(other, func(v *instanceObject) {
+			v.Spec.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("192.0.2.201/24")}
+			v.Status.State = c.other
+		})
+		for s, owner := range map[*spec.Snapshot]string{own: c.owner, other: c.otherOwner} {
+			s.Ownerships = spec.OwnershipReports{spec.OwnershipKey(spec.KindVRRPInstance, "web"): {"": {Ownership: spec.Ownership{Owner: owner}}}}
+		}
+		if c.stale {
+			other.MissedChanges = missedUpdate("d1", own)
+		}
+		if c.otherStale {
+			own.MissedChanges = missedUpdate("d2", other)
+		}
+
+		if got := (facts{own: own, others: serving.Cluster{"d2": other}}).isIsolated("web"); got != c.held {
+			t.Errorf("%s: held: %t", name, got)
 		}
 	}
 }
