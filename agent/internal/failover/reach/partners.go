@@ -3,6 +3,7 @@ package reach
 import (
 	"context"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -131,18 +132,27 @@ func (w *Watcher) describe(l *layout, on attachment, holds func(instance string)
 
 	w.mu.Lock()
 	n.Known = w.controls[on]
-	others := w.lastRounds[on].bystanders
+	last := w.lastRounds[on]
 	w.mu.Unlock()
 
 	turn, cancel := context.WithTimeout(context.Background(), proofWait)
 	defer cancel()
-	result := w.send(context.Background(), turn, probes{iface: on.iface, to: routers, times: proofReplies, timeout: proofTime})
-	if result.err == nil {
-		n.Routers, n.Reached, n.Unprobed = without(routers, result.unsent), result.replied, result.unsent
+	probe := func(to []netip.Addr, times int) replies {
+		return w.send(context.Background(), turn, probes{iface: on.iface, to: to, times: times, timeout: proofTime})
 	}
 
-	n.Bystanders = others.own
-	result = w.send(context.Background(), turn, probes{iface: on.iface, to: others.responding, times: 1, timeout: proofTime})
-	n.Receives = len(result.replied) > 0
+	// A proof takes the budget for all of its probes, even if the first one is lost. A troubled partner asks without a pause,
+	// which would starve the rounds that have to find a failure here. So lost routers first have to reply once.
+	first := replies{replied: routers}
+	if last.routerless {
+		first = probe(routers, 1)
+	}
+	if proof := probe(first.replied, proofReplies); first.err == nil && proof.err == nil {
+		unsent := slices.Concat(first.unsent, proof.unsent)
+		n.Routers, n.Reached, n.Unprobed = without(routers, unsent), proof.replied, unsent
+	}
+
+	n.Bystanders = last.bystanders.own
+	n.Receives = len(probe(last.bystanders.responding, 1).replied) > 0
 	return n
 }
