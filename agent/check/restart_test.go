@@ -122,6 +122,7 @@ func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
 		history       func(bench)
 		mayCheckRole  []string
 		lateElsewhere bool
+		unreadable    bool // the predecessor
 		grace         time.Duration
 		warns         bool
 	}{
@@ -133,6 +134,8 @@ func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
 		"late three times":               {history: downFor(6, 6, 29), grace: longGrace},
 		"late twice after one hook":      {history: flapsAfterOneHook, grace: 5 * time.Second},
 		"retaken from a working partner": {history: isRetaken, grace: 5 * time.Second},
+		"retaken, partner unreadable":    {history: isRetaken, unreadable: true, grace: longGrace},
+		"late, partner unreadable":       {history: downFor(6), unreadable: true, grace: 5 * time.Second},
 		"long grace has run out":         {history: downFor(58, 6, 32), lateElsewhere: true, grace: 5 * time.Second, warns: true},
 		"run out, then late":             {history: downFor(6, 6, 32, 6), grace: 5 * time.Second, warns: true},
 		"run out, then on time":          {history: downFor(6, 6, 32, 4), grace: 5 * time.Second},
@@ -155,13 +158,53 @@ func TestNextGraceFollowsFromTheLastRestart(t *testing.T) {
 				}
 
 				next := restartBy("restart")
-				next.MayCheckRole, next.LateElsewhere = tt.mayCheckRole, func() (bool, bool) { return tt.lateElsewhere, true }
+				next.MayCheckRole, next.LateElsewhere = tt.mayCheckRole, func() (bool, bool) { return tt.lateElsewhere, !tt.unreadable }
 				b.BeginRestart(next)()
 				b.stopProxy()
 				b.pass(tt.grace - 100*time.Millisecond)
 				b.wantScript("proxy", spec.Healthy)
 				b.pass(1100 * time.Millisecond)
 				b.wantScript("proxy", spec.Unhealthy)
+			})
+		})
+	}
+}
+
+func TestOnlyPromptFailuresEarnTheLongGrace(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		timeout, failsAfter time.Duration
+		wantLong            bool
+	}{
+		"just short of a stall":       {timeout: 2 * time.Second, failsAfter: 490 * time.Millisecond, wantLong: true},
+		"a stall":                     {timeout: 2 * time.Second, failsAfter: 510 * time.Millisecond},
+		"under half of short timeout": {timeout: 400 * time.Millisecond, failsAfter: 190 * time.Millisecond, wantLong: true},
+		"over half of short timeout":  {timeout: 400 * time.Millisecond, failsAfter: 210 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := scripted(cluster(), "proxy")
+			script := d.CheckScripts["proxy"]
+			script.Interval, script.Timeout, script.Fall = spec.Duration(2*time.Second), spec.Duration(tt.timeout), 1
+			d.CheckScripts["proxy"] = script
+
+			onBench(t, tracking(d, "proxy"), func(b bench) {
+				b.prober.slow("/proxy", tt.failsAfter)
+				b.pass(5 * time.Second)
+
+				// The service is late after two takeovers.
+				for range 2 {
+					b.runHook()
+					b.stopProxy()
+					b.pass(10 * time.Second)
+					b.prober.set("/proxy", nil)
+					b.pass(10 * time.Second)
+				}
+
+				b.runHook()
+				if got := b.InLongGrace("proxy"); got != tt.wantLong {
+					b.t.Errorf("long grace: %t, want %t", got, tt.wantLong)
+				}
 			})
 		})
 	}

@@ -1,11 +1,15 @@
 package system
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -82,5 +86,29 @@ func TestAnyUnweightedTrackerMakesAProgramAPossibleRoleCheck(t *testing.T) {
 
 	if got := slices.Sorted(slices.Values(possibleRoleChecks(d))); !slices.Equal(got, []string{"inline", "shared"}) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestSlowPredecessorCountsAsUnreadable(t *testing.T) {
+	var late spec.Snapshot
+	late.VRRPInstances = map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{"web": {}}
+	late.CheckScripts = map[string]spec.Object[spec.CheckScript, spec.CheckScriptState]{"proxy": {Status: spec.CheckScriptState{Late: true}}}
+
+	for respondsAfter, wantKnown := range map[time.Duration]bool{1900 * time.Millisecond: true, 2100 * time.Millisecond: false} {
+		synctest.Test(t, func(t *testing.T) {
+			h := TakeoverHooks{Others: func(ctx context.Context) serving.Cluster {
+				select {
+				case <-time.After(respondsAfter):
+					return serving.Cluster{"d2": &late}
+				case <-ctx.Done():
+					return serving.Cluster{"d2": nil}
+				}
+			}}
+
+			isLate, known := h.isLateOnPredecessor(t.Context(), "web", []string{"proxy"})
+			if isLate != wantKnown || known != wantKnown {
+				t.Errorf("response after %s: late %t and known %t, want both %t", respondsAfter, isLate, known, wantKnown)
+			}
+		})
 	}
 }
