@@ -63,6 +63,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 	}
 	t.Run("healthy with a lost packet", p.lostPacket)
 	t.Run("first servers", p.firstServers)
+	t.Run("slow first server", p.slowFirstServer)
 	t.Run("local_clients", p.localClients)
 	t.Run("drain_unsupported", p.drainUnsupported)
 	t.Run("reset_unsupported", p.resetUnsupported)
