@@ -117,6 +117,24 @@ func TestSequencesBreakNoRule(t *testing.T) {
 	}
 }
 
+// The seed and the earlier steps time the last failures so that the requests of d3 compete with the probes of d2.
+func TestTroubledPartnerDoesNotStarveTheProbes(t *testing.T) {
+	testmark.Long(t)
+	const text = "proxy-trio/servers/10: vrrp_instance.yield_on=service_network_superseded ~unknown:vrrp_instance.web.yield_on,0s ~unknown:vrrp_instance.web.yield_on,536ms; " +
+		"vrrp_instance.yield_on=service_network_superseded,small-weight; " +
+		"+proxy-dies:2,1.311s,53.864s +router-dies:1,9.458s,1m18.701s; " +
+		"+unreadable:3,6.732s,9.431s +receive-only:1,6.629s,24.071s; " +
+		"+router-dies:1,10.793s,387ms +mute:1,10.32s,853ms; " +
+		"+proxy-dies:3,8.862s,1m22.352s +unreadable:3,7.629s,20.569s; " +
+		"+shutdown:3,13.655s,3.916s +cannot-read:1,10.402s,55.103s +mute:1,138ms,3.559s; " +
+		"+send-only:2,9.26s,43.483s +receive-only:3,10.092s,22.987s; " +
+		"+mute:3,10.508s,21.907s +shutdown:3,6.062s,485ms"
+
+	if report, _ := simulate(t, 2027010685, model.Job{Sequence: parse(t, text)}); len(report.Violations) > 0 {
+		t.Errorf("violations: %v", report.Violations)
+	}
+}
+
 // expectNoViolation runs a sequence with the first seeds, and returns its known failures.
 func expectNoViolation(t *testing.T, text string, seeds uint64) (known []model.Violation) {
 	t.Helper()

@@ -1,7 +1,6 @@
 package reach
 
 import (
-	"context"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -60,27 +59,6 @@ func TestFailuresStayWithinTheBudget(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestTroubledPartnerDoesNotStarveTheRounds(t *testing.T) {
-	onPair(t, func(p *pair) { p.separateAPI = true }, func(t *testing.T, p *pair) {
-		p.a.sendOnly = true
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		go func() {
-			for ctx.Err() == nil {
-				_, _ = p.a.watcher.Neighborhood(ctx) // only its probes matter
-			}
-		}()
-
-		began := time.Now()
-		for p.a.network().Reason == "" && time.Since(began) < time.Minute {
-			p.pass(10 * time.Millisecond)
-		}
-		if took := time.Since(began); took > detectionTime {
-			t.Errorf("the holder has noticed its failure after %s", took)
-		}
-	})
 }
 
 func TestLastingSilenceLeavesRoomForTheKernel(t *testing.T) {
