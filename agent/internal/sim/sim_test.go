@@ -108,8 +108,30 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a held backup is released in time if the holder fails":        "proxy/servers/10: vrrp_instance.unicast_ttl=64 +disk-stall:2,10.199s,24.757s +unplug:1,10.711s,19.514s",
 		"connection sync survives a stall after the test write":        "master-master/group/10: ipvs_settings.connection_sync.port=8849 +disk-stall:2,10.105s,68.538s +crash:1,56.308s,9.393s",
 		"connection sync stays as it is on a full disk":                "master-master/group/10: ipvs_settings.connection_sync.port=8849 +wipe:1,10.461s,20s +disk-full:2,134ms,17.795s",
+		"a new VIP excuses no closed tunnel":                           "trio/group/10: new-vip virtual_server.health_check.require_vip=true,closed-tunnel",
+		"nor one that only some servers have got":                      "pair/servers/10: new-vip real_server.tunnel.port=6081",
+		"a new VIP hides no missing return route":                      "pair/group/10: new-vip virtual_server.forwarding_method=nat,no-return-route",
+		"a director that missed a new VIP waits for a handover":        "pair/group/10: new-vip @down:1",
 	} {
 		t.Run(name, func(t *testing.T) { expectNoViolation(t, text, 3) })
+	}
+}
+
+// The seed and the earlier steps time the last failures so that the requests of d3 compete with the probes of d2.
+func TestTroubledPartnerDoesNotStarveTheProbes(t *testing.T) {
+	testmark.Long(t)
+	const text = "proxy-trio/servers/10: vrrp_instance.yield_on=service_network_superseded ~unknown:vrrp_instance.web.yield_on,0s ~unknown:vrrp_instance.web.yield_on,536ms; " +
+		"vrrp_instance.yield_on=service_network_superseded,small-weight; " +
+		"+proxy-dies:2,1.311s,53.864s +router-dies:1,9.458s,1m18.701s; " +
+		"+unreadable:3,6.732s,9.431s +receive-only:1,6.629s,24.071s; " +
+		"+router-dies:1,10.793s,387ms +mute:1,10.32s,853ms; " +
+		"+proxy-dies:3,8.862s,1m22.352s +unreadable:3,7.629s,20.569s; " +
+		"+shutdown:3,13.655s,3.916s +cannot-read:1,10.402s,55.103s +mute:1,138ms,3.559s; " +
+		"+send-only:2,9.26s,43.483s +receive-only:3,10.092s,22.987s; " +
+		"+mute:3,10.508s,21.907s +shutdown:3,6.062s,485ms"
+
+	if report, _ := simulate(t, 2027010685, model.Job{Sequence: parse(t, text)}); len(report.Violations) > 0 {
+		t.Errorf("violations: %v", report.Violations)
 	}
 }
 
