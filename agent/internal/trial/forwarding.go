@@ -132,9 +132,15 @@ func (v *Verifier) tryPathApartFromVIP(ctx context.Context, c change) error {
 		return nil
 	}
 
-	// A server may accept the new path only for the new VIP. With nat, that probe passes unsent until the director holds the VIP.
 	planned := sample(c.to, c.name, rerouted)
 	translates := usesNAT(planned, c.name, is.AddressFamily())
+
+	// Former nat servers have never had the old VIP, so their silence for it proves nothing.
+	if usesNAT(sample(c.from, c.name, rerouted), c.name, is.AddressFamily()) && !translates {
+		return nil
+	}
+
+	// A server may accept the new path only for the new VIP. With nat, that probe passes unsent until the director holds the VIP.
 	if !translates && v.Unforwardable(ctx, planned) == nil {
 		return ctx.Err()
 	}

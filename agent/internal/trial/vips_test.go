@@ -100,6 +100,12 @@ func TestNewVIPExcusesNoBrokenPath(t *testing.T) {
 			dropsIf(func(p path, _ netip.AddrPort) bool { return p.vip == st.VIP(101) }),
 			write(st.Web(newVIP, tunnel), "blocked 1 2"),
 		},
+		"nat servers have neither VIP yet": {
+			hasNewVIP,
+			with(st.Web(nat)),
+			dropsIf(func(p path, _ netip.AddrPort) bool { return p.method != spec.NAT }),
+			write(st.Web(newVIP), "blocked 1 2"),
+		},
 		"the network hides all replies": {
 			hasNewVIP,
 			dropsIf(func(path, netip.AddrPort) bool { return true }),
