@@ -111,6 +111,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a new VIP excuses no closed tunnel":                           "trio/group/10: new-vip virtual_server.health_check.require_vip=true,closed-tunnel",
 		"nor one that only some servers have got":                      "pair/servers/10: new-vip real_server.tunnel.port=6081",
 		"a new VIP hides no missing return route":                      "pair/group/10: new-vip virtual_server.forwarding_method=nat,no-return-route",
+		"a director that is wiped during an apply gets its partners":   "pair/group/1: split-instance +wipe:1,11.632s,2.452s",
 		"a director that missed a new VIP waits for a handover":        "pair/group/10: new-vip @down:1",
 	} {
 		t.Run(name, func(t *testing.T) { expectNoViolation(t, text, 3) })

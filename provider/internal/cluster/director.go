@@ -27,6 +27,8 @@ type Director struct {
 	// Partners are the other directors, or nil if the provider defines no cluster. partnersSent ensures that they are sent once.
 	Partners     map[string]*Director
 	partnersSent longlock.Once
+	// knownPartners is nil until SetPartners has succeeded.
+	knownPartners atomic.Pointer[knownPartners]
 	// partnersCompared is set by the first call of PartnerDrift.
 	partnersCompared atomic.Bool
 	// introduced is set once IntroduceOthers has tried this director.

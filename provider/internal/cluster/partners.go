@@ -7,6 +7,8 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-log/tflog"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // A director reports the status of its partners, so it needs their endpoints. That list is in no Terraform state, and a plan
@@ -87,7 +89,34 @@ func (d *Director) sendPartners(ctx context.Context) {
 		}
 	}
 
+	d.knownPartners.Store(&knownPartners{wanted, s})
 	d.findTunnels(ctx, s, wanted)
+}
+
+// knownPartners is the list that a director has, with the last snapshot that may predate it.
+type knownPartners struct {
+	list   spec.Partners
+	before *spec.Snapshot
+}
+
+// RestorePartners repeats SetPartners for a director that has lost its state since, as by a reinstall during the apply.
+func (d *Director) RestorePartners(ctx context.Context) {
+	known := d.knownPartners.Load()
+	if known == nil || len(known.list) == 0 {
+		return
+	}
+
+	// Without a snapshot there is no sign of a loss.
+	s, err := d.FreshSnapshot(ctx)
+	if err != nil || s == known.before || len(s.Partners) > 0 {
+		return
+	}
+
+	if err := d.Client.SetPartners(ctx, known.list); err != nil {
+		d.partnersErr.Store(&err)
+		return
+	}
+	d.knownPartners.Store(&knownPartners{known.list, s})
 }
 
 // AddPartnerWarnings reports the directors that SetPartners has failed to give usable endpoints, once each.

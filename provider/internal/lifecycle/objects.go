@@ -113,6 +113,11 @@ func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key str
 
 	d.RecordWrite(k.id(key), object.Spec)
 	d.SetPartners(ctx)
+
+	// Only its partners keep a director from taking VIPs that it cannot serve.
+	if k.VIPs != nil {
+		d.RestorePartners(ctx)
+	}
 	return object, nil
 }
 
