@@ -84,6 +84,7 @@ func (a *Agent) assembleCommits() {
 
 	a.applier = apply.New(s)
 	s.Running = a.applier.Running
+	s.ReleasedLately = a.applier.ReleasedLately
 
 	s.Store.OnRecorded(func(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) {
 		a.applier.Committed(d, changes)
@@ -134,7 +135,6 @@ func (a *Agent) assembleBalancing() {
 		PrepareReset:    h.PrepareReset,
 		Expiring:        s.Expiring,
 		Barred:          func(name string) string { return s.Rules.Unfiltered(name) },
-		VIPIsGone:       a.applier.VIPIsGone,
 
 		Checks:  s.Checker,
 		Weights: s.Checker.Weight,

@@ -59,7 +59,7 @@ type vipOnLinks struct {
 
 func (n vipOnLinks) IsLocal(vip netip.Addr) bool { return n.foreign || n.agent.holds(vip.String()) }
 
-func TestRemovedServerStopsDrainingOnlyOnceItsVIPIsGone(t *testing.T) {
+func TestAddressIsReleasedOnlyByTheConfiguration(t *testing.T) {
 	t.Parallel()
 	deleteInstance := func(a *servingAgent) { a.request(http.MethodDelete, write{path: "vrrp-instances/web"}, unverified) }
 	moveInstance := func(a *servingAgent) {
@@ -67,25 +67,21 @@ func TestRemovedServerStopsDrainingOnlyOnceItsVIPIsGone(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		before, during  func(*servingAgent)
-		foreign, drains bool
+		change            func(*servingAgent)
+		after             time.Duration
+		foreign, released bool
 	}{
-		"the instance is deleted first":     {before: deleteInstance},
-		"the instance is deleted meanwhile": {during: deleteInstance},
-		"the instance gets another VIP":     {during: moveInstance},
+		"the instance is deleted":       {change: deleteInstance, after: 5 * time.Second, released: true},
+		"the instance gets another VIP": {change: moveInstance, after: 5 * time.Second, released: true},
 
-		"the VIP stays":               {drains: true},
-		"another program has the VIP": {before: deleteInstance, foreign: true, drains: true},
-		"the instance is replaced": {drains: true, during: func(a *servingAgent) {
+		"the VIP has just been given up": {change: deleteInstance, after: 4 * time.Second},
+		"the VIP was given up long ago":  {change: deleteInstance, after: 15 * time.Minute},
+		"another program has the VIP":    {change: deleteInstance, after: time.Minute, foreign: true},
+		"the instance is replaced": {after: time.Minute, change: func(a *servingAgent) {
 			deleteInstance(a)
-			time.Sleep(4 * time.Second)
 			a.request(http.MethodPut, putInstance(), unverified)
 		}},
-		"the VIP was given up long ago": {drains: true, before: func(a *servingAgent) {
-			deleteInstance(a)
-			time.Sleep(15 * time.Minute)
-		}},
-		"the instance leaves the active role": {drains: true, during: func(a *servingAgent) {
+		"the instance leaves the active role": {after: time.Minute, change: func(a *servingAgent) {
 			a.links.SetFailure("eth0", "no carrier")
 			a.await("the VIP has left", func() bool { return !a.holds(initialVIP) })
 		}},
@@ -94,22 +90,13 @@ func TestRemovedServerStopsDrainingOnlyOnceItsVIPIsGone(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				a := startAgent(t, store.InMemory(), func(a *servingAgent, h *host.Host) { h.Network = vipOnLinks{h.Network, a, test.foreign} })
-				a.accepts(putInstance(), putService(), putServer(oldA), putServer(oldB))
+				a.accepts(putInstance(), putService(), putServer(oldA))
 				a.await("the instance is active", func() bool { return a.holds(initialVIP) })
-				a.awaitServing(oldA, oldB)
-				a.setConnections(oldB, 1)
 
-				if test.before != nil {
-					test.before(a)
-				}
-				a.request(http.MethodDelete, deleteServer(oldB), unverified)
-				if test.during != nil {
-					test.during(a)
-				}
-
-				time.Sleep(7 * time.Second)
-				if drains := strings.Contains(a.table.String(), oldB.String()); drains != test.drains {
-					t.Errorf("the server drains: %t, want %t", drains, test.drains)
+				test.change(a)
+				time.Sleep(test.after)
+				if got := a.Status(t.Context()).VirtualServers["web"].AddressReleased; got != test.released {
+					t.Errorf("released is %t", got)
 				}
 			})
 		})

@@ -97,3 +97,46 @@ func TestServerInMaintenanceNeedsNoChange(t *testing.T) {
 		t.Error("the server is gone, and still rests")
 	}
 }
+
+func TestDestroyEndsADrainOnlyIfNoDirectorHasTheVIP(t *testing.T) {
+	t.Parallel()
+	var (
+		present  = spec.VirtualServerState{}
+		missing  = spec.VirtualServerState{AddressMissing: true}
+		released = spec.VirtualServerState{AddressMissing: true, AddressReleased: true}
+	)
+	for name, test := range map[string]struct {
+		d1, d2 spec.VirtualServerState
+		ends   bool
+	}{
+		"the VIP is destroyed":           {released, missing, true},
+		"the other director has the VIP": {released, present, false},
+		"keepalived is in a failover":    {missing, missing, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			directors := newDirectors(t, "d1", "d2")
+			w := terraformWorkspace(t, "", providerBlock(directors))
+			config := strings.Replace(serviceWithServer, `virtual_server =`, "timeouts = { delete = \"4s\" }\nvirtual_server =", 1)
+			w.write(t, "main.tf", config)
+			w.must(t, "apply", "-auto-approve")
+
+			for name, state := range map[string]spec.VirtualServerState{"d1": test.d1, "d2": test.d2} {
+				directors[name].busy.Store(true)
+				directors[name].report(func(s *spec.Status) {
+					if web, exists := s.VirtualServers["web"]; exists {
+						web.AddressMissing, web.AddressReleased = state.AddressMissing, state.AddressReleased
+						s.VirtualServers["web"] = web
+					}
+				})
+			}
+
+			output, code := w.terraform(t, "destroy", "-auto-approve")
+			for name, d := range directors {
+				if ended := d.store.Desired().Drains.Count() == 0; ended != test.ends || (code == 0) != test.ends {
+					t.Errorf("the drain on %s has ended: %t, and the destroy exits with %d:\n%s", name, ended, code, output)
+				}
+			}
+		})
+	}
+}

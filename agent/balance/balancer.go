@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -71,8 +70,6 @@ type Config struct {
 	Expiring func(remove func())
 	// Barred returns why a virtual server must stay out of the table, or "". It may be nil.
 	Barred func(name string) string
-	// VIPIsGone reports whether the connections to an address can never reach this director again. It may be nil.
-	VIPIsGone func(netip.Addr) bool
 	// Health is used if Checks is nil.
 	//
 	// Deprecated: Use Checks.
@@ -100,7 +97,6 @@ type Balancer struct {
 	prepareReset       func([]ipvs.Op) func()
 	expiring           func(remove func())
 	barred             func(name string) string
-	vipIsGone          func(netip.Addr) bool
 	places             places
 
 	// passing is a semaphore that is held during a pass. It guards the fields below.
@@ -178,7 +174,6 @@ func New(c Config) *Balancer {
 		prepareReset:       c.PrepareReset,
 		expiring:           c.Expiring,
 		barred:             c.Barred,
-		vipIsGone:          c.VIPIsGone,
 		places:             places{disk: c.Places},
 
 		passing:  make(chan struct{}, 1),

@@ -2,7 +2,6 @@ package balance
 
 import (
 	"maps"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -83,23 +82,6 @@ func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spe
 	}
 
 	return next
-}
-
-// endDeadDrains ends the drains of services whose VIP is gone. The director never sees those connections close.
-func (s states) endDeadDrains(desired spec.Desired, vipIsGone func(netip.Addr) bool) {
-	if vipIsGone == nil {
-		return
-	}
-
-	for name, drains := range s.drains {
-		if !vipIsGone(desired.VirtualServers[name].Address) {
-			continue
-		}
-		for address, drain := range drains {
-			drain.ended = true
-			drains[address] = drain
-		}
-	}
 }
 
 // deadline converts a drain's deadline to this process's monotonic clock. The stored deadline is wall time, and a backward

@@ -276,7 +276,6 @@ func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	desired = b.withScriptWeights(desired, last.table)
 	states := last.states.next(desired, b.health, reading{table: last.table, stats: last.stats, at: now})
 	states.markFull(desired, b.full)
-	states.endDeadDrains(desired, b.vipIsGone)
 
 	table := Compute(desired, states)
 	b.places.fill(table)

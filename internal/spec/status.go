@@ -108,8 +108,8 @@ type IPVSStatus struct {
 	Reason    string `json:"reason,omitempty" doc:"why it is not available, and what to load"`
 	// ForeignServices are never touched.
 	ForeignServices []string `json:"foreign_services,omitempty" doc:"services in the kernel's table that this agent does not manage, such as tcp/192.0.2.200:80"`
-	// UnmanagedServices are likely mistakes. Services on other addresses are not, because kube-proxy may use any VIP.
-	UnmanagedServices []string `json:"unmanaged_services,omitempty" doc:"the foreign services on the address of a virtual server; empty while keepalived may manage them"`
+	// UnmanagedServices are likely mistakes. Services on other addresses are not, because a host may have a second balancer.
+	UnmanagedServices []string `json:"unmanaged_services,omitempty" doc:"the foreign services on the address of a virtual server; empty while keepalived or kube-proxy may manage them"`
 }
 
 // InstanceState is a state of a VRRP instance: RFC 9568's three, and fault.
@@ -189,17 +189,18 @@ type VRRPInstanceStatus struct {
 
 // VirtualServerState is the state of a service: up while its servers that are up reach its quorum.
 type VirtualServerState struct {
-	State          string `json:"state" enum:"up,down,degraded," doc:"degraded: the kernel does not match the desired state, reason explains why, and the agent retries; empty in a dry run of a create"`
-	Reason         string `json:"reason,omitempty" doc:"why it is degraded"`
-	LiveWeight     int    `json:"live_weight" doc:"sum of the weights of the servers that are up, which the quorum is measured against"`
-	SorryServer    bool   `json:"sorry_server,omitzero" doc:"the sorry server gets the traffic instead of the real servers"`
-	FailingOpen    bool   `json:"failing_open,omitzero" doc:"too few servers pass their health checks, so failing servers get traffic too"`
-	BackupsActive  bool   `json:"backups_active,omitzero" doc:"the primary servers are below quorum, so backup servers get traffic"`
-	Standby        string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
-	AddressMissing bool   `json:"address_missing,omitzero" doc:"no VRRP instance or anycast address has the VIP, and nothing else has put it on this host"`
-	NoRoute        string `json:"no_route,omitempty" doc:"why IPVS has no route to any of the healthy real servers"`
-	NotForwarded   string `json:"not_forwarded,omitempty" doc:"why this director does not forward the traffic: its firewall drops it, or source NAT or additional ports do not work"`
-	Path           Answer `json:"path,omitzero" doc:"on the director that has the VIP: whether another director can connect to the service"`
+	State           string `json:"state" enum:"up,down,degraded," doc:"degraded: the kernel does not match the desired state, reason explains why, and the agent retries; empty in a dry run of a create"`
+	Reason          string `json:"reason,omitempty" doc:"why it is degraded"`
+	LiveWeight      int    `json:"live_weight" doc:"sum of the weights of the servers that are up, which the quorum is measured against"`
+	SorryServer     bool   `json:"sorry_server,omitzero" doc:"the sorry server gets the traffic instead of the real servers"`
+	FailingOpen     bool   `json:"failing_open,omitzero" doc:"too few servers pass their health checks, so failing servers get traffic too"`
+	BackupsActive   bool   `json:"backups_active,omitzero" doc:"the primary servers are below quorum, so backup servers get traffic"`
+	Standby         string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
+	AddressMissing  bool   `json:"address_missing,omitzero" doc:"no VRRP instance or anycast address has the VIP, and nothing else has put it on this host"`
+	AddressReleased bool   `json:"address_released,omitzero" doc:"the address is missing because the configuration gave it up between 5 s and 15 minutes ago, and no keepalived runs that could take it"`
+	NoRoute         string `json:"no_route,omitempty" doc:"why IPVS has no route to any of the healthy real servers"`
+	NotForwarded    string `json:"not_forwarded,omitempty" doc:"why this director does not forward the traffic: its firewall drops it, or source NAT or additional ports do not work"`
+	Path            Answer `json:"path,omitzero" doc:"on the director that has the VIP: whether another director can connect to the service"`
 	// Unanswered is only for reports. Elections and applies must not depend on it.
 	Unanswered string `json:"unanswered,omitempty" doc:"on the director that has the VIP: why clients arrive, but no real server responds to them"`
 

@@ -49,7 +49,7 @@ func (g *Guard) current() (sighting, error) {
 	return g.seen, g.err
 }
 
-// MayRun reports whether keepalived runs on this host, or the agent cannot tell.
+// MayRun reports whether keepalived runs on this host, or the processes cannot be listed.
 func (g *Guard) MayRun() bool {
 	_, err := g.current()
 	return !errors.Is(err, ErrNotRunning)

@@ -87,7 +87,7 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 
 	// Wait for connections that drain.
 	leaving := selectDirectors(targets, func(d *cluster.Director) bool { return removed[d.Name].Err == nil })
-	maps.Copy(failed, r.awaitGone(ctx, m, leaving, limit))
+	maps.Copy(failed, r.awaitGone(ctx, draining{key: m.Key(), owner: o, directors: targets, limit: limit}, leaving))
 	r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Delete", failed)
 }
 

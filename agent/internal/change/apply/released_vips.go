@@ -12,21 +12,13 @@ import (
 const (
 	// releaseSettles leaves an apply the time to put a VIP into another object.
 	releaseSettles = 5 * time.Second
-	// releaseMemory is the default timeout of an idle IPVS connection. Any connection after that is a new one, so another
-	// program has taken over the VIP.
+	// releaseMemory covers a destroy that is run again. Later, another program may manage the VIP, and be in a failover.
 	releaseMemory = 15 * time.Minute
 )
 
-// VIPIsGone reports whether clients can no longer reach this director on an address, because the configuration has given it up.
-// A failover never has that effect: the VIP stays in the configuration, and may return.
-func (a *Applier) VIPIsGone(vip netip.Addr) bool {
-	if !a.released.isSettled(vip, time.Now()) {
-		return false
-	}
-
-	// keepalived may take the VIP at any moment, with the connections that were synchronized to this director.
-	return !a.sys.Host.IsLocal(vip) && !a.sys.Host.Keepalived.MayRun()
-}
+// ReleasedLately reports whether the configuration has given up a VIP, and nothing has brought it back at once. A failover
+// never has that effect, because the VIP stays in the configuration.
+func (a *Applier) ReleasedLately(vip netip.Addr) bool { return a.released.isSettled(vip, time.Now()) }
 
 // releasedVIPs records when addresses have left the running state. A restart forgets them. The zero value is ready to use.
 type releasedVIPs struct {
@@ -43,10 +35,12 @@ func (r *releasedVIPs) update(before, after spec.Desired, now time.Time) {
 		r.at = map[netip.Addr]time.Time{}
 	}
 
-	for vip := range had {
-		r.at[vip] = now
-	}
 	maps.DeleteFunc(r.at, func(vip netip.Addr, at time.Time) bool { return has[vip] || now.Sub(at) >= releaseMemory })
+	for vip := range had {
+		if !has[vip] {
+			r.at[vip] = now
+		}
+	}
 }
 
 func (r *releasedVIPs) isSettled(vip netip.Addr, now time.Time) bool {

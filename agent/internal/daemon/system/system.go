@@ -4,6 +4,7 @@ package system
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -61,6 +62,8 @@ type System struct {
 	Listeners *listener.Set
 	// Running returns the state that the components implement. It differs from the stored one during a staged change.
 	Running func() spec.Desired
+	// ReleasedLately reports whether a VIP has left that state a short while ago.
+	ReleasedLately func(netip.Addr) bool
 
 	Checker   *check.Checker
 	Balancer  *balance.Balancer
