@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // setWeightByHand changes the kernel's table, and waits for the next comparison.
@@ -80,6 +83,29 @@ func TestOnlyAForeignServiceOnTheAddressOfAVirtualServerIsUnmanaged(t *testing.T
 
 		got := a.Status(t.Context()).IPVS
 		if !slices.Equal(got.UnmanagedServices, []string{"tcp/" + initialVIP + ":8080"}) || len(got.ForeignServices) != 3 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+type withKubeProxy struct{ host.Network }
+
+func (withKubeProxy) Interfaces() (map[string]spec.NetworkInterface, error) {
+	return map[string]spec.NetworkInterface{"kube-ipvs0": {}}, nil
+}
+
+func TestServicesOfKubeProxyAreNotUnmanaged(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := startAgent(t, store.InMemory(), func(_ *servingAgent, h *host.Host) { h.Network = withKubeProxy{h.Network} })
+		a.accepts(putService())
+		a.table.Edit(func(table ipvs.Table) {
+			nodePort := ipvs.AddressKey(ipvs.TCP, netip.MustParseAddrPort(initialVIP+":30080"))
+			table[nodePort] = ipvs.Service{Options: ipvs.Options{Scheduler: "rr"}}
+		})
+		time.Sleep(2 * drift.DefaultResyncInterval)
+
+		if got := a.Status(t.Context()).IPVS; len(got.UnmanagedServices) != 0 || len(got.ForeignServices) != 1 {
 			t.Errorf("got %+v", got)
 		}
 	})

@@ -1,6 +1,7 @@
 package drift
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -16,6 +17,8 @@ type Watch struct {
 	// Message is logged for each change.
 	Message string
 	Publish func(...spec.Event)
+	// Repair is the kind of the agent's own repairs. It defaults to spec.RepairReverted.
+	Repair spec.RepairKind
 
 	left []spec.Drift // drift that remained after the last pass
 	open []reported   // drift that is not yet repaired
@@ -27,12 +30,12 @@ type reported struct {
 	policy Policy
 }
 
-// repair is empty under the policy Report, because plans show such drift until an apply or another program repairs it.
-func (r reported) repair() spec.RepairKind {
+// repairOf is empty under the policy Report, because plans show such drift until an apply or another program repairs it.
+func (w *Watch) repairOf(r reported) spec.RepairKind {
 	if r.policy == Report {
 		return ""
 	}
-	return spec.RepairReverted
+	return cmp.Or(w.Repair, spec.RepairReverted)
 }
 
 // Notice reports new drift. fromApplied and fromDesired are the kernel's differences from the last applied state and from
@@ -75,7 +78,7 @@ func (w *Watch) Passed(examined func(spec.Drift) bool, left []spec.Drift, repair
 	w.open = slices.DeleteFunc(w.open, func(d reported) bool {
 		gone := !slices.ContainsFunc(w.left, func(other spec.Drift) bool { return place(other) == place(d.Drift) })
 		if gone && repaired(d.Drift) {
-			w.Publish(d.RepairEvent(d.repair()))
+			w.Publish(d.RepairEvent(w.repairOf(d)))
 		}
 		return gone
 	})

@@ -284,7 +284,7 @@ func TestEngine_RestoredRouteIsPublishedButNotOneThatItAdds(t *testing.T) {
 		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
 		v := instance(150)
 		for _, network := range []string{"198.51.100.0/24", "203.0.113.0/24"} {
-			v.VirtualRoutes = append(slices.Clip(v.VirtualRoutes), spec.VirtualRoute{Destination: netip.MustParsePrefix(network)})
+			v.VirtualRoutes = append(slices.Clip(v.VirtualRoutes), spec.VirtualRoute{Destination: netip.MustParsePrefix(network), Table: 100})
 			d.set(web(v))
 			eventually(t, "it has the routes", func() bool { return len(d.machine.Routes()) == len(v.Routes()) })
 		}
@@ -294,7 +294,7 @@ func TestEngine_RestoredRouteIsPublishedButNotOneThatItAdds(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 
-		const route = "198.51.100.0/24 on eth0"
+		const route = "198.51.100.0/24 on eth0 table 100"
 		want := []spec.Event{{Type: spec.EventDriftRepaired, Kind: spec.KindVRRPInstance, Name: "web",
 			Drift: &spec.DriftEvent{Field: "virtual_routes", Actual: "without " + route, Want: route, Repair: spec.RepairRestored}}}
 		if diff := cmp.Diff(want, d.events.of(spec.EventDriftRepaired)); diff != "" {

@@ -3,6 +3,7 @@ package vrrp
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -74,10 +75,10 @@ func (a *addressReconciler) ensureRule(r spec.VirtualRule) (written bool, err er
 func (r *virtualRouter) restoredRouting(restored routing) {
 	var routes, rules []string
 	for _, route := range restored.routes {
-		routes = append(routes, route.Describe())
+		routes = append(routes, describeRoute(route))
 	}
 	for _, rule := range restored.rules {
-		rules = append(rules, fmt.Sprintf("priority %d to table %d", rule.Priority, rule.Table))
+		rules = append(rules, describeRule(rule))
 	}
 
 	r.reportRestored("virtual_routes", routes)
@@ -98,4 +99,23 @@ func (r *virtualRouter) reportRestored(field string, items []string) {
 		r.publish(events...)
 	}
 	r.log().Warn("restored missing virtual routes or rules", "field", field, "want", spec.FirstFew(items))
+}
+
+// describeRoute includes everything by which the kernel tells two routes apart.
+func describeRoute(r spec.VirtualRoute) string {
+	return r.Describe() + option("table", r.Table) + option("metric", r.Metric)
+}
+
+// describeRule uses the keywords of ip rule.
+func describeRule(r spec.VirtualRule) string {
+	return string(r.Family) + option("priority", r.Priority) + option("from", r.From) + option("to", r.To) +
+		option("fwmark", r.FirewallMark) + option("iif", r.InputInterface) + option("oif", r.OutputInterface) + option("table", r.Table)
+}
+
+func option[T int | string | netip.Prefix](keyword string, value T) string {
+	var unset T
+	if value == unset {
+		return ""
+	}
+	return fmt.Sprintf(" %s %v", keyword, value)
 }

@@ -29,7 +29,7 @@ type RepairKind string
 const (
 	// RepairReverted undoes a change that another program has made on purpose.
 	RepairReverted RepairKind = "reverted"
-	// RepairRestored adds a VIP, route or rule again. A network manager removes those whenever it restarts.
+	// RepairRestored adds a VIP, a route or rules again, which a restart of the network or the firewall removes.
 	RepairRestored RepairKind = "restored"
 )
 

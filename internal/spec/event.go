@@ -111,7 +111,7 @@ type DriftEvent struct {
 	Field  string     `json:"field"`
 	Actual string     `json:"actual" doc:"the value that another program set"`
 	Want   string     `json:"want"`
-	Repair RepairKind `json:"repair,omitempty" enum:"reverted,restored" doc:"in drift_repaired, if the agent did it by itself: restored for a missing VIP, route or rule, otherwise reverted"`
+	Repair RepairKind `json:"repair,omitempty" enum:"reverted,restored" doc:"in drift_repaired, if the agent did it by itself: restored for a missing VIP, route, policy rule or nftables rule, otherwise reverted"`
 }
 
 // Event returns an event of that type about the difference.

@@ -50,6 +50,9 @@ func (r *Reporter) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, 
 	}
 }
 
+// kubeProxyInterface exists where kube-proxy runs in IPVS mode, which puts its node ports on every address of the host.
+const kubeProxyInterface = "kube-ipvs0"
+
 // director returns the status without virtual servers.
 func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table spec.IPVSStatus, drift []spec.Drift) spec.Status {
 	stored := r.Store.Desired()
@@ -71,9 +74,6 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 		Drift:         slices.Concat(drift, settingsDrift, r.Rules.Drift(), repairedLately(r.Events)),
 		RevertedDrift: r.Reverted.Recent(time.Now()),
 	}
-	if r.Host.Keepalived.MayManage(table.UnmanagedServices) {
-		status.IPVS.UnmanagedServices = nil
-	}
 	status.BGPPeers, status.AnycastAddresses = r.Announcer.Status()
 	if missed := stored.MissedChanges(); len(missed) > 0 {
 		status.MissedChanges = missed
@@ -85,6 +85,13 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 
 	interfaces, err := r.Host.Interfaces() // /v1/status logs the error
 	status.Addresses = stored.OwnAddresses(interfaces)
+
+	// These programs have their reasons for services on the same addresses.
+	_, hasKubeProxy := interfaces[kubeProxyInterface]
+	if hasKubeProxy || r.Host.Keepalived.MayManage(table.UnmanagedServices) {
+		status.IPVS.UnmanagedServices = nil
+	}
+
 	warnings := r.Warnings(Operator)
 	if err == nil && r.Host.Netfilter {
 		status.Facts.Interfaces = interfaces

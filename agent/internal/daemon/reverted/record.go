@@ -14,6 +14,8 @@ import (
 const (
 	// retention is a day and a margin, so that a nightly job that starts late misses nothing.
 	retention = 26 * time.Hour
+	// burst joins the restorations of one command. netplan apply, for example, removes a VIP twice.
+	burst = 2 * time.Second
 	// capacity bounds the memory if another program keeps changing a large table.
 	capacity = 1000
 	// maxListed bounds the size of the status, which the other directors poll.
@@ -51,7 +53,7 @@ func (r *Record) add(d spec.Drift, repair spec.RepairKind) {
 
 	latest := entry{spec.RevertedDrift{Drift: d, Count: 1, First: d.Repaired}, repair}
 	if i := slices.IndexFunc(r.entries, func(e entry) bool { return e.Repeats(d) }); i >= 0 {
-		latest.Count, latest.First = r.entries[i].Count+1, r.entries[i].First
+		latest = r.entries[i].followedBy(latest)
 		r.entries = slices.Delete(r.entries, i, i+1)
 	}
 
@@ -63,7 +65,21 @@ func (r *Record) add(d spec.Drift, repair spec.RepairKind) {
 	r.entries = append(r.entries, latest)
 }
 
-// isRoutine reports whether a restart of the network manager explains an entry.
+// followedBy returns the entry after another repair of the same difference.
+func (e entry) followedBy(next entry) entry {
+	switch {
+	case e.repair == spec.RepairRestored && next.Repaired.Sub(e.Repaired) < burst:
+		return e
+	case e.isRoutine() && next.Repaired.Sub(e.First) >= retention:
+		// A daily restart of the network must not add up.
+		return next
+	}
+
+	next.Count, next.First = e.Count+1, e.First
+	return next
+}
+
+// isRoutine reports whether a restart of the network or the firewall explains an entry.
 func (e entry) isRoutine() bool { return e.repair == spec.RepairRestored && !e.Recurs() }
 
 func (r *Record) expire(now time.Time) {

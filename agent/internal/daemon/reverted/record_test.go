@@ -33,7 +33,7 @@ func TestRecent(t *testing.T) {
 	const (
 		once      = "real server web/192.0.2.21:80: weight was 0, want 1 (once, at 2026-01-02 03:00:00 UTC)"
 		recurring = "VRRP instance web: virtual_addresses was none, want 192.0.2.100/24 " +
-			"(3 times since 2026-01-02 03:00:00 UTC, last at 2026-01-02 03:00:00 UTC)"
+			"(3 times since 2026-01-02 03:00:00 UTC, last at 2026-01-02 03:02:00 UTC)"
 	)
 	byApply := weight("web", "0", 0)
 	byApply.Drift.Repair = ""
@@ -47,11 +47,14 @@ func TestRecent(t *testing.T) {
 		"a repair is forgotten":                        {[]spec.Event{weight("web", "0", 0)}, retention, nil},
 		"a repair that the policy left to an apply":    {[]spec.Event{byApply}, 0, nil},
 		"two restarts of the network":                  {[]spec.Event{vip("web", 0), vip("web", time.Hour)}, time.Hour, nil},
-		"a restart of the network every other day": {
-			[]spec.Event{vip("web", 0), vip("web", 48*time.Hour), vip("web", 96*time.Hour)}, 96 * time.Hour, nil,
+		"a daily restart of the network": {
+			[]spec.Event{vip("web", 0), vip("web", 24*time.Hour), vip("web", 48*time.Hour), vip("web", 72*time.Hour)}, 72 * time.Hour, nil,
+		},
+		"two commands that each remove a VIP twice": {
+			[]spec.Event{vip("web", 0), vip("web", time.Second), vip("web", time.Hour), vip("web", time.Hour+time.Second)}, 2 * time.Hour, nil,
 		},
 		"what recurs comes first": {
-			[]spec.Event{vip("web", 0), vip("web", 0), vip("web", 0), weight("web", "0", 0)}, 0, []string{recurring, once},
+			[]spec.Event{vip("web", 0), vip("web", time.Minute), vip("web", 2*time.Minute), weight("web", "0", 0)}, time.Hour, []string{recurring, once},
 		},
 		"the last value is shown": {[]spec.Event{weight("web", "0", 0), weight("web", "9", time.Hour)}, time.Hour, []string{
 			"real server web/192.0.2.21:80: weight was 9, want 1 (2 times since 2026-01-02 03:00:00 UTC, last at 2026-01-02 04:00:00 UTC)",
@@ -70,6 +73,18 @@ func TestRecent(t *testing.T) {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestEndlessBurstRecurs(t *testing.T) {
+	t.Parallel()
+	var r Record
+	for after := time.Duration(0); after <= 2*burst; after += burst / 4 {
+		r.Note(vip("web", after))
+	}
+
+	if got := r.Recent(start.Add(time.Minute)); got.LastRecurrence().IsZero() {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -97,6 +97,7 @@ func New(c Config) *Reconciler {
 		Log:      c.Log,
 		Publish:  c.Publish,
 		Message:  "another program changed the nftables rules of a virtual server",
+		Repair:   spec.RepairRestored,
 	}
 
 	for _, f := range families {
