@@ -64,6 +64,10 @@ release-sample: patched-go needed terraform tofu $(TOOLS)/goreleaser ## build an
 	    >bin/release.log 2>&1 || { cat bin/release.log >&2; exit 1; }; \
 	  $(CHECK_RELEASE) -provider "$${os}_$$arch" -agent "$${os}_$$arch" -images $(SNAPSHOT_IMAGES) -sbom=false bin/release
 
+.PHONY: record-release
+record-release: ## name the committed sources, so that every copy of them builds with that version; RELEASE=1.3.0
+	@internal/tools/source-version record '$(RELEASE)'
+
 .PHONY: vulncheck
 vulncheck: ## look for published vulnerabilities in the code that the binaries call; needs Go's online database
 	@$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 . ./agent/cmd/lvs-agent
