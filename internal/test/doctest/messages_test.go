@@ -79,7 +79,7 @@ func removedCode(t *testing.T) string {
 		testmark.Unavailable(t, "the Git history")
 	}
 
-	start := strings.TrimSpace(git(t, "rev-list", "-1", "HEAD", "--", "internal/tools/next-version", "internal/tools/last-release"))
+	start := strings.TrimSpace(git(t, "rev-list", "-1", "HEAD", "--", "internal/tools/next-version"))
 	patches := git(t, "log", "-U0", "--no-color", "--no-prefix", "--format=", start+"..") + git(t, "diff-index", "-U0", "--no-prefix", "HEAD")
 
 	var removed strings.Builder
