@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -138,11 +139,24 @@ func (f facts) activeWithNewVIPs(instance string) (found []rules.Member) {
 
 		other := s.VRRPInstances[instance]
 		sameResource := owner != "" && owner == s.OwnershipOf(spec.KindVRRPInstance, instance).Owner
-		if sameResource && other.Status.State == spec.InstanceActive && f.cluster().Missed(director) == nil {
+		isCurrentHolder := other.Status.State == spec.InstanceActive && f.cluster().Missed(director) == nil
+
+		// A VIP that a stage keeps in service still needs a backup.
+		if sameResource && isCurrentHolder && !stagesAnyOf(s, f.own.VRRPInstances[instance].Spec.VIPs()) {
 			found = append(found, rules.Member{Director: s, Object: other})
 		}
 	}
 	return found
+}
+
+// stagesAnyOf reports whether a director serves the previous configuration of a virtual server on one of the VIPs.
+func stagesAnyOf(s *spec.Snapshot, vips []netip.Addr) bool {
+	for _, service := range s.VirtualServers {
+		if staged, err := netip.ParseAddr(service.Status.StagedAddress); err == nil && slices.Contains(vips, staged) {
+			return true
+		}
+	}
+	return false
 }
 
 func (f facts) activeElsewhere(instance string) []rules.Member {

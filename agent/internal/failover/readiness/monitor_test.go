@@ -81,8 +81,9 @@ func TestStaleDirectorLeavesItsFormerVIPsAlone(t *testing.T) {
 		owner, otherOwner string
 		other             spec.InstanceState
 		stale, otherStale bool
-		held              bool
+		staged, held      bool
 	}{
+		"a stage keeps the former VIP":         {owner: "a", otherOwner: "a", other: spec.InstanceActive, stale: true, staged: true},
 		"the resource is active with new VIPs": {owner: "a", otherOwner: "a", other: spec.InstanceActive, stale: true, held: true},
 		"it is in fault there":                 {owner: "a", otherOwner: "a", other: spec.InstanceFault, stale: true},
 		"no change was missed":                 {owner: "a", otherOwner: "a", other: spec.InstanceActive},
@@ -97,6 +98,11 @@ func TestStaleDirectorLeavesItsFormerVIPsAlone(t *testing.T) {
 		})
 		for s, owner := range map[*spec.Snapshot]string{own: c.owner, other: c.otherOwner} {
 			s.Ownerships = spec.OwnershipReports{spec.OwnershipKey(spec.KindVRRPInstance, "web"): {"": {Ownership: spec.Ownership{Owner: owner}}}}
+		}
+		if c.staged {
+			var service spec.VirtualServerSnapshot
+			service.Status.StagedAddress = own.VRRPInstances["web"].Spec.VIPs()[0].String()
+			other.VirtualServers = map[string]spec.VirtualServerSnapshot{"web": service}
 		}
 		if c.stale {
 			other.MissedChanges = missedUpdate("d1", own)
