@@ -59,9 +59,12 @@ type noNetwork struct{}
 func (noNetwork) Interfaces() (map[string]spec.NetworkInterface, error)   { return nil, nil }
 func (noNetwork) IsLocal(netip.Addr) bool                                 { return true }
 func (noNetwork) RouteProblem(netip.Addr, bool) link.RouteProblem         { return link.RouteProblem{} }
-func (noNetwork) Unforwardable(context.Context, spec.Desired, bool) error { return nil }
 func (noNetwork) IgnoredVIPs(context.Context, spec.Desired) spec.Warnings { return nil }
 func (noNetwork) AddressConflict(context.Context, spec.Desired) error     { return nil }
+
+func (noNetwork) Unforwardable(context.Context, spec.Desired, bool, ...netip.Addr) error {
+	return nil
+}
 
 func (noNetwork) Unanswered(context.Context, spec.Desired, []netip.Addr) map[netip.AddrPort]spec.Warning {
 	return nil

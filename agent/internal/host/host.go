@@ -129,7 +129,8 @@ type Network interface {
 	// RouteProblem returns why IPVS cannot send to a real server.
 	RouteProblem(server netip.Addr, direct bool) link.RouteProblem
 	// Unforwardable, Unanswered, IgnoredVIPs and AddressConflict probe the network. Package doctor describes them.
-	Unforwardable(ctx context.Context, d spec.Desired, translating bool) error
+	// Unforwardable does not take the addresses in notClients for clients.
+	Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error
 	Unanswered(ctx context.Context, d spec.Desired, clients []netip.Addr) map[netip.AddrPort]spec.Warning
 	IgnoredVIPs(context.Context, spec.Desired) spec.Warnings
 	AddressConflict(context.Context, spec.Desired) error

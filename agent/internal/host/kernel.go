@@ -184,8 +184,9 @@ func (n kernelNetwork) RouteProblem(server netip.Addr, direct bool) link.RoutePr
 	return n.routes.Problem(server, direct)
 }
 
-func (kernelNetwork) Unforwardable(ctx context.Context, d spec.Desired, translating bool) error {
-	return doctor.Unforwardable(ctx, withInterfaces(doctor.Director{Desired: d, Translating: translating}))
+func (kernelNetwork) Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error {
+	partners := func(context.Context) ([]*spec.Snapshot, error) { return []*spec.Snapshot{{Addresses: notClients}}, nil }
+	return doctor.Unforwardable(ctx, withInterfaces(doctor.Director{Desired: d, Translating: translating, Partners: partners}))
 }
 
 func (kernelNetwork) Unanswered(ctx context.Context, d spec.Desired, clients []netip.Addr) map[netip.AddrPort]spec.Warning {

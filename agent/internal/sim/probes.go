@@ -149,7 +149,7 @@ func (h vipProber) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath)
 }
 
 // Unforwardable fails if every server could be probed, and none responded.
-func (h *host) Unforwardable(ctx context.Context, d spec.Desired, _ bool) (err error) {
+func (h *host) Unforwardable(ctx context.Context, d spec.Desired, _ bool, _ ...netip.Addr) (err error) {
 	for key, server := range d.RealServers.All() {
 		service := d.VirtualServers[key.VirtualServer]
 		method := server.Method(&service)

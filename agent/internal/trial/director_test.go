@@ -48,6 +48,7 @@ func newDirector(changes ...spec.Change) *director {
 		Dropped:         func(spec.Desired, string) string { return "" },
 		IsLocal:         func(a netip.Addr) bool { return a == st.VIP(11) },
 	}
+	d.UnforwardableForClients = func(ctx context.Context, s spec.Desired) error { return d.Unforwardable(ctx, s) }
 	return d
 }
 

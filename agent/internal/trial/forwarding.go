@@ -132,20 +132,21 @@ func (v *Verifier) tryPathApartFromVIP(ctx context.Context, c change) error {
 		return nil
 	}
 
-	planned := sample(c.to, c.name, rerouted)
+	planned, previous := sample(c.to, c.name, rerouted), sample(atOldVIP.to, c.name, rerouted)
 	translates := usesNAT(planned, c.name, is.AddressFamily())
 
-	// Former nat servers have never had the old VIP, so their silence for it proves nothing.
-	if usesNAT(sample(c.from, c.name, rerouted), c.name, is.AddressFamily()) && !translates {
+	// Silence proves nothing if the servers have never had the old VIP, or have it and may get it as the source address.
+	lackOldVIP := !translates && usesNAT(sample(c.from, c.name, rerouted), c.name, is.AddressFamily())
+	if lackOldVIP || is.SourceNAT != nil {
 		return nil
 	}
 
-	// A server may accept the new path only for the new VIP. With nat, that probe passes unsent until the director holds the VIP.
-	if !translates && v.Unforwardable(ctx, planned) == nil {
-		return ctx.Err()
+	// With nat, a probe for the new VIP passes unsent until the director holds that VIP.
+	err := v.UnforwardableForClients(ctx, previous)
+	if err != nil && !translates {
+		// A server may accept the new path only for the new VIP, which is also the one that the advice has to name.
+		err = v.Unforwardable(ctx, planned)
 	}
-
-	err := v.Unforwardable(ctx, sample(atOldVIP.to, c.name, rerouted))
 	if err == nil {
 		return ctx.Err()
 	}

@@ -65,6 +65,8 @@ type Verifier struct {
 	// Unforwardable returns why no real server in a state responds to forwarded packets. It returns nil if one does, or
 	// if that cannot be determined.
 	Unforwardable func(context.Context, spec.Desired) error
+	// UnforwardableForClients is Unforwardable, but does not probe nat servers for the directors' test connections.
+	UnforwardableForClients func(context.Context, spec.Desired) error
 	// AddressConflict returns which address of the VRRP instances in a state belongs to another host, or nil.
 	AddressConflict func(context.Context, spec.Desired) error
 	// Forwarding reports whether the host forwards IP packets of a family now, and whether it would with these settings.

@@ -100,6 +100,19 @@ func TestNewVIPExcusesNoBrokenPath(t *testing.T) {
 			dropsIf(func(p path, _ netip.AddrPort) bool { return p.vip == st.VIP(101) }),
 			write(st.Web(newVIP, tunnel), "blocked 1 2"),
 		},
+		"source NAT from the new VIP": {
+			hasNewVIP,
+			dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.NAT && p.vip == st.VIP(100) }),
+			write(st.Web(newVIP, nat, `"source_nat":{}`), "runs 1 2"),
+		},
+		"only the test connections of a partner have no return route": {
+			hasNewVIP,
+			dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.NAT && p.vip == st.VIP(100) }),
+			func(_ *testing.T, d *director) {
+				d.UnforwardableForClients = func(context.Context, spec.Desired) error { return nil }
+			},
+			write(st.Web(newVIP, nat), "runs 1 2"),
+		},
 		"nat servers have neither VIP yet": {
 			hasNewVIP,
 			with(st.Web(nat)),

@@ -4,6 +4,7 @@ package admit
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -43,6 +44,10 @@ func (a *Admitter) NewVerifier(flush func(context.Context)) *trial.Verifier {
 		Log:             a.Log,
 		Unforwardable: func(ctx context.Context, d spec.Desired) error {
 			return a.Host.Unforwardable(ctx, d, a.Rules.Translates())
+		},
+		UnforwardableForClients: func(ctx context.Context, d spec.Desired) error {
+			directors := slices.Collect(maps.Keys(a.DirectorAddresses()))
+			return a.Host.Unforwardable(ctx, d, a.Rules.Translates(), directors...)
 		},
 	}
 }
