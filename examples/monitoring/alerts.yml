@@ -266,7 +266,7 @@ groups:
 
       - alert: LVSDriftRecurs
         # The window outlasts the pause between two runs of an hourly job.
-        expr: time() - lvs_drift_recurred_timestamp_seconds < 2 * 3600
+        expr: time() - (lvs_drift_recurred_timestamp_seconds > 0) < 2 * 3600
         labels: { severity: warning }
         annotations:
           summary: Another program keeps changing the kernel of {{ $labels.instance }}, and the agent keeps undoing that
