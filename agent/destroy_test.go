@@ -81,6 +81,11 @@ func TestAddressIsReleasedOnlyByTheConfiguration(t *testing.T) {
 			deleteInstance(a)
 			a.request(http.MethodPut, putInstance(), unverified)
 		}},
+		"the VIP returns after it has counted as released": {change: func(a *servingAgent) {
+			deleteInstance(a)
+			time.Sleep(8 * time.Second)
+			a.request(http.MethodPut, putInstance(), unverified)
+		}},
 		"the instance leaves the active role": {after: time.Minute, change: func(a *servingAgent) {
 			a.links.SetFailure("eth0", "no carrier")
 			a.await("the VIP has left", func() bool { return !a.holds(initialVIP) })

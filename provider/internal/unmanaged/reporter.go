@@ -92,8 +92,8 @@ func (r *Reporter) warnOfServices(diags *diag.Diagnostics, snapshots map[string]
 	if len(lines) > 0 {
 		diags.AddWarning("Directors Have Unmanaged IPVS Services", "Another program created these on the address of a virtual server:\n\n"+
 			list(lines, "lvs_ipvs_table")+"\n\nThe agent leaves them in service, but does not recreate them after a reboot, or on another "+
-			"director at a failover. An lvs_virtual_server with the same address and port takes one over, and needs an lvs_real_server "+
-			"for each of its servers. Delete one that no client needs with ipvsadm -D. "+ignoreAdvice)
+			"director at a failover. To keep one, add an lvs_virtual_server with its address, port and forwarding method, and all of "+
+			"its real servers in the same apply: the agent then removes any other server. Delete one that no client needs with ipvsadm -D. "+ignoreAdvice)
 	}
 	return names
 }

@@ -53,6 +53,9 @@ func TestRecent(t *testing.T) {
 		"two commands that each remove a VIP twice": {
 			[]spec.Event{vip("web", 0), vip("web", time.Second), vip("web", time.Hour), vip("web", time.Hour+time.Second)}, 2 * time.Hour, nil,
 		},
+		"a command whose removals outlast a burst counts twice": {
+			[]spec.Event{vip("web", 0), vip("web", burst), vip("web", 2*time.Minute)}, time.Hour, []string{recurring},
+		},
 		"what recurs comes first": {
 			[]spec.Event{vip("web", 0), vip("web", time.Minute), vip("web", 2*time.Minute), weight("web", "0", 0)}, time.Hour, []string{recurring, once},
 		},
