@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -54,10 +55,12 @@ func TestDestroyedServiceLeavesTheTableWithItsLastDrain(t *testing.T) {
 type vipOnLinks struct {
 	host.Network
 	agent   *servingAgent
-	foreign bool
+	foreign *atomic.Bool
 }
 
-func (n vipOnLinks) IsLocal(vip netip.Addr) bool { return n.foreign || n.agent.holds(vip.String()) }
+func (n vipOnLinks) IsLocal(vip netip.Addr) bool {
+	return n.foreign.Load() || n.agent.holds(vip.String())
+}
 
 func TestAddressIsReleasedOnlyByTheConfiguration(t *testing.T) {
 	t.Parallel()
@@ -94,14 +97,20 @@ func TestAddressIsReleasedOnlyByTheConfiguration(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				a := startAgent(t, store.InMemory(), func(a *servingAgent, h *host.Host) { h.Network = vipOnLinks{h.Network, a, test.foreign} })
+				var foreign atomic.Bool
+				a := startAgent(t, store.InMemory(), func(a *servingAgent, h *host.Host) { h.Network = vipOnLinks{h.Network, a, &foreign} })
 				a.accepts(putInstance(), putService(), putServer(oldA))
 				a.await("the instance is active", func() bool { return a.holds(initialVIP) })
 
 				test.change(a)
+				foreign.Store(test.foreign)
 				time.Sleep(test.after)
-				if got := a.Status(t.Context()).VirtualServers["web"].AddressReleased; got != test.released {
-					t.Errorf("released is %t", got)
+
+				for _, when := range []string{"at first", "during a failover of any other program"} {
+					if got := a.Status(t.Context()).VirtualServers["web"].AddressReleased; got != test.released {
+						t.Errorf("%s, released is %t", when, got)
+					}
+					foreign.Store(false)
 				}
 			})
 		})

@@ -109,9 +109,10 @@ func TestDestroyEndsADrainOnlyIfNoDirectorHasTheVIP(t *testing.T) {
 		d1, d2 spec.VirtualServerState
 		ends   bool
 	}{
-		"the VIP is destroyed":           {released, missing, true},
-		"the other director has the VIP": {released, present, false},
-		"keepalived is in a failover":    {missing, missing, false},
+		"the VIP is destroyed":                   {released, released, true},
+		"keepalived is starting on one director": {released, missing, false},
+		"the other director has the VIP":         {released, present, false},
+		"keepalived is in a failover":            {missing, missing, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

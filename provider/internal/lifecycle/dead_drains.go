@@ -12,22 +12,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
-// vipIsGone reports whether the configuration has given up the VIP of a service, and no director has it any more. Its connections
+// vipIsGone reports whether every director has given up the VIP of a service, and nothing has taken its place. Its connections
 // then cannot close. A missing VIP is not enough: no director has one during a failover between other programs either.
-func vipIsGone(ctx context.Context, directors []*cluster.Director, service string) (released bool) {
+func vipIsGone(ctx context.Context, directors []*cluster.Director, service string) bool {
 	for _, d := range directors {
+		// A director that does not respond may have the VIP.
 		s, err := d.FreshSnapshot(ctx)
-		if err != nil {
-			return false // it may have the VIP
-		}
-
-		status := s.VirtualServers[service].Status
-		if !status.AddressMissing {
+		if err != nil || !s.VirtualServers[service].Status.AddressReleased {
 			return false
 		}
-		released = released || status.AddressReleased
 	}
-	return released
+	return true
 }
 
 // cutDrain removes the draining servers of a deleted object immediately. After a failure, the drain runs to its end.

@@ -16,9 +16,20 @@ const (
 	releaseMemory = 15 * time.Minute
 )
 
-// ReleasedLately reports whether the configuration has given up a VIP, and nothing has brought it back at once. A failover
+// ReleasedLately reports whether the configuration has given up a VIP, and nothing has brought it back. A failover
 // never has that effect, because the VIP stays in the configuration.
-func (a *Applier) ReleasedLately(vip netip.Addr) bool { return a.released.isSettled(vip, time.Now()) }
+func (a *Applier) ReleasedLately(vip netip.Addr) bool {
+	if !a.released.isSettled(vip, time.Now()) {
+		return false
+	}
+
+	// Another program has taken the VIP, so a later gap is that program's failover.
+	if a.sys.Host.IsLocal(vip) {
+		a.released.forget(vip)
+		return false
+	}
+	return true
+}
 
 // releasedVIPs records when addresses have left the running state. A restart forgets them. The zero value is ready to use.
 type releasedVIPs struct {
@@ -50,6 +61,12 @@ func (r *releasedVIPs) isSettled(vip netip.Addr, now time.Time) bool {
 	at, released := r.at[vip]
 	age := now.Sub(at)
 	return released && age >= releaseSettles && age < releaseMemory
+}
+
+func (r *releasedVIPs) forget(vip netip.Addr) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.at, vip)
 }
 
 func vipsOf(d spec.Desired) map[netip.Addr]bool {

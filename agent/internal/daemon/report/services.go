@@ -60,7 +60,7 @@ func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.Vir
 
 	s.Path = v.pathOf(name)
 	s.AddressMissing = !v.isPresent(s.Identity.Address)
-	s.AddressReleased = s.AddressMissing && v.ReleasedLately(s.Identity.Address) && !v.Host.Keepalived.MayRun()
+	s.AddressReleased = v.ReleasedLately(s.Identity.Address) && !v.Host.Keepalived.MayRun()
 	return s
 }
 
