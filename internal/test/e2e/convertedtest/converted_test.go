@@ -53,6 +53,8 @@ type comparison struct {
 	sample             *sample
 	processes          []*process
 	keepalived, agents *side
+	// d1IsBackup is set once d1 has come back to instances that do not preempt.
+	d1IsBackup bool
 }
 
 func (c *comparison) run(t *testing.T) {
@@ -130,6 +132,7 @@ func (c *comparison) failOver(t *testing.T, first string, asFirst func(string) b
 	preempts := len(c.sample.find(`(nopreempt)`)) == 0
 	restart := func() {
 		c.each(func(w *side) { w.directors[0].start(t) })
+		c.d1IsBackup = len(c.sample.directors) > 1 && strings.Contains(c.sample.texts[c.sample.directors[0]], "nopreempt")
 		c.wantSame(t, "after d1 has started again", func(now string) bool {
 			return asFirst(now) || !preempts && addresses(now) == addresses(first)
 		})
@@ -204,11 +207,29 @@ func (c *comparison) wantSame(t *testing.T, when string, shows func(string) bool
 			t.Logf("%s: the same after %s\n%s", when, time.Since(began).Round(time.Millisecond), now[0])
 			return now[0]
 		}
+		if c.d1IsBackup {
+			c.undoStalledTakeover(t, now[0])
+		}
 		if time.Since(began) > lab.Patience {
 			t.Fatalf("%s (-keepalived +agents):\n%s", when, cmp.Diff(strings.Split(now[0], "\n"), strings.Split(now[1], "\n")))
 		}
 		before = now
 	}
+}
+
+// undoStalledTakeover restarts the keepalived of d1 if it has become active. keepalived takes a stall of the guest for the loss of
+// the active director, and d2 then never gets its VIPs back from the higher priority. The agents get no second chance.
+func (c *comparison) undoStalledTakeover(t *testing.T, snapshot string) {
+	t.Helper()
+	d1 := c.keepalived.directors[0]
+	ofD1, _, _ := strings.Cut(snapshot, "\n"+c.sample.directors[1]+"\n")
+	if !d1.running || !strings.Contains(ofD1, "\tadvert ") {
+		return
+	}
+
+	t.Logf("restarting the keepalived of d1, which has taken over without preemption:\n%s", ofD1)
+	d1.stop(t)
+	d1.start(t)
 }
 
 // snapshots returns a snapshot of the running directors on each side.
