@@ -33,8 +33,9 @@ type sample struct {
 	progress map[connection]progress
 }
 
-func readSample(table iter.Seq[conntable.Entry], directors map[netip.Addr]bool) sample {
-	s := sample{progress: map[connection]progress{}}
+// readSample reserves room for the expected number of entries, since growing in steps leaves as much garbage again.
+func readSample(table iter.Seq[conntable.Entry], directors map[netip.Addr]bool, expected int) sample {
+	s := sample{listed: make([]connection, 0, expected), progress: make(map[connection]progress, expected)}
 	for e := range table {
 		c := connection{e.Client, e.Virtual, e.Server}
 		if e.Protocol == "TCP" && e.Local && !e.IsTemplate() && !directors[e.Client.Addr()] {

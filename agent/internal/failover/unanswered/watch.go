@@ -102,7 +102,7 @@ func (w *Watch) round(ctx context.Context) {
 	}
 
 	directors := w.config.Directors()
-	current := readSample(w.config.Table(), directors)
+	current := readSample(w.config.Table(), directors, len(w.previous.listed))
 	observed := current.since(w.previous, held)
 	w.previous = current
 

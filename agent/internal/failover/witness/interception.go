@@ -46,7 +46,11 @@ func (w *Witness) findInterceptions(targets []target, results map[socket]observa
 		return
 	}
 
-	table := w.sampleTable()
+	probePorts := map[uint16]bool{}
+	for _, t := range targets {
+		probePorts[results[t.socket()].Client.Port()] = true
+	}
+	table := w.sampleTable(probePorts)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -73,7 +77,7 @@ func (w *Witness) findInterceptions(targets []target, results map[socket]observa
 	}
 }
 
-// sampledTable has the first tableSample entries of the connection table.
+// sampledTable counts the first tableSample entries of the connection table, and has those that may be handshakes.
 type sampledTable struct {
 	entries   int
 	truncated bool
@@ -87,7 +91,8 @@ type portTo struct {
 	endpoint   netip.AddrPort
 }
 
-func (w *Witness) sampleTable() sampledTable {
+// sampleTable keeps only the entries from some client ports, because a busy director would fill its maps in every round.
+func (w *Witness) sampleTable(clientPorts map[uint16]bool) sampledTable {
 	table := sampledTable{clients: map[netip.AddrPort]bool{}, ports: map[portTo]bool{}}
 	for e := range w.director.Table() {
 		if table.entries == tableSample {
@@ -96,8 +101,10 @@ func (w *Witness) sampleTable() sampledTable {
 		}
 
 		table.entries++
-		table.clients[e.Client] = true
-		table.ports[portTo{e.Client.Port(), e.Virtual}] = true
+		if clientPorts[e.Client.Port()] {
+			table.clients[e.Client] = true
+			table.ports[portTo{e.Client.Port(), e.Virtual}] = true
+		}
 	}
 
 	return table
