@@ -23,8 +23,6 @@ type Machine struct {
 	Guest bool
 	// Virtual reports whether the CPU runs under a hypervisor.
 	Virtual bool
-	// IPVS reports whether the kernel has IPVS.
-	IPVS bool
 	// Load is the one-minute load average at the end, including the benchmark's own load.
 	Load float64
 	// Note is the value of BENCH_NOTE: conditions that cannot be detected, such as other work on the host.
@@ -35,7 +33,7 @@ type Machine struct {
 
 // ThisMachine describes the host that this process runs on.
 func ThisMachine() Machine {
-	m := Machine{Cores: runtime.NumCPU(), Guest: lab.IsGuest(), IPVS: lab.HasIPVS(), Note: os.Getenv("BENCH_NOTE"),
+	m := Machine{Cores: runtime.NumCPU(), Guest: lab.IsGuest(), Note: os.Getenv("BENCH_NOTE"),
 		Versions: map[string]string{}}
 	processors, _ := os.ReadFile("/proc/cpuinfo")
 	if found := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(processors); found != nil {

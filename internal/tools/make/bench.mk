@@ -3,24 +3,27 @@
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
 BENCHMARKS := vrrp tracker failures reboot ipvs check nftables datapath overload api status witness discovery provider growth
+BENCH_PAGE  = $(GO) run ./internal/tools/bench/cmd/bench-page
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
 # changes the work tree.
 .PHONY: bench bench-list
-bench: ## measure and publish one part at a time, as root; PARTS='vrrp-cpu ipvs-table' (default: all of bench-list)
-	@parts="$(or $(PARTS),$$($(MAKE) -s bench-list))" failed=; for part in $$parts; do \
+bench: ## measure parts and publish those that a page quotes, as root; PARTS='vrrp-cpu ipvs-table' (default: the quoted ones)
+	@parts="$(or $(PARTS),$$($(BENCH_PAGE) -list))" failed=; for part in $$parts; do \
 	  reports="bin/bench/$$part" start=$$SECONDS; rm -f "$$reports/$$part.json"; \
 	  $(MAKE) "bench-$${part%%-*}" BENCH="$(BENCH) -parts $${part#*-} -reports $$reports" VERSION='$(VERSION)' && \
-	    $(MAKE) bench-page REPORTS="$$reports" VERSION='$(VERSION)' || failed+=" $$part"; \
+	    $(BENCH_PAGE) -reports "$$reports" -pages=false || failed+=" $$part"; \
 	  echo "$$part took $$((SECONDS - start)) s"; done; \
-	  [ -z "$$failed" ] || { echo "failed and not published:$$failed" >&2; exit 1; }
+	  status=0; $(MAKE) bench-page REPORTS= VERSION='$(VERSION)' || status=1; \
+	  [ -z "$$failed" ] || { echo "failed and not published:$$failed" >&2; status=1; }; exit $$status
 
-bench-list: ## list the parts of `make bench`
+bench-list: ## list all parts that `make bench` can measure
 	@for name in $(BENCHMARKS); do $(GO) run ./internal/tools/bench/cmd/bench-$$name -list; done
 
 .PHONY: bench-page
+bench-page: REPORTS ?= bin/bench
 bench-page: ## regenerate the benchmark guide and the README's figures from the newest reports; REPORTS=bin/bench
-	@$(GO) run ./internal/tools/bench/cmd/bench-page $(if $(REPORTS),-reports '$(REPORTS)') && $(MAKE) generate
+	@$(BENCH_PAGE) -reports '$(REPORTS)' && $(MAKE) generate
 
 .PHONY: bench-compare
 bench-compare: NEEDED += stress-ng:stress-ng

@@ -18,7 +18,7 @@ const (
 )
 
 // unranked matches metrics that describe the test conditions or break another metric down.
-var unranked = regexp.MustCompile(`flood rate|reference thread|file-backed|extra checks`)
+var unranked = regexp.MustCompile(`file-backed|extra checks`)
 
 // winner returns the better of the agent and keepalived, or "" for a tie and for a row that does not compare them.
 func (w row) winner() string { return w.winnerAgainst(keepalived) }

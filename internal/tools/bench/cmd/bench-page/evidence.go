@@ -10,9 +10,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
-// needsControl lists the parts that disturb the programs, and so prove nothing without an undisturbed control.
-var needsControl = []string{"vrrp-load", "vrrp-load-10ms", "vrrp-flood"}
-
 // publishable returns the newest run's rows without the results of peers that cannot be compared with the agent.
 // Every table, ratio and chart is built from these rows.
 func publishable(report bench.Report) []row {
@@ -33,7 +30,7 @@ func publishable(report bench.Report) []row {
 	for i, w := range runs[0] {
 		rows[i].Of, rows[i].withheld = nil, map[string]string{}
 		for _, v := range w.Of {
-			reason := cmp.Or(controlFailure(w, v.Program, runs, slices.Contains(needsControl, report.Part)), disagreement(w, v.Program, runs))
+			reason := cmp.Or(controlFailure(w, v.Program, runs), disagreement(w, v.Program, runs))
 			if v.Program == bench.Agent || reason == "" {
 				rows[i].Of = append(rows[i].Of, v)
 			} else {
@@ -51,12 +48,9 @@ func (w row) workload() string {
 }
 
 // controlFailure describes a control of the row's workload that the agent or the peer failed in any run, or returns "".
-func controlFailure(w row, peer string, runs [][]row, required bool) string {
+func controlFailure(w row, peer string, runs [][]row) string {
 	for _, run := range runs {
 		controls := slices.DeleteFunc(slices.Clone(run), func(c row) bool { return c.ControlBelow == 0 || c.workload() != w.workload() })
-		if required && len(controls) == 0 {
-			return "a run has no control"
-		}
 		for _, c := range controls {
 			for _, program := range []string{bench.Agent, peer} {
 				if v, measured := c.median(program); !measured || v >= c.ControlBelow {

@@ -19,35 +19,31 @@ func repeated(report bench.Report) (runs []bench.Report) {
 
 func TestComparisonNeedsPassedControlsAndAgreeingRuns(t *testing.T) {
 	t.Parallel()
-	const part = "vrrp-load"
+	const part = "vrrp-cpu"
 	type run struct {
 		ours, ourControl, theirControl float64
-		uncontrolled                   bool
 	}
 	win, tie, loss := run{ours: 1}, run{ours: 770}, run{ours: 900}
 	for name, c := range map[string]struct {
 		runs   []run // oldest first
 		reason string
 	}{
-		"wins":                  {runs: []run{win, win, win}},
-		"losses":                {runs: []run{loss, loss, loss}},
-		"ties":                  {runs: []run{tie, tie, tie}},
-		"superseded loss":       {runs: []run{loss, win, win, win}},
-		"one loss":              {[]run{loss, win, win}, "the winner varies"},
-		"one tie":               {[]run{win, tie, win}, "the winner varies"},
-		"too few":               {[]run{win, win}, "only 2 of 3 runs"},
-		"peer failed earlier":   {[]run{{ours: 1, theirControl: 121}, win, win}, "failed the control (transitions: 121)"},
-		"agent failed":          {[]run{win, win, {ours: 1, ourControl: 1}}, "lvs-agent failed the control"},
-		"control was never run": {[]run{win, {ours: 1, uncontrolled: true}, win}, "a run has no control"},
+		"wins":                {runs: []run{win, win, win}},
+		"losses":              {runs: []run{loss, loss, loss}},
+		"ties":                {runs: []run{tie, tie, tie}},
+		"superseded loss":     {runs: []run{loss, win, win, win}},
+		"one loss":            {[]run{loss, win, win}, "the winner varies"},
+		"one tie":             {[]run{win, tie, win}, "the winner varies"},
+		"too few":             {[]run{win, win}, "only 2 of 3 runs"},
+		"peer failed earlier": {[]run{{ours: 1, theirControl: 121}, win, win}, "failed the control (transitions: 121)"},
+		"agent failed":        {[]run{win, win, {ours: 1, ourControl: 1}}, "lvs-agent failed the control"},
 	} {
 		for _, peer := range []string{keepalived, "FRR"} {
 			var reports []bench.Report
 			for i, run := range c.runs {
 				report := bench.Report{Part: part, At: time.Unix(int64(i), 0)}
 				report.AddControl("another workload, idle: transitions", bench.Number, 1, bench.Ours(0), bench.Peer(peer, 5))
-				if !run.uncontrolled {
-					report.AddControl("pair, idle: transitions", bench.Number, 1, bench.Ours(run.ourControl), bench.Peer(peer, run.theirControl))
-				}
+				report.AddControl("pair, idle: transitions", bench.Number, 1, bench.Ours(run.ourControl), bench.Peer(peer, run.theirControl))
 				report.Add("pair, busy: gap", bench.Seconds, bench.Bound{}, bench.Ours(run.ours), bench.Peer(peer, 777))
 				reports = append(reports, report)
 			}

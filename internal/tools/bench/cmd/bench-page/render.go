@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -59,43 +60,47 @@ func render(r *results, out paths) (map[string]string, error) {
 	}
 
 	files := map[string]string{}
-	functions := template.FuncMap{
-		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios, "versus": versus,
-		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
-		"ratioMatrix": r.ratioMatrix, "ratioRange": ratioRange, "multiple": multiple, "metric": withMetric, "won": r.won,
-		"withheld":      r.withheldTable,
-		"runs":          func() int { return bench.Runs },
-		"margin":        func() string { return bench.Percent.Format(100 * margin) },
-		"hasIPVS":       func(part string) bool { return r.reports[part].Machine.IPVS },
-		"inGuest":       func(part string) bool { return r.reports[part].Machine.Guest },
-		"detailsURL":    func() string { return detailsURL },
-		"linkToDetails": strings.NewReplacer("](#", "]("+detailsURL+"#").Replace,
-		"chart": func(name, title string, rows ...[]row) string {
-			file, c := "bench-"+name+".svg", chart(title, slices.Concat(rows...))
-			files[filepath.Join(out.images, file)] = c.SVG()
-			return fmt.Sprintf("![Bar chart: %s](../../../docs/images/%s)", title, file)
-		},
-	}
+	saveImage := func(name, svg string) { files[filepath.Join(out.images, name)] = svg }
 	for _, document := range []document{
 		readme,
 		choosing,
 		{file: out.page, template: pageTemplate},
 		{file: out.details, template: detailsTemplate},
 	} {
-		t, err := template.New(document.file).Funcs(functions).Parse(document.template)
-		if err != nil {
-			return nil, err
-		}
 		var text strings.Builder
-		if err := t.Execute(&text, nil); err != nil {
+		if err := r.execute(&text, document, saveImage); err != nil {
 			return nil, err
 		}
 		files[document.file] = text.String()
 	}
 	if len(r.missing) > 0 {
-		return nil, fmt.Errorf("nothing was written, because these results are missing:\n%s", strings.Join(distinct(r.missing), "\n"))
+		return nil, fmt.Errorf("no page was written, because these results are missing:\n%s", strings.Join(distinct(r.missing), "\n"))
 	}
 	return files, nil
+}
+
+// execute writes a document's text, and passes its charts to saveImage.
+func (r *results) execute(out io.Writer, d document, saveImage func(name, svg string)) error {
+	t, err := template.New(d.file).Funcs(template.FuncMap{
+		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios, "versus": versus,
+		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
+		"ratioMatrix": r.ratioMatrix, "ratioRange": ratioRange, "multiple": multiple, "metric": withMetric, "won": r.won,
+		"withheld":      r.withheldTable,
+		"runs":          func() int { return bench.Runs },
+		"margin":        func() string { return bench.Percent.Format(100 * margin) },
+		"inGuest":       func(part string) bool { return r.reports[part].Machine.Guest },
+		"detailsURL":    func() string { return detailsURL },
+		"linkToDetails": strings.NewReplacer("](#", "]("+detailsURL+"#").Replace,
+		"chart": func(name, title string, rows ...[]row) string {
+			file := "bench-" + name + ".svg"
+			saveImage(file, chart(title, slices.Concat(rows...)).SVG())
+			return fmt.Sprintf("![Bar chart: %s](../../../docs/images/%s)", title, file)
+		},
+	}).Parse(d.template)
+	if err != nil {
+		return err
+	}
+	return t.Execute(out, nil)
 }
 
 // document is a file and the template of its whole text.

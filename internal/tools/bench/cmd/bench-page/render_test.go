@@ -40,7 +40,7 @@ func resultsOf(t *testing.T, reports ...bench.Report) *results {
 
 func TestTemplatesHaveNoTypedFigure(t *testing.T) {
 	t.Parallel()
-	partName := regexp.MustCompile(`"vrrp-[a-z]+-\d+m?s"`)
+	partName := regexp.MustCompile(`vrrp-[a-z]+-\d+m?s`)
 	figure := regexp.MustCompile(`(?i)\d|\b(two|three|four|five|six|seven|eight|nine|ten|hundred|thousand|twice|half|third|quarter)\b`)
 	for line := range strings.Lines(pageTemplate + detailsTemplate + readmeTemplate + choosingTemplate) {
 		if figure.MatchString(partName.ReplaceAllString(line, "")) {
@@ -64,7 +64,7 @@ func TestReadmeHasNoTypedMeasurement(t *testing.T) {
 func TestMissingResultsAreNamedWithTheirCommand(t *testing.T) {
 	t.Parallel()
 	_, err := render(resultsOf(t), publishedPaths(root))
-	if want := "make bench-vrrp BENCH='-parts flood'"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "make bench-vrrp BENCH='-parts vip'"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %s", err, want)
 	}
 }
@@ -89,7 +89,7 @@ func TestEveryWinOfKeepalivedIsListed(t *testing.T) {
 	add("small: CPU", bench.Core, 2, 1)
 	add("  transitions", bench.Number, 1, 0)
 	add("  throughput", bench.PerSecond, 2, 1)
-	add("  flood rate", bench.PerSecond, 1, 2)
+	add("  extra checks", bench.Number, 2, 1)
 	add("medium: CPU", bench.Core, 1.04, 1)
 	add("large: CPU", bench.Core, 1, 2)
 	_, got, _ := strings.Cut(resultsOf(t, repeated(report)...).keepalivedWins(), "---|\n")

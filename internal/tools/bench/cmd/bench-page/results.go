@@ -9,15 +9,20 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
-// results are the reports by part. Lookups record which reports were used and what was missing.
+// results are the reports by part. Lookups record which parts were requested, which reports were used and what was missing.
 type results struct {
 	reports, used map[string]bench.Report
+	requested     map[string]bool
 	missing       []string
+}
+
+func newResults() *results {
+	return &results{reports: map[string]bench.Report{}, used: map[string]bench.Report{}, requested: map[string]bool{}}
 }
 
 // readResults reads the newest runs of each part from the directories.
 func readResults(dirs ...string) (*results, error) {
-	r := &results{reports: map[string]bench.Report{}, used: map[string]bench.Report{}}
+	r := newResults()
 	for _, dir := range dirs {
 		reports, err := bench.ReadReports(dir)
 		if err != nil {
@@ -46,6 +51,7 @@ var regressionGuard = regexp.MustCompile(`grew by|a PUT of`)
 // rows returns the publishable results of the parts.
 func (r *results) rows(parts ...string) (rows []row) {
 	for _, part := range parts {
+		r.requested[part] = true
 		report, ok := r.reports[part]
 		if !ok {
 			r.missing = append(r.missing, r.command(part))
