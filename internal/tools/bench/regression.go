@@ -11,8 +11,8 @@ const (
 	MemoryRegression = 1.1
 )
 
-// boundRegressions turns each Bound.Regression into a limit, from the published runs of the same workload. If the first peer
-// is slower than in all of them, so is the host, and the limit grows by as much.
+// boundRegressions turns each Bound.Regression into a limit, from the published runs of the same workload and any agent
+// version. If the first peer is slower than in all of them, so is the host, and the limit grows by as much.
 func (r *Report) boundRegressions(published Report) {
 	for i := range r.Lines {
 		line := &r.Lines[i]
@@ -35,4 +35,8 @@ func (r *Report) boundRegressions(published Report) {
 		}
 		line.Missed = line.Bound.missed(*line)
 	}
+}
+
+func (r Report) hasRegressionBound() bool {
+	return slices.ContainsFunc(r.Lines, func(l Line) bool { return l.Bound.Regression > 0 })
 }

@@ -42,3 +42,21 @@ func TestMeasure_FailsOnlyOnARegression(t *testing.T) {
 		})
 	}
 }
+
+func TestRegressionBoundsSpanVersions(t *testing.T) {
+	t.Parallel()
+	bound := Bound{Regression: 1.5}
+	old := runOf("0.8.0", 1, bound, 10)
+
+	for name, published := range map[string]Report{
+		"first run of the version":  old,
+		"second run of the version": Merge(runOf("0.9.0", 2, bound, 8), old),
+	} {
+		for value, want := range map[float64]bool{14: false, 16: true} {
+			r := runOf("0.9.0", 3, bound, value)
+			if r.boundRegressions(published); r.missed() != want {
+				t.Errorf("%s: %v against 10 misses the bound: %t, want %t", name, value, r.missed(), want)
+			}
+		}
+	}
+}

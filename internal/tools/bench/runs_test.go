@@ -31,3 +31,29 @@ func TestSavedReportKeepsTheLatestRunsOfItsWorkload(t *testing.T) {
 		}
 	}
 }
+
+func runOf(version string, at int64, bound Bound, value float64) Report {
+	r := Report{Part: "a-b", At: time.Unix(at, 0), Machine: Machine{Versions: map[string]string{Agent: version}}}
+	r.Add("idle: CPU", Core, bound, Ours(value), Peer("other", 2))
+	return r
+}
+
+func TestRunsOfAnotherVersionConfirmNothing(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		bound Bound
+		kept  int
+	}{
+		"without a regression bound": {kept: 2},
+		"with a regression bound":    {Bound{Regression: TimeRegression}, 3},
+	} {
+		var merged Report
+		for at, version := range []string{"0.8.0", "0.8.0", "0.9.0", "0.9.0"} {
+			merged = Merge(runOf(version, int64(at), c.bound, 1), merged)
+		}
+
+		if kept, confirming := len(merged.AllRuns()), len(merged.RunsOfThisVersion()); kept != c.kept || confirming != 2 {
+			t.Errorf("%s: %d runs are kept and %d count, want %d and 2", name, kept, confirming, c.kept)
+		}
+	}
+}

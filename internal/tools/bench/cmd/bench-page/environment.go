@@ -36,9 +36,9 @@ func (r *results) environment() string {
 		} else {
 			loads = append(loads, m.Load)
 		}
-		for _, run := range report.Earlier {
-			if !run.Machine.Guest {
-				earlier = append(earlier, bench.Agent+" "+run.Machine.Versions[bench.Agent]+" on "+run.Machine.Processor)
+		for _, run := range report.RunsOfThisVersion() {
+			if !run.Machine.Guest && run.Machine.Processor != m.Processor {
+				earlier = append(earlier, run.Machine.Processor)
 			}
 		}
 		if m.Note != "" {
@@ -65,7 +65,7 @@ func (r *results) environment() string {
 		{"Benchmarks started", slices.Min(times) + " to " + slices.Max(times) + " UTC"},
 		{"Load average", fmt.Sprintf("%.1f to %.1f at the end of each benchmark on the host, including its own load",
 			slices.Min(loads), slices.Max(loads))},
-		{"Earlier runs", strings.Join(distinct(earlier), "; ")},
+		{"Other hosts of earlier runs", strings.Join(distinct(earlier), "; ")},
 		{"Conditions", strings.Join(distinct(notes), " ")},
 	}
 	return markdown([]string{"Item", "Value"}, slices.DeleteFunc(rows, func(cells []string) bool { return cells[1] == "" }))

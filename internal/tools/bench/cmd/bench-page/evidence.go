@@ -23,7 +23,7 @@ func publishable(report bench.Report) []row {
 	}
 
 	var runs [][]row
-	for _, run := range report.AllRuns() {
+	for _, run := range report.RunsOfThisVersion() {
 		runs = append(runs, rowsOf(run))
 	}
 	rows := slices.Clone(runs[0])
@@ -88,6 +88,7 @@ func (r *results) withheldTable() string {
 		for _, w := range r.rows(part) {
 			for _, peer := range slices.Sorted(maps.Keys(w.withheld)) {
 				body = append(body, []string{sectionLink(part), w.workload(), peer, w.withheld[peer]})
+				r.warnings = append(r.warnings, fmt.Sprintf("%s has a withheld comparison with %s: %s", part, peer, w.withheld[peer]))
 			}
 		}
 	}

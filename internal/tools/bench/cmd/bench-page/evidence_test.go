@@ -22,6 +22,7 @@ func TestComparisonNeedsPassedControlsAndAgreeingRuns(t *testing.T) {
 	const part = "vrrp-cpu"
 	type run struct {
 		ours, ourControl, theirControl float64
+		version                        string
 	}
 	win, tie, loss := run{ours: 1}, run{ours: 770}, run{ours: 900}
 	for name, c := range map[string]struct {
@@ -34,6 +35,7 @@ func TestComparisonNeedsPassedControlsAndAgreeingRuns(t *testing.T) {
 		"superseded loss":     {runs: []run{loss, win, win, win}},
 		"one loss":            {[]run{loss, win, win}, "the winner varies"},
 		"one tie":             {[]run{win, tie, win}, "the winner varies"},
+		"older version":       {[]run{{ours: 1, version: "0.8.0"}, win, win}, "only 2 of 3 runs"},
 		"too few":             {[]run{win, win}, "only 2 of 3 runs"},
 		"peer failed earlier": {[]run{{ours: 1, theirControl: 121}, win, win}, "failed the control (transitions: 121)"},
 		"agent failed":        {[]run{win, win, {ours: 1, ourControl: 1}}, "lvs-agent failed the control"},
@@ -42,9 +44,10 @@ func TestComparisonNeedsPassedControlsAndAgreeingRuns(t *testing.T) {
 			var reports []bench.Report
 			for i, run := range c.runs {
 				report := bench.Report{Part: part, At: time.Unix(int64(i), 0)}
+				report.Machine.Versions = map[string]string{bench.Agent: run.version}
 				report.AddControl("another workload, idle: transitions", bench.Number, 1, bench.Ours(0), bench.Peer(peer, 5))
 				report.AddControl("pair, idle: transitions", bench.Number, 1, bench.Ours(run.ourControl), bench.Peer(peer, run.theirControl))
-				report.Add("pair, busy: gap", bench.Seconds, bench.Bound{}, bench.Ours(run.ours), bench.Peer(peer, 777))
+				report.Add("pair, busy: gap", bench.Seconds, bench.Bound{Regression: bench.TimeRegression}, bench.Ours(run.ours), bench.Peer(peer, 777))
 				reports = append(reports, report)
 			}
 			r := resultsOf(t, reports...)

@@ -57,6 +57,9 @@ func writePages(committed string, out paths) error {
 		return err
 	}
 
+	for _, warning := range distinct(r.warnings) {
+		fmt.Fprintln(os.Stderr, "warning:", warning)
+	}
 	for file, text := range files {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			return err

@@ -13,7 +13,8 @@ import (
 type results struct {
 	reports, used map[string]bench.Report
 	requested     map[string]bool
-	missing       []string
+	// Nothing can be rendered while results are missing. Warnings name what the pages omit.
+	missing, warnings []string
 }
 
 func newResults() *results {

@@ -13,18 +13,16 @@ func withMetric(metric string, rows []row) []row {
 	return slices.DeleteFunc(rows, func(w row) bool { return w.metric != metric })
 }
 
-// won returns the rows for a sentence that claims an advantage. If the results no longer support it, nothing is published.
-func (r *results) won(rows []row) []row {
-	if len(rows) == 0 {
-		r.missing = append(r.missing, "a result for an advantage that the README claims")
-	}
-
+// won reports whether the rows support a sentence that claims an advantage, and warns if they do not.
+func (r *results) won(rows []row) bool {
+	won := len(rows) > 0
 	for _, w := range rows {
 		if w.winner() != bench.Agent {
-			r.missing = append(r.missing, fmt.Sprintf("a win in %q, which the README claims", w.scenario+": "+w.metric))
+			won = false
+			r.warnings = append(r.warnings, fmt.Sprintf("the README omits a claim, because %q is not won", w.scenario+": "+w.metric))
 		}
 	}
-	return rows
+	return won
 }
 
 // versus compares the agent's medians with keepalived's in a sentence.

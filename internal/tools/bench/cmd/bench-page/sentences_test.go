@@ -1,6 +1,7 @@
 package main
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -27,8 +28,8 @@ func TestSentencesClaimOnlyWhatRepeats(t *testing.T) {
 		"failed control": {repeated(costReport(0.002, 0.01, 30)), "[withheld]", false},
 	} {
 		r := resultsOf(t, c.runs...)
-		got := multiple(r.won(r.matching(": CPU", "vrrp-vip")))
-		if won := len(r.missing) == 0; !strings.HasPrefix(got, c.want) || won != c.won {
+		rows := r.matching(": CPU", "vrrp-vip")
+		if got, won := multiple(rows), r.won(rows); !strings.HasPrefix(got, c.want) || won != c.won {
 			t.Errorf("%s: got %q and won = %t, want %q and %t", name, got, won, c.want, c.won)
 		}
 	}
@@ -40,5 +41,34 @@ func TestReadmeShowsAWinOfKeepalived(t *testing.T) {
 	table, _, _ = strings.Cut(table, "\n\n")
 	if !strings.Contains(table+"\n", "** |\n") {
 		t.Errorf("keepalived wins no row: choose another in readme.md.tmpl\n%s", table)
+	}
+}
+
+func TestPagesRenderWithoutAgreeingRunsOrWins(t *testing.T) {
+	t.Parallel()
+	r, err := readResults(filepath.Join(root, bench.PublishedDir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for part, report := range r.reports {
+		report.Earlier = nil
+		for _, line := range report.Lines {
+			for i := range line.Of {
+				line.Of[i].Values = []float64{1}
+			}
+		}
+		r.reports[part] = report
+	}
+
+	out := publishedPaths(root)
+	files, err := render(r, out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if readme := files[out.readme]; strings.Contains(readme, "dead proxy sooner") || !strings.Contains(readme, "[withheld]") {
+		t.Errorf("the README claims what the results do not support:\n%s", readme)
+	}
+	if page := files[out.page]; strings.Contains(page, "---|\n\n") {
+		t.Errorf("the guide has an empty table:\n%s", page)
 	}
 }

@@ -13,6 +13,10 @@ const notMeasured = "–"
 
 // markdown formats a table.
 func markdown(headings []string, rows [][]string) string {
+	if len(rows) == 0 {
+		return "No results are published."
+	}
+
 	line := func(cells []string) string { return "| " + strings.Join(cells, " | ") + " |" }
 	lines := []string{line(headings), "|" + strings.Repeat("---|", len(headings))}
 	for _, cells := range rows {
