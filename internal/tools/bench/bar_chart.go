@@ -9,8 +9,8 @@ import (
 // BarChart is an SVG chart that compares programs. It is legible on a phone and in light and dark themes. It draws its own
 // background, because not every page declares its color scheme.
 type BarChart struct {
-	Title, Subtitle string
-	Groups          []BarGroup
+	Title, Subtitle, Footer string
+	Groups                  []BarGroup
 	// OwnScales draws each group to a scale of its own.
 	OwnScales bool
 }
@@ -81,6 +81,10 @@ func (c BarChart) SVG() string {
 			width := barLength(v.greatest(), scale)
 			text(chartMargin+nameWidth+width+8, "", strings.TrimSuffix(g.Line.Unit.Format(v.Median()), " of a core"))
 		}
+	}
+	if c.Footer != "" {
+		y += 30
+		text(chartMargin, "quiet", c.Footer)
 	}
 	y += chartMargin
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" role="img">`+

@@ -38,6 +38,7 @@ func (w row) winnerAgainst(peer string) string {
 // keepalivedWins lists every metric of every report in which keepalived wins at least one scenario.
 func (r *results) keepalivedWins() string {
 	var body [][]string
+	var counted []row
 	for _, part := range slices.Sorted(maps.Keys(r.reports)) {
 		if !slices.Contains(bench.Programs(r.reports[part].Lines), keepalived) {
 			continue
@@ -51,6 +52,7 @@ func (r *results) keepalivedWins() string {
 				winners[w.metric] = map[string]int{}
 			}
 			winners[w.metric][w.winner()]++
+			counted = append(counted, w.against(keepalived))
 		}
 		for _, metric := range slices.Sorted(maps.Keys(winners)) {
 			if n := winners[metric]; n[keepalived] > 0 {
@@ -59,7 +61,7 @@ func (r *results) keepalivedWins() string {
 			}
 		}
 	}
-	return markdown([]string{"Benchmark", "Metric", "keepalived better", "Tie", "lvs-agent better"}, body)
+	return labeled(markdown([]string{"Benchmark", "Metric", "keepalived better", "Tie", "lvs-agent better"}, body), counted)
 }
 
 // sectionLink links to the section of the details that last uses the part, which has its table.

@@ -25,7 +25,7 @@ func (r *results) ratioMatrix(parts ...string) string {
 		}
 		body = append(body, cells)
 	}
-	return markdown(headings, body)
+	return labeled(markdown(headings, body), r.rows(parts...))
 }
 
 // ratioRange returns the lowest and highest published ratio for a sentence.
@@ -36,11 +36,34 @@ func ratioRange(rows []row) string {
 			all = append(all, w.Of[0].Median()/w.Of[1].Median())
 		}
 	}
+	return span(all)
+}
 
+// costRatio returns the lowest and highest ratio of a program's median in the rows to its own in the same metric of the others.
+func costRatio(rows, others []row) string {
+	var all []float64
+	for _, w := range rows {
+		for _, other := range withMetric(w.metric, slices.Clone(others)) {
+			for _, v := range w.Of {
+				if theirs, measured := other.median(v.Program); measured {
+					all = append(all, v.Median()/theirs)
+				}
+			}
+		}
+	}
+	return span(all)
+}
+
+func span(all []float64) string {
 	if all == nil {
 		return notMeasured
 	}
-	return fmt.Sprintf("%.1f to %.1f", slices.Min(all), slices.Max(all))
+
+	from, to := fmt.Sprintf("%.1f", slices.Min(all)), fmt.Sprintf("%.1f", slices.Max(all))
+	if from == to {
+		return from
+	}
+	return from + " to " + to
 }
 
 func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

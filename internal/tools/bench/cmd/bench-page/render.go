@@ -85,6 +85,7 @@ func (r *results) execute(out io.Writer, d document, saveImage func(name, svg st
 		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios, "versus": versus,
 		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
 		"ratioMatrix": r.ratioMatrix, "ratioRange": ratioRange, "multiple": multiple, "metric": withMetric, "won": r.won,
+		"measuredOn": measuredOn, "costRatio": costRatio,
 		"withheld":      r.withheldTable,
 		"runs":          func() int { return bench.Runs },
 		"margin":        func() string { return bench.Percent.Format(100 * margin) },

@@ -71,10 +71,10 @@ func TestMissingResultsAreNamedWithTheirCommand(t *testing.T) {
 
 func TestCaptionDescribesTheNewestReport(t *testing.T) {
 	t.Parallel()
-	r := resultsOf(t,
-		bench.Report{Part: "vrrp-load", At: time.Unix(2, 0), Flags: []string{"-load=5m0s"}, Machine: bench.Machine{Guest: true}},
-		bench.Report{Part: "vrrp-load", At: time.Unix(1, 0)})
-	want := "Measured in the [guest](#environment) with `make bench-vrrp BENCH='-parts load -load=5m0s'`."
+	newest := reportOf("vrrp-load", "0.9.0")
+	newest.At, newest.Flags, newest.Machine.Guest = time.Unix(2, 0), []string{"-load=5m0s"}, true
+	r := resultsOf(t, newest, bench.Report{Part: "vrrp-load", At: time.Unix(1, 0)})
+	want := "Measured on lvs-agent 0.9.0, in the [guest](#environment), with `make bench-vrrp BENCH='-parts load -load=5m0s'`."
 	if got := r.caption("vrrp-load"); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -93,6 +93,7 @@ func TestEveryWinOfKeepalivedIsListed(t *testing.T) {
 	add("medium: CPU", bench.Core, 1.04, 1)
 	add("large: CPU", bench.Core, 1, 2)
 	_, got, _ := strings.Cut(resultsOf(t, repeated(report)...).keepalivedWins(), "---|\n")
+	got, _, _ = strings.Cut(got, "\n\n")
 	want := "| [VRRP cost](#vrrp-cost) (`vrrp-cpu`) | CPU | 1 | 1 | 1 |\n| [VRRP cost](#vrrp-cost) (`vrrp-cpu`) | transitions | 1 | 0 | 0 |"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -106,6 +107,7 @@ func TestRatioIsToKeepalivedOrTheOnlyPeer(t *testing.T) {
 	report.Add("b: time", bench.Seconds, bench.Bound{}, bench.Ours(1), bench.Peer("ipvsadm", 4))
 	report.Add("c: transitions", bench.Number, bench.Bound{}, bench.Ours(1), bench.Peer(keepalived, 0))
 	_, got, _ := strings.Cut(ratios(resultsOf(t, repeated(report)...).rows("vrrp-cpu")), "---|\n")
+	got, _, _ = strings.Cut(got, "\n\n")
 	want := "| a | CPU | 1.50 × | keepalived |\n| b | time | 0.25 × | ipvsadm |\n| c | transitions | – | keepalived |"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

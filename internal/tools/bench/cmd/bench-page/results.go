@@ -40,6 +40,8 @@ func readResults(dirs ...string) (*results, error) {
 type row struct {
 	scenario, metric string
 	bench.Line
+	// versions are those of the run, by program.
+	versions map[string]string
 	// withheld has the reason for each peer whose result is not published.
 	withheld map[string]string
 	// undecided is set if the results are published although their trials establish no winner.
@@ -73,7 +75,7 @@ func rowsOf(run bench.Report) (rows []row) {
 			scenario, metric, _ = strings.Cut(line.What, ": ")
 		}
 		if !regressionGuard.MatchString(metric) {
-			rows = append(rows, row{scenario: scenario, metric: metric, Line: line})
+			rows = append(rows, row{scenario: scenario, metric: metric, Line: line, versions: run.Machine.Versions})
 		}
 	}
 	return rows

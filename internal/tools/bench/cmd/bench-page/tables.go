@@ -69,22 +69,23 @@ func (r *results) matrix(part string) string {
 // headlines compares selected rows with keepalived. Every row of the table has both programs.
 func headlines(rows ...[]row) string {
 	var body [][]string
-	var skipped []row
+	var shown, skipped []row
 	for _, w := range slices.Concat(rows...) {
 		if _, published := w.median(keepalived); !published {
 			skipped = append(skipped, w)
 			continue
 		}
+		shown = append(shown, w.against(keepalived))
 		body = append(body, []string{w.scenario, w.metric,
 			w.cell(bench.Agent, w.medianText(bench.Agent)), w.cell(keepalived, w.medianText(keepalived))})
 	}
-	return markdown([]string{"Scenario", "Metric", bench.Agent, keepalived}, body) + omitted(skipped)
+	return labeled(markdown([]string{"Scenario", "Metric", bench.Agent, keepalived}, body), shown) + omitted(skipped)
 }
 
 // ratios shows the agent's medians as multiples of those of keepalived, or of the row's only peer.
 func ratios(rows ...[]row) string {
 	var body [][]string
-	var skipped []row
+	var shown, skipped []row
 	for _, w := range slices.Concat(rows...) {
 		if onlyAgentRan := len(w.Of) < 2 && len(w.withheld) == 0; onlyAgentRan {
 			continue
@@ -105,12 +106,13 @@ func ratios(rows ...[]row) string {
 				ratio = "< 0.01 ×"
 			}
 		}
+		shown = append(shown, w.against(peer))
 		body = append(body, []string{w.scenario, w.metric, ratio, peer})
 	}
-	return markdown([]string{"Scenario", "Metric", "Ratio", "Compared with"}, body) + omitted(skipped)
+	return labeled(markdown([]string{"Scenario", "Metric", "Ratio", "Compared with"}, body), shown) + omitted(skipped)
 }
 
-// caption describes where and how the parts were measured.
+// caption describes on which versions, where and how the parts were measured.
 func (r *results) caption(parts ...string) string {
 	var places []string
 	for _, part := range parts {
@@ -120,7 +122,7 @@ func (r *results) caption(parts ...string) string {
 			places = append(places, "on the host")
 		}
 	}
-	return "Measured " + strings.Join(distinct(places), " and ") + " with " + r.command(parts...) + "."
+	return "Measured on " + versions(r.rows(parts...)) + ", " + strings.Join(distinct(places), " and ") + ", with " + r.command(parts...) + "."
 }
 
 // cell marks a program's result if it is the better one.
