@@ -36,7 +36,7 @@ func counted(name string, of func(*trial) int) metric {
 var (
 	outage         = timed("outage", (*trial).outage)
 	moves          = counted("moves", (*trial).moves)
-	twoHolders     = timed("time with two holders", func(t *trial) time.Duration { return t.bothHeld })
+	twoHolders     = timed("time with the VIP on both directors", func(t *trial) time.Duration { return t.bothHeld })
 	afterLastStep  = timed("time until served", func(t *trial) time.Duration { return t.timeUntil(t.row.server, t.lastStepEnded) })
 	wrongWrites    = counted("writes to the wrong database", func(t *trial) int { return len(t.misdirected()) })
 	lastWrongWrite = timed("time until the last such write", func(t *trial) time.Duration { return slices.Max(append(t.misdirected(), 0)) })

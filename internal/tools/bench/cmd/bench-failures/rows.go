@@ -172,19 +172,19 @@ var rows = []row{
 		metrics: []metric{outage.within(prompt), twoHolders.within(prompt)},
 	},
 	{
-		name: "router", scenario: "holder cannot reach its router",
+		name: "router", scenario: "active director cannot reach its router",
 		design: proxyPair.with(probeRouter),
 		steps:  []step{drop(holderToRouter, routerToHolder)}, watch: long, server: d2, mentions: regexp.QuoteMeta(routerAddress) + `\b`,
 		metrics: []metric{outage.within(5 * time.Second), moves.atMost(1), twoHolders},
 	},
 	{
-		name: "send-only", scenario: "holder can send but not receive",
+		name: "send-only", scenario: "active director can send but not receive",
 		design: proxyPair.with(probeRouter),
 		steps:  []step{drop(toHolder)}, watch: long, server: d2,
 		metrics: []metric{outage.within(5 * time.Second), moves.atMost(1), twoHolders},
 	},
 	{
-		name: "arp-only", scenario: "holder's port passes only ARP while the API has its own network",
+		name: "arp-only", scenario: "active director's port passes only ARP while the API has its own network",
 		design: design{service: haproxy{}, priorities: [2]int{150, 100}, weight: -60, apiNetwork: true},
 		steps:  []step{drop(ipToHolder, ipFromHolder)}, watch: long, server: d2, splits: true,
 		metrics: []metric{outage.within(rescue), moves.atMost(1), twoHolders},
@@ -230,7 +230,7 @@ var rows = []row{
 		metrics: []metric{outage.within(downInterval)},
 	},
 	{
-		name: "reboot", scenario: "holder reboots",
+		name: "reboot", scenario: "active director reboots",
 		design: proxyPair,
 		steps:  []step{withConnections(d2, shutDown), pause(short), powerOn}, watch: long, server: d1, recovers: true,
 		metrics: []metric{connections("broken", wasReset, hung, failedOtherwise).atMost(0), outage.within(prompt), moves.atMost(2)},
