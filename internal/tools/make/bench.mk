@@ -1,7 +1,7 @@
 # Benchmarks. Included by the GNUmakefile.
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
-# The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
+# The page publishes a comparison only if the last three runs (bench.Runs) are of one agent version, and agree.
 BENCHMARKS := vrrp tracker failures reboot ipvs check nftables datapath overload api status witness discovery provider growth
 BENCH_PAGE  = $(GO) run ./internal/tools/bench/cmd/bench-page
 
