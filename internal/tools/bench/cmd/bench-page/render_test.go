@@ -40,7 +40,7 @@ func resultsOf(t *testing.T, reports ...bench.Report) *results {
 
 func TestTemplatesHaveNoTypedFigure(t *testing.T) {
 	t.Parallel()
-	partName := regexp.MustCompile(`"vrrp-[a-z]+-\d+m?s"`)
+	partName := regexp.MustCompile(`vrrp-[a-z]+-\d+m?s`)
 	figure := regexp.MustCompile(`(?i)\d|\b(two|three|four|five|six|seven|eight|nine|ten|hundred|thousand|twice|half|third|quarter)\b`)
 	for line := range strings.Lines(pageTemplate + detailsTemplate + readmeTemplate + choosingTemplate) {
 		if figure.MatchString(partName.ReplaceAllString(line, "")) {
@@ -64,17 +64,17 @@ func TestReadmeHasNoTypedMeasurement(t *testing.T) {
 func TestMissingResultsAreNamedWithTheirCommand(t *testing.T) {
 	t.Parallel()
 	_, err := render(resultsOf(t), publishedPaths(root))
-	if want := "make bench-vrrp BENCH='-parts flood'"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "make bench-vrrp BENCH='-parts vip'"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %s", err, want)
 	}
 }
 
 func TestCaptionDescribesTheNewestReport(t *testing.T) {
 	t.Parallel()
-	r := resultsOf(t,
-		bench.Report{Part: "vrrp-load", At: time.Unix(2, 0), Flags: []string{"-load=5m0s"}, Machine: bench.Machine{Guest: true}},
-		bench.Report{Part: "vrrp-load", At: time.Unix(1, 0)})
-	want := "Measured in the [guest](#environment) with `make bench-vrrp BENCH='-parts load -load=5m0s'`."
+	newest := reportOf("vrrp-load", "0.9.0")
+	newest.At, newest.Flags, newest.Machine.Guest = time.Unix(2, 0), []string{"-load=5m0s"}, true
+	r := resultsOf(t, newest, bench.Report{Part: "vrrp-load", At: time.Unix(1, 0)})
+	want := "Measured on lvs-agent 0.9.0, in the [guest](#environment), with `make bench-vrrp BENCH='-parts load -load=5m0s'`."
 	if got := r.caption("vrrp-load"); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -89,10 +89,11 @@ func TestEveryWinOfKeepalivedIsListed(t *testing.T) {
 	add("small: CPU", bench.Core, 2, 1)
 	add("  transitions", bench.Number, 1, 0)
 	add("  throughput", bench.PerSecond, 2, 1)
-	add("  flood rate", bench.PerSecond, 1, 2)
+	add("  extra checks", bench.Number, 2, 1)
 	add("medium: CPU", bench.Core, 1.04, 1)
 	add("large: CPU", bench.Core, 1, 2)
 	_, got, _ := strings.Cut(resultsOf(t, repeated(report)...).keepalivedWins(), "---|\n")
+	got, _, _ = strings.Cut(got, "\n\n")
 	want := "| [VRRP cost](#vrrp-cost) (`vrrp-cpu`) | CPU | 1 | 1 | 1 |\n| [VRRP cost](#vrrp-cost) (`vrrp-cpu`) | transitions | 1 | 0 | 0 |"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -106,6 +107,7 @@ func TestRatioIsToKeepalivedOrTheOnlyPeer(t *testing.T) {
 	report.Add("b: time", bench.Seconds, bench.Bound{}, bench.Ours(1), bench.Peer("ipvsadm", 4))
 	report.Add("c: transitions", bench.Number, bench.Bound{}, bench.Ours(1), bench.Peer(keepalived, 0))
 	_, got, _ := strings.Cut(ratios(resultsOf(t, repeated(report)...).rows("vrrp-cpu")), "---|\n")
+	got, _, _ = strings.Cut(got, "\n\n")
 	want := "| a | CPU | 1.50 × | keepalived |\n| b | time | 0.25 × | ipvsadm |\n| c | transitions | – | keepalived |"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

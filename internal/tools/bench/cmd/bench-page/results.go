@@ -9,15 +9,21 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
-// results are the reports by part. Lookups record which reports were used and what was missing.
+// results are the reports by part. Lookups record which parts were requested, which reports were used and what was missing.
 type results struct {
 	reports, used map[string]bench.Report
-	missing       []string
+	requested     map[string]bool
+	// Nothing can be rendered while results are missing. Warnings name what the pages omit.
+	missing, warnings []string
+}
+
+func newResults() *results {
+	return &results{reports: map[string]bench.Report{}, used: map[string]bench.Report{}, requested: map[string]bool{}}
 }
 
 // readResults reads the newest runs of each part from the directories.
 func readResults(dirs ...string) (*results, error) {
-	r := &results{reports: map[string]bench.Report{}, used: map[string]bench.Report{}}
+	r := newResults()
 	for _, dir := range dirs {
 		reports, err := bench.ReadReports(dir)
 		if err != nil {
@@ -34,6 +40,8 @@ func readResults(dirs ...string) (*results, error) {
 type row struct {
 	scenario, metric string
 	bench.Line
+	// versions are those of the run, by program.
+	versions map[string]string
 	// withheld has the reason for each peer whose result is not published.
 	withheld map[string]string
 	// undecided is set if the results are published although their trials establish no winner.
@@ -46,6 +54,7 @@ var regressionGuard = regexp.MustCompile(`grew by|a PUT of`)
 // rows returns the publishable results of the parts.
 func (r *results) rows(parts ...string) (rows []row) {
 	for _, part := range parts {
+		r.requested[part] = true
 		report, ok := r.reports[part]
 		if !ok {
 			r.missing = append(r.missing, r.command(part))
@@ -66,7 +75,7 @@ func rowsOf(run bench.Report) (rows []row) {
 			scenario, metric, _ = strings.Cut(line.What, ": ")
 		}
 		if !regressionGuard.MatchString(metric) {
-			rows = append(rows, row{scenario: scenario, metric: metric, Line: line})
+			rows = append(rows, row{scenario: scenario, metric: metric, Line: line, versions: run.Machine.Versions})
 		}
 	}
 	return rows
