@@ -130,6 +130,9 @@ func (c *Container) Kill() error {
 	return lab.Await(context.Background(), c.cgroup.remove)
 }
 
+// Processes returns the IDs that the processes of a unit have outside the container. systemd's own unit is init.scope.
+func (c *Container) Processes(unit string) []int { return c.cgroup.processes(unit) }
+
 // Signal sends a signal to all processes of a unit, such as nginx.service. It fails if there are none.
 func (c *Container) Signal(unit string, signal syscall.Signal) error {
 	pids := c.cgroup.processes(unit)
