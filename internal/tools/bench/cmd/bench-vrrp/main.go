@@ -109,7 +109,7 @@ func readFlags() (s settings, wanted []string, err error) {
 		return s, nil, fmt.Errorf("-vip is %s or more", checkInterval)
 	}
 	s.agent, err = filepath.Abs(s.agent)
-	for _, program := range []string{s.agent, "keepalived", "stress-ng", "curl"} {
+	for _, program := range []string{s.agent, "keepalived", "stress-ng"} {
 		if _, missing := exec.LookPath(program); missing != nil {
 			err = errors.Join(err, missing)
 		}

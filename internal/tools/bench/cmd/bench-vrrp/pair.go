@@ -43,6 +43,7 @@ type pair struct {
 	preferred, other program // on D1 and D2
 	wire             *wire
 	announcements    *announcementCounter
+	proxyHosts       []proxyHost // of a protected VIP
 }
 
 // virtualRouters are those of both directors, numbered from 1 on.
@@ -53,7 +54,7 @@ type virtualRouters struct {
 	// virtualMAC.
 	addresses  int
 	virtualMAC bool
-	// protected adds checks of a proxy on each director.
+	// protected adds the checks of the tutorial. They need bootProxyHosts.
 	protected bool
 }
 
@@ -93,6 +94,9 @@ func (p *pair) startTogether(ctx context.Context) error {
 
 func (p *pair) close() error {
 	var errs []error
+	for _, h := range p.proxyHosts {
+		errs = append(errs, h.Close())
+	}
 	if p.wire != nil {
 		errs = append(errs, p.wire.close())
 	}
@@ -108,25 +112,31 @@ func newAgentPair(ctx context.Context, binary, dir string, v virtualRouters) (*p
 	if err != nil {
 		return nil, err
 	}
-	p.preferred = &agent{Director: p.D1, routers: v, priority: preferredPriority}
-	p.other = &agent{Director: p.D2, routers: v, priority: otherPriority}
+	p.preferred = &agent{Director: p.D1, daemon: process{p.D1}, partner: p.D2, routers: v, priority: preferredPriority}
+	p.other = &agent{Director: p.D2, daemon: process{p.D2}, partner: p.D1, routers: v, priority: otherPriority}
 	return p, nil
 }
 
 type agent struct {
 	*director.Director
+	daemon   program
+	partner  *director.Director
 	routers  virtualRouters
 	priority int
 	puts     []time.Duration // how long each PUT of an instance took; a restarted agent has them on disk
 }
 
 func (a *agent) start(ctx context.Context) error {
-	if err := a.Start(ctx); err != nil || len(a.puts) > 0 {
+	if err := a.daemon.start(ctx); err != nil || len(a.puts) > 0 {
+		return err
+	}
+
+	if err := bench.IntroducePartner(ctx, a.Director, a.partner); err != nil {
 		return err
 	}
 
 	if a.routers.protected {
-		if err := a.putChecks(ctx); err != nil {
+		if err := a.putProxyChecks(ctx); err != nil {
 			return err
 		}
 	}
@@ -154,8 +164,15 @@ func (a *agent) call(ctx context.Context, method, path, body string) error {
 	return err
 }
 
-func (a *agent) stop() error { return a.Stop() }
-func (a *agent) group() int  { return a.PID() }
+func (a *agent) stop() error { return a.daemon.stop() }
+func (a *agent) group() int  { return a.daemon.group() }
+
+// process is an agent that runs without systemd.
+type process struct{ *director.Director }
+
+func (p process) start(ctx context.Context) error { return p.Start(ctx) }
+func (p process) stop() error                     { return p.Stop() }
+func (p process) group() int                      { return p.PID() }
 
 // newKeepalivedPair returns a pair with the installed keepalived on both directors.
 func newKeepalivedPair(ctx context.Context, dir string, v virtualRouters) (*pair, error) {
@@ -176,17 +193,18 @@ type keepalived struct {
 }
 
 func (k *keepalived) start(ctx context.Context) (err error) {
+	k.running, err = k.host.StartKeepalived(context.WithoutCancel(ctx), k.config(), "--vrrp")
+	return err
+}
+
+func (k *keepalived) config() string {
 	config := &strings.Builder{}
 	fmt.Fprintf(config, "global_defs {\n\tvrrp_version 3\n\tscript_user root\n}\n")
 
 	tracking := ""
 	if k.routers.protected {
-		script, err := keepalivedCheck()
-		if err != nil {
-			return err
-		}
-		config.WriteString(script)
-		tracking = "\ttrack_script {\n\t\thttp\n\t}\n"
+		config.WriteString(proxyScripts)
+		tracking = trackProxyScripts
 	}
 
 	for vrid := 1; vrid <= k.routers.count; vrid++ {
@@ -194,8 +212,7 @@ func (k *keepalived) start(ctx context.Context) (err error) {
 			"%d\n\tpriority %d\n\tadvert_int %g\n\tvirtual_ipaddress {\n\t\t%s\n\t}\n%s}\n",
 			vrid, vrid, k.priority, k.routers.interval.Seconds(), virtual(vrid), tracking)
 	}
-	k.running, err = k.host.StartKeepalived(context.WithoutCancel(ctx), config.String(), "--vrrp")
-	return err
+	return config.String()
 }
 
 func (k *keepalived) stop() error { return k.running.Stop() }

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
@@ -22,15 +23,20 @@ const maxMissedChecks = 2
 // vipCost is what a pair with one VIP used in a period. Each array has the active director first.
 type vipCost struct {
 	used        [2]bench.Usage
-	checks      [2]int64
+	systemd     [2]time.Duration
+	http, https [2]int // checks that HAProxy received
 	transitions int
 	// announcements is not a running total.
 	announcements int
 }
 
-// measureVIP compares the cost of one VIP, without checks and with those of the module proxy-pair. The four pairs run
+// measureVIP compares the cost of one VIP, without checks and with those of the tutorial. The four pairs run
 // concurrently, so that other load on the host affects both programs.
 func measureVIP(ctx context.Context, s settings, dir string, r *bench.Report) error {
+	if _, err := container.Image(ctx); err != nil { // building it would disturb the pair without checks
+		return err
+	}
+
 	plain := virtualRouters{count: 1, interval: time.Second}
 	protected := virtualRouters{count: 1, interval: time.Second, protected: true}
 
@@ -69,14 +75,13 @@ func compareVIP(ctx context.Context, s settings, dir string, v virtualRouters) (
 }
 
 func (p *pair) costOfVIP(ctx context.Context, v virtualRouters, period time.Duration) (cost vipCost, err error) {
-	var proxies [2]proxy
-	for role, d := range p.Directors {
-		if err := proxies[role].start(ctx, d.Host); err != nil {
+	for _, d := range p.Directors {
+		if err := d.Host.AddDefaultRoute(router()); err != nil {
 			return cost, err
 		}
-		defer func() { err = errors.Join(err, proxies[role].close()) }()
-
-		if err := d.Host.AddDefaultRoute(router()); err != nil {
+	}
+	if v.protected {
+		if err := p.bootProxyHosts(ctx); err != nil {
 			return cost, err
 		}
 	}
@@ -86,26 +91,35 @@ func (p *pair) costOfVIP(ctx context.Context, v virtualRouters, period time.Dura
 	}
 	defer func() { err = errors.Join(err, p.preferred.stop(), p.other.stop()) }()
 
-	if err := errors.Join(p.introducePartners(ctx), p.settle(ctx)); err != nil {
+	if err := p.settle(ctx); err != nil {
 		return cost, err
 	}
 
-	before := p.costSoFar(&proxies)
-	if err := sleep(ctx, period); err != nil {
+	before, errBefore := p.costSoFar(ctx)
+	if err := errors.Join(errBefore, sleep(ctx, period)); err != nil {
 		return cost, err
 	}
-	cost = p.costSoFar(&proxies).since(before)
+	after, errAfter := p.costSoFar(ctx)
+	cost = after.since(before)
 
 	cost.announcements, err = p.announcements.take()
-	return cost, errors.Join(err, p.verifyChecksPass(ctx))
+	return cost, errors.Join(errAfter, err, p.verifyChecksPass(ctx))
 }
 
-func (p *pair) costSoFar(proxies *[2]proxy) vipCost {
-	return vipCost{
-		used:        [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())},
-		checks:      [2]int64{proxies[0].checks.Load(), proxies[1].checks.Load()},
-		transitions: p.wire.transitionCount(),
+func (p *pair) costSoFar(ctx context.Context) (c vipCost, err error) {
+	c.used = [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())}
+	c.transitions = p.wire.transitionCount()
+	if c.used[0].Memory == 0 || c.used[1].Memory == 0 {
+		return c, fmt.Errorf("%s does not run on both directors", p.name)
 	}
+
+	for role, h := range p.proxyHosts {
+		c.systemd[role] = h.systemdTime()
+		if c.http[role], c.https[role], err = h.checks(ctx); err != nil {
+			return c, err
+		}
+	}
+	return c, nil
 }
 
 // since subtracts the counters, and keeps the later memory.
@@ -113,7 +127,9 @@ func (c vipCost) since(before vipCost) vipCost {
 	for role := range c.used {
 		c.used[role].Time -= before.used[role].Time
 		c.used[role].Children -= before.used[role].Children
-		c.checks[role] -= before.checks[role]
+		c.systemd[role] -= before.systemd[role]
+		c.http[role] -= before.http[role]
+		c.https[role] -= before.https[role]
 	}
 	c.transitions -= before.transitions
 	return c
@@ -151,6 +167,10 @@ func addVIPCosts(r *bench.Report, v virtualRouters, period time.Duration, costs 
 
 		what := workload + ", " + name
 		r.Add(what+": CPU", bench.Core, bench.Bound{Regression: bench.TimeRegression}, cpu...)
+		if v.protected {
+			systemd := both(func(c vipCost) float64 { return c.systemd[role].Seconds() / period.Seconds() })
+			r.Add("  additional CPU of systemd and D-Bus", bench.Core, bench.Bound{}, systemd...)
+		}
 		r.Add(what+": memory", bench.Bytes, bench.Bound{Regression: bench.MemoryRegression}, memory...)
 		r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files...)
 		r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
@@ -158,7 +178,9 @@ func addVIPCosts(r *bench.Report, v virtualRouters, period time.Duration, costs 
 
 		if v.protected {
 			due := float64(period / checkInterval)
-			miscounted := both(func(c vipCost) float64 { return math.Abs(due - float64(c.checks[role])) })
+			miscounted := both(func(c vipCost) float64 {
+				return max(math.Abs(due-float64(c.http[role])), math.Abs(due-float64(c.https[role])))
+			})
 			r.AddControl("  missed or extra checks", bench.Number, maxMissedChecks+1, miscounted...)
 		}
 	}
