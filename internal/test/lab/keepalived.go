@@ -25,11 +25,12 @@ type Keepalived struct {
 // StartKeepalived starts Debian's keepalived on the host. args are passed to keepalived, such as --vrrp on a kernel without
 // IPVS. It runs until Stop or Kill is called, or ctx is canceled.
 func (h *Host) StartKeepalived(ctx context.Context, config string, args ...string) (*Keepalived, error) {
-	return h.StartKeepalivedWith(ctx, nil, config, args...)
+	return h.StartSilentKeepalived(ctx, nil, config, append([]string{"--log-console", "--log-detail"}, args...)...)
 }
 
-// StartKeepalivedWith is StartKeepalived through a wrapper command, such as nsenter.
-func (h *Host) StartKeepalivedWith(ctx context.Context, wrapper []string, config string, args ...string) (*Keepalived, error) {
+// StartSilentKeepalived is StartKeepalived without a log, whose cost would distort a measurement. wrapper is a command that
+// runs keepalived, such as nsenter, or nil.
+func (h *Host) StartSilentKeepalived(ctx context.Context, wrapper []string, config string, args ...string) (*Keepalived, error) {
 	dir, err := os.MkdirTemp(h.network.Dir(), h.name+"-keepalived-")
 	if err != nil {
 		return nil, fmt.Errorf("start keepalived on %s: %w", h.name, err)
@@ -46,12 +47,12 @@ func (k *Keepalived) start(ctx context.Context, h *Host, wrapper []string, confi
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		return err
 	}
-	// Run in the foreground, log to standard error, and use private PID files. The default ones would allow only one
-	// keepalived across all namespaces.
+	// Run in the foreground, and use private PID files. The default ones would allow only one keepalived across all
+	// namespaces.
 	//
 	// Without a syslog daemon, syslog would write to /dev/console. If that is a serial port, the log of 50 instances stalls
 	// a CPU for longer than a VRRP timeout.
-	argv := []string{"keepalived", "--dont-fork", "--no-syslog", "--log-console", "--log-detail",
+	argv := []string{"keepalived", "--dont-fork", "--no-syslog",
 		"--use-file", file,
 		"--pid", filepath.Join(k.dir, "keepalived.pid"),
 		"--vrrp_pid", filepath.Join(k.dir, "vrrp.pid"),

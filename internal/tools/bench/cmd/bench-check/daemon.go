@@ -34,7 +34,7 @@ func keepalived(dir string, servers []netip.AddrPort) (argv []string, err error)
 		return nil, err
 	}
 	return []string{
-		"keepalived", "--dont-fork", "--no-syslog", "--log-console", "--check", "--use-file", file,
+		"keepalived", "--dont-fork", "--no-syslog", "--check", "--use-file", file,
 		"--pid", filepath.Join(dir, "keepalived.pid"), "--checkers_pid", filepath.Join(dir, "checkers.pid"),
 	}, nil
 }

@@ -131,7 +131,11 @@ func (keepalived) start(ctx context.Context, s *site, n *node) (err error) {
 	if err := keepalivedConfig.Execute(&config, settings); err != nil {
 		return err
 	}
-	n.keepalived, err = n.Host.StartKeepalived(ctx, config.String(), "--vrrp")
+	if s.verbose {
+		n.keepalived, err = n.Host.StartKeepalived(ctx, config.String(), "--vrrp")
+	} else {
+		n.keepalived, err = n.Host.StartSilentKeepalived(ctx, nil, config.String(), "--vrrp")
+	}
 	return err
 }
 

@@ -90,7 +90,7 @@ func (p *pair) startKeepalived(ctx context.Context) error {
 	}
 	config := fmt.Sprintf("vrrp_track_process server {\nprocess %s\nweight -60\n}\n"+instance,
 		p.processName(p.D1), "lan", 150, "track_process {\nserver\n}\n")
-	_, err1 := p.D1.Host.StartKeepalivedWith(ctx, p.wrapper, config, "--vrrp")
-	_, err2 := p.D2.Host.StartKeepalived(ctx, fmt.Sprintf(instance, "eth0", 100, ""), "--vrrp")
+	_, err1 := p.D1.Host.StartSilentKeepalived(ctx, p.wrapper, config, "--vrrp")
+	_, err2 := p.D2.Host.StartSilentKeepalived(ctx, nil, fmt.Sprintf(instance, "eth0", 100, ""), "--vrrp")
 	return errors.Join(err1, err2)
 }

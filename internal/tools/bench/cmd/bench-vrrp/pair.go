@@ -193,7 +193,7 @@ type keepalived struct {
 }
 
 func (k *keepalived) start(ctx context.Context) (err error) {
-	k.running, err = k.host.StartKeepalived(context.WithoutCancel(ctx), k.config(), "--vrrp")
+	k.running, err = k.host.StartSilentKeepalived(context.WithoutCancel(ctx), nil, k.config(), "--vrrp")
 	return err
 }
 
