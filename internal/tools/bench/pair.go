@@ -6,7 +6,10 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"path/filepath"
+	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
 )
@@ -18,20 +21,49 @@ func NewPair(ctx context.Context, agent, dir string) (*fixture.Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	return fixture.NewPair(ctx, fixture.Config{Binary: agent, Dir: dir, Readers: true, Subnet: netip.MustParsePrefix("198.18.0.0/16")})
+	return fixture.NewPair(ctx, fixture.Config{Binary: agent, Dir: dir, Readers: true, Subnet: netip.MustParsePrefix("198.18.0.0/16"),
+		Options: fmt.Sprintf("tracked_files = [%q]", filepath.Join(dir, trackedFile))})
 }
+
+const trackedFile = "maintenance"
+
+// TrackedFile returns a path that the agents from NewPair may track. No file is there, so a check of it passes.
+func TrackedFile(p *fixture.Pair) string { return filepath.Join(p.Agent.Dir, trackedFile) }
 
 // IntroducePartner lets a running agent read its partner. The provider does that before its first write to a director.
 func IntroducePartner(ctx context.Context, d, partner *director.Director) error {
-	return put(ctx, d, "/v1/partners", fmt.Sprintf(`{%q:%q}`, partner.Host.Name(), partner.Endpoint))
-}
-
-func put(ctx context.Context, d *director.Director, path, body string) error {
-	status, response, err := d.Call(ctx, http.MethodPut, path, body)
+	status, response, err := d.Call(ctx, http.MethodPut, "/v1/partners", fmt.Sprintf(`{%q:%q}`, partner.Host.Name(), partner.Endpoint))
 	if err == nil && status >= http.StatusMultipleChoices {
-		return fmt.Errorf("PUT %s on %s: status %d: %s", path, d.Host.Name(), status, response)
+		return fmt.Errorf("set the partner of %s: status %d: %s", d.Host.Name(), status, response)
 	}
 	return err
+}
+
+// CheckServers gives each virtual server a TCP check. It runs once a minute, because thousands of servers at the default
+// interval would cost more than what is measured. port is 0 for each server's own.
+func CheckServers(d spec.Desired, port int) {
+	check := spec.DefaultHealthCheck()
+	check.Interval, check.TCP = spec.Duration(time.Minute), &spec.TCPCheck{}
+	if port != 0 {
+		check.TCP.Port = &port
+	}
+
+	for name, v := range d.VirtualServers {
+		v.HealthCheck = &check
+		d.VirtualServers[name] = v
+	}
+}
+
+// ServersPort is the port on which the servers of AddServers respond.
+const ServersPort = 80
+
+// AddServers adds a host that responds for all addresses that Server returns.
+func AddServers(ctx context.Context, p *fixture.Pair) error {
+	server, err := p.AddServer(ctx)
+	if err != nil {
+		return err
+	}
+	return server.Host.IP(ctx, "route add local 198.18.2.0/24 dev lo")
 }
 
 // Address1 is the address of the first director from NewPair.

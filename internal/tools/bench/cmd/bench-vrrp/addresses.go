@@ -114,9 +114,7 @@ func (v virtualRouters) body(vrid, priority int) string {
 	if v.addresses > 1 {
 		optional = `,"sync_group":"all"` // otherwise each would take over at a time of its own
 	}
-	if v.protected {
-		optional += protectedInstance
-	}
+	optional += v.protection.instanceFields()
 	for i := 1; i < v.addresses; i++ {
 		excluded = append(excluded, fmt.Sprintf(`{"address":"%s"}`, addressOf(vrid, i)))
 	}

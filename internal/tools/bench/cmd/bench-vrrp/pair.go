@@ -54,8 +54,8 @@ type virtualRouters struct {
 	// virtualMAC.
 	addresses  int
 	virtualMAC bool
-	// protected adds the checks of the tutorial. They need bootProxyHosts.
-	protected bool
+	// protection does not apply to FRR, which tracks nothing.
+	protection protection
 }
 
 // String describes the workload in reports.
@@ -112,18 +112,20 @@ func newAgentPair(ctx context.Context, binary, dir string, v virtualRouters) (*p
 	if err != nil {
 		return nil, err
 	}
-	p.preferred = &agent{Director: p.D1, daemon: process{p.D1}, partner: p.D2, routers: v, priority: preferredPriority}
-	p.other = &agent{Director: p.D2, daemon: process{p.D2}, partner: p.D1, routers: v, priority: otherPriority}
+	file := bench.TrackedFile(p.Pair)
+	p.preferred = &agent{Director: p.D1, daemon: process{p.D1}, partner: p.D2, trackedFile: file, routers: v, priority: preferredPriority}
+	p.other = &agent{Director: p.D2, daemon: process{p.D2}, partner: p.D1, trackedFile: file, routers: v, priority: otherPriority}
 	return p, nil
 }
 
 type agent struct {
 	*director.Director
-	daemon   program
-	partner  *director.Director
-	routers  virtualRouters
-	priority int
-	puts     []time.Duration // how long each PUT of an instance took; a restarted agent has them on disk
+	daemon      program
+	partner     *director.Director
+	trackedFile string
+	routers     virtualRouters
+	priority    int
+	puts        []time.Duration // how long each PUT of an instance took; a restarted agent has them on disk
 }
 
 func (a *agent) start(ctx context.Context) error {
@@ -135,10 +137,8 @@ func (a *agent) start(ctx context.Context) error {
 		return err
 	}
 
-	if a.routers.protected {
-		if err := a.putProxyChecks(ctx); err != nil {
-			return err
-		}
+	if err := a.putChecks(ctx); err != nil {
+		return err
 	}
 
 	for vrid := 1; vrid <= a.routers.count; vrid++ {
@@ -180,16 +180,18 @@ func newKeepalivedPair(ctx context.Context, dir string, v virtualRouters) (*pair
 	if err != nil {
 		return nil, err
 	}
-	p.preferred, p.other = &keepalived{host: p.D1.Host, routers: v, priority: preferredPriority}, &keepalived{host: p.D2.Host, routers: v,
-		priority: otherPriority}
+	file := bench.TrackedFile(p.Pair)
+	p.preferred = &keepalived{host: p.D1.Host, trackedFile: file, routers: v, priority: preferredPriority}
+	p.other = &keepalived{host: p.D2.Host, trackedFile: file, routers: v, priority: otherPriority}
 	return p, nil
 }
 
 type keepalived struct {
-	host     *lab.Host
-	routers  virtualRouters
-	priority int
-	running  *lab.Keepalived
+	host        *lab.Host
+	trackedFile string
+	routers     virtualRouters
+	priority    int
+	running     *lab.Keepalived
 }
 
 func (k *keepalived) start(ctx context.Context) (err error) {
@@ -201,11 +203,8 @@ func (k *keepalived) config() string {
 	config := &strings.Builder{}
 	fmt.Fprintf(config, "global_defs {\n\tvrrp_version 3\n\tscript_user root\n}\n")
 
-	tracking := ""
-	if k.routers.protected {
-		config.WriteString(proxyScripts)
-		tracking = trackProxyScripts
-	}
+	checks, tracking := k.checks()
+	config.WriteString(checks)
 
 	for vrid := 1; vrid <= k.routers.count; vrid++ {
 		fmt.Fprintf(config, "vrrp_instance v%d {\n\tstate BACKUP\n\tinterface eth0\n\tvirtual_router_id "+

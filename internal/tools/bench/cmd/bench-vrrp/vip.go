@@ -37,8 +37,8 @@ func measureVIP(ctx context.Context, s settings, dir string, r *bench.Report) er
 		return err
 	}
 
-	plain := virtualRouters{count: 1, interval: time.Second}
-	protected := virtualRouters{count: 1, interval: time.Second, protected: true}
+	plain := virtualRouters{count: 1, interval: time.Second, protection: noChecks}
+	protected := virtualRouters{count: 1, interval: time.Second, protection: proxyChecks}
 
 	var plainCosts, protectedCosts [2]vipCost
 	all, ctx := errgroup.WithContext(ctx)
@@ -80,7 +80,7 @@ func (p *pair) costOfVIP(ctx context.Context, v virtualRouters, period time.Dura
 			return cost, err
 		}
 	}
-	if v.protected {
+	if v.protection == proxyChecks {
 		if err := p.bootProxyHosts(ctx); err != nil {
 			return cost, err
 		}
@@ -149,7 +149,7 @@ func (p *pair) verifyChecksPass(ctx context.Context) error {
 
 func addVIPCosts(r *bench.Report, v virtualRouters, period time.Duration, costs [2]vipCost) {
 	workload := "VIP without checks"
-	if v.protected {
+	if v.protection == proxyChecks {
 		workload = "protected VIP"
 	}
 	both := func(value func(vipCost) float64) []bench.Values {
@@ -167,7 +167,7 @@ func addVIPCosts(r *bench.Report, v virtualRouters, period time.Duration, costs 
 
 		what := workload + ", " + name
 		r.Add(what+": CPU", bench.Core, bench.Bound{Regression: bench.TimeRegression}, cpu...)
-		if v.protected {
+		if v.protection == proxyChecks {
 			systemd := both(func(c vipCost) float64 { return c.systemd[role].Seconds() / period.Seconds() })
 			r.Add("  additional CPU of systemd and D-Bus", bench.Core, bench.Bound{}, systemd...)
 		}
@@ -176,7 +176,7 @@ func addVIPCosts(r *bench.Report, v virtualRouters, period time.Duration, costs 
 		r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
 		r.AddControl("  gratuitous ARP", bench.Number, 1, announcements...)
 
-		if v.protected {
+		if v.protection == proxyChecks {
 			due := float64(period / checkInterval)
 			miscounted := both(func(c vipCost) float64 {
 				return max(math.Abs(due-float64(c.http[role])), math.Abs(due-float64(c.https[role])))
