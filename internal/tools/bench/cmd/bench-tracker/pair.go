@@ -65,6 +65,9 @@ func (p *pair) startAgents(ctx context.Context) error {
 		if err := d.Start(ctx); err != nil {
 			return err
 		}
+		if err := bench.IntroducePartner(ctx, d, p.Directors[1-i]); err != nil {
+			return err
+		}
 		for _, put := range [][2]string{
 			{"check-scripts/server", fmt.Sprintf(`{"process":%q}`, p.processName(d))},
 			{"vrrp-instances/vip", fmt.Sprintf(`{"virtual_router_id":1,"interface":"eth0","priority":%d,`+
