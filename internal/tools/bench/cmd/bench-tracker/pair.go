@@ -65,6 +65,9 @@ func (p *pair) startAgents(ctx context.Context) error {
 		if err := d.Start(ctx); err != nil {
 			return err
 		}
+		if err := bench.IntroducePartner(ctx, d, p.Directors[1-i]); err != nil {
+			return err
+		}
 		for _, put := range [][2]string{
 			{"check-scripts/server", fmt.Sprintf(`{"process":%q}`, p.processName(d))},
 			{"vrrp-instances/vip", fmt.Sprintf(`{"virtual_router_id":1,"interface":"eth0","priority":%d,`+
@@ -90,7 +93,7 @@ func (p *pair) startKeepalived(ctx context.Context) error {
 	}
 	config := fmt.Sprintf("vrrp_track_process server {\nprocess %s\nweight -60\n}\n"+instance,
 		p.processName(p.D1), "lan", 150, "track_process {\nserver\n}\n")
-	_, err1 := p.D1.Host.StartKeepalivedWith(ctx, p.wrapper, config, "--vrrp")
-	_, err2 := p.D2.Host.StartKeepalived(ctx, fmt.Sprintf(instance, "eth0", 100, ""), "--vrrp")
+	_, err1 := p.D1.Host.StartSilentKeepalived(ctx, p.wrapper, config, "--vrrp")
+	_, err2 := p.D2.Host.StartSilentKeepalived(ctx, nil, fmt.Sprintf(instance, "eth0", 100, ""), "--vrrp")
 	return errors.Join(err1, err2)
 }
