@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"runtime"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
@@ -14,6 +15,9 @@ import (
 
 // counts has the instructions per unit of each workload.
 type counts map[workload]float64
+
+// periodicJobs is the key in counts for the instructions per second without traffic, while the connection table is large.
+var periodicJobs = workload{unit: "periodic jobs per second"}
 
 // compare reports what the directors add to the direct traffic. Only one pair exists at a time, so that no work of the
 // agents is counted for ipvsadm.
@@ -31,6 +35,7 @@ func (o options) compare(ctx context.Context, r *bench.Report, s setup, direct c
 			return fmt.Errorf("%s: %w", bench.Agent, err)
 		}
 
+		mean[periodicJobs] += ours[periodicJobs] / float64(o.runs)
 		fmt.Printf("%s, ratios of run %d:", s, run+1)
 		for _, w := range workloads {
 			mean[w] += ours[w] / float64(o.runs)
@@ -46,6 +51,7 @@ func (o options) compare(ctx context.Context, r *bench.Report, s setup, direct c
 		}
 		r.Add(fmt.Sprintf("%s: %s", s, w.unit), bench.Number, bound, bench.Ours(mean[w]-direct[w]), bench.Peer(plain, theirs[w]-direct[w]))
 	}
+	r.Add(fmt.Sprintf("%s: %s", s, periodicJobs.unit), bench.Number, bench.Bound{Regression: bench.TimeRegression}, bench.Ours(mean[periodicJobs]))
 	return nil
 }
 
@@ -84,15 +90,29 @@ func (o options) countAll(ctx context.Context, s setup, program string, to netip
 
 	all = counts{}
 	for _, w := range workloads {
-		rounds := make([]float64, w.rounds())
-		for i := range rounds {
-			if rounds[i], err = o.count(ctx, p, w, to); err != nil {
-				return nil, fmt.Errorf("%s: %w", w.unit, err)
-			}
+		small, err := o.count(ctx, p, w, w.small, to)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", w.unit, err)
 		}
-		all[w] = bench.Values{Values: rounds}.Median()
+		large, err := o.count(ctx, p, w, w.large, to)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", w.unit, err)
+		}
+
+		all[w] = w.perUnit(small, large)
+	}
+
+	if program == bench.Agent {
+		total, err := countFor(ctx, jobCycle, func() error { return nil })
+		all[periodicJobs] = float64(total) / jobCycle.Seconds()
+		return all, err
 	}
 	return all, nil
+}
+
+// perUnit returns the cost of a unit from the counts at both sizes, without what they have in common.
+func (w workload) perUnit(small, large float64) float64 {
+	return (large - small) / (w.large.units() - w.small.units())
 }
 
 // warmUp keeps one-time costs out of the counts, such as loading the kernel module for the first copy.
@@ -100,16 +120,21 @@ func (p *pair) warmUp(ctx context.Context, to netip.Addr) error {
 	var open links
 	defer open.closeAll()
 
-	w := workload{connections: 100, requests: 1, staysOpen: true}
-	if err := p.Client.Do(func() error { return p.send(ctx, w, to, &open) }); err != nil {
+	if err := p.Client.Do(func() error { return p.send(ctx, workload{staysOpen: true}, size{100, 1}, to, &open) }); err != nil {
 		return err
 	}
 	return lab.Await(ctx, func() error { return p.checkCopies(len(open)) })
 }
 
-// count divides the instructions of a workload by its size.
-func (o options) count(ctx context.Context, p *pair, w workload, to netip.Addr) (_ float64, err error) {
-	if o.profiles != "" && p.program == bench.Agent {
+// count returns the instructions for one size of a workload.
+func (o options) count(ctx context.Context, p *pair, w workload, n size, to netip.Addr) (_ float64, err error) {
+	// IPVS alone has no periodic jobs to wait for.
+	measure := countUntilIdle
+	if p.program == bench.Agent {
+		measure = p.jobs.countInGap
+	}
+
+	if o.profiles != "" && p.program == bench.Agent && n == w.large {
 		stop, failure := profile(ctx, o.profiles, fmt.Sprintf("%s %s", p.setup, w.unit))
 		if failure != nil {
 			return 0, failure
@@ -119,14 +144,15 @@ func (o options) count(ctx context.Context, p *pair, w workload, to netip.Addr) 
 
 	var open links
 	defer open.closeAll()
-	total, err := countInstructions(ctx, func() error {
-		return p.Client.Do(func() error { return p.send(ctx, w, to, &open) })
+	runtime.GC()
+	total, err := measure(ctx, func() error {
+		return p.Client.Do(func() error { return p.send(ctx, w, n, to, &open) })
 	})
 
 	if err == nil && w.staysOpen {
 		err = p.checkCopies(len(open))
 	}
-	return float64(total) / float64(w.connections*w.requests), err
+	return float64(total), err
 }
 
 // checkCopies is the control: the work that was counted has given the backup all that it should have, and nothing else.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 	"time"
 
@@ -19,9 +18,35 @@ const (
 	idleInstructions = 2_000_000
 )
 
-// countInstructions returns what the whole guest executes for some work, including what other processes defer.
-func countInstructions(ctx context.Context, work func() error) (int64, error) {
-	runtime.GC()
+// countFor returns what the whole guest executes in a time that begins with some work.
+func countFor(ctx context.Context, length time.Duration, work func() error) (int64, error) {
+	end := time.Now().Add(length)
+	before, err := instructionsSinceBoot()
+	if err != nil {
+		return 0, err
+	}
+
+	if err := work(); err != nil {
+		return 0, err
+	}
+	if _, err := awaitIdle(ctx); err != nil {
+		return 0, err
+	}
+
+	rest := time.Until(end)
+	if rest < 0 {
+		return 0, fmt.Errorf("the work takes %s longer than the count of %s", -rest, length)
+	}
+	if err := lab.Sleep(ctx, rest); err != nil {
+		return 0, err
+	}
+
+	after, err := instructionsSinceBoot()
+	return after - before, err
+}
+
+// countUntilIdle returns what the whole guest executes for some work, including what other processes defer.
+func countUntilIdle(ctx context.Context, work func() error) (int64, error) {
 	before, err := awaitIdle(ctx)
 	if err != nil {
 		return 0, err

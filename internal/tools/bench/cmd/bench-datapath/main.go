@@ -2,8 +2,8 @@
 // ipvsadm. It exits with status 1 if a bound is missed.
 //
 // The differences are smaller than the noise of a shared host, so it counts instructions in an emulated guest with one
-// CPU. The count covers kernel and user space of both directors, until they are idle again. The same traffic sent straight
-// to the server is subtracted, which removes the client and the server.
+// CPU. The count covers kernel and user space of both directors. The same traffic sent straight to the server is subtracted,
+// which removes the client and the server. Counting at two sizes separates the cost of the traffic from the periodic jobs.
 package main
 
 import (
@@ -65,7 +65,7 @@ func run(ctx context.Context) (status int, err error) {
 
 	// The benchmark's own garbage is collected between the counts.
 	debug.SetGCPercent(-1)
-	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 4 * connections, Max: 4 * connections}); err != nil {
+	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 4 * manyConnections, Max: 4 * manyConnections}); err != nil {
 		return 0, err
 	}
 

@@ -16,7 +16,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
-const port = 8080
+// The server answers health checks on a port of their own, because the traffic accepts its own connections.
+const port, checkPort = 8080, 8081
 
 func vip() netip.Addr           { return netip.AddrFrom4([4]byte{198, 18, 1, 1}) }
 func serverAddress() netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, 21}) }
@@ -53,7 +54,9 @@ type pair struct {
 	setup
 	program     string
 	listener    net.Listener
+	health      http.Server
 	syncNetwork *lab.Network
+	jobs        schedule
 }
 
 // newPair returns once the client is served.
@@ -66,7 +69,13 @@ func (s setup) newPair(ctx context.Context, o options, program string) (_ *pair,
 	if program == plain {
 		configure = p.configureKernel
 	}
-	if err = errors.Join(p.addServer(ctx), p.addSyncNetwork(ctx), configure(ctx, p.D1), configure(ctx, p.D2)); err == nil {
+
+	err = errors.Join(p.addServer(ctx), p.addSyncNetwork(ctx), configure(ctx, p.D1), configure(ctx, p.D2),
+		p.Client.SetSysctl("net.ipv4.ip_local_port_range", "1024 65535"))
+	if err == nil && program == bench.Agent {
+		err = errors.Join(bench.IntroducePartner(ctx, p.D1, p.D2), bench.IntroducePartner(ctx, p.D2, p.D1))
+	}
+	if err == nil {
 		err = p.awaitService(ctx)
 	}
 	if err != nil {
@@ -80,7 +89,7 @@ func (p *pair) Close() error {
 		_ = p.listener.Close()
 	}
 
-	err := p.Pair.Close()
+	err := errors.Join(p.health.Close(), p.Pair.Close())
 	if p.syncNetwork != nil {
 		err = errors.Join(err, p.syncNetwork.Close())
 	}
@@ -108,7 +117,17 @@ func (p *pair) addServer(ctx context.Context) error {
 	if err == nil {
 		p.listener, err = server.Listen(ctx, "tcp4", fmt.Sprintf(":%d", port))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+
+	checks, err := server.Listen(ctx, "tcp4", fmt.Sprintf(":%d", checkPort))
+	if err != nil {
+		return err
+	}
+	p.health.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+	go func() { _ = p.health.Serve(checks) }() // if it stops early, the server leaves the table and the traffic fails
+	return nil
 }
 
 func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
@@ -122,12 +141,16 @@ func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
 	if p.syncs() {
 		settings = fmt.Sprintf(`,"connection_sync":{"interface":%q}`, p.syncInterface)
 	}
+	if err := p.jobs.awaitStart(ctx); err != nil {
+		return err
+	}
 	if err := d.Start(ctx); err != nil {
 		return err
 	}
 	for _, put := range [][2]string{
 		{"ipvs-settings", `{"sysctls":{"ip_forward":true}` + settings + `}`},
-		{"virtual-servers/web", fmt.Sprintf(`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":%s}`, vip(), port, forwarding)},
+		{"virtual-servers/web", fmt.Sprintf(`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":%s,`+
+			`"health_check":{"http":{"port":%d,"path":"/healthz"}}}`, vip(), port, forwarding, checkPort)},
 		{fmt.Sprintf("virtual-servers/web/real-servers/%s:%d", serverAddress(), port), `{"weight":1}`},
 		{"vrrp-instances/web", fmt.Sprintf(`{"interface":"eth0","virtual_router_id":1,"priority":%d,"virtual_addresses":["%s/16"]}`, priority, vip())},
 	} {

@@ -9,13 +9,16 @@ import (
 	"time"
 )
 
-// connections is the size of a workload. All workloads together reuse no client port.
-const connections = 2000
+// Each workload is counted at two sizes. All counts together reuse no client port.
+const (
+	fewConnections, manyConnections = 200, 3000
+	fewRequests, manyRequests       = 1000, 10_000
+)
 
 // workload is the traffic of one goroutine that is both client and server, and opens connections as fast as it can.
 type workload struct {
-	unit                  string
-	connections, requests int
+	unit         string
+	small, large size
 	// A connection is closed when it has existed for its lifetime, unless it staysOpen.
 	lifetime  time.Duration
 	staysOpen bool
@@ -23,20 +26,18 @@ type workload struct {
 	maxRatio, maxRatioWithCopies float64
 }
 
-var workloads = []workload{
-	{unit: "request", connections: 1, requests: 2000, maxRatio: 1.5, maxRatioWithCopies: 1.2},
-	{unit: "connection that stays open", connections: connections, requests: 1, staysOpen: true, maxRatio: 2.5, maxRatioWithCopies: 2},
-	{unit: "short connection", connections: connections, requests: 1, maxRatio: 1.5, maxRatioWithCopies: 1.3},
-	{unit: "connection of 0.1 s", connections: connections, requests: 1, lifetime: 100 * time.Millisecond, maxRatio: 2, maxRatioWithCopies: 2.5},
-}
+// size is a number of connections, and of the requests on each.
+type size struct{ connections, requests int }
 
-// rounds returns the number of counts whose median is used. Requests on one connection give the agent no work to defer, so
-// a median omits only its unrelated periodic jobs.
-func (w workload) rounds() int {
-	if w.connections == 1 {
-		return 3
-	}
-	return 1
+func (s size) units() float64 { return float64(s.connections * s.requests) }
+
+var few, many = size{fewConnections, 1}, size{manyConnections, 1}
+
+var workloads = []workload{
+	{unit: "request", small: size{1, fewRequests}, large: size{1, manyRequests}, maxRatio: 1.5, maxRatioWithCopies: 1.2},
+	{unit: "connection that stays open", small: few, large: many, staysOpen: true, maxRatio: 2.5, maxRatioWithCopies: 2},
+	{unit: "short connection", small: few, large: many, maxRatio: 1.5, maxRatioWithCopies: 1.3},
+	{unit: "connection of 0.1 s", small: few, large: many, lifetime: 100 * time.Millisecond, maxRatio: 2, maxRatioWithCopies: 2.5},
 }
 
 // link is both ends of a connection.
@@ -58,15 +59,15 @@ func (all *links) closeOlderThan(age time.Duration) {
 func (all *links) closeAll() { all.closeOlderThan(0) }
 
 // send runs a workload, and leaves its remaining connections in open. It must be called in the client's namespace.
-func (p *pair) send(ctx context.Context, w workload, to netip.Addr, open *links) error {
-	for range w.connections {
+func (p *pair) send(ctx context.Context, w workload, n size, to netip.Addr, open *links) error {
+	for range n.connections {
 		l, err := p.connect(ctx, to)
 		if err != nil {
 			return err
 		}
 
 		*open = append(*open, l)
-		if err := l.exchange(w.requests); err != nil {
+		if err := l.exchange(n.requests); err != nil {
 			return err
 		}
 
@@ -85,7 +86,7 @@ func (p *pair) send(ctx context.Context, w workload, to netip.Addr, open *links)
 func (p *pair) request(ctx context.Context) error {
 	var open links
 	defer open.closeAll()
-	return p.Client.Do(func() error { return p.send(ctx, workload{connections: 1, requests: 1}, vip(), &open) })
+	return p.Client.Do(func() error { return p.send(ctx, workload{}, size{1, 1}, vip(), &open) })
 }
 
 func (p *pair) connect(ctx context.Context, to netip.Addr) (link, error) {
