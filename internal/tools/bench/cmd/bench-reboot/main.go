@@ -6,16 +6,19 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"os"
 	"path/filepath"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
-// settings are the flags.
+// settings are the flags, and the credentials.
 type settings struct {
-	deb         string
+	agent, deb  string
 	connections int
+	// ca is the directory of the CA that the directors share, so that they can read each other.
+	ca string
 }
 
 func main() { bench.Main("bench-reboot", run) }
@@ -24,7 +27,7 @@ func run(ctx context.Context) (status int, err error) {
 	var s settings
 	known := []string{"connections", "learning"}
 	parts := bench.PartsFlag("reboot", known, known)
-	flag.String("agent", filepath.Join("bin", "lvs-agent"), "the agent's program, for its version")
+	flag.StringVar(&s.agent, "agent", filepath.Join("bin", "lvs-agent"), "the agent's program, for its version and the certificates")
 	flag.StringVar(&s.deb, "package", "", "the agent's Debian package")
 	flag.IntVar(&s.connections, "connections", 1000, "busy connections, and as many idle ones, spread over the four services")
 	flag.Parse()
@@ -37,6 +40,15 @@ func run(ctx context.Context) (status int, err error) {
 	case !lab.HasRoot():
 		return 0, errors.New("the machines need network namespaces, and so root")
 	}
+
+	if s.ca, err = os.MkdirTemp("", "lvs-bench-reboot-"); err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(s.ca)) }()
+	if err := s.runAgent(ctx, "ca", "create", s.ca); err != nil {
+		return 0, err
+	}
+
 	return parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
 		if part == "learning" {
 			return measureLearning(ctx, s, r)

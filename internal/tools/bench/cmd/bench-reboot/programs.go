@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
@@ -14,24 +16,29 @@ import (
 // installer sets up the services on a director, with connection sync and default timers, and enables them at boot.
 type installer func(ctx context.Context, m *machine.Machine, index int) error
 
-func installAgent(deb string) installer {
+func installAgent(s settings) installer {
 	return func(ctx context.Context, m *machine.Machine, index int) (err error) {
-		file, err := os.Open(deb)
+		address, bundle := fmt.Sprintf("192.0.2.%d", 11+index), filepath.Join(s.ca, m.Name()+".bundle")
+		err = errors.Join(
+			s.runAgent(ctx, "ca", "issue", "--ca", s.ca, "--name", m.Name(), "--address", address, bundle),
+			copyFile(ctx, m, bundle, "/root/bundle"),
+			os.Remove(bundle),
+			copyFile(ctx, m, filepath.Join(s.ca, "token"), "/root/token"),
+			copyFile(ctx, m, s.deb, "/root/agent.deb"))
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(m.WriteFile(ctx, "/root/agent.deb", file, 0o644), file.Close()); err != nil {
-			return err
-		}
+
 		script := &strings.Builder{}
 		fmt.Fprintf(script, `
 			dpkg --install /root/agent.deb
-			lvs-agent init --dir /etc/lvs-agent --name %s --address 192.0.2.%d
+			lvs-agent init --bundle /root/bundle
 			systemctl start lvs-agent
 			cd /etc/lvs-agent
-			put() { curl --fail-with-body -sS --cacert ca.pem --oauth2-bearer "$(cat token)" -X PUT --data "$2" https://192.0.2.%[2]d:8443/v1/$1 >&2; }
+			put() { curl --fail-with-body -sS --cacert ca.pem --oauth2-bearer "$(cat /root/token)" -X PUT --data "$2" https://%s:8443/v1/$1 >&2; }
+			put partners '{"d%d":"https://192.0.2.%d:8443"}'
 			put ipvs-settings '{"connection_sync":{"interface":"eth0"}}'
-`, m.Name(), 11+index)
+`, address, 2-index, 12-index)
 		for i, v := range services {
 			fmt.Fprintf(script, `put virtual-servers/echo%d '{"address":%q,"port":%d,"scheduler":"rr","forwarding_method":%q,"health_check":{"tcp":{}}}'`+"\n",
 				i, v.at.Addr(), v.at.Port(), v.method)
@@ -45,6 +52,22 @@ func installAgent(deb string) installer {
 		_, err = shell(ctx, m, script.String())
 		return err
 	}
+}
+
+// runAgent runs a command of the agent on this host.
+func (s settings) runAgent(ctx context.Context, args ...string) error {
+	if output, err := exec.CommandContext(ctx, s.agent, args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("lvs-agent %s: %w: %s", strings.Join(args, " "), err, output)
+	}
+	return nil
+}
+
+func copyFile(ctx context.Context, m *machine.Machine, source, path string) error {
+	file, err := os.Open(source)
+	if err != nil {
+		return err
+	}
+	return errors.Join(m.WriteFile(ctx, path, file, 0o600), file.Close())
 }
 
 func installKeepalived(ctx context.Context, m *machine.Machine, index int) error {
