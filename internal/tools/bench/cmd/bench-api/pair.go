@@ -49,14 +49,24 @@ func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 	if p.tls, err = clientTLS(p.Agent.CA); err != nil {
 		return nil, err
 	}
+	if err := bench.AddServers(ctx, p.Pair); err != nil {
+		return nil, err
+	}
+	desired := bench.Services(netip.MustParseAddr("198.18.1.1"), s.services, s.servers)
+	bench.CheckServers(desired, bench.ServersPort)
+
 	for _, d := range []struct {
 		*director.Director
+		partner  *director.Director
 		priority int
-	}{{p.D1, activePriority}, {p.D2, backupPriority}} {
-		if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), bench.Services(netip.MustParseAddr("198.18.1.1"), s.services, s.servers)); err != nil {
+	}{{p.D1, p.D2, activePriority}, {p.D2, p.D1, backupPriority}} {
+		if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), desired); err != nil {
 			return nil, err
 		}
 		if err := d.Start(ctx); err != nil {
+			return nil, err
+		}
+		if err := bench.IntroducePartner(ctx, d.Director, d.partner); err != nil {
 			return nil, err
 		}
 		for vrid := 1; vrid <= s.routers; vrid++ {

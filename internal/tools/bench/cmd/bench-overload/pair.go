@@ -18,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
 const (
@@ -32,21 +33,28 @@ type pair struct{ *fixture.Pair }
 
 func (p pair) start(ctx context.Context) error {
 	const settleTime = 5 * time.Second
+	if _, err := p.AddServer(ctx); err != nil {
+		return err
+	}
 	return errors.Join(
 		p.D1.Host.IP(ctx, "route add 224.0.0.0/4 dev eth0"),
-		configure(ctx, p.D1, 150),
-		configure(ctx, p.D2, 100),
+		configure(ctx, p.D1, p.D2, 150),
+		configure(ctx, p.D2, p.D1, 100),
 		lab.Sleep(ctx, settleTime))
 }
 
-func configure(ctx context.Context, d *director.Director, priority int) error {
+func configure(ctx context.Context, d, partner *director.Director, priority int) error {
 	if err := d.Start(ctx); err != nil {
+		return err
+	}
+	if err := bench.IntroducePartner(ctx, d, partner); err != nil {
 		return err
 	}
 
 	for _, put := range [][2]string{
 		{"ipvs-settings", `{"sysctls":{"ip_forward":true},"connection_sync":{"interface":"eth0"}}`},
-		{"virtual-servers/web", fmt.Sprintf(`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":"nat","source_nat":{}}`, vip, port)},
+		{"virtual-servers/web", fmt.Sprintf(
+			`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":"nat","source_nat":{},"health_check":{"tcp":{}}}`, vip, port)},
 		{fmt.Sprintf("virtual-servers/web/real-servers/%s:%d", server, port), `{"weight":1}`},
 		{"vrrp-instances/web", fmt.Sprintf(
 			`{"interface":"eth0","virtual_router_id":1,"priority":%d,"advertisement_interval":"%s","virtual_addresses":["%s/16"]}`,

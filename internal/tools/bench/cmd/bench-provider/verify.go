@@ -55,7 +55,7 @@ func measureVerification(ctx context.Context, c *cluster, r *bench.Report) (err 
 	if err := os.MkdirAll(filepath.Join(dir, "tf"), 0o700); err != nil {
 		return err
 	}
-	pair, err := fixture.NewPair(ctx, fixture.Config{Binary: filepath.Join(c.bin, "lvs-agent-memoryipvs"), Dir: dir})
+	pair, err := fixture.NewPair(ctx, fixture.Config{Binary: filepath.Join(c.bin, "lvs-agent-memoryipvs"), Dir: dir, Readers: true})
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func newPair(ctx context.Context, program, dir string, services int) (_ *pair, e
 	}()
 	p.client = p.Agent.CA.Client(p.Client)
 	p.client.Timeout = 0 // the page's stream stays open
-	if err := errors.Join(p.start(ctx, p.D1, p.D2, 150), p.start(ctx, p.D2, p.D1, 100)); err != nil {
+	if err := errors.Join(bench.AddServers(ctx, p.Pair), p.start(ctx, p.D1, p.D2, 150), p.start(ctx, p.D2, p.D1, 100)); err != nil {
 		return nil, err
 	}
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
@@ -48,20 +48,21 @@ func newPair(ctx context.Context, program, dir string, services int) (_ *pair, e
 
 func (p *pair) start(ctx context.Context, d, partner *director.Director, priority int) error {
 	desired := bench.Services(netip.MustParseAddr("198.18.1.1"), p.services, serversPerService)
+	bench.CheckServers(desired, bench.ServersPort)
 	if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), desired); err != nil {
 		return err
 	}
 	if err := d.Start(ctx); err != nil {
 		return err
 	}
-	for path, body := range map[string]string{
-		"/v1/partners": fmt.Sprintf(`{%q:%q}`, partner.Host.Name(), partner.Endpoint),
-		"/v1/vrrp-instances/web": fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,"virtual_addresses":["198.18.1.1/16"]}`,
-			priority),
-	} {
-		if status, response, err := d.Call(ctx, http.MethodPut, path, body); err != nil || status >= http.StatusMultipleChoices {
-			return errors.Join(err, fmt.Errorf("PUT %s: %d %s", path, status, response))
-		}
+	if err := bench.IntroducePartner(ctx, d, partner); err != nil {
+		return err
+	}
+
+	const path = "/v1/vrrp-instances/web"
+	body := fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,"virtual_addresses":["198.18.1.1/16"]}`, priority)
+	if status, response, err := d.Call(ctx, http.MethodPut, path, body); err != nil || status >= http.StatusMultipleChoices {
+		return errors.Join(err, fmt.Errorf("PUT %s: %d %s", path, status, response))
 	}
 	return nil
 }

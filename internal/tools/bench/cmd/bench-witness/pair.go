@@ -64,7 +64,8 @@ func newPair(ctx context.Context, program, options string, w workload) (p *pair,
 	return p, nil
 }
 
-// listen opens the ports. Nothing has to accept, because a witness completes no handshake.
+// listen opens the ports. Nothing has to accept, because a witness completes no handshake, and the health
+// checks fit into the backlog.
 func (p *pair) listen(ctx context.Context, h *lab.Host) error {
 	for port := 1; port <= p.workload.endpoints; port++ {
 		l, err := h.Listen(ctx, "tcp4", ":"+strconv.Itoa(port))
@@ -82,6 +83,7 @@ func (p *pair) start(ctx context.Context, d, partner *director.Director) error {
 		for name, v := range desired.VirtualServers {
 			desired.RealServers.Put(spec.ServerKey{VirtualServer: name, Address: netip.AddrPortFrom(server, uint16(v.Port))}, spec.RealServer{Weight: 1})
 		}
+		bench.CheckServers(desired, 0)
 		if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), desired); err != nil {
 			return err
 		}
@@ -89,7 +91,15 @@ func (p *pair) start(ctx context.Context, d, partner *director.Director) error {
 	if err := d.Start(ctx); err != nil {
 		return err
 	}
-	return errors.Join(p.put(ctx, d, "/v1/partners", fmt.Sprintf(`{%q:%q}`, partner.Host.Name(), partner.Endpoint)), p.putInstance(ctx, d, 0))
+	if err := bench.IntroducePartner(ctx, d, partner); err != nil {
+		return err
+	}
+	if !p.workload.balanced { // this process listens on the ports
+		if err := p.put(ctx, d, "/v1/check-scripts/listener", fmt.Sprintf(`{"process":%q}`, filepath.Base(os.Args[0]))); err != nil {
+			return err
+		}
+	}
+	return p.putInstance(ctx, d, 0)
 }
 
 // putInstance writes the VRRP instance. Each version has another virtual route, which the director has to confirm.
@@ -98,12 +108,17 @@ func (p *pair) putInstance(ctx context.Context, d *director.Director, version in
 	if d == p.D1 {
 		priority = 150
 	}
+	tracked := `"listener": {"weight": -60}`
+	if p.workload.balanced {
+		tracked = ""
+	}
 	for port := 1; !p.workload.balanced && port <= p.workload.endpoints; port++ {
 		ports = append(ports, fmt.Sprintf(`"%d"`, port))
 	}
 	return p.put(ctx, d, "/v1/vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id": 51, "interface": "eth0", "priority": %d,
-		"virtual_addresses": ["%s/24"], "service_ports": [%s], "virtual_routes": [{"destination": "198.51.100.%d/32", "via": "%s"}]}`,
-		priority, vip, strings.Join(ports, ","), version, server))
+		"virtual_addresses": ["%s/24"], "service_ports": [%s], "track_scripts": {%s},
+		"virtual_routes": [{"destination": "198.51.100.%d/32", "via": "%s"}]}`,
+		priority, vip, strings.Join(ports, ","), tracked, version, server))
 }
 
 // put sends a verified write.
