@@ -39,11 +39,11 @@ func IntroducePartner(ctx context.Context, d, partner *director.Director) error 
 	return err
 }
 
-// CheckServers gives each virtual server a TCP check. It runs once a minute, because thousands of servers at the default
-// interval would cost more than what is measured. port is 0 for each server's own.
-func CheckServers(d spec.Desired, port int) {
+// CheckServers gives each virtual server a TCP check. Choose a long interval for thousands of servers, or their checks
+// cost more than what is measured. port is 0 for each server's own.
+func CheckServers(d spec.Desired, port int, interval time.Duration) {
 	check := spec.DefaultHealthCheck()
-	check.Interval, check.TCP = spec.Duration(time.Minute), &spec.TCPCheck{}
+	check.Interval, check.TCP = spec.Duration(interval), &spec.TCPCheck{}
 	if port != 0 {
 		check.TCP.Port = &port
 	}

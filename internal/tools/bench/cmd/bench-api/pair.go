@@ -53,7 +53,7 @@ func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 		return nil, err
 	}
 	desired := bench.Services(netip.MustParseAddr("198.18.1.1"), s.services, s.servers)
-	bench.CheckServers(desired, bench.ServersPort)
+	bench.CheckServers(desired, bench.ServersPort, time.Minute)
 
 	for _, d := range []struct {
 		*director.Director

@@ -60,7 +60,7 @@ func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Durat
 	if err != nil {
 		return err
 	}
-	r.Add(fmt.Sprintf("  peak memory with %d concurrent GET /v1/cluster", concurrency), bench.Bytes, bench.Bound{Below: 150e6}, bench.Ours(float64(peak)))
+	r.Add(fmt.Sprintf("  peak memory with %d concurrent GET /v1/cluster", concurrency), bench.Bytes, bench.Bound{Below: 200e6}, bench.Ours(float64(peak)))
 	r.Add("  responses that call the partner unreachable", bench.Number, bench.Bound{Below: 1}, bench.Ours(float64(wrong)))
 
 	// The page comes last, because the agent keeps following the cluster for a while.

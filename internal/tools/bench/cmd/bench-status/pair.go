@@ -48,7 +48,7 @@ func newPair(ctx context.Context, program, dir string, services int) (_ *pair, e
 
 func (p *pair) start(ctx context.Context, d, partner *director.Director, priority int) error {
 	desired := bench.Services(netip.MustParseAddr("198.18.1.1"), p.services, serversPerService)
-	bench.CheckServers(desired, bench.ServersPort)
+	bench.CheckServers(desired, bench.ServersPort, time.Hour) // more checks would hide the cost of watching
 	if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), desired); err != nil {
 		return err
 	}

@@ -83,7 +83,7 @@ func (p *pair) start(ctx context.Context, d, partner *director.Director) error {
 		for name, v := range desired.VirtualServers {
 			desired.RealServers.Put(spec.ServerKey{VirtualServer: name, Address: netip.AddrPortFrom(server, uint16(v.Port))}, spec.RealServer{Weight: 1})
 		}
-		bench.CheckServers(desired, 0)
+		bench.CheckServers(desired, 0, time.Minute)
 		if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), desired); err != nil {
 			return err
 		}
