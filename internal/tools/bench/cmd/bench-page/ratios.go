@@ -14,6 +14,10 @@ func (r *results) ratioMatrix(parts ...string) string {
 		cells := []string{""}
 		headings = []string{"Setup"}
 		for _, w := range r.rows(part) {
+			if hasNoPeer := len(w.Of) == 1 && len(w.withheld) == 0; hasNoPeer {
+				continue
+			}
+
 			cell := "withheld"
 			if ratio := w.Ratio(); ratio != "" {
 				cell = ratio + " ×"
