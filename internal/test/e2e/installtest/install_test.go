@@ -16,9 +16,11 @@ import (
 
 const (
 	guide = "templates/guides/installation.md.tmpl"
-	// copyCheckout creates ~/origin, a repository with the checkout's current sources.
+	// copyCheckout creates ~/origin, a repository with the checkout's current sources. They count as unreleased whatever the
+	// checkout is, so that each commit has a version of its own.
 	copyCheckout = `mkdir origin; cd origin
 		cp -r "$CHECKOUT"/{GNUmakefile,LICENSE,.gitignore,go.mod,go.sum,main.go,agent,internal,provider,examples} .
+		rm internal/tools/last-release; echo 0.9.0 >internal/tools/next-version
 		git init -q; git add .; git commit -qm source`
 	// cli makes the documented commands run the tool under test.
 	cli = `terraform() { "$CLI" "$@"; }` + "\n"
