@@ -24,9 +24,28 @@ func rpcServer(t *testing.T, offer func(*grpc.Server), options ...grpc.ServerOpt
 	}
 	server := grpc.NewServer(options...)
 	offer(server)
-	go func() { _ = server.Serve(l) }()
+	go func() { _ = server.Serve(lingeringListener{l}) }()
 	t.Cleanup(server.Stop)
 	return l.Addr().String()
+}
+
+// lingeringListener accepts connections that never end in a reset. A client sends its preface and its settings separately, so a
+// server that rejects the first would otherwise reset the connection whenever the second has arrived.
+type lingeringListener struct{ net.Listener }
+
+func (l lingeringListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return lingeringConn{c}, nil
+}
+
+type lingeringConn struct{ net.Conn }
+
+func (c lingeringConn) Close() error {
+	hangUp(c.Conn)
+	return c.Conn.Close()
 }
 
 // withHealth adds a health service. The server as a whole is serving, and the service db is not.
