@@ -131,6 +131,11 @@ func (f facts) rivals(instance string) []rules.Member {
 // A stale instance that became active for the former VIPs would stay so when it catches up, and take the new ones without a
 // handover.
 func (f facts) activeWithNewVIPs(instance string) (found []rules.Member) {
+	// A hold extends to the whole sync group, whose other VIPs still need a backup.
+	if group := f.own.VRRPInstances[instance].Spec.SyncGroup; len(f.own.SyncGroupMembers(group)) > 1 {
+		return nil
+	}
+
 	owner := f.own.OwnershipOf(spec.KindVRRPInstance, instance).Owner
 	for director, s := range f.others {
 		if s == nil {

@@ -81,8 +81,10 @@ func TestStaleDirectorLeavesItsFormerVIPsAlone(t *testing.T) {
 		owner, otherOwner string
 		other             spec.InstanceState
 		stale, otherStale bool
-		staged, held      bool
+		staged, grouped   bool
+		held              bool
 	}{
+		"its sync group has other VIPs":        {owner: "a", otherOwner: "a", other: spec.InstanceActive, stale: true, grouped: true},
 		"a stage keeps the former VIP":         {owner: "a", otherOwner: "a", other: spec.InstanceActive, stale: true, staged: true},
 		"the resource is active with new VIPs": {owner: "a", otherOwner: "a", other: spec.InstanceActive, stale: true, held: true},
 		"it is in fault there":                 {owner: "a", otherOwner: "a", other: spec.InstanceFault, stale: true},
@@ -98,6 +100,10 @@ func TestStaleDirectorLeavesItsFormerVIPsAlone(t *testing.T) {
 		})
 		for s, owner := range map[*spec.Snapshot]string{own: c.owner, other: c.otherOwner} {
 			s.Ownerships = spec.OwnershipReports{spec.OwnershipKey(spec.KindVRRPInstance, "web"): {"": {Ownership: spec.Ownership{Owner: owner}}}}
+		}
+		if c.grouped {
+			editInstance(own, func(v *instanceObject) { v.Spec.SyncGroup = "gateway" })
+			own.VRRPInstances["inside"] = instanceObject{Spec: spec.VRRPInstance{SyncGroup: "gateway"}}
 		}
 		if c.staged {
 			var service spec.VirtualServerSnapshot
