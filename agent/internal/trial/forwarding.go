@@ -141,6 +141,11 @@ func (v *Verifier) tryPathApartFromVIP(ctx context.Context, c change) error {
 		return nil
 	}
 
+	// The responses of nat servers have to return through the director with the new VIP, and this one would not see them.
+	if translates && v.leavesThisDirector(c) {
+		return nil
+	}
+
 	// With nat, a probe for the new VIP passes unsent until the director holds that VIP.
 	err := v.UnforwardableForClients(ctx, previous)
 	if err != nil && !translates {
@@ -163,6 +168,13 @@ func (v *Verifier) tryPathApartFromVIP(ctx context.Context, c change) error {
 		regression.RetryFor = siblingWait
 	}
 	return regression
+}
+
+// leavesThisDirector reports whether a service moves from a VIP that the director has to one for which it is only a backup.
+func (v *Verifier) leavesThisDirector(c change) bool {
+	was, is := c.services()
+	isBackupForNewVIP := c.from.SourceOf(is.Address) != nil && !v.IsLocal(is.Address)
+	return v.IsLocal(was.Address) && isBackupForNewVIP
 }
 
 // comparePaths returns the running servers, those among them that get a new path, and whether any keeps its path.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -74,16 +75,35 @@ func TestServiceKeepsItsVIP(t *testing.T) {
 func TestNewVIPExcusesNoBrokenPath(t *testing.T) {
 	hasNewVIP := with(st.Instance("new", 101))
 	noTunnel := dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.Tunnel })
+	noReturnRoute := dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.NAT && p.vip == st.VIP(100) })
+	holds := func(vips ...netip.Addr) func(*testing.T, *director) {
+		return func(_ *testing.T, d *director) {
+			d.IsLocal = func(a netip.Addr) bool { return slices.Contains(vips, a) }
+		}
+	}
 	scenarios{
 		"no tunnel":                 {hasNewVIP, noTunnel, write(st.Web(newVIP, tunnel), "rejected: no response")},
 		"no tunnel, and VIP checks": {hasNewVIP, noTunnel, write(st.Web(newVIP, tunnel, needsVIP), "rejected: no response")},
 		"no return route": {
 			hasNewVIP,
 			// Only the holder of a VIP can probe nat servers.
-			dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.NAT && p.vip == st.VIP(100) }),
+			noReturnRoute,
 			write(st.Web(newVIP, nat), "retry: no response", dryRun),
 			write(st.Web(newVIP, nat), "retry: no response"),
 		},
+		"the return route leads to the director with the new VIP": {
+			hasNewVIP,
+			holds(st.VIP(100)),
+			noReturnRoute,
+			write(st.Web(newVIP, nat), "runs 1 2"),
+		},
+		"no return route to the director with both VIPs": {
+			hasNewVIP,
+			holds(st.VIP(100), st.VIP(101)),
+			noReturnRoute,
+			write(st.Web(newVIP, nat), "retry: no response"),
+		},
+		"no tunnel behind another director": {hasNewVIP, holds(st.VIP(100)), noTunnel, write(st.Web(newVIP, tunnel), "rejected: no response")},
 		"no tunnel on one server of a stage": {
 			hasNewVIP,
 			noTunnel,
@@ -102,12 +122,12 @@ func TestNewVIPExcusesNoBrokenPath(t *testing.T) {
 		},
 		"source NAT from the new VIP": {
 			hasNewVIP,
-			dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.NAT && p.vip == st.VIP(100) }),
+			noReturnRoute,
 			write(st.Web(newVIP, nat, `"source_nat":{}`), "runs 1 2"),
 		},
 		"only the test connections of a partner have no return route": {
 			hasNewVIP,
-			dropsIf(func(p path, _ netip.AddrPort) bool { return p.method == spec.NAT && p.vip == st.VIP(100) }),
+			noReturnRoute,
 			func(_ *testing.T, d *director) {
 				d.UnforwardableForClients = func(context.Context, spec.Desired) error { return nil }
 			},
