@@ -76,6 +76,13 @@ func TestAddressIsReleasedOnlyByTheConfiguration(t *testing.T) {
 	}{
 		"the instance is deleted":       {change: deleteInstance, after: 5 * time.Second, released: true},
 		"the instance gets another VIP": {change: moveInstance, after: 5 * time.Second, released: true},
+		"a request for a server overtakes the delete": {after: 6 * time.Second, released: true, change: func(a *servingAgent) {
+			deletion := []spec.Change{{Kind: spec.KindVRRPInstance, Key: "web"}}
+			if _, err := a.sys.Store.Update(func(spec.Desired) ([]spec.Change, error) { return deletion, nil }); err != nil {
+				a.t.Fatal(err)
+			}
+			a.request(http.MethodPut, putServer(oldA), unverified)
+		}},
 
 		"the VIP has just been given up": {change: deleteInstance, after: 4 * time.Second},
 		"the VIP was given up long ago":  {change: deleteInstance, after: 15 * time.Minute},

@@ -64,7 +64,7 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 	d := without(staging.Effective(s.state), withheld)
 	a.draining.update(a.Running(), d)
 	if done.all || done.stageEnded || len(done.instances) > 0 {
-		a.released.update(a.Running(), d, time.Now())
+		a.released.update(d, time.Now())
 	}
 	a.publish(d)
 	defer a.sys.Witness.Trigger()

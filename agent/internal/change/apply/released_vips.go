@@ -35,10 +35,13 @@ func (a *Applier) ReleasedLately(vip netip.Addr) bool {
 type releasedVIPs struct {
 	mu sync.Mutex
 	at map[netip.Addr]time.Time
+	// configured has the VIPs of the last update. The running state cannot tell them, because a pass that only applies
+	// services may already have published the deletion of an instance.
+	configured map[netip.Addr]bool
 }
 
-func (r *releasedVIPs) update(before, after spec.Desired, now time.Time) {
-	had, has := vipsOf(before), vipsOf(after)
+func (r *releasedVIPs) update(d spec.Desired, now time.Time) {
+	has := vipsOf(d)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -47,11 +50,12 @@ func (r *releasedVIPs) update(before, after spec.Desired, now time.Time) {
 	}
 
 	maps.DeleteFunc(r.at, func(vip netip.Addr, at time.Time) bool { return has[vip] || now.Sub(at) >= releaseMemory })
-	for vip := range had {
+	for vip := range r.configured {
 		if !has[vip] {
 			r.at[vip] = now
 		}
 	}
+	r.configured = has
 }
 
 func (r *releasedVIPs) isSettled(vip netip.Addr, now time.Time) bool {
