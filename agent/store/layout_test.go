@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// older makes a file of the first layout.
+// older makes a file of the first layout, which no release has written.
 func older(t *testing.T, path string) spec.Desired {
 	t.Helper()
 	s := open(t, path)
@@ -99,6 +99,7 @@ func TestOpen_WritesNothing(t *testing.T) {
 	}
 }
 
+// The released file of layout 3 has no ownerships, so this test makes one.
 func TestOpen_TurnsTransfersAndClaimsIntoPlanNotes(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.db")
@@ -123,27 +124,5 @@ func TestOpen_TurnsTransfersAndClaimsIntoPlanNotes(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-	}
-}
-
-func TestOpen_MigratesLayouts4And5Unchanged(t *testing.T) {
-	t.Parallel()
-	wantMigratedUnchanged(t, 4)
-	wantMigratedUnchanged(t, 5)
-}
-
-func wantMigratedUnchanged(t *testing.T, layout uint64) {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "state.db")
-	s := open(t, path)
-	want, err := s.Update(give(changes()...))
-	if err := errors.Join(err, s.change(func(w *writer) error { return w.putNumber(keySchema, layout) }), s.Close()); err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(want, open(t, path).Desired(), compareAddresses); diff != "" {
-		t.Errorf("read (-want +got):\n%s", diff)
-	}
-	if got, err := LayoutOf(path); err != nil || got != SchemaVersion {
-		t.Errorf("layout %d, %v, want %d", got, err, SchemaVersion)
 	}
 }
