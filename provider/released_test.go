@@ -4,26 +4,30 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/released"
 )
 
-// testdata/released has configurations of earlier versions, by commit: with the state that the provider of that version
-// left, and what the directors had then. They are written by
+// testdata/released has configurations of earlier releases, with the state that real Terraform and the provider of that
+// release left, and what the directors had then. For the configurations of the previous release, these are written by
 //
-//	LVS_RELEASED=6bde822 LVS_RELEASED_PROVIDER=/directory/of/its/binary go test ./provider -run TestReleased
+//	LVS_RECORD_RELEASE=1 go test ./provider -run TestReleasedProvider
 //
-// where examples of that commit are in testdata/released/6bde822 already.
+// They are never regenerated. If a deprecated attribute is removed, only the configuration changes.
 
-// released names a version whose set is to be written, and the directory of its provider. They are read before TestMain clears
-// the environment.
-var released, releasedProvider = os.Getenv("LVS_RELEASED"), os.Getenv("LVS_RELEASED_PROVIDER")
+// recordsRelease is read before TestMain clears the environment.
+var recordsRelease = os.Getenv("LVS_RECORD_RELEASE") != ""
 
 // releasedState is the file with a state, which git ignores under its usual name.
 const releasedState = "state.json"
+
+// releasedDirectors is the file with the releasedObjects.
+const releasedDirectors = "directors.json"
 
 // releasedObjects are the objects of each director, as spec encodes them.
 type releasedObjects map[string]directorObjects
@@ -35,12 +39,22 @@ type directorObjects struct {
 	RealServers    map[string]spec.RealServer      `json:"real_servers,omitempty"`
 	Groups         map[string]spec.RealServerGroup `json:"groups,omitempty"`
 	IPVSSettings   *spec.IPVSSettings              `json:"ipvs_settings,omitempty"`
+	BGPPeers       map[string]spec.BGPPeer         `json:"bgp_peers,omitempty"`
+	Anycast        map[string]spec.AnycastAddress  `json:"anycast_addresses,omitempty"`
+	// Ownerships are by spec.OwnershipKey.
+	Ownerships map[string]spec.Ownership `json:"ownerships,omitempty"`
 }
 
 func (d *testDirector) objects() directorObjects {
 	is := d.store.Desired()
 	o := directorObjects{CheckScripts: is.CheckScripts, VRRPInstances: is.VRRPInstances, VirtualServers: is.VirtualServers,
-		RealServers: map[string]spec.RealServer{}, Groups: map[string]spec.RealServerGroup{}, IPVSSettings: is.IPVSSettings}
+		RealServers: map[string]spec.RealServer{}, Groups: map[string]spec.RealServerGroup{}, IPVSSettings: is.IPVSSettings,
+		BGPPeers: is.BGPPeers, Anycast: is.AnycastAddresses, Ownerships: map[string]spec.Ownership{}}
+	for scope, owned := range is.Ownerships {
+		for rest, ownership := range owned {
+			o.Ownerships[path.Join(scope, rest)] = ownership
+		}
+	}
 	for key, server := range is.RealServers.All() {
 		if group, owned := is.Group(key.VirtualServer); owned {
 			o.Groups[key.VirtualServer] = group
@@ -70,26 +84,27 @@ func (d *testDirector) restore(o directorObjects) {
 	if o.IPVSSettings != nil {
 		d.change(spec.KindIPVSSettings, spec.IPVSSettingsKey, *o.IPVSSettings)
 	}
+	for name, v := range o.BGPPeers {
+		d.change(spec.KindBGPPeer, name, v)
+	}
+	for name, v := range o.Anycast {
+		d.change(spec.KindAnycastAddress, name, v)
+	}
+	for key, v := range o.Ownerships {
+		d.change(spec.KindOwnership, key, v)
+	}
 }
 
 // Configurations and states of released versions need no change.
 func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	forksTerraform(t)
 	t.Parallel()
-	directories, err := filepath.Glob("testdata/released/*/*")
-	if err != nil || len(directories) == 0 {
-		t.Fatalf("there are none: %v", err)
-	}
-	for _, directory := range directories {
+	for _, directory := range releasedConfigurations(t, "*") {
 		t.Run(strings.TrimPrefix(directory, "testdata/released/"), func(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			block := providerBlock(directors, "token = null", "ca_cert_file = null")
-			objects := filepath.Join(directory, "directors.json")
-			if released != "" && filepath.Base(filepath.Dir(directory)) == released {
-				writeReleased(t, directory, objects, directors, newWorkspace(t, releasedProvider, directory, block))
-			}
-			data, err := os.ReadFile(objects)
+			data, err := os.ReadFile(filepath.Join(directory, releasedDirectors))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -113,15 +128,50 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	}
 }
 
-// writeReleased applies a configuration with the provider of its version, and saves the result.
-func writeReleased(t *testing.T, directory, objects string, directors map[string]*testDirector, w workspace) {
+// The guide upgrades the agents first, so the provider of the previous release has to manage them for a while.
+func TestReleasedProviderManagesTheseAgents(t *testing.T) {
+	forksTerraform(t)
+	t.Parallel()
+	provider := released.Provider(t)
+	for _, directory := range releasedConfigurations(t, released.Version) {
+		t.Run(filepath.Base(directory), func(t *testing.T) {
+			t.Parallel()
+			directors := newDirectors(t, "d1", "d2")
+			w := newWorkspace(t, provider, directory, providerBlock(directors))
+			w.must(t, "apply", "-auto-approve")
+			w.must(t, "plan", "-detailed-exitcode")
+			if recordsRelease {
+				writeReleased(t, directory, directors, w)
+			}
+
+			w.must(t, "destroy", "-auto-approve")
+			for name, d := range directors {
+				if left := d.store.Desired().Objects(); left > 0 {
+					t.Errorf("%s still has %d objects", name, left)
+				}
+			}
+		})
+	}
+}
+
+// releasedConfigurations returns the directories of the releases that match a pattern.
+func releasedConfigurations(t *testing.T, release string) []string {
 	t.Helper()
-	w.must(t, "apply", "-auto-approve")
+	directories, err := filepath.Glob(filepath.Join("testdata/released", release, "*"))
+	if err != nil || len(directories) == 0 {
+		t.Fatalf("testdata/released has no configuration of release %s: %v", release, err)
+	}
+	return directories
+}
+
+// writeReleased saves the result of an apply.
+func writeReleased(t *testing.T, directory string, directors map[string]*testDirector, w workspace) {
+	t.Helper()
 	all := releasedObjects{}
 	for name, d := range directors {
 		all[name] = d.objects()
 	}
-	encoded, err := spec.Encode(all)
+	encoded, err := spec.EncodeWithSecrets(all)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,8 +183,8 @@ func writeReleased(t *testing.T, directory, objects string, directors map[string
 	if err != nil {
 		t.Fatal(err)
 	}
-	for file, content := range map[string][]byte{objects: lines.Bytes(), filepath.Join(directory, releasedState): state} {
-		if err := os.WriteFile(file, content, 0o644); err != nil {
+	for file, content := range map[string][]byte{releasedDirectors: lines.Bytes(), releasedState: state} {
+		if err := os.WriteFile(filepath.Join(directory, file), content, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
