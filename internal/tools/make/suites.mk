@@ -68,7 +68,7 @@ bin/testrun run -dir '$(REPORT)' -gotestsum '$(TOOLS)/gotestsum' -name $(1) -pac
   -flaky internal/test/flaky.txt $(4) -vet=off -timeout 40m
 endef
 
-# No target can install the earlier releases that a shallow clone or a source archive lacks.
+# No target can install the previous release, which a shallow clone or a source archive lacks.
 HAS_HISTORY = $(filter false,$(shell git --git-dir=.git rev-parse --is-shallow-repository 2>/dev/null))
 SUMMARY     = bin/testrun summary -dir '$(REPORT)' $(if $(HAS_HISTORY),,-without 'Git history')
 
@@ -108,7 +108,7 @@ lab-build: lab-tools
 	@$(call compile,./...)
 	@$(GO) list -export -deps -tags grpcnotrace,failpoints . ./agent/cmd/lvs-agent >/dev/null
 	@[ "$$(id -u)" = 0 ] || exit 0; $(LAB_ENV); $(GO) run ./internal/test/lab/cmd/lab machine true & status=0; \
-	  $(GO) test -vet=off -count=1 -run '^TestPackageAndReleasedAgentBuild$$' ./internal/test/e2e/servicetest || status=$$?; \
+	  $(GO) test -vet=off -count=1 -run '^TestPackageAndPreviousReleaseBuild$$' ./internal/test/e2e/servicetest || status=$$?; \
 	  wait $$! && exit $$status
 
 race-build:

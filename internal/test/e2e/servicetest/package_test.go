@@ -68,10 +68,10 @@ func packageWith(t *testing.T, version, old, text string) (path string) {
 func (p *pair) upgradePackage(version string) func(*testing.T) {
 	return func(t *testing.T) {
 		installFile(t, p.d1, packageWith(t, version, "", ""), "/root/lvs-agent.deb", 0o644)
+		shell(t, p.d1, "rm /etc/lvs-agent/reader.pem") // the package issues it for a director that was set up without one
 		p.adverts.reset()
 		shell(t, p.d1, takeOver("DEBIAN_FRONTEND=noninteractive apt-get install --yes /root/lvs-agent.deb"))
 		gap := p.adverts.longestGap()
-		// The released version created no reader certificate.
 		shell(t, p.d1, "runuser -u lvs-agent -- grep CERTIFICATE /etc/lvs-agent/reader.pem")
 		t.Logf("the longest time between two adverts: %s", gap)
 		if gap > 2*time.Second {

@@ -3,6 +3,7 @@ package servicetest
 import (
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -57,10 +58,9 @@ func bootPair(t *testing.T, network, management *lab.Network, beforeBoot ...func
 	return p
 }
 
-// newPair returns a pair that serves. The agent of d1 has the released version.
+// newPair returns a pair that serves. The agent of d1 is that of the previous release.
 func newPair(t *testing.T) *pair {
 	t.Helper()
-	go func() { _, _ = builtPackage() }() // install waits for it
 	program, tree := releasedTree(t)
 	network, management := lab.Start(t), lab.Start(t)
 	p := bootPair(t, network, management)
@@ -71,15 +71,19 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-// install installs the released version manually on d1, and the package on d2, each following its own guide.
+// install installs the previous release manually on d1, and the package on d2, each following its own guide.
 func (p *pair) install(t *testing.T, releasedProgram, releasedTree string) {
 	t.Helper()
 	installFile(t, p.d1, releasedProgram, "/usr/bin/lvs-agent", 0o755)
 	installPackaging(t, p.d1, releasedTree)
+	for _, unit := range []string{"lvs-agent-shutdown.service", "lvs-agent-hide-keys.service", "lvs-agent-hide-keys.path"} {
+		installFile(t, p.d1, filepath.Join(releasedTree, "agent/packaging", unit), "/etc/systemd/system/"+unit, 0o644)
+	}
 	shell(t, p.d1, `
-		lvs-agent init --dir /etc/lvs-agent --name d1 --address 198.51.100.11
 		systemd-sysusers
-		chown -R lvs-agent: /etc/lvs-agent
+		systemctl daemon-reload
+		systemctl enable --now lvs-agent-shutdown
+		lvs-agent init --dir /etc/lvs-agent --name d1 --address 198.51.100.11
 		systemctl enable --now lvs-agent`)
 	archive := shell(t, p.d1, "tar -C /etc/lvs-agent -c .")
 	if err := p.d2.WriteFile(t.Context(), "/root/d1.tar", strings.NewReader(archive), 0o600); err != nil {

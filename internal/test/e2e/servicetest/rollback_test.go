@@ -1,83 +1,155 @@
 package servicetest
 
 import (
+	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/released"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 const (
 	upgradeGuide  = "../../../../templates/guides/upgrading.md.tmpl"
 	rollbackGuide = "../../../../templates/guides/runbooks.md.tmpl"
+
+	// The guides upgrade from the previous release to nextRelease, for which the tests build this tree as builtVersion.
+	nextRelease  = "0.10.0"
+	builtVersion = "1.0.0"
 )
 
+// The providers change in the order that the guide gives: the previous one manages the pair until both agents are new.
 func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
-	upgradeAndRollBack(t, previousRelease, "Roll back the agent", openEchoTraffic)
-}
-
-func TestUpgradeThatSkipsAReleaseBreaksNoConnection(t *testing.T) {
-	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
-	t.Parallel()
-	for _, release := range []string{"0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"} {
-		t.Run(release, func(t *testing.T) { upgradeAndRollBack(t, release, "Roll back the agent", openEchoTraffic) })
-	}
-}
-
-// That release has no planned handover, so only open connections are expected to survive.
-func TestRollbackFromABackupBreaksNoOpenConnection(t *testing.T) {
-	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
-	t.Parallel()
-	upgradeAndRollBack(t, "0.2.0", "Roll back from a backup", openEchoConnections)
-}
-
-// upgradeAndRollBack runs the guide's commands on both directors of a serving pair, with both packages in one directory.
-func upgradeAndRollBack(t *testing.T, release, section string, startTraffic func(*testing.T, *lab.Host) func()) {
-	t.Helper()
-	old := releasedPackage(t, release)
-	network := lab.Start(t)
-	p := bootPair(t, network, nil)
+	p := newReleasedPair(t)
 	defer p.logJournals(t)
+	wantNoLoss := openEchoTraffic(t, p.clientHost)
+
+	p.upgrade(t, p.d2)
+	p.failOverAndBack(t)
+	p.changeWeights(t, p.oldTerraform, 2)
+
+	p.upgrade(t, p.d1)
+	p.changeWeights(t, p.oldTerraform, 3)
+	p.wantNoChanges(t, "terraform")
+
+	p.rollBack(t, p.d2, "Roll back the agent")
+	p.changeWeights(t, "terraform", 4)
+	p.rollBack(t, p.d1, "Roll back the agent")
+
+	wantNoLoss()
+	p.wantNoChanges(t, "terraform")
+}
+
+func TestRollbackFromABackupBreaksNoConnection(t *testing.T) {
+	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
+	t.Parallel()
+	p := newReleasedPair(t)
+	defer p.logJournals(t)
+	wantNoLoss := openEchoTraffic(t, p.clientHost)
+
+	p.upgrade(t, p.d2)
+	p.upgrade(t, p.d1)
+	p.rollBack(t, p.d2, "Roll back from a backup")
+	p.rollBack(t, p.d1, "Roll back from a backup")
+
+	wantNoLoss()
+	p.wantNoChanges(t, p.oldTerraform)
+	p.wantNoChanges(t, "terraform")
+}
+
+// releasedPair is a serving pair that the agent and the provider of the previous release have set up. Each director has the
+// old and the new package in one directory.
+type releasedPair struct {
+	*pair
+	guide      guide
+	clientHost *lab.Host
+	// oldTerraform is the command that runs Terraform with the provider of the previous release.
+	oldTerraform string
+}
+
+func newReleasedPair(t *testing.T) *releasedPair {
+	t.Helper()
+	old, oldTerraform := releasedPackage(t), withReleasedProvider(t)+"terraform"
+	network := lab.Start(t)
+	p := &releasedPair{pair: bootPair(t, network, nil), oldTerraform: oldTerraform}
+	defer p.logJournals(t)
+
 	p.joinAgentsOf(t, old)
 	for _, m := range p.running {
-		installFile(t, m, packageWith(t, "1.0.0", "", ""), "/root/lvs-agent_1.0.0_amd64.deb", 0o644)
-		shell(t, m, "mv /root/lvs-agent.deb /root/lvs-agent_"+release+"_amd64.deb; systemctl start lvs-agent")
+		installFile(t, m, packageWith(t, builtVersion, "", ""), "/root/lvs-agent_"+builtVersion+"_amd64.deb", 0o644)
+		shell(t, m, "mv /root/lvs-agent.deb /root/lvs-agent_"+released.Version+"_amd64.deb; systemctl start lvs-agent")
 	}
 	startEchoServers(t, network)
-	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), tutorialExample, p.running...)
-	copyFile(t, "testdata/vip.tf", filepath.Join(g.shell.Dir(), "main.tf"))
-	copyFile(t, "testdata/echo.tf", filepath.Join(g.shell.Dir(), "web.tf"))
-	for _, line := range []string{copyCredentials(t), "terraform init", "terraform apply"} {
-		g.run(t, guideCommand{prompt: "$", line: line})
+	p.clientHost = network.Host(t, "client", "192.0.2.1/24")
+
+	p.guide = newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), tutorialExample, p.running...)
+	copyFile(t, "testdata/vip.tf", filepath.Join(p.guide.shell.Dir(), "main.tf"))
+	copyFile(t, "testdata/echo.tf", filepath.Join(p.guide.shell.Dir(), "web.tf"))
+	for _, line := range []string{copyCredentials(t), "terraform init", oldTerraform + " apply"} {
+		p.guide.run(t, guideCommand{prompt: "$", line: line})
 	}
 	p.waitForHolder(t, "d1")
 	p.waitUntilWell(t)
+	return p
+}
 
-	sections := map[string][]guideCommand{}
-	for _, step := range append(guideSteps(t, upgradeGuide), guideSteps(t, rollbackGuide)...) {
-		sections[step.title] = step.commands
+func (p *releasedPair) upgrade(t *testing.T, m *machine.Machine) {
+	t.Helper()
+	p.follow(t, m, stepCommands(t, upgradeGuide, "Upgrade the agent"), builtVersion)
+}
+
+func (p *releasedPair) rollBack(t *testing.T, m *machine.Machine, section string) {
+	t.Helper()
+	p.follow(t, m, stepCommands(t, rollbackGuide, section), released.Version)
+}
+
+// follow runs a guide's commands for d2 on a director, which must then run that version.
+func (p *releasedPair) follow(t *testing.T, m *machine.Machine, commands []guideCommand, version string) {
+	t.Helper()
+	versions := strings.NewReplacer(nextRelease, builtVersion)
+	p.guide.machines["d2"] = m
+	for _, c := range commands {
+		c.line, c.prints = versions.Replace(c.line), versions.Replace(c.prints)
+		p.guide.run(t, c)
 	}
-	versions := strings.NewReplacer("0.9.0", "1.0.0", previousRelease, release)
-	follow := func(title, version string) {
-		for _, m := range []*machine.Machine{p.d2, p.d1} {
-			g.machines["d2"] = m
-			for _, c := range sections[title] {
-				c.line, c.prints = versions.Replace(c.line), versions.Replace(c.prints)
-				g.run(t, c)
-			}
-			shell(t, m, `lvs-agent status --json | grep '"version":"`+version+`"'`)
-			p.waitForHolder(t, "d1")
-			p.waitUntilWell(t)
+
+	shell(t, m, `lvs-agent status --json | grep '"version":"`+version+`"'`)
+	p.waitForHolder(t, "d1")
+	p.waitUntilWell(t)
+}
+
+// failOverAndBack moves the VIP in both directions, so that in a mixed pair each version takes over from the other.
+func (p *releasedPair) failOverAndBack(t *testing.T) {
+	t.Helper()
+	shell(t, p.d1, "lvs-agent failover web")
+	p.waitForHolder(t, "d2")
+	shell(t, p.d1, "lvs-agent failover --undo web")
+	p.waitForHolder(t, "d1")
+	p.waitUntilWell(t)
+}
+
+// changeWeights applies a new weight for both real servers, which must reach the kernel of both directors.
+func (p *releasedPair) changeWeights(t *testing.T, terraform string, weight int) {
+	t.Helper()
+	override := fmt.Appendf(nil, "resource \"lvs_real_server\" \"echo\" {\n  weight = %d\n}\n", weight)
+	must(t, os.WriteFile(filepath.Join(p.guide.shell.Dir(), "weight_override.tf"), override, 0o600))
+	p.guide.run(t, guideCommand{prompt: "$", line: terraform + " apply", prints: "0 added, 2 changed, 0 destroyed"})
+
+	for _, m := range p.running {
+		if table := shell(t, m, "ipvsadm -Sn"); strings.Count(table, fmt.Sprintf("-w %d\n", weight)) != 2 {
+			t.Errorf("%s lacks two servers of weight %d:\n%s", m.Name(), weight, table)
 		}
 	}
-	wantNoLoss := startTraffic(t, network.Host(t, "client", "192.0.2.1/24"))
-	follow("Upgrade the agent", "1.0.0")
-	follow(section, release)
-	wantNoLoss()
-	g.run(t, guideCommand{prompt: "$", line: "terraform plan -detailed-exitcode"})
+	p.wantNoChanges(t, terraform)
+}
+
+func (p *releasedPair) wantNoChanges(t *testing.T, terraform string) {
+	t.Helper()
+	p.guide.run(t, guideCommand{prompt: "$", line: terraform + " plan -detailed-exitcode"})
 }

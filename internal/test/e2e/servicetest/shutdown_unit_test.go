@@ -32,7 +32,7 @@ func TestPackageManagesTheShutdownUnit(t *testing.T) {
 	t.Parallel()
 	ctx, n := t.Context(), stacks.MustSite(t, 1).Directors[0]
 	must(t,
-		n.CopyFile(ctx, releasedPackage(t, "0.5.0"), "/root/old.deb"),
+		n.CopyFile(ctx, releasedPackage(t), "/root/old.deb"),
 		n.CopyFile(ctx, packageWith(t, "1.0.0", "", ""), "/root/new.deb"))
 
 	awaitState := func(want string) {

@@ -1,4 +1,4 @@
-# A VIP that uses only attributes which the released agents have.
+# A VIP that uses only attributes which the previous release has.
 
 terraform {
   required_version = ">= 1.11"
