@@ -132,7 +132,6 @@ func TestRebootWaitsOnlyIfTheHolderServesSomeClients(t *testing.T) {
 		"one port is closed, one dropped":     {twoPorts, func(c *cluster) { close443(c); drop("-p tcp --dport 80")(c) }, false},
 		"no neighbor or router responds":      {pair, inject(edit.LosesRouter), false},
 		"firewall drops a virtual server":     {balancer, drop("-p tcp --dport 80"), false},
-		"every real server fails":             {balancer, func(c *cluster) { c.must(c.SetServer(model.HostAddress(21), false)) }, false},
 
 		"one of two ports is closed":      {twoPorts, close443, true},
 		"firewall drops one of two ports": {twoPorts, drop("-p tcp --dport 443"), true},
@@ -141,6 +140,8 @@ func TestRebootWaitsOnlyIfTheHolderServesSomeClients(t *testing.T) {
 		"preference fails":                {withCheck(pair, preference, "weight = -5, proves_service = false"), failOther, true},
 		"unclassified program fails":      {withCheck(pair, preference, "weight = -5"), failOther, true},
 		"virtual server works":            {balancer, func(*cluster) {}, true},
+		// The host may also route, or run a proxy that nothing tracks.
+		"every real server fails": {balancer, func(c *cluster) { c.must(c.SetServer(model.HostAddress(21), false)) }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, 2, tt.service, func(c *cluster) {

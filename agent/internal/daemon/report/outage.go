@@ -19,13 +19,9 @@ func (r *Reporter) ServesNoClient(own *spec.Snapshot, instance string) bool {
 		return false
 	}
 
+	// Dead virtual servers prove nothing: the host may also route, or run a proxy that nothing tracks.
 	d := r.Running()
-	host := r.localHost(d)
-	if len(services) > 0 && !host.HasPrograms(instance) {
-		return true
-	}
-
-	return host.FailsEveryClient(instance,
+	return r.localHost(d).FailsEveryClient(instance,
 		func(member string, port spec.ServicePort) bool {
 			return r.dropsAll(d, flows.LocalServicesOn(d, member, port))
 		},

@@ -15,12 +15,6 @@ type serviceCheck struct {
 	state  spec.CheckScriptState
 }
 
-// HasPrograms reports whether the configuration shows that a program of this director serves the VIPs of an instance.
-func (h Host) HasPrograms(instance string) bool {
-	hasPorts := func(member string) bool { return len(h.Desired.ServicePortsOf(member)) > 0 }
-	return len(h.serviceChecks(instance)) > 0 || slices.ContainsFunc(h.group(instance), hasPorts)
-}
-
 // FailsEveryClient reports whether this director's own programs are known to serve no client of an instance's sync group.
 // drops reports whether the firewall drops a port of an instance, and dropsAll whether it drops every port.
 func (h Host) FailsEveryClient(instance string, drops func(string, spec.ServicePort) bool, dropsAll func(string) bool) bool {
