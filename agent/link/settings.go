@@ -166,7 +166,6 @@ func configureVirtualLink(l spec.VirtualLink) error {
 		{sysctl.IPv6Conf(l.Name, "accept_dad"), 0},
 		{sysctl.IPv6Conf(l.Name, "dad_transmits"), 0},
 		{sysctl.IPv6Conf(l.Name, "keep_addr_on_down"), 1},
-		{sysctl.IPv6Conf(l.Name, "forwarding"), 1}, // only sets the R flag of neighbor advertisements (RFC 9568 §6.4.3)
 		{sysctl.IPv6Conf(l.Name, "accept_ra"), 0},
 	} {
 		now, err := own.key.Int()
@@ -180,7 +179,7 @@ func configureVirtualLink(l spec.VirtualLink) error {
 			return err
 		}
 	}
-	return nil
+	return setRouterFlag(l.Name)
 }
 
 func writeSetting(key sysctl.Key, value int) error {

@@ -28,6 +28,17 @@ func IPv4Conf(iface, name string) Key { return Key("net/ipv4/conf/" + iface + "/
 // IPv6Conf returns the key of an IPv6 parameter of an interface, or of "all".
 func IPv6Conf(iface, name string) Key { return Key("net/ipv6/conf/" + iface + "/" + name) }
 
+// IPv6Interfaces returns the interfaces that have IPv6 parameters.
+func IPv6Interfaces() (names []string, _ error) {
+	entries, err := os.ReadDir(Key("net/ipv6/conf").file())
+	for _, e := range entries {
+		if name := e.Name(); name != "all" && name != "default" {
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
 // String returns the name in the notation of sysctl(8).
 func (k Key) String() string { return swapSeparators.Replace(string(k)) }
 
