@@ -4,7 +4,10 @@ groups:
     interval: 15s # same as the scrape interval
     rules:
       - alert: LVSNoDirectorAnswers
-        expr: max by (job) (up) == 0 and on (job) group by (job) (last_over_time(lvs_agent_info[1d]))
+        # lvs_agent_info shows which jobs are clusters. In a longer outage, the alert itself does.
+        expr: |
+          max by (job) (up) == 0
+            and on (job) (last_over_time(lvs_agent_info[1d]) or last_over_time(ALERTS{alertname="LVSNoDirectorAnswers"}[1d]))
         for: 15s
         labels: { severity: critical }
         annotations:
@@ -28,7 +31,7 @@ groups:
           action: The directors are not receiving each other's adverts. Run `lvs-agent doctor` on each one to find the cause.
 
       - alert: LVSDirectorIsAway
-        expr: up == 0 and on (job) group by (job) (last_over_time(lvs_agent_info[1d]))
+        expr: up == 0 and on (job) (last_over_time(lvs_agent_info[1d]) or last_over_time(ALERTS{alertname="LVSNoDirectorAnswers"}[1d]))
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -82,10 +85,9 @@ groups:
           action: Find what is using its CPUs, or use a longer `advertisement_interval`.
 
       - alert: LVSClientsCannotConnect
-        # The agent has already confirmed this with repeated probes, so it needs no delay.
-        expr: |
-          max by (job, virtual_server, real_server, reason) (lvs_real_server_unanswered)
-            and on (job, virtual_server) lvs_virtual_server_served == 0
+        # The agent has already confirmed this with repeated probes, so it needs no delay. One server of several is enough: it passes
+        # its health check, so it keeps its share of the clients.
+        expr: max by (job, virtual_server, real_server, reason) (lvs_real_server_unanswered)
         labels: { severity: critical }
         annotations:
           summary: "Clients of {{ $labels.virtual_server }} cannot connect to {{ $labels.real_server }} ({{ $labels.reason }})"

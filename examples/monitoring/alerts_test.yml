@@ -128,6 +128,24 @@ tests:
           - labels: '{alertname="LVSNoDirectorAnswers"}'
             value: 1
 
+  - name: all directors stay unreachable for more than a day, and so does a job without directors
+    interval: 5m
+    input_series:
+      - series: 'up{job="lvs",instance="d1"}'
+        values: '1 0x300'
+      - series: 'lvs_agent_info{job="lvs",instance="d1",name="d1"}'
+        values: '1 stale'
+      - series: 'up{job="node",instance="d1"}'
+        values: '1 0x300'
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 24h30m
+        exp_samples:
+          - labels: '{alertname="LVSDirectorIsAway", job="lvs"}'
+            value: 1
+          - labels: '{alertname="LVSNoDirectorAnswers", job="lvs"}'
+            value: 1
+
   - name: a director has no carrier
     interval: 15s
     input_series:
@@ -468,6 +486,20 @@ tests:
         eval_time: 2m
         exp_samples:
           - labels: '{alertname="LVSClientsCannotConnect"}'
+            value: 1
+
+  - name: one of two real servers lacks the VIP
+    interval: 15s
+    input_series:
+      - series: 'lvs_virtual_server_served{job="lvs",instance="d1",virtual_server="web"}'
+        values: '1x104'
+      - series: 'lvs_real_server_unanswered{job="lvs",instance="d1",virtual_server="web",real_server="192.0.2.21:80",reason="lacks_vip"}'
+        values: '_x5 1x100'
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - labels: '{alertname="LVSClientsCannotConnect", severity="critical"}'
             value: 1
 
   - name: the backup is not ready
