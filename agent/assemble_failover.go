@@ -418,6 +418,7 @@ func (a *Agent) assembleWitness() {
 		Table:           observed.Table,
 		Directors:       s.DirectorAddresses,
 		RewritesClients: s.RewritesClients,
+		IsSloppy:        func() bool { return s.Settings.IsSloppy() },
 		Probe:           s.ProbeServers,
 		Changed:         a.invalidateSnapshot,
 		Log:             s.Log,

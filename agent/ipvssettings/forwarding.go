@@ -48,8 +48,13 @@ func (r *Reconciler) ForwardsFrom(family spec.Family, interfaces []string) bool 
 }
 
 // KeepsConntrack reports whether IPVS keeps the conntrack entries of new connections.
-func (r *Reconciler) KeepsConntrack() bool {
-	value, err := r.Machine.Sysctl(sysctlConntrack.key())
+func (r *Reconciler) KeepsConntrack() bool { return r.isOn(sysctlConntrack) }
+
+// IsSloppy reports whether any TCP packet, not only a SYN, can create a connection.
+func (r *Reconciler) IsSloppy() bool { return r.isOn(sysctlSloppyTCP) }
+
+func (r *Reconciler) isOn(f field) bool {
+	value, err := r.Machine.Sysctl(f.key())
 	return err == nil && value != 0
 }
 

@@ -19,25 +19,13 @@ const (
 
 // service is the evidence about one virtual server. It lasts while this director has its VIP, and forwards it in the same way.
 //
-// A real server is suspect if a client is stuck on it, and none has been served since the last sample. A probe then decides. Only a
-// probe that passes or a client that is served ends a failure, so a finding outlasts the clients that have given up.
+// A real server is suspect if a client is stuck on it, and none has been served since the last sample. A probe then decides. A
+// failure lasts as long as its evidence: while the probe fails if that proves something, and otherwise while clients are stuck.
 type service struct {
 	spec    spec.VirtualServer
 	servers map[netip.AddrPort]*server
-	// stuck and served are recent clients, the newest first.
+	// stuck and served are recent clients, the newest first. A client leaves stuck when it is served.
 	stuck, served []netip.Addr
-}
-
-// server is the evidence about a real server that is in service.
-type server struct {
-	method    spec.ForwardingMethod
-	isChecked bool
-	// failures counts the failed probes in a row, and problem is the result of the last one.
-	failures int
-	problem  spec.Warning
-	// calibrated means that it is known whether a probe fails although clients are served. blind means that it does, as behind a
-	// firewall that admits only clients.
-	calibrated, blind bool
 }
 
 func newService(v spec.VirtualServer) *service {
@@ -61,29 +49,40 @@ func (s *service) hasFailures() bool {
 }
 
 // observe takes in the clients of a round, and returns the real servers to probe.
-func (s *service) observe(seen observations, inService map[netip.AddrPort]spec.RealServer, rewritesClients func() bool) []netip.AddrPort {
+func (s *service) observe(seen observations, inService map[netip.AddrPort]spec.RealServer, rewritesClients bool) []netip.AddrPort {
 	s.track(inService, rewritesClients)
 
 	var suspects, uncalibrated, idle []netip.AddrPort
+	var stuck, served []netip.Addr
 	var servesSome bool
 	for _, address := range slices.SortedFunc(maps.Keys(s.servers), netip.AddrPort.Compare) {
-		one := s.servers[address]
-		o := one.interpret(seen.of(address))
+		one, o := s.servers[address], seen.of(address)
+		one.observe(o, s.isBlind(one))
+		served = append(append(served, o.unproven...), one.served...)
 
 		switch {
-		case len(o.served) > 0:
+		case len(one.served) > 0:
 			one.failures, servesSome = 0, true
-			s.served = remember(s.served, o.served)
-			if !one.calibrated {
+			if !one.isCalibrated() {
 				uncalibrated = append(uncalibrated, address)
 			}
-		case len(o.stuck) > 0 || one.failures > 0:
-			s.stuck = remember(s.stuck, o.stuck)
+		case len(one.stuck) > 0 || one.failures > 0:
+			stuck = append(stuck, one.stuck...)
 			suspects = append(suspects, address)
 		default:
 			idle = append(idle, address)
 		}
 	}
+
+	// A client that was stuck may have reached another server since. One that really fails gets new stuck clients in each round.
+	for _, address := range suspects {
+		if servesSome {
+			s.servers[address].outdated = setOf(seen.of(address).stuck)
+		}
+	}
+
+	s.served = remember(s.served, served)
+	s.stuck = remember(without(s.stuck, served), stuck)
 
 	// With persistence or few clients, the other servers get none, and yet they decide whether the whole service fails.
 	if len(suspects) > 0 && !servesSome {
@@ -95,7 +94,7 @@ func (s *service) observe(seen observations, inService map[netip.AddrPort]spec.R
 }
 
 // track forgets the real servers that get no connections. Their health checks explain what their clients suffer.
-func (s *service) track(inService map[netip.AddrPort]spec.RealServer, rewritesClients func() bool) {
+func (s *service) track(inService map[netip.AddrPort]spec.RealServer, rewritesClients bool) {
 	maps.DeleteFunc(s.servers, func(address netip.AddrPort, one *server) bool {
 		v, remains := inService[address]
 		return !remains || v.Method(&s.spec) != one.method
@@ -106,69 +105,85 @@ func (s *service) track(inService map[netip.AddrPort]spec.RealServer, rewritesCl
 		if one == nil {
 			one = &server{method: v.Method(&s.spec)}
 			s.servers[address] = one
-
-			// A probe of a nat server comes from a client's address, which its firewall admits like the client.
-			if one.method == spec.NAT && s.spec.SourceNAT == nil {
-				one.calibrated, one.blind = true, rewritesClients()
-			}
 		}
 		one.isChecked = s.spec.Resolve(v).HealthCheck != nil
+
+		// A probe of a nat server comes from a client's address, which its firewall admits like the client.
+		if s.probesAsClient(one) {
+			one.sight = sighted
+			if rewritesClients {
+				one.sight = blind
+			}
+		}
 	}
 }
 
-// interpret decides what the connections that were reset show.
-func (one *server) interpret(o observation) observation {
-	switch {
-	case one.method != spec.NAT:
-		// The director sees only the client's packets, and a client resets a connection only after a response.
-		o.served = slices.Concat(o.served, o.refused)
-	case !one.isChecked:
-		// The server's port may be closed, which a health check would have found.
-		o.stuck = slices.Concat(o.stuck, o.refused)
-	}
-	return o
+func (s *service) probesAsClient(one *server) bool {
+	return one.method == spec.NAT && s.spec.SourceNAT == nil
 }
 
 // isBlind judges a server that has served no client yet by the others, which probably have the same firewall.
 func (s *service) isBlind(one *server) bool {
-	if one.calibrated {
-		return one.blind
+	if one.isCalibrated() {
+		return one.sight == blind
 	}
 	for _, other := range s.servers {
-		if other.blind {
+		if other.sight == blind {
 			return true
 		}
 	}
 	return false
 }
 
-// probeSources returns the clients from which to probe nat servers. One that was served prevents an alarm if only the forged
-// sources of a SYN flood are stuck.
+// probeSources returns the clients from which to probe nat servers. After one that is stuck come those that were served and are
+// not stuck. They prevent an alarm if the server has banned a client, or if only the forged sources of a SYN flood are stuck.
 func (s *service) probeSources() []netip.Addr {
-	return slices.Concat(s.stuck[:min(len(s.stuck), 1)], s.served[:min(len(s.served), 1)], s.stuck[min(len(s.stuck), 1):])
+	first := min(len(s.stuck), 1)
+	return slices.Concat(s.stuck[:first], without(s.served, s.stuck), s.stuck[first:])
 }
 
 // record takes in the problems that a probe of some real servers has found.
-func (s *service) record(probed []netip.AddrPort, problems map[netip.AddrPort]spec.Warning, seen observations) {
-	wasServed := func(client netip.Addr) bool { return slices.Contains(s.served, client) }
-
+func (s *service) record(probed []netip.AddrPort, problems map[netip.AddrPort]spec.Warning) {
 	for _, address := range probed {
 		one := s.servers[address]
-		o := one.interpret(seen.of(address))
 		problem, fails := problems[address]
 
 		switch {
-		case len(o.served) > 0:
-			one.calibrated, one.blind = true, fails
-		case !fails:
-			one.failures = 0
-		case s.isBlind(one) && !slices.ContainsFunc(o.stuck, wasServed):
-			// The firewall that drops the probe may drop these clients on purpose.
-		default:
+		case len(one.served) > 0 && fails:
+			one.sight = blind
+		case len(one.served) > 0:
+			one.sight = sighted
+		case fails && s.hasEvidence(one, problem):
 			one.failures++
 			one.problem = problem
+		default:
+			one.failures = 0
 		}
 	}
+}
+
+// hasEvidence reports whether a failed probe counts against a server in this round.
+func (s *service) hasEvidence(one *server, problem spec.Warning) bool {
+	// The firewall that drops the probe may drop unknown clients on purpose.
+	if s.isBlind(one) {
+		return slices.ContainsFunc(one.stuck, func(client netip.Addr) bool { return slices.Contains(s.served, client) })
+	}
+
+	// A probe from the only known client repeats what that client shows, and the server may have banned it.
+	repeatsOneClient := s.probesAsClient(one) && problem.Reason == spec.ReasonNoReturnRoute && len(s.probeSources()) == 1
+	if repeatsOneClient || one.sight == doubtful {
+		return s.hasStuckClients()
+	}
+	return true
+}
+
+func (s *service) hasStuckClients() bool {
+	for _, one := range s.servers {
+		if len(one.stuck) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *service) finding() (f Finding) {
@@ -194,4 +209,9 @@ func remember(known, clients []netip.Addr) []netip.Addr {
 		}
 	}
 	return known
+}
+
+// without returns a list that lacks some clients.
+func without(known, clients []netip.Addr) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(known), func(client netip.Addr) bool { return slices.Contains(clients, client) })
 }

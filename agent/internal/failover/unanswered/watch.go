@@ -32,6 +32,8 @@ type Config struct {
 	Directors func() map[netip.Addr]bool
 	// RewritesClients reports whether the operator's netfilter rules may replace the source of nat connections.
 	RewritesClients func() bool
+	// IsSloppy reports whether packets other than a SYN create connections (sloppy_tcp).
+	IsSloppy func() bool
 	// Probe sends some real servers a SYN as IPVS would, and returns the problems of those that fail. With nat, it comes from clients.
 	Probe func(ctx context.Context, service string, servers []netip.AddrPort, clients []netip.Addr) map[netip.AddrPort]spec.Warning
 	// Changed is called when a Finding has changed.
@@ -103,8 +105,12 @@ func (w *Watch) round(ctx context.Context) {
 
 	directors := w.config.Directors()
 	current := readSample(w.config.Table(), directors, len(w.previous.listed))
-	observed := current.since(w.previous, held)
+	observed, isKnown := current.since(w.previous, held, w.config.IsSloppy())
 	w.previous = current
+	if !isKnown {
+		w.publish()
+		return
+	}
 
 	for name := range observed {
 		if w.services[name] == nil {
@@ -136,9 +142,9 @@ func (w *Watch) reviewAll(ctx context.Context, observed map[string]observations,
 }
 
 func (w *Watch) review(ctx context.Context, name string, s *service, seen observations) {
-	suspects := s.observe(seen, w.config.InService(name), w.config.RewritesClients)
+	suspects := s.observe(seen, w.config.InService(name), w.config.RewritesClients())
 	if len(suspects) > 0 {
-		s.record(suspects, w.config.Probe(ctx, name, suspects, s.probeSources()), seen)
+		s.record(suspects, w.config.Probe(ctx, name, suspects, s.probeSources()))
 	}
 }
 
