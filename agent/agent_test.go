@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
@@ -82,6 +83,8 @@ func assembled(t testing.TB, c config.Config, s *store.Store, change func(*host.
 
 // running is a running agent and a client of its API.
 type running struct {
+	// header is added to each call.
+	header http.Header
 	*Agent
 	base string
 	http *http.Client
@@ -129,6 +132,7 @@ func (r *running) call(t testing.TB, method, path, body string) (int, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	maps.Copy(request.Header, r.header)
 	reply, err := r.http.Do(request)
 	if err != nil {
 		t.Fatal(err)
@@ -235,7 +239,7 @@ func TestOnlyWhenActive_ChecksPauseWhileTheAddressIsElsewhere(t *testing.T) {
 	})
 }
 
-// The sync master follows the instance, other settings apply immediately, and all of them are reverted.
+// The sync master follows the instance, other settings apply immediately, and all but conntrack are reverted.
 func TestIPVSSettings_AreAppliedFollowVRRPAndAreReverted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -251,8 +255,32 @@ func TestIPVSSettings_AreAppliedFollowVRRPAndAreReverted(t *testing.T) {
 		if status, reply := r.call(t, http.MethodDelete, "/v1/ipvs-settings", ""); status != http.StatusNoContent {
 			t.Errorf("DELETE answered %d: %s", status, reply)
 		}
-		r.eventually(t, `"ipvs_settings":{"timeouts":{"tcp":"15m0s"`, `"net.ipv4.vs.conntrack":0`)
+		r.eventually(t, `"ipvs_settings":{"timeouts":{"tcp":"15m0s"`, `"net.ipv4.vs.conntrack":1`)
 	})
+}
+
+// conntrack may be what has stopped traffic, so reversing its write must not leave it on like a removal.
+func TestIPVSSettings_AnUndoTurnsConntrackOff(t *testing.T) {
+	t.Parallel()
+	for name, reverse := range map[string][2]string{
+		"of an update": {http.MethodPost, "/v1/undo?kind=ipvs_settings&key=default"},
+		"of a create":  {http.MethodDelete, "/v1/ipvs-settings"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := run(t, withTable(t, ipvs.NewFake()))
+				r.header = http.Header{"Verify-Change": {"true"}, "Terraform-Run": {"run"}, "Terraform-Owner": {"owner"}}
+				r.put(t, "/v1/ipvs-settings", `{"sysctls":{"conntrack":true}}`)
+				r.eventually(t, `"net.ipv4.vs.conntrack":1`)
+
+				r.header.Set("Terraform-Undo", "true")
+				if status, reply := r.call(t, reverse[0], reverse[1], ""); status != http.StatusNoContent {
+					t.Fatalf("the response is %d: %s", status, reply)
+				}
+				r.eventually(t, `"net.ipv4.vs.conntrack":0`)
+			})
+		})
+	}
 }
 
 func TestInlineScript_IsRejectedUnlessTheConfigurationAllowsIt(t *testing.T) {

@@ -233,6 +233,7 @@ func (a *Agent) assembleKernelSettings() {
 		ResyncInterval:    s.Config.ResyncInterval,
 		Balanced:          a.mayBeInTable,
 		Tracking:          conntrackIsLoaded,
+		ImplicitConntrack: s.Settings.ImplicitConntrack,
 		UnfilteredChanged: s.Balancer.Trigger,
 		Publish:           s.Publish,
 		Log:               s.Log,

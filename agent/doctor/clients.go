@@ -45,7 +45,12 @@ func (d *Director) ownsConntrack() bool {
 	if requested := d.configuredSysctls().Conntrack != nil; requested {
 		return false
 	}
-	return d.Translating || len(d.Desired.SourceNATServices()) > 0
+	return d.translates()
+}
+
+// translates reports whether a service has source NAT, or had it since the boot.
+func (d *Director) translates() bool {
+	return d.Translating || d.Status.IPVSSettings.ImplicitConntrack || len(d.Desired.SourceNATServices()) > 0
 }
 
 // clientsIn returns up to probeAttempts remote clients for each of the director's own VIPs, by port and under port 0.

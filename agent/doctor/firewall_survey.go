@@ -52,7 +52,7 @@ func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 		Partners:   d.PartnerEndpoints,
 		Listen:     d.Listen,
 		Tracks:     d.Status.IPVSSettings.Sysctls["net.ipv4.vs.conntrack"] != 0,
-		Translates: len(d.Desired.SourceNATServices()) > 0,
+		Translates: d.translates(),
 	}
 	needs.Desired.BGPPeers = spec.Specs(d.Own.BGPPeers)
 	s := newSurvey(rules, needs.All())

@@ -84,12 +84,20 @@ func restoring(object spec.Subject, inverse func(spec.Desired) []spec.Change) de
 
 // restore stores and applies the previous form of an object.
 func (a *api) restore(ctx context.Context, object spec.Subject, decide decision) error {
+	a.announceUndo(object.Kind)
 	if _, err := a.update(ctx, decide); err != nil {
 		return err
 	}
 
 	a.audit(ctx, "undo", object.Kind, object.Name, "", "")
 	return a.apply(ctx, object.Kind, object.Name)
+}
+
+// announceUndo separates the reversal of a write from the removal of a setting, which leaves some sysctls on.
+func (a *api) announceUndo(kind spec.Kind) {
+	if kind == spec.KindIPVSSettings && a.onUndo != nil {
+		a.onUndo()
+	}
 }
 
 // isProvisional reports whether the PUT has to be confirmed after it is applied.

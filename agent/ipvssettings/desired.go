@@ -41,10 +41,10 @@ func syncFollowsInstance(v *spec.IPVSSettings) bool {
 	return hasSync(v) && v.ConnectionSync.Follow != ""
 }
 
-// desiredSettings computes the desired settings. A setting that is no longer configured reverts to its original value.
+// desiredSettings computes the desired settings. A setting that is no longer configured reverts to its restorable value.
 // Foreign daemons are preserved unless connection sync is configured.
-func desiredSettings(v *spec.IPVSSettings, o originals, role Role, configured numbers, actual settings) settings {
-	desired := settings{numbers: o.numbers(), daemons: actual.daemons}
+func desiredSettings(v *spec.IPVSSettings, o originals, restorable numbers, role Role, configured numbers, actual settings) settings {
+	desired := settings{numbers: restorable, daemons: actual.daemons}
 
 	// The settings of an unloaded module are gone, and cannot be restored.
 	if actual.noIPVS != nil {

@@ -25,6 +25,7 @@ func NewFakeMachine() *FakeMachine {
 	for _, f := range sysctls() {
 		m.sysctls[f.key()] = 0
 	}
+	m.sysctls[acceptRedirects] = 1
 	m.sysctls[sysctlConnReuseMode.key()] = 1
 	m.sysctls[sysctlSyncPeriod.key()] = 50
 	return m
@@ -47,6 +48,10 @@ func (m *FakeMachine) SetSysctl(key string, value int) error {
 	defer m.mu.Unlock()
 	if _, ok := m.sysctls[key]; !ok {
 		return fmt.Errorf("write %s: %w", key, fs.ErrNotExist)
+	}
+
+	if key == sysctlIPForward.key() && m.sysctls[key] != value {
+		m.sysctls[acceptRedirects] = 1 - min(value, 1)
 	}
 	m.sysctls[key] = value
 	return nil

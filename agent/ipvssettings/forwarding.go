@@ -19,8 +19,8 @@ func (r *Reconciler) Forwarding(family spec.Family, v *spec.IPVSSettings) (now, 
 
 	// If the original values cannot be read, a pass cannot restore them either.
 	originals, _, _ := readOriginals(r.Ledger, r.Identity)
-	if original, restored := originals[f]; restored {
-		return now, original.Value != 0
+	if original, restored := r.restorable(originals)[f]; restored {
+		return now, original != 0
 	}
 	return now, now
 }

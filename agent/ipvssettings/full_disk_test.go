@@ -59,10 +59,10 @@ func TestFullDisk_OriginalSettingsAreStillRestored(t *testing.T) {
 
 func TestFullDisk_SettingsOfThePreviousBootAreApplied(t *testing.T) {
 	t.Parallel()
-	const text = `{"sysctls":{"conntrack":true}}`
+	const text = `{"sysctls":{"sloppy_tcp":true}}`
 	b := newBench(t, drift.Repair)
 	b.put(text)
-	if err := b.machine.SetSysctl(conntrack, 0); err != nil {
+	if err := b.machine.SetSysctl(sloppy, 0); err != nil {
 		t.Fatal(err)
 	}
 	b.restart("boot 2")
@@ -71,9 +71,9 @@ func TestFullDisk_SettingsOfThePreviousBootAreApplied(t *testing.T) {
 	if err := b.Sync(t.Context()); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("error is %v, want %v", err, syscall.ENOSPC)
 	}
-	b.wantSysctl(conntrack, 1, "after a boot with a full disk")
+	b.wantSysctl(sloppy, 1, "after a boot with a full disk")
 	b.Ledger = b.ledger
 	b.resync()
 	b.remove()
-	b.wantSysctl(conntrack, 0, "after the removal")
+	b.wantSysctl(sloppy, 0, "after the removal")
 }

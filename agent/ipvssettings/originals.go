@@ -9,8 +9,8 @@ import (
 type Original struct {
 	// Machine identifies the boot and the network namespace. See Config.Identity.
 	Machine string `json:"machine"`
-	// Field is the setting's name: timeouts.tcp (in seconds), sysctls.conntrack, or connection_sync. The latter has no
-	// value: its daemons are stopped when they are no longer configured.
+	// Field is the setting's name: timeouts.tcp (in seconds), sysctls.conntrack, connection_sync or source_nat. The last
+	// two have no value.
 	Field string `json:"field"`
 	Value int    `json:"value"`
 }
@@ -25,7 +25,8 @@ type Ledger interface {
 	Forget(...Original) error
 }
 
-// fieldSync is the field of an entry that records the agent's ownership of the sync daemons.
+// fieldSync is the field of an entry that records the agent's ownership of the sync daemons, which are stopped when they are no
+// longer configured.
 const fieldSync field = "connection_sync"
 
 // originals are the entries of this boot, by field.
@@ -132,7 +133,7 @@ func (o originals) forgetRestored(l Ledger, otherBoots []Original, actual settin
 			restored = actual.daemons == daemons{}
 		}
 
-		if restored && !wanted {
+		if restored && !wanted && f != fieldSourceNAT {
 			entries = append(entries, e)
 		}
 	}
@@ -150,7 +151,7 @@ func (o originals) forgetRestored(l Ledger, otherBoots []Original, actual settin
 func (o originals) numbers() numbers {
 	n := numbers{}
 	for f, e := range o {
-		if f != fieldSync {
+		if f != fieldSync && f != fieldSourceNAT {
 			n[f] = e.Value
 		}
 	}

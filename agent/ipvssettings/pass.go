@@ -91,7 +91,7 @@ func (r *Reconciler) converge(
 	// Compute the desired state.
 	configured := requested(v)
 	maps.Copy(configured, implied(v, needed, actual.numbers))
-	desired := desiredSettings(v, originals, role, configured, actual)
+	desired := desiredSettings(v, originals, r.restorable(originals), role, configured, actual)
 	if e == ownSysctls {
 		desired.daemons = actual.daemons
 	}
@@ -120,6 +120,7 @@ func (r *Reconciler) converge(
 	}
 
 	// Write, and read back.
+	r.noteTurnedOn(actual.numbers, requested(v))
 	actual, failure := r.write(ctx, v, actual, goal)
 	failure = errors.Join(unrecorded, failure)
 	for _, f := range implied(v, needed, actual.forbidden).fields() {
@@ -134,8 +135,11 @@ func (r *Reconciler) converge(
 
 	// Report the result, and drop the records of restored settings.
 	r.watch.Passed(always, differences(actual, desired), always)
+	r.cleanupFailure.Set(errors.Join(
+		r.trackImplicitConntrack(originals, needed, actual.numbers, requested(v)),
+		originals.forgetRestored(r.Ledger, otherBoots, actual, configured, sync),
+	))
 	r.observe(actual, desired, failure)
-	r.cleanupFailure.Set(originals.forgetRestored(r.Ledger, otherBoots, actual, configured, sync))
 	return failure
 }
 
@@ -229,7 +233,7 @@ func (r *Reconciler) writeSysctls(actual, goal numbers, writes *int) error {
 
 		r.Log.Debug("write to the kernel", "command", fmt.Sprintf("sysctl -w %s=%d", f.key(), value))
 		*writes++
-		if err := r.Machine.SetSysctl(f.key(), value); err != nil {
+		if err := r.setSysctl(f, value); err != nil {
 			errs = append(errs, fmt.Errorf("set %s to %d: %w", f.key(), value, err))
 		}
 	}

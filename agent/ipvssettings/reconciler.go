@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -85,6 +86,9 @@ type Reconciler struct {
 	// releasing restores all original values, even those that virtual servers need changed.
 	releasing bool
 	observed  observation
+	// turnedOn has the shared sysctls that the desired settings have turned on. undone has those of settings that were rolled
+	// back, until they are requested again.
+	turnedOn, undone []field
 	// learned is when the backup daemon will have received all connections that carry traffic.
 	learned time.Time
 }
@@ -116,6 +120,11 @@ func (r *Reconciler) Set(v *spec.IPVSSettings) {
 	r.mu.Lock()
 	changed := !r.known || !spec.Equal(r.desired, v)
 	r.desired, r.known = v, true
+	if changed {
+		configured := requested(v)
+		r.undone = slices.DeleteFunc(slices.Clone(r.undone), func(f field) bool { return configured[f] != 0 })
+		r.turnedOn = nil
+	}
 	r.mu.Unlock()
 
 	if changed {
@@ -179,7 +188,7 @@ func (r *Reconciler) BecomeBackup(ctx context.Context) error {
 	return r.reconcile(ctx, ownChanges)
 }
 
-// Release restores the original settings, and stops the sync daemons if they are ours.
+// Release restores the original settings, except for shared sysctls that are on, and stops the sync daemons if they are ours.
 func (r *Reconciler) Release(ctx context.Context) error {
 	r.Set(nil)
 	r.mu.Lock()

@@ -159,6 +159,8 @@ const (
 	reuse     = "net.ipv4.vs.conn_reuse_mode"
 	conntrack = "net.ipv4.vs.conntrack"
 	forward   = "net.ipv4.ip_forward"
+	sloppy    = "net.ipv4.vs.sloppy_tcp"
+	nonlocal  = "net.ipv4.ip_nonlocal_bind"
 
 	syncing   = `{"connection_sync":{"interface":"eth0"}}`
 	following = `{"connection_sync":{"interface":"eth0","follow":"web"}}`
@@ -171,23 +173,23 @@ func TestSync_SettingsAreWrittenAndOriginalsRestored(t *testing.T) {
 	b := newBench(t, drift.Repair)
 	before := b.kernel.String() + b.machine.String()
 	b.wantDid("putting them", []string{"--set 3600 0 60", asMaster, asBackup}, func() {
-		b.put(`{"timeouts":{"tcp":"1h","udp":"1m"},"sysctls":{"conn_reuse_mode":0,"conntrack":true,"ip_forward":true},"connection_sync":{"interface":"eth0"}}`)
+		b.put(`{"timeouts":{"tcp":"1h","udp":"1m"},"sysctls":{"conn_reuse_mode":0,"sloppy_tcp":true,"ip_nonlocal_bind":true},"connection_sync":{"interface":"eth0"}}`)
 	})
 	b.wantSysctl(reuse, 0, "after putting them")
-	b.wantSysctl(conntrack, 1, "after putting them")
-	b.wantSysctl(forward, 1, "after putting them")
+	b.wantSysctl(sloppy, 1, "after putting them")
+	b.wantSysctl(nonlocal, 1, "after putting them")
 	writes := b.Metrics().Writes
-	b.put(`{"timeouts":{"tcp":"1h","udp":"1m"},"sysctls":{"conn_reuse_mode":0,"conntrack":true,"ip_forward":true},"connection_sync":{"interface":"eth0"}}`)
+	b.put(`{"timeouts":{"tcp":"1h","udp":"1m"},"sysctls":{"conn_reuse_mode":0,"sloppy_tcp":true,"ip_nonlocal_bind":true},"connection_sync":{"interface":"eth0"}}`)
 	if got := b.Metrics().Writes; got != writes {
 		t.Errorf("the same again took %d writes, want 0", got-writes)
 	}
 
 	b.wantDid("leaving a timeout out", []string{"--set 0 0 300"}, func() {
-		b.put(`{"timeouts":{"tcp":"1h"},"sysctls":{"conntrack":true},"connection_sync":{"interface":"eth0"}}`)
+		b.put(`{"timeouts":{"tcp":"1h"},"sysctls":{"sloppy_tcp":true},"connection_sync":{"interface":"eth0"}}`)
 	})
 	b.wantSysctl(reuse, 1, "after leaving it out")
-	b.wantSysctl(forward, 0, "after leaving it out")
-	b.wantSysctl(conntrack, 1, "after leaving others out")
+	b.wantSysctl(nonlocal, 0, "after leaving it out")
+	b.wantSysctl(sloppy, 1, "after leaving others out")
 
 	b.wantDid("deleting them", []string{"--set 900 0 0", "--stop-daemon master", "--stop-daemon backup"}, b.remove)
 	if diff := cmp.Diff(before, b.kernel.String()+b.machine.String()); diff != "" {
@@ -229,7 +231,7 @@ func TestRestart_SettingsStayAsTheyAre(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, drift.Report)
 			b.roles.set(role)
-			all := `{"timeouts":{"tcp":"1h"},"sysctls":{"conntrack":true},` + strings.TrimPrefix(following, "{")
+			all := `{"timeouts":{"tcp":"1h"},"sysctls":{"sloppy_tcp":true},` + strings.TrimPrefix(following, "{")
 			b.put(all)
 			b.restart("boot 1")
 			b.roles.set(RoleUnknown)
@@ -240,7 +242,7 @@ func TestRestart_SettingsStayAsTheyAre(t *testing.T) {
 				t.Errorf("the second life wrote %d times, want 0", got)
 			}
 			b.remove()
-			b.wantSysctl(conntrack, 0, "after deleting what the first life made")
+			b.wantSysctl(sloppy, 0, "after deleting what the first life made")
 		})
 	}
 }
@@ -261,7 +263,7 @@ func TestRelease_RestoresWhatAnEarlierProcessChanged(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)
 	before := b.kernel.String() + b.machine.String()
-	b.put(`{"timeouts":{"tcp":"1h"},"sysctls":{"conntrack":true},"connection_sync":{"interface":"eth0"}}`)
+	b.put(`{"timeouts":{"tcp":"1h"},"sysctls":{"sloppy_tcp":true},"connection_sync":{"interface":"eth0"}}`)
 	b.restart("boot 1")
 	if err := b.Release(t.Context()); err != nil {
 		t.Fatal(err)

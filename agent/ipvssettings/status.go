@@ -10,8 +10,9 @@ import (
 
 // observation holds the latest actual and desired settings.
 type observation struct {
-	readable        bool
-	actual, desired settings
+	readable          bool
+	actual, desired   settings
+	implicitConntrack bool
 	// reason is why the last pass did not apply the desired state, or empty.
 	reason string
 	// refreshErr is why the latest read since that pass failed, or nil. While it lasts, it is reported instead of reason.
@@ -23,10 +24,12 @@ type observation struct {
 const maxAge = time.Second
 
 func (r *Reconciler) observe(actual, desired settings, failure error) {
+	implicitConntrack := r.ImplicitConntrack()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	r.observed = observation{readable: true, actual: actual, desired: desired, at: time.Now()}
+	r.observed = observation{readable: true, actual: actual, desired: desired, implicitConntrack: implicitConntrack, at: time.Now()}
 	if failure != nil {
 		r.observed.reason = failure.Error()
 	}
@@ -60,6 +63,8 @@ func (r *Reconciler) Status(ctx context.Context) (spec.IPVSSettingsState, []spec
 		},
 		Sysctls: map[string]int{},
 		Reason:  o.reason,
+
+		ImplicitConntrack: o.implicitConntrack,
 	}
 
 	for _, f := range sysctls() {

@@ -15,7 +15,7 @@ import (
 const IPVSSettingsKey = "default"
 
 // IPVSSettings are the host-wide IPVS settings of a director. An omitted setting is not changed. Removing a setting, or the
-// whole object, restores the original value.
+// whole object, restores the original value, except that IP forwarding and conntrack stay on.
 type IPVSSettings struct {
 	ConnectionSync *ConnectionSync `json:"connection_sync,omitzero" required:"false" doc:"synchronizes connections with other directors, so that they survive a failover"`
 	Timeouts       *IPVSTimeouts   `json:"timeouts,omitzero" required:"false" doc:"how long idle connections are kept"`

@@ -70,7 +70,7 @@ func releaseCommand() *cobra.Command {
 		&kernel,
 		"ipvs",
 		false,
-		"also remove the agent's IPVS services and sync daemons, and restore the original settings; drops established connections",
+		"also remove the agent's IPVS services and sync daemons, and restore the settings other than IP forwarding and conntrack; drops established connections",
 	)
 	cmd.Flags().BoolVar(&list, "dry-run", false, "list what would be removed, one item per line, without removing it")
 	cmd.Flags().BoolVar(&force, "force", false, "also remove what another program, such as keepalived, may be using")

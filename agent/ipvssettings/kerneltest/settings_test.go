@@ -192,7 +192,22 @@ ipv6/conf/all/forwarding = 1
 	if err := d.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	d.wants("after deleting them", before)
+	stayOn := strings.NewReplacer("conntrack = 0", "conntrack = 1", "ip_forward = 0", "ip_forward = 1", "forwarding = 0", "forwarding = 1")
+	d.wants("after deleting them", stayOn.Replace(before))
+}
+
+func TestIPForward_PreservesAcceptRedirects(t *testing.T) {
+	d := newDirector(t, lab.Start(t), "director", "192.0.2.11/24")
+
+	// The kernel would set the opposite of ip_forward.
+	for _, step := range []struct{ forward, accepts string }{{"true", "1"}, {"false", "0"}} {
+		d.output("sysctl -qw net.ipv4.conf.all.accept_redirects=" + step.accepts)
+		d.put(`{"sysctls":{"ip_forward":` + step.forward + `}}`)
+
+		if got := d.output("cat /proc/sys/net/ipv4/conf/all/accept_redirects"); got != step.accepts+"\n" {
+			t.Errorf("after ip_forward = %s, accept_redirects is %s", step.forward, got)
+		}
+	}
 }
 
 func TestSync_ForeignDaemonWithOtherParametersIsReplaced(t *testing.T) {

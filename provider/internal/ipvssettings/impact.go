@@ -1,9 +1,11 @@
 package ipvssettings
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -23,10 +25,17 @@ func settingsImpact(c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics)
 		served, stopped := affectedServices(c.Snapshots[director], before, after)
 
 		// AddWarning drops the duplicates of other directors.
+		if kept := leftOn(before, after); kept != nil {
+			diags.AddWarning("Removed Sysctls Stay On", fmt.Sprintf(
+				"Removing a setting does not turn off %s, because Docker, kube-proxy or another program may rely on that by now. "+
+					"After a reboot, the host's own settings apply. To turn one off now, set it to false instead.",
+				strings.Join(kept, " and ")))
+		}
+
 		if stopped != nil {
 			diags.AddWarning("IPVS Settings Resource Gives Up IP Forwarding", fmt.Sprintf(
-				"Unless another resource in this plan keeps it on, IP forwarding returns to the value that the host had before. If that "+
-					"is off, virtual server %s stops for as long as it uses nat.", spec.FirstFew(stopped)))
+				"Unless another resource in this plan or the host's own settings keep IP forwarding on, virtual server %s stops "+
+					"for as long as it uses nat: now if the setting is false, and otherwise after a reboot.", spec.FirstFew(stopped)))
 		}
 
 		endsSync := before.ConnectionSync != nil && after.ConnectionSync == nil
@@ -56,6 +65,24 @@ func affectedServices(s *spec.Snapshot, before, after spec.IPVSSettings) (served
 		}
 	}
 	return served, stopped
+}
+
+// leftOn returns the sysctls that a change removes, and that the agent leaves on for other programs.
+func leftOn(before, after spec.IPVSSettings) (names []string) {
+	was, is := cmp.Or(before.Sysctls, &spec.IPVSSysctls{}), cmp.Or(after.Sysctls, &spec.IPVSSysctls{})
+	for _, s := range []struct {
+		name    string
+		was, is *bool
+	}{
+		{"sysctls.ip_forward", was.IPForward, is.IPForward},
+		{"sysctls.ipv6_forward", was.IPv6Forward, is.IPv6Forward},
+		{"sysctls.conntrack", was.Conntrack, is.Conntrack},
+	} {
+		if wasOn := s.was != nil && *s.was; wasOn && s.is == nil {
+			names = append(names, s.name)
+		}
+	}
+	return names
 }
 
 func forwards(v spec.IPVSSettings, family spec.Family) bool {

@@ -159,7 +159,8 @@ func ipvsSettingsSchema(ctx context.Context) schema.Schema {
 	return schema.Schema{
 		MarkdownDescription: "Manages host-wide IPVS settings: connection sync, connection timeouts and sysctls. Each " +
 			"director has one such object. Omitted settings are not modified. Removing a setting or destroying the " +
-			"resource restores the previous value.",
+			"resource restores the previous value. The exceptions are `ip_forward`, `ipv6_forward` and `conntrack`, which " +
+			"stay on until a reboot unless you set them to `false`.",
 		Attributes: map[string]schema.Attribute{
 			"connection_sync":     connectionSyncAttribute(),
 			"connection_timeouts": connectionTimeoutsAttribute(),

@@ -43,11 +43,11 @@ func (a *Admitter) NewVerifier(flush func(context.Context)) *trial.Verifier {
 		Dropped:         a.dropped,
 		Log:             a.Log,
 		Unforwardable: func(ctx context.Context, d spec.Desired) error {
-			return a.Host.Unforwardable(ctx, d, a.Rules.Translates())
+			return a.Host.Unforwardable(ctx, d, a.Rules.OwnsConntrack())
 		},
 		UnforwardableForClients: func(ctx context.Context, d spec.Desired) error {
 			directors := slices.Collect(maps.Keys(a.DirectorAddresses()))
-			return a.Host.Unforwardable(ctx, d, a.Rules.Translates(), directors...)
+			return a.Host.Unforwardable(ctx, d, a.Rules.OwnsConntrack(), directors...)
 		},
 	}
 }

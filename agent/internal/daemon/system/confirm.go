@@ -158,7 +158,7 @@ func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evide
 	probe := func(key spec.ServerKey) error {
 		only := d.Of(name)
 		only.RealServers[name] = map[netip.AddrPort]spec.RealServer{key.Address: d.RealServers[name][key.Address]}
-		return o.Unforwardable(ctx, only, o.Rules.Translates())
+		return o.Unforwardable(ctx, only, o.Rules.OwnsConntrack())
 	}
 	var probes errgroup.Group
 	for _, key := range added[:min(len(added), serverSample)] {

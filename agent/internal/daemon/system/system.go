@@ -193,7 +193,7 @@ func (s *System) FirewallNeeds(d spec.Desired) (flows.Director, bool) {
 	if rules := s.Firewall.Rules(); rules == nil || rules.Empty() {
 		return flows.Director{}, false
 	}
-	return flows.Director{Desired: d, Partners: s.Partners.Known(), Tracks: s.Settings.KeepsConntrack(), Translates: s.Rules.Translates()}, true
+	return flows.Director{Desired: d, Partners: s.Partners.Known(), Tracks: s.Settings.KeepsConntrack(), Translates: s.Rules.OwnsConntrack()}, true
 }
 
 // Yield implements readiness.Yielder.Yield.

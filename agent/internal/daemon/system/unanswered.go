@@ -75,7 +75,7 @@ func (s *System) DirectorAddresses() map[netip.Addr]bool {
 func (s *System) RewritesClients() bool {
 	d := s.Running()
 	isRequested := d.IPVSSettings != nil && d.IPVSSettings.Sysctls != nil && d.IPVSSettings.Sysctls.Conntrack != nil
-	return s.Settings.KeepsConntrack() && (isRequested || !s.Rules.Translates())
+	return s.Settings.KeepsConntrack() && (isRequested || !s.Rules.OwnsConntrack())
 }
 
 // ProbeServers implements unanswered.Config.Probe.

@@ -39,6 +39,8 @@ type Config struct {
 	Namespace int
 	// Tracking reports whether the host may have a stateful firewall. Without one, direct services need no rules.
 	Tracking func() bool
+	// ImplicitConntrack reports whether conntrack is still on for source NAT. Direct services need their rules for that long.
+	ImplicitConntrack func() bool
 	// Publish gets the events of drift, and must not block.
 	Publish        func(...spec.Event)
 	DriftPolicy    drift.Policy
@@ -54,10 +56,11 @@ type Reconciler struct {
 	Config
 	counters drift.Counters
 	wake     chan struct{}
-	// translates and report let readers return without waiting for the kernel.
-	translates atomic.Bool
-	report     atomic.Pointer[report]
-	unfiltered atomic.Pointer[map[string]string]
+	// translates, ownsConntrack and report let readers return without waiting for the kernel.
+	translates    atomic.Bool
+	ownsConntrack atomic.Bool
+	report        atomic.Pointer[report]
+	unfiltered    atomic.Pointer[map[string]string]
 	// revisiting means that a pass is scheduled to remove the filters of former endpoints.
 	revisiting atomic.Bool
 
@@ -83,6 +86,9 @@ type report struct {
 func New(c Config) *Reconciler {
 	if c.Publish == nil {
 		c.Publish = func(...spec.Event) {}
+	}
+	if c.ImplicitConntrack == nil {
+		c.ImplicitConntrack = func() bool { return false }
 	}
 
 	r := &Reconciler{
@@ -199,13 +205,14 @@ func (r *Reconciler) resync() (failed bool) {
 
 // pass runs a step on each table, and publishes the result. The caller holds mu.
 func (r *Reconciler) pass(step func(*table, layout)) (failed bool) {
+	r.ownsConntrack.Store(r.Translates() || r.ImplicitConntrack())
 	if !r.known || r.suspended || r.Simulated {
 		return false
 	}
 
 	layouts := make([]layout, len(r.tables))
 	for i, t := range r.tables {
-		layouts[i] = t.layoutFor(r.translates.Load(), r.tracking)
+		layouts[i] = t.layoutFor(r.OwnsConntrack(), r.tracking)
 	}
 	r.setMonitor(len(r.filters.byID) > 0 || slices.ContainsFunc(layouts, func(l layout) bool { return len(l.lists) > 0 }))
 
@@ -317,6 +324,10 @@ func (r *Reconciler) checkMarks(v spec.VirtualServer) spec.FieldErrors {
 
 // Translates reports whether a service has source NAT.
 func (r *Reconciler) Translates() bool { return r.translates.Load() }
+
+// OwnsConntrack reports whether source NAT, present or past, makes IPVS keep conntrack entries. The tables then protect direct
+// services from that.
+func (r *Reconciler) OwnsConntrack() bool { return r.ownsConntrack.Load() }
 
 // Problem explains why a service lacks rules that it cannot work without, or returns "".
 func (r *Reconciler) Problem(service string) string {

@@ -132,10 +132,10 @@ func TestOneArmedNATIsUnverifiedWithoutAnAlarm(t *testing.T) {
 		mistake{name: "upper_threshold = 1", edit: thresholds, want: "rolled back"},
 	)
 	output, err := s.terraform.Run(t.Context(), "plan", "-destroy", "-target", "lvs_ipvs_settings.all")
-	if !strings.Contains(output, "IPVS Settings Resource Gives Up IP Forwarding") {
+	if !strings.Contains(output, "IPVS Settings Resource Gives Up IP Forwarding") || !strings.Contains(output, "Removed Sysctls Stay On") {
 		t.Errorf("plan: %v: %s", err, output)
 	}
-	s.base = strings.Replace(s.base, "sysctls = { ip_forward = true }", "", 1)
+	s.base = strings.Replace(s.base, "ip_forward = true", "ip_forward = false", 1)
 	s.terraform.Setenv("LVS_VERIFY_CHANGES", "false")
 	s.mustApply(t)
 	lab.Eventually(t, "the status reports that forwarding is off", func() bool {

@@ -92,7 +92,8 @@ func TestSettingsFollowTheVRRPStateAndAreRestored(t *testing.T) {
 		file); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(before, settings(t, p.D1)); diff != "" {
+	stayOn := strings.NewReplacer("conntrack = 0", "conntrack = 1", "ip_forward = 0", "ip_forward = 1")
+	if diff := cmp.Diff(stayOn.Replace(before), settings(t, p.D1)); diff != "" {
 		t.Errorf("what the dead agent left (-before +after):\n%s", diff)
 	}
 }

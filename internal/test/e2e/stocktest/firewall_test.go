@@ -112,6 +112,10 @@ func TestDirectRoutingWorksBehindStatefulFirewalls(t *testing.T) {
 			}
 			talk(t, "with source NAT", 100_000, append(older, l)...)
 			wantClosed("with source NAT", len(older)+1, connect("with source NAT"))
+
+			// conntrack stays on, so the direct services still need their rules.
+			s.D1.MustCall(t, http.MethodDelete, "/v1/virtual-servers/translated?cascade=true", "")
+			talk(t, "after source NAT", 100_000, append(older, connect("after source NAT")...)...)
 		})
 	}
 }
