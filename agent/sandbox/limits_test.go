@@ -3,9 +3,10 @@ package sandbox
 import (
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -30,7 +31,7 @@ func TestErrorNamesTheLimitThatAScriptExceeded(t *testing.T) {
 		"a file":                      {"exec dd if=/dev/zero of=" + file + " bs=1 count=1 seek=2000000000 2>/dev/null", "signal: file size limit exceeded (wrote a file of more than 1024 MiB)"},
 		"descriptors":                 {`[ "$(ulimit -n)" = 1024 ] || ulimit -n`, "passed"},
 		"a core file":                 {`[ "$(ulimit -c)" = 0 ]`, "passed"},
-		"more than it may":            {`while [ "$(ulimit -t)" = unlimited ]; do :; done; (ulimit -t 100) 2>/dev/null || exit 7`, "exit status 7"},
+		"more than it may":            {`(ulimit -t 100) 2>/dev/null || exit 7`, "exit status 7"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			quotesShell := name == "processes" || name == "processor time of its child"
@@ -75,30 +76,31 @@ func TestForkBombIsContained(t *testing.T) {
 	}
 }
 
-// startSleep starts a program that lasts until the test ends, without applyLimits.
-func startSleep(t *testing.T, s *supervisorProcess, run, processes uint64) *exec.Cmd {
-	t.Helper()
-	cmd, err := s.start(run, processes, func() *exec.Cmd { return exec.CommandContext(t.Context(), "sleep", "60") })
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Wait() })
-	return cmd
-}
+// Shell builtins read the limits within the first millisecond, and concurrent scripts keep the supervisor busy.
+func TestLimitsHoldFromTheFirstInstruction(t *testing.T) {
+	dir := scriptDir(t)
+	s := limited(t, dir, "nobody", Limits{CPUTime: spec.Duration(time.Minute), Memory: 64 << 20, Processes: 10_000})
+	script := write(t, dir, "script", "ulimit -H -d; ulimit -S -d; ulimit -H -t; ulimit -S -t; ulimit -H -n; exit 1")
+	const want = "65536\n65536\n61\n60\n1024\n"
 
-func TestProgramInheritsTheProcessLimit(t *testing.T) {
-	before, err := readLimit(0, unix.RLIMIT_NPROC)
-	if err != nil {
-		t.Fatal(err)
+	var scripts sync.WaitGroup
+	for range 8 {
+		scripts.Go(func() {
+			for range 25 {
+				err := s.Run(t.Context(), Command{Line: []string{script}})
+				exit, ok := errors.AsType[*ExitError](err)
+				if !ok {
+					t.Errorf("got %v, want an ExitError", err)
+					return
+				}
+				if exit.Output != want {
+					t.Errorf("the script started with the limits %q, want %q", exit.Output, want)
+					return
+				}
+			}
+		})
 	}
-	want := min(before.Cur, maxProcesses) - 1
-	cmd := startSleep(t, &supervisorProcess{leaders: map[int]uint64{}}, 1, want)
-	if got, err := readLimit(cmd.Process.Pid, unix.RLIMIT_NPROC); err != nil || got.Cur != want {
-		t.Errorf("the program's limit is %d, %v, want %d", got.Cur, err, want)
-	}
-	if after, err := readLimit(0, unix.RLIMIT_NPROC); err != nil || after != before {
-		t.Errorf("the supervisor's limit is %v, %v, want %v", after, err, before)
-	}
+	scripts.Wait()
 }
 
 // The supervisor's threads alone exceed this limit.
@@ -107,12 +109,6 @@ func TestScriptThatDoesNotForkRunsAtTheProcessLimit(t *testing.T) {
 	s := limited(t, dir, "nobody", Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 1})
 	if got := runScript(t, s, waitTimeout, write(t, dir, "pass", "exit 0")); got != "passed" {
 		t.Error(got)
-	}
-}
-
-func TestStartFailsIfNoProcessLimitHelps(t *testing.T) {
-	if err := withProcessLimit(maxProcesses/4, func() error { return unix.EAGAIN }); !errors.Is(err, unix.EAGAIN) {
-		t.Errorf("got %v, want %v", err, unix.EAGAIN)
 	}
 }
 
@@ -145,40 +141,32 @@ func TestLimitsApplyWithoutRoot(t *testing.T) {
 	}
 }
 
-// A program can switch users before its limits are applied. It must still be attributed to its run.
+// A program can switch users at once. It must still be attributed to its run.
 func TestProgramIsMarkedAtStart(t *testing.T) {
-	s := &supervisorProcess{leaders: map[int]uint64{}}
-	// The mark stays on this process. With the ID of one that does not exist, the next supervisor would kill it as a stray.
-	supervisor := uint64(os.Getpid())
-	if err := markChildren(supervisorMark, supervisor); err != nil {
-		t.Fatal(err)
-	}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+
+	limits := Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 300}
 	for run := range uint64(3) {
-		cmd := startSleep(t, s, run, maxProcesses)
-		for mark, want := range map[int]uint64{runMark: run, supervisorMark: supervisor} {
-			if got, ok := readMark(cmd.Process.Pid, mark); !ok || got != want {
+		r := request{Run: run, File: "/bin/sleep", Line: []string{"sleep", "60"}, Limits: limits}
+		program, err := r.start(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for mark, want := range map[int]uint64{runMark: run, supervisorMark: uint64(os.Getpid())} {
+			if got, ok := readMark(program.Pid, mark); !ok || got != want {
 				t.Errorf("run %d: mark %d is %d, %v, want %d", run, mark, got, ok, want)
 			}
-			if limit, err := readOthersLimit(cmd.Process.Pid, limitNames[mark]); err != nil || limit.Cur != firstMark+want {
-				t.Errorf("run %d: others read mark %d as %d, %v", run, mark, limit.Cur, err)
+			if got, err := othersHardLimit(program.Pid, limitNames[mark]); err != nil || got != firstMark+want {
+				t.Errorf("run %d: others read mark %d as %d, %v", run, mark, got, err)
 			}
 		}
-	}
-}
+		if got, err := hardLimit(program.Pid, unix.RLIMIT_NPROC); err != nil || got != limits.Processes {
+			t.Errorf("run %d: the process limit is %d, %v, want %d", run, got, err, limits.Processes)
+		}
 
-// A process that was missed when its program started must not be killed with the next program.
-func TestLateLimitsKeepAProcessInItsRun(t *testing.T) {
-	const own, next = 1, 2
-	s := &supervisorProcess{leaders: map[int]uint64{}}
-	cmd := startSleep(t, s, own, maxProcesses)
-	limits := Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 300}
-	if err := s.applyLimits(limits, next, cmd.Process.Pid); err != nil {
-		t.Fatal(err)
-	}
-	if got, ok := readMark(cmd.Process.Pid, runMark); !ok || got != own {
-		t.Errorf("the process belongs to run %d, %v, want %d", got, ok, own)
-	}
-	if got, err := readLimit(cmd.Process.Pid, unix.RLIMIT_DATA); err != nil || got.Max != limits.Memory {
-		t.Errorf("its memory limit is %d, %v, want %d", got.Max, err, limits.Memory)
+		_ = program.Kill()
+		_ = reap(program)
 	}
 }

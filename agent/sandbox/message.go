@@ -69,10 +69,6 @@ func (r request) unstarted(err error) response {
 
 // ended returns the response for a program that has exited.
 func (r request) ended(err error, out *output) response {
-	if errors.Is(err, exec.ErrWaitDelay) {
-		err = nil // it exited with status 0, and a busy host was slow to read its output
-	}
-
 	a := response{Run: r.Run, Line: out.line()}
 	text := strings.ToValidUTF8(string(out.kept), "?")
 	failed, ok := errors.AsType[*exec.ExitError](err)

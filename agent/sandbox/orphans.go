@@ -12,17 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// descendants returns the processes with all of their descendants whose parents are alive.
-func descendants(family ...int) []int {
-	for i := 0; i < len(family); i++ {
-		threads, _ := procfs.AllThreads(family[i]) // a process that has exited has no children
-		for _, thread := range threads {
-			family = append(family, children(fmt.Sprintf("/proc/%d/task/%d", family[i], thread.PID))...)
-		}
-	}
-	return family
-}
-
 // children returns the children of a thread. That includes zombies. procfs does not read this file.
 func children(thread string) []int {
 	text, _ := os.ReadFile(thread + "/children")

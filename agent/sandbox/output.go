@@ -1,9 +1,12 @@
 package sandbox
 
 import (
+	"io"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -39,4 +42,41 @@ func (o *output) line() string {
 		}
 	}
 	return last
+}
+
+// pipeGrace is how long a program's output may stay open after all of its known processes have exited.
+const pipeGrace = 100 * time.Millisecond
+
+// outputPipe collects what a program writes to writer. The output may be read only after finish.
+type outputPipe struct {
+	output
+	reader, writer *os.File
+	copied         chan error
+}
+
+// newOutputPipe returns a pipe that has to be closed.
+func newOutputPipe() (*outputPipe, error) {
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+
+	p := &outputPipe{reader: reader, writer: writer, copied: make(chan error, 1)}
+	go func() {
+		_, err := io.Copy(&p.output, reader)
+		p.copied <- err
+	}()
+	return p, nil
+}
+
+// finish waits for the rest of the output of a program that has exited. It reports whether another process keeps the pipe open.
+func (p *outputPipe) finish() (isStillOpen bool) {
+	_ = p.writer.Close()
+	_ = p.reader.SetReadDeadline(time.Now().Add(pipeGrace))
+	return <-p.copied != nil
+}
+
+func (p *outputPipe) close() {
+	_ = p.writer.Close()
+	_ = p.reader.Close()
 }

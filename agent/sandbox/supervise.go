@@ -1,18 +1,14 @@
 package sandbox
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"os/signal"
 	"runtime"
 	"sync"
-	"syscall"
-	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -27,9 +23,6 @@ const SupervisorArgument = "keep-programs"
 func IsSupervisor(arguments []string) bool {
 	return len(arguments) == 2 && arguments[1] == SupervisorArgument || isHostSupervisor(arguments)
 }
-
-// pipeGrace is how long a program's output may stay open after all of its known processes have exited.
-const pipeGrace = 100 * time.Millisecond
 
 // supervisorProcess is the process between the agent and its programs. It has the same user and privileges as the programs,
 // so they gain nothing by compromising it.
@@ -71,18 +64,12 @@ func Supervise(requests io.Reader, responses io.Writer) error {
 
 	unix.Umask(0o022) // the agent's umask protects secrets, but files of scripts are for others to read
 
-	if err := limitSupervisor(); err != nil {
-		return err
-	}
+	runtime.GOMAXPROCS(1) // threads count toward the process limit of programs
 	killStrays()
-	if err := markChildren(supervisorMark, uint64(os.Getpid())); err != nil {
-		return err
-	}
 
 	k := &supervisorProcess{jobs: make(chan func()), leaders: map[int]uint64{}}
 	k.responses.Writer = responses
 	go k.runJobs()
-	reserveThreads()
 
 	all, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -156,52 +143,33 @@ func (s *supervisorProcess) runJob(job func()) {
 
 // run runs a program until it exits or ctx is canceled, and returns when none of its processes remains.
 func (s *supervisorProcess) run(ctx context.Context, r request) response {
-	var out output
-	var files []*os.File
-	if r.Content != "" {
-		script, err := sealedFile(r.Content)
-		if err != nil {
-			return response{Run: r.Run, Unstarted: err.Error(), Errno: errnoOf(err)}
-		}
-		defer func() { _ = script.Close() }()
-		files = []*os.File{script} // the first is inlineDescriptor
-	}
-
-	var cmd *exec.Cmd
-	var err, limitErr error
-	s.runJob(func() {
-		err = r.orWithShell(func(r request) (err error) {
-			cmd, err = s.start(r.Run, r.Limits.Processes, func() *exec.Cmd { return r.command(ctx, &out, files) })
-			return err
-		})
-		if err == nil {
-			limitErr = s.applyLimits(r.Limits, r.Run, cmd.Process.Pid)
-		}
-	})
+	out, err := newOutputPipe()
 	if err != nil {
 		return r.unstarted(err)
 	}
-	if limitErr != nil {
-		_ = cmd.Process.Kill()
-	}
+	defer out.close()
 
-	awaitExit(cmd.Process.Pid)
+	leader, err := s.startLeader(ctx, r, out.writer)
+	if err != nil {
+		return r.unstarted(err)
+	}
+	defer context.AfterFunc(ctx, func() { _ = leader.Kill() })()
+
+	awaitExit(leader.Pid)
 	var leftovers, daemons []string
 	s.runJob(func() { leftovers, daemons = s.leftovers(r.Run) })
 
-	// Kill the other processes of its group, whose id cannot be reused before cmd.Wait.
-	_ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL)
+	// Kill the other processes of its group, whose id cannot be reused before the leader is reaped.
+	_ = unix.Kill(-leader.Pid, unix.SIGKILL)
 	s.killLeftovers(r.Run)
-	err = cmd.Wait()
-	s.runJob(func() { delete(s.leaders, cmd.Process.Pid) })
+	err = reap(leader)
+	s.runJob(func() { delete(s.leaders, leader.Pid) })
+	out.finish()
 
-	switch {
-	case limitErr != nil:
-		return response{Run: r.Run, Unstarted: limitErr.Error()}
-	case err != nil && ctx.Err() != nil:
+	if err != nil && ctx.Err() != nil {
 		return response{Run: r.Run, Unstarted: "it was terminated", Line: out.line()}
 	}
-	a := r.ended(err, &out)
+	a := r.ended(err, &out.output)
 	a.Daemons = daemons
 	if r.TellLeftovers {
 		a.Leftovers = leftovers
@@ -209,40 +177,33 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 	return a
 }
 
-// command prepares one attempt to start the requested program.
-func (r request) command(ctx context.Context, out io.Writer, files []*os.File) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, r.File, r.Line[1:]...)
-	cmd.Args[0] = r.Line[0]
-	cmd.Dir = "/"
-	cmd.Env = append([]string{searchPath}, r.Environment...)
-	if r.Input != nil {
-		cmd.Stdin = bytes.NewReader(r.Input)
-	}
-	cmd.Stdout = out
-	cmd.Stderr = out
-	cmd.ExtraFiles = files
-	cmd.WaitDelay = pipeGrace
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: unix.SIGKILL}
-	return cmd
-}
-
-// start starts the program of a run, which inherits its mark and the process limit. It may call command more than once. It
-// is only called in jobs.
-func (s *supervisorProcess) start(run, processes uint64, command func() *exec.Cmd) (cmd *exec.Cmd, err error) {
-	if err := markChildren(runMark, run); err != nil {
-		return nil, err
-	}
-
-	err = withProcessLimit(processes, func() error {
-		cmd = command()
-		return cmd.Start()
-	})
+// startLeader starts the first process of a run.
+func (s *supervisorProcess) startLeader(ctx context.Context, r request, out *os.File) (leader *os.Process, err error) {
+	in, err := r.openInput()
 	if err != nil {
 		return nil, err
 	}
+	defer func() { _ = in.Close() }()
 
-	s.leaders[cmd.Process.Pid] = run
-	return cmd, nil
+	files := []*os.File{in, out, out}
+	if r.Content != "" {
+		script, err := sealedFile(r.Content)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = script.Close() }()
+		files = append(files, script) // at inlineDescriptor
+	}
+
+	s.runJob(func() {
+		if err = ctx.Err(); err != nil {
+			return // canceled while it waited for other jobs
+		}
+		if leader, err = r.start(files); err == nil {
+			s.leaders[leader.Pid] = r.Run
+		}
+	})
+	return leader, err
 }
 
 // awaitExit returns when a child has died, without reaping it. It does not block a thread, because threads count

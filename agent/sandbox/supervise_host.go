@@ -8,8 +8,9 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
-	"time"
+	"syscall"
 
 	systemd "github.com/coreos/go-systemd/v22/daemon"
 	"github.com/go-json-experiment/json"
@@ -86,47 +87,49 @@ func peerOf(conn *net.UnixConn) (peer *unix.Ucred, err error) {
 
 // runOnHost runs a hook without limits. Its other processes are killed only if ctx is canceled before it exits.
 func (s *supervisorProcess) runOnHost(ctx context.Context, r request) response {
-	reader, writer, err := os.Pipe()
+	out, err := newOutputPipe()
 	if err != nil {
 		return r.unstarted(err)
 	}
-	defer func() { _ = reader.Close() }()
+	defer out.close()
 
-	r.Environment = append(os.Environ(), r.Environment...)
 	var cmd *exec.Cmd
 	s.runJob(func() {
 		err = r.orWithShell(func(r request) error {
-			cmd = r.command(ctx, writer, nil)
+			cmd = r.hostCommand(ctx, out.writer)
 			return cmd.Start()
 		})
 	})
-	_ = writer.Close()
 	if err != nil {
 		return r.unstarted(err)
 	}
-
-	var out output
-	copied := make(chan error, 1)
-	go func() {
-		_, err := io.Copy(&out, reader)
-		copied <- err
-	}()
 
 	err = cmd.Wait()
 	if err != nil && ctx.Err() != nil {
 		s.killLeftovers(r.Run)
 	}
 
-	_ = reader.SetReadDeadline(time.Now().Add(pipeGrace))
-	if isStillOpen := <-copied != nil; isStillOpen {
-		discardRest(reader)
+	if isStillOpen := out.finish(); isStillOpen {
+		discardRest(out.reader)
 	}
 
-	a := r.ended(err, &out)
+	a := r.ended(err, &out.output)
 	if a.Exit != nil {
 		a.Exit.Remedy = "" // it is about limits
 	}
 	return a
+}
+
+// hostCommand prepares one attempt to start a hook in the environment of this process.
+func (r request) hostCommand(ctx context.Context, out *os.File) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, r.File, r.Line[1:]...)
+	cmd.Args[0] = r.Line[0]
+	cmd.Dir = "/"
+	cmd.Env = slices.Concat([]string{searchPath}, os.Environ(), r.Environment)
+	cmd.Stdout = out
+	cmd.Stderr = out
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: unix.SIGKILL}
+	return cmd
 }
 
 // discardRest leaves a reader for as long as a daemon keeps the hook's output open. Without one, the daemon's next write would
