@@ -14,10 +14,11 @@ import (
 // stateTemplate replaces the state of a persistence template.
 const stateTemplate = "TEMPLATE"
 
+// states has the kernel's names (tcp_state_name_table and sctp_state_name_table in net/netfilter/ipvs).
 var states = []string{
 	"ESTABLISHED", "SYN_SENT", "SYN_RECV", "FIN_WAIT", "TIME_WAIT", "CLOSE", "CLOSE_WAIT", "LAST_ACK", "LISTEN", "SYNACK", "NONE", "UDP",
-	"INIT1", "INIT", "COOKIE_SENT", "COOKIE_REPLIED", "COOKIE_WAIT", "COOKIE", "COOKIE_ECHOED", "SHUTDOWN_SENT", "SHUTDOWN_RECEIVED",
-	"SHUTDOWN_ACK_SENT", "REJECTED", "CLOSED", stateTemplate,
+	"INIT1", "INIT", "C-SENT", "C-REPLIED", "C-WAIT", "COOKIE", "C-ECHOED", "S-SENT", "S-RECEIVED", "S-ACK-SENT", "REJECTED", "CLOSED",
+	stateTemplate,
 }
 
 // Query returns the entries that match, with the names of their services. It stops early when the context is done. An error

@@ -49,3 +49,22 @@ UDP CB007101 C352 C0000265 0035 0A000003 0035 UDP LOCAL 30
 		}
 	}
 }
+
+func TestQueryFindsEachSCTPState(t *testing.T) {
+	kernelNames := []string{
+		"NONE", "INIT1", "INIT", "C-SENT", "C-REPLIED", "C-WAIT", "COOKIE", "C-ECHOED", "ESTABLISHED", "S-SENT", "S-RECEIVED",
+		"S-ACK-SENT", "REJECTED", "CLOSED",
+	}
+	var table strings.Builder
+	for _, state := range kernelNames {
+		fmt.Fprintf(&table, "SCTP C6336401 C350 C0000264 0050 0A000001 0050 %-11s LOCAL       60\n", state)
+	}
+
+	for _, state := range kernelNames {
+		filter := spec.ConnectionFilter{State: strings.ToLower(state), Limit: len(kernelNames)}
+		found, err := Query(t.Context(), Parse(strings.NewReader(table.String())), spec.Desired{}, filter)
+		if err != nil || len(found.Connections) != 1 || found.Connections[0].State != state {
+			t.Errorf("%s: found %+v, %v", state, found.Connections, err)
+		}
+	}
+}
