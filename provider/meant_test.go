@@ -37,7 +37,7 @@ resource "lvs_ipvs_settings" "test" {
 		d.setState("web", spec.InstanceBackup)
 	}
 	plan := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
-	words := []string{"equal_priority", "lone_sync_group", "other_routers", "conn_reuse_mode", "address_elsewhere", "service_down"}
+	words := []string{"equal_priority", "lone_sync_group", "other_routers", "address_elsewhere", "service_down"}
 	for _, word := range words {
 		if !strings.Contains(plan, `If this is intentional, set meant = ["`+word+`"].`) {
 			t.Errorf("no warning names the answer %s:\n%s", word, plan)

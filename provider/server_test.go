@@ -56,12 +56,13 @@ func TestEachErrorNamesItsAttribute(t *testing.T) {
 	}
 }
 
-func TestReuseOfPortsIsWarnedOf(t *testing.T) {
+// The kernel applies expire_nodest_conn in every mode (ip_vs_in_hook).
+func TestNoConnReuseModeIsWarnedOf(t *testing.T) {
 	t.Parallel()
 	r := newRPC(t, newDirectors(t, "d1"))
-	for mode, warnings := range map[int]int{0: 1, 1: 0} {
+	for mode := range 4 {
 		sysctls := map[string]any{"conn_reuse_mode": mode, "expire_nodest_conn": true}
-		if got := r.validate("lvs_ipvs_settings", map[string]any{"sysctls": sysctls}); len(got) != warnings {
+		if got := r.validate("lvs_ipvs_settings", map[string]any{"sysctls": sysctls}); len(got) != 0 {
 			t.Errorf("with conn_reuse_mode = %d it says %q", mode, got)
 		}
 	}

@@ -165,7 +165,7 @@ const (
 	WarningWeightWithoutPreempt  WarningCode = "weight_without_preempt"
 	WarningHookStartsTracked     WarningCode = "hook_starts_tracked"
 	WarningTCPCheckOfMySQL       WarningCode = "tcp_check_of_mysql"
-	WarningConnReuseMode         WarningCode = "conn_reuse_mode"
+	WarningConnReuseMode         WarningCode = "conn_reuse_mode" // never reported, but valid in meant
 	WarningVersionMismatch       WarningCode = "version_mismatch"
 	WarningClientCertificateEnds WarningCode = "client_certificate_ends"
 	WarningProviderCAExpires     WarningCode = "provider_ca_expires"

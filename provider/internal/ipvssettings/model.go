@@ -86,27 +86,6 @@ func (m *settingsModel) Validate(director string) spec.FieldErrors {
 	return v.Validate()
 }
 
-// ConfigWarnings reports a sysctl that cancels the effect of another (ip_vs_in in the kernel's ip_vs_core.c).
-func (m *settingsModel) ConfigWarnings() spec.Warnings {
-	v := sysctlsObject.ReadKnown(m.Sysctls)
-	if v == nil {
-		return nil
-	}
-
-	keepsServerOnReuse := v.ConnReuseMode != nil && *v.ConnReuseMode == 0
-	expiresConnections := v.ExpireNodestConn != nil && *v.ExpireNodestConn
-	if !keepsServerOnReuse || !expiresConnections {
-		return nil
-	}
-
-	return spec.Warnings{{
-		Code: spec.WarningConnReuseMode, Object: spec.KindIPVSSettings.Named(m.Key()), Pointer: "/sysctls",
-		Message: "sysctls.conn_reuse_mode = 0 keeps a client that reuses its port on a real server with weight 0, " +
-			"regardless of expire_nodest_conn",
-		Fix: "use 1, the kernel default",
-	}}
-}
-
 // ConfigPointer leads to interfaces for a director that is listed there.
 func (m *settingsModel) ConfigPointer(director, pointer string) string {
 	if _, own := m.interfaces()[director]; own && pointer == "/connection_sync/interface" {
@@ -176,5 +155,5 @@ func ipvsSettingsSchema(ctx context.Context) schema.Schema {
 
 // suppressible lists the codes that lvs_ipvs_settings accepts in meant.
 var suppressible = lifecycle.Suppressible{
-	spec.WarningConnReuseMode: "a `conn_reuse_mode` of 0 cancels the effect of `expire_nodest_conn`",
+	spec.WarningConnReuseMode: "has no effect, because no warning has this code",
 }
