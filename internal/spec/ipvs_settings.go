@@ -31,7 +31,7 @@ type ConnectionSync struct {
 	Group     netip.Addr `json:"group" required:"false" doc:"default 224.0.0.81; multicast address of the messages, IPv4 or IPv6"`
 	Port      int        `json:"port" minimum:"1" maximum:"65535" required:"false" default:"8848" doc:"UDP port of the messages"`
 	TTL       int        `json:"ttl" minimum:"1" maximum:"255" required:"false" default:"1" doc:"TTL or hop limit of the messages"`
-	Refresh   *Duration  `json:"refresh,omitzero" required:"false" doc:"how often a connection with traffic is reported again, so that other directors do not expire it; if unset, every minute"`
+	Refresh   *Duration  `json:"refresh,omitzero" required:"false" doc:"how often this director resends a connection with traffic, so that other directors do not expire it; if unset, every minute"`
 	MaxLength int        `json:"max_length,omitzero" minimum:"1024" maximum:"65487" required:"false" doc:"maximum size of a message in bytes; defaults to what fits in 1500 bytes with headers"`
 }
 

@@ -44,8 +44,9 @@ var connectionSyncObject = attribute.NewObject(defaultConnectionSync, func(v *co
 		"group": attribute.Bind(&v.Group, group, addressOr, attribute.Unary(attribute.AddressOrNull)),
 		"port":  attribute.IntField(&v.Port, "UDP port for sync messages, 1 to 65535."),
 		"ttl":   attribute.IntField(&v.TTL, "TTL or hop limit of sync messages, 1 to 255."),
-		"refresh": attribute.DurationPointerField(&v.Refresh, "How often the kernel resynchronizes a connection that carries "+
-			"traffic, so that the other directors do not expire it. Specify whole seconds, such as `10s`. Defaults to one minute."),
+		"refresh": attribute.DurationPointerField(&v.Refresh, "How often this director resends a connection that carries "+
+			"traffic, so that the other directors do not expire it. It does not change what they send. Specify whole seconds, such "+
+			"as `10s`. Defaults to one minute."),
 		"max_length": attribute.OptionalIntField(&v.MaxLength, "Maximum size of a sync message in bytes, 1024 to 65487. Defaults to "+
 			"the size that fits in a 1500-byte packet."),
 	}
