@@ -19,9 +19,14 @@ func (r *Reporter) ServesNoClient(own *spec.Snapshot, instance string) bool {
 		return false
 	}
 
-	// Dead virtual servers prove nothing: the host may also route, or run a proxy that nothing tracks.
+	// A reboot may repair the host's firewall. It repairs no real server, and the host may run a proxy that nothing tracks.
 	d := r.Running()
-	return r.localHost(d).FailsEveryClient(instance,
+	host := r.localHost(d)
+	if !host.ServesBesidesIPVS(instance) && r.dropsAll(d, forwardedServices(d, services)) {
+		return true
+	}
+
+	return host.FailsEveryClient(instance,
 		func(member string, port spec.ServicePort) bool {
 			return r.dropsAll(d, flows.LocalServicesOn(d, member, port))
 		},
@@ -37,4 +42,11 @@ func (r *Reporter) dropsAll(d spec.Desired, services []flows.Service) bool {
 
 	mayPass := func(s flows.Service) bool { return !r.Firewall.Check(director, s).Total }
 	return !slices.ContainsFunc(services, mayPass)
+}
+
+func forwardedServices(d spec.Desired, names []string) (all []flows.Service) {
+	for _, name := range names {
+		all = append(all, flows.Service{Name: name, Spec: d.VirtualServers[name], Servers: d.RealServers[name]})
+	}
+	return all
 }

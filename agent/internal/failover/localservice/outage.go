@@ -15,6 +15,13 @@ type serviceCheck struct {
 	state  spec.CheckScriptState
 }
 
+// ServesBesidesIPVS reports whether the configuration shows that this director routes for the VIPs of an instance, or that one of
+// its programs serves them.
+func (h Host) ServesBesidesIPVS(instance string) bool {
+	serves := func(member string) bool { return h.Desired.IsGateway(member) || len(h.Desired.ServicePortsOf(member)) > 0 }
+	return len(h.serviceChecks(instance)) > 0 || slices.ContainsFunc(h.group(instance), serves)
+}
+
 // FailsEveryClient reports whether this director's own programs are known to serve no client of an instance's sync group.
 // drops reports whether the firewall drops a port of an instance, and dropsAll whether it drops every port.
 func (h Host) FailsEveryClient(instance string, drops func(string, spec.ServicePort) bool, dropsAll func(string) bool) bool {
