@@ -8,7 +8,7 @@ import (
 )
 
 // Forwarding reports whether the host forwards packets of an address family now, and whether it would with these
-// settings. A value that cannot be read counts as enabled.
+// settings, also after a reboot. A value that cannot be read counts as enabled.
 func (r *Reconciler) Forwarding(family spec.Family, v *spec.IPVSSettings) (now, then bool) {
 	now = r.Forwards(family)
 
@@ -17,10 +17,10 @@ func (r *Reconciler) Forwarding(family spec.Family, v *spec.IPVSSettings) (now, 
 		return now, value != 0
 	}
 
-	// If the original values cannot be read, a pass cannot restore them either.
+	// A removed setting stays on, but the next boot returns to the original value. If that cannot be read, it is unknown.
 	originals, _, _ := readOriginals(r.Ledger, r.Identity)
-	if original, restored := r.restorable(originals)[f]; restored {
-		return now, original != 0
+	if original, hasChanged := originals[f]; hasChanged {
+		return now, original.Value != 0
 	}
 	return now, now
 }

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func TestSharedSysctls_AreTurnedOffOnlyByFalseOrARollback(t *testing.T) {
@@ -50,16 +49,6 @@ func (b *bench) setSysctl(key string, value int) {
 	b.t.Helper()
 	if err := b.machine.SetSysctl(key, value); err != nil {
 		b.t.Fatal(err)
-	}
-}
-
-func TestForwarding_OutlastsItsSetting(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, drift.Repair)
-	b.put(`{"sysctls":{"ip_forward":true}}`)
-
-	if now, then := b.Forwarding(spec.IPv4, nil); !now || !then {
-		t.Errorf("forwarding is %t, and would be %t without the settings", now, then)
 	}
 }
 

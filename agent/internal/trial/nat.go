@@ -32,8 +32,8 @@ func (v *Verifier) admitSettings(w Write) error {
 
 		for _, name := range slices.Sorted(maps.Keys(running.VirtualServers)) {
 			if usesNAT(eligible(running, name, withBackupServers), name, family) && v.levelOf(running, name) != down {
-				why := fmt.Sprintf("it uses nat, and the change turns IP forwarding off. Keep sysctls.%s = true, or change or "+
-					"destroy the virtual server in an earlier apply", spec.ForwardingSysctl(family))
+				why := fmt.Sprintf("it uses nat, and the change turns IP forwarding off, at the next reboot if not now. Keep "+
+					"sysctls.%s = true, or change or destroy the virtual server in an earlier apply", spec.ForwardingSysctl(family))
 				return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(name, why)}
 			}
 		}

@@ -69,8 +69,8 @@ func (a *Admitter) FirstServerWarnings(ctx context.Context, name string) spec.Wa
 	if family := service.AddressFamily(); remoteNAT.IsValid() && !a.willForward(family) {
 		all = append(all, spec.Warning{
 			Code: spec.WarningNATNeedsForwarding, Object: spec.KindVirtualServer.Named(name),
-			Message: fmt.Sprintf("IP forwarding is off. Unless another resource of this apply enables it, the responses of nat "+
-				"servers such as %s reach no client", remoteNAT),
+			Message: fmt.Sprintf("IP forwarding is off, or will be after a reboot. Unless another resource of this apply enables it, "+
+				"the responses of nat servers such as %s reach no client", remoteNAT),
 			Fix: fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", spec.ForwardingSysctl(family)),
 		})
 	}
@@ -83,6 +83,11 @@ func (a *Admitter) willForward(family spec.Family) bool {
 		if _, then := a.Settings.Forwarding(family, r.settings); then {
 			return true
 		}
+	}
+
+	// A removed setting has left it on until the next reboot.
+	if now, then := a.Settings.Forwarding(family, a.Store.Desired().IPVSSettings); now && !then {
+		return false
 	}
 
 	interfaces, _ := a.Host.Interfaces() // without them, the setting for all interfaces decides
