@@ -124,7 +124,9 @@ func TestReadersPlanDoesNotTurnASavedSwapIntoARemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
 		a.announce(announced{token: "admin", workspace: "here", edit: replacesBoth}, announced{token: "ci", workspace: "here", edit: spec.PlannedEdit{Removes: servers{oldA, oldB}}})
-		a.accepts(deleteServer(oldA), deleteServer(oldB))
+		if response := a.send(deleteServer(oldA)); !strings.Contains(response, "plan_id") {
+			t.Errorf("a destroy that does not identify its plan: %q", response)
+		}
 		a.wantNoOutage()
 	})
 }
@@ -139,14 +141,23 @@ func TestEarlierPlanDoesNotBlockARequestToTakeOutEveryServer(t *testing.T) {
 	})
 }
 
-func TestCorrectedPlanReplacesTheMistakenOne(t *testing.T) {
+// The first write of the corrected plan is all of the mistaken one.
+func TestCorrectedSavedPlanNeedsAPlanID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
-		a.announce(announced{token: "ci", workspace: "here", edit: dropsVIP}, announced{token: "ci", workspace: "here", edit: movesWeb})
-		a.accepts(putInstance(withOtherVIP), putService(onOtherVIP))
-		if a.staged() {
-			t.Error("the move is incomplete")
+		job{a, "first", "mistaken"}.plan(dropsVIP)
+		job{a, "second", "corrected"}.plan(movesWeb)
+		move := []write{putInstance(withOtherVIP), putService(onOtherVIP)}
+
+		if got := (job{a, "third", "apply"}).apply(move...); got != "ambiguous" || a.staged() {
+			t.Errorf("without an ID, the outcome is %q; staged: %t", got, a.staged())
+		}
+
+		const named = spec.NamedRunPrefix + "again"
+		job{a, named, "again"}.plan(movesWeb)
+		if got := (job{a, named, "apply"}).apply(move...); got != "" || a.staged() {
+			t.Errorf("with an ID, the outcome is %q; staged: %t", got, a.staged())
 		}
 	})
 }

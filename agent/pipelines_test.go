@@ -2,6 +2,7 @@ package agent
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -28,8 +29,11 @@ func (j job) plan(edit spec.PlannedEdit) {
 	}
 }
 
-// apply sends writes, and returns "rejected", "warned" or "" for what the operator sees.
-func (j job) apply(writes ...write) (outcome string) {
+// apply sends writes, and returns "ambiguous", "rejected" or "" for what the operator sees.
+func (j job) apply(writes ...write) (outcome string) { return j.applyWith(nil, writes...) }
+
+// applyWith adds a header to the deletes.
+func (j job) applyWith(ofDeletes http.Header, writes ...write) (outcome string) {
 	for _, w := range writes {
 		method := http.MethodPut
 		if w.body == "" {
@@ -37,31 +41,33 @@ func (j job) apply(writes ...write) (outcome string) {
 		}
 		r := httptest.NewRequestWithContext(j.t.Context(), method, "/v1/"+w.path, strings.NewReader(w.body))
 		r.Header = http.Header{"Verify-Change": {"true"}, "Terraform-Workspace": {"here"}, "Terraform-Run": {j.run}, "Terraform-Replan": {j.id}}
+		if method == http.MethodDelete {
+			maps.Copy(r.Header, ofDeletes)
+		}
 
 		time.Sleep(requestLatency)
 		response := httptest.NewRecorder()
 		j.routes().ServeHTTP(response, r)
 
-		text := response.Body.String()
-		explained := strings.Contains(text, "still serves") && strings.Contains(text, "plan_id")
-		switch {
-		case response.Code >= http.StatusMultipleChoices:
-			return "rejected"
-		case explained, response.Header().Get("Terraform-Kept") == string(spec.KeptStaged):
-			outcome = "warned"
+		if response.Code < http.StatusMultipleChoices {
+			continue
 		}
+		if text := response.Body.String(); strings.Contains(text, "cannot tell") && strings.Contains(text, "set plan_id") {
+			return "ambiguous"
+		}
+		return "rejected"
 	}
 
-	return outcome
+	return ""
 }
 
-func TestApplyFollowsItsPlanOrReportsAGuess(t *testing.T) {
+func TestApplyFollowsItsPlanOrStoresNothing(t *testing.T) {
 	t.Parallel()
 
 	for name, c := range map[string]struct {
 		saved, larger spec.PlannedEdit
 		writes        []write
-		// withID is the outcome with plan_id, which leaves nothing staged. Without it, the apply must warn.
+		// withID is the outcome with plan_id, which leaves nothing staged. Without it, the first write must fail.
 		withID string
 	}{
 		"a mistyped check": {
@@ -111,17 +117,79 @@ func TestApplyFollowsItsPlanOrReportsAGuess(t *testing.T) {
 
 					want := c.withID
 					if planID == "" {
-						want = "warned"
+						want = "ambiguous"
 					}
+					before := spec.ETag(a.sys.Store.Desired().Of("web"))
 					got := job{a, cmp.Or(planID, "third"), "apply"}.apply(c.writes...)
 
-					if got != want || a.staged() != (planID == "") {
+					if got != want || a.staged() {
 						t.Errorf("the outcome is %q, want %q; staged: %t", got, want, a.staged())
+					}
+					if got == "ambiguous" && spec.ETag(a.sys.Store.Desired().Of("web")) != before {
+						t.Error("a part of the edit is stored")
 					}
 					a.wantNoOutage()
 				})
 			})
 		}
+	}
+}
+
+func TestAnotherPlanRejectsNoApplyThatCanBeToldFromIt(t *testing.T) {
+	t.Parallel()
+	replacement := []write{deleteServer(oldA), deleteServer(oldB), putServer(newA), putServer(newB)}
+
+	for name, c := range map[string]struct {
+		earlier, later spec.PlannedEdit
+		writes         []write
+	}{
+		"a corrected address":      {replacesBothWith(newA, oldAOnPort81), replacesBoth, replacement},
+		"the smaller plan is last": {replacesBoth, replacesBothWith(newA), replacement[:3]},
+		"an unrelated edit":        {updatesService, replacesBoth, replacement},
+		"a spare server leaves": {
+			spec.PlannedEdit{Weights: weights{oldA: 0}},
+			withServiceUpdate(spec.PlannedEdit{Compound: true, Weights: weights{oldA: 0}}),
+			[]write{putServer(oldA, weight(0))},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				a := newServingAgent(t)
+				job{a, "first", "earlier"}.plan(c.earlier)
+				job{a, "second", "later"}.plan(c.later)
+
+				if got := (job{a, "third", "apply"}).apply(c.writes...); got != "" || a.staged() {
+					t.Errorf("the outcome is %q; staged: %t", got, a.staged())
+				}
+			})
+		})
+	}
+}
+
+func TestDestroyFailsOnlyIfTheWritesAfterItWouldBeAmbiguous(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		earlier spec.PlannedEdit
+		want    string
+	}{
+		"the other plan only destroys":    {spec.PlannedEdit{Removes: servers{oldA}}, ""},
+		"it has half of the replacements": {replacesBothWith(newA), "ambiguous"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				a := newServingAgent(t)
+				job{a, "first", "earlier"}.plan(c.earlier)
+				job{a, "second", "saved"}.plan(replacesBoth)
+
+				identified := http.Header{"Terraform-Plan": {"saved"}, "Terraform-Owner": {"owner"}}
+				got := job{a, "third", "apply"}.applyWith(identified, deleteServer(oldA), deleteServer(oldB), putServer(newA), putServer(newB))
+				if got != c.want || a.staged() {
+					t.Errorf("the outcome is %q, want %q; staged: %t", got, c.want, a.staged())
+				}
+			})
+		})
 	}
 }
 

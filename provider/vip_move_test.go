@@ -166,10 +166,11 @@ func TestDiscardedVIPMove(t *testing.T) {
 		t.Fatalf("half of the move: exit status %d:\n%s", code, output)
 	}
 	s.run(t, vipObject("a", "", 100), "plan", "-out=removal")
-	s.mustPrint(t, "May Keep a VIP", "apply", "removal")
-	s.must(t, "plan", "-out=removal")
-	if s.must(t, "apply", "removal"); s.holds() {
-		t.Error("the discarded plan keeps the VIP for good")
+	if output, code := s.terraform(t, "apply", "removal"); code == 0 || !strings.Contains(output, "plan_id") || !s.holds() {
+		t.Fatalf("the saved removal: exit status %d:\n%s", code, output)
+	}
+	if s.must(t, "apply", "-auto-approve"); s.holds() {
+		t.Error("the discarded plan keeps the VIP from a plain apply")
 	}
 	s.wantSettled(t)
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -44,8 +43,6 @@ type admittedWrite struct {
 	cancel context.CancelFunc
 
 	admission trial.Admission
-	// stored is the write as its last transaction saw it. It has no states if the write could not be staged.
-	stored staging.Write
 }
 
 // admitWrite submits a write to the director for verification. The caller calls done once it has been applied or has failed.
@@ -83,7 +80,6 @@ func (a *api) admitWrite(ctx context.Context, w trial.Write, r request, decide d
 		admit:     admit,
 		cancel:    cancel,
 		admission: admission,
-		stored:    staging.Write{Object: w.Kind.Named(w.Key), By: w.By},
 	}, nil
 }
 
@@ -163,21 +159,8 @@ func (w *admittedWrite) changes(d spec.Desired) ([]spec.Change, error) {
 		return nil, err
 	}
 
-	w.stored.Before, w.stored.After = d, after
 	amendments, err := w.admission.Amend(d, after)
 	return append(changes, amendments...), err
-}
-
-// guesses returns a warning for each stage that the applied write has left for a plan which may not be its own.
-func (w *admittedWrite) guesses() spec.Warnings {
-	if w.admission.Amend == nil {
-		return nil
-	}
-
-	// Releasing the admission may end a stage, which then needs no warning.
-	w.release()
-
-	return w.stored.Guesses(w.api.store.Desired())
 }
 
 // stagedBy returns the response header with the stages that the applied write has left.

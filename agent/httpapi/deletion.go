@@ -128,11 +128,6 @@ func (p *pendingDelete[Spec, State]) response(a *api, write *admittedWrite) *del
 		}
 	}
 
-	// The response has no body for warnings, so the header reports a stage that may belong to another plan.
-	if p.kept == "" && len(write.guesses()) > 0 {
-		out.Kept = string(spec.KeptStaged)
-	}
-
 	out.StagedBy = write.stagedBy()
 	out.StillUsed = p.stillUsed(a.store.Desired())
 	return out
@@ -170,6 +165,9 @@ func hasLocalPeer(d spec.Desired, address string) bool {
 func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r request, exists bool) (o ownership.Outcome, err error) {
 	if exists {
 		o = r.resource.Destroy(d, k.Kind, key, time.Now())
+		if o.Ambiguous {
+			return o, ambiguousDestroy(k.Kind.Named(key))
+		}
 		if o.Kept != "" {
 			return o, nil
 		}
@@ -195,6 +193,12 @@ func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r r
 		o.Changes, err = deleteSingle(k.Kind, key, r)
 	}
 	return o, err
+}
+
+func ambiguousDestroy(object spec.Subject) *problem {
+	return newProblem(http.StatusConflict, fmt.Sprintf("one saved plan moves %s to another resource and one only destroys it, and "+
+		"Terraform does not report which it is applying. Run terraform apply without a saved plan, or set plan_id in the provider "+
+		"block and plan again", object), nil)
 }
 
 // deleteSingle returns the change that deletes an object without dependents.

@@ -80,12 +80,11 @@ func TestDeleteRemovesAnObjectOrReportsWhyNot(t *testing.T) {
 		owner, plan, run string
 		want             spec.KeptReason
 	}{
-		"the plan of the move":  {"a", "p1", "", spec.KeptTransferred},
-		"another plan":          {"a", "p2", "", ""},
-		"the run of the move":   {"a", "*", "p1", spec.KeptTransferred},
-		"another run":           {"a", "*", "p2", ""},
-		"either of saved plans": {"a", "*", "later", spec.KeptUnknownPlan},
-		"another resource":      {"b", "p2", "", spec.KeptOtherOwner},
+		"the plan of the move": {"a", "p1", "", spec.KeptTransferred},
+		"another plan":         {"a", "p2", "", ""},
+		"the run of the move":  {"a", "*", "p1", spec.KeptTransferred},
+		"another run":          {"a", "*", "p2", ""},
+		"another resource":     {"b", "p2", "", spec.KeptOtherOwner},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -103,6 +102,22 @@ func TestDeleteRemovesAnObjectOrReportsWhyNot(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestDeleteFailsIfOnlyOneOfItsPossiblePlansKeepsTheObject(t *testing.T) {
+	t.Parallel()
+	f, _ := withOwnedServer(t)
+	f.wantAsResource(t, http.StatusOK, "POST", planNotesPath,
+		noteAboutServer(t, spec.PlanIntent{Plan: "p1", Workspace: "A", Destroys: true, Owner: "a", Keeps: true, Creates: "x y"}))
+	f.wantAsResource(t, http.StatusOK, "POST", planNotesPath,
+		noteAboutServer(t, spec.PlanIntent{Plan: "p2", Workspace: "A", Destroys: true, Owner: "a"}))
+	before := spec.ETag(f.store.Desired())
+
+	f.want(t, http.StatusConflict, "DELETE", serverURL, "", "Terraform-Owner", "a", "Terraform-Plan", "*",
+		"Terraform-Workspace", "A", "Terraform-Run", "later")
+	if spec.ETag(f.store.Desired()) != before {
+		t.Errorf("the state has changed to %+v", f.store.Desired())
 	}
 }
 

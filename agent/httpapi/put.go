@@ -340,7 +340,7 @@ func (p *pendingPut[Spec, State]) response(ctx context.Context, a *api, write *a
 	routing := p.routingWarnings(a) // first, because it waits for the kernel
 	out := p.kind.output(a.director.StatusOf(ctx, p.kind.Kind, p.key), status, p.key, p.value)
 
-	warnings := slices.Concat(p.warnings(a.store.Desired()), write.guesses(), routing)
+	warnings := slices.Concat(p.warnings(a.store.Desired()), routing)
 	if len(warnings) > 0 {
 		out.Body.SetWarnings(warnings)
 	}

@@ -118,6 +118,9 @@ func deleteGroup(d spec.Desired, key string, r request) ([]spec.Change, error) {
 func deleteGroupMember(d spec.Desired, server spec.ServerKey, r request, now time.Time) ([]spec.Change, error) {
 	_, exists := d.RealServers.Get(server)
 	outcome := r.resource.Destroy(d, spec.KindRealServer, server.String(), now)
+	if exists && outcome.Ambiguous {
+		return nil, ambiguousDestroy(spec.KindRealServer.Named(server.String()))
+	}
 	if exists && outcome.Kept != "" {
 		return outcome.Changes, nil
 	}

@@ -46,7 +46,7 @@ const (
 	KeptOtherOwner KeptReason = "other_owner"
 	// KeptHasServers means that a virtual server will be deleted with its last real server.
 	KeptHasServers KeptReason = "has_servers"
-	// KeptStaged means that a deleted real server stays in a stage, for a plan that the delete may not belong to.
+	// KeptStaged is from 0.9.0, and means that a deleted real server stays in a stage, for a plan that the delete may not belong to.
 	KeptStaged KeptReason = "change_staged"
 )
 

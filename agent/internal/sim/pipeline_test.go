@@ -26,13 +26,22 @@ func TestPipelinesApplyTheirOwnPlan(t *testing.T) {
 	}
 }
 
-func TestApplyWithoutPlanIDReportsItsGuess(t *testing.T) {
+func TestApplyWithoutPlanIDFailsInsteadOfGuessing(t *testing.T) {
 	_, log := simulate(t, 1, model.Job{Sequence: parse(t, "single/servers/1: new-port @saved +admin-plans:4,1s,1s")})
 
 	_, output, _ := strings.Cut(log, "output of the faults")
-	for _, want := range []string{"Warning: ", "still serves", "set plan_id"} {
+	for _, want := range []string{"Error: ", "cannot tell", "set plan_id"} {
 		if !strings.Contains(output, want) {
 			t.Errorf("the output of the apply lacks %q:\n%.2000s", want, output)
 		}
+	}
+}
+
+func TestAReadersPlanLetsNoMistakeOfASavedPlanSucceed(t *testing.T) {
+	s := parse(t, "pair/servers/1: vrrp_instance.virtual_addresses.0=192.0.2.200/24 @saved ~unknown:vrrp_instance.web.members.d2,2.22s "+
+		"+reader-plans:3,2.378s,53.87s")
+
+	if report, _ := simulate(t, 1799149904, model.Job{Sequence: s}); len(report.Violations)+len(report.Known) > 0 {
+		t.Errorf("violations: %v, known: %v", report.Violations, report.Known)
 	}
 }

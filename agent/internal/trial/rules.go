@@ -1,6 +1,9 @@
 package trial
 
-import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
+import (
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
 
 // rule is a row of the table under "Verified writes" in docs/decisions/applying-changes.md. Its functions do no I/O and take
 // no lock, because they also run inside the store's transaction.
@@ -21,7 +24,8 @@ var rulesBeforeTrial = []rule{
 	{name: "Stage shrinks", matches: shrinksStage, decide: takeEffectWithinStage},
 	{name: "Fenced removal", matches: removesFencedServer, decide: takeEffect},
 	{name: "Undo", matches: undoesCreate, decide: stageIfOnlyNewServersRemain},
-	{name: "Missing VIP", matches: movesToMissingVIP}, // tryPlacement rejects it
+	{name: "Ambiguous plan", matches: hasAmbiguousPlan}, // judge rejects it
+	{name: "Missing VIP", matches: movesToMissingVIP},   // tryPlacement rejects it
 	{name: "Incomplete plan", matches: awaitsMoreWrites, decide: stageIfHarmful},
 	{name: "Service is emptied", matches: emptiesService, decide: takeEffect},
 	{name: "Plain destroy", matches: destroysWithoutReplacement, decide: takeEffect},
@@ -134,6 +138,18 @@ func stageIfOnlyNewServersRemain(s *serviceWrite) verdict {
 		return verdict{stagedBy: spec.StagedUndo}
 	}
 	return verdict{}
+}
+
+// hasAmbiguousPlan matches if the apply may end while the director waits for the rest of a larger plan. An edit of several writes is
+// rejected at its first one, so that no half of it is stored.
+func hasAmbiguousPlan(s *serviceWrite) bool {
+	rival, found := staging.SmallerRival(s.plan, s.stored.from, s.stored.to, s.By)
+	if !found {
+		return false
+	}
+
+	mayBeStaged := stageIfHarmful(s).stages() || s.whole.strandsVIP()
+	return rival.Compound || mayBeStaged
 }
 
 // movesToMissingVIP matches a move of the virtual server to an address that the director lacks, and will not get. No later

@@ -112,6 +112,9 @@ func (a *serviceAdmission) judge(ctx context.Context, w Write, name string) (err
 	if !a.judged.needsTrial() {
 		return nil
 	}
+	if hasAmbiguousPlan(a.judged) {
+		return a.judged.plan.Ambiguity()
+	}
 
 	result, err := v.tryWrite(ctx, a.judged)
 	a.trial = &result

@@ -158,13 +158,16 @@ func (v *Verifier) servicesToStage(w Write, before, after spec.Desired, affected
 		plan := staging.PlanOf(before, after, name, w.By)
 		releasesVIP := plan.Destroys || plan.AddsVIP
 		isTentative := !plan.Destroys && !plan.SurelyAddsVIP
+		isJustified := plan.MayMove(before) || releasesVIP
 
 		switch {
+		case isJustified && plan.DisputesVIP(before):
+			return nil, plan.Ambiguity()
 		case plan.MayMove(before):
 			names = append(names, name)
 		case !releasesVIP:
 			return nil, strandedRegression(before, name, &plan)
-		case plan.Presumed, plan.Disputed, isTentative:
+		case plan.Presumed, isTentative:
 			// The apply may follow another plan or get other values, so the write that justifies the removal may never come.
 			names = append(names, name)
 		}

@@ -10,8 +10,7 @@ import (
 
 // service has the edits of one virtual server on one director. Director.mu guards it.
 //
-// Each planned resource adds to it: weights in floor only fall, and an edit that has become compound stays compound. Once
-// any part of the edit has been announced, every later part is announced too.
+// Each planned resource adds to it: weights in floor only fall, and an edit that has become compound stays compound.
 type service struct {
 	present spec.VirtualServerSnapshot
 	// planned is the virtual server after the plan. Its address is zero while unknown.
@@ -35,15 +34,9 @@ type service struct {
 	removes, adds bool
 	// misfits: a present server does not fit the planned virtual server.
 	misfits bool
-	// reroutes: the plan changes the health check or the forwarding of a server.
-	reroutes bool
-	// quiesces: the plan takes all weight from a server that stays.
-	quiesces bool
 
 	// sent is the hash of the last flags that were announced.
 	sent string
-	// introduced is set once the director has seen the plan_id.
-	introduced bool
 }
 
 func newService(present spec.VirtualServerSnapshot) *service {
@@ -73,11 +66,7 @@ func (s *service) put(address netip.AddrPort, server spec.RealServer) {
 		s.adds = true
 	}
 
-	s.reroutes = s.reroutes || s.changesReach(address, server)
 	s.reweighs = s.reweighs || server.PrimaryWeight() != s.presentWeight(address)
-	if server.PrimaryWeight() == 0 && s.presentWeight(address) > 0 {
-		s.quiesces = true
-	}
 
 	s.lower(address, server.PrimaryWeight())
 }
@@ -130,14 +119,6 @@ func (s *service) replacesWithoutSpare() bool {
 	return s.worst-heaviest < s.planned.Quorum.Weight
 }
 
-// mayBeRejected reports whether the plan has a write that would stop the service if it is a mistake.
-func (s *service) mayBeRejected() bool {
-	writesWeights := s.reweighs || s.atMost().AddsUnknown
-	risksQuorum := writesWeights && s.belowQuorum()
-
-	return s.atMost().Updates != "" || s.edit.RemovesVIP || s.reroutes || risksQuorum
-}
-
 // compound reports whether some order of the writes passes through a state that cannot serve.
 func (s *service) compound() bool {
 	// The VIP belongs to another resource, so it can arrive after the service or leave before it.
@@ -166,10 +147,8 @@ func (s *service) serversDependOnOrder() bool {
 // sender sends a note. tentativeFor is the ID of a resource, or "" if the edit is certain.
 type sender func(e spec.PlannedEdit, tentativeFor string) error
 
-// announce sends what is new about a compound edit. A simple edit is announced if its apply could be mistaken for
-// half of another plan: one that the director already has, or a later one that would excuse a mistake or delay a
-// weight of 0. named is set if the plan has a plan_id.
-func (s *service) announce(addedVIPs map[addedVIP]bool, named bool, send sender) error {
+// announce sends what is new about an edit. Even a simple one needs a note, or its apply could be mistaken for half of a later plan.
+func (s *service) announce(addedVIPs map[addedVIP]bool, send sender) error {
 	e := &s.edit
 
 	// A staged service may also lack its VIP, because an earlier apply may have moved it.
@@ -177,14 +156,6 @@ func (s *service) announce(addedVIPs map[addedVIP]bool, named bool, send sender)
 		s.expectVIP(addedVIPs)
 	}
 	e.Compound = e.Compound || s.compound()
-
-	mayBeMistaken := s.present.EditPlanned || s.mayBeRejected() || s.quiesces
-	if !e.Compound && !mayBeMistaken && s.sent == "" {
-		if named {
-			return s.introduce(send)
-		}
-		return nil
-	}
 
 	err := s.sendNews(send)
 	if err != nil && !e.Compound {
@@ -214,20 +185,6 @@ func (s *service) sendNews(send sender) error {
 	s.sent = spec.ETag(flags)
 	s.edit.Removes = nil
 	s.edit.Weights = map[netip.AddrPort]int{}
-
-	return nil
-}
-
-// introduce sends one empty note for an edit that needs no other. A director that has seen a plan_id ignores all other plans.
-func (s *service) introduce(send sender) error {
-	if s.introduced {
-		return nil
-	}
-
-	if err := send(spec.PlannedEdit{}, ""); err != nil {
-		return OptionalNoteError{err}
-	}
-	s.introduced = true
 
 	return nil
 }

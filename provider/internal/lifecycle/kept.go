@@ -15,7 +15,7 @@ import (
 var keptExplanations = map[spec.KeptReason]string{
 	spec.KeptOtherOwner: "Another Terraform resource owns it: that resource imported, adopted or replaced it, or this " +
 		"state is older than the last apply. If no configuration manages it, import it and destroy it again.",
-	spec.KeptUnknownPlan: "A saved plan moves it to another resource, and Terraform does not report which plan it is " +
+	spec.KeptUnknownPlan: "A saved plan from another directory moves it to another resource, and Terraform does not report which plan it is " +
 		"applying. If this configuration no longer has the object, import it and destroy it again. To " +
 		"identify saved plans, set plan_id in the provider block.",
 	spec.KeptStaged: "Several plans contain this destroy, and the director follows one with further writes, so the previous " +

@@ -73,9 +73,9 @@ func (r *clusterResource[Spec, State, M]) beginMove(ctx context.Context, diags *
 	case err != nil:
 		diags.AddError(r.unableTo(verb), err.Error())
 	case move.Ambiguous:
-		diags.AddWarning(fmt.Sprintf("%s %s May Keep a VIP", r.kind.Title, m.Key()), fmt.Sprintf("One saved plan moves %s to "+
-			"another object and one only removes it, and Terraform does not report which it is applying. If this plan only removes "+
-			"the address, plan and apply again. To identify saved plans, set plan_id in the provider block.", move.Keeps[0]))
+		diags.AddError(r.unableTo(verb), fmt.Sprintf("One saved plan moves %s to another object and one only removes it, and "+
+			"Terraform does not report which it is applying. Run terraform apply without a saved plan, or set plan_id in the provider "+
+			"block and plan again.", move.Keeps[0]))
 	}
 	return move
 }

@@ -13,6 +13,8 @@ type Outcome struct {
 	Kept spec.KeptReason
 	// Changes update the ownership of an object that is kept.
 	Changes []spec.Change
+	// Ambiguous means that the destroy has to fail, because only some of the plans that it may belong to keep the object.
+	Ambiguous bool
 }
 
 // Destroy decides about an existing object whose resource is destroyed.
@@ -49,7 +51,7 @@ func (r Resource) undoCreate(d spec.Desired, kind spec.Kind, key string) Outcome
 
 // destroyOwn decides about an object that no other resource owns.
 func (r Resource) destroyOwn(d spec.Desired, kind spec.Kind, key string, now time.Time) Outcome {
-	heirs, certain := r.heirs(d, kind, key, now)
+	heirs, basis, disputed := r.heirs(d, kind, key, now)
 	if len(heirs) == 0 {
 		if r.Releases {
 			return Outcome{Kept: spec.KeptTransferred, Changes: d.Release(kind, key)}
@@ -64,8 +66,12 @@ func (r Resource) destroyOwn(d spec.Desired, kind spec.Kind, key string, now tim
 		}
 	}
 
-	// If the plan is in doubt, the object stays in service, and the provider warns about it.
-	if !certain {
+	if disputed {
+		return Outcome{Ambiguous: true}
+	}
+
+	// If the only plan was made elsewhere, the object stays in service, and the provider warns about it.
+	if basis == Presumed {
 		return Outcome{Kept: spec.KeptUnknownPlan, Changes: d.Release(kind, key)}
 	}
 
@@ -79,20 +85,20 @@ func (r Resource) destroyOwn(d spec.Desired, kind spec.Kind, key string, now tim
 
 // Transfers reports whether the plan that destroys the resource gives an object to another resource.
 func (r Resource) Transfers(d spec.Desired, kind spec.Kind, key string, now time.Time) bool {
-	heirs, _ := r.heirs(d, kind, key, now)
+	heirs, _, _ := r.heirs(d, kind, key, now)
 	return slices.ContainsFunc(heirs, func(n spec.PlanNote) bool { return n.Destroys })
 }
 
-// heirs returns the notes by which the plan of a delete keeps an object. They are not certain if the delete may also
+// heirs returns the notes by which the plan of a delete keeps an object. They are disputed if the delete may also
 // belong to a plan that does not keep it.
-func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string, now time.Time) (heirs []spec.PlanNote, certain bool) {
+func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string, now time.Time) (heirs []spec.PlanNote, _ Basis, disputed bool) {
 	if r.Plan == "" {
-		return nil, true
+		return nil, Exact, false
 	}
 
 	is := d.OwnershipOf(kind, key)
 	notes, basis := r.selectNotes(d, kind, key, func(n spec.PlanNote) bool {
-		return r.knowsPlan() || r.mayBeDestroyedBy(n, is, now)
+		return r.KnowsPlan() || r.mayBeDestroyedBy(n, is, now)
 	})
 
 	planKeeps := map[string]bool{}
@@ -102,9 +108,9 @@ func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string, now time.Tim
 			planKeeps[n.Plan] = true
 		}
 	}
-	disputed := slices.ContainsFunc(notes, func(n spec.PlanNote) bool { return !planKeeps[n.Plan] })
+	disputed = slices.ContainsFunc(notes, func(n spec.PlanNote) bool { return !planKeeps[n.Plan] })
 
-	return heirs, basis != Presumed && !disputed
+	return heirs, basis, disputed
 }
 
 // mayBeDestroyedBy reports whether a note is about the destroy of the resource, whose object has the ownership is.

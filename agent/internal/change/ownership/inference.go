@@ -7,7 +7,8 @@ import (
 )
 
 // infer selects the plans of a request that does not identify its own, by where they were made. It is a guess, and no
-// further rule can change that: half of an edit looks the same as the first writes of all of it. The remedy is plan_id.
+// further rule can change that: half of an edit looks the same as the first writes of all of it. Where that
+// matters, the request fails, and names plan_id.
 func infer[P any](r Resource, notes []spec.PlanNote, read func([]spec.PlanNote) []P) ([]P, Basis) {
 	// A Terraform process that has made a plan applies that plan and no other.
 	if sameProcess := filter(notes, r.sharesRun); len(sameProcess) > 0 {

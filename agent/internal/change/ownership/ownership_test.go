@@ -135,7 +135,7 @@ func TestDestroyKeepsOnlyWhatAnotherResourceNeeds(t *testing.T) {
 		"undo of a rejected create":     {undo, server, given{owner(server, "third")}, "other_owner, third"},
 		"no plan ID":                    {replaced, server, given{note(server, destroys), note(server, moves, readOnly)}, passedOn},
 		"no plan ID, create came first": {replaced, server, given{note(server, moves), owner(server, "new")}, "transferred, new"},
-		"no plan ID, two plans":         {replaced, server, given{note(server, moves, toResource("new")), note(server, destroys, otherPlan)}, "unknown_plan, released"},
+		"no plan ID, two plans":         {replaced, server, given{note(server, moves, toResource("new")), note(server, destroys, otherPlan)}, "ambiguous"},
 		"no plan ID, moved plan":        {replaced, server, given{note(server, moves, elsewhere)}, "unknown_plan, released"},
 		"no plan ID, own process":       {replaced, server, given{note(server, moves), note(server, destroys, otherPlan, inRun("this"))}, deleted},
 		"no plan ID, collision":         {replaced, server, given{note(server, collides)}, deleted},
@@ -148,7 +148,9 @@ func TestDestroyKeepsOnlyWhatAnotherResourceNeeds(t *testing.T) {
 		"group dissolves":               {planned, group, given{st.Grouped(), note(group, moves, dissolves)}, deleted},
 	} {
 		d, got := state(c.given), deleted
-		if outcome := c.by.Destroy(d, c.kind, keyOf(c.kind), now); outcome.Kept != "" {
+		if outcome := c.by.Destroy(d, c.kind, keyOf(c.kind), now); outcome.Ambiguous {
+			got = "ambiguous"
+		} else if outcome.Kept != "" {
 			is := st.With(d, outcome.Changes...).OwnershipOf(c.kind, keyOf(c.kind))
 			got = fmt.Sprintf("%s, %s%s", outcome.Kept, is.Owner, st.Flags(map[string]bool{"released": is.Released}))
 		}

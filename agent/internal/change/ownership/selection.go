@@ -34,7 +34,7 @@ func SelectPlans[P any](r Resource, d spec.Desired, q PlanQuery[P]) (candidates 
 		return d.PlanNotes.Of(q.Kind, q.Key, func(n spec.PlanNote) bool { return match(n) && q.Relevant(n) })
 	}
 
-	if r.knowsPlan() {
+	if r.KnowsPlan() {
 		return q.Read(notesWhere(func(n spec.PlanNote) bool { return n.Plan == r.Plan })), Exact
 	}
 
@@ -53,8 +53,8 @@ func (r Resource) selectNotes(d spec.Desired, kind spec.Kind, key string, releva
 	return SelectPlans(r, d, PlanQuery[spec.PlanNote]{Kind: kind, Key: key, Relevant: relevant, Read: unchanged})
 }
 
-// knowsPlan reports whether Terraform has passed the random ID of the plan to the request.
-func (r Resource) knowsPlan() bool { return r.Plan != "" && r.Plan != spec.AnyPlan }
+// KnowsPlan reports whether Terraform has passed the random ID of the plan to the request.
+func (r Resource) KnowsPlan() bool { return r.Plan != "" && r.Plan != spec.AnyPlan }
 
 // sharesRun reports whether a note is from a complete plan with the run ID of the request.
 func (r Resource) sharesRun(n spec.PlanNote) bool {

@@ -1,85 +1,101 @@
 package staging
 
 import (
+	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A director that has to choose between plans reports that whenever the choice affects the result.
+// A director does not guess between plans with different results. If it staged a write for the larger of two plans, the apply of
+// the smaller one would succeed while the previous form serves.
 
-// Write is a stored write, with the states before and after its own changes.
-type Write struct {
-	Object        spec.Subject
-	By            ownership.Resource
-	Before, After spec.Desired
-}
+// SmallerRival returns a plan that the apply of a write may belong to, and that ends while the director would wait for the rest
+// of another one. No write can tell the two apart. own is the result of PlanOf.
+func SmallerRival(own Plan, before, after spec.Desired, by ownership.Resource) (rival *Plan, found bool) {
+	// A destroy identifies its plan, but the writes that follow it do not. The apply has to fail before its first one.
+	followed := own
+	if by.KnowsPlan() {
+		if !own.Compound || !own.Awaits(after) {
+			return nil, false
+		}
 
-// Guesses returns a warning for each stage that waits for writes which the apply may never make: another plan accounts for
-// the write too, and would have completed or rejected it. current is the state after the write has been applied.
-func (w Write) Guesses(current spec.Desired) (warnings spec.Warnings) {
-	// The apply of an undo has already failed.
-	if w.By.Undo {
-		return nil
+		unidentified := by
+		unidentified.Plan = ""
+		followed = PlanOf(before, after, own.service, unidentified)
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(current.Stages)) {
-		// A blocked stage waits for its real servers, whatever the plan is.
-		if current.Stages[name].Blocked != "" {
-			continue
-		}
+	i := slices.IndexFunc(followed.candidates, func(rival *Plan) bool {
+		// Once the plan of another caller is complete, it is preferred. That of the same caller counts as revised.
+		wouldBeIgnored := rival.caller == followed.caller || !rival.Awaits(after)
+		hasUnidentifiedWrites := !by.KnowsPlan() || rival.Awaits(after)
 
-		losesVIP := removesVIP(w.Before, w.After, name)
-		if !losesVIP && !w.edits(name) {
-			continue
-		}
+		return followed.Compound && wouldBeIgnored && hasUnidentifiedWrites && rival.fitsStage(before, after) && followed.extends(rival, before)
+	})
+	if i < 0 {
+		return nil, false
+	}
+	return followed.candidates[i], true
+}
 
-		plan := PlanOf(w.Before, w.After, name, w.By)
-		guessed := plan.outlastsRival(w.After)
-		if losesVIP {
-			guessed = plan.disputesVIP(w.Before)
-		}
+// fitsStage is false if the plan is older than the stage, and cannot have made the writes which that holds back.
+func (p *Plan) fitsStage(before, after spec.Desired) bool {
+	stage, staged := before.Stages[p.service]
+	return !staged || p.at.After(stage.Since) || p.accountsFor(Effective(before), after)
+}
 
-		if guessed {
-			warning := Warning(current, name)
-			warning.Fix = "several plans contain this change, and the director follows one with further writes. If this apply does not " +
-				"make them, the change takes effect after 10 minutes, and only if it can serve: check the service, and correct or " +
-				"revert a mistake. To identify the plan, " + plan.identification()
-			warnings = append(warnings, warning)
-		}
+// extends reports whether the plan has all writes that another one has yet to make, and expects more after those.
+func (p *Plan) extends(part *Plan, d spec.Desired) bool {
+	if part.AddsUnknown && !p.AddsUnknown {
+		return false
 	}
 
-	return warnings
-}
+	updates := part.UpdatePending(d)
+	updatesDifferently := part.result != "" && p.result != "" && part.result != p.result
+	if updates && (!p.UpdatePending(d) || updatesDifferently) {
+		return false
+	}
 
-// edits reports whether the write is of a virtual server or of its real servers.
-func (w Write) edits(service string) bool {
-	kinds := []spec.Kind{spec.KindVirtualServer, spec.KindRealServer, spec.KindRealServerGroup}
-	name, _, _ := strings.Cut(w.Before.CurrentKey(w.Object.Kind, w.Object.Name), "/")
+	hasWrites := updates || part.AddsUnknown
+	for address, weight := range part.Weights {
+		if weight == d.RealServers[p.service][address].PrimaryWeight() {
+			continue
+		}
+		hasWrites = true
 
-	return name == service && slices.Contains(kinds, w.Object.Kind)
-}
-
-// outlastsRival reports whether the plan expects more writes, while another candidate has made its last one.
-func (p *Plan) outlastsRival(after spec.Desired) bool {
-	return slices.ContainsFunc(p.candidates, func(rival *Plan) bool {
-		// A rival that also expects a write is compared again when that write arrives.
-		if rival.Awaits(after) {
+		own, isListed := p.Weights[address]
+		writesSame := isListed && own == weight
+		removesBoth := weight == 0 && p.removed[address]
+		if !writesSame && !removesBoth && !p.AddsUnknown {
 			return false
 		}
+	}
 
-		expectsServers := p.AddsUnknown && !rival.AddsUnknown
-		expectsVIP := p.AddsVIP && !rival.AddsVIP
-
-		return p.Awaits(after) || expectsServers || expectsVIP
-	})
+	// A plan without writes has been applied.
+	return hasWrites && p.expectsMoreThan(part, d)
 }
 
-// disputesVIP reports whether the candidates disagree on what follows the removal of the virtual server's VIP.
-func (p *Plan) disputesVIP(before spec.Desired) bool {
+func (p *Plan) expectsMoreThan(part *Plan, d spec.Desired) bool {
+	for address, weight := range p.Weights {
+		reached, isListed := part.Weights[address]
+		if !isListed {
+			reached = d.RealServers[p.service][address].PrimaryWeight()
+		}
+		if weight > reached {
+			return true
+		}
+	}
+
+	expectsUpdate := p.UpdatePending(d) && !part.UpdatePending(d)
+	expectsServers := p.AddsUnknown && !part.AddsUnknown
+	expectsVIP := p.AddsVIP && !part.AddsVIP
+	return expectsUpdate || expectsServers || expectsVIP
+}
+
+// DisputesVIP reports whether the candidates disagree on what follows the removal of the virtual server's VIP.
+func (p *Plan) DisputesVIP(before spec.Desired) bool {
 	if p.MayMove(before) {
 		return slices.ContainsFunc(p.candidates, func(rival *Plan) bool { return !rival.movesLater(before) })
 	}
@@ -87,14 +103,21 @@ func (p *Plan) disputesVIP(before spec.Desired) bool {
 	return p.Disputed
 }
 
+// Ambiguity returns the rejection of a write that the director could only stage on a guess.
+func (p *Plan) Ambiguity() *spec.Regression {
+	return &spec.Regression{Reason: fmt.Sprintf("the director cannot tell what this apply does to virtual server %q. %s. "+
+		"Run terraform apply without a saved plan, or %s", p.service, severalPlans, p.identification())}
+}
+
+const severalPlans = "Several plans contain this change, and Terraform does not report which saved plan it applies"
+
 // Doubt returns a sentence to append to the rejection of a write whose plan is disputed, or "".
 func (p *Plan) Doubt() string {
 	if !p.Disputed {
 		return ""
 	}
 
-	return ". Several plans contain this change, and Terraform does not report which saved plan it applies. " +
-		"If this plan is complete, run terraform apply without a saved plan, or " + p.identification()
+	return ". " + severalPlans + ". If this plan is complete, run terraform apply without a saved plan, or " + p.identification()
 }
 
 // DoubtAboutServers returns a sentence to append to the rejection of a write that was tried with the servers of its plan,
@@ -111,7 +134,7 @@ func (p *Plan) DoubtAboutServers() string {
 
 // identification returns the advice on how to let a director recognize the plan.
 func (p *Plan) identification() string {
-	if p.basis == ownership.Exact {
+	if p.isNamed {
 		return "give each plan its own plan_id, because these plans share one"
 	}
 

@@ -54,6 +54,7 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 
 	needsRest := staged || takesOut
 	p := following(mostCareful(latest, needsRest), candidates, basis)
+	p.isNamed = basis == ownership.Exact && spec.IsNamedRun(by.Run)
 
 	// Taking a server out is an explicit request, which neither a revised plan nor another directory may delay.
 	if takesOut {
@@ -71,7 +72,6 @@ func following(chosen *Plan, candidates []*Plan, basis ownership.Basis) Plan {
 		p = Plan{service: p.service, caller: p.caller, at: p.at}
 	}
 
-	p.basis = basis
 	p.Presumed = basis == ownership.Presumed
 	p.candidates = candidates
 	p.rivals = candidates

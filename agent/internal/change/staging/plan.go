@@ -41,7 +41,8 @@ type Plan struct {
 
 	// candidates are all plans that the write may belong to, and rivals those that must agree on taking a server out.
 	candidates, rivals []*Plan
-	basis              ownership.Basis
+	// isNamed means that the director has selected them by the plan_id of the request.
+	isNamed bool
 }
 
 func isEdit(n spec.PlanNote) bool { return n.Edit != nil }
