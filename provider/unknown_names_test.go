@@ -46,7 +46,7 @@ resource "lvs_real_server_group" "api" {
   servers        = { "192.0.2.21:81" = {} }
 }`
 
-func TestPlanCallsAReplacementForAnUnknownValueAnOutage(t *testing.T) {
+func TestPlanRejectsAReplacementForAnUnknownValueThatIsAnOutage(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	w := terraformWorkspace(t, "", providerBlock(directors))
@@ -55,7 +55,7 @@ func TestPlanCallsAReplacementForAnUnknownValueAnOutage(t *testing.T) {
 	w.must(t, "apply", "-auto-approve")
 	makeActive(directors, "d1")
 
-	outage := regexp.MustCompile(`Warning: Replacing (.*) Can Cause an Outage`)
+	outage := regexp.MustCompile(`Error: Replacing (.*) Can Cause an Outage`)
 
 	for unknown, want := range map[string]string{
 		"instance":   "VRRP Instance web",
@@ -68,20 +68,34 @@ func TestPlanCallsAReplacementForAnUnknownValueAnOutage(t *testing.T) {
 		"script":     "", // its last result is kept
 	} {
 		w.write(t, "main.tf", fmt.Sprintf(namedSite, unknown))
-		output := w.must(t, "plan")
+		output, code := w.terraform(t, "plan")
 
 		var got []string
 		for _, match := range outage.FindAllStringSubmatch(output, -1) {
 			got = append(got, match[1])
 		}
 		namesTarget := strings.Contains(output, "-target=")
-		if !strings.Contains(output, "must be replaced") || strings.Join(got, "; ") != want || namesTarget != (want != "") {
+		if isAccepted := code == 0 && strings.Contains(output, "must be replaced"); isAccepted != (want == "") ||
+			strings.Join(got, "; ") != want || namesTarget != (want != "") {
 			t.Errorf("unknown %s: outages of %q, want %q:\n%s", unknown, got, want, output)
 		}
 	}
+
+	w.write(t, "main.tf", fmt.Sprintf(namedSite, "servers"))
+	w.wantError(t, "Can Cause an Outage", "plan", "-refresh=false")
+
+	// A destroy begins with an ordinary plan.
+	w.must(t, "plan", "-destroy")
+
+	w.write(t, "provider.tf", `provider "lvs" { verify_changes = false }`)
+	w.mustPrint(t, "Warning: Replacing the Servers", "plan")
+	w.write(t, "provider.tf", `provider "lvs" {}`)
 
 	// The advice leaves nothing to replace.
 	w.write(t, "main.tf", fmt.Sprintf(namedSite, "service"))
 	w.must(t, "apply", "-auto-approve", "-target=terraform_data.late")
 	w.must(t, "plan", "-detailed-exitcode")
+
+	w.write(t, "main.tf", fmt.Sprintf(namedSite, "instance"))
+	w.must(t, "destroy", "-auto-approve")
 }

@@ -37,9 +37,28 @@ type Present[Spec any] struct {
 // ReplacedForUnknown warns of the replacement of a serving object, which known values might have avoided. Terraform fixes the action
 // during the plan. An update is no alternative: it would leave the object in service if the value turned out to be another name.
 func ReplacedForUnknown(title string) diag.Diagnostic {
-	return diag.NewWarningDiagnostic("Replacing "+title+" Can Cause an Outage",
+	return outage{diag.NewWarningDiagnostic("Replacing "+title+" Can Cause an Outage",
 		"A name, a virtual_server or another value that identifies the object is not known until apply. Terraform therefore replaces "+
 			"the resource, even if that value turns out unchanged. Unless another resource takes the object over, clients are not served "+
 			"from the destroy until the replacement is ready.\n\nTo avoid the outage, first apply only the source of the value, with "+
-			"terraform apply -target=ADDRESS. Then plan again.")
+			"terraform apply -target=ADDRESS. Then plan again.")}
+}
+
+// outage is a warning that RejectOutages turns into an error.
+type outage struct{ diag.Diagnostic }
+
+// Equal lets Diagnostics.Append drop the duplicates of other directors.
+func (o outage) Equal(other diag.Diagnostic) bool {
+	same, isOutage := other.(outage)
+	return isOutage && o.Diagnostic.Equal(same.Diagnostic)
+}
+
+// RejectOutages replaces the warnings of ReplacedForUnknown with errors. isExempt is called only if there is one.
+func RejectOutages(diags diag.Diagnostics, isExempt func() bool) {
+	for i, d := range diags {
+		if _, isOutage := d.(outage); isOutage && !isExempt() {
+			diags[i] = diag.NewErrorDiagnostic(d.Summary(), d.Detail()+" To accept the outage instead, set verify_changes = false in "+
+				"the provider block, or LVS_VERIFY_CHANGES=false.")
+		}
+	}
 }

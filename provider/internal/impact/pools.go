@@ -121,7 +121,7 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 			}
 
 			losesAllWeight := server.Weight > 0 && weight == 0
-			if losesAllWeight && p.refreshed {
+			if losesAllWeight && (p.refreshed || from.hasUnknownParent) {
 				from.shrinks = true
 			}
 		}

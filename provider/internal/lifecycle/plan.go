@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
@@ -31,6 +32,11 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	if !r.cluster.HasWritten() {
 		defer r.impact.Begin()()
 	}
+
+	// Any resource may be the one that reports the outage of another.
+	defer func() {
+		impact.RejectOutages(resp.Diagnostics, func() bool { return !r.cluster.Verify || ownership.IsDestroyCommand() })
+	}()
 
 	repeated := req.State.Raw.IsNull() && private.Get(ctx, req.Private, privatePlan) == r.cluster.PlanID()
 	private.Set(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.PlanID())
