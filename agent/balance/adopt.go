@@ -1,8 +1,11 @@
 package balance
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -11,8 +14,8 @@ import (
 
 // adopt keeps the existing real servers of an externally created service that a virtual server takes over. Terraform
 // creates real servers one by one after their service, so removing them would disconnect clients from servers that are
-// about to be configured. After the service's drain timeout, the next comparison removes those that are still unconfigured.
-// A restart cuts this period short, because the agent then owns the service.
+// about to be configured. The service's drain timeout runs while it has a real server of its own. After that, the next
+// comparison removes those that are still unconfigured.
 func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) {
 	for name, v := range desired.VirtualServers {
 		key := serviceKey(v)
@@ -23,19 +26,23 @@ func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) 
 		service, inTable := seen.table[key]
 		until, adopted := b.adopted[key]
 		isForeign := inTable && !b.ledger.has(key)
-		if isForeign && !adopted {
-			adopted = true
-			until = now.Add(v.DrainTimeout.Std())
-			b.adopted[key] = until
-		}
-		if !adopted {
+		if !adopted && !isForeign {
 			continue
 		}
 
-		if !inTable || !now.Before(until) {
+		hasOwnServers := len(desired.RealServers[name]) > 0
+		switch {
+		case !hasOwnServers:
+			until = time.Time{}
+		case until.IsZero():
+			until = now.Add(v.DrainTimeout.Std())
+		}
+
+		if isOver := hasOwnServers && !now.Before(until); isOver || !inTable {
 			delete(b.adopted, key)
 			continue
 		}
+		b.adopted[key] = until
 
 		keepUndecided(seen.desired[key], service, v.SorryServer, func(address netip.AddrPort) bool {
 			server := spec.ServerKey{VirtualServer: name, Address: address}
@@ -46,9 +53,44 @@ func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) 
 	}
 }
 
-// forgetAdopted forgets services that are no longer ours. If one is recreated externally, it is adopted again.
-func (b *Balancer) forgetAdopted() {
+// resumeAdoptions continues the adoptions of an earlier process, whose services are in the ledger by now. Their timeouts
+// start over.
+func (b *Balancer) resumeAdoptions() {
+	if b.adoptions == nil {
+		return
+	}
+
+	recorded, _ := b.adoptions.Entries() // recordAdoptions reports the error
+	for _, key := range recorded {
+		b.adopted[key] = time.Time{}
+	}
+}
+
+// recordAdoptions stores the adoptions that continue. It forgets services that are no longer ours, so that one which is recreated
+// externally is adopted again.
+func (b *Balancer) recordAdoptions() error {
 	maps.DeleteFunc(b.adopted, func(key ipvs.ServiceKey, _ time.Time) bool { return !b.ledger.has(key) })
+	if b.adoptions == nil {
+		return nil
+	}
+
+	recorded, err := b.adoptions.Entries()
+	if err != nil {
+		return fmt.Errorf("read the list of adopted services: %w", err)
+	}
+
+	ended := slices.DeleteFunc(recorded, func(key ipvs.ServiceKey) bool {
+		_, continues := b.adopted[key]
+		return continues
+	})
+	if len(ended)+len(b.adopted) == 0 {
+		return nil
+	}
+
+	if err := errors.Join(b.adoptions.Forget(ended...), b.adoptions.Record(slices.Collect(maps.Keys(b.adopted))...)); err != nil {
+		return fmt.Errorf("update the list of adopted services: %w", err)
+	}
+	return nil
 }
 
 // keepUndecided copies the existing destinations for which decided is false into the desired service. While there are any,

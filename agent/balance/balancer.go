@@ -46,10 +46,11 @@ type Config struct {
 	// Full reports whether a server's check has found no free connection slot. It may be nil.
 	Full   func(spec.ServerKey) bool
 	Ledger Ledger
-	// Places may be nil.
-	Places Places
-	Drains Drains
-	Log    *slog.Logger
+	// Adoptions has the services that still keep the real servers of another program. It and Places may be nil.
+	Adoptions Ledger
+	Places    Places
+	Drains    Drains
+	Log       *slog.Logger
 	// DriftPolicy is drift.Repair if empty.
 	DriftPolicy drift.Policy
 	// ResyncInterval is drift.DefaultResyncInterval if 0.
@@ -114,6 +115,7 @@ type Balancer struct {
 	// adopted has the services that were created externally, with the time until which they keep their unconfigured
 	// servers.
 	adopted   map[ipvs.ServiceKey]time.Time
+	adoptions Ledger
 	retiring  retiring
 	watch     drift.Watch
 	announced announced
@@ -176,11 +178,12 @@ func New(c Config) *Balancer {
 		barred:             c.Barred,
 		places:             places{disk: c.Places},
 
-		passing:  make(chan struct{}, 1),
-		policy:   c.DriftPolicy,
-		ledger:   ledgerCache{disk: c.Ledger},
-		adopted:  map[ipvs.ServiceKey]time.Time{},
-		retiring: retiring{},
+		passing:   make(chan struct{}, 1),
+		policy:    c.DriftPolicy,
+		ledger:    ledgerCache{disk: c.Ledger},
+		adopted:   map[ipvs.ServiceKey]time.Time{},
+		adoptions: c.Adoptions,
+		retiring:  retiring{},
 		failure: drift.Failure{
 			Log:       c.Log,
 			Begins:    "cannot update the IPVS table; retrying",
@@ -198,6 +201,7 @@ func New(c Config) *Balancer {
 	b.watch = drift.Watch{
 		Counters: &b.counters, Log: c.Log, Publish: c.Publish, Message: "drift detected in the IPVS table",
 	}
+	b.resumeAdoptions()
 	return b
 }
 

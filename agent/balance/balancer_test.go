@@ -27,13 +27,13 @@ import (
 // director is a running Balancer with in-memory dependencies.
 type director struct {
 	*Balancer
-	t      *testing.T
-	table  *ipvs.Fake
-	checks *fakeChecks
-	ledger *ledger
-	log    *bytes.Buffer
-	events *event.Log
-	stop   func()
+	t                 *testing.T
+	table             *ipvs.Fake
+	checks            *fakeChecks
+	ledger, adoptions *ledger
+	log               *bytes.Buffer
+	events            *event.Log
+	stop              func()
 
 	mu    sync.Mutex
 	ended []string // the servers whose drains have ended
@@ -44,7 +44,7 @@ func onDirector(t *testing.T, policy drift.Policy, test func(*testing.T, *direct
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		d := &director{table: ipvs.NewFake(), checks: &fakeChecks{results: map[string]spec.Health{}}, ledger: &ledger{}}
+		d := &director{table: ipvs.NewFake(), checks: &fakeChecks{results: map[string]spec.Health{}}, ledger: &ledger{}, adoptions: &ledger{}}
 		d.start(t, policy)
 		defer func() { d.stop() }()
 		test(t, d)
@@ -56,7 +56,7 @@ func (d *director) start(t *testing.T, policy drift.Policy) {
 	d.t, d.log, d.events = t, &bytes.Buffer{}, event.New(event.Capacity, 0)
 	balancer := New(Config{
 		Kernel: d.table, Checks: d.checks, Weights: d.checks.weight, Full: d.checks.isFull, Ledger: d.ledger, Drains: d, DriftPolicy: policy,
-		Log: slog.New(slog.NewTextHandler(d.log, nil)), Publish: d.events.Publish,
+		Log: slog.New(slog.NewTextHandler(d.log, nil)), Publish: d.events.Publish, Adoptions: d.adoptions,
 	})
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	ended := make(chan error, 1)
@@ -484,6 +484,42 @@ func TestAdoptedService_KeepsItsServersUntilTheyAreConfigured(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAdoptedService_KeepsItsServersUntilItHasOneOfItsOwn(t *testing.T) {
+	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
+		const service, kept = "-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.99:80 -g -w 5"
+		adopt := func(servers weights) {
+			d.Set(with(plain(servers), func(v *spec.VirtualServer) { v.DrainTimeout = spec.DefaultDrainTimeout }))
+			d.sync()
+		}
+		d.table.Edit(func(table ipvs.Table) {
+			table[tcp("192.0.2.100:80")] = ipvs.Service{Options: ipvs.Options{Scheduler: "wrr"}, Destinations: map[netip.AddrPort]ipvs.Destination{
+				netip.MustParseAddrPort("192.0.2.99:80"): {Forwarding: ipvs.DirectRouting, Weight: 5},
+			}}
+		})
+
+		adopt(weights{})
+		time.Sleep(time.Hour)
+		d.wants(service, kept)
+
+		d.restart(drift.Repair)
+		adopt(weights{})
+		time.Sleep(time.Hour)
+		d.wants(service, kept)
+
+		adopt(weights{a: 1})
+		time.Sleep(spec.DefaultDrainTimeout.Std() - time.Second)
+		d.sync()
+		d.wants(service, first1, kept)
+
+		time.Sleep(2 * time.Second)
+		d.sync()
+		d.wants(service, first1)
+		if left, err := d.adoptions.Entries(); len(left) > 0 || err != nil {
+			t.Errorf("the adoptions are %v, %v", left, err)
+		}
+	})
 }
 
 func TestService_ThatMovesIsAddedBeforeTheOldOneIsRemoved(t *testing.T) {

@@ -14,7 +14,8 @@ import (
 type Handover struct {
 	// SlowStarts are the servers in slow start, as ServerKey.String(), with the time at which they became healthy.
 	SlowStarts map[string]time.Time `json:"warming,omitempty"`
-	// Adopted is the time until which each externally created service keeps its unconfigured servers.
+	// Adopted is the time until which each externally created service keeps its unconfigured servers. It is zero while
+	// the service has no server of its own.
 	Adopted map[ipvs.ServiceKey]time.Time `json:"inherited,omitempty"`
 	// LastApplied is only handed over under the policy drift.Report. Without it the next process would take a server
 	// that became unhealthy meanwhile for a foreign change, and leave it in the table.

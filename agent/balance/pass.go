@@ -137,8 +137,7 @@ func (b *Balancer) cleanUp(desired spec.Desired, seen observation) {
 
 	ledgerErr := b.ledger.forgetGone(candidates, seen.desired, seen.table)
 	drainsErr := b.endDrains(desired, seen.table)
-	b.cleanupFailure.Set(errors.Join(ledgerErr, drainsErr))
-	b.forgetAdopted()
+	b.cleanupFailure.Set(errors.Join(ledgerErr, drainsErr, b.recordAdoptions()))
 }
 
 // needsWholeTable reports whether a pass must compare the whole table, whatever was requested.
