@@ -28,6 +28,8 @@ import (
 // The names of ledgers in the store.
 const (
 	ledgerServices  = "services"
+	ledgerAdoptions = "adoptions"
+	ledgerFailovers = "failovers"
 	ledgerSettings  = "settings"
 	ledgerTerms     = "terms"
 	ledgerPlaces    = "places"
@@ -47,6 +49,7 @@ func (a *Agent) assemble() {
 
 	a.assembleCommits()
 	a.assembleTenure()
+	a.assembleManualFailovers()
 	a.assembleWitness()
 	a.assembleBalancing()
 	a.assembleVRRP()
@@ -140,9 +143,10 @@ func (a *Agent) assembleBalancing() {
 		Weights: s.Checker.Weight,
 		Full:    s.Checker.Full,
 
-		Drains: drains{s.Store},
-		Ledger: store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices),
-		Places: store.LedgerOf[balance.Place](s.Store, ledgerPlaces),
+		Drains:    drains{s.Store},
+		Ledger:    store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices),
+		Adoptions: store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerAdoptions),
+		Places:    store.LedgerOf[balance.Place](s.Store, ledgerPlaces),
 
 		DriftPolicy:    drift.Policy(s.Config.DriftPolicy),
 		ResyncInterval: s.Config.ResyncInterval,
@@ -187,6 +191,7 @@ func (a *Agent) assembleVRRP() {
 		LinkUpHold:  s.Config.LinkUpHold,
 
 		FailsInRestart: s.Checker.FailsInRestart,
+		WasFailedOver:  s.Failovers.Has,
 
 		OnAcquiring: s.Acquiring,
 		OnReleasing: s.Releasing,

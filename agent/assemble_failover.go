@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/manual"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/moves"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
@@ -368,6 +369,21 @@ func (a *Agent) assembleTenure() {
 		Ledger:  store.LedgerOf[tenure.Record](a.sys.Store, ledgerTerms),
 		Log:     a.sys.Log,
 	})
+}
+
+func (a *Agent) assembleManualFailovers() {
+	s := a.sys
+
+	s.Failovers = &manual.Failovers{
+		Ledger:    store.LedgerOf[manual.Record](s.Store, ledgerFailovers),
+		Boot:      s.Host.Settings.BootID,
+		Instances: func() map[string]spec.VRRPInstance { return s.Running().VRRPInstances },
+		IsFailedOver: func(name string) bool {
+			status, _ := s.Engine.InstanceStatus(name) // an instance that does not run has no failover
+			return status.Failover
+		},
+		Log: s.Log,
+	}
 }
 
 func (a *Agent) assembleConnectionSync() {

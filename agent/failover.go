@@ -68,6 +68,11 @@ func (r routers) resign(ctx context.Context, name string, cause rules.Cause) (*m
 	if err != nil && ctx.Err() == nil {
 		departure.Abandon()
 	}
+
+	// A suspended failover that resumes during a shutdown may be the shutdown's own.
+	if cause == rules.Failover && !r.sys.Shutdown.Begun.Load() {
+		r.sys.Failovers.Begun(name)
+	}
 	return departure, asConflict(err, name)
 }
 

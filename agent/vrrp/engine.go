@@ -56,6 +56,8 @@ type Config struct {
 	ARPBudget *neighbor.Budget
 	// Timestamps lets instances resume as active after the process was killed. It may be nil.
 	Timestamps *Timestamps
+	// WasFailedOver reports whether an earlier process has failed an instance over, so that it must not preempt. It may be nil.
+	WasFailedOver func(spec.VRRPInstance) bool
 	// Changed is called after an instance has changed its state. It may be nil, and must not block.
 	Changed func()
 	// OnPreempting, if set, makes an instance wait for SetReadiness before it preempts a working router. It is called when

@@ -410,6 +410,11 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 	r.onDoubt = e.OnDoubt
 	r.authentication.hints = e.unauthenticated
 	r.droppedRival.watch = func() { e.watchDroppedRival(r) }
+
+	if e.WasFailedOver != nil && e.WasFailedOver(inst.spec) {
+		r.machine.Step(e.loop.Now(), election.Failover{})
+		r.updateState()
+	}
 	return r
 }
 

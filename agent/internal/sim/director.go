@@ -52,6 +52,9 @@ scripts {
 
 // director implements model.Director. It has what outlasts a reboot.
 type director struct {
+	// sameBoot is the boot ID of the next host, if only the agent restarts.
+	sameBoot string
+
 	world  *world
 	name   string
 	number byte

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"log/slog"
@@ -53,7 +54,7 @@ type host struct {
 }
 
 func newHost(d *director, log *slog.Logger) *host {
-	h := &host{director: d, world: d.world, log: log, bootID: time.Now().String(), adverts: d.world.adverts.Host(d.name), exit: make(chan error, 1)}
+	h := &host{director: d, world: d.world, log: log, bootID: cmp.Or(d.sameBoot, time.Now().String()), adverts: d.world.adverts.Host(d.name), exit: make(chan error, 1)}
 	h.adverts.SetForwarding(func() bool { return d.receivesOn(lan) })
 	h.sockets.open = map[*connection]bool{}
 	h.detours = newDetours(h)

@@ -20,6 +20,7 @@ func (s *System) Publish(events ...spec.Event) {
 			s.Probation.Observe(e)
 		}
 		s.Tenure.Note(e)
+		s.Failovers.Observe(e)
 		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
 			s.Yielder.Trigger()
 		}

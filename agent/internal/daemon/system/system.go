@@ -24,6 +24,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/lineage"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/manual"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/moves"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/failover/readiness"
@@ -93,6 +94,7 @@ type System struct {
 	Gateways  *defaultroute.Tracker
 
 	Unanswered *unanswered.Watch
+	Failovers  *manual.Failovers
 
 	Shutdown     Shutdown
 	ShutdownUnit shutdownunit.Watcher
@@ -114,6 +116,7 @@ func (s *System) NoteInstances(instances map[string]spec.VRRPInstance) {
 		yields = yields || len(v.YieldOn) > 0
 	}
 
+	s.Failovers.SetInstances(instances)
 	s.Strangers.SetInstances(instances)
 	s.Reach.SetInstances(instances)
 	s.Tenure.Trigger()

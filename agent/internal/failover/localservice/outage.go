@@ -18,7 +18,9 @@ type serviceCheck struct {
 // ServesBesidesIPVS reports whether the configuration shows that this director routes for the VIPs of an instance, or that one of
 // its programs serves them.
 func (h Host) ServesBesidesIPVS(instance string) bool {
-	serves := func(member string) bool { return h.Desired.IsGateway(member) || len(h.Desired.ServicePortsOf(member)) > 0 }
+	serves := func(member string) bool {
+		return h.Desired.IsGateway(member) || len(h.Desired.ServicePortsOf(member)) > 0
+	}
 	return len(h.serviceChecks(instance)) > 0 || slices.ContainsFunc(h.group(instance), serves)
 }
 
