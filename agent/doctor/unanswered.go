@@ -53,13 +53,17 @@ func (d *Director) forwardingProblem(a serverProbe) (_ spec.Warning, found bool)
 	w := spec.Warning{Object: spec.KindRealServer.Named(a.key.String())}
 	hasOnePort := d.Desired.VirtualServers[a.key.VirtualServer].Port != 0
 
+	// Behind a masquerade, the refusal of a probe from a client's address does not return.
+	refusesDirector := a.method == spec.NAT && a.alive && hasOnePort
+	isClosed := (a.Refused || refusesDirector) && !a.listens
+
 	switch {
 	case a.unreachable:
 		w.Reason, w.Message = spec.ReasonServerSilent, "the server, or the router to it, does not respond to ARP or NDP"
 		w.Fix = "start the server or correct its address, and give the virtual server a health check"
 	case !a.sent, a.Answered && !a.Refused, a.Refused && !hasOnePort:
 		return spec.Warning{}, false
-	case a.Refused && !a.listens:
+	case isClosed:
 		w.Reason, w.Message = spec.ReasonServerRefuses, fmt.Sprintf("the server refuses connections to port %d", a.To.Port())
 		w.Fix = "start the service or correct the port, and have a health check test that port"
 	case a.method == spec.NAT:

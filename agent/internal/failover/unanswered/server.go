@@ -29,9 +29,13 @@ type server struct {
 	// outdated has the half-open connections that are older than the last served client, or than the server's time in service.
 	// It is nil until the first observation.
 	outdated map[connection]bool
+	// isExcused means that a client of another server has outdated them since this one last served.
+	isExcused bool
 
-	// stuck and served are the clients of the current round.
-	stuck, served []netip.Addr
+	// stuck and served are the clients of the current round. hasNewAttempts means that more are half open than before, and
+	// wasReset that the port may be closed.
+	stuck, served            []netip.Addr
+	hasNewAttempts, wasReset bool
 	// failures counts the failed probes in a row, and problem is the result of the last one.
 	failures int
 	problem  spec.Warning
@@ -42,16 +46,21 @@ func (one *server) isCalibrated() bool { return one.sight == sighted || one.sigh
 // observe decides which clients of a round are stuck, and which are served.
 func (one *server) observe(o observation, isBlind bool) {
 	one.served, one.stuck = o.served, nil
+	one.hasNewAttempts = len(o.halfOpen) > len(o.stuck)
+
+	// With dr, the director sees only the client's packets, and a client resets a connection only after a response. With nat, the
+	// port may be closed, which a health check would have found.
+	mayBeClosed := one.method == spec.NAT && !one.isChecked
+	one.wasReset = mayBeClosed && len(o.refused)+len(o.unproven) > 0
+	if one.method != spec.NAT {
+		one.served = slices.Concat(one.served, o.refused)
+	}
 
 	switch {
 	case isBlind:
-		// No probe can verify an ambiguous entry, and an alarm needs evidence.
-		one.served = slices.Concat(o.served, o.refused, o.unproven)
-	case one.method != spec.NAT:
-		// The director sees only the client's packets, and a client resets a connection only after a response.
-		one.served = slices.Concat(o.served, o.refused)
-	case !one.isChecked:
-		// The server's port may be closed, which a health check would have found. With sloppy_tcp, such a reset is unproven.
+		// No probe can verify such a client, and an alarm needs evidence.
+		one.served = slices.Concat(one.served, o.unproven)
+	case one.wasReset:
 		one.stuck = slices.Concat(o.refused, o.unproven)
 	}
 
@@ -59,8 +68,8 @@ func (one *server) observe(o observation, isBlind bool) {
 		one.sight = doubtful
 	}
 
-	if len(one.served) > 0 || one.outdated == nil {
-		one.outdated = setOf(o.halfOpen)
+	if hasResponded := len(one.served)+len(o.refused) > 0; hasResponded || one.outdated == nil {
+		one.outdated, one.isExcused = setOf(o.halfOpen), false
 	}
 
 	// An outdated entry proves nothing. It is still a reason to probe: wlc sends no further client to a server that has one.
@@ -68,6 +77,14 @@ func (one *server) observe(o observation, isBlind bool) {
 		if !isBlind || !one.outdated[c] {
 			one.stuck = append(one.stuck, c.client.Addr())
 		}
+	}
+}
+
+// excuse outdates the half-open connections when another server has served a client, since all may have recovered from one failure.
+// Connections that get stuck after that are this server's own failure.
+func (one *server) excuse(o observation) {
+	if !one.isExcused {
+		one.outdated, one.isExcused = setOf(o.halfOpen), true
 	}
 }
 

@@ -66,7 +66,7 @@ func (s *service) observe(seen observations, inService map[netip.AddrPort]spec.R
 			if !one.isCalibrated() {
 				uncalibrated = append(uncalibrated, address)
 			}
-		case len(one.stuck) > 0 || one.failures > 0:
+		case len(one.stuck) > 0 || one.wasReset || one.failures > 0:
 			stuck = append(stuck, one.stuck...)
 			suspects = append(suspects, address)
 		default:
@@ -74,10 +74,9 @@ func (s *service) observe(seen observations, inService map[netip.AddrPort]spec.R
 		}
 	}
 
-	// A client that was stuck may have reached another server since. One that really fails gets new stuck clients in each round.
-	for _, address := range suspects {
-		if servesSome {
-			s.servers[address].outdated = setOf(seen.of(address).stuck)
+	if servesSome {
+		for _, address := range suspects {
+			s.servers[address].excuse(seen.of(address))
 		}
 	}
 
@@ -127,12 +126,7 @@ func (s *service) isBlind(one *server) bool {
 	if one.isCalibrated() {
 		return one.sight == blind
 	}
-	for _, other := range s.servers {
-		if other.sight == blind {
-			return true
-		}
-	}
-	return false
+	return s.some(func(other *server) bool { return other.sight == blind })
 }
 
 // probeSources returns the clients from which to probe nat servers. After one that is stuck come those that were served and are
@@ -153,17 +147,23 @@ func (s *service) record(probed []netip.AddrPort, problems map[netip.AddrPort]sp
 			one.sight = blind
 		case len(one.served) > 0:
 			one.sight = sighted
-		case fails && s.hasEvidence(one, problem):
+		case !fails || !s.hasEvidence(one, problem):
+			one.failures = 0
+		case one.sight != doubtful || s.some(func(one *server) bool { return one.hasNewAttempts }):
+			// One scanner must not decide about a server whose probe may be blind, so new clients have to keep failing.
 			one.failures++
 			one.problem = problem
-		default:
-			one.failures = 0
 		}
 	}
 }
 
 // hasEvidence reports whether a failed probe counts against a server in this round.
 func (s *service) hasEvidence(one *server, problem spec.Warning) bool {
+	// A closed port is also refused from the director's own address.
+	if s.probesAsClient(one) && problem.Reason == spec.ReasonServerRefuses {
+		return true
+	}
+
 	// The firewall that drops the probe may drop unknown clients on purpose.
 	if s.isBlind(one) {
 		return slices.ContainsFunc(one.stuck, func(client netip.Addr) bool { return slices.Contains(s.served, client) })
@@ -172,14 +172,14 @@ func (s *service) hasEvidence(one *server, problem spec.Warning) bool {
 	// A probe from the only known client repeats what that client shows, and the server may have banned it.
 	repeatsOneClient := s.probesAsClient(one) && problem.Reason == spec.ReasonNoReturnRoute && len(s.probeSources()) == 1
 	if repeatsOneClient || one.sight == doubtful {
-		return s.hasStuckClients()
+		return s.some(func(one *server) bool { return len(one.stuck) > 0 })
 	}
 	return true
 }
 
-func (s *service) hasStuckClients() bool {
+func (s *service) some(matches func(*server) bool) bool {
 	for _, one := range s.servers {
-		if len(one.stuck) > 0 {
+		if matches(one) {
 			return true
 		}
 	}

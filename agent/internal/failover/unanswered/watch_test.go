@@ -148,9 +148,24 @@ func TestVerdicts(t *testing.T) {
 		story  func(*site)
 		want   string
 	}{
-		"no server responds":                     {dr, breaks, "all"},
-		"old connections remain":                 {nat, func(s *site) { s.connect(client, "ESTABLISHED", rs1, rs2); s.rounds(1); breaks(s) }, "all"},
-		"the clients have left":                  {nat, func(s *site) { s.connect(other, stuck, rs1); breaks(s); s.table = nil }, "all"},
+		"no server responds":     {dr, breaks, "all"},
+		"old connections remain": {nat, func(s *site) { s.connect(client, "ESTABLISHED", rs1, rs2); s.rounds(1); breaks(s) }, "all"},
+		"the clients have left":  {nat, func(s *site) { s.connect(other, stuck, rs1); breaks(s); s.table = nil }, "all"},
+		"a closed port behind a masquerade": {nat, func(s *site) {
+			masquerades(s)
+			works(s)
+			s.reason = spec.ReasonServerRefuses
+			s.connect(client, "CLOSE", rs1)
+		}, "all"},
+		"one of two masqueraded servers fails a quiet service": {nat, func(s *site) {
+			masquerades(s)
+			for range 3 {
+				s.connect(client, stuck, rs1)
+				s.rounds(1)
+				s.connect(client, done, rs2)
+				s.rounds(1)
+			}
+		}, "1"},
 		"the only dr client has left":            {dr, func(s *site) { breaks(s); s.table = nil }, "all"},
 		"the only nat client is stuck":           {nat, func(s *site) { works(s); breaks(s) }, "all"},
 		"known clients fail behind a masquerade": {nat, func(s *site) { masquerades(s); works(s); breaks(s) }, "all"},
@@ -165,7 +180,9 @@ func TestVerdicts(t *testing.T) {
 			s.isSloppy = true
 			s.silence(rs1, rs2)
 			strays(s)
-			breaks(s)
+			for range 3 {
+				breaks(s)
+			}
 		}, "all"},
 		"sloppy, stray packets continue": {nat, func(s *site) { s.isSloppy = true; works(s); breaks(s); strays(s); s.wantNow("all") }, "all"},
 		"only one gets a client":         {dr, func(s *site) { s.silence(rs1, rs2); s.connect(client, stuck, rs1) }, "all"},
@@ -253,10 +270,21 @@ func TestVerdicts(t *testing.T) {
 			works(s)
 			s.connect(scanner, stuck, rs1, rs2)
 		}, "0"},
+		"sloppy, a firewall, a pool and one scan": {dr, func(s *site) {
+			s.isSloppy = true
+			s.silence(rs1, rs2)
+			s.connect(client, "ESTABLISHED", rs1, rs2)
+			s.rounds(1)
+			s.connect(scanner, stuck, rs1)
+			s.rounds(3)
+		}, "0"},
 		"sloppy, a firewall and a pool that has recovered": {dr, func(s *site) {
 			s.isSloppy = true
 			s.connect(client, "ESTABLISHED", rs1, rs2)
-			breaks(s)
+			for range 3 {
+				breaks(s)
+			}
+			s.wantNow("all")
 			s.table = nil
 		}, "0"},
 		"synced connections": {dr, func(s *site) {
@@ -354,7 +382,7 @@ func TestOneOfTwoMasqueradedServersFails(t *testing.T) {
 	s.rewrites = true
 	s.silence(rs1, rs2)
 
-	for range 5 {
+	for range 6 {
 		s.connect(client, "SYN_RECV", rs1)
 		s.connect(client, "FIN_WAIT", rs2)
 		s.rounds(1)
