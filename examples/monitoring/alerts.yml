@@ -85,12 +85,24 @@ groups:
           action: Find what is using its CPUs, or use a longer `advertisement_interval`.
 
       - alert: LVSClientsCannotConnect
-        # The agent has already confirmed this with repeated probes, so it needs no delay. One server of several is enough: it passes
-        # its health check, so it keeps its share of the clients.
-        expr: max by (job, virtual_server, real_server, reason) (lvs_real_server_unanswered)
+        # The agent has already confirmed this with repeated probes, so it needs no delay.
+        expr: |
+          max by (job, virtual_server, real_server, reason) (lvs_real_server_unanswered)
+            and on (job, virtual_server) lvs_virtual_server_served == 0
         labels: { severity: critical }
         annotations:
           summary: "Clients of {{ $labels.virtual_server }} cannot connect to {{ $labels.real_server }} ({{ $labels.reason }})"
+          action: "Run `lvs-agent status` on any director to see the remedy."
+
+      - alert: LVSServerFailsItsClients
+        # The server keeps its share of the clients. The delay lets a slow health check remove one that has merely crashed.
+        expr: |
+          max by (job, virtual_server, real_server, reason) (lvs_real_server_unanswered)
+            unless on (job, virtual_server) ALERTS{alertname="LVSClientsCannotConnect"}
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Some clients of {{ $labels.virtual_server }} cannot connect, because they are sent to {{ $labels.real_server }} ({{ $labels.reason }})"
           action: "Run `lvs-agent status` on any director to see the remedy."
 
       - alert: LVSServiceIsNotServed

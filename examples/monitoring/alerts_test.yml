@@ -499,8 +499,17 @@ tests:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples:
-          - labels: '{alertname="LVSClientsCannotConnect", severity="critical"}'
+          - labels: '{alertname="LVSServerFailsItsClients", severity="critical"}'
             value: 1
+
+  - name: a slow health check removes a crashed server
+    interval: 15s
+    input_series:
+      - series: 'lvs_real_server_unanswered{job="lvs",instance="d1",virtual_server="web",real_server="192.0.2.21:80",reason="silent"}'
+        values: '_x5 1 1 stale'
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[5m])
+        eval_time: 5m
 
   - name: the backup is not ready
     interval: 15s

@@ -39,7 +39,8 @@ func causes() []cause {
 		{"a director has lost its state", lostState, []string{"LVSDirectorIsDegraded"}},
 		{"a service has no servers", unplugged(rs1, rs2), []string{"LVSRealServerIsDown", "LVSServiceIsDown"}},
 		{"a real server is dead", unplugged(rs2), []string{"LVSRealServerIsDown"}},
-		{"the servers lack the VIP", serversWithoutVIP, []string{"LVSClientsCannotConnect"}},
+		{"the servers lack the VIP", withoutVIP(rs1, rs2), []string{"LVSClientsCannotConnect"}},
+		{"one server lacks the VIP", withoutVIP(rs2), []string{"LVSServerFailsItsClients"}},
 		{"drift is not repaired", changedWeight, []string{"LVSDriftStays"}},
 		{"drift recurs", recurringStrayVIP, []string{"LVSDriftRecurs"}},
 		{"sync has stopped", stoppedSync, []string{"LVSDriftStays", "LVSSyncHasStopped"}},
@@ -194,22 +195,24 @@ func unplugged(servers ...func(*pair) *lab.Host) func(*testing.T, *pair) func() 
 	}
 }
 
-// serversWithoutVIP has a client connect to servers that pass their checks and drop its packets.
-func serversWithoutVIP(t *testing.T, p *pair) (undo func()) {
-	t.Helper()
-	change := func(verb string) {
-		for _, rs := range p.Servers {
-			if err := rs.Host.IP(t.Context(), "address "+verb+" 192.0.2.100/32 dev lo"); err != nil {
-				t.Error(err)
+// withoutVIP has a client connect to servers that pass their checks and drop its packets.
+func withoutVIP(servers ...func(*pair) *lab.Host) func(*testing.T, *pair) func() {
+	return func(t *testing.T, p *pair) (undo func()) {
+		t.Helper()
+		change := func(verb string) {
+			for _, rs := range servers {
+				if err := rs(p).IP(t.Context(), "address "+verb+" 192.0.2.100/32 dev lo"); err != nil {
+					t.Error(err)
+				}
 			}
 		}
-	}
 
-	change("del")
-	stop := lab.Background(t, traffic.NewProbe(p.Client, netip.MustParseAddrPort("192.0.2.100:80"), 500*time.Millisecond).Run)
-	return func() {
-		stop()
-		change("add")
+		change("del")
+		stop := lab.Background(t, traffic.NewProbe(p.Client, netip.MustParseAddrPort("192.0.2.100:80"), 500*time.Millisecond).Run)
+		return func() {
+			stop()
+			change("add")
+		}
 	}
 }
 
