@@ -244,6 +244,10 @@ func (a *Agent) assembleKernelSettings() {
 		Log:               s.Log,
 	})
 	s.Settings.SourceNAT = s.Rules.Translates
+	s.Settings.SharesIPVS = func(ctx context.Context) bool {
+		table, _ := s.Balancer.Overview(ctx)
+		return len(table.ForeignServices) > 0
+	}
 	s.Witness.Admit = s.Rules.AdmitWitnesses
 
 	s.Firewall = h.WatchFirewall(s.Log)

@@ -57,7 +57,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		SpecWarnings:    a.admitter.DryRunWarnings,
 		ProbeVIPs:       s.Strangers.Preview,
 		Writes:          a.writes,
-		UndoingSettings: a.sys.Settings.PrepareUndo,
+		Undoing:         a.sys.Settings.Undoing,
 		MaxObjects:      s.MaxObjects,
 		Discover: func(ctx context.Context, service string, rule *spec.Discovery) httpapi.Lookup {
 			return s.Host.Sources.NewWrite(ctx, service, rule)

@@ -73,8 +73,8 @@ type Config struct {
 	Admit func(context.Context, trial.Write) (trial.Admission, error)
 	// Writes confirms verified writes or rolls them back. It may be nil.
 	Writes *confirm.Writes
-	// UndoingSettings is called before a write of the IPVS settings is reversed. It may be nil.
-	UndoingSettings func()
+	// Undoing is called before a write is reversed, and done once that is applied. It may be nil.
+	Undoing func() (done func())
 	// Witness probes the VIPs of other directors. It may be nil.
 	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
 	// Review has this director compare itself with the others. It must not block, and may be nil.
@@ -153,7 +153,7 @@ type api struct {
 	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
 	routers    Routers                                                     // may be nil
 	writes     *confirm.Writes                                             // may be nil
-	onUndo     func()                                                      // may be nil
+	onUndo     func() (done func())                                        // may be nil
 	waiters    waiters
 	maxObjects func() int // may be nil; 0 means no limit
 	// capacity is accessed only within Store.Update.
@@ -198,7 +198,7 @@ func Routes(c Config) http.Handler {
 		admit:           c.Admit,
 		routers:         c.Routers,
 		writes:          c.Writes,
-		onUndo:          c.UndoingSettings,
+		onUndo:          c.Undoing,
 		waiters:         newWaiters(),
 		maxObjects:      c.MaxObjects,
 		events:          c.Events,

@@ -84,7 +84,8 @@ func restoring(object spec.Subject, inverse func(spec.Desired) []spec.Change) de
 
 // restore stores and applies the previous form of an object.
 func (a *api) restore(ctx context.Context, object spec.Subject, decide decision) error {
-	a.announceUndo(object.Kind)
+	defer a.announceUndo()()
+
 	if _, err := a.update(ctx, decide); err != nil {
 		return err
 	}
@@ -94,10 +95,11 @@ func (a *api) restore(ctx context.Context, object spec.Subject, decide decision)
 }
 
 // announceUndo separates the reversal of a write from the removal of a setting, which leaves some sysctls on.
-func (a *api) announceUndo(kind spec.Kind) {
-	if kind == spec.KindIPVSSettings && a.onUndo != nil {
-		a.onUndo()
+func (a *api) announceUndo() (done func()) {
+	if a.onUndo == nil {
+		return func() {}
 	}
+	return a.onUndo()
 }
 
 // isProvisional reports whether the PUT has to be confirmed after it is applied.

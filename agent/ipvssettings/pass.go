@@ -91,7 +91,7 @@ func (r *Reconciler) converge(
 	// Compute the desired state.
 	configured := requested(v)
 	maps.Copy(configured, implied(v, needed, actual.numbers))
-	desired := desiredSettings(v, originals, r.restorable(originals), role, configured, actual)
+	desired := desiredSettings(v, originals, r.restorable(ctx, originals, actual.numbers, configured), role, configured, actual)
 	if e == ownSysctls {
 		desired.daemons = actual.daemons
 	}
@@ -120,7 +120,6 @@ func (r *Reconciler) converge(
 	}
 
 	// Write, and read back.
-	r.noteTurnedOn(actual.numbers, requested(v))
 	actual, failure := r.write(ctx, v, actual, goal)
 	failure = errors.Join(unrecorded, failure)
 	for _, f := range implied(v, needed, actual.forbidden).fields() {

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
@@ -41,8 +41,10 @@ type Config struct {
 	Anycast func() bool
 	// SourceNAT reports whether a virtual server has source NAT. It may be nil.
 	SourceNAT func() bool
-	Ledger    Ledger
-	Log       *slog.Logger
+	// SharesIPVS reports whether another program has IPVS services. It is required with SourceNAT.
+	SharesIPVS func(context.Context) bool
+	Ledger     Ledger
+	Log        *slog.Logger
 	// Identity names the boot and the network namespace. Records with another identity are ignored.
 	Identity string
 	// Publish receives drift events. It may be nil, and must not block.
@@ -59,11 +61,15 @@ type Reconciler struct {
 	counters drift.Counters
 	// wake signals pending work to Run.
 	wake chan struct{}
+	// undos counts the rollbacks in progress.
+	undos atomic.Int32
 
 	// pass is held during a pass. It guards the fields below.
 	pass longlock.Mutex
 	// unsaved has the original values of settings that were changed before the disk could record them.
 	unsaved numbers
+	// previous has the shared sysctls that are configured, with their values from before that.
+	previous numbers
 	// lastApplied is the last desired state that was written, or nil if there is none or the kernel has lost it.
 	lastApplied *settings
 	// suspended disables writes.
@@ -86,9 +92,6 @@ type Reconciler struct {
 	// releasing restores all original values, even those that virtual servers need changed.
 	releasing bool
 	observed  observation
-	// turnedOn has the shared sysctls that the desired settings have turned on. undone has those of settings that were rolled
-	// back, until they are requested again.
-	turnedOn, undone []field
 	// learned is when the backup daemon will have received all connections that carry traffic.
 	learned time.Time
 }
@@ -101,7 +104,7 @@ func New(c Config) *Reconciler {
 		c.Publish = func(...spec.Event) {}
 	}
 
-	r := &Reconciler{Config: c, wake: make(chan struct{}, 1)}
+	r := &Reconciler{Config: c, wake: make(chan struct{}, 1), previous: numbers{}}
 	r.watch = drift.Watch{
 		Counters: &r.counters, Log: c.Log, Publish: c.Publish, Message: "drift detected in an IPVS setting",
 	}
@@ -120,11 +123,6 @@ func (r *Reconciler) Set(v *spec.IPVSSettings) {
 	r.mu.Lock()
 	changed := !r.known || !spec.Equal(r.desired, v)
 	r.desired, r.known = v, true
-	if changed {
-		configured := requested(v)
-		r.undone = slices.DeleteFunc(slices.Clone(r.undone), func(f field) bool { return configured[f] != 0 })
-		r.turnedOn = nil
-	}
 	r.mu.Unlock()
 
 	if changed {

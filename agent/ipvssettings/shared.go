@@ -1,10 +1,9 @@
 package ipvssettings
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 )
 
 // This file has the sysctls that the agent shares with other programs. Docker and kube-proxy turn them on once, when they start,
@@ -19,12 +18,11 @@ const fieldSourceNAT field = "source_nat"
 // acceptRedirects is overwritten by the kernel whenever ip_forward changes (inet_forward_change).
 const acceptRedirects = "net.ipv4.conf.all.accept_redirects"
 
-// PrepareUndo announces that the current settings are about to be rolled back. The shared sysctls that they have turned on are then
-// turned off again, because those may be what has stopped traffic.
-func (r *Reconciler) PrepareUndo() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.undone = r.turnedOn
+// Undoing announces that a write is rolled back until done is called. A shared sysctl that the write has changed then returns to
+// its previous value, because it may be what has stopped traffic.
+func (r *Reconciler) Undoing() (done func()) {
+	r.undos.Add(1)
+	return func() { r.undos.Add(-1) }
 }
 
 // ImplicitConntrack reports whether conntrack is on because of source NAT, which may have been removed since.
@@ -34,29 +32,35 @@ func (r *Reconciler) ImplicitConntrack() bool {
 	return recorded
 }
 
-// restorable returns the values to which the settings return when they are no longer configured.
-func (r *Reconciler) restorable(o originals) numbers {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
+// restorable returns the values to which the settings return when they are no longer configured. The caller holds pass.
+func (r *Reconciler) restorable(ctx context.Context, o originals, actual, configured numbers) numbers {
 	n := o.numbers()
-	maps.DeleteFunc(n, func(f field, original int) bool {
-		wouldTurnOff := slices.Contains(shared, f) && original == 0
-		return wouldTurnOff && !slices.Contains(r.undone, f)
-	})
+	for _, f := range shared {
+		if n[f] == 0 {
+			delete(n, f)
+		}
+
+		previous, wasConfigured := r.previous[f]
+		switch _, isConfigured := configured[f]; {
+		case isConfigured && !wasConfigured:
+			r.previous[f] = actual[f]
+		case !isConfigured && wasConfigured:
+			delete(r.previous, f)
+			if r.undos.Load() > 0 {
+				n[f] = previous
+			} else if r.onlySourceNATNeeded(ctx, o, f) {
+				n[f] = 0
+			}
+		}
+	}
 	return n
 }
 
-// noteTurnedOn remembers, for PrepareUndo, the shared sysctls that a pass turns on by request.
-func (r *Reconciler) noteTurnedOn(actual, requested numbers) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	for _, f := range shared {
-		if actual[f] == 0 && requested[f] != 0 && !slices.Contains(r.turnedOn, f) {
-			r.turnedOn = append(r.turnedOn, f)
-		}
-	}
+// onlySourceNATNeeded reports whether a sysctl is conntrack, and only served source NAT. It affects the agent's other services
+// too, and no plan warns of it, so it stays on only if another program has IPVS services that may rely on it.
+func (r *Reconciler) onlySourceNATNeeded(ctx context.Context, o originals, f field) bool {
+	_, isImplicit := o[fieldSourceNAT]
+	return f == sysctlConntrack && isImplicit && !r.SharesIPVS(ctx)
 }
 
 // trackImplicitConntrack keeps the ledger's entry for ImplicitConntrack, from the pass that turns conntrack on for source NAT until

@@ -432,7 +432,7 @@ type IPVSSettingsState struct {
 	Sysctls  map[string]int `json:"sysctls" doc:"by the kernel's name"`
 	Reason   string         `json:"reason,omitempty" doc:"why the settings differ from the desired state, or cannot be read"`
 
-	ImplicitConntrack bool `json:"implicit_conntrack,omitzero" doc:"source NAT has turned net.ipv4.vs.conntrack on; that outlasts the virtual server"`
+	ImplicitConntrack bool `json:"implicit_conntrack,omitzero" doc:"source NAT has turned net.ipv4.vs.conntrack on; that outlasts the virtual server if other programs have IPVS services"`
 }
 
 // SyncDaemon is a sync daemon of the kernel that runs.

@@ -121,8 +121,7 @@ func TestExampleKeepsConnectionsToNginx(t *testing.T) {
 	s.MustSettle(t, w.Terraform)
 	w.must(t, "destroy", "-auto-approve")
 	for _, d := range s.Directors {
-		// Other programs may rely on conntrack by now.
-		if left := run(t, d.Host, "nft", "list", "ruleset") + run(t, d.Host, "sysctl", "-n", "net.ipv4.vs.conntrack"); left != "1\n" {
+		if left := run(t, d.Host, "nft", "list", "ruleset") + run(t, d.Host, "sysctl", "-n", "net.ipv4.vs.conntrack"); left != "0\n" {
 			t.Errorf("left on %s:\n%s", d.Host.Name(), left)
 		}
 	}

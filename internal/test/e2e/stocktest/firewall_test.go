@@ -113,9 +113,16 @@ func TestDirectRoutingWorksBehindStatefulFirewalls(t *testing.T) {
 			talk(t, "with source NAT", 100_000, append(older, l)...)
 			wantClosed("with source NAT", len(older)+1, connect("with source NAT"))
 
-			// conntrack stays on, so the direct services still need their rules.
+			// conntrack stays on for another program's service, so the direct services still need their rules.
+			run(t, s.D1.Host, "ipvsadm", "-A", "-t", "10.96.0.1:443")
+			eventually(t, "the agent sees that service", func() bool {
+				return strings.Contains(s.D1.MustCall(t, http.MethodGet, "/v1/status", ""), "10.96.0.1:443")
+			})
 			s.D1.MustCall(t, http.MethodDelete, "/v1/virtual-servers/translated?cascade=true", "")
 			talk(t, "after source NAT", 100_000, append(older, connect("after source NAT")...)...)
+			if got := run(t, s.D1.Host, "sysctl", "-n", "net.ipv4.vs.conntrack"); got != "1\n" {
+				t.Errorf("conntrack is %s", got)
+			}
 		})
 	}
 }
