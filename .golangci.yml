@@ -61,16 +61,17 @@ linters:
         # The layers of the provider: DESIGN.md, "The provider". A package that is not listed is in the top layer.
         provider-layer-1:
           list-mode: lax
-          files: ["**/provider/internal/{attribute,drift,private,wait}/**", "!$test"]
+          files: ["**/provider/internal/{attribute,drift,invocation,private,wait}/**", "!$test"]
           deny: &upward
             - pkg: github.com/lvs-director/terraform-provider-lvs/provider
               desc: a package of the provider imports only lower layers
         provider-layer-2:
           list-mode: lax
-          files: ["**/provider/internal/{diagnostic,healthcheck,notify,placement}/**", "!$test"]
+          files: ["**/provider/internal/{diagnostic,healthcheck,notify,placement,spelling}/**", "!$test"]
           allow:
             - &attribute github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute$
             - &drift github.com/lvs-director/terraform-provider-lvs/provider/internal/drift$
+            - &invocation github.com/lvs-director/terraform-provider-lvs/provider/internal/invocation$
             - &private github.com/lvs-director/terraform-provider-lvs/provider/internal/private$
             - &wait github.com/lvs-director/terraform-provider-lvs/provider/internal/wait$
           deny: *upward
@@ -153,6 +154,7 @@ linters:
           list-mode: lax
           files: ["**/provider/internal/**", "!$test"]
           allow:
+            - *invocation
             - *attribute
             - *drift
             - *private

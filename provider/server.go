@@ -24,12 +24,14 @@ func Serve(version string, debug bool) error {
 	var options []tf6server.ServeOpt
 	if debug {
 		options = append(options, tf6server.WithManagedDebug())
+	} else {
+		server = &spellingServer{protocolServer: server}
 	}
 	return tf6server.Serve(registryAddress, func() tfprotov6.ProviderServer { return server }, options...)
 }
 
 // newServer returns the provider as a server of Terraform's protocol.
-func newServer(p provider.Provider) (tfprotov6.ProviderServer, error) {
+func newServer(p provider.Provider) (protocolServer, error) {
 	framework := providerserver.NewProtocol6(p)()
 	all, ok := framework.(protocolServer)
 	if !ok {

@@ -2,10 +2,6 @@ package attribute
 
 import (
 	"context"
-	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/path"
@@ -104,10 +100,4 @@ func ListElements(v attr.Value) []attr.Value {
 		return v.Elements()
 	}
 	return nil
-}
-
-// NoSuchName returns the message for an unknown attribute, which lists the valid names.
-func NoSuchName[V any](name string, attributes map[string]V) string {
-	return fmt.Sprintf("there is no attribute %q: use %s", name,
-		strings.Join(slices.Sorted(maps.Keys(attributes)), ", "))
 }
