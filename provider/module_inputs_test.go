@@ -107,9 +107,8 @@ interfaces           = { d2 = "eth1" }
 unicast_addresses    = { d1 = "2001:db8::11", d2 = "2001:db8::12" }
 `
 
-	// Callers can share networks with other modules, so an extra key such as vlan must not fail the plan.
 	gatewayInputs = `
-networks             = { inside = { interface = "eth0", virtual_router_id = 51, virtual_address = "2001:db8::100/64", vlan = 7 } }
+networks             = { inside = { interface = "eth0", virtual_router_id = 51, virtual_address = "2001:db8::100/64" } }
 additional_addresses = { inside = ["192.0.2.101/24", "2001:db8::101/64"] }
 interfaces           = { inside = { d2 = "eth1" } }
 unicast_addresses    = { inside = { d1 = "2001:db8::11", d2 = "2001:db8::12" } }
@@ -190,6 +189,70 @@ func TestModulesRejectMisspelledInputs(t *testing.T) {
 			output, _ := w.terraform(t, "plan")
 			wantPhrases(t, output, append(messages, "Error: ")...)
 		})
+	}
+}
+
+// The provider does not read .tfvars files, so each of these errors comes from the module. A row has one mistake for each
+// variable, because the first error of a variable hides the others.
+func TestModulesRejectUnknownKeysAtEveryLevel(t *testing.T) {
+	t.Parallel()
+	const (
+		failOpen = `fail_open = { oops_1 = 1 }`
+		clients  = `clients = { allow = ["10.0.0.0/8"], oops_2 = 1, rate = { per_second = 1, oops_3 = 1 } }`
+		servers  = `servers = { "192.0.2.21:80" = { oops_4 = true } }`
+		network  = `virtual_router_id = 51, virtual_address = "192.0.2.1/24", interface = "eth0"`
+		service  = `port = 80, servers = ["192.0.2.21:80"]`
+	)
+	for _, c := range []struct {
+		module string
+		inputs []string
+	}{
+		{"ha-service", []string{failOpen, clients, `persistence = { oops_5 = 1 }`, `quorum = { oops_6 = 1 }`,
+			`sorry_server = { address = "192.0.2.9", port = 80, oops_7 = 1 }`}},
+		{"ha-service", []string{servers}},
+		{"nat", []string{failOpen, clients}},
+		{"nat", []string{servers}},
+		{"nat", []string{`outside = { ` + network + `, oops_5 = 1 }`, `inside = { ` + network + `, oops_6 = 1 }`}},
+		{"source-nat", []string{failOpen, clients}},
+		{"source-nat", []string{servers}},
+		{"dns", []string{failOpen, clients}},
+		{"dns", []string{`question = { name = "example.com", oops_5 = "A" }`}},
+		{"services", []string{`services = { a = { ` + service + `, oops_5 = 1 }, b = { ` + service + `, oops_6 = 1 } }`}},
+		{"services", []string{`services = { a = { ` + service + `, ` + failOpen + `, ` + clients + ` } }`}},
+		{"database-writer", []string{`writer_check = { oops_5 = 1 }`}},
+		{"gateway", []string{`networks = { inside = { ` + network + `, oops_5 = 1 } }`}},
+		{"cloud-init", []string{`directors = { d1 = { oops_5 = 1 } }`, `ca = { cert_pem = "a", private_key_pem = "b", oops_6 = 1 }`}},
+	} {
+		for _, tool := range tools() {
+			t.Run(c.module+" with "+filepath.Base(tool), func(t *testing.T) {
+				t.Parallel()
+				w := terraformWorkspace(t, filepath.Join(modulesDir, c.module), "")
+				if c.module == "cloud-init" {
+					w.write(t, "terraform.tfvars", fmt.Sprintf("package_url = \"file:///a.deb\"\npackage_sha256 = %q", strings.Repeat("0", 64)))
+				} else {
+					w = moduleWorkspace(t, c.module)
+				}
+
+				inputs := strings.Join(c.inputs, "\n")
+				w.write(t, "test.auto.tfvars", inputs)
+				output := strings.Join(strings.Fields(w.wantExit(t, 1, tool, "plan")), " ")
+				for _, key := range regexp.MustCompile(`oops_\d`).FindAllString(inputs, -1) {
+					if !strings.Contains(output, "has no key "+key) && !strings.Contains(output, `no attribute "`+key) {
+						t.Errorf("no error names %s:\n%s", key, output)
+					}
+				}
+			})
+		}
+	}
+}
+
+// An object type would drop an unknown key before the module could see it.
+func TestNoInputOfAModuleHasAnObjectType(t *testing.T) {
+	t.Parallel()
+	for _, module := range modules(t) {
+		if strings.Contains(moduleText(t, module, "*.tf"), "object(") {
+			t.Errorf("%s has an object type: use any, and check the keys", module)
+		}
 	}
 }
 

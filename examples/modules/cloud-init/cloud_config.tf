@@ -10,7 +10,7 @@ locals {
   # Statements and comments can precede the header of the text that a template renders.
   jinja_preamble = "(?:\\s|\\{%[^%]*%\\}|\\{#[^#]*#\\})*"
 
-  configs = { for name, d in var.directors : name => trimprefix(coalesce(d.cloud_config, var.cloud_config, "{}"), "\uFEFF") }
+  configs = { for name, d in local.directors : name => trimprefix(coalesce(d.cloud_config, var.cloud_config, "{}"), "\uFEFF") }
 
   # Unlike YAML, a script fails if it has CRLF line endings or anything before its header.
   normalized = { for name, text in local.configs : name => replace(replace(text, "\r\n", "\n"), "/^\\s+/", "") }

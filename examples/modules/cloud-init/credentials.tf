@@ -5,7 +5,7 @@ locals {
   token = sha256(tls_private_key.token.private_key_pem)
 
   # A director serves its API with one certificate, and reads the other directors with another.
-  certificates = merge([for name, d in var.directors : {
+  certificates = merge([for name, d in local.directors : {
     "${name}/server" = {
       common_name  = name
       use          = "server_auth"

@@ -11,8 +11,14 @@ terraform {
 }
 
 locals {
+  directors = { for name, d in var.directors : name => {
+    address      = tostring(try(d.address, null))
+    dns_names    = tolist(coalesce(try(d.dns_names, null), []))
+    cloud_config = tostring(try(d.cloud_config, null))
+  } }
+
   # With an unspecified address, the agent listens on the host's own.
-  hosts = { for name, d in var.directors : name => coalesce(d.address, "0.0.0.0") }
+  hosts = { for name, d in local.directors : name => coalesce(d.address, "0.0.0.0") }
 
   # The input of lvs-agent init --bundle.
   bundles = { for name, host in local.hosts : name => jsonencode({
@@ -27,7 +33,7 @@ locals {
     }
   }) }
 
-  user_data = { for name, d in var.directors : name => templatefile("${path.module}/user-data.tftpl", {
+  user_data = { for name, d in local.directors : name => templatefile("${path.module}/user-data.tftpl", {
     part = local.parts[name]
     script = replace(templatefile("${path.module}/install.sh.tftpl", {
       url    = replace(var.package_url, "'", "'\\''")

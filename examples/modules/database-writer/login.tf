@@ -16,7 +16,7 @@ variable "engine" {
   }
 
   validation {
-    condition     = var.writer_check.script == null || alltrue([var.engine == null, var.tls == null])
+    condition     = try(var.writer_check.script, null) == null || alltrue([var.engine == null, var.tls == null])
     error_message = "writer_check.script replaces the module's check. Omit it, or omit engine and tls."
   }
 }

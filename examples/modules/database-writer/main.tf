@@ -11,7 +11,13 @@ terraform {
 }
 
 locals {
-  uses_http            = var.engine == null && var.writer_check.script == null
+  writer_check = {
+    path   = coalesce(try(var.writer_check.path, null), "/primary")
+    port   = coalesce(try(var.writer_check.port, null), 8008)
+    script = try(var.writer_check.script, null)
+  }
+
+  uses_http            = var.engine == null && local.writer_check.script == null
   track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
 }
 
@@ -49,8 +55,8 @@ resource "lvs_virtual_server" "this" {
     interval = "1s"
     timeout  = "500ms"
     fall     = 2
-    http     = local.uses_http ? { path = var.writer_check.path, port = var.writer_check.port, tls = local.tls } : null
-    script   = var.writer_check.script == null ? null : { name = var.writer_check.script }
+    http     = local.uses_http ? { path = local.writer_check.path, port = local.writer_check.port, tls = local.tls } : null
+    script   = local.writer_check.script == null ? null : { name = local.writer_check.script }
 
     postgresql = var.engine == "postgresql" ? local.login : null
     mysql      = var.engine == "mysql" ? local.login : null

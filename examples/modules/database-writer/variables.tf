@@ -1,3 +1,9 @@
+# Nested inputs have the type "any", because Terraform silently drops a misspelled key when it converts to an object type.
+
+locals {
+  writer_check_keys = ["path", "port", "script"]
+}
+
 variable "name" {
   description = "Name of the VRRP instance and of the virtual server."
   type        = string
@@ -36,13 +42,14 @@ variable "port" {
 }
 
 variable "writer_check" {
-  description = "Identifies the writer: the server that returns 2xx for this path, as Patroni does, or for which this lvs_check_script succeeds."
-  type = object({
-    path   = optional(string, "/primary")
-    port   = optional(number, 8008)
-    script = optional(string)
-  })
-  default = {}
+  description = "Identifies the writer: the server that returns 2xx for this path, as Patroni does, or for which this lvs_check_script succeeds. Takes `path` (`/primary`) and `port` (8008), or `script`."
+  type        = any
+  default     = {}
+
+  validation {
+    condition     = length(setsubtract(keys(var.writer_check), local.writer_check_keys)) == 0
+    error_message = "writer_check has no key ${join(" or ", setsubtract(keys(var.writer_check), local.writer_check_keys))}: use ${join(", ", local.writer_check_keys)}."
+  }
 }
 
 variable "interface" {

@@ -36,15 +36,15 @@ resource "lvs_virtual_server" "this" {
   protocol          = each.key
   scheduler         = "rr"
   forwarding_method = var.forwarding_method
-  clients           = var.clients
+  clients           = var.clients == null ? null : provider::lvs::strict("lvs_virtual_server.clients", var.clients)
   one_packet        = each.key == "udp"
-  fail_open         = var.fail_open
+  fail_open         = var.fail_open == null ? null : provider::lvs::strict("lvs_virtual_server.fail_open", var.fail_open)
   follow            = var.follow ? var.name : null
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 
   health_check = {
-    dns = { name = var.question.name, type = var.question.type, protocol = each.key }
+    dns = { name = var.question.name, type = coalesce(try(var.question.type, null), "SOA"), protocol = each.key }
 
     require_vip = var.require_vip || var.recommended && var.forwarding_method != "nat"
   }

@@ -1,3 +1,9 @@
+# Nested inputs have the type "any", because Terraform silently drops a misspelled key when it converts to an object type.
+
+locals {
+  question_keys = ["name", "type"]
+}
+
 variable "name" {
   description = "Name of the VRRP instance. The virtual servers are named NAME-udp and NAME-tcp."
   type        = string
@@ -25,11 +31,18 @@ variable "name_servers" {
 }
 
 variable "question" {
-  description = "DNS query for the health check."
-  type = object({
-    name = string
-    type = optional(string, "SOA")
-  })
+  description = "DNS query for the health check. Takes `name`, and optionally `type` (`SOA`)."
+  type        = any
+
+  validation {
+    condition     = length(setsubtract(keys(var.question), local.question_keys)) == 0
+    error_message = "question has no key ${join(" or ", setsubtract(keys(var.question), local.question_keys))}: use ${join(", ", local.question_keys)}."
+  }
+
+  validation {
+    condition     = length(setsubtract(["name"], keys(var.question))) == 0
+    error_message = "question requires name."
+  }
 }
 
 variable "interface" {
@@ -51,11 +64,9 @@ variable "track_service_weight" {
 }
 
 variable "fail_open" {
-  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default."
-  type = object({
-    below_percent = optional(number)
-  })
-  default = null
+  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default. Set `{}`, or `{ below_percent = 50 }`."
+  type        = any
+  default     = null
 }
 
 variable "require_vip" {
@@ -77,12 +88,9 @@ variable "settings" {
 }
 
 variable "clients" {
-  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted."
-  type = object({
-    allow = list(string)
-    rate  = optional(object({ per_second = number, burst = optional(number) }))
-  })
-  default = null
+  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted. Takes `allow` and `rate`, as in `lvs_virtual_server`."
+  type        = any
+  default     = null
 }
 
 variable "follow" {

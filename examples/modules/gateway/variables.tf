@@ -1,3 +1,9 @@
+# Nested inputs have the type "any", because Terraform silently drops a misspelled key when it converts to an object type.
+
+locals {
+  network_keys = ["interface", "virtual_address", "virtual_router_id"]
+}
+
 variable "name" {
   description = "Name of the sync group, and prefix of the names of its VRRP instances."
   type        = string
@@ -5,12 +11,23 @@ variable "name" {
 }
 
 variable "networks" {
-  description = "Interface, VRID and gateway address with its prefix length, by a name for each network."
-  type = map(object({
-    interface         = string
-    virtual_router_id = number
-    virtual_address   = string
-  }))
+  description = "Interface, VRID and gateway address with its prefix length, by a name for each network. Each takes `interface`, `virtual_router_id` and `virtual_address`."
+  type        = any
+
+  validation {
+    condition = alltrue([for network in values(var.networks) : length(setsubtract(keys(network), local.network_keys)) == 0])
+    error_message = join("\n", flatten([
+      for name, network in var.networks : [
+        for key in setsubtract(keys(network), local.network_keys) :
+        "networks[\"${name}\"] has no key ${key}: use ${join(", ", local.network_keys)}."
+      ]
+    ]))
+  }
+
+  validation {
+    condition     = alltrue([for network in values(var.networks) : length(setsubtract(["interface", "virtual_router_id", "virtual_address"], keys(network))) == 0])
+    error_message = "Each entry of networks requires interface, virtual_router_id and virtual_address."
+  }
 }
 
 variable "additional_addresses" {

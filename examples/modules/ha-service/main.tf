@@ -42,13 +42,13 @@ resource "lvs_virtual_server" "this" {
   protocol          = var.protocol
   scheduler         = var.scheduler
   forwarding_method = var.forwarding_method
-  clients           = var.clients
+  clients           = var.clients == null ? null : provider::lvs::strict("lvs_virtual_server.clients", var.clients)
   health_check      = local.strict_health_check
-  fail_open         = var.fail_open
+  fail_open         = var.fail_open == null ? null : provider::lvs::strict("lvs_virtual_server.fail_open", var.fail_open)
   drain_timeout     = var.drain_timeout
-  persistence       = var.persistence
-  quorum            = var.quorum
-  sorry_server      = var.sorry_server
+  persistence       = var.persistence == null ? null : provider::lvs::strict("lvs_virtual_server.persistence", var.persistence)
+  quorum            = var.quorum == null ? null : provider::lvs::strict("lvs_virtual_server.quorum", var.quorum)
+  sorry_server      = var.sorry_server == null ? null : provider::lvs::strict("lvs_virtual_server.sorry_server", var.sorry_server)
   follow            = var.follow ? var.name : null
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
@@ -56,7 +56,7 @@ resource "lvs_virtual_server" "this" {
 
 resource "lvs_real_server_group" "this" {
   virtual_server = lvs_virtual_server.this.name
-  servers        = var.servers
+  servers        = { for address, server in var.servers : address => merge({ weight = 1 }, server) }
   meant          = local.meant.lvs_real_server_group
   directors      = lvs_virtual_server.this.directors
 }

@@ -1,3 +1,5 @@
+# Nested inputs have the type "any", because Terraform silently drops a misspelled key when it converts to an object type.
+
 variable "name" {
   description = "Name of the VRRP instance and of the virtual server."
   type        = string
@@ -19,11 +21,8 @@ variable "priorities" {
 }
 
 variable "servers" {
-  description = "Real servers by address and port, such as { \"192.0.2.21:80\" = { weight = 2 } }."
-  type = map(object({
-    weight = optional(number, 1)
-    backup = optional(bool)
-  }))
+  description = "Real servers by address and port, such as { \"192.0.2.21:80\" = { weight = 2 } }. Each takes `weight`, `backup` and the other settings of `servers` in `lvs_real_server_group`."
+  type        = any
 }
 
 variable "interface" {
@@ -75,38 +74,27 @@ variable "drain_timeout" {
 }
 
 variable "persistence" {
-  description = "persistence of lvs_virtual_server: sends a client's connections to the same server."
-  type = object({
-    timeout       = optional(string)
-    prefix_length = optional(number)
-  })
-  default = null
+  description = "persistence of lvs_virtual_server: sends a client's connections to the same server. Takes `timeout` and `prefix_length`."
+  type        = any
+  default     = null
 }
 
 variable "quorum" {
-  description = "Minimum total weight of healthy servers for the service to be up."
-  type = object({
-    weight     = optional(number)
-    hysteresis = optional(number)
-  })
-  default = null
+  description = "Minimum total weight of healthy servers for the service to be up. Takes `weight` and `hysteresis`."
+  type        = any
+  default     = null
 }
 
 variable "sorry_server" {
-  description = "Server that receives traffic while the service is below quorum."
-  type = object({
-    address = string
-    port    = number
-  })
-  default = null
+  description = "Server that receives traffic while the service is below quorum. Takes `address` and `port`."
+  type        = any
+  default     = null
 }
 
 variable "fail_open" {
-  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default."
-  type = object({
-    below_percent = optional(number)
-  })
-  default = null
+  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default. Set `{}`, or `{ below_percent = 50 }`."
+  type        = any
+  default     = null
 }
 
 variable "recommended" {
@@ -122,12 +110,9 @@ variable "settings" {
 }
 
 variable "clients" {
-  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted."
-  type = object({
-    allow = list(string)
-    rate  = optional(object({ per_second = number, burst = optional(number) }))
-  })
-  default = null
+  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted. Takes `allow` and `rate`, as in `lvs_virtual_server`."
+  type        = any
+  default     = null
 }
 
 variable "follow" {

@@ -13,13 +13,20 @@ terraform {
 locals {
   track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
 
+  networks = {
+    for side, network in { outside = var.outside, inside = var.inside } : side => merge(network, {
+      interface         = coalesce(try(network.interface, null), side == "outside" ? "eth0" : "eth1")
+      unicast_addresses = coalesce(merge({ unicast_addresses = null }, network).unicast_addresses, {}) # try would hide the keys of unknown addresses
+    })
+  }
+
   # In OpenTofu, a provider function returns an unknown value for an untyped null.
   strict_health_check = var.health_check == null ? null : provider::lvs::strict("lvs_virtual_server.health_check", var.health_check)
 }
 
 # Two VRRP instances in a sync group, so that the VIP and the real servers' gateway fail over together.
 resource "lvs_vrrp_instance" "this" {
-  for_each               = { outside = var.outside, inside = var.inside }
+  for_each               = local.networks
   name                   = "${var.name}-${each.key}"
   virtual_router_id      = each.value.virtual_router_id
   interface              = each.value.interface
@@ -44,7 +51,7 @@ resource "lvs_ipvs_settings" "this" {
   directors = keys(var.priorities)
 
   # With connection sync, established connections survive a failover.
-  connection_sync = { interface = var.inside.interface, sync_id = var.inside.virtual_router_id }
+  connection_sync = { interface = local.networks.inside.interface, sync_id = var.inside.virtual_router_id }
   sysctls         = merge({ ip_forward = true, expire_nodest_conn = var.recommended && var.expire_nodest_conn == null ? true : var.expire_nodest_conn }, local.sysctls)
 }
 
@@ -53,16 +60,16 @@ resource "lvs_virtual_server" "this" {
   address           = split("/", var.outside.virtual_address)[0]
   port              = var.port
   forwarding_method = "nat"
-  clients           = var.clients
+  clients           = var.clients == null ? null : provider::lvs::strict("lvs_virtual_server.clients", var.clients)
   health_check      = local.strict_health_check
-  fail_open         = var.fail_open
+  fail_open         = var.fail_open == null ? null : provider::lvs::strict("lvs_virtual_server.fail_open", var.fail_open)
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 }
 
 resource "lvs_real_server_group" "this" {
   virtual_server = lvs_virtual_server.this.name
-  servers        = var.servers
+  servers        = { for address, server in var.servers : address => merge({ weight = 1 }, server) }
   meant          = local.meant.lvs_real_server_group
   directors      = lvs_virtual_server.this.directors
 }

@@ -1,3 +1,9 @@
+# Nested inputs have the type "any", because Terraform silently drops a misspelled key when it converts to an object type.
+
+locals {
+  network_keys = ["interface", "unicast_addresses", "virtual_address", "virtual_router_id"]
+}
+
 variable "name" {
   description = "Name of the virtual server. The VRRP instances are named NAME-outside and NAME-inside."
   type        = string
@@ -15,31 +21,48 @@ variable "track_service_weight" {
 }
 
 variable "outside" {
-  description = "VRID, VIP and interface on the client-facing network."
-  type = object({
-    virtual_router_id = number
-    virtual_address   = string
-    interface         = optional(string, "eth0")
-    unicast_addresses = optional(map(string), {})
-  })
+  description = "VRID, VIP and interface on the client-facing network. Takes `virtual_router_id`, `virtual_address`, and optionally `interface` (`eth0`) and `unicast_addresses` by director."
+  type        = any
+
+  validation {
+    condition     = length(setsubtract(keys(var.outside), local.network_keys)) == 0
+    error_message = "outside has no key ${join(" or ", setsubtract(keys(var.outside), local.network_keys))}: use ${join(", ", local.network_keys)}."
+  }
+
+  validation {
+    condition     = length(setsubtract(["virtual_router_id", "virtual_address"], keys(var.outside))) == 0
+    error_message = "outside requires virtual_router_id and virtual_address."
+  }
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.outside.unicast_addresses), []), keys(var.priorities))) == 0
+    error_message = "Each key of outside.unicast_addresses must be a director in priorities: ${join(", ", keys(var.priorities))}."
+  }
 }
 
 variable "inside" {
-  description = "VRID, VIP and interface on the real servers' network. This VIP is their default gateway."
-  type = object({
-    virtual_router_id = number
-    virtual_address   = string
-    interface         = optional(string, "eth1")
-    unicast_addresses = optional(map(string), {})
-  })
+  description = "VRID, VIP and interface on the real servers' network. This VIP is their default gateway. Takes `virtual_router_id`, `virtual_address`, and optionally `interface` (`eth1`) and `unicast_addresses` by director."
+  type        = any
+
+  validation {
+    condition     = length(setsubtract(keys(var.inside), local.network_keys)) == 0
+    error_message = "inside has no key ${join(" or ", setsubtract(keys(var.inside), local.network_keys))}: use ${join(", ", local.network_keys)}."
+  }
+
+  validation {
+    condition     = length(setsubtract(["virtual_router_id", "virtual_address"], keys(var.inside))) == 0
+    error_message = "inside requires virtual_router_id and virtual_address."
+  }
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.inside.unicast_addresses), []), keys(var.priorities))) == 0
+    error_message = "Each key of inside.unicast_addresses must be a director in priorities: ${join(", ", keys(var.priorities))}."
+  }
 }
 
 variable "servers" {
-  description = "Real servers by address and port, such as { \"10.0.0.21:8080\" = { weight = 2 } }."
-  type = map(object({
-    weight = optional(number, 1)
-    backup = optional(bool)
-  }))
+  description = "Real servers by address and port, such as { \"10.0.0.21:8080\" = { weight = 2 } }. Each takes `weight`, `backup` and the other settings of `servers` in `lvs_real_server_group`."
+  type        = any
 }
 
 variable "port" {
@@ -61,11 +84,9 @@ variable "settings" {
 }
 
 variable "fail_open" {
-  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default."
-  type = object({
-    below_percent = optional(number)
-  })
-  default = null
+  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default. Set `{}`, or `{ below_percent = 50 }`."
+  type        = any
+  default     = null
 }
 
 variable "expire_nodest_conn" {
@@ -81,10 +102,7 @@ variable "recommended" {
 }
 
 variable "clients" {
-  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted."
-  type = object({
-    allow = list(string)
-    rate  = optional(object({ per_second = number, burst = optional(number) }))
-  })
-  default = null
+  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted. Takes `allow` and `rate`, as in `lvs_virtual_server`."
+  type        = any
+  default     = null
 }

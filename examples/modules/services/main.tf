@@ -12,8 +12,12 @@ terraform {
 locals {
   track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
 
+  # An omitted key is null.
+  services = { for name, service in var.services : name => merge({ for key in local.service_keys : key => null }, service) }
+  protocol = { for name, service in local.services : name => coalesce(service.protocol, "tcp") }
+
   # A service without an address uses the first VIP.
-  address = { for name, service in var.services : name => coalesce(service.address, split("/", var.virtual_addresses[0])[0]) }
+  address = { for name, service in local.services : name => coalesce(service.address, split("/", var.virtual_addresses[0])[0]) }
 }
 
 resource "lvs_vrrp_instance" "this" {
@@ -35,34 +39,34 @@ resource "lvs_vrrp_instance" "this" {
 }
 
 resource "lvs_virtual_server" "this" {
-  for_each          = var.services
+  for_each          = local.services
   name              = each.key
   address           = local.address[each.key]
   port              = each.value.port
-  protocol          = each.value.protocol
-  scheduler         = each.value.scheduler
+  protocol          = local.protocol[each.key]
+  scheduler         = coalesce(each.value.scheduler, "wlc")
   forwarding_method = var.forwarding_method
-  clients           = each.value.clients
+  clients           = each.value.clients == null ? null : provider::lvs::strict("lvs_virtual_server.clients", each.value.clients)
   persistence       = each.value.persistence == null ? null : { timeout = each.value.persistence }
-  fail_open         = each.value.fail_open
+  fail_open         = each.value.fail_open == null ? null : provider::lvs::strict("lvs_virtual_server.fail_open", each.value.fail_open)
   follow            = var.follow ? var.name : null
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 
   health_check = {
-    interval = each.value.check_interval
-    tcp      = each.value.protocol == "tcp" && each.value.http_path == null ? {} : null
+    interval = coalesce(each.value.check_interval, "2s")
+    tcp      = local.protocol[each.key] == "tcp" && each.value.http_path == null ? {} : null
     http     = each.value.http_path == null ? null : { path = each.value.http_path }
-    ping     = each.value.protocol == "tcp" ? null : {}
+    ping     = local.protocol[each.key] == "tcp" ? null : {}
 
     require_vip = var.require_vip || var.recommended && var.forwarding_method != "nat"
   }
 }
 
 resource "lvs_real_server_group" "this" {
-  for_each       = var.services
+  for_each       = local.services
   virtual_server = lvs_virtual_server.this[each.key].name
-  servers        = { for server in each.value.servers : server => {} }
+  servers        = { for server in toset(each.value.servers) : server => {} }
   meant          = local.meant.lvs_real_server_group
   directors      = lvs_virtual_server.this[each.key].directors
 }

@@ -1,3 +1,9 @@
+# Nested inputs have the type "any", because Terraform silently drops a misspelled key when it converts to an object type.
+
+locals {
+  service_keys = ["address", "check_interval", "clients", "fail_open", "http_path", "persistence", "port", "protocol", "scheduler", "servers"]
+}
+
 variable "name" {
   description = "Name of the VRRP instance."
   type        = string
@@ -25,19 +31,23 @@ variable "track_service_weight" {
 }
 
 variable "services" {
-  description = "Services by name. Only port and servers (each as address:port) are required."
-  type = map(object({
-    port           = number
-    servers        = set(string)
-    address        = optional(string)
-    protocol       = optional(string, "tcp")
-    scheduler      = optional(string, "wlc")
-    persistence    = optional(string)
-    http_path      = optional(string)
-    check_interval = optional(string, "2s")
-    fail_open      = optional(object({ below_percent = optional(number) }))
-    clients        = optional(object({ allow = list(string), rate = optional(object({ per_second = number, burst = optional(number) })) }))
-  }))
+  description = "Services by name. Only port and servers (each as address:port) are required. The other keys are `address` (the first VIP), `protocol` (`tcp`), `scheduler` (`wlc`), `persistence` (a timeout), `http_path`, `check_interval` (`2s`), and `fail_open` and `clients` as in `lvs_virtual_server`."
+  type        = any
+
+  validation {
+    condition = alltrue([for service in values(var.services) : length(setsubtract(keys(service), local.service_keys)) == 0])
+    error_message = join("\n", flatten([
+      for name, service in var.services : [
+        for key in setsubtract(keys(service), local.service_keys) :
+        "services[\"${name}\"] has no key ${key}: use ${join(", ", local.service_keys)}."
+      ]
+    ]))
+  }
+
+  validation {
+    condition     = alltrue([for service in values(var.services) : length(setsubtract(["port", "servers"], keys(service))) == 0])
+    error_message = "Each entry of services requires port and servers."
+  }
 }
 
 variable "interface" {

@@ -57,10 +57,10 @@ resource "lvs_virtual_server" "this" {
   address           = local.vip
   port              = var.port
   forwarding_method = "nat"
-  clients           = var.clients
+  clients           = var.clients == null ? null : provider::lvs::strict("lvs_virtual_server.clients", var.clients)
   source_nat        = {}
   health_check      = local.strict_health_check
-  fail_open         = var.fail_open
+  fail_open         = var.fail_open == null ? null : provider::lvs::strict("lvs_virtual_server.fail_open", var.fail_open)
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 
@@ -69,7 +69,7 @@ resource "lvs_virtual_server" "this" {
 
 resource "lvs_real_server_group" "this" {
   virtual_server = lvs_virtual_server.this.name
-  servers        = var.servers
+  servers        = { for address, server in var.servers : address => merge({ weight = 1 }, server) }
   meant          = local.meant.lvs_real_server_group
   directors      = lvs_virtual_server.this.directors
 }

@@ -1,3 +1,5 @@
+# Nested inputs have the type "any", because Terraform silently drops a misspelled key when it converts to an object type.
+
 variable "name" {
   description = "Name of the virtual server and of the VRRP instance."
   type        = string
@@ -19,11 +21,8 @@ variable "virtual_address" {
 }
 
 variable "servers" {
-  description = "Real servers on any routed network, by address and port: { \"198.51.100.21:80\" = { weight = 2 } }."
-  type = map(object({
-    weight = optional(number, 1)
-    backup = optional(bool)
-  }))
+  description = "Real servers on any routed network, by address and port: { \"198.51.100.21:80\" = { weight = 2 } }. Each takes `weight`, `backup` and the other settings of `servers` in `lvs_real_server_group`."
+  type        = any
 }
 
 variable "interface" {
@@ -45,11 +44,9 @@ variable "health_check" {
 }
 
 variable "fail_open" {
-  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default."
-  type = object({
-    below_percent = optional(number)
-  })
-  default = null
+  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default. Set `{}`, or `{ below_percent = 50 }`."
+  type        = any
+  default     = null
 }
 
 variable "track_service_weight" {
@@ -65,12 +62,9 @@ variable "settings" {
 }
 
 variable "clients" {
-  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted."
-  type = object({
-    allow = list(string)
-    rate  = optional(object({ per_second = number, burst = optional(number) }))
-  })
-  default = null
+  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted. Takes `allow` and `rate`, as in `lvs_virtual_server`."
+  type        = any
+  default     = null
 }
 
 variable "unicast_addresses" {
