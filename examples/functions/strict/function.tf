@@ -4,8 +4,6 @@ resource "lvs_virtual_server" "web" {
   port              = 80
   forwarding_method = "nat"
 
-  # A typo such as "pth" is an error. Without strict, Terraform would drop it and the check would request "/".
-  health_check = provider::lvs::strict("lvs_virtual_server.health_check", {
-    http = { path = "/healthz" }
-  })
+  # The provider cannot see the names in YAML. Without strict, a typo such as "pth" would make the check request "/".
+  health_check = provider::lvs::strict("lvs_virtual_server.health_check", yamldecode("http: { path: /healthz }"))
 }
