@@ -243,7 +243,8 @@ linters:
               desc: wrappers of the operating system do not know their callers
         unsafe:
           # go:linkname needs this import, too. The benchmarks have a reference thread that must not share the agent's code.
-          files: ["$all", "!**/agent/internal/kernel/rawsys/*.go", "!**/internal/tools/bench/**"]
+          # Windows reveals a process's arguments only through a raw pointer.
+          files: ["$all", "!**/agent/internal/kernel/rawsys/*.go", "!**/invocation/parent_windows.go", "!**/internal/tools/bench/**"]
           deny:
             - pkg: unsafe
               desc: unsafe code belongs in agent/internal/kernel/rawsys

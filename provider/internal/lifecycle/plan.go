@@ -12,6 +12,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/invocation"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
@@ -33,9 +34,9 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		defer r.impact.Begin()()
 	}
 
-	// Any resource may be the one that reports the outage of another.
+	// Any resource may be the one that reports the outage of another. A destroy begins with an ordinary plan, which is never applied.
 	defer func() {
-		impact.RejectOutages(resp.Diagnostics, func() bool { return !r.cluster.Verify || ownership.IsDestroyCommand() })
+		impact.RejectOutages(resp.Diagnostics, func() bool { return !r.cluster.Verify || invocation.Parent().Destroys })
 	}()
 
 	repeated := req.State.Raw.IsNull() && private.Get(ctx, req.Private, privatePlan) == r.cluster.PlanID()

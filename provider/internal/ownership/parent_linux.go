@@ -24,12 +24,6 @@ func parentStart() string {
 	return strings.Join([]string{string(boot), namespace, processStat(parent, statStartTime)}, " ")
 }
 
-// parentArguments returns those after the program's name, or none if they cannot be read.
-func parentArguments() []string {
-	line, _ := os.ReadFile("/proc/" + processStat("self", statParent) + "/cmdline")
-	return strings.Split(string(line), "\x00")[1:]
-}
-
 // processStat returns a field of a process's status, or "".
 func processStat(pid string, number int) string {
 	stat, _ := os.ReadFile("/proc/" + pid + "/stat")

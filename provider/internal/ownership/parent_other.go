@@ -4,6 +4,3 @@ package ownership
 
 // parentStart is not available on this platform, so only the host name and the process ID identify a run.
 func parentStart() string { return "" }
-
-// parentArguments returns none, because they cannot be read on this platform.
-func parentArguments() []string { return nil }
