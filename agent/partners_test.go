@@ -61,7 +61,7 @@ func clientOf(t *testing.T, endpoint, dir, certificate, key string) *client.Clie
 
 func TestDirectorsQueryEachOtherReadOnly(t *testing.T) {
 	t.Parallel()
-	_, first, d1 := installed(t, "d1", "")
+	own, first, d1 := installed(t, "d1", "")
 	other, second, _ := installed(t, "d2", first)
 	endpoint := "https://" + other.Address().String()
 	seen := func() spec.ClusterDirector {
@@ -92,6 +92,16 @@ func TestDirectorsQueryEachOtherReadOnly(t *testing.T) {
 	}
 	if _, err := asReader.Backup(t.Context()); !client.IsStatus(err, http.StatusForbidden) {
 		t.Errorf("a director reads secrets of another one: %v", err)
+	}
+
+	script := spec.DefaultCheckScript()
+	script.Process, script.Arguments, script.Timeout = "redis-server", []string{"--requirepass", "s3cret"}, script.Interval
+	if _, err := d1.CheckScripts().Put(t.Context(), "redis", script, client.PutOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s, err := clientOf(t, "https://"+own.Address().String(), first, reader, reader).Snapshot(t.Context())
+	if err != nil || !spec.Equal(s.CheckScripts["redis"].Spec, script) {
+		t.Errorf("a director cannot compare sensitive fields: %+v, %v", s, err)
 	}
 
 	if err := os.Remove(reader); err != nil {

@@ -96,7 +96,7 @@ func TestInvalidHealthCheckIsAnErrorAtItsAttribute(t *testing.T) {
 		`smtp = { hello = "a b" }`:           `health_check.smtp.hello: "a b" is not a valid EHLO name`,
 		`udp = {}`: "the health check udp uses udp, and the " +
 			"service's port is tcp: set a separate port on the check",
-		`udp = { send_hex = "abc" }`: `health_check.udp.send_hex: "abc" is not hexadecimal with two digits`,
+		`udp = { send_hex = "abc" }`: `health_check.udp.send_hex: the text is not hexadecimal with two digits`,
 		`udp = { expect = "a", expect_hex = "61" }`: "health_check.udp.expect_hex: a datagram " +
 			"is either text or hexadecimal",
 		`ping = { address = "224.0.0.1" }`: "health_check.ping.address: 224.0.0.1 is " +

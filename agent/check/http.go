@@ -41,7 +41,7 @@ func (p httpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		err := p.request(ctx, server, request)
 		switch {
 		case err != nil && len(requests) > 1:
-			return fmt.Errorf("%s: %w", oneLine(request.Path), err)
+			return fmt.Errorf("%s: %w", oneLine(request.ShownPath()), err)
 		case err != nil:
 			return err
 		}
@@ -58,7 +58,7 @@ func (p httpProbe) request(ctx context.Context, server netip.AddrPort, of spec.H
 func (p httpProbe) exchange(ctx context.Context, server netip.AddrPort, of spec.HTTPRequest, read func(*http.Response) error) error {
 	request, err := p.newRequest(ctx, server, of)
 	if err != nil {
-		return fmt.Errorf("the path %q cannot be requested", oneLine(of.Path))
+		return fmt.Errorf("the path %q cannot be requested", oneLine(of.ShownPath()))
 	}
 
 	var transport http.RoundTripper = plainTransport{p.dial, server}
@@ -217,6 +217,9 @@ func (p httpProbe) newRequest(ctx context.Context, server netip.AddrPort, of spe
 		request.SetBasicAuth(auth.Username, string(auth.Password))
 	}
 	for name, value := range of.Headers {
+		request.Header.Set(name, value)
+	}
+	for name, value := range p.check.SecretHeaders.Values() {
 		request.Header.Set(name, value)
 	}
 	return request, nil

@@ -47,7 +47,7 @@ func findProcesses(wanted spec.Processes) error {
 
 	var alike string // the command line of a process with the same name
 	for _, proc := range all {
-		p, matches, line, err := inspectProcess(proc, wanted)
+		p, matches, isNamesake, err := inspectProcess(proc, wanted)
 		if isLocal(err) {
 			return fmt.Errorf("look for processes: %w", err)
 		}
@@ -57,8 +57,8 @@ func findProcesses(wanted spec.Processes) error {
 			if len(found.processes) == wanted.Needed() {
 				return found
 			}
-		} else if line != "" {
-			alike = fmt.Sprintf("; process %d has another command line: %s", proc.PID, oneLine(line))
+		} else if isNamesake {
+			alike = fmt.Sprintf("; process %[1]d has another command line: see ps -fp %[1]d", proc.PID)
 		}
 	}
 
@@ -66,37 +66,41 @@ func findProcesses(wanted spec.Processes) error {
 		return errors.New(hidden[0].Detail)
 	}
 
-	what := strings.Join(append([]string{wanted.Process}, wanted.Arguments...), " ")
+	// A command line may have a password, so neither is quoted.
+	what := wanted.Process
+	if len(wanted.Arguments) > 0 {
+		what += " with these arguments"
+	}
 	if n := len(found.processes); n > 0 {
 		return downError{fmt.Errorf("%d of %d processes %s are running%s", n, wanted.Needed(), what, alike)}
 	}
 	return downError{fmt.Errorf("no process %s is running%s", what, alike)}
 }
 
-// inspectProcess reports whether a process matches. If only its name does, line is its command line. An error
+// inspectProcess reports whether a process matches. isNamesake is set if at least its name does. An error
 // usually means that the process has exited.
-func inspectProcess(proc procfs.Proc, wanted spec.Processes) (p process, matches bool, line string, err error) {
+func inspectProcess(proc procfs.Proc, wanted spec.Processes) (p process, matches, isNamesake bool, err error) {
 	wantedName := truncateName(path.Base(wanted.Process))
 
 	// Comm is cheaper than Stat and rules out most processes, but it trims white space.
 	if name, err := proc.Comm(); err != nil || name != strings.TrimSpace(wantedName) {
-		return p, false, "", err
+		return p, false, false, err
 	}
 
 	name, start, alive, err := readStat(proc)
 	if !alive || name != wantedName {
-		return p, false, "", err
+		return p, false, false, err
 	}
 
 	p = process{proc, start}
 	if name == wanted.Process && len(wanted.Arguments) == 0 {
-		return p, true, "", nil
+		return p, true, true, nil
 	}
 
 	arguments, err := proc.CmdLine()
 	// CmdLine drops trailing empty arguments, which must not fail a check that lists them.
 	padded := slices.Concat(arguments, make([]string, len(wanted.Arguments)))
-	return p, matchesCommandLine(padded, wanted), strings.Join(arguments, " "), err
+	return p, matchesCommandLine(padded, wanted), len(arguments) > 0, err
 }
 
 // longestName is the number of bytes that the kernel keeps of a process's name (TASK_COMM_LEN).

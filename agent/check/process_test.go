@@ -69,14 +69,14 @@ func TestFindProcesses(t *testing.T) {
 		"as many as wanted":              {spec.Processes{Process: "lvs-proxy", Quorum: 2}, "passed"},
 		"fewer":                          {spec.Processes{Process: "lvs-proxy", Quorum: 3}, "2 of 3 processes lvs-proxy are running"},
 		"none":                           {spec.Processes{Process: "lvs-prox"}, "no process lvs-prox is running"},
-		"with arguments between":         {spec.Processes{Process: "lvs-proxy", Arguments: []string{"100", "300"}}, "no process lvs-proxy 100 300 is running; process PID has another command line: " + short + " 100"},
-		"another of the name":            {spec.Processes{Process: other}, "no process " + other + " is running; process PID has another command line: " + short + " 100"},
-		"another with the same cut name": {spec.Processes{Process: "a-program-of-a-short-name"}, "no process a-program-of-a-short-name is running; process PID has another command line: " + long + " 100"},
+		"with arguments between":         {spec.Processes{Process: "lvs-proxy", Arguments: []string{"100", "300"}}, "no process lvs-proxy with these arguments is running; process PID has another command line: see ps -fp PID"},
+		"another of the name":            {spec.Processes{Process: other}, "no process " + other + " is running; process PID has another command line: see ps -fp PID"},
+		"another with the same cut name": {spec.Processes{Process: "a-program-of-a-short-name"}, "no process a-program-of-a-short-name is running; process PID has another command line: see ps -fp PID"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := "passed"
 			if err := findProcesses(tt.wanted); !passes(err) {
-				got = anyPID.ReplaceAllString(err.Error(), "process PID")
+				got = anyPID.ReplaceAllString(err.Error(), "$1 PID")
 			}
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
@@ -85,7 +85,7 @@ func TestFindProcesses(t *testing.T) {
 	}
 }
 
-var anyPID = regexp.MustCompile(`process \d+`)
+var anyPID = regexp.MustCompile(`(process|-fp) \d+`)
 
 func TestParseStat(t *testing.T) {
 	t.Parallel()

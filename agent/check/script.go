@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
+	"github.com/lvs-director/terraform-provider-lvs/internal/redact"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -82,6 +83,13 @@ const lowestWeight = 2
 
 // scriptReason returns why a script failed, or nil.
 func scriptReason(err error, c sandbox.Command) error {
+	// The placeholders in the arguments stand for the server, which is no secret.
+	script := spec.CheckScript{Command: c.Line, Content: c.Content}
+	if c.Written != nil {
+		script.Command = c.Written
+	}
+	sandbox.EditOutput(err, func(line string) string { return redact.Sensitive(line, script) })
+
 	var timeout timeoutError
 	if ended, ok := errors.AsType[*sandbox.EndedError](err); ok && errors.As(err, &timeout) {
 		ended.Cause = errors.New(spec.ReasonKilledAtTimeout + timeout.after.String())

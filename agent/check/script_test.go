@@ -97,11 +97,12 @@ func TestCommandThatLooksForAProcessGetsAdvice(t *testing.T) {
 	}
 }
 
+// An argument without a known placeholder arrives unchanged, so the reason hides it.
 func TestScriptGetsTheServerInItsEnvironmentAndArguments(t *testing.T) {
 	n, path := scriptNetwork(t, `echo "$LVS_VIRTUAL_SERVER $LVS_SERVER_ADDRESS $LVS_SERVER_PORT $*"; exit 1`)
 	for server, want := range map[string]string{
-		"192.0.2.21:80":     "exit status 1: web 192.0.2.21 80 http://192.0.2.21:80/ ${path}",
-		"[2001:db8::1]:443": "exit status 1: web 2001:db8::1 443 http://2001:db8::1:443/ ${path}",
+		"192.0.2.21:80":     "exit status 1: web 192.0.2.21 80 http://192.0.2.21:80/ (hidden)",
+		"[2001:db8::1]:443": "exit status 1: web 2001:db8::1 443 http://2001:db8::1:443/ (hidden)",
 	} {
 		ctx, cancel := withTimeout(t.Context(), longTimeout)
 		defer cancel()

@@ -13,6 +13,11 @@ func (c ServerCheck) passwords() (all []spec.Secret) {
 	if c.HTTP != nil && c.HTTP.BasicAuth != nil {
 		all = append(all, c.HTTP.BasicAuth.Password)
 	}
+	if c.HTTP != nil {
+		for _, value := range c.HTTP.SecretHeaders.Values() {
+			all = append(all, spec.Secret(value))
+		}
+	}
 	for _, database := range []*spec.DatabaseCheck{c.PostgreSQL, c.MySQL, c.Redis} {
 		if database != nil {
 			all = append(all, database.Password)
@@ -21,14 +26,14 @@ func (c ServerCheck) passwords() (all []spec.Secret) {
 	return all
 }
 
-// withoutPasswords keeps the check's passwords out of the result of a probe, which reaches the log and the status.
+// withoutPasswords keeps the check's passwords and sensitive values out of the result of a probe, which reaches the log and the status.
 func (c ServerCheck) withoutPasswords(result error) error {
 	if result == nil || quotesNothing(result) {
 		return result
 	}
 
 	reason := result.Error()
-	if hidden := redact.Hide(reason, c.passwords()...); hidden != reason {
+	if hidden := redact.Sensitive(redact.Hide(reason, c.passwords()...), c); hidden != reason {
 		return redactedError{reason: hidden, cause: result}
 	}
 	return result

@@ -23,7 +23,7 @@ func TestUDP(t *testing.T) {
 		"answers":                      {echo, spec.UDPCheck{Send: "ping", Expect: "pin"}, "passed"},
 		"answers with bytes":           {echo, spec.UDPCheck{SendHex: "00ff10", ExpectHex: "FF10"}, "passed"},
 		"answers, which is not needed": {echo, spec.UDPCheck{Send: "ping"}, "passed"},
-		"answers something else":       {echo, spec.UDPCheck{Send: "ping\xff\n", Expect: "pong"}, `the response does not contain the expected "pong": ping?`},
+		"answers something else":       {echo, spec.UDPCheck{Send: "ping\xff\n", Expect: "pong"}, `the response does not contain the expected "pong": (hidden)`},
 		"answers other bytes":          {echo, spec.UDPCheck{SendHex: "6869", ExpectHex: "0a"}, "the response does not contain the expected bytes 0a: hi"},
 		"is silent":                    {silent, spec.UDPCheck{}, "passed"},
 		"is silent, and should not be": {silent, spec.UDPCheck{Expect: "pong"}, "no response within 100ms"},

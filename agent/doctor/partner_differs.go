@@ -125,6 +125,9 @@ func unlike[V any](kind string, here, there map[string]V) (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		a, isHere := here[name]
 		b, inRemote := there[name]
+		if spec.HiddenFields(b) != nil { // this director's certificate is not known as a partner's
+			a = spec.Hide(a)
+		}
 		if isHere != inRemote || spec.ETag(a) != spec.ETag(b) {
 			all = append(all, kind+" "+name)
 		}

@@ -69,6 +69,7 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 	limited, cancel := context.WithTimeoutCause(ctx, v.Timeout.Std(), timeoutError(v.Timeout))
 	defer cancel()
 	err = w.sandbox.Run(limited, command)
+	sandbox.EditOutput(err, func(line string) string { return redact.Sensitive(line, v) })
 	result := resultOfRun(ctx, v, err)
 	if whySandboxed != nil {
 		err = w.reportSandboxed(v.Command[0], whySandboxed, err)

@@ -326,3 +326,21 @@ func TestKeepalivedStates(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestWebhookStatusLineIsPrintable(t *testing.T) {
+	t.Parallel()
+	response := &http.Response{StatusCode: http.StatusInternalServerError, Status: "500 \x1b[2Jgone\a", Body: http.NoBody}
+	if _, err := webhookResult(response, "https://hooks.example.com/"); err == nil || err.Error() != "500  [2Jgone" {
+		t.Errorf("the reason is %q", err)
+	}
+}
+
+func TestProgramErrorOmitsItsArguments(t *testing.T) {
+	t.Parallel()
+	w, path, _ := scripts(t, `echo "unknown option $1"; exit 1`)
+	v := spec.DefaultHook()
+	v.Command = []string{path, "--password=letmein"}
+	if got := notifyOnce(t, w, v); !strings.Contains(got, "unknown option (hidden)") {
+		t.Errorf("the result is %s", got)
+	}
+}

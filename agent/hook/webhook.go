@@ -19,6 +19,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/redact"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -35,9 +36,9 @@ func (w *Network) post(ctx context.Context, id spec.HookID, v spec.Hook, n spec.
 
 	ctx, cancel := context.WithTimeoutCause(ctx, v.Timeout.Std(), timeoutError(v.Timeout))
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, v.Webhook.URL, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, v.Webhook.Endpoint(), bytes.NewReader(body))
 	if err != nil {
-		return Rejected, err
+		return Rejected, requestReason(ctx, err)
 	}
 
 	message := messageID(id, n)
@@ -56,20 +57,21 @@ func (w *Network) post(ctx context.Context, id spec.HookID, v spec.Hook, n spec.
 	}
 	defer func() { _ = response.Body.Close() }() // nothing can be done about an error
 
-	return webhookResult(response)
+	return webhookResult(response, v.Webhook.Endpoint())
 }
 
-// webhookResult classifies a response.
-func webhookResult(response *http.Response) (Result, error) {
+// webhookResult classifies a response. Its text may repeat a part of the endpoint's URL.
+func webhookResult(response *http.Response, endpoint string) (Result, error) {
 	text, _ := io.ReadAll(io.LimitReader(response.Body, maxResponse)) // the status decides, and the text only explains it
 	if response.StatusCode/100 == 2 {
 		return Delivered, nil
 	}
 
-	reason := response.Status
+	reason := spec.OneLine(response.Status)
 	if line := spec.OneLine(string(text)); line != "" {
 		reason += ": " + line
 	}
+	reason = redact.Sensitive(reason, spec.Webhook{URL: endpoint})
 
 	switch response.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
@@ -79,7 +81,7 @@ func webhookResult(response *http.Response) (Result, error) {
 	return Undelivered, errors.New(reason)
 }
 
-// requestReason returns the cause of a failed request without the URL, which the user already knows.
+// requestReason returns the cause of a failed request without the URL, which is often a credential.
 func requestReason(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

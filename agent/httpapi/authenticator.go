@@ -119,6 +119,7 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 		who.scope = a.scopeOf(who.name)
 		if who.scope != "" {
 			who.account = certificateAccount(who.name, who.source)
+			who.isPartner = who.name == spec.ReaderName
 			return who, nil
 		}
 	}

@@ -19,6 +19,8 @@ type caller struct {
 	source string
 	scope  Scope
 	limit  *grant.Limit // nil unless the token is limited to some real servers
+	// isPartner is set for the certificate with which directors query each other.
+	isPartner bool
 	// account counts what the caller uses of shared resources. Names cannot, because they are not unique.
 	account quota.Account
 }

@@ -13,6 +13,7 @@ import (
 	"iter"
 	"log/slog"
 	"net/http"
+	"reflect"
 	"strings"
 	"syscall"
 
@@ -315,7 +316,8 @@ func humaConfig(version string) huma.Config {
 
 	format := huma.Format{Marshal: encodeResponse, Unmarshal: func(data []byte, v any) error { return json.Unmarshal(data, v) }}
 	config.Formats = map[string]huma.Format{"application/json": format, "json": format}
-	config.Transformers = []huma.Transformer{replaceHumaErrors, omitTraffic}
+	config.Transformers = []huma.Transformer{replaceHumaErrors, hideSensitive, omitTraffic}
+	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[spec.SecretHeaders](), reflect.TypeFor[map[string]string]())
 	return config
 }
 

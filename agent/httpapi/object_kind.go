@@ -46,7 +46,7 @@ type request struct {
 	ifMatch         entityTags
 	ifNoneMatch     entityTags
 	idempotencyKey  string
-	keepSecrets     bool // keep omitted secrets even without a version; a missing one is an error
+	keepSecrets     bool // a version without a stored secret is an error
 	resource        ownership.Resource
 }
 

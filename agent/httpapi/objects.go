@@ -58,7 +58,7 @@ type PutOptions struct {
 	Owner           string `header:"Terraform-Owner" doc:"ID of the Terraform resource that owns the object from now on, unless it has another owner. With If-None-Match, an object that its owner is transferring is taken over"`
 	Adopt           bool   `header:"Terraform-Adopt" doc:"with an owner: take over the object even if it has another owner"`
 	Directors       string `header:"Terraform-Directors" maxLength:"4096" doc:"with an owner: comma-separated names of the directors that get the object, unless all do"`
-	KeepSecrets     bool   `header:"Keep-Secrets" doc:"keep an omitted secret if its version is unchanged, or if it has no version. 422 if a version is set and no secret is stored. Without this header, an omitted secret that has no version is removed"`
+	KeepSecrets     bool   `header:"Keep-Secrets" doc:"respond with 422 if an omitted secret has a version and no secret is stored. With or without this header, an omitted secret is kept until its version changes"`
 	Creates         string `header:"Terraform-Creates" doc:"same as creates in a plan note, with all attributes"`
 	Verify          bool   `header:"Verify-Change" doc:"try the change first, and respond with 409 if it would stop traffic that the director can serve now"`
 	TrackersMayFail bool   `header:"Trackers-May-Fail" doc:"with Verify-Change: accept a tracker that fails on this director, because another director can serve"`

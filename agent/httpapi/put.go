@@ -128,6 +128,9 @@ func (p *pendingPut[Spec, State]) validate(ctx context.Context, a *api, body []b
 	if err := spec.Decode(body, &p.value); err != nil {
 		return invalidFields(http.StatusBadRequest, fieldErrors(err))
 	}
+	if errs := spec.RejectPlaceholders(p.value); errs != nil {
+		return invalidFields(http.StatusUnprocessableEntity, errs)
+	}
 
 	// The token's limit is checked before anything that compares secrets or runs a check.
 	if limit := callerOf(ctx).limit; limit != nil && isServerKind(k.Kind) {

@@ -87,12 +87,12 @@ func TestOmittedSecretIsKept(t *testing.T) {
 			}
 			put(http.StatusOK, "", body(tt.secret, "0"))
 			put(http.StatusOK, "", body("", "0"), keep...)
+			put(http.StatusOK, "", body("", "0")) // as after a GET
 			stored(tt.want)
 			removes := http.StatusOK
 			if tt.needed {
 				removes = http.StatusUnprocessableEntity
 			}
-			put(removes, "", body("", "0")) // as without the header
 			put(http.StatusOK, "", body(tt.secret, "1"))
 			if answer := put(removes, "?dry_run=true", body("", "2"), keep...); !tt.needed &&
 				!strings.Contains(answer, "so the director removes it") {

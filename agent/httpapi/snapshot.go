@@ -145,6 +145,9 @@ func snapshotResponse(ctx context.Context, s snapshot.Entry, tags entityTags) *s
 		out.Status = http.StatusOK
 		out.Body = new(*s.Body)
 		out.Body.Unmanaged = spec.UnmanagedFor(callerOf(ctx).name, s.Body.Unmanaged)
+		if !callerOf(ctx).readsSensitive() {
+			out.Body = out.Body.WithHashesOfHidden()
+		}
 	}
 	return out
 }

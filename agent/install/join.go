@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // errFingerprintMismatch indicates that the server is not the director that issued the join code.
@@ -92,7 +94,7 @@ func (c code) send(ctx context.Context, r joinRequest) (reply joinResponse, err 
 
 	if response.StatusCode != http.StatusOK {
 		text, err := io.ReadAll(io.LimitReader(response.Body, maxJoinRequest))
-		return joinResponse{}, errors.Join(fmt.Errorf("the first director rejected the request: %s", strings.TrimSpace(string(text))), err)
+		return joinResponse{}, errors.Join(fmt.Errorf("the first director rejected the request: %s", strings.TrimSpace(spec.Printable(string(text)))), err)
 	}
 	if err := json.UnmarshalRead(response.Body, &reply); err != nil {
 		return joinResponse{}, fmt.Errorf("read the first director's response: %w: run lvs-agent admit there again", err)

@@ -57,14 +57,14 @@ func (g Grant) perCall() []Grant {
 
 // forArguments returns the grant that applies to a command with these arguments, or why none does.
 func (g Grant) forArguments(arguments []string) (Grant, error) {
-	var allowed []string
 	for _, one := range g.perCall() {
 		if one.Arguments == nil || slices.Equal(one.Arguments, arguments) {
 			return one, nil
 		}
-		allowed = append(allowed, hclList(append([]string{g.Program}, one.Arguments...)))
 	}
-	return Grant{}, fmt.Errorf("arguments allows nothing but command = %s", strings.Join(allowed, " or "))
+
+	// The allowed arguments may have a password, and readers get this error.
+	return Grant{}, errors.New("the command's arguments are not allowed: use those that arguments or an allow block lists there")
 }
 
 func hclList(words []string) string { return "[" + strings.Join(quoted(words), ", ") + "]" }

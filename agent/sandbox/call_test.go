@@ -16,7 +16,7 @@ func TestEachCallHasItsOwnRights(t *testing.T) {
 		{Arguments: []string{"stop"}, User: "no-such-user"},
 	}})
 	place := fmt.Sprintf("agent.hcl:1: program %q: ", path)
-	rejected := place + fmt.Sprintf(`arguments allows nothing but command = [%q] or [%[1]q, "start", "a"] or [%[1]q, "status", "b"] or [%[1]q, "stop"]`, path)
+	rejected := place + "the command's arguments are not allowed: use those that arguments or an allow block lists there"
 	noUser := place + `the user "no-such-user", which runs scripts, does not exist on this director: create it, or use another user`
 	for arguments, want := range map[string]string{
 		"":          "exit status 1: daemon 1000",

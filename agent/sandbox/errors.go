@@ -61,6 +61,16 @@ func (e *EndedError) Error() string { return describeFailure(e.Cause.Error(), e.
 // Unwrap returns the cause.
 func (e *EndedError) Unwrap() error { return e.Cause }
 
+// EditOutput changes the line of a program's output that an error quotes, if it has one.
+func EditOutput(err error, edit func(line string) string) {
+	if exit, ok := errors.AsType[*ExitError](err); ok {
+		exit.Line = edit(exit.Line)
+	}
+	if ended, ok := errors.AsType[*EndedError](err); ok {
+		ended.Line = edit(ended.Line)
+	}
+}
+
 // LeftoverError is the error of a program that exited with status 0, but left background processes running.
 type LeftoverError struct {
 	// Names are the names of the processes, which were killed.

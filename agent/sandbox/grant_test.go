@@ -146,7 +146,7 @@ func TestGrantMayFixArguments(t *testing.T) {
 	dir := scriptDir(t)
 	path := write(t, dir, "granted", `echo "$*"; exit 1`)
 	s := granting(t, Grant{Program: path, Arguments: []string{"-0", "haproxy"}})
-	refused := fmt.Sprintf(`agent.hcl:1: program %q: arguments allows nothing but command = [%[1]q, "-0", "haproxy"]`, path)
+	refused := fmt.Sprintf(`agent.hcl:1: program %q: the command's arguments are not allowed: use those that arguments or an allow block lists there`, path)
 	for name, tt := range map[string]struct {
 		command Command
 		want    string

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -9,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// SchemaVersion is the version of the file's layout that this code writes.
+// SchemaVersion is the newest layout of the file that this code reads and writes.
 //
 //	1  a bucket for each kind of object, ledgers, meta
 //	2  a checksum over all entries, in meta
@@ -17,9 +18,18 @@ import (
 //	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, history, new fields
 //	5  new fields in plan notes and health checks
 //	6  the history keeps each caller's changes, and records what it has discarded
+//	7  headers_wo and url_wo; a file gets this layout only with its first object that has one of them
 //
 // A release that adds a field adds a layout, too: an older agent's package cannot be installed over a newer layout.
-const SchemaVersion = 6
+const SchemaVersion = 7
+
+// baseLayout is the layout of a new or migrated file. Until that needs a newer one, the previous release can still open it.
+const baseLayout = 6
+
+// needsNewestLayout reports whether an encoded object has a member that an agent of baseLayout rejects.
+func needsNewestLayout(data []byte) bool {
+	return bytes.Contains(data, []byte(`"headers_wo_version":`)) || bytes.Contains(data, []byte(`"url_wo_version":`))
+}
 
 // Buckets and keys of the file, in addition to a bucket for each kind of object.
 var (
@@ -94,8 +104,8 @@ func migrate(db *bbolt.DB, all []migration) error {
 		switch {
 		case err != nil:
 			return err
-		case version > newest:
-			return fmt.Errorf("it was written by a newer agent (layout %d, this one supports %d): run that agent, or restore a backup from this version with lvs-agent restore", version, newest)
+		case version > max(newest, SchemaVersion):
+			return fmt.Errorf("it was written by a newer agent (layout %d, this one supports %d): run that agent, or restore a backup from this version with lvs-agent restore", version, SchemaVersion)
 		case version == 0:
 			return fmt.Errorf("it has no layout")
 		}
@@ -118,16 +128,17 @@ func initialize(db *bbolt.DB) error {
 		return err
 	}
 	return inTransaction(db, func(w *writer) error {
-		return w.putNumber(keySchema, SchemaVersion)
+		return w.putNumber(keySchema, baseLayout)
 	})
 }
 
-// upToDate reports whether a file has that layout and a bucket for every kind of object.
+// upToDate reports whether a file has that layout or a later one that this code supports, and a bucket for every kind of object.
 func upToDate(db *bbolt.DB, newest uint64) (yes bool) {
 	_ = db.View(func(tx *bbolt.Tx) error {
 		version, err := number(tx, keySchema)
 		isMissing := func(bucket []byte) bool { return tx.Bucket(bucket) == nil }
-		yes = err == nil && version == newest && !slices.ContainsFunc(buckets(), isMissing)
+		needsNoMigration := newest <= version && version <= max(newest, SchemaVersion)
+		yes = err == nil && needsNoMigration && !slices.ContainsFunc(buckets(), isMissing)
 		return nil
 	})
 	return yes

@@ -56,7 +56,7 @@ func wantOpensWhole(t *testing.T, directory string, layout uint64) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		wantLayout(t, path, SchemaVersion)
+		wantLayout(t, path, max(layout, baseLayout))
 	}
 }
 

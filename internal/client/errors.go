@@ -130,17 +130,18 @@ func (c *Client) unreachable(op string, err error) error {
 
 // responseError converts an error response, which may come from a server other than lvs-agent.
 func (c *Client) responseError(op string, resp *http.Response, data []byte) error {
-	e := &Error{Director: c.name, Op: op, Problem: spec.Problem{Status: resp.StatusCode, Title: resp.Status}, tokenSource: c.tokenSource}
+	status := spec.OneLine(resp.Status)
+	e := &Error{Director: c.name, Op: op, Problem: spec.Problem{Status: resp.StatusCode, Title: status}, tokenSource: c.tokenSource}
 	media, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")) // an invalid type is not problem+json either
 	if media != "application/problem+json" {
 		e.Problem.Detail = fmt.Sprintf("the response (%s) is not from lvs-agent: is %s the right endpoint?",
-			resp.Status, c.endpoint)
+			status, c.endpoint)
 		return e
 	}
 
 	var p spec.Problem
 	if err := spec.DecodeAnswer(bytes.NewReader(data), &p); err != nil {
-		e.Problem.Detail = fmt.Sprintf("the response (%s) is truncated or malformed: %v", resp.Status, err)
+		e.Problem.Detail = fmt.Sprintf("the response (%s) is truncated or malformed: %v", status, err)
 		return e
 	}
 	p.Status = resp.StatusCode // the body may lack it

@@ -24,8 +24,11 @@ const (
 
 // Hide replaces each word of a text that contains a piece of a secret.
 func Hide(text string, secrets ...spec.Secret) string {
-	hidden := find(text, secrets)
+	return replace(text, find(text, secrets), marker)
+}
 
+// replace puts a marker in place of each run of hidden bytes.
+func replace(text string, hidden []bool, marker string) string {
 	var result strings.Builder
 	for i := range len(text) {
 		switch {

@@ -63,7 +63,7 @@ func (v *HTTPCheck) onlyReads() bool {
 	return v.Method != http.MethodPost && v.Method != http.MethodPut
 }
 
-// curl returns the first request without its credentials and additional headers.
+// curl returns the first request without its credentials, query and additional headers.
 func (v *HTTPCheck) curl(to netip.AddrPort) string {
 	words, scheme := []string{"curl", "-gisS", "-m", "5", "--noproxy", "*"}, "http://"
 	if v.TLS != nil {
@@ -72,5 +72,5 @@ func (v *HTTPCheck) curl(to netip.AddrPort) string {
 	if v.Host != "" {
 		words = append(words, "-H", "Host: "+v.Host)
 	}
-	return ShellCommand(append(words, scheme+to.String()+v.Path)...)
+	return ShellCommand(append(words, scheme+to.String()+v.ShownPath())...)
 }

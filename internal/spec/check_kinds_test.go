@@ -65,7 +65,7 @@ func TestHealthCheck_ValidatesEachKind(t *testing.T) {
 		"smtp with an old STARTTLS": {mail(func(v *SMTPCheck) { v.STARTTLS = &old }), one("/smtp/starttls/minimum_version", unknownTLS)},
 		"udp":                       {&HealthCheck{Probes: Probes{UDP: &UDPCheck{}}}, nil},
 		"udp of bytes":              {&HealthCheck{Probes: Probes{UDP: &UDPCheck{SendHex: "00FF", ExpectHex: strings.Repeat("0a", 1024)}}}, nil},
-		"udp of half a byte":        {&HealthCheck{Probes: Probes{UDP: &UDPCheck{SendHex: "0"}}}, one("/udp/send_hex", `"0" is not hexadecimal with two digits per byte: write 0aff`)},
+		"udp of half a byte":        {&HealthCheck{Probes: Probes{UDP: &UDPCheck{SendHex: "0"}}}, one("/udp/send_hex", `the text is not hexadecimal with two digits per byte: write 0aff`)},
 		"udp of too many bytes":     {&HealthCheck{Probes: Probes{UDP: &UDPCheck{ExpectHex: strings.Repeat("0a", 1025)}}}, one("/udp/expect_hex", "it has 1025 bytes: use at most 1024")},
 		"udp of text and bytes":     {&HealthCheck{Probes: Probes{UDP: &UDPCheck{Send: "a", SendHex: "61"}}}, one("/udp/send_hex", "a datagram is either text or hexadecimal: remove send or send_hex")},
 		"udp to be text and bytes":  {&HealthCheck{Probes: Probes{UDP: &UDPCheck{Expect: "a", ExpectHex: "61"}}}, one("/udp/expect_hex", "a datagram is either text or hexadecimal: remove expect or expect_hex")},

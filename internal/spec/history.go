@@ -2,6 +2,7 @@ package spec
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -61,9 +62,6 @@ type FieldEdit struct {
 	From  string `json:"from,omitempty" doc:"omitted if the field was not set"`
 	To    string `json:"to,omitempty" doc:"omitted if the field is no longer set"`
 }
-
-// HiddenValue replaces a value that is a secret, or often contains one.
-const HiddenValue = "(hidden)"
 
 // Bounds of one entry.
 const (
@@ -156,7 +154,7 @@ func fieldsOf(c Change) map[string]fieldValue {
 	}
 
 	secret, _ := EncodeWithSecrets(c.Value) // a spec holds nothing that cannot be encoded
-	public, _ := Encode(c.Value)
+	public, _ := Encode(Hide(c.Value))
 	exact, visible := map[string]string{}, map[string]string{}
 	flatten("", secret, exact)
 	if bytes.Equal(public, secret) {
@@ -165,13 +163,10 @@ func fieldsOf(c Change) map[string]fieldValue {
 		flatten("", public, visible)
 	}
 
-	// A field that differs between the two encodings is a secret.
+	// A field that the public encoding lacks is a secret.
 	fields := map[string]fieldValue{}
 	for name, value := range exact {
-		shown := HiddenValue
-		if visible[name] == value {
-			shown = withoutCredentials(name, value)
-		}
+		shown := strings.ReplaceAll(cmp.Or(visible[name], HiddenValue), `"`+HiddenValue+`"`, HiddenValue)
 		fields[name] = fieldValue{exact: value, shown: shown}
 	}
 	return fields
@@ -193,27 +188,6 @@ func flatten(path string, value jsontext.Value, leaves map[string]string) {
 	case path != "":
 		leaves[path] = string(value)
 	}
-}
-
-// withoutCredentials hides the free text in which people put passwords and API keys.
-func withoutCredentials(path, value string) string {
-	if strings.Contains(path, ".headers.") {
-		return HiddenValue
-	}
-
-	switch path[strings.LastIndexByte(path, '.')+1:] {
-	case "url", "content", "body", "send", "send_hex", "arguments":
-		return HiddenValue
-	case "command":
-		if program, _, hasArguments := strings.Cut(value, `","`); hasArguments {
-			return program + `",` + HiddenValue + "]"
-		}
-	case "path":
-		if resource, _, hasQuery := strings.Cut(value, "?"); hasQuery {
-			return resource + "?" + HiddenValue + `"`
-		}
-	}
-	return value
 }
 
 // excerpts shortens two values. Long lists start at the first element that differs, which might otherwise be cut off.

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"maps"
@@ -44,10 +45,12 @@ func (v *Hook) Covers(state string) bool {
 
 // Webhook is an HTTP endpoint that receives events by POST.
 type Webhook struct {
-	URL           string `json:"url" doc:"HTTP or HTTPS URL; the API returns it, so do not put a secret in it"`
-	Secret        Secret `json:"secret,omitempty" required:"false" doc:"key that signs the notification (HMAC-SHA256, as specified by standardwebhooks.com): text, or whsec_ and base64; write-only"`
-	SecretVersion int    `json:"secret_version,omitzero" required:"false" minimum:"0" doc:"version number that you choose for secret; returned in responses"`
-	CACertPEM     string `json:"ca_cert_pem,omitempty" required:"false" doc:"PEM certificates of the CAs that are trusted to sign the server's certificate; defaults to the director's system CAs"`
+	URL              string `json:"url,omitempty" required:"false" doc:"HTTP or HTTPS URL; use url_wo if it contains a credential"`
+	SecretURL        Secret `json:"url_wo,omitempty" required:"false" doc:"instead of url; write-only"`
+	SecretURLVersion int    `json:"url_wo_version,omitzero" required:"false" doc:"version number that you choose for url_wo, which requires one; returned in responses"`
+	Secret           Secret `json:"secret,omitempty" required:"false" doc:"key that signs the notification (HMAC-SHA256, as specified by standardwebhooks.com): text, or whsec_ and base64; write-only"`
+	SecretVersion    int    `json:"secret_version,omitzero" required:"false" minimum:"0" doc:"version number that you choose for secret; returned in responses"`
+	CACertPEM        string `json:"ca_cert_pem,omitempty" required:"false" doc:"PEM certificates of the CAs that are trusted to sign the server's certificate; defaults to the director's system CAs"`
 }
 
 // HookStyle specifies which arguments and input a program gets.
@@ -109,6 +112,9 @@ func (v *Hook) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	slices.Sort(v.States)
 	return err
 }
+
+// Endpoint returns the URL, from whichever field has it.
+func (v *Webhook) Endpoint() string { return cmp.Or(v.URL, string(v.SecretURL)) }
 
 // Key returns the signing key, or nil if notifications are unsigned.
 func (v *Webhook) Key() []byte {
@@ -244,16 +250,7 @@ func (v *Hook) validateProgramOptions(errs *FieldErrors, kind Kind) {
 
 func (v *Webhook) validate() FieldErrors {
 	var errs FieldErrors
-	u, err := url.Parse(v.URL)
-	switch {
-	case err != nil || !isHTTPURL(u):
-		errs.add("/url", "%q is not an HTTP or HTTPS URL: write https://hooks.example.com/lvs", withoutPassword(v.URL))
-	case u.User != nil:
-		errs.add("/url", "a password in the URL would be visible to all readers: remove it, and use secret to authenticate deliveries")
-	case u.Fragment != "":
-		errs.add("/url", "the fragment after '#' is not sent: remove it")
-	}
-
+	v.validateURL(&errs)
 	errs.caCertificates("/ca_cert_pem", v.CACertPEM)
 	if v.Secret != "" {
 		switch n := len(v.Key()); {
@@ -266,17 +263,35 @@ func (v *Webhook) validate() FieldErrors {
 	return errs
 }
 
+// validateURL does not quote the URL, which is often a credential.
+func (v *Webhook) validateURL(errs *FieldErrors) {
+	at := "/url"
+	isWriteOnly := v.SecretURL != "" || v.SecretURLVersion != 0
+	if isWriteOnly {
+		at = "/url_wo"
+		if v.URL != "" {
+			errs.add("/url", "a webhook has one URL: remove url, or url_wo and url_wo_version")
+			return
+		}
+		errs.versionedSecret(at, v.SecretURL, v.SecretURLVersion)
+	}
+
+	switch u, err := url.Parse(v.Endpoint()); {
+	case v.Endpoint() == "" && isWriteOnly: // reported above
+	case v.Endpoint() == "":
+		errs.add(at, "a URL is required: set url, or url_wo and url_wo_version")
+	case err != nil || !isHTTPURL(u):
+		errs.add(at, "this is not an HTTP or HTTPS URL: write https://hooks.example.com/lvs")
+	case u.User != nil && !isWriteOnly:
+		errs.add(at, "a password in the URL would be stored in the Terraform state: use url_wo")
+	case u.Fragment != "":
+		errs.add(at, "the fragment after '#' is not sent: remove it")
+	}
+}
+
 func isHTTPURL(u *url.URL) bool {
 	knownScheme := u.Scheme == "http" || u.Scheme == "https"
 	return knownScheme && u.Host != ""
-}
-
-// withoutPassword removes the user and password of a URL from a text.
-func withoutPassword(text string) string {
-	if i := strings.LastIndexByte(text, '@'); i >= 0 {
-		return "…" + text[i:]
-	}
-	return text
 }
 
 // command validates a nonempty command. The path follows the director's conventions, regardless of the local operating system.
@@ -306,6 +321,7 @@ func hookSecrets(hooks map[string]Hook) (all []secretField) {
 	for name, hook := range hooks {
 		if w := hook.Webhook; w != nil {
 			all = append(all, secretField{pointer("/notify", name) + "/webhook/secret", &w.Secret, w.SecretVersion})
+			all = append(all, versioned(pointer("/notify", name)+"/webhook/url_wo", &w.SecretURL, w.SecretURLVersion)...)
 		}
 		if s := hook.Secret; s != nil {
 			all = append(all, secretField{pointer("/notify", name) + "/secret/value_wo", &s.Value, s.ValueVersion})

@@ -17,14 +17,16 @@ import (
 
 // HTTPCheck sends a sequence of HTTP or HTTPS requests. Every response must match its expectations.
 type HTTPCheck struct {
-	Address            netip.Addr          `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
-	Port               *int                `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"destination port; defaults to the server's"`
-	Version            HTTPVersion         `json:"version" enum:"1.1,2" required:"false" default:"1.1" doc:"HTTP version; without TLS, 2 uses prior knowledge (RFC 9113 §3.3)"`
-	TLS                *TLSCheck           `json:"tls,omitzero" required:"false" doc:"use TLS; plaintext if omitted"`
-	BasicAuth          *BasicAuth          `json:"basic_auth,omitzero" required:"false" doc:"HTTP basic authentication (RFC 7617)"`
-	FollowRedirects    bool                `json:"follow_redirects,omitzero" required:"false" doc:"whether to follow redirects on the same server; otherwise the redirect itself is checked"`
-	HTTPRequest                            // the first
-	AdditionalRequests []AdditionalRequest `json:"additional_requests,omitempty" required:"false" doc:"further requests, each on its own connection, at most 16; all must pass in every round"`
+	Address              netip.Addr          `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
+	Port                 *int                `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"destination port; defaults to the server's"`
+	Version              HTTPVersion         `json:"version" enum:"1.1,2" required:"false" default:"1.1" doc:"HTTP version; without TLS, 2 uses prior knowledge (RFC 9113 §3.3)"`
+	TLS                  *TLSCheck           `json:"tls,omitzero" required:"false" doc:"use TLS; plaintext if omitted"`
+	BasicAuth            *BasicAuth          `json:"basic_auth,omitzero" required:"false" doc:"HTTP basic authentication (RFC 7617)"`
+	SecretHeaders        SecretHeaders       `json:"headers_wo,omitempty" required:"false" doc:"additional headers of every request, each at most 8 KiB; write-only"`
+	SecretHeadersVersion int                 `json:"headers_wo_version,omitzero" required:"false" doc:"version number that you choose for headers_wo, which requires one; returned in responses"`
+	FollowRedirects      bool                `json:"follow_redirects,omitzero" required:"false" doc:"whether to follow redirects on the same server; otherwise the redirect itself is checked"`
+	HTTPRequest                              // the first
+	AdditionalRequests   []AdditionalRequest `json:"additional_requests,omitempty" required:"false" doc:"further requests, each on its own connection, at most 16; all must pass in every round"`
 }
 
 // HTTPRequest is one request and its expected response.
@@ -32,7 +34,7 @@ type HTTPRequest struct {
 	Method         string            `json:"method" enum:"GET,HEAD,POST,PUT,OPTIONS" required:"false" default:"GET" doc:"method of the request"`
 	Path           string            `json:"path" required:"false" default:"/" doc:"path and query of the request, at most 8 KiB"`
 	Host           string            `json:"host,omitempty" required:"false" doc:"Host header, with an optional port; defaults to the destination address and port"`
-	Headers        map[string]string `json:"headers,omitempty" required:"false" doc:"additional request headers, each at most 8 KiB; the API returns them, so do not put secrets in them"`
+	Headers        map[string]string `json:"headers,omitempty" required:"false" doc:"additional request headers, each at most 8 KiB; put credentials in headers_wo"`
 	Body           string            `json:"body,omitempty" required:"false" doc:"body of the request, at most 64 KiB, with POST and PUT"`
 	ExpectedStatus []StatusRange     `json:"expected_status" required:"false" doc:"status codes and ranges that pass, such as 204 or 200-299; the default is 200-299"`
 	ExpectedBody   string            `json:"expected_body,omitempty" required:"false" doc:"text that the response body must contain, at most 4 KiB"`
@@ -132,15 +134,34 @@ func (v *HTTPCheck) Validate() FieldErrors {
 		errs = append(errs, more.validate().Under(fmt.Sprintf("/additional_requests/%d", i))...)
 	}
 
+	v.validateSecretHeaders(&errs)
 	if v.BasicAuth != nil {
 		errs = append(errs, v.BasicAuth.Validate().Under("/basic_auth")...)
-		errs.authorizedTwice(v.Requests())
+		errs.authorizedTwice(append(v.Requests(), HTTPRequest{Headers: v.SecretHeaders.Values()}))
 	}
 	if v.TLS != nil {
 		errs = append(errs, v.TLS.Validate().Under("/tls")...)
 	}
 	return errs
 }
+
+func (v *HTTPCheck) validateSecretHeaders(errs *FieldErrors) {
+	const at = "/headers_wo"
+	errs.versionedSecret(at, Secret(v.SecretHeaders), v.SecretHeadersVersion)
+
+	secret := v.SecretHeaders.Values()
+	errs.headers(at, secret)
+	for _, name := range slices.Sorted(maps.Keys(secret)) {
+		isSame := func(other string) bool { return strings.EqualFold(name, other) }
+		hasIt := func(r HTTPRequest) bool { return slices.ContainsFunc(slices.Collect(maps.Keys(r.Headers)), isSame) }
+		if slices.ContainsFunc(v.Requests(), hasIt) {
+			errs.add(pointer(at, name), "headers also sets %q: remove it there", name)
+		}
+	}
+}
+
+// ShownPath returns the path for a message.
+func (v *HTTPRequest) ShownPath() string { return Hide(*v).Path }
 
 // authorizedTwice reports requests that have an Authorization header in addition to basic authentication.
 func (e *FieldErrors) authorizedTwice(requests []HTTPRequest) {
@@ -179,7 +200,8 @@ func (v *HTTPRequest) validate() FieldErrors {
 	errs.atMost("/path", v.Path, maxCheckLine)
 	errs.short("/host", v.Host)
 	if len(v.Path) <= maxCheckLine && !requestable(v.Path) {
-		errs.add("/path", "%q is not a path: begin with '/', without white space or '#', and '%%' only before two hexadecimal digits", v.Path)
+		errs.add("/path", "%q is not a path: begin with '/', without white space or '#', and '%%' only before two hexadecimal digits",
+			v.ShownPath())
 	}
 	if len(v.Host) <= maxCheckText && !isHost(v.Host) {
 		errs.add("/host", "%q is not a host: write a name or address, with a port if needed, such as www.example.com:8080", v.Host)
@@ -294,7 +316,7 @@ func requestable(path string) bool {
 }
 
 func (v *HTTPCheck) describe() kindCheck {
-	var secrets []secretField
+	secrets := versioned("/headers_wo", (*Secret)(&v.SecretHeaders), v.SecretHeadersVersion)
 	if auth := v.BasicAuth; auth != nil {
 		secrets = append(secrets, secretField{"/basic_auth/password_wo", &auth.Password, auth.PasswordVersion})
 	}

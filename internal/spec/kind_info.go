@@ -114,9 +114,15 @@ type Descriptor[Spec, State any] struct {
 	SnapshotKeys func(s *Snapshot) []string
 }
 
+// snapshotEntry is an Object, or a type that embeds one.
+type snapshotEntry[Spec any] interface {
+	Desired() Spec
+	reportedETag() string
+}
+
 // namedKind defines the usual kind, which is a map by name in each of Desired, Status and Snapshot. Entry is its type
 // in a snapshot.
-type namedKind[Spec, State any, Entry interface{ Desired() Spec }] struct {
+type namedKind[Spec, State any, Entry snapshotEntry[Spec]] struct {
 	KindInfo
 	validate func(*Spec) FieldErrors
 	fit      func(d Desired, name string, v Spec) Fit
@@ -133,7 +139,10 @@ func (n namedKind[Spec, State, Entry]) describe() *Descriptor[Spec, State] {
 	info.counted = true
 	info.storage = n.desired
 	info.addToSnapshot = n.addEntries
-	info.etagIn = func(s *Snapshot, name string) string { return etagIfFound(n.inSnapshot(s, name)) }
+	info.etagIn = func(s *Snapshot, name string) string {
+		entry, found := (*n.snapshot(s))[name]
+		return etagIfFound(entry.Desired(), entry.reportedETag(), found)
+	}
 	if n.condition != nil {
 		info.conditions = n.allConditions
 	}

@@ -128,7 +128,10 @@ var RealServerKind = &Descriptor[RealServer, RealServerStatus]{
 		Label: "virtual_server", counted: true,
 		storage:       byServer[RealServer](func(d *Desired) *Servers[RealServer] { return &d.RealServers }),
 		addToSnapshot: (*Snapshot).addServers,
-		etagIn:        func(s *Snapshot, key string) string { return etagIfFound(s.server(key)) },
+		etagIn: func(s *Snapshot, key string) string {
+			server, found := s.serverEntry(key)
+			return etagIfFound(server.Spec, server.ETag, found)
+		},
 	},
 	ValidateKey: func(key string) FieldErrors {
 		if _, err := ParseServerKey(key); err != nil {
@@ -157,7 +160,7 @@ var RealServerGroupKind = &Descriptor[RealServerGroup, RealServerGroupStatus]{
 		addToSnapshot: (*Snapshot).addGroups,
 		etagIn: func(s *Snapshot, name string) string {
 			group, _ := s.group(name)
-			return etagIfFound(group, s.VirtualServers[name].RealServerGroup)
+			return etagIfFound(group, s.VirtualServers[name].HiddenGroupETag, s.VirtualServers[name].RealServerGroup)
 		},
 	},
 	ValidateKey: ValidateName,
@@ -180,7 +183,10 @@ var IPVSSettingsKind = &Descriptor[IPVSSettings, IPVSSettingsState]{
 		Kind: KindIPVSSettings, Noun: "IPVS settings", Route: "/v1/ipvs-settings",
 		storage:       singleton[IPVSSettings]{func(d *Desired) **IPVSSettings { return &d.IPVSSettings }, IPVSSettingsKey},
 		addToSnapshot: (*Snapshot).addSettings,
-		etagIn:        func(s *Snapshot, key string) string { return etagIfFound(s.settings(key)) },
+		etagIn: func(s *Snapshot, key string) string {
+			settings, found := dereference(s.IPVSSettings)
+			return etagIfFound(settings.Spec, settings.ETag, found)
+		},
 	},
 	ValidateKey: func(string) FieldErrors { return nil },
 	Validate:    func(_ string, v *IPVSSettings) FieldErrors { return v.Validate() },

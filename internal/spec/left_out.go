@@ -50,25 +50,22 @@ const (
 	SecretNone    SecretFate = "none"    // there is nothing to keep
 )
 
-// Keep copies the secrets from before, a pointer to the spec that the director has, or nil. A secret without a version is
-// only kept if all is true; otherwise omitting it removes it. Keep returns the outcome for each secret, by pointer. With all
-// it also returns errors for versions whose secret the director does not have.
-func (l LeftOut) Keep(before any, all bool) (fates map[string]SecretFate, missing FieldErrors) {
+// Keep copies the secrets from before, a pointer to the spec that the director has, or nil. It returns the outcome for each
+// secret, by pointer. If strict is true, it also returns errors for versions whose secret the director does not have.
+func (l LeftOut) Keep(before any, strict bool) (fates map[string]SecretFate, missing FieldErrors) {
 	had := secretsByPointer(before)
 	fates = make(map[string]SecretFate, len(l))
 	for _, s := range l {
 		was, exists := had[s.at]
 		*s.value = ""
 
-		sameVersion := was.version == s.version
-		mayKeep := all || s.version != 0
 		switch {
-		case !exists && s.version != 0 && all:
+		case !exists && s.version != 0 && strict:
 			missing.add(s.at, "this director has no stored %[1]s to keep: "+
 				"set %[1]s. If no director should have one, remove its version instead", path.Base(s.at))
 		case !exists || *was.value == "":
 			fates[s.at] = SecretNone
-		case sameVersion && mayKeep:
+		case was.version == s.version:
 			*s.value = *was.value
 			fates[s.at] = SecretKept
 		default:
@@ -122,4 +119,23 @@ func under(prefix string, secrets []secretField) []secretField {
 		secrets[i].at = prefix + secrets[i].at
 	}
 	return secrets
+}
+
+// versioned lists a secret that counts as used only with a version. The version shows responses and the Terraform state that
+// the secret exists, and removing it removes the secret.
+func versioned(at string, value *Secret, version int) []secretField {
+	if version == 0 && *value == "" {
+		return nil
+	}
+	return []secretField{{at, value, version}}
+}
+
+// versionedSecret reports such a secret without its version, and the reverse.
+func (e *FieldErrors) versionedSecret(at string, value Secret, version int) {
+	switch name := path.Base(at); {
+	case value != "" && version == 0:
+		e.add(at+"_version", "%[1]s needs a version other than 0: set %[1]s_version = 1, and raise it with each new value", name)
+	case value == "" && version != 0:
+		e.add(at, "%[1]s is required, because none is stored under this version: set it, or remove %[1]s_version", name)
+	}
 }

@@ -20,9 +20,10 @@ func TestLeftOut_SecretIsKeptWhileItsVersionStays(t *testing.T) {
 		"same version":                       {1, 1, true, "s3cret", SecretKept, false},
 		"same version, of any client":        {1, 1, false, "s3cret", SecretKept, false},
 		"no version":                         {0, 0, true, "s3cret", SecretKept, false},
-		"no version, of any client":          {0, 0, false, "", SecretRemoved, false},
+		"no version, of any client":          {0, 0, false, "s3cret", SecretKept, false},
 		"another version":                    {1, 2, true, "", SecretRemoved, false},
 		"a first version":                    {0, 1, true, "", SecretRemoved, false},
+		"a first version, of any client":     {0, 1, false, "", SecretRemoved, false},
 		"a version that is taken away":       {1, 0, true, "", SecretRemoved, false},
 		"a new director":                     {-1, 1, true, "", "", true},
 		"a new director, of any client":      {-1, 1, false, "", SecretNone, false},
@@ -64,7 +65,8 @@ func TestLeftOut_UnusedSecretIsNotKept(t *testing.T) {
 // Every secret has a version field, and can be preserved when it is omitted.
 func TestLeftOut_KnowsEverySecretField(t *testing.T) {
 	t.Parallel()
-	for _, v := range []any{&VRRPInstance{}, &VirtualServer{}, &RealServer{}, &RealServerGroup{}, &CheckScript{}, &IPVSSettings{}} {
+	for _, v := range []any{&VRRPInstance{}, &VirtualServer{}, &RealServer{}, &RealServerGroup{}, &CheckScript{}, &IPVSSettings{},
+		&BGPPeer{}, &AnycastAddress{}} {
 		var want []string
 		fill(t, reflect.ValueOf(v).Elem(), "", &want)
 		if instance, ok := v.(*VRRPInstance); ok {
@@ -91,7 +93,7 @@ func TestLeftOut_KnowsEverySecretField(t *testing.T) {
 func fill(t *testing.T, v reflect.Value, at string, secrets *[]string) {
 	t.Helper()
 	switch {
-	case v.Type() == reflect.TypeFor[Secret]():
+	case isSecret(v.Type()):
 		v.SetString(at)
 		*secrets = append(*secrets, at)
 	case v.Kind() == reflect.Pointer:
@@ -120,11 +122,15 @@ func fill(t *testing.T, v reflect.Value, at string, secrets *[]string) {
 				below += "/" + name
 			}
 			fill(t, v.FieldByIndex(field.Index), below, secrets)
-			if field.Type == reflect.TypeFor[Secret]() {
+			if isSecret(field.Type) {
 				v.FieldByName(field.Name + "Version").SetInt(7)
 			}
 		}
 	case v.Kind() == reflect.String:
 		v.SetString("a")
 	}
+}
+
+func isSecret(t reflect.Type) bool {
+	return t == reflect.TypeFor[Secret]() || t == reflect.TypeFor[SecretHeaders]()
 }

@@ -134,9 +134,13 @@ func (s *Snapshot) ETagOf(kind Kind, key string) string {
 	return ""
 }
 
-func etagIfFound[Spec any](v Spec, found bool) string {
-	if !found {
+// etagIfFound hashes a spec. If that has placeholders, only the director's ETag is right.
+func etagIfFound[Spec any](v Spec, reported string, found bool) string {
+	switch {
+	case !found:
 		return ""
+	case HiddenFields(v) != nil:
+		return reported
 	}
 	return ETag(v)
 }

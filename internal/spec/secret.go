@@ -24,9 +24,13 @@ func (s Secret) Format(f fmt.State, _ rune) {
 
 // EncodeWithSecrets is Encode, secrets included.
 func EncodeWithSecrets(v any) ([]byte, error) {
-	return json.Marshal(v, json.Deterministic(true), json.WithMarshalers(json.MarshalToFunc(
-		func(e *jsontext.Encoder, s Secret) error { return e.WriteToken(jsontext.String(string(s))) })))
+	return json.Marshal(v, json.Deterministic(true), withSecrets)
 }
+
+var withSecrets = json.WithMarshalers(json.JoinMarshalers(
+	json.MarshalToFunc(func(e *jsontext.Encoder, s Secret) error { return e.WriteToken(jsontext.String(string(s))) }),
+	json.MarshalToFunc(func(e *jsontext.Encoder, h SecretHeaders) error { return json.MarshalEncode(e, h.Values()) }),
+))
 
 // Equal reports whether two specs are equal, including their secrets.
 func Equal(a, b any) bool {

@@ -139,6 +139,30 @@ func (s *Snapshot) addSettings(d Desired, status Status) {
 	}
 }
 
+// WithHashesOfHidden returns a copy with the hashes that a caller needs if Hide is applied to the snapshot.
+func (s *Snapshot) WithHashesOfHidden() *Snapshot {
+	copied := *s
+	copied.VirtualServers = maps.Clone(s.VirtualServers)
+	for name, service := range s.VirtualServers {
+		if SensitiveValues(service.Spec) != nil {
+			service.HiddenEditTag = service.Spec.EditTag()
+		}
+		if service.RealServerGroup && SensitiveValues(service.RealServers) != nil {
+			service.HiddenGroupETag = s.ETagOf(KindRealServerGroup, name)
+		}
+		copied.VirtualServers[name] = service
+	}
+	return &copied
+}
+
+// EditTag returns that of the spec on the director, even if some of its values are hidden.
+func (v VirtualServerSnapshot) EditTag() string {
+	if v.HiddenEditTag != "" {
+		return v.HiddenEditTag
+	}
+	return v.Spec.EditTag()
+}
+
 // Service returns a virtual server. The snapshot may be nil.
 func (s *Snapshot) Service(name string) (service VirtualServerSnapshot, ok bool) {
 	if s != nil {
@@ -153,9 +177,14 @@ func (s *Snapshot) settings(string) (IPVSSettings, bool) {
 }
 
 func (s *Snapshot) server(key string) (RealServer, bool) {
+	server, ok := s.serverEntry(key)
+	return server.Spec, ok
+}
+
+func (s *Snapshot) serverEntry(key string) (Object[RealServer, RealServerState], bool) {
 	service, address, _ := strings.Cut(key, "/")
 	server, ok := s.VirtualServers[service].RealServers[address]
-	return server.Spec, ok
+	return server, ok
 }
 
 func (s *Snapshot) group(name string) (RealServerGroup, bool) {

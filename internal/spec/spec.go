@@ -39,7 +39,7 @@
 //
 // What all of them use:
 //
-//   - JSON: codec.go, explain.go (decoder errors), secret.go, left_out.go (omitted secrets)
+//   - JSON: codec.go, explain.go (decoder errors), secret*.go, left_out.go (omitted secrets), sensitive*.go
 //   - Values and text: duration.go, family.go, lists.go, name.go, one_line.go
 package spec
 

@@ -25,6 +25,8 @@ type Object[Spec, State any] struct {
 // Desired returns the object's spec.
 func (o Object[Spec, State]) Desired() Spec { return o.Spec }
 
+func (o Object[Spec, State]) reportedETag() string { return o.ETag }
+
 // Snapshot has the specs and states of all objects of a director. It has no counters, so that its ETag does not change
 // with the traffic.
 type Snapshot struct {
@@ -54,7 +56,7 @@ type Snapshot struct {
 	RevertedDrift     RevertedDrifts `json:"reverted_drift,omitzero" doc:"changes by other programs that the agent has undone in about the last day; a restart forgets them"`
 	UnmanagedServices []string       `json:"unmanaged_services,omitempty" doc:"as ipvs.unmanaged_services in the status"`
 
-	// Limited is set by the client if its token is limited to some real servers. The snapshot is the same for all callers.
+	// Limited is set by the client if its token is limited to some real servers.
 	Limited bool `json:"-"`
 	AnycastObjects
 }
@@ -68,6 +70,10 @@ type VirtualServerSnapshot struct {
 	EditPlanned     bool `json:"edit_planned,omitzero" doc:"a Terraform plan has announced a compound edit, so other plans must announce theirs too"`
 
 	Discovery *Discovery `json:"discovery,omitzero" doc:"the rule by which the group finds the real servers"`
+
+	// A caller cannot compute these from specs with placeholders. See Snapshot.WithHashesOfHidden.
+	HiddenEditTag   string `json:"edit_tag,omitempty" doc:"if the virtual server has hidden values: its hash for updates in a plan note"`
+	HiddenGroupETag string `json:"group_etag,omitempty" doc:"if its real servers have hidden values: the ETag of their group"`
 }
 
 // Status is the current runtime state of a director.

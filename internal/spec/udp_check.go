@@ -55,7 +55,7 @@ func bytesOf(text, digits string) []byte {
 func (e *FieldErrors) hex(at, digits string) {
 	switch _, err := hex.DecodeString(digits); {
 	case err != nil:
-		e.add(at, "%q is not hexadecimal with two digits per byte: write 0aff", digits)
+		e.add(at, "the text is not hexadecimal with two digits per byte: write 0aff")
 	case len(digits) > 2*maxCheckHex:
 		e.add(at, "it has %d bytes: use at most %d", len(digits)/2, maxCheckHex)
 	}

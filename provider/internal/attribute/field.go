@@ -78,6 +78,27 @@ func (all Fields) WithSecret(name string, secret *spec.Secret, version *int, des
 	return all
 }
 
+// WithVersionedSecret adds a write-only attribute that requires a version, and that version.
+func (all Fields) WithVersionedSecret(name string, secret Field, version *int) Fields {
+	all[name] = secret
+	all[name+"_version"] = OptionalIntField(version, "Version number for `"+name+"`, which requires one other than `0`. Change it "+
+		"whenever you change `"+name+"`, and remove it together with `"+name+"`.").IfUnknown(func() { *version = 1 })
+	return all
+}
+
+// SecretHeadersField is a map of HTTP headers that is read from the configuration and never stored.
+func SecretHeadersField(p *spec.SecretHeaders, description, version string) Field {
+	a := schema.MapAttribute{
+		ElementType:         types.StringType,
+		Optional:            true,
+		Sensitive:           true,
+		WriteOnly:           true,
+		MarkdownDescription: Secret(description, version).GetMarkdownDescription(),
+	}
+	return BindWithConfig(p, a, func(_, config types.Map) spec.SecretHeaders { return spec.NewSecretHeaders(StringMap(config)) },
+		func(spec.SecretHeaders, types.Map) types.Map { return types.MapNull(types.StringType) })
+}
+
 // SecretField is a string that is read from the configuration and never stored.
 func SecretField(p *spec.Secret, a schema.Attribute) Field {
 	return BindWithConfig(p, a, func(_, config types.String) spec.Secret { return StringOr(config, *p) },

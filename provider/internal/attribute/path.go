@@ -82,6 +82,6 @@ func IsOmittedSecret(ctx context.Context, config tfsdk.Config, at path.Path) boo
 	if diags.HasError() || !attribute.IsWriteOnly() {
 		return false
 	}
-	var given types.String
+	var given attr.Value
 	return !config.GetAttribute(ctx, at, &given).HasError() && given.IsNull()
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,17 +22,57 @@ func Describe[Spec any](actual, want Spec, kernel []spec.Drift) string {
 	return strings.Join(parts, "; ")
 }
 
-// Diff lists the fields in which two specs differ, sorted by name.
+// Diff lists the fields in which two specs differ, sorted by name. It quotes no sensitive value. actual has placeholders only
+// if spec.Reveal has failed, so that at least one of them differs.
 func Diff[Spec any](actual, want Spec) []string {
-	return diffValues("", JSONTree(actual), JSONTree(want))
+	guess := spec.FillHidden(actual, want)
+	parts := diffValues("", treeOf(guess), treeOf(want))
+
+	hidden := HiddenFields(actual)
+	switch {
+	case hidden == nil, spec.HiddenFields(guess) != nil: // parts has those that want lacks
+		return parts
+	case len(hidden) == 1:
+		return append(parts, hidden[0]+" differs")
+	}
+	return append(parts, "at least one of "+spec.FirstFew(hidden)+" differs")
 }
 
-func diffValues(at string, actual, want any) []string {
+// HiddenFields returns the names of the fields that have a placeholder.
+func HiddenFields[Spec any](v Spec) (names []string) {
+	for _, at := range spec.HiddenFields(v) {
+		names = append(names, strings.Join(slices.Collect(jsontext.Pointer(at).Tokens()), "."))
+	}
+	return names
+}
+
+// tree is a part of a JSONTree to compare by, and the same part to show.
+type tree struct{ exact, shown any }
+
+func treeOf[Spec any](v Spec) tree {
+	exact := JSONTree(v)
+	if spec.SensitiveValues(v) == nil {
+		return tree{exact, exact}
+	}
+	return tree{exact, JSONTree(spec.Hide(v))}
+}
+
+func (t tree) member(name string) tree {
+	exact, _ := t.exact.(map[string]any)
+	shown, _ := t.shown.(map[string]any)
+	return tree{exact[name], shown[name]}
+}
+
+func diffValues(at string, actualTree, wantTree tree) []string {
+	actual, want := actualTree.shown, wantTree.shown
 	a, aIsObject := actual.(map[string]any)
 	w, wIsObject := want.(map[string]any)
 	if !aIsObject && !wIsObject {
-		if reflect.DeepEqual(actual, want) {
+		switch {
+		case reflect.DeepEqual(actualTree.exact, wantTree.exact):
 			return nil
+		case reflect.DeepEqual(actual, want):
+			return []string{at + " differs"}
 		}
 		actual, want = abbreviate(actual, want), abbreviate(want, actual)
 		return []string{fmt.Sprintf("%s=%s, want %s", at, FormatValue(actual), FormatValue(want))}
@@ -51,7 +93,7 @@ func diffValues(at string, actual, want any) []string {
 	maps.Copy(fields, w)
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		parts = append(parts, diffValues(at+name, a[name], w[name])...)
+		parts = append(parts, diffValues(at+name, actualTree.member(name), wantTree.member(name))...)
 	}
 	return parts
 }

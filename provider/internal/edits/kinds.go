@@ -33,9 +33,9 @@ func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
 	moves := s.planned.Address != was.Address
 	switch {
 	case c.Unknown && c.Owner != "":
-		*s.possibly(c.Owner) = spec.PlannedEdit{Updates: was.EditTag(), Moves: moves}
-	case s.planned.EditTag() != was.EditTag():
-		s.edit.Updates, s.edit.Moves = was.EditTag(), moves
+		*s.possibly(c.Owner) = spec.PlannedEdit{Updates: s.present.EditTag(), Moves: moves}
+	case s.planned.EditTag() != s.present.EditTag():
+		s.edit.Updates, s.edit.Moves = s.present.EditTag(), moves
 		if !c.Unknown {
 			s.result = spec.Fingerprint(s.planned.EditTag())
 		}

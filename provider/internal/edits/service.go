@@ -93,7 +93,7 @@ func (s *service) presentWeight(address netip.AddrPort) int {
 
 func (s *service) changesReach(address netip.AddrPort, server spec.RealServer) bool {
 	present, exists := s.present.RealServers[address.String()]
-	return exists && !present.Spec.SameReach(server)
+	return exists && !spec.Reveal(present.Spec, server, present.ETag).SameReach(server)
 }
 
 // isStaged reports whether an earlier apply has left a staged edit.

@@ -29,7 +29,9 @@ var httpCheck = attribute.NewObject(spec.DefaultHTTPCheck, func(v *spec.HTTPChec
 		"additional_requests": attribute.Bind(&v.AdditionalRequests, additionalRequest.List("Up to 16 more requests to send after "+
 			"the first, in order and each on its own connection. All must pass within `timeout` in every check."),
 			attribute.Unary(additionalRequest.ReadList), additionalRequest.ListValue),
-	}.With(requestFields(&v.HTTPRequest))
+	}.With(requestFields(&v.HTTPRequest)).WithVersionedSecret("headers_wo", attribute.SecretHeadersField(&v.SecretHeaders,
+		"Map of headers with credentials, such as `Authorization`, which every request of the check sends.", "headers_wo_version"),
+		&v.SecretHeadersVersion)
 })
 
 var basicAuth = attribute.NewObject(nil, func(v *spec.BasicAuth) attribute.Fields {
@@ -48,8 +50,8 @@ func requestFields(v *spec.HTTPRequest) attribute.Fields {
 		"path":   attribute.StringField(&v.Path, "Request path and query string, at most 8 KiB."),
 		"host": attribute.OptionalStringField(&v.Host, "`Host` header, with an optional port. Defaults to the destination address "+
 			"and port."),
-		"headers": attribute.StringMapField(&v.Headers, "Additional request headers, at most 8 KiB each. They appear in the plan, "+
-			"the state and API responses, so do not include secrets."),
+		"headers": attribute.StringMapField(&v.Headers, "Additional request headers, at most 8 KiB each. They appear in the plan "+
+			"and the state, so put credentials in `headers_wo`."),
 		"body": attribute.OptionalStringField(&v.Body, "Request body for `POST` and `PUT`, at most 64 KiB."),
 		"expected_status": attribute.Bind(&v.ExpectedStatus, schema.ListAttribute{
 			ElementType:   types.StringType,

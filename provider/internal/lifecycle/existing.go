@@ -62,7 +62,8 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 		if err != nil {
 			return "", err
 		}
-		if parts := drift.Diff(object.Spec, m.ToSpec(d.Name)); len(parts) > 0 {
+		want := m.ToSpec(d.Name)
+		if parts := drift.Diff(spec.Reveal(object.Spec, want, object.ETag), want); len(parts) > 0 {
 			return strings.Join(parts, "; "), nil
 		}
 		return "identical to this configuration", nil

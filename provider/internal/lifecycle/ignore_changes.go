@@ -88,7 +88,8 @@ func (r *clusterResource[Spec, State, M]) isAsPlanned(ctx context.Context, m M, 
 	}
 
 	seen, err := r.kind.read(ctx, d, m.Key())
-	return err == nil && seen.exists && drift.Describe(seen.spec, m.ToSpec(name), seen.kernelDrift) == ""
+	want := m.ToSpec(name)
+	return err == nil && seen.exists && drift.Describe(seen.revealed(want).spec, want, seen.kernelDrift) == ""
 }
 
 // get returns the value, or null if the model has no such attribute.

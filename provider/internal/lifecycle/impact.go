@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
@@ -90,6 +91,9 @@ func (r *clusterResource[Spec, State, M]) changeOf(ctx context.Context, req reso
 		owner := s.OwnershipOf(r.kind.specKind(), key)
 		affected := inPlace || owner.Owner == "" || o.Owns(owner)
 		if v, exists := r.kind.find(s, key); exists && affected {
+			if spec.HiddenFields(v) != nil {
+				v = spec.Reveal(v, prior.ToSpec(name), s.ETagOf(r.kind.specKind(), key))
+			}
 			c.Before[name] = impact.Present[Spec]{Key: key, Spec: v}
 		}
 	}

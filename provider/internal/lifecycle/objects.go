@@ -14,6 +14,8 @@ import (
 type observation[Spec any] struct {
 	spec   Spec
 	exists bool
+	// etag is that of the spec on the director, if spec has placeholders; see hidden.go.
+	etag string
 	// kernelDrift lists the differences between the director's kernel and its desired state.
 	kernelDrift []spec.Drift
 	// key is the object's key on the director, if it differs; see renames.go.
@@ -41,6 +43,9 @@ func (k Kind[Spec, State]) read(ctx context.Context, d *cluster.Director, key st
 	}
 
 	seen := observation[Spec]{spec: v, exists: exists, kernelDrift: drift.InKernel(snapshot, k.specKind(), key)}
+	if spec.HiddenFields(v) != nil {
+		seen.etag = snapshot.ETagOf(k.specKind(), key)
+	}
 	if k.Warnings != nil {
 		seen.warnings = k.Warnings(snapshot, key)
 	}
@@ -95,7 +100,7 @@ func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director
 	}
 
 	leaving := spec.Drift{Kind: k.specKind(), Name: key, Field: "leaving", Actual: "true", Want: "false"}
-	return observation[Spec]{spec: object.Spec, exists: true, kernelDrift: []spec.Drift{leaving}}, nil
+	return observation[Spec]{spec: object.Spec, exists: true, etag: object.ETag, kernelDrift: []spec.Drift{leaving}}, nil
 }
 
 // put writes an object and returns it as the director has stored it. It first renames the object if necessary.

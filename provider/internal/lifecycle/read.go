@@ -72,12 +72,16 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 
 	// Set the attributes from what the directors have.
 	if found.imported {
+		r.rejectHiddenImport(&resp.Diagnostics, found.key, actual)
+		if resp.Diagnostics.HasError() {
+			return
+		}
 		m.PrepareImport(actual, r.cluster.DirectorNames())
 		m.Placement().SetDirectors(slices.Sorted(maps.Keys(actual)))
 	}
 	shown := m.Ignorable().get() // null for an import
 	if len(actual) > 0 {
-		m.FromSpecs(actual)
+		m.FromSpecs(withoutPlaceholders(actual, m))
 		shown = m.Ignorable().refresh(ctx, &resp.Diagnostics, resp.Private, shown, actual)
 		r.followRename(m, found.seen.Values())
 		r.addOutageWarning(ctx, &resp.Diagnostics, m, found.targets, found.seen)
@@ -145,7 +149,11 @@ func (r *clusterResource[Spec, State, M]) queryDirectors(ctx context.Context, m 
 		if found.imported {
 			return r.kind.read(ctx, d, found.key)
 		}
-		return r.readNamed(ctx, d, found.key, o)
+		seen, err := r.readNamed(ctx, d, found.key, o)
+		if seen.etag != "" {
+			seen = seen.revealed(m.ToSpec(d.Name))
+		}
+		return seen, err
 	})
 	return found
 }

@@ -54,15 +54,17 @@ var webhookObject = attribute.NewObject(nil, func(v *spec.Webhook) attribute.Fie
 	former := map[string]schema.Attribute{}
 	attribute.AddFormerSecret(former, "secret")
 	return attribute.Fields{
-		"url": attribute.RequiredStringField(&v.URL, "`http` or `https` URL of the endpoint. It appears in the state and in API "+
-			"responses, so do not include secrets."),
+		"url": attribute.OptionalStringField(&v.URL, "`http` or `https` URL of the endpoint. It appears in the plan and the "+
+			"state, so use `url_wo` if it contains a credential. Exactly one of `url` and `url_wo` is required."),
 		"ca_cert_pem": attribute.OptionalStringField(&v.CACertPEM, "PEM-encoded CA certificates for verifying the server's "+
 			"certificate. Defaults to the director's system trust store."),
 		// The former names conflict with the current ones, so only one of each pair sets its variable.
 		"secret":         attribute.SecretField(&v.Secret, former["secret"]),
 		"secret_version": attribute.Bind(&v.SecretVersion, former["secret_version"], attribute.IntOr, attribute.IntValue),
 	}.WithSecret("secret_wo", &v.Secret, &v.SecretVersion, "Key for signing notifications according to [Standard "+
-		"Webhooks](https://www.standardwebhooks.com): at least 24 bytes of text, or `whsec_` followed by base64.")
+		"Webhooks](https://www.standardwebhooks.com): at least 24 bytes of text, or `whsec_` followed by base64.").
+		WithVersionedSecret("url_wo", attribute.SecretField(&v.SecretURL, attribute.Secret("URL of an endpoint that contains "+
+			"a credential, instead of `url`.", "url_wo_version")), &v.SecretURLVersion)
 })
 
 // webhookValue returns the attribute, with the secret's version only under the name that prior uses.

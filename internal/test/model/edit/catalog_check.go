@@ -61,6 +61,7 @@ func probeEdits(s scope, slow option, inScript bool) {
 	http.right(`version="2"`, slow)
 	http.right(`follow_redirects=true`, with(`path="/moved"; method="GET"`))
 	http.wrong(`follow_redirects=false`, with(`path="/moved"`))
+	http.right(`headers_wo={ X-Key = "new" }; headers_wo_version=2`, with(`headers_wo={ X-Key = "old" }; headers_wo_version=1`))
 	auth := http.in("basic_auth", with(`username="monitor"; password_wo="secret"; password_wo_version=1`))
 	auth.right(`username="monitor"; password_wo="secret"; password_wo_version=2`)
 	auth.wrong(`username="monitr"; password_wo="stale"`, with(`password_wo_version=3`))

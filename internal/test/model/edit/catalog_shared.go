@@ -23,6 +23,7 @@ func hookEdits(s scope, state string) {
 
 	webhook := s.in("notify.chat", with(`webhook=; webhook.url="http://192.0.2.25/"`)).in("webhook")
 	webhook.right(`url="http://192.0.2.25/healthz"`)
+	webhook.right(`url_wo="http://192.0.2.25/healthz"; url_wo_version=2`, with(`url=; url_wo="http://192.0.2.25/"; url_wo_version=1`))
 	webhook.each(Slip, `url="http://192.0.2.25:81/"`)
 	webhook.right(`ca_cert_pem=file("ca.pem")`, with(`url="https://192.0.2.25/"`))
 	webhook.right(`secret_wo=sha1("new"); secret_wo_version=2`, with(`secret_wo=sha1("old"); secret_wo_version=1`))
