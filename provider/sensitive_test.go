@@ -67,17 +67,17 @@ func sensitiveSite(t *testing.T) (directors map[string]*testDirector, writer, re
 	}
 
 	directors = newDirectorsWith(t, fmt.Sprintf("auth { token_file = %q }", tokens), "d1", "d2")
-	w := sensitiveWorkspace(t, directors)
+	w := sensitiveWorkspace(t, directors, sensitiveObjects)
 	writer, reader = withToken(w, "writer"), withToken(w, "reader")
 	writer.must(t, "apply", "-auto-approve")
 	return directors, writer, reader
 }
 
 // sensitiveWorkspace uses real Terraform, which hides the values of sensitive variables in its own output.
-func sensitiveWorkspace(t *testing.T, directors map[string]*testDirector) workspace {
+func sensitiveWorkspace(t *testing.T, directors map[string]*testDirector, config string) workspace {
 	t.Helper()
 	w := terraformWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
-	w.write(t, "resource.tf", sensitiveObjects)
+	w.write(t, "resource.tf", config)
 	return w
 }
 
@@ -154,7 +154,7 @@ func TestReaderPlansACompoundEditOfHiddenValues(t *testing.T) {
 func TestLimitedTokenManagesServersBesideHiddenValues(t *testing.T) {
 	t.Parallel()
 	directors, _, reader := sensitiveSite(t)
-	team := withToken(otherWorkspace(t, directors, `
+	team := withToken(sensitiveWorkspace(t, directors, `
 resource "lvs_real_server" "own" {
   virtual_server = "web"
   address        = "192.0.2.33"
@@ -168,7 +168,7 @@ resource "lvs_real_server" "own" {
 func TestLostStateShowsNoSensitiveValue(t *testing.T) {
 	t.Parallel()
 	directors, _, _ := sensitiveSite(t)
-	lost := sensitiveWorkspace(t, directors)
+	lost := sensitiveWorkspace(t, directors, sensitiveObjects)
 
 	output, _ := withToken(lost, "writer").terraform(t, "apply", "-auto-approve", "-var=key=new-s3cret")
 	wantWithoutCredentials(t, output, "on d1: command differs", "headers.Authorization differs", "webhook.url differs")

@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -342,5 +344,18 @@ func TestProgramErrorOmitsItsArguments(t *testing.T) {
 	v.Command = []string{path, "--password=letmein"}
 	if got := notifyOnce(t, w, v); !strings.Contains(got, "unknown option (hidden)") {
 		t.Errorf("the result is %s", got)
+	}
+}
+
+func TestWebhookErrorOmitsItsHostName(t *testing.T) {
+	t.Parallel()
+	const name = "s3cret.example.com"
+	for _, cause := range []error{
+		&net.DNSError{Name: name, Err: "no such host"},
+		x509.HostnameError{Host: name, Certificate: &x509.Certificate{DNSNames: []string{"example.com"}}},
+	} {
+		if got := requestReason(t.Context(), fmt.Errorf("dial: %w", cause)).Error(); strings.Contains(got, name) {
+			t.Error(got)
+		}
 	}
 }

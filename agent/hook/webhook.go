@@ -12,9 +12,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
@@ -89,7 +91,16 @@ func requestReason(ctx context.Context, err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
-	return errors.New(spec.OneLine(err.Error()))
+
+	// Some services give each webhook a host name that is hard to guess.
+	reason := err.Error()
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok {
+		reason = strings.ReplaceAll(reason, lookup.Name, spec.HiddenValue)
+	}
+	if mismatch, ok := errors.AsType[x509.HostnameError](err); ok {
+		reason = strings.ReplaceAll(reason, mismatch.Host, spec.HiddenValue)
+	}
+	return errors.New(spec.OneLine(reason))
 }
 
 // messageID returns an id that is unique for the notification, and the same for each attempt.

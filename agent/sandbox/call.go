@@ -3,7 +3,6 @@ package sandbox
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -29,7 +28,7 @@ func (g Grant) checkCalls() error {
 		}
 		hasSameArguments := func(other Call) bool { return slices.Equal(other.Arguments, call.Arguments) }
 		if slices.ContainsFunc(g.Calls[:i], hasSameArguments) {
-			return fmt.Errorf("two allow blocks have arguments = %s: remove one", hclList(call.Arguments))
+			return errors.New("two allow blocks have the same arguments: remove one")
 		}
 	}
 	return nil

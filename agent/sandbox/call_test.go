@@ -43,7 +43,7 @@ func TestAmbiguousCallsAllowNothing(t *testing.T) {
 	for want, g := range map[string]Grant{
 		"it has both arguments and allow blocks: move arguments into an allow block":                     {Arguments: []string{}, Calls: []Call{a}},
 		"an allow block has no argument list: write arguments = [] to allow a command without arguments": {Calls: []Call{a, {}}},
-		`two allow blocks have arguments = ["b"]: remove one`:                                            {Calls: []Call{a, b, b}},
+		`two allow blocks have the same arguments: remove one`:                                           {Calls: []Call{a, b, b}},
 	} {
 		g.Program, want = "/bin/true", `agent.hcl:1: program "/bin/true": `+want
 		s := granting(t, g)
