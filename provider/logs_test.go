@@ -44,6 +44,7 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 	tls := fmt.Sprintf("{ client_cert_pem = %q, client_key_pem_wo = SECRET, client_key_pem_wo_version = 1 }", certificate)
 	checks := map[string]string{
 		"http.basic_auth." + basicAuth: `http = { basic_auth = { username = "lvs", password_wo = SECRET } }`,
+		"http.headers_wo":              `http = { headers_wo = { Authorization = SECRET }, headers_wo_version = 1 }`,
 		"http.tls." + clientKey:        "http = { tls = " + tls + " }",
 		"grpc.tls." + clientKey:        "grpc = { tls = " + tls + " }",
 		"smtp.tls." + clientKey:        "smtp = { tls = " + tls + " }",
@@ -68,6 +69,8 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 			given[of+".notify.webhook."+name] = begin + `notify = { a = { webhook = { url = "https://hooks.example.com", ` +
 				name + " = SECRET } } }\n}"
 		}
+		given[of+".notify.webhook.url_wo"] = begin +
+			`notify = { a = { webhook = { url_wo = format("https://hooks.example.com/%s", SECRET), url_wo_version = 1 } } }` + "\n}"
 		given[of+".notify.secret.value_wo"] = begin + `notify = { a = { command = ["/scripts/move"], secret = { value_wo = SECRET } } }` + "\n}"
 	}
 	for at, check := range checks {

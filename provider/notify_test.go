@@ -91,7 +91,7 @@ func TestInvalidHooksAreErrorsAtTheirAttribute(t *testing.T) {
 		"a secret too short": {`notify = { a = { webhook = { url = "https://a", secret_wo = "short" } } }`,
 			`notify["a"].webhook.secret_wo: it has 5 bytes: use at least 24`},
 		"a URL that is none": {`notify = { a = { webhook = { url = "a" } } }`,
-			`notify["a"].webhook.url: "a" is not an HTTP or HTTPS URL`},
+			`notify["a"].webhook.url: this is not an HTTP or HTTPS URL`},
 		"a path that is none": {`notify = { a = { command = ["a"] } }`,
 			`notify["a"].command[0]: "a" is not an absolute path`},
 	} {

@@ -94,7 +94,8 @@ func (c code) send(ctx context.Context, r joinRequest) (reply joinResponse, err 
 
 	if response.StatusCode != http.StatusOK {
 		text, err := io.ReadAll(io.LimitReader(response.Body, maxJoinRequest))
-		return joinResponse{}, errors.Join(fmt.Errorf("the first director rejected the request: %s", strings.TrimSpace(spec.Printable(string(text)))), err)
+		reason := strings.TrimSpace(spec.Printable(string(text)))
+		return joinResponse{}, errors.Join(fmt.Errorf("the first director rejected the request: %s", reason), err)
 	}
 	if err := json.UnmarshalRead(response.Body, &reply); err != nil {
 		return joinResponse{}, fmt.Errorf("read the first director's response: %w: run lvs-agent admit there again", err)

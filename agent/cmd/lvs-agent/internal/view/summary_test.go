@@ -357,7 +357,7 @@ NEXT: make the service listen on the VIP. For details, run on d2: ss -lntup`},
 		[]change{active, healthz, fails("status 404"), checkIs(spec.CheckScriptState{Reason: "status 404", Responds: true}), witnessed}, nil, `
 not known to be served: vi; d1: 1 check script failing. d1 has the VIP, but a tracked check fails.
 CAUSE: vi on d1: check script app fails: status 404; the service responds, so only the check's request may be failing
-NEXT: test from a client, and correct the check or the page that it requests. For details, run on d1: curl -gisS -m 5 --noproxy '*' 'http://127.0.0.1:80/healthz?a&b'`},
+NEXT: test from a client, and correct the check or the page that it requests. For details, run on d1: curl -gisS -m 5 --noproxy '*' 'http://127.0.0.1:80/healthz?(hidden)'`},
 	"the unit's name is wrong": {[]change{active, tracksMissingUnit, witnessed}, []change{tracksMissingUnit}, `
 not known to be served: vi; 1 check script failing. d1 has the VIP, but a tracked check fails.
 CAUSE: vi on d1: check script app fails: unit nginx.service does not exist; the VIP accepts connections, so only the unit's name may be wrong
@@ -369,7 +369,7 @@ NEXT: start or repair the service on d1, or correct its check. For details, run 
 	"the check gets a server error": {[]change{active, healthz, fails("status 502"), witnessed}, []change{healthz, fails("status 502")}, `
 not served: vi; 1 check script failing. d1 has the VIP, but a tracked check fails.
 CAUSE: vi on d1 and d2: check script app fails: status 502
-NEXT: start or repair the service on d1, or correct its check. For details, run on d1: curl -gisS -m 5 --noproxy '*' 'http://127.0.0.1:80/healthz?a&b'`},
+NEXT: start or repair the service on d1, or correct its check. For details, run on d1: curl -gisS -m 5 --noproxy '*' 'http://127.0.0.1:80/healthz?(hidden)'`},
 	"another host refuses for the VIP": {[]change{active, priority(150), refusesWitness, findsDuplicate}, []change{priority(100)}, `
 not served: vi; d1: 1 warning. d1 has the VIP, but the check of the clients' path fails.
 CAUSE: d1: another host also has the VIP
