@@ -18,6 +18,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
@@ -206,4 +208,89 @@ func TestAccessSettingThatNeedsAnUpgradeIsReported(t *testing.T) {
 	if _, err := s.Reload(t.Context(), c); err != nil || !strings.Contains(strings.Join(s.Warnings(), " "), "auth.token_file has changed") {
 		t.Errorf("reload returned %v, warnings are %q", err, s.Warnings())
 	}
+}
+
+func TestListenerWithoutAuthenticationServesOnlyHealth(t *testing.T) {
+	t.Parallel()
+	c, err := config.Parse("agent.hcl", []byte("dataplane = \"memory\"\nlisten = \"127.0.0.1:0\""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := assembled(t, c, store.InMemory(), func(*host.Host) {})
+	begin(t, a)
+
+	for request, rejected := range map[string]bool{
+		"GET /livez": false, "GET /readyz": false, "GET /servedz": false,
+		"GET /v1/backup": true, "GET /v1/status": true, "GET /metrics": true, "GET /page/live": true, "PUT /v1/virtual-servers/web": true,
+	} {
+		method, path, _ := strings.Cut(request, " ")
+		r, err := http.NewRequestWithContext(t.Context(), method, "http://"+a.Address().String()+path, strings.NewReader(service))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Close = true
+		response, err := http.DefaultClient.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, _ := io.ReadAll(io.LimitReader(response.Body, 400))
+		_ = response.Body.Close()
+
+		explained := response.StatusCode == http.StatusForbidden && strings.Contains(string(body), "token_file")
+		if explained != rejected {
+			t.Errorf("%s: %d %s", request, response.StatusCode, body)
+		}
+	}
+}
+
+func TestOnlyTerraformWritesWithoutAListOfClients(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	ca, err := lab.NewCA(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cert, key, errIssue := ca.Issue("d1", netip.MustParseAddr("127.0.0.1"))
+	c := memoryConfig(t)
+	c.TLS = &config.TLS{CertFile: cert, KeyFile: key, ClientCAFile: ca.File()}
+	c.Auth = &config.Auth{TokenFile: filepath.Join(dir, "tokens")}
+	if err := errors.Join(errIssue, os.WriteFile(c.Auth.TokenFile, []byte(tokenEntry("valid")+"\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	a := assembled(t, c, store.InMemory(), func(*host.Host) {})
+	begin(t, a)
+
+	for _, tt := range []struct{ name, token, rejection string }{
+		{name: "terraform"},
+		{name: "monitoring", rejection: `add "monitoring" = "write" to auth.clients`},
+		{name: "deploy", token: "valid"},
+		{name: spec.ReaderName, rejection: "is read-only"},
+	} {
+		cert, key, errIssue := ca.Issue(tt.name)
+		access := client.Config{Name: "d1", Endpoint: "https://" + a.Address().String(), Token: tt.token}
+		var errCA, errCert, errKey error
+		access.CACert, errCA = os.ReadFile(ca.File())
+		access.ClientCert, errCert = os.ReadFile(cert)
+		access.ClientKey, errKey = os.ReadFile(key)
+		director, err := client.New(access)
+		if err := errors.Join(errIssue, errCA, errCert, errKey, err); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(director.Close)
+
+		// A partner reads and prompts with any certificate that partners.cert_file names.
+		if _, err := director.Snapshot(t.Context()); errors.Join(err, director.RequestReview(t.Context())) != nil {
+			t.Errorf("%s cannot read or prompt: %v", tt.name, err)
+		}
+		_, err = director.CheckScripts().Put(t.Context(), "proxy", processCheck(), client.PutOptions{})
+		if (err == nil) != (tt.rejection == "") || !strings.Contains(fmt.Sprint(err), tt.rejection) {
+			t.Errorf("%s: the write returned %v, want %q", tt.name, err, tt.rejection)
+		}
+	}
+}
+
+func processCheck() spec.CheckScript {
+	check := spec.DefaultCheckScript()
+	check.Process = "haproxy"
+	return check
 }

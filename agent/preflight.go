@@ -155,18 +155,8 @@ func isRunning(c config.Config) bool {
 	return conn.Close() == nil
 }
 
-// OpenToAll returns a warning if every user of this host may change the director.
-func OpenToAll(c config.Config) string {
-	_, guardedByFileMode := c.UnixSocket()
-	verifiesClients := c.TLS != nil && c.TLS.ClientCAFile != ""
-	protected := guardedByFileMode || verifiesClients || c.Auth != nil
-	if protected || c.Dataplane == config.DataplaneMemory {
-		return ""
-	}
-
-	return fmt.Sprintf("listen: every user of this host can change the director at %s: add auth { token_file = "+
-		`"/etc/lvs-agent/tokens" }, or listen on unix:///run/lvs-agent/agent.sock`, c.Listen)
-}
+// OmittedAccess returns a warning if clients lack access because the configuration omits a setting, or else "".
+func OmittedAccess(c config.Config) string { return listener.OmittedAccess(c) }
 
 // UncertifiedAddress returns a warning if the server certificate names IP addresses, but not the one in listen.
 func UncertifiedAddress(c config.Config) string {

@@ -78,18 +78,24 @@ func TestEveryForbiddenTLSFileIsNamed(t *testing.T) {
 	}
 }
 
-func TestOpenToAllWarnsOfAnEmptyFile(t *testing.T) {
+func TestOmittedAccessIsReported(t *testing.T) {
 	t.Parallel()
-	for text, open := range map[string]bool{
-		"": true, `listen = "unix:///run/lvs-agent/agent.sock"`: false, `dataplane = "memory"`: false,
-		"auth {\n token_file = \"/t\"\n}": false,
+	const withCA = "tls {\n cert_file = \"/c\"\n key_file = \"/k\"\n client_ca_file = \"/a\"\n}\n"
+	for text, want := range map[string]string{
+		"":                     "use unix:///var/lib/lvs-agent/api.sock as root",
+		`dataplane = "memory"`: `set listen = "unix:///PATH"`,
+		withCA:                 "auth.clients is not set",
+
+		`listen = "unix:///run/lvs-agent/agent.sock"`:      "",
+		`auth { token_file = "/t" }`:                       "",
+		withCA + `auth { clients = { deploy = "write" } }`: "",
 	} {
 		c, err := config.Parse("agent.hcl", []byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if warning := OpenToAll(c); (warning != "") != open {
-			t.Errorf("%q: %q", text, warning)
+		if got := OmittedAccess(c); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
 }

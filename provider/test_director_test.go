@@ -64,7 +64,9 @@ func newDirectorsWith(t *testing.T, settings string, names ...string) map[string
 	directors, all := map[string]*testDirector{}, &requestLog{}
 	for _, name := range names {
 		d := &testDirector{t: t, name: name, log: all}
-		d.openAgent(newAgent(t, name, "", "listen = \"127.0.0.1:0\"\n"+settings).config)
+		c := newAgent(t, name, "", "listen = \"127.0.0.1:0\"\n"+settings).config
+		c.Dev = true // most tests send no token
+		d.openAgent(c)
 		d.server = httptest.NewServer(d)
 		t.Cleanup(func() { d.server.CloseClientConnections(); d.server.Close() })
 		d.url, directors[name] = d.server.URL, d

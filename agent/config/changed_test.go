@@ -41,8 +41,8 @@ func TestChangedNamesEverySetting(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("named (-want +got):\n%s", diff)
 	}
-	// Add a new field to the configuration above and to Changed.
-	if n := reflect.TypeFor[Config]().NumField(); n != 20 {
+	// Add a new field to the configuration above and to Changed. Dev is no setting.
+	if n := reflect.TypeFor[Config]().NumField() - 1; n != 20 {
 		t.Errorf("a configuration has %d fields, of which 20 are compared", n)
 	}
 	for _, name := range got {

@@ -92,6 +92,8 @@ type Config struct {
 	AddressLifetime time.Duration
 	// NoWitness is witness = false: the director neither probes the VIPs of others nor asks them to probe its own.
 	NoWitness bool
+	// Dev is set by lvs-agent run --dev, and by no file. It lets clients use a loopback listener without authentication.
+	Dev bool
 
 	TLS     *TLS
 	Auth    *Auth
@@ -134,8 +136,8 @@ type TLS struct {
 // Auth configures client authentication.
 type Auth struct {
 	TokenFile string `hcl:"token_file,optional"`
-	// Clients maps the common names of allowed client certificates to their scope, read or write. If it is unset, every
-	// certificate signed by the client CA has write access.
+	// Clients maps the common names of allowed client certificates to their scope, read or write. If it is unset, the
+	// certificate named terraform has write access, and the others from the client CA can read.
 	Clients map[string]string `hcl:"clients,optional"`
 }
 
@@ -264,7 +266,7 @@ func Dev(listen string) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	c.Listen = listen
+	c.Listen, c.Dev = listen, true
 	return c, c.Validate()
 }
 
@@ -393,6 +395,15 @@ func (c Config) PartnerFiles() (cert, ca string) {
 
 // UnixSocket returns the path of the socket when the API listens on one.
 func (c Config) UnixSocket() (string, bool) { return strings.CutPrefix(c.Listen, "unix://") }
+
+// ServesOnlyHealth reports whether the listener withholds the API, because it could not tell one local user from another.
+func (c Config) ServesOnlyHealth() bool {
+	_, guardedByFileMode := c.UnixSocket()
+	return !c.authenticates() && !guardedByFileMode && !c.Dev
+}
+
+// authenticates reports whether the clients of a TCP listener need a token or a certificate.
+func (c Config) authenticates() bool { return c.Auth != nil || c.hasClientCA() }
 
 func hostPort(s string) (host string, err error) {
 	host, port, err := net.SplitHostPort(s)

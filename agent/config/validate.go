@@ -180,7 +180,7 @@ func (c Config) validateListen() error {
 	if c.TLS == nil {
 		missing = append(missing, "tls {\n    cert_file = \"/etc/lvs-agent/server.pem\"\n    key_file  = \"/etc/lvs-agent/server-key.pem\"\n  }")
 	}
-	if c.Auth == nil && !c.hasClientCA() {
+	if !c.authenticates() {
 		missing = append(missing, `auth { token_file = "/etc/lvs-agent/tokens" }`)
 	}
 	if len(missing) == 0 {
@@ -192,7 +192,7 @@ func (c Config) validateListen() error {
 		protection = "TLS"
 	}
 	return fmt.Errorf("listen: %s is reachable from the network, and without %s any client could take control of the director: "+
-		"add\n  %s\nor listen on 127.0.0.1 or unix:///run/lvs-agent/agent.sock",
+		"add\n  %s\nor listen on unix:///run/lvs-agent/agent.sock",
 		c.Listen, protection, strings.Join(missing, "\n  "))
 }
 

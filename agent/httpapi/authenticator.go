@@ -18,8 +18,7 @@ import (
 // network listener. A listener with neither serves all clients.
 type authenticator struct {
 	tokens *Tokens
-	// clients returns the scopes of client certificates by name. nil gives every verified certificate the scope
-	// write.
+	// clients returns the scopes of client certificates by name. For nil, see scopeOf.
 	clients    func() map[string]Scope
 	rejections *rejectionCounter
 	log        *slog.Logger
@@ -115,11 +114,15 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 				"reconnect with a current certificate from the agent's client CA", who.name, err), nil)
 		}
 
-		// A certificate without a scope grants nothing, but its client may still have a token.
+		// A certificate without a scope grants nothing, but its client may still have a token. Neither does the
+		// default scope hide a token that grants more.
 		who.scope = a.scopeOf(who.name)
-		if who.scope != "" {
+		readsByDefault := who.scope == ScopeRead && a.clients() == nil
+		hasToken := a.tokens != nil && r.Header.Get("Authorization") != ""
+		prefersToken := readsByDefault && hasToken
+		if who.scope != "" && !prefersToken {
+			who.certified = true
 			who.account = certificateAccount(who.name, who.source)
-			who.isPartner = who.name == spec.ReaderName
 			return who, nil
 		}
 	}
@@ -179,17 +182,17 @@ func certificateAccount(name, source string) quota.Account {
 }
 
 // scopeOf returns the scope of the named client certificate, or "". Other directors have the read scope unless agent.hcl
-// overrides it.
+// overrides it. Without a list, only Terraform's certificate writes, so that omitting the list gives no other client the backup.
 func (a *authenticator) scopeOf(name string) Scope {
 	clients := a.clients()
 	scope, listed := clients[name]
 	switch {
 	case listed:
 		return scope
-	case name == spec.ReaderName:
-		return ScopeRead
-	case clients == nil:
+	case clients == nil && name == spec.TerraformName:
 		return ScopeWrite
+	case clients == nil, name == spec.ReaderName:
+		return ScopeRead
 	}
 	return ""
 }

@@ -114,7 +114,9 @@ func TestClientCertificatesHaveTheScopesOfTheirNames(t *testing.T) {
 			token: "secret", want: 201},
 		"unknown name where tokens count": {name: "mallory", method: "GET", clients: clients, tokens: tokens,
 			want: 401},
-		"any name where none is said":     {name: "mallory", method: "PUT", want: 201},
+		"terraform writes without a list": {name: "terraform", method: "PUT", want: 201},
+		"another reads without a list":    {name: "mallory", method: "GET", want: 404},
+		"another writes without a list":   {name: "mallory", method: "PUT", want: 403},
 		"no name at all":                  {name: "", method: "GET", clients: clients, want: 403},
 		"reader asks for the whole state": {name: "monitoring", method: "GET /v1/backup", clients: clients, want: 403},
 		"page in the writer's browser":    {name: "terraform", method: "POST", clients: clients, want: 403},
@@ -123,8 +125,13 @@ func TestClientCertificatesHaveTheScopesOfTheirNames(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := newFixture(t)
+			// The fixture has its own authenticator, which must not judge the certificate again.
+			routes := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				r.TLS = nil
+				f.handler.ServeHTTP(w, r)
+			})
 			handler := newAuthenticator(Config{Tokens: tt.tokens, Clients: tt.clients,
-				Log: slog.New(slog.DiscardHandler)}, f.handler)
+				Log: slog.New(slog.DiscardHandler)}, routes)
 			method, path := tt.method, servicePath
 			if strings.HasPrefix(method, "GET /") {
 				method, path, _ = strings.Cut(method, " ")

@@ -19,8 +19,8 @@ type caller struct {
 	source string
 	scope  Scope
 	limit  *grant.Limit // nil unless the token is limited to some real servers
-	// isPartner is set for the certificate with which directors query each other.
-	isPartner bool
+	// certified is set if name and scope are those of a client certificate.
+	certified bool
 	// account counts what the caller uses of shared resources. Names cannot, because they are not unique.
 	account quota.Account
 }
@@ -78,3 +78,6 @@ func sourceOf(r *http.Request) string {
 	}
 	return host
 }
+
+// isPartner reports whether the caller has the certificate with which directors query each other.
+func (c caller) isPartner() bool { return c.certified && c.name == spec.ReaderName }

@@ -128,7 +128,7 @@ type Config struct {
 	Tokens *Tokens
 	// MaxObjects returns how many objects the director may keep; 0 and a nil function mean no limit.
 	MaxObjects func() int
-	// Clients maps the names of client certificates to their scopes. nil lets all of them write.
+	// Clients maps the names of client certificates to their scopes. nil lets the one named terraform write, and the others read.
 	Clients map[string]Scope
 	// Collectors are served on /metrics in addition to the status metrics.
 	Collectors []prometheus.Collector
@@ -186,6 +186,17 @@ func Authenticate(routes http.Handler, tokens *Tokens, clients map[string]Scope,
 // AuthenticateReloadable is Authenticate with client scopes that may change while the handler serves.
 func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
 	return authenticating(limitRequests(routes), tokens, clients, log)
+}
+
+// OnlyHealth serves the health probes of routes, and rejects all other requests with the reason.
+func OnlyHealth(routes http.Handler, reason string) http.Handler {
+	return withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !isHealthProbe(r) {
+			writeProblem(w, http.StatusForbidden, reason)
+			return
+		}
+		routes.ServeHTTP(w, r)
+	}))
 }
 
 // Routes returns the API without authentication.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // dryRunRoutes matches the routes that implement dry_run. Other writes reject it.
@@ -41,6 +43,9 @@ func requireWriteScope(ctx context.Context, dryRun bool) error {
 }
 
 func readOnlyProblem(who caller) *problem {
-	return newProblem(http.StatusForbidden,
-		fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name), nil)
+	detail := fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name)
+	if who.certified && who.name != spec.ReaderName {
+		detail += fmt.Sprintf(`, or add %q = "write" to auth.clients in agent.hcl and reload the agent`, who.name)
+	}
+	return newProblem(http.StatusForbidden, detail, nil)
 }

@@ -39,7 +39,7 @@ const (
 )
 
 // clientName is the name in the certificate and token that the first director gets for Terraform.
-const clientName = "terraform"
+const clientName = spec.TerraformName
 
 // Director describes a new director.
 type Director struct {

@@ -2,7 +2,8 @@
 # `lvs-agent upgrade` applies it without downtime. Values are defaults unless marked as examples. All settings:
 # https://github.com/lvs-director/terraform-provider-lvs/blob/main/docs/guides/agent-file.md
 
-# API address. A non-loopback address, such as "192.0.2.11:8443", requires the tls and auth blocks.
+# API address. A non-loopback address, such as "192.0.2.11:8443", requires the tls and auth blocks. Without
+# authentication, a loopback address serves only the health probes.
 #listen = "127.0.0.1:8443"
 
 # Director name in responses, logs and metrics (example). Defaults to the hostname.

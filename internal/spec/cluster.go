@@ -12,6 +12,10 @@ import (
 // ReaderName is the common name of the certificate with which a director queries its partners. It has read-only access.
 const ReaderName = "lvs-agent-reader"
 
+// TerraformName is the name of the certificate and the token that lvs-agent init creates for Terraform. Without auth.clients,
+// no other certificate has write access.
+const TerraformName = "terraform"
+
 // AllIsWell is the verdict on a director or cluster without an alarm.
 const AllIsWell = "all is well"
 

@@ -77,7 +77,7 @@ func runDaemon(ctx context.Context, loadConfig func() (config.Config, error)) er
 	}
 
 	warnIfUnpatched(log, runtime.Version())
-	if warning := agent.OpenToAll(c); warning != "" {
+	if warning := agent.OmittedAccess(c); warning != "" {
 		log.Warn(warning)
 	}
 	if err := limitMemory(log); err != nil {

@@ -29,7 +29,7 @@ func validateCommand() *cobra.Command {
 				return err
 			}
 
-			for _, warning := range []string{agent.OpenToAll(c), agent.UncertifiedAddress(c)} {
+			for _, warning := range []string{agent.OmittedAccess(c), agent.UncertifiedAddress(c)} {
 				if warning != "" {
 					fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 				}

@@ -2,6 +2,7 @@ package listener
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -22,6 +23,31 @@ func clients(c config.Config) map[string]httpapi.Scope {
 	return scopes
 }
 
+// OmittedAccess returns a warning if clients lack access because the configuration omits a setting, or else "".
+func OmittedAccess(c config.Config) string {
+	_, unix := c.UnixSocket()
+	verifiesClients := !unix && TLSFiles(c).ClientCA != ""
+
+	switch {
+	case c.ServesOnlyHealth():
+		return "listen: " + onlyHealthReason(c)
+	case verifiesClients && clients(c) == nil:
+		return fmt.Sprintf(`auth.clients is not set, so the certificate named %s can write, and all others from the client CA can read: `+
+			`list the clients, as in auth { clients = { %[1]s = "write" } }`, spec.TerraformName)
+	}
+	return ""
+}
+
+// onlyHealthReason explains how to get the API from a listener without authentication.
+func onlyHealthReason(c config.Config) string {
+	socket := "use " + LocalEndpoint(c) + " as root"
+	if c.Dataplane == config.DataplaneMemory { // it has no local socket
+		socket = `set listen = "unix:///PATH"`
+	}
+	return fmt.Sprintf("%s serves only /livez, /readyz and /servedz, because agent.hcl has no authentication: %s, or add "+
+		`auth { token_file = "/etc/lvs-agent/tokens" }, and run lvs-agent token create and lvs-agent upgrade`, c.Listen, socket)
+}
+
 // clientScopes returns the scopes of client certificates as of the last reload.
 func (s *Set) clientScopes() map[string]httpapi.Scope {
 	c := *s.reloaded.Load()
@@ -32,7 +58,7 @@ func (s *Set) clientScopes() map[string]httpapi.Scope {
 }
 
 // clientsRemoved returns an error if a reloaded configuration has lost auth.clients. Without that setting every
-// certificate may write, which a reload of a truncated file must not bring about.
+// certificate may read, even a revoked one, which a reload of a truncated file must not bring about.
 func (s *Set) clientsRemoved(c config.Config) error {
 	if clients(c) != nil {
 		return nil
@@ -48,7 +74,7 @@ func (s *Set) clientsRemoved(c config.Config) error {
 var clientsRemovedWarning = spec.Warning{
 	Code: spec.WarningClientsRemoved, Object: spec.Subject{Name: "auth.clients"},
 	Message: "auth.clients was removed, so the certificates that it listed are rejected",
-	Fix:     spec.FixByRunning("restore it and reload; or, to give every certificate from the client CA write access, run", "lvs-agent upgrade"),
+	Fix:     spec.FixByRunning("restore it and reload; or, to let terraform write and every other certificate from the client CA read, run", "lvs-agent upgrade"),
 }
 
 // AccessWarnings returns where access control differs from what the files on disk specify.

@@ -74,6 +74,11 @@ func New(c config.Config, from *handover.Predecessor, routes, metrics func() htt
 			api.tokenHistory = filepath.Join(c.StateDir, tokenfile.HistoryName)
 		}
 	}
+	if c.ServesOnlyHealth() {
+		api.handler = func(*httpapi.Tokens) http.Handler {
+			return httpapi.OnlyHealth(authenticated(nil), onlyHealthReason(c))
+		}
+	}
 	add(api)
 
 	if c.MetricsListen != "" {

@@ -73,9 +73,10 @@ func (a Agent) WriteFiles(name string, address netip.Addr) (config, endpoint str
 	if err != nil {
 		return "", "", err
 	}
-	listen, clients := netip.AddrPortFrom(address, directorPort), ""
+	listen, clientCA, clients := netip.AddrPortFrom(address, directorPort), "", ""
 	if a.Readers {
-		clients, err = fmt.Sprintf("  client_ca_file = %q\n", a.CA.File()), a.issueReader(filepath.Dir(cert))
+		clientCA, err = fmt.Sprintf("  client_ca_file = %q\n", a.CA.File()), a.issueReader(filepath.Dir(cert))
+		clients = "  clients = { terraform = \"write\" }\n"
 	}
 	if err != nil {
 		return "", "", err
@@ -83,8 +84,8 @@ func (a Agent) WriteFiles(name string, address netip.Addr) (config, endpoint str
 	files := map[string]string{
 		"tokens": fmt.Sprintf("lab write sha256:%x\n", sha256.Sum256([]byte(a.Token))),
 		"agent.hcl": fmt.Sprintf("listen = %q\nname = %q\nstate_dir = %q\ntls {\n  cert_file = %q\n  key_file = "+
-			"%q\n%s}\nauth { token_file = %q }\n%s\n",
-			listen, name, filepath.Join(dir, "state"), cert, key, clients, filepath.Join(dir, "tokens"), a.Options),
+			"%q\n%s}\nauth {\n  token_file = %q\n%s}\n%s\n",
+			listen, name, filepath.Join(dir, "state"), cert, key, clientCA, filepath.Join(dir, "tokens"), clients, a.Options),
 	}
 	for file, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
