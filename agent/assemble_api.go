@@ -40,6 +40,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 
 		// The cluster and its failovers.
 		Partners:       partnerAPI{s.Partners, a.directors, s.Witness, s.Arbiter, s.Relay},
+		Revocations:    revocations{a},
 		Serving:        a.directors,
 		Witness:        a.newProber().Probe,
 		Review:         s.Review,
@@ -97,4 +98,15 @@ func (p partnerAPI) Tell(configured spec.Partners) error {
 	return p.Directory.Tell(configured)
 }
 
-func (p partnerAPI) Cluster(ctx context.Context) spec.Cluster { return p.reader.Ask(ctx) }
+func (p partnerAPI) Cluster(ctx context.Context) spec.Cluster { return p.reader.Report(ctx) }
+
+// revocations implements httpapi.Revocations.
+type revocations struct{ *Agent }
+
+func (r revocations) Unfinished(ctx context.Context) spec.Warnings {
+	return r.sys.Partners.UnfinishedRevocations(ctx, r.sys.Listeners.Tokens().Revoked())
+}
+
+func (r revocations) Accepted(hashes []string) []string {
+	return r.sys.Listeners.Tokens().Accepted(hashes)
+}

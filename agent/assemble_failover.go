@@ -67,7 +67,7 @@ func (a *Agent) assemblePartners() {
 	}
 	a.directors = peers.NewReader(peers.Config{
 		Name:     s.Config.Name,
-		Self:     peers.Self{Snapshots: a.snapshots, Log: s.Events, Degraded: s.Store.Degraded()},
+		Self:     peers.Self{Snapshots: a.snapshots, Log: s.Events, Degraded: s.Store.Degraded(), Revocations: revocations{a}.Unfinished},
 		Partners: s.Partners.Known,
 		Open:     s.Partners.Open,
 	})

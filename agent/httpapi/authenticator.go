@@ -155,8 +155,7 @@ func (a *authenticator) authenticateToken(r *http.Request, sender caller) (calle
 	}
 
 	who := caller{name: entry.name, source: sender.source}
-	hasExpired := !entry.expires.IsZero() && !time.Now().Before(entry.expires)
-	if hasExpired {
+	if entry.hasExpired() {
 		return who, newProblem(http.StatusUnauthorized,
 			fmt.Sprintf("token %q expired on %s", entry.name, entry.expires.Format(time.RFC3339)), nil)
 	}

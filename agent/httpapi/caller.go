@@ -10,6 +10,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // caller is the authenticated sender of a request.

@@ -8,7 +8,10 @@ import (
 
 // pathsWhileDegraded returns the paths that work without the desired state.
 func pathsWhileDegraded() []string {
-	return []string{"/livez", "/readyz", "/metrics", "/v1/status", "/v1/cluster", "/v1/serving", servedPath, "/v1/ipvs-table", "/v1/events"}
+	return []string{
+		"/livez", "/readyz", "/metrics", "/v1/status", "/v1/cluster", "/v1/serving", servedPath, "/v1/ipvs-table", "/v1/events",
+		revocationsPath, acceptedTokensPath,
+	}
 }
 
 // rejectWhileDegraded is the middleware that responds with 503 while the desired state is not known. A 404 would make

@@ -116,6 +116,8 @@ type Config struct {
 	Table func(context.Context) (spec.IPVSTable, error)
 	// Partners are the other directors of the cluster. It may be nil.
 	Partners Partners
+	// Revocations compares revoked tokens with the partners. It may be nil.
+	Revocations Revocations
 	// Serving judges the cluster's services. It may be nil.
 	Serving Serving
 	// Connections reads the kernel's connection table. If it is nil, the table is empty.
@@ -271,6 +273,9 @@ func register(h huma.API, a *api, c Config) {
 	}
 	if c.Partners != nil {
 		registerCluster(h, a, c.Partners)
+	}
+	if c.Revocations != nil {
+		registerRevocations(h, c.Revocations)
 	}
 	if c.Serving != nil {
 		registerServing(h, c.Serving)

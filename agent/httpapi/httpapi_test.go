@@ -558,7 +558,7 @@ func FuzzParseTokens(f *testing.F) {
 	f.Add([]byte("a read sha256:00\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		tokens, err := ParseTokens(data)
-		if (err == nil) != (tokens != nil && len(tokens.file.get()) > 0) {
+		if (err == nil) != (tokens != nil && len(tokens.file.get().entries) > 0) {
 			t.Errorf("tokens %v with error %v", tokens, err)
 		}
 	})

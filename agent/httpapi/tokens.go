@@ -36,7 +36,14 @@ const (
 //
 // Only the current file counts: an invalid line grants nothing, and neither does a file that cannot be read. A last line
 // without a newline is accepted unless it shows signs of truncation; see tokenHistory.
-type Tokens struct{ file *fileCache[[]token] }
+type Tokens struct{ file *fileCache[tokenFile] }
+
+// tokenFile is the content of a token file. No token is both an entry and revoked.
+type tokenFile struct {
+	entries []token
+	// revoked has hashes, as sha256:HEX.
+	revoked []string
+}
 
 type token struct {
 	name  string
@@ -70,22 +77,23 @@ func LoadTokens(path string, log *slog.Logger) (*Tokens, error) {
 // restarts what is needed to recognize a truncated file.
 func OpenTokens(path, historyFile string, log *slog.Logger) *Tokens {
 	history := loadTokenHistory(historyFile, log)
-	load := func() ([]token, error) {
+	load := func() (tokenFile, error) {
 		data, err := readTokenFile(path)
 		if err != nil {
-			return nil, fmt.Errorf("all tokens are rejected: %w", err)
+			return tokenFile{}, fmt.Errorf("all tokens are rejected: %w", err)
 		}
 
 		entries, err := parseTokens(data, history)
 		history.save(historyFile, log)
+		content := tokenFile{entries: entries, revoked: parseRevocations(data, entries)}
 
 		switch {
 		case err == nil:
-			return entries, nil
+			return content, nil
 		case len(entries) == 0:
-			return nil, fmt.Errorf("all tokens are rejected: %s:%w", path, err)
+			return content, fmt.Errorf("all tokens are rejected: %s:%w", path, err)
 		}
-		return entries, fmt.Errorf("only the valid lines of the token file apply: %s:%w", path, err)
+		return content, fmt.Errorf("only the valid lines of the token file apply: %s:%w", path, err)
 	}
 
 	// The cache is usable after an error, which Err reports.
@@ -101,7 +109,7 @@ func (t *Tokens) Reload() error { return t.file.reload() }
 func (t *Tokens) Err() error { return t.file.fault() }
 
 // Empty reports whether the current file has no valid entry.
-func (t *Tokens) Empty() bool { return len(t.file.get()) == 0 }
+func (t *Tokens) Empty() bool { return len(t.file.get().entries) == 0 }
 
 func readTokenFile(path string) ([]byte, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO must not block
@@ -137,7 +145,10 @@ func readTokenFile(path string) ([]byte, error) {
 // ParseTokens parses the text of a token file. Errors begin with the number of the line, and never repeat it, because
 // it may have a secret.
 func ParseTokens(data []byte) (*Tokens, error) {
-	file, err := newFileCache(func() ([]token, error) { return parseTokens(data, newTokenHistory()) }, nil)
+	file, err := newFileCache(func() (tokenFile, error) {
+		entries, err := parseTokens(data, newTokenHistory())
+		return tokenFile{entries: entries, revoked: parseRevocations(data, entries)}, err
+	}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -149,10 +160,14 @@ func ParseTokens(data []byte) (*Tokens, error) {
 func ListTokens(data []byte, historyFile string) (all []spec.TokenInfo, err error) {
 	entries, err := parseTokens(data, loadTokenHistory(historyFile, slog.New(slog.DiscardHandler)))
 	for _, t := range entries {
-		all = append(all, spec.TokenInfo{Name: t.name, Scope: t.scopeText(), Hash: fmt.Sprintf("sha256:%x", t.hash), Expires: t.expires})
+		all = append(all, spec.TokenInfo{Name: t.name, Scope: t.scopeText(), Hash: t.hashText(), Expires: t.expires})
 	}
 	return all, err
 }
+
+func (t token) hashText() string { return fmt.Sprintf("sha256:%x", t.hash) }
+
+func (t token) hasExpired() bool { return !t.expires.IsZero() && !time.Now().Before(t.expires) }
 
 func (t token) scopeText() string {
 	if t.limit != nil {
@@ -166,7 +181,7 @@ func (t *Tokens) find(secret string) (token, bool) {
 	hash := sha256.Sum256([]byte(secret))
 	var found token
 	ok := false
-	for _, entry := range t.file.get() {
+	for _, entry := range t.file.get().entries {
 		if subtle.ConstantTimeCompare(hash[:], entry.hash[:]) == 1 {
 			found, ok = entry, true
 		}

@@ -84,6 +84,7 @@ type Status struct {
 	Degraded  string `json:"degraded,omitempty" doc:"why the agent cannot read its desired state: it leaves the kernel unchanged, stays out of elections and rejects changes"`
 	WarningFields
 	Certificates   []Certificate                  `json:"certificates,omitempty" doc:"those that the API's listener needs"`
+	RevokedTokens  int                            `json:"revoked_tokens,omitzero" doc:"how many revocations the token file records; /v1/revocations checks them"`
 	IPVS           IPVSStatus                     `json:"ipvs"`
 	Facts          Facts                          `json:"facts" doc:"facts about the host; empty with the memory data plane"`
 	Addresses      []netip.Addr                   `json:"addresses,omitempty" doc:"this host's own addresses, excluding virtual and loopback addresses"`

@@ -12,3 +12,6 @@ type TokenInfo struct {
 	Hash    string    `json:"hash"`
 	Expires time.Time `json:"expires,omitzero"`
 }
+
+// MaxRevokedTokens is how many revocations a token file records. A new one replaces the oldest.
+const MaxRevokedTokens = 100

@@ -70,15 +70,16 @@ var warningKinds = map[WarningCode]warningKind{
 	WarningAddressMissing:     {Notice, Inspect("", "ip address")},
 	WarningServersUnreachable: inLog(Notice, ""),
 
-	WarningAdvertsBlocked:   inDoctor(Risk, allowVRRP),
-	WarningFirewallDrops:    inDoctor(Risk, "allow that traffic in the director's firewall"),
-	WarningHookFails:        inLog(Risk, "repair the hook's program or endpoint"),
-	WarningBFDDown:          inLog(Risk, "enable BFD for the director on the router, and allow its UDP port in both directions"),
-	WarningNeighborLost:     {Risk, Inspect("", "ip neighbor")},
-	WarningDuplicateAddress: {Risk, Inspect("", "ip neighbor")},
-	WarningNoRoute:          {Risk, Inspect("", "ip route show table all")},
-	WarningClientsRemoved:   inDoctor(Risk, "restore the setting, and reload the agent"),
-	WarningSettingPending:   {Risk, Offer("to apply it", "lvs-agent upgrade")},
+	WarningAdvertsBlocked:       inDoctor(Risk, allowVRRP),
+	WarningFirewallDrops:        inDoctor(Risk, "allow that traffic in the director's firewall"),
+	WarningHookFails:            inLog(Risk, "repair the hook's program or endpoint"),
+	WarningBFDDown:              inLog(Risk, "enable BFD for the director on the router, and allow its UDP port in both directions"),
+	WarningNeighborLost:         {Risk, Inspect("", "ip neighbor")},
+	WarningDuplicateAddress:     {Risk, Inspect("", "ip neighbor")},
+	WarningNoRoute:              {Risk, Inspect("", "ip route show table all")},
+	WarningClientsRemoved:       inDoctor(Risk, "restore the setting, and reload the agent"),
+	WarningRevokedTokenAccepted: {Risk, Inspect("", "lvs-agent token list")},
+	WarningSettingPending:       {Risk, Offer("to apply it", "lvs-agent upgrade")},
 }
 
 // plainWarnings has the remaining codes, by their kind.

@@ -30,7 +30,7 @@ func ReadCluster(ctx context.Context, directors []*client.Client) (*spec.Cluster
 		})
 		cluster.Serving = rules.Report(cluster.Directors)
 	}
-	return cluster, nil
+	return new(withRevocations(ctx, *cluster, func(i int) (Director, error) { return directors[i], nil })), nil
 }
 
 // ReadSnapshots returns one entry for each director, in order. The error names those whose entry has no snapshot.

@@ -89,8 +89,9 @@ func NewReader(c Config) *Reader {
 }
 
 // Ask reads the status of all directors, and judges their services.
-func (c *Reader) Ask(ctx context.Context) spec.Cluster {
-	members := c.everyone()
+func (c *Reader) Ask(ctx context.Context) spec.Cluster { return c.ask(ctx, c.everyone()) }
+
+func (c *Reader) ask(ctx context.Context, members []*member) spec.Cluster {
 	all := each(members, func(m *member) spec.ClusterDirector { return m.readAll(ctx, Current) })
 	first := spec.Cluster{Directors: all, Serving: c.judge(all)}
 	if mayBeMoving(first) || mayHaveLeft(first.Serving) {

@@ -17,6 +17,13 @@ type Self struct {
 	Log       *event.Log
 	// Degraded is why the director has no snapshot, or nil.
 	Degraded error
+	// Revocations returns the director's unfinished revocations.
+	Revocations func(context.Context) spec.Warnings
+}
+
+// UnfinishedRevocations is that of client.Client.
+func (s Self) UnfinishedRevocations(ctx context.Context) (spec.Warnings, error) {
+	return s.Revocations(ctx), nil
 }
 
 // Status implements Director.

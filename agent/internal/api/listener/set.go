@@ -119,6 +119,14 @@ func (s *Set) ServeOnlyElection() { s.gate.Close() }
 // Address returns where the API listens, or nil while its listener is closed.
 func (s *Set) Address() net.Addr { return s.all[0].addr() }
 
+// Tokens returns the tokens of the API's listener, or nil if it has none.
+func (s *Set) Tokens() *httpapi.Tokens {
+	api := s.all[0]
+	api.mu.Lock()
+	defer api.mu.Unlock()
+	return api.tokens
+}
+
 // Reload applies a configuration's client scopes and limits, and reads tokens and certificates again.
 func (s *Set) Reload(c config.Config) error {
 	if clients(c) != nil {

@@ -82,7 +82,8 @@ func (f File) Add(t spec.TokenInfo) error {
 	})
 }
 
-// Revoke removes the entries of a name, and any other entry of the same tokens. It returns how many valid entries remain.
+// Revoke removes the entries of a name, and any other entry of the same tokens, and records that. It returns how many
+// valid entries remain.
 func (f File) Revoke(name string) (remaining int, err error) {
 	err = f.edit(func(text string) (string, error) {
 		// An invalid line must not prevent a revocation.
@@ -96,6 +97,11 @@ func (f File) Revoke(name string) (remaining int, err error) {
 			return "", fmt.Errorf("%s has no token %q: lvs-agent token list shows the names", f.Path, name)
 		}
 
+		// A file that is nearly full must not prevent a revocation.
+		if recorded := withRecords(lines, revoked); len(recorded) <= maxFile {
+			kept = recorded
+		}
+
 		// A short word that was invalid would become a token as the single word of the file. A comment prevents that.
 		if len(strings.Fields(kept)) == 1 && len(strings.Fields(text)) > 1 {
 			kept = "# NAME SCOPE sha256:HEX [EXPIRY]\n" + kept
@@ -106,6 +112,27 @@ func (f File) Revoke(name string) (remaining int, err error) {
 		return kept, nil
 	})
 	return remaining, err
+}
+
+// withRecords returns a file that begins with the records of revoked tokens, and drops the oldest records beyond the limit.
+func withRecords(lines []string, revoked []spec.TokenInfo) string {
+	var added []string
+	for _, t := range revoked {
+		added = append(added, httpapi.RevocationRecord(t))
+	}
+
+	var text strings.Builder
+	records := 0
+	for _, line := range slices.Concat(added, lines) {
+		isRecord := httpapi.IsRevocationRecord(line)
+		if isRecord {
+			records++
+		}
+		if !isRecord || records <= spec.MaxRevokedTokens {
+			text.WriteString(line)
+		}
+	}
+	return text.String()
 }
 
 // isRevoked reports whether a line has the revoked name, or the token of one of its entries.

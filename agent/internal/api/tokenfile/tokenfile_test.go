@@ -1,11 +1,15 @@
 package tokenfile
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -59,5 +63,22 @@ func TestRevokeRemovesEveryEntryOfTheToken(t *testing.T) {
 	wantTokens(t, f, "kept")
 	if _, err := f.Revoke("ci"); err == nil {
 		t.Error("an unknown name is no error")
+	}
+}
+
+func TestRevokeRecordsTheLatestRevocations(t *testing.T) {
+	var text strings.Builder
+	for i := range spec.MaxRevokedTokens {
+		text.WriteString(httpapi.RevocationRecord(spec.TokenInfo{Name: "old", Hash: Hash(strconv.Itoa(i))}))
+	}
+	f := fileWith(t, text.String()+"last write "+Hash("last")+"\n")
+	if _, err := f.Revoke("last"); err != nil {
+		t.Fatal(err)
+	}
+
+	revoked := httpapi.OpenTokens(f.Path, "", slog.New(slog.DiscardHandler)).Revoked()
+	after, _ := f.read()
+	if lines := strings.Count(after, "\n"); lines != spec.MaxRevokedTokens || len(revoked) != lines || revoked[0] != Hash("last") {
+		t.Errorf("the file has %d lines, and records %v", lines, revoked)
 	}
 }

@@ -70,6 +70,7 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 		CheckScripts:  r.Lineage.Complete(r.Checker.Scripts()),
 		DefaultRoutes: r.Gateways.Routes(),
 		Hooks:         r.Hooks.Status(),
+		RevokedTokens: len(r.Listeners.Tokens().Revoked()),
 		Certificates:  listener.Certificates(r.Config),
 		Drift:         slices.Concat(drift, settingsDrift, r.Rules.Drift(), repairedLately(r.Events)),
 		RevertedDrift: r.Reverted.Recent(time.Now()),
