@@ -26,7 +26,7 @@ type Result struct {
 	// Main contains the resources, and Variables the input variables.
 	Main      string `json:"main.tf"`
 	Variables string `json:"variables.tf"`
-	// Programs contains the blocks to add to each agent.hcl, or "" if none are needed.
+	// Programs contains the blocks to add to each agent.hcl, or "" if none are needed. Only it may contain passwords.
 	Programs string   `json:"programs.hcl,omitempty"`
 	Remarks  []Remark `json:"remarks"`
 }

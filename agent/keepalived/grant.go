@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -25,11 +26,22 @@ type uses struct{ programs []use }
 
 func (u *uses) use(one ...use) { u.programs = append(u.programs, one...) }
 
+// userName matches a word that may name a user.
+var userName = regexp.MustCompile(`^\w[\w.-]*$`)
+
 // userOf parses a user name that may be followed by a group.
 func userOf(to remarkTarget, s *statement, words []string) string {
 	if len(words) == 0 {
 		return ""
 	}
+
+	// Without quotes, the first argument of a command is taken for its user, which programs.hcl shows in plain text.
+	hasPassword := maskedText(words[0], s.passwords()) != words[0]
+	if hasPassword && !userName.MatchString(words[0]) {
+		to.list().todo(s, "keepalived takes the second word for a user name: put the whole command in quotes")
+		return ""
+	}
+
 	if group := strings.Join(words[1:], " "); group != "" && group != words[0] {
 		to.list().todo(s, "an agent runs programs with only the user's own group: is that %s?", group)
 	}
@@ -197,7 +209,8 @@ func (g *grant) todo() string {
 	case g.exact && len(g.calls) > 1:
 		todo = fmt.Sprintf("allow it: program %q in agent.hcl on %s, with an allow block for each of its %d commands", g.path, where, len(g.calls))
 	case g.exact:
-		todo = fmt.Sprintf("allow it: program %q in agent.hcl on %s, with user = %q and arguments = %s", g.path, where, first.user, render(listOf(first.arguments)))
+		arguments := masked(append([]string{g.path}, first.arguments...))[1:]
+		todo = fmt.Sprintf("allow it: program %q in agent.hcl on %s, with user = %q and arguments = %s", g.path, where, first.user, render(listOf(arguments)))
 	}
 	if g.rootHook {
 		todo += "; host_environment = true runs the hook outside the agent's sandbox"

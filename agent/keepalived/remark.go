@@ -67,7 +67,12 @@ func (r *remarks) omit(s *statement, format string, args ...any) {
 }
 
 func (r *remarks) add(s *statement, text string, todo bool, format string, args ...any) {
-	remark := Remark{File: s.at.file, Line: s.at.line, Text: text, Detail: fmt.Sprintf(format, args...), Look: todo}
+	// A detail may repeat words of the statement. A short password would also match parts of unrelated words.
+	const minMasked = 4
+	passwords := slices.DeleteFunc(s.passwords(), func(password string) bool { return len(password) < minMasked })
+	detail := maskedText(fmt.Sprintf(format, args...), passwords)
+
+	remark := Remark{File: s.at.file, Line: s.at.line, Text: text, Detail: detail, Look: todo}
 	*r = append(*r, remark)
 }
 

@@ -47,6 +47,10 @@ func (s *statement) shown(whole bool) string {
 	if s.hidden {
 		return "…"
 	}
+	if len(s.passwords()) > 0 {
+		// Quotes and escapes may split a password, so no argument is shown.
+		return masked(commandWords(s.text, false))[0] + " …"
+	}
 
 	showsBody := whole || !s.read
 	withBlock := s.block && showsBody

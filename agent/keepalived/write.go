@@ -19,6 +19,8 @@ type writer struct {
 	// parts follow the text.
 	parts    []string
 	declared []variable
+	// passwords is complete before the first resource is written.
+	passwords passwordVariables
 	// dir is the common directory of all input files. Comments omit it from file names.
 	dir string
 	// last caches the fields of the previous virtual server, except its address and port.
@@ -31,10 +33,12 @@ type writer struct {
 // variable is a Terraform input variable.
 type variable struct {
 	name, description string
-	secret            bool
+	// secret is for a write-only attribute, and sensitive for one that Terraform stores.
+	secret, sensitive bool
 }
 
 func (w *writer) write() {
+	w.declarePasswords()
 	w.comment(nil, w.c.remarks)
 	if len(w.c.remarks) > 0 {
 		w.text.WriteString("\n")
@@ -101,8 +105,11 @@ variable "ca_cert_file" {
 	}
 	for _, v := range w.declared {
 		fmt.Fprintf(&b, "\nvariable %q {\n  description = %s\n  type = string\n", v.name, quote(v.description))
+		if v.secret || v.sensitive {
+			b.WriteString("  sensitive = true\n")
+		}
 		if v.secret {
-			b.WriteString("  sensitive = true\n  ephemeral = true\n")
+			b.WriteString("  ephemeral = true\n")
 		}
 		b.WriteString("}\n")
 	}
@@ -122,7 +129,7 @@ func (w *writer) comment(of *statement, about remarks) {
 	file := ""
 	if of != nil {
 		file = of.at.file
-		w.text.WriteString("# " + strings.Join(of.words, " ") + " (" + w.place(of.at) + ")\n")
+		w.text.WriteString("# " + strings.Join(masked(of.words), " ") + " (" + w.place(of.at) + ")\n")
 	}
 
 	about = about.sorted()
@@ -250,7 +257,7 @@ func wrap(b *strings.Builder, text string) {
 
 func (w *writer) resource(kind, label string, fields object) {
 	fmt.Fprintf(&w.text, "resource %q %q {\n", kind, label)
-	writeFields(&w.text, fields, "  ")
+	writeFields(&w.text, w.passwords.substitute(fields), "  ")
 	w.text.WriteString("}\n\n")
 }
 

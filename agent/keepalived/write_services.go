@@ -26,7 +26,7 @@ func (w *writer) services() {
 	parts := make([]writer, runtime.GOMAXPROCS(0))
 	inParallel(w.c.services, func(i int, some []*mergedService) {
 		part := &parts[i]
-		*part = writer{defaults: w.defaults, c: w.c, dir: w.dir}
+		*part = writer{defaults: w.defaults, c: w.c, dir: w.dir, passwords: w.passwords}
 		part.text.Grow(600 * len(some))
 		for _, b := range some {
 			part.service(b)

@@ -79,7 +79,7 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 
 			switch {
 			case asJSON:
-				err = json.MarshalWrite(cmd.OutOrStdout(), result, jsontext.Multiline(true))
+				err = printConversion(cmd.OutOrStdout(), *result)
 			case out != "":
 				err = writeConfiguration(out, result)
 			default:
@@ -123,15 +123,28 @@ func inputs(args []string) []keepalived.Input {
 	return list
 }
 
+// printConversion prints a result as JSON, without the passwords in programs.hcl.
+func printConversion(w io.Writer, result keepalived.Result) error {
+	if shown := keepalived.MaskPrograms(result.Programs); shown != result.Programs {
+		result.Programs = shown + "\n# TODO Passwords are masked here. For the complete file, use --out instead of --json.\n"
+	}
+	return json.MarshalWrite(w, result, jsontext.Multiline(true))
+}
+
 // writeConfiguration writes the files to dir without overwriting any.
 func writeConfiguration(dir string, result *keepalived.Result) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("create the output directory: %w", err)
 	}
 
-	files := []struct{ name, text string }{{"main.tf", result.Main}, {"variables.tf", result.Variables}}
+	type output struct {
+		name, text string
+		mode       os.FileMode
+	}
+	files := []output{{"main.tf", result.Main, 0o644}, {"variables.tf", result.Variables, 0o644}}
 	if result.Programs != "" {
-		files = append(files, struct{ name, text string }{"programs.hcl", result.Programs})
+		// It has the programs' exact arguments, including any password.
+		files = append(files, output{"programs.hcl", result.Programs, 0o600})
 	}
 
 	// Check all names first, so that a conflict leaves no partial configuration.
@@ -142,7 +155,7 @@ func writeConfiguration(dir string, result *keepalived.Result) error {
 	}
 
 	for _, f := range files {
-		file, err := os.OpenFile(filepath.Join(dir, f.name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+		file, err := os.OpenFile(filepath.Join(dir, f.name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.mode)
 		if err != nil {
 			return fmt.Errorf("write the configuration: %w", err)
 		}

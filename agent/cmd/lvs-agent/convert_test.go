@@ -98,6 +98,38 @@ func TestConvertExitStatusShowsWhetherReviewIsNeeded(t *testing.T) {
 	}
 }
 
+func TestConvertWritesAPasswordOnlyToAPrivateFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	conf, out := filepath.Join(dir, "keepalived.conf"), filepath.Join(dir, "out")
+	text := strings.Replace(plainInstance, "priority", "notify \"/usr/bin/redis-cli -a lantern ping\"\n\tpriority", 1)
+	if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, args := range [][]string{{conf}, {conf, "--json"}, {conf, "--out", out}} {
+		var terminal strings.Builder
+		cmd := convertCommand()
+		cmd.SetArgs(args)
+		cmd.SetOut(&terminal)
+		cmd.SetErr(&terminal)
+		if err := cmd.Execute(); !errors.Is(err, exitNeedsReview) || strings.Contains(terminal.String(), "lantern") {
+			t.Errorf("%q: %v\n%s", args, err, &terminal)
+		}
+	}
+
+	for name, private := range map[string]bool{"main.tf": false, "variables.tf": false, "programs.hcl": true} {
+		content, errRead := os.ReadFile(filepath.Join(out, name))
+		info, errStat := os.Stat(filepath.Join(out, name))
+		if err := errors.Join(errRead, errStat); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(string(content), "lantern") != private || private && info.Mode().Perm() != 0o600 {
+			t.Errorf("%s has mode %v:\n%s", name, info.Mode(), content)
+		}
+	}
+}
+
 func TestConvertExitsOnASignal(t *testing.T) {
 	t.Parallel()
 	const variable = "LVS_TEST_CONVERT"

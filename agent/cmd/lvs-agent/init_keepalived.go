@@ -38,7 +38,7 @@ func addPrograms(cmd *cobra.Command, d install.Director) error {
 	announcePrograms(out, added)
 	if skipped != "" {
 		fmt.Fprintf(out, "%s has other settings for these, which were kept. To match keepalived, merge them manually:\n%s\n",
-			install.ConfigFile, printableLines(skipped))
+			install.ConfigFile, printableLines(keepalived.MaskPrograms(skipped)))
 	}
 	if err := startIfRequested(cmd, d); err != nil {
 		return err
@@ -60,7 +60,7 @@ func announcePrograms(out io.Writer, added string) {
 	if added == "" {
 		return
 	}
-	fmt.Fprintf(out, "Added to %s:\n%s\n", install.ConfigFile, printableLines(added))
+	fmt.Fprintf(out, "Added to %s:\n%s\n", install.ConfigFile, printableLines(keepalived.MaskPrograms(added)))
 	if strings.Contains(added, "host_environment = true") {
 		fmt.Fprint(out, "Hooks with host_environment run as root outside the agent's sandbox, as they do under keepalived.\n\n")
 	}
