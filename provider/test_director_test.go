@@ -195,7 +195,7 @@ func wantNoWrites(t *testing.T, directors map[string]*testDirector) {
 			t.Errorf("%s was not even asked", name)
 		}
 		for _, r := range requests {
-			if !strings.HasPrefix(r, "GET ") && !strings.HasSuffix(r, "dry_run=true") && r != "POST /v1/plan-notes" {
+			if !strings.HasPrefix(r, "GET ") && !strings.Contains(r, "dry_run=true") && r != "POST /v1/plan-notes" {
 				t.Errorf("%s was told to change something: %s", name, r)
 			}
 		}

@@ -1,6 +1,8 @@
 package provider
 
 import (
+	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -42,6 +44,70 @@ func TestOlderAgentWithoutARouteIsNamedAtPlan(t *testing.T) {
 		`{"type":"about:blank","status":404,"detail":"there is no route /v1/check-scripts/gateway"}`))
 	wantRejection(t, providerBlock(directors)+goodScript, "On d1: there is no route /v1/check-scripts/gateway. "+deletedOrOlder)
 	wantNoWrites(t, directors)
+}
+
+// addToSpecs makes a director return a member that only a newer version knows, after each occurrence of a text.
+func addToSpecs(d *testDirector, after string) {
+	d.setFault(func(w http.ResponseWriter, r *http.Request) bool {
+		r.Header.Del("Accept-Encoding")
+		response := httptest.NewRecorder()
+		d.api.ServeHTTP(response, r)
+
+		maps.Copy(w.Header(), response.Header())
+		w.Header().Del("Content-Length")
+		w.WriteHeader(response.Code)
+		_, _ = io.WriteString(w, strings.ReplaceAll(response.Body.String(), after, after+`"newer":true,`)) // the client may be gone
+		return true
+	})
+}
+
+// Each case ends with a destroy, which must still work.
+func TestObjectWithAnUnknownAttributeIsNotUpdated(t *testing.T) {
+	t.Parallel()
+	const check = `
+resource "lvs_check_script" "web" {
+  name = "web"
+  fall = 1
+  tcp  = { port = 80 }
+}`
+	const server = `
+resource "lvs_virtual_server" "web" {
+  name              = "web"
+  address           = "192.0.2.100"
+  port              = 80
+  forwarding_method = "dr"
+}
+resource "lvs_real_server" "web" {
+  virtual_server = lvs_virtual_server.web.name
+  address        = "192.0.2.21"
+  port           = 80
+  weight         = 1
+}`
+	for name, tt := range map[string]struct{ config, old, edited, after, attribute string }{
+		"nested":      {check, "fall = 1", "fall = 2", `"tcp":{`, "tcp.newer"},
+		"renamed":     {server, `name              = "web"`, `name = "other"`, `"spec":{`, "newer"},
+		"real server": {server, "weight         = 1", "weight = 2", `"spec":{`, "newer"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			directors := newDirectors(t, "d1", "d2")
+			config := providerBlock(directors) + tt.config
+			runSteps(t,
+				resource.TestStep{Config: config},
+				resource.TestStep{Config: config, PreConfig: func() { addToSpecs(directors["d2"], tt.after) }},
+				resource.TestStep{
+					PreConfig: func() {
+						for _, d := range directors {
+							d.takeRequests("")
+						}
+					},
+					Config:        strings.Replace(config, tt.old, tt.edited, 1),
+					ExpectError:   errorWith("On d2: the object has the attribute " + tt.attribute + ", which this provider does not know"),
+					PostApplyFunc: func() { wantNoWrites(t, directors) },
+				},
+			)
+		})
+	}
 }
 
 // Fields that only a newer agent knows are ignored.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -58,6 +59,44 @@ func wantOpensWhole(t *testing.T, directory string, layout uint64) {
 		}
 		wantLayout(t, path, max(layout, baseLayout))
 	}
+}
+
+// Agents are upgraded first, and a provider does not update an object with a member that it does not know.
+func TestObjectsOfTheLastReleaseGainNoMember(t *testing.T) {
+	t.Parallel()
+	const directory = "testdata/layout-6-0.9.0"
+	s := open(t, unpack(t, filepath.Join(directory, "state.db.gz")))
+
+	before := specMembers(t, readTestdata(t, filepath.Join(directory, "specs.json")))
+	snapshot, err := spec.Encode(spec.NewSnapshot(s.Desired(), spec.Status{})) // without secrets, as in a response
+	if err != nil {
+		t.Fatal(err)
+	}
+	after := specMembers(t, snapshot)
+	if len(after) == 0 {
+		t.Fatal("the snapshot has no specs")
+	}
+	for pointer := range after {
+		if !before[pointer] {
+			t.Errorf("%s is new: omit it at its default", pointer)
+		}
+	}
+}
+
+// specMembers returns the JSON pointers of everything in the specs of a snapshot.
+func specMembers(t *testing.T, snapshot []byte) map[jsontext.Pointer]bool {
+	t.Helper()
+	all := map[jsontext.Pointer]bool{}
+	decoder := jsontext.NewDecoder(bytes.NewReader(snapshot))
+	for decoder.PeekKind() != 0 {
+		if _, err := decoder.ReadToken(); err != nil {
+			t.Fatal(err)
+		}
+		if at := decoder.StackPointer(); slices.Contains(slices.Collect(at.Tokens()), "spec") {
+			all[at] = true
+		}
+	}
+	return all
 }
 
 // The released files lack the records that exist only for a while. The code of 0.9.0 wrote these, with a made-up value in

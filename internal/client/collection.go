@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -149,6 +151,24 @@ func (o Origin) header(more parameters) http.Header {
 // Get reads an object. The error has status 404 if there is none.
 func (c Collection[Spec, State]) Get(ctx context.Context, key string) (*spec.Object[Spec, State], error) {
 	return c.object(ctx, c.op("read", key), request{method: http.MethodGet, path: c.path(key)})
+}
+
+// UnknownMember returns the JSON pointer of a member of an object's spec that this version does not know, and that a Put
+// would therefore remove. It returns "" if there is none, or no such object.
+func (c Collection[Spec, State]) UnknownMember(ctx context.Context, key string) (pointer string, _ error) {
+	object, err := Collection[jsontext.Value, struct{}](c).Get(ctx, key)
+	if IsStatus(err, http.StatusNotFound) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+
+	pointer, err = spec.UnknownMember[Spec](object.Spec)
+	if err != nil {
+		return "", c.client.unexpectedResponse(c.op("read", key), http.StatusOK, err)
+	}
+	return pointer, nil
 }
 
 // Put creates or changes an object, and returns it as the director has stored it. The director keeps secrets that v

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 
@@ -51,6 +52,15 @@ func firstNull(data []byte) (jsontext.Pointer, bool) {
 
 // DecodeAnswer decodes a director's response. Unlike Decode it ignores unknown fields, so that a provider understands a newer agent.
 func DecodeAnswer(r io.Reader, v any) error { return json.UnmarshalRead(r, v) }
+
+// UnknownMember returns the JSON pointer of the first member of a spec that this version does not know, or "".
+func UnknownMember[Spec any](data []byte) (pointer string, err error) {
+	err = json.Unmarshal(data, new(Spec), json.RejectUnknownMembers(true))
+	if unknown, is := errors.AsType[*json.SemanticError](err); is && errors.Is(unknown.Err, json.ErrUnknownName) {
+		return string(unknown.JSONPointer), nil
+	}
+	return "", err
+}
 
 // Encode returns the canonical JSON of v: fields in their order, maps sorted, no white space.
 func Encode(v any) ([]byte, error) { return json.Marshal(v, json.Deterministic(true)) }

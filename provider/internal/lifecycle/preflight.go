@@ -88,10 +88,13 @@ func (r *clusterResource[Spec, State, M]) sendDryRuns(ctx context.Context, diags
 		}
 
 		object, err := r.kind.collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), w.want(d.Name), o)
-		if err == nil && len(object.Unresolved) > 0 {
+		switch {
+		case err != nil:
+			return false, err
+		case len(object.Unresolved) > 0:
 			return true, rejection(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
 		}
-		return false, err
+		return false, r.kind.rejectUnknownMember(ctx, d, key, o)
 	}
 	dryRuns := cluster.InParallel(ctx, targets, dryRun)
 
