@@ -142,6 +142,7 @@ linters:
             - *plan
             - *ownership
             - *rollout
+            - *invocation
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
             - &missed github.com/lvs-director/terraform-provider-lvs/provider/internal/missed$
             - &checkresult github.com/lvs-director/terraform-provider-lvs/provider/internal/checkresult$

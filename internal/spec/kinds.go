@@ -183,7 +183,7 @@ var IPVSSettingsKind = &Descriptor[IPVSSettings, IPVSSettingsState]{
 		Kind: KindIPVSSettings, Noun: "IPVS settings", Route: "/v1/ipvs-settings",
 		storage:       singleton[IPVSSettings]{func(d *Desired) **IPVSSettings { return &d.IPVSSettings }, IPVSSettingsKey},
 		addToSnapshot: (*Snapshot).addSettings,
-		etagIn: func(s *Snapshot, key string) string {
+		etagIn: func(s *Snapshot, _ string) string {
 			settings, found := dereference(s.IPVSSettings)
 			return etagIfFound(settings.Spec, settings.ETag, found)
 		},

@@ -23,7 +23,9 @@ func entersyscallblock()
 //go:linkname exitsyscall runtime.exitsyscall
 func exitsyscall()
 
-// The arguments of clone, for the assembly.
+// The arguments of clone.
+//
+//nolint:unused // the assembly uses them
 const (
 	cloneCall  = unix.SYS_CLONE
 	cloneFlags = unix.CLONE_VM | unix.CLONE_VFORK | int(unix.SIGCHLD)
