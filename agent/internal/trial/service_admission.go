@@ -41,10 +41,14 @@ func (v *Verifier) admitService(ctx context.Context, w Write, name string) (_ Ad
 
 	if needed, err := v.needsDecision(w, name); !needed || err != nil {
 		// The write needs a decision after all if a stage begins before its transaction.
-		return Admission{Valid: func(before spec.Desired) bool {
+		isUnstaged := func(before spec.Desired) bool {
 			_, staged := before.Stages[name]
 			return !staged || w.DryRun
-		}}, err
+		}
+		forgetPlans := func(before, after spec.Desired) ([]spec.Change, error) {
+			return revertedPlans(w, before, after, name), nil
+		}
+		return Admission{Valid: isUnstaged, Amend: forgetPlans}, err
 	}
 
 	a := &serviceAdmission{verifier: v, unlock: func() {}}
@@ -53,6 +57,14 @@ func (v *Verifier) admitService(ctx context.Context, w Write, name string) (_ Ad
 		return Admission{}, err
 	}
 	return Admission{Amend: a.amend, Staged: a.staged, Done: func() { a.done(ctx) }}, nil
+}
+
+// revertedPlans returns the changes that forget the applied plans which a write undoes. An undo still needs its own.
+func revertedPlans(w Write, before, after spec.Desired, name string) []spec.Change {
+	if w.By.Undo {
+		return nil
+	}
+	return staging.Reverted(before, after, name)
 }
 
 // needsDecision filters out the writes that cannot matter.
@@ -151,7 +163,7 @@ func (a *serviceAdmission) amend(before, after spec.Desired) ([]spec.Change, err
 	a.final = s
 	a.result = result
 
-	settled := staging.Settle(before, after, s.stored.name, s.By)
+	settled := append(staging.Settle(before, after, s.stored.name, s.By), revertedPlans(s.Write, before, after, s.stored.name)...)
 	if result.stages() {
 		changes, err := s.changesToStage(result, now)
 		return append(changes, settled...), err

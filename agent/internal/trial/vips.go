@@ -167,7 +167,7 @@ func (v *Verifier) servicesToStage(w Write, before, after spec.Desired, affected
 			names = append(names, name)
 		case !releasesVIP:
 			return nil, strandedRegression(before, name, &plan)
-		case plan.Presumed, isTentative:
+		case plan.Presumed, plan.Disputed, isTentative:
 			// The apply may follow another plan or get other values, so the write that justifies the removal may never come.
 			names = append(names, name)
 		}

@@ -102,18 +102,21 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 	}
 	clusterstub.Run(t, map[string]test{
 		"within the quorum":                   {given{st.Server(4)}, plan{destroy(1), put(3), put(2, `"weight":5`)}, "-1 2=5 3=1"},
+		"more servers and weight":             {nil, plan{put(3), put(2, `"weight":5`)}, ""},
+		"a server that starts as up":          {nil, plan{put(3, `"initial_state":"up"`)}, "3=1"},
+		"less weight than the quorum":         {given{st.Web(quorum2), st.Server(1, `"weight":5`), st.Server(2, `"weight":5`)}, plan{put(1)}, "1=1"},
 		"weight 0 for a spare server":         {nil, plan{put(1, `"weight":0`)}, "1=0"},
 		"replacement without a spare":         {nil, plan{destroy(1), put(3)}, "-1 3=1 compound"},
-		"replacement without weight":          {nil, plan{destroy(1), put(3, `"weight":0`)}, "-1 3=0"},
+		"replacement without weight":          {nil, plan{destroy(1), put(3, `"weight":0`)}, ""},
 		"while another edit is planned":       {given{otherPlan}, plan{destroy(1)}, "-1"},
 		"during a stage":                      {given{st.Stage(st.State()), st.Delete(1), st.Delete(2)}, plan{put(3)}, "3=1 compound"},
 		"nothing to lose":                     {given{st.Delete(1), st.Delete(2)}, plan{web(check), put(3), group()}, ""},
-		"all destroyed":                       {nil, plan{destroy(1), destroy(2)}, "-1 -2"},
+		"all destroyed":                       {nil, plan{destroy(1), destroy(2)}, ""},
 		"all replaced":                        {nil, plan{destroy(1), destroy(2), put(3)}, "-1 -2 3=1 compound"},
 		"dead and drained servers stay":       {given{st.Server(90), st.Drain(2)}, plan{destroy(1), put(3)}, "-1 3=1 compound"},
 		"backup is promoted":                  {given{st.Server(2, `"backup":true`)}, plan{put(1, `"backup":true`), put(2)}, "1=0 2=1 compound"},
 		"hysteresis":                          {given{st.Web(`"quorum":{"weight":2,"hysteresis":1}`), st.Server(3)}, plan{destroy(1), put(4)}, "-1 4=1 compound"},
-		"additions below quorum":              {given{st.Web(`"quorum":{"weight":4}`)}, plan{put(1), put(3), put(4)}, "1=1 3=1 4=1"},
+		"additions below quorum":              {given{st.Web(`"quorum":{"weight":4}`)}, plan{put(1), put(3), put(4)}, ""},
 		"unknown address":                     {nil, plan{destroy(1), destroy(2), unknown("web/")}, "-1 -2 compound unknown"},
 		"unknown weights":                     {nil, plan{unknown(st.Key(1)), unknown(st.Key(2))}, "compound unknown"},
 		"check and a new server":              {nil, plan{web(check), put(3)}, "3=1 updates"},
@@ -124,7 +127,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 		"port":                                {nil, plan{web(`"port":81`), destroy(1)}, "-1 compound updates"},
 		"group is one write":                  {given{st.Grouped(), st.Server(90)}, plan{group(3, 90)}, "-1 -2 3=1"},
 		"group replaces single servers":       {nil, plan{destroy(1), destroy(2), group(1, 3)}, "-1 -2 1=1 3=1 compound"},
-		"group is destroyed":                  {given{st.Grouped()}, plan{groupMovesTo("")}, "-1 -2"},
+		"group is destroyed":                  {given{st.Grouped()}, plan{groupMovesTo("")}, ""},
 		"typo in the service's name":          {given{st.Grouped()}, plan{groupMovesTo("wbe")}, "-1 -2 compound unknown"},
 		"unrelated VIP":                       {nil, plan{web(check), instance("new", 101), instance("vi", 100)}, "updates"},
 		"VIP is removed":                      {nil, plan{instance("vi", 101)}, "vip-"},
@@ -152,7 +155,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 	})
 }
 
-func TestSimpleEditIsAnnouncedWithThePlanID(t *testing.T) {
+func TestPlanWithAnIDIntroducesItselfOnce(t *testing.T) {
 	p := Plan{State: &state.State{}}
 	c, directors := clusterstub.New(t, st.Snapshot(st.State()))
 	c.Origin.Run = spec.NamedRunPrefix + "hash"
@@ -160,8 +163,8 @@ func TestSimpleEditIsAnnouncedWithThePlanID(t *testing.T) {
 	err := errors.Join(put(3)(t.Context(), &p, c), put(4)(t.Context(), &p, c))
 
 	notes := clusterstub.Bodies[spec.PlanNoteRequest](t, directors[0])
-	if err != nil || len(notes) != 2 || notes[0].Run != c.Origin.Run {
-		t.Errorf("%+v, %v; want a note for each server with the plan's ID", notes, err)
+	if err != nil || len(notes) != 1 || notes[0].Run != c.Origin.Run {
+		t.Errorf("%+v, %v; want one note with the plan's ID", notes, err)
 	}
 }
 

@@ -79,7 +79,7 @@ func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Clu
 			return err
 		}
 
-		err := s.announce(edits.addedVIPs, send)
+		err := s.announce(edits.addedVIPs, spec.IsNamedRun(c.Origin.Run), send)
 		if _, ok := errors.AsType[OptionalNoteError](err); ok {
 			optional = err
 		} else if err != nil {

@@ -10,7 +10,8 @@ import (
 
 // service has the edits of one virtual server on one director. Director.mu guards it.
 //
-// Each planned resource adds to it: weights in floor only fall, and an edit that has become compound stays compound.
+// Each planned resource adds to it: weights in floor only fall, and an edit that has become compound stays compound. Once
+// any part of the edit has been announced, every later part is announced too.
 type service struct {
 	present spec.VirtualServerSnapshot
 	// planned is the virtual server after the plan. Its address is zero while unknown.
@@ -34,9 +35,15 @@ type service struct {
 	removes, adds bool
 	// misfits: a present server does not fit the planned virtual server.
 	misfits bool
+	// reroutes: the plan changes the health check or the forwarding of a server.
+	reroutes bool
+	// weakens: the plan leaves a server with less weight than it has and the quorum needs. trusts: it adds one that starts as up.
+	weakens, trusts bool
 
 	// sent is the hash of the last flags that were announced.
 	sent string
+	// introduced is set once the director has seen the plan_id.
+	introduced bool
 }
 
 func newService(present spec.VirtualServerSnapshot) *service {
@@ -62,11 +69,15 @@ func (s *service) remove(address netip.AddrPort) {
 
 func (s *service) put(address netip.AddrPort, server spec.RealServer) {
 	s.edit.Weights[address] = server.PrimaryWeight()
-	if _, exists := s.present.RealServers[address.String()]; !exists && server.PrimaryWeight() > 0 {
-		s.adds = true
+	if _, exists := s.present.RealServers[address.String()]; !exists {
+		s.adds = s.adds || server.PrimaryWeight() > 0
+		s.trusts = s.trusts || s.planned.Resolve(server).InitialState == spec.InitialUp
 	}
 
+	s.reroutes = s.reroutes || s.changesReach(address, server)
 	s.reweighs = s.reweighs || server.PrimaryWeight() != s.presentWeight(address)
+	quorum := s.planned.Quorum
+	s.weakens = s.weakens || server.PrimaryWeight() < min(s.presentWeight(address), max(1, quorum.Weight+quorum.Hysteresis))
 
 	s.lower(address, server.PrimaryWeight())
 }
@@ -119,6 +130,18 @@ func (s *service) replacesWithoutSpare() bool {
 	return s.worst-heaviest < s.planned.Quorum.Weight
 }
 
+// mayBeRejected reports whether the plan has a write that would stop the service if it is a mistake.
+func (s *service) mayBeRejected() bool {
+	writesWeights := s.reweighs || s.atMost().AddsUnknown
+	risksQuorum := writesWeights && s.belowQuorum()
+
+	return s.atMost().Updates != "" || s.edit.RemovesVIP || s.reroutes || risksQuorum
+}
+
+// mayBeStaged reports whether a director would hold back a write of this plan if it took it for a part of a larger one. A destroy
+// identifies its plan, except after the create of its replacement.
+func (s *service) mayBeStaged() bool { return s.weakens || s.trusts || (s.removes && s.adds) }
+
 // compound reports whether some order of the writes passes through a state that cannot serve.
 func (s *service) compound() bool {
 	// The VIP belongs to another resource, so it can arrive after the service or leave before it.
@@ -147,8 +170,10 @@ func (s *service) serversDependOnOrder() bool {
 // sender sends a note. tentativeFor is the ID of a resource, or "" if the edit is certain.
 type sender func(e spec.PlannedEdit, tentativeFor string) error
 
-// announce sends what is new about an edit. Even a simple one needs a note, or its apply could be mistaken for half of a later plan.
-func (s *service) announce(addedVIPs map[addedVIP]bool, send sender) error {
+// announce sends what is new about a compound edit. A simple edit is announced if its apply could be mistaken for
+// half of another plan: one that the director already has, or a later one that would excuse a mistake or stage a
+// write. named is set if the plan has a plan_id.
+func (s *service) announce(addedVIPs map[addedVIP]bool, named bool, send sender) error {
 	e := &s.edit
 
 	// A staged service may also lack its VIP, because an earlier apply may have moved it.
@@ -156,6 +181,14 @@ func (s *service) announce(addedVIPs map[addedVIP]bool, send sender) error {
 		s.expectVIP(addedVIPs)
 	}
 	e.Compound = e.Compound || s.compound()
+
+	mayBeMistaken := s.present.EditPlanned || s.mayBeRejected() || s.mayBeStaged()
+	if !e.Compound && !mayBeMistaken && s.sent == "" {
+		if named {
+			return s.introduce(send)
+		}
+		return nil
+	}
 
 	err := s.sendNews(send)
 	if err != nil && !e.Compound {
@@ -185,6 +218,20 @@ func (s *service) sendNews(send sender) error {
 	s.sent = spec.ETag(flags)
 	s.edit.Removes = nil
 	s.edit.Weights = map[netip.AddrPort]int{}
+
+	return nil
+}
+
+// introduce sends one empty note for an edit that needs no other. A director that has seen a plan_id ignores all other plans.
+func (s *service) introduce(send sender) error {
+	if s.introduced {
+		return nil
+	}
+
+	if err := send(spec.PlannedEdit{}, ""); err != nil {
+		return OptionalNoteError{err}
+	}
+	s.introduced = true
 
 	return nil
 }

@@ -27,28 +27,37 @@ func SmallerRival(own Plan, before, after spec.Desired, by ownership.Resource) (
 		followed = PlanOf(before, after, own.service, unidentified)
 	}
 
-	i := slices.IndexFunc(followed.candidates, func(rival *Plan) bool {
+	if !followed.Compound {
+		return nil, false
+	}
+
+	i := slices.IndexFunc(followed.considered, func(rival *Plan) bool {
 		// Once the plan of another caller is complete, it is preferred. That of the same caller counts as revised.
-		wouldBeIgnored := rival.caller == followed.caller || !rival.Awaits(after)
+		isCandidate, isRevised := slices.Contains(followed.candidates, rival), rival.caller == followed.caller
+		wouldBeIgnored := isRevised || !rival.Awaits(after)
+
+		// A write that only the larger plan has fails too, because the writes that both have would.
+		isAffected := isCandidate || isRevised && rival.Compound && rival.Awaits(after)
 		hasUnidentifiedWrites := !by.KnowsPlan() || rival.Awaits(after)
 
-		return followed.Compound && wouldBeIgnored && hasUnidentifiedWrites && rival.fitsStage(before, after) && followed.extends(rival, before)
+		return wouldBeIgnored && isAffected && hasUnidentifiedWrites && rival.fitsStage(before) && followed.extends(rival, before)
 	})
 	if i < 0 {
 		return nil, false
 	}
-	return followed.candidates[i], true
+	return followed.considered[i], true
 }
 
 // fitsStage is false if the plan is older than the stage, and cannot have made the writes which that holds back.
-func (p *Plan) fitsStage(before, after spec.Desired) bool {
-	stage, staged := before.Stages[p.service]
-	return !staged || p.at.After(stage.Since) || p.accountsFor(Effective(before), after)
+func (p *Plan) fitsStage(d spec.Desired) bool {
+	stage, staged := d.Stages[p.service]
+	return !staged || p.at.After(stage.Since) || p.accountsFor(Effective(d), d)
 }
 
 // extends reports whether the plan has all writes that another one has yet to make, and expects more after those.
 func (p *Plan) extends(part *Plan, d spec.Desired) bool {
-	if part.AddsUnknown && !p.AddsUnknown {
+	hasOtherUnknowns := part.AddsUnknown && !p.AddsUnknown
+	if part.isApplied(d) || hasOtherUnknowns {
 		return false
 	}
 
@@ -58,12 +67,10 @@ func (p *Plan) extends(part *Plan, d spec.Desired) bool {
 		return false
 	}
 
-	hasWrites := updates || part.AddsUnknown
 	for address, weight := range part.Weights {
 		if weight == d.RealServers[p.service][address].PrimaryWeight() {
 			continue
 		}
-		hasWrites = true
 
 		own, isListed := p.Weights[address]
 		writesSame := isListed && own == weight
@@ -73,8 +80,34 @@ func (p *Plan) extends(part *Plan, d spec.Desired) bool {
 		}
 	}
 
-	// A plan without writes has been applied.
-	return hasWrites && p.expectsMoreThan(part, d)
+	return p.expectsMoreThan(part, d)
+}
+
+// isApplied reports whether the state has every weight and update that the plan knows.
+func (p *Plan) isApplied(d spec.Desired) bool {
+	for address, weight := range p.Weights {
+		if weight != d.RealServers[p.service][address].PrimaryWeight() {
+			return false
+		}
+	}
+	return !p.UpdatePending(d)
+}
+
+// Reverted returns the changes that delete the notes of the applied plans whose effect another plan's write undoes. They would look
+// unapplied again, and be rivals of every later plan that repeats them, as in a switch from blue to green and back.
+func Reverted(before, after spec.Desired, name string) []spec.Change {
+	reverted := map[string]bool{}
+	for _, p := range plansIn(before.PlanNotes.Of(spec.KindVirtualServer, name, isEdit), name) {
+		// A plan's own write may destroy a server that it creates again.
+		if p.isApplied(before) && !p.isApplied(after) && !p.accountsFor(before, after) {
+			reverted[p.id] = true
+		}
+	}
+	if len(reverted) == 0 {
+		return nil
+	}
+
+	return after.DeletePlanNotes(spec.KindVirtualServer, name, func(n spec.PlanNote) bool { return isEdit(n) && reverted[n.Plan] })
 }
 
 func (p *Plan) expectsMoreThan(part *Plan, d spec.Desired) bool {
@@ -96,11 +129,17 @@ func (p *Plan) expectsMoreThan(part *Plan, d spec.Desired) bool {
 
 // DisputesVIP reports whether the candidates disagree on what follows the removal of the virtual server's VIP.
 func (p *Plan) DisputesVIP(before spec.Desired) bool {
-	if p.MayMove(before) {
-		return slices.ContainsFunc(p.candidates, func(rival *Plan) bool { return !rival.movesLater(before) })
-	}
+	return slices.ContainsFunc(p.candidates, func(rival *Plan) bool {
+		// The notes of an earlier move outlast its apply.
+		if hasMoved := rival.Moves && !rival.UpdatePending(before); hasMoved {
+			return false
+		}
 
-	return p.Disputed
+		if p.MayMove(before) {
+			return !rival.movesLater(before) && !rival.AddsVIP
+		}
+		return rival.Destroys != p.Destroys || rival.AddsVIP != p.AddsVIP
+	})
 }
 
 // Ambiguity returns the rejection of a write that the director could only stage on a guess.

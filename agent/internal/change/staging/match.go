@@ -12,6 +12,7 @@ import (
 // PlanOf returns the plan that a write belongs to. Terraform rarely reports which plan it applies, so several may account
 // for the write. The result then exempts the write from verification only where all of them do.
 func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan {
+	var considered []*Plan
 	matching := func(notes []spec.PlanNote) []*Plan {
 		settles := map[string]bool{}
 		for i, n := range notes {
@@ -26,6 +27,7 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 			p.Settles = settles[p.id]
 		}
 
+		considered = slices.Clone(plans)
 		if by.Undo {
 			// No plan lists the delete that undoes a failed create.
 			return plans
@@ -54,6 +56,7 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 
 	needsRest := staged || takesOut
 	p := following(mostCareful(latest, needsRest), candidates, basis)
+	p.considered = considered
 	p.isNamed = basis == ownership.Exact && spec.IsNamedRun(by.Run)
 
 	// Taking a server out is an explicit request, which neither a revised plan nor another directory may delay.

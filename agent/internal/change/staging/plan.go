@@ -41,6 +41,8 @@ type Plan struct {
 
 	// candidates are all plans that the write may belong to, and rivals those that must agree on taking a server out.
 	candidates, rivals []*Plan
+	// considered has the candidates, and the plans of the same origin that do not account for the write.
+	considered []*Plan
 	// isNamed means that the director has selected them by the plan_id of the request.
 	isNamed bool
 }
