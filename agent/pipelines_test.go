@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -191,6 +192,71 @@ func TestDestroyFailsOnlyIfTheWritesAfterItWouldBeAmbiguous(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAppliedPlanIsNoRivalAfterItsRevert(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		for i, step := range []struct {
+			edit   spec.PlannedEdit
+			writes []write
+		}{
+			{replacesBothWith(newA), []write{deleteServer(oldA), deleteServer(oldB), putServer(newA)}},
+			{
+				spec.PlannedEdit{Compound: true, Removes: servers{newA}, Weights: weights{oldA: 1, oldB: 1}},
+				[]write{deleteServer(newA), putServer(oldA), putServer(oldB)},
+			},
+			{replacesBoth, []write{deleteServer(oldA), deleteServer(oldB), putServer(newA), putServer(newB)}},
+		} {
+			id := strconv.Itoa(i)
+			job{a, "plan" + id, "saved" + id}.plan(step.edit)
+
+			if got := (job{a, "apply" + id, "again" + id}).apply(step.writes...); got != "" || a.staged() {
+				t.Fatalf("the outcome of plan %d is %q; staged: %t", i, got, a.staged())
+			}
+		}
+	})
+}
+
+func TestWriteThatOnlyTheLargerPlanHasFailsWithTheOthers(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		job{a, "first", "smaller"}.plan(replacesBothWith(newA))
+		job{a, "second", "larger"}.plan(replacesBoth)
+
+		if got := (job{a, "third", "apply"}).apply(putServer(newB)); got != "ambiguous" {
+			t.Errorf("the outcome is %q", got)
+		}
+	})
+}
+
+func TestNoteThatHashesPlaceholdersStillProtectsItsEdit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t, putService(func(v *spec.VirtualServer) { v.HealthCheck.HTTP.Headers = map[string]string{"Key": "secret"} }))
+		hidden := spec.Hide(a.sys.Store.Desired().VirtualServers["web"])
+
+		edit := replacesBothWith(oldAOnPort81)
+		edit.Updates = hidden.EditTag()
+		job{a, "first", "saved"}.plan(edit)
+
+		job{a, "second", "apply"}.apply(deleteServer(oldA), deleteServer(oldB))
+		a.wantNoOutage()
+	})
+}
+
+func TestUnrelatedSettingIsAcceptedWhileForwardingIsLeftOn(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t, forwardingOn, putService(usingNAT))
+		a.accepts(write{path: "ipvs-settings"}, putSysctls(spec.IPVSSysctls{ExpireNodestConn: new(true)}))
+
+		if a.send(forwardingOff) == "" {
+			t.Error("turning forwarding off was accepted")
+		}
+	})
 }
 
 func TestEditThatWasPlannedTwiceIsNoGuess(t *testing.T) {

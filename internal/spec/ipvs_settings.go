@@ -187,3 +187,14 @@ func ForwardingSysctl(family Family) string {
 	}
 	return "ip_forward"
 }
+
+// SetsForwarding reports whether the settings turn IP forwarding of a family on or off. v may be nil.
+func (v *IPVSSettings) SetsForwarding(family Family) bool {
+	if v == nil || v.Sysctls == nil {
+		return false
+	}
+	if family == IPv6 {
+		return v.Sysctls.IPv6Forward != nil
+	}
+	return v.Sysctls.IPForward != nil
+}

@@ -25,8 +25,10 @@ func (v *Verifier) admitSettings(w Write) error {
 
 	running := staging.Effective(before)
 	for _, family := range []spec.Family{spec.IPv4, spec.IPv6} {
+		// Forwarding may have been left on by an earlier write, which is no reason to reject this one.
 		now, then := v.Forwarding(family, after.IPVSSettings)
-		if turnsOff := now && !then; !turnsOff {
+		isConcerned := before.IPVSSettings.SetsForwarding(family) || after.IPVSSettings.SetsForwarding(family)
+		if turnsOff := now && !then && isConcerned; !turnsOff {
 			continue
 		}
 

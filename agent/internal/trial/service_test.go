@@ -382,7 +382,9 @@ func TestForwardingPathIsVerified(t *testing.T) {
 			return map[spec.ForwardingMethod]string{spec.NAT: "policy drop"}[s.VirtualServers[name].ForwardingMethod]
 		}
 	}
-	settings := spec.Change{Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: spec.IPVSSettings{}}
+	settings := spec.Change{Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: spec.IPVSSettings{
+		Sysctls: &spec.IPVSSysctls{IPForward: new(false), IPv6Forward: new(false)},
+	}}
 	source := func(n byte) string { return fmt.Sprintf(`"source_nat":{"address":"%s"}`, st.VIP(n)) }
 	scenarios{
 		"no tunnel": {
