@@ -14,8 +14,8 @@ import (
 
 // adopt keeps the existing real servers of an externally created service that a virtual server takes over. Terraform
 // creates real servers one by one after their service, so removing them would disconnect clients from servers that are
-// about to be configured. The service's drain timeout runs while it has a real server of its own. After that, the next
-// comparison removes those that are still unconfigured.
+// about to be configured. The service's drain timeout runs while a real server of its own takes connections. After
+// that, the next comparison removes those that are still unconfigured.
 func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) {
 	for name, v := range desired.VirtualServers {
 		key := serviceKey(v)
@@ -30,7 +30,7 @@ func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) 
 			continue
 		}
 
-		hasOwnServers := len(desired.RealServers[name]) > 0
+		hasOwnServers := takesConnections(seen.desired[key], desired.RealServers[name])
 		switch {
 		case !hasOwnServers:
 			until = time.Time{}
@@ -51,6 +51,16 @@ func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) 
 			return wanted || drained
 		})
 	}
+}
+
+// takesConnections reports whether one of these servers has weight in a service. A mistyped one never gets any.
+func takesConnections(service ipvs.Service, servers map[netip.AddrPort]spec.RealServer) bool {
+	for address := range servers {
+		if service.Destinations[address].Weight > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // resumeAdoptions continues the adoptions of an earlier process, whose services are in the ledger by now. Their timeouts

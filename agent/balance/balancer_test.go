@@ -508,6 +508,10 @@ func TestAdoptedService_KeepsItsServersUntilItHasOneOfItsOwn(t *testing.T) {
 		time.Sleep(time.Hour)
 		d.wants(service, kept)
 
+		adopt(weights{a: 0})
+		time.Sleep(time.Hour)
+		d.wants(service, "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0", kept)
+
 		adopt(weights{a: 1})
 		time.Sleep(spec.DefaultDrainTimeout.Std() - time.Second)
 		d.sync()
