@@ -94,6 +94,7 @@ func (a *Agent) takeOver(ctx, working context.Context) error {
 	// From here on the takeover cannot be undone, even if the other agent misses the confirmation.
 	confirmErr := a.from.Confirm(handover.Taken, "")
 	applyAddresses()
+	a.sys.Failovers.TakeOver()
 	a.sys.Listeners.Sockets.SetUnlinkOnClose(true)
 
 	var before history

@@ -67,6 +67,19 @@ func (f *Failovers) Begun(name string) {
 	}
 }
 
+// TakeOver makes the records agree with the failovers that an in-place upgrade has handed over. Agent 0.9.0 neither records nor
+// forgets one.
+func (f *Failovers) TakeOver() {
+	continuing := map[string]spec.VRRPInstance{}
+	for name, v := range f.Instances() {
+		if f.IsFailedOver(name) {
+			continuing[name] = v
+			f.Begun(name)
+		}
+	}
+	f.SetInstances(continuing)
+}
+
 // Observe forgets a failover that has ended.
 func (f *Failovers) Observe(e spec.Event) {
 	if e.Kind != spec.KindVRRPInstance || e.Type != spec.EventFailoverEnded {
