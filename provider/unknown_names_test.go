@@ -86,6 +86,7 @@ func TestPlanRejectsAReplacementForAnUnknownValueThatIsAnOutage(t *testing.T) {
 
 	// A destroy begins with an ordinary plan.
 	w.must(t, "plan", "-destroy")
+	w.must(t, "refresh")
 
 	w.write(t, "provider.tf", `provider "lvs" { verify_changes = false }`)
 	w.mustPrint(t, "Warning: Replacing the Servers", "plan")

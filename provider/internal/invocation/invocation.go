@@ -26,12 +26,29 @@ type Command struct {
 	Program Program
 	// Destroys is set for a destroy, and for a plan or apply with -destroy.
 	Destroys bool
+	// OnlyTries is set for refresh, which applies no plan, and for test, which ends with a destroy.
+	OnlyTries bool
 }
 
 // Parent returns the command of the parent process, as far as the operating system reveals it.
 func Parent() Command {
 	executable, arguments := parentProcess()
-	return Command{Program: programOf(executable), Destroys: destroys(arguments, os.Getenv)}
+	subcommand, _ := splitArguments(arguments)
+
+	return Command{
+		Program:   programOf(executable),
+		Destroys:  destroys(arguments, os.Getenv),
+		OnlyTries: subcommand == "refresh" || subcommand == "test",
+	}
+}
+
+// splitArguments drops the global options, such as -chdir, which precede the subcommand.
+func splitArguments(arguments []string) (subcommand string, options []string) {
+	at := slices.IndexFunc(arguments, func(argument string) bool { return !strings.HasPrefix(argument, "-") })
+	if at < 0 {
+		return "", nil
+	}
+	return arguments[at], arguments[at+1:]
 }
 
 // programOf prefers the executable's Go module to its name, because OpenTofu is often installed under the name terraform.
@@ -58,18 +75,13 @@ func programOf(executable string) Program {
 
 // destroys reports whether the arguments after the program's name, with those from the environment, request a destroy.
 func destroys(arguments []string, getenv func(string) string) bool {
-	// Global options such as -chdir precede the subcommand.
-	at := slices.IndexFunc(arguments, func(argument string) bool { return !strings.HasPrefix(argument, "-") })
-	if at < 0 {
-		return false
-	}
-	subcommand := arguments[at]
+	subcommand, own := splitArguments(arguments)
 	if subcommand == "destroy" {
 		return true
 	}
 
 	// The last option wins, and the command line follows the environment.
-	options := slices.Concat(strings.Fields(getenv("TF_CLI_ARGS_"+subcommand)), strings.Fields(getenv("TF_CLI_ARGS")), arguments[at+1:])
+	options := slices.Concat(strings.Fields(getenv("TF_CLI_ARGS_"+subcommand)), strings.Fields(getenv("TF_CLI_ARGS")), own)
 	for _, option := range slices.Backward(options) {
 		if name, value, hasValue := strings.Cut(option, "="); name == "-destroy" || name == "--destroy" {
 			enabled, _ := strconv.ParseBool(value)

@@ -34,10 +34,8 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		defer r.impact.Begin()()
 	}
 
-	// Any resource may be the one that reports the outage of another. A destroy begins with an ordinary plan, which is never applied.
-	defer func() {
-		impact.RejectOutages(resp.Diagnostics, func() bool { return !r.cluster.Verify || invocation.Parent().Destroys })
-	}()
+	// Any resource may be the one that reports the outage of another.
+	defer func() { impact.RejectOutages(resp.Diagnostics, r.acceptsOutages) }()
 
 	repeated := req.State.Raw.IsNull() && private.Get(ctx, req.Private, privatePlan) == r.cluster.PlanID()
 	private.Set(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.PlanID())
@@ -90,6 +88,12 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	r.warnOfNetImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.planReferences(ctx, resp, p)
 	r.addAdvice(ctx, resp, p)
+}
+
+// acceptsOutages is also true for a destroy, because that begins with an ordinary plan which is never applied.
+func (r *clusterResource[Spec, State, M]) acceptsOutages() bool {
+	command := invocation.Parent()
+	return !r.cluster.Verify || command.Destroys || command.OnlyTries
 }
 
 // planning has what the steps of one ModifyPlan call share. They fill in the groups of fields from top to bottom.
