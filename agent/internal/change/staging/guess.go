@@ -31,13 +31,15 @@ func SmallerRival(own Plan, before, after spec.Desired, by ownership.Resource) (
 		return nil, false
 	}
 
+	_, isStaged := before.Stages[own.service]
 	i := slices.IndexFunc(followed.considered, func(rival *Plan) bool {
 		// Once the plan of another caller is complete, it is preferred. That of the same caller counts as revised.
 		isCandidate, isRevised := slices.Contains(followed.candidates, rival), rival.caller == followed.caller
 		wouldBeIgnored := isRevised || !rival.Awaits(after)
 
-		// A write that only the larger plan has fails too, because the writes that both have would.
-		isAffected := isCandidate || isRevised && rival.Compound && rival.Awaits(after)
+		// A write that only the larger plan has fails too, so that none is stored. During a stage, some already are.
+		sharesLaterWrites := isRevised && rival.Compound && rival.Awaits(after)
+		isAffected := isCandidate || (sharesLaterWrites && !isStaged)
 		hasUnidentifiedWrites := !by.KnowsPlan() || rival.Awaits(after)
 
 		return wouldBeIgnored && isAffected && hasUnidentifiedWrites && rival.fitsStage(before) && followed.extends(rival, before)
@@ -83,6 +85,23 @@ func (p *Plan) extends(part *Plan, d spec.Desired) bool {
 	return p.expectsMoreThan(part, d)
 }
 
+func (p *Plan) expectsMoreThan(part *Plan, d spec.Desired) bool {
+	for address, weight := range p.Weights {
+		reached, isListed := part.Weights[address]
+		if !isListed {
+			reached = d.RealServers[p.service][address].PrimaryWeight()
+		}
+		if weight > reached {
+			return true
+		}
+	}
+
+	expectsUpdate := p.UpdatePending(d) && !part.UpdatePending(d)
+	expectsServers := p.AddsUnknown && !part.AddsUnknown
+	expectsVIP := p.AddsVIP && !part.AddsVIP
+	return expectsUpdate || expectsServers || expectsVIP
+}
+
 // isApplied reports whether the state has every weight and update that the plan knows.
 func (p *Plan) isApplied(d spec.Desired) bool {
 	for address, weight := range p.Weights {
@@ -108,23 +127,6 @@ func Reverted(before, after spec.Desired, name string) []spec.Change {
 	}
 
 	return after.DeletePlanNotes(spec.KindVirtualServer, name, func(n spec.PlanNote) bool { return isEdit(n) && reverted[n.Plan] })
-}
-
-func (p *Plan) expectsMoreThan(part *Plan, d spec.Desired) bool {
-	for address, weight := range p.Weights {
-		reached, isListed := part.Weights[address]
-		if !isListed {
-			reached = d.RealServers[p.service][address].PrimaryWeight()
-		}
-		if weight > reached {
-			return true
-		}
-	}
-
-	expectsUpdate := p.UpdatePending(d) && !part.UpdatePending(d)
-	expectsServers := p.AddsUnknown && !part.AddsUnknown
-	expectsVIP := p.AddsVIP && !part.AddsVIP
-	return expectsUpdate || expectsServers || expectsVIP
 }
 
 // DisputesVIP reports whether the candidates disagree on what follows the removal of the virtual server's VIP.
