@@ -178,7 +178,7 @@ linters:
             - &lifecycle github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle$
           deny: *upward
         agent:
-          files: ["**/agent/**", "!**/agent/internal/sim/*.go", "!$test"]
+          files: ["**/agent/**", "!**/agent/sim/*.go", "!$test"]
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/provider
               desc: nothing imports provider
@@ -188,19 +188,19 @@ linters:
           # connect them know them all. Any part may use the pure rules of ownership.
           list-mode: lax
           allow:
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/ownership
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/peers
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/api/compression
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/api/quota
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/change/staging
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/metric
+            - github.com/lvs-director/terraform-provider-lvs/agent/change/ownership
+            - github.com/lvs-director/terraform-provider-lvs/agent/change/grant
+            - github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers
+            - github.com/lvs-director/terraform-provider-lvs/agent/api/compression
+            - github.com/lvs-director/terraform-provider-lvs/agent/support/quota
+            - github.com/lvs-director/terraform-provider-lvs/agent/state/snapshot
+            - github.com/lvs-director/terraform-provider-lvs/agent/change/staging
+            - github.com/lvs-director/terraform-provider-lvs/agent/change/trial
+            - github.com/lvs-director/terraform-provider-lvs/agent/change/confirm
+            - github.com/lvs-director/terraform-provider-lvs/agent/keepalived/idiom
+            - github.com/lvs-director/terraform-provider-lvs/agent/kernel/
+            - github.com/lvs-director/terraform-provider-lvs/agent/support/housekeeping
+            - github.com/lvs-director/terraform-provider-lvs/agent/support/metric
             - github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal
           files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/{ipvssettings,tune,flood}/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
@@ -212,7 +212,7 @@ linters:
           files: ["**/agent/check/*.go", "**/agent/hook/*.go", "!$test"]
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/sandbox
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore
+            - github.com/lvs-director/terraform-provider-lvs/agent/support/truststore
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent/
               desc: parts of the agent meet through interfaces that the consumer declares
@@ -236,8 +236,8 @@ linters:
           files: ["**/agent/vrrp/internal/{socket,realtime}/*.go", "**/internal/kernel/{rawsys,nlbatch,rtwatch,mobyipvs}/*.go", "**/internal/hostinfo/**"]
           allow:
             - github.com/lvs-director/terraform-provider-lvs/internal/spec
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys
-            - github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockfilter
+            - github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys
+            - github.com/lvs-director/terraform-provider-lvs/agent/kernel/sockfilter
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs
@@ -245,10 +245,10 @@ linters:
         unsafe:
           # go:linkname needs this import, too. The benchmarks have a reference thread that must not share the agent's code.
           # Windows reveals a process's arguments only through a raw pointer.
-          files: ["$all", "!**/agent/internal/kernel/rawsys/*.go", "!**/invocation/parent_windows.go", "!**/internal/tools/bench/**"]
+          files: ["$all", "!**/agent/kernel/rawsys/*.go", "!**/invocation/parent_windows.go", "!**/internal/tools/bench/**"]
           deny:
             - pkg: unsafe
-              desc: unsafe code belongs in agent/internal/kernel/rawsys
+              desc: unsafe code belongs in agent/kernel/rawsys
         test-support:
           files: ["$all", "!**/internal/{test,tools,sim,clusterstub}/**", "!$test"]
           deny:
@@ -256,7 +256,7 @@ linters:
               desc: the product does not import test support
             - pkg: github.com/lvs-director/terraform-provider-lvs/internal/tools/
               desc: the product does not import development tools
-            - pkg: github.com/lvs-director/terraform-provider-lvs/agent/internal/sim
+            - pkg: github.com/lvs-director/terraform-provider-lvs/agent/sim
               desc: the product does not import the simulation
         harness:
           list-mode: lax

@@ -23,8 +23,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
@@ -54,19 +54,19 @@ func newAgent(t *testing.T, name, endpoint, settings string) *realAgent {
 // start runs the agent until stop is called, or the test ends.
 func (a *realAgent) start(t *testing.T) {
 	t.Helper()
-	daemon, err := agent.New(a.config, "test", slog.New(slog.DiscardHandler))
+	running, err := daemon.New(a.config, "test", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if a.endpoint == "" {
-		address := daemon.Address().String()
+		address := running.Address().String()
 		a.endpoint, a.config.Listen = "https://"+address, address // a restart uses the same address
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if err := daemon.Run(ctx); err != nil {
+		if err := running.Run(ctx); err != nil {
 			t.Errorf("%s: %v", a.config.Name, err)
 		}
 	}()

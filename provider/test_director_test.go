@@ -17,12 +17,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/event"
-	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
-	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -38,7 +38,7 @@ type testDirector struct {
 	log *requestLog
 
 	// running starts the agent on first use. Many tests fail validation before they need it.
-	running func() *agent.Agent
+	running func() *daemon.Agent
 	store   *store.Store
 	events  *event.Log
 	routers httpapi.Routers
@@ -75,21 +75,21 @@ func newDirectorsWith(t *testing.T, settings string, names ...string) map[string
 }
 
 func (d *testDirector) openAgent(c config.Config) {
-	daemon, err := agent.NewInstrumented(c, slog.New(slog.DiscardHandler), busyTable{ipvs.NewFake(), &d.busy}, d.intercept)
+	running, err := daemon.NewInstrumented(c, slog.New(slog.DiscardHandler), busyTable{ipvs.NewFake(), &d.busy}, d.intercept)
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	stop, transport := daemon.Close, &http.Transport{MaxIdleConnsPerHost: 10, DisableCompression: true}
-	d.running = sync.OnceValue(func() *agent.Agent {
+	stop, transport := running.Close, &http.Transport{MaxIdleConnsPerHost: 10, DisableCompression: true}
+	d.running = sync.OnceValue(func() *daemon.Agent {
 		ctx, cancel := context.WithCancel(context.Background())
 		ended := make(chan error, 1)
-		go func() { ended <- daemon.Run(ctx); cancel() }()
+		go func() { ended <- running.Run(ctx); cancel() }()
 		stop = func() error { cancel(); return <-ended }
 		select {
-		case <-daemon.Started():
+		case <-running.Started():
 		case <-ctx.Done():
 		}
-		return daemon
+		return running
 	})
 	d.api = &httputil.ReverseProxy{
 		Transport: transport,
@@ -165,11 +165,11 @@ func (d *testDirector) change(kind spec.Kind, key string, value any) {
 
 // update stores changes and has the agent apply them.
 func (d *testDirector) update(changes func(spec.Desired) []spec.Change) {
-	daemon := d.running()
+	running := d.running()
 	_, err := d.store.Update(func(is spec.Desired) ([]spec.Change, error) { return changes(is), nil })
 	if err == nil {
 		// Applying an anycast address waits for every component.
-		err = daemon.Apply(d.t.Context(), spec.KindAnycastAddress, "")
+		err = running.Apply(d.t.Context(), spec.KindAnycastAddress, "")
 	}
 	if err != nil {
 		d.t.Errorf("%s: %v", d.name, err)

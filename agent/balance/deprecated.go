@@ -1,7 +1,7 @@
 package balance
 
 import (
-	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

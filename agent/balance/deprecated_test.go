@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

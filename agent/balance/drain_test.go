@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 )
 
 // applyOps writes to the kernel, and resets the connections that it expires with a fenced server.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 )
 
 // Ledger durably records which services in the kernel's table the agent owns. A service that is neither recorded nor

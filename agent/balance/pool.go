@@ -3,7 +3,7 @@ package balance
 import (
 	"net/netip"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -3,7 +3,7 @@ package balance
 import (
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

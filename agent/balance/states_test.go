@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

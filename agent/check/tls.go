@@ -10,7 +10,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

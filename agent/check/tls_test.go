@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 )
 

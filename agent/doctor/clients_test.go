@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 )
 
 func TestClientsIn_TakesRemoteClientsThatThisDirectorForwards(t *testing.T) {

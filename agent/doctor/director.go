@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/idiom"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockdiag"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/sockdiag"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

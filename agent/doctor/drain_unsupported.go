@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

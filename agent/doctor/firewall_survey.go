@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

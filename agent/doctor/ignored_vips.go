@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

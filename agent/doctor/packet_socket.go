@@ -11,7 +11,7 @@ import (
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockfilter"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/sockfilter"
 )
 
 // packetSocket sends packets to an on-link host by MAC, and receives on all interfaces. It sees packets before filtering

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

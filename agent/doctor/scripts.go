@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/idiom"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/mobyipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/mobyipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/mobyipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/mobyipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -17,7 +17,7 @@ const Capacity = 10_000
 // stopGrace is how long a stopping agent waits for deliveries. The next agent delivers the rest.
 const stopGrace = spec.HookStopGrace
 
-// Events is the log of events; see agent/event.
+// Events is the log of events; see agent/state/event.
 type Events interface {
 	Read(after uint64) (events []spec.Event, more <-chan struct{}, ok bool)
 	Status() spec.EventsStatus

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )

@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/truststore"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/redact"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/idiom"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

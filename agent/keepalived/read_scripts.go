@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/idiom"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

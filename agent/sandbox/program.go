@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 )
 
 // start starts the requested program with its limits. It is only called in jobs, whose thread outlives the program.

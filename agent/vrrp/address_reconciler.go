@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
 )
 
 // A switch that drops excess ARP passes only the beginning of each round. So the addresses of all clients that took over

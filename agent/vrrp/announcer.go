@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

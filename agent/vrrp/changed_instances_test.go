@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

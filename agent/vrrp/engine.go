@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"

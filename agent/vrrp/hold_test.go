@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

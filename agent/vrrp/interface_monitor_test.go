@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

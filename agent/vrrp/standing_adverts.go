@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"

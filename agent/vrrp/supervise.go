@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 )
 
 // Timestamps stores times across process restarts: when each instance sent its last advert, and the last results of its

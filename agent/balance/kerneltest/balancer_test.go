@@ -14,9 +14,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
-	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
-	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )

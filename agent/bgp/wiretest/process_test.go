@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
-	"github.com/lvs-director/terraform-provider-lvs/agent/link"
-	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
 )
@@ -58,9 +58,9 @@ func restoreCommand() *cobra.Command {
 			var before string
 			switch {
 			case empty:
-				before, err = agent.RestoreEmpty(c)
+				before, err = daemon.RestoreEmpty(c)
 			case from != "":
-				before, err = agent.Restore(c, from)
+				before, err = daemon.Restore(c, from)
 			default: // an unset variable in a script must not delete everything
 				err = errors.New(
 					"nothing was restored: specify a backup with --from BACKUP, or reset the state with --empty",

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 
@@ -85,7 +85,7 @@ func (c *connection) run(do func(*cobra.Command, []string, *client.Client) error
 func localEndpoint(file string) (endpoint string, explain func(error) error, _ error) {
 	c, err := config.Load(file)
 	if err != nil && file == defaultConfigFile {
-		usual := agent.LocalEndpoint(config.Config{StateDir: config.DefaultStateDir})
+		usual := daemon.LocalEndpoint(config.Config{StateDir: config.DefaultStateDir})
 		if _, missing := os.Stat(strings.TrimPrefix(usual, "unix://")); missing == nil {
 			return usual, explainLocal, nil // the agent still runs with the last valid file
 		}
@@ -105,7 +105,7 @@ func localEndpoint(file string) (endpoint string, explain func(error) error, _ e
 	}
 
 	if c.Dataplane != config.DataplaneMemory {
-		local := agent.LocalEndpoint(c)
+		local := daemon.LocalEndpoint(c)
 		if _, err = os.Stat(strings.TrimPrefix(local, "unix://")); err == nil {
 			return local, explainLocal, nil
 		}

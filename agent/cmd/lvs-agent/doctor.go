@@ -15,11 +15,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -99,7 +99,7 @@ func (p doctorTarget) collect(ctx context.Context) *doctor.Director {
 	}
 
 	if d.Down != nil && err == nil && p.file == defaultConfigFile {
-		d.Unstartable = errors.Join(agent.CheckStart(ctx, p.file, c)...)
+		d.Unstartable = errors.Join(daemon.CheckStart(ctx, p.file, c)...)
 	}
 	return d
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/evacuation"
+	"github.com/lvs-director/terraform-provider-lvs/agent/control/evacuation"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

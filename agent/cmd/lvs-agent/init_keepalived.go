@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 )
 
 // keepalivedPrograms returns the lines of agent.hcl that allow what this host's keepalived runs and tracks.

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 
@@ -49,7 +49,7 @@ func serve(t *testing.T, dir string) string {
 		t.Fatal(err)
 	}
 	c.Dataplane, c.Listen = config.DataplaneMemory, strings.Replace(c.Listen, ":8443", ":0", 1)
-	a, err := agent.New(c, "test", slog.New(slog.DiscardHandler))
+	a, err := daemon.New(c, "test", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coreos/go-systemd/v22/daemon"
+	systemd "github.com/coreos/go-systemd/v22/daemon"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/daemon/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/housekeeping"
 )
 
 // agentHealth is what notifyManager needs of an agent.
@@ -43,14 +43,14 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 	}
 
 	notify := func(state string) {
-		if _, err := daemon.SdNotify(false, state); err != nil {
+		if _, err := systemd.SdNotify(false, state); err != nil {
 			log.Warn("cannot notify the service manager", "state", state, "error", err)
 		}
 	}
 
 	select {
 	case <-a.Started():
-		notify(daemon.SdNotifyReady)
+		notify(systemd.SdNotifyReady)
 	case <-ctx.Done():
 		return
 	}
@@ -59,16 +59,16 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 		// Not if this process continues after a restore, because the service manager would kill it. Not after an
 		// upgrade either, because another process is the service then.
 		why := context.Cause(ctx)
-		serviceContinues := errors.Is(why, agent.ErrRestored) || errors.Is(why, agent.ErrHandedOver)
+		serviceContinues := errors.Is(why, daemon.ErrRestored) || errors.Is(why, daemon.ErrHandedOver)
 		if !serviceContinues {
-			notify(daemon.SdNotifyStopping)
+			notify(systemd.SdNotifyStopping)
 			if delay := a.WithdrawDelay(); delay > 0 {
 				notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (delay + stopTimeout).Microseconds()))
 			}
 		}
 	}()
 
-	interval, err := daemon.SdWatchdogEnabled(false)
+	interval, err := systemd.SdWatchdogEnabled(false)
 	if err != nil {
 		log.Warn("cannot read the watchdog interval", "error", err)
 	}
@@ -91,7 +91,7 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 
 		if interval > 0 {
 			a.Alive() // blocks if the agent hangs, and the service manager then restarts it
-			notify(daemon.SdNotifyWatchdog)
+			notify(systemd.SdNotifyWatchdog)
 		}
 	}
 }

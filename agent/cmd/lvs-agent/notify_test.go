@@ -16,7 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
 )
 
 // Not parallel, because it changes the environment and signals itself.
@@ -152,7 +152,7 @@ func TestServiceManagerIsNotifiedOfAStopOnlyOnExit(t *testing.T) {
 	}{
 		{"the agent was told to stop", nil, []string{"READY=1", "STOPPING=1"}},
 		{"the agent failed", errors.New("no more sockets"), []string{"READY=1", "STOPPING=1"}},
-		{"the state was restored", agent.ErrRestored, []string{"READY=1"}},
+		{"the state was restored", daemon.ErrRestored, []string{"READY=1"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ctx, end := context.WithCancelCause(t.Context())

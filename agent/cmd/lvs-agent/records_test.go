@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
-	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 )
 
 // releaseTimeout bounds the command, because a service manager waits for it.
@@ -35,9 +35,9 @@ func releaseCommand() *cobra.Command {
 				return err
 			}
 
-			open := agent.OpenLeftovers
+			open := daemon.OpenLeftovers
 			if force {
-				open = agent.ForceOpenLeftovers
+				open = daemon.ForceOpenLeftovers
 			}
 			l, err := open(c, logger(c.Log))
 			if err != nil {
@@ -78,7 +78,7 @@ func releaseCommand() *cobra.Command {
 }
 
 // listLeftovers prints the leftover VIPs, and also the IPVS objects if kernel is set.
-func listLeftovers(ctx context.Context, l *agent.Leftovers, kernel bool, w io.Writer) error {
+func listLeftovers(ctx context.Context, l *daemon.Leftovers, kernel bool, w io.Writer) error {
 	addresses, err := l.Addresses()
 	for _, a := range addresses {
 		fmt.Fprintf(w, "address %s on %s\n", a.Prefix, a.Interface)

@@ -13,13 +13,13 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/coreos/go-systemd/v22/daemon"
+	systemd "github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/reloadsocket"
+	"github.com/lvs-director/terraform-provider-lvs/agent/control/reloadsocket"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 )
 
 func reloadCommand() *cobra.Command {
@@ -60,7 +60,7 @@ func reloadCommand() *cobra.Command {
 }
 
 // serveReloads reloads the agent on SIGHUP and for lvs-agent reload, until stop is called.
-func serveReloads(ctx context.Context, a *agent.Agent, load func() (config.Config, error), log *slog.Logger) (stop func()) {
+func serveReloads(ctx context.Context, a *daemon.Agent, load func() (config.Config, error), log *slog.Logger) (stop func()) {
 	var reloading sync.Mutex
 	reload := func() reloadsocket.Result {
 		reloading.Lock()
@@ -78,9 +78,9 @@ func serveReloads(ctx context.Context, a *agent.Agent, load func() (config.Confi
 	signal.Notify(hangup, syscall.SIGHUP)
 	go func() {
 		for range hangup {
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyReloading+"\n"+monotonic())
+			_, _ = systemd.SdNotify(false, systemd.SdNotifyReloading+"\n"+monotonic())
 			reload()
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
+			_, _ = systemd.SdNotify(false, systemd.SdNotifyReady)
 		}
 	}()
 

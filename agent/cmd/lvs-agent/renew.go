@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 )
 
 func renewCommand() *cobra.Command {

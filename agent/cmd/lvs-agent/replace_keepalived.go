@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
-	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

@@ -12,10 +12,10 @@ import (
 	"github.com/coreos/go-systemd/v22/journal"
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
-	"github.com/lvs-director/terraform-provider-lvs/agent/loglimit"
+	"github.com/lvs-director/terraform-provider-lvs/agent/control/handover"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/loglimit"
 )
 
 // defaultConfigFile is the default of --config.
@@ -77,7 +77,7 @@ func runDaemon(ctx context.Context, loadConfig func() (config.Config, error)) er
 	}
 
 	warnIfUnpatched(log, runtime.Version())
-	if warning := agent.OmittedAccess(c); warning != "" {
+	if warning := daemon.OmittedAccess(c); warning != "" {
 		log.Warn(warning)
 	}
 	if err := limitMemory(log); err != nil {
@@ -101,10 +101,10 @@ func runDaemon(ctx context.Context, loadConfig func() (config.Config, error)) er
 	for err == nil {
 		err = runOne(ctx, a, next, requests, reload, log)
 		switch {
-		case errors.Is(err, agent.ErrHandedOver):
+		case errors.Is(err, daemon.ErrHandedOver):
 			return nil
-		case errors.Is(err, agent.ErrRestored):
-			a, err = agent.New(c, version, log)
+		case errors.Is(err, daemon.ErrRestored):
+			a, err = daemon.New(c, version, log)
 		default:
 			return err
 		}
@@ -118,17 +118,17 @@ func newAgent(
 	c config.Config,
 	from *handover.Predecessor,
 	log *slog.Logger,
-) (*agent.Agent, error) {
+) (*daemon.Agent, error) {
 	if from != nil {
-		return agent.NewSuccessor(ctx, c, version, log, from)
+		return daemon.NewSuccessor(ctx, c, version, log, from)
 	}
-	return agent.New(c, version, log)
+	return daemon.New(c, version, log)
 }
 
 // runOne runs an agent and keeps the service manager informed.
 func runOne(
 	ctx context.Context,
-	a *agent.Agent,
+	a *daemon.Agent,
 	next handover.Program,
 	requests <-chan os.Signal,
 	reload func() (config.Config, error),

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/idiom"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/migration"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/idiom"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 )
 
 // scriptHost describes how this host's agent runs scripts.

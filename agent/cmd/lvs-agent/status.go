@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/overview"

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/tokenfile"
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/grant"
 	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/api/tokenfile"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/change/grant"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/coreos/go-systemd/v22/daemon"
+	systemd "github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
+	"github.com/lvs-director/terraform-provider-lvs/agent/control/handover"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 )
 
 func upgradeCommand() *cobra.Command {
@@ -34,7 +34,7 @@ func upgradeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			result, err := agent.AskToUpgrade(cmd.Context(), c)
+			result, err := daemon.AskToUpgrade(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
@@ -74,7 +74,7 @@ func onUpgradeSignal() <-chan os.Signal {
 }
 
 // upgradeOnSignal upgrades the agent after each signal, until ctx is canceled. The agent logs the result.
-func upgradeOnSignal(ctx context.Context, a *agent.Agent, requests <-chan os.Signal) {
+func upgradeOnSignal(ctx context.Context, a *daemon.Agent, requests <-chan os.Signal) {
 	for {
 		select {
 		case <-requests:
@@ -87,7 +87,7 @@ func upgradeOnSignal(ctx context.Context, a *agent.Agent, requests <-chan os.Sig
 
 // notifyOfSuccessor reports the new main PID to the service manager.
 func notifyOfSuccessor(pid int, log *slog.Logger) {
-	if _, err := daemon.SdNotify(false, fmt.Sprintf("MAINPID=%d", pid)); err != nil {
+	if _, err := systemd.SdNotify(false, fmt.Sprintf("MAINPID=%d", pid)); err != nil {
 		log.Warn("cannot notify the service manager of the new main process", "pid", pid, "error", err)
 	}
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/process"
 )
 
@@ -23,13 +23,13 @@ func validateCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := config.Load(file)
 			if err == nil {
-				err = agent.CheckPrograms(cmd.Context(), c)
+				err = daemon.CheckPrograms(cmd.Context(), c)
 			}
 			if err != nil {
 				return err
 			}
 
-			for _, warning := range []string{agent.OmittedAccess(c), agent.UncertifiedAddress(c)} {
+			for _, warning := range []string{daemon.OmittedAccess(c), daemon.UncertifiedAddress(c)} {
 				if warning != "" {
 					fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 				}
@@ -39,7 +39,7 @@ func validateCommand() *cobra.Command {
 			if file == defaultConfigFile {
 				own = file
 			}
-			problems := agent.CheckStart(cmd.Context(), own, c)
+			problems := daemon.CheckStart(cmd.Context(), own, c)
 			if own != "" && !isInService() && len(problems) > 0 {
 				return errors.Join(problems...)
 			}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent"
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 )
 
 func versionCommand() *cobra.Command {
@@ -25,7 +25,7 @@ func versionCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			number, err := agent.StateLayout(c)
+			number, err := daemon.StateLayout(c)
 			if err != nil {
 				return err
 			}

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 )

@@ -16,7 +16,7 @@ const root = "../../.."
 
 var (
 	developerPage = regexp.MustCompile(`^/(DESIGN|CONTRIBUTING|docs/decisions/.*|internal/.*/README)\.md$`)
-	// namedPath matches a repository path in a text: `agent/agent.go`, `rollout_order.go`, `internal/spec`.
+	// namedPath matches a repository path in a text: `agent/daemon/agent.go`, `rollout_order.go`, `internal/spec`.
 	namedPath = regexp.MustCompile("`((?:agent|provider|internal)/[a-z0-9_/.-]+|[a-z0-9_]+\\.go)`")
 	// listedDir matches a line of the list of packages in DESIGN.md. Indented entries are in agent/.
 	listedDir = regexp.MustCompile(`(?m)^(  )?([a-z][a-z0-9/-]*)/ {2,}\S`)

@@ -55,7 +55,7 @@ bench-steady: needed build ## check that CPU load, a slow API and packet loss mo
 
 .PHONY: bench-nftables
 bench-nftables: needed build $(TOOLS)/kernel ## time a change to one source NAT service among 10 and among 1,000, and to one allowed network
-	@$(GO) test -run XXX -bench ChangeOneNetwork ./agent/internal/kernel/ruleset/wiretest
+	@$(GO) test -run XXX -bench ChangeOneNetwork ./agent/balance/ruleset/wiretest
 	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-nftables && bin/bench-nftables $(BENCH)
 
 .PHONY: bench-datapath

@@ -10,7 +10,7 @@ agent-info:
 
 .PHONY: images
 images: needed ## regenerate the status page screenshots in docs/images/ (4 minutes)
-	@LVS_IMAGES='$(CURDIR)/docs/images' $(GO) test -count=1 -run '^TestPage(ShowsLiveChanges|ReportsUnknownState)$$' ./agent
+	@LVS_IMAGES='$(CURDIR)/docs/images' $(GO) test -count=1 -run '^TestPage(ShowsLiveChanges|ReportsUnknownState)$$' ./agent/daemon
 
 .PHONY: drift-guide
 drift-guide: terraform ## regenerate the sample plan in the drift guide, then docs/

@@ -2,8 +2,8 @@
 
 # As package:floor. The floor is the percentage of mutants that the package's own short tests must kill. Raise it with the score.
 MUTATED := \
-  agent/internal/change/grant:96 agent/internal/change/ownership:97 agent/internal/failover/readiness:87 agent/internal/change/staging:90 \
-  agent/internal/confirm:80 agent/internal/failover/witness:80 agent/internal/trial:90 agent/vrrp/internal/election:88 internal/serving:86 \
+  agent/change/grant:96 agent/change/ownership:97 agent/failover/readiness:87 agent/change/staging:90 \
+  agent/change/confirm:80 agent/evidence/witness:80 agent/change/trial:90 agent/vrrp/internal/election:88 internal/serving:86 \
   provider/internal/edits:90 provider/internal/impact:88 provider/internal/missed:92 provider/internal/ownership:92 \
   provider/internal/rollout:90 provider/internal/vipmove:85
 
@@ -15,7 +15,7 @@ $(GREMLINS):
 
 # Gremlins lists the mutants, and internal/tools/mutants runs them. Gremlins copies the whole module, so it gets one without bin/.
 .PHONY: mutants
-mutants: $(GREMLINS) ## list the mutants of the safety packages that their tests miss, and enforce a minimum score; ONLY=./agent/internal/trial
+mutants: $(GREMLINS) ## list the mutants of the safety packages that their tests miss, and enforce a minimum score; ONLY=./agent/change/trial
 	@work="$$(mktemp -d)"; trap 'rm -rf "$$work"' EXIT; mkdir "$$work/module"; \
 	  cp -r go.mod go.sum agent internal provider "$$work/module"; $(GO) build -o "$$work" ./internal/tools/mutants; \
 	  only="$$($(GO) list $(ONLY))"; module="$$($(GO) list -m)"; status=0; \

@@ -21,7 +21,7 @@ SIM ?= -duration 5m
 
 .PHONY: sim sim-fixed
 sim: ## simulate clusters under edits and faults, 5 CPU-minutes of new seeds; SIM='-seed 7', '-duration 30m', "-replay '…'", '-h'
-	@$(GO) test -vet=off -c -o bin/sim ./agent/internal/sim && bin/sim -test.run Campaign -logs bin/sim-logs $(SIM)
+	@$(GO) test -vet=off -c -o bin/sim ./agent/sim && bin/sim -test.run Campaign -logs bin/sim-logs $(SIM)
 
 sim-fixed: ## simulate the same seeds as always, for about a minute
 	@$(MAKE) sim SIM='-seed 2 -seeds 15'

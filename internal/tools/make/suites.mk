@@ -7,7 +7,7 @@ SLOW_GUEST := $(addprefix ./internal/test/e2e/,servicetest monitoringtest pairte
 GUEST := $(SLOW_GUEST) ./agent/.../kerneltest $(addprefix ./internal/,test/e2e/... test/lab/... test/stacks/... tools/demo/...)
 
 # Their short tests are the main job: Terraform sets up a pair that serves clients through a failover, and IPVS is programmed.
-MAIN := ./internal/test/e2e/examples ./agent/ipvs/kerneltest
+MAIN := ./internal/test/e2e/examples ./agent/kernel/ipvs/kerneltest
 
 # Packages whose tests run compilers.
 TOOLING := $(addprefix ./internal/,test/e2e/installtest tools/release/... tools/testrun tools/mutants)
@@ -33,7 +33,7 @@ SEQUENTIAL_TESTS := ^Test(Checklist_|NoPrefixOfATokenFile|RankingDependsNeither|
 
 # Its tests run on one thread and a simulated clock. test-long makes it the FILLER of lab-scenarios, whose last
 # minutes would leave a CPU idle.
-SIMULATION := ./agent/internal/sim
+SIMULATION := ./agent/sim
 
 # How many lab packages run at a time. Each keeps almost half a CPU busy.
 LAB_JOBS ?= $(shell echo $$(($$(nproc) * 2)))
@@ -118,7 +118,7 @@ race-build:
 quick-suite:
 	@$(call run-suite,quick,./...,$(GUEST) $(WIRE) ./provider,-- -p 4 -parallel 4 -short)
 
-unit: testrun $(if $(findstring wiretest,$(ONLY)),unit-tools) ## run the unit tests; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
+unit: testrun $(if $(findstring wiretest,$(ONLY)),unit-tools) ## run the unit tests; ONLY=./agent/state/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
 	@$(CGO_ENV); $(call run-suite,unit,$(UNIT),$(NOT_UNIT),-- -p 4 -parallel 4 $(RACE) $(SHORT))
 
 unit-long: testrun
@@ -135,9 +135,9 @@ test-tools: testrun terraform tofu
 
 # Only rawsys has nosplit functions and build tags, so it stands in for an unoptimized build of the whole agent.
 .PHONY: build-variants
-build-variants: ## test agent/internal/kernel/rawsys as a debugger builds it, and its portable implementation
-	@$(GO) test -vet=off -gcflags='all=-N -l -dwarf=false' ./agent/internal/kernel/rawsys
-	@$(GO) test -vet=off -tags=portable ./agent/internal/kernel/rawsys ./agent/internal/kernel/nlbatch
+build-variants: ## test agent/kernel/rawsys as a debugger builds it, and its portable implementation
+	@$(GO) test -vet=off -gcflags='all=-N -l -dwarf=false' ./agent/kernel/rawsys
+	@$(GO) test -vet=off -tags=portable ./agent/kernel/rawsys ./agent/kernel/nlbatch
 	@$(GO) test -vet=off -tags=portable -run '^TestEventLoop' ./agent/vrrp
 
 .PHONY: testacc testacc-long
@@ -150,7 +150,7 @@ testacc-long: acc-tools
 # These include long tests, because a stale guide should not wait for test-long.
 .PHONY: test-guides
 test-guides: testrun terraform build ## run the guides' commands that need no kernel, and compare their sample output
-	@$(ACC_ENV); $(call run-suite,guides,./agent ./provider,,-- -run 'Guide|Runbooks')
+	@$(ACC_ENV); $(call run-suite,guides,./agent/daemon ./provider,,-- -run 'Guide|Runbooks')
 
 .PHONY: testacc-tofu
 testacc-tofu: terraform tofu ## run testacc with OpenTofu

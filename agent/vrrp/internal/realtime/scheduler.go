@@ -3,7 +3,7 @@ package realtime
 import (
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 )
 
 // Clock is the clock of all VRRP timers.

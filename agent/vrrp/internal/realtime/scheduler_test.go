@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 )
 
 func newWaiter(t *testing.T, s Scheduler) Waiter {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 )
 
 // goClock starts at the kernel's reading and advances with package time.

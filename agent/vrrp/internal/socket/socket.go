@@ -5,7 +5,7 @@ package socket
 import (
 	"net/netip"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 )
 
 // Announcements are the addresses in other hosts' gratuitous ARP or unsolicited neighbor advertisements.

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/rawsys"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/kernel/sockfilter"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/sockfilter"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )

@@ -13,7 +13,7 @@ import (
 
 	moby "github.com/moby/ipvs"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 

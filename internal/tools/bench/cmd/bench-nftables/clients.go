@@ -12,7 +12,7 @@ import (
 )
 
 // measureClients times whole writes, each of which carries and stores the entire list. BenchmarkChangeOneNetwork in
-// agent/internal/kernel/ruleset/wiretest times only the kernel's part.
+// agent/balance/ruleset/wiretest times only the kernel's part.
 func measureClients(ctx context.Context, r *bench.Report, p *fixture.Pair) error {
 	const writes = 15
 	for i, size := range []int{few, spec.MaxAllowedNetworks} {

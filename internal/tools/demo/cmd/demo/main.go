@@ -51,7 +51,7 @@ func execSimulation(ctx context.Context) error {
 	const program = "bin/demo-simulated"
 
 	fmt.Println("Building simulated directors. Terraform, the provider and the agents are real; the kernel and the network are not.")
-	build := exec.CommandContext(ctx, cmp.Or(os.Getenv("GO"), "go"), "build", "-o", program, "./agent/internal/sim/cmd/demo")
+	build := exec.CommandContext(ctx, cmp.Or(os.Getenv("GO"), "go"), "build", "-o", program, "./agent/sim/cmd/demo")
 	build.Stdout, build.Stderr = os.Stdout, os.Stderr
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("build %s: %w", program, err)

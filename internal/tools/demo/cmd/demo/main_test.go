@@ -21,7 +21,7 @@ func TestDemoPassesOnAKernel(t *testing.T) {
 func TestDemoIsSimulatedIfNoGuestBoots(t *testing.T) {
 	testmark.Long(t)
 	if lab.TryHost() == nil {
-		wantDemo(t, "./agent/internal/sim/cmd/demo", "(no real kernel).\n") // this host never falls back
+		wantDemo(t, "./agent/sim/cmd/demo", "(no real kernel).\n") // this host never falls back
 		return
 	}
 

@@ -1,0 +1,379 @@
+// Package httpapi is the HTTP API of the agent. It authenticates a request, validates and stores its object, has the
+// director apply it, and responds with the state that was read back.
+//
+// It uses the types of internal/spec. Applying and storing the desired state are behind the interfaces Director and
+// Store.
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"log/slog"
+	"net/http"
+	"reflect"
+	"strings"
+	"syscall"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+	"github.com/go-json-experiment/json"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/snapshot"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// openAPIPath is the path of the OpenAPI document, without the .json extension.
+const openAPIPath = "/v1/openapi"
+
+// MaxBody bounds the body of a request, in bytes.
+const MaxBody = 1 << 20
+
+// Store keeps the desired state.
+type Store interface {
+	Desired() spec.Desired
+	// Update stores all of the changes that decide returns, or none.
+	Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error)
+	// Backup writes a copy of everything that is stored.
+	Backup(w io.Writer) error
+}
+
+// Director applies the stored state to the host.
+type Director interface {
+	// Check reports the fields that this host cannot support. v is the spec of any kind.
+	Check(ctx context.Context, v any) spec.FieldErrors
+	// Apply reconciles the host with the stored state, and returns after the kernel was read back. An error concerns only
+	// the object of that kind and key; see spec.Change.
+	Apply(ctx context.Context, kind spec.Kind, key string) error
+	// Status returns the current status.
+	Status(ctx context.Context) spec.Status
+	Measured
+	// Refresh rereads the kernel's state, unless it was read very recently.
+	Refresh(ctx context.Context)
+	// StatusOf returns the status of one object as last read from the kernel. After Apply, that is the state that Apply read back.
+	StatusOf(ctx context.Context, kind spec.Kind, key string) spec.Status
+	// Ready returns why the director is not ready, or nil.
+	Ready() error
+}
+
+// Config is the configuration of the API.
+type Config struct {
+	Store Store
+	// Degraded is the reason why the desired state is not known, or nil.
+	Degraded error
+	Director Director
+	// Discover finds the servers of a group with discovery. If it is nil, such a group is rejected.
+	Discover Discover
+	// Admit decides about each write before it is stored. If it is nil, all are stored unverified.
+	Admit func(context.Context, trial.Write) (trial.Admission, error)
+	// Writes confirms verified writes or rolls them back. It may be nil.
+	Writes *confirm.Writes
+	// Undoing is called before a write is reversed, and done once that is applied. It may be nil.
+	Undoing func() (done func())
+	// Witness probes the VIPs of other directors. It may be nil.
+	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
+	// Review has this director compare itself with the others. It must not block, and may be nil.
+	Review func()
+	// ReadPriorities returns when this director knows the priorities that the others plan. It may be nil.
+	ReadPriorities func(context.Context)
+	// Election returns this director's part in the VRRP elections. With prompt, it also reads the partners. It may be nil.
+	Election func(ctx context.Context, prompt bool) (spec.Election, error)
+	// Neighbors probes this director's routers. It may be nil.
+	Neighbors func(context.Context) (spec.Neighborhood, error)
+	// Routers controls the VRRP instances. It may be nil.
+	Routers Routers
+	// Unfence ends the verdicts on an instance's superseded databases, and returns their check scripts. It may be nil.
+	Unfence func(instance string) (scripts []string)
+	// Anycast controls the failover of anycast addresses. It may be nil.
+	Anycast Failovers
+	// Events has the latest events. It may be nil.
+	Events Events
+	// Publish receives the events of requests that store nothing. It may be nil.
+	Publish func(...spec.Event)
+	// RoutingWarnings returns the virtual routes and rules that a stored instance cannot install. It may be nil.
+	RoutingWarnings func(instance string) spec.Warnings
+	// FirstServerWarnings returns why a virtual server cannot forward to its first real servers, once they are stored. It may be nil.
+	FirstServerWarnings func(ctx context.Context, service string) spec.Warnings
+	// SpecWarnings returns the warnings of a dry run that depend on this host. v is as for Director.Check. It may be nil.
+	SpecWarnings func(v any) spec.Warnings
+	// ProbeVIPs returns the warnings of a dry run that need probes of the network. It may be nil.
+	ProbeVIPs func(context.Context, spec.VRRPInstance) spec.Warnings
+	// DryRunWarnings is SpecWarnings without codes.
+	//
+	// Deprecated: Use SpecWarnings.
+	DryRunWarnings func(v any) spec.FieldErrors
+	// Facts returns facts about the host. It may be nil.
+	Facts func() (spec.Facts, error)
+	// Warnings returns the lines that /readyz shows without authentication. It may be nil.
+	Warnings func() []string
+	// Table returns the kernel's IPVS table. It may be nil.
+	Table func(context.Context) (spec.IPVSTable, error)
+	// Partners are the other directors of the cluster. It may be nil.
+	Partners Partners
+	// Revocations compares revoked tokens with the partners. It may be nil.
+	Revocations Revocations
+	// Serving judges the cluster's services. It may be nil.
+	Serving Serving
+	// Connections reads the kernel's connection table. If it is nil, the table is empty.
+	Connections func() iter.Seq[conntable.Entry]
+	// Snapshots is shared with the director's own readers. If it is nil, the API keeps its own.
+	Snapshots *snapshot.Cache
+	// History records who makes each change. It may be nil.
+	History History
+	// Tokens are the accepted bearer tokens. If it is nil, every client that the listener accepts is served.
+	Tokens *Tokens
+	// MaxObjects returns how many objects the director may keep; 0 and a nil function mean no limit.
+	MaxObjects func() int
+	// Clients maps the names of client certificates to their scopes. nil lets the one named terraform write, and the others read.
+	Clients map[string]Scope
+	// Collectors are served on /metrics in addition to the status metrics.
+	Collectors []prometheus.Collector
+	Version    string
+	Log        *slog.Logger
+
+	// Doubts is used if DryRunWarnings is nil.
+	//
+	// Deprecated: Use SpecWarnings.
+	Doubts func(v any) spec.FieldErrors
+	// Objects is used if MaxObjects is nil.
+	//
+	// Deprecated: Use MaxObjects.
+	Objects func() int
+}
+
+// api holds what the handlers share.
+type api struct {
+	store      Store
+	history    History // may be nil
+	director   Director
+	discover   Discover
+	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
+	routers    Routers                                                     // may be nil
+	writes     *confirm.Writes                                             // may be nil
+	onUndo     func() (done func())                                        // may be nil
+	waiters    waiters
+	maxObjects func() int // may be nil; 0 means no limit
+	// capacity is accessed only within Store.Update.
+	capacity        capacity
+	events          Events
+	requests        requestEvents
+	partners        Partners                            // may be nil
+	routingWarnings func(instance string) spec.Warnings // may be nil
+	dryRunWarnings  func(v any) spec.Warnings           // may be nil
+	probeVIPs       func(context.Context, spec.VRRPInstance) spec.Warnings
+	facts           func() (spec.Facts, error)
+	log             *slog.Logger
+
+	firstServerWarnings func(ctx context.Context, service string) spec.Warnings // may be nil
+
+	snapshots *snapshot.Cache
+}
+
+// Handler returns the routes of the API, with authentication.
+func Handler(c Config) http.Handler { return Authenticate(Routes(c), c.Tokens, c.Clients, c.Log) }
+
+// Authenticate adds authentication to routes. It accepts a token, a client certificate with one of the names, and any user
+// of a unix socket. Without tokens it serves every client that the listener accepts, so a listener whose tokens cannot be
+// read must not be opened.
+func Authenticate(routes http.Handler, tokens *Tokens, clients map[string]Scope, log *slog.Logger) http.Handler {
+	return newAuthenticator(Config{Tokens: tokens, Clients: clients, Log: log}, limitRequests(routes))
+}
+
+// AuthenticateReloadable is Authenticate with client scopes that may change while the handler serves.
+func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
+	return authenticating(limitRequests(routes), tokens, clients, log)
+}
+
+// OnlyHealth serves the health probes of routes, and rejects all other requests with the reason.
+func OnlyHealth(routes http.Handler, reason string) http.Handler {
+	return withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !isHealthProbe(r) {
+			writeProblem(w, http.StatusForbidden, reason)
+			return
+		}
+		routes.ServeHTTP(w, r)
+	}))
+}
+
+// Routes returns the API without authentication.
+func Routes(c Config) http.Handler {
+	c.applyDeprecated()
+	a := &api{
+		store:           c.Store,
+		history:         c.History,
+		director:        c.Director,
+		discover:        c.Discover,
+		admit:           c.Admit,
+		routers:         c.Routers,
+		writes:          c.Writes,
+		onUndo:          c.Undoing,
+		waiters:         newWaiters(),
+		maxObjects:      c.MaxObjects,
+		events:          c.Events,
+		requests:        requestEvents{publish: c.Publish},
+		partners:        c.Partners,
+		routingWarnings: c.RoutingWarnings,
+		dryRunWarnings:  c.SpecWarnings,
+		probeVIPs:       c.ProbeVIPs,
+		facts:           c.Facts,
+		log:             c.Log,
+		snapshots:       c.snapshots(),
+
+		firstServerWarnings: c.FirstServerWarnings,
+	}
+
+	mux := http.NewServeMux()
+	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
+	serveOpenAPI(mux, a, c)
+	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
+
+	budget := newMemoryBudget()
+	guarded := &bodyGuard{routes: mux, budget: budget, maxServers: a.maxServers}
+	return rejectWhileDegraded(c.Degraded, queueReads(budget, a.store, guarded))
+}
+
+// register adds the operations. It has no other effect, because it runs again for the OpenAPI document.
+func register(h huma.API, a *api, c Config) {
+	h.UseMiddleware(rejectIgnoredDryRun) // it applies only to operations that are added later
+
+	registerObjects(h, a)
+	registerDrain(h, a)
+	registerStage(h, a)
+	registerPlanNotes(h, a)
+	registerVIPMoves(h, a)
+	registerMissedChanges(h, a)
+	registerStatus(h, a, c)
+	registerBackup(h, a)
+	registerWritable(h, a)
+
+	if c.Table != nil {
+		registerIPVSTable(h, c.Table)
+	}
+	if c.Routers != nil {
+		registerFailover(h, a, plainKind(spec.VRRPInstanceKind), c.Routers,
+			"Fail over and stay backup until the other router leaves; 409 if no router took over and this director is active again")
+	}
+	if c.Unfence != nil {
+		registerUnfence(h, a, c.Unfence)
+	}
+	if c.Anycast != nil {
+		registerFailover(h, a, plainKind(spec.AnycastAddressKind), c.Anycast,
+			"Withdraw the addresses, leave them to other directors, and respond once routers have the withdrawal; 409 if "+
+				"no other director advertises them")
+	}
+	if c.Events != nil {
+		registerEvents(h, a, c.Events)
+	}
+	if c.Partners != nil {
+		registerCluster(h, a, c.Partners)
+	}
+	if c.Revocations != nil {
+		registerRevocations(h, c.Revocations)
+	}
+	if c.Serving != nil {
+		registerServing(h, c.Serving)
+	}
+	if c.Writes != nil {
+		registerUndo(h, a)
+	}
+	if c.Review != nil {
+		registerReview(h, c.Review, c.ReadPriorities)
+	}
+	if c.Election != nil {
+		registerElection(h, c.Election)
+	}
+	if c.Neighbors != nil {
+		registerNeighbors(h, c.Neighbors)
+	}
+	if c.Witness != nil {
+		registerWitness(h, c.Witness)
+	}
+	if c.History != nil {
+		registerHistory(h, c.History)
+	}
+
+	registerConnectionTable(h, a, c.Connections)
+}
+
+// notFound responds to a request without a route: 405 if the path has other methods, else 404.
+func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
+	var others []string
+	for _, method := range []string{http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete} {
+		other := r.Clone(r.Context())
+		other.Method = method
+		if _, pattern := mux.Handler(other); pattern != "/" {
+			others = append(others, method)
+		}
+	}
+
+	if len(others) > 0 {
+		w.Header().Set("Allow", strings.Join(others, ", "))
+		writeProblem(w, http.StatusMethodNotAllowed,
+			fmt.Sprintf("%s does not support %s: use %s", r.URL.Path, r.Method, strings.Join(others, " and ")))
+		return
+	}
+	writeProblem(w, http.StatusNotFound, "there is no route "+r.URL.Path+": see /v1/openapi.json")
+}
+
+// humaConfig makes huma use this API's JSON and problems, and serve no pages of its own.
+func humaConfig(version string) huma.Config {
+	config := huma.DefaultConfig("lvs-agent", version)
+	config.OpenAPIPath = openAPIPath
+	config.DocsPath = ""
+	config.SchemasPath = ""
+	config.CreateHooks = nil // otherwise responses have a $schema member
+
+	format := huma.Format{Marshal: encodeResponse, Unmarshal: func(data []byte, v any) error { return json.Unmarshal(data, v) }}
+	config.Formats = map[string]huma.Format{"application/json": format, "json": format}
+	config.Transformers = []huma.Transformer{replaceHumaErrors, hideSensitive, omitTraffic}
+	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[spec.SecretHeaders](), reflect.TypeFor[map[string]string]())
+	return config
+}
+
+// apply makes the director apply the stored object.
+func (a *api) apply(ctx context.Context, kind spec.Kind, key string) error {
+	defer a.snapshots.Invalidate()
+	return a.director.Apply(ctx, kind, key)
+}
+
+// errorBeforeStore returns the response for an error that has kept a change from being stored.
+func (a *api) errorBeforeStore(err error, doing string) error {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return a.logFailure(err, http.StatusInsufficientStorage, doing)
+	}
+	return a.errorAfterStore(err, doing)
+}
+
+// errorAfterStore returns the response for a change that is stored and could not be applied. It never reports that the
+// change is not stored, even if the disk is full.
+func (a *api) errorAfterStore(err error, doing string) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, syscall.EBUSY):
+		return huma.ErrorWithHeaders(a.logFailure(err, http.StatusServiceUnavailable, doing),
+			http.Header{"Retry-After": {"1"}})
+	}
+	return a.logFailure(err, http.StatusInternalServerError, doing)
+}
+
+// logFailure logs an error and returns its response. A client that has disconnected is not an error.
+func (a *api) logFailure(err error, status int, doing string) error {
+	if p, ok := errors.AsType[*problem](err); ok {
+		return p
+	}
+
+	if errors.Is(err, context.Canceled) {
+		a.log.Info("a client disconnected before the response", "doing", doing)
+	} else {
+		a.log.Error("request failed", "doing", doing, "error", err)
+	}
+	return newProblem(status, doing+": "+err.Error(), nil)
+}

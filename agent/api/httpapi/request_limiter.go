@@ -1,0 +1,55 @@
+package httpapi
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/quota"
+)
+
+const (
+	// maxRequests bounds the requests that are handled at the same time. More would only take memory.
+	maxRequests = 256
+	// maxLargeRequests bounds those with a body larger than MaxBody, or of unknown size.
+	maxLargeRequests = 4
+	// guaranteedRequests and guaranteedLargeRequests are what each credential gets even at those limits. The provider and
+	// partners send up to 10 requests at a time, in addition to their streams.
+	guaranteedRequests, guaranteedLargeRequests = 32, 1
+	// overloadRetryAfter is the Retry-After of a request above the limits.
+	overloadRetryAfter = time.Second
+)
+
+// requestLimiter is the middleware that rejects requests above the limits, so that those in flight can finish.
+type requestLimiter struct {
+	allRequests, largeRequests *quota.Pool
+	next                       http.Handler
+}
+
+func limitRequests(next http.Handler) http.Handler {
+	return &requestLimiter{allRequests: quota.NewPool(maxRequests, guaranteedRequests),
+		largeRequests: quota.NewPool(maxLargeRequests, guaranteedLargeRequests), next: next}
+}
+
+func (o *requestLimiter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if isHealthProbe(r) {
+		o.next.ServeHTTP(w, r)
+		return
+	}
+
+	pools := []*quota.Pool{o.allRequests}
+	if r.ContentLength > MaxBody || r.ContentLength < 0 {
+		pools = append(pools, o.largeRequests)
+	}
+
+	account := quota.AccountOf(r.Context())
+	for _, pool := range pools {
+		if !pool.TryAcquire(account, 1) {
+			w.Header().Set("Retry-After", strconv.Itoa(int(overloadRetryAfter.Seconds())))
+			writeProblem(w, http.StatusServiceUnavailable, "this director has too many requests in progress: retry in a second")
+			return
+		}
+		defer pool.Release(account, 1)
+	}
+	o.next.ServeHTTP(w, r)
+}

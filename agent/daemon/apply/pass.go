@@ -1,0 +1,196 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
+	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// passed is what a pass has given to the components.
+type passed struct {
+	dirty
+	// followers are the virtual servers that follow the instances.
+	followers []string
+}
+
+// pass gives the backlog to the components, together with a request's own objects.
+func (a *Applier) pass(ctx context.Context, own dirty) (done passed, err error) {
+	a.passing.Lock()
+	defer a.passing.Unlock()
+
+	a.mu.Lock()
+	sealed, last := a.backlog.take(own)
+	withheld := a.withheld
+	a.mu.Unlock()
+
+	for _, s := range sealed {
+		a.settle(ctx, s)
+		_, _ = a.give(s, withheld) // the last step repeats the request's own objects, and reports their errors
+		a.settle(ctx, s)
+	}
+
+	done, err = a.give(last, withheld)
+	for _, s := range sealed {
+		done.add(dirty{services: s.services, stageEnded: s.stageEnded})
+	}
+	return done, err
+}
+
+// settle waits for the components that follow a state in the background, if a step affects them. They would otherwise merge
+// the step with the one before or after it.
+func (a *Applier) settle(ctx context.Context, s step) {
+	if s.all || len(s.services) > 0 {
+		_ = a.sys.Balancer.SyncServices(ctx) // the balancer logs its failures and retries
+	}
+	if s.all {
+		a.sys.Announcer.Sync()
+	}
+}
+
+// give computes the running state of a step, publishes it, and gives its dirty part to the components.
+func (a *Applier) give(s step, withheld []string) (done passed, err error) {
+	done.dirty = s.dirty
+	if done.isEmpty() {
+		return done, nil
+	}
+
+	d := without(staging.Effective(s.state), withheld)
+	a.draining.update(a.Running(), d)
+	if done.all || done.stageEnded || len(done.instances) > 0 {
+		a.released.update(d, time.Now())
+	}
+	a.publish(d)
+	defer a.sys.Witness.Trigger()
+
+	if done.all {
+		defer a.sys.Settings.Trigger() // anycast addresses need sysctls
+		err = a.setServices(d)
+		return done, errors.Join(err, a.setInstances(d))
+	}
+
+	if len(done.services) > 0 {
+		err = a.setServices(d, done.services.list()...)
+	}
+	if instances := done.instances.list(); len(instances) > 0 {
+		a.sys.Checker.SetInstances(d)
+		done.followers = a.sys.Balancer.SetInstances(d, instances...)
+		a.noteFollowers()
+		err = errors.Join(err, a.setInstances(d, instances...))
+	}
+	return done, err
+}
+
+// without returns a state that lacks some real servers.
+func without(d spec.Desired, servers []string) spec.Desired {
+	if len(servers) > 0 {
+		d.RealServers, d.Drains = d.RealServers.Clone(), d.Drains.Clone()
+	}
+	for _, text := range servers {
+		key, _ := spec.ParseServerKey(text) // an invalid key matches nothing
+		d.RealServers.Delete(key)
+		d.Drains.Delete(key)
+	}
+	return d
+}
+
+// setServices passes on some virtual servers or, without names, everything but the VRRP instances and IPVS settings.
+func (a *Applier) setServices(d spec.Desired, changed ...string) error {
+	s := a.sys
+
+	// The rules and source NAT's sysctl come first: without its marks, a service's clients would reach the director's own sockets.
+	translated := s.Rules.Translates()
+	err := s.Rules.Set(d, changed...)
+	if s.Rules.Translates() != translated {
+		ctx, cancel := context.WithTimeout(context.Background(), system.FollowTimeout)
+		defer cancel()
+		s.Settings.SyncFollowers(ctx)
+	}
+
+	a.setSources(d, changed...)
+	s.Gate.NoteServices(d, len(changed) > 0)
+	s.Relay.Reconfigured()
+
+	// The learner gets its settings before any component checks whether the connections are learned.
+	if len(changed) == 0 {
+		var sync *spec.ConnectionSync
+		if d.IPVSSettings != nil && s.Host.Forwards {
+			sync = d.IPVSSettings.ConnectionSync
+		}
+		s.Learner.Set(sync)
+	}
+
+	s.Checker.Set(a.draining.addTo(d), changed...)
+	s.Balancer.SetDesired(d, changed...)
+	s.Announcer.Set(d)
+	a.noteFollowers()
+	return err
+}
+
+// setInstances passes on some or all VRRP instances, and then the settings, which follow their roles and names.
+func (a *Applier) setInstances(d spec.Desired, changed ...string) error {
+	a.sys.Drains.SetInstances(d.VRRPInstances)
+	err := a.sys.Engine.Set(d.RunningInstances(), changed...)
+	a.sys.Settings.Set(d.IPVSSettings)
+	a.sys.Checker.Trigger() // the VIPs may have changed
+	a.sys.NoteInstances(d.VRRPInstances)
+	return err
+}
+
+// noteFollowers wakes the settings if they depend on other followers now.
+func (a *Applier) noteFollowers() {
+	if f := a.sys.Followers(); f != a.following {
+		a.following = f
+		a.sys.Settings.Trigger()
+	}
+}
+
+// natSources finds the source NAT addresses of some services.
+type natSources struct {
+	services map[string]spec.VirtualServer
+	index    func() connsync.Sources
+}
+
+// setSources updates the source NAT addresses. Their index is built when the next sync message needs it.
+func (a *Applier) setSources(d spec.Desired, changed ...string) {
+	before := a.sources.Load()
+	if !a.sys.Rules.Translates() {
+		a.sources.Store(nil)
+		return
+	}
+
+	a.sources.Store(&natSources{d.VirtualServers, sync.OnceValue(func() connsync.Sources { return connsync.SourcesOf(d) })})
+
+	if len(changed) == 0 {
+		changed = d.SourceNATServices()
+	}
+	gainsSource := func(name string) bool { return hasNewSource(before.services[name], d.VirtualServers[name]) }
+	if before == nil || slices.ContainsFunc(changed, gainsSource) {
+		a.sys.Learner.Refetch()
+	}
+}
+
+// hasNewSource reports whether a virtual server applies source NAT with another address, or to other connections, than before.
+func hasNewSource(was, is spec.VirtualServer) bool {
+	if is.SourceNAT == nil {
+		return false
+	}
+
+	return was.SourceAddress() != is.SourceAddress() ||
+		was.Endpoint() != is.Endpoint() ||
+		!slices.Equal(was.Ports(), is.Ports())
+}
+
+// Sources returns the running source NAT addresses, or nil.
+func (a *Applier) Sources() connsync.Sources {
+	if sources := a.sources.Load(); sources != nil {
+		return sources.index()
+	}
+	return nil
+}

@@ -1,0 +1,320 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ruleset"
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/apply"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
+	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// The names of ledgers in the store.
+const (
+	ledgerServices  = "services"
+	ledgerAdoptions = "adoptions"
+	ledgerFailovers = "failovers"
+	ledgerSettings  = "settings"
+	ledgerTerms     = "terms"
+	ledgerPlaces    = "places"
+	ledgerLookups   = "lookups"
+	ledgerDemoted   = "demoted"
+	ledgerLineage   = "lineage"
+	ledgerOverrides = "lineage_overrides"
+	ledgerGateways  = "gateways"
+	ledgerRouters   = "routers"
+	ledgerDrains    = "vip_drains"
+)
+
+// assemble constructs the components without starting them. Some refer to each other. A component reaches one that is
+// constructed after it through a closure, because a method value would bind a nil receiver.
+func (a *Agent) assemble() {
+	s := a.sys
+
+	a.assembleCommits()
+	a.assembleTenure()
+	a.assembleManualFailovers()
+	a.assembleWitness()
+	a.assembleBalancing()
+	a.assembleVRRP()
+	a.assembleKernelSettings()
+	a.assembleAnycast()
+	a.assembleConnectionSync()
+
+	s.Hooks = hook.New(hook.Config{
+		Director: s.Config.Name,
+		Events:   s.Events,
+		Desired:  s.Store.Desired,
+		Store:    store.NotificationsOf(s.Store),
+		Notifier: system.TakeoverHooks{
+			System: s,
+			Others: func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, peers.Current) },
+		},
+		State: a.reporter.ObjectState,
+		Log:   s.Log,
+	})
+	s.Verifier = a.admitter.NewVerifier(a.applier.Flush)
+
+	a.assembleFailover()
+}
+
+// assembleCommits constructs the event log and the applier, and passes each commit of the store to its consumers.
+func (a *Agent) assembleCommits() {
+	s := a.sys
+
+	// This is no reason to stay down: at worst, a reader does not notice that it has missed events.
+	revision, err := s.Store.ReserveEventRevisions()
+	if err != nil {
+		s.Log.Error("if this agent is killed, the next one will reuse its event revisions", "error", err)
+	}
+	s.Events = event.New(event.Capacity, revision)
+
+	a.applier = apply.New(s)
+	s.Running = a.applier.Running
+	s.ReleasedLately = a.applier.ReleasedLately
+
+	s.Store.OnRecorded(func(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) {
+		a.applier.Committed(d, changes)
+		s.Discovery.Committed(changes)
+		s.Hooks.Committed(d, changes)
+		s.Probation.Committed(d, changes)
+		s.Events.Publish(system.SpecChanges(d, changes, entry)...)
+	})
+}
+
+// invalidateSnapshot reports a change of the status that causes no event.
+func (a *Agent) invalidateSnapshot() {
+	a.snapshots.Invalidate()
+	a.sys.Tenure.Trigger()
+}
+
+// assembleBalancing constructs the components that decide which real servers are in the IPVS table.
+func (a *Agent) assembleBalancing() {
+	s, h := a.sys, a.sys.Host
+
+	databases := &system.Databases{
+		System: s,
+		Others: func(ctx context.Context) []spec.ClusterDirector { return a.directors.Statuses(ctx) },
+	}
+	s.Checker = check.New(check.Config{
+		Rivals:    databases.Rivals,
+		Alone:     databases.Alone,
+		LocalFull: databases.CloseStranded,
+		Prober:    h.Prober,
+		Starter:   h.Starter,
+		Files:     h.Files,
+		Units:     h.Units,
+		Changed:   s.HealthChanged,
+		Presence:  s,
+		LastTick:  h.LastTick,
+		Jitter:    h.Jitter,
+		Publish:   s.Publish,
+		Log:       s.Log,
+
+		Replication: func(script string, state spec.Replication) { s.Lineage.Observe(script, state) },
+		Elected:     func() { s.Lineage.Announce() },
+	})
+
+	s.Balancer = balance.New(balance.Config{
+		Kernel:          h.Table,
+		Modules:         h.Modules,
+		EndsConnections: h.Settings.EndsConnections,
+		PrepareReset:    h.PrepareReset,
+		Expiring:        s.Expiring,
+		Barred:          func(name string) string { return s.Rules.Unfiltered(name) },
+
+		Checks:  s.Checker,
+		Weights: s.Checker.Weight,
+		Full:    s.Checker.Full,
+
+		Drains:    drains{s.Store},
+		Ledger:    store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices),
+		Adoptions: store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerAdoptions),
+		Places:    store.LedgerOf[balance.Place](s.Store, ledgerPlaces),
+
+		DriftPolicy:    drift.Policy(s.Config.DriftPolicy),
+		ResyncInterval: s.Config.ResyncInterval,
+		Publish:        s.TableChanged,
+		Log:            s.Log,
+	})
+
+	s.Discovery = discovery.New(discovery.Config{
+		Store:         s.Store,
+		Ledger:        store.LedgerOf[discovery.Success](s.Store, ledgerLookups),
+		Sources:       h.Sources,
+		ServiceStatus: s.Balancer.ServiceStatus,
+		MaxObjects:    s.MaxObjects,
+		Changed:       a.invalidateSnapshot,
+		Log:           s.Log,
+	})
+}
+
+func (a *Agent) assembleVRRP() {
+	s, h := a.sys, a.sys.Host
+
+	s.Engine = vrrp.NewEngine(vrrp.Config{
+		Interfaces:      h.Links,
+		Addresses:       h.Links,
+		VirtualLinks:    h.Links,
+		PacketFilter:    h.Links,
+		Routes:          h.Links,
+		Rules:           h.Links,
+		SourceWhileDown: h.Links.SourceWhileDown,
+		Network:         h.Adverts,
+		ARPBudget:       h.ARPBudget,
+		Timestamps:      h.Timestamps,
+		WakeupLatency:   h.WakeupLatency,
+
+		Scripts:     s.Checker,
+		Services:    s.Balancer,
+		LastResort:  s.Balancer.LastResort,
+		Fence:       func(v spec.VRRPInstance) string { return s.Lineage.Fence(v) },
+		MayFence:    func(v spec.VRRPInstance) bool { return s.Lineage.MayFence(v) },
+		HasPartners: func() bool { return len(s.Partners.Known()) > 0 },
+		StartupHold: s.Config.StartupHold,
+		LinkUpHold:  s.Config.LinkUpHold,
+
+		FailsInRestart: s.Checker.FailsInRestart,
+		WasFailedOver:  s.Failovers.Has,
+
+		OnAcquiring: s.Acquiring,
+		OnReleasing: s.Releasing,
+
+		Roles:   s.SetRoles,
+		Publish: s.Publish,
+		Log:     s.Log,
+		OnPreempting: func() {
+			s.Gate.Trigger()
+			s.Reach.Trigger()
+		},
+		OnElected: func() {
+			s.Yielder.Trigger()
+			s.Lineage.Review()
+		},
+		OnSuccession: func() { s.Arbiter.Trigger() },
+		PartnerCount: func() int { return len(s.Partners.Known()) },
+		OnDoubt: func() {
+			s.Relay.Doubt()
+			s.Reach.Trigger()
+		},
+		Changed: func() {
+			s.Settings.Trigger()
+			s.Checker.Trigger()
+			s.Witness.Trigger()
+			s.Reach.Trigger()
+		},
+	})
+}
+
+// assembleKernelSettings constructs the reconcilers of the IPVS settings and the nftables rules.
+func (a *Agent) assembleKernelSettings() {
+	s, h := a.sys, a.sys.Host
+
+	settings := settingsConfig(s, h.Settings)
+	settings.Followers = s.Followers
+	settings.Publish = s.Publish
+	s.Settings = ipvssettings.New(settings)
+
+	s.Rules = ruleset.New(ruleset.Config{
+		Simulated:         !h.Netfilter,
+		SimulateFilters:   h.SimulateFilters,
+		DriftPolicy:       drift.Policy(s.Config.DriftPolicy),
+		ResyncInterval:    s.Config.ResyncInterval,
+		Balanced:          a.mayBeInTable,
+		Tracking:          conntrackIsLoaded,
+		ImplicitConntrack: s.Settings.ImplicitConntrack,
+		UnfilteredChanged: s.Balancer.Trigger,
+		Publish:           s.Publish,
+		Log:               s.Log,
+	})
+	s.Settings.SourceNAT = s.Rules.Translates
+	s.Settings.SharesIPVS = func(ctx context.Context) bool {
+		table, _ := s.Balancer.Overview(ctx)
+		return len(table.ForeignServices) > 0
+	}
+	s.Witness.Admit = s.Rules.AdmitWitnesses
+
+	s.Firewall = h.WatchFirewall(s.Log)
+}
+
+// mayBeInTable reports whether IPVS has a service. In doubt it does, so that the service keeps its client filter.
+func (a *Agent) mayBeInTable(v spec.VirtualServer) bool {
+	found, err := a.sys.Balancer.Scheduled(context.Background(), map[string]spec.VirtualServer{"": v})
+	unknown := err != nil && !errors.Is(err, ipvs.ErrUnavailable)
+
+	return len(found) > 0 || unknown
+}
+
+func conntrackIsLoaded() bool {
+	_, err := sysctl.Named("net.netfilter.nf_conntrack_max").Int() // exists only while the module is loaded
+	return err == nil
+}
+
+func (a *Agent) assembleAnycast() {
+	s, h := a.sys, a.sys.Host
+
+	s.Announcer = bgp.NewAnnouncer(bgp.Config{
+		Speaker: h.NewSpeaker(func() { s.Announcer.Trigger() }),
+		Routes:  h.Links,
+		Unheard: !h.Forwards,
+
+		Services:    s.Balancer,
+		LastResort:  s.Balancer.LastResort,
+		Recovered:   s.Balancer.Recovered,
+		Scripts:     s.Checker,
+		Prepared:    s.PreparedForOthers,
+		StartupHold: s.Config.StartupHold,
+
+		OnJoining: s.AwaitsReadiness,
+		Publish:   s.Publish,
+		Log:       s.Log,
+	})
+}
+
+func settingsConfig(s *system.System, of host.Settings) ipvssettings.Config {
+	return ipvssettings.Config{
+		IPVS:           of.IPVS,
+		Machine:        of.Machine,
+		Identity:       of.BootID,
+		Roles:          s,
+		Anycast:        func() bool { return len(s.Store.Desired().AnycastAddresses) > 0 },
+		Ledger:         store.LedgerOf[ipvssettings.Original](s.Store, ledgerSettings),
+		DriftPolicy:    drift.Policy(s.Config.DriftPolicy),
+		ResyncInterval: s.Config.ResyncInterval,
+		Log:            s.Log,
+	}
+}
+
+// drains implements balance.Drains.
+type drains struct{ store *store.Store }
+
+// End deletes drains from the store, and the destroyed virtual servers that only waited for them.
+func (d drains) End(ended map[spec.ServerKey]spec.Drain) error {
+	_, err := d.store.Update(func(desired spec.Desired) (changes []spec.Change, _ error) {
+		for key, gone := range ended {
+			// A write may have replaced the drain since the balancer saw it end.
+			if stored, ok := desired.Drains.Get(key); ok && stored.Removes() && stored.Since.Equal(gone.Since) {
+				changes = append(changes, spec.Change{Kind: spec.KindDrain, Key: key.String()})
+			}
+		}
+
+		return append(changes, desired.DeleteEmptied(changes)...), nil
+	})
+	return err
+}

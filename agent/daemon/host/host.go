@@ -1,0 +1,206 @@
+// Package host is everything outside the agent that it reads or changes: the kernel, the network and other programs.
+// [Kernel] is the real host, [Memory] a fake that needs no privileges, and [Simulated] a host in a simulated cluster. The
+// components are the same on all three.
+package host
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"log/slog"
+	"net"
+	"net/netip"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Host is what the components run on. Fields must not be nil unless documented otherwise.
+type Host struct {
+	Network
+	Adverts  vrrp.Network
+	Links    Links
+	Table    balance.Kernel
+	Settings Settings
+	Prober   check.Prober
+	Notifier hook.Notifier
+	Sources  discovery.Sources
+
+	// Forwards is false if no packet passes through the host, and Netfilter if it has no nftables and no firewall.
+	Forwards, Netfilter bool
+	// firewallRoutes is set with Netfilter.
+	firewallRoutes flows.RouteReader
+	// simulatedFirewall is nil outside a simulation.
+	simulatedFirewall *flows.Watch
+	// Balances is false if the IPVS table has no effect on packets.
+	Balances bool
+
+	// CheckCommand, CheckProcess, CheckFile and CheckUnits report why a kind of check script or hook cannot work here.
+	CheckCommand func(sandbox.Command) spec.FieldErrors
+	CheckProcess func() spec.FieldErrors
+	CheckFile    func(path string) spec.FieldErrors
+	CheckUnits   func(context.Context) spec.FieldErrors
+	// Keepalived keeps the agent off what a keepalived on this host manages. It is nil for a simulated host.
+	Keepalived *migration.Guard
+	// IntervalWarnings reports an advertisement interval that is too short for this host.
+	IntervalWarnings func(spec.VRRPInstance) spec.Warnings
+	// Reload applies the program blocks and tracked files of a configuration. GrantErrors returns the unusable blocks.
+	Reload      func(config.Config)
+	GrantErrors func() []error
+	Close       func() error
+
+	// The following are passed to components, which treat nil as absent.
+	Neighbors     neighbor.Network
+	ARPBudget     *neighbor.Budget
+	Timestamps    *vrrp.Timestamps
+	WakeupLatency *vrrp.WakeupLatency
+	Starter       check.Starter
+	// LastTick is that of check.Config. Simulated hosts have none, because they share a process and would all have one phase.
+	LastTick func(time.Time, time.Duration) time.Time
+	// Jitter is that of check.Config. Only simulated hosts have one, which depends on their seed.
+	Jitter       func() float64
+	Files        *check.Files
+	Units        *check.Units
+	Facts        func() (spec.Facts, error)
+	Modules      func() (ipvs.Modules, error)
+	Connections  func() iter.Seq[conntable.Entry]
+	PrepareReset func([]ipvs.Op) (reset func())
+	CloseSockets func(local []netip.AddrPort) (closed int, _ error)
+	// Clients is sockdiag.Clients, or nil.
+	Clients func(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
+
+	// RouteObstacles is the method of link.Kernel, and nil on other hosts.
+	RouteObstacles func(routes []spec.VirtualRoute, vips []netip.Prefix) []spec.RouteError
+
+	// These four are methods of neighbor.Kernel, and nil on other hosts.
+	DefaultRoutes       func(vips []netip.Addr, former spec.DefaultRoutes) (spec.DefaultRoutes, error)
+	RecentNeighbors     func(iface string) ([]netip.Addr, error)
+	UnresolvedNeighbors func(iface string) int
+	UseOwnSource        func(interfaces map[spec.Family][]string) error
+
+	// HasActivePeer is that of package doctor. It is nil if Neighbors cannot find other hosts that have a VIP.
+	HasActivePeer func(context.Context, spec.VRRPInstance) bool
+
+	// Detours is nil if the host cannot drain the connections of a VIP.
+	Detours detour.Network
+
+	// Visit and Trace are the methods of vipprobe.Prober, and nil on other hosts.
+	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
+	Trace func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
+
+	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
+	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)
+
+	// NewSpeaker returns a BGP speaker, which calls changed when a session changes.
+	NewSpeaker func(changed func()) bgp.Speaker
+
+	// Listen, Dial and OpenSync replace the real sockets unless they are nil.
+	Listen   func(address string) (net.Listener, error)
+	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
+	OpenSync func(iface string, group netip.AddrPort) (connsync.Network, error)
+}
+
+// Network inspects the host's addresses, routes and neighbors.
+type Network interface {
+	// Interfaces returns a map that the caller must not modify.
+	Interfaces() (map[string]spec.NetworkInterface, error)
+	// IsLocal reports whether the host accepts packets to an address.
+	IsLocal(netip.Addr) bool
+	// RouteProblem returns why IPVS cannot send to a real server.
+	RouteProblem(server netip.Addr, direct bool) link.RouteProblem
+	// Unforwardable, Unanswered, IgnoredVIPs and AddressConflict probe the network. Package doctor describes them.
+	// Unforwardable does not take the addresses in notClients for clients.
+	Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error
+	Unanswered(ctx context.Context, d spec.Desired, clients []netip.Addr) map[netip.AddrPort]spec.Warning
+	IgnoredVIPs(context.Context, spec.Desired) spec.Warnings
+	AddressConflict(context.Context, spec.Desired) error
+	// Handshakes and NextHop are those of package vipprobe, and Responds is its Hop.Responds.
+	Handshakes(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes
+	NextHop(from, to netip.Addr) (_ vipprobe.Hop, leaves bool)
+	Responds(context.Context, vipprobe.Hop) bool
+	Sockets() []Socket
+}
+
+// Links are the network interfaces of a host, simulated or not.
+type Links interface {
+	vrrp.Interfaces
+	vrrp.Addresses
+	vrrp.Routes
+	vrrp.Rules
+	vrrp.VirtualLinks
+	vrrp.PacketFilter
+	bgp.Routes
+	// SuspendRenewal leaves the renewal of address lifetimes to the next agent.
+	SuspendRenewal() (resume func())
+	// SourceWhileDown is Source for an interface that may be down or without carrier.
+	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
+	// Check reports why this host cannot have the instance. Interfaces and addresses that stored instances use may be
+	// missing for the moment.
+	Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors
+}
+
+// Settings is where the IPVS settings are read and written.
+type Settings struct {
+	IPVS    ipvssettings.IPVS
+	Machine ipvssettings.Machine
+	BootID  string
+}
+
+// EndsConnections reports whether the kernel expires the connections of a removed real server.
+func (s Settings) EndsConnections() bool {
+	value, err := s.Machine.Sysctl("net.ipv4.vs.expire_nodest_conn")
+	return err == nil && value != 0
+}
+
+// Open returns the host that the configuration's dataplane selects.
+func Open(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
+	if c.Dataplane == config.DataplaneMemory {
+		return Memory(c, s)
+	}
+	return Kernel(c, s, log)
+}
+
+// LinkLedgers returns the records of what the agent has changed on network interfaces.
+func LinkLedgers(s *store.Store) link.Ledgers {
+	return link.Ledgers{
+		Addresses: store.LedgerOf[link.ClaimedAddress](s, "addresses"),
+		Links:     store.LedgerOf[spec.VirtualLink](s, "interfaces"),
+		Settings:  store.LedgerOf[link.Setting](s, "interface_settings"),
+	}
+}
+
+// WatchFirewall returns a watch of the host's firewall.
+func (h *Host) WatchFirewall(log *slog.Logger) *flows.Watch {
+	if h.simulatedFirewall != nil {
+		return h.simulatedFirewall
+	}
+	if !h.Netfilter {
+		return &flows.Watch{Rules: func() *firewall.Host { return nil }}
+	}
+	cache := &firewall.Cache{Run: sandbox.SystemOutput, Log: log}
+	return &flows.Watch{Rules: cache.Rules, Host: func() (flows.Director, error) {
+		interfaces, err := h.Interfaces()
+		routes, errRoutes := h.firewallRoutes.Read()
+		return flows.Director{Interfaces: interfaces, Routes: routes}, errors.Join(err, errRoutes)
+	}}
+}

@@ -1,0 +1,120 @@
+package report
+
+import (
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// serviceView completes the balancer's status of virtual servers. It reads what they share only once.
+type serviceView struct {
+	*Reporter
+	stored, running spec.Desired
+	// host has the director's own addresses and its IPVS settings.
+	host     spec.Status
+	starting map[string]spec.Warning
+	states   func() map[string]spec.InstanceState
+	firewall func() (flows.Director, bool)
+	// forwards caches whether any interface forwards an address family.
+	forwards map[spec.Family]bool
+	// present caches whether a VIP is on this host, or managed by the agent.
+	present map[netip.Addr]bool
+}
+
+func (r *Reporter) newServiceView(host spec.Status) *serviceView {
+	v := &serviceView{
+		Reporter: r,
+		stored:   r.Store.Desired(),
+		running:  r.Running(),
+		host:     host,
+		starting: r.Verifier.StartupWarnings(time.Now()),
+		states:   sync.OnceValue(r.Engine.States),
+		forwards: map[spec.Family]bool{},
+		present:  map[netip.Addr]bool{},
+	}
+	v.firewall = sync.OnceValues(func() (flows.Director, bool) { return r.FirewallNeeds(v.running) })
+	return v
+}
+
+// complete adds everything that the balancer does not know about a service.
+func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.VirtualServerStatus {
+	v.addFacts(name, &s)
+	warn(&s, v.Checker.Warnings(name)...)
+
+	discovery, warnings := v.Discovery.Status(name)
+	s.Discovery = discovery
+	warn(&s, warnings...)
+
+	v.addRouteProblem(name, &s)
+	v.addRuleProblem(name, &s)
+	v.addFirewallProblem(name, &s)
+	v.addUnanswered(name, &s)
+	if !v.bypassed() {
+		warn(&s, v.stored.LoopWarnings(name, v.host.Addresses)...)
+	}
+
+	s.Path = v.pathOf(name)
+	s.AddressMissing = !v.isPresent(s.Identity.Address)
+	s.AddressReleased = v.ReleasedLately(s.Identity.Address) && !v.Host.Keepalived.MayRun()
+	return s
+}
+
+func warn(s *spec.VirtualServerStatus, warnings ...spec.Warning) {
+	if len(warnings) > 0 {
+		s.WarningFields = slices.Concat(s.WarningDetails, warnings).Fields()
+	}
+}
+
+// addFacts adds a service's stage and the results of its health checks.
+func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
+	if warning, starting := v.starting[name]; starting {
+		warn(s, warning)
+	}
+
+	if stage, staged := v.stored.Stages[name]; staged {
+		s.StagedUntil = stage.Deadline()
+		s.StageAwaitsWrite = stage.AwaitsWrite()
+		s.StagedEndpoint = stage.Service.Endpoint()
+		s.StagedMethod = stage.Service.ForwardingMethod
+		if stage.Service.Address.IsValid() {
+			s.StagedAddress = stage.Service.Address.String()
+		}
+		warn(s, staging.Warning(v.stored, name))
+	}
+
+	for server, status := range s.RealServers {
+		address, err := netip.ParseAddrPort(server)
+		if err != nil {
+			continue
+		}
+		if facts, ok := v.Checker.Facts(spec.ServerKey{VirtualServer: name, Address: address}); ok {
+			status.Check = new(facts)
+			status.CheckPhase = facts.Phase
+			status.Standby = facts.Standby && !status.Healthy
+			status.Inconclusive = facts.Inconclusive && facts.Phase == spec.CheckRunning && status.Healthy
+			s.RealServers[server] = status
+		}
+	}
+}
+
+// isPresent reports whether the agent manages a VIP, or something else has put it on this host.
+func (v *serviceView) isPresent(vip netip.Addr) bool {
+	present, known := v.present[vip]
+	if !known {
+		present = !vip.IsValid() || v.running.SourceOf(vip) != nil || v.Host.IsLocal(vip)
+		v.present[vip] = present
+	}
+	return present
+}
+
+// bypassed reports whether a backup's kernel ignores its IPVS table: backup_only is set, and only backups run the backup sync daemon.
+func (v *serviceView) bypassed() bool {
+	configured := v.stored.IPVSSettings
+	syncFollowsRole := configured != nil && configured.ConnectionSync != nil && configured.ConnectionSync.Follow != ""
+	return syncFollowsRole && v.host.IPVSSettings.Sysctls["net.ipv4.vs.backup_only"] == 1
+}

@@ -1,0 +1,121 @@
+package system
+
+import (
+	"context"
+	"iter"
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Observed implements witness.Director and confirm.Director.
+type Observed struct {
+	*System
+	host.Network
+	// Invalidate reports a change of the snapshot that causes no event.
+	Invalidate func()
+	// LocalService returns the trackers' verdict on a VRRP instance.
+	LocalService func(instance string) spec.Answer
+}
+
+// Running implements witness.Director.
+func (o Observed) Running() spec.Desired { return o.System.Running() }
+
+// States implements witness.Director.
+func (o Observed) States() map[string]spec.InstanceState { return o.Engine.States() }
+
+// Partners implements witness.Director.
+func (o Observed) Partners() spec.Partners { return o.System.Partners.Known() }
+
+// Ask implements witness.Director.
+func (o Observed) Ask(ctx context.Context, partner string, r spec.WitnessRequest) (spec.WitnessReport, error) {
+	return o.System.Partners.Witness(ctx, partner, r)
+}
+
+// Scheduled implements witness.Director.
+func (o Observed) Scheduled(ctx context.Context, services map[string]spec.VirtualServer) (map[string]uint64, error) {
+	return o.Balancer.Scheduled(ctx, services)
+}
+
+// Connections implements witness.Director.
+func (o Observed) Connections(ctx context.Context, service string) (map[netip.AddrPort]uint64, error) {
+	return o.Balancer.Connections(ctx, service)
+}
+
+// Table implements witness.Director.
+func (o Observed) Table() iter.Seq[conntable.Entry] { return o.Host.Connections() }
+
+// LeavesQuiesced implements witness.Director.
+func (o Observed) LeavesQuiesced() bool {
+	value, err := o.Host.Settings.Machine.Sysctl("net.ipv4.vs.expire_quiescent_template")
+	return err == nil && value != 0
+}
+
+// Excuses implements witness.Director. A server whose check has begun to fail explains lost connections until it leaves the
+// table, unless no server passes.
+func (o Observed) Excuses(object spec.Subject) bool {
+	d := o.Running()
+	if object.Kind == spec.KindVRRPInstance {
+		for name, track := range d.VRRPInstances[object.Name].TrackScripts {
+			passing, known := o.Checker.Script(name)
+			fails := known && passing == track.Inverse || o.Checker.Restarting(name)
+			if fails && track.Proves(d.CheckScripts[name]) {
+				return true
+			}
+		}
+		return false
+	}
+
+	status, _ := o.Balancer.ServiceStatus(object.Name)
+	if status.LiveWeight == 0 || status.SorryServer || status.FailingOpen {
+		return true
+	}
+
+	var failing, passing bool
+	for address := range d.RealServers[object.Name] {
+		facts, checked := o.Checker.Facts(spec.ServerKey{VirtualServer: object.Name, Address: address})
+		if server := status.RealServers[address.String()]; server.Healthy && checked && facts.Phase == spec.CheckRunning {
+			failing = failing || !facts.Passed
+			passing = passing || facts.Passed
+		}
+	}
+	return failing && passing
+}
+
+// Suspect implements witness.Director. The holder then reads the firewall again.
+func (o Observed) Suspect(object spec.Subject) {
+	if object.Kind == spec.KindVirtualServer {
+		o.Balancer.Compare(object.Name)
+	}
+	o.Invalidate()
+	o.Yielder.Trigger()
+}
+
+// PathChanged implements witness.Director.
+func (o Observed) PathChanged(object spec.Subject, from, to spec.Answer) {
+	o.Invalidate()
+
+	event := spec.Event{Kind: object.Kind, Name: object.Name}
+	switch {
+	case to.Verdict == spec.VerdictNo && from.Verdict != spec.VerdictNo:
+		event.Type = spec.EventPathFailed
+		event.Reason = to.Detail
+		o.Publish(event)
+		o.Suspect(object)
+	case from.Verdict == spec.VerdictNo && to.Verdict != spec.VerdictNo:
+		event.Type = spec.EventPathRestored
+		o.Publish(event)
+	}
+}
+
+// FateOfProbe implements witness.Witness.Firewall.
+func (s *System) FateOfProbe(protocol spec.Protocol, client, to netip.AddrPort) (fate, elsewhere firewall.Fate) {
+	director, filtered := s.FirewallNeeds(s.Running())
+	if !filtered {
+		return firewall.Passes, firewall.Passes
+	}
+	return s.Firewall.Fate(director, protocol, client, to)
+}

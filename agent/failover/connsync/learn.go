@@ -1,0 +1,232 @@
+package connsync
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntrack"
+)
+
+const (
+	// seedTimeout bounds the reading of the kernel's table. It is enough for about 20,000 connections.
+	seedTimeout = 2 * time.Second
+	// prepareTimeout bounds the wait for Config.Prepared.
+	prepareTimeout = time.Minute
+	preparePoll    = 100 * time.Millisecond
+	// A request is repeated after requestTimeout, up to requestAttempts times without progress.
+	requestTimeout  = 250 * time.Millisecond
+	requestAttempts = 20
+	// retryInterval is the pause after a failed transfer.
+	retryInterval = 30 * time.Second
+	// transferTimeout bounds a transfer that never completes.
+	transferTimeout = 5 * time.Minute
+)
+
+// seed fills the cache with the connections that the kernel had before this process listened.
+func (s *session) seed(ctx context.Context) {
+	servers := s.Servers()
+	for e := range s.Table {
+		if s.now() > seedTimeout || ctx.Err() != nil {
+			s.Log.Info("the connection table is too large to read; idle connections in the rest of it are known only to other directors")
+			break
+		}
+
+		protocol := protocols[e.Protocol]
+		to, found := servers(protocol, e.Virtual, e.Server)
+
+		// A sync record has one address family for all of its addresses.
+		sameFamily := e.Client.Addr().Is4() == e.Server.Addr().Is4()
+		if !found || protocol == 0 || !sameFamily {
+			continue
+		}
+
+		s.mu.Lock()
+		if r := recordOf(e, to); !s.cache.knows(r) {
+			s.cache.observe(r, Sent, s.now())
+		}
+		s.mu.Unlock()
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.seeded = true
+}
+
+// learn fetches the connections of each peer that is due, until the context is done.
+func (s *session) learn(ctx context.Context) {
+	s.awaitPrepared(ctx)
+	if err := s.feedEarly(ctx); err != nil && ctx.Err() == nil {
+		s.Log.Warn("could not learn the connections that were reported during the start", "error", err)
+	}
+
+	for ctx.Err() == nil {
+		id, p, gaps := s.nextDue()
+		if p == nil {
+			s.recoverIfCalm(ctx)
+			select {
+			case <-ctx.Done():
+			case <-s.due:
+			}
+			continue
+		}
+
+		s.awaitPrepared(ctx)
+		began := time.Now()
+		count, err := s.fetch(ctx, id)
+		switch {
+		case ctx.Err() != nil:
+		case err != nil:
+			s.Log.Warn("could not learn all connections of another director", "connections", count, "error", err)
+		case count > 0:
+			s.Log.Info("learned the connections of another director", "connections", count, "took", time.Since(began).Round(time.Millisecond))
+		}
+
+		// A gap that appeared during the transfer stays open.
+		s.mu.Lock()
+		p.closed = gaps
+		s.learned = s.learned || err == nil
+		if err != nil {
+			p.retry = time.Now().Add(retryInterval)
+		}
+		s.mu.Unlock()
+		s.Changed()
+	}
+}
+
+// feedEarly gives the kernel the records that the agent got before the backup daemon ran. A replay would skip them.
+func (s *session) feedEarly(ctx context.Context) error {
+	s.mu.Lock()
+	records := s.cache.replayOwn(s.early, s.now())
+	s.mu.Unlock()
+
+	err := s.feed(ctx, records)
+	if err == nil {
+		err = s.feedCorrections(ctx)
+	}
+
+	s.mu.Lock()
+	s.early = nil
+	s.mu.Unlock()
+	s.Changed()
+	return err
+}
+
+func (s *session) feedCorrections(ctx context.Context) error {
+	s.mu.Lock()
+	corrections := s.cache.corrections()
+	s.mu.Unlock()
+	return s.feed(ctx, corrections)
+}
+
+func (s *session) nextDue() (_ peerID, _ *peer, gaps int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, p := range s.peers {
+		if p.isDue() {
+			return id, p, p.gaps
+		}
+	}
+	return 0, nil, 0
+}
+
+func (s *session) awaitPrepared(ctx context.Context) {
+	for deadline := time.Now().Add(prepareTimeout); !s.Prepared(ctx) && time.Now().Before(deadline); {
+		if !sleep(ctx, preparePoll) {
+			return
+		}
+	}
+}
+
+// fetch copies a peer's cache into the kernel, and returns the number of new connections.
+func (s *session) fetch(ctx context.Context, from peerID) (count int, err error) {
+	err = s.transfer(ctx, from, func(w fetched) error {
+		count += len(w.news)
+		return cmp.Or(s.feed(ctx, w.news), s.translate(ctx, w.untranslated, w.entries))
+	})
+	if err != nil {
+		return count, err
+	}
+	return count, s.feedCorrections(ctx)
+}
+
+// transfer copies a peer's cache into this one, and calls apply after each request.
+func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched) error) error {
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
+	defer cancel()
+
+	for first, attempts := uint32(0), 0; first != endOfCache; {
+		w, next := s.fetchWindow(ctx, from, first)
+		attempts++
+		if next != first {
+			first, attempts = next, 0
+		}
+
+		if err := cmp.Or(apply(w), ctx.Err()); err != nil {
+			return err
+		}
+
+		if attempts >= requestAttempts {
+			return errors.New("it does not respond")
+		}
+	}
+
+	return nil
+}
+
+// fetched is what the kernel needs from the chunks of one request.
+type fetched struct {
+	news, untranslated []record
+	entries            []conntrack.Entry
+}
+
+// fetchWindow sends one request. It returns what has arrived up to the first lost chunk, and the slot to continue with.
+func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (w fetched, next uint32) {
+	// A request that cannot be sent times out like a lost one.
+	_ = s.network.Send(control{kind: request, from: s.id, to: from, first: first}.encode(s.syncID))
+	timeout := time.NewTimer(requestTimeout)
+	defer timeout.Stop()
+
+	for next = first; ; {
+		select {
+		case <-ctx.Done():
+			return w, next
+		case <-timeout.C:
+			return w, next
+		case c := <-s.chunks:
+			inSequence := c.from == from && c.first == next && c.next > next
+			if !inSequence {
+				continue
+			}
+
+			w.untranslated = append(w.untranslated, s.untranslated(ctx, c)...)
+			w.entries = s.appendEntries(w.entries, c)
+			timeout.Reset(requestTimeout)
+
+			s.mu.Lock()
+			now := s.now()
+			for r := range recordsIn(c.records) {
+				if s.cache.replay(r, now) {
+					w.news = append(w.news, r)
+				}
+			}
+			s.mu.Unlock()
+
+			next = c.next
+			if c.kind == lastChunk {
+				return w, next
+			}
+		}
+	}
+}
+
+func (s *session) feed(ctx context.Context, records []record) error {
+	for messages := range slices.Chunk(kernelMessages(records, s.syncID), window) {
+		if err := s.network.Feed(ctx, messages); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}

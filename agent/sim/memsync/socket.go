@@ -1,0 +1,122 @@
+package memsync
+
+import (
+	"context"
+	"net/netip"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// queueLength is the capacity of a socket. Further packets are dropped.
+const queueLength = 1024
+
+// socket is the connsync.Network of an agent.
+type socket struct {
+	channel
+	host  *Host
+	queue chan sighting
+}
+
+type sighting struct {
+	data []byte
+	how  connsync.Arrival
+}
+
+// Open is connsync.Config.Open for this host.
+func (h *Host) Open(iface string, group netip.AddrPort) (connsync.Network, error) {
+	s := &socket{channel{iface, group}, h, make(chan sighting, queueLength)}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.sockets[s] = true
+	return s, nil
+}
+
+func (h *Host) notifySockets(d datagram, how connsync.Arrival) {
+	for s := range h.sockets {
+		if s.channel == d.channel && len(s.queue) < queueLength {
+			s.queue <- sighting{d.data, how}
+		}
+	}
+}
+
+func (h *Host) notifyWatchers(c Conn) {
+	for queue := range h.watchers {
+		if c.Protocol == spec.TCP && !c.isTemplate() && len(queue) < queueLength {
+			queue <- c
+		}
+	}
+}
+
+func (s *socket) Listen(ctx context.Context, handle func([]byte, connsync.Arrival)) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case seen := <-s.queue:
+			handle(seen.data, seen.how)
+		}
+	}
+}
+
+func (s *socket) Send(data []byte) error {
+	s.host.multicast(s.channel, data)
+	return nil
+}
+
+func (s *socket) Feed(_ context.Context, messages [][]byte) error {
+	backup := s.host.kernel.Settings().Backup
+	s.host.mu.Lock()
+	defer s.host.mu.Unlock()
+	for _, data := range messages {
+		s.host.learn(backup, datagram{s.channel, data})
+	}
+	return nil
+}
+
+func (s *socket) WatchOpenings(ctx context.Context, servers connsync.Servers, report func(connsync.Opening)) error {
+	h, queue := s.host, make(chan Conn, queueLength)
+	h.mu.Lock()
+	h.watchers[queue] = true
+	h.mu.Unlock()
+	context.AfterFunc(ctx, func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		delete(h.watchers, queue)
+		close(queue)
+	})
+	for c := range queue {
+		if to, found := servers(protocolNumbers[c.Protocol], c.Virtual, c.Server); found {
+			report(connsync.Opening{Client: c.Client, Virtual: c.Virtual, Destination: to})
+		}
+	}
+	return ctx.Err()
+}
+
+func (s *socket) DropStrays(services []netip.AddrPort, lasts time.Duration) error {
+	s.host.mu.Lock()
+	defer s.host.mu.Unlock()
+	for _, service := range services {
+		s.host.silenced[service] = time.Now().Add(lasts)
+	}
+	return nil
+}
+
+// DropsStrays reports whether the host drops a TCP packet of an unknown connection to the service. Otherwise it resets
+// the connection.
+func (h *Host) DropsStrays(service netip.AddrPort) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return time.Now().Before(h.silenced[service])
+}
+
+func (s *socket) Close() error {
+	s.host.mu.Lock()
+	defer s.host.mu.Unlock()
+	delete(s.host.sockets, s)
+	return nil
+}
+
+// Load implements connsync.Network. A simulated socket never overflows.
+func (*socket) Load() (connsync.Load, error) { return connsync.Load{}, nil }
