@@ -32,6 +32,7 @@ type conditions struct {
 // intercept puts the conditions between the agent and its API.
 func (d *testDirector) intercept(api *httpapi.Config) {
 	own := *api
+	d.components = own.Director
 	d.store, d.events, d.routers = own.Store.(*store.Store), own.Events.(*event.Log), own.Routers
 	api.Director, api.Partners, api.Snapshots = amendedDirector{own.Director, d}, nil, nil
 	api.Routers, api.Anycast = assignedRoles{api.Director}, assignedRoles{api.Director}

@@ -27,7 +27,8 @@ func trackingInstance(script string) string {
 
 // missingReferences returns the text of the warnings about references in a director's status.
 func (d *testDirector) missingReferences() (text string) {
-	for _, w := range d.running().Status(d.t.Context()).AllWarnings() {
+	d.running()
+	for _, w := range d.components.Status(d.t.Context()).AllWarnings() {
 		if w.Code == spec.WarningMissingReference {
 			text += w.Message
 		}

@@ -38,10 +38,11 @@ type testDirector struct {
 	log *requestLog
 
 	// running starts the agent on first use. Many tests fail validation before they need it.
-	running func() *daemon.Agent
-	store   *store.Store
-	events  *event.Log
-	routers httpapi.Routers
+	running    func() *daemon.Agent
+	components httpapi.Director
+	store      *store.Store
+	events     *event.Log
+	routers    httpapi.Routers
 	// busy gives each real server in the IPVS table an open connection.
 	busy atomic.Bool
 
@@ -165,11 +166,11 @@ func (d *testDirector) change(kind spec.Kind, key string, value any) {
 
 // update stores changes and has the agent apply them.
 func (d *testDirector) update(changes func(spec.Desired) []spec.Change) {
-	running := d.running()
+	d.running()
 	_, err := d.store.Update(func(is spec.Desired) ([]spec.Change, error) { return changes(is), nil })
 	if err == nil {
 		// Applying an anycast address waits for every component.
-		err = running.Apply(d.t.Context(), spec.KindAnycastAddress, "")
+		err = d.components.Apply(d.t.Context(), spec.KindAnycastAddress, "")
 	}
 	if err != nil {
 		d.t.Errorf("%s: %v", d.name, err)

@@ -146,7 +146,7 @@ func TestRevokedCredentialsLoseAllAccess(t *testing.T) {
 					t.Fatal(err)
 				}
 				_, err := s.Reload(t.Context(), c)
-				warnings := strings.Join(s.Status(t.Context()).Warnings, "\n")
+				warnings := strings.Join(s.reporter.Status(t.Context()).Warnings, "\n")
 				if (err != nil) != (tt.problem != "") || !strings.Contains(fmt.Sprint(err), tt.problem) || !strings.Contains(warnings, tt.problem) {
 					t.Errorf("reload returned %v and status warns %q, want %q", err, warnings, tt.problem)
 				}

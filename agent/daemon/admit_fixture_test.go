@@ -217,7 +217,7 @@ func (a *servingAgent) plan(id string, edit spec.PlannedEdit) {
 }
 
 func (a *servingAgent) staged() bool {
-	return !a.Status(a.t.Context()).VirtualServers["web"].StagedUntil.IsZero()
+	return !a.reporter.Status(a.t.Context()).VirtualServers["web"].StagedUntil.IsZero()
 }
 
 func (a *servingAgent) wantNoOutage() {

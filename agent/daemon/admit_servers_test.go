@@ -53,7 +53,7 @@ func TestOnlyNewServersAreWaitedFor(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a := newAgentWithoutVIP(t, c.setup...)
 				waiting := func() bool {
-					return slices.ContainsFunc(a.Status(t.Context()).VirtualServers["web"].WarningDetails,
+					return slices.ContainsFunc(a.reporter.Status(t.Context()).VirtualServers["web"].WarningDetails,
 						func(w spec.Warning) bool { return w.Code == "servers_starting" })
 				}
 				var problem spec.Problem

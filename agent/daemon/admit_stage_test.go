@@ -158,7 +158,7 @@ func TestStageIsReportedAndSurvivesARenameAndAReboot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := stagedAgent(t)
 		a.request(http.MethodPost, write{path: "virtual-servers/web/rename?to=shop"}, unverified)
-		if w := a.Status(t.Context()).VirtualServers["shop"].WarningDetails; len(w) != 1 || w[0].Code != spec.WarningChangeStaged {
+		if w := a.reporter.Status(t.Context()).VirtualServers["shop"].WarningDetails; len(w) != 1 || w[0].Code != spec.WarningChangeStaged {
 			t.Errorf("the warnings are %v", w)
 		}
 		a.wantNoOutage()

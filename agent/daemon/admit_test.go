@@ -288,7 +288,7 @@ func TestServiceThatFailsOpenKeepsItsVIPAndAcceptsAnyCheck(t *testing.T) {
 		a := newServingAgent(t)
 		broken := putService(checkPath("/typo"), failingOpen, func(v *spec.VirtualServer) { v.HealthCheck.Fall = 1 })
 		a.request(http.MethodPut, broken, unverified)
-		a.await("it fails open", func() bool { return a.Status(t.Context()).VirtualServers["web"].FailingOpen })
+		a.await("it fails open", func() bool { return a.reporter.Status(t.Context()).VirtualServers["web"].FailingOpen })
 		if a.send(putInstance(withOtherVIP)) == "" {
 			t.Error("its VIP was removed")
 		}
@@ -316,7 +316,7 @@ func TestServerSwitchesToDirectRoutingOnlyWithoutConnections(t *testing.T) {
 			a.table.SetConnections(ipvs.DestinationKey{Service: ipvs.AddressKey(ipvs.TCP, netip.MustParseAddrPort("192.0.2.100:80")),
 				Address: oldA}, c)
 		}
-		a.Refresh(t.Context()) // the status now has a recent count of 0
+		a.sys.Balancer.Refresh(t.Context()) // the status now has a recent count of 0
 		withConnections(ipvs.Connections{Inactive: 1})
 		if reason := a.send(putServer(oldA)); !strings.Contains(reason, "192.0.2.21:80 has connections") {
 			t.Errorf("the reason is %q", reason)

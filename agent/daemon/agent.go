@@ -1,14 +1,10 @@
-// Package daemon is the daemon on a director. It constructs and runs the components, which do not import each other.
+// Package daemon constructs, runs, upgrades and stops a director. Three files give the overview:
 //
-//	API -> admit -> store -> apply -> vrrp -> link -> kernel
-//	                             \--> check --health--> vrrp, balance
-//	                             |\-> balance -> ipvs -> kernel
-//	                             |\-> ruleset -> nftables
-//	                             |\-> bgp -> routers
-//	                              \-> ipvssettings -> ipvs, sysctl
+//	assemble.go        constructs the components, and connects them
+//	tasks.go           lists what runs, and when
+//	system/wakeups.go  lists what wakes what
 //
-// assemble.go constructs the components, and run.go starts them. The four main Terraform resources are types in
-// internal/spec, and these packages put them into effect:
+// The four main Terraform resources are types in internal/spec, and these packages put them into effect:
 //
 //	lvs_vrrp_instance   spec.VRRPInstance   agent/vrrp
 //	lvs_check_script    spec.CheckScript    agent/check
@@ -33,18 +29,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/listener"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
-	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/control/handover"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/admit"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/apply"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/report"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
-	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
-	"github.com/lvs-director/terraform-provider-lvs/agent/failover/relay"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntrack"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/state/snapshot"
 )
 
 // stateFile is the store's file in the state directory.
@@ -52,20 +44,8 @@ const stateFile = "state.db"
 
 // Agent is a director's daemon. New opens its resources, and Run runs it.
 type Agent struct {
-	sys       *system.System
-	applier   *apply.Applier
-	admitter  *admit.Admitter
-	reporter  *report.Reporter
-	snapshots *snapshot.Cache
-	elections relay.SharedReads
-	directors *peers.Reader
-	writes    *confirm.Writes
-	// translations are the conntrack entries that the learner copies.
-	translations conntrack.Table
+	parts
 
-	// routes builds the API's handler on first use, so that VRRP and the IPVS table do not wait for its schemas.
-	routes  func() http.Handler
-	metrics http.Handler
 	control *net.UnixListener // may be nil
 
 	// from is the running agent that this one takes over from, or nil. awaiting is closed when the engine is ready for
@@ -79,6 +59,20 @@ type Agent struct {
 	handedOver         atomic.Bool
 
 	started chan struct{} // closed once the agent is serving
+}
+
+// parts is the result of assemble. Until then, only sys is set.
+type parts struct {
+	sys      *system.System
+	admitter *admit.Admitter
+	applier  *apply.Applier
+	reporter *report.Reporter
+	// translations are the conntrack entries that the learner copies.
+	translations *conntrack.Table
+
+	// routes builds the API's handler on first use, so that VRRP and the IPVS table do not wait for its schemas.
+	routes  func() http.Handler
+	metrics http.Handler
 }
 
 // New opens the state and any listeners that are already available, so that errors surface before anything starts. An Agent
@@ -119,13 +113,11 @@ func NewSimulated(c config.Config, log *slog.Logger, sim host.Simulation) (*Agen
 }
 
 func newAgent(c config.Config, version string, log *slog.Logger, from *handover.Predecessor) *Agent {
-	s := &system.System{Config: c, Version: version, Log: log}
+	s := &system.System{Process: system.Process{Config: c, Version: version, Log: log}}
 	s.Reloaded.Store(&c)
 
 	a := &Agent{
-		sys:      s,
-		admitter: &admit.Admitter{System: s},
-		reporter: &report.Reporter{System: s},
+		parts:    parts{sys: s},
 		from:     from,
 		started:  make(chan struct{}),
 		upgrades: make(chan upgrade),
@@ -150,8 +142,7 @@ func (a *Agent) open(openHost func() (*host.Host, error), intercept ...func(*htt
 		return err
 	}
 
-	a.assemble()
-	a.assembleAPI(intercept...)
+	a.parts = assemble(a.sys, intercept...)
 	return a.sys.Listeners.Open(a.sys.Host.Listen)
 }
 
@@ -168,8 +159,8 @@ func (a *Agent) Address() net.Addr { return a.sys.Listeners.Address() }
 // Close closes what New opened, even if New failed partway. Run calls it before it returns.
 func (a *Agent) Close() error {
 	s := a.sys
-	if a.directors != nil {
-		a.directors.Close()
+	if isAssembled := a.applier != nil; isAssembled {
+		s.Directors.Close()
 		s.Partners.Close()
 		s.Rules.Close()
 		a.translations.Close()

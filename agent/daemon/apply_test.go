@@ -107,7 +107,7 @@ func TestApply_StopsChecksUnderAFormerName(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := r.Apply(t.Context(), spec.KindVirtualServer, "www"); err != nil {
+		if err := r.applier.Await(t.Context(), spec.KindVirtualServer, "www"); err != nil {
 			t.Fatal(err)
 		}
 		if n := r.sys.Checker.Metrics().Series; n != 1 {

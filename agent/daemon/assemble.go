@@ -4,17 +4,22 @@ import (
 	"context"
 	"errors"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/admit"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/apply"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/report"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntrack"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
@@ -42,10 +47,21 @@ const (
 	ledgerDrains    = "vip_drains"
 )
 
-// assemble constructs the components without starting them. Some refer to each other. A component reaches one that is
+// assembler constructs the components without starting them. Some refer to each other. A component reaches one that is
 // constructed after it through a closure, because a method value would bind a nil receiver.
-func (a *Agent) assemble() {
-	s := a.sys
+type assembler struct {
+	parts
+	writes *confirm.Writes
+}
+
+// assemble adds the components to a system that has its store and its host. Tests may intercept the API's configuration.
+func assemble(s *system.System, intercept ...func(*httpapi.Config)) parts {
+	a := &assembler{parts: parts{
+		sys:          s,
+		admitter:     &admit.Admitter{System: s},
+		reporter:     &report.Reporter{System: s},
+		translations: new(conntrack.Table),
+	}}
 
 	a.assembleCommits()
 	a.assembleTenure()
@@ -64,7 +80,7 @@ func (a *Agent) assemble() {
 		Store:    store.NotificationsOf(s.Store),
 		Notifier: system.TakeoverHooks{
 			System: s,
-			Others: func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, peers.Current) },
+			Others: func(ctx context.Context) serving.Cluster { return s.Directors.Others(ctx, peers.Current) },
 		},
 		State: a.reporter.ObjectState,
 		Log:   s.Log,
@@ -72,10 +88,12 @@ func (a *Agent) assemble() {
 	s.Verifier = a.admitter.NewVerifier(a.applier.Flush)
 
 	a.assembleFailover()
+	a.assembleAPI(intercept...)
+	return a.parts
 }
 
 // assembleCommits constructs the event log and the applier, and passes each commit of the store to its consumers.
-func (a *Agent) assembleCommits() {
+func (a *assembler) assembleCommits() {
 	s := a.sys
 
 	// This is no reason to stay down: at worst, a reader does not notice that it has missed events.
@@ -98,20 +116,11 @@ func (a *Agent) assembleCommits() {
 	})
 }
 
-// invalidateSnapshot reports a change of the status that causes no event.
-func (a *Agent) invalidateSnapshot() {
-	a.snapshots.Invalidate()
-	a.sys.Tenure.Trigger()
-}
-
 // assembleBalancing constructs the components that decide which real servers are in the IPVS table.
-func (a *Agent) assembleBalancing() {
+func (a *assembler) assembleBalancing() {
 	s, h := a.sys, a.sys.Host
 
-	databases := &system.Databases{
-		System: s,
-		Others: func(ctx context.Context) []spec.ClusterDirector { return a.directors.Statuses(ctx) },
-	}
+	databases := &system.Databases{System: s}
 	s.Checker = check.New(check.Config{
 		Rivals:    databases.Rivals,
 		Alone:     databases.Alone,
@@ -128,7 +137,7 @@ func (a *Agent) assembleBalancing() {
 		Log:       s.Log,
 
 		Replication: func(script string, state spec.Replication) { s.Lineage.Observe(script, state) },
-		Elected:     func() { s.Lineage.Announce() },
+		Elected:     s.Waker(system.LeaderElected),
 	})
 
 	s.Balancer = balance.New(balance.Config{
@@ -150,7 +159,7 @@ func (a *Agent) assembleBalancing() {
 
 		DriftPolicy:    drift.Policy(s.Config.DriftPolicy),
 		ResyncInterval: s.Config.ResyncInterval,
-		Publish:        s.TableChanged,
+		Publish:        s.PublishTable,
 		Log:            s.Log,
 	})
 
@@ -160,12 +169,12 @@ func (a *Agent) assembleBalancing() {
 		Sources:       h.Sources,
 		ServiceStatus: s.Balancer.ServiceStatus,
 		MaxObjects:    s.MaxObjects,
-		Changed:       a.invalidateSnapshot,
+		Changed:       s.Waker(system.StatusChanged),
 		Log:           s.Log,
 	})
 }
 
-func (a *Agent) assembleVRRP() {
+func (a *assembler) assembleVRRP() {
 	s, h := a.sys, a.sys.Host
 
 	s.Engine = vrrp.NewEngine(vrrp.Config{
@@ -181,14 +190,15 @@ func (a *Agent) assembleVRRP() {
 		Timestamps:      h.Timestamps,
 		WakeupLatency:   h.WakeupLatency,
 
-		Scripts:     s.Checker,
-		Services:    s.Balancer,
-		LastResort:  s.Balancer.LastResort,
-		Fence:       func(v spec.VRRPInstance) string { return s.Lineage.Fence(v) },
-		MayFence:    func(v spec.VRRPInstance) bool { return s.Lineage.MayFence(v) },
-		HasPartners: func() bool { return len(s.Partners.Known()) > 0 },
-		StartupHold: s.Config.StartupHold,
-		LinkUpHold:  s.Config.LinkUpHold,
+		Scripts:      s.Checker,
+		Services:     s.Balancer,
+		LastResort:   s.Balancer.LastResort,
+		Fence:        func(v spec.VRRPInstance) string { return s.Lineage.Fence(v) },
+		MayFence:     func(v spec.VRRPInstance) bool { return s.Lineage.MayFence(v) },
+		HasPartners:  func() bool { return len(s.Partners.Known()) > 0 },
+		PartnerCount: func() int { return len(s.Partners.Known()) },
+		StartupHold:  s.Config.StartupHold,
+		LinkUpHold:   s.Config.LinkUpHold,
 
 		FailsInRestart: s.Checker.FailsInRestart,
 		WasFailedOver:  s.Failovers.Has,
@@ -199,31 +209,17 @@ func (a *Agent) assembleVRRP() {
 		Roles:   s.SetRoles,
 		Publish: s.Publish,
 		Log:     s.Log,
-		OnPreempting: func() {
-			s.Gate.Trigger()
-			s.Reach.Trigger()
-		},
-		OnElected: func() {
-			s.Yielder.Trigger()
-			s.Lineage.Review()
-		},
-		OnSuccession: func() { s.Arbiter.Trigger() },
-		PartnerCount: func() int { return len(s.Partners.Known()) },
-		OnDoubt: func() {
-			s.Relay.Doubt()
-			s.Reach.Trigger()
-		},
-		Changed: func() {
-			s.Settings.Trigger()
-			s.Checker.Trigger()
-			s.Witness.Trigger()
-			s.Reach.Trigger()
-		},
+
+		OnPreempting: s.Waker(system.PreemptionAwaited),
+		OnElected:    s.Waker(system.InstanceElected),
+		OnSuccession: s.Waker(system.SuccessionChanged),
+		OnDoubt:      s.Waker(system.AdvertsInDoubt),
+		Changed:      s.Waker(system.InstanceChanged),
 	})
 }
 
 // assembleKernelSettings constructs the reconcilers of the IPVS settings and the nftables rules.
-func (a *Agent) assembleKernelSettings() {
+func (a *assembler) assembleKernelSettings() {
 	s, h := a.sys, a.sys.Host
 
 	settings := settingsConfig(s, h.Settings)
@@ -239,7 +235,7 @@ func (a *Agent) assembleKernelSettings() {
 		Balanced:          a.mayBeInTable,
 		Tracking:          conntrackIsLoaded,
 		ImplicitConntrack: s.Settings.ImplicitConntrack,
-		UnfilteredChanged: s.Balancer.Trigger,
+		UnfilteredChanged: func(services ...string) { s.Wake(system.FiltersChanged, services...) },
 		Publish:           s.Publish,
 		Log:               s.Log,
 	})
@@ -254,7 +250,7 @@ func (a *Agent) assembleKernelSettings() {
 }
 
 // mayBeInTable reports whether IPVS has a service. In doubt it does, so that the service keeps its client filter.
-func (a *Agent) mayBeInTable(v spec.VirtualServer) bool {
+func (a *assembler) mayBeInTable(v spec.VirtualServer) bool {
 	found, err := a.sys.Balancer.Scheduled(context.Background(), map[string]spec.VirtualServer{"": v})
 	unknown := err != nil && !errors.Is(err, ipvs.ErrUnavailable)
 
@@ -266,11 +262,11 @@ func conntrackIsLoaded() bool {
 	return err == nil
 }
 
-func (a *Agent) assembleAnycast() {
+func (a *assembler) assembleAnycast() {
 	s, h := a.sys, a.sys.Host
 
 	s.Announcer = bgp.NewAnnouncer(bgp.Config{
-		Speaker: h.NewSpeaker(func() { s.Announcer.Trigger() }),
+		Speaker: h.NewSpeaker(s.Waker(system.SessionChanged)),
 		Routes:  h.Links,
 		Unheard: !h.Forwards,
 

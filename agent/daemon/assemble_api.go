@@ -7,18 +7,19 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/web"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/planned"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/report"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
-	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/relay"
-	"github.com/lvs-director/terraform-provider-lvs/agent/failover/succession"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // assembleAPI constructs the handlers.
-func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
+func (a *assembler) assembleAPI(interceptors ...func(*httpapi.Config)) {
 	s := a.sys
-	collectors := a.reporter.Collectors(a.directors.Probe)
+	director := director{a.reporter, a.admitter, a.applier}
+	collectors := a.reporter.Collectors(s.Directors.Probe)
 
 	api := httpapi.Config{
 		Store:    s.Store,
@@ -30,8 +31,8 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Log:      s.Log,
 
 		// Status.
-		Director:    a,
-		Snapshots:   a.snapshots,
+		Director:    director,
+		Snapshots:   s.Snapshots,
 		Facts:       s.Host.Facts,
 		Connections: s.Host.Connections,
 		Table:       s.Balancer.Table,
@@ -39,16 +40,16 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Warnings:    func() []string { return a.reporter.Warnings(report.Public).Strings() },
 
 		// The cluster and its failovers.
-		Partners:       partnerAPI{s.Partners, a.directors, s.Witness, s.Arbiter, s.Relay},
-		Revocations:    revocations{a},
-		Serving:        a.directors,
+		Partners:       partnerAPI{s.Partners, s},
+		Revocations:    revocations{s},
+		Serving:        s.Directors,
 		Witness:        a.newProber().Probe,
-		Review:         s.Review,
+		Review:         s.Waker(system.ReviewRequested),
 		ReadPriorities: s.Priorities.Read,
-		Election:       a.election,
-		Routers:        routers{a},
+		Election:       a.sharedElection(),
+		Routers:        planned.NewRouters(s),
 		Unfence:        s.Lineage.Lift,
-		Anycast:        anycast{a},
+		Anycast:        planned.NewAnycast(s),
 
 		Neighbors: s.Reach.Neighborhood,
 
@@ -58,7 +59,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		SpecWarnings:    a.admitter.DryRunWarnings,
 		ProbeVIPs:       s.Strangers.Preview,
 		Writes:          a.writes,
-		Undoing:         a.sys.Settings.Undoing,
+		Undoing:         s.Settings.Undoing,
 		MaxObjects:      s.MaxObjects,
 		Discover: func(ctx context.Context, service string, rule *spec.Discovery) httpapi.Lookup {
 			return s.Host.Sources.NewWrite(ctx, service, rule)
@@ -69,39 +70,38 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		intercept(&api)
 	}
 
-	live := web.NewLive(a.directors, httpapi.UntilShutdown)
+	live := web.NewLive(s.Directors, httpapi.UntilShutdown)
 	a.routes = sync.OnceValue(func() http.Handler { return live.Handler(httpapi.Routes(api)) })
-	a.metrics = httpapi.MetricsHandler(a, collectors...)
+	a.metrics = httpapi.MetricsHandler(director, collectors...)
 }
 
-// election implements httpapi.Config.Election.
-func (a *Agent) election(ctx context.Context, prompt bool) (spec.Election, error) {
-	if prompt {
-		a.sys.Relay.Prompt()
+// sharedElection implements httpapi.Config.Election. Concurrent requests share one read of the state machines.
+func (a *assembler) sharedElection() func(ctx context.Context, prompt bool) (spec.Election, error) {
+	var reads relay.SharedReads
+
+	return func(ctx context.Context, prompt bool) (spec.Election, error) {
+		if prompt {
+			a.sys.Wake(system.ElectionPrompted)
+		}
+		return reads.Get(ctx, a.reporter.Election)
 	}
-	return a.elections.Get(ctx, a.reporter.Election)
 }
 
 // partnerAPI implements httpapi.Partners.
 type partnerAPI struct {
 	*peers.Directory
-	reader  *peers.Reader
-	witness *witness.Witness
-	arbiter *succession.Arbiter
-	relay   *relay.Relay
+	sys *system.System
 }
 
 func (p partnerAPI) Tell(configured spec.Partners) error {
-	defer p.witness.Trigger()
-	defer p.arbiter.Trigger()
-	defer p.relay.Doubt()
+	defer p.sys.Wake(system.PartnersChanged)
 	return p.Directory.Tell(configured)
 }
 
-func (p partnerAPI) Cluster(ctx context.Context) spec.Cluster { return p.reader.Report(ctx) }
+func (p partnerAPI) Cluster(ctx context.Context) spec.Cluster { return p.sys.Directors.Report(ctx) }
 
 // revocations implements httpapi.Revocations.
-type revocations struct{ *Agent }
+type revocations struct{ sys *system.System }
 
 func (r revocations) Unfinished(ctx context.Context) spec.Warnings {
 	return r.sys.Partners.UnfinishedRevocations(ctx, r.sys.Listeners.Tokens().Revoked())

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/planned"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/lineage"
@@ -31,7 +32,7 @@ import (
 
 // assembleFailover constructs the components around the VRRP election, in the order in which they take part in a move. Three
 // more are at the end of this file. They are constructed earlier, because the data plane needs them.
-func (a *Agent) assembleFailover() {
+func (a *assembler) assembleFailover() {
 	s := a.sys
 
 	// These collect the facts.
@@ -54,26 +55,26 @@ func (a *Agent) assembleFailover() {
 }
 
 // assemblePartners constructs the components that read this director and the others.
-func (a *Agent) assemblePartners() {
+func (a *assembler) assemblePartners() {
 	s := a.sys
 
 	s.Partners = peers.NewDirectory(s.Store, s.Reloaded.Load, s.Host.Dial, s.Log)
-	a.snapshots = &snapshot.Cache{
+	s.Snapshots = &snapshot.Cache{
 		Status:      a.reporter.Status,
 		Desired:     s.Store.Desired,
 		Events:      s.Events.Status,
 		Partners:    s.Partners.Told,
 		JustWritten: a.reporter.JustWritten,
 	}
-	a.directors = peers.NewReader(peers.Config{
+	s.Directors = peers.NewReader(peers.Config{
 		Name:     s.Config.Name,
-		Self:     peers.Self{Snapshots: a.snapshots, Log: s.Events, Degraded: s.Store.Degraded(), Revocations: revocations{a}.Unfinished},
+		Self:     peers.Self{Snapshots: s.Snapshots, Log: s.Events, Degraded: s.Store.Degraded(), Revocations: revocations{s}.Unfinished},
 		Partners: s.Partners.Known,
 		Open:     s.Partners.Open,
 	})
 }
 
-func (a *Agent) newDefaultRouteTracker() *defaultroute.Tracker {
+func (a *assembler) newDefaultRouteTracker() *defaultroute.Tracker {
 	return &defaultroute.Tracker{
 		Read: a.sys.Host.DefaultRoutes,
 		VIPs: func() (all []netip.Addr) {
@@ -84,11 +85,11 @@ func (a *Agent) newDefaultRouteTracker() *defaultroute.Tracker {
 		},
 		Boot:    a.sys.Host.Settings.BootID,
 		Ledger:  store.LedgerOf[defaultroute.Record](a.sys.Store, ledgerGateways),
-		Changed: a.invalidateSnapshot,
+		Changed: a.sys.Waker(system.StatusChanged),
 	}
 }
 
-func (a *Agent) newReach() *reach.Watcher {
+func (a *assembler) newReach() *reach.Watcher {
 	s, h := a.sys, a.sys.Host
 
 	return reach.New(reach.Config{
@@ -106,16 +107,11 @@ func (a *Agent) newReach() *reach.Watcher {
 		Ask:          s.Partners.Neighbors,
 		Ledger:       store.LedgerOf[reach.KnownRouter](s.Store, ledgerRouters),
 		Log:          s.Log,
-		Changed: func() {
-			a.invalidateSnapshot()
-			s.Arbiter.Trigger()
-			s.Yielder.Trigger()
-			s.Gate.Trigger()
-		},
+		Changed:      s.Waker(system.NetworkChanged),
 	})
 }
 
-func (a *Agent) newStrangerWatcher() *stranger.Watcher {
+func (a *assembler) newStrangerWatcher() *stranger.Watcher {
 	s := a.sys
 	network, _ := s.Host.Neighbors.(stranger.Network) // the memory dataplane has none
 
@@ -126,10 +122,10 @@ func (a *Agent) newStrangerWatcher() *stranger.Watcher {
 		Reannounce:    s.Engine.Reannounce,
 		HasActivePeer: s.Host.HasActivePeer,
 		Desired:       s.Store.Desired,
-		Changed:       a.invalidateSnapshot,
+		Changed:       s.Waker(system.StatusChanged),
 		Log:           s.Log,
 		OnPartner: func(ctx context.Context, vip netip.Addr) bool {
-			for _, partner := range a.directors.Others(ctx, peers.Recent) {
+			for _, partner := range s.Directors.Others(ctx, peers.Recent) {
 				if serving.Manages(partner, vip) {
 					return true
 				}
@@ -140,7 +136,7 @@ func (a *Agent) newStrangerWatcher() *stranger.Watcher {
 }
 
 // assembleLineage constructs the component that recognizes a superseded database.
-func (a *Agent) assembleLineage() {
+func (a *assembler) assembleLineage() {
 	s := a.sys
 
 	s.Lineage = lineage.New(lineage.Config{
@@ -160,20 +156,17 @@ func (a *Agent) assembleLineage() {
 			network := s.Reach.State(instance)
 			return network.Reason != spec.ReasonChecksPending && serving.MayBeCutOff(spec.VRRPInstanceState{Network: network})
 		},
-		Changed: func(script string) {
-			a.invalidateSnapshot()
-			s.LineageChanged(script)
-		},
+		Changed: s.LineageChanged,
 	})
 }
 
 // assembleReadiness constructs the components that decide the voluntary moves of VIPs.
-func (a *Agent) assembleReadiness() {
+func (a *assembler) assembleReadiness() {
 	s := a.sys
 
 	// Polling uses recent snapshots, which are cheap. A move is confirmed with current ones.
-	recent := a.sources(peers.Recent, func(ctx context.Context) *spec.Snapshot { return a.snapshots.Recent(ctx).Body })
-	current := a.sources(peers.Current, func(ctx context.Context) *spec.Snapshot { return a.snapshots.New(ctx).Body })
+	recent := a.sources(peers.Recent, func(ctx context.Context) *spec.Snapshot { return s.Snapshots.Recent(ctx).Body })
+	current := a.sources(peers.Current, func(ctx context.Context) *spec.Snapshot { return s.Snapshots.New(ctx).Body })
 
 	s.Gate = readiness.New(readiness.Config{
 		Sources:        current,
@@ -192,7 +185,7 @@ func (a *Agent) assembleReadiness() {
 		Partners:  s.Partners.Known,
 		Instances: s.Engine.Holding,
 		Yield:     s.Yield,
-		Failovers: resumer{s.Engine, routers{a}},
+		Failovers: planned.NewResumer(s),
 		StandIn:   s.Announcer.StandIn,
 		Prepare: func(ctx context.Context, object spec.Subject) func() {
 			return s.PrepareMove(ctx, func(instance string) bool { return object == spec.KindVRRPInstance.Named(instance) })
@@ -204,7 +197,7 @@ func (a *Agent) assembleReadiness() {
 	}
 
 	s.Priorities = &readiness.PlannedPriorities{
-		Changed:  a.invalidateSnapshot,
+		Changed:  s.Waker(system.StatusChanged),
 		Partners: s.Partners.Known,
 		Prompt:   s.Partners.DeliverPriorityReview,
 		Others:   current.Others,
@@ -215,9 +208,9 @@ func (a *Agent) assembleReadiness() {
 }
 
 // scriptStatuses implements readiness.Config.Scripts.
-func (a *Agent) scriptStatuses(ctx context.Context) readiness.ScriptStatuses {
+func (a *assembler) scriptStatuses(ctx context.Context) readiness.ScriptStatuses {
 	all := readiness.ScriptStatuses{"": a.sys.Checker.Scripts()}
-	for _, other := range a.directors.Statuses(ctx) {
+	for _, other := range a.sys.Directors.Statuses(ctx) {
 		if other.Status != nil {
 			all[other.Name] = other.Status.CheckScripts
 		}
@@ -226,32 +219,32 @@ func (a *Agent) scriptStatuses(ctx context.Context) readiness.ScriptStatuses {
 }
 
 // ruled implements readiness.Config.Ruled.
-func (a *Agent) ruled(instance string, r spec.Ruling, isNew bool) {
-	a.invalidateSnapshot()
+func (a *assembler) ruled(instance string, r spec.Ruling, isNew bool) {
+	a.sys.Wake(system.StatusChanged)
 	if isNew {
 		a.sys.LogRuling(instance, r)
 	}
 }
 
-func (a *Agent) sources(age peers.Freshness, self func(context.Context) *spec.Snapshot) readiness.Sources {
+func (a *assembler) sources(age peers.Freshness, self func(context.Context) *spec.Snapshot) readiness.Sources {
 	return readiness.Sources{
 		Self:        self,
 		Connections: a.sys.Learner.State,
-		Others:      func(ctx context.Context) serving.Cluster { return a.directors.Others(ctx, age) },
+		Others:      func(ctx context.Context) serving.Cluster { return a.sys.Directors.Others(ctx, age) },
 		OthersUntil: func(ctx context.Context, enough func(serving.Cluster) bool) serving.Cluster {
-			return a.directors.OthersUntil(ctx, age, enough)
+			return a.sys.Directors.OthersUntil(ctx, age, enough)
 		},
 	}
 }
 
-func (a *Agent) newMonitor(sources readiness.Sources) *readiness.Monitor {
+func (a *assembler) newMonitor(sources readiness.Sources) *readiness.Monitor {
 	s := a.sys
 
 	return &readiness.Monitor{
 		Sources:         sources,
 		Partners:        s.Partners.Known,
 		Withhold:        a.applier.Withhold,
-		Recheck:         s.Yielder.Recheck,
+		Recheck:         s.Waker(system.ChangeMayBeMissed),
 		Exclusive:       func() bool { return readiness.Exclusive(s.Store.Desired(), s.Engine.States(), s.Partners.Known()) },
 		RequestReview:   s.Partners.RequestReview,
 		Remembers:       func() bool { return len(s.Store.Desired().Missed) > 0 },
@@ -273,7 +266,7 @@ func (a *Agent) newMonitor(sources readiness.Sources) *readiness.Monitor {
 	}
 }
 
-func (a *Agent) newRelay() *relay.Relay {
+func (a *assembler) newRelay() *relay.Relay {
 	s := a.sys
 
 	return relay.New(relay.Config{
@@ -286,7 +279,7 @@ func (a *Agent) newRelay() *relay.Relay {
 }
 
 // newArbiter constructs the component that picks the successor of an active director.
-func (a *Agent) newArbiter() *succession.Arbiter {
+func (a *assembler) newArbiter() *succession.Arbiter {
 	s := a.sys
 
 	return succession.New(succession.Config{
@@ -303,7 +296,7 @@ func (a *Agent) newArbiter() *succession.Arbiter {
 }
 
 // assembleDrains constructs the component that lets connections finish on the former holder of a VIP.
-func (a *Agent) assembleDrains() {
+func (a *assembler) assembleDrains() {
 	s := a.sys
 
 	s.Drains = drain.New(drain.Config{
@@ -330,7 +323,7 @@ func (a *Agent) assembleDrains() {
 }
 
 // assembleProbation constructs the component that undoes a move to a director that does not serve.
-func (a *Agent) assembleProbation() {
+func (a *assembler) assembleProbation() {
 	s := a.sys
 
 	s.Probation = moves.New(moves.Config{
@@ -355,15 +348,12 @@ func (a *Agent) assembleProbation() {
 		Election: func(ctx context.Context, partner string) (spec.Election, error) {
 			return s.Partners.Election(ctx, partner, false)
 		},
-		Changed: func() {
-			a.invalidateSnapshot()
-			s.Gate.Trigger()
-		},
+		Changed: s.Waker(system.ProbationChanged),
 	})
 }
 
 // assembleTenure constructs the record of when this director held and served its VIPs.
-func (a *Agent) assembleTenure() {
+func (a *assembler) assembleTenure() {
 	a.sys.Tenure = tenure.New(tenure.Config{
 		Observe: a.reporter.ObserveInstances,
 		Ledger:  store.LedgerOf[tenure.Record](a.sys.Store, ledgerTerms),
@@ -371,7 +361,7 @@ func (a *Agent) assembleTenure() {
 	})
 }
 
-func (a *Agent) assembleManualFailovers() {
+func (a *assembler) assembleManualFailovers() {
 	s := a.sys
 
 	s.Failovers = &manual.Failovers{
@@ -386,33 +376,29 @@ func (a *Agent) assembleManualFailovers() {
 	}
 }
 
-func (a *Agent) assembleConnectionSync() {
+func (a *assembler) assembleConnectionSync() {
 	s, h := a.sys, a.sys.Host
 
 	s.Learner = connsync.New(connsync.Config{
 		Open:      h.OpenSync,
 		Table:     func(yield func(conntable.Entry) bool) { h.Connections()(yield) },
-		Conntrack: &a.translations,
+		Conntrack: a.translations,
 		Remote:    s.RemoteServices,
 		Prepared:  s.PreparedToLearn,
 		Sources:   a.applier.Sources,
 		Servers:   a.applier.Servers,
 		Log:       s.Log,
-		Changed: func() {
-			s.Gate.Trigger()
-			s.Announcer.Trigger()
-		},
+		Changed:   s.Waker(system.ConnectionsChanged),
 	})
 }
 
 // assembleWitness constructs the witness, and the rollback of writes that relies on its evidence.
-func (a *Agent) assembleWitness() {
+func (a *assembler) assembleWitness() {
 	s := a.sys
 
 	observed := system.Observed{
-		System:     s,
-		Network:    s.Host.Network,
-		Invalidate: a.invalidateSnapshot,
+		System:  s,
+		Network: s.Host.Network,
 		LocalService: func(name string) spec.Answer {
 			return a.reporter.StatusOf(context.Background(), spec.KindVRRPInstance, name).VRRPInstances[name].LocalService
 		},
@@ -436,15 +422,15 @@ func (a *Agent) assembleWitness() {
 		RewritesClients: s.RewritesClients,
 		IsSloppy:        func() bool { return s.Settings.IsSloppy() },
 		Probe:           s.ProbeServers,
-		Changed:         a.invalidateSnapshot,
+		Changed:         s.Waker(system.StatusChanged),
 		Log:             s.Log,
 	})
 }
 
 // witnesses reports whether this director sends probes to other directors' VIPs, and requests probes of its own.
-func (a *Agent) witnesses() bool { return a.sys.Host.Forwards && !a.sys.Reloaded.Load().NoWitness }
+func (a *assembler) witnesses() bool { return a.sys.Host.Forwards && !a.sys.Reloaded.Load().NoWitness }
 
-func (a *Agent) newProber() *witness.Prober {
+func (a *assembler) newProber() *witness.Prober {
 	s := a.sys
 	return &witness.Prober{
 		Enabled:      a.witnesses,

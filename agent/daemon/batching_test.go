@@ -142,7 +142,7 @@ func (c *churn) interleave(t *testing.T) {
 	case 1:
 		c.applier.Flush(t.Context())
 	case 2: // a request for an instance applies only instances, and a health check then wakes the balancer
-		_ = c.Apply(t.Context(), spec.KindVRRPInstance, "a")
+		_ = c.applier.Await(t.Context(), spec.KindVRRPInstance, "a")
 		c.sys.Balancer.Trigger("a")
 		synctest.Wait()
 	}

@@ -114,7 +114,7 @@ func TestAddressIsReleasedOnlyByTheConfiguration(t *testing.T) {
 				time.Sleep(test.after)
 
 				for _, when := range []string{"at first", "during a failover of any other program"} {
-					if got := a.Status(t.Context()).VirtualServers["web"].AddressReleased; got != test.released {
+					if got := a.reporter.Status(t.Context()).VirtualServers["web"].AddressReleased; got != test.released {
 						t.Errorf("%s, released is %t", when, got)
 					}
 					foreign.Store(false)

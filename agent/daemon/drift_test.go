@@ -31,13 +31,13 @@ func TestStatusCountsRevertedDrift(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newAgentWithoutVIP(t, deleteServer(oldB), putServer(oldB))
-		if got := a.Status(t.Context()).RevertedDrift; got.Total != 0 {
+		if got := a.reporter.Status(t.Context()).RevertedDrift; got.Total != 0 {
 			t.Errorf("the agent's own writes count: %v", got)
 		}
 
 		for count := 1; count <= 3; count++ {
 			a.setWeightByHand(oldA, 0)
-			got := a.Status(t.Context()).RevertedDrift
+			got := a.reporter.Status(t.Context()).RevertedDrift
 			if got.Total != 1 || got.Latest[0].Count != count || got.Latest[0].Server != oldA.String() || got.Latest[0].Actual != "0" {
 				t.Fatalf("after %d changes: %v", count, got)
 			}
@@ -60,7 +60,7 @@ func TestDriftThatAnApplyRepairsUnderThePolicyReportIsNotRemembered(t *testing.T
 
 		a.accepts(putServer(oldA))
 		a.awaitServing(oldA, oldB)
-		if got := a.Status(t.Context()).RevertedDrift; got.Total != 0 {
+		if got := a.reporter.Status(t.Context()).RevertedDrift; got.Total != 0 {
 			t.Errorf("got %v", got)
 		}
 	})
@@ -81,7 +81,7 @@ func TestOnlyAForeignServiceOnTheAddressOfAVirtualServerIsUnmanaged(t *testing.T
 		})
 		time.Sleep(2 * drift.DefaultResyncInterval)
 
-		got := a.Status(t.Context()).IPVS
+		got := a.reporter.Status(t.Context()).IPVS
 		if !slices.Equal(got.UnmanagedServices, []string{"tcp/" + initialVIP + ":8080"}) || len(got.ForeignServices) != 3 {
 			t.Errorf("got %+v", got)
 		}
@@ -105,7 +105,7 @@ func TestServicesOfKubeProxyAreNotUnmanaged(t *testing.T) {
 		})
 		time.Sleep(2 * drift.DefaultResyncInterval)
 
-		if got := a.Status(t.Context()).IPVS; len(got.UnmanagedServices) != 0 || len(got.ForeignServices) != 1 {
+		if got := a.reporter.Status(t.Context()).IPVS; len(got.UnmanagedServices) != 0 || len(got.ForeignServices) != 1 {
 			t.Errorf("got %+v", got)
 		}
 	})

@@ -151,7 +151,8 @@ func (l *Leftovers) ReleaseSettings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return ipvssettings.New(settingsConfig(&system.System{Config: l.config, Store: l.store, Log: l.log}, settings)).Release(ctx)
+	stopped := &system.System{Process: system.Process{Config: l.config, Log: l.log}, State: system.State{Store: l.store}}
+	return ipvssettings.New(settingsConfig(stopped, settings)).Release(ctx)
 }
 
 // ReleaseServices removes our services from the kernel's IPVS table, and their nftables rules. Foreign ones stay.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/truststore"
@@ -24,7 +25,6 @@ func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err
 
 	s := a.sys
 	s.Reloaded.Store(&c)
-	s.Witness.Trigger()
 	s.LoadFailure.Store(nil)
 	truststore.Reload()
 
@@ -32,9 +32,7 @@ func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err
 	err = errors.Join(s.Listeners.Reload(c), s.Balancer.SetDriftPolicy(ctx, policy))
 	s.Settings.SetDriftPolicy(policy)
 	s.Rules.SetDriftPolicy(policy)
-
-	// New endpoints or credentials may let two holders without adverts read each other.
-	s.Relay.Doubt()
+	s.Wake(system.Reloaded)
 
 	s.Host.Reload(c)
 	for _, warning := range a.reporter.ProgramWarnings() {

@@ -53,7 +53,7 @@ func TestReload_AppliesReloadableSettingsAndNamesTheRest(t *testing.T) {
 		t.Errorf("on_stop is %s", got)
 	}
 	const broken = `agent.hcl:7: program "/no/notify.sh": /no: does not exist on this director: put the program there`
-	if got := a.Status(t.Context()).Warnings; !slices.Contains(got, broken) {
+	if got := a.reporter.Status(t.Context()).Warnings; !slices.Contains(got, broken) {
 		t.Errorf("it warns of %q, and not of %s", got, broken)
 	}
 	c.Limits.Objects = 0

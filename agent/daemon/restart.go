@@ -2,31 +2,17 @@ package daemon
 
 import (
 	"context"
-	"sync"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/planned"
 )
 
 // restartQueryTimeout bounds how long an unresponsive systemd or D-Bus delays a stop.
 const restartQueryTimeout = 500 * time.Millisecond
 
-// startDrains resumes the previous agent's drains, and supervises all drains until stop is called.
-func (a *Agent) startDrains(ctx context.Context) (stop func()) {
-	a.sys.Drains.Resume()
-
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var running sync.WaitGroup
-	running.Go(func() { _ = a.sys.Drains.Run(ctx) }) // it never fails
-
-	return func() {
-		cancel()
-		running.Wait()
-	}
-}
-
 // endOrSuspendDrains precedes the resignation of a stopping agent.
 func (a *Agent) endOrSuspendDrains(ctx context.Context) {
-	hasDrains := len(drainingGroups(a.sys.Running())) > 0
-	if !hasDrains || !a.isRestarting(ctx) {
+	if !planned.HasDrains(a.sys.Running()) || !a.isRestarting(ctx) {
 		a.sys.Drains.Stop()
 		return
 	}

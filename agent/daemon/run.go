@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -31,19 +30,25 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	defer stop()
 	a.sys.Events.Publish(a.startedEvent())
 
-	parts, working := errgroup.WithContext(working)
-	a.runReconcilers(working, parts)
+	tasks := a.tasks()
+	components, working := errgroup.WithContext(working)
+	tasks.start(working, reconciling, components)
+	tasks.startElection(working, components)
 	if err := a.start(ctx, working); err != nil {
 		stop()
-		return errors.Join(err, parts.Wait())
+		return errors.Join(err, components.Wait())
 	}
-	stopDrains := a.startDrains(ctx)
-	a.runObservers(working, parts)
+
+	a.sys.Drains.Resume()
+	stopDrains := tasks.detach(ctx, draining)
+	tasks.start(working, observing, components)
+
+	stopHooks := tasks.detach(ctx, notifying)
+	a.routes() // build them now, so that the API responds promptly once the agent reports that it has started
+	stopAPI := tasks.detach(ctx, servingAPI)
+	close(a.started)
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.
-	hooks := a.startHooks(ctx)
-	stopAPI := a.startAPI(ctx)
-	close(a.started)
 	for {
 		next := a.awaitStopOrUpgrade(ctx, working)
 		if next == nil {
@@ -51,16 +56,16 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		}
 
 		stopAPI(httpapi.ErrPaused)
-		hooks.finish()
+		stopHooks(nil)
 		a.sys.Tenure.Save()
 		if handedOver := a.handOver(ctx, *next); handedOver {
 			stop()
-			parts.Go(func() error { stopDrains(); return nil })
-			a.awaitComponents(parts)
+			components.Go(func() error { stopDrains(nil); return nil })
+			a.awaitComponents(components)
 			return ErrHandedOver
 		}
-		hooks = a.startHooks(ctx)
-		stopAPI = a.startAPI(ctx)
+		stopHooks = tasks.detach(ctx, notifying)
+		stopAPI = tasks.detach(ctx, servingAPI)
 	}
 
 	// This director cannot tell whether its last advert will arrive, so partners must be able to read its resignation.
@@ -75,56 +80,16 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	// Hooks stop after the components, so that they receive the shutdown events.
 	stop()
-	err = errors.Join(parts.Wait(), a.releaseKernel(ctx))
+	err = errors.Join(components.Wait(), a.releaseKernel(ctx))
 	a.sys.Tenure.Save()
-	hooks.finish()
+	stopHooks(nil)
 
 	// However long the hooks take, the drains of a restart need their leases, and the successor has to see them.
-	stopDrains()
+	stopDrains(nil)
 	stopAPI(nil)
 
 	a.sys.Log.Info("agent stopped", "name", a.sys.Config.Name)
 	return err
-}
-
-// runReconcilers starts the components that must run before a state can be applied.
-func (a *Agent) runReconcilers(ctx context.Context, parts *errgroup.Group) {
-	parts.Go(func() error { return a.sys.Checker.Run(ctx) })
-	parts.Go(func() error { return a.sys.Balancer.Run(ctx) })
-	parts.Go(func() error { return a.sys.Settings.Run(ctx) })
-	parts.Go(func() error { return a.sys.Rules.Run(ctx) })
-	parts.Go(func() error { return a.sys.Announcer.Run(ctx) })
-	parts.Go(func() error { return a.sys.Gate.Run(ctx) })
-
-	// The learner reports new connections, and the relay reports the successor, until the engine has handed its VIPs over.
-	learning, stopLearning := context.WithCancel(context.WithoutCancel(ctx))
-	parts.Go(func() error { return a.sys.Learner.Run(learning) })
-	parts.Go(func() error { return a.sys.Relay.Run(learning) })
-	parts.Go(func() error {
-		defer stopLearning()
-		return a.sys.Engine.Run(ctx)
-	})
-}
-
-// runObservers starts the components that react to changes, once the initial state is applied.
-func (a *Agent) runObservers(ctx context.Context, parts *errgroup.Group) {
-	parts.Go(func() error { a.listenForCommands(ctx); return nil })
-	parts.Go(func() error { a.handOverAgain(ctx); return nil })
-	parts.Go(func() error { return a.applier.Run(ctx) })
-	parts.Go(func() error { return a.sys.Verifier.Run(ctx) })
-	parts.Go(func() error { return a.sys.Lineage.Run(ctx) })
-	parts.Go(func() error { return a.sys.Tenure.Run(ctx) })
-	parts.Go(func() error { return a.sys.Discovery.Run(ctx) })
-	parts.Go(func() error { return a.sys.Monitor.Run(ctx) })
-	parts.Go(func() error { return a.sys.Yielder.Run(ctx) })
-	parts.Go(func() error { return a.sys.Probation.Run(ctx) })
-	parts.Go(func() error { return a.sys.Arbiter.Run(ctx) })
-	parts.Go(func() error { return a.sys.Witness.Run(ctx) })
-	parts.Go(func() error { return a.sys.Unanswered.Run(ctx) })
-	parts.Go(func() error { return a.sys.Reach.Run(ctx) })
-	parts.Go(func() error { return a.sys.Strangers.Run(ctx) })
-	parts.Go(func() error { a.watchShutdownUnit(ctx); return nil })
-	parts.Go(func() error { a.reporter.LogWarnings(ctx); return nil })
 }
 
 // startedEvent returns the first event of a process.
@@ -155,21 +120,6 @@ func (a *Agent) start(ctx, working context.Context) error {
 	return nil
 }
 
-// startAPI serves requests until stop is called, even after ctx is done. stop waits for the requests in flight.
-func (a *Agent) startAPI(ctx context.Context) (stop func(cause error)) {
-	// Build the routes now, so that the API responds promptly once the agent reports that it has started.
-	a.routes()
-
-	ctx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	var api sync.WaitGroup
-	api.Go(func() { a.sys.Listeners.Run(ctx) })
-
-	return func(cause error) {
-		cancel(cause)
-		api.Wait()
-	}
-}
-
 // awaitStopOrUpgrade returns a process that is ready to take over, or nil once ctx is done or a component has failed.
 func (a *Agent) awaitStopOrUpgrade(ctx, working context.Context) *upgrade {
 	ctx, cancel := context.WithCancel(ctx)
@@ -194,22 +144,4 @@ func (a *Agent) releaseKernel(ctx context.Context) error {
 		_ = a.sys.Balancer.SyncServices(last) // the balancer logs failures
 	}
 	return a.sys.Settings.BecomeBackup(last)
-}
-
-// runningHooks controls the delivery of events to hooks.
-type runningHooks struct {
-	// finish delivers the remaining events, as time permits, and stops the delivery.
-	finish func()
-}
-
-// startHooks starts delivering events to hooks. Delivery outlives ctx, because components publish events until they have
-// stopped.
-func (a *Agent) startHooks(ctx context.Context) runningHooks {
-	ctx, stopDelivery := context.WithCancel(context.WithoutCancel(ctx))
-	var hooks sync.WaitGroup
-	hooks.Go(func() { _ = a.sys.Hooks.Run(ctx) }) // it never fails
-	return runningHooks{finish: func() {
-		stopDelivery()
-		hooks.Wait()
-	}}
 }

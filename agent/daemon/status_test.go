@@ -15,7 +15,7 @@ func TestStatusOfOneObjectMatchesTheFullStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := runServing(t)
 		r.put(t, "/v1/ipvs-settings", `{"sysctls":{"expire_nodest_conn":true}}`)
-		whole := r.Status(t.Context())
+		whole := r.reporter.Status(t.Context())
 		for kind, tt := range map[spec.Kind]struct {
 			key string
 			of  func(spec.Status) any
@@ -27,7 +27,7 @@ func TestStatusOfOneObjectMatchesTheFullStatus(t *testing.T) {
 			spec.KindCheckScript:     {"gateway", func(s spec.Status) any { return s.CheckScripts["gateway"].CheckScriptState }},
 			spec.KindIPVSSettings:    {spec.IPVSSettingsKey, func(s spec.Status) any { return s.IPVSSettings }},
 		} {
-			if diff := cmp.Diff(tt.of(whole), tt.of(r.StatusOf(t.Context(), kind, tt.key))); diff != "" {
+			if diff := cmp.Diff(tt.of(whole), tt.of(r.reporter.StatusOf(t.Context(), kind, tt.key))); diff != "" {
 				t.Errorf("%s (-whole +alone):\n%s", kind, diff)
 			}
 			if cmp.Equal(tt.of(whole), tt.of(spec.Status{})) {

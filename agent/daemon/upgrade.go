@@ -12,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/control/handover"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/lineage"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
@@ -280,7 +281,7 @@ func (a *Agent) reopenState(ctx context.Context) {
 	for {
 		err := a.sys.Store.Continue()
 		if err == nil {
-			a.sys.Balancer.Trigger() // the new agent may have begun to change the table
+			a.sys.Wake(system.HandoverFailed)
 			return
 		}
 		a.sys.Log.Error("the state cannot be reopened yet; changes are rejected until then", "error", err)

@@ -39,7 +39,7 @@ func TestWarnings_EachAudienceSeesItsPartOfOneList(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	status := a.Status(t.Context())
+	status := a.reporter.Status(t.Context())
 	once, cancel := context.WithCancel(t.Context())
 	cancel()
 	a.reporter.LogWarnings(once)

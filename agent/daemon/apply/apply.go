@@ -163,7 +163,7 @@ func (a *Applier) apply(ctx context.Context, own dirty, needsIPVS bool) error {
 
 	running, stored := a.Running(), a.sys.Store.Desired()
 	if slices.ContainsFunc(done.services.list(), running.Tracked) {
-		a.sys.Engine.Trigger()
+		a.sys.Wake(system.TrackedServiceChanged)
 	}
 
 	deletedWithItsLastDrain := slices.ContainsFunc(repair, func(name string) bool {

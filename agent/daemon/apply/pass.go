@@ -67,10 +67,10 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 		a.released.update(d, time.Now())
 	}
 	a.publish(d)
-	defer a.sys.Witness.Trigger()
+	defer a.sys.Wake(system.StateApplied)
 
 	if done.all {
-		defer a.sys.Settings.Trigger() // anycast addresses need sysctls
+		defer a.sys.Wake(system.SettingsApplied)
 		err = a.setServices(d)
 		return done, errors.Join(err, a.setInstances(d))
 	}
@@ -115,7 +115,7 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 
 	a.setSources(d, changed...)
 	s.Gate.NoteServices(d, len(changed) > 0)
-	s.Relay.Reconfigured()
+	s.Wake(system.ServicesApplied)
 
 	// The learner gets its settings before any component checks whether the connections are learned.
 	if len(changed) == 0 {
@@ -138,7 +138,6 @@ func (a *Applier) setInstances(d spec.Desired, changed ...string) error {
 	a.sys.Drains.SetInstances(d.VRRPInstances)
 	err := a.sys.Engine.Set(d.RunningInstances(), changed...)
 	a.sys.Settings.Set(d.IPVSSettings)
-	a.sys.Checker.Trigger() // the VIPs may have changed
 	a.sys.NoteInstances(d.VRRPInstances)
 	return err
 }
@@ -147,7 +146,7 @@ func (a *Applier) setInstances(d spec.Desired, changed ...string) error {
 func (a *Applier) noteFollowers() {
 	if f := a.sys.Followers(); f != a.following {
 		a.following = f
-		a.sys.Settings.Trigger()
+		a.sys.Wake(system.FollowersChanged)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -56,7 +57,7 @@ func (r *Reporter) logRulings(ctx context.Context, logged loggedRulings) {
 
 	// A new ruling may be a passing one, such as the hold of a director that starts.
 	if len(news) > 0 {
-		goroutine.Wake(r.PlacementEvents())
+		r.Wake(system.PlacementEvent)
 	}
 }
 

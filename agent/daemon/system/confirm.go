@@ -152,7 +152,7 @@ func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evide
 		return checked && facts.Phase == spec.CheckPending
 	}
 	await(ctx, newServerWait, func() bool { return !slices.ContainsFunc(added, isPending) })
-	o.Balancer.Trigger(name)
+	o.Wake(FirstChecksEnded, name)
 	_ = o.Balancer.SyncServices(ctx) // it has logged what failed
 
 	probe := func(key spec.ServerKey) error {

@@ -14,8 +14,6 @@ import (
 // Databases gives the checker what it needs while it cannot log in to a database on this director.
 type Databases struct {
 	*System
-	// Others reads the status of the other directors.
-	Others func(context.Context) []spec.ClusterDirector
 
 	// unclosable is logged once, because a kernel that cannot close sockets never will.
 	unclosable sync.Once
@@ -26,7 +24,7 @@ func (d *Databases) Rivals(ctx context.Context, script string) (rivals []check.R
 	running := d.Running()
 	trackers := instancesTracking(running, script)
 
-	others := d.Others(ctx)
+	others := d.Directors.Statuses(ctx)
 	if len(others) == 0 && slices.ContainsFunc(trackers, d.hasOtherRouters) {
 		return []check.Rival{{Name: "the database on another router", Unknown: "no other director is known"}}
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -22,13 +21,13 @@ func (s *System) Publish(events ...spec.Event) {
 		s.Tenure.Note(e)
 		s.Failovers.Observe(e)
 		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
-			s.Yielder.Trigger()
+			s.Wake(ServiceEvent)
 		}
 		if e.Kind == spec.KindCheckScript || e.Kind == spec.KindVRRPInstance {
-			s.trackerChanged()
+			s.Wake(TrackerEvent)
 		}
 		if affectsPlacement(e) {
-			goroutine.Wake(s.PlacementEvents())
+			s.Wake(PlacementEvent)
 		}
 
 		message, level, details := transition(e)

@@ -18,15 +18,17 @@ import (
 func TestEachTransitionIsALineWithTheSameKeys(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
-	a := &System{Tenure: tenure.New(tenure.Config{Ledger: store.LedgerOf[tenure.Record](store.InMemory(), "terms")}),
-		Yielder: &readiness.Yielder{}, Events: event.New(event.Capacity, 0), Log: slog.New(slog.NewTextHandler(&got, &slog.HandlerOptions{
-			ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
-				if a.Key == slog.TimeKey {
-					return slog.Attr{}
-				}
-				return a
-			},
-		}))}
+	omitTime := func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.TimeKey {
+			return slog.Attr{}
+		}
+		return a
+	}
+	a := &System{}
+	a.Log = slog.New(slog.NewTextHandler(&got, &slog.HandlerOptions{ReplaceAttr: omitTime}))
+	a.Events = event.New(event.Capacity, 0)
+	a.Tenure = tenure.New(tenure.Config{Ledger: store.LedgerOf[tenure.Record](store.InMemory(), "terms")})
+	a.Yielder = &readiness.Yielder{}
 	change := func(from, to string) *spec.StateChange { return &spec.StateChange{From: from, To: to} }
 	removal := &spec.DrainState{Kind: spec.DrainRemoval, Since: time.Now().Add(time.Hour)} // whose time is cut to 0
 	a.Publish(

@@ -7,18 +7,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Review has this director compare itself with its partners, at the request of one of them.
-func (s *System) Review() {
-	s.Yielder.Recheck()
-	s.Lineage.Review()
-	s.Checker.ReviewLeaders()
-}
-
 // LineageChanged fences the VRRP instances of a superseded database, or lifts the fence.
 func (s *System) LineageChanged(script string) {
+	s.Wake(StatusChanged)
 	s.resetFencedSessions(script)
-	s.Engine.Trigger()
-	s.trackerChanged()
+	s.Wake(FenceChanged)
 }
 
 // resetFencedSessions runs while the VIPs are still here. Afterward no reset could be sent, and a client that awaits a

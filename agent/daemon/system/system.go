@@ -1,4 +1,5 @@
-// Package system holds the components of an agent, for the packages that use several of them. Package agent constructs them.
+// Package system holds the components of an agent, for the packages that use several of them. Package daemon constructs them.
+// wakeups.go says what wakes what.
 package system
 
 import (
@@ -40,13 +41,23 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/reverted"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// System is a director's components. The fields do not change once the agent runs.
+// System is a director's components, by layer. The fields do not change once the agent runs.
 type System struct {
+	Process
+	State
+	DataPlane
+	Evidence
+	Decisions
+}
+
+// Process is what the agent runs with.
+type Process struct {
 	// Config is the configuration that the process started with.
 	Config config.Config
 	// Reloaded is the latest configuration. Only the settings that config.Reloadable names take effect.
@@ -56,52 +67,71 @@ type System struct {
 	Version     string
 	Log         *slog.Logger
 
-	Host      *host.Host
+	Host         *host.Host
+	Listeners    *listener.Set
+	Shutdown     Shutdown
+	ShutdownUnit shutdownunit.Watcher
+}
+
+// State is what the director is asked to do, and what it tells its readers.
+type State struct {
 	Store     *store.Store
 	Events    *event.Log
+	Snapshots *snapshot.Cache
 	Reverted  reverted.Record
-	Listeners *listener.Set
+
 	// Running returns the state that the components implement. It differs from the stored one during a staged change.
 	Running func() spec.Desired
 	// ReleasedLately reports whether a VIP has left that state a short while ago.
 	ReleasedLately func(netip.Addr) bool
+}
 
+// DataPlane has the components that put the running state into effect.
+type DataPlane struct {
 	Checker   *check.Checker
 	Balancer  *balance.Balancer
-	Engine    *vrrp.Engine
-	Announcer *bgp.Announcer
 	Settings  *ipvssettings.Reconciler
 	Rules     *ruleset.Reconciler
-	Firewall  *flows.Watch
-	Learner   *connsync.Learner
-	Drains    *drain.Coordinator
+	Engine    *vrrp.Engine
+	Announcer *bgp.Announcer
 	Hooks     *hook.Hooks
+}
 
-	Discovery *discovery.Discoverer
-	Verifier  *trial.Verifier
+// Evidence has the components that observe. None of them moves a VIP.
+type Evidence struct {
+	// Partners knows the other directors, and Directors reads them all at once.
 	Partners  *peers.Directory
-	Lineage   *lineage.Tracker
-	Tenure    *tenure.Recorder
-	Gate      *readiness.Gate
-	Arbiter   *succession.Arbiter
-	Yielder   *readiness.Yielder
-	Probation *moves.Probation
-	Monitor   *readiness.Monitor
-	Relay     *relay.Relay
-	Strangers *stranger.Watcher
-	Witness   *witness.Witness
-	Reach     *reach.Watcher
-	Gateways  *defaultroute.Tracker
+	Directors *peers.Reader
 
+	Witness    *witness.Witness
 	Unanswered *unanswered.Watch
+	Reach      *reach.Watcher
+	Gateways   *defaultroute.Tracker
+	Strangers  *stranger.Watcher
+	Lineage    *lineage.Tracker
+	Tenure     *tenure.Recorder
+	Firewall   *flows.Watch
+}
+
+// Decisions has the components that accept a change, or decide a move and follow it up.
+type Decisions struct {
+	Verifier  *trial.Verifier
+	Discovery *discovery.Discoverer
+
+	Gate       *readiness.Gate
+	Yielder    *readiness.Yielder
+	Monitor    *readiness.Monitor
+	Priorities *readiness.PlannedPriorities
+	Relay      *relay.Relay
+	Arbiter    *succession.Arbiter
 	Failovers  *manual.Failovers
 
-	Shutdown     Shutdown
-	ShutdownUnit shutdownunit.Watcher
-	Priorities   *readiness.PlannedPriorities
+	Probation *moves.Probation
+	Learner   *connsync.Learner
+	Drains    *drain.Coordinator
+
 	// preserved is set by PreserveElection.
 	preserved atomic.Pointer[spec.Election]
-
 	// hasYieldOn is set if the trackers of some instance affect the ranking.
 	hasYieldOn atomic.Bool
 
@@ -109,7 +139,7 @@ type System struct {
 	initPlacement sync.Once
 }
 
-// NoteInstances takes the VRRP instances of each new state. An apply that sets yield_on during an outage has to end it.
+// NoteInstances takes the VRRP instances of each new state.
 func (s *System) NoteInstances(instances map[string]spec.VRRPInstance) {
 	yields := false
 	for _, v := range instances {
@@ -119,17 +149,8 @@ func (s *System) NoteInstances(instances map[string]spec.VRRPInstance) {
 	s.Failovers.SetInstances(instances)
 	s.Strangers.SetInstances(instances)
 	s.Reach.SetInstances(instances)
-	s.Tenure.Trigger()
 	s.hasYieldOn.Store(yields)
-	s.trackerChanged()
-}
-
-// trackerChanged wakes the components that rank the directors, if trackers matter to them.
-func (s *System) trackerChanged() {
-	if s.hasYieldOn.Load() {
-		s.Yielder.Trigger()
-		s.Gate.Trigger()
-	}
+	s.Wake(InstancesApplied)
 }
 
 // MaxObjects returns the current value of limits.objects.
@@ -137,16 +158,16 @@ func (s *System) MaxObjects() int { return s.Reloaded.Load().Limits.Objects }
 
 // HealthChanged wakes the components that act on the health of some virtual servers' real servers, or else of a check script.
 func (s *System) HealthChanged(virtualServers ...string) {
-	// Among thousands of servers some change all the time, and few instances depend on them.
-	isScript := len(virtualServers) == 0
-	if isScript || s.Engine.AwaitsServices() || slices.ContainsFunc(virtualServers, s.Store.Desired().Tracked) {
-		s.Engine.Trigger()
+	if isScript := len(virtualServers) == 0; isScript {
+		s.Wake(ScriptChanged)
+		return
 	}
 
-	s.Announcer.Trigger()
-	if !isScript {
-		s.Balancer.Trigger(virtualServers...)
+	// Among thousands of servers some change all the time, and few instances depend on them.
+	if s.Engine.AwaitsServices() || slices.ContainsFunc(virtualServers, s.Store.Desired().Tracked) {
+		s.Wake(TrackedServiceChanged)
 	}
+	s.Wake(ServersChanged, virtualServers...)
 }
 
 // Expiring implements balance.Config.Expiring. Since Linux 5.9, removing a server while expire_nodest_conn is on expires its
@@ -166,17 +187,17 @@ func (s *System) Expiring(remove func()) {
 			if err := machine.SetSysctl(key, 0); err != nil {
 				s.Log.Warn("cannot restore "+key, "error", err)
 			}
-			s.Settings.Trigger() // a concurrent apply may have set it
+			s.Wake(SysctlRestored)
 		}()
 	}
 	remove()
 }
 
-// TableChanged publishes the balancer's events, and wakes the announcer, which may be waiting for the kernel's table.
-func (s *System) TableChanged(events ...spec.Event) {
+// PublishTable publishes the balancer's events.
+func (s *System) PublishTable(events ...spec.Event) {
 	s.Publish(events...)
 	if len(events) > 0 {
-		s.Announcer.Trigger()
+		s.Wake(TableChanged)
 	}
 }
 
@@ -206,7 +227,7 @@ func (s *System) Yield(ctx context.Context, object spec.Subject, reason string) 
 
 	if object.Kind == spec.KindAnycastAddress {
 		s.Announcer.Yield(object.Name, reason)
-		s.Gate.Trigger()
+		s.Wake(AnycastAwaited)
 		return
 	}
 
@@ -235,7 +256,7 @@ func (s *System) LogRuling(instance string, r spec.Ruling) {
 
 // AwaitsReadiness reports whether a joining anycast address has to wait for the gate. It must not call the announcer.
 func (s *System) AwaitsReadiness() bool {
-	s.Gate.Trigger()
+	s.Wake(AnycastAwaited)
 
 	for key := range s.Running().RealServers.All() {
 		if facts, checked := s.Checker.Facts(key); checked && facts.Phase == spec.CheckPending {

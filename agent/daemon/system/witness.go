@@ -15,8 +15,6 @@ import (
 type Observed struct {
 	*System
 	host.Network
-	// Invalidate reports a change of the snapshot that causes no event.
-	Invalidate func()
 	// LocalService returns the trackers' verdict on a VRRP instance.
 	LocalService func(instance string) spec.Answer
 }
@@ -90,13 +88,12 @@ func (o Observed) Suspect(object spec.Subject) {
 	if object.Kind == spec.KindVirtualServer {
 		o.Balancer.Compare(object.Name)
 	}
-	o.Invalidate()
-	o.Yielder.Trigger()
+	o.Wake(PathInDoubt)
 }
 
 // PathChanged implements witness.Director.
 func (o Observed) PathChanged(object spec.Subject, from, to spec.Answer) {
-	o.Invalidate()
+	o.Wake(StatusChanged)
 
 	event := spec.Event{Kind: object.Kind, Name: object.Name}
 	switch {

@@ -1,4 +1,6 @@
-package daemon
+// Package planned carries out the moves of VIPs that an operator asks for: a failover, and the evacuation of a host that shuts
+// down. Whether a successor is ready is decided by package readiness.
+package planned
 
 import (
 	"context"
@@ -7,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/moves"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
@@ -20,10 +23,14 @@ const maxCheckAge = time.Second
 // proxies before it, so the response then reports a move that is still being confirmed.
 const maxConfirmWait = 20 * time.Second
 
-// routers exposes VRRP failovers and holds to the API, and translates their errors.
-type routers struct{ *Agent }
+// Routers exposes VRRP failovers and holds to the API, and translates their errors.
+type Routers struct{ sys *system.System }
 
-func (r routers) Failover(ctx context.Context, name string) error {
+// NewRouters returns the Routers of a director.
+func NewRouters(s *system.System) Routers { return Routers{s} }
+
+// Failover moves the VIPs of an instance to another director, and waits until that one is known to serve.
+func (r Routers) Failover(ctx context.Context, name string) error {
 	departure, err := r.resign(ctx, name, rules.Failover)
 	if err != nil {
 		return err
@@ -38,7 +45,7 @@ func (r routers) Failover(ctx context.Context, name string) error {
 }
 
 // resign moves the VIPs of an instance to another director.
-func (r routers) resign(ctx context.Context, name string, cause rules.Cause) (*moves.Departure, error) {
+func (r Routers) resign(ctx context.Context, name string, cause rules.Cause) (*moves.Departure, error) {
 	if err := r.requireSuccessor(ctx, name, cause); err != nil {
 		return nil, err
 	}
@@ -76,7 +83,7 @@ func (r routers) resign(ctx context.Context, name string, cause rules.Cause) (*m
 	return departure, asConflict(err, name)
 }
 
-func (r routers) requireSuccessor(ctx context.Context, name string, cause rules.Cause) error {
+func (r Routers) requireSuccessor(ctx context.Context, name string, cause rules.Cause) error {
 	if reason := r.sys.Gate.AwaitSuccessor(ctx, name, cause); reason != "" {
 		return &httpapi.Conflict{Reason: fmt.Sprintf("no other director is ready for VRRP instance %q, so it stays active here (%s); "+
 			"to hand it over anyway, stop the agent", name, reason)}
@@ -84,12 +91,14 @@ func (r routers) requireSuccessor(ctx context.Context, name string, cause rules.
 	return nil
 }
 
-func (r routers) EndFailover(name string) error {
+// EndFailover lets an instance preempt again.
+func (r Routers) EndFailover(name string) error {
 	r.sys.Probation.Reinstate(name)
 	return asConflict(r.sys.Engine.EndFailover(name), name)
 }
 
-func (r routers) Hold(name string, atMost time.Duration) error {
+// Hold keeps a backup from becoming active for a limited time.
+func (r Routers) Hold(name string, atMost time.Duration) error {
 	if err := r.sys.Engine.Hold(name, atMost); err != nil {
 		return asConflict(err, name)
 	}
@@ -102,15 +111,20 @@ func (r routers) Hold(name string, atMost time.Duration) error {
 	return nil
 }
 
-func (r routers) EndHold(name string) { r.sys.Engine.EndHold(name) }
+// EndHold ends a hold early.
+func (r Routers) EndHold(name string) { r.sys.Engine.EndHold(name) }
 
-// resumer implements readiness.Failovers.
-type resumer struct {
+// Resumer implements readiness.Failovers.
+type Resumer struct {
 	*vrrp.Engine
-	routers routers
+	routers Routers
 }
 
-func (r resumer) Resume(ctx context.Context, name string) {
+// NewResumer returns the Resumer of a director that has its VRRP engine.
+func NewResumer(s *system.System) Resumer { return Resumer{s.Engine, NewRouters(s)} }
+
+// Resume repeats a failover that was suspended for lack of a successor.
+func (r Resumer) Resume(ctx context.Context, name string) {
 	log := r.routers.sys.Log.With("instance", name)
 	log.Info("resuming the failover, because a successor has recovered")
 
@@ -133,11 +147,14 @@ func asConflict(err error, name string) error {
 	return err
 }
 
-// anycast exposes anycast failovers to the API.
-type anycast struct{ *Agent }
+// Anycast exposes anycast failovers to the API.
+type Anycast struct{ sys *system.System }
+
+// NewAnycast returns the Anycast of a director.
+func NewAnycast(s *system.System) Anycast { return Anycast{s} }
 
 // Failover implements httpapi.Failovers.
-func (a anycast) Failover(ctx context.Context, name string) error {
+func (a Anycast) Failover(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, longestFailover)
 	defer cancel()
 	return a.sys.Announcer.FailoverIf(ctx, name, func(state spec.AnycastState) error {
@@ -153,7 +170,7 @@ func (a anycast) Failover(ctx context.Context, name string) error {
 const longestFailover = 90 * time.Second
 
 // EndFailover implements httpapi.Failovers.
-func (a anycast) EndFailover(name string) error {
+func (a Anycast) EndFailover(name string) error {
 	a.sys.Announcer.EndFailover(name)
 	return nil
 }

@@ -1,4 +1,4 @@
-package daemon
+package planned
 
 import (
 	"context"
@@ -16,25 +16,25 @@ const connectTimeout = 1500 * time.Millisecond
 
 // isFilteredFromPartners reports whether this host's firewall drops what a running partner sends to it. That needs no rules,
 // which the agent cannot read without nft. No partner can become a successor then, so a reboot has nothing to wait for.
-func (a *Agent) isFilteredFromPartners(ctx context.Context) bool {
-	return slices.ContainsFunc(a.sys.Partners.Known().Addresses(), func(api netip.AddrPort) bool { return a.dropsResponses(ctx, api) })
+func (e Evacuator) isFilteredFromPartners(ctx context.Context) bool {
+	return slices.ContainsFunc(e.sys.Partners.Known().Addresses(), func(api netip.AddrPort) bool { return e.dropsResponses(ctx, api) })
 }
 
 // dropsResponses reports whether a host responds to a probe that bypasses the input firewall, and not to a connection. The probes
 // enclose the connection, because the host may be booting or shutting down.
-func (a *Agent) dropsResponses(ctx context.Context, api netip.AddrPort) bool {
+func (e Evacuator) dropsResponses(ctx context.Context, api netip.AddrPort) bool {
 	responds := func() bool {
-		outcome := a.sys.Host.Handshakes(ctx, api, 1, a.sys.Running().InstanceVIPs()).Outcome
+		outcome := e.sys.Host.Handshakes(ctx, api, 1, e.sys.Running().InstanceVIPs()).Outcome
 		return outcome == spec.HandshakeAnswered || outcome == spec.HandshakeRefused
 	}
-	return responds() && a.connectionTimesOut(ctx, api) && responds()
+	return responds() && e.connectionTimesOut(ctx, api) && responds()
 }
 
-func (a *Agent) connectionTimesOut(ctx context.Context, to netip.AddrPort) bool {
+func (e Evacuator) connectionTimesOut(ctx context.Context, to netip.AddrPort) bool {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 
-	dial := a.sys.Host.Dial
+	dial := e.sys.Host.Dial
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
 	}

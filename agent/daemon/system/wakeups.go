@@ -1,0 +1,190 @@
+package system
+
+import "github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+
+// Cause is something that has happened, and that some components have to look at. They sleep otherwise.
+type Cause int
+
+// The causes. wakeups describes each one.
+const (
+	StateApplied Cause = iota
+	SettingsApplied
+	ServicesApplied
+	InstancesApplied
+	FollowersChanged
+	SysctlRestored
+	Reloaded
+	PartnersChanged
+	HandoverFailed
+
+	ScriptChanged
+	ServersChanged
+	TrackedServiceChanged
+	FirstChecksEnded
+	FiltersChanged
+	TableChanged
+	LeaderElected
+
+	InstanceChanged
+	InstanceElected
+	PreemptionAwaited
+	SuccessionChanged
+	AdvertsInDoubt
+	SessionChanged
+	AnycastAwaited
+
+	StatusChanged
+	NetworkChanged
+	FenceChanged
+	PathInDoubt
+	ProbationChanged
+	ConnectionsChanged
+
+	ServiceEvent
+	TrackerEvent
+	PlacementEvent
+
+	ReviewRequested
+	ElectionPrompted
+	ChangeMayBeMissed
+
+	causeCount
+)
+
+// wakeups says what wakes what. No other code wakes a component, which the linter enforces.
+var wakeups = [causeCount][]sleeper{
+	// The configuration changes.
+	StateApplied:     {witnessRound},                                 // any object: the witness may have new endpoints
+	SettingsApplied:  {settings},                                     // all objects: anycast addresses need sysctls
+	ServicesApplied:  {relayEndpoints},                               // an instance may have gained a port to probe
+	InstancesApplied: {presenceChecks, tenureRecord, trackerRanking}, // the VIPs may differ, and a new yield_on has to end a current outage
+	FollowersChanged: {settings},                                     // backup_only depends on the services that follow an instance
+	SysctlRestored:   {settings},                                     // a concurrent apply may have set it
+	Reloaded:         {witnessRound, relayDoubt},                     // new credentials may let two holders without adverts read each other
+	PartnersChanged:  {relayDoubt, arbiter, witnessRound},
+	HandoverFailed:   {balancer}, // the new agent may have begun to change the table
+
+	// Health changes.
+	ScriptChanged:         {engine, announcer},
+	ServersChanged:        {announcer, balancer},
+	TrackedServiceChanged: {engine},        // an instance tracks the service, or waits for its first checks
+	FirstChecksEnded:      {balancer},      // a write is about to probe the servers that it has added
+	FiltersChanged:        {balancer},      // a service without its client filter stays out of the table
+	TableChanged:          {announcer},     // an address is announced only with its services in the table
+	LeaderElected:         {lineagePrompt}, // a Patroni member here holds the leader lock
+
+	// VRRP and BGP change.
+	InstanceChanged:   {settings, presenceChecks, witnessRound, neighborRound},
+	InstanceElected:   {yielder, lineageReview}, // the VIPs may have come to the wrong director
+	PreemptionAwaited: {gate, neighborRound},
+	SuccessionChanged: {arbiter},
+	AdvertsInDoubt:    {relayDoubt, neighborRound},
+	SessionChanged:    {announcer},
+	AnycastAwaited:    {gate}, // an address is joining, or has yielded and will join again
+
+	// The evidence changes. That causes no event, so the snapshot has to be told.
+	StatusChanged:      {snapshotCache, tenureRecord},
+	NetworkChanged:     {snapshotCache, tenureRecord, arbiter, yielder, gate},
+	FenceChanged:       {engine, trackerRanking}, // follows StatusChanged, once the fenced sessions are reset
+	PathInDoubt:        {snapshotCache, tenureRecord, yielder},
+	ProbationChanged:   {snapshotCache, tenureRecord, gate},
+	ConnectionsChanged: {gate, announcer}, // a director that learns connections neither preempts nor announces
+
+	// An event is published.
+	ServiceEvent:   {yielder},
+	TrackerEvent:   {trackerRanking},
+	PlacementEvent: {rulingLog},
+
+	// A partner asks, or has been read.
+	ReviewRequested:   {yielderRecheck, lineageReview, leaderChecks},
+	ElectionPrompted:  {relayPrompt},
+	ChangeMayBeMissed: {yielderRecheck},
+}
+
+// sleeper is a job of a component that waits for a cause.
+type sleeper int
+
+const (
+	balancer sleeper = iota
+	settings
+	engine
+	announcer
+	presenceChecks
+	leaderChecks
+	snapshotCache
+	tenureRecord
+	witnessRound
+	neighborRound
+	lineageReview
+	lineagePrompt
+	gate
+	yielder
+	yielderRecheck
+	trackerRanking
+	arbiter
+	relayDoubt
+	relayPrompt
+	relayEndpoints
+	rulingLog
+)
+
+// Wake wakes the components that a cause concerns. It does not wait for them, so the caller may hold any lock but theirs.
+// services limits the balancer's pass to some virtual servers.
+func (s *System) Wake(cause Cause, services ...string) {
+	for _, which := range wakeups[cause] {
+		s.wakeOne(which, services)
+	}
+}
+
+// Waker returns a callback for a component's configuration. The components that it wakes need not exist yet.
+func (s *System) Waker(cause Cause) func() { return func() { s.Wake(cause) } }
+
+func (s *System) wakeOne(which sleeper, services []string) {
+	switch which {
+	case balancer:
+		s.Balancer.Trigger(services...)
+	case settings:
+		s.Settings.Trigger()
+	case engine:
+		s.Engine.Trigger()
+	case announcer:
+		s.Announcer.Trigger()
+	case presenceChecks:
+		s.Checker.Trigger()
+	case leaderChecks:
+		s.Checker.ReviewLeaders()
+	case snapshotCache:
+		s.Snapshots.Invalidate()
+	case tenureRecord:
+		s.Tenure.Trigger()
+	case witnessRound:
+		s.Witness.Trigger()
+	case neighborRound:
+		s.Reach.Trigger()
+	case lineageReview:
+		s.Lineage.Review()
+	case lineagePrompt:
+		s.Lineage.Announce()
+	case gate:
+		s.Gate.Trigger()
+	case yielder:
+		s.Yielder.Trigger()
+	case yielderRecheck:
+		s.Yielder.Recheck()
+	case trackerRanking:
+		if s.hasYieldOn.Load() { // otherwise no tracker affects the ranking
+			s.Yielder.Trigger()
+			s.Gate.Trigger()
+		}
+	case arbiter:
+		s.Arbiter.Trigger()
+	case relayDoubt:
+		s.Relay.Doubt()
+	case relayPrompt:
+		s.Relay.Prompt()
+	case relayEndpoints:
+		s.Relay.Reconfigured()
+	case rulingLog:
+		goroutine.Wake(s.PlacementEvents())
+	}
+}
