@@ -56,7 +56,7 @@ func (a *Agent) tasks() tasks {
 		{observing, "apply commits", a.applier.Run},
 		{observing, "end expired stages", s.Verifier.Run},
 		{observing, "exchange database promotions", s.Lineage.Run},
-		{observing, "record terms as a holder", s.Tenure.Run},
+		{observing, "record who served when", s.Tenure.Run},
 		{observing, "discover real servers", s.Discovery.Run},
 		{observing, "monitor the partners", s.Monitor.Run},
 		{observing, "yield VIPs", s.Yielder.Run},

@@ -18,7 +18,7 @@ var (
 // The tests that follow the guides need VMs or containers, so they would report a moved section only in the long run.
 func TestPagesAndSectionsThatTestsFollowExist(t *testing.T) {
 	t.Parallel()
-	paths, _ := sourceTree(t)
+	paths := sourceTree(t)
 
 	sections := 0
 	for _, file := range paths {

@@ -14,7 +14,7 @@ var (
 
 func TestCommandsNeedNoRootLogin(t *testing.T) {
 	t.Parallel()
-	paths, _ := sourceTree(t)
+	paths := sourceTree(t)
 
 	for _, page := range paths {
 		if !userPage.MatchString(page) {
@@ -36,7 +36,7 @@ var (
 // The agents' certificates come from their own CA, which no system trusts, so a token is of no use without that CA.
 func TestCommandsThatSetTheTokenSetTheCA(t *testing.T) {
 	t.Parallel()
-	paths, _ := sourceTree(t)
+	paths := sourceTree(t)
 
 	checked := 0
 	for _, page := range paths {

@@ -35,7 +35,7 @@ var (
 // A slow test would report a reworded message only in the long run, and some sample output is never compared.
 func TestSlowTestsAndSamplesQuoteNoRemovedMessage(t *testing.T) {
 	t.Parallel()
-	paths, _ := sourceTree(t)
+	paths := sourceTree(t)
 
 	removed := map[string]bool{}
 	for _, phrase := range phrasesInCode(removedCode(t)) {

@@ -8,7 +8,7 @@ import (
 // An attribute can be optional in the schema and required by validation. templates/list-required.awk corrects its listing.
 func TestNoRequiredAttributeIsListedAsOptional(t *testing.T) {
 	t.Parallel()
-	paths, _ := sourceTree(t)
+	paths := sourceTree(t)
 
 	optional := 0
 	for _, page := range paths {
