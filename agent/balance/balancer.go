@@ -25,6 +25,8 @@ type Kernel interface {
 	Read(_ context.Context, expected ...ipvs.ServiceKey) (ipvs.Table, ipvs.Stats, error)
 	// ReadServices returns the part of the table that has these keys.
 	ReadServices(context.Context, ...ipvs.ServiceKey) (ipvs.Table, ipvs.Stats, error)
+	// ReadTraffic returns the counters of the services that have these keys. Those of their real servers may be missing.
+	ReadTraffic(context.Context, ...ipvs.ServiceKey) (ipvs.Stats, error)
 	// Load preloads the kernel modules of a scheduler and a persistence engine.
 	Load(_ context.Context, scheduler, engine string) error
 	// Apply changes the table and returns the number of writes, even on error.
@@ -71,10 +73,6 @@ type Config struct {
 	Expiring func(remove func())
 	// Barred returns why a virtual server must stay out of the table, or "". It may be nil.
 	Barred func(name string) string
-	// Health is used if Checks is nil.
-	//
-	// Deprecated: Use Checks.
-	Health Checks
 }
 
 // Balancer reconciles the kernel's table with the desired services and their health. It is safe for concurrent use, whether
@@ -148,7 +146,6 @@ type Balancer struct {
 
 // New returns a Balancer without starting it.
 func New(c Config) *Balancer {
-	c.applyDeprecated()
 	c.DriftPolicy = cmp.Or(c.DriftPolicy, drift.Repair)
 	c.ResyncInterval = cmp.Or(c.ResyncInterval, drift.DefaultResyncInterval)
 	if c.Publish == nil {
@@ -233,12 +230,6 @@ func (b *Balancer) latestDesired() *spec.Desired {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.desired
-}
-
-// Set is SetDesired for a caller that does not wait: Run does the work.
-func (b *Balancer) Set(d spec.Desired) {
-	b.SetDesired(d)
-	b.Trigger()
 }
 
 // Trigger signals that server health may have changed in these virtual servers, or in all if none is given. It does not

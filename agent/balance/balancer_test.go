@@ -994,3 +994,9 @@ func TestSyncServices_AdoptsAnExistingService(t *testing.T) {
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 3")
 	})
 }
+
+// Set changes the desired state, and leaves the work to Run.
+func (d *director) Set(desired spec.Desired) {
+	d.SetDesired(desired)
+	d.Trigger()
+}

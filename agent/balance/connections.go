@@ -30,11 +30,6 @@ func (b *Balancer) Connections(ctx context.Context, name string) (map[netip.Addr
 	return counts, err
 }
 
-// trafficReader is a Kernel that can read the counters of services without their real servers.
-type trafficReader interface {
-	ReadTraffic(context.Context, ...ipvs.ServiceKey) (ipvs.Stats, error)
-}
-
 // Scheduled returns how many connections each of these virtual servers has received. The kernel updates the numbers every
 // two seconds. A service that its table lacks has no entry.
 func (b *Balancer) Scheduled(ctx context.Context, services map[string]spec.VirtualServer) (map[string]uint64, error) {
@@ -43,14 +38,7 @@ func (b *Balancer) Scheduled(ctx context.Context, services map[string]spec.Virtu
 		keys = append(keys, serviceKey(v))
 	}
 
-	var stats ipvs.Stats
-	var err error
-	if reader, ok := b.kernel.(trafficReader); ok {
-		stats, err = reader.ReadTraffic(ctx, keys...)
-	} else {
-		_, stats, err = b.kernel.ReadServices(ctx, keys...)
-	}
-
+	stats, err := b.kernel.ReadTraffic(ctx, keys...)
 	counts := map[string]uint64{}
 	for name, v := range services {
 		if service, exists := stats[serviceKey(v)]; exists {

@@ -45,7 +45,7 @@ func TestService_IsUpWhileAServerTakesConnections(t *testing.T) {
 			if up, known := b.Service("web"); up || known {
 				t.Errorf("before anything is wanted: up %t, known %t", up, known)
 			}
-			b.Set(d)
+			b.SetDesired(d)
 			if up, known := b.Service("web"); up != test.up || known != test.known {
 				t.Errorf("up %t, known %t, want %t and %t", up, known, test.up, test.known)
 			}
@@ -113,10 +113,10 @@ func TestAwaited_AreServicesOnTheAddressesThatAreNotCheckedYet(t *testing.T) {
 		expectOn(when, []netip.Addr{address}, want, names...)
 	}
 	expect("before anything is desired", ours, true)
-	b.Set(spec.Desired{})
+	b.SetDesired(spec.Desired{})
 	expect("without services", ours, false)
 	server := netip.MustParseAddrPort("192.0.2.21:80")
-	b.Set(spec.Desired{
+	b.SetDesired(spec.Desired{
 		VirtualServers: map[string]spec.VirtualServer{
 			"web":  {Address: ours, Port: 80, Protocol: spec.TCP, HealthCheck: &spec.HealthCheck{}},
 			"mail": {Address: ours, Port: 25, Protocol: spec.TCP, HealthCheck: &spec.HealthCheck{}},

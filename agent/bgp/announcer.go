@@ -14,12 +14,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Routes manages the host's anycast routes.
+// Routes manages the host's anycast routes. Its methods return the addresses whose routes were missing.
 type Routes interface {
 	// SetLocal replaces the set of anycast addresses for which the host accepts packets.
-	SetLocal([]netip.Addr) error
+	SetLocal([]netip.Addr) (added []netip.Addr, err error)
 	// SetAnnounced replaces the anycast routes that a routing daemon on the host can export.
-	SetAnnounced([]netip.Addr) error
+	SetAnnounced([]netip.Addr) (added []netip.Addr, err error)
 }
 
 // Services provides the health of virtual servers.
@@ -83,7 +83,7 @@ type Announcer struct {
 	// leaving withdraws all addresses.
 	leaving bool
 
-	// away has the addresses that Failover has withdrawn.
+	// away has the addresses that FailoverIf has withdrawn.
 	away map[string]bool
 	// standsIn is the subset of away that no other director announces.
 	standsIn map[string]bool

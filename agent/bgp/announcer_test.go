@@ -87,8 +87,19 @@ func onBench(t *testing.T, test func(b *bench)) {
 	})
 }
 
-func (b *bench) SetLocal(a []netip.Addr) error     { b.local = a; return nil }
-func (b *bench) SetAnnounced(a []netip.Addr) error { b.routes = a; return nil }
+func (b *bench) SetLocal(a []netip.Addr) ([]netip.Addr, error) {
+	return replaceRoutes(&b.local, a), nil
+}
+
+func (b *bench) SetAnnounced(a []netip.Addr) ([]netip.Addr, error) {
+	return replaceRoutes(&b.routes, a), nil
+}
+
+// Failover is FailoverIf without a condition.
+func (b *bench) Failover(ctx context.Context, name string) {
+	_ = b.FailoverIf(ctx, name, func(spec.AnycastState) error { return nil })
+}
+
 func (b *bench) Service(s string) (up, known bool) { return b.up && s != b.down, b.known }
 func (b *bench) Scripts() map[string]spec.CheckScriptStatus {
 	return b.scripts

@@ -8,14 +8,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Failover withdraws an address and leaves it to other directors, until EndFailover. It returns once the withdrawal has
-// propagated. The host keeps serving the address throughout.
-func (a *Announcer) Failover(ctx context.Context, name string) {
-	_ = a.FailoverIf(ctx, name, func(spec.AnycastState) error { return nil })
-}
-
-// FailoverIf is Failover on the condition that mayLeave returns nil. Status reports the failover while mayLeave runs,
-// so two directors that query each other at the same time cannot both rely on the other.
+// FailoverIf withdraws an address and leaves it to other directors, until EndFailover, on the condition that mayLeave returns
+// nil. It returns once the withdrawal has propagated. The host keeps serving the address throughout.
+//
+// Status reports the failover while mayLeave runs, so two directors that query each other at the same time cannot both rely
+// on the other.
 func (a *Announcer) FailoverIf(ctx context.Context, name string, mayLeave func(spec.AnycastState) error) error {
 	delay := a.withdrawDelay(name)
 	left, err := a.leaveIf(name, mayLeave)

@@ -70,11 +70,8 @@ func (a *Announcer) sessionsAtRisk(name string, candidate spec.BGPPeer) (peers m
 func (a *Announcer) runTrial(ctx context.Context, t peerTrial, peers map[string]spec.BGPPeer, atRisk []string) error {
 	awaited := slices.Clone(atRisk)
 	for i, name := range atRisk {
-		var result probeResult
 		next := t.settingsFor(peers, name)
-		if p, ok := a.Speaker.(prober); ok {
-			result = p.probe(ctx, peers[name], next)
-		}
+		result := a.Speaker.probe(ctx, peers[name], next)
 		if result.rejection != "" {
 			return &spec.Regression{Reason: "the BGP session would go down: " + result.rejection}
 		}

@@ -15,11 +15,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// prober is a Speaker that can test the settings of a peer without giving up the established session.
-type prober interface {
-	probe(ctx context.Context, established, candidate spec.BGPPeer) probeResult
-}
-
 // probeResult is a router's response to the settings of a peer.
 type probeResult struct {
 	// rejection is why the settings cannot work. If it is empty, they may.

@@ -7,27 +7,15 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// routeWriter is a Routes that can tell which routes it had to add.
-type routeWriter interface {
-	EnsureLocal([]netip.Addr) (added []netip.Addr, err error)
-	EnsureAnnounced([]netip.Addr) (added []netip.Addr, err error)
-}
-
 // kernelRoutes has the addresses whose routes were in the kernel after the last pass.
 type kernelRoutes struct{ local, announced []netip.Addr }
 
 func (a *Announcer) setLocal(addresses []netip.Addr) error {
-	if writer, ok := a.Routes.(routeWriter); ok {
-		return a.ensureRoutes("local_route", &a.confirmed.local, addresses, writer.EnsureLocal)
-	}
-	return a.Routes.SetLocal(addresses)
+	return a.ensureRoutes("local_route", &a.confirmed.local, addresses, a.Routes.SetLocal)
 }
 
 func (a *Announcer) setAnnounced(addresses []netip.Addr) error {
-	if writer, ok := a.Routes.(routeWriter); ok {
-		return a.ensureRoutes("announced_route", &a.confirmed.announced, addresses, writer.EnsureAnnounced)
-	}
-	return a.Routes.SetAnnounced(addresses)
+	return a.ensureRoutes("announced_route", &a.confirmed.announced, addresses, a.Routes.SetAnnounced)
 }
 
 // ensureRoutes writes one kind of route, and reports those that another program has removed since the last pass.

@@ -6,26 +6,14 @@ import (
 	"testing"
 )
 
-// writingRoutes keeps the routes of a bench, and reports which ones it adds.
-type writingRoutes struct{ *bench }
-
 func replaceRoutes(kernel *[]netip.Addr, wanted []netip.Addr) (added []netip.Addr) {
 	added = slices.DeleteFunc(slices.Clone(wanted), func(a netip.Addr) bool { return slices.Contains(*kernel, a) })
 	*kernel = wanted
 	return added
 }
 
-func (w writingRoutes) EnsureLocal(a []netip.Addr) ([]netip.Addr, error) {
-	return replaceRoutes(&w.local, a), nil
-}
-
-func (w writingRoutes) EnsureAnnounced(a []netip.Addr) ([]netip.Addr, error) {
-	return replaceRoutes(&w.routes, a), nil
-}
-
 func TestOnlyARouteThatAnotherProgramRemovedIsReported(t *testing.T) {
 	onBench(t, func(b *bench) {
-		b.Routes = writingRoutes{b}
 		b.begin()
 		b.again()
 		if slices.Contains(b.happened, "drift_repaired") {

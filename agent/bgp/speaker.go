@@ -1,6 +1,7 @@
 package bgp
 
 import (
+	"context"
 	"net/netip"
 	"slices"
 
@@ -16,6 +17,8 @@ type Speaker interface {
 	Peers() map[string]Session
 	// Stop closes all sessions. Routers that have negotiated graceful restart keep the routes if graceful is true.
 	Stop(graceful bool)
+	// probe tests the settings of a peer without giving up the established session.
+	probe(ctx context.Context, established, candidate spec.BGPPeer) probeResult
 }
 
 // Wanted is the desired state of a Speaker: its peers and routes.
@@ -112,3 +115,6 @@ func (m *Memory) Peers() map[string]Session {
 
 // Stop removes the peers.
 func (m *Memory) Stop(bool) { _ = m.Set(Wanted{}) }
+
+// probe has no objection to any settings.
+func (*Memory) probe(context.Context, spec.BGPPeer, spec.BGPPeer) probeResult { return probeResult{} }

@@ -79,7 +79,7 @@ func Restore(c config.Config, backup string) (before string, err error) {
 		return "", err
 	}
 	// A director may hold more than a limit that was lowered later, and its backup must remain usable.
-	return store.RestoreAtMost(statePath(c), backup, max(c.Limits.Objects, config.DefaultObjects))
+	return store.Restore(statePath(c), backup, max(c.Limits.Objects, config.DefaultObjects))
 }
 
 // RestoreEmpty replaces the state with an empty one.

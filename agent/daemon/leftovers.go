@@ -135,9 +135,11 @@ func (l *Leftovers) ReleaseAddresses() error {
 		errRouting = errors.Join(l.links.RetainRules(nil), l.links.RetainRoutes(nil))
 	}
 
+	errLinks := errors.Join(l.links.RetainLinks(nil), l.links.Retain(nil), l.links.DropPacketsTo(nil))
+	_, errAnnounced := l.links.SetAnnounced(nil)
+	_, errLocal := l.links.SetLocal(nil)
 	return errors.Join(
-		errRouting, l.links.RetainLinks(nil), l.links.Retain(nil), l.links.DropPacketsTo(nil),
-		l.links.SetAnnounced(nil), l.links.SetLocal(nil), neighbor.NewKernel(l.links).UseOwnSource(nil), detour.NewKernel().Sweep(),
+		errRouting, errLinks, errAnnounced, errLocal, neighbor.NewKernel(l.links).UseOwnSource(nil), detour.NewKernel().Sweep(),
 	)
 }
 

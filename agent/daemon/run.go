@@ -136,7 +136,8 @@ func (a *Agent) releaseKernel(ctx context.Context) error {
 	defer end()
 
 	if a.sys.Reloaded.Load().OnStop == config.OnStopRelease {
-		return errors.Join(a.sys.Host.Links.SetLocal(nil), a.sys.Balancer.Release(last), a.sys.Settings.Release(last), a.sys.Rules.Release())
+		_, errLocal := a.sys.Host.Links.SetLocal(nil)
+		return errors.Join(errLocal, a.sys.Balancer.Release(last), a.sys.Settings.Release(last), a.sys.Rules.Release())
 	}
 
 	if a.sys.Followers() != ipvssettings.NoFollowers {

@@ -65,6 +65,11 @@ func (k *kernel) ReadServices(ctx context.Context, keys ...ipvs.ServiceKey) (ipv
 	return k.withCounts(k.Fake.ReadServices(ctx, keys...))
 }
 
+func (k *kernel) ReadTraffic(ctx context.Context, keys ...ipvs.ServiceKey) (ipvs.Stats, error) {
+	_, stats, err := k.ReadServices(ctx, keys...)
+	return stats, err
+}
+
 func (k *kernel) withCounts(table ipvs.Table, stats ipvs.Stats, err error) (ipvs.Table, ipvs.Stats, error) {
 	for key, service := range stats {
 		for server := range service.Destinations {

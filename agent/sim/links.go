@@ -106,7 +106,7 @@ func (l *links) Source(iface string, family spec.Family) (int, netip.Addr, error
 func (l *links) carrierChanged() { l.SetFailure("eth0", "") }
 
 // Check adds what link.Memory lacks: there, every interface and source address exists.
-func (l *links) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors {
+func (l *links) Check(v spec.VRRPInstance, stored map[string]spec.VRRPInstance) spec.FieldErrors {
 	for _, name := range slices.AppendSeq([]string{v.Interface}, maps.Keys(v.TrackInterfaces)) {
 		if l.own[name] == nil {
 			return spec.FieldErrors{{Pointer: "/interface", Detail: name + " does not exist on this director"}}
@@ -115,7 +115,7 @@ func (l *links) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstanc
 	if v.Unicasts() && !includes(l.own[v.Interface], v.UnicastSource) {
 		return spec.FieldErrors{{Pointer: "/unicast_source", Detail: "it is no address of " + v.Interface}}
 	}
-	return l.Memory.Check(v, stored...)
+	return l.Memory.Check(v, stored)
 }
 
 func (l *links) Remove(iface string, addresses []netip.Prefix) error {
@@ -130,12 +130,12 @@ func (l *links) EnsureLink(v spec.VirtualLink, addresses []netip.Prefix) (int, e
 	return l.Memory.EnsureLink(v, addresses)
 }
 
-func (l *links) SetLocal(addresses []netip.Addr) error {
+func (l *links) SetLocal(addresses []netip.Addr) (added []netip.Addr, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.anycast = slices.Clone(addresses)
 	l.host.world.changed()
-	return nil
+	return nil, nil
 }
 
 func (l *links) DropPacketsTo(addresses []netip.Addr) error {

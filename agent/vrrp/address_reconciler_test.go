@@ -131,7 +131,9 @@ func (k *kernel) StandBy(name string) (wasUp bool, err error) {
 	return true, k.failure
 }
 
-func (k *kernel) EnsureRoutes(routes []spec.VirtualRoute) error { return k.route("route", routes) }
+func (k *kernel) EnsureRoute(r spec.VirtualRoute) (written bool, err error) {
+	return false, k.do("route", r.Destination)
+}
 
 func (k *kernel) RemoveRoutes(routes []spec.VirtualRoute) error { return k.route("no route", routes) }
 

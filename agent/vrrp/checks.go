@@ -78,7 +78,7 @@ func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d 
 		return packet.DropForeign
 	}
 
-	parsed, checksum, drop := packet.ParseInto(d.Message, to.own.Version, d.Source, d.Destination,
+	parsed, checksum, drop := packet.Parse(d.Message, to.own.Version, d.Source, d.Destination,
 		len(to.addresses) == 0, p.addressBuffer)
 	if drop != packet.Accepted {
 		return drop

@@ -112,7 +112,7 @@ func TestPort_AcceptsOrDropsDatagrams(t *testing.T) {
 		"11 another VRID": {sample(func(p *packet.Packet) { p.VirtualRouterID = 52 }),
 			seen{Others: count("unknown_vrid"), Deadline: before}},
 		"16 another interval": {sample(func(p *packet.Packet) { p.Interval = 2 * second }),
-			seen{Accepted: 1, Oddities: count("interval"), Deadline: second + election.ActiveDownInterval(100, 2*second)}},
+			seen{Accepted: 1, Oddities: count("interval"), Deadline: second + own(100).ActiveDownInterval(2*second)}},
 		"19 other addresses": {sample(func(p *packet.Packet) { p.Addresses = p.Addresses[:1] }),
 			seen{Accepted: 1, Oddities: count("address_list"), Deadline: after}},
 		"19 other addresses alone": {sample(func(p *packet.Packet) { p.Addresses = []netip.Addr{addr("192.0.2.9")} }),
@@ -362,7 +362,7 @@ func TestTransport_AcceptsOrDropsDatagrams(t *testing.T) {
 // sealed6 replaces the checksum of an IPv6 datagram with one that omits the pseudo-header.
 func sealed6(b []byte) []byte {
 	d, _ := packet.ParseDatagram(b)
-	p, _, _ := packet.Parse(d.Message, packet.Version3, d.Source, d.Destination)
+	p, _, _ := packet.Parse(d.Message, packet.Version3, d.Source, d.Destination, false, nil)
 	return p.AppendTo(b[:packet.IPv6HeaderLen], addr("192.0.2.12"), packet.MulticastGroup(spec.IPv4), packet.ChecksumMessage)
 }
 
@@ -399,7 +399,7 @@ func TestTransport_32_SendsAdvertsAsConfigured(t *testing.T) {
 					t.Errorf("%+v, drop %q", d, drop)
 				}
 				got = append(got, d.Destination.String())
-				p, checksum, drop := packet.Parse(d.Message, r.router.machine.Parameters().Version, d.Source, d.Destination)
+				p, checksum, drop := packet.Parse(d.Message, r.router.machine.Parameters().Version, d.Source, d.Destination, false, nil)
 				if drop != packet.Accepted || checksum != test.checksum ||
 					!r.router.transport.authentication.Matches(p.Authentication) {
 					t.Errorf("%+v with checksum %d, drop %q", p, checksum, drop)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -73,8 +74,8 @@ type PacketFilter interface {
 
 // Routes manages virtual routes in the kernel's tables. It marks its routes and touches no others.
 type Routes interface {
-	// EnsureRoutes adds missing routes. It continues after a failure.
-	EnsureRoutes(routes []spec.VirtualRoute) error
+	// EnsureRoute adds or corrects a route, and reports whether it had to.
+	EnsureRoute(spec.VirtualRoute) (written bool, err error)
 	// RemoveRoutes removes routes, and ignores missing ones.
 	RemoveRoutes(routes []spec.VirtualRoute) error
 	// RetainRoutes removes all of our routes that are not listed.
@@ -83,8 +84,8 @@ type Routes interface {
 
 // Rules manages policy routing rules in the kernel. It marks its rules and touches no others.
 type Rules interface {
-	// EnsureRules adds missing rules. It continues after a failure.
-	EnsureRules(rules []spec.VirtualRule) error
+	// EnsureRule adds a rule if it is missing, and reports whether it was.
+	EnsureRule(spec.VirtualRule) (written bool, err error)
 	// RemoveRules removes rules, and ignores missing ones.
 	RemoveRules(rules []spec.VirtualRule) error
 	// RetainRules removes all of our rules that are not listed.
@@ -94,12 +95,7 @@ type Rules interface {
 // noRules is used without Rules.
 type noRules struct{}
 
-func (noRules) EnsureRules(rules []spec.VirtualRule) error {
-	if len(rules) > 0 {
-		return errors.ErrUnsupported
-	}
-	return nil
-}
+func (noRules) EnsureRule(spec.VirtualRule) (bool, error) { return false, errors.ErrUnsupported }
 
 func (noRules) RemoveRules([]spec.VirtualRule) error { return nil }
 
@@ -141,6 +137,8 @@ type Network interface {
 	Announcements(iface string, index int, family spec.Family) (Announcements, error)
 	// AwaitStation blocks until the interface receives a frame from another station, or ctx is done.
 	AwaitStation(ctx context.Context, iface string, index int) error
+	// Scheduler returns the clock and the threads that can wait for these connections.
+	Scheduler() realtime.Scheduler
 }
 
 // Conn sends and receives complete IP datagrams without blocking.

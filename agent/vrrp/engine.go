@@ -83,19 +83,10 @@ type Config struct {
 	// of an instance are removed. Address changes block until they return. They must not call the engine.
 	OnAcquiring func([]Move)
 	OnReleasing func(Move)
-	// WakeupLatency, if set, measures the engine's own thread, and needs no Run.
+	// WakeupLatency, if set, measures the engine's own thread.
 	WakeupLatency *WakeupLatency
 	// Publish receives events about instances. It may be nil, and must not block.
 	Publish func(...spec.Event)
-
-	// Acceptance is used if PacketFilter is nil.
-	//
-	// Deprecated: Use PacketFilter.
-	Acceptance Acceptance
-	// Traces is used if Timestamps is nil.
-	//
-	// Deprecated: Use Timestamps.
-	Traces *Timestamps
 }
 
 // Engine runs all VRRP instances of a director.
@@ -190,7 +181,6 @@ type instance struct {
 
 // NewEngine returns an engine without instances. It does nothing before Run.
 func NewEngine(c Config) *Engine {
-	c.applyDeprecated()
 	if c.Changed == nil {
 		c.Changed = func() {}
 	}
@@ -206,7 +196,7 @@ func NewEngine(c Config) *Engine {
 
 	e := &Engine{
 		Config:              c,
-		scheduler:           schedulerOf(c.Network),
+		scheduler:           c.Network.Scheduler(),
 		trigger:             make(chan struct{}, 1),
 		reading:             make(chan struct{}, 1),
 		unauthenticated:     make(chan struct{}, 1),

@@ -81,7 +81,7 @@ func activeAt(interval, due time.Duration) *election.Machine {
 		Interval: interval,
 		Preempt:  true,
 	})
-	start := due - interval - election.ActiveDownInterval(100, interval)
+	start := due - interval - own(100).ActiveDownInterval(interval)
 	m.Step(start, election.Startup{})
 	m.Step(due-interval, election.Timer{})
 	return m
@@ -143,7 +143,7 @@ func TestEventLoop_MovesAdvertsForwardIntoBatches(t *testing.T) {
 	l.routers[0].machine, want[0] = activeAt(2*interval, l.now+due[0]), due[0]
 	backup := election.NewMachine(l.routers[1].machine.Parameters())
 	backup.Step(l.now, election.Startup{})
-	l.routers[1].machine, want[1] = backup, election.ActiveDownInterval(100, interval)
+	l.routers[1].machine, want[1] = backup, own(100).ActiveDownInterval(interval)
 	l.routers[2].machine, want[2] = activeAt(interval, l.now-ms), -ms
 
 	for range 2 {
@@ -167,7 +167,7 @@ func TestEventLoop_47_BackupDoesNotTakeOverEarly(t *testing.T) {
 	backup := election.NewMachine(
 		election.Parameters{Primary: netip.MustParseAddr("192.0.2.11"), Priority: 100, Interval: interval, Preempt: true},
 	)
-	backup.Step(l.now-election.ActiveDownInterval(100, interval)+900*ms, election.Startup{})
+	backup.Step(l.now-own(100).ActiveDownInterval(interval)+900*ms, election.Startup{})
 	l.routers[1].machine = backup
 	l.runOnce()
 	if got := receivedBy(t, listener); !bytes.Equal(got, []byte{1}) {

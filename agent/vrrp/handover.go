@@ -24,7 +24,7 @@ type Handover struct {
 
 // InstanceHandover is the state of one instance.
 type InstanceHandover struct {
-	Machine MachineState           `json:"machine"`
+	Machine election.MachineState  `json:"machine"`
 	Shown   spec.VRRPInstanceState `json:"shown"`
 	// Announced is set if all announcements are complete, apart from refreshes.
 	Announced bool `json:"announced"`
@@ -81,7 +81,7 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 		}
 
 		r := e.newRouter(name, inst)
-		was.Machine = MachineState(election.MachineState(was.Machine).AfterPause(h.At.Std(), now))
+		was.Machine = was.Machine.AfterPause(h.At.Std(), now)
 		r.restore(was)
 		r.authentication.restore(h.Senders[name])
 
@@ -119,7 +119,7 @@ func (e *Engine) finishTakeOver(taken []*virtualRouter, h Handover) {
 
 // restore sets the state from another process. It is called before the router is shared with other goroutines.
 func (r *virtualRouter) restore(was InstanceHandover) {
-	r.machine = election.RestoreMachine(election.MachineState(was.Machine))
+	r.machine = election.RestoreMachine(was.Machine)
 
 	w := *r.desired.Load()
 	w.active = was.Machine.HasAddresses
@@ -171,7 +171,7 @@ func (e *Engine) Suspend() (Handover, error) {
 				h.Senders[r.name()] = marks
 			}
 			h.Instances[r.name()] = InstanceHandover{
-				Machine:   MachineState(r.machine.Snapshot()),
+				Machine:   r.machine.Snapshot(),
 				Shown:     *r.state.Load(),
 				Announced: announced[r],
 			}

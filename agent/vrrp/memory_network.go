@@ -48,7 +48,8 @@ func (n *MemoryNetwork) Announce(iface string, addresses []netip.Addr) {
 	}
 }
 
-func (n *MemoryNetwork) scheduler() realtime.Scheduler { return n.timers }
+// Scheduler implements Network.
+func (n *MemoryNetwork) Scheduler() realtime.Scheduler { return n.timers }
 
 // Open implements Network. Connections with the same interface name and family receive one another's adverts.
 func (n *MemoryNetwork) Open(iface string, _ int, family spec.Family) (Conn, error) {

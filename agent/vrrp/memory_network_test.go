@@ -8,11 +8,16 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // onKernelThreads returns a network in memory whose engines use the real clock, eventfd, ppoll and real-time threads.
-func onKernelThreads() vrrp.Network { return struct{ vrrp.Network }{vrrp.NewMemoryNetwork()} }
+func onKernelThreads() vrrp.Network { return kernelThreads{vrrp.NewMemoryNetwork()} }
+
+type kernelThreads struct{ vrrp.Network }
+
+func (kernelThreads) Scheduler() realtime.Scheduler { return realtime.Kernel{} }
 
 // startPair returns an active director and its backup.
 func startPair(t *testing.T, first, second vrrp.Network) (d1, d2 *director) {

@@ -32,14 +32,5 @@ func (RawNetwork) AwaitStation(ctx context.Context, iface string, index int) err
 	return socket.AwaitStation(ctx, iface, index)
 }
 
-// scheduledNetwork is a Network that supplies the engine's clock and threads.
-type scheduledNetwork interface {
-	scheduler() realtime.Scheduler
-}
-
-func schedulerOf(n Network) realtime.Scheduler {
-	if s, ok := n.(scheduledNetwork); ok {
-		return s.scheduler()
-	}
-	return realtime.Kernel{}
-}
+// Scheduler implements Network.
+func (RawNetwork) Scheduler() realtime.Scheduler { return realtime.Kernel{} }

@@ -3,6 +3,7 @@ package vrrp
 import (
 	"context"
 	"net/netip"
+	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
@@ -10,11 +11,20 @@ import (
 
 // ObservedAdvert is an advert that an Observer captured.
 type ObservedAdvert struct {
-	Packet
+	packet.Packet
 	Source, Destination netip.Addr
-	Checksum            Checksum
+	// PseudoHeader is set if the checksum also covers an IP pseudo-header.
+	PseudoHeader bool
 	// Sent is set if this host sent the advert.
 	Sent bool
+}
+
+// Password returns the password of a version 2 advert, or "".
+func (a ObservedAdvert) Password() string {
+	if a.Authentication.Type != packet.AuthenticationPassword {
+		return ""
+	}
+	return strings.TrimRight(string(a.Authentication.Data[:]), "\x00")
 }
 
 // Observer captures the adverts that any program sends or receives on an interface.
@@ -36,7 +46,7 @@ func (o *Observer) Next(ctx context.Context) (ObservedAdvert, error) {
 		if err != nil {
 			return ObservedAdvert{}, err
 		}
-		if a, ok := advertOf(datagram); ok {
+		if a, ok := ParseAdvert(datagram); ok {
 			a.Sent = sent
 			return a, nil
 		}
@@ -46,15 +56,15 @@ func (o *Observer) Next(ctx context.Context) (ObservedAdvert, error) {
 // Close stops the capture.
 func (o *Observer) Close() error { return o.capture.Close() }
 
-// advertOf parses a datagram with an advert of either version.
-func advertOf(b []byte) (a ObservedAdvert, ok bool) {
+// ParseAdvert parses an IP datagram with an advert of either version.
+func ParseAdvert(b []byte) (a ObservedAdvert, ok bool) {
 	d, reason := packet.ParseDatagram(b)
 	if reason != packet.Accepted || len(d.Message) == 0 {
 		return ObservedAdvert{}, false
 	}
 
 	version := d.Message[0] >> 4
-	p, checksum, reason := packet.ParseInto(d.Message, version, d.Source, d.Destination, true, nil)
-	a = ObservedAdvert{Packet: exportPacket(p), Source: d.Source, Destination: d.Destination, Checksum: Checksum(checksum)}
+	p, checksum, reason := packet.Parse(d.Message, version, d.Source, d.Destination, true, nil)
+	a = ObservedAdvert{Packet: p, Source: d.Source, Destination: d.Destination, PseudoHeader: checksum == packet.ChecksumPseudoHeader}
 	return a, reason == packet.Accepted
 }

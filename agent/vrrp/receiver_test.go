@@ -78,7 +78,7 @@ func overdueBackup(t *testing.T, garbage int) (l *eventLoop, e *receiver, r *vir
 	l, e, other := loopWithReceiver(t, interval, time.Hour)
 	r = l.routers[0]
 	r.machine = election.NewMachine(r.machine.Parameters())
-	r.machine.Step(kernelScheduler.Now()-election.ActiveDownInterval(100, interval)-ms, election.Startup{})
+	r.machine.Step(kernelScheduler.Now()-own(100).ActiveDownInterval(interval)-ms, election.Startup{})
 	for range garbage {
 		if err := other.Send([]byte("not even an advert")); err != nil {
 			t.Fatal(err)

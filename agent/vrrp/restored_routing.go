@@ -9,16 +9,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// routeWriter and ruleWriter are the Routes and Rules that can tell whether they had to write to the kernel.
-type (
-	routeWriter interface {
-		EnsureRoute(spec.VirtualRoute) (written bool, err error)
-	}
-	ruleWriter interface {
-		EnsureRule(spec.VirtualRule) (written bool, err error)
-	}
-)
-
 // routing is a set of routes and rules.
 type routing struct {
 	routes []spec.VirtualRoute
@@ -31,9 +21,9 @@ func (a *addressReconciler) addRouting(c client, state *applied, w *desired) {
 	var restored routing
 	var err error
 
-	state.confirmed.routes, restored.routes, err = ensureEach(w.routes, state.confirmed.routes, a.ensureRoute)
+	state.confirmed.routes, restored.routes, err = ensureEach(w.routes, state.confirmed.routes, a.routes.EnsureRoute)
 	c.attempted(addRoutes, err)
-	state.confirmed.rules, restored.rules, err = ensureEach(w.rules, state.confirmed.rules, a.ensureRule)
+	state.confirmed.rules, restored.rules, err = ensureEach(w.rules, state.confirmed.rules, a.rules.EnsureRule)
 	c.attempted(addRules, err)
 
 	if len(restored.routes)+len(restored.rules) > 0 && !a.removedSome {
@@ -56,20 +46,6 @@ func ensureEach[T comparable](wanted, before []T, ensure func(T) (bool, error)) 
 		}
 	}
 	return present, restored, errs
-}
-
-func (a *addressReconciler) ensureRoute(r spec.VirtualRoute) (written bool, err error) {
-	if writer, ok := a.routes.(routeWriter); ok {
-		return writer.EnsureRoute(r)
-	}
-	return false, a.routes.EnsureRoutes([]spec.VirtualRoute{r})
-}
-
-func (a *addressReconciler) ensureRule(r spec.VirtualRule) (written bool, err error) {
-	if writer, ok := a.rules.(ruleWriter); ok {
-		return writer.EnsureRule(r)
-	}
-	return false, a.rules.EnsureRules([]spec.VirtualRule{r})
 }
 
 func (r *virtualRouter) restoredRouting(restored routing) {

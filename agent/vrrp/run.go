@@ -29,7 +29,7 @@ func (e *Engine) Run(ctx context.Context) error {
 		return fmt.Errorf("start VRRP: %w", err)
 	}
 	if e.WakeupLatency != nil {
-		loop.standing.measure(&e.WakeupLatency.WakeupLatency)
+		loop.standing.measure(e.WakeupLatency)
 	}
 
 	receiver, err := newReceiver(e.scheduler, loop)

@@ -71,20 +71,3 @@ func (i *instance) state() spec.VRRPInstanceState {
 	}
 	return *i.router.state.Load()
 }
-
-// Drops returns the number of dropped datagrams that belong to no instance, by interface and reason.
-func (e *Engine) Drops() map[string]map[string]uint64 {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	all := map[string]map[string]uint64{}
-	for on, p := range e.ports {
-		for reason, n := range p.drops.counts() {
-			if all[on.iface] == nil {
-				all[on.iface] = map[string]uint64{}
-			}
-			all[on.iface][reason] += n
-		}
-	}
-	return all
-}

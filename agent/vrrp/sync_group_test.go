@@ -95,7 +95,7 @@ func TestAlignSyncGroups_FirstMemberDecidesTies(t *testing.T) {
 	}
 	alignSyncGroups(map[string]*instanceInput{"a": alone, "b": first, "c": second, "d": {params: own(100)}})
 	if alone.params.TieDelay != 0 || first.params.TieDelay != 0 ||
-		second.params.TieDelay != election.ActiveDownInterval(100, own(100).Interval) {
+		second.params.TieDelay != own(100).ActiveDownInterval(own(100).Interval) {
 		t.Errorf("alone %s, first %s, second %s", alone.params.TieDelay, first.params.TieDelay, second.params.TieDelay)
 	}
 }

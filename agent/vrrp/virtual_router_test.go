@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -31,7 +30,7 @@ func TestAddressesFailed_KeepsARouterInFaultOnlyIfItsInterfaceIsUp(t *testing.T)
 		nil:                                  "no room for an address",
 		errors.New("interface eth0 is down"): "",
 	} {
-		e := NewEngine(Config{Log: slog.New(slog.DiscardHandler), Interfaces: interfaceIn{trouble: trouble}})
+		e := NewEngine(Config{Network: NewMemoryNetwork(), Log: slog.New(slog.DiscardHandler), Interfaces: interfaceIn{trouble: trouble}})
 		inst := &instance{spec: v, router: newVirtualRouter("web", v, e.Log, e.addressesFailed, new(atomic.Int64))}
 		inst.router.failed(errors.New("no room for an address"))
 		if got := e.faultOf(inst, interfaceFacts{}, nil); got != want {
@@ -48,8 +47,8 @@ func TestVirtualRouter_ResumesOnlyWithinActiveDownInterval(t *testing.T) {
 		resumes bool
 	}{
 		"just now":                     {now - time.Millisecond, true},
-		"just in time":                 {now - election.ActiveDownInterval(100, time.Second) + 1, true},
-		"just too late":                {now - election.ActiveDownInterval(100, time.Second), false},
+		"just in time":                 {now - own(100).ActiveDownInterval(time.Second) + 1, true},
+		"just too late":                {now - own(100).ActiveDownInterval(time.Second), false},
 		"was not active":               {0, false},
 		"of another boot, in the time": {now + 1, false},
 	} {

@@ -90,7 +90,8 @@ func (d *director) start() {
 
 func (d *director) sync(desired spec.Desired) {
 	d.t.Helper()
-	d.Set(desired)
+	d.SetDesired(desired)
+	d.Trigger()
 	if err := d.Sync(d.t.Context()); err != nil {
 		d.t.Fatal(err)
 	}

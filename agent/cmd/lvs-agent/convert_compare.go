@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -248,13 +247,9 @@ func captureAdverts(ctx context.Context, expected *keepalived.Expected, interfac
 }
 
 func advertOn(name string, a vrrp.ObservedAdvert) keepalived.Advert {
-	password := ""
-	if a.Authentication.Type == vrrp.AuthenticationPassword {
-		password = strings.TrimRight(string(a.Authentication.Data[:]), "\x00")
-	}
 	return keepalived.Advert{
 		Interface: name, Source: a.Source, Destination: a.Destination, Sent: a.Sent,
 		Version: int(a.Version), RouterID: int(a.VirtualRouterID), Priority: int(a.Priority), Interval: a.Interval,
-		Addresses: a.Addresses, Password: spec.Secret(password), PseudoHeader: a.Checksum == vrrp.ChecksumPseudoHeader,
+		Addresses: a.Addresses, Password: spec.Secret(a.Password()), PseudoHeader: a.PseudoHeader,
 	}
 }

@@ -156,7 +156,7 @@ type Links interface {
 	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
 	// Check reports why this host cannot have the instance. Interfaces and addresses that stored instances use may be
 	// missing for the moment.
-	Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors
+	Check(v spec.VRRPInstance, stored map[string]spec.VRRPInstance) spec.FieldErrors
 }
 
 // Settings is where the IPVS settings are read and written.

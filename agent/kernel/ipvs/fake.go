@@ -77,6 +77,12 @@ func (f *Fake) ReadServices(_ context.Context, keys ...ServiceKey) (Table, Stats
 	return part.Clone(), f.count(part), nil
 }
 
+// ReadTraffic returns the counters of the given services, see Kernel.ReadTraffic.
+func (f *Fake) ReadTraffic(ctx context.Context, keys ...ServiceKey) (Stats, error) {
+	_, stats, err := f.ReadServices(ctx, keys...)
+	return stats, err
+}
+
 // count returns the statistics of the services of a table.
 func (f *Fake) count(t Table) Stats {
 	stats := make(Stats, len(t))

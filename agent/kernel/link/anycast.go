@@ -16,26 +16,14 @@ import (
 const anycastMark = 113
 
 // SetLocal replaces the set of anycast addresses for which the kernel accepts packets. It uses local routes rather than
-// interface addresses, which a routing daemon would prefer to announce.
-func (k *Kernel) SetLocal(addresses []netip.Addr) error {
-	_, err := k.EnsureLocal(addresses)
-	return err
-}
-
-// EnsureLocal is SetLocal, and also returns the addresses whose routes were missing.
-func (k *Kernel) EnsureLocal(addresses []netip.Addr) (added []netip.Addr, err error) {
+// interface addresses, which a routing daemon would prefer to announce. It returns the addresses whose routes were missing.
+func (k *Kernel) SetLocal(addresses []netip.Addr) (added []netip.Addr, err error) {
 	return k.netlink.setAnycast(addresses, unix.RTN_LOCAL, unix.RT_TABLE_LOCAL)
 }
 
 // SetAnnounced replaces the anycast routes in the main table, from which routing daemons export them. They carry no
-// traffic, because the local table takes precedence.
-func (k *Kernel) SetAnnounced(addresses []netip.Addr) error {
-	_, err := k.EnsureAnnounced(addresses)
-	return err
-}
-
-// EnsureAnnounced is SetAnnounced, and also returns the addresses whose routes were missing.
-func (k *Kernel) EnsureAnnounced(addresses []netip.Addr) (added []netip.Addr, err error) {
+// traffic, because the local table takes precedence. It returns the addresses whose routes were missing.
+func (k *Kernel) SetAnnounced(addresses []netip.Addr) (added []netip.Addr, err error) {
 	return k.netlink.setAnycast(addresses, unix.RTN_BLACKHOLE, unix.RT_TABLE_MAIN)
 }
 
@@ -89,7 +77,7 @@ func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) (added
 }
 
 // SetLocal does nothing: a simulated host accepts packets to any address.
-func (*Memory) SetLocal([]netip.Addr) error { return nil }
+func (*Memory) SetLocal([]netip.Addr) (added []netip.Addr, err error) { return nil, nil }
 
 // SetAnnounced does nothing: there is no routing daemon.
-func (*Memory) SetAnnounced([]netip.Addr) error { return nil }
+func (*Memory) SetAnnounced([]netip.Addr) (added []netip.Addr, err error) { return nil, nil }

@@ -19,7 +19,7 @@ import (
 //
 // A missing interface is not an error if a stored instance already uses it. It existed then, and may come back, for example
 // a tunnel or a device that was unplugged. The instance is in fault meanwhile.
-func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors {
+func (k *Kernel) Check(v spec.VRRPInstance, stored map[string]spec.VRRPInstance) spec.FieldErrors {
 	known := usedBy(stored)
 	l, err := k.netlink.link(v.Interface)
 	switch {
@@ -40,7 +40,7 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 		}
 	}
 
-	errs := append(k.claims.Check(v), checkMTU(v, l.Attrs().MTU)...)
+	errs := append(k.claims.Check(v, stored), checkMTU(v, l.Attrs().MTU)...)
 	errs = append(errs, checkFeatures(v)...)
 	errs = append(errs, k.checkOtherInterfaces(v, known)...)
 	if v.Unicasts() {
@@ -53,13 +53,11 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 
 // usedBy returns a function that reports whether an instance uses an interface. The function is rarely called, so it builds
 // its index on first use.
-func usedBy(stored []map[string]spec.VRRPInstance) func(iface string) bool {
+func usedBy(stored map[string]spec.VRRPInstance) func(iface string) bool {
 	interfaces := sync.OnceValue(func() map[string]bool {
 		all := map[string]bool{}
-		for _, instances := range stored {
-			for _, v := range instances {
-				addInterfaces(all, v)
-			}
+		for _, v := range stored {
+			addInterfaces(all, v)
 		}
 		return all
 	})
@@ -139,7 +137,7 @@ func (k *Kernel) missingInterface(iface string) string {
 }
 
 // Check reports virtual addresses that belong to the host. Only an owner (priority 255) may use those.
-func (c *claims) Check(v spec.VRRPInstance, _ ...map[string]spec.VRRPInstance) spec.FieldErrors {
+func (c *claims) Check(v spec.VRRPInstance, _ map[string]spec.VRRPInstance) spec.FieldErrors {
 	if v.Priority == spec.OwnerPriority && !v.VirtualMAC {
 		return nil
 	}

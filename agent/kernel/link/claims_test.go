@@ -261,7 +261,7 @@ func TestCheck_ReportsThePointerOfTheAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := spec.VRRPInstance{Interface: "eth0", VirtualAddresses: prefixes("192.0.2.100/24", "192.0.2.11/24")}
-	got := m.Check(v)
+	got := m.Check(v, nil)
 	want := spec.FieldErrors{
 		{
 			Pointer: "/virtual_addresses/1",
@@ -272,7 +272,7 @@ func TestCheck_ReportsThePointerOfTheAddress(t *testing.T) {
 		t.Error(diff)
 	}
 	v.Priority = 255
-	if got := m.Check(v); got != nil {
+	if got := m.Check(v, nil); got != nil {
 		t.Errorf("an owner may not have its own address: %v", got)
 	}
 }

@@ -303,15 +303,9 @@ func (m *Memory) DropPacketsTo(addresses []netip.Addr) error {
 	return nil
 }
 
-// EnsureRoutes adds the routes.
-func (m *Memory) EnsureRoutes(routes []spec.VirtualRoute) error {
-	addMissing(m.host, &m.host.routes, routes)
-	return nil
-}
-
 // EnsureRoute adds a route, and reports whether it was missing.
 func (m *Memory) EnsureRoute(r spec.VirtualRoute) (written bool, err error) {
-	return addMissing(m.host, &m.host.routes, []spec.VirtualRoute{r}), nil
+	return addMissing(m.host, &m.host.routes, r), nil
 }
 
 // RemoveRoutes removes the routes.

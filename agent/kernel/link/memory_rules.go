@@ -6,15 +6,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// EnsureRules adds missing policy rules.
-func (m *Memory) EnsureRules(rules []spec.VirtualRule) error {
-	addMissing(m.host, &m.host.rules, rules)
-	return nil
-}
-
 // EnsureRule adds a policy rule, and reports whether it was missing.
 func (m *Memory) EnsureRule(r spec.VirtualRule) (written bool, err error) {
-	return addMissing(m.host, &m.host.rules, []spec.VirtualRule{r}), nil
+	return addMissing(m.host, &m.host.rules, r), nil
 }
 
 // RemoveRules removes the policy rules.
@@ -30,17 +24,16 @@ func (m *Memory) RetainRules(rules []spec.VirtualRule) error {
 }
 
 // addMissing adds to the device's routes or rules.
-func addMissing[T comparable](d *memoryDevice, list *[]T, wanted []T) (added bool) {
+func addMissing[T comparable](d *memoryDevice, list *[]T, item T) (added bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, v := range wanted {
-		if !slices.Contains(*list, v) {
-			*list = append(*list, v)
-			d.writes++
-			added = true
-		}
+
+	if slices.Contains(*list, item) {
+		return false
 	}
-	return added
+	*list = append(*list, item)
+	d.writes++
+	return true
 }
 
 // dropMatching removes from the device's routes or rules.

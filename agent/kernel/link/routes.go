@@ -18,18 +18,8 @@ import (
 // iproute2's rt_protos.
 const protocolMark = 112
 
-// EnsureRoutes adds missing routes and corrects existing ones. It continues after a failure. A foreign route with the same
-// destination, metric and table is left in place, and is an error unless it has the same effect.
-func (k *Kernel) EnsureRoutes(routes []spec.VirtualRoute) error {
-	var errs []error
-	for _, r := range routes {
-		_, err := k.EnsureRoute(r)
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
-}
-
-// EnsureRoute is EnsureRoutes for one route. It reports whether it has added or corrected it.
+// EnsureRoute adds or corrects a route, and reports whether it had to. A foreign route with the same destination, metric and
+// table is left in place, and is an error unless it has the same effect.
 func (k *Kernel) EnsureRoute(r spec.VirtualRoute) (written bool, err error) {
 	written, err = k.netlink.ensureRoute(r)
 	if err != nil {

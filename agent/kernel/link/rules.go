@@ -13,16 +13,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// EnsureRules adds missing policy rules. It continues after a failure.
-func (k *Kernel) EnsureRules(rules []spec.VirtualRule) error {
-	var errs []error
-	for _, r := range rules {
-		_, err := k.EnsureRule(r)
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
-}
-
 // EnsureRule adds a policy rule if it is missing, and reports whether it was.
 func (k *Kernel) EnsureRule(r spec.VirtualRule) (written bool, err error) {
 	err = k.netlink.handle.RuleAdd(kernelRule(r))
@@ -75,7 +65,11 @@ func (k *Kernel) removeRules(unwanted func(spec.VirtualRule) bool) error {
 	removedByMistake := slices.DeleteFunc(before, func(r spec.VirtualRule) bool {
 		return unwanted(r) || slices.Contains(listed, r)
 	})
-	return errors.Join(err, k.EnsureRules(removedByMistake))
+	for _, r := range removedByMistake {
+		_, errRestore := k.EnsureRule(r)
+		err = errors.Join(err, errRestore)
+	}
+	return err
 }
 
 // rules returns our policy rules.

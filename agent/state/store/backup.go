@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -45,13 +44,8 @@ func (s *Store) Backup(w io.Writer) error {
 
 // Restore replaces the file at path by a backup. It returns the name under which the old file is kept. The ledgers, the
 // history and the pending notifications of hooks are copied from the old file, if that can be read: they are newer than the backup.
-// Restore fails while an agent holds the file.
-func Restore(path, backup string) (before string, err error) {
-	return RestoreAtMost(path, backup, math.MaxInt)
-}
-
-// RestoreAtMost is Restore, but rejects a backup of more than maxObjects objects before it decodes any.
-func RestoreAtMost(path, backup string, maxObjects int) (before string, err error) {
+// Restore fails while an agent holds the file. It rejects a backup of more than maxObjects objects before it decodes any.
+func Restore(path, backup string, maxObjects int) (before string, err error) {
 	return replaceFile(path, func(fresh string) error {
 		if err := copyFile(fresh, backup); err != nil {
 			return fmt.Errorf("read the backup %s: %w", backup, err)

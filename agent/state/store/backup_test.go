@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,7 +53,7 @@ func TestRestore_KeepsNewerLedgersAndNotifications(t *testing.T) {
 	if err := hooks.Change(waits(2), waits(1)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Restore(path, backup); err == nil || !strings.Contains(err.Error(), "is an lvs-agent already running?") {
+	if _, err := Restore(path, backup, math.MaxInt); err == nil || !strings.Contains(err.Error(), "is an lvs-agent already running?") {
 		t.Errorf("beside an agent that runs: %v", err)
 	}
 	events, err := s.ReserveEventRevisions()
@@ -67,7 +68,7 @@ func TestRestore_KeepsNewerLedgersAndNotifications(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	before, err := Restore(path, backup)
+	before, err := Restore(path, backup, math.MaxInt)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +94,7 @@ func TestRestore_KeepsNewerLedgersAndNotifications(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Restore(path, backup); err != nil { // the same once more
+		if _, err := Restore(path, backup, math.MaxInt); err != nil { // the same once more
 			t.Fatal(err)
 		}
 		s = open(t, path)
@@ -186,7 +187,7 @@ func TestRestore_RejectsOtherFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, backup := range []string{garbage, filepath.Join(t.TempDir(), "missing")} {
-		if _, err := Restore(path, backup); err == nil {
+		if _, err := Restore(path, backup, math.MaxInt); err == nil {
 			t.Errorf("%s was restored", backup)
 		}
 	}
@@ -205,7 +206,7 @@ func TestBackup_OfAStoreInMemoryFails(t *testing.T) {
 	}
 }
 
-func TestRestoreAtMost_RejectsTooManyObjects(t *testing.T) {
+func TestRestore_RejectsTooManyObjects(t *testing.T) {
 	t.Parallel()
 	path, backup := filepath.Join(t.TempDir(), "state.db"), filepath.Join(t.TempDir(), "backup.db")
 	s := open(t, backup)
@@ -216,13 +217,13 @@ func TestRestoreAtMost_RejectsTooManyObjects(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := RestoreAtMost(path, backup, desired.Objects()-1); err == nil || !strings.Contains(err.Error(), "raise limits.objects") {
+	if _, err := Restore(path, backup, desired.Objects()-1); err == nil || !strings.Contains(err.Error(), "raise limits.objects") {
 		t.Errorf("one object over the limit: %v", err)
 	}
 	if left, _ := os.ReadDir(filepath.Dir(path)); len(left) > 0 {
 		t.Errorf("a rejected restore left %v", left)
 	}
-	if _, err := RestoreAtMost(path, backup, desired.Objects()); err != nil {
+	if _, err := Restore(path, backup, desired.Objects()); err != nil {
 		t.Errorf("at the limit: %v", err)
 	}
 }

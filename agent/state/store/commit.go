@@ -177,9 +177,6 @@ func (s *Store) publish(updates []update) {
 		if s.db == nil {
 			s.history.record(u.entry)
 		}
-		if s.stored != nil {
-			s.stored(u.after, u.changes)
-		}
 		if s.recorded != nil {
 			s.recorded(u.after, u.changes, u.entry)
 		}

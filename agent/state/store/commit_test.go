@@ -46,7 +46,7 @@ func TestUpdate_ConcurrentWritersShareACommit(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "state.db")
 	s := open(t, path)
 	var notified []uint64
-	s.OnStored(func(d spec.Desired, _ []spec.Change) { notified = append(notified, d.Revision) })
+	s.OnRecorded(func(d spec.Desired, _ []spec.Change, _ spec.HistoryEntry) { notified = append(notified, d.Revision) })
 	release := blocked(t, s)
 	var all sync.WaitGroup
 	write := func(n int) {

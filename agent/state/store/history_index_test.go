@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -117,7 +118,7 @@ func TestRestoreOnANewHostLeavesAGapThatLaterRestoresKeep(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if _, err := Restore(path, file); err != nil {
+		if _, err := Restore(path, file, math.MaxInt); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -94,7 +95,7 @@ func TestTruncatedBackupIsRejectedAndAWholeOneKeepsTheHistory(t *testing.T) {
 		if err := os.WriteFile(file, backup.Bytes()[:length], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Restore(path, file); strings.Contains(fmt.Sprint(err), "is truncated: it has") != (length < whole) {
+		if _, err := Restore(path, file, math.MaxInt); strings.Contains(fmt.Sprint(err), "is truncated: it has") != (length < whole) {
 			t.Errorf("%d of %d bytes: %v", length, whole, err)
 		}
 	}

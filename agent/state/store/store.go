@@ -25,8 +25,7 @@ import (
 // writing is locked before mu or ledgerMu. mu is never held during a disk write, so a stalled disk does not block Desired.
 type Store struct {
 	db *bbolt.DB // nil for an in-memory store
-	// stored and recorded are the callbacks of OnStored and OnRecorded. Each may be nil.
-	stored   func(spec.Desired, []spec.Change)
+	// recorded is the callback of OnRecorded, or nil before that.
 	recorded func(spec.Desired, []spec.Change, spec.HistoryEntry)
 	// wrap runs each write transaction.
 	wrap func(transaction func() error) error
@@ -117,11 +116,8 @@ func (s *Store) Close() error {
 	return errors.Join(s.syncLedgers(), s.db.Close())
 }
 
-// OnStored registers f to be called with changes once they are stored, in their order, with the state after them. Call
-// OnStored before anything is stored. f must not block or call the store.
-func (s *Store) OnStored(f func(spec.Desired, []spec.Change)) { s.stored = f }
-
-// OnRecorded is OnStored with the write's history entry. f runs after the function of OnStored.
+// OnRecorded registers f to be called with changes once they are stored, in their order, with the state after them and the
+// write's history entry. Call OnRecorded before anything is stored. f must not block or call the store.
 func (s *Store) OnRecorded(f func(spec.Desired, []spec.Change, spec.HistoryEntry)) { s.recorded = f }
 
 // WrapWrites has wrap run each write transaction, so that a simulated disk can delay it or fail. Call it before anything

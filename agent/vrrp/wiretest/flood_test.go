@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
@@ -17,7 +17,7 @@ import (
 func flood(t *testing.T, from *lab.Host, times int, messages ...[]byte) {
 	t.Helper()
 	err := from.Do(func() error {
-		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, vrrp.Protocol)
+		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, packet.Protocol)
 		if err != nil {
 			return err
 		}
@@ -61,8 +61,8 @@ func TestWire_24_AFloodChangesNothingButCounters(t *testing.T) {
 	roles(t, d1, d2)
 
 	source, group := netip.MustParseAddr("192.0.2.66"), netip.MustParseAddr("224.0.0.18")
-	stranger := vrrp.Packet{
-		Version:         vrrp.Version3,
+	stranger := packet.Packet{
+		Version:         packet.Version3,
 		VirtualRouterID: 99,
 		Priority:        1,
 		Interval:        steady(1).AdvertisementInterval.Std(),
@@ -70,7 +70,7 @@ func TestWire_24_AFloodChangesNothingButCounters(t *testing.T) {
 	}
 	losing := stranger
 	losing.VirtualRouterID = uint8(steady(1).VirtualRouterID)
-	malformed := losing.AppendTo(nil, source, group, vrrp.ChecksumMessage)
+	malformed := losing.AppendTo(nil, source, group, packet.ChecksumMessage)
 	malformed[6]++
 	const times = 10_000
 	flood(
@@ -82,9 +82,9 @@ func TestWire_24_AFloodChangesNothingButCounters(t *testing.T) {
 			nil,
 			source,
 			group,
-			vrrp.ChecksumMessage,
+			packet.ChecksumMessage,
 		),
-		losing.AppendTo(nil, source, group, vrrp.ChecksumMessage),
+		losing.AppendTo(nil, source, group, packet.ChecksumMessage),
 	)
 
 	for name, d := range map[string]*director{"d1": d1, "d2": d2} {

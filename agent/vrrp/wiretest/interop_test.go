@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
@@ -210,11 +210,11 @@ func TestInterop_33_AdvertsAreKeepalivedsByteForByte(t *testing.T) {
 			if hops != 255 {
 				t.Errorf("TTL %d", hops)
 			}
-			packet, checksum, drop := vrrp.Parse(message, uint8(i.version), source, destination)
+			parsed, checksum, drop := packet.Parse(message, uint8(i.version), source, destination, false, nil)
 			if drop != "" {
 				t.Fatalf("it is dropped: %s", drop)
 			}
-			if again := packet.AppendTo(nil, source, destination, checksum); !bytes.Equal(again, message) {
+			if again := parsed.AppendTo(nil, source, destination, checksum); !bytes.Equal(again, message) {
 				t.Errorf("keepalived sends %x\n  read and written %x", message, again)
 			}
 			// A director in its place sends the same, except for the checksum, which depends on the address.
@@ -230,8 +230,8 @@ func TestInterop_33_AdvertsAreKeepalivedsByteForByte(t *testing.T) {
 				return from != source
 			})
 			from, to, hops, sent := ours.advert()
-			packet.Priority = 250
-			if want := packet.AppendTo(
+			parsed.Priority = 250
+			if want := parsed.AppendTo(
 				nil,
 				from,
 				to,
@@ -245,14 +245,14 @@ func TestInterop_33_AdvertsAreKeepalivedsByteForByte(t *testing.T) {
 }
 
 func isAdvert(f frame) bool {
-	_, _, isIPv4 := f.ipv4(vrrp.Protocol)
-	return isIPv4 || len(f) >= 14+40 && f.etherType() == unix.ETH_P_IPV6 && f[14+6] == vrrp.Protocol
+	_, _, isIPv4 := f.ipv4(packet.Protocol)
+	return isIPv4 || len(f) >= 14+40 && f.etherType() == unix.ETH_P_IPV6 && f[14+6] == packet.Protocol
 }
 
 // advert parses an advert of either family.
 func (f frame) advert() (source, destination netip.Addr, hops uint8, message []byte) {
 	if f.etherType() == unix.ETH_P_IP {
-		header, message, _ := f.ipv4(vrrp.Protocol)
+		header, message, _ := f.ipv4(packet.Protocol)
 		return netip.AddrFrom4([4]byte(header[12:])), netip.AddrFrom4([4]byte(header[16:])), header[8], message
 	}
 	b := f[14:]

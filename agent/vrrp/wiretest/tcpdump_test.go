@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
 // tcpdump is an independent implementation. It decodes the adverts as intended. Its only complaint is about the checksum of
@@ -20,44 +20,44 @@ func TestTcpdump_33_DecodesAdvertsAsIntended(t *testing.T) {
 	t.Parallel()
 	four := []netip.Addr{netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("192.0.2.7")}
 	six := []netip.Addr{netip.MustParseAddr("fe80::51"), netip.MustParseAddr("2001:db8::100")}
-	password := vrrp.Authentication{Type: vrrp.AuthenticationPassword, Data: [8]byte([]byte("s3cret\x00\x00"))}
+	password := packet.Authentication{Type: packet.AuthenticationPassword, Data: [8]byte([]byte("s3cret\x00\x00"))}
 	const (
 		head4 = "192.0.2.11 > 224.0.0.18: "
 		head6 = "fe80::b > ff02::12: "
 	)
 	for name, test := range map[string]struct {
-		packet   vrrp.Packet
-		checksum vrrp.Checksum
+		packet   packet.Packet
+		checksum packet.Checksum
 		want     string
 		// lenient: the advert has the IPv4 checksum of RFC 9568, which tcpdump 4.99 reports as wrong.
 		lenient bool
 	}{
 		"version 2": {
-			vrrp.Packet{Version: 2, VirtualRouterID: 51, Priority: 150, Interval: time.Second, Addresses: four}, vrrp.ChecksumMessage,
+			packet.Packet{Version: 2, VirtualRouterID: 51, Priority: 150, Interval: time.Second, Addresses: four}, packet.ChecksumMessage,
 			head4 + "VRRPv2, Advertisement, vrid 51, prio 150, authtype none, intvl 1s, length 24, addrs(2): 192.0.2.100,192.0.2.7", false,
 		},
 		"version 2 with a password": {
-			vrrp.Packet{Version: 2, VirtualRouterID: 51, Priority: 150, Interval: 255 * time.Second, Addresses: four, Authentication: password}, vrrp.ChecksumMessage,
+			packet.Packet{Version: 2, VirtualRouterID: 51, Priority: 150, Interval: 255 * time.Second, Addresses: four, Authentication: password}, packet.ChecksumMessage,
 			head4 + `VRRPv2, Advertisement, vrid 51, prio 150, authtype simple, intvl 255s, length 24, addrs(2): 192.0.2.100,192.0.2.7 auth "s3cret"`, false,
 		},
 		"version 2, stops": {
-			vrrp.Packet{Version: 2, VirtualRouterID: 51, Interval: time.Second, Addresses: four[:1]}, vrrp.ChecksumMessage,
+			packet.Packet{Version: 2, VirtualRouterID: 51, Interval: time.Second, Addresses: four[:1]}, packet.ChecksumMessage,
 			head4 + "VRRPv2, Advertisement, vrid 51, prio 0, authtype none, intvl 1s, length 20, addrs: 192.0.2.100", false,
 		},
 		"version 3, IPv4, RFC 5798": {
-			vrrp.Packet{Version: 3, VirtualRouterID: 51, Priority: 150, Interval: time.Second, Addresses: four}, vrrp.ChecksumPseudoHeader,
+			packet.Packet{Version: 3, VirtualRouterID: 51, Priority: 150, Interval: time.Second, Addresses: four}, packet.ChecksumPseudoHeader,
 			head4 + "VRRPv3, Advertisement, vrid 51, prio 150, intvl 100cs, length 16, addrs(2): 192.0.2.100,192.0.2.7", false,
 		},
 		"version 3, IPv4, RFC 9568": {
-			vrrp.Packet{Version: 3, VirtualRouterID: 51, Priority: 150, Interval: time.Second, Addresses: four}, vrrp.ChecksumMessage,
+			packet.Packet{Version: 3, VirtualRouterID: 51, Priority: 150, Interval: time.Second, Addresses: four}, packet.ChecksumMessage,
 			head4 + "VRRPv3, Advertisement, vrid 51, prio 150, intvl 100cs, length 16, addrs(2): 192.0.2.100,192.0.2.7", true,
 		},
 		"version 3, IPv4, the limits": {
-			vrrp.Packet{Version: 3, VirtualRouterID: 255, Priority: 255, Interval: 40950 * time.Millisecond, Addresses: four[:1]}, vrrp.ChecksumPseudoHeader,
+			packet.Packet{Version: 3, VirtualRouterID: 255, Priority: 255, Interval: 40950 * time.Millisecond, Addresses: four[:1]}, packet.ChecksumPseudoHeader,
 			head4 + "VRRPv3, Advertisement, vrid 255, prio 255, intvl 4095cs, length 12, addrs: 192.0.2.100", false,
 		},
 		"version 3, IPv6": {
-			vrrp.Packet{Version: 3, VirtualRouterID: 51, Priority: 150, Interval: 10 * time.Millisecond, Addresses: six}, vrrp.ChecksumMessage,
+			packet.Packet{Version: 3, VirtualRouterID: 51, Priority: 150, Interval: 10 * time.Millisecond, Addresses: six}, packet.ChecksumMessage,
 			head6 + "VRRPv3, Advertisement, vrid 51, prio 150, intvl 1cs, length 40, addrs(2): fe80::51,2001:db8::100", false,
 		},
 	} {
@@ -103,11 +103,11 @@ func withoutComplaint(line string) string {
 func inIP(source, destination netip.Addr, message []byte) []byte {
 	if source.Is6() {
 		b := binary.BigEndian.AppendUint16([]byte{0x60, 0, 0, 0}, uint16(len(message)))
-		b = append(b, vrrp.Protocol, 255)
+		b = append(b, packet.Protocol, 255)
 		return bytes.Join([][]byte{b, source.AsSlice(), destination.AsSlice(), message}, nil)
 	}
 	b := binary.BigEndian.AppendUint16([]byte{0x45, 0}, uint16(20+len(message)))
-	b = append(b, 0, 0, 0, 0, 255, vrrp.Protocol, 0, 0)
+	b = append(b, 0, 0, 0, 0, 255, packet.Protocol, 0, 0)
 	b = bytes.Join([][]byte{b, source.AsSlice(), destination.AsSlice()}, nil)
 	var sum uint32
 	for i := 0; i < len(b); i += 2 {

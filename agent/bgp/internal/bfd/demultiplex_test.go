@@ -30,7 +30,7 @@ func TestRecipient(t *testing.T) {
 		"a daemon's session":           {up, shared, 0, 255, other, daemon},
 		"restart, a daemon's session":  {resuming, shared, 0, 255, other, daemon},
 		"restart, the agent's session": {resuming, shared, 0, 255, newDiscriminator(), agent},
-		"restart, an earlier release":  {resuming, alone, 0, 255, other, agent},
+		"restart, without a daemon":    {resuming, alone, 0, 255, other, agent},
 	} {
 		d := datagram{BFDHeader: wire.BFDHeader{YourDiscriminator: tt.discriminator}, to: source, ttl: tt.ttl}
 		if got := tt.machine.recipientOf(d, tt.hops, func() hostFacts { return tt.host }); got != tt.want {

@@ -65,8 +65,7 @@ func TestKernel_InterruptedListsLoseNoAddress(t *testing.T) {
 			t.Fatal(err)
 		}
 		if errs := k.Check(
-			spec.VRRPInstance{Interface: "eth0", VirtualAddresses: []netip.Prefix{netip.PrefixFrom(own, 64)}},
-		); len(
+			spec.VRRPInstance{Interface: "eth0", VirtualAddresses: []netip.Prefix{netip.PrefixFrom(own, 64)}}, nil); len(
 			errs,
 		) == 0 {
 			t.Fatalf("%s may be a virtual address", own)

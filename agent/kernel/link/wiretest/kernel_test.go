@@ -297,7 +297,7 @@ func TestKernel_37_AdvertsFitTheMTU(t *testing.T) {
 			v.VirtualAddresses = append(v.VirtualAddresses, netip.PrefixFrom(first, bits))
 			first = first.Next()
 		}
-		return k.Check(v)
+		return k.Check(v, nil)
 	}
 	four, six := netip.MustParseAddr("198.51.100.0"), netip.MustParseAddr("fe80::100")
 	run(t, h, "ip", "link", "set", "eth0", "mtu", "576")
@@ -343,7 +343,7 @@ func TestKernel_CheckInspectsTheInterfaceOfEachAddress(t *testing.T) {
 		{Pointer: "/virtual_addresses/1", Detail: "198.51.100.1 is eth2's own address: use an unused address, or priority 255 here"},
 		{Pointer: "/address_options/203.0.113.1~124/interface", Detail: "eth9 does not exist on this director: it has eth0, eth2"},
 	}
-	if diff := cmp.Diff(want, k.Check(v)); diff != "" {
+	if diff := cmp.Diff(want, k.Check(v, nil)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if got := k.Check(v, map[string]spec.VRRPInstance{"stored": v}); len(got) != 1 {
@@ -383,7 +383,7 @@ func TestKernel_Check(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			got := k.Check(spec.VRRPInstance{Interface: test.iface, VirtualAddresses: test.addresses})
+			got := k.Check(spec.VRRPInstance{Interface: test.iface, VirtualAddresses: test.addresses}, nil)
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Error(diff)
 			}
@@ -392,7 +392,7 @@ func TestKernel_Check(t *testing.T) {
 	want := spec.FieldErrors{
 		{Pointer: "/track_interfaces/eth9", Detail: "eth9 does not exist on this director: it has eth0"},
 	}
-	got := k.Check(spec.VRRPInstance{Interface: "eth0", TrackInterfaces: map[string]spec.Track{"eth0": {}, "eth9": {}}})
+	got := k.Check(spec.VRRPInstance{Interface: "eth0", TrackInterfaces: map[string]spec.Track{"eth0": {}, "eth9": {}}}, nil)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}

@@ -36,7 +36,7 @@ func TestKernel_RecognizesItsAddressesWithoutTheLedger(t *testing.T) {
 			h := lab.Start(t).Host(t, "d1", "192.0.2.11/24", "2001:db8::11/64")
 			put(t, h)
 			k := open(t, h, &link.MemoryLedger{})
-			if errs := k.Check(spec.VRRPInstance{Interface: "eth0", VirtualAddresses: virtual}); errs != nil {
+			if errs := k.Check(spec.VRRPInstance{Interface: "eth0", VirtualAddresses: virtual}, nil); errs != nil {
 				t.Errorf("refused as the machine's own: %v", errs)
 			}
 			if err := k.CheckSource("eth0", virtual[0].Addr()); err == nil {
@@ -120,7 +120,7 @@ func TestKernel_RemovalAdviceDoesNotDisconnectTheHost(t *testing.T) {
 	k := open(t, h, &link.MemoryLedger{})
 	rejection := func(address string) string {
 		t.Helper()
-		errs := k.Check(spec.VRRPInstance{Interface: "eth0", VirtualAddresses: prefixes(address)})
+		errs := k.Check(spec.VRRPInstance{Interface: "eth0", VirtualAddresses: prefixes(address)}, nil)
 		if len(errs) != 1 {
 			t.Fatalf("%s: %v", address, errs)
 		}

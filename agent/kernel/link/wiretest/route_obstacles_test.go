@@ -44,7 +44,7 @@ func TestKernel_ForeseesTheRoutesThatFail(t *testing.T) {
 		for _, e := range k.RouteObstacles(routes, nil) {
 			foreseen = e.Obstacle
 		}
-		if e, failed := errors.AsType[*spec.RouteError](k.EnsureRoutes(routes)); failed {
+		if e, failed := errors.AsType[*spec.RouteError](ensureAll(k.EnsureRoute, routes)); failed {
 			observed = e.Obstacle
 		}
 		if foreseen != c.want || observed != c.want {

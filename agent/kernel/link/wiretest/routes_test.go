@@ -1,6 +1,7 @@
 package wiretest
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -65,7 +66,7 @@ func TestKernel_FindsItsRoutesAmongManyOthers(t *testing.T) {
 	mine := []spec.VirtualRoute{route("198.51.100.0/24", nil)}
 	for range 3 { // it is missing the first time
 		begun := time.Now()
-		if err := k.EnsureRoutes(mine); err != nil {
+		if err := ensureAll(k.EnsureRoute, mine); err != nil {
 			t.Fatal(err)
 		}
 		t.Logf("put, or found among 20000, in %s", time.Since(begun))
@@ -95,7 +96,7 @@ func TestKernel_RoutesOfEveryKind(t *testing.T) {
 		route("2001:db8:1::/48", func(r *spec.VirtualRoute) { r.Via = netip.MustParseAddr("2001:db8::1") }),
 	}
 	for range 2 {
-		if err := k.EnsureRoutes(all); err != nil {
+		if err := ensureAll(k.EnsureRoute, all); err != nil {
 			t.Fatal(err)
 		}
 		want := `198.51.100.0/24 dev eth0 scope link
@@ -121,7 +122,7 @@ default via 192.0.2.1 dev eth0`
 
 	// With another gateway it is the same route, changed.
 	all[0].Via = netip.MustParseAddr("192.0.2.2")
-	if err := k.EnsureRoutes(all[:1]); err != nil {
+	if err := ensureAll(k.EnsureRoute, all[:1]); err != nil {
 		t.Error(err)
 	}
 	if got := ours(
@@ -137,7 +138,7 @@ default via 192.0.2.1 dev eth0`
 		route("203.0.113.0/24", func(r *spec.VirtualRoute) { r.Via = via }),
 		route("198.51.102.0/24", nil),
 	}
-	if err := k.EnsureRoutes(foreign); err == nil || !strings.Contains(err.Error(), "an unmanaged route") {
+	if err := ensureAll(k.EnsureRoute, foreign); err == nil || !strings.Contains(err.Error(), "an unmanaged route") {
 		t.Errorf("error %v", err)
 	}
 	if got := ours(t, h); !strings.Contains(got, "198.51.102.0/24") || strings.Contains(got, "203.0.113.0/24") {
@@ -181,7 +182,7 @@ func TestKernel_RoutesToNowhereAndOverTheLink(t *testing.T) {
 		route("198.51.100.0/24", func(r *spec.VirtualRoute) { r.Via, r.OnLink = netip.MustParseAddr("203.0.113.1"), true }),
 	}
 	for range 2 {
-		if err := k.EnsureRoutes(all); err != nil {
+		if err := ensureAll(k.EnsureRoute, all); err != nil {
 			t.Fatal(err)
 		}
 		want := []string{
@@ -199,7 +200,7 @@ func TestKernel_RoutesToNowhereAndOverTheLink(t *testing.T) {
 
 	// Another process has replaced one with a unicast route.
 	run(t, h, "ip", "route", "replace", "10.0.0.0/8", "via", "192.0.2.1", "proto", "112")
-	if err := k.EnsureRoutes(all); err != nil {
+	if err := ensureAll(k.EnsureRoute, all); err != nil {
 		t.Error(err)
 	}
 	if got := ours(t, h); !strings.Contains(got, "blackhole 10.0.0.0/8") || strings.Contains(got, "192.0.2.1") {
@@ -211,4 +212,13 @@ func TestKernel_RoutesToNowhereAndOverTheLink(t *testing.T) {
 	if got := ours(t, h); got != "" {
 		t.Errorf("left:\n%s", got)
 	}
+}
+
+// ensureAll adds routes or rules. It continues after a failure.
+func ensureAll[T any](ensure func(T) (written bool, err error), items []T) (errs error) {
+	for _, item := range items {
+		_, err := ensure(item)
+		errs = errors.Join(errs, err)
+	}
+	return errs
 }

@@ -34,8 +34,8 @@ func TestKernel_ChangesOnlyTheRulesThatItIsGiven(t *testing.T) {
 			t.Fatalf("%v, %v:\n got %s\nwant %s", err, listErr, got, want)
 		}
 	}
-	check(k.EnsureRules(rules), foreign+narrow+wide+six)
-	check(k.EnsureRules(rules), foreign+narrow+wide+six)
+	check(ensureAll(k.EnsureRule, rules), foreign+narrow+wide+six)
+	check(ensureAll(k.EnsureRule, rules), foreign+narrow+wide+six)
 	for _, r := range rules {
 		if written, err := k.EnsureRule(r); written || err != nil {
 			t.Errorf("the existing rule %+v: written %t, %v", r, written, err)
@@ -63,7 +63,7 @@ func TestKernel_RouteWithoutInterfaceFollowsItsGateway(t *testing.T) {
 	const want = "198.51.100.0/24 via 192.0.2.1 dev eth0\n2001:db8:2::/64 via 2001:db8:1::1 dev eth1 metric 1024\n" +
 		"203.0.113.0/24 via 10.0.0.1 dev eth1"
 	for range 2 {
-		if err := k.EnsureRoutes(v.Routes()); err != nil || ours(t, h) != want {
+		if err := ensureAll(k.EnsureRoute, v.Routes()); err != nil || ours(t, h) != want {
 			t.Fatalf("%v:\n%s", err, ours(t, h))
 		}
 	}

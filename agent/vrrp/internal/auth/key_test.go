@@ -24,7 +24,7 @@ func TestKeys_MatchAdvertsCapturedFromKeepalived(t *testing.T) {
 		name, digits, _ := strings.Cut(strings.TrimSpace(line), "|")
 		captured, _ := hex.DecodeString(digits)
 		d, _ := packet.ParseDatagram(captured)
-		p, checksum, drop := packet.Parse(d.Message, d.Message[0]>>4, d.Source, d.Destination)
+		p, checksum, drop := packet.Parse(d.Message, d.Message[0]>>4, d.Source, d.Destination, false, nil)
 		advert, trailer := packet.SplitTrailer(d.Message, d.Source.BitLen()/8)
 		if drop != packet.Accepted || trailer == nil {
 			t.Fatalf("%s: dropped as %q, trailer %x", name, drop, trailer)

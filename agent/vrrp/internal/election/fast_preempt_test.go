@@ -18,7 +18,7 @@ func fast(priority uint8, change func(*Parameters)) Parameters {
 
 func TestBackupTakesOverImmediatelyWhenThePriorityDrops(t *testing.T) {
 	t.Parallel()
-	down := ActiveDownInterval(100, second)
+	down := activeDownInterval(100, second)
 	for name, c := range map[string]struct {
 		own Parameters
 		// The peer advertises priority 150, has these events in second 10, and advertises 90 from then on.
@@ -56,7 +56,7 @@ func TestBackupFollowsABetterOneThatWasFaster(t *testing.T) {
 	for _, ev := range []Event{Startup{}, peer(150), peer(90), from("192.0.2.129", 140, second)} {
 		m.Step(0, ev)
 	}
-	if at, _ := m.Deadline(); at != ActiveDownInterval(100, second) {
+	if at, _ := m.Deadline(); at != activeDownInterval(100, second) {
 		t.Errorf("the deadline is %s", at)
 	}
 }
@@ -67,7 +67,7 @@ func TestActiveRouterAdvertisesADropImmediately(t *testing.T) {
 		next Parameters
 		due  bool
 	}{"drop": {fast(90, nil), true}, "rise": {fast(200, nil), false}, "without a tracker": {gated(90), false}} {
-		m, now := NewMachine(fast(150, nil)), ActiveDownInterval(150, second)
+		m, now := NewMachine(fast(150, nil)), activeDownInterval(150, second)
 		m.Step(0, Startup{})
 		m.Step(now, Timer{})
 		now += second / 10

@@ -43,7 +43,7 @@ func backup(t *testing.T, p Parameters) *Machine {
 	t.Helper()
 	m := NewMachine(p)
 	expect(t, m, 0, Startup{})
-	expectState(t, m, spec.InstanceBackup, ActiveDownInterval(p.Priority, p.Interval))
+	expectState(t, m, spec.InstanceBackup, activeDownInterval(p.Priority, p.Interval))
 	return m
 }
 
@@ -150,7 +150,7 @@ func TestMachine_50_WithoutPreemptAnyAdvertSetsTheTimer(t *testing.T) {
 	p.Preempt = false
 	m := backup(t, p)
 	expect(t, m, second, peer(1))
-	expectState(t, m, spec.InstanceBackup, second+ActiveDownInterval(200, second))
+	expectState(t, m, spec.InstanceBackup, second+activeDownInterval(200, second))
 }
 
 func TestMachine_50_WithoutPreemptALeavingRouterIsReplaced(t *testing.T) {
@@ -172,7 +172,7 @@ func delayed(delay time.Duration) Parameters {
 func TestMachine_51_PreemptDelayBeginsWithTheFirstLowerAdvert(t *testing.T) {
 	t.Parallel()
 	m := backup(t, delayed(10*second))
-	down := ActiveDownInterval(200, second)
+	down := activeDownInterval(200, second)
 	first := 2 * second
 	for now := first; now < first+10*second; now += second {
 		expect(t, m, now, peer(100))
@@ -190,7 +190,7 @@ func TestMachine_51_PreemptDelayIsCancelledByAnAdvertNotBelowOurs(t *testing.T) 
 	t.Parallel()
 	for _, priority := range []uint8{200, 201} {
 		m := backup(t, delayed(3*second))
-		down := ActiveDownInterval(200, second)
+		down := activeDownInterval(200, second)
 		expect(t, m, second, peer(100))
 		expect(t, m, 2*second, peer(priority))
 		expect(t, m, 5*second, peer(100)) // the first one again
@@ -212,7 +212,7 @@ func TestMachine_51_PreemptDelayEndsWhenTheActiveRouterLeaves(t *testing.T) {
 	expect(t, m, 3*second, Shutdown{}, SendAdvert{0}, Release{})
 	expect(t, m, time.Hour+4*second, Startup{})
 	expect(t, m, time.Hour+5*second, peer(100))
-	expectState(t, m, spec.InstanceBackup, time.Hour+5*second+ActiveDownInterval(200, second))
+	expectState(t, m, spec.InstanceBackup, time.Hour+5*second+activeDownInterval(200, second))
 }
 
 func TestMachine_51_RemovedPreemptDelayHasNoEffect(t *testing.T) {
@@ -221,7 +221,7 @@ func TestMachine_51_RemovedPreemptDelayHasNoEffect(t *testing.T) {
 	expect(t, m, second, peer(100))
 	expect(t, m, 2*second, Configure{own(200)})
 	expect(t, m, 2*second, peer(100))
-	expectState(t, m, spec.InstanceBackup, second+ActiveDownInterval(200, second))
+	expectState(t, m, spec.InstanceBackup, second+activeDownInterval(200, second))
 }
 
 func TestMachine_51_PreemptLetsTheTimerRunOut(t *testing.T) {
@@ -240,7 +240,7 @@ func TestMachine_52_EqualPriorityInBackupSetsTheTimer(t *testing.T) {
 	for _, source := range []string{"192.0.2.1", "192.0.2.128"} {
 		m := backup(t, own(100))
 		expect(t, m, second, from(source, 100, second))
-		expectState(t, m, spec.InstanceBackup, second+ActiveDownInterval(100, second))
+		expectState(t, m, spec.InstanceBackup, second+activeDownInterval(100, second))
 	}
 }
 
@@ -251,7 +251,7 @@ func TestMachine_53_OwnerAlwaysPreempts(t *testing.T) {
 	m := NewMachine(p)
 	m.Step(0, Startup{})
 	m.Step(0, peer(255)) // of another owner, with a greater address
-	old := ActiveDownInterval(255, second)
+	old := activeDownInterval(255, second)
 	expectState(t, m, spec.InstanceBackup, old)
 	expect(t, m, second, peer(254))
 	expectState(t, m, spec.InstanceBackup, old)
@@ -266,7 +266,7 @@ func TestMachine_54_BackupFollowsTheActiveRoutersInterval(t *testing.T) {
 			now += interval
 			expect(t, m, now, Timer{})
 			expect(t, m, now, from("192.0.2.128", 200, interval))
-			expectState(t, m, spec.InstanceBackup, now+ActiveDownInterval(100, interval))
+			expectState(t, m, spec.InstanceBackup, now+activeDownInterval(100, interval))
 		}
 	}
 }
@@ -339,7 +339,7 @@ func TestMachine_FailoverKeepsAddressesUntilAnotherIsActive(t *testing.T) {
 		expect(t, m, at+4*ms, Configure{own(priority)})
 		expectState(t, m, spec.InstanceInitialize, at+successorTimeout(second))
 		expect(t, m, at+600*ms, peer(1), ReleaseAfterTakeover{})
-		down := ActiveDownInterval(priority, second)
+		down := activeDownInterval(priority, second)
 		for now := at + 600*ms; now < at+time.Minute; now += second {
 			expect(t, m, now, peer(1)) // it does not preempt, regardless of the priority
 			expectState(t, m, spec.InstanceBackup, now+down)
@@ -368,7 +368,7 @@ func TestMachine_FailoverEndsWhenTheOtherRouterLeaves(t *testing.T) {
 		t.Error("it stays aside")
 	}
 	m, at = afterFailover(t, own(200))
-	expect(t, m, at+ActiveDownInterval(200, second), Timer{}, SendAdvert{200}, Acquire{})
+	expect(t, m, at+activeDownInterval(200, second), Timer{}, SendAdvert{200}, Acquire{})
 }
 
 func TestMachine_EndFailoverAllowsPreemption(t *testing.T) {
@@ -376,7 +376,7 @@ func TestMachine_EndFailoverAllowsPreemption(t *testing.T) {
 	m, at := afterFailover(t, own(200))
 	expect(t, m, at+second, EndFailover{})
 	expect(t, m, at+second, peer(100))
-	expectState(t, m, spec.InstanceBackup, at+ActiveDownInterval(200, second))
+	expectState(t, m, spec.InstanceBackup, at+activeDownInterval(200, second))
 }
 
 func TestMachine_BecomesActiveAgainWithoutASuccessor(t *testing.T) {
@@ -399,7 +399,7 @@ func TestMachine_FailoverRemainsAfterAFault(t *testing.T) {
 	expect(t, m, at+second, Configure{own(255)})
 	expect(t, m, at+2*second, Startup{})
 	expect(t, m, at+2*second, peer(100))
-	expectState(t, m, spec.InstanceBackup, at+2*second+ActiveDownInterval(255, second))
+	expectState(t, m, spec.InstanceBackup, at+2*second+activeDownInterval(255, second))
 }
 
 func TestMachine_BackupDoesNotPreemptAfterAFailover(t *testing.T) {
@@ -407,7 +407,7 @@ func TestMachine_BackupDoesNotPreemptAfterAFailover(t *testing.T) {
 	m := backup(t, own(200))
 	expect(t, m, second, Failover{})
 	expect(t, m, 2*second, peer(100))
-	expectState(t, m, spec.InstanceBackup, 2*second+ActiveDownInterval(200, second))
+	expectState(t, m, spec.InstanceBackup, 2*second+activeDownInterval(200, second))
 }
 
 func TestMachine_ShutdownOrFaultEndsAFailover(t *testing.T) {
@@ -441,9 +441,9 @@ func TestMachine_ShutdownOrFaultEndsAFailover(t *testing.T) {
 		t.Parallel()
 		m, at := active(t, p)
 		expect(t, m, at, Failover{}, SendAdvert{0})
-		late := at + successorTimeout(p.Interval) + ActiveDownInterval(200, p.Interval) + 1
+		late := at + successorTimeout(p.Interval) + activeDownInterval(200, p.Interval) + 1
 		expect(t, m, late, Timer{}, Release{})
-		expectState(t, m, spec.InstanceBackup, late+ActiveDownInterval(200, p.Interval))
+		expectState(t, m, spec.InstanceBackup, late+activeDownInterval(200, p.Interval))
 	})
 }
 
@@ -457,7 +457,7 @@ func TestMachine_SyncGroupMemberWaitsForTheGroup(t *testing.T) {
 	t.Parallel()
 	m := backup(t, grouped(200))
 	at, _ := m.Deadline()
-	down := ActiveDownInterval(200, second)
+	down := activeDownInterval(200, second)
 	expect(t, m, at-1, GroupActivate{}) // not ready
 	expect(t, m, at, Timer{})
 	expectState(t, m, spec.InstanceBackup, at+down)
@@ -510,7 +510,7 @@ func TestMachine_HoldKeepsABackupFromBecomingActive(t *testing.T) {
 	for _, priority := range []uint8{200, 255} {
 		p := own(priority)
 		p.Hold = true
-		down := ActiveDownInterval(priority, second)
+		down := activeDownInterval(priority, second)
 		t.Run("nobody is active", func(t *testing.T) {
 			t.Parallel()
 			m := NewMachine(p)
@@ -552,7 +552,7 @@ func TestMachine_58_YieldsToAHigherPriority(t *testing.T) {
 		p.Preempt = preempt
 		m, at := active(t, p)
 		expect(t, m, at+ms, from("192.0.2.1", 101, 200*ms), SendAdvert{100}, ReleaseAfterTakeover{})
-		expectState(t, m, spec.InstanceBackup, at+ms+ActiveDownInterval(100, 200*ms))
+		expectState(t, m, spec.InstanceBackup, at+ms+activeDownInterval(100, 200*ms))
 		if m.ActiveRouter() != addr("192.0.2.1") {
 			t.Errorf("active router %s", m.ActiveRouter())
 		}
@@ -564,7 +564,7 @@ func TestMachine_59_GreaterAddressWinsATie(t *testing.T) {
 	m, at := active(t, own(100))
 	expect(t, m, at+ms, from("192.0.2.126", 100, second), SendAdvert{100})
 	expect(t, m, at+2*ms, from("192.0.2.200", 100, second), SendAdvert{100}, ReleaseAfterTakeover{})
-	expectState(t, m, spec.InstanceBackup, at+2*ms+ActiveDownInterval(100, second))
+	expectState(t, m, spec.InstanceBackup, at+2*ms+activeDownInterval(100, second))
 }
 
 func TestMachine_60_AddressesAreComparedUnsigned(t *testing.T) {
@@ -598,7 +598,7 @@ func TestMachine_59_FirstMemberOfASyncGroupDecidesATie(t *testing.T) {
 	expect(t, m, at+9*second, equal)
 	expectState(t, m, spec.InstanceActive, at+9*second)
 	expect(t, m, at+9*second+2*ms, equal, SendAdvert{100}, ReleaseAfterTakeover{})
-	expectState(t, m, spec.InstanceBackup, at+9*second+2*ms+ActiveDownInterval(100, second))
+	expectState(t, m, spec.InstanceBackup, at+9*second+2*ms+activeDownInterval(100, second))
 }
 
 func TestMachine_59_TieDelayDoesNotApplyToAHigherPriority(t *testing.T) {
@@ -726,7 +726,7 @@ func TestTimers_70_SkewAndDownInterval(t *testing.T) {
 		if got := SkewTime(test.priority, test.interval); got != test.skew {
 			t.Errorf("Skew_Time of %d at %s: %s, want %s", test.priority, test.interval, got, test.skew)
 		}
-		if got := ActiveDownInterval(test.priority, test.interval); got != test.down {
+		if got := activeDownInterval(test.priority, test.interval); got != test.down {
 			t.Errorf("Active_Down_Interval of %d at %s: %s, want %s", test.priority, test.interval, got, test.down)
 		}
 	}
@@ -772,7 +772,7 @@ func TestMachine_IntervalChangesForABackupWithoutAdverts(t *testing.T) {
 	m := backup(t, p)
 	p.Interval = second
 	expect(t, m, ms, Configure{p})
-	expectState(t, m, spec.InstanceBackup, ActiveDownInterval(128, second))
+	expectState(t, m, spec.InstanceBackup, activeDownInterval(128, second))
 	expect(t, m, 2*ms, from("192.0.2.128", 200, 256*ms))
 	at, _ := m.Deadline()
 	p.Interval = 10 * second
@@ -786,12 +786,12 @@ func TestMachine_73_MovedTimerDoesNotFire(t *testing.T) {
 	at, _ := m.Deadline()
 	expect(t, m, at-ms, peer(200))
 	expect(t, m, at, Timer{})
-	expectState(t, m, spec.InstanceBackup, at-ms+ActiveDownInterval(100, second))
+	expectState(t, m, spec.InstanceBackup, at-ms+activeDownInterval(100, second))
 }
 
 func TestMachine_74_BecomesABackupAfterTheProcessWasStopped(t *testing.T) {
 	t.Parallel()
-	down := ActiveDownInterval(100, second)
+	down := activeDownInterval(100, second)
 	t.Run("active", func(t *testing.T) {
 		t.Parallel()
 		m, at := active(t, own(100))
@@ -832,7 +832,7 @@ func TestMachine_FaultLeavesTheElectionUntilStartup(t *testing.T) {
 	expect(t, m, at+11*second, Configure{own(210)})
 	expectState(t, m, spec.InstanceFault, never)
 	expect(t, m, at+20*second, Startup{})
-	expectState(t, m, spec.InstanceBackup, at+20*second+ActiveDownInterval(210, second))
+	expectState(t, m, spec.InstanceBackup, at+20*second+activeDownInterval(210, second))
 }
 
 // FuzzMachine steps a state machine with arbitrary events and times, and checks invariants.
@@ -991,4 +991,9 @@ func TestMachine_ResumesAsActiveOrReleasesAddresses(t *testing.T) {
 	if m.Step(0, Startup{}); m.State() != spec.InstanceBackup {
 		t.Errorf("after a fault it is %s; want backup", m.State())
 	}
+}
+
+// activeDownInterval returns Active_Down_Interval of version 3.
+func activeDownInterval(priority uint8, activeInterval time.Duration) time.Duration {
+	return Parameters{Version: spec.VRRPv3, Priority: priority}.ActiveDownInterval(activeInterval)
 }

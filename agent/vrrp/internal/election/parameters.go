@@ -67,11 +67,6 @@ func successorTimeout(interval time.Duration) time.Duration {
 	return 2 * SkewTime(lowestPriority, interval)
 }
 
-// ActiveDownInterval returns Active_Down_Interval of version 3.
-func ActiveDownInterval(priority uint8, activeInterval time.Duration) time.Duration {
-	return spec.ActiveDownInterval(spec.VRRPv3, int(priority), activeInterval)
-}
-
 // SkewTime returns Skew_Time of this version and priority.
 func (p Parameters) SkewTime(activeInterval time.Duration) time.Duration {
 	return spec.SkewTime(int(p.Version), int(p.Priority), activeInterval)

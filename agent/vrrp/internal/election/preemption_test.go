@@ -35,7 +35,7 @@ func takeoverTime(p Parameters, events func(second int) []Event) time.Duration {
 
 func TestPreemptionWaitsForAPermitAndNoOtherTakeoverDoes(t *testing.T) {
 	t.Parallel()
-	down, patient := ActiveDownInterval(150, second), gated(150)
+	down, patient := activeDownInterval(150, second), gated(150)
 	patient.Preempt = false
 	for name, c := range map[string]struct {
 		// at has the events of a second. Otherwise the peer advertises priority 100, and from second 10 on later, if set.
@@ -120,7 +120,7 @@ func TestSilenceCountsOnlyOnceThePortForwards(t *testing.T) {
 	t.Parallel()
 	forwarding := own(150)
 	forwarding.Preempt = false
-	blocked, down := forwarding, ActiveDownInterval(150, second)
+	blocked, down := forwarding, activeDownInterval(150, second)
 	blocked.Unheard = true
 	for name, c := range map[string]struct {
 		at   map[int][]Event

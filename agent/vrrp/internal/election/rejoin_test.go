@@ -14,7 +14,7 @@ func (s *scripted) loseLink(outage time.Duration) *scripted {
 func TestOnlyAVerdictShortensTheElectionAfterALinkReturns(t *testing.T) {
 	t.Parallel()
 	const returned = time.Minute
-	down := ActiveDownInterval(100, second)
+	down := activeDownInterval(100, second)
 
 	for name, c := range map[string]struct {
 		events []Event
@@ -35,7 +35,7 @@ func TestAFlappingLinkSkipsOnlyOneElection(t *testing.T) {
 	t.Parallel()
 
 	s := &scripted{Machine: NewMachine(listening(nil))}
-	for i, want := range []time.Duration{0, ActiveDownInterval(100, second)} {
+	for i, want := range []time.Duration{0, activeDownInterval(100, second)} {
 		s.loseLink(second)
 		if got := s.do(Succeed{s.now}).untilActive(); got != want {
 			t.Errorf("outage %d: active after %s, want %s", i+1, got, want)

@@ -62,7 +62,7 @@ func TestLeavingFaultCountsOnlyProvenSilence(t *testing.T) {
 	t.Parallel()
 
 	const long = time.Minute
-	down := ActiveDownInterval(100, second)
+	down := activeDownInterval(100, second)
 	working := Configure{listening(nil)}
 	linkDown := Configure{listening(func(p *Parameters) { p.Listening = false })}
 	blocking := Configure{listening(func(p *Parameters) { p.Unheard = true })}
@@ -97,7 +97,7 @@ func TestVerdictsMoveTheTimer(t *testing.T) {
 	t.Parallel()
 
 	const at = second
-	down, skew, fastSkew := ActiveDownInterval(100, second), SkewTime(100, second), SkewTime(100, fastSkewInterval)
+	down, skew, fastSkew := activeDownInterval(100, second), SkewTime(100, second), SkewTime(100, fastSkewInterval)
 	pair := Configure{listening(func(p *Parameters) { p.Partners = 1 })}
 
 	for name, c := range map[string]struct {

@@ -111,13 +111,9 @@ func (p Packet) AppendTo(b []byte, source, destination netip.Addr, preferred Che
 
 // Parse parses the VRRP message of a datagram from source to destination. The message has the length from the IP
 // header, without Ethernet padding. An advert with a reason other than "" is to be dropped.
-func Parse(message []byte, version uint8, source, destination netip.Addr) (Packet, Checksum, DropReason) {
-	return ParseInto(message, version, source, destination, false, nil)
-}
-
-// ParseInto is Parse with a buffer for the addresses, which it grows if needed. The advert may list no addresses if
-// mayBeEmpty is set.
-func ParseInto(
+//
+// The addresses are stored in room, which grows if needed. The advert may list no addresses if mayBeEmpty is set.
+func Parse(
 	message []byte,
 	version uint8,
 	source, destination netip.Addr,

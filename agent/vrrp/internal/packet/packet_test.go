@@ -56,7 +56,7 @@ func datagramFrom(source netip.Addr, p Packet) []byte {
 }
 
 func parse(b []byte) (Packet, Checksum, DropReason) {
-	return Parse(b, Version3, addr("192.0.2.11"), MulticastGroup(spec.IPv4))
+	return Parse(b, Version3, addr("192.0.2.11"), MulticastGroup(spec.IPv4), false, nil)
 }
 
 // The expected bytes were calculated by hand: 3<<4|1, 51, 150, 2 addresses, 100 centiseconds, and the complement of
@@ -85,7 +85,7 @@ func TestPacket_9_PseudoHeaderChecksumIsAcceptedAndDistinguished(t *testing.T) {
 	if _, checksum, drop := parse(b); checksum != ChecksumPseudoHeader || drop != Accepted {
 		t.Errorf("checksum %d, drop %q", checksum, drop)
 	}
-	if _, _, drop := Parse(b, Version3, addr("192.0.2.12"), MulticastGroup(spec.IPv4)); drop != DropChecksum {
+	if _, _, drop := Parse(b, Version3, addr("192.0.2.12"), MulticastGroup(spec.IPv4), false, nil); drop != DropChecksum {
 		t.Errorf("from another source: drop %q, want %q", drop, DropChecksum)
 	}
 }
@@ -233,8 +233,7 @@ func TestDatagram_6_PaddingIsNotPartOfTheMessage(t *testing.T) {
 		d.Message,
 		Version3,
 		d.Source,
-		d.Destination,
-	); checksum != ChecksumMessage ||
+		d.Destination, false, nil); checksum != ChecksumMessage ||
 		drop != Accepted {
 		t.Errorf("checksum %d, drop %q", checksum, drop)
 	}
@@ -265,7 +264,7 @@ func FuzzPacket_25_NeverPanics(f *testing.F) {
 			return
 		}
 		for _, version := range []uint8{Version2, Version3} {
-			p, checksum, drop := Parse(d.Message, version, d.Source, d.Destination)
+			p, checksum, drop := Parse(d.Message, version, d.Source, d.Destination, false, nil)
 			if drop != Accepted {
 				continue
 			}
@@ -274,8 +273,8 @@ func FuzzPacket_25_NeverPanics(f *testing.F) {
 				p.AppendTo(nil, d.Source, d.Destination, checksum),
 				version,
 				d.Source,
-				d.Destination,
-			)
+				d.Destination, false, nil)
+
 			if drop != Accepted {
 				t.Fatalf("%+v sent again is dropped: %q", p, drop)
 			}
@@ -353,7 +352,7 @@ func TestPacket_33_GoldenBytesOfEveryVersionAndFamily(t *testing.T) {
 			if s := sum16(covered...); s != 0xffff {
 				t.Errorf("all words with the checksum add up to %#x", s)
 			}
-			read, _, drop := Parse(got, test.packet.Version, test.source, all)
+			read, _, drop := Parse(got, test.packet.Version, test.source, all, false, nil)
 			if drop != Accepted {
 				t.Fatalf("drop %q", drop)
 			}
@@ -374,7 +373,7 @@ func TestPacket_30_Version2EndsWithAuthenticationData(t *testing.T) {
 		t.Error(diff)
 	}
 	whole[len(whole)-1] = 1 // the checksum includes it
-	if _, _, drop := Parse(whole, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4)); drop != DropChecksum {
+	if _, _, drop := Parse(whole, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4), false, nil); drop != DropChecksum {
 		t.Errorf("drop %q", drop)
 	}
 }
@@ -393,7 +392,7 @@ func TestPacket_5_EveryTruncationOfEveryVersionIsDropped(t *testing.T) {
 			all := MulticastGroup(spec.FamilyOf(test.source))
 			whole := test.packet.AppendTo(nil, test.source, all, ChecksumMessage)
 			for n := range whole {
-				if _, _, drop := Parse(whole[:n], test.packet.Version, test.source, all); drop != DropLength {
+				if _, _, drop := Parse(whole[:n], test.packet.Version, test.source, all, false, nil); drop != DropLength {
 					t.Errorf("%d of %d bytes: drop %q", n, len(whole), drop)
 				}
 			}
@@ -407,7 +406,7 @@ func TestPacket_7_EveryFlippedBitOfVersion2IsDropped(t *testing.T) {
 	for bit := range len(whole) * 8 {
 		b := append([]byte(nil), whole...)
 		b[bit/8] ^= 1 << (bit % 8)
-		if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4)); drop == Accepted {
+		if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4), false, nil); drop == Accepted {
 			t.Errorf("accepted with bit %d flipped", bit)
 		}
 	}
@@ -418,7 +417,7 @@ func TestPacket_7_Version2HasNoPseudoHeader(t *testing.T) {
 	b := message(samplePacket2())
 	binary.BigEndian.PutUint16(b[6:], 0)
 	binary.BigEndian.PutUint16(b[6:], ^fold(sum(b)+pseudoHeader(len(b), addr("192.0.2.11"), MulticastGroup(spec.IPv4))))
-	if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4)); drop != DropChecksum {
+	if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4), false, nil); drop != DropChecksum {
 		t.Errorf("drop %q", drop)
 	}
 }
@@ -427,13 +426,13 @@ func TestPacket_10_IPv6NeedsThePseudoHeader(t *testing.T) {
 	t.Parallel()
 	source, all := addr("fe80::b"), MulticastGroup(spec.IPv6)
 	b := samplePacket6().AppendTo(nil, source, all, ChecksumMessage)
-	if _, checksum, drop := Parse(b, Version3, source, all); checksum != ChecksumPseudoHeader || drop != Accepted {
+	if _, checksum, drop := Parse(b, Version3, source, all, false, nil); checksum != ChecksumPseudoHeader || drop != Accepted {
 		t.Errorf("checksum %d, drop %q", checksum, drop)
 	}
-	if _, _, drop := Parse(b, Version3, addr("fe80::c"), all); drop != DropChecksum {
+	if _, _, drop := Parse(b, Version3, addr("fe80::c"), all, false, nil); drop != DropChecksum {
 		t.Errorf("from another source: drop %q", drop)
 	}
-	if _, _, drop := Parse(seal(b), Version3, source, all); drop != DropChecksum {
+	if _, _, drop := Parse(seal(b), Version3, source, all, false, nil); drop != DropChecksum {
 		t.Errorf("over the message alone: drop %q", drop)
 	}
 }
@@ -444,7 +443,7 @@ func TestPacket_20_FirstIPv6AddressIsLinkLocal(t *testing.T) {
 	for first, want := range map[string]DropReason{"fe80::51": Accepted, "febf::51": Accepted, "fec0::51": DropAddress, "2001:db8::51": DropAddress} {
 		p := samplePacket6()
 		p.Addresses[0] = addr(first)
-		if _, _, drop := Parse(p.AppendTo(nil, source, all, 0), Version3, source, all); drop != want {
+		if _, _, drop := Parse(p.AppendTo(nil, source, all, 0), Version3, source, all, false, nil); drop != want {
 			t.Errorf("%s: drop %q, want %q", first, drop, want)
 		}
 	}
@@ -453,10 +452,10 @@ func TestPacket_20_FirstIPv6AddressIsLinkLocal(t *testing.T) {
 func TestPacket_3_VersionIsTheConfiguredOne(t *testing.T) {
 	t.Parallel()
 	source, all := addr("192.0.2.11"), MulticastGroup(spec.IPv4)
-	if _, _, drop := Parse(message(samplePacket2()), Version3, source, all); drop != DropVersion {
+	if _, _, drop := Parse(message(samplePacket2()), Version3, source, all, false, nil); drop != DropVersion {
 		t.Errorf("version 2 for 3: drop %q", drop)
 	}
-	if _, _, drop := Parse(message(samplePacket()), Version2, source, all); drop != DropVersion {
+	if _, _, drop := Parse(message(samplePacket()), Version2, source, all, false, nil); drop != DropVersion {
 		t.Errorf("version 3 for 2: drop %q", drop)
 	}
 }
@@ -474,8 +473,7 @@ func TestPacket_15_IntervalOfVersion2IsInSeconds(t *testing.T) {
 			b,
 			Version2,
 			addr("192.0.2.11"),
-			MulticastGroup(spec.IPv4),
-		); drop != Accepted ||
+			MulticastGroup(spec.IPv4), false, nil); drop != Accepted ||
 			got.Interval != interval {
 			t.Errorf("%s is read as %s, drop %q", interval, got.Interval, drop)
 		}

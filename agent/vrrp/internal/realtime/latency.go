@@ -1,12 +1,9 @@
 package realtime
 
 import (
-	"context"
 	"fmt"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -30,26 +27,6 @@ type WakeupLatency struct {
 
 // Observe records a measurement without blocking. Only one thread may call it.
 func (p *WakeupLatency) Observe(late time.Duration) { p.recent.observe(rawsys.BootTime(), late) }
-
-// Run measures on a dedicated thread until ctx is done. It is for use without an event loop.
-func (p *WakeupLatency) Run(ctx context.Context) error {
-	// If real-time priority is denied, the engine has logged that already.
-	return inRealtime(SenderPriority, func(error) {}, func() error {
-		p.measure(ctx)
-		return nil
-	})
-}
-
-func (p *WakeupLatency) measure(ctx context.Context) {
-	for ctx.Err() == nil {
-		due := rawsys.BootTime() + WakeupInterval
-		for now := rawsys.BootTime(); now < due; now = rawsys.BootTime() {
-			wait := unix.NsecToTimespec(int64(due - now))
-			_ = unix.ClockNanosleep(unix.CLOCK_BOOTTIME, 0, &wait, nil) // a signal may interrupt it
-		}
-		p.Observe(rawsys.BootTime() - due)
-	}
-}
 
 // Worst returns the greatest latency of the last five minutes, or 0 before the first measurement.
 func (p *WakeupLatency) Worst() time.Duration {

@@ -222,7 +222,7 @@ func onlyVRRP(socket int) error {
 		bpf.LoadAbsolute{Off: 9, Size: 1},
 		bpf.Jump{Skip: 1},
 		bpf.LoadAbsolute{Off: 6, Size: 1},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: vrrp.Protocol, SkipFalse: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: 112, SkipFalse: 1},
 		bpf.RetConstant{Val: 2048},
 		bpf.RetConstant{Val: 0},
 	})
@@ -241,29 +241,20 @@ func htons(n uint16) uint16 { return n<<8 | n>>8 }
 
 // describe formats an advert packet, and reports whether it has priority 0.
 func describe(packet []byte) (line string, resignation bool) {
-	var source, destination netip.Addr
-	var ttl, class byte
-	var message []byte
-	if packet[0]>>4 == 4 {
-		source, _ = netip.AddrFromSlice(packet[12:16])
-		destination, _ = netip.AddrFromSlice(packet[16:20])
-		class, ttl = packet[1], packet[8]
-		message = packet[int(packet[0]&0xf)*4 : int(packet[2])<<8|int(packet[3])]
-	} else {
-		source, _ = netip.AddrFromSlice(packet[8:24])
-		destination, _ = netip.AddrFromSlice(packet[24:40])
-		class, ttl = packet[0]<<4|packet[1]>>4, packet[7]
-		message = packet[40:]
+	p, ok := vrrp.ParseAdvert(packet)
+	if !ok {
+		return fmt.Sprintf("advert that cannot be read: %x", packet), false
 	}
-	p, checksum, dropped := vrrp.Parse(message, message[0]>>4, source, destination)
+	class, ttl := packet[1], packet[8]
+	if p.Source.Is6() {
+		class, ttl = packet[0]<<4|packet[1]>>4, packet[7]
+	}
+	source := p.Source
 	if source.IsLinkLocalUnicast() {
 		source = netip.MustParseAddr("fe80::") // the rest is made from the MAC
 	}
-	if dropped != "" {
-		return fmt.Sprintf("advert from %s that cannot be read: %s: %x", source, dropped, message), false
-	}
 	password := bytes.TrimRight(p.Authentication.Data[:], "\x00")
 	return fmt.Sprintf("advert %s > %s ttl %d class %#x version %d id %d priority %d interval %s addresses %v "+
-		"authentication %d %q checksum %d", source, destination, ttl, class, p.Version, p.VirtualRouterID, p.Priority, p.Interval,
-		p.Addresses, p.Authentication.Type, password, checksum), p.Priority == 0
+		"authentication %d %q pseudo-header %t", source, p.Destination, ttl, class, p.Version, p.VirtualRouterID, p.Priority, p.Interval,
+		p.Addresses, p.Authentication.Type, password, p.PseudoHeader), p.Priority == 0
 }

@@ -179,7 +179,7 @@ func measureResync(ctx context.Context, s settings, _ string, r *bench.Report) e
 			Kernel: k, Checks: alwaysHealthy{}, Ledger: store.LedgerOf[ipvs.ServiceKey](store.InMemory(), "services"),
 			Log: slog.New(slog.DiscardHandler),
 		})
-		b.Set(desired(pool(s.pool), nil))
+		b.SetDesired(desired(pool(s.pool), nil))
 		if err := b.Sync(ctx); err != nil {
 			return err
 		}

@@ -7,15 +7,15 @@ import (
 )
 
 // Lateness is a histogram of how late adverts were sent.
-type Lateness realtime.Lateness
+type Lateness = realtime.Lateness
 
 // WakeupLatency measures how late the kernel wakes a real-time thread.
-type WakeupLatency struct{ realtime.WakeupLatency }
+type WakeupLatency = realtime.WakeupLatency
 
 // Lateness returns how late adverts were sent since NewEngine.
 func (e *Engine) Lateness() Lateness {
 	e.collectTimings()
-	return Lateness(e.lateness.Snapshot())
+	return e.lateness.Snapshot()
 }
 
 // maxTimingAge is how stale the lateness and the wakeup latency may be. Each wakeup exposes the event loop to Go's
