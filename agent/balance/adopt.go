@@ -66,10 +66,6 @@ func takesConnections(service ipvs.Service, servers map[netip.AddrPort]spec.Real
 // resumeAdoptions continues the adoptions of an earlier process, whose services are in the ledger by now. Their timeouts
 // start over.
 func (b *Balancer) resumeAdoptions() {
-	if b.adoptions == nil {
-		return
-	}
-
 	recorded, _ := b.adoptions.Entries() // recordAdoptions reports the error
 	for _, key := range recorded {
 		b.adopted[key] = time.Time{}
@@ -80,9 +76,6 @@ func (b *Balancer) resumeAdoptions() {
 // externally is adopted again.
 func (b *Balancer) recordAdoptions() error {
 	maps.DeleteFunc(b.adopted, func(key ipvs.ServiceKey, _ time.Time) bool { return !b.ledger.has(key) })
-	if b.adoptions == nil {
-		return nil
-	}
 
 	recorded, err := b.adoptions.Entries()
 	if err != nil {

@@ -39,16 +39,16 @@ type Checks interface {
 	Server(spec.ServerKey) (h spec.Health, reason string)
 }
 
-// Config configures a Balancer.
+// Config configures a Balancer. All dependencies are required.
 type Config struct {
 	Kernel Kernel
 	Checks Checks
-	// Weights returns the weight that a server's check script has set. ok is false if there is none. It may be nil.
+	// Weights returns the weight that a server's check script has set. ok is false if there is none.
 	Weights func(spec.ServerKey) (weight int, ok bool)
-	// Full reports whether a server's check has found no free connection slot. It may be nil.
+	// Full reports whether a server's check has found no free connection slot.
 	Full   func(spec.ServerKey) bool
 	Ledger Ledger
-	// Adoptions has the services that still keep the real servers of another program. It and Places may be nil.
+	// Adoptions has the services that still keep the real servers of another program.
 	Adoptions Ledger
 	Places    Places
 	Drains    Drains
@@ -57,21 +57,20 @@ type Config struct {
 	DriftPolicy drift.Policy
 	// ResyncInterval is drift.DefaultResyncInterval if 0.
 	ResyncInterval time.Duration
-	// Publish receives the events of services and servers. It may be nil, and must not block.
+	// Publish receives the events of services and servers. It must not block.
 	Publish func(...spec.Event)
-	// Modules returns the available IPVS modules. nil means that they are unknown.
+	// Modules returns the available IPVS modules, or nil if they are unknown.
 	Modules func() (ipvs.Modules, error)
 	// EndsConnections reports whether the kernel immediately expires the connections of a removed server
-	// (net.ipv4.vs.expire_nodest_conn); nil means that it does not.
+	// (net.ipv4.vs.expire_nodest_conn).
 	EndsConnections func() bool
 	// PrepareReset is called before the kernel removes fenced servers and expires their connections, and reset afterward.
-	// It may be nil.
 	PrepareReset func(removals []ipvs.Op) (reset func())
 
 	// Expiring calls remove so that the kernel expires the connections of the servers that it removes, regardless of
-	// EndsConnections. It may be nil.
+	// EndsConnections.
 	Expiring func(remove func())
-	// Barred returns why a virtual server must stay out of the table, or "". It may be nil.
+	// Barred returns why a virtual server must stay out of the table, or "".
 	Barred func(name string) string
 }
 
@@ -148,15 +147,6 @@ type Balancer struct {
 func New(c Config) *Balancer {
 	c.DriftPolicy = cmp.Or(c.DriftPolicy, drift.Repair)
 	c.ResyncInterval = cmp.Or(c.ResyncInterval, drift.DefaultResyncInterval)
-	if c.Publish == nil {
-		c.Publish = func(...spec.Event) {}
-	}
-	if c.Modules == nil {
-		c.Modules = func() (ipvs.Modules, error) { return nil, nil }
-	}
-	if c.EndsConnections == nil {
-		c.EndsConnections = func() bool { return false }
-	}
 
 	b := &Balancer{
 		kernel:   c.Kernel,

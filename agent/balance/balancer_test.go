@@ -54,10 +54,11 @@ func onDirector(t *testing.T, policy drift.Policy, test func(*testing.T, *direct
 // start starts a balancer on the director's table.
 func (d *director) start(t *testing.T, policy drift.Policy) {
 	d.t, d.log, d.events = t, &bytes.Buffer{}, event.New(event.Capacity, 0)
-	balancer := New(Config{
-		Kernel: d.table, Checks: d.checks, Weights: d.checks.weight, Full: d.checks.isFull, Ledger: d.ledger, Drains: d, DriftPolicy: policy,
-		Log: slog.New(slog.NewTextHandler(d.log, nil)), Publish: d.events.Publish, Adoptions: d.adoptions,
-	})
+	c := Standalone(d.table, d.checks, d.ledger, slog.New(slog.NewTextHandler(d.log, nil)))
+	c.Weights, c.Full = d.checks.weight, d.checks.isFull
+	c.Drains, c.Adoptions = d, d.adoptions
+	c.DriftPolicy, c.Publish = policy, d.events.Publish
+	balancer := New(c)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	ended := make(chan error, 1)
 	go func() { ended <- balancer.Run(ctx) }()
@@ -999,4 +1000,8 @@ func TestSyncServices_AdoptsAnExistingService(t *testing.T) {
 func (d *director) Set(desired spec.Desired) {
 	d.SetDesired(desired)
 	d.Trigger()
+}
+
+func testConfig(k Kernel, checks Checks) Config {
+	return Standalone(k, checks, &ledger{}, slog.New(slog.DiscardHandler))
 }

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -19,7 +20,9 @@ func (s stalledDrains) End(map[spec.ServerKey]spec.Drain) error {
 func TestEndOfADrainWaitsOnlyOnceForAStalledDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk, began := make(stalledDrains), time.Now()
-		drains := New(Config{Drains: disk}).drains
+		c := testConfig(ipvs.NewFake(), healthy{})
+		c.Drains = disk
+		drains := New(c).drains
 		for range 3 {
 			if err := drains.End(nil); !errors.Is(err, errDiskBusy) || time.Since(began) != diskTimeout {
 				t.Errorf("after %s: %v", time.Since(began), err)

@@ -28,7 +28,9 @@ func TestCheck_NamesTheUnsupportedField(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := New(Config{Kernel: ipvs.NewFake(), Modules: func() (ipvs.Modules, error) { return test.modules, nil }})
+			c := testConfig(ipvs.NewFake(), healthy{})
+			c.Modules = func() (ipvs.Modules, error) { return test.modules, nil }
+			b := New(c)
 			if diff := cmp.Diff(test.want, b.Check(t.Context(), test.service)); diff != "" {
 				t.Errorf("check (-want +got):\n%s", diff)
 			}

@@ -2,7 +2,6 @@ package balance
 
 import (
 	"context"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -38,7 +37,7 @@ func (healthy) Server(spec.ServerKey) (spec.Health, string) { return spec.Health
 // settled is a balancer whose table matches the desired state.
 func settled(t testing.TB, k Kernel, d spec.Desired) *Balancer {
 	t.Helper()
-	b := New(Config{Kernel: k, Checks: healthy{}, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
+	b := New(testConfig(k, healthy{}))
 	b.SetDesired(d)
 	if err := b.Sync(t.Context()); err != nil {
 		t.Fatal(err)
@@ -184,7 +183,7 @@ func TestTrigger_FirstServersOfAServiceDoNotWait(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		table, checks := &slow{Fake: ipvs.NewFake()}, &passed{}
-		b := New(Config{Kernel: table, Checks: checks, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
+		b := New(testConfig(table, checks))
 		b.SetDesired(checkedCrowd(2))
 		if err := b.Sync(t.Context()); err != nil {
 			t.Fatal(err)

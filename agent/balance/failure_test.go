@@ -3,7 +3,6 @@ package balance
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net/netip"
 	"strings"
 	"sync/atomic"
@@ -201,7 +200,9 @@ func TestTrigger_DuringAPassIsNotLost(t *testing.T) {
 					checks.set(key.Address.String(), spec.Healthy)
 				}
 				table := &meddled{Fake: ipvs.NewFake()}
-				balancer := New(Config{Kernel: table, Checks: checks, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler), DriftPolicy: policy})
+				c := testConfig(table, checks)
+				c.DriftPolicy = policy
+				balancer := New(c)
 				balancer.SetDesired(want)
 				if err := balancer.Sync(t.Context()); err != nil {
 					t.Fatal(err)
@@ -246,7 +247,7 @@ func TestFailedService_DoesNotMakeChangesReadAllServices(t *testing.T) {
 		bad.Port, bad.Scheduler = 79, "twos"
 		want.VirtualServers["bad"] = bad
 		table.Refuse(rejectTwos)
-		balancer := New(Config{Kernel: table, Checks: healthy{}, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
+		balancer := New(testConfig(table, healthy{}))
 		balancer.SetDesired(want)
 		if err := spec.Concerning(balancer.Sync(t.Context()), spec.KindVirtualServer, "web7"); err != nil {
 			t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, names map[ipvs.ServiceKey]string) (writes int, err error) {
 	// The connections have to be listed before the removal expires them.
 	fenced := b.fencedRemovals(ops, names)
-	if len(fenced) > 0 && b.prepareReset != nil && b.expiresConnections() {
+	if len(fenced) > 0 && b.expiresConnections() {
 		reset := b.prepareReset(fenced)
 		defer reset()
 	}
@@ -34,7 +34,7 @@ func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, names map[ipvs.S
 // connections in case they return, and drop the packets of every client that reuses its source port.
 func (b *Balancer) splitFinalRemovals(ops []ipvs.Op, names map[ipvs.ServiceKey]string) (others, final []ipvs.Op) {
 	desired := b.latestDesired()
-	if b.expiring == nil || desired == nil {
+	if desired == nil {
 		return ops, nil
 	}
 

@@ -238,9 +238,6 @@ func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) 
 
 // addBarred adds the services that Config.Barred keeps out of the table.
 func (s standby) addBarred(desired spec.Desired, barred func(name string) string) {
-	if barred == nil {
-		return
-	}
 	for name := range desired.VirtualServers {
 		if reason := barred(name); reason != "" {
 			s[serviceKey(desired.VirtualServers[name])] = reason

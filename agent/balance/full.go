@@ -3,12 +3,8 @@ package balance
 import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
 
 // markFull records which servers have no free connection slot, and whether their pools have others that do. A full server
-// stays healthy, so that a peak costs neither the quorum nor a VIP. isFull may be nil.
+// stays healthy, so that a peak costs neither the quorum nor a VIP.
 func (s states) markFull(desired spec.Desired, isFull func(spec.ServerKey) bool) {
-	if isFull == nil {
-		return
-	}
-
 	for name, v := range desired.VirtualServers {
 		pool := s.services[name]
 		for address, server := range desired.RealServers[name] {

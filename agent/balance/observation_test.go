@@ -2,7 +2,6 @@ package balance
 
 import (
 	"fmt"
-	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"net/netip"
@@ -38,10 +37,10 @@ func (w *twin) End(ended map[spec.ServerKey]spec.Drain) error {
 
 func newTwin(checks Checks) *twin {
 	w := &twin{table: ipvs.NewFake(), ended: map[spec.ServerKey]bool{}}
-	w.Balancer = New(Config{
-		Kernel: w.table, Checks: checks, Ledger: &ledger{}, Drains: w, Log: slog.New(slog.DiscardHandler),
-		Publish: func(events ...spec.Event) { w.events = append(w.events, events...) },
-	})
+	c := testConfig(w.table, checks)
+	c.Drains = w
+	c.Publish = func(events ...spec.Event) { w.events = append(w.events, events...) }
+	w.Balancer = New(c)
 	return w
 }
 

@@ -28,7 +28,7 @@ type Places interface {
 
 // places has the weights of the servers of mh services, with the last nonzero weight instead of 0.
 type places struct {
-	disk Places // may be nil
+	disk Places
 
 	mu      sync.Mutex
 	weights map[ipvs.ServiceKey]map[netip.AddrPort]uint32
@@ -63,7 +63,7 @@ func (p *places) update(d spec.Desired) (err error) {
 	zero := p.zero
 	p.mu.Unlock()
 
-	if p.disk != nil && !maps.Equal(placeSet(zero), placeSet(stored)) {
+	if !maps.Equal(placeSet(zero), placeSet(stored)) {
 		return p.disk.Set(zero...)
 	}
 	return err
@@ -79,10 +79,7 @@ func placeSet(all []Place) map[Place]bool {
 
 func (p *places) load() (err error) {
 	p.weights = map[ipvs.ServiceKey]map[netip.AddrPort]uint32{}
-	if p.disk != nil {
-		p.zero, err = p.disk.Entries()
-	}
-
+	p.zero, err = p.disk.Entries()
 	for _, e := range p.zero {
 		if p.weights[e.Service] == nil {
 			p.weights[e.Service] = map[netip.AddrPort]uint32{}

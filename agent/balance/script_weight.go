@@ -11,10 +11,6 @@ import (
 // withScriptWeights returns the desired state with the weights that check scripts have set. Until a script has a result,
 // its server keeps its weight in the table, so a restart changes nothing.
 func (b *Balancer) withScriptWeights(desired spec.Desired, table ipvs.Table) spec.Desired {
-	if b.weights == nil {
-		return desired
-	}
-
 	// The maps of the desired state are shared, so they are copied on the first change.
 	copied := false
 	for name, v := range desired.VirtualServers {

@@ -1,7 +1,6 @@
 package balance
 
 import (
-	"log/slog"
 	"net/netip"
 	"slices"
 	"testing"
@@ -41,7 +40,7 @@ func TestService_IsUpWhileAServerTakesConnections(t *testing.T) {
 				d.RealServers.Put(spec.ServerKey{VirtualServer: "web", Address: address}, spec.RealServer{Weight: weight})
 				checks.results[address.String()] = test.verdicts[i]
 			}
-			b := New(Config{Kernel: ipvs.NewFake(), Checks: checks, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
+			b := New(testConfig(ipvs.NewFake(), checks))
 			if up, known := b.Service("web"); up || known {
 				t.Errorf("before anything is wanted: up %t, known %t", up, known)
 			}
@@ -100,7 +99,7 @@ func TestRecovered_WaitsForEveryServerAndForTheKernel(t *testing.T) {
 func TestAwaited_AreServicesOnTheAddressesThatAreNotCheckedYet(t *testing.T) {
 	t.Parallel()
 	checks := &fakeChecks{results: map[string]spec.Health{}}
-	b := New(Config{Kernel: ipvs.NewFake(), Checks: checks, Ledger: &ledger{}, Log: slog.New(slog.DiscardHandler)})
+	b := New(testConfig(ipvs.NewFake(), checks))
 	ours, other := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("192.0.2.101")
 	expectOn := func(when string, addresses []netip.Addr, want bool, names ...string) {
 		t.Helper()

@@ -112,7 +112,7 @@ func (a *Announcer) failingTracker(current, candidate spec.AnycastAddress) (reas
 		if up, known := a.Services.Service(name); !up {
 			return fmt.Sprintf("virtual server %s is down; if this apply creates its real servers, list them in depends_on or apply again", name), !known
 		}
-		if a.LastResort != nil && a.LastResort(name) {
+		if a.LastResort(name) {
 			return fmt.Sprintf("virtual server %s is failing open", name), false
 		}
 	}

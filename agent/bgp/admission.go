@@ -74,7 +74,7 @@ func (a *Announcer) admit(desired spec.Desired, verdicts map[string]verdict) (wa
 		}
 
 		c, known := before[name]
-		if !known && a.OnJoining != nil && a.OnJoining() {
+		if !known && a.OnJoining() {
 			c = candidate{since: time.Now(), reason: "it is querying the other directors"}
 		}
 		if c.reason == "" {

@@ -39,15 +39,15 @@ type Config struct {
 	Routes   Routes
 	Services Services
 	Scripts  Scripts
-	// LastResort reports whether a virtual server is up only because it fails open. It may be nil.
+	// LastResort reports whether a virtual server is up only because it fails open.
 	LastResort func(virtualServer string) bool
-	// Recovered reports whether all servers of a virtual server are healthy and in the kernel's table. It may be nil.
+	// Recovered reports whether all servers of a virtual server are healthy and in the kernel's table.
 	Recovered func(virtualServer string) bool
 	// Prepared returns why connections that move here from other directors would not survive yet, or "", and when to check
 	// again.
 	Prepared func() (reason string, again time.Duration)
 	// OnJoining is called when an address is fit for its first announcement. If it returns true, the address waits for
-	// SetReadiness. It may be nil, and must not call the Announcer.
+	// SetReadiness. It must not call the Announcer.
 	OnJoining func() (waits bool)
 	// StartupHold is the maximum wait for the first check results.
 	StartupHold time.Duration

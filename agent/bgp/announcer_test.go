@@ -63,6 +63,7 @@ func onBench(t *testing.T, test func(b *bench)) {
 			Speaker: b.routers, Routes: b, Services: b, Scripts: b, StartupHold: 5 * time.Second, Log: slog.New(slog.DiscardHandler),
 			LastResort: func(service string) bool { return service == b.lastResort },
 			Recovered:  func(service string) bool { return service != b.down && service != b.recovering },
+			OnJoining:  func() bool { return false },
 			Prepared:   func() (string, time.Duration) { return b.lacks, 0 },
 			Publish: func(events ...spec.Event) {
 				for _, e := range events {

@@ -10,7 +10,7 @@ import (
 // advertise returns the verdict on an address whose services are up. If that is only because they fail open, routers
 // should prefer other directors. The address is never withdrawn for it, since all directors may be failing open.
 func (a *Announcer) advertise(desired spec.Desired, v spec.AnycastAddress) verdict {
-	if a.LastResort == nil || v.FailureAction() != spec.Prepend {
+	if v.FailureAction() != spec.Prepend {
 		return verdict{state: spec.AnycastAdvertised}
 	}
 

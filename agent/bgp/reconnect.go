@@ -89,7 +89,7 @@ func (a *Announcer) catchingUp(desired spec.Desired, v spec.AnycastAddress, elap
 	for _, name := range append(servicesAt(desired, v), services...) {
 		inFlight, recovery := checkTimes(desired, name)
 		problem, limit := "the health checks of virtual server %s may still time out", inFlight
-		if a.Recovered != nil && !a.Recovered(name) {
+		if !a.Recovered(name) {
 			problem, limit = "virtual server %s has not recovered yet", inFlight+recovery
 		}
 

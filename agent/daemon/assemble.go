@@ -178,17 +178,16 @@ func (a *assembler) assembleVRRP() {
 	s, h := a.sys, a.sys.Host
 
 	s.Engine = vrrp.NewEngine(vrrp.Config{
-		Interfaces:      h.Links,
-		Addresses:       h.Links,
-		VirtualLinks:    h.Links,
-		PacketFilter:    h.Links,
-		Routes:          h.Links,
-		Rules:           h.Links,
-		SourceWhileDown: h.Links.SourceWhileDown,
-		Network:         h.Adverts,
-		ARPBudget:       h.ARPBudget,
-		Timestamps:      h.Timestamps,
-		WakeupLatency:   h.WakeupLatency,
+		Interfaces:    h.Links,
+		Addresses:     h.Links,
+		VirtualLinks:  h.Links,
+		PacketFilter:  h.Links,
+		Routes:        h.Links,
+		Rules:         h.Links,
+		Network:       h.Adverts,
+		ARPBudget:     h.ARPBudget,
+		Timestamps:    h.Timestamps,
+		WakeupLatency: h.WakeupLatency,
 
 		Scripts:      s.Checker,
 		Services:     s.Balancer,
@@ -284,17 +283,11 @@ func (a *assembler) assembleAnycast() {
 }
 
 func settingsConfig(s *system.System, of host.Settings) ipvssettings.Config {
-	return ipvssettings.Config{
-		IPVS:           of.IPVS,
-		Machine:        of.Machine,
-		Identity:       of.BootID,
-		Roles:          s,
-		Anycast:        func() bool { return len(s.Store.Desired().AnycastAddresses) > 0 },
-		Ledger:         store.LedgerOf[ipvssettings.Original](s.Store, ledgerSettings),
-		DriftPolicy:    drift.Policy(s.Config.DriftPolicy),
-		ResyncInterval: s.Config.ResyncInterval,
-		Log:            s.Log,
-	}
+	c := ipvssettings.Standalone(of.IPVS, of.Machine, s, store.LedgerOf[ipvssettings.Original](s.Store, ledgerSettings), s.Log)
+	c.Identity = of.BootID
+	c.Anycast = func() bool { return len(s.Store.Desired().AnycastAddresses) > 0 }
+	c.DriftPolicy, c.ResyncInterval = drift.Policy(s.Config.DriftPolicy), s.Config.ResyncInterval
+	return c
 }
 
 // drains implements balance.Drains.

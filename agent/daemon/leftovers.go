@@ -163,11 +163,9 @@ func (l *Leftovers) ReleaseServices(ctx context.Context) error {
 		return nil
 	}
 
-	b := balance.New(balance.Config{
-		Kernel: l.table, Checks: check.New(check.Config{Prober: check.AlwaysHealthy{}, Log: l.log}),
-		Ledger: store.LedgerOf[ipvs.ServiceKey](l.store, ledgerServices), Log: l.log,
-	})
-	rules := ruleset.New(ruleset.Config{Log: l.log})
+	checks := check.New(check.Config{Prober: check.AlwaysHealthy{}, Log: l.log})
+	b := balance.New(balance.Standalone(l.table, checks, store.LedgerOf[ipvs.ServiceKey](l.store, ledgerServices), l.log))
+	rules := ruleset.New(ruleset.Standalone(l.log))
 	defer rules.Close()
 
 	return errors.Join(b.Release(ctx), rules.Release())

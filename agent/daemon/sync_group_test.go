@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"log/slog"
 	"net/netip"
 	"strings"
 	"testing"
@@ -28,8 +27,7 @@ func startForeignRouter(t *testing.T, a *servingAgent) {
 		t.Fatal(err)
 	}
 	machine.SetOwnAddress("eth1", netip.MustParsePrefix("198.51.100.9/24"))
-	engine := vrrp.NewEngine(vrrp.Config{Interfaces: machine, Addresses: machine, VirtualLinks: machine, PacketFilter: machine,
-		Routes: machine, Network: a.sys.Host.Adverts, Log: slog.New(slog.DiscardHandler)})
+	engine := vrrp.NewEngine(vrrp.Standalone(machine, a.sys.Host.Adverts))
 
 	var v spec.VRRPInstance
 	if err := spec.Decode([]byte(secondNetwork(priority(200)).body), &v); err != nil {

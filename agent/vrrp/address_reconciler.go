@@ -47,6 +47,8 @@ type addressReconciler struct {
 
 // client is the reconciler's view of a virtualRouter.
 type client interface {
+	// name returns that of the instance.
+	name() string
 	// desiredState is called on the reconciler's goroutine.
 	desiredState() *desired
 	// failed reports that the addresses could not be added to the interface.
@@ -79,7 +81,7 @@ type desired struct {
 	// move is the last acquisition or release, and takeovers counts the acquisitions.
 	move      Move
 	takeovers uint64
-	// inService is signaled when the addresses, routes and rules have been added. It may be nil.
+	// inService is signaled when the addresses, routes and rules have been added. nil means that nobody waits for that.
 	inService chan struct{}
 }
 
@@ -121,14 +123,18 @@ type applied struct {
 // addressRetry is the time between two attempts to remove or announce addresses.
 const addressRetry = time.Second
 
-func newAddressReconciler(a Addresses, v VirtualLinks, r Routes) *addressReconciler {
+func newAddressReconciler(c Config) *addressReconciler {
 	return &addressReconciler{
-		addresses: a,
-		links:     v,
-		routes:    r,
-		rules:     noRules{},
-		wakeup:    make(chan struct{}, 1),
-		clients:   map[client]*applied{},
+		addresses:   c.Addresses,
+		links:       c.VirtualLinks,
+		routes:      c.Routes,
+		rules:       c.Rules,
+		budget:      c.ARPBudget,
+		roles:       c.Roles,
+		onAcquiring: c.OnAcquiring,
+		onReleasing: c.OnReleasing,
+		wakeup:      make(chan struct{}, 1),
+		clients:     map[client]*applied{},
 	}
 }
 
@@ -168,10 +174,6 @@ func (a *addressReconciler) Run(ctx context.Context) {
 // notifyRoles reports the clients that have become active since the last call or, if active is false, those that have become
 // inactive and released their addresses. The callback may be slow, so it runs without the lock.
 func (a *addressReconciler) notifyRoles(active bool) {
-	if a.roles == nil {
-		return
-	}
-
 	var news []*applied
 	roles := map[string]bool{}
 	a.mu.Lock()
@@ -179,8 +181,7 @@ func (a *addressReconciler) notifyRoles(active bool) {
 		if state.role != nil && *state.role == active {
 			continue // the usual case
 		}
-		r, ok := c.(*virtualRouter)
-		if !ok || a.paused || c.desiredState().active != active {
+		if a.paused || c.desiredState().active != active {
 			continue
 		}
 		if stillReleasing := !active && len(state.addresses) > 0; stillReleasing {
@@ -188,7 +189,7 @@ func (a *addressReconciler) notifyRoles(active bool) {
 		}
 
 		news = append(news, state)
-		roles[r.name()] = active
+		roles[c.name()] = active
 	}
 	a.mu.Unlock()
 
@@ -423,7 +424,7 @@ func (a *addressReconciler) activeClients(clients map[client]*applied, check boo
 		// The role is reported before the addresses are added. A client that has become active since notifyRoles waits for
 		// the next pass.
 		roleReported := state.role != nil && *state.role
-		if a.roles != nil && !roleReported {
+		if !roleReported {
 			a.wake()
 			continue
 		}

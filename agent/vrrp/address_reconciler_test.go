@@ -238,7 +238,7 @@ var announceOnce = spec.GARP{RefreshRepeat: 1, Rate: 1000}
 func withReconciler(t *testing.T, k *kernel, test func(h *addressReconciler, after func(time.Duration, ...string))) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		h := newAddressReconciler(k, k, k)
+		h := reconcilerOn(k)
 		go h.Run(t.Context())
 		test(h, func(d time.Duration, want ...string) {
 			t.Helper()
@@ -426,7 +426,7 @@ func TestAddressReconciler_AnnouncesAfterARoleWasLostAndRegainedBetweenPasses(t 
 func TestAddressReconciler_82_AddRemovesAddressesThatACrashLeft(t *testing.T) {
 	t.Parallel()
 	k := newKernel("192.0.2.100/24", "198.51.100.1/24")
-	newAddressReconciler(k, k, k).add(newFakeClient("192.0.2.100/24"))
+	reconcilerOn(k).add(newFakeClient("192.0.2.100/24"))
 	if diff := cmp.Diff("remove 192.0.2.100/24", k.calls()); diff != "" {
 		t.Error(diff)
 	}
@@ -658,4 +658,17 @@ func TestAddressReconciler_RetriesFailedAnnouncements(t *testing.T) {
 		after(1, "announce [192.0.2.100]")
 		after(time.Hour)
 	})
+}
+
+func (*fakeClient) name() string { return "web" }
+
+// The clients of these tests have no policy rules.
+func (*kernel) EnsureRule(spec.VirtualRule) (bool, error) { return false, errors.ErrUnsupported }
+func (*kernel) RemoveRules([]spec.VirtualRule) error      { return nil }
+func (*kernel) RetainRules([]spec.VirtualRule) error      { return nil }
+
+func reconcilerOn(k *kernel) *addressReconciler {
+	c := testConfig()
+	c.Addresses, c.VirtualLinks, c.Routes, c.Rules = k, k, k, k
+	return newAddressReconciler(c)
 }

@@ -20,7 +20,7 @@ func TestEveryVIPPassesASwitchThatDropsExcessARP(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			k := newKernel()
-			a := newAddressReconciler(k, k, k)
+			a := reconcilerOn(k)
 			go a.Run(t.Context())
 
 			began := time.Now()

@@ -16,7 +16,7 @@ import (
 func announcementsAfterRequests(t *testing.T, vips int, garp spec.GARP) (counts []int) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKernel()
-		a := newAddressReconciler(k, k, k)
+		a := reconcilerOn(k)
 		a.budget = neighbor.NewBudget(func(iface string) string { return iface })
 		a.budget.Spend("eth0", neighbor.AnnouncementLimit)
 		go a.Run(t.Context())

@@ -64,7 +64,7 @@ func TestAuthentication_OnlyEnforceModeDropsAdverts(t *testing.T) {
 
 func TestAuthentication_ReportsABackupThatOnlyRejectsAdverts(t *testing.T) {
 	t.Parallel()
-	e, inst := NewEngine(Config{Network: NewMemoryNetwork()}), &instance{}
+	e, inst := NewEngine(testConfig()), &instance{}
 	f := wired("192.0.2.11", func(v *spec.VRRPInstance) {
 		v.AuthHMAC, v.AdvertisementInterval = hmacOf(spec.HMACEnforce, "a"), spec.Duration(2*second)
 		inst.spec = *v

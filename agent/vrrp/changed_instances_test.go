@@ -3,7 +3,6 @@ package vrrp
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"net/netip"
@@ -20,11 +19,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// noScripts has no results.
-type noScripts struct{}
-
-func (noScripts) Script(string) (passing, known bool) { return false, false }
-
 // newTwin runs an engine on a simulated host until the test ends.
 func newTwin(t *testing.T) (*Engine, *link.Memory) {
 	t.Helper()
@@ -32,10 +26,7 @@ func newTwin(t *testing.T) (*Engine, *link.Memory) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := NewEngine(Config{
-		Interfaces: machine, Addresses: machine, VirtualLinks: machine, PacketFilter: machine, Routes: machine,
-		Network: NewMemoryNetwork(), Scripts: noScripts{}, Log: slog.New(slog.DiscardHandler),
-	})
+	e := NewEngine(Standalone(machine, NewMemoryNetwork()))
 	started := e.PrepareTakeOver()
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

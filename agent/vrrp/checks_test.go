@@ -3,7 +3,6 @@ package vrrp
 import (
 	"log/slog"
 	"net/netip"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,12 +30,12 @@ func newLoopFixture() *loopFixture {
 	log := slog.New(slog.DiscardHandler)
 	l := &eventLoop{
 		Thread:     &realtime.Thread{Clock: kernelScheduler},
-		reconciler: newAddressReconciler(newKernel(), newKernel(), newKernel()),
+		reconciler: reconcilerOn(newKernel()),
 		logQueue:   newLogQueue(notes),
 	}
 	v := spec.DefaultVRRPInstance()
 	v.VirtualRouterID, v.Interface = 51, "eth0"
-	r := newVirtualRouter("web", v, log, func(*virtualRouter, error) {}, new(atomic.Int64))
+	r := newTestRouter("web", v)
 	p := newPort(interfaceFamily{"eth0", spec.IPv4}, 2, silence{}, log)
 	l.ports, l.routers = []*port{p}, []*virtualRouter{r}
 	made := &loopFixture{loop: l, port: p, router: r, notes: notes, transport: transportOf(v)}
@@ -231,10 +230,10 @@ func wired(source string, change func(*spec.VRRPInstance)) *loopFixture {
 	notes, log := make(chan logEntry, 1000), slog.New(slog.DiscardHandler)
 	l := &eventLoop{
 		Thread:     &realtime.Thread{Clock: kernelScheduler},
-		reconciler: newAddressReconciler(newKernel(), newKernel(), newKernel()),
+		reconciler: reconcilerOn(newKernel()),
 		logQueue:   newLogQueue(notes),
 	}
-	r := newVirtualRouter("web", v, log, func(*virtualRouter, error) {}, new(atomic.Int64))
+	r := newTestRouter("web", v)
 	p := newPort(interfaceFamily{"eth0", v.Family()}, 2, &outbox{}, log)
 	r.apply(l, 0, instanceInput{port: p, transport: transportOf(v), addresses: v.VirtualAddresses, params: election.Parameters{
 		Version:  uint8(v.Version),

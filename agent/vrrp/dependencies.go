@@ -2,7 +2,6 @@ package vrrp
 
 import (
 	"context"
-	"errors"
 	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
@@ -16,6 +15,8 @@ type Interfaces interface {
 	// link-local IPv6 address, and never one that was added through Addresses. If the interface cannot carry a virtual
 	// router of that family, the error explains why. The index is 0 then, unless only the address is missing.
 	Source(iface string, family spec.Family) (index int, primary netip.Addr, err error)
+	// SourceWhileDown is Source for an interface that may be down or without carrier.
+	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
 	// HardwareAddress returns the MAC by which neighbors know an interface, or "" if there is none.
 	HardwareAddress(iface string) string
 	// CheckSource explains why adverts cannot be sent from this address of the interface. It returns nil if they can.
@@ -92,15 +93,6 @@ type Rules interface {
 	RetainRules(rules []spec.VirtualRule) error
 }
 
-// noRules is used without Rules.
-type noRules struct{}
-
-func (noRules) EnsureRule(spec.VirtualRule) (bool, error) { return false, errors.ErrUnsupported }
-
-func (noRules) RemoveRules([]spec.VirtualRule) error { return nil }
-
-func (noRules) RetainRules([]spec.VirtualRule) error { return nil }
-
 // Scripts provides the results of check scripts.
 type Scripts interface {
 	// Script returns the last result. known is false before the first one.
@@ -116,13 +108,6 @@ type Services interface {
 	// there are no addresses. It returns the names that are known.
 	Awaited(addresses []netip.Addr) (virtualServers []string, awaited bool)
 }
-
-// noServices is used without Services.
-type noServices struct{}
-
-func (noServices) Service(string) (up, known bool) { return false, false }
-
-func (noServices) Awaited([]netip.Addr) ([]string, bool) { return nil, false }
 
 // Network opens sockets for adverts.
 type Network interface {

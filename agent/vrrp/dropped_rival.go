@@ -19,7 +19,7 @@ type droppedRival struct {
 	// goneAt is when the rival counts as gone unless it sends another advert.
 	goneAt  atomic.Int64
 	watched atomic.Bool
-	// watch calls Engine.watchDroppedRival, and does not block. It may be nil.
+	// watch calls Engine.watchDroppedRival, and does not block.
 	watch func()
 }
 
@@ -36,7 +36,7 @@ func (to *listener) noteDroppedRival(m Mismatch, d packet.Datagram, now time.Dur
 	}
 	rival := &to.router.droppedRival
 	rival.goneAt.Store(int64(goneAt))
-	if rival.watch != nil && !rival.watched.Swap(true) {
+	if !rival.watched.Swap(true) {
 		rival.watch()
 	}
 }

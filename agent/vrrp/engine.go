@@ -19,7 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Config is the configuration of an engine.
+// Config is the configuration of an engine. A dependency is required unless its comment says what nil means.
 type Config struct {
 	Interfaces Interfaces
 	Addresses  Addresses
@@ -30,20 +30,15 @@ type Config struct {
 	Routes       Routes
 	Network      Network
 	Scripts      Scripts
-	// Rules may be nil if no instance has virtual rules.
-	Rules Rules
-	// SourceWhileDown is Interfaces.Source for an interface that may be down or without carrier. It may be nil if every
-	// instance tracks its interface.
-	SourceWhileDown func(iface string, family spec.Family) (index int, primary netip.Addr, err error)
-	// Services may be nil if there are no virtual servers.
-	Services Services
-	// LastResort reports whether a virtual server is up only because it fails open. It may be nil.
+	Rules        Rules
+	Services     Services
+	// LastResort reports whether a virtual server is up only because it fails open.
 	LastResort func(virtualServer string) bool
-	// FailsInRestart reports whether a check script fails while a hook may still be restarting its service. It may be nil.
+	// FailsInRestart reports whether a check script fails while a hook may still be restarting its service.
 	FailsInRestart func(script string) bool
-	// Fence returns why an instance must be in fault although its check scripts may pass, or "". It may be nil.
+	// Fence returns why an instance must be in fault although its check scripts may pass, or "".
 	Fence func(spec.VRRPInstance) string
-	// MayFence reports whether a Fence may end a split brain of an instance, so that the election waits for it. It may be nil.
+	// MayFence reports whether a Fence may end a split brain of an instance, so that the election waits for it.
 	MayFence func(spec.VRRPInstance) bool
 	// StartupHold is how long an instance waits for the health of the virtual servers on its addresses before it
 	// becomes active.
@@ -52,40 +47,40 @@ type Config struct {
 	// the wait.
 	LinkUpHold time.Duration
 	Log        *slog.Logger
-	// ARPBudget paces the repeated announcements. It may be nil.
+	// ARPBudget paces the repeated announcements. nil means that the host has no neighbors, and nothing is paced.
 	ARPBudget *neighbor.Budget
-	// Timestamps lets instances resume as active after the process was killed. It may be nil.
+	// Timestamps lets instances resume as active after the process was killed. nil means that the host has no file for them.
 	Timestamps *Timestamps
-	// WasFailedOver reports whether an earlier process has failed an instance over, so that it must not preempt. It may be nil.
+	// WasFailedOver reports whether an earlier process has failed an instance over, so that it must not preempt.
 	WasFailedOver func(spec.VRRPInstance) bool
-	// Changed is called after an instance has changed its state. It may be nil, and must not block.
+	// Changed is called after an instance has changed its state. It must not block.
 	Changed func()
-	// OnPreempting, if set, makes an instance wait for SetReadiness before it preempts a working router. It is called when
-	// one begins to wait, and must not block.
+	// OnPreempting is called when an instance begins to wait for SetReadiness, which it needs to preempt a working router. It
+	// must not block. nil means that nobody decides on readiness, and instances preempt without it.
 	OnPreempting func()
-	// OnElected, if set, is called when an instance becomes active, or stays active although another router was. It must not
+	// OnElected is called when an instance becomes active, or stays active although another router was. It must not
 	// block.
 	OnElected func()
-	// OnDoubt, if set, is called when an advert is overdue, and after a change that other routers would miss if adverts were
+	// OnDoubt is called when an advert is overdue, and after a change that other routers would miss if adverts were
 	// blocked. The caller may then read the partners for Relay. It must not block.
 	OnDoubt func()
-	// HasPartners reports whether other directors are known, which may be active while this one starts. It may be nil.
+	// HasPartners reports whether other directors are known, which may be active while this one starts.
 	HasPartners func() bool
-	// PartnerCount returns the number of other directors that the caller of Succeed reads. It may be nil.
+	// PartnerCount returns the number of other directors that the caller of Succeed reads.
 	PartnerCount func() int
-	// OnSuccession, if set, is called when the Claim or LastActive of an instance in Election changes. It must not block.
+	// OnSuccession is called when the Claim or LastActive of an instance in Election changes. It must not block.
 	OnSuccession func()
 	// Roles is called with true before an instance's addresses are added, and with false after they are removed, which
 	// happens once the new active router has announced them. It is also called for instances without addresses. Address
-	// changes block until it returns. It may be nil.
+	// changes block until it returns.
 	Roles func(active map[string]bool)
-	// OnAcquiring, if set, is called before the addresses of instances are added and announced, and OnReleasing before those
+	// OnAcquiring is called before the addresses of instances are added and announced, and OnReleasing before those
 	// of an instance are removed. Address changes block until they return. They must not call the engine.
 	OnAcquiring func([]Move)
 	OnReleasing func(Move)
-	// WakeupLatency, if set, measures the engine's own thread.
+	// WakeupLatency measures the engine's own thread. nil means that the network is in memory, so there is no such thread.
 	WakeupLatency *WakeupLatency
-	// Publish receives events about instances. It may be nil, and must not block.
+	// Publish receives events about instances. It must not block.
 	Publish func(...spec.Event)
 }
 
@@ -181,19 +176,6 @@ type instance struct {
 
 // NewEngine returns an engine without instances. It does nothing before Run.
 func NewEngine(c Config) *Engine {
-	if c.Changed == nil {
-		c.Changed = func() {}
-	}
-	if c.Publish == nil {
-		c.Publish = func(...spec.Event) {}
-	}
-	if c.Services == nil {
-		c.Services = noServices{}
-	}
-	if c.Rules == nil {
-		c.Rules = noRules{}
-	}
-
 	e := &Engine{
 		Config:              c,
 		scheduler:           c.Network.Scheduler(),

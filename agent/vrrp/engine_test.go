@@ -2,7 +2,6 @@ package vrrp_test
 
 import (
 	"context"
-	"log/slog"
 	"maps"
 	"net/netip"
 	"slices"
@@ -113,25 +112,14 @@ func start(t *testing.T, network vrrp.Network, address string, ledger link.Ledge
 		events:   &recorder{},
 		roles:    &roles{},
 	}
-	config := vrrp.Config{
-		Interfaces:   machine,
-		Addresses:    machine,
-		VirtualLinks: machine,
-		PacketFilter: machine,
-		Routes:       machine,
-		Network:      network,
-		Scripts:      d.scripts,
-		Services:     d.services,
-		LastResort: func(name string) bool {
-			open, _ := d.services.Script(name + " fails open")
-			return open
-		},
-		Log:     slog.New(slog.DiscardHandler),
-		Publish: d.events.publish,
-		Roles:   d.noteRoles,
-
-		WakeupLatency: &vrrp.WakeupLatency{},
+	config := vrrp.Standalone(machine, network)
+	config.Scripts, config.Services = d.scripts, d.services
+	config.LastResort = func(name string) bool {
+		open, _ := d.services.Script(name + " fails open")
+		return open
 	}
+	config.Publish, config.Roles = d.events.publish, d.noteRoles
+	config.WakeupLatency = &vrrp.WakeupLatency{}
 	for _, option := range options {
 		option(&config)
 	}
@@ -564,16 +552,7 @@ func TestEngine_82_RemovesStaleAddressesAtStart(t *testing.T) {
 		if _, err := machine.Ensure("eth0", left); err != nil {
 			t.Fatal(err)
 		}
-		engine := vrrp.NewEngine(vrrp.Config{
-			Interfaces:   machine,
-			Addresses:    machine,
-			VirtualLinks: machine,
-			PacketFilter: machine,
-			Routes:       machine,
-			Network:      network,
-			Scripts:      &scripts{},
-			Log:          slog.New(slog.DiscardHandler),
-		})
+		engine := vrrp.NewEngine(vrrp.Standalone(machine, network))
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		if err := engine.Set(web(instance(100))); err != nil {

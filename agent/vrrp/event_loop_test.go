@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,7 +35,7 @@ func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *event
 	}
 	l, err := newEventLoop(
 		kernelScheduler,
-		newAddressReconciler(newKernel(), newKernel(), newKernel()),
+		reconcilerOn(newKernel()),
 		newLogQueue(make(chan logEntry, 1000)),
 		&realtime.Histogram{},
 	)
@@ -60,7 +59,7 @@ func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *event
 			AdvertisementInterval: spec.Duration(interval),
 			VirtualAddresses:      []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24")},
 		}
-		r := newVirtualRouter(fmt.Sprint(i), v, log, func(*virtualRouter, error) {}, new(atomic.Int64))
+		r := newTestRouter(fmt.Sprint(i), v)
 		r.machine, r.transport, r.addresses = activeAt(interval, l.now+d), transportOf(v), addrs(v.VirtualAddresses)
 		r.port, p.routers[r.vrid] = p, r
 		p.listeners[r.vrid].Store(

@@ -57,9 +57,7 @@ func (r *virtualRouter) noteElection(now time.Duration, ev election.Event, becam
 	}
 
 	r.elected.Store(int64(now))
-	if r.onElected != nil {
-		r.onElected()
-	}
+	r.onElected()
 }
 
 // resign passes a Failover or Yield event to an instance and its sync group, and waits for the outcome of each member.

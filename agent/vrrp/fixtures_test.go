@@ -56,3 +56,14 @@ func datagramFrom(source netip.Addr, p packet.Packet) []byte {
 
 // kernelScheduler runs the tests of single parts on the real clock, eventfd and ppoll.
 var kernelScheduler realtime.Kernel
+
+// testConfig is for tests that do not reach the host.
+func testConfig() Config { return Standalone(nil, NewMemoryNetwork()) }
+
+// newTestRouter returns a router for a test that has its own event loop, so it calls no engine.
+func newTestRouter(name string, v spec.VRRPInstance) *virtualRouter {
+	r := NewEngine(testConfig()).newRouter(name, &instance{spec: v})
+	r.onAddressFailure = func(*virtualRouter, error) {}
+	r.droppedRival.watch = func() {}
+	return r
+}

@@ -411,7 +411,7 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 	r.authentication.hints = e.unauthenticated
 	r.droppedRival.watch = func() { e.watchDroppedRival(r) }
 
-	if e.WasFailedOver != nil && e.WasFailedOver(inst.spec) {
+	if e.WasFailedOver(inst.spec) {
 		r.machine.Step(e.loop.Now(), election.Failover{})
 		r.updateState()
 	}

@@ -29,11 +29,6 @@ func (e *Engine) inspectInterface(on interfaceFamily) interfaceFacts {
 // inspectUntrackedInterfaces is inspectInterface for the instances that ignore the state of their link. It comes first,
 // because it may replace a port that the other instances would still refer to.
 func (e *Engine) inspectUntrackedInterfaces(names []string) map[interfaceFamily]interfaceFacts {
-	source := e.SourceWhileDown
-	if source == nil {
-		source = e.Interfaces.Source
-	}
-
 	all := map[interfaceFamily]interfaceFacts{}
 	for _, name := range names {
 		inst := e.instances[name]
@@ -43,7 +38,7 @@ func (e *Engine) inspectUntrackedInterfaces(names []string) map[interfaceFamily]
 
 		on := inst.interfaceFamily()
 		if _, done := all[on]; !done {
-			index, primary, err := source(on.iface, on.family)
+			index, primary, err := e.Interfaces.SourceWhileDown(on.iface, on.family)
 			all[on] = e.factsOf(on, index, primary, err)
 		}
 	}

@@ -78,7 +78,7 @@ func (e *Engine) awaitsForwarding(inst *instance) bool {
 		return false
 	}
 
-	hasRivals := !v.Preempt || e.knowsPartners()
+	hasRivals := !v.Preempt || e.HasPartners()
 	index, err := e.Interfaces.Carrier(v.Interface)
 	shouldListen := hasRivals && e.LinkUpHold > 0 && err == nil
 	if !shouldListen || e.Interfaces.HardwareAddress(v.Interface) == "" {
@@ -92,8 +92,6 @@ func (e *Engine) awaitsForwarding(inst *instance) bool {
 	inst.restored = !e.listened(e.listening[v.Interface], v.Interface, index)
 	return inst.restored
 }
-
-func (e *Engine) knowsPartners() bool { return e.HasPartners != nil && e.HasPartners() }
 
 // listened reports whether a frame from another station has arrived, or LinkUpHold has passed since the first call.
 func (e *Engine) listened(l *linkUp, iface string, index int) bool {

@@ -12,7 +12,8 @@ import (
 func TestLogQueue_ReportsEventsLostToAFullQueue(t *testing.T) {
 	t.Parallel()
 	var got []spec.Event
-	e := NewEngine(Config{Network: NewMemoryNetwork(), Publish: func(events ...spec.Event) { got = append(got, events...) }})
+	e := NewEngine(testConfig())
+	e.Publish = func(events ...spec.Event) { got = append(got, events...) }
 	queue, log := make(chan logEntry, 1), slog.New(slog.DiscardHandler)
 	ns := newLogQueue(queue)
 	ns.log(logEntry{log: log, events: []spec.Event{{Name: "told"}}})

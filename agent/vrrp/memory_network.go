@@ -17,7 +17,7 @@ type MemoryNetwork struct {
 	memory *socket.Memory
 	timers *realtime.Timers
 	host   string
-	// forwards may be nil.
+	// forwards is set by SetForwarding. Without it, the port always forwards.
 	forwards func() bool
 }
 

@@ -59,14 +59,14 @@ func (a *addressReconciler) notifyAcquiring(active map[client]*desired) {
 		}
 	}
 
-	if len(moves) > 0 && a.onAcquiring != nil {
+	if len(moves) > 0 {
 		a.onAcquiring(moves)
 	}
 }
 
 // notifyReleasing reports once that an inactive client is about to lose its addresses.
 func (a *addressReconciler) notifyReleasing(state *applied, w *desired) {
-	if state.acquired && a.onReleasing != nil {
+	if state.acquired {
 		a.onReleasing(w.move)
 	}
 	state.acquired = false

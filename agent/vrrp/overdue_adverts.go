@@ -34,7 +34,7 @@ func (r *receiver) reportOverdue(now time.Duration) (next time.Duration) {
 			case now < time.Duration(at):
 				next = shorter(next, time.Duration(at)-now)
 			case overdueAt.CompareAndSwap(at, 0):
-				to.router.doubt()
+				to.router.onDoubt()
 			}
 		}
 	}

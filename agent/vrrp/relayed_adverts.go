@@ -253,14 +253,7 @@ func (r *virtualRouter) noteStanding(l *eventLoop) {
 	}
 
 	c.standing = is
-	r.doubt()
-}
-
-// doubt may be called from any goroutine.
-func (r *virtualRouter) doubt() {
-	if r.onDoubt != nil {
-		r.onDoubt()
-	}
+	r.onDoubt()
 }
 
 // blockedAdvertsWarning describes blocked adverts from the side of a router in the given state.

@@ -71,9 +71,7 @@ func (r *virtualRouter) reportRestored(field string, items []string) {
 	for _, item := range items {
 		events = append(events, spec.KindVRRPInstance.Named(r.name()).RestoredEvent(field, item))
 	}
-	if r.publish != nil {
-		r.publish(events...)
-	}
+	r.publish(events...)
 	r.log().Warn("restored missing virtual routes or rules", "field", field, "want", spec.FirstFew(items))
 }
 

@@ -18,11 +18,7 @@ const logQueueSize = 1024
 func (e *Engine) Run(ctx context.Context) error {
 	// Construct the components.
 	entries := make(chan logEntry, logQueueSize)
-	reconciler := newAddressReconciler(e.Addresses, e.VirtualLinks, e.Routes)
-	reconciler.roles = e.Roles
-	reconciler.onAcquiring, reconciler.onReleasing = e.OnAcquiring, e.OnReleasing
-	reconciler.rules = e.Rules
-	reconciler.budget = e.ARPBudget
+	reconciler := newAddressReconciler(e.Config)
 
 	loop, err := newEventLoop(e.scheduler, reconciler, newLogQueue(entries), &e.lateness)
 	if err != nil {

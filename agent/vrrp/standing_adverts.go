@@ -17,7 +17,7 @@ type standingAdverts struct {
 	rawsys.Repeater
 	routers []*virtualRouter // the sender of each datagram
 	out     []byte
-	// latency may be nil.
+	// latency is Config.WakeupLatency.
 	latency *realtime.WakeupLatency
 }
 

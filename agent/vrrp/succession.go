@@ -66,15 +66,8 @@ type successionFacts struct {
 
 func (r *virtualRouter) noteSuccession() {
 	facts := successionFacts{r.claim(), r.machine.LastActive()}
-	if facts != r.succession && r.onSuccession != nil {
+	if facts != r.succession {
 		r.succession = facts
 		r.onSuccession()
 	}
-}
-
-func (e *Engine) partnerCount() int {
-	if e.PartnerCount == nil {
-		return 0
-	}
-	return e.PartnerCount()
 }

@@ -85,8 +85,8 @@ func (s polledState) equal(other polledState) bool {
 func (e *Engine) readPolledState(inst *instance) polledState {
 	return polledState{
 		restarting:  e.awaitsRestart(inst.spec),
-		mayBeFenced: e.MayFence != nil && e.MayFence(inst.spec),
-		partners:    e.partnerCount(),
+		mayBeFenced: e.MayFence(inst.spec),
+		partners:    e.PartnerCount(),
 		results:     e.trackResults(inst),
 	}
 }

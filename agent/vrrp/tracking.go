@@ -25,7 +25,7 @@ func (e *Engine) trackResults(inst *instance) []TrackResult {
 	}
 
 	// A fence acts like a failing tracker without a weight.
-	if e.Fence != nil && len(inst.spec.TrackScripts) > 0 {
+	if len(inst.spec.TrackScripts) > 0 {
 		if reason := e.Fence(inst.spec); reason != "" {
 			all = append(all, TrackResult{Known: true, Reason: reason})
 		}
@@ -59,7 +59,7 @@ func (e *Engine) interfaceResult(inst *instance, name string) TrackResult {
 func (e *Engine) serviceResult(inst *instance, name string) TrackResult {
 	track := inst.spec.TrackVirtualServers[name]
 	up, known := e.service(inst, name)
-	if failsOpen := up && e.LastResort != nil && e.LastResort(name); failsOpen {
+	if failsOpen := up && e.LastResort(name); failsOpen {
 		return lastResortResult(track, name)
 	}
 
@@ -72,7 +72,7 @@ func (e *Engine) serviceResult(inst *instance, name string) TrackResult {
 
 // awaitsRestart reports whether a tracked script fails while a hook may still be restarting its service.
 func (e *Engine) awaitsRestart(v spec.VRRPInstance) bool {
-	return e.FailsInRestart != nil && slices.ContainsFunc(sorted(v.TrackScripts), e.FailsInRestart)
+	return slices.ContainsFunc(sorted(v.TrackScripts), e.FailsInRestart)
 }
 
 // hasLocalWeight reports whether a script or an interface adjusts the priority. Virtual servers do not count: they fail on

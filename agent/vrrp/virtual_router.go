@@ -32,9 +32,9 @@ type virtualRouter struct {
 	vrid   uint8
 	// onAddressFailure is called when the addresses could not be added to the interface.
 	onAddressFailure func(*virtualRouter, error)
-	// These callbacks are those of Config.
+	// These callbacks are those of Config. onDoubt is also called on other goroutines.
 	onPreempting, onElected, onSuccession, onDoubt func()
-	// publish is called on other goroutines. It may be nil.
+	// publish is called on other goroutines.
 	publish func(...spec.Event)
 	// kernelFailures is written by the reconciler, and read by the status.
 	kernelFailures kernelFailures
@@ -276,7 +276,7 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	if r.changesAdverts(in) {
 		r.mismatches.clearWarnings()
 		r.noteNewAdverts(now, in.params.Interval)
-		r.doubt()
+		r.onDoubt()
 	}
 	readvertises := r.machine.Parameters().Interval != in.params.Interval || !slices.Equal(r.addresses, addrs(in.addresses))
 

@@ -115,17 +115,13 @@ func (r *virtualRouter) failed(err error) {
 
 func (r *virtualRouter) restored(addresses []netip.Prefix) {
 	r.restoredAddresses.Add(uint64(len(addresses)))
-	if r.publish != nil {
-		r.publish(addressesRestored(r.name(), addresses)...)
-	}
+	r.publish(addressesRestored(r.name(), addresses)...)
 	r.log().Warn("restored missing virtual addresses", "addresses", addresses)
 }
 
 func (r *virtualRouter) evicted(addresses []netip.Prefix) {
 	r.evictedAddresses.Add(uint64(len(addresses)))
-	if r.publish != nil {
-		r.publish(addressesEvicted(r.name(), addresses)...)
-	}
+	r.publish(addressesEvicted(r.name(), addresses)...)
 	r.log().Warn("removed virtual addresses from this director, which is not active", "addresses", addresses)
 }
 

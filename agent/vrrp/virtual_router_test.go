@@ -30,7 +30,8 @@ func TestAddressesFailed_KeepsARouterInFaultOnlyIfItsInterfaceIsUp(t *testing.T)
 		nil:                                  "no room for an address",
 		errors.New("interface eth0 is down"): "",
 	} {
-		e := NewEngine(Config{Network: NewMemoryNetwork(), Log: slog.New(slog.DiscardHandler), Interfaces: interfaceIn{trouble: trouble}})
+		e := NewEngine(testConfig())
+		e.Interfaces = interfaceIn{trouble: trouble}
 		inst := &instance{spec: v, router: newVirtualRouter("web", v, e.Log, e.addressesFailed, new(atomic.Int64))}
 		inst.router.failed(errors.New("no room for an address"))
 		if got := e.faultOf(inst, interfaceFacts{}, nil); got != want {

@@ -62,13 +62,7 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 
 // currentNeeds returns what the virtual servers require of the settings now.
 func (r *Reconciler) currentNeeds() needs {
-	needed := needs{followers: NoFollowers}
-	if r.Followers != nil {
-		needed.followers = r.Followers()
-	}
-	needed.anycast = r.Anycast != nil && r.Anycast()
-	needed.sourceNAT = r.SourceNAT != nil && r.SourceNAT()
-	return needed
+	return needs{followers: r.Followers(), anycast: r.Anycast(), sourceNAT: r.SourceNAT()}
 }
 
 // converge reads, decides, writes and reads back.

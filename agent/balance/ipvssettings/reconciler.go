@@ -30,29 +30,42 @@ type Roles interface {
 	Role(instance string) Role
 }
 
-// Config configures a Reconciler.
+// Config configures a Reconciler. All dependencies are required.
 type Config struct {
 	IPVS    IPVS
 	Machine Machine
 	Roles   Roles
-	// Followers returns the state of the virtual servers that follow VRRP instances. It may be nil if there are none.
+	// Followers returns the state of the virtual servers that follow VRRP instances.
 	Followers func() Followers
-	// Anycast reports whether connections come from other directors that serve the same address. It may be nil.
+	// Anycast reports whether connections come from other directors that serve the same address.
 	Anycast func() bool
-	// SourceNAT reports whether a virtual server has source NAT. It may be nil.
+	// SourceNAT reports whether a virtual server has source NAT.
 	SourceNAT func() bool
-	// SharesIPVS reports whether another program has IPVS services. It is required with SourceNAT.
+	// SharesIPVS reports whether another program has IPVS services.
 	SharesIPVS func(context.Context) bool
 	Ledger     Ledger
 	Log        *slog.Logger
 	// Identity names the boot and the network namespace. Records with another identity are ignored.
 	Identity string
-	// Publish receives drift events. It may be nil, and must not block.
+	// Publish receives drift events. It must not block.
 	Publish func(...spec.Event)
 	// DriftPolicy is drift.Repair if empty.
 	DriftPolicy drift.Policy
 	// ResyncInterval is drift.DefaultResyncInterval if 0.
 	ResyncInterval time.Duration
+}
+
+// Standalone returns a complete Config for a Reconciler on a host without virtual servers or anycast addresses.
+func Standalone(kernel IPVS, machine Machine, roles Roles, ledger Ledger, log *slog.Logger) Config {
+	return Config{
+		IPVS: kernel, Machine: machine, Roles: roles, Ledger: ledger, Log: log,
+
+		Followers:  func() Followers { return NoFollowers },
+		Anycast:    func() bool { return false },
+		SourceNAT:  func() bool { return false },
+		SharesIPVS: func(context.Context) bool { return false },
+		Publish:    func(...spec.Event) {},
+	}
 }
 
 // Reconciler keeps the settings in their desired state. It is safe for concurrent use, whether or not Run is running.
@@ -100,9 +113,6 @@ type Reconciler struct {
 func New(c Config) *Reconciler {
 	c.DriftPolicy = cmp.Or(c.DriftPolicy, drift.Repair)
 	c.ResyncInterval = cmp.Or(c.ResyncInterval, drift.DefaultResyncInterval)
-	if c.Publish == nil {
-		c.Publish = func(...spec.Event) {}
-	}
 
 	r := &Reconciler{Config: c, wake: make(chan struct{}, 1), previous: numbers{}}
 	r.watch = drift.Watch{

@@ -44,14 +44,14 @@ func newBench(t *testing.T, policy drift.Policy) *bench {
 
 // restart simulates a new process on the same host.
 func (b *bench) restart(boot string) {
-	b.Reconciler = New(Config{
-		IPVS: b.kernel, Machine: b.machine, Roles: b.roles, Ledger: b.ledger, Log: slog.New(slog.DiscardHandler),
-		Identity: boot, DriftPolicy: b.policy, Publish: func(events ...spec.Event) {
-			for _, e := range events {
-				b.events = append(b.events, fmt.Sprintf("%s %s %s: %s=%s, want %s", e.Type, e.Kind, e.Name, e.Drift.Field, e.Drift.Actual, e.Drift.Want))
-			}
-		},
-	})
+	c := Standalone(b.kernel, b.machine, b.roles, b.ledger, slog.New(slog.DiscardHandler))
+	c.Identity, c.DriftPolicy = boot, b.policy
+	c.Publish = func(events ...spec.Event) {
+		for _, e := range events {
+			b.events = append(b.events, fmt.Sprintf("%s %s %s: %s=%s, want %s", e.Type, e.Kind, e.Name, e.Drift.Field, e.Drift.Actual, e.Drift.Want))
+		}
+	}
+	b.Reconciler = New(c)
 }
 
 // put is a request for the settings.

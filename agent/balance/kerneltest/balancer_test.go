@@ -68,10 +68,9 @@ func startDirector(t *testing.T, host *lab.Host, policy drift.Policy) *director 
 // start starts an agent's balancer; kill stops it without changing the kernel.
 func (d *director) start() {
 	kernel := ipvs.NewKernel(ipvs.KernelConfig{Namespace: "/run/netns/" + d.host.Namespace()})
-	d.Balancer = balance.New(balance.Config{
-		Kernel: kernel, Checks: d.checks, Ledger: d.ledger, Log: slog.New(slog.DiscardHandler),
-		DriftPolicy: d.policy, ResyncInterval: resync,
-	})
+	c := balance.Standalone(kernel, d.checks, d.ledger, slog.New(slog.DiscardHandler))
+	c.DriftPolicy, c.ResyncInterval = d.policy, resync
+	d.Balancer = balance.New(c)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {

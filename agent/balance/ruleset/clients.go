@@ -54,7 +54,7 @@ func (r *Reconciler) writeFilters() (failed bool) {
 	}
 
 	before := *r.unfiltered.Swap(&unfiltered)
-	if !maps.Equal(before, unfiltered) && r.UnfilteredChanged != nil {
+	if !maps.Equal(before, unfiltered) {
 		r.UnfilteredChanged(slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(unfiltered))...)
 	}
 	return failed

@@ -146,8 +146,7 @@ func (all *filters) expire(balanced func(spec.VirtualServer) bool) {
 			continue
 		}
 
-		inIPVS := balanced != nil && balanced(all.byID[id].service)
-		if !inIPVS {
+		if !balanced(all.byID[id].service) {
 			delete(all.retired, id)
 			delete(all.byID, id)
 		}

@@ -25,11 +25,12 @@ import (
 // repairPause limits how often the tables are compared while another program keeps changing them.
 const repairPause = 100 * time.Millisecond
 
-// Config is what a Reconciler needs. Only Log is required.
+// Config is what a Reconciler needs. All dependencies are required, except SimulateFilters.
 type Config struct {
 	// Simulated keeps the Reconciler away from the kernel.
 	Simulated bool
-	// SimulateFilters receives the restricted services, and the witnesses whose probes are exempt, in place of a kernel.
+	// SimulateFilters receives the restricted services, and the witnesses whose probes are exempt, in place of a kernel. It is
+	// nil outside a simulation.
 	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)
 	// Balanced reports whether the kernel's IPVS table may have a service.
 	Balanced func(spec.VirtualServer) bool
@@ -46,6 +47,19 @@ type Config struct {
 	DriftPolicy    drift.Policy
 	ResyncInterval time.Duration
 	Log            *slog.Logger
+}
+
+// Standalone returns a complete Config for a Reconciler without the rest of a director, such as one that only releases the
+// tables of a stopped agent.
+func Standalone(log *slog.Logger) Config {
+	return Config{
+		Balanced:          func(spec.VirtualServer) bool { return false },
+		UnfilteredChanged: func(...string) {},
+		Tracking:          func() bool { return false },
+		ImplicitConntrack: func() bool { return false },
+		Publish:           func(...spec.Event) {},
+		Log:               log,
+	}
 }
 
 // Reconciler keeps the tables as the virtual servers need them. It is safe for concurrent use.
@@ -84,13 +98,6 @@ type report struct {
 
 // New returns a Reconciler that does nothing before Set.
 func New(c Config) *Reconciler {
-	if c.Publish == nil {
-		c.Publish = func(...spec.Event) {}
-	}
-	if c.ImplicitConntrack == nil {
-		c.ImplicitConntrack = func() bool { return false }
-	}
-
 	r := &Reconciler{
 		Config:  c,
 		wake:    make(chan struct{}, 1),
@@ -145,7 +152,7 @@ func (r *Reconciler) Set(d spec.Desired, changed ...string) error {
 
 	if !r.known {
 		r.known = true
-		r.tracking = r.Tracking != nil && r.Tracking()
+		r.tracking = r.Tracking()
 		changed = nil
 	}
 
@@ -191,7 +198,7 @@ func (r *Reconciler) resync() (failed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	r.tracking = r.Tracking != nil && r.Tracking()
+	r.tracking = r.Tracking()
 	filtersFailed := r.repairFilters()
 	tablesFailed := r.pass(func(t *table, l layout) {
 		t.resync(l, func() (repair bool) {

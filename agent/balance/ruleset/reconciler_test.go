@@ -10,7 +10,7 @@ import (
 
 func TestProblem_QuotesAWriteErrorVerbatim(t *testing.T) {
 	t.Parallel()
-	r := New(Config{Log: slog.New(slog.DiscardHandler)})
+	r := New(Standalone(slog.New(slog.DiscardHandler)))
 	r.known = true
 	needed := element{list: list{role: marks}}
 	r.desired.services["web"] = service{family: spec.IPv4, feature: "source_nat", elements: []element{needed}}

@@ -78,7 +78,10 @@ func direct(ctx context.Context, in io.Reader, out io.Writer) error {
 	var announcer *bgp.Announcer
 	announcer = bgp.NewAnnouncer(bgp.Config{
 		Speaker: bgp.NewServer(log, func() { announcer.Trigger() }), Routes: kernel, Services: web, Scripts: web, Log: log,
-		Prepared: func() (string, time.Duration) { return "", 0 },
+		LastResort: func(string) bool { return false },
+		Recovered:  func(string) bool { return true },
+		OnJoining:  func() bool { return false },
+		Prepared:   func() (string, time.Duration) { return "", 0 },
 		Publish: func(events ...spec.Event) {
 			for _, e := range events {
 				log.Info("event", "kind", e.Kind, "name", e.Name, "from", e.State.From, "to", e.State.To, "reason", e.Reason)

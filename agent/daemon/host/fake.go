@@ -41,6 +41,9 @@ func Memory(c config.Config, s *store.Store) (*Host, error) {
 		Notifier: hook.Discard{},
 		Sources:  discovery.HostSources(files.Read),
 
+		Modules:      func() (ipvs.Modules, error) { return nil, nil },
+		PrepareReset: func([]ipvs.Op) func() { return func() {} },
+
 		CheckCommand:     NewSandbox(c).CheckPolicy,
 		CheckProcess:     func() spec.FieldErrors { return nil },
 		CheckFile:        func(string) spec.FieldErrors { return nil },

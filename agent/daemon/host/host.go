@@ -69,6 +69,10 @@ type Host struct {
 	GrantErrors func() []error
 	Close       func() error
 
+	// Modules and PrepareReset are those of balance.Config.
+	Modules      func() (ipvs.Modules, error)
+	PrepareReset func([]ipvs.Op) (reset func())
+
 	// The following are passed to components, which treat nil as absent.
 	Neighbors     neighbor.Network
 	ARPBudget     *neighbor.Budget
@@ -82,9 +86,7 @@ type Host struct {
 	Files        *check.Files
 	Units        *check.Units
 	Facts        func() (spec.Facts, error)
-	Modules      func() (ipvs.Modules, error)
 	Connections  func() iter.Seq[conntable.Entry]
-	PrepareReset func([]ipvs.Op) (reset func())
 	CloseSockets func(local []netip.AddrPort) (closed int, _ error)
 	// Clients is sockdiag.Clients, or nil.
 	Clients func(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
@@ -152,8 +154,6 @@ type Links interface {
 	bgp.Routes
 	// SuspendRenewal leaves the renewal of address lifetimes to the next agent.
 	SuspendRenewal() (resume func())
-	// SourceWhileDown is Source for an interface that may be down or without carrier.
-	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
 	// Check reports why this host cannot have the instance. Interfaces and addresses that stored instances use may be
 	// missing for the moment.
 	Check(v spec.VRRPInstance, stored map[string]spec.VRRPInstance) spec.FieldErrors

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/netip"
 	"strings"
@@ -151,10 +150,9 @@ func newDirector(t *testing.T, network vrrp.Network, host byte, priority int) *d
 	links.SetOwnAddress("eth0", netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", host)))
 	links.SetHardwareAddress("eth0", d.mac.String())
 
-	d.engine = vrrp.NewEngine(vrrp.Config{
-		Interfaces: links, Addresses: links, VirtualLinks: links, PacketFilter: links, Routes: links, Network: network,
-		Log: slog.New(slog.DiscardHandler), OnDoubt: func() { d.relay.Doubt() },
-	})
+	config := vrrp.Standalone(links, network)
+	config.OnDoubt = func() { d.relay.Doubt() }
+	d.engine = vrrp.NewEngine(config)
 	d.relay = New(Config{Engine: d.engine, Partners: d, Neighbors: d, Handshakes: d})
 	return d
 }

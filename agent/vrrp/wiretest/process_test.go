@@ -70,25 +70,15 @@ func direct(ctx context.Context, dir string) (err error) {
 		return err
 	}
 	known := &verdicts{}
-	engine := vrrp.NewEngine(vrrp.Config{
-		Interfaces:      kernel,
-		Addresses:       kernel,
-		VirtualLinks:    kernel,
-		PacketFilter:    kernel,
-		Routes:          kernel,
-		Rules:           kernel,
-		SourceWhileDown: kernel.SourceWhileDown,
-		Network:         vrrp.RawNetwork{},
-		Scripts:         known,
-		LinkUpHold:      30 * time.Second,
-		Timestamps:      traces,
-		Log:             slog.New(slog.NewTextHandler(os.Stderr, nil)),
-		Publish: func(events ...spec.Event) {
-			for _, e := range events {
-				_, _ = fmt.Fprintln(os.Stderr, e.Type, e.Name, e.State, e.Reason)
-			}
-		},
-	})
+	config := vrrp.Standalone(kernel, vrrp.RawNetwork{})
+	config.Scripts, config.LinkUpHold, config.Timestamps = known, 30*time.Second, traces
+	config.Log = slog.New(slog.NewTextHandler(os.Stderr, nil))
+	config.Publish = func(events ...spec.Event) {
+		for _, e := range events {
+			_, _ = fmt.Fprintln(os.Stderr, e.Type, e.Name, e.State, e.Reason)
+		}
+	}
+	engine := vrrp.NewEngine(config)
 	go serveRequests(engine, known)
 	return engine.Run(ctx)
 }

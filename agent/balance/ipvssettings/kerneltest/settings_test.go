@@ -38,10 +38,10 @@ func newDirector(t *testing.T, n *lab.Network, name, address string) *director {
 	t.Helper()
 	d := &director{t: t, host: n.Host(t, name, address)}
 	kernel := ipvs.NewKernel(ipvs.KernelConfig{Namespace: "/run/netns/" + d.host.Namespace()})
-	d.Reconciler = ipvssettings.New(ipvssettings.Config{
-		IPVS: kernel, Machine: machine{d.host}, Roles: alwaysInactive{}, Ledger: store.LedgerOf[ipvssettings.Original](store.InMemory(), "settings"),
-		Log: slog.New(slog.DiscardHandler), ResyncInterval: 200 * time.Millisecond,
-	})
+	ledger := store.LedgerOf[ipvssettings.Original](store.InMemory(), "settings")
+	c := ipvssettings.Standalone(kernel, machine{d.host}, alwaysInactive{}, ledger, slog.New(slog.DiscardHandler))
+	c.ResyncInterval = 200 * time.Millisecond
+	d.Reconciler = ipvssettings.New(c)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {

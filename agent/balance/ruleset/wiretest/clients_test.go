@@ -186,7 +186,7 @@ func everyFilter(address netip.Addr, clients *spec.Clients) services {
 func TestOnlyAllowedClientsReachIPVS(t *testing.T) {
 	t.Parallel()
 	w := newWire(t)
-	r := w.open(ruleset.Config{})
+	r := w.open()
 	for address, network := range map[netip.Addr]string{vip: "198.51.100.128/25", vip6: "2001:db8:1:8::/61"} {
 		clients := allow(network)
 		inside, outside := clients.Allow[0].Addr().Next(), clients.Allow[0].Addr().Prev()
@@ -215,7 +215,7 @@ func TestOnlyAllowedClientsReachIPVS(t *testing.T) {
 func TestOnlyProbesOfDirectorsAreExempt(t *testing.T) {
 	t.Parallel()
 	w, web, server := newWire(t), restricted(80, "10.0.0.0/8"), netip.MustParseAddrPort("192.0.2.12:80")
-	r := w.open(ruleset.Config{})
+	r := w.open()
 	for _, web.Follow = range []string{"", "web"} {
 		mustDo(t, r.Set(spec.Desired{VirtualServers: services{"web": web}, RealServers: spec.Servers[spec.RealServer]{"web": {server: {}}}}))
 		w.want(web.Follow != "", packet{from: server.Addr(), port: 80, probe: true})
@@ -230,7 +230,7 @@ func TestOnlyProbesOfDirectorsAreExempt(t *testing.T) {
 func TestRateLimitsNewConnectionsOfEachClient(t *testing.T) {
 	t.Parallel()
 	w := newWire(t)
-	r := w.open(ruleset.Config{})
+	r := w.open()
 	for address, everyone := range map[netip.Addr]string{vip: "0.0.0.0/0", vip6: "::/0"} {
 		for _, v := range []spec.VirtualServer{{Protocol: spec.TCP}, {Protocol: spec.SCTP}, {Protocol: spec.UDP}, {Protocol: spec.UDP, OnePacket: true}} {
 			for round, burst := range []int{5, 20} {
@@ -261,7 +261,7 @@ func TestAFullRateTableRejectsNoNewClient(t *testing.T) {
 	t.Parallel()
 	w, web := newWire(t), restricted(80, "198.18.0.0/15")
 	web.Clients.Rate = &spec.ClientRate{PerSecond: 1, Burst: 600}
-	set(t, w.open(ruleset.Config{}), services{"web": web})
+	set(t, w.open(), services{"web": web})
 	first := packet{from: netip.MustParseAddr("198.18.0.1"), port: 80, local: true}
 	last := first
 	for range ruleset.RateTableSize * 5 / 4 { // an insertion can fail while the table grows
@@ -276,7 +276,7 @@ func TestAFullRateTableRejectsNoNewClient(t *testing.T) {
 func TestUpdatesNeitherOpenNorCloseTheFilter(t *testing.T) {
 	t.Parallel()
 	w := newWire(t)
-	r := w.open(ruleset.Config{})
+	r := w.open()
 	set(t, r, services{"web": restricted(80, "198.51.100.0/24")})
 	w.wantDropped(packet{from: stranger, port: 80})
 	ctx, stop := context.WithCancel(t.Context())
@@ -308,10 +308,12 @@ func TestAFormerEndpointIsFilteredUntilIPVSLacksIt(t *testing.T) {
 	t.Parallel()
 	w := newWire(t)
 	var asked, gone atomic.Bool
-	r := w.open(ruleset.Config{Balanced: func(spec.VirtualServer) bool {
-		asked.Store(true)
-		return !gone.Load()
-	}})
+	r := w.open(func(c *ruleset.Config) {
+		c.Balanced = func(spec.VirtualServer) bool {
+			asked.Store(true)
+			return !gone.Load()
+		}
+	})
 	lab.Background(t, r.Run)
 	set(t, r, services{"web": restricted(80, "198.51.100.0/24")})
 	set(t, r, services{"web": restricted(81, "10.0.0.0/8")}, "web")
@@ -325,7 +327,7 @@ func TestAFormerEndpointIsFilteredUntilIPVSLacksIt(t *testing.T) {
 func TestFilterEditsLeaveNothingToRepair(t *testing.T) {
 	t.Parallel()
 	h, dice, state := newHost(t), rand.New(rand.NewPCG(1, 2)), everyFilter(vip6, nil)
-	r, names := h.open(ruleset.Config{}), slices.Sorted(maps.Keys(state))
+	r, names := h.open(), slices.Sorted(maps.Keys(state))
 	for range 100 {
 		var clients *spec.Clients
 		if n := dice.IntN(6); n > 0 {
@@ -339,14 +341,14 @@ func TestFilterEditsLeaveNothingToRepair(t *testing.T) {
 		state[name] = everyFilter(vip6, clients)[name]
 		set(t, r, state, name)
 	}
-	edited, restarted := h.words(), h.open(ruleset.Config{})
+	edited, restarted := h.words(), h.open()
 	if set(t, restarted, state); restarted.Metrics().Writes > 0 {
 		t.Error("a restart rewrites the table")
 	}
-	if err := h.open(ruleset.Config{}).Release(); err != nil || h.nft("list ruleset") != "" {
+	if err := h.open().Release(); err != nil || h.nft("list ruleset") != "" {
 		t.Errorf("Release returned %v, and left:\n%s", err, h.nft("list ruleset"))
 	}
-	set(t, h.open(ruleset.Config{}), state)
+	set(t, h.open(), state)
 	if diff := cmp.Diff(h.words(), edited); diff != "" {
 		t.Errorf("(-fresh +edited):\n%s", diff)
 	}
@@ -357,7 +359,7 @@ func TestSavedFiltersLoad(t *testing.T) {
 	for address, clients := range map[netip.Addr]*spec.Clients{vip: allow("10.0.0.0/8", "10.0.0.0/13", "10.0.0.1/32"), vip6: allow("2001:db8::/33", "::/0")} {
 		h := newHost(t)
 		clients.Rate = &spec.ClientRate{PerSecond: 50}
-		set(t, h.open(ruleset.Config{}), everyFilter(address, clients))
+		set(t, h.open(), everyFilter(address, clients))
 		want := h.words()
 		h.nft("flush ruleset\n" + h.nft("list ruleset"))
 		if diff := cmp.Diff(want, h.words()); diff != "" {
@@ -369,7 +371,7 @@ func TestSavedFiltersLoad(t *testing.T) {
 func TestFilterDriftIsRepairedUnderAnyPolicy(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	r := h.open(ruleset.Config{DriftPolicy: drift.Report})
+	r := h.open(func(c *ruleset.Config) { c.DriftPolicy = drift.Report })
 	set(t, r, services{"web": restricted(80, "10.0.0.0/8")})
 	lab.Background(t, r.Run)
 	want := h.words()
@@ -401,7 +403,7 @@ func TestAServiceWithoutItsFilterIsReported(t *testing.T) {
 	lab.Eventually(t, "the table is taken", func() bool { return h.nft("list tables") != "" })
 
 	var changes atomic.Int32
-	r, web := h.open(ruleset.Config{UnfilteredChanged: func(...string) { changes.Add(1) }}), restricted(80, "10.0.0.0/8")
+	r, web := h.open(func(c *ruleset.Config) { c.UnfilteredChanged = func(...string) { changes.Add(1) } }), restricted(80, "10.0.0.0/8")
 	if errs := r.Check(web); len(errs) != 1 || errs[0].Pointer != "/clients" {
 		t.Errorf("Check returned %v", errs)
 	}
@@ -431,7 +433,7 @@ func BenchmarkChangeOneNetwork(b *testing.B) {
 				networks[size/2] = fmt.Sprintf("172.16.%d.0/24", i)
 				states[i] = services{"web": restricted(80, networks...)}
 			}
-			r := newHost(b).open(ruleset.Config{})
+			r := newHost(b).open()
 			set(b, r, states[1])
 			for i := 0; b.Loop(); i++ {
 				set(b, r, states[i%2], "web")

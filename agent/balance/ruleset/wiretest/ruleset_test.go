@@ -82,13 +82,17 @@ func (h host) words() []string {
 	return slices.Sorted(slices.Values(strings.Fields(strings.ReplaceAll(h.nft("list ruleset"), ",", " "))))
 }
 
-func (h host) open(c ruleset.Config) *ruleset.Reconciler {
+func (h host) open(options ...func(*ruleset.Config)) *ruleset.Reconciler {
 	h.t.Helper()
 	namespace, err := netns.GetFromName(h.Namespace())
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	c.Namespace, c.Log, c.ResyncInterval = int(namespace), slog.New(slog.DiscardHandler), time.Hour
+	c := ruleset.Standalone(slog.New(slog.DiscardHandler))
+	c.Namespace, c.ResyncInterval = int(namespace), time.Hour
+	for _, option := range options {
+		option(&c)
+	}
 	r := ruleset.New(c)
 	h.t.Cleanup(func() {
 		r.Close()
@@ -109,7 +113,7 @@ func tracking() bool { return true }
 func TestEditsLeaveWhatAFreshStartWrites(t *testing.T) {
 	t.Parallel()
 	h, all := newHost(t), everyKind()
-	r, dice := h.open(ruleset.Config{Tracking: tracking}), rand.New(rand.NewPCG(1, 2))
+	r, dice := h.open(func(c *ruleset.Config) { c.Tracking = tracking }), rand.New(rand.NewPCG(1, 2))
 	services, names := map[string]spec.VirtualServer{}, slices.Sorted(maps.Keys(all))
 	for step := range 100 {
 		name := names[dice.IntN(len(names))]
@@ -119,7 +123,7 @@ func TestEditsLeaveWhatAFreshStartWrites(t *testing.T) {
 			services[name] = all[name]
 		}
 		set(t, r, services, name)
-		restarted := h.open(ruleset.Config{Tracking: tracking})
+		restarted := h.open(func(c *ruleset.Config) { c.Tracking = tracking })
 		if set(t, restarted, services); restarted.Metrics().Writes > 0 {
 			t.Fatalf("step %d, %s: a restart rewrites the tables of %v", step, name, slices.Sorted(maps.Keys(services)))
 		}
@@ -135,7 +139,7 @@ func TestEditsLeaveWhatAFreshStartWrites(t *testing.T) {
 func TestASavedRulesetLoads(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	set(t, h.open(ruleset.Config{}), everyKind())
+	set(t, h.open(), everyKind())
 	saved := h.nft("list ruleset")
 	ports, combined := everyKind()["ports-ipv4"], everyKind()["combined-ipv4"]
 	for _, want := range []string{
@@ -156,10 +160,10 @@ func TestASavedRulesetLoads(t *testing.T) {
 func TestDirectServicesGetATableOnlyWithConntrack(t *testing.T) {
 	t.Parallel()
 	h, services := newHost(t), map[string]spec.VirtualServer{"dr": everyKind()["dr-ipv4"]}
-	if set(t, h.open(ruleset.Config{}), services); h.nft("list ruleset") != "" {
+	if set(t, h.open(), services); h.nft("list ruleset") != "" {
 		t.Errorf("without conntrack:\n%s", h.nft("list ruleset"))
 	}
-	set(t, h.open(ruleset.Config{Tracking: tracking}), services)
+	set(t, h.open(func(c *ruleset.Config) { c.Tracking = tracking }), services)
 	if got := h.nft("list ruleset"); !strings.Contains(got, "@direct notrack") || strings.Contains(got, " ct ") || strings.Contains(got, "snat") {
 		t.Errorf("want only notrack, because other rules would start connection tracking:\n%s", got)
 	}
@@ -180,7 +184,7 @@ func TestDriftIsRepairedOrReported(t *testing.T) {
 			t.Run(fmt.Sprint(policy, " ", change), func(t *testing.T) {
 				t.Parallel()
 				h := newHost(t)
-				r := h.open(ruleset.Config{DriftPolicy: policy})
+				r := h.open(func(c *ruleset.Config) { c.DriftPolicy = policy })
 				set(t, r, everyKind())
 				lab.Background(t, r.Run)
 				want := h.words()
@@ -207,7 +211,7 @@ func TestOneOf5000ServicesChangesInPlace(t *testing.T) {
 	for port := 1; port <= 5000; port++ {
 		services[fmt.Sprint(port)] = spec.VirtualServer{Address: vip6, Protocol: spec.TCP, Port: port, ForwardingMethod: spec.NAT, SourceNAT: &spec.SourceNAT{}}
 	}
-	r := h.open(ruleset.Config{})
+	r := h.open()
 	set(t, r, services)
 	handle := func() string {
 		output, _ := h.Output(t.Context(), "nft", "--handle", "--terse", "list table ip6 lvs-services")

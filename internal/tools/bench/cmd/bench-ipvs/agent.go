@@ -175,10 +175,8 @@ func measureResync(ctx context.Context, s settings, _ string, r *bench.Report) e
 	const times = 20
 	var spent time.Duration
 	_, err := inNamespace(ctx, "resync", func(_ namespace, k *ipvs.Kernel) error {
-		b := balance.New(balance.Config{
-			Kernel: k, Checks: alwaysHealthy{}, Ledger: store.LedgerOf[ipvs.ServiceKey](store.InMemory(), "services"),
-			Log: slog.New(slog.DiscardHandler),
-		})
+		ledger := store.LedgerOf[ipvs.ServiceKey](store.InMemory(), "services")
+		b := balance.New(balance.Standalone(k, alwaysHealthy{}, ledger, slog.New(slog.DiscardHandler)))
 		b.SetDesired(desired(pool(s.pool), nil))
 		if err := b.Sync(ctx); err != nil {
 			return err

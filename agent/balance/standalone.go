@@ -1,0 +1,41 @@
+package balance
+
+import (
+	"log/slog"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Standalone returns a complete Config for a Balancer without the rest of a director, such as one that only releases the
+// services of a stopped agent. It stores nothing but the ledger.
+func Standalone(k Kernel, checks Checks, ledger Ledger, log *slog.Logger) Config {
+	return Config{
+		Kernel: k, Checks: checks, Ledger: ledger, Log: log,
+
+		Adoptions: unstored[ipvs.ServiceKey]{},
+		Places:    unstored[Place]{},
+		Drains:    unstoredDrains{},
+
+		Weights:         func(spec.ServerKey) (int, bool) { return 0, false },
+		Full:            func(spec.ServerKey) bool { return false },
+		Barred:          func(string) string { return "" },
+		Modules:         func() (ipvs.Modules, error) { return nil, nil },
+		EndsConnections: func() bool { return false },
+		PrepareReset:    func([]ipvs.Op) func() { return func() {} },
+		Expiring:        func(remove func()) { remove() },
+		Publish:         func(...spec.Event) {},
+	}
+}
+
+// unstored is a Ledger or Places that stays empty.
+type unstored[T ipvs.ServiceKey | Place] struct{}
+
+func (unstored[T]) Entries() ([]T, error) { return nil, nil }
+func (unstored[T]) Record(...T) error     { return nil }
+func (unstored[T]) Forget(...T) error     { return nil }
+func (unstored[T]) Set(...T) error        { return nil }
+
+type unstoredDrains struct{}
+
+func (unstoredDrains) End(map[spec.ServerKey]spec.Drain) error { return nil }
