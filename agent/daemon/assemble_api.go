@@ -23,7 +23,6 @@ func (a *assembler) assembleAPI(interceptors ...func(*httpapi.Config)) {
 
 	api := httpapi.Config{
 		Store:    s.Store,
-		History:  s.Store,
 		Degraded: s.Store.Degraded(),
 		Events:   s.Events,
 		Publish:  s.Events.Publish,

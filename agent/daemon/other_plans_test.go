@@ -33,7 +33,7 @@ func (a *servingAgent) as(token, method string, w write) *httptest.ResponseRecor
 	r.Header.Set("Verify-Change", "true")
 	time.Sleep(requestLatency)
 	response := httptest.NewRecorder()
-	httpapi.Authenticate(a.routes(), tokens, nil, log).ServeHTTP(response, r)
+	httpapi.Authenticate(a.routes(), tokens, func() map[string]httpapi.Scope { return nil }, log).ServeHTTP(response, r)
 	return response
 }
 

@@ -19,7 +19,7 @@ const putWeb = `{"address":"192.0.2.100","port":80,"scheduler":"wrr","forwarding
 // fullStore stores nothing.
 type fullStore struct{ Store }
 
-func (s fullStore) Update(func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
+func (s fullStore) UpdateAs(spec.Author, func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
 	return s.Desired(), fmt.Errorf("store the change: %w", syscall.ENOSPC)
 }
 

@@ -25,10 +25,6 @@ type authenticator struct {
 	next       http.Handler
 }
 
-func newAuthenticator(c Config, next http.Handler) http.Handler {
-	return authenticating(next, c.Tokens, func() map[string]Scope { return c.Clients }, c.Log)
-}
-
 func authenticating(next http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
 	a := &authenticator{tokens: tokens, clients: clients, rejections: newRejectionCounter(), log: log, next: next}
 	// A web page in a browser on this host must not be able to change anything.

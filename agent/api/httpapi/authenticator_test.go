@@ -35,7 +35,7 @@ func TestExpiredTokenIsRejected(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := newFixture(t)
-	f.handler = newAuthenticator(Config{Tokens: tokens, Log: slog.New(slog.DiscardHandler)}, f.handler)
+	f.handler = authenticating(f.handler, tokens, noClients, slog.New(slog.DiscardHandler))
 	if body := f.want(t, http.StatusUnauthorized, "GET", "/v1/status", "", "Authorization",
 		"Bearer one"); !strings.Contains(body, `\"old\" expired on 2020-01-01`) {
 		t.Errorf("answered %s", body)
@@ -130,8 +130,7 @@ func TestClientCertificatesHaveTheScopesOfTheirNames(t *testing.T) {
 				r.TLS = nil
 				f.handler.ServeHTTP(w, r)
 			})
-			handler := newAuthenticator(Config{Tokens: tt.tokens, Clients: tt.clients,
-				Log: slog.New(slog.DiscardHandler)}, routes)
+			handler := authenticating(routes, tt.tokens, func() map[string]Scope { return tt.clients }, slog.New(slog.DiscardHandler))
 			method, path := tt.method, servicePath
 			if strings.HasPrefix(method, "GET /") {
 				method, path, _ = strings.Cut(method, " ")
@@ -182,7 +181,7 @@ func TestRejectedRequestsAreLoggedUpToALimit(t *testing.T) {
 	}
 	var log bytes.Buffer
 	f := newFixture(t)
-	f.handler = newAuthenticator(Config{Tokens: tokens, Log: slog.New(slog.NewTextHandler(&log, nil))}, f.handler)
+	f.handler = authenticating(f.handler, tokens, noClients, slog.New(slog.NewTextHandler(&log, nil)))
 	for range maxLoggedRejections {
 		f.want(t, http.StatusUnauthorized, "GET", "/v1/status", "", "Authorization", "Bearer wrong-secret")
 	}
@@ -236,9 +235,9 @@ func TestChangesAreAudited(t *testing.T) {
 	}
 	var log bytes.Buffer
 	f := newFixture(t)
-	f.handler = newTestHandler(t,
-		Config{Store: f.store, Director: f, Tokens: tokens, Version: "test",
-			Log: slog.New(slog.NewTextHandler(&log, nil))})
+	config := f.config()
+	config.Log = slog.New(slog.NewTextHandler(&log, nil))
+	f.handler = newTokenHandler(t, config, tokens)
 	as := []string{"Authorization", "Bearer secret", requestIDHeader, "run-17"}
 	f.want(t, http.StatusOK, "PUT", servicePath+"?dry_run=true", service, as...)
 	created := f.call(t, "PUT", servicePath, service, as...)
@@ -299,9 +298,10 @@ func TestDeletesAndActionsAreAuditedAtAnyLogLevel(t *testing.T) {
 			t.Cleanup(func() { _ = state.Close() })
 			var log bytes.Buffer
 			f := &fixture{fakeDirector: &fakeDirector{store: state}, store: state}
-			f.handler = newTestHandler(t,
-				Config{Store: state, Director: f, Routers: &fakeRouters{}, Version: "test",
-					Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelError}))})
+			config := f.config()
+			config.Routers = &fakeRouters{}
+			config.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelError}))
+			f.handler = newTestHandler(t, config)
 			f.want(t, http.StatusCreated, "PUT", servicePath, service)
 			f.want(t, http.StatusCreated, "PUT", serverURL, server)
 			if tt.before != nil {
@@ -323,8 +323,10 @@ func TestAuditNamesTheUserOfAUnixSocket(t *testing.T) {
 	var log bytes.Buffer
 	f := newFixture(t)
 	logger := slog.New(slog.NewTextHandler(&log, nil))
-	f.handler = newTestHandler(t, Config{Store: f.store, Director: f, Version: "test", Log: logger})
-	server, err := Listen("unix://"+path, TLSFiles{}, nil, 0, f.handler, slog.New(slog.DiscardHandler))
+	config := f.config()
+	config.Log = logger
+	f.handler = newTestHandler(t, config)
+	server, err := listen("unix://"+path, TLSFiles{}, nil, 0, f.handler, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"fmt"
-	"log/slog"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -21,7 +20,7 @@ func TestBackupIsTheWholeState(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = kept.Close() })
 	f := &fixture{fakeDirector: &fakeDirector{store: kept}, store: kept}
-	f.handler = newTestHandler(t, Config{Store: kept, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler)})
+	f.handler = newTestHandler(t, f.config())
 	f.want(t, http.StatusCreated, "PUT", servicePath, service)
 	if body := f.want(t, http.StatusOK, "GET", backupPath, ""); !strings.Contains(body, `"address":"192.0.2.100"`) {
 		t.Errorf("%d bytes without the virtual server", len(body))
@@ -31,7 +30,7 @@ func TestBackupIsTheWholeState(t *testing.T) {
 // fullDiskStore fails like a store on a full disk.
 type fullDiskStore struct{ *store.Store }
 
-func (fullDiskStore) Update(func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
+func (fullDiskStore) UpdateAs(spec.Author, func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
 	return spec.Desired{}, fmt.Errorf("store the change: %w",
 		&store.DiskFullError{Path: "state.db", Err: syscall.ENOSPC})
 }
@@ -39,8 +38,9 @@ func (fullDiskStore) Update(func(spec.Desired) ([]spec.Change, error)) (spec.Des
 func TestFullDiskReturns507(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.handler = newTestHandler(t,
-		Config{Store: fullDiskStore{f.store}, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler)})
+	config := f.config()
+	config.Store = fullDiskStore{f.store}
+	f.handler = newTestHandler(t, config)
 	if body := f.want(t, http.StatusInsufficientStorage, "PUT", servicePath, service); !strings.Contains(body,
 		"free disk space and try again") {
 		t.Errorf("answered %s", body)

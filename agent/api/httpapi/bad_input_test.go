@@ -161,9 +161,9 @@ func TestTokenInTheURLIsIgnored(t *testing.T) {
 	}
 	var log bytes.Buffer
 	f := newFixture(t)
-	f.handler = newTestHandler(t,
-		Config{Store: f.store, Director: f, Tokens: tokens, Version: "test",
-			Log: slog.New(slog.NewTextHandler(&log, nil))})
+	config := f.config()
+	config.Log = slog.New(slog.NewTextHandler(&log, nil))
+	f.handler = newTokenHandler(t, config, tokens)
 	for _, url := range []string{"/v1/status?token=secret", "/v1/status?access_token=secret",
 		"/v1/status?Authorization=Bearer%20secret"} {
 		if answer := f.want(t, http.StatusUnauthorized, "GET", url, ""); strings.Contains(answer, "secret") {

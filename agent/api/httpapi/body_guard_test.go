@@ -50,7 +50,7 @@ func TestOversizedBodyIsRejectedBeforeDecoding(t *testing.T) {
 			config := f.config()
 			config.MaxObjects = func() int { return 100_000 }
 			previous := debug.SetMemoryLimit(tt.memory)
-			f.handler = Handler(config)
+			f.handler = newHandler(config, nil)
 			debug.SetMemoryLimit(previous)
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
@@ -71,7 +71,7 @@ func TestOversizedBodyIsRejectedBeforeDecoding(t *testing.T) {
 func TestConcurrentBodiesShareOneBudget(t *testing.T) {
 	previous := debug.SetMemoryLimit(128 << 20)
 	f := newUnstartedFixture()
-	f.handler = Handler(f.config())
+	f.handler = newHandler(f.config(), nil)
 	debug.SetMemoryLimit(previous)
 	const path = servicePath + "/real-servers?dry_run=true"
 	group := groupOfSize(10_000, "{}")

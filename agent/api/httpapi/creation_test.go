@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"log/slog"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -19,8 +18,7 @@ func TestRepeatedCreateSucceedsAfterARestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		f := &fixture{fakeDirector: &fakeDirector{store: kept}, store: kept}
-		f.handler = newTestHandler(t,
-			Config{Store: kept, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler)})
+		f.handler = newTestHandler(t, f.config())
 		return f, func() {
 			if err := kept.Close(); err != nil {
 				t.Error(err)

@@ -24,8 +24,9 @@ import (
 func withEvents(t *testing.T) (*fixture, *event.Log) {
 	t.Helper()
 	f, events := newFixture(t), event.New(3, 0)
-	f.handler = newTestHandler(t,
-		Config{Store: f.store, Director: f, Events: events, Version: "test", Log: slog.New(slog.DiscardHandler)})
+	config := f.config()
+	config.Events = events
+	f.handler = newTestHandler(t, config)
 	return f, events
 }
 
@@ -400,7 +401,7 @@ func TestInvalidWaitIsRejected(t *testing.T) {
 func TestStreamOutlastsTimeoutsAndClosesOnShutdown(t *testing.T) {
 	t.Parallel()
 	f, events := withEvents(t)
-	server, err := Listen("127.0.0.1:0", TLSFiles{}, nil, 0, f.handler, slog.New(slog.DiscardHandler))
+	server, err := listen("127.0.0.1:0", TLSFiles{}, nil, 0, f.handler, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -54,9 +53,10 @@ func TestFailoverReturnsTheInstanceOrTheReason(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f, routers := newFixture(t), &fakeRouters{err: test.err}
-			f.handler = newTestHandler(t,
-				Config{Store: f.store, Director: f, Routers: routers, Anycast: routers, Version: "test",
-					Log: slog.New(slog.DiscardHandler)})
+			config := f.config()
+			config.Routers = routers
+			config.Anycast = routers
+			f.handler = newTestHandler(t, config)
 			const addresses = "/v1/anycast-addresses/all"
 			f.want(t, http.StatusNotFound, test.method, addresses+"/failover", "")
 			f.want(t, http.StatusCreated, "PUT", addresses, `{"addresses":["203.0.113.100"],"advertise_by":"none"}`)

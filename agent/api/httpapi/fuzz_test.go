@@ -40,7 +40,7 @@ func FuzzRequest(f *testing.F) {
 	fixture, kept := newUnstartedFixture(), &replaced{}
 	config := fixture.config()
 	config.Store = kept
-	handler := Handler(config)
+	handler := newHandler(config, nil)
 	document := apitest.Read(f, handler)
 	f.Fuzz(func(t *testing.T, method, path, query, body string) {
 		if strings.Contains(query, "wait") || strings.HasPrefix(path, "/v1/events") {

@@ -33,7 +33,7 @@ func TestPausedServerFinishesItsRequestsAndTheNextOneTakesNewOnes(t *testing.T) 
 		<-answer
 		_, _ = io.WriteString(w, "first") // the test checks the response
 	})
-	s, err := Listen("127.0.0.1:0", TLSFiles{}, nil, 0, slow, slog.New(slog.DiscardHandler))
+	s, err := listen("127.0.0.1:0", TLSFiles{}, nil, 0, slow, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,18 +10,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// History is a Store that records who makes each change.
-type History interface {
-	UpdateAs(spec.Author, func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error)
-	History(spec.HistoryFilter) (spec.History, error)
-}
-
 // update is Store.Update on behalf of the sender of a request.
 func (a *api) update(ctx context.Context, decide decision) (spec.Desired, error) {
-	if a.history == nil {
-		return a.store.Update(decide)
-	}
-	return a.history.UpdateAs(authorOf(ctx), decide)
+	return a.store.UpdateAs(authorOf(ctx), decide)
 }
 
 func authorOf(ctx context.Context) spec.Author {
@@ -30,7 +21,7 @@ func authorOf(ctx context.Context) spec.Author {
 	return spec.Author{Caller: who.name, Source: who.source, Request: request}
 }
 
-func registerHistory(h huma.API, history History) {
+func registerHistory(h huma.API, store Store) {
 	type output struct{ Body spec.History }
 	reading := quota.NewPool(1, 1) // a read may decode the whole history, so each credential gets one at a time
 	huma.Register(h, huma.Operation{
@@ -43,7 +34,7 @@ func registerHistory(h huma.API, history History) {
 		}
 		defer reading.Release(account, 1)
 
-		entries, err := history.History(*filter)
+		entries, err := store.History(*filter)
 		return &output{entries}, err
 	})
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"errors"
-	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
@@ -42,9 +41,9 @@ func TestHoldLastsUntilAPutWithoutHold(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f, routers := newFixture(t), &fakeRouters{}
-			f.handler = newTestHandler(t,
-				Config{Store: f.store, Director: f, Routers: routers, Version: "test",
-					Log: slog.New(slog.DiscardHandler)})
+			config := f.config()
+			config.Routers = routers
+			f.handler = newTestHandler(t, config)
 			f.want(t, http.StatusCreated, "PUT", instancePath, instance)
 			routers.calls, routers.err, f.applyErr = nil, test.err, test.applyErr
 			changed := strings.Replace(instance, "51", "52", 1)
@@ -65,11 +64,11 @@ type slowStore struct {
 	ready func()
 }
 
-func (s slowStore) Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
+func (s slowStore) UpdateAs(author spec.Author, decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
 	time.Sleep(10 * time.Second)
 	synctest.Wait()
 	s.ready()
-	return s.Store.Update(decide)
+	return s.Store.UpdateAs(author, decide)
 }
 
 func TestNoInstanceIsHeldForAChangeThatWaitsForTheDisk(t *testing.T) {
@@ -82,7 +81,10 @@ func TestNoInstanceIsHeldForAChangeThatWaitsForTheDisk(t *testing.T) {
 			f, routers := newFixture(t), &fakeRouters{}
 			f.want(t, http.StatusCreated, "PUT", instancePath, instance)
 			slow := slowStore{f.store, func() { routers.calls = append(routers.calls, "stored") }}
-			f.handler = newTestHandler(t, Config{Store: slow, Director: f, Routers: routers, Version: "test", Log: slog.New(slog.DiscardHandler)})
+			config := f.config()
+			config.Store = slow
+			config.Routers = routers
+			f.handler = newTestHandler(t, config)
 
 			f.want(t, http.StatusOK, "PUT", instancePath+"?hold=30s", body)
 			if diff := cmp.Diff(want, routers.calls); diff != "" {

@@ -40,6 +40,11 @@ type Store interface {
 	Desired() spec.Desired
 	// Update stores all of the changes that decide returns, or none.
 	Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error)
+	// UpdateAs is Update with the author that the history records.
+	UpdateAs(author spec.Author, decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error)
+	History(spec.HistoryFilter) (spec.History, error)
+	// Sync returns when a write that changes nothing has reached the disk.
+	Sync() error
 	// Backup writes a copy of everything that is stored.
 	Backup(w io.Writer) error
 }
@@ -104,10 +109,6 @@ type Config struct {
 	SpecWarnings func(v any) spec.Warnings
 	// ProbeVIPs returns the warnings of a dry run that need probes of the network. It may be nil.
 	ProbeVIPs func(context.Context, spec.VRRPInstance) spec.Warnings
-	// DryRunWarnings is SpecWarnings without codes.
-	//
-	// Deprecated: Use SpecWarnings.
-	DryRunWarnings func(v any) spec.FieldErrors
 	// Facts returns facts about the host. It may be nil.
 	Facts func() (spec.Facts, error)
 	// Warnings returns the lines that /readyz shows without authentication. It may be nil.
@@ -124,33 +125,17 @@ type Config struct {
 	Connections func() iter.Seq[conntable.Entry]
 	// Snapshots is shared with the director's own readers. If it is nil, the API keeps its own.
 	Snapshots *snapshot.Cache
-	// History records who makes each change. It may be nil.
-	History History
-	// Tokens are the accepted bearer tokens. If it is nil, every client that the listener accepts is served.
-	Tokens *Tokens
 	// MaxObjects returns how many objects the director may keep; 0 and a nil function mean no limit.
 	MaxObjects func() int
-	// Clients maps the names of client certificates to their scopes. nil lets the one named terraform write, and the others read.
-	Clients map[string]Scope
 	// Collectors are served on /metrics in addition to the status metrics.
 	Collectors []prometheus.Collector
 	Version    string
 	Log        *slog.Logger
-
-	// Doubts is used if DryRunWarnings is nil.
-	//
-	// Deprecated: Use SpecWarnings.
-	Doubts func(v any) spec.FieldErrors
-	// Objects is used if MaxObjects is nil.
-	//
-	// Deprecated: Use MaxObjects.
-	Objects func() int
 }
 
 // api holds what the handlers share.
 type api struct {
 	store      Store
-	history    History // may be nil
 	director   Director
 	discover   Discover
 	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
@@ -175,18 +160,11 @@ type api struct {
 	snapshots *snapshot.Cache
 }
 
-// Handler returns the routes of the API, with authentication.
-func Handler(c Config) http.Handler { return Authenticate(Routes(c), c.Tokens, c.Clients, c.Log) }
-
-// Authenticate adds authentication to routes. It accepts a token, a client certificate with one of the names, and any user
-// of a unix socket. Without tokens it serves every client that the listener accepts, so a listener whose tokens cannot be
-// read must not be opened.
-func Authenticate(routes http.Handler, tokens *Tokens, clients map[string]Scope, log *slog.Logger) http.Handler {
-	return newAuthenticator(Config{Tokens: tokens, Clients: clients, Log: log}, limitRequests(routes))
-}
-
-// AuthenticateReloadable is Authenticate with client scopes that may change while the handler serves.
-func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
+// Authenticate adds authentication to routes. It accepts a token, a client certificate, and any user of a unix socket. Without
+// tokens it serves every client that the listener accepts, so a listener whose tokens cannot be read must not be opened.
+//
+// clients returns the current scopes of client certificates by name. A nil map lets the one named terraform write, and the others read.
+func Authenticate(routes http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
 	return authenticating(limitRequests(routes), tokens, clients, log)
 }
 
@@ -203,10 +181,8 @@ func OnlyHealth(routes http.Handler, reason string) http.Handler {
 
 // Routes returns the API without authentication.
 func Routes(c Config) http.Handler {
-	c.applyDeprecated()
 	a := &api{
 		store:           c.Store,
-		history:         c.History,
 		director:        c.Director,
 		discover:        c.Discover,
 		admit:           c.Admit,
@@ -295,10 +271,8 @@ func register(h huma.API, a *api, c Config) {
 	if c.Witness != nil {
 		registerWitness(h, c.Witness)
 	}
-	if c.History != nil {
-		registerHistory(h, c.History)
-	}
 
+	registerHistory(h, a.store)
 	registerConnectionTable(h, a, c.Connections)
 }
 

@@ -115,24 +115,37 @@ func (f *fixture) config() Config {
 // newTestHandler returns a handler that compares every response with the OpenAPI document.
 func newTestHandler(t testing.TB, c Config) http.Handler {
 	t.Helper()
-	return apitest.Held(t, documentOf(t, c), Handler(c))
+	return newTokenHandler(t, c, nil)
 }
+
+// newTokenHandler is newTestHandler for a listener with tokens.
+func newTokenHandler(t testing.TB, c Config, tokens *Tokens) http.Handler {
+	t.Helper()
+	return apitest.Held(t, documentOf(t, c), newHandler(c, tokens))
+}
+
+// newHandler returns the API as a listener serves it.
+func newHandler(c Config, tokens *Tokens) http.Handler {
+	return Authenticate(Routes(c), tokens, noClients, c.Log)
+}
+
+// noClients is an agent.hcl without auth.clients.
+func noClients() map[string]Scope { return nil }
 
 // documents has the API document for each set of optional routes. One takes longer to compile than most tests run.
 var documents = struct {
 	sync.Mutex
-	byRoutes map[[10]bool]*apitest.Document
-}{byRoutes: map[[10]bool]*apitest.Document{}}
+	byRoutes map[[9]bool]*apitest.Document
+}{byRoutes: map[[9]bool]*apitest.Document{}}
 
 func documentOf(t testing.TB, c Config) *apitest.Document {
 	t.Helper()
-	c.Tokens = nil
-	routes := [...]bool{c.Table != nil, c.Routers != nil, c.Anycast != nil, c.Events != nil, c.Partners != nil, c.Serving != nil, c.History != nil,
+	routes := [...]bool{c.Table != nil, c.Routers != nil, c.Anycast != nil, c.Events != nil, c.Partners != nil, c.Serving != nil,
 		c.Witness != nil, c.Review != nil, c.Unfence != nil}
 	documents.Lock()
 	defer documents.Unlock()
 	if documents.byRoutes[routes] == nil {
-		documents.byRoutes[routes] = apitest.Read(t, Handler(c))
+		documents.byRoutes[routes] = apitest.Read(t, newHandler(c, nil))
 	}
 	return documents.byRoutes[routes]
 }
@@ -503,7 +516,7 @@ func TestTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := newFixture(t)
-	f.handler = newAuthenticator(Config{Tokens: tokens, Log: slog.New(slog.DiscardHandler)}, f.handler)
+	f.handler = authenticating(f.handler, tokens, noClients, slog.New(slog.DiscardHandler))
 	f.want(t, http.StatusOK, "GET", "/livez", "")
 	f.want(t, http.StatusUnauthorized, "GET", "/v1/status", "")
 	f.want(t, http.StatusUnauthorized, "GET", "/metrics", "")
@@ -567,11 +580,11 @@ func FuzzParseTokens(f *testing.F) {
 func TestDryRunReturnsHostWarnings(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.handler = newTestHandler(t,
-		Config{Store: f.store, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler),
-			DryRunWarnings: func(v any) spec.FieldErrors {
-				return spec.FieldErrors{{Pointer: "/command", Detail: fmt.Sprintf("doubtful: %T", v)}}
-			}})
+	config := f.config()
+	config.SpecWarnings = func(v any) spec.Warnings {
+		return spec.FieldErrors{{Pointer: "/command", Detail: fmt.Sprintf("doubtful: %T", v)}}.AsWarnings(spec.WarningUnclassified)
+	}
+	f.handler = newTestHandler(t, config)
 	const body = `{"command":["/scripts/ping"]}`
 	if got := f.want(t, http.StatusOK, "PUT", "/v1/check-scripts/a?dry_run=true", body); !strings.Contains(got,
 		`"warnings":[{"pointer":"/command","detail":"doubtful: spec.CheckScript"}]`) {

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
@@ -15,11 +14,11 @@ func TestIPVSTableIsReturned(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	var err error
-	f.handler = newTestHandler(t,
-		Config{Store: f.store, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler),
-			Table: func(context.Context) (spec.IPVSTable, error) {
-				return spec.IPVSTable{Services: map[string]spec.KernelService{"tcp/192.0.2.200:80": {Scheduler: "lc"}}}, err
-			}})
+	config := f.config()
+	config.Table = func(context.Context) (spec.IPVSTable, error) {
+		return spec.IPVSTable{Services: map[string]spec.KernelService{"tcp/192.0.2.200:80": {Scheduler: "lc"}}}, err
+	}
+	f.handler = newTestHandler(t, config)
 	if got := f.want(t, http.StatusOK, "GET", "/v1/ipvs-table", ""); !strings.Contains(got,
 		`"tcp/192.0.2.200:80":{"scheduler":"lc"`) {
 		t.Errorf("answered %s", got)

@@ -21,9 +21,9 @@ import (
 func TestMaxObjectsIsEnforced(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.handler = newTestHandler(t,
-		Config{Store: f.store, Director: f, MaxObjects: func() int { return 3 }, Version: "test",
-			Log: slog.New(slog.DiscardHandler)})
+	config := f.config()
+	config.MaxObjects = func() int { return 3 }
+	f.handler = newTestHandler(t, config)
 	f.want(t, http.StatusCreated, "PUT", scriptPath, script)
 	f.want(t, http.StatusCreated, "PUT", servicePath, service)
 	f.want(t, http.StatusCreated, "PUT", serverURL, server)
@@ -58,7 +58,7 @@ const noConnectionLimit = 0
 // listening serves a handler with a limit of connections, and returns its address.
 func listening(t *testing.T, limit int, handler http.Handler) string {
 	t.Helper()
-	server, err := Listen("127.0.0.1:0", TLSFiles{}, nil, limit, handler, slog.New(slog.DiscardHandler))
+	server, err := listen("127.0.0.1:0", TLSFiles{}, nil, limit, handler, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func TestConnectionWithAWriteIsNotClosedForAnother(t *testing.T) {
 	address := listening(t, limit, Authenticate(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		inFlight <- struct{}{}
 		<-proceed
-	}), nil, nil, slog.New(slog.DiscardHandler)))
+	}), nil, noClients, slog.New(slog.DiscardHandler)))
 	conns := make([]net.Conn, limit)
 	for i := range conns {
 		conns[i] = dial(t, address)

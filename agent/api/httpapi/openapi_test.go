@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -18,10 +17,13 @@ import (
 func TestOpenAPIHasEveryRoute(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.handler = newTestHandler(t,
-		Config{Store: f.store, Director: f, Log: slog.New(slog.DiscardHandler), Routers: &fakeRouters{}, Anycast: &fakeRouters{},
-			Events: event.New(3, 0), Version: "test", Unfence: func(string) []string { return nil },
-			Table: func(context.Context) (spec.IPVSTable, error) { return spec.IPVSTable{}, nil }})
+	config := f.config()
+	config.Routers = &fakeRouters{}
+	config.Anycast = &fakeRouters{}
+	config.Events = event.New(3, 0)
+	config.Unfence = func(string) []string { return nil }
+	config.Table = func(context.Context) (spec.IPVSTable, error) { return spec.IPVSTable{}, nil }
+	f.handler = newTestHandler(t, config)
 	var got []string
 	for path, operations := range apitest.Read(t, f.handler).Paths {
 		for method := range operations {
@@ -39,7 +41,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		"DELETE /v1/vrrp-instances/{name}", "DELETE /v1/vrrp-instances/{name}/failover",
 		"GET /livez", "GET /metrics", "GET /readyz", "GET /v1/anycast-addresses",
 		"GET /v1/anycast-addresses/{name}", "GET /v1/backup", "GET /v1/bgp-peers", "GET /v1/bgp-peers/{name}", "GET /v1/check-scripts",
-		"GET /v1/check-scripts/{name}", "GET /v1/connections", "GET /v1/events",
+		"GET /v1/check-scripts/{name}", "GET /v1/connections", "GET /v1/events", "GET /v1/history",
 		"GET /v1/ipvs-settings", "GET /v1/ipvs-table", "GET /v1/missed-changes", "GET /v1/openapi.json", "GET /v1/plan-notes",
 		"GET /v1/snapshot", "GET /v1/status", "GET /v1/vip-moves",
 		"GET /v1/virtual-servers",

@@ -21,15 +21,15 @@ func withOwnedServer(t *testing.T) (writer, reader *fixture) {
 
 func (f *fixture) readOnly(t *testing.T, c Config) *fixture {
 	t.Helper()
-	var err error
-	if c.Tokens, err = ParseTokens([]byte(line("ci", "read", "secret", ""))); err != nil {
+	tokens, err := ParseTokens([]byte(line("ci", "read", "secret", "")))
+	if err != nil {
 		t.Fatal(err)
 	}
 	routes := Routes(c)
 	return &fixture{fakeDirector: f.fakeDirector, store: f.store,
 		handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			r.Header.Set("Authorization", "Bearer secret")
-			Authenticate(routes, c.Tokens, nil, c.Log).ServeHTTP(w, r) // a new one, so that rejections are not throttled
+			Authenticate(routes, tokens, noClients, c.Log).ServeHTTP(w, r) // a new one, so that rejections are not throttled
 		})}
 }
 

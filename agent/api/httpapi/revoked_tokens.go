@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// revocationRecord matches a line of the token file that records a revocation. It is a comment, so older agents ignore it.
+// revocationRecord matches a line of the token file that records a revocation. It has the form of a comment, so it grants nothing.
 var revocationRecord = regexp.MustCompile(`(?m)^# revoked (sha256:[0-9a-f]{64}) `)
 
 // RevocationRecord returns the line that records the revocation of a token.
@@ -44,8 +44,7 @@ func registerRevocations(h huma.API, revocations Revocations) {
 		return &warningsOutput{revocations.Unfinished(ctx).WithSteps()}, nil
 	})
 
-	// It uses GET, because older agents reject a partner's other requests before they find that the route does not exist. The
-	// hashes are in a header, because URLs end up in logs.
+	// It uses GET, because directors have read-only access to each other. The hashes are in a header, because URLs end up in logs.
 	type hashesInput struct {
 		Hashes []string `header:"Token-Hashes" doc:"comma-separated hashes of revoked tokens, each as sha256:HEX"`
 	}

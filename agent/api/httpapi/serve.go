@@ -45,21 +45,6 @@ type Server struct {
 	read, write time.Duration
 }
 
-// Listen opens address, which is host:port or unix:///path, and returns a Server on it.
-func Listen(address string, files TLSFiles, tokens *Tokens, limit int, handler http.Handler,
-	log *slog.Logger,
-) (*Server, error) {
-	listener, err := Open(address)
-	if err != nil {
-		return nil, err
-	}
-	s, err := NewServer(listener, files, tokens, limit, handler, log)
-	if err != nil {
-		return nil, errors.Join(err, listener.Close())
-	}
-	return s, nil
-}
-
 // Open opens the socket of an address, which is host:port or unix:///path.
 func Open(address string) (listener net.Listener, err error) {
 	if path, unix := strings.CutPrefix(address, "unix://"); unix {

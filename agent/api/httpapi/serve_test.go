@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"io"
 	"log/slog"
 	"net/http"
@@ -93,8 +94,8 @@ func serve(t *testing.T, files TLSFiles, tokens *Tokens) string {
 	t.Helper()
 	f := newFixture(t)
 	log := slog.New(slog.DiscardHandler)
-	server, err := Listen("127.0.0.1:0", files, tokens, 0,
-		newAuthenticator(Config{Tokens: tokens, Log: log}, f.handler), log)
+	server, err := listen("127.0.0.1:0", files, tokens, 0,
+		authenticating(f.handler, tokens, noClients, log), log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,8 +126,23 @@ func pool(t *testing.T, ca *lab.CA) *x509.CertPool {
 
 func TestListenRejectsMissingFiles(t *testing.T) {
 	t.Parallel()
-	if _, err := Listen("127.0.0.1:0", TLSFiles{Cert: "/none", Key: "/none"}, nil, 0, http.NotFoundHandler(),
+	if _, err := listen("127.0.0.1:0", TLSFiles{Cert: "/none", Key: "/none"}, nil, 0, http.NotFoundHandler(),
 		slog.New(slog.DiscardHandler)); err == nil {
 		t.Error("listened without its certificate")
 	}
+}
+
+// listen opens address, which is host:port or unix:///path, and returns a Server on it.
+func listen(address string, files TLSFiles, tokens *Tokens, limit int, handler http.Handler,
+	log *slog.Logger,
+) (*Server, error) {
+	listener, err := Open(address)
+	if err != nil {
+		return nil, err
+	}
+	s, err := NewServer(listener, files, tokens, limit, handler, log)
+	if err != nil {
+		return nil, errors.Join(err, listener.Close())
+	}
+	return s, nil
 }

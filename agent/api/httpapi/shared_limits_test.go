@@ -58,9 +58,9 @@ func TestReaderCannotUseUpWhatAnotherCredentialNeeds(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newUnstartedFixture()
 				config := f.config()
-				config.Tokens, config.Events = sharedTokens(t), event.New(3, 0)
+				config.Events = event.New(3, 0)
 				previous := debug.SetMemoryLimit(32 << 20)
-				f.handler = Handler(config)
+				f.handler = newHandler(config, sharedTokens(t))
 				debug.SetMemoryLimit(previous)
 				f.want(t, http.StatusCreated, "PUT", servicePath, service, "Authorization", "Bearer admin")
 				f.want(t, http.StatusCreated, "PUT", servicePath+"/real-servers", groupOfSize(200, "{}"), "Authorization", "Bearer admin")
@@ -115,7 +115,7 @@ func TestBusyConnectionsOfOneCallerCannotLockOthersOut(t *testing.T) {
 					<-r.Context().Done()
 				}
 			})
-			connect := listeningInMemory(t, limit, Authenticate(routes, sharedTokens(t), nil, slog.New(slog.DiscardHandler)))
+			connect := listeningInMemory(t, limit, Authenticate(routes, sharedTokens(t), noClients, slog.New(slog.DiscardHandler)))
 			for range limit {
 				fmt.Fprint(connect(), request)
 			}
@@ -134,8 +134,8 @@ func TestLimitedTokenLeavesRoomForOtherObjects(t *testing.T) {
 	t.Parallel()
 	f := newUnstartedFixture()
 	config := f.config()
-	config.Tokens, config.MaxObjects = sharedTokens(t), func() int { return 100 }
-	f.handler = Handler(config)
+	config.MaxObjects = func() int { return 100 }
+	f.handler = newHandler(config, sharedTokens(t))
 	put := func(status int, token, path, body string) {
 		t.Helper()
 		f.want(t, status, "PUT", path, body, "Authorization", "Bearer "+token)

@@ -67,6 +67,3 @@ func registerHealth(h huma.API, id, summary string, check func() error, warnings
 		return out, nil
 	})
 }
-
-// Snapshot combines the desired state and the status.
-func Snapshot(d spec.Desired, s spec.Status) spec.Snapshot { return spec.NewSnapshot(d, s) }

@@ -15,13 +15,13 @@ func TestUnfenceIsAuditedOnlyIfItEndsAFence(t *testing.T) {
 	var log strings.Builder
 	fenced := map[string][]string{"web": {"db"}}
 	f := newFixture(t)
-	f.handler = newTestHandler(t, Config{
-		Store: f.store, Director: f, Version: "test", Log: slog.New(slog.NewTextHandler(&log, nil)),
-		Unfence: func(name string) []string {
-			defer delete(fenced, name)
-			return fenced[name]
-		},
-	})
+	config := f.config()
+	config.Log = slog.New(slog.NewTextHandler(&log, nil))
+	config.Unfence = func(name string) []string {
+		defer delete(fenced, name)
+		return fenced[name]
+	}
+	f.handler = newTestHandler(t, config)
 
 	f.want(t, http.StatusNotFound, "POST", path, "")
 	f.want(t, http.StatusCreated, "PUT", instancePath, instance)

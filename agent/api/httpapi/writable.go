@@ -12,12 +12,6 @@ import (
 // writableTimeout is less than the default timeout of a client, so that the client gets the reason.
 const writableTimeout = 20 * time.Second
 
-// syncer is a Store on a disk. *store.Store implements it.
-type syncer interface {
-	// Sync returns when a write that changes nothing has reached the disk.
-	Sync() error
-}
-
 // registerWritable adds the route that a client calls before a change that all directors must get within moments.
 func registerWritable(h huma.API, a *api) {
 	huma.Register(h, huma.Operation{
@@ -29,17 +23,13 @@ func registerWritable(h huma.API, a *api) {
 				fmt.Sprintf("%s may not test the disk: use a token or a certificate with the scope write", who.name), nil)
 		}
 
-		disk, onDisk := a.store.(syncer)
-		if !onDisk {
-			return nil, nil
-		}
-		return nil, a.errorBeforeStore(awaitSync(ctx, disk), "test the disk")
+		return nil, a.errorBeforeStore(awaitSync(ctx, a.store), "test the disk")
 	})
 }
 
-func awaitSync(ctx context.Context, disk syncer) error {
+func awaitSync(ctx context.Context, store Store) error {
 	synced := make(chan error, 1)
-	go func() { synced <- disk.Sync() }()
+	go func() { synced <- store.Sync() }()
 
 	select {
 	case err := <-synced:

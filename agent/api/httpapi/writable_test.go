@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"syscall"
@@ -32,7 +31,9 @@ func TestWritableWaitsForTheDiskButNotForever(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFixture(t)
 			disk.Store = f.store
-			f.handler = newTestHandler(t, Config{Store: disk, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler)})
+			config := f.config()
+			config.Store = disk
+			f.handler = newTestHandler(t, config)
 			f.want(t, status, "GET", "/v1/writable", "")
 			time.Sleep(disk.takes)
 		})
@@ -46,7 +47,7 @@ func TestOnlyAWriterMayTestTheDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := newFixture(t)
-	handler := newTestHandler(t, Config{Store: f.store, Director: f, Tokens: tokens, Version: "test", Log: slog.New(slog.DiscardHandler)})
+	handler := newTokenHandler(t, f.config(), tokens)
 
 	r, w := httptest.NewRequest(http.MethodGet, "/v1/writable", nil), httptest.NewRecorder()
 	r.Header.Set("Authorization", "Bearer secret")

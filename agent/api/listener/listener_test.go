@@ -81,7 +81,9 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 			l := &listener{
 				gate:    httpapi.NewStopGate(),
 				purpose: "api", address: "127.0.0.1:0", sockets: &all, log: log, connections: func() int { return 0 },
-				handler: func(tokens *httpapi.Tokens) http.Handler { return httpapi.Authenticate(ok, tokens, nil, log) },
+				handler: func(tokens *httpapi.Tokens) http.Handler {
+					return httpapi.Authenticate(ok, tokens, func() map[string]httpapi.Scope { return nil }, log)
+				},
 			}
 			fix := tt.sabotage(t, l)
 			if err := l.open(); err == nil || !strings.Contains(err.Error(), tt.want) {

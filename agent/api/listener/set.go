@@ -64,7 +64,7 @@ func New(c config.Config, from *handover.Predecessor, routes, metrics func() htt
 		s.all = append(s.all, l)
 	}
 	authenticated := func(t *httpapi.Tokens) http.Handler {
-		return web.Files(httpapi.AuthenticateReloadable(routes(), t, s.clientScopes, log))
+		return web.Files(httpapi.Authenticate(routes(), t, s.clientScopes, log))
 	}
 
 	api := &listener{purpose: "api", address: c.Listen, tls: TLSFiles(c), handler: authenticated}

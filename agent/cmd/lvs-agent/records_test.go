@@ -22,7 +22,7 @@ func TestOperatorListsAndClearsRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	var unused struct{ httpapi.Director }
-	server := httptest.NewServer(httpapi.Handler(httpapi.Config{Store: state, Director: unused, Log: slog.New(slog.DiscardHandler)}))
+	server := httptest.NewServer(httpapi.Routes(httpapi.Config{Store: state, Director: unused, Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(server.Close)
 	for _, step := range [][2]string{
 		{"plan-notes clear", "or else --all"},
