@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -34,7 +35,8 @@ func (d *testDirector) intercept(api *httpapi.Config) {
 	own := *api
 	d.components = own.Director
 	d.store, d.events, d.routers = own.Store.(*store.Store), own.Events.(*event.Log), own.Routers
-	api.Director, api.Partners, api.Snapshots = amendedDirector{own.Director, d}, nil, nil
+	api.Director, api.Partners = amendedDirector{own.Director, d}, noPartners{own.Partners}
+	api.Snapshots = &snapshot.Cache{Status: api.Director.Status, Desired: own.Store.Desired, Events: own.Events.Status}
 	api.Routers, api.Anycast = assignedRoles{api.Director}, assignedRoles{api.Director}
 	api.SpecWarnings = func(v any) spec.Warnings { return slices.Concat(own.SpecWarnings(v), d.imposed().planWarnings) }
 	api.Table = func(ctx context.Context) (spec.IPVSTable, error) {
@@ -96,6 +98,11 @@ func (d amendedDirector) amend(s spec.Status) spec.Status {
 	}
 	return s
 }
+
+// noPartners keeps a director from learning of the others.
+type noPartners struct{ httpapi.Partners }
+
+func (noPartners) Tell(spec.Partners) error { return nil }
 
 // assignedRoles keeps requests from changing the roles that the test has assigned.
 type assignedRoles struct{ director httpapi.Director }

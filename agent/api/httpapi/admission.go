@@ -85,13 +85,9 @@ func (a *api) admitWrite(ctx context.Context, w trial.Write, r request, decide d
 
 // requestAdmission has the director verify a write once. An error is the response for the client.
 func (a *api) requestAdmission(ctx context.Context, w trial.Write, decide decision) (admission trial.Admission, err error) {
-	if a.admit == nil {
-		return trial.Admission{}, nil
-	}
-
 	err = ctx.Err()
 	if err == nil {
-		admission, err = a.admit(ctx, w)
+		admission, err = a.config.Admit(ctx, w)
 	}
 
 	object := w.Kind.Named(w.Key)

@@ -110,8 +110,8 @@ func rejectBody(w http.ResponseWriter, err error) {
 // maxServers returns the size above which a group cannot fit. A director that is over a lowered limit can still update
 // the objects that it has.
 func (a *api) maxServers() int {
-	if a.maxObjects == nil || a.maxObjects() <= 0 {
+	if a.config.MaxObjects() <= 0 {
 		return math.MaxInt
 	}
-	return max(a.maxObjects(), a.store.Desired().Objects(), minServerLimit)
+	return max(a.config.MaxObjects(), a.store.Desired().Objects(), minServerLimit)
 }

@@ -37,10 +37,10 @@ func addedObjects(d spec.Desired, changes []spec.Change) (more int) {
 // checkCapacity rejects changes that raise the number of objects above the limit. It is called within Store.Update.
 func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
 	added := addedObjects(d, changes)
-	if added <= 0 || a.maxObjects == nil {
+	if added <= 0 {
 		return nil
 	}
-	limit := a.maxObjects()
+	limit := a.config.MaxObjects()
 	if limit <= 0 {
 		return nil
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"iter"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -33,11 +32,7 @@ func registerConnectionTable(h huma.API, a *api, read func() iter.Seq[conntable.
 		}
 		defer reading.Release(account, 1)
 
-		table := slices.Values([]conntable.Entry(nil))
-		if read != nil {
-			table = read()
-		}
-		found, err := conntable.Query(ctx, table, a.store.Desired(), *filter)
+		found, err := conntable.Query(ctx, read(), a.store.Desired(), *filter)
 		if err != nil {
 			return nil, newProblem(http.StatusUnprocessableEntity, err.Error(), nil)
 		}

@@ -47,7 +47,7 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 	defer write.done()
 
 	if r.resource.Undo {
-		defer a.announceUndo()()
+		defer a.config.Undoing()()
 	}
 	if err := write.store(ctx, nil); err != nil {
 		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.Kind, p.key))

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -22,8 +21,6 @@ func (discover Discover) lookUp(ctx context.Context, service string, v spec.Real
 	switch {
 	case v.Discovery == nil:
 		return nil
-	case discover == nil:
-		return noLookup{newProblem(http.StatusUnprocessableEntity, "this agent does not support discovery", nil)}
 	case !callerOf(ctx).writesAll():
 		// A dry run without the write scope must not choose where the agent connects.
 		return noLookup{}
@@ -32,7 +29,7 @@ func (discover Discover) lookUp(ctx context.Context, service string, v spec.Real
 }
 
 // noLookup changes nothing.
-type noLookup struct{ err error }
+type noLookup struct{}
 
-func (l noLookup) Changes(spec.Desired, bool) ([]spec.Change, error) { return nil, l.err }
-func (noLookup) Warnings(spec.Desired) spec.Warnings                 { return nil }
+func (noLookup) Changes(spec.Desired, bool) ([]spec.Change, error) { return nil, nil }
+func (noLookup) Warnings(spec.Desired) spec.Warnings               { return nil }

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi/apitest"
-	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
 )
 
 func TestEveryWriteHonorsOrRejectsDryRun(t *testing.T) {
@@ -19,7 +18,7 @@ func TestEveryWriteHonorsOrRejectsDryRun(t *testing.T) {
 	before := f.store.Desired().Revision
 
 	routers, unfenced, c := &fakeRouters{}, 0, f.config()
-	c.Routers, c.Anycast, c.Partners, c.Writes = routers, routers, struct{ Partners }{}, &confirm.Writes{}
+	c.Routers, c.Anycast = routers, routers
 	c.Unfence = func(string) []string {
 		unfenced++
 		return []string{"db"}

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"log/slog"
 	"net/http/httptest"
 	"testing"
 
@@ -14,14 +13,10 @@ import (
 
 // busyDirector has traffic, and is its own partner.
 type busyDirector struct {
-	Director
-	Store
-	Partners
+	noPartners
 	reader *peers.Reader
 }
 
-func (*busyDirector) Desired() spec.Desired                      { return spec.Desired{} }
-func (*busyDirector) Told() spec.Partners                        { return spec.Partners{} }
 func (d *busyDirector) Cluster(ctx context.Context) spec.Cluster { return d.reader.Ask(ctx) }
 
 func (*busyDirector) Status(context.Context) spec.Status {
@@ -31,7 +26,9 @@ func (*busyDirector) Status(context.Context) spec.Status {
 func TestTrafficIsOmittedOnlyForTheRequestsThatAsk(t *testing.T) {
 	t.Parallel()
 	d := &busyDirector{}
-	server := httptest.NewServer(Routes(Config{Director: d, Store: d, Partners: d, Log: slog.New(slog.DiscardHandler)}))
+	config := newUnstartedFixture().config()
+	config.Partners, config.Snapshots.Status = d, d.Status
+	server := httptest.NewServer(Routes(config))
 	defer server.Close()
 	api, err := client.New(client.Config{Endpoint: server.URL})
 	if err != nil {

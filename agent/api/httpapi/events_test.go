@@ -23,11 +23,10 @@ import (
 // withEvents returns a fixture that keeps up to three events.
 func withEvents(t *testing.T) (*fixture, *event.Log) {
 	t.Helper()
-	f, events := newFixture(t), event.New(3, 0)
+	f := newUnstartedFixture()
 	config := f.config()
-	config.Events = events
 	f.handler = newTestHandler(t, config)
-	return f, events
+	return f, config.Events.(*event.Log)
 }
 
 // reader is a connection that accepts data until block is called.

@@ -42,14 +42,11 @@ func (a *api) beginHold(key string, r request) error {
 		return newProblem(http.StatusBadRequest,
 			fmt.Sprintf("hold: %q is not a duration of at most %s: write 30s", r.hold, spec.Duration(maxHold)), nil)
 	}
-	if a.routers == nil {
-		return newProblem(http.StatusNotImplemented, "hold: no VRRP instance runs here", nil)
-	}
 	if r.dryRun {
 		return nil
 	}
 
-	err = a.routers.Hold(key, atMost)
+	err = a.config.Routers.Hold(key, atMost)
 	if conflict, ok := errors.AsType[*Conflict](err); ok {
 		return newProblem(http.StatusConflict, conflict.Reason, nil)
 	}
@@ -63,7 +60,7 @@ func (a *api) suspendHoldIfSlow(key string, r request) (resume func()) {
 	suspended := make(chan struct{})
 	timer := time.AfterFunc(slowWrite, func() {
 		defer close(suspended)
-		a.routers.EndHold(key)
+		a.config.Routers.EndHold(key)
 	})
 
 	return func() {
@@ -79,7 +76,7 @@ func (a *api) suspendHoldIfSlow(key string, r request) (resume func()) {
 
 // endHold releases the hold of an instance.
 func (a *api) endHold(kind spec.Kind, key string) {
-	if kind == spec.KindVRRPInstance && a.routers != nil {
-		a.routers.EndHold(key)
+	if kind == spec.KindVRRPInstance {
+		a.config.Routers.EndHold(key)
 	}
 }

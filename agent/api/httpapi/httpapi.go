@@ -67,97 +67,90 @@ type Director interface {
 	Ready() error
 }
 
-// Config is the configuration of the API.
+// Config is what the routes depend on. Every dependency is required.
 type Config struct {
+	Version string
+	Log     *slog.Logger
+
 	Store Store
-	// Degraded is the reason why the desired state is not known, or nil.
+	// Degraded is the reason why the desired state is not known. It is nil on a director that has its state.
 	Degraded error
 	Director Director
-	// Discover finds the servers of a group with discovery. If it is nil, such a group is rejected.
-	Discover Discover
-	// Admit decides about each write before it is stored. If it is nil, all are stored unverified.
-	Admit func(context.Context, trial.Write) (trial.Admission, error)
-	// Writes confirms verified writes or rolls them back. It may be nil.
-	Writes *confirm.Writes
-	// Undoing is called before a write is reversed, and done once that is applied. It may be nil.
-	Undoing func() (done func())
-	// Witness probes the VIPs of other directors. It may be nil.
-	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
-	// Review has this director compare itself with the others. It must not block, and may be nil.
-	Review func()
-	// ReadPriorities returns when this director knows the priorities that the others plan. It may be nil.
-	ReadPriorities func(context.Context)
-	// Election returns this director's part in the VRRP elections. With prompt, it also reads the partners. It may be nil.
-	Election func(ctx context.Context, prompt bool) (spec.Election, error)
-	// Neighbors probes this director's routers. It may be nil.
-	Neighbors func(context.Context) (spec.Neighborhood, error)
-	// Routers controls the VRRP instances. It may be nil.
-	Routers Routers
-	// Unfence ends the verdicts on an instance's superseded databases, and returns their check scripts. It may be nil.
-	Unfence func(instance string) (scripts []string)
-	// Anycast controls the failover of anycast addresses. It may be nil.
-	Anycast Failovers
-	// Events has the latest events. It may be nil.
+	// Events has the latest events.
 	Events Events
-	// Publish receives the events of requests that store nothing. It may be nil.
+	// Publish receives the events of requests that store nothing.
 	Publish func(...spec.Event)
-	// RoutingWarnings returns the virtual routes and rules that a stored instance cannot install. It may be nil.
-	RoutingWarnings func(instance string) spec.Warnings
-	// FirstServerWarnings returns why a virtual server cannot forward to its first real servers, once they are stored. It may be nil.
-	FirstServerWarnings func(ctx context.Context, service string) spec.Warnings
-	// SpecWarnings returns the warnings of a dry run that depend on this host. v is as for Director.Check. It may be nil.
-	SpecWarnings func(v any) spec.Warnings
-	// ProbeVIPs returns the warnings of a dry run that need probes of the network. It may be nil.
-	ProbeVIPs func(context.Context, spec.VRRPInstance) spec.Warnings
-	// Facts returns facts about the host. It may be nil.
-	Facts func() (spec.Facts, error)
-	// Warnings returns the lines that /readyz shows without authentication. It may be nil.
-	Warnings func() []string
-	// Table returns the kernel's IPVS table. It may be nil.
-	Table func(context.Context) (spec.IPVSTable, error)
-	// Partners are the other directors of the cluster. It may be nil.
-	Partners Partners
-	// Revocations compares revoked tokens with the partners. It may be nil.
-	Revocations Revocations
-	// Serving judges the cluster's services. It may be nil.
-	Serving Serving
-	// Connections reads the kernel's connection table. If it is nil, the table is empty.
-	Connections func() iter.Seq[conntable.Entry]
-	// Snapshots is shared with the director's own readers. If it is nil, the API keeps its own.
+
+	// Snapshots is shared with the director's own readers.
 	Snapshots *snapshot.Cache
-	// MaxObjects returns how many objects the director may keep; 0 and a nil function mean no limit.
-	MaxObjects func() int
+	// Facts returns facts about the host.
+	Facts func() (spec.Facts, error)
+	// Connections reads the kernel's connection table.
+	Connections func() iter.Seq[conntable.Entry]
+	// Table returns the kernel's IPVS table.
+	Table func(context.Context) (spec.IPVSTable, error)
 	// Collectors are served on /metrics in addition to the status metrics.
 	Collectors []prometheus.Collector
-	Version    string
-	Log        *slog.Logger
+	// Warnings returns the lines that /readyz shows without authentication.
+	Warnings func() []string
+
+	// Partners are the other directors of the cluster.
+	Partners Partners
+	// Revocations compares revoked tokens with the partners.
+	Revocations Revocations
+	// Serving judges the cluster's services.
+	Serving Serving
+	// Witness probes the VIPs of other directors.
+	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
+	// Review has this director compare itself with the others. It must not block.
+	Review func()
+	// ReadPriorities returns when this director knows the priorities that the others plan.
+	ReadPriorities func(context.Context)
+	// Election returns this director's part in the VRRP elections. With prompt, it also reads the partners.
+	Election func(ctx context.Context, prompt bool) (spec.Election, error)
+	// Neighbors probes this director's routers.
+	Neighbors func(context.Context) (spec.Neighborhood, error)
+	// Routers controls the VRRP instances.
+	Routers Routers
+	// Unfence ends the verdicts on an instance's superseded databases, and returns their check scripts.
+	Unfence func(instance string) (scripts []string)
+	// Anycast controls the failover of anycast addresses.
+	Anycast Failovers
+
+	// Admit decides about each write before it is stored.
+	Admit func(context.Context, trial.Write) (trial.Admission, error)
+	// Writes confirms verified writes or rolls them back.
+	Writes *confirm.Writes
+	// Undoing is called before a write is reversed, and done once that is applied. It separates the reversal from the
+	// removal of a setting, which leaves some sysctls on.
+	Undoing func() (done func())
+	// MaxObjects returns how many objects the director may keep; 0 means no limit.
+	MaxObjects func() int
+	// Discover finds the servers of a group with discovery.
+	Discover Discover
+	// RoutingWarnings returns the virtual routes and rules that a stored instance cannot install.
+	RoutingWarnings func(instance string) spec.Warnings
+	// FirstServerWarnings returns why a virtual server cannot forward to its first real servers, once they are stored.
+	FirstServerWarnings func(ctx context.Context, service string) spec.Warnings
+	// SpecWarnings returns the warnings of a dry run that depend on this host. v is as for Director.Check.
+	SpecWarnings func(v any) spec.Warnings
+	// ProbeVIPs returns the warnings of a dry run that need probes of the network.
+	ProbeVIPs func(context.Context, spec.VRRPInstance) spec.Warnings
 }
 
 // api holds what the handlers share.
 type api struct {
-	store      Store
-	director   Director
-	discover   Discover
-	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
-	routers    Routers                                                     // may be nil
-	writes     *confirm.Writes                                             // may be nil
-	onUndo     func() (done func())                                        // may be nil
-	waiters    waiters
-	maxObjects func() int // may be nil; 0 means no limit
-	// capacity is accessed only within Store.Update.
-	capacity        capacity
-	events          Events
-	requests        requestEvents
-	partners        Partners                            // may be nil
-	routingWarnings func(instance string) spec.Warnings // may be nil
-	dryRunWarnings  func(v any) spec.Warnings           // may be nil
-	probeVIPs       func(context.Context, spec.VRRPInstance) spec.Warnings
-	facts           func() (spec.Facts, error)
-	log             *slog.Logger
-
-	firstServerWarnings func(ctx context.Context, service string) spec.Warnings // may be nil
-
+	config Config
+	// These are the parts of config that most handlers use.
+	store     Store
+	director  Director
 	snapshots *snapshot.Cache
+	log       *slog.Logger
+
+	waiters  waiters
+	requests requestEvents
+	// capacity is accessed only within Store.Update.
+	capacity capacity
 }
 
 // Authenticate adds authentication to routes. It accepts a token, a client certificate, and any user of a unix socket. Without
@@ -182,31 +175,18 @@ func OnlyHealth(routes http.Handler, reason string) http.Handler {
 // Routes returns the API without authentication.
 func Routes(c Config) http.Handler {
 	a := &api{
-		store:           c.Store,
-		director:        c.Director,
-		discover:        c.Discover,
-		admit:           c.Admit,
-		routers:         c.Routers,
-		writes:          c.Writes,
-		onUndo:          c.Undoing,
-		waiters:         newWaiters(),
-		maxObjects:      c.MaxObjects,
-		events:          c.Events,
-		requests:        requestEvents{publish: c.Publish},
-		partners:        c.Partners,
-		routingWarnings: c.RoutingWarnings,
-		dryRunWarnings:  c.SpecWarnings,
-		probeVIPs:       c.ProbeVIPs,
-		facts:           c.Facts,
-		log:             c.Log,
-		snapshots:       c.snapshots(),
-
-		firstServerWarnings: c.FirstServerWarnings,
+		config:    c,
+		store:     c.Store,
+		director:  c.Director,
+		snapshots: c.Snapshots,
+		log:       c.Log,
+		waiters:   newWaiters(),
+		requests:  requestEvents{publish: c.Publish},
 	}
 
 	mux := http.NewServeMux()
-	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
-	serveOpenAPI(mux, a, c)
+	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a)
+	serveOpenAPI(mux, a)
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
 
@@ -216,64 +196,44 @@ func Routes(c Config) http.Handler {
 }
 
 // register adds the operations. It has no other effect, because it runs again for the OpenAPI document.
-func register(h huma.API, a *api, c Config) {
+func register(h huma.API, a *api) {
+	c := a.config
 	h.UseMiddleware(rejectIgnoredDryRun) // it applies only to operations that are added later
 
+	// Writes.
 	registerObjects(h, a)
 	registerDrain(h, a)
 	registerStage(h, a)
+	registerUndo(h, a)
 	registerPlanNotes(h, a)
 	registerVIPMoves(h, a)
 	registerMissedChanges(h, a)
-	registerStatus(h, a, c)
+
+	// This director.
+	registerStatus(h, a)
+	registerEvents(h, a, c.Events)
+	registerHistory(h, c.Store)
 	registerBackup(h, a)
 	registerWritable(h, a)
-
-	if c.Table != nil {
-		registerIPVSTable(h, c.Table)
-	}
-	if c.Routers != nil {
-		registerFailover(h, a, plainKind(spec.VRRPInstanceKind), c.Routers,
-			"Fail over and stay backup until the other router leaves; 409 if no router took over and this director is active again")
-	}
-	if c.Unfence != nil {
-		registerUnfence(h, a, c.Unfence)
-	}
-	if c.Anycast != nil {
-		registerFailover(h, a, plainKind(spec.AnycastAddressKind), c.Anycast,
-			"Withdraw the addresses, leave them to other directors, and respond once routers have the withdrawal; 409 if "+
-				"no other director advertises them")
-	}
-	if c.Events != nil {
-		registerEvents(h, a, c.Events)
-	}
-	if c.Partners != nil {
-		registerCluster(h, a, c.Partners)
-	}
-	if c.Revocations != nil {
-		registerRevocations(h, c.Revocations)
-	}
-	if c.Serving != nil {
-		registerServing(h, c.Serving)
-	}
-	if c.Writes != nil {
-		registerUndo(h, a)
-	}
-	if c.Review != nil {
-		registerReview(h, c.Review, c.ReadPriorities)
-	}
-	if c.Election != nil {
-		registerElection(h, c.Election)
-	}
-	if c.Neighbors != nil {
-		registerNeighbors(h, c.Neighbors)
-	}
-	if c.Witness != nil {
-		registerWitness(h, c.Witness)
-	}
-
-	registerHistory(h, a.store)
+	registerIPVSTable(h, c.Table)
 	registerConnectionTable(h, a, c.Connections)
+
+	// Failovers.
+	registerFailover(h, a, plainKind(spec.VRRPInstanceKind), c.Routers,
+		"Fail over and stay backup until the other router leaves; 409 if no router took over and this director is active again")
+	registerFailover(h, a, plainKind(spec.AnycastAddressKind), c.Anycast,
+		"Withdraw the addresses, leave them to other directors, and respond once routers have the withdrawal; 409 if "+
+			"no other director advertises them")
+	registerUnfence(h, a, c.Unfence)
+
+	// The cluster.
+	registerCluster(h, a, c.Partners)
+	registerServing(h, c.Serving)
+	registerRevocations(h, c.Revocations)
+	registerReview(h, c.Review, c.ReadPriorities)
+	registerElection(h, c.Election)
+	registerNeighbors(h, c.Neighbors)
+	registerWitness(h, c.Witness)
 }
 
 // notFound responds to a request without a route: 405 if the path has other methods, else 404.

@@ -108,10 +108,6 @@ func newUnstartedFixture() *fixture {
 	return &fixture{fakeDirector: &fakeDirector{store: kept}, store: kept}
 }
 
-func (f *fixture) config() Config {
-	return Config{Store: f.store, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler)}
-}
-
 // newTestHandler returns a handler that compares every response with the OpenAPI document.
 func newTestHandler(t testing.TB, c Config) http.Handler {
 	t.Helper()
@@ -121,7 +117,11 @@ func newTestHandler(t testing.TB, c Config) http.Handler {
 // newTokenHandler is newTestHandler for a listener with tokens.
 func newTokenHandler(t testing.TB, c Config, tokens *Tokens) http.Handler {
 	t.Helper()
-	return apitest.Held(t, documentOf(t, c), newHandler(c, tokens))
+	document, err := sharedDocument()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return apitest.Held(t, document, newHandler(c, tokens))
 }
 
 // newHandler returns the API as a listener serves it.
@@ -132,23 +132,12 @@ func newHandler(c Config, tokens *Tokens) http.Handler {
 // noClients is an agent.hcl without auth.clients.
 func noClients() map[string]Scope { return nil }
 
-// documents has the API document for each set of optional routes. One takes longer to compile than most tests run.
-var documents = struct {
-	sync.Mutex
-	byRoutes map[[9]bool]*apitest.Document
-}{byRoutes: map[[9]bool]*apitest.Document{}}
-
-func documentOf(t testing.TB, c Config) *apitest.Document {
-	t.Helper()
-	routes := [...]bool{c.Table != nil, c.Routers != nil, c.Anycast != nil, c.Events != nil, c.Partners != nil, c.Serving != nil,
-		c.Witness != nil, c.Review != nil, c.Unfence != nil}
-	documents.Lock()
-	defer documents.Unlock()
-	if documents.byRoutes[routes] == nil {
-		documents.byRoutes[routes] = apitest.Read(t, newHandler(c, nil))
-	}
-	return documents.byRoutes[routes]
-}
+// sharedDocument is the API's document. It takes longer to compile than most tests run.
+var sharedDocument = sync.OnceValues(func() (*apitest.Document, error) {
+	w := httptest.NewRecorder()
+	Routes(newUnstartedFixture().config()).ServeHTTP(w, httptest.NewRequest(http.MethodGet, openAPIPath+".json", nil))
+	return apitest.Parse(w.Body.Bytes())
+})
 
 // call sends a request. header has names and values in turn.
 func (f *fixture) call(t *testing.T, method, path, body string, header ...string) *http.Response {

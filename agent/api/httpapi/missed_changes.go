@@ -20,8 +20,8 @@ func registerMissedChanges(h huma.API, a *api) {
 		Summary: "Add or remove records of changes that another director has missed; the snapshot and the status list them",
 	}, func(ctx context.Context, in spec.MissedChanges) (*struct{}, error) {
 		errs := in.Validate()
-		if errs == nil && a.partners != nil {
-			errs = in.ValidateDirectors(a.partners.Told())
+		if errs == nil {
+			errs = in.ValidateDirectors(a.config.Partners.Told())
 		}
 		if errs != nil {
 			return nil, invalidFields(http.StatusUnprocessableEntity, errs)

@@ -22,7 +22,7 @@ func registerObjects(h huma.API, a *api) {
 	registerNamed[anycastPut](h, a, anycastAddressKind())
 	registerNamed[namePut](h, a, plainKind(spec.BGPPeerKind))
 	registerKind[ServerPath, serverPut, serverDelete](h, a, realServerKind())
-	registerKind[NamePath, namePut, nameDelete](h, a, realServerGroupKind(a.discover))
+	registerKind[NamePath, namePut, nameDelete](h, a, realServerGroupKind(a.config.Discover))
 	registerKind[SettingsPath, settingsPut, settingsDelete](h, a, plainKind(spec.IPVSSettingsKind))
 }
 

@@ -19,10 +19,10 @@ const (
 // checkObjectShare rejects changes by which a limited token would take the room that other credentials need.
 func (a *api) checkObjectShare(ctx context.Context, d spec.Desired, changes []spec.Change) error {
 	who := callerOf(ctx)
-	if who.limit == nil || a.maxObjects == nil {
+	if who.limit == nil {
 		return nil
 	}
-	limit, added := a.maxObjects(), addedObjects(d, changes)
+	limit, added := a.config.MaxObjects(), addedObjects(d, changes)
 	if limit <= 0 || added <= 0 {
 		return nil
 	}

@@ -16,11 +16,11 @@ import (
 const textType = "text/plain"
 
 // serveOpenAPI builds the document on its first request. Its schemas would otherwise slow every start and use memory.
-func serveOpenAPI(mux *http.ServeMux, a *api, c Config) {
+func serveOpenAPI(mux *http.ServeMux, a *api) {
 	documented := sync.OnceValue(func() http.Handler {
 		routes := http.NewServeMux()
-		h := humago.New(routes, humaConfig(c.Version))
-		register(h, a, c)
+		h := humago.New(routes, humaConfig(a.config.Version))
+		register(h, a)
 		completeOpenAPI(h.OpenAPI())
 		return routes
 	})

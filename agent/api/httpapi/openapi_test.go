@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -9,21 +8,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi/apitest"
-	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Every test with a fixture compares its responses with the document; see newFixture.
 func TestOpenAPIHasEveryRoute(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	config := f.config()
-	config.Routers = &fakeRouters{}
-	config.Anycast = &fakeRouters{}
-	config.Events = event.New(3, 0)
-	config.Unfence = func(string) []string { return nil }
-	config.Table = func(context.Context) (spec.IPVSTable, error) { return spec.IPVSTable{}, nil }
-	f.handler = newTestHandler(t, config)
 	var got []string
 	for path, operations := range apitest.Read(t, f.handler).Paths {
 		for method := range operations {
@@ -39,22 +29,23 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		"DELETE /v1/virtual-servers/{name}/real-servers/{server}",
 		"DELETE /v1/virtual-servers/{name}/real-servers/{server}/drain", "DELETE /v1/virtual-servers/{name}/stage",
 		"DELETE /v1/vrrp-instances/{name}", "DELETE /v1/vrrp-instances/{name}/failover",
-		"GET /livez", "GET /metrics", "GET /readyz", "GET /v1/anycast-addresses",
+		"GET /livez", "GET /metrics", "GET /readyz", "GET /servedz", "GET /v1/accepted-tokens", "GET /v1/anycast-addresses",
 		"GET /v1/anycast-addresses/{name}", "GET /v1/backup", "GET /v1/bgp-peers", "GET /v1/bgp-peers/{name}", "GET /v1/check-scripts",
-		"GET /v1/check-scripts/{name}", "GET /v1/connections", "GET /v1/events", "GET /v1/history",
-		"GET /v1/ipvs-settings", "GET /v1/ipvs-table", "GET /v1/missed-changes", "GET /v1/openapi.json", "GET /v1/plan-notes",
+		"GET /v1/check-scripts/{name}", "GET /v1/cluster", "GET /v1/connections", "GET /v1/election", "GET /v1/events", "GET /v1/history",
+		"GET /v1/ipvs-settings", "GET /v1/ipvs-table", "GET /v1/missed-changes", "GET /v1/neighbors", "GET /v1/openapi.json",
+		"GET /v1/plan-notes", "GET /v1/review", "GET /v1/revocations", "GET /v1/serving",
 		"GET /v1/snapshot", "GET /v1/status", "GET /v1/vip-moves",
 		"GET /v1/virtual-servers",
 		"GET /v1/virtual-servers/{name}", "GET /v1/virtual-servers/{name}/real-servers",
 		"GET /v1/virtual-servers/{name}/real-servers/{server}",
-		"GET /v1/vrrp-instances", "GET /v1/vrrp-instances/{name}", "GET /v1/writable",
+		"GET /v1/vrrp-instances", "GET /v1/vrrp-instances/{name}", "GET /v1/witness", "GET /v1/writable",
 		"POST /v1/anycast-addresses/{name}/failover", "POST /v1/anycast-addresses/{name}/rename", "POST /v1/bgp-peers/{name}/rename",
 		"POST /v1/missed-changes", "POST /v1/plan-notes", "POST /v1/skipped-updates",
-		"POST /v1/transfers", "POST /v1/virtual-servers/{name}/real-servers/{server}/drain",
+		"POST /v1/transfers", "POST /v1/undo", "POST /v1/virtual-servers/{name}/real-servers/{server}/drain",
 		"POST /v1/virtual-servers/{name}/rename",
 		"POST /v1/vrrp-instances/{name}/failover", "POST /v1/vrrp-instances/{name}/rename", "POST /v1/vrrp-instances/{name}/unfence",
 		"PUT /v1/anycast-addresses/{name}", "PUT /v1/bgp-peers/{name}",
-		"PUT /v1/check-scripts/{name}", "PUT /v1/ipvs-settings", "PUT /v1/virtual-servers/{name}",
+		"PUT /v1/check-scripts/{name}", "PUT /v1/ipvs-settings", "PUT /v1/partners", "PUT /v1/virtual-servers/{name}",
 		"PUT /v1/virtual-servers/{name}/real-servers",
 		"PUT /v1/virtual-servers/{name}/real-servers/{server}", "PUT /v1/vrrp-instances/{name}",
 	}

@@ -159,14 +159,13 @@ func TestReadScopeAllowsExactlyTheRealDryRuns(t *testing.T) {
 	c.Routers, c.Anycast = routers, routers
 	reader, before := f.readOnly(t, c), f.store.Desired().Revision
 	routes := apitest.Read(t, reader.handler).Paths
-	routes["/v1/partners"] = routes["/v1/ipvs-settings"]
 	for route, operations := range routes {
 		path := strings.NewReplacer("{name}", "web", "{server}", "192.0.2.21:80").Replace(route)
 		for method := range operations {
 			if method = strings.ToUpper(method); method == "GET" || path == planNotesPath || path == transfersPath {
 				continue
 			}
-			acts := regexp.MustCompile(`/(drain|failover|missed-changes|partners|skipped-updates|stage)$`).MatchString(route)
+			acts := regexp.MustCompile(`/(drain|failover|missed-changes|partners|skipped-updates|stage|undo|unfence)$`).MatchString(route)
 			for query, rejected := range map[string]bool{"": true, "dry_run=false&dry_run=true": true, "dry_run=true": acts} {
 				if got := reader.call(t, method, path+"?to=www&"+query, "{}").StatusCode; (got == http.StatusForbidden) != rejected {
 					t.Errorf("%s %s?%s returned %d", method, path, query, got)

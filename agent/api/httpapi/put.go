@@ -72,8 +72,8 @@ func (p *pendingPut[Spec, State]) run(ctx context.Context, a *api, body []byte) 
 	}
 
 	// A retry must not succeed as a write without changes while the first attempt may still be rolled back.
-	if p.isProvisional(a) {
-		a.writes.Await(ctx, k.Kind.Named(key))
+	if p.isProvisional() {
+		a.config.Writes.Await(ctx, k.Kind.Named(key))
 	}
 
 	write, err := a.admitWrite(ctx, trial.Write{Kind: k.Kind, Key: key}, r, p.decide)
@@ -368,10 +368,10 @@ func (p *pendingPut[Spec, State]) warnings(stored spec.Desired) (all spec.Warnin
 
 // routingWarnings returns the virtual routes and rules that a stored instance cannot install.
 func (p *pendingPut[Spec, State]) routingWarnings(a *api) spec.Warnings {
-	if p.kind.Kind != spec.KindVRRPInstance || a.routingWarnings == nil {
+	if p.kind.Kind != spec.KindVRRPInstance {
 		return nil
 	}
-	return a.routingWarnings(p.key).About(p.kind.Kind.Named(p.key))
+	return a.config.RoutingWarnings(p.key).About(p.kind.Kind.Named(p.key))
 }
 
 // layoutWarnings returns what a stored write of a service or its servers requires of the network.
@@ -382,8 +382,8 @@ func (p *pendingPut[Spec, State]) layoutWarnings(ctx context.Context, a *api) (a
 
 	service, _, _ := strings.Cut(p.key, "/")
 	addsFirstServers := isServerKind(p.kind.Kind) && len(p.before.RealServers[service]) == 0
-	if addsFirstServers && a.firstServerWarnings != nil {
-		all = a.firstServerWarnings(ctx, service)
+	if addsFirstServers {
+		all = a.config.FirstServerWarnings(ctx, service)
 	}
 
 	return append(all, a.store.Desired().ReturnRouteWarnings(p.before, service, a.hostAddresses)...)
@@ -391,11 +391,7 @@ func (p *pendingPut[Spec, State]) layoutWarnings(ctx context.Context, a *api) (a
 
 // hostAddresses returns the addresses of all interfaces, or none if they are not known.
 func (a *api) hostAddresses() (all []netip.Prefix) {
-	if a.facts == nil {
-		return nil
-	}
-
-	facts, _ := a.facts()
+	facts, _ := a.config.Facts()
 	for _, iface := range facts.Interfaces {
 		all = append(all, iface.Addresses...)
 	}
@@ -421,13 +417,11 @@ func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOu
 	if stored, exists := k.Find(a.store.Desired(), p.key); exists && callerOf(ctx).writesAll() {
 		warnings = append(warnings, spec.UnversionedChanges(&p.value, &stored)...)
 	}
-	if a.dryRunWarnings != nil {
-		warnings = append(warnings, a.dryRunWarnings(p.value)...)
-	}
+	warnings = append(warnings, a.config.SpecWarnings(p.value)...)
 
 	// A reader must not direct probes at an address of its choice.
-	if instance, ok := any(p.value).(spec.VRRPInstance); ok && a.probeVIPs != nil && callerOf(ctx).writesAll() {
-		warnings = append(warnings, a.probeVIPs(ctx, instance)...)
+	if instance, ok := any(p.value).(spec.VRRPInstance); ok && callerOf(ctx).writesAll() {
+		warnings = append(warnings, a.config.ProbeVIPs(ctx, instance)...)
 	}
 
 	// The object limit is only a warning, because the apply may delete other objects first.

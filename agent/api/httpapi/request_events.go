@@ -15,7 +15,7 @@ const retryEventInterval = time.Minute
 
 // requestEvents publishes the events of requests that do not reach the store.
 type requestEvents struct {
-	publish func(...spec.Event) // may be nil
+	publish func(...spec.Event)
 
 	mu sync.Mutex
 	// retried has the time of each such write's last event.
@@ -24,19 +24,17 @@ type requestEvents struct {
 
 // failover records who requests a failover or its end.
 func (r *requestEvents) failover(ctx context.Context, object spec.Subject, action string) {
-	if r.publish != nil {
-		e := object.Event(spec.EventFailoverRequested)
-		e.By = new(authorOf(ctx))
-		e.Reason = action
-		r.publish(e)
-	}
+	e := object.Event(spec.EventFailoverRequested)
+	e.By = new(authorOf(ctx))
+	e.Reason = action
+	r.publish(e)
 }
 
 // rejected publishes a response that rejects a write as a regression. Read-only callers cannot cause events.
 func (r *requestEvents) rejected(ctx context.Context, object spec.Subject, response error, d spec.Desired, decide decision) {
 	p, ok := errors.AsType[*problem](response)
 	isRegression := ok && p.Type == spec.ProblemRegression
-	if !isRegression || r.publish == nil || callerOf(ctx).scope == ScopeRead {
+	if !isRegression || callerOf(ctx).scope == ScopeRead {
 		return
 	}
 

@@ -18,7 +18,7 @@ func registerReview(h huma.API, review func(), readPriorities func(context.Conte
 		OperationID: "review", Method: http.MethodGet, Path: "/v1/review", Tags: []string{"director"},
 		Summary: "Have this director compare itself with the others, as it does after an election",
 	}, func(ctx context.Context, in *reviewInput) (*struct{}, error) {
-		if in.Priorities && readPriorities != nil {
+		if in.Priorities {
 			readPriorities(ctx)
 		} else {
 			review()

@@ -13,7 +13,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -58,7 +57,6 @@ func TestReaderCannotUseUpWhatAnotherCredentialNeeds(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newUnstartedFixture()
 				config := f.config()
-				config.Events = event.New(3, 0)
 				previous := debug.SetMemoryLimit(32 << 20)
 				f.handler = newHandler(config, sharedTokens(t))
 				debug.SetMemoryLimit(previous)

@@ -125,12 +125,9 @@ func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Durati
 	}
 }
 
-// nextEvent returns a channel that is closed with the next event; nil if there are no events.
+// nextEvent returns a channel that is closed with the next event.
 func (a *api) nextEvent() <-chan struct{} {
-	if a.events == nil {
-		return nil
-	}
-	_, more, _ := a.events.Read(a.events.Status().Revision)
+	_, more, _ := a.config.Events.Read(a.config.Events.Status().Revision)
 	return more
 }
 
@@ -150,21 +147,4 @@ func snapshotResponse(ctx context.Context, s snapshot.Entry, tags entityTags) *s
 		}
 	}
 	return out
-}
-
-func (c Config) snapshots() *snapshot.Cache {
-	if c.Snapshots != nil {
-		return c.Snapshots
-	}
-	cache := &snapshot.Cache{
-		Status:  func(ctx context.Context) spec.Status { return c.Director.Status(ctx) },
-		Desired: func() spec.Desired { return c.Store.Desired() },
-	}
-	if c.Events != nil {
-		cache.Events = c.Events.Status
-	}
-	if c.Partners != nil {
-		cache.Partners = c.Partners.Told
-	}
-	return cache
 }

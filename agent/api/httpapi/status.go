@@ -22,18 +22,15 @@ type textOutput struct {
 	Body        []byte
 }
 
-func registerStatus(h huma.API, a *api, c Config) {
+func registerStatus(h huma.API, a *api) {
 	huma.Register(h, huma.Operation{
 		OperationID: "status", Method: http.MethodGet, Path: "/v1/status", Tags: []string{"director"},
 		Summary: "Read the current status, including counters",
 	}, func(ctx context.Context, _ *statusInput) (*statusOutput, error) {
 		out := &statusOutput{Body: a.snapshots.ReadStatus(ctx)}
-		if c.Facts == nil {
-			return out, nil
-		}
 
 		var err error
-		out.Body.Facts, err = c.Facts()
+		out.Body.Facts, err = a.config.Facts()
 		if err != nil {
 			a.log.Warn("cannot read some facts about this host", "error", err)
 		}
@@ -41,9 +38,9 @@ func registerStatus(h huma.API, a *api, c Config) {
 	})
 
 	registerSnapshot(h, a)
-	registerHealth(h, "livez", "Liveness: the process responds", func() error { return nil }, nil)
+	registerHealth(h, "livez", "Liveness: the process responds", func() error { return nil }, func() []string { return nil })
 	registerHealth(h, "readyz", "Readiness: the director is working; any warnings follow ok, one per line",
-		a.director.Ready, c.Warnings)
+		a.director.Ready, a.config.Warnings)
 }
 
 // registerHealth adds a health probe, which responds with 200 or 503 without authentication. Warnings do not make it 503: a
@@ -59,7 +56,7 @@ func registerHealth(h huma.API, id, summary string, check func() error, warnings
 		if err := check(); err != nil {
 			out.Status = http.StatusServiceUnavailable
 			out.Body = []byte(err.Error() + "\n")
-		} else if warnings != nil {
+		} else {
 			for _, w := range warnings() {
 				out.Body = append(out.Body, "warning: "+w+"\n"...)
 			}

@@ -39,7 +39,7 @@ func registerUndo(h huma.API, a *api) {
 
 // undo reverses the last verified PUT of an object, if that belongs to the given run.
 func (a *api) undo(ctx context.Context, object spec.Subject, run string) error {
-	inverse, found := a.writes.Inverse(object, run)
+	inverse, found := a.config.Writes.Inverse(object, run)
 	if !found {
 		return newProblem(http.StatusNotFound, fmt.Sprintf("%q has no write that this request can undo", abbreviate(object.String())), nil)
 	}
@@ -58,12 +58,12 @@ func (a *api) undo(ctx context.Context, object spec.Subject, run string) error {
 // any longer hold that came with the reversed write.
 func (a *api) holdRestored(name string) {
 	instance, exists := a.store.Desired().VRRPInstances[name]
-	if !exists || a.routers == nil {
+	if !exists {
 		return
 	}
 
 	// This fails for an active instance, which has no hold to replace.
-	_ = a.routers.Hold(name, undoIntervals*instance.AdvertisementInterval.Std())
+	_ = a.config.Routers.Hold(name, undoIntervals*instance.AdvertisementInterval.Std())
 }
 
 // restoring returns the decision that reverses a write, unless the previous form refers to an object that is gone.
@@ -84,7 +84,7 @@ func restoring(object spec.Subject, inverse func(spec.Desired) []spec.Change) de
 
 // restore stores and applies the previous form of an object.
 func (a *api) restore(ctx context.Context, object spec.Subject, decide decision) error {
-	defer a.announceUndo()()
+	defer a.config.Undoing()()
 
 	if _, err := a.update(ctx, decide); err != nil {
 		return err
@@ -94,22 +94,14 @@ func (a *api) restore(ctx context.Context, object spec.Subject, decide decision)
 	return a.apply(ctx, object.Kind, object.Name)
 }
 
-// announceUndo separates the reversal of a write from the removal of a setting, which leaves some sysctls on.
-func (a *api) announceUndo() (done func()) {
-	if a.onUndo == nil {
-		return func() {}
-	}
-	return a.onUndo()
-}
-
 // isProvisional reports whether the PUT has to be confirmed after it is applied.
-func (p *pendingPut[Spec, State]) isProvisional(a *api) bool {
-	return a.writes != nil && p.request.verify && !p.request.dryRun
+func (p *pendingPut[Spec, State]) isProvisional() bool {
+	return p.request.verify && !p.request.dryRun
 }
 
 // beginProvisional starts to observe the traffic that a verified PUT may affect. It returns nil for any other PUT.
 func (p *pendingPut[Spec, State]) beginProvisional(ctx context.Context, a *api) (*confirm.Write, error) {
-	if !p.isProvisional(a) {
+	if !p.isProvisional() {
 		return nil, nil
 	}
 
@@ -118,7 +110,7 @@ func (p *pendingPut[Spec, State]) beginProvisional(ctx context.Context, a *api) 
 
 	object := p.kind.Kind.Named(p.key)
 	run := runOf(ctx, p.request.resource.Run, p.request.resource.Replan)
-	w, err := a.writes.Begin(ctx, object, run, changes)
+	w, err := a.config.Writes.Begin(ctx, object, run, changes)
 	return w, a.rejection(ctx, object, err)
 }
 

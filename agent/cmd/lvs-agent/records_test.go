@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -22,7 +23,8 @@ func TestOperatorListsAndClearsRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	var unused struct{ httpapi.Director }
-	server := httptest.NewServer(httpapi.Routes(httpapi.Config{Store: state, Director: unused, Log: slog.New(slog.DiscardHandler)}))
+	routes := httpapi.Routes(httpapi.Config{Store: state, Director: unused, Snapshots: &snapshot.Cache{}, Log: slog.New(slog.DiscardHandler)})
+	server := httptest.NewServer(routes)
 	t.Cleanup(server.Close)
 	for _, step := range [][2]string{
 		{"plan-notes clear", "or else --all"},

@@ -51,6 +51,7 @@ func Memory(c config.Config, s *store.Store) (*Host, error) {
 		IntervalWarnings: func(spec.VRRPInstance) spec.Warnings { return nil },
 		Reload:           func(c config.Config) { files.Allow(c.TrackedFiles) },
 		GrantErrors:      func() []error { return nil },
+		Facts:            func() (spec.Facts, error) { return spec.Facts{}, nil },
 		Close:            func() error { return nil },
 		NewSpeaker:       func(func()) bgp.Speaker { return bgp.NewMemory() },
 	}, err
