@@ -14,25 +14,44 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// authenticator is the middleware that authenticates requests. config.Validate requires tokens or client certificates on a
-// network listener. A listener with neither serves all clients.
+// Policy is what the owner of the routes knows about a request.
+type Policy interface {
+	// IsPublic reports whether a request needs no credentials.
+	IsPublic(*http.Request) bool
+	// IsReadOnly reports whether every scope may send a request.
+	IsReadOnly(*http.Request) bool
+	// AuthorizeWrite decides about any other request of a caller without the scope write. It returns nil to serve it.
+	AuthorizeWrite(*http.Request, Caller) *problem
+}
+
+// AuthConfig has the credentials of a listener. config.Validate requires tokens or client certificates on a network listener. A
+// listener with neither serves all clients.
+type AuthConfig struct {
+	// Tokens is nil on a listener that accepts no tokens.
+	Tokens *Tokens
+	// Clients returns the current scopes of client certificates by name. A nil map lets the one named terraform write, and
+	// the others read.
+	Clients func() map[string]Scope
+	Policy  Policy
+	Log     *slog.Logger
+}
+
+// authenticator is the middleware that authenticates requests.
 type authenticator struct {
-	tokens *Tokens
-	// clients returns the scopes of client certificates by name. For nil, see scopeOf.
-	clients    func() map[string]Scope
+	AuthConfig
 	rejections *rejectionCounter
-	log        *slog.Logger
 	next       http.Handler
 }
 
-func authenticating(next http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
-	a := &authenticator{tokens: tokens, clients: clients, rejections: newRejectionCounter(), log: log, next: next}
+// authHandler passes the requests that their senders may send to next, which finds the sender with CallerOf.
+func authHandler(c AuthConfig, next http.Handler) http.Handler {
+	a := &authenticator{AuthConfig: c, rejections: newRejectionCounter(), next: next}
 	// A web page in a browser on this host must not be able to change anything.
-	return withRequestID(http.NewCrossOriginProtection().Handler(a))
+	return http.NewCrossOriginProtection().Handler(a)
 }
 
 func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if isHealthProbe(r) {
+	if a.Policy.IsPublic(r) {
 		a.next.ServeHTTP(w, r)
 		return
 	}
@@ -46,7 +65,7 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // reject responds to a request that is not authorized, and logs it.
-func (a *authenticator) reject(w http.ResponseWriter, r *http.Request, who caller, rejection *problem) {
+func (a *authenticator) reject(w http.ResponseWriter, r *http.Request, who Caller, rejection *problem) {
 	if rejection.Status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 		// The client can present another certificate only in a new handshake.
@@ -57,107 +76,95 @@ func (a *authenticator) reject(w http.ResponseWriter, r *http.Request, who calle
 
 	// A client that guesses tokens must not fill the log.
 	source := sourceOf(r)
-	if !a.rejections.add(source, who.name, time.Now()) {
+	if !a.rejections.add(source, who.Name, time.Now()) {
 		w.Header().Set("Retry-After", strconv.Itoa(int(rejectionWindow.Seconds())))
 		writeProblem(w, http.StatusTooManyRequests, "too many requests from "+source+" were rejected, wait a minute: "+rejection.Detail)
 		return
 	}
 
-	a.log.Warn("refused a request", "source", source, "caller", who.name, "method", r.Method, "path", r.URL.Path,
+	a.Log.Warn("refused a request", "source", source, "caller", who.Name, "method", r.Method, "path", r.URL.Path,
 		"status", rejection.Status)
 	writeProblem(w, rejection.Status, rejection.Detail)
 }
 
 // authorize returns the caller of a request, and a problem unless the caller may send it now.
-func (a *authenticator) authorize(r *http.Request) (caller, *problem) {
+func (a *authenticator) authorize(r *http.Request) (Caller, *problem) {
 	who, rejection := a.authenticate(r)
 	if rejection != nil {
 		return who, rejection
 	}
 
-	switch {
-	case who.scope == ScopeWrite, isReadOnly(r):
+	if who.Scope == ScopeWrite || a.Policy.IsReadOnly(r) {
 		return who, nil
-	case who.limit == nil:
-		return who, readOnlyProblem(who)
-	case isServerRoute(r):
-		// The handler checks the token's limit against what the request would change.
-		return who, nil
-	default:
-		return who, newProblem(http.StatusForbidden, fmt.Sprintf(
-			"token %q may change only real servers (%s): use a token or a certificate with the scope write", who.name, who.limit), nil)
 	}
-}
-
-// isHealthProbe reports whether a request needs no authentication and is never rejected for overload.
-func isHealthProbe(r *http.Request) bool {
-	return r.URL.Path == "/livez" || r.URL.Path == "/readyz" || r.URL.Path == servedPath
+	return who, a.Policy.AuthorizeWrite(r, who)
 }
 
 // authenticate identifies the sender of a request by its unix socket, its client certificate or its token, in that order.
 // With a problem, it returns what is known about the sender, for the log.
-func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
-	if peer, ok := r.Context().Value(peerKey{}).(caller); ok {
-		return peer, nil
+func (a *authenticator) authenticate(r *http.Request) (Caller, *problem) {
+	// The file mode of a unix socket has already authorized its user.
+	if peer, ok := PeerOf(r.Context()); ok {
+		return Caller{Name: peer.User, Source: peer.Process, Scope: ScopeWrite, account: quota.Account{Credential: peer.User}}, nil
 	}
 
 	certified := hasClientCertificate(r)
-	who := caller{source: sourceOf(r)}
+	who := Caller{Source: sourceOf(r)}
 	if certified {
-		who.name = r.TLS.VerifiedChains[0][0].Subject.CommonName
+		who.Name = r.TLS.VerifiedChains[0][0].Subject.CommonName
 		if err := reverifyClient(r); err != nil {
 			return who, newProblem(http.StatusUnauthorized, fmt.Sprintf("the certificate of %q is no longer valid: %v: "+
-				"reconnect with a current certificate from the agent's client CA", who.name, err), nil)
+				"reconnect with a current certificate from the agent's client CA", who.Name, err), nil)
 		}
 
 		// A certificate without a scope grants nothing, but its client may still have a token. Neither does the
 		// default scope hide a token that grants more.
-		who.scope = a.scopeOf(who.name)
-		readsByDefault := who.scope == ScopeRead && a.clients() == nil
-		hasToken := a.tokens != nil && r.Header.Get("Authorization") != ""
+		who.Scope = a.scopeOf(who.Name)
+		readsByDefault := who.Scope == ScopeRead && a.Clients() == nil
+		hasToken := a.Tokens != nil && r.Header.Get("Authorization") != ""
 		prefersToken := readsByDefault && hasToken
-		if who.scope != "" && !prefersToken {
-			who.certified = true
-			who.account = certificateAccount(who.name, who.source)
+		if who.Scope != "" && !prefersToken {
+			who.Certified = true
+			who.account = certificateAccount(who.Name, who.Source)
 			return who, nil
 		}
 	}
 
 	switch {
-	case a.tokens != nil:
+	case a.Tokens != nil:
 		return a.authenticateToken(r, who)
 	case certified:
 		return who, newProblem(http.StatusForbidden,
-			fmt.Sprintf("the certificate of %q is not listed in auth.clients in agent.hcl", who.name), nil)
+			fmt.Sprintf("the certificate of %q is not listed in auth.clients in agent.hcl", who.Name), nil)
 	case !hasLoopbackHost(r):
 		return who, newProblem(http.StatusMisdirectedRequest, "this agent listens on loopback: connect to 127.0.0.1, [::1] or localhost", nil)
 	default:
 		// This listener requires no credentials.
-		return caller{name: "anybody", source: who.source, scope: ScopeWrite}, nil
+		return Caller{Name: "anybody", Source: who.Source, Scope: ScopeWrite}, nil
 	}
 }
 
 // authenticateToken identifies a sender by its bearer token. A valid token is accepted regardless of earlier failures from
 // its source, so one client cannot lock out others.
-func (a *authenticator) authenticateToken(r *http.Request, sender caller) (caller, *problem) {
+func (a *authenticator) authenticateToken(r *http.Request, sender Caller) (Caller, *problem) {
 	secret, given := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !given {
 		return sender, newProblem(http.StatusUnauthorized, "a token is required: send Authorization: Bearer TOKEN", nil)
 	}
 
-	entry, known := a.tokens.find(secret)
+	entry, known := a.Tokens.find(secret)
 	if !known {
 		return sender, newProblem(http.StatusUnauthorized, "the token is unknown: compare it with the agent's token file", nil)
 	}
 
-	who := caller{name: entry.name, source: sender.source}
+	who := Caller{Name: entry.name, Source: sender.Source}
 	if entry.hasExpired() {
 		return who, newProblem(http.StatusUnauthorized,
 			fmt.Sprintf("token %q expired on %s", entry.name, entry.expires.Format(time.RFC3339)), nil)
 	}
 
-	who.scope = entry.scope
-	who.limit = entry.limit
+	who.Scope = entry.scope
+	who.Limit = entry.limit
 	who.account = quota.Account{Credential: "token " + string(entry.hash[:])}
 	return who, nil
 }
@@ -179,7 +186,7 @@ func certificateAccount(name, source string) quota.Account {
 // scopeOf returns the scope of the named client certificate, or "". Other directors have the read scope unless agent.hcl
 // overrides it. Without a list, only Terraform's certificate writes, so that omitting the list gives no other client the backup.
 func (a *authenticator) scopeOf(name string) Scope {
-	clients := a.clients()
+	clients := a.Clients()
 	scope, listed := clients[name]
 	switch {
 	case listed:

@@ -35,7 +35,7 @@ func TestExpiredTokenIsRejected(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := newFixture(t)
-	f.handler = authenticating(f.handler, tokens, noClients, slog.New(slog.DiscardHandler))
+	f.handler = Authenticate(f.handler, tokens, noClients, slog.New(slog.DiscardHandler))
 	if body := f.want(t, http.StatusUnauthorized, "GET", "/v1/status", "", "Authorization",
 		"Bearer one"); !strings.Contains(body, `\"old\" expired on 2020-01-01`) {
 		t.Errorf("answered %s", body)
@@ -130,7 +130,7 @@ func TestClientCertificatesHaveTheScopesOfTheirNames(t *testing.T) {
 				r.TLS = nil
 				f.handler.ServeHTTP(w, r)
 			})
-			handler := authenticating(routes, tt.tokens, func() map[string]Scope { return tt.clients }, slog.New(slog.DiscardHandler))
+			handler := Authenticate(routes, tt.tokens, func() map[string]Scope { return tt.clients }, slog.New(slog.DiscardHandler))
 			method, path := tt.method, servicePath
 			if strings.HasPrefix(method, "GET /") {
 				method, path, _ = strings.Cut(method, " ")
@@ -181,7 +181,7 @@ func TestRejectedRequestsAreLoggedUpToALimit(t *testing.T) {
 	}
 	var log bytes.Buffer
 	f := newFixture(t)
-	f.handler = authenticating(f.handler, tokens, noClients, slog.New(slog.NewTextHandler(&log, nil)))
+	f.handler = Authenticate(f.handler, tokens, noClients, slog.New(slog.NewTextHandler(&log, nil)))
 	for range maxLoggedRejections {
 		f.want(t, http.StatusUnauthorized, "GET", "/v1/status", "", "Authorization", "Bearer wrong-secret")
 	}

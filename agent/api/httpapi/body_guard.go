@@ -46,7 +46,7 @@ func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	memory := &reservation{budget: g.budget, account: quota.AccountOf(r.Context())}
+	memory := g.budget.Reserve(quota.AccountOf(r.Context()))
 	defer memory.release()
 	source := http.MaxBytesReader(w, r.Body, limit)
 	chunks, err := scanBody(source, maxServers, memory)

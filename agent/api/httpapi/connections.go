@@ -139,8 +139,8 @@ func (c *connections) connContext(ctx context.Context, conn net.Conn) context.Co
 	return context.WithValue(withPeer(ctx, conn), connectionKey{}, trackedConnection{c, conn})
 }
 
-// attributeConnection records who keeps the connection of a request busy.
-func attributeConnection(r *http.Request, who caller) {
+// attributeConnection records who keeps the connection of a request busy. isWriting protects the connection from eviction.
+func attributeConnection(r *http.Request, account quota.Account, isWriting bool) {
 	tracked, ok := r.Context().Value(connectionKey{}).(trackedConnection)
 	if !ok {
 		return
@@ -149,9 +149,9 @@ func attributeConnection(r *http.Request, who caller) {
 	tracked.set.mu.Lock()
 	defer tracked.set.mu.Unlock()
 	if p := tracked.set.all[tracked.conn]; p != nil {
-		p.account = who.account
+		p.account = account
 		if !p.isWriting {
-			p.isWriting = who.writesAll() && !isReadOnly(r)
+			p.isWriting = isWriting
 		}
 	}
 }

@@ -404,7 +404,7 @@ func TestStreamOutlastsTimeoutsAndClosesOnShutdown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server.read, server.write = 50*time.Millisecond, 50*time.Millisecond
+	server.ReadTimeout, server.WriteTimeout = 50*time.Millisecond, 50*time.Millisecond
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	ended := make(chan error, 1)

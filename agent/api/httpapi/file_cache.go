@@ -21,7 +21,7 @@ const fileCheckInterval = time.Second
 type fileCache[T any] struct {
 	paths   []string
 	load    func() (T, error) // never called concurrently
-	onError func(error)       // called when the error changes; may be nil
+	onError func(error)       // called when the error changes
 
 	mu     sync.Mutex
 	value  T
@@ -39,9 +39,9 @@ type stamp struct {
 	info     os.FileInfo
 }
 
-// newFileCache loads the files. The cache is usable even after an error.
+// newFileCache loads the files. The cache is usable even after an error, and onError gets only later ones.
 func newFileCache[T any](load func() (T, error), onError func(error), paths ...string) (*fileCache[T], error) {
-	r := &fileCache[T]{paths: paths, load: load}
+	r := &fileCache[T]{paths: paths, load: load, onError: func(error) {}}
 	err := r.reload()
 	r.onError = onError
 	return r, err
@@ -82,7 +82,7 @@ func (r *fileCache[T]) refresh() {
 	r.stamps = stamps
 	r.loaded = time.Now()
 	r.value, r.err = r.load()
-	if r.err == nil || r.onError == nil {
+	if r.err == nil {
 		return
 	}
 

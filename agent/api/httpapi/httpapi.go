@@ -153,25 +153,6 @@ type api struct {
 	capacity capacity
 }
 
-// Authenticate adds authentication to routes. It accepts a token, a client certificate, and any user of a unix socket. Without
-// tokens it serves every client that the listener accepts, so a listener whose tokens cannot be read must not be opened.
-//
-// clients returns the current scopes of client certificates by name. A nil map lets the one named terraform write, and the others read.
-func Authenticate(routes http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
-	return authenticating(limitRequests(routes), tokens, clients, log)
-}
-
-// OnlyHealth serves the health probes of routes, and rejects all other requests with the reason.
-func OnlyHealth(routes http.Handler, reason string) http.Handler {
-	return withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !isHealthProbe(r) {
-			writeProblem(w, http.StatusForbidden, reason)
-			return
-		}
-		routes.ServeHTTP(w, r)
-	}))
-}
-
 // Routes returns the API without authentication.
 func Routes(c Config) http.Handler {
 	a := &api{

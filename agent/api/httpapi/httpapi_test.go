@@ -505,7 +505,7 @@ func TestTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := newFixture(t)
-	f.handler = authenticating(f.handler, tokens, noClients, slog.New(slog.DiscardHandler))
+	f.handler = Authenticate(f.handler, tokens, noClients, slog.New(slog.DiscardHandler))
 	f.want(t, http.StatusOK, "GET", "/livez", "")
 	f.want(t, http.StatusUnauthorized, "GET", "/v1/status", "")
 	f.want(t, http.StatusUnauthorized, "GET", "/metrics", "")

@@ -74,7 +74,7 @@ func listeningInMemory(t *testing.T, limit int, handler http.Handler) (connect f
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := NewServer(listener, TLSFiles{}, nil, limit, handler, slog.New(slog.DiscardHandler))
+	server, err := NewServer(listener, TLSFiles{}, false, limit, handler, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,7 +213,7 @@ func TestOverloadReturns503AndHealthProbesWork(t *testing.T) {
 			inFlight <- struct{}{}
 			<-proceed
 		}
-	}))
+	}), MaxBody, isHealthProbe)
 	var requests sync.WaitGroup
 	send := func(path string, body io.Reader) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()

@@ -49,8 +49,8 @@ func newLiveTLS(files TLSFiles, log *slog.Logger) (*liveTLS, error) {
 	return &liveTLS{files, certificate, clientCAs}, errors.Join(errCertificate, errCAs)
 }
 
-// config returns the configuration for a handshake. With tokens, a client certificate is optional.
-func (l *liveTLS) config(tokens *Tokens) *tls.Config {
+// config returns the configuration for a handshake. With acceptsTokens, a client certificate is optional.
+func (l *liveTLS) config(acceptsTokens bool) *tls.Config {
 	config := &tls.Config{
 		MinVersion:   tls.VersionTLS13,
 		Certificates: []tls.Certificate{l.certificate.get()},
@@ -62,7 +62,7 @@ func (l *liveTLS) config(tokens *Tokens) *tls.Config {
 	if l.files.ClientCA != "" {
 		config.ClientCAs = l.clientCAs.get()
 		config.ClientAuth = tls.RequireAndVerifyClientCert
-		if tokens != nil {
+		if acceptsTokens {
 			config.ClientAuth = tls.VerifyClientCertIfGiven
 		}
 	}

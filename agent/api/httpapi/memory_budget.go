@@ -33,6 +33,14 @@ func newMemoryBudget() *memoryBudget {
 	return &memoryBudget{limit: limit, pool: quota.NewPool(min(limit, maxSharedMemory), limit/guaranteedMemoryShare)}
 }
 
+// Shared returns how many bytes concurrent requests may use together.
+func (b *memoryBudget) Shared() int64 { return min(b.limit, maxSharedMemory) }
+
+// Reserve returns an empty reservation.
+func (b *memoryBudget) Reserve(account quota.Account) *reservation {
+	return &reservation{budget: b, account: account}
+}
+
 // reservation is one request's share of a budget. It only grows until it is released, and releasing it again has no effect.
 type reservation struct {
 	budget   *memoryBudget
@@ -66,6 +74,7 @@ func (r *reservation) growTo(estimate int64) *problem {
 	return nil
 }
 
+// release returns the memory to the budget.
 func (r *reservation) release() {
 	r.budget.pool.Release(r.account, r.reserved)
 	r.reserved = 0

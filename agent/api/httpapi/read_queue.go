@@ -17,7 +17,7 @@ var largeReads = []string{"/v1/status", "/v1/snapshot", "/v1/cluster", "/v1/ipvs
 // partner that is turned away reports this director as unreachable. Each route has its own share, so that two directors
 // whose /v1/cluster reads each other cannot block each other.
 func queueReads(budget *memoryBudget, store Store, next http.Handler) http.Handler {
-	capacity := min(budget.limit, maxSharedMemory) / int64(len(largeReads))
+	capacity := budget.Shared() / int64(len(largeReads))
 	maxPerRead := capacity / 2 // each credential is guaranteed one such read, so slow clients block only their own credential
 	queues := map[string]*quota.Pool{}
 	for _, path := range largeReads {

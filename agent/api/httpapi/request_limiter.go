@@ -11,7 +11,7 @@ import (
 const (
 	// maxRequests bounds the requests that are handled at the same time. More would only take memory.
 	maxRequests = 256
-	// maxLargeRequests bounds those with a body larger than MaxBody, or of unknown size.
+	// maxLargeRequests bounds those with a body that is large, or of unknown size.
 	maxLargeRequests = 4
 	// guaranteedRequests and guaranteedLargeRequests are what each credential gets even at those limits. The provider and
 	// partners send up to 10 requests at a time, in addition to their streams.
@@ -23,22 +23,31 @@ const (
 // requestLimiter is the middleware that rejects requests above the limits, so that those in flight can finish.
 type requestLimiter struct {
 	allRequests, largeRequests *quota.Pool
+	largeBody                  int64
+	isExempt                   func(*http.Request) bool
 	next                       http.Handler
 }
 
-func limitRequests(next http.Handler) http.Handler {
-	return &requestLimiter{allRequests: quota.NewPool(maxRequests, guaranteedRequests),
-		largeRequests: quota.NewPool(maxLargeRequests, guaranteedLargeRequests), next: next}
+// limitRequests bounds the requests that next handles at the same time, except for exempt ones. A body of more than largeBody
+// bytes is large.
+func limitRequests(next http.Handler, largeBody int64, isExempt func(*http.Request) bool) http.Handler {
+	return &requestLimiter{
+		allRequests:   quota.NewPool(maxRequests, guaranteedRequests),
+		largeRequests: quota.NewPool(maxLargeRequests, guaranteedLargeRequests),
+		largeBody:     largeBody,
+		isExempt:      isExempt,
+		next:          next,
+	}
 }
 
 func (o *requestLimiter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if isHealthProbe(r) {
+	if o.isExempt(r) {
 		o.next.ServeHTTP(w, r)
 		return
 	}
 
 	pools := []*quota.Pool{o.allRequests}
-	if r.ContentLength > MaxBody || r.ContentLength < 0 {
+	if r.ContentLength > o.largeBody || r.ContentLength < 0 {
 		pools = append(pools, o.largeRequests)
 	}
 

@@ -16,9 +16,9 @@ const reauthorizeInterval = 250 * time.Millisecond
 type reauthorizeKey struct{}
 
 // serveUntilRevoked serves an authorized request, and cancels a read when its credentials are revoked or expire. Writes
-// are not canceled halfway; bodyGuard authorizes them again once their body has arrived.
-func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request, who caller) {
-	attributeConnection(r, who)
+// are not canceled halfway; their handler calls Reauthorize once the body has arrived.
+func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request, who Caller) {
+	attributeConnection(r, who.account, who.Scope == ScopeWrite && !a.Policy.IsReadOnly(r))
 
 	ctx := context.WithValue(r.Context(), callerKey{}, who)
 	ctx = quota.WithAccount(ctx, who.account)
@@ -30,13 +30,13 @@ func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request
 	ctx = context.WithValue(ctx, reauthorizeKey{}, func() *problem {
 		_, rejection := a.authorize(original)
 		if rejection != nil {
-			a.log.Warn("closed a request whose credentials are no longer valid", "source", who.source, "caller", who.name,
+			a.Log.Warn("closed a request whose credentials are no longer valid", "source", who.Source, "caller", who.Name,
 				"method", original.Method, "path", original.URL.Path)
 		}
 		return rejection
 	})
 
-	if isGetOrHead(r) {
+	if r.Method == http.MethodGet || r.Method == http.MethodHead {
 		watcher := time.AfterFunc(reauthorizeInterval, func() {
 			defer cancel()
 			awaitRevocation(ctx)

@@ -35,14 +35,15 @@ const (
 
 // Server serves a handler on one listener. Run may be called again after it has returned.
 type Server struct {
+	// ReadTimeout and WriteTimeout bound one request. They apply from the next Run on.
+	ReadTimeout, WriteTimeout time.Duration
+
 	listener net.Listener
 	handler  http.Handler
 	limit    atomic.Int64 // of connections; 0 means none
 	log      *slog.Logger
 	config   *tls.Config // nil for plain HTTP
 	tls      *liveTLS    // nil for plain HTTP
-	// read and write are the timeouts of one request.
-	read, write time.Duration
 }
 
 // Open opens the socket of an address, which is host:port or unix:///path.
@@ -58,20 +59,20 @@ func Open(address string) (listener net.Listener, err error) {
 	return listener, nil
 }
 
-// NewServer returns a Server on a listener. With a ClientCA it verifies client certificates, and demands one if there
-// are no tokens. limit bounds the connections; 0 means no limit.
-func NewServer(listener net.Listener, files TLSFiles, tokens *Tokens, limit int, handler http.Handler,
+// NewServer returns a Server on a listener. With a ClientCA it verifies client certificates, and demands one unless the
+// handler accepts tokens. limit bounds the connections; 0 means no limit.
+func NewServer(listener net.Listener, files TLSFiles, acceptsTokens bool, limit int, handler http.Handler,
 	log *slog.Logger,
 ) (*Server, error) {
-	s := &Server{listener: listener, handler: handler, log: log, read: readTimeout, write: writeTimeout}
+	s := &Server{listener: listener, handler: handler, log: log, ReadTimeout: readTimeout, WriteTimeout: writeTimeout}
 	if files.enabled() {
 		var err error
 		s.tls, err = newLiveTLS(files, log)
 		if err != nil {
 			return nil, err
 		}
-		s.config = s.tls.config(tokens)
-		s.config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tls.config(tokens), nil }
+		s.config = s.tls.config(acceptsTokens)
+		s.config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tls.config(acceptsTokens), nil }
 	}
 
 	s.Limit(limit)
@@ -91,8 +92,8 @@ func (s *Server) server(serving context.Context) *http.Server {
 		Handler:           s.handler,
 		TLSConfig:         s.config.Clone(),
 		ReadHeaderTimeout: readHeaderTimeout,
-		ReadTimeout:       s.read,
-		WriteTimeout:      s.write,
+		ReadTimeout:       s.ReadTimeout,
+		WriteTimeout:      s.WriteTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		HTTP2:             &http.HTTP2Config{MaxReadFrameSize: maxFrameBytes, MaxReceiveBufferPerConnection: maxUnreadBytes},

@@ -95,7 +95,7 @@ func serve(t *testing.T, files TLSFiles, tokens *Tokens) string {
 	f := newFixture(t)
 	log := slog.New(slog.DiscardHandler)
 	server, err := listen("127.0.0.1:0", files, tokens, 0,
-		authenticating(f.handler, tokens, noClients, log), log)
+		Authenticate(f.handler, tokens, noClients, log), log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func listen(address string, files TLSFiles, tokens *Tokens, limit int, handler h
 	if err != nil {
 		return nil, err
 	}
-	s, err := NewServer(listener, files, tokens, limit, handler, log)
+	s, err := NewServer(listener, files, tokens != nil, limit, handler, log)
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}

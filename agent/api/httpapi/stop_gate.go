@@ -10,31 +10,28 @@ import (
 // stopContextKey is the key of a context that is done once the request's StopGate has closed.
 type stopContextKey struct{}
 
-// StopGate ends the API of a stopping agent, except for reads of the election. Partners that receive no adverts follow the
-// holder through those, so they must work without interruption until VRRP has resigned.
-//
-// A snapshot that is read for a report passes too, because the holder serves clients while it hands its connections over. Other
-// readers would decide by it, and must not count on a director that is about to leave.
+// StopGate ends the API of a stopping agent, except for the requests that must work until it has stopped.
 //
 // A gate closes once. mu ensures that no request joins inFlight after that.
 type StopGate struct {
+	isExempt func(*http.Request) bool
+
 	mu       sync.Mutex
 	open     context.Context
 	cancel   context.CancelFunc
 	inFlight sync.WaitGroup
 }
 
-// NewStopGate returns an open gate.
-func NewStopGate() *StopGate {
+// NewStopGate returns an open gate. Exempt requests pass even after it has closed.
+func NewStopGate(isExempt func(*http.Request) bool) *StopGate {
 	open, cancel := context.WithCancel(context.Background())
-	return &StopGate{open: open, cancel: cancel}
+	return &StopGate{isExempt: isExempt, open: open, cancel: cancel}
 }
 
 // Handler puts next behind the gate.
 func (g *StopGate) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		isReport := r.URL.Path == snapshotPath && r.Header.Get("For-Report") == "true"
-		if r.URL.Path == electionPath || isReport {
+		if g.isExempt(r) {
 			next.ServeHTTP(w, r)
 			return
 		}

@@ -21,7 +21,7 @@ func TestClosedStopGateServesOnlyTheElectionAndReports(t *testing.T) {
 		{"/v1/status", "true", time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			gate := NewStopGate()
+			gate := NewStopGate(IsServedWhileStopping)
 			gate.Close()
 
 			serving, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -55,7 +55,7 @@ func TestStopGateWaitsOnlyForRequestsThatFinish(t *testing.T) {
 		}, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			gate := NewStopGate()
+			gate := NewStopGate(IsServedWhileStopping)
 			go gate.Handler(c.handler).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))
 			synctest.Wait()
 

@@ -148,7 +148,7 @@ func ParseTokens(data []byte) (*Tokens, error) {
 	file, err := newFileCache(func() (tokenFile, error) {
 		entries, err := parseTokens(data, newTokenHistory())
 		return tokenFile{entries: entries, revoked: parseRevocations(data, entries)}, err
-	}, nil)
+	}, func(error) {})
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"strconv"
@@ -36,23 +35,4 @@ func (w waiters) enter(ctx context.Context) (leave func(), err error) {
 			http.Header{"Retry-After": {strconv.Itoa(int(waitersRetryAfter.Seconds()))}})
 	}
 	return func() { w.pool.Release(account, 1) }, nil
-}
-
-// serverContextKey is the context key of the server's own context, which is canceled when the server shuts down.
-type serverContextKey struct{}
-
-// UntilShutdown returns a context that is canceled with the request or when the server shuts down. A request's own context
-// is not canceled at shutdown, so that other requests can finish.
-func UntilShutdown(request context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(request)
-	server, _ := request.Value(serverContextKey{}).(context.Context)
-	gate, _ := request.Value(stopContextKey{}).(context.Context)
-
-	releaseServer := context.AfterFunc(cmp.Or(server, ctx), cancel)
-	releaseGate := context.AfterFunc(cmp.Or(gate, ctx), cancel)
-	return ctx, func() {
-		releaseServer()
-		releaseGate()
-		cancel()
-	}
 }

@@ -137,7 +137,7 @@ func (l *listener) serverNow() (*httpapi.Server, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.server == nil {
-		server, err := httpapi.NewServer(l.socket, l.tls, l.tokens, l.connections(), l.gate.Handler(l.handler(l.tokens)), l.log)
+		server, err := httpapi.NewServer(l.socket, l.tls, l.tokens != nil, l.connections(), l.gate.Handler(l.handler(l.tokens)), l.log)
 		if err != nil {
 			return nil, err
 		}

@@ -79,7 +79,7 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 			ok := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
 			log := slog.New(slog.DiscardHandler)
 			l := &listener{
-				gate:    httpapi.NewStopGate(),
+				gate:    httpapi.NewStopGate(httpapi.IsServedWhileStopping),
 				purpose: "api", address: "127.0.0.1:0", sockets: &all, log: log, connections: func() int { return 0 },
 				handler: func(tokens *httpapi.Tokens) http.Handler {
 					return httpapi.Authenticate(ok, tokens, func() map[string]httpapi.Scope { return nil }, log)

@@ -53,7 +53,7 @@ type Set struct {
 // New returns closed listeners. from is the agent whose sockets they inherit, or nil. The handlers are requested when a
 // listener starts to serve.
 func New(c config.Config, from *handover.Predecessor, routes, metrics func() http.Handler, log *slog.Logger) *Set {
-	s := &Set{Sockets: Sockets{from: from}, started: c, gate: httpapi.NewStopGate()}
+	s := &Set{Sockets: Sockets{from: from}, started: c, gate: httpapi.NewStopGate(httpapi.IsServedWhileStopping)}
 	s.reloaded.Store(&c)
 
 	add := func(l *listener) {

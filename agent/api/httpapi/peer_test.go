@@ -13,9 +13,9 @@ func TestWithPeer_UnknownUserIsNotRoot(t *testing.T) {
 	t.Parallel()
 	ctx := withPeer(t.Context(), socketWithoutCredentials(t))
 
-	got, _ := ctx.Value(peerKey{}).(caller)
-	if got.name != "uid unknown" || got.source != "pid unknown" || got.scope != ScopeWrite {
-		t.Errorf("caller = %+v, want an unknown user with the scope write", got)
+	got, _ := PeerOf(ctx)
+	if got.User != "uid unknown" || got.Process != "pid unknown" {
+		t.Errorf("peer = %+v, want an unknown user", got)
 	}
 }
 
