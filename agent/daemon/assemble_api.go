@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/web"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/planned"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/report"
@@ -72,7 +73,7 @@ func (a *assembler) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		intercept(&api)
 	}
 
-	live := web.NewLive(s.Directors, httpapi.UntilShutdown)
+	live := web.NewLive(s.Directors, httpserver.UntilShutdown)
 	a.routes = sync.OnceValue(func() http.Handler { return live.Handler(httpapi.Routes(api)) })
 	a.metrics = httpapi.MetricsHandler(director, collectors...)
 }

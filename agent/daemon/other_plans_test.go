@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -24,7 +25,7 @@ func (a *servingAgent) as(token, method string, w write) *httptest.ResponseRecor
 		lines += name + " " + scope + " " + tokenfile.Hash(name) + "\n"
 	}
 	log := slog.New(slog.DiscardHandler)
-	tokens, err := httpapi.ParseTokens([]byte(lines))
+	tokens, err := auth.ParseTokens([]byte(lines))
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -33,7 +34,7 @@ func (a *servingAgent) as(token, method string, w write) *httptest.ResponseRecor
 	r.Header.Set("Verify-Change", "true")
 	time.Sleep(requestLatency)
 	response := httptest.NewRecorder()
-	httpapi.Authenticate(a.routes(), tokens, func() map[string]httpapi.Scope { return nil }, log).ServeHTTP(response, r)
+	httpapi.Authenticate(a.routes(), tokens, func() map[string]auth.Scope { return nil }, log).ServeHTTP(response, r)
 	return response
 }
 

@@ -17,7 +17,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/listener"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
@@ -87,7 +88,7 @@ func checkReadable(path string) error {
 }
 
 // checkTLS names every file that the service may not read, because one mistake often affects all, and loading stops at the first.
-func checkTLS(files httpapi.TLSFiles) (errs []error) {
+func checkTLS(files httpserver.TLSFiles) (errs []error) {
 	for _, path := range []string{files.Cert, files.Key, files.ClientCA} {
 		if err := checkReadable(path); errors.Is(err, fs.ErrPermission) {
 			errs = append(errs, err)
@@ -126,7 +127,7 @@ func checkTokens(c config.Config) error {
 	if _, unix := c.UnixSocket(); unix || c.Auth == nil || c.Auth.TokenFile == "" {
 		return nil
 	}
-	_, err := httpapi.LoadTokens(c.Auth.TokenFile, slog.New(slog.DiscardHandler))
+	_, err := auth.LoadTokens(c.Auth.TokenFile, slog.New(slog.DiscardHandler))
 	return err
 }
 
@@ -136,7 +137,7 @@ func checkAddress(c config.Config, address string) error {
 		return nil
 	}
 
-	l, err := httpapi.Open(address)
+	l, err := httpserver.Open(address)
 	if err == nil {
 		return l.Close()
 	}

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 )
 
@@ -55,7 +55,7 @@ func TestCheckStartFindsStartupProblems(t *testing.T) {
 func TestEveryForbiddenTLSFileIsNamed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	files := httpapi.TLSFiles{Cert: dir + "/server.pem", Key: dir + "/server-key.pem", ClientCA: dir + "/ca.pem"}
+	files := httpserver.TLSFiles{Cert: dir + "/server.pem", Key: dir + "/server-key.pem", ClientCA: dir + "/ca.pem"}
 	paths := []string{files.Cert, files.Key, files.ClientCA}
 	for _, path := range paths {
 		if err := os.WriteFile(path, nil, 0); err != nil {

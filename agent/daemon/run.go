@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -55,7 +55,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 			break
 		}
 
-		stopAPI(httpapi.ErrPaused)
+		stopAPI(httpserver.ErrPaused)
 		stopHooks(nil)
 		a.sys.Tenure.Save()
 		if handedOver := a.handOver(ctx, *next); handedOver {

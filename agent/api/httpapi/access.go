@@ -4,20 +4,24 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/limits"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 )
 
 // Authenticate adds authentication to routes. It accepts a token, a client certificate, and any user of a unix socket. Without
 // tokens it serves every client that the listener accepts, so a listener whose tokens cannot be read must not be opened.
-func Authenticate(routes http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
-	limited := limitRequests(routes, MaxBody, isHealthProbe)
-	return withRequestID(authHandler(AuthConfig{Tokens: tokens, Clients: clients, Policy: routePolicy{}, Log: log}, limited))
+func Authenticate(routes http.Handler, tokens *auth.Tokens, clients func() map[string]auth.Scope, log *slog.Logger) http.Handler {
+	limited := limits.Requests(routes, MaxBody, isHealthProbe)
+	return withRequestID(auth.Handler(auth.Config{Tokens: tokens, Clients: clients, Policy: routePolicy{}, Log: log}, limited))
 }
 
 // OnlyHealth serves the health probes of routes, and rejects all other requests with the reason.
 func OnlyHealth(routes http.Handler, reason string) http.Handler {
 	return withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isHealthProbe(r) {
-			writeProblem(w, http.StatusForbidden, reason)
+			problem.Write(w, http.StatusForbidden, reason)
 			return
 		}
 		routes.ServeHTTP(w, r)
@@ -45,7 +49,7 @@ type routePolicy struct{}
 func (routePolicy) IsPublic(r *http.Request) bool   { return isHealthProbe(r) }
 func (routePolicy) IsReadOnly(r *http.Request) bool { return isReadOnly(r) }
 
-func (routePolicy) AuthorizeWrite(r *http.Request, who Caller) *problem {
+func (routePolicy) AuthorizeWrite(r *http.Request, who auth.Caller) *problem.Error {
 	switch {
 	case who.Limit == nil:
 		return readOnlyProblem(newCaller(who))

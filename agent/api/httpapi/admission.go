@@ -8,12 +8,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// trialTimeout leaves time to store a verified write and respond before writeTimeout.
-const trialTimeout = writeTimeout - 20*time.Second
+// trialTimeout leaves time to store a verified write and respond before httpserver.WriteTimeout.
+const trialTimeout = httpserver.WriteTimeout - 20*time.Second
 
 // decision returns the changes of a write. It may run more than once, and the last call counts.
 type decision func(spec.Desired) ([]spec.Change, error)

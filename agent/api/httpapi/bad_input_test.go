@@ -2,28 +2,17 @@ package httpapi
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"log/slog"
-	"math/big"
 	"net"
 	"net/http"
-	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 )
 
 func TestInvalidBodyIsRejected(t *testing.T) {
@@ -126,7 +115,7 @@ func (z *zeros) Read(p []byte) (int, error) {
 func TestABodyOfAGigabyteIsRejectedBeforeItIsRead(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	address := listening(t, noConnectionLimit, f.handler)
+	address := listening(t, f.handler)
 	for name, path := range map[string]string{"an object": servicePath,
 		"a group": "/v1/virtual-servers/web/real-servers", "a path that takes none": "/v1/snapshot"} {
 		for _, length := range []int64{1 << 30, -1} {
@@ -155,7 +144,7 @@ func TestABodyOfAGigabyteIsRejectedBeforeItIsRead(t *testing.T) {
 
 func TestTokenInTheURLIsIgnored(t *testing.T) {
 	t.Parallel()
-	tokens, err := ParseTokens([]byte(line("a", "write", "secret", "")))
+	tokens, err := auth.ParseTokens([]byte(line("a", "write", "secret", "")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,76 +165,15 @@ func TestTokenInTheURLIsIgnored(t *testing.T) {
 	}
 }
 
-func TestAnExpiredClientCertificateIsRejected(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	ca, err := lab.NewCA(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cert, key, err := ca.Issue("server", netip.MustParseAddr("127.0.0.1"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, tt := range map[string]struct {
-		until    time.Time
-		rejected bool
-	}{
-		"expired": {time.Now().Add(-time.Minute), true},
-		"good":    {time.Now().Add(time.Hour), false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			own, clientCA := selfSigned(t, tt.until)
-			base := serve(t, TLSFiles{Cert: cert, Key: key, ClientCA: clientCA}, nil)
-			client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool(t, ca),
-				Certificates: []tls.Certificate{own}}}}
-			defer client.CloseIdleConnections()
-			answer, err := client.Get(base + "/v1/status")
-			if err == nil {
-				_ = answer.Body.Close()
-			}
-			if rejected := err != nil; rejected != tt.rejected || rejected &&
-				!strings.Contains(err.Error(), "expired certificate") {
-				t.Errorf("it was let in: %t, %v", err == nil, err)
-			}
-		})
-	}
-}
-
-// selfSigned returns a client certificate that is its own CA, and the file of that CA.
-func selfSigned(t *testing.T, until time.Time) (tls.Certificate, string) {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "client"}, NotBefore: until.Add(-24 * time.Hour),
-		NotAfter: until,
-		IsCA:     true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	path := filepath.Join(t.TempDir(), "client-ca.pem")
-	if err := os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, path
-}
-
 // Invalid HTTP closes only its own connection.
 func TestInvalidHTTPIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	address := listening(t, noConnectionLimit, f.handler)
+	address := listening(t, f.handler)
 	for name, text := range map[string]string{
 		"nothing like it": "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03",
 		"a header without end": "GET /v1/status HTTP/1.1\r\nHost: localhost\r\nX: " +
-			strings.Repeat("x", 2*maxHeaderBytes) + "\r\n\r\n",
+			strings.Repeat("x", 128<<10) + "\r\n\r\n",
 		"two lengths": "PUT " + servicePath + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " +
 			"1\r\nContent-Length: 2\r\n\r\n{}",
 		"a length and a coding": "PUT " + servicePath + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " +

@@ -11,6 +11,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/limits"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/quota"
 )
 
@@ -25,7 +28,7 @@ const minServerLimit = 100_000
 // route decodes it.
 type bodyGuard struct {
 	routes     *http.ServeMux
-	budget     *memoryBudget
+	budget     *limits.MemoryBudget
 	maxServers func() int
 }
 
@@ -47,18 +50,18 @@ func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	memory := g.budget.Reserve(quota.AccountOf(r.Context()))
-	defer memory.release()
+	defer memory.Release()
 	source := http.MaxBytesReader(w, r.Body, limit)
 	chunks, err := scanBody(source, maxServers, memory)
 	if err != nil {
-		memory.release()
+		memory.Release()
 	}
 
 	// Without this, a client that is still sending would get a reset instead of the response.
 	_, _ = io.Copy(io.Discard, source)
 
 	// The credentials may have been revoked while the body was arriving.
-	if rejection := reauthorize(r.Context()); rejection != nil {
+	if rejection := auth.Reauthorize(r.Context()); rejection != nil {
 		err = rejection
 	}
 	if err != nil {
@@ -89,7 +92,7 @@ func (b *scannedBody) Read(p []byte) (int, error) {
 
 func rejectBody(w http.ResponseWriter, err error) {
 	status, detail := http.StatusBadRequest, "cannot read the body: "+err.Error()
-	if p, ok := errors.AsType[*problem](err); ok {
+	if p, ok := errors.AsType[*problem.Error](err); ok {
 		status, detail = p.Status, p.Detail
 	} else if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		status = http.StatusRequestEntityTooLarge
@@ -100,11 +103,11 @@ func rejectBody(w http.ResponseWriter, err error) {
 
 	switch status {
 	case http.StatusServiceUnavailable:
-		w.Header().Set("Retry-After", strconv.Itoa(int(overloadRetryAfter.Seconds())))
+		w.Header().Set("Retry-After", strconv.Itoa(int(limits.RetryAfter.Seconds())))
 	case http.StatusUnauthorized:
 		w.Header().Set("WWW-Authenticate", "Bearer")
 	}
-	writeProblem(w, status, detail)
+	problem.Write(w, status, detail)
 }
 
 // maxServers returns the size above which a group cannot fit. A director that is over a lowered limit can still update

@@ -10,6 +10,9 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/limits"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 )
 
 const (
@@ -36,7 +39,7 @@ const (
 type bodyScanner struct {
 	source     io.Reader
 	maxServers int
-	memory     *reservation
+	memory     *limits.Reservation
 
 	decoder       *jsontext.Decoder
 	chunks        net.Buffers
@@ -49,7 +52,7 @@ type bodyScanner struct {
 
 // scanBody reads a body to the end, or until it exceeds a limit. maxServers is 0 unless the body is a group. After a syntax
 // error it returns what it has read, so that the route's decoder explains the error.
-func scanBody(source io.Reader, maxServers int, memory *reservation) (net.Buffers, error) {
+func scanBody(source io.Reader, maxServers int, memory *limits.Reservation) (net.Buffers, error) {
 	s := &bodyScanner{source: source, maxServers: maxServers, memory: memory}
 	s.decoder = jsontext.NewDecoder(s, jsontext.AllowDuplicateNames(true)) // detecting them would retain every name
 
@@ -89,7 +92,7 @@ func (s *bodyScanner) Read(p []byte) (int, error) {
 }
 
 // count accounts for the token that was just read.
-func (s *bodyScanner) count(token jsontext.Token) *problem {
+func (s *bodyScanner) count(token jsontext.Token) *problem.Error {
 	s.scanned = s.decoder.InputOffset()
 	depth := s.decoder.StackDepth()
 
@@ -135,13 +138,13 @@ func (s *bodyScanner) enterMember(depth int, name string) {
 	}
 }
 
-func (s *bodyScanner) charge(cost int64) *problem {
+func (s *bodyScanner) charge(cost int64) *problem.Error {
 	s.estimate += cost
-	return s.memory.growTo(s.estimate)
+	return s.memory.GrowTo(s.estimate)
 }
 
 // reject returns a problem about the list or map that is being read.
-func (s *bodyScanner) reject(status int, format string, limit int) *problem {
+func (s *bodyScanner) reject(status int, format string, limit int) *problem.Error {
 	where := cmp.Or(strings.TrimPrefix(string(s.decoder.StackPointer().Parent()), "/"), "the body")
 	return newProblem(status, abbreviate(where)+": "+fmt.Sprintf(format, limit), nil)
 }

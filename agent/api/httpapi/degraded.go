@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 )
 
 // pathsWhileDegraded returns the paths that work without the desired state.
@@ -25,6 +27,6 @@ func rejectWhileDegraded(reason error, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		writeProblem(w, http.StatusServiceUnavailable, "this director is degraded: "+reason.Error())
+		problem.Write(w, http.StatusServiceUnavailable, "this director is degraded: "+reason.Error())
 	})
 }

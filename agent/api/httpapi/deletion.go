@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
@@ -195,7 +196,7 @@ func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r r
 	return o, err
 }
 
-func ambiguousDestroy(object spec.Subject) *problem {
+func ambiguousDestroy(object spec.Subject) *problem.Error {
 	return newProblem(http.StatusConflict, fmt.Sprintf("one saved plan moves %s to another resource and one only destroys it, and "+
 		"Terraform does not report which it is applying. Run terraform apply without a saved plan, or set plan_id in the provider "+
 		"block and plan again", object), nil)

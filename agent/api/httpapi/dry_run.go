@@ -8,6 +8,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 )
 
 const dryRunParameter = "dry_run"
@@ -23,10 +25,10 @@ func rejectIgnoredDryRun(ctx huma.Context, next func(huma.Context)) {
 
 	switch parsed := ctx.Query(dryRunParameter); {
 	case !declaresDryRun(ctx.Operation()):
-		writeProblem(w, http.StatusBadRequest,
+		problem.Write(w, http.StatusBadRequest,
 			fmt.Sprintf("%s %s has no dry run, so nothing was changed: omit dry_run to apply the request", r.Method, ctx.Operation().Path))
 	case parsed == "" || !isNotFalse(parsed):
-		writeProblem(w, http.StatusBadRequest, "dry_run is empty or has conflicting values: write dry_run=true or dry_run=false")
+		problem.Write(w, http.StatusBadRequest, "dry_run is empty or has conflicting values: write dry_run=true or dry_run=false")
 	default:
 		next(ctx)
 	}

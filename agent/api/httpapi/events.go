@@ -12,6 +12,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -99,7 +101,7 @@ func startRevision(in *eventsInput, events Events) (uint64, error) {
 	return after, nil
 }
 
-func revisionGone(after uint64, s spec.EventsStatus) *problem {
+func revisionGone(after uint64, s spec.EventsStatus) *problem.Error {
 	if after > s.Revision {
 		return newProblem(http.StatusGone,
 			fmt.Sprintf("revision %d is unknown to this director, whose last event is %d: read the snapshot, and resume from its "+
@@ -126,7 +128,7 @@ func newStream(w http.ResponseWriter, after uint64) *stream {
 
 // run sends events until the reader disconnects, is too slow, or the server shuts down.
 func (s *stream) run(r *http.Request, events Events) {
-	ctx, done := UntilShutdown(r.Context())
+	ctx, done := httpserver.UntilShutdown(r.Context())
 	defer done()
 
 	s.w.Header().Set("Content-Type", eventStream)

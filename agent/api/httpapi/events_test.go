@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -279,8 +279,11 @@ func TestTooManyReadersAreRejected(t *testing.T) {
 		for _, ended := range streams {
 			<-ended
 		}
-		// This stream closes immediately, because the server is shutting down.
-		again, ended := f.follow(context.WithValue(t.Context(), serverContextKey{}, ctx), "/v1/events")
+		// This stream closes because the agent stops.
+		gate := httpserver.NewStopGate(IsServedWhileStopping)
+		f.handler = gate.Handler(f.handler)
+		again, ended := f.follow(t.Context(), "/v1/events")
+		gate.Close()
 		<-ended
 		if again.status == http.StatusServiceUnavailable {
 			t.Error("there is no room again")
@@ -333,24 +336,23 @@ func TestSnapshotWaitsForAChange(t *testing.T) {
 		}, 2500*time.Millisecond + eventBatchDelay, http.StatusOK},
 		"a change that no event tells of": {func(f *fixture, _ *event.Log) { f.name.Store("d2") }, 3 * time.Second,
 			http.StatusOK},
-		"the server stops, which is prompt": {func(f *fixture, _ *event.Log) { f.stop() }, 2500 * time.Millisecond,
+		"the agent stops, which is prompt": {func(f *fixture, _ *event.Log) { f.stop() }, 2500 * time.Millisecond,
 			http.StatusNotModified},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				f, events := withEvents(t)
-				serving, stop := context.WithCancel(t.Context())
-				f.stop = stop
+				gate := httpserver.NewStopGate(IsServedWhileStopping)
+				f.handler, f.stop = gate.Handler(f.handler), gate.Close
 				go func() {
 					time.Sleep(2500 * time.Millisecond)
 					tt.change(f, events)
 				}()
-				took, status := f.snapshotAfter(context.WithValue(t.Context(), serverContextKey{}, serving), t, "30s")
+				took, status := f.snapshotAfter(t.Context(), t, "30s")
 				if took != tt.took || status != tt.status {
 					t.Errorf("answered %d after %s, want %d after %s", status, took, tt.status, tt.took)
 				}
-				stop()
 			})
 		})
 	}
@@ -400,10 +402,7 @@ func TestInvalidWaitIsRejected(t *testing.T) {
 func TestStreamOutlastsTimeoutsAndClosesOnShutdown(t *testing.T) {
 	t.Parallel()
 	f, events := withEvents(t)
-	server, err := listen("127.0.0.1:0", TLSFiles{}, nil, 0, f.handler, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
+	server := listen(t, "127.0.0.1:0", f.handler)
 	server.ReadTimeout, server.WriteTimeout = 50*time.Millisecond, 50*time.Millisecond
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -452,7 +451,7 @@ func TestStreamOutlastsTimeoutsAndClosesOnShutdown(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	if took := time.Since(began); took > shutdownTimeout-time.Second {
+	if took := time.Since(began); took > httpserver.ShutdownTimeout-time.Second {
 		t.Errorf("it took %s to stop", took)
 	}
 	if n, err := stream.Body.Read(read); err == nil {

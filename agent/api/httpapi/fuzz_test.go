@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi/apitest"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -60,7 +61,7 @@ func FuzzRequest(f *testing.F) {
 		if w.Code >= http.StatusInternalServerError {
 			t.Errorf("%s %q?%s %q answered %d: %s", method, path, query, body, w.Code, w.Body)
 		}
-		if w.Header().Get("Content-Type") != problemType {
+		if w.Header().Get("Content-Type") != problem.MediaType {
 			return
 		}
 		var p spec.Problem

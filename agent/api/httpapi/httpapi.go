@@ -1,8 +1,8 @@
-// Package httpapi is the HTTP API of the agent. It authenticates a request, validates and stores its object, has the
-// director apply it, and responds with the state that was read back.
+// Package httpapi has the routes of the agent's API, and defines which scope each requires. A write validates and stores its
+// object, has the director apply it, and responds with the state that was read back.
 //
 // It uses the types of internal/spec. Applying and storing the desired state are behind the interfaces Director and
-// Store.
+// Store. Sockets and TLS belong to the package httpserver, and credentials to auth.
 package httpapi
 
 import (
@@ -22,6 +22,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/limits"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
@@ -171,7 +173,7 @@ func Routes(c Config) http.Handler {
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
 
-	budget := newMemoryBudget()
+	budget := limits.NewMemoryBudget()
 	guarded := &bodyGuard{routes: mux, budget: budget, maxServers: a.maxServers}
 	return rejectWhileDegraded(c.Degraded, queueReads(budget, a.store, guarded))
 }
@@ -230,11 +232,11 @@ func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
 
 	if len(others) > 0 {
 		w.Header().Set("Allow", strings.Join(others, ", "))
-		writeProblem(w, http.StatusMethodNotAllowed,
+		problem.Write(w, http.StatusMethodNotAllowed,
 			fmt.Sprintf("%s does not support %s: use %s", r.URL.Path, r.Method, strings.Join(others, " and ")))
 		return
 	}
-	writeProblem(w, http.StatusNotFound, "there is no route "+r.URL.Path+": see /v1/openapi.json")
+	problem.Write(w, http.StatusNotFound, "there is no route "+r.URL.Path+": see /v1/openapi.json")
 }
 
 // humaConfig makes huma use this API's JSON and problems, and serve no pages of its own.
@@ -281,7 +283,7 @@ func (a *api) errorAfterStore(err error, doing string) error {
 
 // logFailure logs an error and returns its response. A client that has disconnected is not an error.
 func (a *api) logFailure(err error, status int, doing string) error {
-	if p, ok := errors.AsType[*problem](err); ok {
+	if p, ok := errors.AsType[*problem.Error](err); ok {
 		return p
 	}
 

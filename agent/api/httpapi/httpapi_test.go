@@ -19,7 +19,10 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi/apitest"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -115,7 +118,7 @@ func newTestHandler(t testing.TB, c Config) http.Handler {
 }
 
 // newTokenHandler is newTestHandler for a listener with tokens.
-func newTokenHandler(t testing.TB, c Config, tokens *Tokens) http.Handler {
+func newTokenHandler(t testing.TB, c Config, tokens *auth.Tokens) http.Handler {
 	t.Helper()
 	document, err := sharedDocument()
 	if err != nil {
@@ -125,12 +128,12 @@ func newTokenHandler(t testing.TB, c Config, tokens *Tokens) http.Handler {
 }
 
 // newHandler returns the API as a listener serves it.
-func newHandler(c Config, tokens *Tokens) http.Handler {
+func newHandler(c Config, tokens *auth.Tokens) http.Handler {
 	return Authenticate(Routes(c), tokens, noClients, c.Log)
 }
 
 // noClients is an agent.hcl without auth.clients.
-func noClients() map[string]Scope { return nil }
+func noClients() map[string]auth.Scope { return nil }
 
 // sharedDocument is the API's document. It takes longer to compile than most tests run.
 var sharedDocument = sync.OnceValues(func() (*apitest.Document, error) {
@@ -344,7 +347,7 @@ func TestInvalidInputChangesNothing(t *testing.T) {
 			if err := json.UnmarshalRead(answer.Body, &p); err != nil {
 				t.Fatal(err)
 			}
-			if answer.StatusCode != tt.status || answer.Header.Get("Content-Type") != problemType || p.Detail == "" {
+			if answer.StatusCode != tt.status || answer.Header.Get("Content-Type") != problem.MediaType || p.Detail == "" {
 				t.Errorf("answered %d %s %+v, want %d and a problem", answer.StatusCode,
 					answer.Header.Get("Content-Type"), p, tt.status)
 			}
@@ -499,7 +502,7 @@ func TestUnknownPathEmptyAndLargeBody(t *testing.T) {
 
 func TestTokens(t *testing.T) {
 	t.Parallel()
-	tokens, err := ParseTokens(fmt.Appendf(nil, "# who\n\nmonitoring read sha256:%x\nsecret-of-terraform\n",
+	tokens, err := auth.ParseTokens(fmt.Appendf(nil, "# who\n\nmonitoring read sha256:%x\nsecret-of-terraform\n",
 		sha256.Sum256([]byte("looker"))))
 	if err != nil {
 		t.Fatal(err)
@@ -514,56 +517,6 @@ func TestTokens(t *testing.T) {
 	f.want(t, http.StatusForbidden, "PUT", servicePath, service, "Authorization", "Bearer looker")
 	f.want(t, http.StatusForbidden, "GET", backupPath, "", "Authorization", "Bearer looker") // it has secrets
 	f.want(t, http.StatusCreated, "PUT", servicePath, service, "Authorization", "Bearer secret-of-terraform")
-}
-
-func TestFileOfOneWordIsAToken(t *testing.T) {
-	t.Parallel()
-	for _, text := range []string{"secret\r\n", "secret\n", "\nsecret\n"} {
-		tokens, err := ParseTokens([]byte(text))
-		if err != nil {
-			t.Errorf("%q: %v", text, err)
-			continue
-		}
-		if found, ok := tokens.find("secret"); !ok || found.scope != ScopeWrite {
-			t.Errorf("%q: found %t, scope %q", text, ok, found.scope)
-		}
-	}
-}
-
-func TestParseTokensRejects(t *testing.T) {
-	t.Parallel()
-	for name, tt := range map[string]struct{ text, want string }{
-		"nothing":       {"# none\n", "no token"},
-		"unknown scope": {"a admin sha256:00\n", "1: the scope"},
-		"no hash":       {"\na read secret\n", "2: the third word"},
-		"short hash":    {"a read sha256:0011\n", "1: the third word"},
-		"two words":     {"a secret\n", "1: a line must be"},
-		"a name alone":  {"# who\nterraform\n", "2: a single word is read as a token, and this one is too short"},
-		"an open end": {fmt.Sprintf("a read sha256:%x\nb write sha256:%[1]x ",
-			sha256.Sum256([]byte("secret"))), "2: the last line appears to be truncated"},
-		"an expiry that is cut": {fmt.Sprintf("a read sha256:%x 2027-12-3", sha256.Sum256([]byte("secret"))),
-			"1: the fourth word"},
-		"a file cut to its first word":        {"terraform", "1: the last line is a single word"},
-		"a token that a later line restricts": {line("a", "write", "secret", "") + line("b", "read", "secret", ""), "2: this line overrides"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			_, err := ParseTokens([]byte(tt.text))
-			if err == nil || !strings.Contains(err.Error(), tt.want) || strings.Contains(err.Error(), "secret") {
-				t.Errorf("error %v, want one with %q that keeps the secret", err, tt.want)
-			}
-		})
-	}
-}
-
-func FuzzParseTokens(f *testing.F) {
-	f.Add([]byte("a read sha256:00\n"))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		tokens, err := ParseTokens(data)
-		if (err == nil) != (tokens != nil && len(tokens.file.get().entries) > 0) {
-			t.Errorf("tokens %v with error %v", tokens, err)
-		}
-	})
 }
 
 func TestDryRunReturnsHostWarnings(t *testing.T) {
@@ -582,4 +535,33 @@ func TestDryRunReturnsHostWarnings(t *testing.T) {
 	if got := f.want(t, http.StatusCreated, "PUT", "/v1/check-scripts/a", body); strings.Contains(got, "warnings") {
 		t.Errorf("the PUT itself answered %s", got)
 	}
+}
+
+// listen returns a server without TLS on an address.
+func listen(t *testing.T, address string, handler http.Handler) *httpserver.Server {
+	t.Helper()
+	socket, err := httpserver.Open(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = socket.Close() })
+
+	server, err := httpserver.NewServer(socket, httpserver.TLSFiles{}, false, 0, handler, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return server
+}
+
+// listening serves a handler on loopback until the test ends, and returns its address.
+func listening(t *testing.T, handler http.Handler) string {
+	t.Helper()
+	server, ended := listen(t, "127.0.0.1:0", handler), make(chan error, 1)
+	go func() { ended <- server.Run(t.Context()) }()
+	t.Cleanup(func() {
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	return server.Address().String()
 }

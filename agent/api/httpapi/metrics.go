@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/compression"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/metric"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -48,7 +49,7 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		var err error
 		withIdle, err = strconv.ParseBool(value)
 		if err != nil {
-			writeProblem(w, http.StatusBadRequest, "idle_servers must be true or false: write idle_servers=false to omit real servers that are healthy and have "+
+			problem.Write(w, http.StatusBadRequest, "idle_servers must be true or false: write idle_servers=false to omit real servers that are healthy and have "+
 				"had no connection")
 			return
 		}
@@ -59,7 +60,7 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	director.MustRegister(metric.Collector(func(e metric.Emitter) { emitStatus(e, status) }))
 	families, err := prometheus.Gatherers{h.parts, director}.Gather()
 	if err != nil {
-		writeProblem(w, http.StatusInternalServerError, "gather the metrics: "+err.Error())
+		problem.Write(w, http.StatusInternalServerError, "gather the metrics: "+err.Error())
 		return
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -87,7 +88,7 @@ func documentPlainRoutes(doc *huma.OpenAPI) {
 }
 
 func documentResponses(doc *huma.OpenAPI) {
-	problems := map[string]*huma.MediaType{problemType: {Schema: doc.Components.Schemas.Schema(
+	problems := map[string]*huma.MediaType{problem.MediaType: {Schema: doc.Components.Schemas.Schema(
 		reflect.TypeFor[spec.Problem](), true, "problem")}}
 
 	for _, item := range doc.Paths {

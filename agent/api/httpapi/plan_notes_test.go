@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi/apitest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -21,7 +22,7 @@ func withOwnedServer(t *testing.T) (writer, reader *fixture) {
 
 func (f *fixture) readOnly(t *testing.T, c Config) *fixture {
 	t.Helper()
-	tokens, err := ParseTokens([]byte(line("ci", "read", "secret", "")))
+	tokens, err := auth.ParseTokens([]byte(line("ci", "read", "secret", "")))
 	if err != nil {
 		t.Fatal(err)
 	}

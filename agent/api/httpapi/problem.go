@@ -4,36 +4,23 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/go-json-experiment/json"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-const problemType = "application/problem+json"
-
-// problem is an error response (RFC 9457).
-type problem struct{ spec.Problem }
-
-// newProblem returns a problem. Its texts may repeat parts of a request, so invalid UTF-8 is replaced.
-func newProblem(status int, detail string, errs spec.FieldErrors) *problem {
+// newProblem returns a problem with errors of fields. They may repeat parts of a request, so invalid UTF-8 is replaced.
+func newProblem(status int, detail string, errs spec.FieldErrors) *problem.Error {
 	valid := func(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
-	detail = valid(detail)
-	errs = slices.Clone(errs)
-	for i, e := range errs {
-		errs[i] = spec.FieldError{Pointer: valid(e.Pointer), Detail: valid(e.Detail)}
-	}
 
-	return &problem{spec.Problem{
-		Type:   "about:blank",
-		Title:  http.StatusText(status),
-		Status: status,
-		Detail: detail,
-		Errors: errs,
-	}}
+	p := problem.New(status, detail)
+	for _, e := range errs {
+		p.Errors = append(p.Errors, spec.FieldError{Pointer: valid(e.Pointer), Detail: valid(e.Detail)})
+	}
+	return p
 }
 
 // Bounds of an error response, which could otherwise be many times the size of its request.
@@ -43,7 +30,7 @@ const (
 )
 
 // invalidFields returns a problem for errors of fields. Its detail joins them.
-func invalidFields(status int, errs spec.FieldErrors) *problem {
+func invalidFields(status int, errs spec.FieldErrors) *problem.Error {
 	var shown spec.FieldErrors
 	for _, e := range errs[:min(len(errs), maxFieldErrors)] {
 		shown = append(shown, spec.FieldError{Pointer: abbreviate(e.Pointer), Detail: abbreviate(e.Detail)})
@@ -61,13 +48,6 @@ func abbreviate(text string) string {
 	}
 	return text[:maxErrorText/2] + "…" + text[len(text)-maxErrorText/2:]
 }
-
-func (p *problem) Error() string             { return p.Detail }
-func (p *problem) GetStatus() int            { return p.Status }
-func (p *problem) ContentType(string) string { return problemType }
-
-// MarshalJSON encodes only the problem, without the fields of a Go error.
-func (p *problem) MarshalJSON() ([]byte, error) { return spec.Encode(p.Problem) }
 
 // replaceHumaErrors replaces huma's errors, such as for a body that is too large. They repeat the value that was sent,
 // which may be a secret.
@@ -87,13 +67,6 @@ func replaceHumaErrors(_ huma.Context, _ string, v any) (any, error) {
 	return newProblem(model.Status, model.Detail, errs), nil
 }
 
-// writeProblem sends a problem from a handler outside huma.
-func writeProblem(w http.ResponseWriter, status int, detail string) {
-	w.Header().Set("Content-Type", problemType)
-	w.WriteHeader(status)
-	_ = json.MarshalWrite(w, newProblem(status, detail, nil).Problem) // the client may have disconnected
-}
-
 // fieldErrors returns the field errors in an error.
 func fieldErrors(err error) spec.FieldErrors {
 	if errs, ok := errors.AsType[spec.FieldErrors](err); ok {
@@ -102,6 +75,6 @@ func fieldErrors(err error) spec.FieldErrors {
 	return spec.FieldErrors{{Detail: err.Error()}}
 }
 
-func noSuchObject(kind spec.Kind, key string) *problem {
+func noSuchObject(kind spec.Kind, key string) *problem.Error {
 	return newProblem(http.StatusNotFound, fmt.Sprintf("%s %q does not exist on this director", kind, key), nil)
 }

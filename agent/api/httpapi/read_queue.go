@@ -3,6 +3,7 @@ package httpapi
 import (
 	"net/http"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/limits"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/share"
 )
@@ -16,7 +17,7 @@ var largeReads = []string{"/v1/status", "/v1/snapshot", "/v1/cluster", "/v1/ipvs
 // queueReads is the middleware that keeps large reads within the memory budget. They wait instead of failing, because a
 // partner that is turned away reports this director as unreachable. Each route has its own share, so that two directors
 // whose /v1/cluster reads each other cannot block each other.
-func queueReads(budget *memoryBudget, store Store, next http.Handler) http.Handler {
+func queueReads(budget *limits.MemoryBudget, store Store, next http.Handler) http.Handler {
 	capacity := budget.Shared() / int64(len(largeReads))
 	maxPerRead := capacity / 2 // each credential is guaranteed one such read, so slow clients block only their own credential
 	queues := map[string]*quota.Pool{}

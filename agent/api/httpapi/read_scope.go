@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"regexp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -36,13 +38,13 @@ func isGetOrHead(r *http.Request) bool {
 
 // requireWriteScope repeats the scope check with dry_run as the handler has parsed it.
 func requireWriteScope(ctx context.Context, dryRun bool) error {
-	if who := callerOf(ctx); who.scope == ScopeRead && !dryRun {
+	if who := callerOf(ctx); who.scope == auth.ScopeRead && !dryRun {
 		return readOnlyProblem(who)
 	}
 	return nil
 }
 
-func readOnlyProblem(who caller) *problem {
+func readOnlyProblem(who caller) *problem.Error {
 	detail := fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name)
 	if who.certified && who.name != spec.ReaderName {
 		detail += fmt.Sprintf(`, or add %q = "write" to auth.clients in agent.hcl and reload the agent`, who.name)

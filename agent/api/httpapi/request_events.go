@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -32,9 +34,9 @@ func (r *requestEvents) failover(ctx context.Context, object spec.Subject, actio
 
 // rejected publishes a response that rejects a write as a regression. Read-only callers cannot cause events.
 func (r *requestEvents) rejected(ctx context.Context, object spec.Subject, response error, d spec.Desired, decide decision) {
-	p, ok := errors.AsType[*problem](response)
+	p, ok := errors.AsType[*problem.Error](response)
 	isRegression := ok && p.Type == spec.ProblemRegression
-	if !isRegression || callerOf(ctx).scope == ScopeRead {
+	if !isRegression || callerOf(ctx).scope == auth.ScopeRead {
 		return
 	}
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -67,7 +68,7 @@ func deleteService(d spec.Desired, key string, r request) ([]spec.Change, error)
 	return changes, nil
 }
 
-func hasServersProblem(service string, servers, removing []spec.ServerKey) *problem {
+func hasServersProblem(service string, servers, removing []spec.ServerKey) *problem.Error {
 	list := func(keys []spec.ServerKey) string {
 		const most = 10
 		names := make([]string, 0, most+1)

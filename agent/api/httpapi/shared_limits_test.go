@@ -2,9 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"fmt"
-	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"runtime/debug"
@@ -13,13 +10,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/limits"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // sharedTokens returns tokens whose secrets are their names.
-func sharedTokens(t *testing.T) *Tokens {
+func sharedTokens(t *testing.T) *auth.Tokens {
 	t.Helper()
-	tokens, err := ParseTokens([]byte(line("greedy", "read", "greedy", "") + line("admin", "write", "admin", "") +
+	tokens, err := auth.ParseTokens([]byte(line("greedy", "read", "greedy", "") + line("admin", "write", "admin", "") +
 		line("team", "servers:web@10.0.0.0/8", "team", "") + line("shop", "servers:shop@10.0.0.0/8", "shop", "")))
 	if err != nil {
 		t.Fatal(err)
@@ -47,8 +46,8 @@ func TestReaderCannotUseUpWhatAnotherCredentialNeeds(t *testing.T) {
 		count         int
 		stalled, next request
 	}{
-		"request slots":  {maxRequests, getService, getService},
-		"large requests": {maxLargeRequests, request{"PUT", group, groupOfSize(1, "{}")}, request{"PUT", group, groupOfSize(1, "{}")}},
+		"request slots":  {limits.MaxRequests, getService, getService},
+		"large requests": {limits.MaxLargeRequests, request{"PUT", group, groupOfSize(1, "{}")}, request{"PUT", group, groupOfSize(1, "{}")}},
 		"memory":         {1, request{"PUT", group, groupOfSize(3450, "{}")}, request{"PUT", group, groupOfSize(300, "{}")}},
 		"streams":        {maxWaiting, request{"GET", "/v1/events", ""}, request{"HEAD", "/v1/events", ""}},
 		"snapshot queue": {50, getSnapshot, getSnapshot},
@@ -77,7 +76,7 @@ func TestReaderCannotUseUpWhatAnotherCredentialNeeds(t *testing.T) {
 				synctest.Wait()
 
 				for token, isServed := range map[string]bool{"greedy": false, "admin": true} {
-					ctx, cancel := context.WithTimeout(t.Context(), readTimeout)
+					ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 					w := httptest.NewRecorder()
 					send(ctx, w, token, c.next)
 					if got := w.Code == http.StatusOK && ctx.Err() == nil; got != isServed {
@@ -86,44 +85,6 @@ func TestReaderCannotUseUpWhatAnotherCredentialNeeds(t *testing.T) {
 					cancel()
 				}
 			})
-		})
-	}
-}
-
-func TestEachPartnerHasItsOwnAccount(t *testing.T) {
-	t.Parallel()
-	if certificateAccount(spec.ReaderName, "192.0.2.11") == certificateAccount(spec.ReaderName, "192.0.2.12") {
-		t.Error("two directors share an account")
-	}
-	if certificateAccount("monitoring", "192.0.2.11") != certificateAccount("monitoring", "192.0.2.12") {
-		t.Error("a certificate gets more by changing its address")
-	}
-}
-
-func TestBusyConnectionsOfOneCallerCannotLockOthersOut(t *testing.T) {
-	t.Parallel()
-	for name, request := range map[string]string{
-		"streams":                        "GET /stream HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer greedy\r\n\r\n",
-		"slow bodies without credential": "PUT / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n",
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			const limit = 16
-			routes := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-				if r.URL.Path == "/stream" {
-					<-r.Context().Done()
-				}
-			})
-			connect := listeningInMemory(t, limit, Authenticate(routes, sharedTokens(t), noClients, slog.New(slog.DiscardHandler)))
-			for range limit {
-				fmt.Fprint(connect(), request)
-			}
-			time.Sleep(time.Second)
-
-			conn := connect()
-			fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer admin\r\nConnection: close\r\n\r\n")
-			if response, err := io.ReadAll(conn); !strings.HasPrefix(string(response), "HTTP/1.1 200") {
-				t.Errorf("%s: got %q, %v", name, response, err)
-			}
 		})
 	}
 }

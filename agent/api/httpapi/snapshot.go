@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -97,7 +98,7 @@ func (in *snapshotInput) wait() (time.Duration, error) {
 
 // awaitChange returns the first snapshot with another ETag, or the last one when the time is over.
 func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Duration) snapshot.Entry {
-	ctx, done := UntilShutdown(ctx)
+	ctx, done := httpserver.UntilShutdown(ctx)
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()

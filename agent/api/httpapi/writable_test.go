@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 )
 
 // slowDisk is a store whose test write takes some time.
@@ -42,7 +44,7 @@ func TestWritableWaitsForTheDiskButNotForever(t *testing.T) {
 
 func TestOnlyAWriterMayTestTheDisk(t *testing.T) {
 	t.Parallel()
-	tokens, err := ParseTokens([]byte(line("reader", "read", "secret", "")))
+	tokens, err := auth.ParseTokens([]byte(line("reader", "read", "secret", "")))
 	if err != nil {
 		t.Fatal(err)
 	}

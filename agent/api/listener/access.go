@@ -6,19 +6,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // clients returns the scopes of client certificates by their names; nil if agent.hcl lists none.
-func clients(c config.Config) map[string]httpapi.Scope {
+func clients(c config.Config) map[string]auth.Scope {
 	if c.Auth == nil || c.Auth.Clients == nil {
 		return nil
 	}
-	scopes := map[string]httpapi.Scope{}
+	scopes := map[string]auth.Scope{}
 	for name, scope := range c.Auth.Clients {
-		scopes[name] = httpapi.Scope(scope)
+		scopes[name] = auth.Scope(scope)
 	}
 	return scopes
 }
@@ -49,10 +49,10 @@ func onlyHealthReason(c config.Config) string {
 }
 
 // clientScopes returns the scopes of client certificates as of the last reload.
-func (s *Set) clientScopes() map[string]httpapi.Scope {
+func (s *Set) clientScopes() map[string]auth.Scope {
 	c := *s.reloaded.Load()
 	if s.clientsRemoved(c) != nil {
-		return map[string]httpapi.Scope{}
+		return map[string]auth.Scope{}
 	}
 	return clients(c)
 }

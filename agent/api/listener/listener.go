@@ -11,7 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
@@ -27,22 +28,22 @@ type listener struct {
 	// purpose is what it serves: api, metrics or local.
 	purpose string
 	address string
-	tls     httpapi.TLSFiles
+	tls     httpserver.TLSFiles
 	// tokenFile has the tokens that clients need; "" for a listener without tokens.
 	tokenFile string
 	// tokenHistory is the path of the token history; "" for an agent that keeps no state.
 	tokenHistory string
 	// handler returns the handler for clients that have a token.
-	handler     func(*httpapi.Tokens) http.Handler
+	handler     func(*auth.Tokens) http.Handler
 	connections func() int
-	gate        *httpapi.StopGate
+	gate        *httpserver.StopGate
 	sockets     *Sockets
 	log         *slog.Logger
 
 	mu     sync.Mutex
-	tokens *httpapi.Tokens
+	tokens *auth.Tokens
 	socket net.Listener
-	server *httpapi.Server
+	server *httpserver.Server
 	fault  error // why it does not serve
 }
 
@@ -57,13 +58,13 @@ func (l *listener) open() error {
 // openFiles returns why the credential files keep the listener from opening.
 func (l *listener) openFiles() error {
 	if l.tokenFile != "" && l.tokens == nil {
-		l.tokens = httpapi.OpenTokens(l.tokenFile, l.tokenHistory, l.log)
+		l.tokens = auth.OpenTokens(l.tokenFile, l.tokenHistory, l.log)
 	}
 
 	if l.tokens != nil && l.tokens.Empty() {
 		// Revoking the last token must not lock out clients that have a certificate.
 		err := l.tokens.Err()
-		servesOnlyCertificates := l.tls.ClientCA != "" && errors.Is(err, httpapi.ErrNoTokens)
+		servesOnlyCertificates := l.tls.ClientCA != "" && errors.Is(err, auth.ErrNoTokens)
 		if err != nil && !servesOnlyCertificates {
 			return err
 		}
@@ -129,7 +130,7 @@ func (l *listener) run(ctx context.Context) {
 	}
 }
 
-func (l *listener) serverNow() (*httpapi.Server, error) {
+func (l *listener) serverNow() (*httpserver.Server, error) {
 	if err := l.open(); err != nil {
 		return nil, err
 	}
@@ -137,7 +138,7 @@ func (l *listener) serverNow() (*httpapi.Server, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.server == nil {
-		server, err := httpapi.NewServer(l.socket, l.tls, l.tokens != nil, l.connections(), l.gate.Handler(l.handler(l.tokens)), l.log)
+		server, err := httpserver.NewServer(l.socket, l.tls, l.tokens != nil, l.connections(), l.gate.Handler(l.handler(l.tokens)), l.log)
 		if err != nil {
 			return nil, err
 		}

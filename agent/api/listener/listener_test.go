@@ -13,7 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
@@ -39,7 +41,7 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			l.tls = httpapi.TLSFiles{Cert: cert, Key: key}
+			l.tls = httpserver.TLSFiles{Cert: cert, Key: key}
 			if err := os.Rename(cert, cert+".away"); err != nil {
 				t.Fatal(err)
 			}
@@ -68,7 +70,7 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 				if !added.Load() {
 					address = "192.0.2.254:0"
 				}
-				return httpapi.Open(address)
+				return httpserver.Open(address)
 			}
 			return func() error { added.Store(true); return nil }
 		}, "no network interface has that address yet"},
@@ -79,10 +81,10 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 			ok := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
 			log := slog.New(slog.DiscardHandler)
 			l := &listener{
-				gate:    httpapi.NewStopGate(httpapi.IsServedWhileStopping),
+				gate:    httpserver.NewStopGate(httpapi.IsServedWhileStopping),
 				purpose: "api", address: "127.0.0.1:0", sockets: &all, log: log, connections: func() int { return 0 },
-				handler: func(tokens *httpapi.Tokens) http.Handler {
-					return httpapi.Authenticate(ok, tokens, func() map[string]httpapi.Scope { return nil }, log)
+				handler: func(tokens *auth.Tokens) http.Handler {
+					return httpapi.Authenticate(ok, tokens, func() map[string]auth.Scope { return nil }, log)
 				},
 			}
 			fix := tt.sabotage(t, l)

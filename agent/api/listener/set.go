@@ -11,7 +11,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/web"
 	"github.com/lvs-director/terraform-provider-lvs/agent/control/handover"
@@ -26,11 +28,11 @@ const apiFile = "api.sock"
 func LocalEndpoint(c config.Config) string { return "unix://" + filepath.Join(c.StateDir, apiFile) }
 
 // TLSFiles returns the files of the API's listener.
-func TLSFiles(c config.Config) httpapi.TLSFiles {
+func TLSFiles(c config.Config) httpserver.TLSFiles {
 	if c.TLS == nil {
-		return httpapi.TLSFiles{}
+		return httpserver.TLSFiles{}
 	}
-	return httpapi.TLSFiles{
+	return httpserver.TLSFiles{
 		Cert: c.TLS.CertFile, Key: c.TLS.KeyFile, ClientCA: c.TLS.ClientCAFile,
 		AllowTLS12: c.TLS.MinimumVersion == config.TLS12,
 	}
@@ -47,13 +49,13 @@ type Set struct {
 	clientsListed atomic.Bool
 	// all starts with the API's listener.
 	all  []*listener
-	gate *httpapi.StopGate
+	gate *httpserver.StopGate
 }
 
 // New returns closed listeners. from is the agent whose sockets they inherit, or nil. The handlers are requested when a
 // listener starts to serve.
 func New(c config.Config, from *handover.Predecessor, routes, metrics func() http.Handler, log *slog.Logger) *Set {
-	s := &Set{Sockets: Sockets{from: from}, started: c, gate: httpapi.NewStopGate(httpapi.IsServedWhileStopping)}
+	s := &Set{Sockets: Sockets{from: from}, started: c, gate: httpserver.NewStopGate(httpapi.IsServedWhileStopping)}
 	s.reloaded.Store(&c)
 
 	add := func(l *listener) {
@@ -63,7 +65,7 @@ func New(c config.Config, from *handover.Predecessor, routes, metrics func() htt
 		l.connections = func() int { return s.reloaded.Load().Limits.Connections }
 		s.all = append(s.all, l)
 	}
-	authenticated := func(t *httpapi.Tokens) http.Handler {
+	authenticated := func(t *auth.Tokens) http.Handler {
 		return web.Files(httpapi.Authenticate(routes(), t, s.clientScopes, log))
 	}
 
@@ -75,14 +77,14 @@ func New(c config.Config, from *handover.Predecessor, routes, metrics func() htt
 		}
 	}
 	if c.ServesOnlyHealth() {
-		api.handler = func(*httpapi.Tokens) http.Handler {
+		api.handler = func(*auth.Tokens) http.Handler {
 			return httpapi.OnlyHealth(authenticated(nil), onlyHealthReason(c))
 		}
 	}
 	add(api)
 
 	if c.MetricsListen != "" {
-		add(&listener{purpose: "metrics", address: c.MetricsListen, handler: func(*httpapi.Tokens) http.Handler { return metrics() }})
+		add(&listener{purpose: "metrics", address: c.MetricsListen, handler: func(*auth.Tokens) http.Handler { return metrics() }})
 	}
 	if c.Dataplane != config.DataplaneMemory {
 		add(&listener{purpose: "local", address: LocalEndpoint(c), handler: authenticated})
@@ -120,7 +122,7 @@ func (s *Set) ServeOnlyElection() { s.gate.Close() }
 func (s *Set) Address() net.Addr { return s.all[0].addr() }
 
 // Tokens returns the tokens of the API's listener, or nil if it has none.
-func (s *Set) Tokens() *httpapi.Tokens {
+func (s *Set) Tokens() *auth.Tokens {
 	api := s.all[0]
 	api.mu.Lock()
 	defer api.mu.Unlock()

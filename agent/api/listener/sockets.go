@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/control/handover"
 )
 
@@ -16,7 +16,7 @@ type Sockets struct {
 	all []handover.Listener
 	// from has the sockets of the agent before this one; nil without one.
 	from *handover.Predecessor
-	// listen replaces httpapi.Open unless it is nil.
+	// listen replaces httpserver.Open unless it is nil.
 	listen func(address string) (net.Listener, error)
 }
 
@@ -31,7 +31,7 @@ func (s *Sockets) Open(purpose, address string) (l net.Listener, err error) {
 	if !inherited {
 		listen := s.listen
 		if listen == nil {
-			listen = httpapi.Open
+			listen = httpserver.Open
 		}
 		l, err = listen(address)
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -47,7 +47,7 @@ func (f File) Add(t spec.TokenInfo) error {
 	if !t.Expires.IsZero() {
 		line += " " + t.Expires.UTC().Format(time.RFC3339)
 	}
-	if _, err := httpapi.ParseTokens([]byte(line + "\n")); err != nil || len(strings.Fields(t.Hash)) != 1 {
+	if _, err := auth.ParseTokens([]byte(line + "\n")); err != nil || len(strings.Fields(t.Hash)) != 1 {
 		return errors.New("the hash is not sha256: and 64 hexadecimal digits: copy the command that lvs-agent token create printed")
 	}
 
@@ -118,13 +118,13 @@ func (f File) Revoke(name string) (remaining int, err error) {
 func withRecords(lines []string, revoked []spec.TokenInfo) string {
 	var added []string
 	for _, t := range revoked {
-		added = append(added, httpapi.RevocationRecord(t))
+		added = append(added, auth.RevocationRecord(t))
 	}
 
 	var text strings.Builder
 	records := 0
 	for _, line := range slices.Concat(added, lines) {
-		isRecord := httpapi.IsRevocationRecord(line)
+		isRecord := auth.IsRevocationRecord(line)
 		if isRecord {
 			records++
 		}
@@ -161,8 +161,8 @@ func (f File) read() (string, error) {
 }
 
 func (f File) parse(text string) ([]spec.TokenInfo, error) {
-	entries, err := httpapi.ListTokens([]byte(text), filepath.Join(f.StateDir, HistoryName))
-	if err == nil || errors.Is(err, httpapi.ErrNoTokens) {
+	entries, err := auth.ListTokens([]byte(text), filepath.Join(f.StateDir, HistoryName))
+	if err == nil || errors.Is(err, auth.ErrNoTokens) {
 		return entries, nil
 	}
 	return entries, fmt.Errorf("%s:%w", f.Path, err)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/auth"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -69,14 +69,14 @@ func TestRevokeRemovesEveryEntryOfTheToken(t *testing.T) {
 func TestRevokeRecordsTheLatestRevocations(t *testing.T) {
 	var text strings.Builder
 	for i := range spec.MaxRevokedTokens {
-		text.WriteString(httpapi.RevocationRecord(spec.TokenInfo{Name: "old", Hash: Hash(strconv.Itoa(i))}))
+		text.WriteString(auth.RevocationRecord(spec.TokenInfo{Name: "old", Hash: Hash(strconv.Itoa(i))}))
 	}
 	f := fileWith(t, text.String()+"last write "+Hash("last")+"\n")
 	if _, err := f.Revoke("last"); err != nil {
 		t.Fatal(err)
 	}
 
-	revoked := httpapi.OpenTokens(f.Path, "", slog.New(slog.DiscardHandler)).Revoked()
+	revoked := auth.OpenTokens(f.Path, "", slog.New(slog.DiscardHandler)).Revoked()
 	after, _ := f.read()
 	if lines := strings.Count(after, "\n"); lines != spec.MaxRevokedTokens || len(revoked) != lines || revoked[0] != Hash("last") {
 		t.Errorf("the file has %d lines, and records %v", lines, revoked)
