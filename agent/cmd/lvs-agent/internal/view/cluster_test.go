@@ -14,7 +14,7 @@ import (
 func director(name string, state spec.InstanceState, connections uint64) spec.ClusterDirector {
 	return spec.ClusterDirector{Name: name, Status: &spec.Status{
 		Name: name, IPVS: spec.IPVSStatus{Available: true},
-		VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {VRRPInstanceState: spec.VRRPInstanceState{State: state}}},
+		VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {VRRPInstanceState: spec.VRRPInstanceState{State: state}, Terms: []spec.Term{}}},
 		VirtualServers: map[string]spec.VirtualServerStatus{"web": {
 			VirtualServerState: spec.VirtualServerState{State: spec.ServiceUp},
 			RealServers: map[string]spec.RealServerStatus{
@@ -53,9 +53,9 @@ mail                           -                       down
 web                            up                      up
                 192.0.2.21:80  healthy, 3 connections  healthy, 0 connections
 
-VIP - (web)    d1                     d2
-  test client  not checked            -
-  last served  unknown (older agent)  unknown (older agent)
+VIP - (web)    d1           d2
+  test client  not checked  -
+  last served  no record    no record
 `
 	if diff := cmp.Diff(want, trimLines(got.String())); diff != "" {
 		t.Errorf("printed (-want +got):\n%s", diff)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/localservice"
 	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -23,6 +24,7 @@ type host struct {
 	vi      spec.VRRPInstanceStatus
 	// err makes it unreachable, or with hasStatus, only its snapshot.
 	err       string
+	errCode   spec.ContactFailure
 	hasStatus bool
 }
 
@@ -31,14 +33,23 @@ type change = func(*host)
 func active(h *host)     { h.vi.State = spec.InstanceActive }
 func inFault(h *host)    { h.vi.State, h.vi.Reason = spec.InstanceFault, "a tracker fails" }
 func failedOver(h *host) { h.vi.Failover = true }
-func refuses(h *host)    { h.err = "connection refused: is lvs-agent running there?" }
-func silent(h *host)     { h.err = "it did not respond in time" }
+
+func unreachable(code spec.ContactFailure, err string) change {
+	return func(h *host) { h.errCode, h.err = code, err }
+}
+
+var (
+	refuses = unreachable(spec.ContactRefused, "connection refused: is lvs-agent running there?")
+	silent  = unreachable(spec.ContactSilent, "it did not respond in time")
+)
 
 func fails(reason string) change {
 	return func(h *host) {
 		h.CheckScripts = map[string]spec.CheckScriptStatus{"app": {CheckScriptState: spec.CheckScriptState{Reason: reason}}}
 		if reason == stoppedUnit {
 			tracks(`"unit":"haproxy.service"`)(h)
+		} else if _, isTracked := h.desired.CheckScripts["app"]; !isTracked {
+			tracks(`"command":["/usr/bin/check-app"]`)(h)
 		}
 		h.vi.LocalService = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonTrackerFails, Detail: "check script app fails: " + reason}
 	}
@@ -101,7 +112,9 @@ func priority(n int) change {
 }
 
 func refusesWitness(h *host) {
-	h.vi.Path = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails, Detail: "connections from d2 to 192.0.2.100:80 are refused"}
+	h.vi.Path = spec.Answer{
+		Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails, Detail: "connections from d2 to 192.0.2.100:80 are refused", Refused: true,
+	}
 }
 
 func replica(h *host) {
@@ -165,8 +178,9 @@ func newDirector(name string, changes []change) spec.ClusterDirector {
 		c(&h)
 	}
 	h.VRRPInstances["vi"] = h.vi
+	h.complete()
 
-	d := spec.ClusterDirector{Name: name, Error: h.err}
+	d := spec.ClusterDirector{Name: name, Error: h.err, ErrorCode: h.errCode}
 	if h.err == "" || h.hasStatus {
 		d.Status = &h.Status
 	}
@@ -174,6 +188,32 @@ func newDirector(name string, changes []change) spec.ClusterDirector {
 		d.Snapshot = new(spec.NewSnapshot(h.desired, h.Status))
 	}
 	return d
+}
+
+// complete adds what an agent derives from the states: the results of the trackers, the terms, and the phases of the checks.
+func (h *host) complete() {
+	local := localservice.Host{
+		Desired: h.desired,
+		Script:  func(name string) spec.CheckScriptState { return h.CheckScripts[name].CheckScriptState },
+	}
+
+	for name, v := range h.VRRPInstances {
+		v.Trackers = local.Results(name)
+		v.Terms = []spec.Term{}
+		if v.State == spec.InstanceActive {
+			poolIsDown := h.VirtualServers["web"].State == spec.ServiceDown
+			serves := v.LocalService.Verdict != spec.VerdictNo && v.Path.Verdict != spec.VerdictNo && !poolIsDown
+			v.Terms = []spec.Term{{Began: time.Now().Add(-time.Hour), Serving: serves, Witnessed: v.Path.Verdict == spec.VerdictYes}}
+		}
+		h.VRRPInstances[name] = v
+	}
+
+	for _, service := range h.VirtualServers {
+		for address, server := range service.RealServers {
+			server.CheckPhase = spec.CheckRunning
+			service.RealServers[address] = server
+		}
+	}
 }
 
 func pairOf(d1, d2 []change) spec.Cluster {
@@ -236,7 +276,7 @@ NEXT: if clients fail, and d1 is ready to serve again, run on d1: lvs-agent fail
 not served: vi. d1 has the VIP, but the check of the clients' path fails.
 CAUSE: vi on d1: connections from d2 to 192.0.2.100:80 are refused
 NEXT: a firewall may refuse only the directors. If clients are refused too, and you want to move the VIP to d2, run on d1: lvs-agent failover vi`},
-	"this director cannot read its CA": {[]change{active}, []change{func(h *host) { h.err = spec.ReaderAtFault + "cannot read the CA" }}, `
+	"this director cannot read its CA": {[]change{active}, []change{unreachable(spec.ContactReader, spec.ReaderAtFault+"cannot read the CA")}, `
 d2 cannot be reached. d1 has the VIP.
 CAUSE: d2 is not queried, because d1 cannot read the CA
 NEXT: on d1, run: lvs-agent doctor`},
