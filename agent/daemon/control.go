@@ -9,11 +9,9 @@ import (
 	"net"
 	"path/filepath"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // controlFile is the socket in the state directory on which a running agent accepts commands. Only root and the agent's
@@ -28,11 +26,10 @@ const controlTimeout = 5 * time.Second
 
 // Upgraded is the result of an upgrade.
 type Upgraded struct {
-	// PID is that of the new agent, or 0 if that is not known.
+	// PID is that of the new agent.
 	PID     int    `json:"pid,omitempty"`
 	Version string `json:"version,omitempty"`
-	// Final means that no further handover follows. Agents of the first release omit it: the process that takes over from
-	// one hands over once more (handOverAgain).
+	// Final is true after every successful upgrade. Without it, the command of 0.9.0 waits for a second handover.
 	Final bool `json:"final,omitempty"`
 	// Error is why the upgrade failed; the old agent keeps running.
 	Error string `json:"error,omitempty"`
@@ -124,30 +121,6 @@ func AskToUpgrade(ctx context.Context, c config.Config) (Upgraded, error) {
 		return result, fmt.Errorf("the running agent closed the connection without a response (%w): see its log", err)
 	case result.Error != "":
 		return result, errors.New(result.Error)
-	case !result.Final:
-		return result, awaitFinal(ctx, &result)
 	}
 	return result, nil
-}
-
-// finalTimeout is longer than all attempts of handOverAgain take.
-const finalTimeout = time.Minute
-
-// awaitFinal returns when the process that took over has handed over once more. The PID of the last one is not known.
-func awaitFinal(ctx context.Context, result *Upgraded) error {
-	deadline := time.Now().Add(finalTimeout)
-	hasExited := func() bool { return errors.Is(syscall.Kill(result.PID, 0), syscall.ESRCH) }
-
-	for !hasExited() {
-		if time.Now().After(deadline) {
-			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its "+
-				"addresses behind: run lvs-agent upgrade again", result.Version, result.PID)
-		}
-		if !goroutine.Sleep(ctx, 50*time.Millisecond) {
-			return context.Cause(ctx)
-		}
-	}
-
-	result.PID = 0
-	return nil
 }

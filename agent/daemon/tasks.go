@@ -52,7 +52,6 @@ func (a *Agent) tasks() tasks {
 		{assisting, "relay adverts", s.Relay.Run},
 
 		{observing, "accept upgrade commands", neverFails(a.listenForCommands)},
-		{observing, "hand over again", neverFails(a.handOverAgain)},
 		{observing, "apply commits", a.applier.Run},
 		{observing, "end expired stages", s.Verifier.Run},
 		{observing, "exchange database promotions", s.Lineage.Run},

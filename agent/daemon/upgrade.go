@@ -100,35 +100,6 @@ func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
 	return *result, err
 }
 
-// How often handOverAgain tries, and the time between two attempts.
-const (
-	handOverAgainAttempts = 5
-	handOverAgainRetry    = 5 * time.Second
-)
-
-// handOverAgain hands over once more if this process is a child of the previous agent, and not of systemd. systemd does not
-// wait for such a main process to exit, and would kill it immediately on stop.
-func (a *Agent) handOverAgain(ctx context.Context) {
-	if a.from == nil || a.from.Parent() == 0 {
-		return
-	}
-
-	// Until the previous agent has exited, a new process would be its child too.
-	for os.Getppid() == a.from.Parent() {
-		if !goroutine.Sleep(ctx, 10*time.Millisecond) {
-			return
-		}
-	}
-
-	a.sys.Log.Info("handing over again: the previous agent started this one as its child, and systemd does not wait for such a process when it stops the service")
-	for range handOverAgainAttempts {
-		if _, err := a.Upgrade(ctx); err == nil || !goroutine.Sleep(ctx, handOverAgainRetry) {
-			return
-		}
-	}
-	a.sys.Log.Warn("systemctl stop would kill this agent and leave its addresses behind: run lvs-agent upgrade again")
-}
-
 // awaitUpgrade returns when an upgrade has been requested and the new process is prepared. It returns nil when the context
 // is done.
 func (a *Agent) awaitUpgrade(ctx context.Context) *upgrade {

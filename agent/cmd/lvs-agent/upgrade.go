@@ -39,10 +39,6 @@ func upgradeCommand() *cobra.Command {
 				return err
 			}
 
-			if result.PID == 0 {
-				fmt.Fprintf(cmd.OutOrStdout(), "lvs-agent %s has taken over\n", result.Version)
-				return nil
-			}
 			fmt.Fprintf(cmd.OutOrStdout(), "lvs-agent %s has taken over as process %d\n", result.Version, result.PID)
 			return nil
 		},

@@ -62,23 +62,6 @@ func newConnectionPair() (_ *connection, other int, err error) {
 	return l, fds[1], nil
 }
 
-// creator returns the PID of the process that created the socket pair, or 0 if it is unknown.
-func (c *connection) creator() int {
-	raw, err := c.conn.(*net.UnixConn).SyscallConn()
-	if err != nil {
-		return 0
-	}
-
-	var who *unix.Ucred
-	controlErr := raw.Control(func(fd uintptr) {
-		who, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	})
-	if controlErr != nil || err != nil {
-		return 0
-	}
-	return int(who.Pid)
-}
-
 // sendTimeout bounds the wait for a process that does not read.
 const sendTimeout = 10 * time.Second
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,10 @@ const offerTimeout = 10 * time.Second
 // maxListeners is the maximum number of sockets in an offer.
 const maxListeners = 16
 
+// unsupportedRelease matches the releases before 0.9.0, whose handover has the same Protocol but is not supported. It does not
+// match a build without a release number, such as "dev" or Go's pseudo-version 0.0.0-TIME-COMMIT.
+var unsupportedRelease = regexp.MustCompile(`^v?0\.[1-8]\.`)
+
 // Predecessor is the new process's handle on the running one.
 //
 // It owns each offered socket until Listener returns that socket or Close closes it. It has no lock.
@@ -29,7 +34,6 @@ type Predecessor struct {
 	statePath string
 	listeners map[string]net.Listener
 	offered   []string // all names, also those of sockets that were taken
-	parent    int
 }
 
 // FromEnvironment returns the process that this one is to replace, or nil if there is none. Call it once, before this
@@ -66,9 +70,6 @@ func accept(fd int) (_ *Predecessor, err error) {
 	}
 
 	p := &Predecessor{conn: l, listeners: map[string]net.Listener{}}
-	if maker := l.creator(); maker == os.Getppid() {
-		p.parent = maker
-	}
 	defer func() {
 		if err != nil {
 			p.Refuse(err)
@@ -88,6 +89,9 @@ func accept(fd int) (_ *Predecessor, err error) {
 			offer.Protocol,
 			Protocol,
 		)
+	case unsupportedRelease.MatchString(offer.Version):
+		return nil, fmt.Errorf("the running agent is version %s, and an in-place upgrade needs 0.9.0 or later: "+
+			`restart the agent instead (systemctl restart lvs-agent), as the guide "Upgrading and Rebooting" describes`, offer.Version)
 	case len(offer.Listeners) > maxListeners:
 		return nil, fmt.Errorf("the running agent offers %d sockets", len(offer.Listeners))
 	}
@@ -106,10 +110,6 @@ func accept(fd int) (_ *Predecessor, err error) {
 	}
 	return p, nil
 }
-
-// Parent returns the PID of the running process if it started this one as its child, as agents of the first release do.
-// Otherwise it returns 0.
-func (p *Predecessor) Parent() int { return p.parent }
 
 // Version returns the version of the running process.
 func (p *Predecessor) Version() string { return p.version }

@@ -31,18 +31,13 @@ systemd-sysusers lvs-agent.conf
 rm -f /var/lib/lvs-agent-removed # see preremove.sh
 
 # A manually installed unit takes precedence over the packaged one. Remove it if it is an unmodified copy from this
-# version or from a release.
+# version or from the previous release.
 unit=/etc/systemd/system/lvs-agent.service
 if [ -f "$unit" ] && [ ! -L "$unit" ]; then
 	first=
 	[ ! -e /etc/lvs-agent/ca-key.pem ] || chown root: /etc/lvs-agent/ca-key.pem # previously owned by the service user
 	case "$(sha256sum <"$unit")" in
-	de45720abdf3afa202bbc76c65bd7239dc8dac77f79875d939a4861051a5c5a5*) known=yes ;; # 0.1.0
-	41399a0e0491413b9af0e35887d19c6c51c949e9d392194e31e3f5024eaeb240*) known=yes ;; # 0.2.0
-	cb94519696785f1f87bcdb6cc0b10adbc54b3316610638afffdb359523d45d73*) known=yes ;; # 0.3.0
-	9f1724dedd98c125ae4322bb8f1194e321b8fbf19751f42dc196e805c3508704*) known=yes ;; # 0.4.0
-	9f1724dedd98c125ae4322bb8f1194e321b8fbf19751f42dc196e805c3508704*) known=yes ;; # 0.5.0
-	858319f0b26e506cfa7c690581d8b02f5fe67e790636fb2a2e4664bf374f495f*) known=yes ;; # 0.6.0
+	858319f0b26e506cfa7c690581d8b02f5fe67e790636fb2a2e4664bf374f495f*) known=yes ;; # 0.9.0
 	*) cmp -s "$unit" /usr/lib/systemd/system/lvs-agent.service && known=yes || known= ;;
 	esac
 	if [ -n "$known" ]; then
@@ -56,7 +51,7 @@ if [ -f "$unit" ] && [ ! -L "$unit" ]; then
 		END
 	fi
 fi
-# Earlier versions did not create reader.pem, the certificate for querying other directors. Issue it if the CA key is here.
+# A director needs reader.pem to query the others. If it was set up without one, issue it, provided that the CA key is here.
 if [ -e /etc/lvs-agent/ca-key.pem ] && [ -e /etc/lvs-agent/server.pem ] && [ ! -e /etc/lvs-agent/reader.pem ]; then
 	lvs-agent renew --missing >/dev/null || echo 'lvs-agent: the status page on this director cannot show the other directors: run lvs-agent renew.'
 fi
@@ -95,18 +90,13 @@ if [ "$1" = configure ] && [ -x /usr/sbin/policy-rc.d ]; then
 	fi
 fi
 
-# The new agent inherits the limits of the old one, whose unit may have had no LimitMEMLOCK=. If this fails, doctor gives advice.
-pid=$(systemctl show --property=MainPID --value lvs-agent)
-if [ "$(systemctl show --property=LimitMEMLOCK --value lvs-agent)" = "$(systemctl show --property=DefaultLimitMEMLOCK --value)" ]; then
-	prlimit --pid "$pid" --memlock=$((128 * 1024 * 1024)) 2>/dev/null || :
-fi
-
 # Upgrade in place. If that fails, the old agent keeps running. A drop-in may specify a different configuration file.
+pid=$(systemctl show --property=MainPID --value lvs-agent)
 config=$(tr '\0' '\n' <"/proc/$pid/cmdline" | sed -n 's/^--config=//p; /^--config$/ { n; p; }')
 upgraded=yes
 lvs-agent upgrade --config "${config:-/etc/lvs-agent/agent.hcl}" || upgraded=
 
-# This follows the upgrade, because systemd does not respond while it reloads. The unit checks of 0.4.0 then fail and move the VIPs.
+# This follows the upgrade, because systemd does not respond while it reloads, and the agent's unit checks query it.
 systemctl daemon-reload
 # An upgrade does not restart the service, so nothing else would start these. systemctl reports a failure.
 systemctl start lvs-agent-hide-keys.path lvs-agent-hide-keys.service || :
@@ -115,7 +105,7 @@ start_shutdown_unit
 if [ -z "$upgraded" ]; then
 	cat >&2 <<-END
 		lvs-agent: the new version is installed, but the previous version is still running. A restart would start the new one.
-		Fix the error above, then run lvs-agent upgrade.
+		If the error above asks for a restart, restart the agent. Otherwise fix the error, then run lvs-agent upgrade.
 	END
 	[ "$1" != configure ] || echo 'After that, run dpkg --configure lvs-agent to finish the installation.' >&2
 	exit 1

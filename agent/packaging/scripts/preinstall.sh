@@ -8,7 +8,7 @@ install | upgrade | [1-9]) ;;
 esac
 
 # An agent rejects state with a newer layout than its own, so check before anything changes. The installed binary reports
-# the layout, using the default settings if agent.hcl is invalid. The first release lacks the flag and has an older layout.
+# the layout, using the default settings if agent.hcl is invalid. On a first installation, there is no binary.
 newest=@LAYOUT@
 layout=$(lvs-agent version --state-layout 2>/dev/null) ||
 	layout=$(lvs-agent version --state-layout --config /dev/null 2>/dev/null) || layout=0

@@ -63,9 +63,6 @@ func testUpgradeFromUnitWithoutLock(t *testing.T, m *machine.Machine) {
 	if !strings.HasPrefix(events, "agent started\nReloading\n") {
 		t.Errorf("systemd must reload only after the new agent has started, but the journal has\n%s", events)
 	}
-	if advisesLock(t, m) {
-		t.Error("the upgrade has not locked the binary")
-	}
 
 	locked := shell(t, m, `systemctl restart lvs-agent
 		grep -qx 0 /sys/fs/cgroup/system.slice/lvs-agent.service/memory.swap.max
@@ -74,6 +71,9 @@ func testUpgradeFromUnitWithoutLock(t *testing.T, m *machine.Machine) {
 			"/proc/$(systemctl show --property=MainPID --value lvs-agent)/smaps" | sort -u`)
 	if locked != "/usr/bin/lvs-agent\n" {
 		t.Errorf("after a restart, the locked mappings are %q, want only the binary", locked)
+	}
+	if advisesLock(t, m) {
+		t.Error("doctor gives advice, although the binary is locked")
 	}
 }
 
