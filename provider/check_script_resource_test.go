@@ -182,7 +182,7 @@ func TestScriptThatFailsOnAllDirectorsIsAWarning(t *testing.T) {
 			"with the highest priority keeps them."},
 		"on all, which somebody survives": {fails, fails, weighted, why},
 		"on one":                          {fails, passes, instance, ""},
-		"on one, and nothing is known yet": {fails, spec.CheckScriptState{Reason: spec.NotCheckedYet}, instance,
+		"on one, and nothing is known yet": {fails, spec.CheckScriptState{Pending: true, Reason: spec.NotCheckedYet}, instance,
 			""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -117,8 +117,8 @@ func TestPlanShowsWarningsOfADirector(t *testing.T) {
 	directors := newDirectors(t, "d1", "d2")
 	directors["d2"].setPlanWarning(spec.Warning{Code: spec.WarningIntervalTooShort, Pointer: "/advertisement_interval", Message: "this director has " +
 		"woken up to 36ms late"})
-	directors["d1"].report(func(s *spec.Status) { // without a code, as from an older agent
-		s.WarningFields = spec.WarningFields{Warnings: []string{"net.ipv4.ip_forward: it is 0"}}
+	directors["d1"].report(func(s *spec.Status) {
+		s.WarningFields = spec.Warnings{{Code: "forwarding_off", Message: "net.ipv4.ip_forward: it is 0"}}.Fields()
 	})
 	w := terraformWorkspace(t, "../examples/resources/lvs_vrrp_instance", providerBlock(directors))
 	output := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")

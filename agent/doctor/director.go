@@ -32,7 +32,7 @@ type Director struct {
 	Down, Unstartable error
 	// Own is the snapshot that Desired is from. It may be nil.
 	Own *spec.Snapshot
-	// Serving is the agent's verdict on the cluster's services. It is nil without an agent, or with an older one.
+	// Serving is the agent's verdict on the cluster's services. It is nil without an agent.
 	Serving *spec.Serving
 	// Now reads the status again.
 	Now func(context.Context) (*spec.Status, error)

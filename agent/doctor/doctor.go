@@ -186,7 +186,7 @@ func examine(ctx context.Context, d *Director, causes []Cause) Report {
 // HostWarnings returns what the free causes find, except for problems that the status already reports. It sends nothing
 // and does not wait.
 func HostWarnings(d *Director) (all spec.Warnings) {
-	known := d.Status.WarningsOf(spec.Subject{})
+	known := d.Status.WarningDetails
 	for _, c := range Causes() {
 		if !c.Free {
 			continue

@@ -13,7 +13,7 @@ import (
 )
 
 // director has a server with forwarding method nat, on a host with forwarding disabled.
-func director(warnings ...string) *Director {
+func director(warnings ...spec.Warning) *Director {
 	nat := spec.DefaultVirtualServer()
 	nat.ForwardingMethod = spec.NAT
 	d := &Director{Desired: spec.Desired{VirtualServers: map[string]spec.VirtualServer{"web": nat}, RealServers: spec.Servers[spec.RealServer]{}}}
@@ -21,27 +21,27 @@ func director(warnings ...string) *Director {
 		d.Desired.RealServers.Put(spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort(address)}, spec.RealServer{})
 	}
 	d.Status.IPVSSettings.Sysctls = map[string]int{"net.ipv4.ip_forward": 0}
-	d.Status.Warnings = warnings
+	d.Status.WarningFields = spec.Warnings(warnings).Fields()
 	return d
 }
 
 func TestAgentWarningsAreNotDuplicated(t *testing.T) {
 	t.Parallel()
-	first := Warnings(director())
-	if len(first) != 1 || !strings.Contains(first[0], "web/192.0.2.21:80") {
+	first := HostWarnings(director())
+	if len(first) != 1 || !strings.Contains(first[0].Message, "web/192.0.2.21:80") {
 		t.Fatalf("the warnings are %q, want one that names the first server", first)
 	}
-	if again := Warnings(director(first...)); again != nil {
+	if again := HostWarnings(director(first...)); again != nil {
 		t.Errorf("a director that has the warning gets %q", again)
 	}
 
 	// The command has the agent's warnings from its status.
 	var found []string
-	for _, f := range examine(t.Context(), director(append(first, "something else")...).prepare(t.Context()),
+	for _, f := range examine(t.Context(), director(append(first, spec.Warning{Code: "new", Message: "something else"})...).prepare(t.Context()),
 		[]Cause{forwardingOff(), otherWarning()}).Findings {
 		found = append(found, f.Name+" "+f.String())
 	}
-	if diff := cmp.Diff([]string{"forwarding_off " + first[0], "warning lvs-agent: something else"}, found); diff != "" {
+	if diff := cmp.Diff([]string{"forwarding_off " + first[0].String(), "warning lvs-agent: something else"}, found); diff != "" {
 		t.Errorf("findings (-want +got):\n%s", diff)
 	}
 }

@@ -58,8 +58,8 @@ type joinRequest struct {
 	// CertificateRequest is in DER (PKCS #10), with the director's name and addresses.
 	CertificateRequest []byte `json:"certificate_request"`
 	// ReaderRequest is the CSR of the client certificate for querying other directors.
-	ReaderRequest []byte `json:"reader_request,omitempty"`
-	// Listen is the address of the new director's API. Renewals and older agents omit it.
+	ReaderRequest []byte `json:"reader_request"`
+	// Listen is the address of the new director's API. Renewals omit it.
 	Listen netip.AddrPort `json:"listen,omitzero"`
 }
 
@@ -67,9 +67,8 @@ type joinRequest struct {
 type joinResponse struct {
 	CACert      []byte `json:"ca_cert"`
 	Certificate []byte `json:"certificate"`
-	// Reader is omitted by older agents.
-	Reader []byte `json:"reader,omitempty"`
-	Tokens []byte `json:"tokens"`
+	Reader      []byte `json:"reader"`
+	Tokens      []byte `json:"tokens"`
 }
 
 // Invite listens on address for a director with the join code. name and dir are the inviting director's name and
@@ -207,9 +206,6 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, response 
 		return reject("%w", err)
 	}
 	response = joinResponse{CACert: i.caCert, Certificate: cert, Tokens: i.tokens}
-	if r.ReaderRequest == nil {
-		return name, response, nil // older agents request no reader certificate
-	}
 
 	request, err = parseRequest(r.ReaderRequest)
 	if err == nil {

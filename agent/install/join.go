@@ -54,13 +54,10 @@ func (c code) join(ctx context.Context, server *x509.Certificate, listen netip.A
 		return nil, err
 	}
 
-	files := []file{
+	return []file{
 		{caFile, response.CACert}, {tokensFile, response.Tokens}, {serverFile, response.Certificate}, {serverKeyFile, secret},
-	}
-	if response.Reader != nil {
-		files = append(files, file{readerFile, keyPair{response.Reader, readerSecret}.combinedPEM()})
-	}
-	return files, nil
+		{readerFile, keyPair{response.Reader, readerSecret}.combinedPEM()},
+	}, nil
 }
 
 // send sends a request to the director that issued the code, after verifying its certificate fingerprint.

@@ -3,10 +3,7 @@ package install
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"errors"
 	"net/netip"
 	"os"
@@ -129,7 +126,7 @@ func TestCodeRenewsACertificate(t *testing.T) {
 	}
 }
 
-// The first release created no reader certificate. The service user must be able to read the new one.
+// The service user must be able to read the new certificate.
 func TestReadersCertificateIsMadeWhereItIsMissing(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "d1")
@@ -158,20 +155,6 @@ func TestReadersCertificateIsMadeWhereItIsMissing(t *testing.T) {
 	}
 	if now, err := os.ReadFile(filepath.Join(dir, serverFile)); err != nil || !bytes.Equal(server, now) {
 		t.Errorf("the director's own certificate is another, %v", err)
-	}
-}
-
-// An inviting director that runs the first release signs no reader certificate.
-func TestDirectorJoinsWithoutAReadersCertificate(t *testing.T) {
-	t.Parallel()
-	i, _ := invite(t)
-	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: "d2"}}, i.ca.key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	response, err := i.code.send(t.Context(), joinRequest{Secret: i.code.secret[:], Clock: time.Now(), CertificateRequest: request})
-	if err != nil || response.Certificate == nil || response.Reader != nil {
-		t.Errorf("an earlier version that joins gets %v, %v", response, err)
 	}
 }
 

@@ -107,7 +107,7 @@ func replaceOrCreate(path string, data []byte, like string) error {
 	return nil
 }
 
-// AddMissing creates the reader certificate if an earlier version did not. ca is the directory with the CA certificate and
+// AddMissing creates the reader certificate if dir has none. ca is the directory with the CA certificate and
 // key. No file is replaced.
 func AddMissing(dir, ca string) ([]Renewed, error) {
 	path, server := filepath.Join(dir, readerFile), filepath.Join(dir, serverFile)

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,13 +10,26 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// reportedProblems returns a copy of the problems in the agent's verdict, each with its evidence. It is nil without a verdict.
+func reportedProblems(c spec.Cluster) (all spec.Warnings) {
+	if c.Serving == nil {
+		return nil
+	}
+
+	for _, w := range c.Serving.Problems {
+		w.Evidence = cmp.Or(w.Evidence, w.Message)
+		all = append(all, w)
+	}
+	return all
+}
+
 // servingProblems returns those of the agent's verdict. It explains only the first few objects, and has the codes of all.
 func servingProblems(c spec.Cluster) (all Problems) {
 	if c.Serving == nil {
 		return nil
 	}
 
-	explained := c.Serving.AttributedProblems()
+	explained := reportedProblems(c)
 	for _, w := range explained {
 		all = append(all, newProblem(w, FromServing, tierOf(w.Code)))
 	}
@@ -47,9 +61,9 @@ func tierOf(code spec.WarningCode) tier {
 	return tierCluster
 }
 
-// unreadDirectors covers a director that rejects the credential, which the verdict omits, and an older agent, which has no verdict.
+// unreadDirectors covers a director that rejects the credential, which the verdict omits, and a cluster without a verdict.
 func unreadDirectors(c spec.Cluster) (all Problems) {
-	reported := c.Serving.AttributedProblems()
+	reported := reportedProblems(c)
 	for _, d := range c.Directors {
 		if d.Status == nil && !reported.Contains(d.Unreachable()) {
 			all = append(all, newProblem(d.Unreachable(), FromComparison, tierUnreachable))

@@ -26,7 +26,7 @@ func HasNextStep(c spec.Cluster, all Problems) bool {
 func Describe(e spec.Explanation) Explanation {
 	candidate := cmp.Or(e.Candidate, "another director")
 	finding := candidate + " stays backup"
-	if e.IsUnreachable() {
+	if e.Unreachable {
 		finding = "the state of " + candidate + " is unknown"
 	}
 

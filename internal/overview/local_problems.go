@@ -24,7 +24,7 @@ func localProblems(c spec.Cluster) (all Problems) {
 	var directors []inspected
 	for _, d := range byName(c.Directors) {
 		elsewhere := func(w spec.Warning) bool { return w.Director != d.Name }
-		reported := slices.DeleteFunc(c.Serving.AttributedProblems(), elsewhere)
+		reported := slices.DeleteFunc(reportedProblems(c), elsewhere)
 		directors = append(directors, inspected{Status: d.Status, name: d.Name, cluster: c, reported: reported})
 	}
 

@@ -46,9 +46,6 @@ func (v VIP) terms() (all []term) {
 		for _, t := range d.instance.Terms {
 			all = append(all, term{t, d.Name})
 		}
-		if !d.keepsRecord() && d.State == spec.InstanceActive && !d.instance.Since.IsZero() {
-			all = append(all, term{spec.Term{Began: d.instance.Since}, d.Name})
-		}
 	}
 
 	slices.SortStableFunc(all, func(a, b term) int { return a.Began.Compare(b.Began) })

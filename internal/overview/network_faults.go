@@ -117,7 +117,7 @@ func leadsToLostHost(c spec.Cluster, s *spec.Status, link spec.NetworkInterface)
 	}
 
 	for _, partner := range c.Directors {
-		if endpoint, err := url.Parse(partner.Endpoint); err == nil && partner.Failure() == spec.ContactSilent && isOnLink(endpoint.Host) {
+		if endpoint, err := url.Parse(partner.Endpoint); err == nil && partner.ErrorCode == spec.ContactSilent && isOnLink(endpoint.Host) {
 			return true
 		}
 	}

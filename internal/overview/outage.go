@@ -102,7 +102,7 @@ func (d diagnosis) advisedFailover(instance string) spec.Step {
 
 // listeners returns the step for a VIP that refuses connections, or zero.
 func (d diagnosis) listeners(w spec.Warning) spec.Step {
-	if w.Reason != spec.ReasonPathFails || !d.Serving.VRRPInstances[w.Object.Name].Path.IsRefused() {
+	if w.Reason != spec.ReasonPathFails || !d.Serving.VRRPInstances[w.Object.Name].Path.Refused {
 		return spec.Step{}
 	}
 	return spec.Inspect("make the service listen on the VIP", spec.ListenersCommand).On(w.Director)

@@ -16,7 +16,7 @@ import (
 type VIP struct {
 	Name      string       `json:"name"`
 	Addresses []netip.Addr `json:"addresses"`
-	// Verdict is omitted if an older agent has read the cluster.
+	// Verdict is omitted if the cluster has none.
 	Verdict spec.ServiceVerdict `json:"verdict,omitzero"`
 	// Explanations are omitted if the VIPs are where they belong.
 	Explanations []spec.Explanation `json:"explanations,omitempty"`
@@ -57,7 +57,6 @@ func VIPs(c spec.Cluster) (all []VIP) {
 
 		for i := range v.Directors {
 			d := &v.Directors[i]
-			d.Checks = v.checksOn(*d)
 			d.Witness = d.witness(paths[d.status])
 			d.LastServed = v.lastServed(*d, terms)
 		}
@@ -95,9 +94,6 @@ func gather(c spec.Cluster, name string) VIP {
 	return v
 }
 
-// keepsRecord is false for an unreachable director, and for an older agent, which reports neither terms nor trackers.
-func (d Director) keepsRecord() bool { return d.instance.Terms != nil }
-
 // checks returns one of each check that any director has.
 func (v VIP) checks() (all []spec.TrackerStatus) {
 	for _, d := range v.Directors {
@@ -110,21 +106,6 @@ func (v VIP) checks() (all []spec.TrackerStatus) {
 
 func compareChecks(a, b spec.TrackerStatus) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
-}
-
-// checksOn returns the checks of a director. For an older agent, they are its results of the scripts that the others track.
-func (v VIP) checksOn(d Director) (all []spec.TrackerStatus) {
-	if d.keepsRecord() || d.status == nil {
-		return d.Checks
-	}
-
-	for _, check := range v.checks() {
-		if script, has := d.status.CheckScripts[check.Name]; has && check.Kind == spec.TrackerScript {
-			check.Result, check.Reason = script.Result(), script.Reason
-			all = append(all, check)
-		}
-	}
-	return all
 }
 
 // servicePaths returns what the witness has seen of the virtual servers on each address.

@@ -51,15 +51,15 @@ func TestTermsBecomeMovesAndTheLastService(t *testing.T) {
 	}
 }
 
-func TestOlderAgentHasChecksButNoRecord(t *testing.T) {
+// The problem of a lost default route has a message, but no evidence.
+func TestCauseDefaultsToTheMessage(t *testing.T) {
 	t.Parallel()
-	trackers := []spec.TrackerStatus{{Kind: spec.TrackerScript, Name: "nginx", Result: spec.TrackerPassing}}
-	c := pair(spec.VRRPInstanceStatus{}, spec.VRRPInstanceStatus{Terms: []spec.Term{}, Trackers: trackers})
-	c.Directors[0].Status.CheckScripts = map[string]spec.CheckScriptStatus{"nginx": {CheckScriptState: spec.CheckScriptState{Reason: "refused"}}}
+	c := pair(spec.VRRPInstanceStatus{}, spec.VRRPInstanceStatus{})
+	lost := spec.Warning{Code: spec.WarningDefaultRouteLost, Director: "d1", Object: spec.Subject{Name: "director d1"}, Message: "it has lost its route"}
+	c.Serving = &spec.Serving{Problems: spec.Warnings{lost}}
 
-	got := VIPs(c)[0].Directors[0]
-	if len(got.Checks) != 1 || got.Checks[0].Result != spec.TrackerFailing || got.LastServed.When != Unknown {
-		t.Errorf("it is shown as %+v", got)
+	if got := Diagnose(c, servingProblems(c)).Cause; got.Evidence != lost.Message || got.Hosts != "d1" {
+		t.Errorf("the cause is %+v", got)
 	}
 }
 

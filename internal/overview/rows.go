@@ -68,11 +68,8 @@ func (v VIP) Rows() (rows []Row) {
 
 func (d Director) checkCell(wanted spec.TrackerStatus) Cell {
 	i := slices.IndexFunc(d.Checks, func(c spec.TrackerStatus) bool { return compareChecks(c, wanted) == 0 })
-	switch {
-	case i < 0 && d.keepsRecord():
+	if i < 0 {
 		return Cell{}
-	case i < 0:
-		return Cell{Text: "?"}
 	}
 
 	check := d.Checks[i]
@@ -160,8 +157,6 @@ func (d Director) servedCell() Cell {
 	cell := Cell{Ago: served.Time}
 
 	switch {
-	case served.When == Unknown && !d.keepsRecord():
-		return Cell{Text: "unknown", Detail: "older agent"}
 	case served.When == Unknown:
 		return Cell{Text: "unknown"}
 	case served.When == NoRecord:

@@ -16,7 +16,7 @@ const (
 	Earlier When = "earlier"
 	// NoRecord means that the director has not served since its agent began to record the instance.
 	NoRecord When = "no_record"
-	// Unknown means that the director cannot be reached, has an older agent, or has not noticed an outage.
+	// Unknown means that the director cannot be reached, or has not noticed an outage.
 	Unknown When = "unknown"
 )
 
@@ -31,16 +31,11 @@ type LastServed struct {
 }
 
 func (v VIP) lastServed(d Director, terms []term) LastServed {
-	witnessed := d.Witness.Verdict == spec.VerdictYes
-	active := d.State == spec.InstanceActive
-
-	if !d.keepsRecord() {
-		if active && v.Verdict.Served.Verdict == spec.VerdictYes && d.Witness.Verdict != spec.VerdictNo {
-			return LastServed{When: Now, Witnessed: witnessed}
-		}
+	if d.status == nil {
 		return LastServed{When: Unknown}
 	}
 
+	witnessed := d.Witness.Verdict == spec.VerdictYes
 	inDoubt := v.Verdict.Served.Verdict == spec.VerdictNo || v.Verdict.Served.Verdict == spec.VerdictUnknown
 	for _, t := range slices.Backward(d.instance.Terms) {
 		switch serves := t.Lasts() && t.Serving; {

@@ -42,8 +42,8 @@ func stepFor(w spec.Warning, hosts ...string) spec.Step {
 		return w.Step.On(host)
 	}
 
-	// Only an older agent sends no step that can be shown.
-	advice := nameHost(cmp.Or(w.Step.Advice, abridge(w.Fix)), host)
+	// The problem has no command, or a risky one without its condition. The command of its code is safe.
+	advice := nameHost(w.Step.Advice, host)
 	w.Step = spec.Step{}
 	step := w.WithStep().Step
 	step.Advice = advice
@@ -61,17 +61,6 @@ func checkCommand(c spec.Cluster, director string, object spec.Subject) string {
 		}
 	}
 	return spec.AgentLogCommand
-}
-
-// abridge returns the first clause of an older agent's fix. Later ones have alternatives and background, and the last one
-// introduces any commands.
-func abridge(fix string) string {
-	instruction, _, hasCommands := strings.Cut(fix, "\n")
-	advice, _, hasMore := strings.Cut(instruction, "; ")
-	if hasCommands && !hasMore {
-		return ""
-	}
-	return advice
 }
 
 // nameHost replaces the words with which a text refers to its director, because the reader may be logged in to another one.

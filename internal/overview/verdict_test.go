@@ -12,6 +12,14 @@ func verdictOn(directors ...spec.ClusterDirector) string {
 	return ProblemsOf(spec.Cluster{Directors: directors}).Verdict(directors)
 }
 
+func warningsOf(messages ...string) spec.WarningFields {
+	var all spec.Warnings
+	for _, message := range messages {
+		all = append(all, spec.Warning{Code: spec.WarningStateUnwritable, Message: message})
+	}
+	return all.Fields()
+}
+
 func TestProblemsAreCounted(t *testing.T) {
 	t.Parallel()
 	well := spec.Status{
@@ -32,7 +40,7 @@ func TestProblemsAreCounted(t *testing.T) {
 	unhealthy := spec.Status{
 		Degraded: "the disk is broken",
 		VRRPInstances: map[string]spec.VRRPInstanceStatus{
-			"web": {VRRPInstanceState: spec.VRRPInstanceState{State: spec.InstanceFault}, WarningFields: spec.WarningFields{Warnings: []string{"a stranger"}}},
+			"web": {VRRPInstanceState: spec.VRRPInstanceState{State: spec.InstanceFault}, WarningFields: warningsOf("a stranger")},
 		},
 		VirtualServers: map[string]spec.VirtualServerStatus{
 			"web":  {VirtualServerState: spec.VirtualServerState{State: spec.ServiceDown}},
@@ -52,7 +60,7 @@ func TestVerdictDescribesClusterProblems(t *testing.T) {
 	t.Parallel()
 	is := func(name string, state spec.InstanceState, warnings ...string) spec.ClusterDirector {
 		return spec.ClusterDirector{Name: name, Status: &spec.Status{
-			IPVS: spec.IPVSStatus{Available: true}, WarningFields: spec.WarningFields{Warnings: warnings},
+			IPVS: spec.IPVSStatus{Available: true}, WarningFields: warningsOf(warnings...),
 			VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {VRRPInstanceState: spec.VRRPInstanceState{State: state}}},
 		}}
 	}

@@ -1,8 +1,7 @@
 // Package serving decides whether clients are served: whether a director can serve a service and is ready for a VIP,
 // and whether a service is served and redundant. The agent and the provider share this logic.
 //
-// The package is pure. It reads snapshots, including those of older agents, and visits only the real servers of the
-// services in question.
+// The package is pure. It reads snapshots, and visits only the real servers of the services in question.
 package serving
 
 import "github.com/lvs-director/terraform-provider-lvs/internal/spec"

@@ -59,7 +59,7 @@ type Gap struct {
 }
 
 // Gap compares a reachable director with the holders of a VIP. It prefers a gap that is not intended. Such a gap proves
-// nothing by itself: older providers and API clients do not record which directors an object is for.
+// nothing by itself: API clients and old ownership records do not say which directors an object is for.
 func (c Cluster) Gap(director string, vip netip.Addr) (gap Gap) {
 	own := c[director]
 	for _, d := range c.names() {

@@ -15,7 +15,7 @@ var (
 	idle      = spec.RealServerState{Healthy: true}
 	failing   = spec.RealServerState{Reason: "status 404"}
 	unchecked = spec.RealServerState{Reason: spec.NotCheckedYet}
-	paused    = spec.RealServerState{Reason: spec.NotCheckedHere + "; taken out of the table"}
+	paused    = spec.RealServerState{CheckPhase: spec.CheckPaused, Reason: spec.NotCheckedHere + "; taken out of the table"}
 	drained   = spec.RealServerState{Healthy: true, Drain: &spec.DrainState{Kind: spec.DrainMaintenance}}
 )
 

@@ -130,7 +130,7 @@ func TestPoolIsUnsettledUntilTheChecksAgree(t *testing.T) {
 		"fails on both":               {failing, failing, plain, false},
 		"fails only on the candidate": {passed, failing, plain, true},
 		"no weight":                   {failing, state{Healthy: true, Reason: spec.NotCheckedYet}, plain, false},
-		"checked only while active":   {failing, state{Healthy: true, Weight: 1, Reason: spec.NotCheckedHere}, plain, false},
+		"checked only while active":   {failing, state{Healthy: true, Weight: 1, CheckPhase: spec.CheckPaused, Reason: spec.NotCheckedHere}, plain, false},
 	} {
 		holder := with(director(spec.InstanceActive, c.holder), func(s *service) { s.Spec = st.Service(`"health_check":{` + c.check + `}`) })
 		if got := serving.Unsettled(holder, director(spec.InstanceBackup, c.candidate), []netip.Addr{vip}); (got != "") != c.want {

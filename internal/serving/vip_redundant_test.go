@@ -32,7 +32,7 @@ func TestRedundantMeansThatTheVIPWouldMove(t *testing.T) {
 		"second tracker":  {200, func(h, _ *vrrpObject) { h.Spec.TrackScripts["pid"] = spec.Track{} }, well},
 		"failed over":     {50, func(_, b *vrrpObject) { b.Status.Failover = true }, "failed_over [] 1"},
 		"held back":       {150, func(_, b *vrrpObject) { b.Status.Reason = "startup hold" }, "waiting [not_redundant] 0"},
-		"slow to preempt": {50, func(_, b *vrrpObject) { b.Status.Reason = spec.NotReadyToPreempt }, "waiting [] 0"},
+		"slow to preempt": {50, func(_, b *vrrpObject) { b.Status.Wait, b.Status.Reason = spec.WaitsToPreempt, spec.NotReadyToPreempt }, "waiting [] 0"},
 		"one VIP less": {150, func(h, _ *vrrpObject) {
 			h.Spec.VirtualAddresses = append(h.Spec.VirtualAddresses, netip.PrefixFrom(st.VIP(101), 24))
 		}, "not_configured [not_redundant] 0"},

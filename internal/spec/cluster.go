@@ -22,17 +22,15 @@ const AllIsWell = "all is well"
 // Cluster is the status of all directors, as one of them sees it.
 type Cluster struct {
 	Directors []ClusterDirector `json:"directors" doc:"the responding director first, then the others that it knows, by name"`
-	// Serving is nil from an older agent.
-	Serving *Serving `json:"serving,omitzero" doc:"whether the services are served and redundant"`
+	Serving   *Serving          `json:"serving,omitzero" doc:"whether the services are served and redundant"`
 }
 
 // ClusterDirector is one director of a cluster.
 type ClusterDirector struct {
-	Name     string  `json:"name" doc:"the name that it reports or, until it has responded, its name in Terraform or agent.hcl"`
-	Endpoint string  `json:"endpoint,omitempty" doc:"where it was queried; omitted for the responding director"`
-	Status   *Status `json:"status,omitzero" doc:"omitted while it cannot be reached"`
-	Error    string  `json:"error,omitempty" doc:"why it cannot be reached, and how to fix that"`
-	// ErrorCode is empty from an older agent. Read it with Failure.
+	Name      string         `json:"name" doc:"the name that it reports or, until it has responded, its name in Terraform or agent.hcl"`
+	Endpoint  string         `json:"endpoint,omitempty" doc:"where it was queried; omitted for the responding director"`
+	Status    *Status        `json:"status,omitzero" doc:"omitted while it cannot be reached"`
+	Error     string         `json:"error,omitempty" doc:"why it cannot be reached, and how to fix that"`
 	ErrorCode ContactFailure `json:"error_code,omitempty" doc:"stable code of the error: refused, silent, reader or other; later versions add codes"`
 	// Events are the latest events in order. They are collected only while a client follows the cluster.
 	Events []Event `json:"-"`
@@ -60,7 +58,7 @@ const (
 func (d ClusterDirector) Unreachable() Warning {
 	return Warning{
 		Code: WarningDirectorUnreachable, Object: Subject{Name: "director " + d.Name}, Message: "it cannot be reached: " + d.Error,
-		Director: d.Name, Reason: string(d.Failure()), Evidence: d.Error,
+		Director: d.Name, Reason: string(d.ErrorCode), Evidence: d.Error,
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 type History struct {
 	Entries []HistoryEntry `json:"entries"`
 
-	Complete bool         `json:"complete" required:"false" doc:"true if entries has every matching change; agents before 0.5.0 omit it"`
+	Complete bool         `json:"complete" required:"false" doc:"true if entries has every matching change"`
 	Gaps     []HistoryGap `json:"gaps,omitempty" doc:"discarded changes that may have matched"`
 	Limited  bool         `json:"limited,omitzero" doc:"older changes match too, but exceed the limit"`
 	Abridged int          `json:"abridged,omitzero" doc:"number of omitted entries that list only some of their objects, and may have changed the named one"`

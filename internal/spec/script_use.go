@@ -35,21 +35,3 @@ func (d Desired) HealthCheckScripts(service string) (names []string) {
 	}
 	return names
 }
-
-// IsOnlyForServers reports whether a check script is a program for real servers that nothing tracks. Agents before 0.9.0 also
-// run such a script without a server, and that result means nothing.
-func (s *Snapshot) IsOnlyForServers(name string) bool {
-	script := s.CheckScripts[name].Spec
-	if !script.IsProgram() {
-		return false
-	}
-
-	d := s.referrers()
-	if d.TrackedScripts()[name] {
-		return false
-	}
-
-	// Only trackers and health checks can refer to a script.
-	isInHealthCheck := len(d.References()[KindCheckScript.Named(name)]) > 0
-	return isInHealthCheck || script.NeedsServer()
-}

@@ -25,7 +25,7 @@ func NextSnapshot(previous *Snapshot, d Desired, s Status) Snapshot {
 		RevertedDrift:     s.RevertedDrift,
 		UnmanagedServices: s.IPVS.UnmanagedServices,
 
-		// Clients detect the agent's features by these fields.
+		// Provider 0.9.0 detects the agent's features by these fields.
 		PlanNotes:  true,
 		Verifies:   true,
 		SharesVIPs: true,
@@ -71,13 +71,13 @@ func NewObject[Spec, State any](v Spec, state State) Object[Spec, State] {
 
 func instanceEntry(v VRRPInstance, s VRRPInstanceStatus) Object[VRRPInstance, VRRPInstanceState] {
 	entry := NewObject(v, s.VRRPInstanceState)
-	entry.SetWarnings(s.WarningsOf(Subject{}))
+	entry.SetWarnings(s.WarningDetails)
 	return entry
 }
 
 func serviceEntry(v VirtualServer, s VirtualServerStatus) VirtualServerSnapshot {
 	entry := NewObject(v, s.VirtualServerState)
-	entry.SetWarnings(s.WarningsOf(Subject{}))
+	entry.SetWarnings(s.WarningDetails)
 	return VirtualServerSnapshot{Object: entry, RealServers: map[string]Object[RealServer, RealServerState]{}}
 }
 
@@ -87,7 +87,7 @@ func (v VirtualServerSnapshot) withStatus(s VirtualServerStatus) VirtualServerSn
 	next.Spec = v.Spec
 	next.ETag = v.ETag
 	next.Status = s.VirtualServerState
-	next.SetWarnings(s.WarningsOf(Subject{}))
+	next.SetWarnings(s.WarningDetails)
 
 	shared := true
 	for address, server := range v.RealServers {

@@ -15,7 +15,7 @@ type Object[Spec, State any] struct {
 	ETag   string `json:"etag" doc:"strong entity tag of the canonical spec, quotes included"`
 	// Unresolved is set only in a dry run.
 	Unresolved FieldErrors `json:"unresolved,omitempty" doc:"dry run: references to objects that do not exist yet"`
-	// Warnings and WarningDetails are set in a dry run, a verified write and a snapshot. Use SetWarnings and WarningsOf.
+	// Warnings and WarningDetails are set in a dry run, a verified write and a snapshot. Set them with SetWarnings.
 	Warnings       FieldErrors `json:"warnings,omitempty" doc:"warning_details as text"`
 	WarningDetails Warnings    `json:"warning_details,omitempty" doc:"dry run: likely mistakes in the request; snapshot: problems of the running object"`
 	// Secrets is set only in a dry run.
@@ -45,9 +45,8 @@ type Snapshot struct {
 	Verifies   bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
 	SharesVIPs bool         `json:"shares_vips,omitzero" doc:"the agent supports the header Shared-VIPs and the route /v1/vip-moves"`
 	MovesVIPs  bool         `json:"moves_vips,omitzero" doc:"a move of a VIP between objects is planned or incomplete"`
-	// Partners is nil from an agent that predates partners.
-	Partners Partners `json:"partners,omitzero" doc:"endpoints of the other directors by name, as set by Terraform"`
-	// MissedChanges is nil from an agent that predates readiness.
+	Partners   Partners     `json:"partners,omitzero" doc:"endpoints of the other directors by name, as set by Terraform"`
+	// MissedChanges is sent even if it is empty, because 0.9.0 takes its absence for an older agent.
 	MissedChanges []MissedChange    `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
 	Unmanaged     []UnmanagedObject `json:"unmanaged,omitempty" doc:"objects that were created through the API, and that no Terraform resource manages"`
 	JustWritten   []Subject         `json:"just_written,omitempty" doc:"VRRP instances and anycast addresses that changed in the last 30 s, so that other directors may still differ"`
@@ -181,7 +180,7 @@ type VRRPInstanceStatus struct {
 	VirtualMAC        string            `json:"virtual_mac,omitempty" doc:"the virtual router's MAC, where the instance has virtual_mac"`
 	VirtualInterface  string            `json:"virtual_interface,omitempty" doc:"the network interface that has it and carries the addresses; it is down while the instance is not active"`
 	Trackers          []TrackerStatus   `json:"trackers,omitempty" doc:"results of the check scripts, interfaces and virtual servers that it tracks"`
-	Terms             []Term            `json:"terms,omitzero" doc:"the last five periods in which this director held the VIPs, and the last one in which it served, oldest first; omitted by older agents"`
+	Terms             []Term            `json:"terms,omitzero" doc:"the last five periods in which this director held the VIPs, and the last one in which it served, oldest first"`
 	AdvertsSent       uint64            `json:"adverts_sent"`
 	AdvertsUnsent     uint64            `json:"adverts_unsent" doc:"adverts that the kernel did not accept"`
 	AdvertsReceived   uint64            `json:"adverts_received"`
@@ -283,6 +282,18 @@ type RealServerState struct {
 	CheckPhase CheckPhase `json:"check_phase,omitempty" enum:"pending,paused,running" doc:"pending until the first result of its health check, paused by only_when_active; omitted without a check"`
 	// Drain is omitted while the server takes connections.
 	Drain *DrainState `json:"drain,omitzero" doc:"why it gets no new connections though it is healthy; omitted otherwise"`
+}
+
+// Phase returns the phase of the server's health check. A server that the checker has not been given yet has no CheckPhase, and
+// only its reason shows that it is pending.
+func (s RealServerState) Phase() CheckPhase {
+	switch {
+	case s.CheckPhase != "":
+		return s.CheckPhase
+	case strings.HasPrefix(s.Reason, NotCheckedYet):
+		return CheckPending
+	}
+	return CheckRunning
 }
 
 // IsTrouble reports whether the server has failed its check. One that drains, is standby or awaits its first check has not.
@@ -410,7 +421,7 @@ func (s CheckScriptState) IsAboutToFail() bool { return s.Passing && s.Reason !=
 
 // IsTrouble reports whether the script has failed. One that is standby, is idle or awaits its first run has not.
 func (s CheckScriptState) IsTrouble() bool {
-	return !s.Passing && !s.Standby && !s.Idle && !s.isPending()
+	return !s.Passing && !s.Standby && !s.Idle && !s.Pending
 }
 
 // Known reports whether the script has a result.
@@ -418,7 +429,7 @@ func (s CheckScriptState) Known() bool {
 	if s.Passing {
 		return true
 	}
-	return s.Reason != "" && !s.isPending()
+	return s.Reason != "" && !s.Pending
 }
 
 // CheckScriptStatus adds the counters.

@@ -108,20 +108,8 @@ func (ws Warnings) OfKind(kind Kind) Warnings {
 // Contains reports whether the list has a warning about the same problem.
 func (ws Warnings) Contains(w Warning) bool {
 	return slices.ContainsFunc(ws, func(other Warning) bool {
-		// A warning from an agent that predates codes can be compared only by its text.
-		if w.Code == WarningUnclassified {
-			return other.rendersAs(w.Message)
-		}
-		if other.Code == WarningUnclassified {
-			return w.rendersAs(other.Message)
-		}
 		return w.Code == other.Code && w.Object == other.Object && w.Pointer == other.Pointer
 	})
-}
-
-// rendersAs reports whether an agent that predates codes would send the warning as exactly that text.
-func (w Warning) rendersAs(text string) bool {
-	return text == w.String() || text == w.Qualified().String()
 }
 
 // RefersToDoctor reports whether the command of the fix is doctor.

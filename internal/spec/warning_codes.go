@@ -4,9 +4,6 @@ package spec
 // released code never changes. The guide "Warnings" describes each. The names of doctor's causes are codes too.
 type WarningCode string
 
-// WarningUnclassified marks a text from an agent that predates codes.
-const WarningUnclassified WarningCode = "unclassified"
-
 // Codes of warnings about a director.
 const (
 	WarningStateUnwritable      WarningCode = "state_unwritable"

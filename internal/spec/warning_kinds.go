@@ -88,7 +88,7 @@ var plainWarnings = map[warningKind][]WarningCode{
 		WarningClientsUnanswered, WarningOtherRouters, WarningSyncBlocked, WarningVIPNotAccepted, WarningNotForwarded, WarningServerIgnoresVIP,
 	},
 	inLog(Risk, ""): {
-		WarningUnclassified, WarningStateUnwritable, WarningListenerClosed, WarningCertificateEnds, WarningWebhookCAExpires,
+		WarningStateUnwritable, WarningListenerClosed, WarningCertificateEnds, WarningWebhookCAExpires,
 		WarningReloadFailed, WarningCredentialsUnusable, WarningKeyExposed, WarningCAKeyReadable, WarningProgramUnusable,
 		WarningBGPPeerRetained, WarningSyncBehind, WarningSyncIncomplete, WarningStale, WarningVIPShared, WarningMissingReference,
 		WarningPeerStale, WarningHookDelayed, WarningKeepalivedRuns, WarningKeepalivedUnchecked, WarningShutdownUnitInactive,

@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"errors"
 	"os"
 	"regexp"
 	"slices"
@@ -26,31 +25,8 @@ func TestWarnings_AreSentAsTextAndStructured(t *testing.T) {
 	if want := `"warnings":[{"pointer":"/password","detail":"gone: set it"}],` + details; err != nil || !strings.Contains(string(object), want) {
 		t.Errorf("object is %s, %v, want %s in it", object, err, want)
 	}
-	if diff := cmp.Diff(ws, o.WarningsOf(Subject{})); diff != "" {
+	if diff := cmp.Diff(ws, o.WarningDetails); diff != "" {
 		t.Errorf("warnings (-want +got):\n%s", diff)
-	}
-}
-
-func TestWarnings_OfAnOlderAgentGetCodes(t *testing.T) {
-	t.Parallel()
-	var status Status
-	var snapshot Snapshot
-	if err := errors.Join(
-		DecodeAnswer(strings.NewReader(`{"warnings":["a"],"vrrp_instances":{"vi":{"warnings":["b"]}},"virtual_servers":{"web":{"warnings":["c"]}}}`), &status),
-		DecodeAnswer(strings.NewReader(`{"vrrp_instances":{"vi":{"warnings":[{"pointer":"","detail":"b"}]}}}`), &snapshot),
-	); err != nil {
-		t.Fatal(err)
-	}
-	want := Warnings{
-		{Code: WarningUnclassified, Message: "a"},
-		{Code: WarningOtherRouters, Object: KindVRRPInstance.Named("vi"), Message: "b"},
-		{Code: WarningForwardingLoop, Object: KindVirtualServer.Named("web"), Message: "c"},
-	}
-	if diff := cmp.Diff(want, status.AllWarnings()); diff != "" {
-		t.Errorf("status (-want +got):\n%s", diff)
-	}
-	if diff := cmp.Diff(want[1:2], snapshot.VRRPInstances["vi"].WarningsOf(want[1].Object)); diff != "" {
-		t.Errorf("snapshot (-want +got):\n%s", diff)
 	}
 }
 

@@ -27,7 +27,7 @@ type WitnessRequest struct {
 // WitnessReport is the response to a WitnessRequest.
 type WitnessReport struct {
 	Results map[netip.AddrPort]Handshakes `json:"results" doc:"by endpoint"`
-	UDP     bool                          `json:"udp,omitempty" doc:"the results are those of UDP queries; an older agent ignores that parameter"`
+	UDP     bool                          `json:"udp,omitempty" doc:"the results are those of UDP queries"`
 }
 
 // Handshakes is the result of a series of TCP handshakes, which stops at the first failure, or of one UDP query.

@@ -2,7 +2,6 @@ package spec
 
 import (
 	"slices"
-	"strings"
 )
 
 // The values of VRRPInstance.YieldOn. Each moves the VIPs only to a director that does better.
@@ -109,9 +108,6 @@ const NotReadyToPreempt = "not ready to preempt: "
 
 // WaitsOnlyToPreempt reports whether the Reason of a backup is one that does not keep it from succeeding a router that resigns.
 func (s VRRPInstanceState) WaitsOnlyToPreempt() bool {
-	if olderAgent := s.Wait == ""; olderAgent {
-		return strings.HasPrefix(s.Reason, NotReadyToPreempt)
-	}
 	return s.Wait == WaitsToPreempt
 }
 

@@ -524,7 +524,7 @@ func TestDryRunReturnsHostWarnings(t *testing.T) {
 	f := newFixture(t)
 	config := f.config()
 	config.SpecWarnings = func(v any) spec.Warnings {
-		return spec.FieldErrors{{Pointer: "/command", Detail: fmt.Sprintf("doubtful: %T", v)}}.AsWarnings(spec.WarningUnclassified)
+		return spec.Warnings{{Code: spec.WarningIntervalTooShort, Pointer: "/command", Message: fmt.Sprintf("doubtful: %T", v)}}
 	}
 	f.handler = newTestHandler(t, config)
 	const body = `{"command":["/scripts/ping"]}`

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -130,9 +129,6 @@ func (p doctorTarget) queryAgent(ctx context.Context, d *doctor.Director) error 
 	}
 
 	d.Serving, err = local.Serving(ctx)
-	if client.IsStatus(err, http.StatusNotFound) {
-		return nil // an older agent
-	}
 	return err
 }
 

@@ -39,7 +39,7 @@ func reloadCommand() *cobra.Command {
 			result, err := reloadsocket.Request(cmd.Context(), pid)
 			switch {
 			case errors.Is(err, reloadsocket.ErrNotListening) && args[0] == os.Getenv("MAINPID"):
-				// The service may still be running an older version than the installed one.
+				// The agent runs without its socket if it could not open it.
 				fmt.Fprintf(cmd.ErrOrStderr(), "warning: %v: sending SIGHUP; see the log for the result\n", err)
 				return syscall.Kill(pid, syscall.SIGHUP)
 			case errors.Is(err, reloadsocket.ErrNotListening):

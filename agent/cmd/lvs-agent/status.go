@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -113,10 +112,9 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 		return false, err
 	}
 
-	// Neither an older agent nor a degraded one has a verdict, and their status is still worth printing.
+	// A degraded agent may have no verdict, and its status is still worth printing.
 	verdict, judged, err := readVerdict(ctx, director, asJSON)
-	hasNoVerdict := client.IsStatus(err, http.StatusNotFound) || status.Degraded != ""
-	if err != nil && !hasNoVerdict {
+	if err != nil && status.Degraded == "" {
 		return false, err
 	}
 

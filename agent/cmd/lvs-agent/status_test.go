@@ -20,7 +20,7 @@ func statusAt(t *testing.T, path, name string) {
 		t.Fatal(err)
 	}
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, `{"name":"`+name+`","version":"1","warnings":["the certificate ends"]}`)
+		_, _ = io.WriteString(w, `{"name":"`+name+`","version":"1","warning_details":[{"code":"certificate_ends","message":"the certificate ends"}]}`)
 	})}
 	go func() { _ = server.Serve(socket) }()
 	t.Cleanup(func() { _ = server.Close() })
@@ -36,7 +36,7 @@ func TestClusterStatusComesFromOneDirector(t *testing.T) {
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/v1/cluster" {
 			_, _ = io.WriteString(w, `{"directors":[{"name":"d1","status":{"name":"d1","version":"1","ipvs":{"available":true}}},`+
-				`{"name":"d2","error":"connection refused"}]}`)
+				`{"name":"d2","error":"connection refused","error_code":"refused"}]}`)
 		}
 	})}
 	go func() { _ = server.Serve(socket) }()

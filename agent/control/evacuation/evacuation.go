@@ -22,7 +22,7 @@ const (
 
 	// heartbeatInterval lets a client distinguish a long evacuation from a frozen process.
 	heartbeatInterval = 250 * time.Millisecond
-	// requestTimeout is for the command of 0.6.0, which only connects.
+	// requestTimeout keeps a silent client from delaying the evacuation.
 	requestTimeout = time.Second
 )
 
@@ -103,7 +103,7 @@ func send(conn net.Conn, m message) error { return json.NewEncoder(conn).Encode(
 func Request(ctx context.Context, pid int, s Shutdown, maxSilence time.Duration, report func(line string)) error {
 	conn, err := socket.Dial(pid)
 	if err != nil {
-		return fmt.Errorf("process %d does not accept the request, and may be an agent before 0.6.0: %w", pid, err)
+		return fmt.Errorf("process %d does not accept the request: %w", pid, err)
 	}
 	defer func() { _ = conn.Close() }()
 

@@ -79,8 +79,8 @@ func TestRequest(t *testing.T) {
 	}
 }
 
-func TestRequestToAnOlderAgent(t *testing.T) {
-	if err := Request(t.Context(), os.Getpid(), Shutdown{}, time.Hour, nil); !strings.Contains(fmt.Sprint(err), "before 0.6.0") {
-		t.Errorf("got %v, want a hint at the version", err)
+func TestRequestToAProcessThatDoesNotListen(t *testing.T) {
+	if err := Request(t.Context(), os.Getpid(), Shutdown{}, time.Hour, nil); !strings.Contains(fmt.Sprint(err), "does not accept the request") {
+		t.Errorf("got %v, want a rejection", err)
 	}
 }

@@ -247,7 +247,7 @@ func (s *System) LogRuling(instance string, r spec.Ruling) {
 	}
 	log = log.With("rule", string(r.Rule))
 
-	if r.IsUnreachable() {
+	if r.Unreachable {
 		log.Info("the state of another director is unknown")
 		return
 	}

@@ -24,7 +24,7 @@ func host(changes ...spec.Change) Host {
 		Script: func(name string) spec.CheckScriptState {
 			_, result, _ := strings.Cut(name, "-")
 			return map[string]spec.CheckScriptState{
-				"passes": {Passing: true}, "fails": {Reason: "refused"}, "standby": {Standby: true, Reason: "a replica"}, "pending": {Reason: spec.NotCheckedYet},
+				"passes": {Passing: true}, "fails": {Reason: "refused"}, "standby": {Standby: true, Reason: "a replica"}, "pending": {Pending: true, Reason: spec.NotCheckedYet},
 				"kept": {Passing: true, Inconclusive: true, Reason: "full"}, "stopped": {Stopped: true, Reason: "refused"},
 				"running": {Passing: true, Inconclusive: true, Unit: spec.UnitRunning}, "unknown": {Passing: true, Inconclusive: true, Unit: spec.UnitUnknown},
 			}[result]

@@ -3,7 +3,6 @@ package peers
 import (
 	"context"
 	"errors"
-	"net/http"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -28,7 +27,7 @@ func (p *Directory) DeliverPriorityReview(ctx context.Context, name string) erro
 	return p.send(name, func(c cachedClient) error { return c.RequestPriorityReview(ctx) })
 }
 
-// send makes one request. The error matches errors.ErrUnsupported if the partner is too old, or this director has no access.
+// send makes one request. The error matches errors.ErrUnsupported if this director has no access.
 func (p *Directory) send(name string, request func(cachedClient) error) error {
 	d, err := p.Open(name, p.Known()[name])
 	if err != nil {
@@ -37,7 +36,7 @@ func (p *Directory) send(name string, request func(cachedClient) error) error {
 
 	err = request(d.(cachedClient))
 	release(d, err)
-	if isDenied(err) || client.IsStatus(err, http.StatusNotFound) {
+	if isDenied(err) {
 		return errors.Join(errors.ErrUnsupported, err)
 	}
 	return err

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -170,8 +169,6 @@ func (p *Directory) Witness(ctx context.Context, name string, r spec.WitnessRequ
 	release(d, err)
 
 	switch {
-	case client.IsStatus(err, http.StatusNotFound):
-		return report, errors.New("its agent is too old")
 	case client.IsUnreachable(err):
 		return report, errors.New("it cannot be reached")
 	case err != nil:

@@ -3,9 +3,7 @@ package peers
 import (
 	"context"
 	"errors"
-	"net/http"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -13,7 +11,7 @@ import (
 var ErrNoAccess = errors.New("no access to the director")
 
 // Election reads a partner's part in the VRRP elections. The read is never shared, so the result is no older than the call.
-// With prompt, the partner reads its own partners in turn. The error is errors.ErrUnsupported if its agent is too old.
+// With prompt, the partner reads its own partners in turn.
 func (p *Directory) Election(ctx context.Context, name string, prompt bool) (spec.Election, error) {
 	d, err := p.Open(name, p.Known()[name])
 	if err != nil {
@@ -21,10 +19,6 @@ func (p *Directory) Election(ctx context.Context, name string, prompt bool) (spe
 	}
 
 	e, err := d.(cachedClient).Election(ctx, prompt)
-	if client.IsStatus(err, http.StatusNotFound) {
-		return e, errors.ErrUnsupported
-	}
-
 	release(d, err)
 	if isDenied(err) {
 		return e, errors.Join(ErrNoAccess, err)

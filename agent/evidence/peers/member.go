@@ -184,7 +184,7 @@ func reason(err error) string {
 	case !is:
 		return err.Error()
 	case isDenied(err):
-		return "it does not accept this director's client certificate: upgrade lvs-agent there, and check that " +
+		return "it does not accept this director's client certificate: check that " +
 			"tls.client_ca_file in its agent.hcl names the CA that signed the certificate"
 	}
 	return apiErr.Reason()

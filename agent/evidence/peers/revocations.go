@@ -22,7 +22,7 @@ type revoker interface {
 }
 
 // UnfinishedRevocations warns of each revoked token, given by its hash, that a partner accepts. It skips
-// partners that are unreachable or too old.
+// partners that are unreachable, or that run 0.9.0, which lacks the route.
 func (p *Directory) UnfinishedRevocations(ctx context.Context, revoked []string) spec.Warnings {
 	if len(revoked) == 0 {
 		return nil
@@ -92,7 +92,7 @@ func withRevocations(ctx context.Context, cluster spec.Cluster, open func(i int)
 		asking.Go(func() {
 			status := *d.Status
 			unfinished := askRevoker(ctx, func() (Director, error) { return open(i) })
-			status.WarningFields = append(status.WarningsOf(spec.Subject{}), unfinished...).Fields()
+			status.WarningFields = slices.Concat(status.WarningDetails, unfinished).Fields()
 			cluster.Directors[i].Status = &status
 		})
 	}

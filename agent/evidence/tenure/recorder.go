@@ -94,7 +94,7 @@ func New(c Config) *Recorder {
 	return r
 }
 
-// Terms returns those of an instance. The result is never nil, which would denote an older agent.
+// Terms returns those of an instance. The result is never nil, which 0.9.0 takes for an older agent.
 func (r *Recorder) Terms(instance string) []spec.Term {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -39,7 +39,7 @@ type fakeDirector struct {
 	results map[string]spec.Handshakes
 	// closed has the endpoints that refuse every witness.
 	closed []string
-	// udp is the result of UDP queries. Without one, the partner ignores that parameter.
+	// udp is the result of UDP queries. Without one, they have the same result as connections.
 	udp  spec.Handshakes
 	host screening
 	// bypassed leaves no entry for the witness, and others is the number of other entries.

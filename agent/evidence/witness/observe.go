@@ -174,9 +174,6 @@ func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessReque
 		if !known || result.Outcome == spec.HandshakeUnusable {
 			return spec.Unusable(partner + " cannot make test connections: " + cmp.Or(result.Reason, absent))
 		}
-		if r.UDP != report.UDP {
-			return spec.Unusable(partner + " cannot test UDP: its agent is too old")
-		}
 
 		w.probes.Add(uint64(result.Answered))
 		return result

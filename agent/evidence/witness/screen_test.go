@@ -134,7 +134,6 @@ func TestWorkingTCPPortHidesNothingAboutUDP(t *testing.T) {
 		{"53", answered, spec.ReasonWitnessed, ""},
 		{"53", wrong, spec.ReasonWrongSource, "from 192.0.2.11"},
 		{"53", refused, spec.ReasonPathFails, "UDP queries"},
-		{"53", spec.Handshakes{}, spec.ReasonWitnessed, "too old"},
 		{"123", answered, spec.ReasonWitnessed, "123/udp is not checked"},
 	} {
 		f := newDirector(st.With(withoutService(`"track_scripts":{"dns":{}}`, `"service_ports":["53","`+test.port+`/udp"]`), script))

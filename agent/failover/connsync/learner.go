@@ -55,7 +55,7 @@ type State struct {
 	Learning bool
 	// Learned means that it has the connections of a peer.
 	Learned bool
-	// Alone means that it receives no hellos. Older agents and keepalived send none.
+	// Alone means that it receives no hellos. keepalived sends none.
 	Alone bool
 	// PeersBehind means that every known peer lacks connections.
 	PeersBehind bool

@@ -2,7 +2,6 @@ package drain
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/netip"
@@ -42,10 +41,10 @@ type director struct {
 	source  netip.Addr
 	kill    func()
 
-	failure             Failure
-	unreadable, tooOld  bool
-	forwardErr, keepErr error
-	flushed             func()
+	failure                    Failure
+	unreadable, hasNoInstances bool
+	forwardErr, keepErr        error
+	flushed                    func()
 
 	hasVIP                   bool
 	keptUntil, forwardsUntil time.Time
@@ -117,15 +116,15 @@ func (c *cluster) read(ctx context.Context, name string) (e spec.Election, err e
 
 	c.mu.Lock()
 	d.reads++
-	unreadable, tooOld, coordinator := d.unreadable, d.tooOld, d.Coordinator
+	unreadable, hasNoInstances, coordinator := d.unreadable, d.hasNoInstances, d.Coordinator
 	c.mu.Unlock()
 
 	switch {
 	case unreadable:
 		<-ctx.Done()
 		return e, ctx.Err()
-	case tooOld:
-		return e, errors.ErrUnsupported
+	case hasNoInstances:
+		return e, nil
 	}
 
 	e, err = d.election(ctx)

@@ -45,7 +45,7 @@ type Config struct {
 
 	Own      func(context.Context) (spec.Election, error)
 	Partners func() spec.Partners
-	// Read returns a result that is no older than the call, or errors.ErrUnsupported for an older agent.
+	// Read returns a result that is no older than the call.
 	Read func(ctx context.Context, partner string) (spec.Election, error)
 
 	Running func() spec.Desired

@@ -81,13 +81,13 @@ func TestAnImpossibleDrainResetsWithAReason(t *testing.T) {
 		cause  func(*cluster)
 		within time.Duration
 	}{
-		"0s":             {func(c *cluster) { c.web.DrainTimeout = new(spec.Duration(0)) }, 0},
-		"proxy fails":    {func(c *cluster) { c.a.failure = Failure{Reason: "proxy fails"} }, 0},
-		"lacks":          {func(c *cluster) { c.a.keepErr = detour.ErrUnsupported }, 0},
-		"no address":     {func(c *cluster) { c.b.forwardErr = detour.ErrNoNeighbor }, 0},
-		"too old":        {func(c *cluster) { c.b.tooOld = true }, settleTime},
-		"cannot be read": {func(c *cluster) { c.b.unreadable = true }, comebackTime},
-		"does not pass":  {func(c *cluster) { c.a.unreadable = true }, comebackTime},
+		"0s":                   {func(c *cluster) { c.web.DrainTimeout = new(spec.Duration(0)) }, 0},
+		"proxy fails":          {func(c *cluster) { c.a.failure = Failure{Reason: "proxy fails"} }, 0},
+		"lacks":                {func(c *cluster) { c.a.keepErr = detour.ErrUnsupported }, 0},
+		"no address":           {func(c *cluster) { c.b.forwardErr = detour.ErrNoNeighbor }, 0},
+		"not a known director": {func(c *cluster) { c.b.hasNoInstances = true }, settleTime},
+		"cannot be read":       {func(c *cluster) { c.b.unreadable = true }, comebackTime},
+		"does not pass":        {func(c *cluster) { c.a.unreadable = true }, comebackTime},
 	} {
 		t.Run(reason, func(t *testing.T) {
 			run(t, time.Minute, func(c *cluster) {

@@ -2,7 +2,6 @@ package drain
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"net/netip"
 	"slices"
@@ -31,7 +30,7 @@ type partners struct {
 type partner struct {
 	reading bool
 	due     time.Time
-	// election is the last response. It is empty if the agent is too old. Its request lasted from began to ended.
+	// election is the last response. Its request lasted from began to ended.
 	election     spec.Election
 	began, ended time.Time
 }
@@ -80,7 +79,7 @@ func (ps *partners) refresh(ctx context.Context, name string, p *partner) {
 	defer ps.mu.Unlock()
 
 	p.reading = false
-	if err == nil || errors.Is(err, errors.ErrUnsupported) {
+	if err == nil {
 		p.election, p.began, p.ended = election, began, time.Now()
 	}
 }

@@ -104,7 +104,7 @@ func (d *drain) objectToPath(v view, released time.Time) objection {
 	case holder.drain.Failure != "":
 		return objection{holder.director + " cannot pass packets on: " + holder.drain.Failure, patience - settleTime}
 	case found && holder.Drain == nil:
-		return objection{holder.director + " has no drain_timeout, or its agent is too old to drain", announceTime}
+		return objection{holder.director + " has no drain_timeout", announceTime}
 	case found && !holder.drain.Holds:
 		return objection{holder.director + " is active, but has not added the VIPs", comebackTime}
 	case !found && !v.hearsSuccessor():
@@ -115,7 +115,7 @@ func (d *drain) objectToPath(v view, released time.Time) objection {
 	case found:
 		return objection{holder.director + " does not pass packets on, as after a split brain, or if it cannot read this director", patience}
 	}
-	return objection{fmt.Sprintf("the active router %s is not a known director, or its agent is too old to drain", v.own.LastActive), patience}
+	return objection{fmt.Sprintf("the active router %s is not a known director", v.own.LastActive), patience}
 }
 
 // delivery compares the packets that a partner has passed on with those that have arrived.

@@ -161,7 +161,7 @@ func (p *Probation) follow(ctx context.Context, d *Departure) spec.Move {
 	}
 
 	if evidence == "" && !d.returned.Load() {
-		return unconfirmed("the successor reports no result: it runs other software or an older agent, or an API is unreachable")
+		return unconfirmed("the successor reports no result: it runs other software, or an API is unreachable")
 	}
 	return spec.Move{Phase: spec.MoveUndone, Detail: cmp.Or(evidence, "the successor lost the VIPs again before it served them")}
 }

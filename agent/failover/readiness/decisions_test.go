@@ -100,7 +100,7 @@ func (p profile) snapshot(name string, state spec.InstanceState, priority int) *
 
 		// Only a backup waits, and only a holder has a witness.
 		if state == spec.InstanceActive {
-			v.Status.Reason, v.Status.Failover = "", false
+			v.Status.Wait, v.Status.Reason, v.Status.Failover = "", "", false
 		} else {
 			v.Status.Path = spec.Answer{}
 		}

@@ -14,7 +14,9 @@ import (
 func TestExplanations(t *testing.T) {
 	t.Parallel()
 	noPreempt := func(v *instanceObject) { v.Spec.Preempt = false }
-	fault := func(v *instanceObject) { v.Status.State, v.Status.Reason = spec.InstanceFault, "no carrier" }
+	fault := func(v *instanceObject) {
+		v.Status.State, v.Status.Wait, v.Status.Reason = spec.InstanceFault, "", "no carrier"
+	}
 	standby := func(v *instanceObject) { fault(v); v.Status.LocalService.Reason = spec.ReasonStandby }
 	weight := func(v *instanceObject) { v.Status.EffectivePriority = 90 }
 

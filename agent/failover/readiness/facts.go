@@ -115,9 +115,7 @@ func (f facts) silentPartner() string {
 	for _, name := range slices.Sorted(maps.Keys(f.others)) {
 		s := f.others[name]
 		theirs := connectionSyncOf(s)
-
-		// An agent that does not report missed changes is too old to send hellos.
-		if theirs == nil || s.MissedChanges == nil {
+		if theirs == nil {
 			continue
 		}
 

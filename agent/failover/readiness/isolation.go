@@ -89,7 +89,7 @@ func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
 }
 
 // isRelayed reports whether an instance and its holder read each other's APIs in place of adverts. A hold would then only
-// prevent a failover. The relay does not work with an older agent, or on a network without ARP.
+// prevent a failover. The relay does not work on a network without ARP.
 func (f facts) isRelayed(instance string) bool {
 	unaware := func(holder rules.Member) bool { return !holder.Status.AdvertsBlocked }
 	return f.own.VRRPInstances[instance].Status.AdvertsBlocked && !slices.ContainsFunc(f.activeElsewhere(instance), unaware)

@@ -29,7 +29,7 @@ func proxyDirector(state spec.InstanceState, proxy spec.CheckScriptState, edits 
 
 	editInstance(s, func(v *instanceObject) {
 		v.Spec.YieldOn = []string{spec.YieldOnService}
-		v.Status.Reason = ""
+		v.Status.Wait, v.Status.Reason = "", ""
 		if !proxy.Passing {
 			v.Status.EffectivePriority--
 			v.Status.LocalService = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonTrackerFails, Detail: proxy.Reason}
@@ -53,8 +53,12 @@ func withoutYieldOn(v *instanceObject) { v.Spec.YieldOn = nil }
 func withoutTracker(v *instanceObject) { v.Spec.TrackScripts = nil }
 func lessPreferred(v *instanceObject)  { v.Status.EffectivePriority -= 50 }
 func failedOver(v *instanceObject)     { v.Status.Failover = true }
-func heldBack(v *instanceObject)       { v.Status.Reason = "held on request" }
-func notPreempting(v *instanceObject)  { v.Status.Reason = spec.NotReadyToPreempt + "flapping" }
+func heldBack(v *instanceObject) {
+	v.Status.Wait, v.Status.Reason = spec.WaitsToTakeOver, "held on request"
+}
+func notPreempting(v *instanceObject) {
+	v.Status.Wait, v.Status.Reason = spec.WaitsToPreempt, spec.NotReadyToPreempt+"flapping"
+}
 
 func trackingPool(v *instanceObject) {
 	v.Spec.TrackVirtualServers = map[string]spec.Track{"shop": {Weight: -1, ProvesService: new(true)}}

@@ -30,7 +30,7 @@ func randomDirector(random *rand.Rand, name string) *spec.Snapshot {
 
 func backupDirector(priority int, server *spec.RealServerState) *spec.Snapshot {
 	s := director(setup{state: spec.InstanceBackup, priority: priority, trackerWeight: -60, server: server})
-	editInstance(s, func(v *instanceObject) { v.Status.Reason, v.Spec.Preempt = "", true })
+	editInstance(s, func(v *instanceObject) { v.Status.Wait, v.Status.Reason, v.Spec.Preempt = "", "", true })
 	return s
 }
 

@@ -21,7 +21,7 @@ var (
 	// These are in service without a passed check.
 	assumed = &spec.RealServerState{Healthy: true, Weight: 1, Reason: spec.NotCheckedYet}
 	suspect = &spec.RealServerState{Healthy: true, Weight: 1, Reason: "timeout"}
-	paused  = &spec.RealServerState{Healthy: true, Weight: 1, Reason: spec.NotCheckedHere}
+	paused  = &spec.RealServerState{Healthy: true, Weight: 1, CheckPhase: spec.CheckPaused, Reason: spec.NotCheckedHere}
 )
 
 // setup describes a director with the instance web.
@@ -39,7 +39,7 @@ func director(d setup) *spec.Snapshot {
 	s := &spec.Snapshot{VRRPInstances: map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{"web": {
 		Spec: spec.VRRPInstance{VirtualRouterID: 51, Priority: d.priority, VirtualAddresses: []netip.Prefix{vip},
 			TrackScripts: map[string]spec.Track{"probe": {Weight: d.trackerWeight}}},
-		Status: spec.VRRPInstanceState{State: d.state, EffectivePriority: d.priority, Reason: spec.NotReadyToPreempt + "an earlier answer"},
+		Status: spec.VRRPInstanceState{State: d.state, EffectivePriority: d.priority, Wait: spec.WaitsToPreempt, Reason: spec.NotReadyToPreempt + "an earlier answer"},
 	}}}
 	if d.server != nil {
 		var service spec.VirtualServerSnapshot
@@ -135,7 +135,7 @@ func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 	backup := func(server *spec.RealServerState) *spec.Snapshot {
 		s := director(setup{state: spec.InstanceBackup, priority: 100, server: server})
 		v := s.VRRPInstances["web"]
-		v.Status.Reason = ""
+		v.Status.Wait, v.Status.Reason = "", ""
 		s.VRRPInstances["web"] = v
 		return s
 	}

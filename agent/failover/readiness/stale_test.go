@@ -108,11 +108,6 @@ func TestMonitorReportsASilentPeerAndForgetsWhatItHasGot(t *testing.T) {
 		if got := f.unsynced(time.Hour); !strings.Contains(got, "director d2") {
 			t.Errorf("the reason not to preempt is %q", got)
 		}
-		older := *peer
-		older.MissedChanges = nil
-		if f.others["d2"] = &older; f.unsynced(time.Hour) != "" {
-			t.Error("it waits for an agent that sends no hello")
-		}
 	})
 }
 

@@ -91,7 +91,7 @@ func TestHolderYieldsOnlyToADirectorThatServesBetter(t *testing.T) {
 		"preempt is off":            {failing, healthy, editOther(func(v *instanceObject) { v.Spec.Preempt = false }), time.Hour, recovery},
 		"the other failed over":     {failing, healthy, editOther(func(v *instanceObject) { v.Status.Failover = true }), time.Hour, recovery},
 		"the other is in fault":     {failing, healthy, editOther(func(v *instanceObject) { v.Status.State = spec.InstanceFault }), time.Hour, never},
-		"the other is held":         {failing, healthy, editOther(func(v *instanceObject) { v.Status.Reason = "held back" }), time.Hour, never},
+		"the other is held":         {failing, healthy, editOther(func(v *instanceObject) { v.Status.Wait, v.Status.Reason = spec.WaitsToTakeOver, "held back" }), time.Hour, never},
 		"both are active":           {failing, healthy, editOther(func(v *instanceObject) { v.Status.State = spec.InstanceActive }), time.Hour, never},
 		"the other's tracker fails": {failing, healthy, func(_, other *spec.Snapshot) { losePriority(other) }, time.Hour, never},
 		"it lacks the service of a VIP that moves": {nil, healthy, func(_, other *spec.Snapshot) {

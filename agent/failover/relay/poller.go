@@ -120,9 +120,6 @@ func (p *poller) read(ctx context.Context, prompted bool) (result outcome) {
 
 	requested := time.Now()
 	theirs, err := p.Partners.Election(limited, p.partner, !prompted)
-	if errors.Is(err, errors.ErrUnsupported) {
-		return outcome{} // the partner prompts this director after its upgrade
-	}
 
 	inactive, active := map[string]spec.ElectionState{}, holdings{}
 	for name, here := range own.Instances {

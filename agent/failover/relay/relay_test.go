@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -37,7 +36,6 @@ func TestBackupStaysOnlyWithBothProofs(t *testing.T) {
 		"lossy network":       {faults{lossyARP: true}, true},
 		"frozen partner":      {faults{delay: time.Hour}, false},
 		"broken API":          {faults{apiErr: errBroken}, false},
-		"older agent":         {faults{apiErr: errors.ErrUnsupported}, false},
 		"broken prober":       {faults{arpErr: errBroken}, false},
 		"ARP but no IP":       {faults{dropsOwn: true, dropsVIP: true}, false},
 		"only the VIP passes": {faults{dropsOwn: true}, true},
@@ -155,14 +153,12 @@ func TestLateResponseDoesNotUndoAResignation(t *testing.T) {
 func TestPartnerThatCannotBeAskedIsNotPolled(t *testing.T) {
 	t.Parallel()
 	onPair(t, func(t *testing.T, d1, _ *director) {
-		for _, err := range []error{errors.ErrUnsupported, peers.ErrNoAccess} {
-			d1.faults.Store(&faults{apiErr: err})
-			d1.requests.Store(0)
-			d1.relay.Doubt()
+		d1.faults.Store(&faults{apiErr: peers.ErrNoAccess})
+		d1.requests.Store(0)
+		d1.relay.Doubt()
 
-			if time.Sleep(time.Minute); d1.requests.Load() != 1 {
-				t.Errorf("%v: %d requests", err, d1.requests.Load())
-			}
+		if time.Sleep(time.Minute); d1.requests.Load() != 1 {
+			t.Errorf("%d requests", d1.requests.Load())
 		}
 	})
 }

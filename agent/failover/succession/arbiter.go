@@ -27,7 +27,7 @@ type Config struct {
 	Partners func() spec.Partners
 	// UnicastPeers returns the number of routers that an instance sends its adverts to, or 0 with multicast.
 	UnicastPeers func(instance string) int
-	// Read returns a result that is no older than the call, or errors.ErrUnsupported for an older agent.
+	// Read returns a result that is no older than the call.
 	Read func(ctx context.Context, partner string) (spec.Election, error)
 	// These are the methods of vrrp.Engine.
 	Succeed, GiveWay, DoubtSilence func(claims map[string]spec.ElectionClaim)

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -174,24 +175,23 @@ func TestVerdictOfTheOnlyClaimant(t *testing.T) {
 	dead := func(name string) func(*cluster) {
 		return func(c *cluster) { c.failures[name] = context.DeadlineExceeded }
 	}
-	old := func(c *cluster) { c.failures["c"] = errors.ErrUnsupported }
+	stopped := func(c *cluster) { c.failures["c"] = syscall.ECONNREFUSED }
 
 	for name, tt := range map[string]struct {
 		cause   spec.VacancyCause
 		prepare func(*cluster)
 		want    verdict
 	}{
-		"exiting predecessor":    {spec.VacancyResigned, dead("a"), succeed},
-		"dead predecessor":       {spec.VacancyRecovered, dead("a"), succeed},
-		"dead third director":    {spec.VacancyResigned, dead("c"), leaveToTimer},
-		"older agent, resigned":  {spec.VacancyResigned, old, leaveToTimer},
-		"older agent, dropped":   {spec.VacancyDropped, old, succeed},
-		"older agent, recovered": {spec.VacancyRecovered, old, doubtSilence},
-		"blocked adverts":        {spec.VacancyRecovered, func(c *cluster) { c.states["a"].State = spec.InstanceActive }, doubtSilence},
-		"keepalived resigns":     {spec.VacancyResigned, func(c *cluster) { c.states["b"].LastActive = sourceOf("k") }, leaveToTimer},
-		"unicast to partners":    {spec.VacancyResigned, func(c *cluster) { c.unicastPeers = 2 }, succeed},
-		"unicast to keepalived":  {spec.VacancyResigned, func(c *cluster) { c.unicastPeers = 3 }, leaveToTimer},
-		"better, no preemption":  {spec.VacancyDropped, func(c *cluster) { c.states["c"].WouldTakeOver = true }, succeed},
+		"exiting predecessor":     {spec.VacancyResigned, dead("a"), succeed},
+		"dead predecessor":        {spec.VacancyRecovered, dead("a"), succeed},
+		"dead third director":     {spec.VacancyResigned, dead("c"), leaveToTimer},
+		"stopped agent, resigned": {spec.VacancyResigned, stopped, leaveToTimer},
+		"stopped agent, dropped":  {spec.VacancyDropped, stopped, succeed},
+		"blocked adverts":         {spec.VacancyRecovered, func(c *cluster) { c.states["a"].State = spec.InstanceActive }, doubtSilence},
+		"keepalived resigns":      {spec.VacancyResigned, func(c *cluster) { c.states["b"].LastActive = sourceOf("k") }, leaveToTimer},
+		"unicast to partners":     {spec.VacancyResigned, func(c *cluster) { c.unicastPeers = 2 }, succeed},
+		"unicast to keepalived":   {spec.VacancyResigned, func(c *cluster) { c.unicastPeers = 3 }, leaveToTimer},
+		"better, no preemption":   {spec.VacancyDropped, func(c *cluster) { c.states["c"].WouldTakeOver = true }, succeed},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := startCluster(t, 0, 150, 100, 120)

@@ -1,8 +1,6 @@
 package succession
 
 import (
-	"errors"
-
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -15,8 +13,6 @@ func (p *partner) judgeRejoined(own spec.Election, c *contest, name string) verd
 	switch {
 	case p.round < c.round:
 		return readAgain
-	case errors.Is(p.err, errors.ErrUnsupported):
-		return doubtSilence
 	case p.err != nil:
 		return readAgain
 	case !competes:

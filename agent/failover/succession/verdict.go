@@ -2,7 +2,6 @@ package succession
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -56,7 +55,7 @@ func (p *partner) judgeMember(own spec.Election, c *contest, name string) verdic
 		return readAgain
 	}
 	if p.err != nil {
-		return judgeUnreadable(claim, isPredecessor, p.err)
+		return judgeUnreadable(claim, isPredecessor)
 	}
 
 	other, competes := own.Counterpart(name, p.election)
@@ -78,14 +77,11 @@ func (p *partner) judgeMember(own spec.Election, c *contest, name string) verdic
 	return judgeBackup(claim, other, p.ranksHigher(own, c))
 }
 
-func judgeUnreadable(claim spec.ElectionClaim, isPredecessor bool, err error) verdict {
+func judgeUnreadable(claim spec.ElectionClaim, isPredecessor bool) verdict {
 	switch {
 	case claim.Cause == spec.VacancyDropped:
-		// An older agent takes over after a few milliseconds, so any further wait would let a worse backup win.
+		// A router that consults no partner takes over after a few milliseconds, so any further wait would let a worse backup win.
 		return succeed
-	case claim.Cause == spec.VacancyRecovered && errors.Is(err, errors.ErrUnsupported):
-		// An older agent is running, and may be active.
-		return doubtSilence
 	case isPredecessor:
 		return succeed
 	}

@@ -43,7 +43,7 @@ func (s Standing) failsOnlyWitness() bool {
 // adviseOnProbes is cautious, because a firewall may stop only the directors. A failover would then break working connections,
 // and no witness could confirm or undo it.
 func (c Case) adviseOnProbes(d Decision) Decision {
-	if path := c.Holder.Status.Path; !path.IsRefused() || path.Filtered {
+	if path := c.Holder.Status.Path; !path.Refused || path.Filtered {
 		return d.endedBy(c.Holder.repair())
 	}
 

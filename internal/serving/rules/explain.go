@@ -182,7 +182,7 @@ func (c Case) ruling() spec.Ruling {
 		return published
 	}
 
-	// An older agent publishes no ruling.
+	// A backup may wait for something that no rule decides, such as a change of its instance.
 	if c.Cause == inquiry && c.Candidate.Status.WaitsOnlyToPreempt() && !c.Candidate.Status.Failover {
 		return spec.Ruling{Rule: spec.RuleStarting, Candidate: c.Candidate.Director.Name, Detail: c.Candidate.Status.Reason}
 	}

@@ -250,7 +250,7 @@ func (c Case) candidateIsStarting() Decision {
 	return next
 }
 
-// isRequestDespiteDamping reports whether the candidate waits for what must not block an operator. An older agent reports no rule.
+// isRequestDespiteDamping reports whether the candidate waits for what must not block an operator.
 func (c Case) isRequestDespiteDamping() bool {
 	flapping, _ := c.Candidate.flapping()
 	isDamped := c.Candidate.Status.Ruling.Rule == spec.RuleDamped || flapping != ""

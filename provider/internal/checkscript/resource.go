@@ -53,7 +53,7 @@ func trackingVIPs(s *spec.Snapshot, script string) (vips []netip.Addr) {
 // checkScriptFailure explains why a check script fails, and which VRRP instances cannot be active because of it.
 func checkScriptFailure(s *spec.Snapshot, name string) (why, consequence string) {
 	script := s.CheckScripts[name].Status
-	if !script.IsTrouble() || script.Reason == "" || s.IsOnlyForServers(name) {
+	if !script.IsTrouble() || script.Reason == "" {
 		return "", ""
 	}
 

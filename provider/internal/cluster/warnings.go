@@ -120,5 +120,5 @@ func (d *Director) warnings() spec.Warnings {
 	if d.read == nil {
 		return nil
 	}
-	return d.read.WarningsOf(spec.Subject{})
+	return d.read.WarningDetails
 }

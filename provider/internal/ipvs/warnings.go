@@ -49,7 +49,7 @@ func maintenanceWarning(s *spec.Snapshot, service, address string) spec.Warning 
 
 // virtualServerWarnings returns the director's warnings about a service, and those about its VIP.
 func virtualServerWarnings(s *spec.Snapshot, name string) spec.Warnings {
-	return append(s.VirtualServers[name].WarningsOf(spec.KindVirtualServer.Named(name)), addressWarnings(s, name)...)
+	return slices.Concat(s.VirtualServers[name].WarningDetails, addressWarnings(s, name))
 }
 
 // addressWarnings reports that no VRRP instance has the address of a service. A director without any instance gets its

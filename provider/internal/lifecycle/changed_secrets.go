@@ -42,7 +42,7 @@ func (k Kind[Spec, State]) changedSecrets(ctx context.Context, d *cluster.Direct
 	options.DryRun, options.Verify = true, false
 	object, err := k.collection(d.Client).Put(ctx, d.KeyOf(k.id(key)), v, options)
 	if err == nil {
-		all = object.WarningsOf(spec.Subject{})
+		all = object.WarningDetails
 	}
 
 	// An HMAC key has no version, so a director rejects a new secret for it.

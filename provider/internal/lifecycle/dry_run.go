@@ -181,7 +181,7 @@ func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, limi
 		if err != nil {
 			return r, err
 		}
-		return dryRunResult{warnings: object.WarningsOf(spec.Subject{}), secrets: object.Secrets}, nil
+		return dryRunResult{warnings: object.WarningDetails, secrets: object.Secrets}, nil
 	}
 
 	s, err := d.FreshSnapshot(ctx)

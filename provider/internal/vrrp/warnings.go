@@ -52,7 +52,7 @@ func ineligible(v *spec.Object[spec.VRRPInstance, spec.VRRPInstanceStatus]) stri
 
 // instanceWarnings returns the director's warnings about an instance, and those about its sync group and hooks.
 func instanceWarnings(s *spec.Snapshot, name string) spec.Warnings {
-	reported := s.VRRPInstances[name].WarningsOf(spec.KindVRRPInstance.Named(name))
+	reported := s.VRRPInstances[name].WarningDetails
 	return slices.Concat(reported, syncGroupWarnings(s, name), conflicts.HookWarnings(s, name))
 }
 

@@ -15,7 +15,6 @@ func TestOnlyACompleteHistoryHasNoChanges(t *testing.T) {
 		"Changes by any caller": {Gaps: []spec.HistoryGap{{Until: time.Now()}}},
 		"Large changes (2)":     {Abridged: 2},
 		"raise --limit":         {Limited: true},
-		"agent is too old":      {},
 	} {
 		var out strings.Builder
 		PrintHistory(ScreenOf(&out), history)

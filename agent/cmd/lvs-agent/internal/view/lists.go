@@ -141,9 +141,6 @@ func PrintHistoryGaps(to Screen, h spec.History) {
 	if h.Limited {
 		notes = append(notes, "Older changes match too. To see them, raise --limit.")
 	}
-	if notes == nil {
-		notes = []string{"The running agent is too old to report whether it has discarded matching changes.", seeAuditLog}
-	}
 
 	to.paragraph(bold, "This history may be incomplete:")
 	for _, note := range notes {

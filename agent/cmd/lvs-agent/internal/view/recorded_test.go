@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 var update = flag.Bool("update", false, "rewrite the recorded output")
@@ -41,23 +39,4 @@ func TestWholeOutputOfIncidents(t *testing.T) {
 		PrintCluster(Screen{Writer: &got}, pairOf(incidents[name].d1, incidents[name].d2))
 	}
 	compareWithRecord(t, "testdata/incidents.txt", got.String())
-}
-
-// The JSON file has what 0.7.0 responds to GET /v1/cluster in each incident. It is never regenerated.
-func TestIncidentsFromAnOlderAgent(t *testing.T) {
-	t.Parallel()
-	data, err := os.ReadFile("testdata/0.7.0.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var clusters map[string]spec.Cluster
-	if err := spec.Decode(data, &clusters); err != nil {
-		t.Fatal(err)
-	}
-
-	var got strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(clusters)) {
-		fmt.Fprintf(&got, "=== %s\n%s\n", name, summaryOf(Screen{}, func(to Screen) { PrintCluster(to, clusters[name]) }))
-	}
-	compareWithRecord(t, "testdata/0.7.0.txt", got.String())
 }

@@ -25,7 +25,7 @@ func busy() spec.Status {
 	refused := spec.RealServerStatus{RealServerState: spec.RealServerState{Reason: "status 503: \x1b]0;owned\x07\x1b[2J\u202eout of order, 故障しています"}}
 	return spec.Status{
 		Name: "d1", Version: "1.0.0", Dataplane: "kernel", IPVS: spec.IPVSStatus{Available: true, Version: "1.2.1"},
-		WarningFields: spec.WarningFields{Warnings: []string{"the certificate /etc/lvs-agent/server.pem expires on 2027-03-31, and clients reject it from then on"}},
+		WarningFields: spec.Warnings{{Code: spec.WarningCertificateEnds, Message: "the certificate /etc/lvs-agent/server.pem expires on 2027-03-31, and clients reject it from then on"}}.Fields(),
 		VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {VRRPInstanceState: spec.VRRPInstanceState{
 			State: spec.InstanceBackup, EffectivePriority: 100, ActiveRouter: "192.0.2.12", Reason: "waits for preempt_delay"}}},
 		VirtualServers: map[string]spec.VirtualServerStatus{

@@ -25,13 +25,15 @@ func TestStatusTables(t *testing.T) {
 			EffectivePriority: 150,
 			Since:             now.Add(-90 * time.Second),
 			ActiveRouter:      "192.0.2.11",
-		}, WarningFields: spec.WarningFields{Warnings: []string{"two_owners: another one", "version: another one"}}}, "mail": {VRRPInstanceState: spec.VRRPInstanceState{
+		}, WarningFields: spec.Warnings{
+			{Code: spec.WarningOtherRouters, Message: "two_owners: another one"}, {Code: spec.WarningOtherRouters, Message: "version: another one"},
+		}.About(spec.KindVRRPInstance.Named("web")).Fields()}, "mail": {VRRPInstanceState: spec.VRRPInstanceState{
 			State: spec.InstanceBackup, EffectivePriority: 100, Since: now.Add(-time.Second), Reason: "waits for web",
 		}}},
 		VirtualServers: map[string]spec.VirtualServerStatus{"mail": {
 			VirtualServerState: spec.VirtualServerState{State: spec.ServiceUp, LiveWeight: 2, Standby: "not active here"},
 		}, "web": {
-			WarningFields:      spec.WarningFields{Warnings: []string{"connections go in a circle"}},
+			WarningFields:      spec.Warnings{{Code: spec.WarningForwardingLoop, Message: "connections go in a circle"}}.About(spec.KindVirtualServer.Named("web")).Fields(),
 			VirtualServerState: spec.VirtualServerState{State: spec.ServiceUp, LiveWeight: 1},
 			RealServers: map[string]spec.RealServerStatus{
 				"192.0.2.22:80": {RealServerState: spec.RealServerState{Reason: "connection refused"}},
