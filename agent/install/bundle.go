@@ -129,13 +129,9 @@ func readBundle(path string) (b bundle, err error) {
 	return b, nil
 }
 
-// FromBundle sets up a director in dir, and returns a report for the operator. It is idempotent: an installed director gets
-// only newer certificates, and keeps its agent.hcl. It keeps its tokens too, unless the CA changes.
-func FromBundle(ctx context.Context, dir, path string) (report string, renewed []Renewed, err error) {
-	return Director{Dir: dir}.InstallBundle(ctx, path)
-}
-
-// InstallBundle is FromBundle for d.Dir. A bundle that was issued before its host had an address listens on d.Address.
+// InstallBundle sets up a director in d.Dir, and returns a report for the operator. A bundle that was issued before its host had
+// an address listens on d.Address. It is idempotent: an installed director gets only newer certificates, and keeps its agent.hcl.
+// It keeps its tokens too, unless the CA changes.
 func (d Director) InstallBundle(ctx context.Context, path string) (report string, renewed []Renewed, err error) {
 	b, err := readBundle(path)
 	if err != nil {

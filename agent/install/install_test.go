@@ -139,7 +139,7 @@ func TestRenewedCertificatesKeepTheirNames(t *testing.T) {
 		for _, name := range tt.files {
 			before[name] = load(tt.dir, name)
 		}
-		renewed, err := Renew(tt.dir, first)
+		renewed, err := (Renewal{Dir: tt.dir}).WithCA(first)
 		if err != nil || len(renewed) != len(tt.files) {
 			t.Fatalf("renewed %v, %v", renewed, err)
 		}
@@ -181,13 +181,13 @@ func TestRenewedCertificatesKeepTheirNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := load(first, serverFile)
-	if _, err := Renew(first, otherCluster); err == nil || !strings.Contains(err.Error(), "was not issued by the CA") {
+	if _, err := (Renewal{Dir: first}).WithCA(otherCluster); err == nil || !strings.Contains(err.Error(), "was not issued by the CA") {
 		t.Errorf("by another CA: %v", err)
 	}
 	if !load(first, serverFile).Equal(before) {
 		t.Error("it was renewed by another CA")
 	}
-	if _, err := Renew(first, second); err == nil || !strings.Contains(err.Error(), "read the CA key") {
+	if _, err := (Renewal{Dir: first}).WithCA(second); err == nil || !strings.Contains(err.Error(), "read the CA key") {
 		t.Errorf("without the CA's key: %v", err)
 	}
 }

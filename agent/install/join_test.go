@@ -107,7 +107,7 @@ func TestCodeRenewsACertificate(t *testing.T) {
 	if err := (Director{Dir: dir, Name: "d2", Address: netip.MustParseAddrPort("192.0.2.12:8443")}).Make(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	renewed, err := RenewByCode(t.Context(), dir, i.Code())
+	renewed, err := (Renewal{Dir: dir}).ByCode(t.Context(), i.Code())
 	if err != nil || len(renewed) != 3 { // with ca.pem, because the invitation is from another CA
 		t.Fatal(renewed, err)
 	}

@@ -26,12 +26,6 @@ type Renewed struct {
 	Note string
 }
 
-// RenewByCode replaces the certificates and keys of a director that has joined, for the same name and addresses. If the join
-// code was issued with a different CA, the director moves to that CA and its tokens.
-func RenewByCode(ctx context.Context, dir, text string) ([]Renewed, error) {
-	return Renewal{Dir: dir}.ByCode(ctx, text)
-}
-
 // Renewal renews the certificates in a directory.
 type Renewal struct {
 	Dir string
@@ -49,7 +43,8 @@ func (r Renewal) addresses(old *x509.Certificate) []netip.Addr {
 	return all
 }
 
-// ByCode is RenewByCode.
+// ByCode replaces the certificates and keys of a director that has joined, for the same name and addresses. If the join code was
+// issued with a different CA, the director moves to that CA and its tokens.
 func (r Renewal) ByCode(ctx context.Context, text string) ([]Renewed, error) {
 	c, isCode, err := parseCode(text)
 	if err != nil {
@@ -155,12 +150,9 @@ func (a clusterCA) issueReader(now time.Time) (data []byte, expires time.Time, e
 	return reader.combinedPEM(), cert.NotAfter, nil
 }
 
-// Renew replaces the certificates and keys that init created in dir, for the same names and addresses. ca is the directory
-// with the CA certificate and key. File owners and modes are preserved.
-func Renew(dir, ca string) ([]Renewed, error) { return Renewal{Dir: dir}.WithCA(ca) }
-
-// WithCA is Renew. A certificate whose key is kept elsewhere is renewed for that key. If the CA expires soon, it returns
-// both the renewed certificates and an error.
+// WithCA replaces the certificates and keys that init created, for the same names and addresses. ca is the directory with the CA
+// certificate and key. File owners and modes are preserved, and a certificate whose key is kept elsewhere is renewed for that
+// key. If the CA expires soon, it returns both the renewed certificates and an error.
 func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 	dir := r.Dir
 	signer, offered, err := loadCA(ca)

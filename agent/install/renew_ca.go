@@ -84,7 +84,7 @@ func renewedCAFile(dir string, offered []byte) []file {
 	return nil
 }
 
-// checkCALasts returns an error if a CA expires so soon that new certificates do not solve the problem. ca may be nil.
+// checkCALasts returns an error if a CA expires so soon that new certificates do not solve the problem. ca is nil if it is not known.
 func checkCALasts(ca *x509.Certificate, now time.Time) error {
 	if ca == nil {
 		return nil

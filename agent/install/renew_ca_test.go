@@ -70,12 +70,12 @@ func TestExpiringCAIsRenewedWithEveryKeyFormat(t *testing.T) {
 			d := director(t.TempDir())
 			d.Join = expiringCA(t, test.key, test.text)
 			succeed(t, d.Make(t.Context()))
-			if _, err := Renew(d.Dir, d.Join); err == nil || !strings.Contains(err.Error(), "lvs-agent ca renew") {
+			if _, err := (Renewal{Dir: d.Dir}).WithCA(d.Join); err == nil || !strings.Contains(err.Error(), "lvs-agent ca renew") {
 				t.Errorf("with the expiring CA: %v", err)
 			}
 
 			_, errCA := RenewCA(d.Join)
-			_, err := Renew(d.Dir, d.Join)
+			_, err := (Renewal{Dir: d.Dir}).WithCA(d.Join)
 			succeed(t, errCA, err, checkInstalledCALasts(d.Dir))
 			if n := strings.Count(contents(t, d.Dir, caFile), "BEGIN"); n != 2 {
 				t.Errorf("the director trusts %d CAs, want 2", n)
@@ -95,7 +95,7 @@ func TestBundleCarriesARenewedCAButNoTokens(t *testing.T) {
 
 	_, errCA := RenewCA(d.Join)
 	_, errIssue := d.IssueBundle(path)
-	_, _, err = FromBundle(t.Context(), d.Dir, path)
+	_, _, err = (Director{Dir: d.Dir}).InstallBundle(t.Context(), path)
 	succeed(t, errCA, errIssue, err)
 	if contents(t, d.Dir, caFile) == expiring || contents(t, d.Dir, tokensFile) != "" {
 		t.Error("the CA was not renewed, or a revoked token is back")
@@ -119,8 +119,8 @@ func TestRenewalKeepsNamesAndIdentity(t *testing.T) {
 	invitation, err := Invite(dir, dir, "d1", netip.MustParseAddrPort("127.0.0.1:0"))
 	succeed(t, err)
 	go func() { _, _ = invitation.Wait(t.Context()) }()
-	_, errKey := Renew(dir, dir)
-	_, errCode := RenewByCode(t.Context(), dir, invitation.Code())
+	_, errKey := (Renewal{Dir: dir}).WithCA(dir)
+	_, errCode := (Renewal{Dir: dir}).ByCode(t.Context(), invitation.Code())
 	server, err := readCertificate(filepath.Join(dir, serverFile))
 	succeed(t, errKey, errCode, err)
 

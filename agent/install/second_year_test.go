@@ -57,7 +57,7 @@ func TestRenewalWithAnotherCASwitchesToIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	go func() { _, _ = invitation.Wait(t.Context()) }()
-	if _, err := RenewByCode(t.Context(), dir, invitation.Code()); err != nil {
+	if _, err := (Renewal{Dir: dir}).ByCode(t.Context(), invitation.Code()); err != nil {
 		t.Fatal(err)
 	}
 	kept, _ := filepath.Glob(filepath.Join(dir, "previous-ca-*", tokensFile))
@@ -78,7 +78,7 @@ func TestBundleThatDoesNotFitChangesNothing(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := FromBundle(t.Context(), dir, path); err == nil || !strings.Contains(err.Error(), want) || contents(t, dir, serverFile) != before {
+		if _, _, err := (Director{Dir: dir}).InstallBundle(t.Context(), path); err == nil || !strings.Contains(err.Error(), want) || contents(t, dir, serverFile) != before {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

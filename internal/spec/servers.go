@@ -12,15 +12,6 @@ import (
 // without real servers has no entry.
 type Servers[V any] map[string]map[netip.AddrPort]V
 
-// CollectServers returns the values of the sequence.
-func CollectServers[V any](values iter.Seq2[ServerKey, V]) Servers[V] {
-	s := Servers[V]{}
-	for key, v := range values {
-		s.Put(key, v)
-	}
-	return s
-}
-
 // Get returns a real server's value.
 func (s Servers[V]) Get(key ServerKey) (v V, ok bool) {
 	v, ok = s[key.VirtualServer][key.Address]

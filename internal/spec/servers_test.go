@@ -13,7 +13,10 @@ func TestServers_AreFoundByVirtualServerAndAddress(t *testing.T) {
 	t.Parallel()
 	first, second, other := serverKey("web/192.0.2.21:80"), serverKey("web/192.0.2.22:80"), serverKey("mail/192.0.2.21:25")
 	all := map[ServerKey]int{first: 1, second: 2, other: 3}
-	s := CollectServers(maps.All(all))
+	s := Servers[int]{}
+	for key, v := range all {
+		s.Put(key, v)
+	}
 	if diff := cmp.Diff(all, maps.Collect(s.All()), netipTypes); diff != "" || s.Count() != 3 {
 		t.Errorf("%d servers (-want +got):\n%s", s.Count(), diff)
 	}

@@ -1,7 +1,6 @@
 package kerneltest
 
 import (
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -48,7 +47,7 @@ func everyKind() spec.Desired {
 				v.Tunnel = &spec.TunnelOptions{Type: spec.GUE, Port: 6080, Checksum: spec.Checksum}
 			}),
 		},
-		RealServers: spec.CollectServers(maps.All(map[spec.ServerKey]spec.RealServer{
+		RealServers: serversOf(map[spec.ServerKey]spec.RealServer{
 			key("web", first):  spec.DefaultRealServer(),
 			key("web", second): server(spec.DefaultRealServer(), func(v *spec.RealServer) { v.Weight = 2 }),
 			key("dns", "192.0.2.21:53"): server(spec.DefaultRealServer(), func(v *spec.RealServer) {
@@ -56,7 +55,7 @@ func everyKind() spec.Desired {
 			}),
 			key("marked", "192.0.2.21:0"):   spec.DefaultRealServer(),
 			key("six", "[2001:db8::21]:80"): spec.DefaultRealServer(),
-		})),
+		}),
 	}
 }
 
@@ -183,4 +182,12 @@ func TestPolicyRepair_ChangesWithIpvsadmAreUndone(t *testing.T) {
 			}
 		})
 	}
+}
+
+func serversOf(all map[spec.ServerKey]spec.RealServer) spec.Servers[spec.RealServer] {
+	servers := spec.Servers[spec.RealServer]{}
+	for key, v := range all {
+		servers.Put(key, v)
+	}
+	return servers
 }
