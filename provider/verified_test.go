@@ -153,7 +153,7 @@ func TestServiceLeavesADirectorOnlyAfterItsVIP(t *testing.T) {
 	awaitVIP := func() {
 		lab.Eventually(t, "d2 serves", func() bool {
 			s, err := c.Snapshot(t.Context())
-			return err == nil && serving.Cluster{"d2": s}.Served("web").Verdict == serving.Yes
+			return err == nil && serving.Cluster{"d2": s}.Served("web").Verdict == spec.VerdictYes
 		})
 	}
 	const member = ", d2 = { priority = 100 }"

@@ -130,7 +130,7 @@ func fateOf(verdict spec.ServiceVerdict, p place) fate {
 		f.subject = listOf(p.holders) + " have"
 	}
 
-	switch reason := serving.Reason(verdict.Served.Reason); {
+	switch reason := verdict.Served.Reason; {
 	case len(p.holders) == 0:
 		f.subject = withoutHolder(verdict, p.router)
 	case reason == serving.DuplicateAddress:
@@ -148,7 +148,7 @@ func fateOf(verdict spec.ServiceVerdict, p place) fate {
 }
 
 func severityOf(verdict spec.ServiceVerdict) int {
-	switch reason := serving.Reason(verdict.Served.Reason); {
+	switch reason := verdict.Served.Reason; {
 	case reason == serving.TwoHolders, reason == serving.DuplicateAddress, slices.Contains(verdict.Problems, spec.WarningSplitBrain):
 		return split
 	case verdict.Served.Verdict == spec.VerdictYes:
@@ -168,7 +168,7 @@ func withoutHolder(verdict spec.ServiceVerdict, router string) string {
 		return "No director has"
 	case router == "":
 		return "No reachable director has"
-	case verdict.Served.Reason == string(serving.HeldElsewhere):
+	case verdict.Served.Reason == serving.HeldElsewhere:
 		return router + ", which is not a known director, advertises"
 	}
 	return router + " was the last to advertise"
@@ -176,7 +176,7 @@ func withoutHolder(verdict spec.ServiceVerdict, router string) string {
 
 // failureOf names the kind of evidence against a holder. The cause has the details.
 func failureOf(verdict spec.ServiceVerdict) string {
-	switch serving.Reason(verdict.Served.Reason) {
+	switch verdict.Served.Reason {
 	case serving.PathFails, serving.PathLossy, serving.WitnessIsolated, serving.VIPRefuses:
 		return "the check of the clients' path fails"
 	case serving.TrackerFails, serving.TrackerUnproven:

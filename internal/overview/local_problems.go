@@ -82,8 +82,8 @@ func (d inspected) scripts() (all Problems) {
 	return all
 }
 
-func hasReason(reasons ...serving.Reason) func(spec.Warning) bool {
-	return func(w spec.Warning) bool { return slices.Contains(reasons, serving.Reason(w.Reason)) }
+func hasReason(reasons ...spec.Reason) func(spec.Warning) bool {
+	return func(w spec.Warning) bool { return slices.Contains(reasons, spec.Reason(w.Reason)) }
 }
 
 func (d inspected) instances() (all Problems) {

@@ -38,7 +38,7 @@ func (p Problem) isSymptomOf(cause Problem) bool {
 		return cause.Code == spec.WarningDrift && cause.tier == tierForwarding && onSameDirector && isForwardingFailure(p.Warning)
 	}
 
-	switch serving.Reason(p.Reason) {
+	switch spec.Reason(p.Reason) {
 	case serving.PathFails, serving.Intercepted:
 		return onSameDirector && cause.Code != spec.WarningNeighborLost
 	case serving.ChecksFail, serving.SorryServer, serving.NoRoute, serving.CutOff:

@@ -12,7 +12,7 @@ import (
 // vipOutage adds why no other director serves instead, because the verdict names only one.
 func (d diagnosis) vipOutage(w spec.Warning, found Incident) Incident {
 	name := w.Object.Name
-	switch serving.Reason(w.Reason) {
+	switch spec.Reason(w.Reason) {
 	case serving.TrackerFails, serving.Standby, serving.NoHolder:
 	default:
 		return found

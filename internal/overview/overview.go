@@ -133,7 +133,7 @@ func (d Director) witness(services map[netip.Addr]spec.Answer) spec.Answer {
 
 // weightier prefers a failure to a success, and that to an unverified path, which the cluster's notes list anyway.
 func weightier(a, b spec.Answer) spec.Answer {
-	order := []string{spec.VerdictUnknown, spec.VerdictYes, spec.VerdictNo}
+	order := []spec.Verdict{spec.VerdictUnknown, spec.VerdictYes, spec.VerdictNo}
 	if slices.Index(order, b.Verdict) > slices.Index(order, a.Verdict) {
 		return b
 	}

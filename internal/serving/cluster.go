@@ -21,10 +21,10 @@ const MoveTime = 200 * time.Millisecond
 //
 // If the snapshots do not show where the traffic arrives, as with a firewall mark or a VIP that other software manages,
 // the verdict is the one that all candidates share, and otherwise Unknown.
-func (c Cluster) Served(name string) Answer { return c.judge(CanServe).served(name) }
+func (c Cluster) Served(name string) spec.Answer { return c.judge(CanServe).served(name) }
 
 // Redundant reports whether a service is served, and a second director with the same real servers is ready for it.
-func (c Cluster) Redundant(name string) Answer { return c.judge(CanServe).redundant(name) }
+func (c Cluster) Redundant(name string) spec.Answer { return c.judge(CanServe).redundant(name) }
 
 // Judge is a Cluster whose Redundant shares its work between calls. It is not safe for concurrent use.
 type Judge struct {
@@ -36,7 +36,7 @@ type Judge struct {
 func (c Cluster) NewJudge() *Judge { return &Judge{c, c.judge(CanServe)} }
 
 // Redundant is Cluster.Redundant.
-func (j *Judge) Redundant(name string) Answer { return j.standby.redundant(name) }
+func (j *Judge) Redundant(name string) spec.Answer { return j.standby.redundant(name) }
 
 // SplitBrain names the directors that are all active for the VIP of a service. It is "" unless there are several.
 func (c Cluster) SplitBrain(name string) string {

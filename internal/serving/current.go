@@ -30,7 +30,7 @@ func (c Cluster) outdated(director string) string {
 }
 
 // current reports whether a reachable director has the present configuration, and gets the open connections.
-func (c Cluster) current(director string) Answer {
+func (c Cluster) current(director string) spec.Answer {
 	if outdated := c.outdated(director); outdated != "" {
 		return no(Stale, outdated)
 	}

@@ -67,7 +67,7 @@ func onlyIn(service, other spec.VirtualServerSnapshot) (addresses []string) {
 }
 
 // differenceReason returns the cause of a difference between two reachable directors.
-func (c Cluster) differenceReason(name, reference, other string) Reason {
+func (c Cluster) differenceReason(name, reference, other string) spec.Reason {
 	a, b := c[reference].VirtualServers[name], c[other].VirtualServers[name]
 	if haveSameSettings(a, b) && a.Discovery != nil && spec.Equal(a.Discovery, b.Discovery) {
 		return SourcesDiffer

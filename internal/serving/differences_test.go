@@ -19,7 +19,7 @@ func TestDiscoveredServersMayDifferOnlyWhileTheySettle(t *testing.T) {
 	for name, c := range map[string]struct {
 		active, backup state
 		file           string
-		want           serving.Reason
+		want           spec.Reason
 	}{
 		"just joined the active director": {state{Settling: both[1:]}, state{}, "/a", serving.OK},
 		"just left the backup":            {state{}, state{Settling: both[1:]}, "/a", serving.OK},
@@ -38,7 +38,7 @@ func TestDiscoveredServersMayDifferOnlyWhileTheySettle(t *testing.T) {
 		}
 	}
 
-	for want, is := range map[serving.Reason]state{serving.OK: {Settling: both[1:]}, serving.ChecksPending: {Starting: true}} {
+	for want, is := range map[spec.Reason]state{serving.OK: {Settling: both[1:]}, serving.ChecksPending: {Starting: true}} {
 		cluster := serving.Cluster{
 			"d1": discovering(director(spec.InstanceActive, passing, passing), "/a", is),
 			"d2": discovering(director(spec.InstanceBackup, passing, unchecked), "/a", is),
@@ -53,7 +53,7 @@ func TestStagedServiceCountsForItsPreviousVIP(t *testing.T) {
 	moving := with(director(spec.InstanceActive, passing), func(v *service) { v.Spec.Address, v.Status.StagedAddress = vip.Next(), vip.String() })
 	lacking := director(spec.InstanceBackup)
 	lacking.VirtualServers = nil
-	if short := (serving.Cluster{"d1": moving, "d2": lacking}).Shortfalls()("d2", []netip.Addr{vip}); short.Services["web"].Verdict != serving.No {
+	if short := (serving.Cluster{"d1": moving, "d2": lacking}).Shortfalls()("d2", []netip.Addr{vip}); short.Services["web"].Verdict != spec.VerdictNo {
 		t.Errorf("d2 may take the VIP that the clients still use: %+v", short)
 	}
 }

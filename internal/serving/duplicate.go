@@ -20,7 +20,7 @@ func PointerTo(v spec.VRRPInstance, vip netip.Addr) string {
 }
 
 // undisputed returns Unknown if another host has one of some VIPs of an instance, because any client may reach either host.
-func undisputed(instance spec.Object[spec.VRRPInstance, spec.VRRPInstanceState], vips ...netip.Addr) Answer {
+func undisputed(instance spec.Object[spec.VRRPInstance, spec.VRRPInstanceState], vips ...netip.Addr) spec.Answer {
 	for _, w := range instance.WarningDetails {
 		for _, vip := range vips {
 			if w.Code == spec.WarningDuplicateAddress && w.Pointer == PointerTo(instance.Spec, vip) {
@@ -32,13 +32,13 @@ func undisputed(instance spec.Object[spec.VRRPInstance, spec.VRRPInstanceState],
 }
 
 // undisputedService is undisputed for the VIP of a virtual server.
-func (j *judge) undisputedService(holder, name string) Answer {
+func (j *judge) undisputedService(holder, name string) spec.Answer {
 	s := j.Cluster[holder]
 	vip := s.VirtualServers[j.nameOn(s, name)].Spec.Address
 
 	for _, instance := range s.VRRPInstances {
-		if answer := undisputed(instance, vip); answer.Verdict != Yes {
-			return answer.on(holder)
+		if answer := undisputed(instance, vip); answer.Verdict != spec.VerdictYes {
+			return answer.On(holder)
 		}
 	}
 	return yes()

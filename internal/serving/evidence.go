@@ -20,16 +20,16 @@ func (c Cluster) weigh(verdict *spec.ServiceVerdict, problems spec.Warnings) {
 			continue
 		}
 
-		answer := unknown(Reason(w.Reason), w.Evidence+doubt).on(w.Director)
+		answer := unknown(spec.Reason(w.Reason), w.Evidence+doubt).On(w.Director)
 		problems[i] = advised(notServed(w.Object, answer)[0], step.Advice)
 		problems[i].Step = step
-		verdict.Served = answer.forAPI()
+		verdict.Served = forAPI(answer)
 	}
 }
 
 // doubtAbout continues the evidence of an outage with why clients may not share it, or returns "".
 func (c Cluster) doubtAbout(outage spec.Warning, path spec.Answer) (doubt string, _ spec.Step) {
-	switch reason := Reason(outage.Reason); {
+	switch reason := spec.Reason(outage.Reason); {
 	case reason == PathFails && path.Filtered:
 		// A firewall that blocks every source has the reason NotForwarded.
 		command := "ss -tun" // the connections of clients

@@ -19,12 +19,12 @@ func failedTakeoverOf(s *spec.Snapshot, vips []netip.Addr) (evidence string) {
 	return evidence
 }
 
-func takeoverFailed(evidence string) Answer {
+func takeoverFailed(evidence string) spec.Answer {
 	return no(TakeoverFailed, "its last takeover was undone: "+evidence)
 }
 
 // lastTakeover is No if the last takeover of an instance was undone, and otherwise the zero value.
-func lastTakeover(instance string, s spec.VRRPInstanceState) (answer Answer) {
+func lastTakeover(instance string, s spec.VRRPInstanceState) (answer spec.Answer) {
 	if s.FailedTakeover != "" {
 		answer = takeoverFailed(s.FailedTakeover)
 		answer.Instance = instance

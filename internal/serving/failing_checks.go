@@ -87,7 +87,7 @@ func (c Cluster) withCheckCommand(w spec.Warning) spec.Warning {
 	}
 
 	var causes spec.Warnings
-	switch Reason(w.Reason) {
+	switch spec.Reason(w.Reason) {
 	case ChecksFail, FailOpen, SorryServer, BackupServers:
 		causes = failingPools(s, []string{w.Object.Name})
 	case TrackerFails, TrackerUnproven, Ineligible, NoHolder:

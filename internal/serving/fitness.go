@@ -14,33 +14,33 @@ import (
 // Ready reports whether a director could take the traffic of a VIP without loss. It must be able to replace each present
 // holder, for all VIPs that move with this one. Whatever the state of the holders, it must also be current and eligible,
 // and its own programs must work. With VRRP, snapshots do not show the progress of connection sync.
-func (c Cluster) Ready(director string, vip netip.Addr) Answer {
+func (c Cluster) Ready(director string, vip netip.Addr) spec.Answer {
 	s := c[director]
 	if s == nil {
-		return unreachable().on(director)
+		return unreachable().On(director)
 	}
 	if !Manages(s, vip) {
-		return lacksVIP().on(director)
+		return lacksVIP().On(director)
 	}
 
 	vips := c.vipsMovingWith(vip)
 	shortfallOf := c.Shortfalls()
 	own := shortfallOf(director, vips)
 
-	answer := c.current(director).and(own.prepared()).and(c.keepsWrites(director, vip))
+	answer := c.current(director).And(own.prepared()).And(c.keepsWrites(director, vip))
 	if best, holders := c.strongest(spec.VirtualServer{Address: vip}); best.carries() {
 		for _, holder := range holders {
-			answer = answer.and(own.CanReplace(shortfallOf(holder, vips)))
-			answer = answer.and(c.keepsServices(director, holder, vips))
+			answer = answer.And(own.CanReplace(shortfallOf(holder, vips)))
+			answer = answer.And(c.keepsServices(director, holder, vips))
 		}
 	}
 
-	return answer.and(positionOn(s, vip).eligibility()).on(director)
+	return answer.And(positionOn(s, vip).eligibility()).On(director)
 }
 
 // keepsServices reports whether a director can serve each service of a holder, unless Terraform has destroyed it. A
 // Shortfall distrusts everything that only a stale holder has, but the clients of such a service would still notice a move.
-func (c Cluster) keepsServices(director, holder string, vips []netip.Addr) Answer {
+func (c Cluster) keepsServices(director, holder string, vips []netip.Addr) spec.Answer {
 	j := c.judge(CanServe)
 	missed := c.Missed(holder)
 
@@ -56,7 +56,7 @@ func (c Cluster) keepsServices(director, holder string, vips []netip.Addr) Answe
 }
 
 // CanReplace reports whether the director could take a holder's traffic without loss. Unknown means that it may soon.
-func (s Shortfall) CanReplace(holder Shortfall) Answer {
+func (s Shortfall) CanReplace(holder Shortfall) spec.Answer {
 	if lack := s.Trails(holder); lack.Verdict != "" {
 		return lack
 	}
@@ -64,7 +64,7 @@ func (s Shortfall) CanReplace(holder Shortfall) Answer {
 }
 
 // prepared reports whether the director receives the open connections, and has its first check results.
-func (s Shortfall) prepared() Answer {
+func (s Shortfall) prepared() spec.Answer {
 	if problem := SyncProblem(s.snapshot); problem != "" {
 		return no(SyncBlocked, problem)
 	}
@@ -75,7 +75,7 @@ func (s Shortfall) prepared() Answer {
 }
 
 // Trails returns what the director lacks and another one does not, or the zero value. A definite answer comes first.
-func (s Shortfall) Trails(other Shortfall) (worst Answer) {
+func (s Shortfall) Trails(other Shortfall) (worst spec.Answer) {
 	if s.Outdated != "" && other.Outdated == "" {
 		return no(Stale, s.Outdated)
 	}
@@ -84,7 +84,7 @@ func (s Shortfall) Trails(other Shortfall) (worst Answer) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(s.Services)) {
-		if _, shared := other.Services[name]; !shared && worst.Verdict != No {
+		if _, shared := other.Services[name]; !shared && worst.Verdict != spec.VerdictNo {
 			worst = s.Services[name]
 		}
 	}
@@ -158,13 +158,13 @@ func (c Cluster) vipsMovingWith(vip netip.Addr) []netip.Addr {
 }
 
 // eligibility reports whether a director's role and its own programs allow it to take a VIP.
-func (c position) eligibility() Answer {
+func (c position) eligibility() spec.Answer {
 	switch {
 	case c.role == ineligible, c.role == lastResort:
 		return no(Ineligible, c.detail)
 	case c.local.Verdict == spec.VerdictNo:
 		return c.service()
-	case c.failedTakeover.Verdict == No:
+	case c.failedTakeover.Verdict == spec.VerdictNo:
 		return c.failedTakeover
 	case c.waits():
 		return unknown(Waiting, c.detail)
@@ -172,4 +172,6 @@ func (c position) eligibility() Answer {
 	return yes()
 }
 
-func lacksVIP() Answer { return no(NotConfigured, "no VRRP instance or anycast address has the VIP") }
+func lacksVIP() spec.Answer {
+	return no(NotConfigured, "no VRRP instance or anycast address has the VIP")
+}

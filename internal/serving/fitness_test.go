@@ -51,7 +51,7 @@ func TestSyncGroupMovesAsAWhole(t *testing.T) {
 
 func TestUnservedServiceOutweighsAMissedChange(t *testing.T) {
 	t.Parallel()
-	unserved := map[string]serving.Answer{"web": {Verdict: serving.No}}
+	unserved := map[string]spec.Answer{"web": {Verdict: spec.VerdictNo}}
 	ascending := []serving.Shortfall{{}, {Outdated: "missed"}, {Services: unserved}, {Services: unserved, Outdated: "missed"}}
 
 	for i, worse := range ascending[1:] {

@@ -10,7 +10,7 @@ import (
 func TestTheFailureOfAnIsolatedHolderProvesNoOutage(t *testing.T) {
 	t.Parallel()
 
-	for network, want := range map[string]serving.Verdict{"": serving.No, spec.ReasonNoNeighbor: serving.Unknown} {
+	for network, want := range map[string]spec.Verdict{"": spec.VerdictNo, spec.ReasonNoNeighbor: spec.VerdictUnknown} {
 		holder := proxy(spec.InstanceActive, "")
 		instance := holder.VRRPInstances["vi"]
 		instance.Status.LocalService = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonTrackerFails}

@@ -14,11 +14,11 @@ type judge struct {
 	Cluster
 	// isReport means that no election or apply depends on the result.
 	isReport bool
-	canServe func(s *spec.Snapshot, name string) Answer
+	canServe func(s *spec.Snapshot, name string) spec.Answer
 
 	// These are the caches of movingWith, standsBy and nameOn.
 	byVIP      map[vipKey][]string
-	readiness  map[readinessKey]Answer
+	readiness  map[readinessKey]spec.Answer
 	byEndpoint map[*spec.Snapshot]map[string]string
 }
 
@@ -36,9 +36,9 @@ type readinessKey struct {
 	director, follow string
 }
 
-func (c Cluster) judge(canServe func(*spec.Snapshot, string) Answer) *judge {
-	j := &judge{Cluster: c, readiness: map[readinessKey]Answer{}, byEndpoint: map[*spec.Snapshot]map[string]string{}}
-	j.canServe = func(s *spec.Snapshot, name string) Answer { return canServe(s, j.nameOn(s, name)) }
+func (c Cluster) judge(canServe func(*spec.Snapshot, string) spec.Answer) *judge {
+	j := &judge{Cluster: c, readiness: map[readinessKey]spec.Answer{}, byEndpoint: map[*spec.Snapshot]map[string]string{}}
+	j.canServe = func(s *spec.Snapshot, name string) spec.Answer { return canServe(s, j.nameOn(s, name)) }
 	return j
 }
 

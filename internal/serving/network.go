@@ -37,7 +37,7 @@ func localAnswer(s spec.VRRPInstanceState) spec.Answer {
 }
 
 // connected returns Yes, unless a director is cut off from the network of a virtual server's VIP.
-func (j *judge) connected(director, name string) Answer {
+func (j *judge) connected(director, name string) spec.Answer {
 	s := j.Cluster[director]
 	service, exists := s.VirtualServers[j.nameOn(s, name)]
 	tiedToVIP := service.Spec.Address.IsValid() || service.Spec.Follow != ""
@@ -47,21 +47,21 @@ func (j *judge) connected(director, name string) Answer {
 
 	c := positionFor(s, service.Spec)
 	if local := c.service(); local.Reason == CutOff {
-		return local.on(director)
+		return local.On(director)
 	}
-	return c.reach().on(director)
+	return c.reach().On(director)
 }
 
 // reach is never No, because the clients may not depend on a neighbor that no director is known to reach. Its reason reports
 // that the holder has lost one. Without any router, only the clients on its own network can still be served.
-func (c position) reach() Answer {
+func (c position) reach() spec.Answer {
 	n := c.network
 	switch n.Reason {
 	case spec.ReasonRouterLost, spec.ReasonRouterDown, spec.ReasonNoNeighbor:
 		if n.NoRouter {
-			return unknown(Reason(n.Reason), n.Detail)
+			return unknown(spec.Reason(n.Reason), n.Detail)
 		}
-		return Answer{Verdict: Yes, Reason: Reason(n.Reason), Detail: n.Detail}
+		return spec.Answer{Verdict: spec.VerdictYes, Reason: spec.Reason(n.Reason), Detail: n.Detail}
 	case "", spec.ReasonChecksPending:
 		if n.NoRouter {
 			return unknown(RouterUnconfirmed, n.Detail)
@@ -69,7 +69,7 @@ func (c position) reach() Answer {
 
 		// A detail without a reason is no failure, but missing evidence.
 		if n.Reason == "" && n.Detail != "" {
-			return Answer{Verdict: Yes, Reason: RouterUnconfirmed, Detail: n.Detail}
+			return spec.Answer{Verdict: spec.VerdictYes, Reason: RouterUnconfirmed, Detail: n.Detail}
 		}
 	}
 	return yes()

@@ -4,7 +4,7 @@ import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
 
 // Part reports whether a director could serve an object without the others, and whether it has the object's traffic now.
 // Objects that serve no clients themselves always get Yes.
-func Part(s *spec.Snapshot, object spec.Subject) (able Answer, carries bool) {
+func Part(s *spec.Snapshot, object spec.Subject) (able spec.Answer, carries bool) {
 	switch object.Kind {
 	case spec.KindVirtualServer:
 		return CanServe(s, object.Name), Carries(s, object.Name)

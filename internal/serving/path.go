@@ -12,18 +12,18 @@ import (
 // moves no VIP.
 
 // witnessed returns Yes, unless a director's witness contradicts that.
-func witnessed(path spec.Answer, director string) Answer {
+func witnessed(path spec.Answer, director string) spec.Answer {
 	switch {
-	case path.Verdict == spec.VerdictUnknown && Reason(path.Reason) == PathFails:
-		return unknown(PathFails, path.Detail).on(director)
-	case Reason(path.Reason) == VIPRefuses:
-		return unknown(VIPRefuses, path.Detail).on(director)
+	case path.Verdict == spec.VerdictUnknown && path.Reason == PathFails:
+		return unknown(PathFails, path.Detail).On(director)
+	case path.Reason == VIPRefuses:
+		return unknown(VIPRefuses, path.Detail).On(director)
 	case path.Verdict != spec.VerdictNo:
 		return yes()
-	case Reason(path.Reason) == PathLossy, Reason(path.Reason) == WitnessIsolated:
-		return unknown(Reason(path.Reason), path.Detail).on(director)
+	case path.Reason == PathLossy, path.Reason == WitnessIsolated:
+		return unknown(path.Reason, path.Detail).On(director)
 	}
-	return no(Reason(path.Reason), path.Detail).on(director)
+	return no(path.Reason, path.Detail).On(director)
 }
 
 // servicePath returns what a director's witness has seen of a service.

@@ -18,20 +18,20 @@ var (
 
 // notServed returns the problem of a service or VIP with this verdict, if it has one. An unreachable director and a holder
 // outside the cluster are reported once for all objects.
-func notServed(object spec.Subject, served Answer) spec.Warnings {
+func notServed(object spec.Subject, served spec.Answer) spec.Warnings {
 	switch {
 	case served.Reason == TwoHolders:
 		return spec.Warnings{splitBrain(object, served.Detail)}
-	case served.Verdict == No:
-		return spec.Warnings{served.problem(spec.WarningNotServed, object, "it is not served")}
-	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
-		return spec.Warnings{served.problem(spec.WarningServingUnknown, object, "it is not known to be served")}
+	case served.Verdict == spec.VerdictNo:
+		return spec.Warnings{problemOf(served, spec.WarningNotServed, object, "it is not served")}
+	case served.Verdict == spec.VerdictUnknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
+		return spec.Warnings{problemOf(served, spec.WarningServingUnknown, object, "it is not known to be served")}
 	}
 	return nil
 }
 
-func notRedundant(object spec.Subject, why Answer) spec.Warning {
-	return why.problem(spec.WarningNotRedundant, object, "it is not redundant")
+func notRedundant(object spec.Subject, why spec.Answer) spec.Warning {
+	return problemOf(why, spec.WarningNotRedundant, object, "it is not redundant")
 }
 
 func splitBrain(object spec.Subject, evidence string) spec.Warning {
@@ -41,8 +41,8 @@ func splitBrain(object spec.Subject, evidence string) spec.Warning {
 	}
 }
 
-func differs(object spec.Subject, why Answer) spec.Warning {
-	fix, step := why.remedy()
+func differs(object spec.Subject, why spec.Answer) spec.Warning {
+	fix, step := remedyFor(why)
 	return spec.Warning{
 		Code: spec.WarningDirectorsDiffer, Object: object, Reason: string(why.Reason),
 		Message: "director " + why.Director + " differs: " + why.Detail, Fix: fix, Step: step.On(why.Director),
@@ -61,7 +61,7 @@ func partlyDrained(service spec.Subject, server, evidence string) spec.Warning {
 // withUndrain gives a service without weight the command that ends one of its drains, if it has any.
 func (c Cluster) withUndrain(w spec.Warning) spec.Warning {
 	s := c[w.Director]
-	if s == nil || Reason(w.Reason) != NoWeight {
+	if s == nil || spec.Reason(w.Reason) != NoWeight {
 		return w
 	}
 
@@ -78,7 +78,7 @@ func (c Cluster) withUndrain(w spec.Warning) spec.Warning {
 
 // withForwardingFix gives unanswered clients the remedy that the director's probe has found.
 func (c Cluster) withForwardingFix(w spec.Warning) spec.Warning {
-	if s := c[w.Director]; s != nil && Reason(w.Reason) == Unanswered {
+	if s := c[w.Director]; s != nil && spec.Reason(w.Reason) == Unanswered {
 		for _, cause := range s.VirtualServers[w.Object.Name].WarningDetails {
 			if cause.Code == spec.WarningClientsUnanswered {
 				w.Fix, w.Step = cause.Fix, cause.Step
@@ -88,8 +88,8 @@ func (c Cluster) withForwardingFix(w spec.Warning) spec.Warning {
 	return w
 }
 
-func (a Answer) problem(code spec.WarningCode, object spec.Subject, verdict string) spec.Warning {
-	fix, step := a.remedy()
+func problemOf(a spec.Answer, code spec.WarningCode, object spec.Subject, verdict string) spec.Warning {
+	fix, step := remedyFor(a)
 	return spec.Warning{
 		Code: code, Object: object, Message: verdict + ": " + a.String(), Fix: fix,
 		Director: a.Director, Reason: string(a.Reason), Evidence: cmp.Or(a.Detail, string(a.Reason)), Step: step,
@@ -102,8 +102,8 @@ func advised(w spec.Warning, advice string) spec.Warning {
 	return w
 }
 
-// remedy returns the fix, which follows a message that names the director, and the step, which stands alone.
-func (a Answer) remedy() (fix string, _ spec.Step) {
+// remedyFor returns the fix, which follows a message that names the director, and the step, which stands alone.
+func remedyFor(a spec.Answer) (fix string, _ spec.Step) {
 	switch a.Reason {
 	case NotConfigured, NoStandby, Differs, Stale:
 		return fixDifference, spec.ApplyAgain()
@@ -112,14 +112,14 @@ func (a Answer) remedy() (fix string, _ spec.Step) {
 	}
 
 	const unnamed = "that director"
-	return a.advice(unnamed), spec.Inspect(a.advice(cmp.Or(a.Director, unnamed)), a.inspection())
+	return adviceFor(a, unnamed), spec.Inspect(adviceFor(a, cmp.Or(a.Director, unnamed)), inspectionFor(a))
 }
 
 // historyCommand shows who changed what.
 const historyCommand = "lvs-agent history"
 
-// inspection returns a command that shows more than the status does, or "" if the reason does not determine one.
-func (a Answer) inspection() string {
+// inspectionFor returns a command that shows more than the status does, or "" if the reason does not determine one.
+func inspectionFor(a spec.Answer) string {
 	switch a.Reason {
 	case NotForwarded, NotProgrammed, SyncBlocked, DuplicateAddress, PathLossy, WitnessIsolated, Intercepted:
 		// Doctor reads the firewall and the kernel's table, and probes the network.
@@ -136,7 +136,7 @@ func (a Answer) inspection() string {
 	return ""
 }
 
-func (a Answer) advice(host string) string {
+func adviceFor(a spec.Answer, host string) string {
 	switch a.Reason {
 	case Superseded:
 		return fixSuperseded

@@ -65,14 +65,14 @@ func TestWitnessDecidesWhetherClientsAreServedButNotWhoCanServe(t *testing.T) {
 				t.Errorf("%s with the problems %v, want %s", got, report.Problems, want)
 			}
 		}
-		if can := serving.CanServe(balanced, "web"); can.Verdict != serving.Yes {
+		if can := serving.CanServe(balanced, "web"); can.Verdict != spec.VerdictYes {
 			t.Errorf("%s: the director cannot serve: %s", want, can)
 		}
 	}
 }
 
 func TestSecondActiveDirectorIsNoInterception(t *testing.T) {
-	for want, active := range map[string][]string{spec.ReasonIntercepted: nil, "ok": {"vi"}} {
+	for want, active := range map[spec.Reason][]string{spec.ReasonIntercepted: nil, "ok": {"vi"}} {
 		directors := []spec.ClusterDirector{{Name: "d1", Snapshot: st.Snapshot(st.State(), "vi")}, {Name: "d2", Snapshot: st.Snapshot(st.State(), active...)}}
 		for i, d := range directors {
 			service := d.Snapshot.VirtualServers["web"]

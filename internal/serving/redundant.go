@@ -7,8 +7,8 @@ import (
 )
 
 // redundant implements Cluster.Redundant. It returns the best answer among the other directors.
-func (j *judge) redundant(name string) Answer {
-	if served := j.served(name); served.Verdict != Yes {
+func (j *judge) redundant(name string) spec.Answer {
+	if served := j.served(name); served.Verdict != spec.VerdictYes {
 		return served
 	}
 
@@ -22,15 +22,15 @@ func (j *judge) redundant(name string) Answer {
 		}
 
 		ready := j.standsBy(d, v)
-		if difference := j.difference(name, first, d); difference != "" && ready.Verdict == Yes {
-			ready = no(j.differenceReason(name, first, d), difference).on(d)
+		if difference := j.difference(name, first, d); difference != "" && ready.Verdict == spec.VerdictYes {
+			ready = no(j.differenceReason(name, first, d), difference).On(d)
 		}
-		if ready.Verdict == Yes {
+		if ready.Verdict == spec.VerdictYes {
 			return ready
 		}
 
 		isFirstStandby := answer.Reason == NoStandby
-		if isFirstStandby || ready.severity() < answer.severity() {
+		if isFirstStandby || answer.IsWorseThan(ready) {
 			answer = ready
 		}
 	}
@@ -56,10 +56,10 @@ func (c Cluster) reference(name string) (spec.VirtualServer, string) {
 
 // standsBy reports whether a director provides redundancy for the traffic of v, and of the services that move with it.
 // Unlike Ready, it permits no move. It therefore accepts intended differences, and also judges VIPs that no agent manages.
-func (j *judge) standsBy(director string, v spec.VirtualServer) Answer {
+func (j *judge) standsBy(director string, v spec.VirtualServer) spec.Answer {
 	s := j.Cluster[director]
 	if s == nil {
-		return unreachable().on(director)
+		return unreachable().On(director)
 	}
 
 	key := readinessKey{keyOf(v), director, v.Follow}
@@ -70,7 +70,7 @@ func (j *judge) standsBy(director string, v spec.VirtualServer) Answer {
 	own := positionFor(s, v)
 	best, holders := j.strongest(v)
 	if own.role == unmanaged && best.role != unmanaged {
-		return lacksVIP().on(director)
+		return lacksVIP().On(director)
 	}
 
 	// Any director may have the traffic of an unmanaged VIP.
@@ -80,19 +80,19 @@ func (j *judge) standsBy(director string, v spec.VirtualServer) Answer {
 
 	answer := j.current(director)
 	for _, name := range j.movingWith(v) {
-		answer = answer.and(j.standsByFor(director, name, holders))
+		answer = answer.And(j.standsByFor(director, name, holders))
 	}
-	answer = answer.and(own.eligibility()).and(own.reception()).on(director)
+	answer = answer.And(own.eligibility()).And(own.reception()).On(director)
 
 	j.readiness[key] = answer
 	return answer
 }
 
 // standsByFor is standsBy for one service. The director needs it only if a holder serves it now, and it is intended for both.
-func (j *judge) standsByFor(director, service string, holders []string) Answer {
+func (j *judge) standsByFor(director, service string, holders []string) spec.Answer {
 	for _, holder := range holders {
 		why, lacks := j.lacks(director, holder, service)
-		if lacks && j.serves(holder, service).Verdict == Yes && j.isIntendedFor(service, holder, director) {
+		if lacks && j.serves(holder, service).Verdict == spec.VerdictYes && j.isIntendedFor(service, holder, director) {
 			return why
 		}
 	}

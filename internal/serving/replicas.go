@@ -34,7 +34,7 @@ func missesWrites(database, holder spec.CheckScriptState) bool {
 }
 
 // Replicates returns No if a director's database misses the writes that the holder's database is accepting.
-func Replicates(s, holder *spec.Snapshot, v spec.VRRPInstance) Answer {
+func Replicates(s, holder *spec.Snapshot, v spec.VRRPInstance) spec.Answer {
 	name := trackedDatabase(s, v)
 	here, there := s.CheckScripts[name].Status, holder.CheckScripts[name].Status
 
@@ -64,7 +64,7 @@ func (v vip) reviewReplicas(verdict *VIPVerdict) {
 		switch {
 		case isHolder && link.State == spec.ReplicaUnconfigured:
 			// The writer needs no source.
-		case isHolder && link.State == spec.ReplicaDisconnected && verdict.Redundant.Verdict != Yes:
+		case isHolder && link.State == spec.ReplicaDisconnected && verdict.Redundant.Verdict != spec.VerdictYes:
 			// Its source is a backup whose failure is already reported.
 		case missesWrites(database, v.Cluster[holder].CheckScripts[name].Status):
 			verdict.Problems = append(verdict.Problems, warning(spec.WarningReplicationStopped, "does not replicate"))

@@ -65,7 +65,7 @@ func TestReplicationBehindAVIP(t *testing.T) {
 
 func TestDisconnectedBackupIsReadyOnlyIfTheWriterFails(t *testing.T) {
 	t.Parallel()
-	for writer, want := range map[spec.CheckScriptState]serving.Reason{
+	for writer, want := range map[spec.CheckScriptState]spec.Reason{
 		{Passing: true}: serving.NotReplicating,
 		{Passing: true, Reason: "connection refused"}: serving.OK,
 		{Reason: "connection refused"}:                serving.OK,

@@ -82,7 +82,7 @@ func (r *reporter) addServices(j *judge) {
 		verdict, problems := j.report(name)
 		r.report.Services[name] = r.record(j.Cluster, spec.KindVirtualServer.Named(name), verdict, problems)
 
-		if verdict.Served.Reason == string(HeldElsewhere) {
+		if verdict.Served.Reason == HeldElsewhere {
 			r.noteElsewhere(name, verdict.Served.Detail)
 		}
 	}
@@ -166,9 +166,9 @@ func (c Cluster) vipObjects() []spec.Subject {
 }
 
 func (verdict VIPVerdict) forAPI() spec.ServiceVerdict {
-	v := spec.ServiceVerdict{Served: verdict.Served.forAPI(), Path: verdict.Path}
+	v := spec.ServiceVerdict{Served: forAPI(verdict.Served), Path: verdict.Path}
 	if verdict.Redundant.Verdict != "" {
-		v.Redundant = new(verdict.Redundant.forAPI())
+		v.Redundant = new(forAPI(verdict.Redundant))
 	}
 	return v
 }
@@ -185,16 +185,16 @@ func addVIP(report *spec.Serving, object spec.Subject, v spec.ServiceVerdict) {
 }
 
 // servesClients is CanServe as a client sees it: healthy backup servers respond, and failing servers may.
-func servesClients(s *spec.Snapshot, name string) Answer {
+func servesClients(s *spec.Snapshot, name string) spec.Answer {
 	answer := CanServe(s, name)
 	switch {
-	case answer.Verdict == Yes && s.VirtualServers[name].Status.Unanswered != "":
+	case answer.Verdict == spec.VerdictYes && s.VirtualServers[name].Status.Unanswered != "":
 		return no(Unanswered, s.VirtualServers[name].Status.Unanswered)
 	case answer.Reason == BackupServers && poolOf(s.VirtualServers[name]).serving > 0:
-		answer.Verdict = Yes
+		answer.Verdict = spec.VerdictYes
 	case answer.Reason == FailOpen:
-		answer.Verdict = Unknown
-	case answer.Verdict == Yes && isUnverified(s.VirtualServers[name]):
+		answer.Verdict = spec.VerdictUnknown
+	case answer.Verdict == spec.VerdictYes && isUnverified(s.VirtualServers[name]):
 		return unknown(spec.ReasonCheckInconclusive, "every real server in use is full or rejects the check's login")
 	}
 	return answer
@@ -230,11 +230,11 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	v, first := j.reference(name)
 	served := j.served(name)
 	best, _ := j.strongest(v)
-	if len(j.Cluster) == 1 && best.role == ineligible && served.Verdict == No {
+	if len(j.Cluster) == 1 && best.role == ineligible && served.Verdict == spec.VerdictNo {
 		// A director that this one does not know may have taken over.
-		served.Verdict = Unknown
+		served.Verdict = spec.VerdictUnknown
 	}
-	verdict.Served = served.forAPI()
+	verdict.Served = forAPI(served)
 	verdict.Path = j.servicePath(first, name)
 	problems = notServed(object, served)
 	if problems != nil && served.Reason != TwoHolders {
@@ -244,14 +244,14 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	}
 
 	// No apply adds a service to a holder on which it is not placed, so the usual fix does not help.
-	holderLacksService := served.Verdict == No && served.Reason == NotConfigured
+	holderLacksService := served.Verdict == spec.VerdictNo && served.Reason == NotConfigured
 	if holderLacksService && !j.isIntendedFor(name, first, served.Director) {
 		problems[0] = advised(problems[0], "unless the VIP moves within a minute, add "+served.Director+" to the virtual server's directors")
 	}
 
 	// While a host outside the cluster holds the VIP, the reference director is its standby.
-	standby := j.canServe(j.Cluster[first], name).on(first)
-	if served.Reason == HeldElsewhere && standby.Verdict == No {
+	standby := j.canServe(j.Cluster[first], name).On(first)
+	if served.Reason == HeldElsewhere && standby.Verdict == spec.VerdictNo {
 		problems = append(problems, notRedundant(object, standby))
 	}
 
@@ -265,10 +265,10 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	isIntendedStandby := func(d string) bool { return d != first && j.isIntendedFor(name, first, d) }
 	if slices.ContainsFunc(j.names(), isIntendedStandby) {
 		redundant := j.redundant(name)
-		verdict.Redundant = new(redundant.forAPI())
+		verdict.Redundant = new(forAPI(redundant))
 
-		lacksStandby := redundant.Verdict != Yes && redundant.Reason != Unreachable
-		if served.Verdict == Yes && lacksStandby {
+		lacksStandby := redundant.Verdict != spec.VerdictYes && redundant.Reason != Unreachable
+		if served.Verdict == spec.VerdictYes && lacksStandby {
 			problems = append(problems, notRedundant(object, redundant))
 		}
 	}
@@ -276,7 +276,7 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	// A difference is reported only if the service has no other problem so far.
 	for _, d := range j.names() {
 		if difference := j.difference(name, first, d); difference != "" && problems == nil {
-			problems = append(problems, differs(object, no(j.differenceReason(name, first, d), difference).on(d)))
+			problems = append(problems, differs(object, no(j.differenceReason(name, first, d), difference).On(d)))
 		}
 	}
 
@@ -287,8 +287,9 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	return verdict, problems
 }
 
-func (a Answer) forAPI() spec.Answer {
-	answer := spec.Answer{Verdict: string(a.Verdict), Reason: string(a.Reason)}
+// forAPI returns an answer as it is sent, with its director in the detail.
+func forAPI(a spec.Answer) spec.Answer {
+	answer := spec.Answer{Verdict: a.Verdict, Reason: a.Reason}
 	if a.Detail != "" {
 		answer.Detail = a.String()
 	}

@@ -37,8 +37,9 @@ func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 	withLocal.Ownerships = spec.OwnershipReports{"virtual_server local": onlyOnD1.Ownerships["virtual_server web"]}
 	type all = []*spec.Snapshot
 	for name, c := range map[string]struct {
-		directors        all
-		served, troubles string
+		directors all
+		served    spec.Verdict
+		troubles  string
 	}{
 		"pair":                       {all{director(active, passing), director(backup, passing)}, "yes", ""},
 		"single":                     {all{director(active, passing)}, "yes", ""},

@@ -13,7 +13,7 @@ func TestResigningDirectorServesUntilItsSuccessorIsActive(t *testing.T) {
 	for name, c := range map[string]struct {
 		former    spec.VRRPInstanceState
 		successor spec.InstanceState
-		want      string
+		want      spec.Verdict
 	}{
 		"election":             {spec.VRRPInstanceState{Resigning: true}, spec.InstanceBackup, spec.VerdictYes},
 		"no split brain":       {spec.VRRPInstanceState{Resigning: true}, spec.InstanceActive, spec.VerdictYes},

@@ -8,7 +8,7 @@ import (
 )
 
 // served implements Cluster.Served.
-func (j *judge) served(name string) Answer {
+func (j *judge) served(name string) spec.Answer {
 	c := j.Cluster
 	v, having := c.find(name)
 	best, strongest := c.strongest(v)
@@ -27,7 +27,7 @@ func (j *judge) served(name string) Answer {
 
 	// No reachable director is known to have the traffic.
 	if missing := c.Unreachable(); len(missing) > 0 {
-		return unreachable().on(missing[0])
+		return unreachable().On(missing[0])
 	}
 	if len(having) == 0 {
 		return no(NotConfigured, "no director has the virtual server")
@@ -38,24 +38,24 @@ func (j *judge) served(name string) Answer {
 
 	switch answer := j.unanimous(having, name); {
 	case best.role == backup && c.followsForeignRouter(v):
-		return unknown(HeldElsewhere, best.detail+", and the active router is not a known director").on(strongest[0])
+		return unknown(HeldElsewhere, best.detail+", and the active router is not a known director").On(strongest[0])
 	case best.role != ineligible:
 		// An election is in progress.
-		return unknown(HolderUnknown, best.detail).on(strongest[0])
-	case answer.Verdict == No:
+		return unknown(HolderUnknown, best.detail).On(strongest[0])
+	case answer.Verdict == spec.VerdictNo:
 		// The service's failure is the likely cause of the fault or the withdrawal.
 		return answer
 	}
-	return no(NoHolder, best.detail).on(strongest[0])
+	return no(NoHolder, best.detail).On(strongest[0])
 }
 
 // servedBy returns the worst answer among the holders of a service's VIP and their witnesses.
-func (j *judge) servedBy(holders []string, name string) Answer {
+func (j *judge) servedBy(holders []string, name string) spec.Answer {
 	answer := yes()
 	for _, d := range holders {
-		answer = answer.and(j.serves(d, name)).and(j.connected(d, name))
+		answer = answer.And(j.serves(d, name)).And(j.connected(d, name))
 		if len(holders) == 1 {
-			answer = answer.and(j.undisputedService(d, name))
+			answer = answer.And(j.undisputedService(d, name))
 		}
 
 		// In a split brain, what seems to intercept the probes is the other active director.
@@ -65,7 +65,7 @@ func (j *judge) servedBy(holders []string, name string) Answer {
 		// A warning names the real servers that lose the probes, and the others serve.
 		isExplained := j.isReport && path.Reason == spec.ReasonPathLossy && hasUnansweredServers(j.Cluster[d], name)
 		if !isOtherHolder && !isExplained {
-			answer = answer.and(witnessed(path, d))
+			answer = answer.And(witnessed(path, d))
 		}
 	}
 
@@ -73,7 +73,7 @@ func (j *judge) servedBy(holders []string, name string) Answer {
 }
 
 // servedUnmanaged judges a service whose VIP the agents do not manage, by the directors whose hosts have it.
-func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []string) Answer {
+func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []string) spec.Answer {
 	// A director with another form of the service may manage that one's VIP. It does not hold it now.
 	managed := func(d string) bool { return Manages(j.Cluster[d], j.Cluster[d].VirtualServers[name].Spec.Address) }
 	if local := slices.DeleteFunc(j.withAddress(having, name), managed); len(local) > 0 {
@@ -82,18 +82,18 @@ func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []stri
 		// A firewall mark may match a managed VIP, and a staged service still runs on its previous VIP.
 		staged := !j.Cluster[local[0]].VirtualServers[name].Status.StagedUntil.IsZero()
 		mayNeedVRRP := v.FirewallMark != 0 || staged
-		if mayNeedVRRP && answer.Verdict == Yes && j.allDeserted(local) {
-			return unknown(HolderUnknown, "no router is active for any VRRP instance").on(local[0])
+		if mayNeedVRRP && answer.Verdict == spec.VerdictYes && j.allDeserted(local) {
+			return unknown(HolderUnknown, "no router is active for any VRRP instance").On(local[0])
 		}
 		return answer
 	}
 
 	answer := j.unanimous(having, name)
 	switch {
-	case answer.Verdict == No:
+	case answer.Verdict == spec.VerdictNo:
 		return answer
 	case len(j.Cluster) == 1 && !HoldsAny(j.Cluster[having[0]]):
-		return unknown(HeldElsewhere, v.Address.String()+" is not on this host, and no other director is known").on(having[0])
+		return unknown(HeldElsewhere, v.Address.String()+" is not on this host, and no other director is known").On(having[0])
 	}
 	return no(NoHolder, "no director with this virtual server has its VIP "+v.Address.String())
 }
@@ -142,28 +142,28 @@ func (c Cluster) followsForeignRouter(v spec.VirtualServer) bool {
 }
 
 // serves is canServe for a director that receives the traffic now, so that a service on standby does not count.
-func (j *judge) serves(director, name string) Answer {
+func (j *judge) serves(director, name string) spec.Answer {
 	name = j.nameOn(j.Cluster[director], name)
 	answer := j.canServe(j.Cluster[director], name)
 	if standby := j.Cluster[director].VirtualServers[name].Status.Standby; standby != "" {
-		answer = answer.and(no(NotProgrammed, standby))
+		answer = answer.And(no(NotProgrammed, standby))
 	}
-	return answer.on(director)
+	return answer.On(director)
 }
 
 // unanimous returns the verdict of canServe if these directors agree on it.
-func (j *judge) unanimous(directors []string, name string) Answer {
-	worst := j.canServe(j.Cluster[directors[0]], name).on(directors[0])
+func (j *judge) unanimous(directors []string, name string) spec.Answer {
+	worst := j.canServe(j.Cluster[directors[0]], name).On(directors[0])
 	agree := true
 	for _, d := range directors[1:] {
-		answer := j.canServe(j.Cluster[d], name).on(d)
+		answer := j.canServe(j.Cluster[d], name).On(d)
 		agree = agree && answer.Verdict == worst.Verdict
-		worst = worst.and(answer)
+		worst = worst.And(answer)
 	}
 
 	// The traffic may not arrive at the director that fails.
-	if !agree && worst.Verdict == No {
-		worst.Verdict, worst.Reason = Unknown, HolderUnknown
+	if !agree && worst.Verdict == spec.VerdictNo {
+		worst.Verdict, worst.Reason = spec.VerdictUnknown, HolderUnknown
 	}
 	return worst
 }

@@ -10,7 +10,7 @@ import (
 // CanServe reports whether a director has the service programmed, with a healthy server that has weight. Fail-open,
 // backup servers and the sorry server do not count. A service that follows an inactive VRRP instance is judged by the
 // table that it would get. A nil snapshot is an unreachable director.
-func CanServe(s *spec.Snapshot, name string) Answer {
+func CanServe(s *spec.Snapshot, name string) spec.Answer {
 	if s == nil {
 		return unreachable()
 	}
@@ -37,11 +37,11 @@ func MayForward(s *spec.Snapshot, name string) bool {
 	if hasFallback {
 		return s.VirtualServers[name].Status.NotForwarded == ""
 	}
-	return can.Verdict != No
+	return can.Verdict != spec.VerdictNo
 }
 
 // Service is CanServe for a caller that has the status of one service instead of a snapshot.
-func Service(v spec.VirtualServer, status spec.VirtualServerStatus) Answer {
+func Service(v spec.VirtualServer, status spec.VirtualServerStatus) spec.Answer {
 	var p pool
 	for address, server := range status.RealServers {
 		// A status does not show configured weights, so every server counts as weighted.
@@ -50,7 +50,7 @@ func Service(v spec.VirtualServer, status spec.VirtualServerStatus) Answer {
 	return p.judge(v, status.VirtualServerState)
 }
 
-func unreachable() Answer { return unknown(Unreachable, "the agent is unreachable") }
+func unreachable() spec.Answer { return unknown(Unreachable, "the agent is unreachable") }
 
 // pool counts the real servers of a service.
 type pool struct {
@@ -112,7 +112,7 @@ func (p *pool) add(address string, s spec.RealServerState, weighted bool) {
 }
 
 // judge returns whether the pool can serve its service.
-func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer {
+func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) spec.Answer {
 	// The weights of the listed servers do not show the table of a service that is on standby or staged.
 	weightsHidden := state.Standby != "" || !state.StagedUntil.IsZero()
 	hasHiddenWeight := weightsHidden && state.LiveWeight > 0
@@ -127,7 +127,7 @@ func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer
 	case serves && state.NoRoute != "":
 		return no(NoRoute, state.NoRoute)
 	case serves && state.State == spec.ServiceDown:
-		return Answer{Verdict: Yes, Reason: BelowQuorum, Detail: p.shortage(v, state)}
+		return spec.Answer{Verdict: spec.VerdictYes, Reason: BelowQuorum, Detail: p.shortage(v, state)}
 	case serves:
 		return yes()
 	}
@@ -157,7 +157,7 @@ func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer
 }
 
 // fallbackOf returns what takes connections instead of the healthy primary servers, if anything does.
-func fallbackOf(v spec.VirtualServer, state spec.VirtualServerState) (_ Answer, replaced bool) {
+func fallbackOf(v spec.VirtualServer, state spec.VirtualServerState) (_ spec.Answer, replaced bool) {
 	// A service on standby is judged by the table that it would get.
 	wouldUseSorryServer := state.Standby != "" && v.SorryServer != nil && state.State == spec.ServiceDown
 
@@ -169,7 +169,7 @@ func fallbackOf(v spec.VirtualServer, state spec.VirtualServerState) (_ Answer, 
 	case state.BackupsActive:
 		return no(BackupServers, "the backup servers take connections"), true
 	}
-	return Answer{}, false
+	return spec.Answer{}, false
 }
 
 // shortage explains why a service has too few servers.

@@ -71,7 +71,7 @@ func standby(s *service) {
 	s.Status = spec.VirtualServerState{State: spec.ServiceUp, LiveWeight: 1, Standby: "not active"}
 }
 
-func expect(t *testing.T, question string, got serving.Answer, want string) {
+func expect(t *testing.T, question string, got spec.Answer, want string) {
 	t.Helper()
 	if code := string(got.Verdict) + " " + string(got.Reason); code != want {
 		t.Errorf("%s = %s (%s), want %s", question, code, got, want)
@@ -173,7 +173,7 @@ func TestReadyNeedsOnlyWhatTheHolderServes(t *testing.T) {
 
 	c["d1"] = director(spec.InstanceActive, passing)
 	const want = "director d2: virtual server web: 2 of 2 real servers fail their health checks, such as 10.0.0.1:80: status 404"
-	if got := c.Ready("d2", vip); got.Verdict != serving.No || got.String() != want {
+	if got := c.Ready("d2", vip); got.Verdict != spec.VerdictNo || got.String() != want {
 		t.Errorf("Ready = %s: %s, want no: %s", got.Verdict, got, want)
 	}
 

@@ -12,7 +12,7 @@ import (
 // depend on which of them holds the VIPs, so a move cannot reverse it.
 type Shortfall struct {
 	// Services are those that another director can serve and this one cannot. OwnService represents its own programs.
-	Services map[string]Answer
+	Services map[string]spec.Answer
 	// Excluded has the Services that are placed only on other directors, so that no apply will add them.
 	Excluded []string
 	// Outdated describes a missed apply or drain, or is "".
@@ -39,7 +39,7 @@ func (c Cluster) Shortfalls() func(director string, vips []netip.Addr) Shortfall
 	}
 
 	return func(director string, vips []netip.Addr) Shortfall {
-		short := Shortfall{Services: map[string]Answer{}, Outdated: outdated[director], snapshot: c[director], vips: vips}
+		short := Shortfall{Services: map[string]spec.Answer{}, Outdated: outdated[director], snapshot: c[director], vips: vips}
 		short.FailedTakeover = failedTakeoverOf(c[director], vips)
 		for _, other := range c.names() {
 			for _, vip := range vips {
@@ -58,8 +58,8 @@ func (j *judge) addShortfall(short *Shortfall, director, other string, vip netip
 
 	// Hooks run only on the holder, so counting their failures would make the result depend on who holds the VIP.
 	local := positionOn(own, vip).service()
-	failsLocally := local.Verdict == No && local.Reason != spec.ReasonHookFails
-	if failsLocally && positionOn(theirs, vip).service().Verdict != No {
+	failsLocally := local.Verdict == spec.VerdictNo && local.Reason != spec.ReasonHookFails
+	if failsLocally && positionOn(theirs, vip).service().Verdict != spec.VerdictNo {
 		short.Services[OwnService] = local
 	}
 
@@ -91,10 +91,10 @@ func (j *judge) addShortfall(short *Shortfall, director, other string, vip netip
 }
 
 // lacks reports whether a director cannot serve a service that another one can, and why.
-func (j *judge) lacks(director, other, service string) (why Answer, lacks bool) {
+func (j *judge) lacks(director, other, service string) (why spec.Answer, lacks bool) {
 	why = j.canServe(j.Cluster[director], service)
-	if !why.preventsTakeover() || j.canServe(j.Cluster[other], service).Verdict != Yes {
-		return Answer{}, false
+	if !preventsTakeover(why) || j.canServe(j.Cluster[other], service).Verdict != spec.VerdictYes {
+		return spec.Answer{}, false
 	}
 
 	why.Detail = "virtual server " + service + ": " + why.Detail
@@ -126,7 +126,7 @@ func Troubled(s *spec.Snapshot) func(vip netip.Addr) bool {
 			// Removing and draining servers are explicit requests.
 			return false
 		default:
-			return can.Verdict == No
+			return can.Verdict == spec.VerdictNo
 		}
 	}
 

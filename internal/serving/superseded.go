@@ -28,7 +28,7 @@ func superseded(s *spec.Snapshot, v spec.VRRPInstance) spec.Answer {
 	for _, name := range primaryTrackers(s, v) {
 		if state := s.CheckScripts[name].Status; state.Passing && state.SupersededBy != "" {
 			detail := "its database is superseded, because " + state.FenceCause()
-			return spec.Answer{Verdict: spec.VerdictNo, Reason: string(Superseded), Detail: detail}
+			return spec.Answer{Verdict: spec.VerdictNo, Reason: Superseded, Detail: detail}
 		}
 	}
 	return spec.Answer{}
@@ -59,7 +59,7 @@ func FollowsPrimary(s *spec.Snapshot, instance spec.VRRPInstance) bool {
 
 // keepsWrites reports whether a VIP can move to a director without sending writes to a former or doubtful primary, or to
 // a database that lacks earlier ones.
-func (c Cluster) keepsWrites(director string, vip netip.Addr) Answer {
+func (c Cluster) keepsWrites(director string, vip netip.Addr) spec.Answer {
 	s := c[director]
 	for _, name := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
 		v := s.VRRPInstances[name].Spec
@@ -77,7 +77,7 @@ func (c Cluster) keepsWrites(director string, vip netip.Addr) Answer {
 			if rival := RivalPrimary(s, c[holder], v); rival != "" {
 				return no(SecondPrimary, rival)
 			}
-			if answer := Replicates(s, c[holder], v); answer.Verdict != Yes {
+			if answer := Replicates(s, c[holder], v); answer.Verdict != spec.VerdictYes {
 				return answer
 			}
 		}

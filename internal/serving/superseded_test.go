@@ -18,7 +18,7 @@ func TestVIPOnASupersededDatabaseIsNotServed(t *testing.T) {
 
 	verdict := serving.Cluster{"d1": holder, "d2": backup}.VIP(spec.KindVRRPInstance.Named("vi"))
 	namesBoth := slices.ContainsFunc(verdict.Problems, func(w spec.Warning) bool { return w.Code == spec.WarningMultiplePrimaries })
-	if verdict.Served.Verdict != serving.No || verdict.Served.Reason != serving.Superseded || !namesBoth {
+	if verdict.Served.Verdict != spec.VerdictNo || verdict.Served.Reason != serving.Superseded || !namesBoth {
 		t.Errorf("verdict: %+v", verdict)
 	}
 }

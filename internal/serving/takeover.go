@@ -14,7 +14,7 @@ func Lost(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 		if _, fenced := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name]); fenced {
 			return name
 		}
-		if CanServe(candidate, name).preventsTakeover() && CanServe(holder, name).Verdict == Yes {
+		if preventsTakeover(CanServe(candidate, name)) && CanServe(holder, name).Verdict == spec.VerdictYes {
 			return name
 		}
 	}
@@ -31,7 +31,7 @@ func Rescued(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 
 	for _, name := range ServicesOn(holder, vips) {
 		current, _ := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name])
-		if current && CanServe(holder, name).Verdict == No && CanServe(candidate, name).Verdict == Yes {
+		if current && CanServe(holder, name).Verdict == spec.VerdictNo && CanServe(candidate, name).Verdict == spec.VerdictYes {
 			return name
 		}
 	}

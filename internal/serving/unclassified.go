@@ -44,7 +44,7 @@ func (v vip) failingUnclassified(m member) (names []string) {
 }
 
 // holderScripts is Unknown if an unclassified script fails on a holder.
-func (v vip) holderScripts(holder member) Answer {
+func (v vip) holderScripts(holder member) spec.Answer {
 	for _, name := range v.failingUnclassified(holder) {
 		passes := func(m member) bool { return v.Cluster[m.director].CheckScripts[name].Status.Passing }
 
@@ -58,7 +58,7 @@ func (v vip) holderScripts(holder member) Answer {
 }
 
 // backupScripts is Unknown if an unclassified script fails on a backup.
-func (v vip) backupScripts(m member) Answer {
+func (v vip) backupScripts(m member) spec.Answer {
 	if names := v.failingUnclassified(m); len(names) > 0 {
 		return v.unproven(m, names[0])
 	}
@@ -67,12 +67,12 @@ func (v vip) backupScripts(m member) Answer {
 
 // doubtsBackup reports whether the best other director would take over although its script fails. One in fault would not, and
 // reports that itself.
-func (v vip) doubtsBackup(redundant Answer) bool {
+func (v vip) doubtsBackup(redundant spec.Answer) bool {
 	isThatBackup := func(m member) bool { return m.director == redundant.Director && m.role == backup }
 	return redundant.Reason == TrackerUnproven && slices.ContainsFunc(v.members, isThatBackup)
 }
 
-func (v vip) unproven(m member, script string) Answer {
+func (v vip) unproven(m member, script string) spec.Answer {
 	reason := v.Cluster[m.director].CheckScripts[script].Status.Reason
-	return unknown(TrackerUnproven, fmt.Sprintf("check script %s fails: %s", script, reason)).on(m.director)
+	return unknown(TrackerUnproven, fmt.Sprintf("check script %s fails: %s", script, reason)).On(m.director)
 }

@@ -15,7 +15,8 @@ func TestUnclassifiedScript(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		holder, backup spec.CheckScriptState
-		tracker, path  string
+		tracker        string
+		path           spec.Verdict
 		// want has the verdicts for served and redundant, the problems and the number of pieces of advice.
 		want string
 	}{

@@ -30,7 +30,7 @@ type position struct {
 	// relayed is set for a backup that follows the holder through its API.
 	relayed bool
 	// failedTakeover is No for a VRRP backup whose last takeover was undone.
-	failedTakeover Answer
+	failedTakeover spec.Answer
 	// network is the state of a holder's networks.
 	network spec.NetworkState
 }
@@ -44,9 +44,9 @@ func (c position) hasClients() bool { return c.role >= resigning }
 func (c position) waits() bool { return c.role == waiting || c.role == resigning }
 
 // reception is always Yes, because a backup takes over even if adverts are blocked. Its reason reports that they are.
-func (c position) reception() Answer {
+func (c position) reception() spec.Answer {
 	if c.relayed {
-		return Answer{Verdict: Yes, Reason: AdvertsBlocked, Detail: "it receives no adverts, and follows the active director through its API"}
+		return spec.Answer{Verdict: spec.VerdictYes, Reason: AdvertsBlocked, Detail: "it receives no adverts, and follows the active director through its API"}
 	}
 	return yes()
 }

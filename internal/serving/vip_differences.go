@@ -12,7 +12,7 @@ import (
 // comparison shows that, and it does not show which director is right. So it moves no VIP.
 
 // holdsAllAddresses is Unknown if some director has a VIP that none holds, because the holder lacks it.
-func (v vip) holdsAllAddresses(holder member) Answer {
+func (v vip) holdsAllAddresses(holder member) spec.Answer {
 	for _, m := range v.members {
 		for _, address := range m.addresses {
 			if slices.Contains(holder.addresses, address) {
@@ -23,7 +23,7 @@ func (v vip) holdsAllAddresses(holder member) Answer {
 			isElsewhere := func(d string) bool { return positionOn(v.Cluster[d], address).hasClients() }
 			if !slices.ContainsFunc(v.names(), isElsewhere) && v.isExpectedOn(holder, m) {
 				detail := fmt.Sprintf("it lacks the VIP %s that %s has, so no director holds that VIP", address, m.director)
-				return unknown(Differs, detail).on(holder.director)
+				return unknown(Differs, detail).On(holder.director)
 			}
 		}
 	}
@@ -59,7 +59,7 @@ func (v vip) missingParts() (_ spec.Warning, found bool) {
 			})
 			if len(lacking) > 0 && v.isExpectedOn(m, other) {
 				detail := fmt.Sprintf("it lacks what %s has: %s", other.director, spec.FirstFew(lacking))
-				return differs(v.subject, no(Differs, detail).on(m.director)), true
+				return differs(v.subject, no(Differs, detail).On(m.director)), true
 			}
 		}
 	}

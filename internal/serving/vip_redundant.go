@@ -28,32 +28,32 @@ func (v vip) isMissingFrom(s *spec.Snapshot, placement spec.OwnershipReport) boo
 }
 
 // wouldSucceed reports whether another director would take over and serve if the holder, or its service, died now.
-func (v vip) wouldSucceed(holder, m member) Answer {
+func (v vip) wouldSucceed(holder, m member) spec.Answer {
 	if v.instanceOf(m).Status.ShuttingDown {
-		return no(Waiting, "its host is shutting down").on(m.director)
+		return no(Waiting, "its host is shutting down").On(m.director)
 	}
 
-	answer := v.couldServe(m).and(v.hasAddressesOf(holder, m))
-	answer = answer.and(Replicates(v.Cluster[m.director], v.Cluster[holder.director], v.instanceOf(m).Spec).on(m.director))
+	answer := v.couldServe(m).And(v.hasAddressesOf(holder, m))
+	answer = answer.And(Replicates(v.Cluster[m.director], v.Cluster[holder.director], v.instanceOf(m).Spec).On(m.director))
 
 	// The priority of a standby changes with its promotion, so the present one proves nothing.
-	if answer.Verdict != Yes || answer.Reason == Standby {
+	if answer.Verdict != spec.VerdictYes || answer.Reason == Standby {
 		return answer
 	}
-	return answer.and(v.followsService(holder, m)).and(v.backupScripts(m))
+	return answer.And(v.followsService(holder, m)).And(v.backupScripts(m))
 }
 
-func (v vip) hasAddressesOf(holder, m member) Answer {
+func (v vip) hasAddressesOf(holder, m member) spec.Answer {
 	for _, address := range holder.addresses {
 		if !slices.Contains(m.addresses, address) && !Manages(v.Cluster[m.director], address) {
-			return no(NotConfigured, "it lacks the VIP "+address.String()).on(m.director)
+			return no(NotConfigured, "it lacks the VIP "+address.String()).On(m.director)
 		}
 	}
 	return yes()
 }
 
 // followsService reports whether the failure of the holder's service would move the VIPs to a backup.
-func (v vip) followsService(holder, m member) Answer {
+func (v vip) followsService(holder, m member) spec.Answer {
 	active, standby := v.instanceOf(holder), v.instanceOf(m)
 	loss, staysActive := priorityAtStake(v.Cluster[holder.director], active.Spec)
 	yields := func(i spec.VRRPInstance) bool { return i.YieldsOn(spec.YieldOnService) }
@@ -66,20 +66,20 @@ func (v vip) followsService(holder, m member) Answer {
 	case standby.Status.Failover:
 		// That is an explicit request, and part of every drill.
 		const detail = "after its failover, it takes over if the active director dies, but not if only that one's service fails"
-		return Answer{Verdict: Yes, Reason: FailedOver, Detail: detail}.on(m.director)
+		return spec.Answer{Verdict: spec.VerdictYes, Reason: FailedOver, Detail: detail}.On(m.director)
 	}
 
 	const stays = "it would keep the VIPs if its service failed, because "
 	preempts := func(i spec.VRRPInstance) bool { return i.Preempt }
 	if !slices.ContainsFunc(SyncGroup(v.Cluster[m.director], standby.Spec), preempts) {
-		return no(NoFailover, stays+"a weight has no effect with preempt = false").on(holder.director)
+		return no(NoFailover, stays+"a weight has no effect with preempt = false").On(holder.director)
 	}
 
 	// A backup preempts only a lower priority, so a tie moves nothing.
 	failing, rival := EffectivePriority(active.Status.EffectivePriority, -loss), standby.Status.EffectivePriority
 	if failing >= rival {
 		detail := fmt.Sprintf("%sits priority would be %d, and that of %s is %d", stays, failing, m.director, rival)
-		return no(NoFailover, detail).on(holder.director)
+		return no(NoFailover, detail).On(holder.director)
 	}
 	return yes()
 }
@@ -119,7 +119,7 @@ func (v vip) instanceOf(m member) (none spec.Object[spec.VRRPInstance, spec.VRRP
 }
 
 // isHeldBack reports whether the best other director cannot take over yet, as after its boot.
-func (v vip) isHeldBack(redundant Answer) bool {
+func (v vip) isHeldBack(redundant spec.Answer) bool {
 	if redundant.Reason != Waiting {
 		return redundant.Reason == ChecksPending
 	}

@@ -57,7 +57,7 @@ func TestRedundantMeansThatTheVIPWouldMove(t *testing.T) {
 
 func TestSecondPrimaryIsReadyOnlyIfItSupersedesTheHolder(t *testing.T) {
 	t.Parallel()
-	for supersededBy, want := range map[string]serving.Reason{"": serving.SecondPrimary, "d2": serving.OK} {
+	for supersededBy, want := range map[string]spec.Reason{"": serving.SecondPrimary, "d2": serving.OK} {
 		c := serving.Cluster{"d1": asPrimary(proxy(spec.InstanceActive, "")), "d2": asPrimary(proxy(spec.InstanceBackup, ""))}
 		script := c["d1"].CheckScripts["db"]
 		script.Status.SupersededBy = supersededBy

@@ -33,9 +33,9 @@ type member struct {
 
 // VIPVerdict is the judgment of a VRRP instance or an anycast address.
 type VIPVerdict struct {
-	Served Answer
+	Served spec.Answer
 	// Redundant is the zero value if only one director should have the VIP.
-	Redundant Answer
+	Redundant spec.Answer
 	// Path is what the witness of the active director has seen.
 	Path spec.Answer
 	// Problems are in the order of spec.ServingProblems. Advice changes no exit status.
@@ -164,11 +164,11 @@ func lookUp[Spec, State any](all map[string]spec.Object[Spec, State], name strin
 }
 
 // service is Yes unless the director's trackers, hooks or firewall prevent it from serving.
-func (c position) service() Answer {
+func (c position) service() spec.Answer {
 	if c.local.Verdict == "" || c.local.Reason == spec.ReasonSystemdBusy {
 		return yes()
 	}
-	return Answer{Verdict: Verdict(c.local.Verdict), Reason: Reason(c.local.Reason), Detail: c.local.Detail}
+	return c.local
 }
 
 // strongestMembers returns those in the highest role.
@@ -178,7 +178,7 @@ func (v vip) strongestMembers() []member {
 }
 
 // served returns the worst answer among the holders and their witnesses.
-func (v vip) served() Answer {
+func (v vip) served() spec.Answer {
 	strongest := v.strongestMembers()
 	best := strongest[0]
 	if !best.hasClients() {
@@ -187,19 +187,19 @@ func (v vip) served() Answer {
 
 	// A holder that reaches no host has probably been succeeded, so the failure of its own service proves no outage.
 	isIsolated := len(strongest) == 1 && best.network.Reason == spec.ReasonNoNeighbor
-	if missing := v.Unreachable(); isIsolated && len(missing) > 0 && best.service().Verdict == No {
-		return unreachable().on(missing[0])
+	if missing := v.Unreachable(); isIsolated && len(missing) > 0 && best.service().Verdict == spec.VerdictNo {
+		return unreachable().On(missing[0])
 	}
 
 	answer := yes()
 	var holders []string
 	for _, m := range strongest {
-		answer = answer.and(m.service().on(m.director))
-		answer = answer.and(m.reach().on(m.director))
-		answer = answer.and(undisputed(v.instanceOf(m), m.addresses...).on(m.director))
-		answer = answer.and(witnessed(m.path, m.director))
-		answer = answer.and(v.holderScripts(m))
-		answer = answer.and(v.holdsAllAddresses(m))
+		answer = answer.And(m.service().On(m.director))
+		answer = answer.And(m.reach().On(m.director))
+		answer = answer.And(undisputed(v.instanceOf(m), m.addresses...).On(m.director))
+		answer = answer.And(witnessed(m.path, m.director))
+		answer = answer.And(v.holderScripts(m))
+		answer = answer.And(v.holdsAllAddresses(m))
 		holders = append(holders, m.director)
 	}
 
@@ -212,26 +212,26 @@ func (v vip) served() Answer {
 }
 
 // withoutHolder judges a VIP that no reachable director holds. It returns No only if no other host may hold it.
-func (v vip) withoutHolder(best member) Answer {
+func (v vip) withoutHolder(best member) spec.Answer {
 	if missing := v.Unreachable(); len(missing) > 0 {
-		return unreachable().on(missing[0])
+		return unreachable().On(missing[0])
 	}
 
 	for _, m := range v.members {
 		if m.activeRouter.IsValid() && !v.isDirector(m.activeRouter) {
-			return unknown(HeldElsewhere, m.detail+", and the active router is not a known director").on(m.director)
+			return unknown(HeldElsewhere, m.detail+", and the active router is not a known director").On(m.director)
 		}
 	}
 
 	switch {
 	case best.role != ineligible:
 		// An election is in progress.
-		return unknown(HolderUnknown, best.detail).on(best.director)
+		return unknown(HolderUnknown, best.detail).On(best.director)
 	case len(v.Cluster) == 1:
 		// A director that this one does not know may have taken over.
-		return unknown(HeldElsewhere, best.detail+", and no other director is known").on(best.director)
+		return unknown(HeldElsewhere, best.detail+", and no other director is known").On(best.director)
 	}
-	return no(NoHolder, best.detail).on(best.director)
+	return no(NoHolder, best.detail).On(best.director)
 }
 
 // isDirector reports whether an advert from an address may come from one of the directors.
@@ -240,12 +240,12 @@ func (c Cluster) isDirector(router netip.Addr) bool {
 }
 
 // redundant returns the best answer among the other directors that should have the VIP, or the zero value without any.
-func (v vip) redundant() (best Answer) {
+func (v vip) redundant() (best spec.Answer) {
 	holder := v.strongestMembers()[0]
 	placement := v.Cluster[v.members[0].director].OwnershipOf(v.subject.Kind, v.subject.Name)
 
 	for _, d := range v.names() {
-		var answer Answer
+		var answer spec.Answer
 		switch i := slices.IndexFunc(v.members, func(m member) bool { return m.director == d }); {
 		case d == holder.director:
 			continue
@@ -254,12 +254,12 @@ func (v vip) redundant() (best Answer) {
 		case !placement.BelongsOn(v.Cluster[d]):
 			continue
 		case v.Cluster[d] == nil:
-			answer = unreachable().on(d)
+			answer = unreachable().On(d)
 		case v.isMissingFrom(v.Cluster[d], placement):
-			answer = no(NotConfigured, "it lacks the "+v.subject.String()).on(d)
+			answer = no(NotConfigured, "it lacks the "+v.subject.String()).On(d)
 		}
 
-		isBetter := best.Verdict == "" || answer.severity() < best.severity()
+		isBetter := best.Verdict == "" || best.IsWorseThan(answer)
 		if answer.Verdict != "" && isBetter {
 			best = answer
 		}
@@ -269,26 +269,26 @@ func (v vip) redundant() (best Answer) {
 }
 
 // couldServe judges a director that does not hold the VIP, or is one of several that announce it.
-func (v vip) couldServe(m member) Answer {
+func (v vip) couldServe(m member) spec.Answer {
 	if outdated := v.outdated(m.director); outdated != "" {
-		return no(Stale, outdated).on(m.director)
+		return no(Stale, outdated).On(m.director)
 	}
 
-	service := m.service().on(m.director)
+	service := m.service().On(m.director)
 	switch {
-	case m.failedTakeover.Verdict == No:
-		return m.failedTakeover.on(m.director)
+	case m.failedTakeover.Verdict == spec.VerdictNo:
+		return m.failedTakeover.On(m.director)
 	case service.Reason == Standby:
 		// A standby database can be promoted, so the VIP is redundant.
-		service.Verdict = Yes
-	case service.Verdict != Yes:
+		service.Verdict = spec.VerdictYes
+	case service.Verdict != spec.VerdictYes:
 		return service
 	case m.role == ineligible, m.role == lastResort:
-		return no(Ineligible, m.detail).on(m.director)
+		return no(Ineligible, m.detail).On(m.director)
 	case m.waits():
-		return unknown(Waiting, m.detail).on(m.director)
+		return unknown(Waiting, m.detail).On(m.director)
 	}
-	return service.and(m.reception().on(m.director))
+	return service.And(m.reception().On(m.director))
 }
 
 func (v vip) judge() VIPVerdict {
@@ -301,9 +301,9 @@ func (v vip) judge() VIPVerdict {
 	switch redundant := verdict.Redundant; {
 	case redundant.Verdict == "":
 		// Only one director should have the VIP.
-	case verdict.Served.Verdict != Yes:
+	case verdict.Served.Verdict != spec.VerdictYes:
 		verdict.Redundant = verdict.Served
-	case redundant.Verdict == No, redundant.Reason == NotForwarded, v.isHeldBack(redundant), v.doubtsBackup(redundant):
+	case redundant.Verdict == spec.VerdictNo, redundant.Reason == NotForwarded, v.isHeldBack(redundant), v.doubtsBackup(redundant):
 		verdict.Problems = append(verdict.Problems, notRedundant(v.subject, redundant))
 	case redundant.Reason == FailedOver:
 		verdict.Advice = spec.Warnings{{
@@ -324,7 +324,7 @@ func (v vip) judge() VIPVerdict {
 	v.reviewFences(&verdict)
 
 	// Without a working writer, there is nothing to replicate.
-	if verdict.Served.Verdict == Yes {
+	if verdict.Served.Verdict == spec.VerdictYes {
 		v.reviewReplicas(&verdict)
 	}
 

@@ -16,7 +16,7 @@ func proxy(state spec.InstanceState, local string) *spec.Snapshot {
 	s := st.Snapshot(st.With(spec.Desired{}, st.Instance("vi", 100, `"track_scripts":{"db":{}}`)))
 	verdict, reason, _ := strings.Cut(local, " ")
 	instance := s.VRRPInstances["vi"]
-	instance.Status = spec.VRRPInstanceState{State: state, LocalService: spec.Answer{Verdict: verdict, Reason: reason, Detail: reason}}
+	instance.Status = spec.VRRPInstanceState{State: state, LocalService: spec.Answer{Verdict: spec.Verdict(verdict), Reason: spec.Reason(reason), Detail: reason}}
 	s.VRRPInstances["vi"] = instance
 	return s
 }
@@ -84,7 +84,7 @@ func TestVIPWithoutVirtualServers(t *testing.T) {
 		"two primaries":           {directors{asPrimary(proxy(active, "")), asPrimary(proxy(backup, ""))}, "ok ok [multiple_primaries] 0"},
 	} {
 		report := reportOn(c.directors...)
-		v, redundant := report.VRRPInstances["vi"], "-"
+		v, redundant := report.VRRPInstances["vi"], spec.Reason("-")
 		if v.Redundant != nil {
 			redundant = v.Redundant.Reason
 		}
@@ -111,7 +111,7 @@ func TestVIPDoesNotRepeatTheProblemsOfItsVirtualServers(t *testing.T) {
 func TestDirectorWhoseServiceFailsIsNotReady(t *testing.T) {
 	t.Parallel()
 	c := serving.Cluster{"d1": proxy(spec.InstanceActive, ""), "d2": proxy(spec.InstanceBackup, "no standby"), "d3": proxy(spec.InstanceBackup, "")}
-	if d2, d3 := c.Ready("d2", st.VIP(100)), c.Ready("d3", st.VIP(100)); d2.Verdict != serving.No || d3.Verdict != serving.Yes {
+	if d2, d3 := c.Ready("d2", st.VIP(100)), c.Ready("d3", st.VIP(100)); d2.Verdict != spec.VerdictNo || d3.Verdict != spec.VerdictYes {
 		t.Errorf("d2: %+v, d3: %+v", d2, d3)
 	}
 }
@@ -137,7 +137,7 @@ func TestVIPIsNotRedundantWithoutADirectorThatItBelongsOn(t *testing.T) {
 		holder.Partners, empty.Partners = spec.Partners{"d2": "https://192.0.2.12"}, spec.Partners{"d1": "https://192.0.2.11"}
 		got := "-"
 		if redundant := reportOn(holder, empty).VRRPInstances["vi"].Redundant; redundant != nil {
-			got = redundant.Reason
+			got = string(redundant.Reason)
 		}
 		if got != want {
 			t.Errorf("on %q: %s, want %s", directors, got, want)

@@ -34,23 +34,6 @@ type ServiceVerdict struct {
 	Problems []WarningCode `json:"problems,omitempty"`
 }
 
-// Answer is a verdict with its reason.
-type Answer struct {
-	Verdict string `json:"verdict" enum:"yes,no,unknown"`
-	Reason  string `json:"reason" doc:"stable code, such as ok, no_weight or no_holder; later versions add codes"`
-	Detail  string `json:"detail,omitempty"`
-
-	Refused  bool `json:"refused,omitzero" doc:"in a path that fails: the probes are refused, as opposed to unanswered"`
-	Filtered bool `json:"filtered,omitzero" doc:"in a path that fails: the holder's firewall blocks the witness"`
-}
-
-// The verdicts of an Answer.
-const (
-	VerdictYes     = "yes"
-	VerdictNo      = "no"
-	VerdictUnknown = "unknown"
-)
-
 // ServingProblem is a kind of problem that a service can have.
 type ServingProblem struct {
 	Code  WarningCode

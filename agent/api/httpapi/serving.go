@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -53,7 +54,7 @@ func registerServing(h huma.API, source Serving) {
 		out := &textOutput{Status: http.StatusOK, ContentType: textType + "; charset=utf-8", Body: []byte("ok\n")}
 		if worst := in.worst(report); worst.Verdict != spec.VerdictYes {
 			out.Status = http.StatusServiceUnavailable
-			out.Body = []byte(worst.Verdict + ": " + worst.Reason + "\n")
+			out.Body = fmt.Appendf(nil, "%s: %s\n", worst.Verdict, worst.Reason)
 		}
 		return out, nil
 	})
@@ -61,7 +62,7 @@ func registerServing(h huma.API, source Serving) {
 
 // worst returns the worst verdict among the selected objects. Ties go to the alphabetically first reason.
 func (in *servedInput) worst(report *spec.Serving) spec.Answer {
-	rank := map[string]int{spec.VerdictYes: 1, spec.VerdictUnknown: 2, spec.VerdictNo: 3}
+	rank := map[spec.Verdict]int{spec.VerdictYes: 1, spec.VerdictUnknown: 2, spec.VerdictNo: 3}
 	var worst spec.Answer
 	for _, answer := range in.answers(report) {
 		isWorse := rank[answer.Verdict] > rank[worst.Verdict]
@@ -74,7 +75,7 @@ func (in *servedInput) worst(report *spec.Serving) spec.Answer {
 }
 
 func notConfigured() spec.Answer {
-	return spec.Answer{Verdict: spec.VerdictNo, Reason: string(serving.NotConfigured)}
+	return spec.Answer{Verdict: spec.VerdictNo, Reason: serving.NotConfigured}
 }
 
 // answers returns the verdicts of the named objects, or of all objects if none is named.
@@ -112,7 +113,7 @@ func (in *servedInput) answer(v spec.ServiceVerdict) spec.Answer {
 	case in.Redundant && v.Redundant != nil:
 		return *v.Redundant
 	case in.Redundant && v.Served.Verdict == spec.VerdictYes:
-		return spec.Answer{Verdict: spec.VerdictNo, Reason: string(serving.NoStandby)}
+		return spec.Answer{Verdict: spec.VerdictNo, Reason: serving.NoStandby}
 	}
 	return v.Served
 }

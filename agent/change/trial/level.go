@@ -30,11 +30,11 @@ func (v *Verifier) levelOf(running spec.Desired, name string) level {
 	switch {
 	case !applied:
 		return down
-	case served.Reason == serving.OK, served.Verdict == serving.Unknown:
+	case served.Reason == serving.OK, served.Verdict == spec.VerdictUnknown:
 		return quorate
 	case served.Reason == serving.BackupServers && status.State == spec.ServiceUp:
 		return onBackups
-	case served.Verdict == serving.Yes, served.Reason == serving.BackupServers:
+	case served.Verdict == spec.VerdictYes, served.Reason == serving.BackupServers:
 		return impaired
 	case served.Reason == serving.FailOpen && status.LiveWeight > 0:
 		// With below_percent, a service fails open while it still has healthy servers to lose.

@@ -198,7 +198,7 @@ func (d drain) mayHaveServer(s *spec.Snapshot) bool {
 func (d drain) warnOfLastServer(directors ...*client.Client) {
 	var without []string
 	for _, director := range directors {
-		if s, err := director.Snapshot(d.cmd.Context()); err == nil && !d.undo && serving.CanServe(s, d.key.VirtualServer).Verdict == serving.No {
+		if s, err := director.Snapshot(d.cmd.Context()); err == nil && !d.undo && serving.CanServe(s, d.key.VirtualServer).Verdict == spec.VerdictNo {
 			without = append(without, spec.Printable(s.Name))
 		}
 	}

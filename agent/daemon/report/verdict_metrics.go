@@ -81,7 +81,7 @@ func (m servingMetrics) Collect(ch chan<- prometheus.Metric) {
 }
 
 func (m verdictMetrics) collect(ch chan<- prometheus.Metric, name string, v spec.ServiceVerdict) {
-	values := map[string]float64{spec.VerdictYes: 1, spec.VerdictNo: 0}
+	values := map[spec.Verdict]float64{spec.VerdictYes: 1, spec.VerdictNo: 0}
 	for desc, answer := range map[*prometheus.Desc]*spec.Answer{m.served: &v.Served, m.redundant: v.Redundant} {
 		if answer != nil && answer.Verdict != spec.VerdictUnknown {
 			ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, values[answer.Verdict], name)

@@ -276,11 +276,11 @@ func (h Host) hooks(kind spec.Kind, object, state string) spec.Answer {
 	return worst(answers)
 }
 
-func no(reason, detail string) spec.Answer {
+func no(reason spec.Reason, detail string) spec.Answer {
 	return spec.Answer{Verdict: spec.VerdictNo, Reason: reason, Detail: detail}
 }
 
-func unknown(reason, detail string) spec.Answer {
+func unknown(reason spec.Reason, detail string) spec.Answer {
 	return spec.Answer{Verdict: spec.VerdictUnknown, Reason: reason, Detail: detail}
 }
 

@@ -2,6 +2,7 @@ package localservice
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -91,7 +92,7 @@ func TestInstance(t *testing.T) {
 		{hook("done-but-fails", `,"retry":true`), active, "unknown hook_fails"},
 	} {
 		h := host(st.Instance("vi", 100, c.options), st.Instance("sibling", 101, `"sync_group":"g","track_scripts":{"probe-fails":{"weight":-1}}`))
-		if got := h.Instance("vi", spec.VRRPInstanceState{State: c.state}); strings.TrimSpace(got.Verdict+" "+got.Reason) != c.want {
+		if got := h.Instance("vi", spec.VRRPInstanceState{State: c.state}); strings.TrimSpace(fmt.Sprint(got.Verdict, " ", got.Reason)) != c.want {
 			t.Errorf("%s in %s: %+v, want %q", c.options, c.state, got, c.want)
 		}
 	}
@@ -114,7 +115,7 @@ func TestAnycast(t *testing.T) {
 		{"program-fails", spec.AnycastWithdrawn, spec.ReasonTrackerUnproven},
 	} {
 		h := host(st.Anycast("dns", 100, `"track_scripts":["`+c.script+`"]`))
-		if got := h.Anycast("dns", spec.AnycastAddressState{State: c.state}); got.Reason != c.want {
+		if got := h.Anycast("dns", spec.AnycastAddressState{State: c.state}); string(got.Reason) != c.want {
 			t.Errorf("%s while %s: %+v, want %q", c.script, c.state, got, c.want)
 		}
 	}

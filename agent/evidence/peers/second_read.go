@@ -20,7 +20,7 @@ const moveTime = serving.MoveTime
 // mayShowMove reports whether a VRRP instance has several holders, or awaits one.
 func mayShowMove(report *spec.Serving) bool {
 	for _, v := range report.VRRPInstances {
-		if reason := serving.Reason(v.Served.Reason); reason == serving.TwoHolders || reason == serving.HolderUnknown {
+		if reason := v.Served.Reason; reason == serving.TwoHolders || reason == serving.HolderUnknown {
 			return true
 		}
 	}
@@ -34,7 +34,7 @@ func needsSecondRead(report *spec.Serving) bool { return mayShowMove(report) || 
 // others were read.
 func mayHaveLeft(report *spec.Serving) bool {
 	for _, v := range report.VRRPInstances {
-		if serving.Reason(v.Served.Reason) == serving.Unreachable {
+		if v.Served.Reason == serving.Unreachable {
 			return true
 		}
 	}

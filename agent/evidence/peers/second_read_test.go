@@ -45,7 +45,7 @@ func TestOnlyALastingSplitBrainOrElectionIsReported(t *testing.T) {
 
 	for _, test := range []struct {
 		released, taken time.Duration
-		want            serving.Reason
+		want            spec.Reason
 	}{
 		{released: moveTime / 2, want: serving.OK},
 		{taken: moveTime / 2, want: serving.OK},
@@ -59,7 +59,7 @@ func TestOnlyALastingSplitBrainOrElectionIsReported(t *testing.T) {
 				c.config.Self = timedHolder{newFake("d1"), time.Now(), 0, test.released}
 				c.config.Open = func(string, string) (Director, error) { return successor, nil }
 
-				if report, err := read(c, t.Context()); err != nil || report.VRRPInstances["vi"].Served.Reason != string(test.want) {
+				if report, err := read(c, t.Context()); err != nil || report.VRRPInstances["vi"].Served.Reason != test.want {
 					t.Errorf("%s, %+v: %+v, %v", name, test, report, err)
 				}
 			})
@@ -122,7 +122,7 @@ func TestLatePartnerDoesNotHideTheHoldersOutage(t *testing.T) {
 		c.config.Self = afterSwitchFailure{timedHolder{newFake("d1"), time.Now(), 0, time.Hour}, failed, 0}
 		c.config.Open = func(string, string) (Director, error) { return backup, nil }
 
-		for _, want := range []string{spec.VerdictYes, spec.VerdictUnknown} {
+		for _, want := range []spec.Verdict{spec.VerdictYes, spec.VerdictUnknown} {
 			if report, err := c.Probe(t.Context()); err != nil || report.VRRPInstances["vi"].Served.Verdict != want {
 				t.Errorf("%+v, %v, want %s", report, err, want)
 			}
@@ -153,7 +153,7 @@ func TestProbeReportsOnlyAHolderThatStaysUnreachable(t *testing.T) {
 	for name, test := range map[string]struct {
 		delay, taken time.Duration
 		exits        bool
-		want         serving.Reason
+		want         spec.Reason
 		// again is how long a later probe may take.
 		again time.Duration
 	}{
@@ -171,7 +171,7 @@ func TestProbeReportsOnlyAHolderThatStaysUnreachable(t *testing.T) {
 			for _, limit := range []time.Duration{probeTimeout + alarmTimeout, test.again} {
 				began := time.Now()
 				report, err := c.Probe(t.Context())
-				if took := time.Since(began); err != nil || report.VRRPInstances["vi"].Served.Reason != string(test.want) || took > limit {
+				if took := time.Since(began); err != nil || report.VRRPInstances["vi"].Served.Reason != test.want || took > limit {
 					t.Errorf("%s: after %s: %+v, %v", name, took, report, err)
 				}
 				time.Sleep(2 * maxReuse)

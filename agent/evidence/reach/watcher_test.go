@@ -247,7 +247,7 @@ func TestHoldersClientsShowWhosePortIsDeadOnANetworkWithoutARouter(t *testing.T)
 }
 
 func TestOnlyTheLossOfAllRoutersPutsTheClientsInQuestion(t *testing.T) {
-	for want, routers := range map[serving.Verdict][]netip.Addr{serving.Unknown: {gateway}, serving.Yes: {gateway, client}} {
+	for want, routers := range map[spec.Verdict][]netip.Addr{spec.VerdictUnknown: {gateway}, spec.VerdictYes: {gateway, client}} {
 		onPair(t, func(p *pair) { p.a.routers, p.b.routers = routers, routers }, func(t *testing.T, p *pair) {
 			p.a.routerReplies, p.b.routerReplies = never, never
 			p.pass(15 * time.Second)
@@ -264,7 +264,7 @@ func TestOnlyTheLossOfAllRoutersPutsTheClientsInQuestion(t *testing.T) {
 }
 
 func TestOneMissPutsOnlyTheClientsOfANewHolderInQuestion(t *testing.T) {
-	for want, held := range map[serving.Verdict]time.Duration{serving.Unknown: 0, serving.Yes: time.Minute} {
+	for want, held := range map[spec.Verdict]time.Duration{spec.VerdictUnknown: 0, spec.VerdictYes: time.Minute} {
 		onPair(t, func(*pair) {}, func(t *testing.T, p *pair) {
 			p.a.routerReplies, p.b.routerReplies, p.a.since = never, never, time.Now().Add(-held)
 			p.a.watcher.Trigger()

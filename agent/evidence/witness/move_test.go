@@ -14,7 +14,7 @@ func TestConfirmationWithThreeDirectors(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		before, after results
-		want          string
+		want          spec.Verdict
 	}{
 		"the first is down":      {results{"d3": refused}, results{"d3": refused}, spec.VerdictNo},
 		"the second is down":     {results{"d2": refused}, results{"d2": refused}, spec.VerdictNo},

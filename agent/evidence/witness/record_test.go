@@ -1,6 +1,7 @@
 package witness
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -8,7 +9,9 @@ import (
 )
 
 func TestWorstEndpointDecidesUnlessItWasNeverOpen(t *testing.T) {
-	path := func(verdict, reason string) spec.Answer { return spec.Answer{Verdict: verdict, Reason: reason} }
+	path := func(verdict spec.Verdict, reason spec.Reason) spec.Answer {
+		return spec.Answer{Verdict: verdict, Reason: reason}
+	}
 	ascending := []record{
 		{},
 		{path: unverified("why")},
@@ -56,7 +59,7 @@ func TestPortThatWasNeverOpenIsNotedWhileAnotherOneWorks(t *testing.T) {
 
 func TestRoundInWhichAWitnessRecoversDoesNotBlameTheHolder(t *testing.T) {
 	r := record{history: history{worked: true, proven: map[string]bool{"d2": true}}, failures: alarmRounds}
-	for round, want := range []string{spec.ReasonWitnessIsolated, spec.ReasonWitnessIsolated, spec.ReasonPathFails} {
+	for round, want := range []spec.Reason{spec.ReasonWitnessIsolated, spec.ReasonWitnessIsolated, spec.ReasonPathFails} {
 		seen := observation{Handshakes: spec.Handshakes{Outcome: spec.HandshakeSilent, Isolated: round == 0}, witness: "d2"}
 		if r.add(target{}, seen, false, time.Now()); r.path.Reason != want {
 			t.Errorf("round %d: %+v, want %s", round, r.path, want)
@@ -79,7 +82,7 @@ func TestOneFailureShowsOnlyRightAfterAMove(t *testing.T) {
 			r.add(target{}, observation{Handshakes: result, witness: "d2"}, false, time.Now())
 		}
 
-		if got := r.path.Verdict + " " + r.path.Reason; got != test.want {
+		if got := fmt.Sprint(r.path.Verdict, " ", r.path.Reason); got != test.want {
 			t.Errorf("%s: the path is %q, want %q", name, got, test.want)
 		}
 	}

@@ -18,8 +18,9 @@ func TestWorkingVIPDoesNotHideOneThatRefuses(t *testing.T) {
 	state := func(ports string) spec.Desired { return st.With(withoutService(addresses, ports), script) }
 
 	for name, c := range map[string]struct {
-		desired      spec.Desired
-		closed, want string
+		desired spec.Desired
+		closed  string
+		want    spec.Reason
 	}{
 		"declared, IPv6":       {state(declared), ipv6, spec.ReasonVIPRefuses},
 		"declared, second VIP": {state(declared), second, spec.ReasonVIPRefuses},

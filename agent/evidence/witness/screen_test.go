@@ -39,7 +39,7 @@ func TestFailureOnANewHolderNeedsTheControl(t *testing.T) {
 	for name, test := range map[string]struct {
 		seen spec.Handshakes
 		host screening
-		want string
+		want spec.Verdict
 	}{
 		"healthy":                  {answered, screening{}, spec.VerdictYes},
 		"stranded":                 {withControl(silent, answered), screening{}, spec.VerdictNo},
@@ -127,9 +127,10 @@ func TestWorkingTCPPortHidesNothingAboutUDP(t *testing.T) {
 	script := spec.Change{Kind: spec.KindCheckScript, Key: "dns", Value: st.Decode[spec.CheckScript](`"dns":{"port":53,"name":"example.com"}`)}
 	wrong := spec.Handshakes{Outcome: spec.HandshakeSilent, WrongSource: netip.MustParseAddr("192.0.2.11")}
 	for _, test := range []struct {
-		port           string
-		udp            spec.Handshakes
-		reason, detail string
+		port   string
+		udp    spec.Handshakes
+		reason spec.Reason
+		detail string
 	}{
 		{"53", answered, spec.ReasonWitnessed, ""},
 		{"53", wrong, spec.ReasonWrongSource, "from 192.0.2.11"},

@@ -16,7 +16,7 @@ const deadline = 10 * time.Second
 func TestPathAfterAChangeOfTheNetwork(t *testing.T) {
 	for name, test := range map[string]struct {
 		first, then func(*fakeDirector)
-		want        string
+		want        spec.Reason
 	}{
 		"healthy":               {want: spec.ReasonWitnessed},
 		"silence":               {then: func(f *fakeDirector) { f.results["d2"] = silent }, want: spec.ReasonPathFails},
@@ -118,7 +118,7 @@ func TestWhatIsProbed(t *testing.T) {
 				test.prepare(f)
 			}
 			run(t, f, func(t *testing.T, w *Witness) {
-				want := map[bool]string{true: spec.ReasonWitnessed, false: spec.ReasonUnverified}[test.probed]
+				want := map[bool]spec.Reason{true: spec.ReasonWitnessed, false: spec.ReasonUnverified}[test.probed]
 				if got := w.Path(test.object); got.Reason != want || (f.asked[endpoint] > 0) != test.probed {
 					t.Errorf("path %+v after %d probes, want %s", got, f.asked[endpoint], want)
 				}
@@ -129,7 +129,7 @@ func TestWhatIsProbed(t *testing.T) {
 
 func TestDeclaredPortThatWasNeverOpenIsAnOutage(t *testing.T) {
 	script := spec.Change{Kind: spec.KindCheckScript, Key: "db", Value: st.Decode[spec.CheckScript](`"tcp":{"port":80}`)}
-	for want, d := range map[string]spec.Desired{
+	for want, d := range map[spec.Reason]spec.Desired{
 		spec.ReasonPathFails:  withoutService(`"service_ports":["80"]`),
 		spec.ReasonUnverified: st.With(withoutService(`"track_scripts":{"db":{}}`), script), // the port may be an internal one
 	} {

@@ -20,16 +20,16 @@ var endpoint = netip.MustParseAddrPort("192.0.2.100:80")
 // scene is what happens to a move from director a to director b.
 type scene struct {
 	// probe returns the verdict at a time after the move.
-	probe                                       func(time.Duration) string
+	probe                                       func(time.Duration) spec.Verdict
 	hooks, latency                              time.Duration
 	obstacle                                    string
 	hookFails, holderFails, apiDown, newClients bool
 }
 
-func always(verdict string) func(time.Duration) string { return until(time.Hour, verdict) }
+func always(verdict spec.Verdict) func(time.Duration) spec.Verdict { return until(time.Hour, verdict) }
 
-func until(recovery time.Duration, verdict string) func(time.Duration) string {
-	return func(now time.Duration) string {
+func until(recovery time.Duration, verdict spec.Verdict) func(time.Duration) spec.Verdict {
+	return func(now time.Duration) spec.Verdict {
 		if now < recovery {
 			return verdict
 		}
@@ -187,8 +187,8 @@ func TestResultOfAFailover(t *testing.T) {
 	t.Parallel()
 
 	works, fails := always(spec.VerdictYes), always(spec.VerdictNo)
-	doubtful := func(now time.Duration) string {
-		return []string{spec.VerdictNo, spec.VerdictUnknown}[now/time.Second%2]
+	doubtful := func(now time.Duration) spec.Verdict {
+		return []spec.Verdict{spec.VerdictNo, spec.VerdictUnknown}[now/time.Second%2]
 	}
 	for name, c := range map[string]struct {
 		scene

@@ -85,7 +85,7 @@ func TestProviderAndAgentAgreeOnASuccessor(t *testing.T) {
 		}
 
 		ready := serving.Cluster{"d1": holder, "d2": backup}.Ready("d2", netip.MustParseAddr("192.0.2.100"))
-		if fit := ready.Verdict == serving.Yes; fit != c.fit {
+		if fit := ready.Verdict == spec.VerdictYes; fit != c.fit {
 			t.Errorf("%s: Ready = %s (%s), want fit: %t", name, ready.Verdict, ready, c.fit)
 		}
 	}
@@ -99,7 +99,7 @@ func TestSuccessorWhoseNewServersFailIsNotReady(t *testing.T) {
 	clear(backup.VirtualServers["shop"].RealServers)
 	backup.MissedChanges = missedUpdate("d1", holder)
 
-	for replacement, want := range map[*spec.RealServerState]serving.Verdict{healthy: serving.Yes, failing: serving.No} {
+	for replacement, want := range map[*spec.RealServerState]spec.Verdict{healthy: spec.VerdictYes, failing: spec.VerdictNo} {
 		setServer(backup, "192.0.2.31:80", replacement)
 
 		ready := serving.Cluster{"d1": holder, "d2": backup}.Ready("d2", netip.MustParseAddr("192.0.2.100"))

@@ -69,7 +69,7 @@ func TestHolderYieldsOnlyToADirectorThatServesBetter(t *testing.T) {
 		return func(_, other *spec.Snapshot) { editInstance(other, edit) }
 	}
 	stale := func(own, other *spec.Snapshot) { other.MissedChanges = missedUpdate("d1", own) }
-	locally := func(reason string) func(own, _ *spec.Snapshot) {
+	locally := func(reason spec.Reason) func(own, _ *spec.Snapshot) {
 		return func(own, _ *spec.Snapshot) {
 			editInstance(own, func(v *instanceObject) {
 				v.Status.LocalService = spec.Answer{Verdict: spec.VerdictNo, Reason: reason, Detail: "so"}

@@ -38,7 +38,7 @@ func CheckSuccessor(successor *spec.Snapshot, managed spec.Desired, held []netip
 		if service.Address.IsValid() && !slices.Contains(held, service.Address) {
 			continue
 		}
-		if answer := serving.CanServe(successor, findService(desired, service)); answer.Verdict != serving.Yes {
+		if answer := serving.CanServe(successor, findService(desired, service)); answer.Verdict != spec.VerdictYes {
 			return fmt.Errorf("it cannot serve %s: %s", service.Endpoint(), answer)
 		}
 	}

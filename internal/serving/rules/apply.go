@@ -35,7 +35,7 @@ func MayApply(cluster serving.Cluster, director string, vip netip.Addr, lag Lag)
 	}
 
 	// With anycast, or without another holder, there is no election to decide.
-	return ready.Verdict == serving.Yes
+	return ready.Verdict == spec.VerdictYes
 }
 
 // isInterceptedBy reports whether the priorities would elect another backup than the candidate, which lacks a service or

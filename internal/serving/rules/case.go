@@ -3,7 +3,6 @@ package rules
 import (
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -41,7 +40,7 @@ type Case struct {
 	// Lagging is why the candidate's database lacks writes from before the request.
 	Lagging string
 	// ready is the result of serving.Cluster.Ready, for an apply.
-	ready serving.Answer
+	ready spec.Answer
 }
 
 // Outcome is what happens to the VIPs. A greater one is closer to a move.

@@ -163,7 +163,7 @@ func (m Member) showsFailure() bool {
 
 // witnessFails omits lost probes among answered ones, which an overload causes.
 func witnessFails(path spec.Answer) bool {
-	return path.Verdict == spec.VerdictNo && serving.Reason(path.Reason) != serving.PathLossy
+	return path.Verdict == spec.VerdictNo && path.Reason != serving.PathLossy
 }
 
 // RecoveryTime returns how long the slowest server of a service takes to become healthy.

@@ -81,7 +81,7 @@ func (c Case) candidateIsCutOff() Decision {
 // candidateIsNotFullyReady makes an apply stricter than a failover. An operator may leave a failing holder at any price, but a
 // change must not.
 func (c Case) candidateIsNotFullyReady() Decision {
-	if c.ready.Verdict == serving.Yes {
+	if c.ready.Verdict == spec.VerdictYes {
 		return next
 	}
 	return stay(c.ready.Detail)
@@ -190,7 +190,7 @@ func (c Case) candidateLacksConnections() Decision {
 }
 
 func (c Case) candidateIsBehind() Decision {
-	if replica := serving.Replicates(c.Candidate.Director, c.Holder.Director, c.Candidate.Spec); replica.Verdict != serving.Yes {
+	if replica := serving.Replicates(c.Candidate.Director, c.Holder.Director, c.Candidate.Spec); replica.Verdict != spec.VerdictYes {
 		return stay(replica.Detail).endedBy("repair its replication")
 	}
 	if c.Lagging != "" {
@@ -198,7 +198,7 @@ func (c Case) candidateIsBehind() Decision {
 	}
 
 	switch lack := c.lack(); {
-	case lack.Verdict != serving.No:
+	case lack.Verdict != spec.VerdictNo:
 		return next
 	case lack.Reason == serving.Stale, lack.Reason == serving.NotConfigured:
 		return stay(lack.Detail).endedBy(fixByApply)
@@ -208,7 +208,7 @@ func (c Case) candidateIsBehind() Decision {
 }
 
 // lack returns what the holder has or serves, and the candidate does not. A failed takeover has its own row.
-func (c Case) lack() serving.Answer {
+func (c Case) lack() spec.Answer {
 	short := c.Candidate.Shortfall
 	short.FailedTakeover = ""
 

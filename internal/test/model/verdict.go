@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
@@ -75,7 +76,7 @@ func verdictOn(report spec.Serving, c edit.Config, s edit.Service) (_ spec.Servi
 	if s.Name == "" {
 		verdict, known = report.VRRPInstances[c.ProxyInstance()]
 	}
-	if verdict.Served.Reason == string(spec.WarningSplitBrain) {
+	if verdict.Served.Reason == serving.TwoHolders {
 		verdict.Served.Verdict = spec.VerdictUnknown
 	}
 	return verdict, known

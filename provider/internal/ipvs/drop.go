@@ -46,7 +46,7 @@ func mayDrop(id cluster.ObjectID) func(context.Context, *cluster.Director) error
 func servesWith(s *spec.Snapshot, key string) bool {
 	name, address, single := strings.Cut(key, "/")
 	service := s.VirtualServers[name]
-	if !serving.Holds(s, service.Spec.Address) || serving.CanServe(s, name).Verdict != serving.Yes {
+	if !serving.Holds(s, service.Spec.Address) || serving.CanServe(s, name).Verdict != spec.VerdictYes {
 		return false
 	}
 

@@ -15,7 +15,7 @@ func serviceOutage(c *serving.Judge, name string) (condition string, _ spec.Warn
 	}
 
 	answer := c.Served(name)
-	if answer.Verdict == serving.Unknown {
+	if answer.Verdict == spec.VerdictUnknown {
 		answer = failureOnAll(c.Cluster, name)
 	}
 
@@ -26,9 +26,9 @@ func serviceOutage(c *serving.Judge, name string) (condition string, _ spec.Warn
 		condition = "Is Failing Open"
 	case answer.Reason == serving.BackupServers:
 		condition = "Is Using Its Backup Servers"
-	case answer.Verdict == serving.No:
+	case answer.Verdict == spec.VerdictNo:
 		condition = "Is Down"
-	case answer.Verdict == serving.Yes:
+	case answer.Verdict == spec.VerdictYes:
 		return redundancyWarning(c, name)
 	}
 
@@ -54,12 +54,12 @@ func redundancyWarning(c *serving.Judge, name string) (condition string, _ spec.
 
 // failureOnAll returns why no reachable director can serve a service, or the zero Answer if one may. That deserves a
 // warning even when the holder of the VIP is unknown.
-func failureOnAll(c serving.Cluster, name string) (failure serving.Answer) {
+func failureOnAll(c serving.Cluster, name string) (failure spec.Answer) {
 	for _, director := range slices.Sorted(maps.Keys(c)) {
 		switch answer := serving.CanServe(c[director], name); {
 		case answer.Reason == serving.Unreachable, answer.Reason == serving.NotConfigured:
-		case answer.Verdict != serving.No:
-			return serving.Answer{}
+		case answer.Verdict != spec.VerdictNo:
+			return spec.Answer{}
 		case failure.Director == "":
 			failure = answer
 			failure.Director = director

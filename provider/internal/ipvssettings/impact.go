@@ -52,7 +52,7 @@ func settingsImpact(c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics)
 // affectedServices returns the virtual servers that a director can serve, and those among them that the change stops.
 func affectedServices(s *spec.Snapshot, before, after spec.IPVSSettings) (served, stopped []string) {
 	for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
-		if serving.CanServe(s, name).Verdict != serving.Yes {
+		if serving.CanServe(s, name).Verdict != spec.VerdictYes {
 			continue
 		}
 		served = append(served, name)

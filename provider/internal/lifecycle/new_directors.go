@@ -96,7 +96,7 @@ func (r *Run) rejectReplacingLast(ctx context.Context, diags *diag.Diagnostics, 
 	var reasons strings.Builder
 	for _, d := range directors {
 		able, carries := presentHostServes(ctx, d, object)
-		mayServe := able.Verdict != serving.No
+		mayServe := able.Verdict != spec.VerdictNo
 
 		if d.Replaced != nil {
 			if mayServe {
@@ -125,13 +125,13 @@ func (r *Run) rejectReplacingLast(ctx context.Context, diags *diag.Diagnostics, 
 
 // presentHostServes reports whether the host that a director has before the apply can serve an object, and whether it has
 // the traffic.
-func presentHostServes(ctx context.Context, d *cluster.Director, object spec.Subject) (able serving.Answer, carries bool) {
+func presentHostServes(ctx context.Context, d *cluster.Director, object spec.Subject) (able spec.Answer, carries bool) {
 	s, err := cmp.Or(d.Replaced, d).Snapshot(ctx)
 	switch {
 	case err == nil:
 		return serving.Part(s, object)
 	case d.Replaced == nil || client.MayBeStarting(err):
-		return serving.Answer{Verdict: serving.No, Detail: "it cannot be read"}, false
+		return spec.Answer{Verdict: spec.VerdictNo, Detail: "it cannot be read"}, false
 	}
-	return serving.Answer{Verdict: serving.Unknown}, false
+	return spec.Answer{Verdict: spec.VerdictUnknown}, false
 }

@@ -13,7 +13,7 @@ func VIPOutage(kind spec.Kind, failure failureFunc) func(*serving.Judge, string)
 		shownAsDrift := reason == serving.Stale || reason == serving.NotConfigured
 
 		// Validation warns of weights that move nothing, and a director that is only starting needs no action.
-		needsAction := verdict.Redundant.Verdict == serving.No && reason != serving.NoFailover
+		needsAction := verdict.Redundant.Verdict == spec.VerdictNo && reason != serving.NoFailover
 
 		for _, w := range verdict.Problems {
 			switch {

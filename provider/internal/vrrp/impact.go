@@ -164,7 +164,7 @@ func releaseWarning(c change, active string, kept []netip.Addr) (diags diag.Diag
 func stoppedServices(s *spec.Snapshot, vips []string) string {
 	var served []string
 	for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
-		if slices.Contains(vips, s.VirtualServers[name].Spec.Address.String()) && serving.CanServe(s, name).Verdict == serving.Yes {
+		if slices.Contains(vips, s.VirtualServers[name].Spec.Address.String()) && serving.CanServe(s, name).Verdict == spec.VerdictYes {
 			served = append(served, name)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
@@ -230,7 +231,7 @@ func (s *site) killWhileHeld(t *testing.T) {
 	lab.Poll(t, 300*time.Millisecond, "d2 follows d1 through its API", func() bool {
 		all, _ := s.verdict(t)
 		redundant = all.VRRPInstances["web"].Redundant
-		relayed := redundant != nil && redundant.Reason == string(spec.WarningAdvertsBlocked)
+		relayed := redundant != nil && redundant.Reason == serving.AdvertsBlocked
 		if !relayed && all.Problems == nil {
 			t.Fatalf("the status has no problem, and the redundancy is %+v", redundant)
 		}

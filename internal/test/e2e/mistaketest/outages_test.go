@@ -19,9 +19,9 @@ import (
 type outage struct {
 	name, cause, repair string
 	// want is the reason of the verdict, or "" if the agent repairs it.
-	want string
+	want spec.Reason
 	// path is the witness's reason, if the verdict has another one.
-	path string
+	path spec.Reason
 }
 
 var outagesWithIPVS = []outage{
@@ -37,9 +37,9 @@ var outagesWithIPVS = []outage{
 	{name: "another program deletes the service", cause: "d1: ipvsadm -D -t {[}{vip}{]}:80"},
 	{name: "another program sets the weights to 0",
 		cause: "d1: ipvsadm -e -t {[}{vip}{]}:80 -r {[}{net}21{]}:80 -g -w 0\nd1: ipvsadm -e -t {[}{vip}{]}:80 -r {[}{net}22{]}:80 -g -w 0"},
-	{name: "all servers lose the VIP", want: string(serving.Unanswered), path: spec.ReasonPathFails,
+	{name: "all servers lose the VIP", want: serving.Unanswered, path: spec.ReasonPathFails,
 		cause: "rs1 rs2: ip address del {vip}/{host} dev lo", repair: "rs1 rs2: ip address add {vip}/{host} dev lo"},
-	{name: "the servers' firewall rejects the VIP", want: string(serving.Unanswered), path: spec.ReasonPathFails,
+	{name: "the servers' firewall rejects the VIP", want: serving.Unanswered, path: spec.ReasonPathFails,
 		cause: "rs1 rs2: {iptables} -A INPUT -p tcp -d {vip} -j REJECT --reject-with tcp-reset", repair: "rs1 rs2: {iptables} -F"},
 }
 
@@ -70,7 +70,7 @@ func (s *site) suffer(t *testing.T, outages ...outage) {
 				t.Logf("RESULT repaired, longest gap %s: %s", s.client.Gap().Round(100*time.Millisecond), overview.ProblemsOf(spec.Cluster{Serving: &all}).Verdict(nil))
 			} else {
 				var web spec.ServiceVerdict
-				lab.Poll(t, 200*time.Millisecond, "the status reports "+o.want, func() bool {
+				lab.Poll(t, 200*time.Millisecond, "the status reports "+string(o.want), func() bool {
 					_, web = s.verdict(t)
 					witnessAgrees := o.path == "" || web.Path.Reason == o.path
 					return web.Served.Reason == o.want && witnessAgrees && web.Problems != nil

@@ -173,7 +173,7 @@ func complaintsOf(t *testing.T, d *director.Director) map[string]complaint {
 	for name, v := range verdicts.Services {
 		var c complaint
 		if v.Served.Verdict != spec.VerdictYes {
-			c.outage = v.Served.Reason
+			c.outage = string(v.Served.Reason)
 		}
 		for _, w := range status.VirtualServers[name].WarningDetails {
 			if w.Code == spec.WarningClientsUnanswered {

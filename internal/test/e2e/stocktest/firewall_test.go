@@ -33,13 +33,13 @@ func TestStatusReportsAForwardChainThatDropsResponses(t *testing.T) {
 	s.D2.MustCall(t, http.MethodPut, "/v1/partners", `{"d1":"`+s.D1.Endpoint+`"}`)
 	s.serve(t, "web", netip.AddrPortFrom(vip, 80), `"forwarding_method":"nat","source_nat":{}`, "198.51.100.21:80")
 	s.activate(t)
-	want := func(servedReason, redundantReason serving.Reason) {
+	want := func(servedReason, redundantReason spec.Reason) {
 		t.Helper()
 		eventually(t, fmt.Sprintf("served is %s, and redundant is %s", servedReason, redundantReason), func() bool {
 			var report spec.Serving
 			must(t, json.Unmarshal([]byte(s.D2.MustCall(t, http.MethodGet, "/v1/serving", "")), &report))
 			web := report.Services["web"]
-			return web.Served.Reason == string(servedReason) && web.Redundant != nil && web.Redundant.Reason == string(redundantReason)
+			return web.Served.Reason == servedReason && web.Redundant != nil && web.Redundant.Reason == redundantReason
 		})
 		if _, err := dial(t, s.Client, "tcp", netip.AddrPort{}, netip.AddrPortFrom(vip, 80)); (err == nil) != (servedReason == serving.OK) {
 			t.Errorf("served is %s, and a client gets: %v", servedReason, err)
