@@ -63,15 +63,6 @@ type Config struct {
 	State func(spec.Subject) *spec.StateChange
 	// Log records when a hook starts failing and when it recovers. It may be nil.
 	Log *slog.Logger
-
-	// Queue is used if Store is nil.
-	//
-	// Deprecated: Use Store.
-	Queue NotificationStore
-	// Teller is used if Notifier is nil.
-	//
-	// Deprecated: Use Notifier.
-	Teller Teller
 }
 
 // Hooks sends events to all hooks of a director.
@@ -93,7 +84,6 @@ type Hooks struct {
 
 // New returns Hooks that have not read any events.
 func New(c Config) *Hooks {
-	c.applyDeprecated()
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -160,7 +161,7 @@ func TestManyConcurrentScripts(t *testing.T) {
 		go func() { done <- s.Run(ctx, Command{Line: []string{path, note}}) }()
 	}
 	await(t, "all run", func() bool { text, _ := os.ReadFile(note); return len(text) == many })
-	threads, err := os.ReadDir(filepath.Join("/proc", onlySupervisor(t, s).pid(), "task"))
+	threads, err := os.ReadDir(filepath.Join("/proc", strconv.Itoa(onlySupervisor(t, s).cmd.Process.Pid), "task"))
 	if err != nil || len(threads) > many/2 {
 		t.Errorf("there are %d threads for %d scripts: %v", len(threads), many, err)
 	}

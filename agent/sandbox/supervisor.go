@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"strconv"
 	"sync"
 	"syscall"
 	"time"
@@ -210,6 +209,3 @@ func (s *supervisor) close() {
 		<-s.ended
 	}
 }
-
-// pid returns the process's id.
-func (s *supervisor) pid() string { return strconv.Itoa(s.cmd.Process.Pid) }
