@@ -25,6 +25,7 @@ type expiry struct {
 	ca string
 }
 
+// rejectedFrom returns when the check starts to fail.
 func (e *expiry) rejectedFrom() time.Time { return e.notAfter.Add(-e.minValidity) }
 
 // before reports whether e is rejected sooner than other. A nil expiry is never rejected.
@@ -59,27 +60,15 @@ func imminentCAExpiry(chains [][]*x509.Certificate, now time.Time) *expiry {
 	return &expiry{notAfter: ca.NotAfter, ca: ca.Subject.String()}
 }
 
-// expiryTrace collects the earliest expiry from the concurrent handshakes of a round. Like an httptrace.ClientTrace, it
-// travels in the round's context.
+// expiryTrace collects the earliest expiry from the concurrent handshakes of a round.
 type expiryTrace struct {
 	mu       sync.Mutex
 	earliest *expiry
 }
 
-type expiryTraceKey struct{}
-
-func withExpiryTrace(ctx context.Context) (context.Context, *expiryTrace) {
-	trace := new(expiryTrace)
-	return context.WithValue(ctx, expiryTraceKey{}, trace), trace
-}
-
-// traceExpiry adds e, which may be nil, to the context's trace if it has one.
+// traceExpiry adds a certificate to the notes of the round. A nil one needs no warning.
 func traceExpiry(ctx context.Context, e *expiry) {
-	trace, ok := ctx.Value(expiryTraceKey{}).(*expiryTrace)
-	if !ok {
-		return
-	}
-
+	trace := &notesOf(ctx).expiry
 	trace.mu.Lock()
 	defer trace.mu.Unlock()
 	if e.before(trace.earliest) {
@@ -91,26 +80,4 @@ func (t *expiryTrace) result() *expiry {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.earliest
-}
-
-// clientCertificate returns the certificate in the client chains of a check that expires first, or nil.
-func clientCertificate(v *spec.Probes) (first *x509.Certificate) {
-	for _, text := range v.ClientCertificates() {
-		chain, _ := pemfile.Certificates([]byte(text)) // the probe reports an unusable certificate
-		for _, c := range chain {
-			first = firstToExpire(first, c)
-		}
-	}
-	return first
-}
-
-// firstToExpire returns one of two certificates, either of which may be nil.
-func firstToExpire(a, b *x509.Certificate) *x509.Certificate {
-	if a == nil {
-		return b
-	}
-	if b != nil && b.NotAfter.Before(a.NotAfter) {
-		return b
-	}
-	return a
 }

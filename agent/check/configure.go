@@ -267,3 +267,16 @@ func (c *Checker) stopChecks(t *target) {
 		c.waiting.remove(s)
 	}
 }
+
+// forwarding is what the VIP paths of a service's real servers depend on, apart from its address and their own specs.
+type forwarding struct {
+	method   spec.ForwardingMethod
+	tunnel   *spec.TunnelOptions
+	protocol spec.Protocol
+	port     int
+	follow   string
+}
+
+func forwardingOf(v *spec.VirtualServer) forwarding {
+	return forwarding{v.ForwardingMethod, v.Tunnel, v.Protocol, v.Port, v.Follow}
+}

@@ -11,49 +11,7 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
-
-// Starter runs some checks without a goroutine for each of them. The Checker also sleeps in it.
-type Starter interface {
-	// Start starts a check without blocking. ok is false if the Starter does not support the check.
-	//
-	// onResult is called once with the result, as a Prober returns it, by Wait or on another goroutine. The check has no
-	// timeout: end cancels it with this cause as its result.
-	Start(check ServerCheck, onResult func(at time.Time, err error)) (end func(cause error), ok bool)
-	// Wait returns when checks have finished, on Wake, or after d. By then it has delivered the results of all checks that
-	// finished before the call. Only one goroutine may call it at a time.
-	Wait(d time.Duration) error
-	// Wake interrupts the current or the next Wait. It does not block.
-	Wake()
-}
-
-// noStarter is used without a Starter. It starts nothing.
-type noStarter struct {
-	woken chan struct{}
-}
-
-// Start implements Starter.
-func (noStarter) Start(ServerCheck, func(time.Time, error)) (end func(error), ok bool) {
-	return nil, false
-}
-
-// Wait implements Starter.
-func (s noStarter) Wait(d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-s.woken:
-	case <-timer.C:
-	}
-	return nil
-}
-
-// Wake implements Starter.
-func (s noStarter) Wake() {
-	goroutine.Wake(s.woken)
-}
 
 // firstEphemeral is the lowest port that Linux may choose for a connection (ip_local_port_range), as long as
 // ip_unprivileged_port_start has its default.
@@ -109,7 +67,7 @@ func NewConnector() (*Connector, error) {
 // Close is called after the last Start and Wait.
 func (c *Connector) Close() error { return errors.Join(c.wakeup.Close(), unix.Close(c.epoll)) }
 
-// Start implements Starter for checks that are only a TCP connection.
+// Start implements check.Starter for checks that are only a TCP connection.
 func (c *Connector) Start(check ServerCheck, onResult func(at time.Time, err error)) (end func(cause error), ok bool) {
 	if !check.onlyConnects() {
 		return nil, false
@@ -119,7 +77,7 @@ func (c *Connector) Start(check ServerCheck, onResult func(at time.Time, err err
 	return c.connect(to, socket{source: check.Source, mark: check.FirewallMark}, onResult), true
 }
 
-// Wake implements Starter.
+// Wake implements check.Starter.
 func (c *Connector) Wake() {
 	// An eventfd takes any nonzero number, so the byte order does not matter.
 	_, _ = c.wakeup.Write([]byte{1, 0, 0, 0, 0, 0, 0, 0})
@@ -130,7 +88,7 @@ func (c *Connector) Wake() {
 // calls.
 const maxEpollWait = 8 * time.Millisecond
 
-// Wait implements Starter.
+// Wait implements check.Starter.
 func (c *Connector) Wait(d time.Duration) error {
 	if d > maxEpollWait && c.idle() {
 		return c.park(d)
@@ -158,6 +116,7 @@ func (c *Connector) Wait(d time.Duration) error {
 	}
 }
 
+// idle reports whether no connection is pending.
 func (c *Connector) idle() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
@@ -12,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
 func newConnector(t *testing.T) *Connector {
@@ -45,7 +44,7 @@ func connectServer(t *testing.T, timeout time.Duration, check ServerCheck) strin
 		default:
 		}
 		if time.Now().After(deadline) {
-			end(timeoutError{timeout})
+			end(timeoutError{after: timeout})
 			return text(<-over)
 		}
 	}
@@ -59,6 +58,7 @@ func TestConnectorLeavesOtherChecksToTheProber(t *testing.T) {
 		"sends":        {TCP: &spec.TCPCheck{Send: "PING"}},
 		"another kind": {HTTP: &http},
 		"two kinds":    {TCP: &spec.TCPCheck{}, HTTP: &http},
+		"a VIP":        {TCP: &spec.TCPCheck{}, VIP: webVIP},
 		"a script":     {TCP: &spec.TCPCheck{}, Script: &ServerScript{Name: "db"}},
 	} {
 		check.Server = key("192.0.2.21:80")
@@ -141,7 +141,7 @@ func TestConnectorReportsEachResultOnce(t *testing.T) {
 
 func TestConnectorWakeInterruptsWait(t *testing.T) {
 	t.Parallel()
-	silent := ServerCheck{Server: key(blackhole(t)), TCP: &spec.TCPCheck{}}
+	silent := ServerCheck{Server: key(probetest.Blackhole(t)), TCP: &spec.TCPCheck{}}
 	for name, start := range map[string]bool{"with nothing to do": false, "while a server is silent": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -180,7 +180,7 @@ func TestConnectorWaitsUntilTheTimeout(t *testing.T) {
 
 // Not parallel: it counts descriptors.
 func TestConnectorClosesAllDescriptors(t *testing.T) {
-	silent, dead, alive := blackhole(t), closedPort(t), serve(t, hangUp)
+	silent, dead, alive := probetest.Blackhole(t), probetest.ClosedPort(t), serve(t, hangUp)
 	c := newConnector(t)
 	descriptors := func() int {
 		entries, err := os.ReadDir("/proc/self/fd")
@@ -218,7 +218,7 @@ func TestConnectorReportsWhyItCannotConnect(t *testing.T) {
 		"to everybody":                  {ServerCheck{Server: key("255.255.255.255:80")}, "network is unreachable"},
 		"from an address of others":     {ServerCheck{Server: key("127.0.0.1:80"), Source: "192.0.2.99"}, "the source 192.0.2.99 is not an address of this director"},
 		"from an interface of others":   {ServerCheck{Server: key("127.0.0.1:80"), Source: "eth99"}, "the source eth99 is not an interface of this director"},
-		"from an address, to a closed":  {ServerCheck{Server: key(closedPort(t)), Source: "127.0.0.2"}, "connection refused"},
+		"from an address, to a closed":  {ServerCheck{Server: key(probetest.ClosedPort(t)), Source: "127.0.0.2"}, "connection refused"},
 		"from an address, to an opened": {ServerCheck{Server: key(serve(t, hangUp)), Source: "127.0.0.2"}, "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -228,93 +228,5 @@ func TestConnectorReportsWhyItCannotConnect(t *testing.T) {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}
 		})
-	}
-}
-
-// A Checker with a real Connector and real servers.
-func TestCheckerWithAConnector(t *testing.T) {
-	t.Parallel()
-	l, err := net.Listen("tcp", lab.Loopback(t).String()+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	mortal, closed, silent := l.Addr().String(), closedPort(t), blackhole(t)
-	connector := newConnector(t)
-	c := New(Config{Prober: Network{}, Starter: connector})
-	c.Set(checked(cluster(mortal, closed, silent), func(v *spec.HealthCheck) {
-		v.Interval, v.Timeout, v.Fall = spec.Duration(100*time.Millisecond), spec.Duration(90*time.Millisecond), 2
-	}))
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error)
-	go func() { ended <- c.Run(ctx) }()
-	want := func(server string, v spec.Health, reason string) {
-		t.Helper()
-		var gotVerdict spec.Health
-		var gotReason string
-		for deadline := time.Now().Add(longTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-			if gotVerdict, gotReason = c.Server(key(server)); gotVerdict == v && gotReason == reason {
-				return
-			}
-		}
-		t.Errorf("%s is %s (%q), want %s (%q)", server, gotVerdict, gotReason, v, reason)
-	}
-	want(mortal, spec.Healthy, "")
-	want(closed, spec.Unhealthy, "connection refused")
-	want(silent, spec.Unhealthy, "no response within 90ms")
-	if err := l.Close(); err != nil {
-		t.Error(err)
-	}
-	want(mortal, spec.Unhealthy, "connection refused")
-	cancel()
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
-	if !connector.idle() {
-		t.Error("a connection is left behind")
-	}
-}
-
-// sleepyConnector is held up after its first Wait for longer than a check may take.
-type sleepyConnector struct {
-	*Connector
-	rested bool
-}
-
-func (s *sleepyConnector) Wait(d time.Duration) error {
-	if !s.rested {
-		s.rested = true
-		time.Sleep(150 * time.Millisecond)
-		return nil
-	}
-	return s.Connector.Wait(d)
-}
-
-func TestResponseThatWasNotReadInTimeCounts(t *testing.T) {
-	t.Parallel()
-	l, err := net.Listen("tcp", lab.Loopback(t).String()+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	of, results := key(l.Addr().String()), make(chan struct{}, 1)
-	c := New(Config{Prober: Network{}, Starter: &sleepyConnector{Connector: newConnector(t)}, Changed: func(...string) {
-		select {
-		case results <- struct{}{}:
-		default:
-		}
-	}})
-	c.Set(checked(cluster(l.Addr().String()), func(v *spec.HealthCheck) {
-		v.Interval, v.Timeout = spec.Duration(time.Hour), spec.Duration(100*time.Millisecond)
-	}))
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error)
-	go func() { ended <- c.Run(ctx) }()
-	<-results
-	if health, reason := c.Server(of); health != spec.Healthy {
-		t.Errorf("it is %s: %s", health, reason)
-	}
-	cancel()
-	if err := <-ended; err != nil {
-		t.Error(err)
 	}
 }

@@ -44,7 +44,7 @@ type databaseState struct {
 // errReconnect is returned by a query that has used up its connection without a result, and needs a second one.
 var errReconnect = errors.New("the check needs another connection")
 
-// Probe implements probe.
+// Probe implements kind.
 func (p databaseProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	server = probeAddress(server, p.check.Address, p.check.Port)
 	session := databaseSession{DatabaseCheck: p.check}
@@ -96,26 +96,26 @@ func (p databaseProbe) failure(ctx context.Context, server netip.AddrPort, err e
 	if !responded {
 		reason := connectionReason(ctx, err)
 		if errors.Is(reason, syscall.ECONNREFUSED) {
-			return stoppedError{reason}
+			return stoppedError{reason: reason}
 		}
 
 		// Slow logins leave the open sessions working, and no other server can take the clients before a promotion.
 		_, timedOut := errors.AsType[timeoutError](reason)
 		if timedOut && p.check.Role == spec.RolePrimary && notesOf(ctx).hasRole {
-			return inconclusiveError{error: reason, timedOut: true, hidesRole: true}
+			return inconclusiveError{reason: reason, timedOut: true, hidesRole: true}
 		}
 		return withAdvice(reason, err)
 	}
 
 	switch selectsWriter := p.check.SelectsWriter(); rejected.cause {
 	case serverFull:
-		return inconclusiveError{error: rejected, fullPort: server.Port(), hidesRole: selectsWriter}
+		return inconclusiveError{reason: rejected, fullPort: server.Port(), hidesRole: selectsWriter}
 	case queryWaits:
-		return inconclusiveError{error: rejected, fullPort: server.Port(), onlySlow: true, hidesRole: selectsWriter}
+		return inconclusiveError{reason: rejected, fullPort: server.Port(), onlySlow: true, hidesRole: selectsWriter}
 	case loginRejected:
-		return inconclusiveError{error: withAdvice(rejected, err), rejected: true, hidesRole: selectsWriter}
+		return inconclusiveError{reason: withAdvice(rejected, err), rejected: true, hidesRole: selectsWriter}
 	case serverStopped, quorumLost:
-		return stoppedError{rejected}
+		return stoppedError{reason: rejected, noQuorum: rejected.cause == quorumLost}
 	case closedReplica:
 		if selectsWriter {
 			return databaseState{replica: true, readOnly: true}.require(p.check.Role)
@@ -136,7 +136,7 @@ func connectionReason(ctx context.Context, err error) error {
 
 // require returns a standbyError if the server has another role, and another error if it cannot perform its role.
 func (s databaseState) require(role spec.DatabaseRole) error {
-	standby := func(is string) error { return standbyError{errors.New("standby: the server is " + is)} }
+	standby := func(is string) error { return standbyError{reason: errors.New("standby: the server is " + is)} }
 
 	switch role {
 	case spec.RoleReplica:
@@ -160,24 +160,6 @@ func (s databaseState) require(role spec.DatabaseRole) error {
 	return nil
 }
 
-// standbyError is the result of a working database in another role.
-type standbyError struct{ error }
-
-func isStandby(err error) bool {
-	_, is := errors.AsType[standbyError](err)
-	return is
-}
-
-// stoppedError is the result of a database that is known to take no clients, unlike one that does not respond.
-type stoppedError struct{ error }
-
-func (e stoppedError) Unwrap() error { return e.error }
-
-func isStopped(err error) bool {
-	_, is := errors.AsType[stoppedError](err)
-	return is
-}
-
 // rejection is an error that the server has reported.
 type rejection struct {
 	message string
@@ -185,11 +167,6 @@ type rejection struct {
 }
 
 func (e rejection) Error() string { return oneLine(e.message) }
-
-func lacksQuorum(err error) bool {
-	rejected, responded := errors.AsType[rejection](err)
-	return responded && rejected.cause == quorumLost
-}
 
 func isClosedReplica(err error) bool {
 	rejected, responded := errors.AsType[rejection](err)

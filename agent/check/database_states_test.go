@@ -28,19 +28,20 @@ func outcomeOf(t *testing.T, n Network, check ServerCheck) string {
 	ctx, cancel := withTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	notes := &roundNotes{}
+	err := n.Server(withNotes(ctx, notes), check)
 
-	switch r := newResult(time.Now(), 0, n.Server(withNotes(ctx, notes), check)); {
-	case r.err == nil && notes.writeBlock.Load() != nil:
+	switch inconclusive := asInconclusive(err); {
+	case err == nil && notes.findings().writeBlock != nil:
 		return "warns"
-	case r.err == nil:
+	case err == nil:
 		return "passes"
-	case r.full():
+	case inconclusive != nil && inconclusive.fullPort != 0:
 		return "full"
-	case r.inconclusive != nil:
+	case inconclusive != nil:
 		return "inconclusive"
-	case r.standby:
+	case isStandby(err):
 		return "standby"
-	case r.stopped:
+	case isStopped(err):
 		return "stopped"
 	}
 	return "fails"

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
 )
@@ -82,11 +83,11 @@ func TestDatabaseChecksSurviveOtherServers(t *testing.T) {
 	for name, handle := range map[string]func(net.Conn){
 		"silent":      func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) },
 		"closes":      func(net.Conn) {},
-		"HTTP":        raw("HTTP/1.1 400 Bad Request\r\n\r\n"),
+		"HTTP":        probetest.Raw("HTTP/1.1 400 Bad Request\r\n\r\n"),
 		"truncated":   func(conn net.Conn) { _, _ = conn.Write([]byte("\x01\x00\x00\x00\x0a")) },
 		"huge":        func(conn net.Conn) { _, _ = conn.Write([]byte("R\x7f\xff\xff\xff")) },
 		"endless":     endlessly("x"),
-		"echoes AUTH": raw("-ERR unknown command 'AUTH', with args beginning with: 'hunter2'\r\n"),
+		"echoes AUTH": probetest.Raw("-ERR unknown command 'AUTH', with args beginning with: 'hunter2'\r\n"),
 	} {
 		for kind, engine := range databaseEngines {
 			check := engine.check(&spec.DatabaseCheck{User: "monitor", Password: "hunter2"})
@@ -94,27 +95,6 @@ func TestDatabaseChecksSurviveOtherServers(t *testing.T) {
 			if got := probeServer(t, 100*time.Millisecond, check); got == text(nil) || strings.Contains(got, "hunter2") || strings.Contains(got, "127.0.0.1") {
 				t.Errorf("%s, %s: %s", kind, name, got)
 			}
-		}
-	}
-}
-
-func TestStandbyTakesEffectAtItsFirstResult(t *testing.T) {
-	t.Parallel()
-	server := &target{want: &plan{method: &method{rise: 1, fall: 3}}, counter: counter{rise: 1, fall: 3}}
-	for i, step := range []struct {
-		err     error
-		health  spec.Health
-		standby bool
-	}{
-		{nil, spec.Healthy, false},
-		{errors.New("timeout"), spec.Healthy, false},
-		{joinErrors([]error{nil, databaseState{replica: true}.require(spec.RolePrimary)}), spec.Unhealthy, true},
-		{errors.New("timeout"), spec.Unhealthy, false},
-		{nil, spec.Healthy, false},
-	} {
-		server.record(newResult(time.Now(), 0, step.err))
-		if server.health() != step.health || server.facts(time.Now()).Standby != step.standby {
-			t.Errorf("after result %d: %s, %+v", i, server.health(), server.facts(time.Now()))
 		}
 	}
 }

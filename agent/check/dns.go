@@ -22,7 +22,7 @@ type dnsProbe struct {
 	check spec.DNSCheck
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p dnsProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	conn, err := p.dial(ctx, string(p.check.Protocol), probeAddress(server, p.check.Address, p.check.Port).String())
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/miekg/dns"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
@@ -173,9 +174,9 @@ func TestDNSFromServersThatMisbehave(t *testing.T) {
 		want         string
 	}{
 		"refuses datagrams":            {spec.UDP, closedUDPPort(t), false, "connection refused"},
-		"refuses connections":          {spec.TCP, closedPort(t), false, "connection refused"},
+		"refuses connections":          {spec.TCP, probetest.ClosedPort(t), false, "connection refused"},
 		"does not answer":              {spec.UDP, datagrams(t, silent), true, "no response within 100ms"},
-		"does not accept":              {spec.TCP, blackhole(t), true, "no response within 100ms"},
+		"does not accept":              {spec.TCP, probetest.Blackhole(t), true, "no response within 100ms"},
 		"sends garbage":                {spec.UDP, datagrams(t, garbage), false, "the response is not DNS: bad rdata"},
 		"sends three bytes":            {spec.UDP, datagrams(t, short), false, "the response is not DNS: short read"},
 		"sends the question back":      {spec.UDP, datagrams(t, echo), true, "no response within 100ms"},

@@ -1,12 +1,9 @@
 package check
 
 import (
-	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -109,53 +106,4 @@ func TestOnlyAllowedRegularFilesAreRead(t *testing.T) {
 	files.Allow([]string{other})
 	wantFileResult(t, files, other, "passed")
 	rejects(path, path+unlisted)
-}
-
-// The interval is much longer than the test, so the notifications must come from the kernel.
-func TestChangeOfATrackedFileStartsARound(t *testing.T) {
-	t.Parallel()
-	files, path := trackFile(t)
-	script := spec.CheckScript{File: path, Interval: spec.Duration(time.Hour), Timeout: spec.Duration(time.Minute), Rise: 1, Fall: 1}
-	d := checked(cluster(one), func(v *spec.HealthCheck) {
-		*v = spec.HealthCheck{Script: &spec.ScriptCheck{Name: "out"}, Interval: script.Interval, Timeout: script.Timeout, Rise: 1, Fall: 1}
-	})
-	d.CheckScripts["out"] = script
-	var c *Checker
-	changes := make(chan struct{}, 100)
-	start := func(h Handover) (stop func()) {
-		c = New(Config{Prober: Network{Files: files}, Files: files, Changed: func(...string) { changes <- struct{}{} }})
-		c.TakeOver(h)
-		c.Set(d)
-		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan error, 1)
-		go func() { ended <- c.Run(ctx) }()
-		return func() { cancel(); mustSucceed(t, <-ended) }
-	}
-	await := func(want spec.Health, err error) {
-		t.Helper()
-		mustSucceed(t, err)
-		for deadline := time.After(longTimeout); ; {
-			passing, known := c.Script("out")
-			health, _ := c.Server(key(one))
-			if known && passing == (want == spec.Healthy) && health == want {
-				return
-			}
-			select {
-			case <-changes:
-			case <-deadline:
-				t.Fatalf("the script passes: %t, the server is %s; want %s", passing, health, want)
-			}
-		}
-	}
-	stop := start(Handover{})
-	await(spec.Healthy, nil)
-	await(spec.Unhealthy, os.WriteFile(path, []byte("1"), 0o644))
-	await(spec.Healthy, os.WriteFile(path, nil, 0o644))
-	await(spec.Unhealthy, errors.Join(os.WriteFile(path+".new", []byte("1"), 0o644), os.Rename(path+".new", path)))
-	stop()
-	stop = start(c.Snapshot())
-	await(spec.Healthy, os.Remove(path))
-	files.Allow(nil)
-	await(spec.Unhealthy, nil)
-	stop()
 }

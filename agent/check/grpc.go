@@ -30,7 +30,7 @@ type grpcProbe struct {
 	check spec.GRPCCheck
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p grpcProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	server = probeAddress(server, p.check.Address, p.check.Port)
 	secure := insecure.NewCredentials()

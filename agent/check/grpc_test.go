@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/health"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -103,8 +104,8 @@ func TestGRPCFromServersThatMisbehave(t *testing.T) {
 		shortTimeout bool
 		want         string
 	}{
-		"refuses":                     {closedPort(t), false, "connection refused"},
-		"does not accept":             {blackhole(t), true, "no response within 100ms"},
+		"refuses":                     {probetest.ClosedPort(t), false, "connection refused"},
+		"does not accept":             {probetest.Blackhole(t), true, "no response within 100ms"},
 		"says nothing":                {serve(t, func(net.Conn) { <-over }), true, "no response within 100ms"},
 		"says nothing after greeting": {serve(t, func(c net.Conn) { _, _ = c.Write([]byte(settings)); <-over }), true, "no response within 100ms"},
 		"closes at once":              {serve(t, hangUp), false, "the connection was closed without a response"},

@@ -149,7 +149,8 @@ func (t *target) restore(was TargetHandover) {
 	t.flaps = was.Flaps
 	t.runs, t.failures = was.Runs, was.Failures
 
-	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight, leader: namedLeader{was.Leader, was.Leads}}
+	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight}
+	t.last.leader = namedLeader{PatroniLeader: was.Leader, isSelf: was.Leads}
 	if was.Failure != "" {
 		t.last.err = errors.New(was.Failure)
 		t.last.local = was.Local
@@ -158,7 +159,7 @@ func (t *target) restore(was TargetHandover) {
 
 	switch e := was.Inconclusive; {
 	case e != nil && t.last.err != nil:
-		t.last.inconclusive = &inconclusiveError{error: t.last.err, fullPort: e.FullPort, hidesRole: e.HidesRole, serves: e.Serves}
+		t.last.inconclusive = &inconclusiveError{reason: t.last.err, fullPort: e.FullPort, hidesRole: e.HidesRole, serves: e.Serves}
 		t.lastConclusive = conclusiveRound{at: e.VerdictAt, failed: e.VerdictFailed, standby: was.Standby, stopped: was.Stopped}
 		t.healthKept = e.Kept
 

@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -62,4 +63,17 @@ func TestCheckerContinuesFromASnapshot(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+func TestStoppedServiceStaysStoppedAfterAHandover(t *testing.T) {
+	t.Parallel()
+	for err, stopped := range map[error]bool{syscall.ECONNREFUSED: true, errDatabaseHangs: false} {
+		var before, after target
+		before.record(newResult(time.Now(), 0, err))
+		after.restore(before.snapshot())
+
+		if got := after.scriptState().Stopped; got != stopped {
+			t.Errorf("%v: stopped is %t", err, got)
+		}
+	}
 }

@@ -33,7 +33,7 @@ type httpProbe struct {
 	check spec.HTTPCheck
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p httpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	server = probeAddress(server, p.check.Address, p.check.Port)
 	requests := p.check.Requests()
@@ -89,7 +89,7 @@ func (p httpProbe) checkResponse(ctx context.Context, of spec.HTTPRequest, respo
 	}
 	if !expectedStatus(of, response.StatusCode) {
 		if isPatroniStandby(of, response) {
-			return standbyError{errors.New("standby: Patroni reports a replica")}
+			return standbyError{reason: errors.New("standby: Patroni reports a replica")}
 		}
 		notesOf(ctx).unexpected.Store(response.StatusCode < http.StatusInternalServerError)
 		return fmt.Errorf("status %d, want %s", response.StatusCode, spec.Join(of.ExpectedStatus, ", "))

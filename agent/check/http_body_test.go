@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,7 +21,7 @@ func TestHTTPDigestAndUnexpectedMatch(t *testing.T) {
 		tooLong    = "the response is longer than 1024 KiB: check a path with a shorter response"
 		chunked    = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 	)
-	plain := func(body string) func(net.Conn) { return raw("HTTP/1.0 200 OK\r\n\r\n" + body) }
+	plain := func(body string) func(net.Conn) { return probetest.Raw("HTTP/1.0 200 OK\r\n\r\n" + body) }
 	long := strings.Repeat("b", 3<<20)
 	for name, tt := range map[string]struct {
 		server     func(net.Conn)
@@ -32,10 +33,10 @@ func TestHTTPDigestAndUnexpectedMatch(t *testing.T) {
 		"uppercase":                  {plain("up\n"), spec.Digest(strings.ToUpper(md5OfUp)), "", "passed"},
 		"SHA-256":                    {plain("up\n"), sha256OfUp, "", "passed"},
 		"another body":               {plain(""), md5OfUp, "", "body digest " + md5OfEmpty + ", want " + md5OfUp},
-		"chunked":                    {raw(chunked + "1\r\nu\r\n2\r\np\n\r\n0\r\n\r\n"), md5OfUp, "", "passed"},
-		"truncated":                  {raw(chunked + "3\r\nup\n\r\n"), md5OfUp, "", "the connection was closed in the middle of the response"},
+		"chunked":                    {probetest.Raw(chunked + "1\r\nu\r\n2\r\np\n\r\n0\r\n\r\n"), md5OfUp, "", "passed"},
+		"truncated":                  {probetest.Raw(chunked + "3\r\nup\n\r\n"), md5OfUp, "", "the connection was closed in the middle of the response"},
 		"long":                       {plain(long), md5OfLong, "", "passed"},
-		"long and chunked":           {raw(fmt.Sprintf("%s%x\r\n%s\r\n0\r\n\r\n", chunked, len(long), long)), md5OfLong, "", "passed"},
+		"long and chunked":           {probetest.Raw(fmt.Sprintf("%s%x\r\n%s\r\n0\r\n\r\n", chunked, len(long), long)), md5OfLong, "", "passed"},
 		"no match":                   {plain("up\n"), "", "down|error", "passed"},
 		"match":                      {plain("db: error\n"), "", "down|error", `the response matches the unexpected "down|error"`},
 		"match at the limit":         {plain(long[:maxBody-4] + "down"), "", "down", `the response matches the unexpected "down"`},

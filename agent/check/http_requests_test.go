@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -70,8 +71,8 @@ func TestHTTPVersion2(t *testing.T) {
 		"over TLS":                 {secure.Listener.Addr().String(), false, true, "passed"},
 		"of a server of 1.1":       {old.Listener.Addr().String(), false, false, "the server does not speak HTTP/2"},
 		"of a TLS server of 1.1":   {oldSecure.Listener.Addr().String(), false, true, "the server does not speak HTTP/2"},
-		"of nobody":                {closedPort(t), false, false, "connection refused"},
-		"of who does not accept":   {blackhole(t), true, false, "no response within 100ms"},
+		"of nobody":                {probetest.ClosedPort(t), false, false, "connection refused"},
+		"of who does not accept":   {probetest.Blackhole(t), true, false, "no response within 100ms"},
 		"of who says nothing":      {serve(t, func(net.Conn) { <-over }), true, false, "no response within 100ms"},
 		"of who closes at once":    {serve(t, hangUp), false, false, closed},
 		"of who sends garbage":     {serve(t, endlessly("SSH-2.0-OpenSSH_9.2p1\r\n")), false, false, "the server does not speak HTTP/2"},
@@ -233,7 +234,7 @@ func TestHTTPExpectsJSON(t *testing.T) {
 		"":                  `the response has nothing at "/status", want "up"`,
 		strings.Repeat(" ", maxBody+1) + `{"status":"up"}`: "the response is longer than 1024 KiB: check a path with a shorter response",
 	} {
-		address := serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+response))
+		address := serve(t, probetest.Raw("HTTP/1.0 200 OK\r\n\r\n"+response))
 		check := httpCheck(func(v *spec.HTTPCheck) { v.ExpectedJSON = map[string]string{"/status": "up"} })
 		if diff := cmp.Diff(
 			want,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -54,7 +55,7 @@ func TestHTTPSendsTheConfiguredRequest(t *testing.T) {
 
 func TestHTTPUsesTheAddressAndPortOfTheCheck(t *testing.T) {
 	t.Parallel()
-	web := netip.MustParseAddrPort(serve(t, raw("HTTP/1.1 200 OK\r\n\r\n")))
+	web := netip.MustParseAddrPort(serve(t, probetest.Raw("HTTP/1.1 200 OK\r\n\r\n")))
 	port := int(web.Port())
 	check := httpCheck(func(v *spec.HTTPCheck) { v.Address, v.Port = web.Addr(), &port })
 	if reason := probeServer(
@@ -84,7 +85,7 @@ func TestHTTPBody(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			address := serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+tt.response))
+			address := serve(t, probetest.Raw("HTTP/1.0 200 OK\r\n\r\n"+tt.response))
 			check := httpCheck(func(v *spec.HTTPCheck) { v.ExpectedBody, v.ExpectedMatch = tt.body, tt.match })
 			got := probeServer(t, longTimeout, ServerCheck{Server: key(address), HTTP: check})
 			if diff := cmp.Diff(tt.want, got); diff != "" {

@@ -1,40 +1,10 @@
 package check
 
 import (
-	"errors"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
-
-// inconclusiveError is the result of a round that does not show whether the service works: systemd does not respond, or
-// a database does not let the check in. Counting it as a failure would take the VIP from a working service.
-type inconclusiveError struct {
-	error
-	// fullPort is the port of a server that has no free connection slot, or 0.
-	fullPort uint16
-	// onlySlow is set if the server has not reported that it is full, but has kept a query waiting.
-	onlySlow bool
-	// hidesRole is set if the check selects servers that accept writes. Another server may be promoted meanwhile.
-	hidesRole bool
-	// rejected is set if the database has rejected the login, and timedOut if it has not responded.
-	rejected, timedOut bool
-	// serves is set if the database itself has passed, and only its Patroni could not confirm the role.
-	serves bool
-	// unit is set if systemd has not responded.
-	unit spec.UnitEvidence
-}
-
-// Is makes the error match spec.ErrInconclusive.
-func (inconclusiveError) Is(target error) bool { return target == spec.ErrInconclusive }
-
-// asInconclusive returns nil unless the error is inconclusive.
-func asInconclusive(err error) *inconclusiveError {
-	if e, is := errors.AsType[inconclusiveError](err); is {
-		return &e
-	}
-	return nil
-}
 
 // conclusiveRound is what a round showed that passed, or that failed because of the target. A target has the zero value
 // until its present check has had such a round. So the result of an earlier check never excuses a new one, such as one

@@ -5,23 +5,25 @@ import (
 	"errors"
 	"maps"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // The results of a database probe. Those of a writer come from a check that selects the primary.
 var (
-	errFull          = inconclusiveError{error: errors.New("too many clients"), fullPort: 5432}
-	errLogin         = inconclusiveError{error: errors.New("wrong password")}
-	errWriterFull    = inconclusiveError{error: errors.New("too many clients"), fullPort: 5432, hidesRole: true}
-	errWriterLogin   = inconclusiveError{error: errors.New("wrong password"), hidesRole: true}
-	errReplica       = databaseState{replica: true}.require(spec.RolePrimary)
-	errStopped       = stoppedError{syscall.ECONNREFUSED}
-	errDatabaseHangs = timeoutError{time.Second}
+	errFull          = inconclusiveError{reason: errors.New("too many clients"), fullPort: 5432}
+	errLogin         = inconclusiveError{reason: errors.New("wrong password")}
+	errWriterFull    = inconclusiveError{reason: errors.New("too many clients"), fullPort: 5432, hidesRole: true}
+	errWriterLogin   = inconclusiveError{reason: errors.New("wrong password"), hidesRole: true}
+	errReplica       = standbyError{reason: errors.New("standby: the server is a replica")}
+	errStopped       = stoppedError{reason: syscall.ECONNREFUSED}
+	errDatabaseHangs = timeoutError{after: time.Second}
 )
 
 // databases returns a service whose servers have a database check every second, with rise 2 and fall 3.
@@ -275,12 +277,46 @@ func TestKeptResultSurvivesAnUpgrade(t *testing.T) {
 	}
 }
 
-func TestOneFailedProbeMakesARoundConclusive(t *testing.T) {
+func TestASlowQueryClosesNoSessions(t *testing.T) {
 	t.Parallel()
-	if r := newResult(time.Now(), 0, joinErrors([]error{nil, errWriterFull, errNoFreePort})); !r.full() || !r.inconclusive.hidesRole {
-		t.Errorf("without a failed probe: %+v", r)
-	}
-	if r := newResult(time.Now(), 0, joinErrors([]error{errRefused, errWriterFull})); r.inconclusive != nil {
-		t.Errorf("with a failed probe: %+v", r)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := withTimeout(t.Context(), time.Second)
+		defer cancel()
+		check := spec.DatabaseCheck{User: "lvs", Role: spec.RolePrimary}
+		slow := Network{Dial: probetest.SilentPooler(true).Dial}.Server(ctx, ServerCheck{Server: key(one), PostgreSQL: &check})
+
+		var closed atomic.Bool
+		prober := newFakeProber()
+		checker := New(Config{Prober: prober, Jitter: evenly, LocalFull: func(uint16) { closed.Store(true) }})
+		checker.Set(scripted(cluster(), "db"))
+		runChecker(t, checker)
+
+		for _, result := range []error{slow, nil, slow} {
+			prober.set("/db", result)
+			time.Sleep(maxQueryWait - 5*time.Second)
+		}
+		if closed.Load() {
+			t.Error("the sessions of a slow database were closed")
+		}
+
+		time.Sleep(10 * time.Second)
+		if !closed.Load() {
+			t.Error("the sessions keep the pool exhausted")
+		}
+	})
+}
+
+func TestOnlyALastingSilenceOfSystemdIsAWarning(t *testing.T) {
+	t.Parallel()
+	onBench(t, scripted(databases(one), "unit"), func(b bench) {
+		b.pass(5 * time.Second)
+		b.prober.set("/unit", inconclusiveError{reason: errors.New("systemd cannot be queried"), unit: spec.UnitRunning})
+
+		for _, want := range []int{0, 1} {
+			b.pass(2 * reloadTime / 3)
+			if state, warnings := b.ScriptState("unit"), b.ScriptWarnings(); state.Unit != spec.UnitRunning || len(warnings) != want {
+				b.t.Errorf("%+v with the warnings %v, want %d", state, warnings, want)
+			}
+		}
+	})
 }

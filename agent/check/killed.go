@@ -1,13 +1,5 @@
 package check
 
-import (
-	"fmt"
-	"slices"
-	"strings"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-)
-
 // killedDaemons names the processes that a script has started, and that the sandbox killed when the script exited.
 type killedDaemons struct {
 	names []string
@@ -25,17 +17,4 @@ func (k killedDaemons) next(notes *roundNotes) killedDaemons {
 		return killedDaemons{}
 	}
 	return killedDaemons{names: *names, again: k.names != nil}
-}
-
-func killedDaemonWarning(starters []*target) spec.Warnings {
-	if len(starters) == 0 {
-		return nil
-	}
-	first := slices.MinFunc(starters, compareTargets)
-	return spec.Warnings{{
-		Code: spec.WarningCheckStartsProcess,
-		Message: fmt.Sprintf("%s starts %s, which the agent kills when the script exits",
-			nameChecks(first, len(starters)), oneLine(strings.Join(first.last.killed.names, ", "))),
-		Fix: "run a daemon as a systemd service with Restart=always, or make the script wait for the process",
-	}}
 }

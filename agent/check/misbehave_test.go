@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -68,8 +69,8 @@ func TestTLSFromServersThatMisbehave(t *testing.T) {
 		shortTimeout bool
 		want         string
 	}{
-		"refuses":                         {closedPort(t), false, "connection refused"},
-		"does not accept":                 {blackhole(t), true, "no response within 100ms"},
+		"refuses":                         {probetest.ClosedPort(t), false, "connection refused"},
+		"does not accept":                 {probetest.Blackhole(t), true, "no response within 100ms"},
 		"says nothing":                    {serve(t, func(net.Conn) { <-over }), true, "no response within 100ms"},
 		"closes at once":                  {serve(t, hangUp), false, "the connection was closed without a response"},
 		"sends garbage":                   {serve(t, endlessly("SSH-2.0-OpenSSH_9.2p1\r\n")), false, "the response is not TLS: first record does not look like a TLS handshake"},

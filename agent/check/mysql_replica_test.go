@@ -3,7 +3,6 @@ package check
 import (
 	"context"
 	"fmt"
-	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -146,17 +145,5 @@ func TestHangingReplicaQueryIsAbandonedAndSpacedOut(t *testing.T) {
 				t.Errorf("%s after %d queries, want %s after 6", reading.link.State, queries, want)
 			}
 		})
-	}
-}
-
-func TestLostQuorumDoesNotWaitForFall(t *testing.T) {
-	t.Parallel()
-	for cause, want := range map[rejectionCause]spec.Health{quorumLost: spec.Unhealthy, serverStopped: spec.Healthy} {
-		script := target{id: targetID{script: "db"}, counter: counter{health: spec.Healthy, fall: 3}}
-		script.count(newResult(time.Now(), 0, databaseProbe{}.failure(t.Context(), netip.AddrPort{}, rejection{cause: cause})))
-
-		if script.counter.health != want {
-			t.Errorf("cause %d: %s, want %s", cause, script.counter.health, want)
-		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -27,8 +28,8 @@ func TestTCP(t *testing.T) {
 	}{
 		"accepts":         {serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }), longTimeout, "passed"},
 		"closes at once":  {serve(t, func(net.Conn) {}), longTimeout, "passed"},
-		"refuses":         {closedPort(t), longTimeout, "connection refused"},
-		"does not answer": {blackhole(t), shortTimeout, "no response within 100ms"},
+		"refuses":         {probetest.ClosedPort(t), longTimeout, "connection refused"},
+		"does not answer": {probetest.Blackhole(t), shortTimeout, "no response within 100ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -136,24 +137,24 @@ func TestHTTPFromServersThatMisbehave(t *testing.T) {
 		timeout time.Duration
 		want    string
 	}{
-		"refuses":                  {closedPort(t), longTimeout, "connection refused"},
-		"does not accept":          {blackhole(t), shortTimeout, "no response within 100ms"},
+		"refuses":                  {probetest.ClosedPort(t), longTimeout, "connection refused"},
+		"does not accept":          {probetest.Blackhole(t), shortTimeout, "no response within 100ms"},
 		"does not answer":          {serve(t, func(net.Conn) { <-over }), shortTimeout, "no response within 100ms"},
-		"closes without an answer": {serve(t, raw("")), longTimeout, "the connection was closed without a response"},
-		"closes in the header":     {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: b\r\n")), longTimeout, "the connection was closed in the middle of the response"},
-		"closes in the body":       {serve(t, raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")), longTimeout, "the connection was closed in the middle of the response"},
+		"closes without an answer": {serve(t, probetest.Raw("")), longTimeout, "the connection was closed without a response"},
+		"closes in the header":     {serve(t, probetest.Raw("HTTP/1.1 200 OK\r\nX-A: b\r\n")), longTimeout, "the connection was closed in the middle of the response"},
+		"closes in the body":       {serve(t, probetest.Raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")), longTimeout, "the connection was closed in the middle of the response"},
 		"stops in the body": {serve(t, func(c net.Conn) {
-			raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")(c)
+			probetest.Raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")(c)
 			<-over
 		}), shortTimeout, "no response within 100ms"},
-		"garbage":             {serve(t, raw("SSH-2.0-OpenSSH_9.2p1\r\n")), longTimeout, `the response is not HTTP: malformed HTTP response "SSH-2.0-OpenSSH_9.2p1"`},
-		"garbage in a chunk":  {serve(t, raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n")), longTimeout, "invalid byte in chunk length"},
+		"garbage":             {serve(t, probetest.Raw("SSH-2.0-OpenSSH_9.2p1\r\n")), longTimeout, `the response is not HTTP: malformed HTTP response "SSH-2.0-OpenSSH_9.2p1"`},
+		"garbage in a chunk":  {serve(t, probetest.Raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n")), longTimeout, "invalid byte in chunk length"},
 		"header without end":  {serve(t, endless("HTTP/1.1 200 OK\r\n", "X-A: b\r\n")), longTimeout, "the response header is longer than 64 KiB"},
 		"interim answers":     {serve(t, endless("", "HTTP/1.1 100 Continue\r\n\r\n")), longTimeout, "the response header is longer than 64 KiB"},
-		"long header":         {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: "+strings.Repeat("b", 100<<10)+"\r\nContent-Length: 0\r\n\r\n")), longTimeout, "the response header is longer than 64 KiB"},
+		"long header":         {serve(t, probetest.Raw("HTTP/1.1 200 OK\r\nX-A: "+strings.Repeat("b", 100<<10)+"\r\nContent-Length: 0\r\n\r\n")), longTimeout, "the response header is longer than 64 KiB"},
 		"line without end":    {serve(t, endless("HTTP/1.1 200 OK\r\nX-A: ", strings.Repeat("b", 1000))), longTimeout, "the response header is longer than 64 KiB"},
 		"body without end":    {serve(t, endless("HTTP/1.1 200 OK\r\n\r\n", strings.Repeat("b", 1000))), longTimeout, "the response is longer than 1024 KiB: check a path with a shorter response"},
-		"body as long as may": {serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+strings.Repeat("b", 1<<20))), longTimeout, "passed"},
+		"body as long as may": {serve(t, probetest.Raw("HTTP/1.0 200 OK\r\n\r\n"+strings.Repeat("b", 1<<20))), longTimeout, "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -166,10 +167,10 @@ func TestHTTPFromServersThatMisbehave(t *testing.T) {
 }
 
 func TestHTTPIgnoresProxySettings(t *testing.T) {
-	proxy := "http://" + serve(t, raw("HTTP/1.1 500 This is the proxy\r\n\r\n"))
+	proxy := "http://" + serve(t, probetest.Raw("HTTP/1.1 500 This is the proxy\r\n\r\n"))
 	t.Setenv("HTTP_PROXY", proxy)
 	t.Setenv("http_proxy", proxy)
-	web := serve(t, raw("HTTP/1.1 200 OK\r\n\r\n"))
+	web := serve(t, probetest.Raw("HTTP/1.1 200 OK\r\n\r\n"))
 	var dialed string
 	n := Network{Dial: func(_ *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
 		dialed = address // not on loopback, for which proxies are never used
@@ -194,7 +195,7 @@ func TestAllProbesOfACheckMustPass(t *testing.T) {
 		HTTPRequest: spec.HTTPRequest{Path: "/", ExpectedStatus: []spec.StatusRange{{First: 404, Last: 404}}},
 	}
 	sick := spec.DefaultHTTPCheck()
-	up, down := key(web.Listener.Addr().String()), key(closedPort(t))
+	up, down := key(web.Listener.Addr().String()), key(probetest.ClosedPort(t))
 	for name, tt := range map[string]struct {
 		check ServerCheck
 		want  string
@@ -246,7 +247,7 @@ func TestProbesLeaveNoGoroutine(t *testing.T) {
 	silent, dead, lost := serve(
 		t,
 		func(net.Conn) { <-over },
-	), blackhole(t), datagrams(
+	), probetest.Blackhole(t), datagrams(
 		t,
 		func([]byte) [][]byte { return nil },
 	)
@@ -297,7 +298,7 @@ func TestCancelledProbeReturnsTheCause(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("the agent stops"))
 	check := spec.DefaultHTTPCheck()
-	got := text(Network{}.Server(ctx, ServerCheck{Server: key(closedPort(t)), TCP: &spec.TCPCheck{}, HTTP: &check}))
+	got := text(Network{}.Server(ctx, ServerCheck{Server: key(probetest.ClosedPort(t)), TCP: &spec.TCPCheck{}, HTTP: &check}))
 	if diff := cmp.Diff("tcp: the agent stops; http: the agent stops", got); diff != "" {
 		t.Errorf("reason (-want +got):\n%s", diff)
 	}

@@ -43,7 +43,7 @@ func (t *target) restoreRole(r result) {
 // trackerDoubt returns the doubt about the role of a check script, whose last round has hidden it.
 func (t *target) trackerDoubt(r result, now time.Time, rivals []Rival) roleDoubt {
 	for _, rival := range rivals {
-		if r.leader.isReplacedAt(rival, now.Sub(t.lastConclusive.at)) {
+		if rival.namesOtherLeader(r.leader, now.Sub(t.lastConclusive.at)) {
 			return roleDoubt{reason: fmt.Sprintf("the Patroni of %s names %q as the leader", rival.Name, rival.Check.Leader.Name), promoted: true}
 		}
 
@@ -62,6 +62,14 @@ func (t *target) trackerDoubt(r result, now time.Time, rivals []Rival) roleDoubt
 		return roleDoubt{}
 	}
 	return doubt
+}
+
+// namesOtherLeader reports whether a rival's Patroni has named another leader while this one's role was unverified. An older name
+// may be that of a predecessor, from a Patroni that lags.
+func (r Rival) namesOtherLeader(own namedLeader, unverifiedFor time.Duration) bool {
+	theirs := r.Check.Leader
+	isNews := r.Check.At.Sub(theirs.Since) < unverifiedFor
+	return own.isSelf && theirs.Name != "" && theirs.Name != own.Name && isNews
 }
 
 func (t *target) isLockedOut(r result) bool {

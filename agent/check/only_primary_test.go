@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -22,7 +23,7 @@ func TestAPrimaryThatTimesOutKeepsItsRoleUnlessAnotherMayHaveIt(t *testing.T) {
 	t.Parallel()
 
 	for name, c := range map[string]struct {
-		patroni portHandler
+		patroni probetest.Handler
 		partner Rival
 		keeps   bool
 	}{
@@ -30,11 +31,11 @@ func TestAPrimaryThatTimesOutKeepsItsRoleUnlessAnotherMayHaveIt(t *testing.T) {
 		"stopped server":         {nil, rivalWith(spec.CheckFacts{Stopped: true}), true},
 		"partition":              {nil, Rival{Unknown: "it is down"}, false},
 		"the partner hangs too":  {nil, rivalWith(spec.CheckFacts{}), false},
-		"Patroni has the lock":   {patroniLeads, Rival{Unknown: "it is down"}, true},
-		"Patroni's lock is past": {patroniLeads, rivalWith(spec.CheckFacts{Passed: true}), false},
+		"Patroni has the lock":   {probetest.PatroniLeads, Rival{Unknown: "it is down"}, true},
+		"Patroni's lock is past": {probetest.PatroniLeads, rivalWith(spec.CheckFacts{Passed: true}), false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			h := patroniHost{database: servePrimary, patroni: patroniLeads}
+			h := patroniHost{database: probetest.ServePrimary, patroni: probetest.PatroniLeads}
 			checker := h.run(t, nil)
 
 			h.set(databaseHangs, c.patroni, c.partner)
@@ -62,7 +63,7 @@ func TestASlowPrimaryRegainsItsRoleWhenTheDoubtEnds(t *testing.T) {
 	stoppedPrimary.WasPrimary = true
 
 	type step struct {
-		database portHandler
+		database probetest.Handler
 		partner  Rival
 	}
 	for name, c := range map[string]struct {
@@ -76,7 +77,7 @@ func TestASlowPrimaryRegainsItsRoleWhenTheDoubtEnds(t *testing.T) {
 		"the primary has restarted": {[]step{{nil, replica}, {databaseHangs, replica}}, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			h := patroniHost{database: servePrimary, patroni: patroniLeads}
+			h := patroniHost{database: probetest.ServePrimary, patroni: probetest.PatroniLeads}
 			checker := h.run(t, nil)
 
 			h.set(databaseHangs, nil, Rival{Unknown: "it is down"})
@@ -114,7 +115,7 @@ func TestALoginThatIsRejectedEverywhereKeepsOnlyAPrimary(t *testing.T) {
 		tracker.run.round.script.MySQL = &spec.DatabaseCheck{Role: c.role}
 		tracker.record(newResult(time.Now(), 0, nil))
 
-		r := newResult(time.Now(), 0, inconclusiveError{error: io.EOF, rejected: true, hidesRole: true})
+		r := newResult(time.Now(), 0, inconclusiveError{reason: io.EOF, rejected: true, hidesRole: true})
 		r.rivals = map[string][]Rival{"db": c.rivals}
 		new(Checker).reviewRole(tracker, r)
 		tracker.record(r)
@@ -129,9 +130,9 @@ func TestALoginThatIsRejectedEverywhereKeepsOnlyAPrimary(t *testing.T) {
 func TestPromptsDoNotHastenFall(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		h := patroniHost{database: servePrimary, patroni: patroniLeads}
+		h := patroniHost{database: probetest.ServePrimary, patroni: probetest.PatroniLeads}
 		checker := h.run(t, nil)
-		h.set(nil, patroniLeads, Rival{})
+		h.set(nil, probetest.PatroniLeads, Rival{})
 
 		began := time.Now()
 		for checker.ScriptState("db").Passing && time.Since(began) < time.Minute {
@@ -148,7 +149,7 @@ func TestALeaderWithoutPatroniYieldsToOneThatAPartnerNames(t *testing.T) {
 	t.Parallel()
 
 	// This is a response to both /primary and /cluster.
-	leadsAsD1 := raw("HTTP/1.0 200 X\r\nContent-Type: application/json\r\n\r\n" +
+	leadsAsD1 := probetest.Raw("HTTP/1.0 200 X\r\nContent-Type: application/json\r\n\r\n" +
 		`{"state": "running", "role": "primary", "patroni": {"scope": "main"}, "members": [{"name": "d1", "role": "leader"}]}`)
 
 	for name, c := range map[string]struct {
@@ -161,11 +162,11 @@ func TestALeaderWithoutPatroniYieldsToOneThatAPartnerNames(t *testing.T) {
 		"predecessor": {"third", time.Hour, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			h := patroniHost{database: servePrimary, patroni: leadsAsD1}
+			h := patroniHost{database: probetest.ServePrimary, patroni: leadsAsD1}
 			checker := h.run(t, nil)
 
 			named := spec.PatroniLeader{Name: c.leader, Since: time.Now().Add(-c.age)}
-			h.set(servePrimary, nil, rivalWith(spec.CheckFacts{Standby: true, Leader: named}))
+			h.set(probetest.ServePrimary, nil, rivalWith(spec.CheckFacts{Standby: true, Leader: named}))
 			time.Sleep(time.Second)
 			if state := checker.ScriptState("db"); state.Passing != c.keeps {
 				t.Errorf("%s: %+v", name, state)

@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// errNoPatroni is in the reason of a round whose Patroni cannot be queried.
 var errNoPatroni = errors.New("cannot query Patroni")
 
 // patroniProbe passes if PostgreSQL works and its Patroni has the leader lock. docs/decisions/patroni.md has the design.
@@ -19,7 +20,7 @@ type patroniProbe struct {
 	api      patroniAPI
 }
 
-func (n Network) postgreSQLProbe(dial dialFunc, check spec.DatabaseCheck) probe {
+func (n Network) postgreSQLProbe(dial dialFunc, check spec.DatabaseCheck) kind {
 	database := databaseProbe{dial, check, queryPostgreSQL}
 	if check.Patroni == nil {
 		return database
@@ -27,7 +28,7 @@ func (n Network) postgreSQLProbe(dial dialFunc, check spec.DatabaseCheck) probe 
 	return patroniProbe{database, patroniAPI{dial: dial, check: *check.Patroni, listeners: n.Listeners}}
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p patroniProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	var database error
 	var login sync.WaitGroup
@@ -105,10 +106,10 @@ func judgeWithoutPatroni(database, cause error) error {
 	switch {
 	case database == nil:
 		// Operators stop Patroni in pause mode. If it has crashed instead, a rival soon gets the lock.
-		return inconclusiveError{error: cause, hidesRole: true, serves: true}
+		return inconclusiveError{reason: cause, hidesRole: true, serves: true}
 	case isStandby(database):
 		// Nothing would promote this replica, so it is no standby. Like a stopped server, it casts no doubt on the primary.
-		return stoppedError{cause}
+		return stoppedError{reason: cause}
 	}
 	return database
 }

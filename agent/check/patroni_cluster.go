@@ -32,6 +32,7 @@ type clusterReader struct {
 	readable atomic.Bool
 }
 
+// newClusterReader returns a reader whose requests run in a WaitGroup, and end with lifetime.
 func newClusterReader(lifetime context.Context, requests *sync.WaitGroup) *clusterReader {
 	return &clusterReader{lifetime: lifetime, requests: requests, inFlight: make(chan struct{}, 1)}
 }

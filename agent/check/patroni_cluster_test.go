@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 )
 
 // unlockedPatroni is a replica that sees no leader lock, as during an election or without its DCS.
@@ -23,7 +25,7 @@ type unlockedPatroni struct {
 func runUnlockedPatroni(t *testing.T) (*unlockedPatroni, *patroniHost, *Checker) {
 	t.Helper()
 	p := &unlockedPatroni{dcs: make(chan struct{})}
-	h := &patroniHost{database: serveReplica, patroni: p.serve}
+	h := &patroniHost{database: probetest.ServeReplica, patroni: p.serve}
 	return p, h, h.run(t, nil)
 }
 
@@ -73,7 +75,7 @@ func TestWaitingClusterRequestDoesNotDelayANewLeader(t *testing.T) {
 		defer close(p.dcs)
 
 		time.Sleep(minPatroniGap * 3 / 2)
-		h.set(serveReplica, raw("HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n"+
+		h.set(probetest.ServeReplica, probetest.Raw("HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n"+
 			`{"state": "running", "role": "replica", "patroni": {"scope": "main", "name": "d2"}}`), Rival{})
 		time.Sleep(minPatroniGap)
 		if state := c.ScriptState("db"); !state.Passing {

@@ -12,9 +12,9 @@ const dcsAttempts = 2
 
 // reachesDCS reports whether a majority of the members of Patroni's configuration store (DCS) accept a connection within a
 // limit. Their kernels do that even while the DCS stalls or elects a leader.
-func (a *patroniAPI) reachesDCS(ctx context.Context, limit time.Duration) bool {
+func (n patroniNotes) reachesDCS(ctx context.Context, limit time.Duration) bool {
 	for range dcsAttempts {
-		if a.connectsToMajority(ctx, limit/dcsAttempts) {
+		if n.api.connectsToMajority(ctx, limit/dcsAttempts) {
 			return true
 		}
 	}

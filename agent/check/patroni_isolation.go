@@ -63,10 +63,10 @@ func (i *isolation) applyTo(r result) result {
 // needsGuard reports whether the series has a leader that is cut off, or that would lose writes if it were.
 func (s *series) needsGuard() bool {
 	notes := s.last.patroni
-	if len(s.targets) == 0 || !notes.leads() || len(notes.api.check.DCSEndpoints) == 0 {
+	if len(s.targets) == 0 || !notes.leads() || len(notes.dcsEndpoints()) == 0 {
 		return false
 	}
-	return s.isolation.contact == contactCutOff || notes.member.risksWrites()
+	return s.isolation.contact == contactCutOff || notes.risksWrites()
 }
 
 // startGuard watches a leader for as long as it needs that. The caller holds the lock.
@@ -89,7 +89,7 @@ func (c *Checker) guard(ctx context.Context, s *series) (needed bool) {
 	c.mu.Lock()
 	s.isolation.guarded = s.needsGuard()
 	before := s.isolation
-	test := contactTest{api: s.last.patroni.api, alone: c.alone, limit: s.round.timeout * 3 / 4}
+	test := contactTest{patroni: s.last.patroni, alone: c.alone, limit: s.round.timeout * 3 / 4}
 	c.mu.Unlock()
 
 	if !before.guarded {
@@ -117,9 +117,9 @@ func (c *Checker) setContact(s *series, found contact) {
 
 // contactTest queries the partners and the DCS, and waits up to limit for each.
 type contactTest struct {
-	api   *patroniAPI
-	alone func(context.Context) bool
-	limit time.Duration
+	patroni patroniNotes
+	alone   func(context.Context) bool
+	limit   time.Duration
 }
 
 // next returns the contact that follows one of some age. Unless it is determined, the last one stands.
@@ -133,7 +133,7 @@ func (t contactTest) next(ctx context.Context, last contact, age time.Duration) 
 
 	case contactVerified:
 		isDue := age >= dcsReviewInterval
-		if isDue && t.api.reachesDCS(ctx, t.limit) {
+		if isDue && t.patroni.reachesDCS(ctx, t.limit) {
 			return contactVerified, true
 		}
 		if t.isCutOff(ctx) {
@@ -149,7 +149,7 @@ func (t contactTest) next(ctx context.Context, last contact, age time.Duration) 
 	case contactUnknown:
 	}
 
-	if t.api.reachesDCS(ctx, t.limit) {
+	if t.patroni.reachesDCS(ctx, t.limit) {
 		return contactVerified, true
 	}
 	return contactFailed, true
@@ -171,7 +171,7 @@ func (t contactTest) isCutOff(ctx context.Context) bool {
 
 	// The partners go first, so that a healthy cluster causes no connection to the DCS.
 	headStart := t.limit / 5
-	if goroutine.Sleep(suspicion, headStart) && t.api.reachesDCS(suspicion, t.limit-headStart) {
+	if goroutine.Sleep(suspicion, headStart) && t.patroni.reachesDCS(suspicion, t.limit-headStart) {
 		dismiss()
 	}
 
@@ -186,7 +186,7 @@ func dcsWarnings(t *target) spec.Warnings {
 		return nil
 	}
 
-	endpoints := strings.Join(s.last.patroni.api.check.DCSEndpoints, ", ")
+	endpoints := strings.Join(s.last.patroni.dcsEndpoints(), ", ")
 	return spec.Warnings{{
 		Code: spec.WarningDCSUnreachable, Fix: "correct dcs_endpoints, or repair Patroni's configuration store",
 		Message: "no majority of dcs_endpoints (" + endpoints + ") accepts a connection, so the check cannot detect a partition",

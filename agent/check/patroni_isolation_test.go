@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -40,7 +41,7 @@ func (s dcsState) dial(ctx context.Context, member int) (net.Conn, error) {
 
 // leaderWith returns the host of a Patroni leader with more fields in its response.
 func leaderWith(fields string) *patroniHost {
-	return &patroniHost{database: servePrimary, endpoints: dcsEndpoints, patroni: raw("HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n" +
+	return &patroniHost{database: probetest.ServePrimary, endpoints: dcsEndpoints, patroni: probetest.Raw("HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n" +
 		`{"state": "running", "role": "primary", "patroni": {"scope": "main"}, ` + fields + "}")}
 }
 

@@ -31,11 +31,3 @@ func (l *namedLeader) update(ctx context.Context, cluster *clusterReader, api *p
 	}
 	l.isSelf = member.leader && name != ""
 }
-
-// isReplacedAt reports whether a rival's Patroni has named another leader while this one's role was unverified. An older name
-// may be that of a predecessor, from a Patroni that lags.
-func (l *namedLeader) isReplacedAt(rival Rival, unverifiedFor time.Duration) bool {
-	theirs := rival.Check.Leader
-	isNews := rival.Check.At.Sub(theirs.Since) < unverifiedFor
-	return l.isSelf && theirs.Name != "" && theirs.Name != l.Name && isNews
-}

@@ -19,22 +19,6 @@ const (
 	minPatroniGap = 100 * time.Millisecond
 )
 
-// patroniNotes is what a round has learned from Patroni. It is the zero value if Patroni did not respond.
-type patroniNotes struct {
-	api    *patroniAPI
-	member *patroniMember
-	// demoted means that the server must lose its clients without waiting for fall.
-	demoted bool
-}
-
-func (n patroniNotes) paused() bool { return n.member != nil && n.member.Paused }
-
-func (n patroniNotes) hasLock() bool { return n.member != nil && n.member.leader }
-
-func (n patroniNotes) leads() bool { return n.member != nil && n.member.takesClients() }
-
-func (n patroniNotes) awaitsLock() bool { return n.member != nil && !n.member.takesClients() }
-
 // followsPatroni reports whether the round is that of a check script with Patroni.
 func (r round) followsPatroni() bool {
 	return r.script.PostgreSQL != nil && r.script.PostgreSQL.Patroni != nil
@@ -71,28 +55,28 @@ func (c *Checker) watchPatroni(s *series) {
 			return goroutine.Sleep(ctx, minPatroniGap) && awaitClose(ctx, prompted)
 		})
 	case notes.awaitsLock():
-		c.advanceAfter(s, 0, func(ctx context.Context) bool { return notes.pollForLock(ctx, cluster, pace, leader) })
+		c.advanceAfter(s, 0, func(ctx context.Context) bool { return pollForLock(ctx, notes, cluster, pace, leader) })
 	}
 }
 
 // pollForLock reports whether this server or another one has become the leader. It leaves a Patroni in trouble to the regular rounds.
-func (n patroniNotes) pollForLock(ctx context.Context, cluster *clusterReader, pace time.Duration, leader string) bool {
-	inRace := n.member.Unlocked
+func pollForLock(ctx context.Context, last patroniNotes, cluster *clusterReader, pace time.Duration, leader string) bool {
+	inRace := last.isUnlocked()
 	for goroutine.Sleep(ctx, pace) {
 		// The next round must not abort a request, because Patroni logs a traceback for that.
 		request, cancel := withTimeout(context.WithoutCancel(ctx), stuckGrace)
-		member, err := n.api.query(request)
+		now, err := last.requery(request)
 		cancel()
 
-		if err != nil || member.takesClients() {
+		if err != nil || now.leads() {
 			return err == nil
 		}
 
 		// Another member may win the race for the lock, which the former leader has to learn. Patroni also reports no lock while it
 		// cannot read its DCS, and more requests would then only burden it.
-		inRace = inRace || member.Unlocked
-		if inRace && cluster.readable.Load() {
-			if name := cluster.leaderName(ctx, n.api); name != "" && name != leader {
+		inRace = inRace || now.isUnlocked()
+		if inRace {
+			if name := now.polledLeader(ctx, cluster); name != "" && name != leader {
 				return true
 			}
 		}

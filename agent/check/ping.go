@@ -24,7 +24,7 @@ type pingProbe struct {
 	check spec.PingCheck
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p pingProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	to := probeAddress(server, p.check.Address, nil).Addr()
 	how := echoOverIPv4()

@@ -150,7 +150,7 @@ func (p *plan) probe(ctx context.Context, prober Prober, before *RunningProcesse
 	}
 
 	// Scanning /proc is expensive, and unnecessary while the processes of the last round still run.
-	if before != nil && len(before.processes) > 0 && before.stillRunning() {
+	if before != nil && before.hasAny() && before.stillRunning() {
 		return *before
 	}
 	return prober.Script(ctx, p.round.script)

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"net/netip"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -29,5 +30,30 @@ func TestServersOfAVirtualServerShareTheirMethod(t *testing.T) {
 	}
 	if len(c.servers["web"]) != 3 || len(methods) != 1 {
 		t.Errorf("%d servers have %d methods", len(c.servers["web"]), len(methods))
+	}
+}
+
+func TestVIPProbeFollowsChangesOfTheService(t *testing.T) {
+	t.Parallel()
+	d := checked(cluster(one), func(v *spec.HealthCheck) { v.RequireVIP = true })
+	service, c := d.VirtualServers["web"], New(Config{Prober: AlwaysHealthy{}})
+	service.Address, service.Port, service.Protocol = netip.MustParseAddr("192.0.2.100"), 80, spec.TCP
+	for i, change := range []func(){
+		func() { service.ForwardingMethod = spec.DirectRouting },
+		func() { service.ForwardingMethod = spec.Tunnel },
+		func() { service.Tunnel = &spec.TunnelOptions{Type: spec.GRE} },
+		func() { service.Port = 81 },
+		func() { service.Protocol = spec.UDP },
+		func() { service.Protocol = spec.TCP },
+		func() { service.Follow = "web" },
+	} {
+		change()
+		d.VirtualServers["web"] = service
+		c.Set(d, "web")
+		target, _ := c.servers.Get(key(one))
+		check := target.run.serverCheck()
+		if want := service.VIPPath(spec.RealServer{}); check.VIP != want || want == (spec.VIPPath{}) {
+			t.Errorf("after change %d, the check is %+v, want a probe of %+v", i, check, want)
+		}
 	}
 }

@@ -3,7 +3,6 @@ package check
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -30,16 +29,4 @@ func wasQueued(ctx context.Context, err error) bool {
 
 	_, timedOut := errors.AsType[timeoutError](networkReason(ctx, err))
 	return timedOut
-}
-
-// maxQueryWait is PgBouncer's default query_wait_timeout, after which it disconnects waiting clients itself.
-const maxQueryWait = 2 * time.Minute
-
-// provesFull reports whether a round justifies closing sessions. A slow query does not. But sessions whose VIP has left can
-// occupy a pool for hours, so the benefit of the doubt ends.
-func (r result) provesFull() bool {
-	if !r.full() {
-		return false
-	}
-	return !r.inconclusive.onlySlow || r.at.Sub(r.fullSince) >= maxQueryWait
 }

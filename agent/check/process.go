@@ -30,6 +30,14 @@ func (r RunningProcesses) Error() string {
 	return fmt.Sprintf("%d of its processes are running", len(r.processes))
 }
 
+// hasAny reports whether any process is known.
+func (r RunningProcesses) hasAny() bool { return len(r.processes) > 0 }
+
+// equal reports whether both have the same processes.
+func (r RunningProcesses) equal(other RunningProcesses) bool {
+	return slices.Equal(r.processes, other.processes)
+}
+
 // process identifies a process. Its start time distinguishes it from a later one with the same PID.
 type process struct {
 	proc  procfs.Proc

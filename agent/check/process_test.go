@@ -5,58 +5,25 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/procfs"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// program returns the path of a program with a unique name that sleeps until it is killed.
-func program(t *testing.T, name string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	sleep, err := exec.LookPath("sleep")
-	if err == nil {
-		var text []byte
-		if text, err = os.ReadFile(sleep); err == nil {
-			err = os.WriteFile(path, text, 0o755)
-		}
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
-// begin starts a program that runs until end is called or the test finishes.
-func begin(t *testing.T, path string, arguments ...string) (end func()) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), path, arguments...)
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	end = func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	}
-	t.Cleanup(end)
-	return end
-}
-
 // Not parallel, because it writes and runs programs: see TestScriptResults.
 func TestFindProcesses(t *testing.T) {
-	long := program(t, "a-program-of-a-long-name")
-	short := program(t, "lvs-proxy")
-	begin(t, short, "100", "200", "300")
-	begin(t, short, "100")
-	begin(t, long, "100")
+	long := probetest.Program(t, "a-program-of-a-long-name")
+	short := probetest.Program(t, "lvs-proxy")
+	probetest.Start(t, short, "100", "200", "300")
+	probetest.Start(t, short, "100")
+	probetest.Start(t, long, "100")
 	other := filepath.Join(filepath.Dir(short), "other", "lvs-proxy")
 	for name, tt := range map[string]struct {
 		wanted spec.Processes
@@ -113,90 +80,10 @@ func TestParseStat(t *testing.T) {
 	}
 }
 
-// The interval is much longer than the test, so the notification must have come from the kernel.
-func TestProcessExitStartsARoundImmediately(t *testing.T) {
-	path := program(t, "lvs-proxy-end")
-	end := begin(t, path, "100")
-	changes := make(chan struct{}, 10)
-	c := New(Config{Prober: Network{}, Changed: func(...string) { changes <- struct{}{} }})
-	script := spec.DefaultCheckScript()
-	script.Process, script.Interval, script.Timeout = filepath.Base(path), spec.Duration(
-		time.Hour,
-	), spec.Duration(time.Minute)
-	server := key("192.0.2.21:80")
-	d := checked(cluster("192.0.2.21:80"), func(v *spec.HealthCheck) {
-		*v = spec.HealthCheck{
-			Script:   &spec.ScriptCheck{Name: "proxy"},
-			Interval: script.Interval,
-			Timeout:  script.Timeout,
-			Rise:     1,
-			Fall:     1,
-		}
-	})
-	d.CheckScripts["proxy"] = script
-	c.Set(d)
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- c.Run(ctx) }()
-	await := func(passing bool) {
-		t.Helper()
-		for deadline := time.After(longTimeout); ; {
-			script, _ := c.Script("proxy")
-			of, _ := c.Server(server)
-			if script == passing && (of == spec.Healthy) == passing && of != spec.HealthUnknown {
-				return
-			}
-			select {
-			case <-changes:
-			case <-deadline:
-				t.Fatalf("the script passes: %t, the server is %s; want %t", script, of, passing)
-			}
-		}
-	}
-	await(true)
-
-	// Further rounds keep the watch of the first one, which then has to notice the exit.
-	first := exitWatchAfterRound(t, c, "proxy")
-	if second := exitWatchAfterRound(t, c, "proxy"); first == nil || second != first {
-		t.Errorf("the watch %p was replaced by %p", first, second)
-	}
-
-	end()
-	await(false)
-	if got := c.Scripts()["proxy"].Reason; got != "no process "+filepath.Base(path)+" is running" {
-		t.Error(got)
-	}
-	cancel()
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
-}
-
-// exitWatchAfterRound runs a round of a script whose series is waiting, and returns the watch that the series has then.
-func exitWatchAfterRound(t *testing.T, c *Checker, script string) *exitWatch {
-	t.Helper()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	target := c.scripts[script]
-	before := target.runs
-	c.advance(target.series, 0)
-
-	for deadline := time.Now().Add(longTimeout); target.runs == before; {
-		if time.Now().After(deadline) {
-			t.Fatal("no round has run")
-		}
-		c.mu.Unlock()
-		time.Sleep(time.Millisecond)
-		c.mu.Lock()
-	}
-	return target.series.exits
-}
-
 // A round first checks the processes of the last one. Another process may have got the same number.
 func TestFoundProcessesAreCheckedAgain(t *testing.T) {
-	path := program(t, "lvs-proxy-still")
-	end := begin(t, path, "100")
+	path := probetest.Program(t, "lvs-proxy-still")
+	end := probetest.Start(t, path, "100")
 	found, ok := errors.AsType[RunningProcesses](findProcesses(spec.Processes{Process: filepath.Base(path)}))
 	if !ok || !found.stillRunning() {
 		t.Fatal("it does not run")

@@ -17,11 +17,12 @@ import (
 // timeoutError is the cause of a context whose timeout has passed.
 type timeoutError struct{ after time.Duration }
 
+// Error names the timeout.
 func (e timeoutError) Error() string { return spec.ReasonNoResponse + e.after.String() }
 
 // withTimeout returns the context for a round.
 func withTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, d, timeoutError{d})
+	return context.WithTimeoutCause(ctx, d, timeoutError{after: d})
 }
 
 // networkReason turns an error of a connection into a reason for the user. Go's errors also contain addresses, which
@@ -55,6 +56,7 @@ func networkReason(ctx context.Context, err error) error {
 	return errors.New(oneLine(err.Error()))
 }
 
+// expired reports whether an error is that of a deadline.
 func expired(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
@@ -93,12 +95,12 @@ func joinErrors(results []error) error {
 	case allLocal:
 		return localError{joined}
 	case !anyConclusive:
-		inconclusive.error = joined
+		inconclusive.reason = joined
 		return inconclusive
 	case slices.ContainsFunc(results, isStandby):
-		return standbyError{joined}
+		return standbyError{reason: joined}
 	case slices.ContainsFunc(results, isStopped):
-		return stoppedError{joined}
+		return stoppedError{reason: joined}
 	case slices.ContainsFunc(results, isDown):
 		return downError{joined}
 	}

@@ -112,12 +112,3 @@ func (s databaseSession) reportStandbyLink(ctx context.Context, isReplica bool, 
 	}
 	reportReplicaLink(ctx, read)
 }
-
-// replicaFacts returns the last reading, unless the database has failed or the check has changed since.
-func (t *target) replicaFacts() replicaFacts {
-	works := t.counter.health == spec.Healthy || t.isStandby()
-	if !works || t.lastOutdated {
-		return replicaFacts{}
-	}
-	return t.last.replica.replicaFacts
-}

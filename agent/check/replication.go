@@ -2,34 +2,13 @@ package check
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"slices"
-	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // maxReplicationPause is the most rounds that skip the query of a server's replication state after it has failed.
 const maxReplicationPause = 1023
-
-var errNoReplication = errors.New("the server did not report its replication state")
-
-// reportReplication adds a database's replication state to a round. It calls read only if the round needs
-// that state. An error of read does not affect the result of the round.
-func reportReplication(ctx context.Context, read func() (spec.Replication, error)) {
-	if query := notesOf(ctx).replication; query != nil && !query.skipped {
-		query.once.Do(func() { query.state, query.err = read() })
-	}
-}
-
-// replicationQuery is one round's query of the replication state. Both results stay empty if no probe gets that far.
-type replicationQuery struct {
-	skipped bool
-	once    sync.Once
-	state   spec.Replication
-	err     error
-}
 
 // replicationBackoff spaces out a query that fails, because the server may log each attempt.
 type replicationBackoff struct {
@@ -78,7 +57,7 @@ func (c *Checker) finishReplicationQuery(s *series, query *replicationQuery, r r
 	case query.err != nil:
 		s.replication = replicationBackoff{skips: pause, pause: min(2*pause+1, maxReplicationPause)}
 		if pause > 0 {
-			s.replication.failure = oneLine(checkOfProbes(s.round.script.Probes).withoutPasswords(query.err).Error())
+			s.replication.failure = query.failure(s.round.script.Probes)
 		}
 		if pause == 1 && len(s.targets) > 0 {
 			c.logOf(s.targets[0]).Warn("cannot read the replication state, so a superseded primary is not recognized",

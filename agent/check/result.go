@@ -22,24 +22,8 @@ type result struct {
 	fullSince time.Time
 	// rivals are the databases on the other directors by check script, if the round could not verify a role.
 	rivals map[string][]Rival
-	// distrusted, galeraCommitted, writeBlock, replica and killed are those of roundNotes.
-	distrusted      bool
-	galeraCommitted int64
-	writeBlock      *string
-	replica         replicaReading
-	killed          killedDaemons
-	// patroni is the zero value unless Patroni has responded.
-	patroni patroniNotes
-	// leader outlasts the Patroni that has named it.
-	leader namedLeader
-	// unauthorized is set if the round passed, although an HTTP server responded with status 401.
-	unauthorized bool
-	// unexpected is set if the round failed on an HTTP response that is no server error.
-	unexpected bool
-	// unitMissing is that of roundNotes.
-	unitMissing bool
-	// expiry is a server certificate that needs a warning, or nil.
-	expiry *expiry
+	// findings is the zero value for a round without a goroutine.
+	findings
 	// weight is the server's weight from a check script, or nil.
 	weight *int
 	// running are the processes that were found, if the check is about processes, or nil.
@@ -79,3 +63,15 @@ func (r result) rejected() bool { return r.inconclusive != nil && r.inconclusive
 
 // full reports whether the round found a database without a free connection slot.
 func (r result) full() bool { return r.inconclusive != nil && r.inconclusive.fullPort != 0 }
+
+// maxQueryWait is PgBouncer's default query_wait_timeout, after which it disconnects waiting clients itself.
+const maxQueryWait = 2 * time.Minute
+
+// provesFull reports whether a round justifies closing sessions. A slow query does not. But sessions whose VIP has left can
+// occupy a pool for hours, so the benefit of the doubt ends.
+func (r result) provesFull() bool {
+	if !r.full() {
+		return false
+	}
+	return !r.inconclusive.onlySlow || r.at.Sub(r.fullSince) >= maxQueryWait
+}

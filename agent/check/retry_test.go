@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"syscall"
 	"testing"
 	"time"
 
@@ -95,7 +96,7 @@ func TestLocalErrorIsNotRetriedSooner(t *testing.T) {
 	t.Parallel()
 	onBench(t, retried(), func(b bench) {
 		b.pass(5 * time.Second)
-		b.prober.set(ofOne, errNoFreePort)
+		b.prober.set(ofOne, syscall.EMFILE)
 		b.pass(20 * time.Second)
 		b.wantTimes(ofOne, atSeconds(0, 10, 20)...)
 	})

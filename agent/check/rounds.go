@@ -250,41 +250,26 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 
 	// The goroutine runs without the lock, so it gets copies of what it needs from the series.
 	run := s.plan
-	before, fullSince, killed := s.last.running, s.last.fullSince, s.last.killed
-	notes := &roundNotes{replication: s.nextReplicationQuery(), cluster: s.cluster, lateErrors: &s.lateErrors}
-	notes.distrusted.Store(s.last.distrusted)
-	notes.galeraCommitted.Store(s.last.galeraCommitted)
-	s.notes = notes
+	before, fullSince := s.last.running, s.last.fullSince
 
 	isScript := run.round.server == nil
+	input := roundInput{isScript: isScript, replication: s.nextReplicationQuery(), cluster: s.cluster, lateErrors: &s.lateErrors}
 	if isScript {
-		notes.replica.Store(new(s.last.replica))
-		notes.hasOneDatabase = s.round.hasOneDatabase()
-		notes.hasRole, notes.leader = s.hasRole(), new(s.last.leader)
+		input.hasRole, input.hasOneDatabase = s.hasRole(), s.round.hasOneDatabase()
 	}
+	notes := newNotes(input, s.last.findings)
+	s.notes = notes
 
 	c.rounds.Go(func() {
 		defer cancel()
-		traced, trace := withExpiryTrace(withNotes(ctx, notes))
-		err := run.probe(traced, c.prober, before)
+		err := run.probe(withNotes(ctx, notes), c.prober, before)
 
 		at := time.Now()
 		r := newResult(at, at.Sub(now), err)
-		r.expiry = trace.result()
-		r.patroni = notes.patroni
-		r.unauthorized = r.err == nil && notes.unauthorized.Load()
-		r.unexpected = r.err != nil && notes.unexpected.Load()
-		r.unitMissing = notes.unitMissing.Load()
-		r.distrusted = notes.distrusted.Load()
-		r.galeraCommitted = notes.galeraCommitted.Load()
-		r.writeBlock = notes.writeBlock.Load()
-		r.killed = killed.next(notes)
-		if isScript {
-			r.replica, r.leader = *notes.replica.Load(), *notes.leader
-		}
+		r.findings = notes.findings()
 
-		if notes.replication != nil {
-			c.finishReplicationQuery(s, notes.replication, r)
+		if input.replication != nil {
+			c.finishReplicationQuery(s, input.replication, r)
 		}
 
 		if r.full() {
@@ -308,7 +293,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, changes *healthChanges
 	if s.needsTimeout {
 		s.needsTimeout = false
 		c.running.put(s, now.Add(stuckGrace))
-		s.end(timeoutError{s.round.timeout})
+		s.end(timeoutError{after: s.round.timeout})
 		return
 	}
 
@@ -318,7 +303,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, changes *healthChanges
 		c.counts.stuck++
 	}
 	if len(s.targets) > 0 {
-		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck, leader: s.last.leader}, changes)
+		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck, findings: findings{leader: s.last.leader}}, changes)
 	}
 	c.running.put(s, now.Add(s.gap()))
 }

@@ -30,7 +30,7 @@ type scriptProbe struct {
 	script  ServerScript
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p scriptProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if p.script.missing() {
 		return fmt.Errorf("check script %q does not exist on this director", p.script.Name)

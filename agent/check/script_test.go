@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -145,7 +146,7 @@ func TestScriptSetsTheWeight(t *testing.T) {
 				t.Errorf("alone (-want +got):\n%s", diff)
 			}
 			check.TCP = &spec.TCPCheck{}
-			check.Server = key(closedPort(t))
+			check.Server = key(probetest.ClosedPort(t))
 			want := "tcp: connection refused"
 			if _, weight := errors.AsType[Weight](tt.want); !weight && tt.want != nil {
 				want += "; script: " + tt.want.Error()

@@ -73,7 +73,7 @@ func (s *series) isUnresponsive(now time.Time) bool {
 	}
 
 	// A round without a goroutine does nothing but connect.
-	return s.notes == nil || s.notes.dials.Load() > 0
+	return s.notes == nil || s.notes.isDialing()
 }
 
 // gap returns the time between two rounds.

@@ -1,21 +1,17 @@
 package check
 
 import (
-	"bufio"
 	"crypto/tls"
 	"encoding/pem"
-	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"net/http/httptest"
 	"net/netip"
 	"regexp"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -71,69 +67,16 @@ func serve(t *testing.T, handle func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// raw responds to a request with a text and closes the connection.
-func raw(response string) func(net.Conn) {
-	return func(c net.Conn) {
-		if _, err := http.ReadRequest(bufio.NewReader(c)); err != nil {
-			return
-		}
-		_, _ = io.WriteString(c, response)
-	}
-}
-
 // endless responds to a request with beginning, and then repeats more forever.
 func endless(beginning, more string) func(net.Conn) {
 	return func(c net.Conn) {
-		raw(beginning)(c)
+		probetest.Raw(beginning)(c)
 		for {
 			if _, err := io.WriteString(c, more); err != nil {
 				return
 			}
 		}
 	}
-}
-
-// bound returns a socket with a port on which nothing listens yet.
-func bound(t *testing.T) (fd int, address string) {
-	t.Helper()
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = unix.Close(fd) })
-	if err := unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err != nil {
-		t.Fatal(err)
-	}
-	name, err := unix.Getsockname(fd)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return fd, fmt.Sprintf("127.0.0.1:%d", name.(*unix.SockaddrInet4).Port)
-}
-
-// closedPort returns an address that refuses connections during the test.
-func closedPort(t *testing.T) string {
-	t.Helper()
-	_, address := bound(t)
-	return address
-}
-
-// blackhole returns an address that does not respond: its queue of connections is full, so the kernel drops further ones.
-func blackhole(t *testing.T) string {
-	t.Helper()
-	fd, address := bound(t)
-	if err := unix.Listen(fd, 0); err != nil {
-		t.Fatal(err)
-	}
-	for range 16 {
-		conn, err := net.DialTimeout("tcp", address, shortTimeout)
-		if err != nil {
-			return address
-		}
-		t.Cleanup(func() { _ = conn.Close() })
-	}
-	t.Fatal("the queue of connections does not fill up")
-	return ""
 }
 
 // endlessly repeats a text without end.

@@ -23,7 +23,7 @@ type smtpProbe struct {
 	check spec.SMTPCheck
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p smtpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	server = probeAddress(server, p.check.Address, p.check.Port)
 	conn, err := p.dial(ctx, "tcp", server.String())

@@ -13,6 +13,7 @@ import (
 	"github.com/emersion/go-smtp"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -101,8 +102,8 @@ func TestSMTPFromServersThatMisbehave(t *testing.T) {
 		shortTimeout bool
 		want         string
 	}{
-		"refuses":                     {closedPort(t), false, "connection refused"},
-		"does not accept":             {blackhole(t), true, "no response within 100ms"},
+		"refuses":                     {probetest.ClosedPort(t), false, "connection refused"},
+		"does not accept":             {probetest.Blackhole(t), true, "no response within 100ms"},
 		"says nothing":                {serve(t, greets("")), true, "no response within 100ms"},
 		"closes at once":              {serve(t, hangUp), false, "the connection was closed without a response"},
 		"is not ready":                {serve(t, dialogue("421 4.3.2 shutting down\r\n")), false, "the greeting is 421 4.3.2 shutting down"},

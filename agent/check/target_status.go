@@ -60,8 +60,8 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Idle:         t.onTrial,
 		Unit:         t.unitEvidence(),
 		UnitMissing:  t.last.unitMissing,
-		Responds:     t.last.unexpected && !t.last.down,
-		Unauthorized: t.last.unauthorized,
+		Responds:     t.last.err != nil && t.last.unexpected && !t.last.down,
+		Unauthorized: t.last.err == nil && t.last.unauthorized,
 		Reason:       t.explain(),
 		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
 		Restarting:   t.grace.awaitsReturn(time.Now()),
@@ -102,3 +102,12 @@ const (
 	notYet    = spec.NotCheckedYet
 	elsewhere = spec.NotCheckedHere
 )
+
+// replicaFacts returns the last reading, unless the database has failed or the check has changed since.
+func (t *target) replicaFacts() replicaFacts {
+	works := t.counter.health == spec.Healthy || t.isStandby()
+	if !works || t.lastOutdated {
+		return replicaFacts{}
+	}
+	return t.last.replica.replicaFacts
+}

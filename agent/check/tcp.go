@@ -21,7 +21,7 @@ type tcpProbe struct {
 	check spec.TCPCheck
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p tcpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	conn, err := p.dial(ctx, "tcp", probeAddress(server, p.check.Address, p.check.Port).String())
 	if err != nil {

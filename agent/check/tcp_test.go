@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -60,7 +61,7 @@ func TestTCPSendsAndExpects(t *testing.T) {
 		"says too much":         {serve(t, flood), longTimeout, spec.TCPCheck{Expect: "+PONG"}, `the first 64 KiB do not contain the expected "+PONG"`},
 		"says it at the end":    {serve(t, greets(strings.Repeat("a", maxTCPResponse-2)+"ok")), longTimeout, spec.TCPCheck{Expect: "ok"}, "passed"},
 		"says it after the end": {serve(t, greets(strings.Repeat("a", maxTCPResponse-1)+"ok")), longTimeout, spec.TCPCheck{Expect: "ok"}, `the first 64 KiB do not contain the expected "ok"`},
-		"refuses":               {closedPort(t), longTimeout, spec.TCPCheck{Expect: "+PONG"}, "connection refused"},
+		"refuses":               {probetest.ClosedPort(t), longTimeout, spec.TCPCheck{Expect: "+PONG"}, "connection refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
@@ -94,7 +95,7 @@ func TestSMTPWithRSAKeyExchange(t *testing.T) {
 
 func TestCheckTrustsANewSystemCA(t *testing.T) {
 	config, ca := selfSigned(t)
-	server := serve(t, func(c net.Conn) { raw("HTTP/1.1 200 OK\r\n\r\n")(tls.Server(c, config)) })
+	server := serve(t, func(c net.Conn) { probetest.Raw("HTTP/1.1 200 OK\r\n\r\n")(tls.Server(c, config)) })
 	other, err := lab.NewCA(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

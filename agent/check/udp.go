@@ -21,7 +21,7 @@ type udpProbe struct {
 	check spec.UDPCheck
 }
 
-// Probe implements probe.
+// Probe implements kind.
 func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	conn, err := p.dial(ctx, "udp", probeAddress(server, p.check.Address, p.check.Port).String())
 	if err != nil {

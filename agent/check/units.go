@@ -71,7 +71,7 @@ func (u *Units) probe(ctx context.Context, name string) error {
 		return downError{fmt.Errorf("unit %s has no processes left", name)}
 	case err != nil:
 		// systemd does not respond during a daemon-reload, and the bus may restart. The service runs meanwhile.
-		return inconclusiveError{error: err, unit: processes.evidence()}
+		return inconclusiveError{reason: err, unit: processes.evidence()}
 	case state.active == "active", state.active == "reloading", state.active == "refreshing":
 		u.findProcesses(ctx, name, state.object)
 		return nil

@@ -74,18 +74,3 @@ func TestUnitThatDiesWhileTheBusIsAwayFails(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyALastingSilenceOfSystemdIsAWarning(t *testing.T) {
-	t.Parallel()
-	onBench(t, scripted(databases(one), "unit"), func(b bench) {
-		b.pass(5 * time.Second)
-		b.prober.set("/unit", inconclusiveError{error: errors.New("systemd cannot be queried"), unit: spec.UnitRunning})
-
-		for _, want := range []int{0, 1} {
-			b.pass(2 * reloadTime / 3)
-			if state, warnings := b.ScriptState("unit"), b.ScriptWarnings(); state.Unit != spec.UnitRunning || len(warnings) != want {
-				b.t.Errorf("%+v with the warnings %v, want %d", state, warnings, want)
-			}
-		}
-	})
-}

@@ -5,6 +5,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func TestOnlyAnOverdueHandshakeIsUnresponsive(t *testing.T) {
@@ -22,9 +24,10 @@ func TestOnlyAnOverdueHandshakeIsUnresponsive(t *testing.T) {
 	network := Network{Dial: func(*net.Dialer, context.Context, string, string) (net.Conn, error) {
 		want("distant server", 300*time.Millisecond, false)
 		want("dead address", time.Second, true)
-		return &net.TCPConn{}, nil
+		conn, _ := net.Pipe()
+		return conn, nil
 	}}
-	if _, err := network.dialer(socket{})(withNotes(t.Context(), s.notes), "tcp", "192.0.2.21:80"); err != nil {
+	if err := network.Server(withNotes(t.Context(), s.notes), ServerCheck{Server: key(one), TCP: &spec.TCPCheck{}}); err != nil {
 		t.Fatal(err)
 	}
 	want("slow server", time.Second, false)

@@ -18,19 +18,6 @@ type VIPProber interface {
 	Probe(ctx context.Context, server netip.Addr, path spec.VIPPath) error
 }
 
-// forwarding is what the VIP paths of a service's real servers depend on, apart from its address and their own specs.
-type forwarding struct {
-	method   spec.ForwardingMethod
-	tunnel   *spec.TunnelOptions
-	protocol spec.Protocol
-	port     int
-	follow   string
-}
-
-func forwardingOf(v *spec.VirtualServer) forwarding {
-	return forwarding{v.ForwardingMethod, v.Tunnel, v.Protocol, v.Port, v.Follow}
-}
-
 // serverWithVIP probes the VIP alongside the kinds of a check. Their failure is the better reason, and cancels the round.
 func (n Network) serverWithVIP(ctx context.Context, check ServerCheck) error {
 	ctx, cancel := context.WithCancel(ctx)

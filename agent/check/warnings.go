@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -94,7 +95,7 @@ func inconclusiveWarning(kept []*target) spec.Warnings {
 	if _, unit := first.run.round.watched(); unit != "" {
 		fix = "check that systemd and D-Bus respond"
 	}
-	if errors.Is(first.last.inconclusive.error, errNoPatroni) {
+	if errors.Is(first.last.inconclusive.reason, errNoPatroni) {
 		fix = "start Patroni, or correct the check's patroni settings"
 	}
 	if first.full() {
@@ -118,7 +119,7 @@ func writeBlockWarning(blocked []*target) spec.Warnings {
 	first := slices.MinFunc(blocked, compareTargets)
 	return spec.Warnings{{
 		Code: spec.WarningPrimaryCannotWrite, Fix: "repair the database, which keeps its clients because it still serves reads",
-		Message: fmt.Sprintf("%s finds a primary that cannot commit writes: %s", nameChecks(first, len(blocked)), oneLine(*first.last.writeBlock)),
+		Message: fmt.Sprintf("%s finds a primary that cannot commit writes: %s", nameChecks(first, len(blocked)), spec.OneLine(*first.last.writeBlock)),
 	}}
 }
 
@@ -207,3 +208,16 @@ func nameServers(first *target, n int) string {
 }
 
 func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+func killedDaemonWarning(starters []*target) spec.Warnings {
+	if len(starters) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(starters, compareTargets)
+	return spec.Warnings{{
+		Code: spec.WarningCheckStartsProcess,
+		Message: fmt.Sprintf("%s starts %s, which the agent kills when the script exits",
+			nameChecks(first, len(starters)), spec.OneLine(strings.Join(first.last.killed.names, ", "))),
+		Fix: "run a daemon as a systemd service with Restart=always, or make the script wait for the process",
+	}}
+}

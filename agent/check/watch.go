@@ -2,7 +2,6 @@ package check
 
 import (
 	"context"
-	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -27,7 +26,7 @@ func (c *Checker) nextChange(r round) <-chan struct{} {
 // watch starts the next round of a waiting series early if its tracked file or unit changes, or if one of the processes
 // that the last round found exits.
 func (c *Checker) watch(s *series, found *RunningProcesses) {
-	hasProcesses := found != nil && len(found.processes) > 0
+	hasProcesses := found != nil && found.hasAny()
 	if !hasProcesses || !s.exits.covers(found) {
 		s.stopWatchingExits()
 	}
@@ -45,7 +44,7 @@ func (c *Checker) watch(s *series, found *RunningProcesses) {
 // exitWatch waits for the exit of any of some processes. It lasts as long as the rounds find the same ones, because opening
 // it costs more than a round.
 type exitWatch struct {
-	processes []process
+	processes *RunningProcesses
 	cancel    context.CancelFunc
 	// incomplete is set if one of the processes could not be watched. The next round then tries again.
 	incomplete atomic.Bool
@@ -53,7 +52,7 @@ type exitWatch struct {
 
 // covers reports whether w, which may be nil, watches exactly the processes that a round has found.
 func (w *exitWatch) covers(found *RunningProcesses) bool {
-	return w != nil && !w.incomplete.Load() && slices.Equal(w.processes, found.processes)
+	return w != nil && !w.incomplete.Load() && w.processes.equal(*found)
 }
 
 // watchExits starts a watch, unless the series still has one.
@@ -63,7 +62,7 @@ func (c *Checker) watchExits(s *series, found *RunningProcesses) {
 	}
 
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &exitWatch{processes: found.processes, cancel: cancel}
+	w := &exitWatch{processes: found, cancel: cancel}
 	s.exits = w
 
 	c.rounds.Go(func() {

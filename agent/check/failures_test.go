@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
-func TestOnlyAServiceThatDoesNotRunIsStopped(t *testing.T) {
+func TestOnlyAServiceThatDoesNotRunIsDown(t *testing.T) {
 	t.Parallel()
 	overloaded := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "connection refused", http.StatusServiceUnavailable)
@@ -37,19 +37,25 @@ func TestOnlyAServiceThatDoesNotRunIsStopped(t *testing.T) {
 	}{
 		"TCP refused":        {probe(closed, "tcp"), true},
 		"HTTP refused":       {probe(closed, "http"), true},
-		"one of two probes":  {joinErrors([]error{errDatabaseHangs, syscall.ECONNREFUSED}), true},
+		"one of two probes":  {joinErrors([]error{timeoutError{after: time.Second}, syscall.ECONNREFUSED}), true},
 		"dead process":       {findProcesses(spec.Processes{Process: "no-such-program"}), true},
 		"program is refused": {&sandbox.ExitError{Status: 7, Line: "Connection refused"}, true},
 		"program fails":      {&sandbox.ExitError{Status: 1}, false},
-		"timeout":            {errDatabaseHangs, false},
+		"timeout":            {timeoutError{after: time.Second}, false},
 		"status 503":         {probe(Network{}, "http"), false},
 	} {
-		var before, after target
-		before.record(newResult(time.Now(), 0, c.err))
-		after.restore(before.snapshot())
+		if got := isDown(c.err); got != c.stopped {
+			t.Errorf("%s: down is %t", name, got)
+		}
+	}
+}
 
-		if got := after.scriptState().Stopped; got != c.stopped {
-			t.Errorf("%s: stopped is %t", name, got)
+func TestOnlyALostQuorumIsReportedAsSuch(t *testing.T) {
+	t.Parallel()
+	for cause, want := range map[rejectionCause]bool{quorumLost: true, serverStopped: false} {
+		err := databaseProbe{}.failure(t.Context(), netip.AddrPort{}, rejection{cause: cause})
+		if !isStopped(err) || lacksQuorum(err) != want {
+			t.Errorf("cause %d: %#v", cause, err)
 		}
 	}
 }
