@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,9 +21,9 @@ type Config struct {
 	// Starter runs checks without a goroutine, usually a Connector. If it is nil, Prober runs all checks.
 	Starter Starter
 	// Files are those that Prober reads. A change to one starts a round immediately. It may be nil.
-	Files *Files
+	Files *probe.Files
 	// Units are those that Prober queries. A change to one starts a round immediately. It may be nil.
-	Units *Units
+	Units *probe.Units
 	// Log receives health changes at level Info, and single results at Debug. It may be nil.
 	Log *slog.Logger
 	// Changed is called when results change the health of a target. It receives the names of the affected virtual servers,
@@ -60,8 +61,8 @@ type Config struct {
 // Checker runs the checks that Set configures, and tracks the health of each target.
 type Checker struct {
 	prober      Prober
-	files       *Files
-	units       *Units
+	files       *probe.Files
+	units       *probe.Units
 	log         *slog.Logger
 	changed     func(virtualServers ...string)
 	publish     func(...spec.Event)
@@ -255,7 +256,7 @@ func (c *Checker) Scripts() map[string]spec.CheckScriptStatus {
 			CheckScriptState: t.scriptState(),
 			Runs:             t.runs,
 			Failures:         t.failures,
-			Progress:         t.replicaFacts().progress,
+			Progress:         t.replicaFacts().Progress,
 			Check:            t.facts(time.Now()),
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -40,7 +41,7 @@ func newFakeProber() *fakeProber {
 	}
 }
 
-func (f *fakeProber) Server(ctx context.Context, check ServerCheck) error {
+func (f *fakeProber) Server(ctx context.Context, check probe.ServerCheck) error {
 	return f.probe(ctx, check.Server.String())
 }
 
@@ -127,7 +128,7 @@ type fakeStarter struct {
 	prober *fakeProber
 }
 
-func (f fakeStarter) Start(check ServerCheck, over func(time.Time, error)) (end func(error), ok bool) {
+func (f fakeStarter) Start(check probe.ServerCheck, over func(time.Time, error)) (end func(error), ok bool) {
 	ctx, end := context.WithCancelCause(context.Background())
 	go func() {
 		err := f.prober.Server(ctx, check)
@@ -1103,5 +1104,19 @@ func TestLimitLeavesDescriptorsForTheAgent(t *testing.T) {
 		if got := limitOf(descriptors); got != want {
 			t.Errorf("%d descriptors: %d rounds, want %d", descriptors, got, want)
 		}
+	}
+}
+
+// longTimeout is the timeout of checks that should finish before it.
+const longTimeout = 20 * time.Second
+
+func key(address string) spec.ServerKey {
+	return spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort(address)}
+}
+
+func mustSucceed(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

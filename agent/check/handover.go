@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -108,8 +109,8 @@ func (t *target) snapshot() TargetHandover {
 		Standby:       t.lastConclusive.standby,
 		Stopped:       t.lastConclusive.stopped,
 		Paused:        t.lastConclusive.paused,
-		Leader:        t.last.leader.PatroniLeader,
-		Leads:         t.last.leader.isSelf,
+		Leader:        t.last.Leader.PatroniLeader,
+		Leads:         t.last.Leader.IsSelf,
 	}
 
 	if e := t.last.inconclusive; e != nil {
@@ -117,9 +118,9 @@ func (t *target) snapshot() TargetHandover {
 			VerdictAt:     t.lastConclusive.at,
 			VerdictFailed: t.lastConclusive.failed,
 			Kept:          t.healthKept,
-			FullPort:      e.fullPort,
-			HidesRole:     e.hidesRole,
-			Serves:        e.serves,
+			FullPort:      e.FullPort,
+			HidesRole:     e.HidesRole,
+			Serves:        e.Serves,
 		}
 	}
 	if t.last.err != nil {
@@ -150,7 +151,7 @@ func (t *target) restore(was TargetHandover) {
 	t.runs, t.failures = was.Runs, was.Failures
 
 	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight}
-	t.last.leader = namedLeader{PatroniLeader: was.Leader, isSelf: was.Leads}
+	t.last.Leader = probe.NamedLeader{PatroniLeader: was.Leader, IsSelf: was.Leads}
 	if was.Failure != "" {
 		t.last.err = errors.New(was.Failure)
 		t.last.local = was.Local
@@ -159,7 +160,7 @@ func (t *target) restore(was TargetHandover) {
 
 	switch e := was.Inconclusive; {
 	case e != nil && t.last.err != nil:
-		t.last.inconclusive = &inconclusiveError{reason: t.last.err, fullPort: e.FullPort, hidesRole: e.HidesRole, serves: e.Serves}
+		t.last.inconclusive = &probe.InconclusiveError{Reason: t.last.err, FullPort: e.FullPort, HidesRole: e.HidesRole, Serves: e.Serves}
 		t.lastConclusive = conclusiveRound{at: e.VerdictAt, failed: e.VerdictFailed, standby: was.Standby, stopped: was.Stopped}
 		t.healthKept = e.Kept
 

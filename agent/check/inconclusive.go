@@ -3,6 +3,7 @@ package check
 import (
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -17,20 +18,20 @@ type conclusiveRound struct {
 }
 
 func conclusiveRoundOf(r result) conclusiveRound {
-	return conclusiveRound{at: r.at, failed: r.err != nil, standby: r.standby, stopped: r.stopped, paused: r.patroni.paused()}
+	return conclusiveRound{at: r.at, failed: r.err != nil, standby: r.standby, stopped: r.stopped, paused: r.Patroni.Paused()}
 }
 
 func (r conclusiveRound) exists() bool { return !r.at.IsZero() }
 
 // keepsHealth reports whether the target's health stands after an inconclusive round. Otherwise the round counts as a
 // failure.
-func (t *target) keepsHealth(e *inconclusiveError) bool {
+func (t *target) keepsHealth(e *probe.InconclusiveError) bool {
 	switch {
 	case !t.lastConclusive.exists():
 		// The agent may have restarted during a peak. A full server stays in or out of the table, unless it must be
 		// known to be healthy. A tracker has no earlier state to keep.
-		isFull := e.fullPort != 0
-		mustBeVerified := t.fenced || e.hidesRole || t.id.isScript()
+		isFull := e.FullPort != 0
+		mustBeVerified := t.fenced || e.HidesRole || t.id.isScript()
 		return isFull && !mustBeVerified
 
 	case t.counter.health != spec.Healthy:
@@ -38,7 +39,7 @@ func (t *target) keepsHealth(e *inconclusiveError) bool {
 		// that is unhealthy although its last conclusive round passed.
 		return t.lastConclusive.failed && t.counter.health == spec.Unhealthy
 
-	case e.hidesRole:
+	case e.HidesRole:
 		// The role of a writer may change unseen, so it stands only while no other server can have gained it.
 		return !t.roleDoubt.exists()
 	}
@@ -55,11 +56,11 @@ func (t *target) forgetEvidence() {
 
 // keepsRole reports whether the target is healthy only because a role that cannot be verified still stands.
 func (t *target) keepsRole() bool {
-	return t.healthKept && t.counter.health == spec.Healthy && t.last.inconclusive.hidesRole
+	return t.healthKept && t.counter.health == spec.Healthy && t.last.inconclusive.HidesRole
 }
 
 // servesInKeptRole reports whether clients are known to be served, although the role cannot be verified.
-func (t *target) servesInKeptRole() bool { return t.keepsRole() && t.last.inconclusive.serves }
+func (t *target) servesInKeptRole() bool { return t.keepsRole() && t.last.inconclusive.Serves }
 
 // reloadTime is how long systemd may be busy with a daemon-reload or a daemon-reexec on a loaded host.
 const reloadTime = 30 * time.Second
@@ -69,7 +70,7 @@ func (t *target) unitEvidence() spec.UnitEvidence {
 	if !t.healthKept {
 		return ""
 	}
-	return t.last.inconclusive.unit
+	return t.last.inconclusive.Unit
 }
 
 // awaitsReload reports whether planned work may explain the inconclusive rounds.

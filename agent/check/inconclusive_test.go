@@ -11,19 +11,20 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // The results of a database probe. Those of a writer come from a check that selects the primary.
 var (
-	errFull          = inconclusiveError{reason: errors.New("too many clients"), fullPort: 5432}
-	errLogin         = inconclusiveError{reason: errors.New("wrong password")}
-	errWriterFull    = inconclusiveError{reason: errors.New("too many clients"), fullPort: 5432, hidesRole: true}
-	errWriterLogin   = inconclusiveError{reason: errors.New("wrong password"), hidesRole: true}
-	errReplica       = standbyError{reason: errors.New("standby: the server is a replica")}
-	errStopped       = stoppedError{reason: syscall.ECONNREFUSED}
-	errDatabaseHangs = timeoutError{after: time.Second}
+	errFull          = probe.InconclusiveError{Reason: errors.New("too many clients"), FullPort: 5432}
+	errLogin         = probe.InconclusiveError{Reason: errors.New("wrong password")}
+	errWriterFull    = probe.InconclusiveError{Reason: errors.New("too many clients"), FullPort: 5432, HidesRole: true}
+	errWriterLogin   = probe.InconclusiveError{Reason: errors.New("wrong password"), HidesRole: true}
+	errReplica       = probe.StandbyError{Reason: errors.New("standby: the server is a replica")}
+	errStopped       = probe.StoppedError{Reason: syscall.ECONNREFUSED}
+	errDatabaseHangs = probe.TimeoutError{After: time.Second}
 )
 
 // databases returns a service whose servers have a database check every second, with rise 2 and fall 3.
@@ -280,10 +281,10 @@ func TestKeptResultSurvivesAnUpgrade(t *testing.T) {
 func TestASlowQueryClosesNoSessions(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := withTimeout(t.Context(), time.Second)
+		ctx, cancel := probe.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		check := spec.DatabaseCheck{User: "lvs", Role: spec.RolePrimary}
-		slow := Network{Dial: probetest.SilentPooler(true).Dial}.Server(ctx, ServerCheck{Server: key(one), PostgreSQL: &check})
+		slow := probe.Network{Dial: probetest.SilentPooler(true).Dial}.Server(ctx, probe.ServerCheck{Server: key(one), PostgreSQL: &check})
 
 		var closed atomic.Bool
 		prober := newFakeProber()
@@ -310,7 +311,7 @@ func TestOnlyALastingSilenceOfSystemdIsAWarning(t *testing.T) {
 	t.Parallel()
 	onBench(t, scripted(databases(one), "unit"), func(b bench) {
 		b.pass(5 * time.Second)
-		b.prober.set("/unit", inconclusiveError{reason: errors.New("systemd cannot be queried"), unit: spec.UnitRunning})
+		b.prober.set("/unit", probe.InconclusiveError{Reason: errors.New("systemd cannot be queried"), Unit: spec.UnitRunning})
 
 		for _, want := range []int{0, 1} {
 			b.pass(2 * reloadTime / 3)

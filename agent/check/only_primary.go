@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -43,7 +44,7 @@ func (t *target) restoreRole(r result) {
 // trackerDoubt returns the doubt about the role of a check script, whose last round has hidden it.
 func (t *target) trackerDoubt(r result, now time.Time, rivals []Rival) roleDoubt {
 	for _, rival := range rivals {
-		if rival.namesOtherLeader(r.leader, now.Sub(t.lastConclusive.at)) {
+		if rival.namesOtherLeader(r.Leader, now.Sub(t.lastConclusive.at)) {
 			return roleDoubt{reason: fmt.Sprintf("the Patroni of %s names %q as the leader", rival.Name, rival.Check.Leader.Name), promoted: true}
 		}
 
@@ -58,7 +59,7 @@ func (t *target) trackerDoubt(r result, now time.Time, rivals []Rival) roleDoubt
 	}
 
 	doubt := strongestDoubt(t.lastConclusive, now, rivals)
-	if r.patroni.hasLock() && !doubt.promoted {
+	if r.Patroni.HasLock() && !doubt.promoted {
 		return roleDoubt{}
 	}
 	return doubt
@@ -66,10 +67,10 @@ func (t *target) trackerDoubt(r result, now time.Time, rivals []Rival) roleDoubt
 
 // namesOtherLeader reports whether a rival's Patroni has named another leader while this one's role was unverified. An older name
 // may be that of a predecessor, from a Patroni that lags.
-func (r Rival) namesOtherLeader(own namedLeader, unverifiedFor time.Duration) bool {
+func (r Rival) namesOtherLeader(own probe.NamedLeader, unverifiedFor time.Duration) bool {
 	theirs := r.Check.Leader
 	isNews := r.Check.At.Sub(theirs.Since) < unverifiedFor
-	return own.isSelf && theirs.Name != "" && theirs.Name != own.Name && isNews
+	return own.IsSelf && theirs.Name != "" && theirs.Name != own.Name && isNews
 }
 
 func (t *target) isLockedOut(r result) bool {
@@ -123,7 +124,7 @@ func (c *Checker) watchRivals(ctx context.Context, s *series, prompted <-chan st
 
 // yieldToPromoted fails the targets whose role another server is known to have taken. The caller does not hold the lock.
 func (c *Checker) yieldToPromoted(ctx context.Context, s *series) {
-	ctx, cancel := withTimeout(ctx, lateRivalsTimeout)
+	ctx, cancel := probe.WithTimeout(ctx, lateRivalsTimeout)
 	defer cancel()
 	rivals := c.readRivals(ctx, s)
 

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -115,7 +116,7 @@ func TestALoginThatIsRejectedEverywhereKeepsOnlyAPrimary(t *testing.T) {
 		tracker.run.round.script.MySQL = &spec.DatabaseCheck{Role: c.role}
 		tracker.record(newResult(time.Now(), 0, nil))
 
-		r := newResult(time.Now(), 0, inconclusiveError{reason: io.EOF, rejected: true, hidesRole: true})
+		r := newResult(time.Now(), 0, probe.InconclusiveError{Reason: io.EOF, Rejected: true, HidesRole: true})
 		r.rivals = map[string][]Rival{"db": c.rivals}
 		new(Checker).reviewRole(tracker, r)
 		tracker.record(r)

@@ -56,6 +56,7 @@ func TestEachCheckLeavesOneRequestInPatroniWhileItsDCSHangs(t *testing.T) {
 		second, _, _ := runUnlockedPatroni(t)
 		defer close(second.dcs)
 
+		const clusterTimeout = time.Minute // that of probe.ClusterReader
 		time.Sleep(clusterTimeout / 2)
 		if a, b := first.requests.Load(), second.requests.Load(); a != 1 || b != 1 {
 			t.Errorf("%d and %d requests wait, want one each", a, b)
@@ -104,7 +105,7 @@ func TestClusterIsPolledBetweenRoundsOnlyWhileItIsReadable(t *testing.T) {
 
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if got := c.scripts["db"].last.leader.Name; got != "outsider" {
+		if got := c.scripts["db"].last.Leader.Name; got != "outsider" {
 			t.Errorf("the leader is %q one poll after the election", got)
 		}
 	})

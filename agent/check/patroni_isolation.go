@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -47,26 +48,26 @@ type isolation struct {
 
 // applyTo fails the round of a leader that is cut off.
 func (i *isolation) applyTo(r result) result {
-	if r.patroni.awaitsLock() {
+	if r.Patroni.AwaitsLock() {
 		i.contact = contactUnknown
 	}
-	if i.contact != contactCutOff || !r.patroni.leads() {
+	if i.contact != contactCutOff || !r.Patroni.Leads() {
 		return r
 	}
 
 	failed := newResult(r.at, r.took, errCutOff)
-	failed.patroni, failed.leader = r.patroni, r.leader
-	failed.patroni.demoted = true
+	failed.Patroni, failed.Leader = r.Patroni, r.Leader
+	failed.Patroni.Demoted = true
 	return failed
 }
 
 // needsGuard reports whether the series has a leader that is cut off, or that would lose writes if it were.
 func (s *series) needsGuard() bool {
-	notes := s.last.patroni
-	if len(s.targets) == 0 || !notes.leads() || len(notes.dcsEndpoints()) == 0 {
+	notes := s.last.Patroni
+	if len(s.targets) == 0 || !notes.Leads() || len(notes.DCSEndpoints()) == 0 {
 		return false
 	}
-	return s.isolation.contact == contactCutOff || notes.risksWrites()
+	return s.isolation.contact == contactCutOff || notes.RisksWrites()
 }
 
 // startGuard watches a leader for as long as it needs that. The caller holds the lock.
@@ -89,7 +90,7 @@ func (c *Checker) guard(ctx context.Context, s *series) (needed bool) {
 	c.mu.Lock()
 	s.isolation.guarded = s.needsGuard()
 	before := s.isolation
-	test := contactTest{patroni: s.last.patroni, alone: c.alone, limit: s.round.timeout * 3 / 4}
+	test := contactTest{patroni: s.last.Patroni, alone: c.alone, limit: s.round.timeout * 3 / 4}
 	c.mu.Unlock()
 
 	if !before.guarded {
@@ -117,7 +118,7 @@ func (c *Checker) setContact(s *series, found contact) {
 
 // contactTest queries the partners and the DCS, and waits up to limit for each.
 type contactTest struct {
-	patroni patroniNotes
+	patroni probe.Patroni
 	alone   func(context.Context) bool
 	limit   time.Duration
 }
@@ -133,7 +134,7 @@ func (t contactTest) next(ctx context.Context, last contact, age time.Duration) 
 
 	case contactVerified:
 		isDue := age >= dcsReviewInterval
-		if isDue && t.patroni.reachesDCS(ctx, t.limit) {
+		if isDue && t.patroni.ReachesDCS(ctx, t.limit) {
 			return contactVerified, true
 		}
 		if t.isCutOff(ctx) {
@@ -149,7 +150,7 @@ func (t contactTest) next(ctx context.Context, last contact, age time.Duration) 
 	case contactUnknown:
 	}
 
-	if t.patroni.reachesDCS(ctx, t.limit) {
+	if t.patroni.ReachesDCS(ctx, t.limit) {
 		return contactVerified, true
 	}
 	return contactFailed, true
@@ -162,7 +163,7 @@ func (t contactTest) isCutOff(ctx context.Context) bool {
 
 	var request sync.WaitGroup
 	request.Go(func() {
-		limited, cancel := withTimeout(ctx, t.limit)
+		limited, cancel := probe.WithTimeout(ctx, t.limit)
 		defer cancel()
 		if !t.alone(limited) {
 			dismiss()
@@ -171,7 +172,7 @@ func (t contactTest) isCutOff(ctx context.Context) bool {
 
 	// The partners go first, so that a healthy cluster causes no connection to the DCS.
 	headStart := t.limit / 5
-	if goroutine.Sleep(suspicion, headStart) && t.patroni.reachesDCS(suspicion, t.limit-headStart) {
+	if goroutine.Sleep(suspicion, headStart) && t.patroni.ReachesDCS(suspicion, t.limit-headStart) {
 		dismiss()
 	}
 
@@ -186,7 +187,7 @@ func dcsWarnings(t *target) spec.Warnings {
 		return nil
 	}
 
-	endpoints := strings.Join(s.last.patroni.dcsEndpoints(), ", ")
+	endpoints := strings.Join(s.last.Patroni.DCSEndpoints(), ", ")
 	return spec.Warnings{{
 		Code: spec.WarningDCSUnreachable, Fix: "correct dcs_endpoints, or repair Patroni's configuration store",
 		Message: "no majority of dcs_endpoints (" + endpoints + ") accepts a connection, so the check cannot detect a partition",

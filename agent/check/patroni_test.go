@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -66,7 +67,7 @@ func (h *patroniHost) run(t *testing.T, elected func()) *Checker {
 	script.Timeout, script.Fall, script.PostgreSQL = script.Interval, 3, probetest.CheckWithPatroni("secret")
 	script.PostgreSQL.Patroni.DCSEndpoints = h.endpoints
 
-	network := Network{Dial: h.dial, Listeners: probetest.PatroniListeners}
+	network := probe.Network{Dial: h.dial, Listeners: probetest.PatroniListeners}
 	c := New(Config{Prober: network, Rivals: h.rivals, Alone: h.alone, Elected: elected, Jitter: evenly})
 	c.Set(spec.Desired{CheckScripts: map[string]spec.CheckScript{"db": script}})
 	var running sync.WaitGroup

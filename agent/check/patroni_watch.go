@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -46,7 +47,7 @@ func (c *Checker) nextLeaderReview() <-chan struct{} {
 // watchPatroni starts the next round of a waiting series early if the leader may have changed.
 func (c *Checker) watchPatroni(s *series) {
 	passing := slices.ContainsFunc(s.targets, func(t *target) bool { return t.counter.health == spec.Healthy })
-	prompted, notes, cluster, leader := s.changed, s.last.patroni, s.cluster, s.last.leader.Name
+	prompted, notes, cluster, leader := s.changed, s.last.Patroni, s.cluster, s.last.Leader.Name
 	pace := max(s.round.interval/pollsPerInterval, minPatroniGap)
 
 	switch {
@@ -54,29 +55,29 @@ func (c *Checker) watchPatroni(s *series) {
 		c.advanceAfter(s, 0, func(ctx context.Context) bool {
 			return goroutine.Sleep(ctx, minPatroniGap) && awaitClose(ctx, prompted)
 		})
-	case notes.awaitsLock():
+	case notes.AwaitsLock():
 		c.advanceAfter(s, 0, func(ctx context.Context) bool { return pollForLock(ctx, notes, cluster, pace, leader) })
 	}
 }
 
 // pollForLock reports whether this server or another one has become the leader. It leaves a Patroni in trouble to the regular rounds.
-func pollForLock(ctx context.Context, last patroniNotes, cluster *clusterReader, pace time.Duration, leader string) bool {
-	inRace := last.isUnlocked()
+func pollForLock(ctx context.Context, last probe.Patroni, cluster *probe.ClusterReader, pace time.Duration, leader string) bool {
+	inRace := last.IsUnlocked()
 	for goroutine.Sleep(ctx, pace) {
 		// The next round must not abort a request, because Patroni logs a traceback for that.
-		request, cancel := withTimeout(context.WithoutCancel(ctx), stuckGrace)
-		now, err := last.requery(request)
+		request, cancel := probe.WithTimeout(context.WithoutCancel(ctx), stuckGrace)
+		now, err := last.Requery(request)
 		cancel()
 
-		if err != nil || now.leads() {
+		if err != nil || now.Leads() {
 			return err == nil
 		}
 
 		// Another member may win the race for the lock, which the former leader has to learn. Patroni also reports no lock while it
 		// cannot read its DCS, and more requests would then only burden it.
-		inRace = inRace || now.isUnlocked()
+		inRace = inRace || now.IsUnlocked()
 		if inRace {
-			if name := now.polledLeader(ctx, cluster); name != "" && name != leader {
+			if name := now.PolledLeader(ctx, cluster); name != "" && name != leader {
 				return true
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -56,9 +57,9 @@ type method struct {
 // round describes one execution of a check. Nothing that it points to is modified.
 type round struct {
 	interval, timeout time.Duration
-	retryInterval     time.Duration    // 0 if failed rounds are repeated at the interval
-	server            *ServerCheck     // whose Server is in the plan, or
-	script            spec.CheckScript // with the script's own interval
+	retryInterval     time.Duration      // 0 if failed rounds are repeated at the interval
+	server            *probe.ServerCheck // whose Server is in the plan, or
+	script            spec.CheckScript   // with the script's own interval
 }
 
 // probeKey identifies equal rounds, which only need to run once.
@@ -72,7 +73,7 @@ type probeKey struct {
 func (r round) canonical() string {
 	what := struct {
 		Interval, RetryInterval, Timeout spec.Duration
-		Server                           *ServerCheck
+		Server                           *probe.ServerCheck
 		Command                          []string
 		Content                          string
 		Processes                        spec.Processes
@@ -123,14 +124,14 @@ func (p *plan) key() probeKey {
 }
 
 // serverCheck returns the check of a plan that has one.
-func (p *plan) serverCheck() ServerCheck {
+func (p *plan) serverCheck() probe.ServerCheck {
 	check := *p.round.server
 	check.Server = p.server
 	return check
 }
 
 // serverScript returns the script of a real server's check, or nil. The plan may be nil.
-func (p *plan) serverScript() *ServerScript {
+func (p *plan) serverScript() *probe.ServerScript {
 	if p == nil || p.round.server == nil {
 		return nil
 	}
@@ -144,13 +145,13 @@ func (p *plan) setsWeight() bool {
 }
 
 // probe runs a round until the context's deadline. before are the processes that the last round found, or nil.
-func (p *plan) probe(ctx context.Context, prober Prober, before *RunningProcesses) error {
+func (p *plan) probe(ctx context.Context, prober Prober, before *probe.RunningProcesses) error {
 	if p.round.server != nil {
 		return prober.Server(ctx, p.serverCheck())
 	}
 
 	// Scanning /proc is expensive, and unnecessary while the processes of the last round still run.
-	if before != nil && before.hasAny() && before.stillRunning() {
+	if before != nil && before.HasAny() && before.StillRunning() {
 		return *before
 	}
 	return prober.Script(ctx, p.round.script)
@@ -181,7 +182,7 @@ func (m *method) equal(other *method) bool {
 }
 
 // with returns the plan with another ServerCheck.
-func (p *plan) with(check ServerCheck) *plan {
+func (p *plan) with(check probe.ServerCheck) *plan {
 	other := *p.method
 	other.round.server = &check
 	other.canonical = other.round.canonical()
@@ -194,12 +195,12 @@ func (p *plan) lostScript(next *plan) bool {
 	if before == nil || after == nil {
 		return false
 	}
-	if before.missing() || !after.missing() {
+	if before.Missing() || !after.Missing() {
 		return false
 	}
 
 	lost := *p.round.server
-	lost.Script = &ServerScript{Name: lost.Script.Name, DynamicWeight: lost.Script.DynamicWeight}
+	lost.Script = &probe.ServerScript{Name: lost.Script.Name, DynamicWeight: lost.Script.DynamicWeight}
 	return p.with(lost).equal(next)
 }
 
@@ -207,7 +208,7 @@ func (p *plan) lostScript(next *plan) bool {
 func (p *plan) withoutScript() *plan {
 	server := *p.round.server
 	server.Script = nil
-	if server == (ServerCheck{Source: server.Source, FirewallMark: server.FirewallMark, VIP: server.VIP}) {
+	if server == (probe.ServerCheck{Source: server.Source, FirewallMark: server.FirewallMark, VIP: server.VIP}) {
 		return nil
 	}
 	return p.with(server)
@@ -265,7 +266,7 @@ func (p planner) method(of checkOf) *method {
 		fall:              v.Fall,
 		damped:            v.FlapDamping,
 		clientCertificate: clientCertificate(&v.Probes),
-		round:             round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: newServerCheck(v, p.scripts)},
+		round:             round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: probe.NewServerCheck(v, p.scripts)},
 	}
 
 	m.round.server.VIP = of.vip

@@ -3,6 +3,7 @@ package check
 import (
 	"context"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -12,7 +13,7 @@ import (
 // It returns when the context is done. The context's deadline is the check's timeout. It is called concurrently, but only
 // once at a time for the same check.
 type Prober interface {
-	Server(ctx context.Context, check ServerCheck) error
+	Server(ctx context.Context, check probe.ServerCheck) error
 	Script(ctx context.Context, script spec.CheckScript) error
 }
 
@@ -20,7 +21,7 @@ type Prober interface {
 type AlwaysHealthy struct{}
 
 // Server implements Prober.
-func (AlwaysHealthy) Server(context.Context, ServerCheck) error { return nil }
+func (AlwaysHealthy) Server(context.Context, probe.ServerCheck) error { return nil }
 
 // Script implements Prober.
 func (AlwaysHealthy) Script(context.Context, spec.CheckScript) error { return nil }

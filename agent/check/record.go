@@ -12,7 +12,7 @@ import (
 // recordResult passes a result to all targets of a series.
 func (c *Checker) recordResult(s *series, r result, changes *healthChanges) {
 	c.counts.rounds++
-	hasNewLeader := r.leader.Name != s.last.leader.Name
+	hasNewLeader := r.Leader.Name != s.last.Leader.Name
 	s.last = r
 	if r.local {
 		c.reportLocalError(s, r)

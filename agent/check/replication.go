@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -36,45 +37,45 @@ func (r round) hasOneDatabase() bool {
 }
 
 // nextReplicationQuery returns the query for a round that starts, or nil. The caller holds the lock.
-func (s *series) nextReplicationQuery() *replicationQuery {
+func (s *series) nextReplicationQuery() *probe.ReplicationQuery {
 	if !s.round.hasOneDatabase() || !s.round.script.SelectsPrimary() {
 		return nil
 	}
 
 	if s.replication.skips > 0 {
 		s.replication.skips--
-		return &replicationQuery{skipped: true}
+		return &probe.ReplicationQuery{Skipped: true}
 	}
-	return &replicationQuery{}
+	return &probe.ReplicationQuery{}
 }
 
 // finishReplicationQuery passes the state to Config.Replication. The caller does not hold the lock.
-func (c *Checker) finishReplicationQuery(s *series, query *replicationQuery, r result) {
+func (c *Checker) finishReplicationQuery(s *series, query *probe.ReplicationQuery, r result) {
 	var scripts []string
 
 	c.mu.Lock()
 	switch pause := s.replication.pause; {
-	case query.err != nil:
+	case query.Err != nil:
 		s.replication = replicationBackoff{skips: pause, pause: min(2*pause+1, maxReplicationPause)}
 		if pause > 0 {
-			s.replication.failure = query.failure(s.round.script.Probes)
+			s.replication.failure = query.Failure(s.round.script.Probes)
 		}
 		if pause == 1 && len(s.targets) > 0 {
 			c.logOf(s.targets[0]).Warn("cannot read the replication state, so a superseded primary is not recognized",
 				"reason", s.replication.failure)
 		}
 
-	case query.state != spec.Replication{}:
+	case query.State != spec.Replication{}:
 		s.replication = replicationBackoff{}
 	}
 	for _, t := range s.targets {
 		scripts = append(scripts, t.id.script)
 	}
-	lacksLock := s.round.followsPatroni() && !r.patroni.hasLock()
+	lacksLock := s.round.followsPatroni() && !r.Patroni.HasLock()
 	c.mu.Unlock()
 
 	// The role alone is enough to show that a database is no longer a primary.
-	state := cmp.Or(query.state, spec.Replication{Replica: r.standby})
+	state := cmp.Or(query.State, spec.Replication{Replica: r.standby})
 	if state == (spec.Replication{}) {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -25,7 +26,7 @@ type restrictedReplica struct {
 }
 
 func (p *restrictedReplica) Script(ctx context.Context, _ spec.CheckScript) error {
-	reportReplication(ctx, func() (spec.Replication, error) {
+	probe.ReportReplication(ctx, func() (spec.Replication, error) {
 		p.queries.Add(1)
 		return spec.Replication{}, errors.New("permission denied")
 	})

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -127,9 +128,9 @@ func (c *Checker) readRivals(ctx context.Context, s *series) map[string][]Rival 
 	c.mu.Unlock()
 
 	// A query that a pooler has queued uses up the round's time, which must not make the partners look unreachable.
-	if expired(ctx.Err()) {
+	if probe.IsExpired(ctx.Err()) {
 		var cancel context.CancelFunc
-		ctx, cancel = withTimeout(context.WithoutCancel(ctx), lateRivalsTimeout)
+		ctx, cancel = probe.WithTimeout(context.WithoutCancel(ctx), lateRivalsTimeout)
 		defer cancel()
 	}
 
@@ -148,7 +149,7 @@ func (c *Checker) reviewRole(t *target, r result) {
 		return
 	}
 
-	if r.patroni.demoted {
+	if r.Patroni.Demoted {
 		t.roleDoubt = roleDoubt{reason: "Patroni has demoted it", promoted: true}
 		return
 	}
@@ -196,7 +197,7 @@ func (c *Checker) Demoted(script string) bool {
 	if !known || t.counter.health != spec.Unhealthy {
 		return false
 	}
-	return t.last.patroni.demoted || t.roleDoubt.promoted
+	return t.last.Patroni.Demoted || t.roleDoubt.promoted
 }
 
 // checksDatabase reports whether the round logs in to the database of a real server.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 )
 
 const (
@@ -242,10 +244,10 @@ func (c *Checker) startWithoutGoroutine(s *series, now time.Time) (started bool)
 // startGoroutine runs a round in a goroutine, with its timeout.
 func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) {
 	if s.cluster == nil && s.round.followsPatroni() {
-		s.cluster = newClusterReader(ctx, &c.rounds)
+		s.cluster = probe.NewClusterReader(ctx, &c.rounds)
 	}
 
-	ctx, cancel := withTimeout(ctx, s.round.timeout)
+	ctx, cancel := probe.WithTimeout(ctx, s.round.timeout)
 	s.end = func(error) { cancel() }
 
 	// The goroutine runs without the lock, so it gets copies of what it needs from the series.
@@ -253,30 +255,30 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	before, fullSince := s.last.running, s.last.fullSince
 
 	isScript := run.round.server == nil
-	input := roundInput{isScript: isScript, replication: s.nextReplicationQuery(), cluster: s.cluster, lateErrors: &s.lateErrors}
+	input := probe.Input{IsScript: isScript, Replication: s.nextReplicationQuery(), Cluster: s.cluster, LateErrors: &s.lateErrors}
 	if isScript {
-		input.hasRole, input.hasOneDatabase = s.hasRole(), s.round.hasOneDatabase()
+		input.HasRole, input.HasOneDatabase = s.hasRole(), s.round.hasOneDatabase()
 	}
-	notes := newNotes(input, s.last.findings)
+	notes := probe.NewNotes(input, s.last.Findings)
 	s.notes = notes
 
 	c.rounds.Go(func() {
 		defer cancel()
-		err := run.probe(withNotes(ctx, notes), c.prober, before)
+		err := run.probe(probe.WithNotes(ctx, notes), c.prober, before)
 
 		at := time.Now()
 		r := newResult(at, at.Sub(now), err)
-		r.findings = notes.findings()
+		r.Findings = notes.Findings()
 
-		if input.replication != nil {
-			c.finishReplicationQuery(s, input.replication, r)
+		if input.Replication != nil {
+			c.finishReplicationQuery(s, input.Replication, r)
 		}
 
 		if r.full() {
 			r.fullSince = cmp.Or(fullSince, at)
 		}
 		if isScript && r.provesFull() {
-			c.localFull(r.inconclusive.fullPort)
+			c.localFull(r.inconclusive.FullPort)
 		}
 		if isScript && r.hidesRole() {
 			r.rivals = c.readRivals(ctx, s)
@@ -293,7 +295,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, changes *healthChanges
 	if s.needsTimeout {
 		s.needsTimeout = false
 		c.running.put(s, now.Add(stuckGrace))
-		s.end(timeoutError{after: s.round.timeout})
+		s.end(probe.TimeoutError{After: s.round.timeout})
 		return
 	}
 
@@ -303,7 +305,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, changes *healthChanges
 		c.counts.stuck++
 	}
 	if len(s.targets) > 0 {
-		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck, findings: findings{leader: s.last.leader}}, changes)
+		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck, Findings: probe.Findings{Leader: s.last.Leader}}, changes)
 	}
 	c.running.put(s, now.Add(s.gap()))
 }

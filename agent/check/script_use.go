@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -42,9 +43,9 @@ func programsOf(d spec.Desired) map[string]programScript {
 }
 
 func namesServer(script spec.CheckScript) bool {
-	text := strings.Join(script.Command, " ") + programText(script.Content, script.Command)
+	text := strings.Join(script.Command, " ") + probe.ProgramText(script.Content, script.Command)
 	isInText := func(variable string) bool { return strings.Contains(text, variable) }
-	return script.NeedsServer() || slices.ContainsFunc([]string{EnvServerAddress, EnvServerPort, EnvVirtualServer}, isInText)
+	return script.NeedsServer() || slices.ContainsFunc([]string{probe.EnvServerAddress, probe.EnvServerPort, probe.EnvVirtualServer}, isInText)
 }
 
 // reset records the programs of a state, and all their uses.

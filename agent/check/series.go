@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 )
 
 // series is the sequence of rounds of one check. Targets with equal checks share it, and each counts the results by its
@@ -34,7 +36,7 @@ type series struct {
 	// needsTimeout is set if Run has to cancel the current round at its timeout.
 	needsTimeout bool
 	// notes are those of the current round, if it has a goroutine.
-	notes *roundNotes
+	notes *probe.Notes
 	// offset is how much earlier the rounds still have to move to reach their phase.
 	offset time.Duration
 	// stuck is set if the current round hangs, and no longer counts toward the limit.
@@ -45,7 +47,7 @@ type series struct {
 	// isolation is used only by a check script that follows Patroni.
 	isolation isolation
 	// cluster is nil until a check script that follows Patroni starts its first round.
-	cluster *clusterReader
+	cluster *probe.ClusterReader
 	// changed is closed once the tracked file or unit has changed since the last round started. It is nil without one.
 	changed <-chan struct{}
 	// cancelWatch cancels the wait for a change between two rounds. It is nil without such a wait.
@@ -54,7 +56,7 @@ type series struct {
 	exits *exitWatch
 
 	// lateErrors has its own lock.
-	lateErrors lateErrors
+	lateErrors probe.LateErrors
 }
 
 // retries reports whether the retry interval applies to the next round. Targets may differ in fall: it applies until all
@@ -73,7 +75,7 @@ func (s *series) isUnresponsive(now time.Time) bool {
 	}
 
 	// A round without a goroutine does nothing but connect.
-	return s.notes == nil || s.notes.isDialing()
+	return s.notes == nil || s.notes.IsDialing()
 }
 
 // gap returns the time between two rounds.

@@ -3,6 +3,7 @@ package check
 import (
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
@@ -12,7 +13,7 @@ type Starter interface {
 	//
 	// onResult is called once with the result, as a Prober returns it, by Wait or on another goroutine. The check has no
 	// timeout: end cancels it with this cause as its result.
-	Start(check ServerCheck, onResult func(at time.Time, err error)) (end func(cause error), ok bool)
+	Start(check probe.ServerCheck, onResult func(at time.Time, err error)) (end func(cause error), ok bool)
 	// Wait returns when checks have finished, on Wake, or after d. By then it has delivered the results of all checks that
 	// finished before the call. Only one goroutine may call it at a time.
 	Wait(d time.Duration) error
@@ -26,7 +27,7 @@ type noStarter struct {
 }
 
 // Start implements Starter.
-func (noStarter) Start(ServerCheck, func(time.Time, error)) (end func(error), ok bool) {
+func (noStarter) Start(probe.ServerCheck, func(time.Time, error)) (end func(error), ok bool) {
 	return nil, false
 }
 

@@ -6,10 +6,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
+
+func newConnector(t *testing.T) *probe.Connector {
+	t.Helper()
+	c, err := probe.NewConnector()
+	mustSucceed(t, err)
+	t.Cleanup(func() { _ = c.Close() })
+	return c
+}
 
 // A Checker with a real Connector and real servers.
 func TestCheckerWithAConnector(t *testing.T) {
@@ -20,7 +29,7 @@ func TestCheckerWithAConnector(t *testing.T) {
 	}
 	mortal, closed, silent := l.Addr().String(), probetest.ClosedPort(t), probetest.Blackhole(t)
 	connector := newConnector(t)
-	c := New(Config{Prober: Network{}, Starter: connector})
+	c := New(Config{Prober: probe.Network{}, Starter: connector})
 	c.Set(checked(cluster(mortal, closed, silent), func(v *spec.HealthCheck) {
 		v.Interval, v.Timeout, v.Fall = spec.Duration(100*time.Millisecond), spec.Duration(90*time.Millisecond), 2
 	}))
@@ -49,14 +58,14 @@ func TestCheckerWithAConnector(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	if !connector.idle() {
+	if !connector.Idle() {
 		t.Error("a connection is left behind")
 	}
 }
 
 // sleepyConnector is held up after its first Wait for longer than a check may take.
 type sleepyConnector struct {
-	*Connector
+	*probe.Connector
 	rested bool
 }
 
@@ -77,7 +86,7 @@ func TestResponseThatWasNotReadInTimeCounts(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 	of, results := key(l.Addr().String()), make(chan struct{}, 1)
-	c := New(Config{Prober: Network{}, Starter: &sleepyConnector{Connector: newConnector(t)}, Changed: func(...string) {
+	c := New(Config{Prober: probe.Network{}, Starter: &sleepyConnector{Connector: newConnector(t)}, Changed: func(...string) {
 		select {
 		case results <- struct{}{}:
 		default:

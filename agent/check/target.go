@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -183,12 +184,12 @@ func (t *target) count(r result) {
 	}
 
 	// The role is known to be wrong, so waiting for fall would only send the server more clients.
-	if r.standby || r.patroni.demoted || t.roleDoubt.promoted {
+	if r.standby || r.Patroni.Demoted || t.roleDoubt.promoted {
 		t.counter = t.counter.decided(spec.Unhealthy)
 	}
 
 	// The node's clients have already waited for the timeout of its cluster, and all clients of a VIP depend on that one node.
-	if t.id.isScript() && lacksQuorum(r.err) {
+	if t.id.isScript() && probe.LacksQuorum(r.err) {
 		t.counter = t.counter.decided(spec.Unhealthy)
 	}
 

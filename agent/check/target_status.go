@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -23,7 +24,7 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 		Inconclusive: t.last.inconclusive != nil,
 		Full:         t.last.full(),
 		Rejected:     t.last.rejected(),
-		Leader:       t.last.leader.PatroniLeader,
+		Leader:       t.last.Leader.PatroniLeader,
 		Standby:      t.isStandby(),
 		Stopped:      t.last.stopped,
 	}
@@ -59,14 +60,14 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Pending:      t.phase() == spec.CheckPending && !t.restarting && !t.healthKept,
 		Idle:         t.onTrial,
 		Unit:         t.unitEvidence(),
-		UnitMissing:  t.last.unitMissing,
-		Responds:     t.last.err != nil && t.last.unexpected && !t.last.down,
-		Unauthorized: t.last.err == nil && t.last.unauthorized,
+		UnitMissing:  t.last.UnitMissing,
+		Responds:     t.last.err != nil && t.last.Unexpected && !t.last.down,
+		Unauthorized: t.last.err == nil && t.last.Unauthorized,
 		Reason:       t.explain(),
 		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
 		Restarting:   t.grace.awaitsReturn(time.Now()),
 		Late:         t.grace.isLate(),
-		Replica:      t.replicaFacts().link,
+		Replica:      t.replicaFacts().Link,
 
 		FlappingUntil: t.flaps.flappingUntil(time.Now()),
 	}
@@ -93,7 +94,7 @@ func (t *target) explain() string {
 	case t.counter.health == spec.HealthUnknown:
 		return notYet
 	case t.weight != nil && t.counter.health == spec.Healthy && t.reason == "":
-		return Weight(*t.weight).Error()
+		return probe.Weight(*t.weight).Error()
 	}
 	return t.reason
 }
@@ -104,10 +105,10 @@ const (
 )
 
 // replicaFacts returns the last reading, unless the database has failed or the check has changed since.
-func (t *target) replicaFacts() replicaFacts {
+func (t *target) replicaFacts() probe.ReplicaFacts {
 	works := t.counter.health == spec.Healthy || t.isStandby()
 	if !works || t.lastOutdated {
-		return replicaFacts{}
+		return probe.ReplicaFacts{}
 	}
-	return t.last.replica.replicaFacts
+	return t.last.Replica.ReplicaFacts
 }

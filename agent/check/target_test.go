@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -35,7 +36,7 @@ func TestLostQuorumDoesNotWaitForFall(t *testing.T) {
 	t.Parallel()
 	for noQuorum, want := range map[bool]spec.Health{true: spec.Unhealthy, false: spec.Healthy} {
 		script := target{id: targetID{script: "db"}, counter: counter{health: spec.Healthy, fall: 3}}
-		script.count(newResult(time.Now(), 0, stoppedError{reason: errRefused, noQuorum: noQuorum}))
+		script.count(newResult(time.Now(), 0, probe.StoppedError{Reason: errRefused, NoQuorum: noQuorum}))
 
 		if script.counter.health != want {
 			t.Errorf("without a quorum %t: %s, want %s", noQuorum, script.counter.health, want)

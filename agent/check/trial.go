@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -164,7 +165,7 @@ func (c *Checker) tryPlans(ctx context.Context, plans []*plan) iter.Seq2[*plan, 
 }
 
 func (c *Checker) tryPlan(ctx context.Context, p *plan) result {
-	ctx, cancel := withTimeout(ctx, p.round.timeout)
+	ctx, cancel := probe.WithTimeout(ctx, p.round.timeout)
 	defer cancel()
 
 	began := time.Now()

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -13,7 +14,7 @@ func TestOnlyAnOverdueHandshakeIsUnresponsive(t *testing.T) {
 	t.Parallel()
 
 	began := time.Now()
-	s := &series{end: func(error) {}, lastDue: began, notes: &roundNotes{}}
+	s := &series{end: func(error) {}, lastDue: began, notes: &probe.Notes{}}
 	server := &target{series: s, want: &plan{method: &method{}}}
 	want := func(situation string, after time.Duration, want bool) {
 		if got := server.facts(began.Add(after)).Unresponsive; got != want {
@@ -21,13 +22,13 @@ func TestOnlyAnOverdueHandshakeIsUnresponsive(t *testing.T) {
 		}
 	}
 
-	network := Network{Dial: func(*net.Dialer, context.Context, string, string) (net.Conn, error) {
+	network := probe.Network{Dial: func(*net.Dialer, context.Context, string, string) (net.Conn, error) {
 		want("distant server", 300*time.Millisecond, false)
 		want("dead address", time.Second, true)
 		conn, _ := net.Pipe()
 		return conn, nil
 	}}
-	if err := network.Server(withNotes(t.Context(), s.notes), ServerCheck{Server: key(one), TCP: &spec.TCPCheck{}}); err != nil {
+	if err := network.Server(probe.WithNotes(t.Context(), s.notes), probe.ServerCheck{Server: key(one), TCP: &spec.TCPCheck{}}); err != nil {
 		t.Fatal(err)
 	}
 	want("slow server", time.Second, false)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -35,13 +36,13 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 		if t.healthKept {
 			inconclusive = append(inconclusive, t)
 		}
-		if t.last.writeBlock != nil {
+		if t.last.WriteBlock != nil {
 			unwritable = append(unwritable, t)
 		}
-		if t.last.killed.again {
+		if t.last.Killed.Again {
 			starters = append(starters, t)
 		}
-		if t.last.expiry != nil {
+		if t.last.Expiry != nil {
 			expiring = append(expiring, t)
 		}
 	}
@@ -71,9 +72,9 @@ func (c *Checker) ScriptWarnings() (all spec.Warnings) {
 		case t.awaitsReload():
 		case t.healthKept:
 			warnings = inconclusiveWarning([]*target{t})
-		case t.last.writeBlock != nil:
+		case t.last.WriteBlock != nil:
 			warnings = writeBlockWarning([]*target{t})
-		case t.last.killed.again:
+		case t.last.Killed.Again:
 			warnings = killedDaemonWarning([]*target{t})
 		}
 
@@ -95,13 +96,13 @@ func inconclusiveWarning(kept []*target) spec.Warnings {
 	if _, unit := first.run.round.watched(); unit != "" {
 		fix = "check that systemd and D-Bus respond"
 	}
-	if errors.Is(first.last.inconclusive.reason, errNoPatroni) {
+	if errors.Is(first.last.inconclusive.Reason, probe.ErrNoPatroni) {
 		fix = "start Patroni, or correct the check's patroni settings"
 	}
 	if first.full() {
 		fix = "raise the server's connection limit, or reduce the clients' pools"
 	}
-	if first.last.inconclusive.timedOut {
+	if first.last.inconclusive.TimedOut {
 		fix = "reduce the database's load, or promote a replica if it hangs"
 	}
 
@@ -119,7 +120,7 @@ func writeBlockWarning(blocked []*target) spec.Warnings {
 	first := slices.MinFunc(blocked, compareTargets)
 	return spec.Warnings{{
 		Code: spec.WarningPrimaryCannotWrite, Fix: "repair the database, which keeps its clients because it still serves reads",
-		Message: fmt.Sprintf("%s finds a primary that cannot commit writes: %s", nameChecks(first, len(blocked)), spec.OneLine(*first.last.writeBlock)),
+		Message: fmt.Sprintf("%s finds a primary that cannot commit writes: %s", nameChecks(first, len(blocked)), spec.OneLine(*first.last.WriteBlock)),
 	}}
 }
 
@@ -157,7 +158,7 @@ func scriptCertificateWarnings(t *target, seen map[string]bool) (all spec.Warnin
 		all = clientCertificateWarning(nameChecks(t, 1), t.want.clientCertificate, time.Now())
 	}
 
-	if t.run != nil && t.last.expiry != nil {
+	if t.run != nil && t.last.Expiry != nil {
 		all = append(all, serverCertificateWarning([]*target{t})...)
 	}
 	return all
@@ -169,20 +170,20 @@ func serverCertificateWarning(expiring []*target) spec.Warnings {
 	}
 
 	first := slices.MinFunc(expiring, func(a, b *target) int {
-		return cmp.Or(a.last.expiry.rejectedFrom().Compare(b.last.expiry.rejectedFrom()), a.id.compare(b.id))
+		return cmp.Or(a.last.Expiry.RejectedFrom().Compare(b.last.Expiry.RejectedFrom()), a.id.compare(b.id))
 	})
-	e := first.last.expiry
+	e := first.last.Expiry
 
 	w := spec.Warning{
 		Code: spec.WarningServerCertificateExpires, Fix: "renew the certificate",
 		Message: fmt.Sprintf("certificate expiry fails %s, starting at %s",
-			nameChecks(first, len(expiring)), timestamp(e.rejectedFrom())),
+			nameChecks(first, len(expiring)), timestamp(e.RejectedFrom())),
 	}
-	if e.ca != "" {
-		w.Fix = fmt.Sprintf("renew the CA %q, and update it in ca_cert_pem or in the server's chain", e.ca)
+	if e.CA != "" {
+		w.Fix = fmt.Sprintf("renew the CA %q, and update it in ca_cert_pem or in the server's chain", e.CA)
 	}
-	if e.minValidity > 0 {
-		w.Message += fmt.Sprintf(" (the certificate is valid until %s, and min_validity is %s)", timestamp(e.notAfter), e.minValidity)
+	if e.MinValidity > 0 {
+		w.Message += fmt.Sprintf(" (the certificate is valid until %s, and min_validity is %s)", timestamp(e.NotAfter), e.MinValidity)
 		w.Fix += ", or lower min_validity"
 	}
 	return spec.Warnings{w}
@@ -217,7 +218,7 @@ func killedDaemonWarning(starters []*target) spec.Warnings {
 	return spec.Warnings{{
 		Code: spec.WarningCheckStartsProcess,
 		Message: fmt.Sprintf("%s starts %s, which the agent kills when the script exits",
-			nameChecks(first, len(starters)), spec.OneLine(strings.Join(first.last.killed.names, ", "))),
+			nameChecks(first, len(starters)), spec.OneLine(strings.Join(first.last.Killed.Names, ", "))),
 		Fix: "run a daemon as a systemd service with Restart=always, or make the script wait for the process",
 	}}
 }

@@ -12,8 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
+
+const day = 24 * time.Hour
 
 // checkedOverTLS returns a service whose server has an HTTPS check.
 func checkedOverTLS(server string, how spec.TLSCheck) spec.Desired {
@@ -32,7 +35,7 @@ func TestWarnings_PrecedeMinValidity(t *testing.T) {
 	address := web.Listener.Addr().String()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	c := New(Config{Prober: Network{}, Changed: func(...string) { stop() }})
+	c := New(Config{Prober: probe.Network{}, Changed: func(...string) { stop() }})
 	c.Set(checkedOverTLS(address, spec.TLSCheck{MinValidity: spec.Duration(time.Until(web.Certificate().NotAfter) - day)}))
 	if err := c.Run(ctx); err != nil {
 		t.Fatal(err)

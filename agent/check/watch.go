@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 )
 
 // changeDelay is the time from a change to the round that it starts. It bounds the rate of rounds while a file is
@@ -18,15 +20,15 @@ func (c *Checker) nextChange(r round) <-chan struct{} {
 
 	file, unit := r.watched()
 	if unit != "" {
-		return c.units.nextChange(unit)
+		return c.units.NextChange(unit)
 	}
-	return c.files.nextChange(file)
+	return c.files.NextChange(file)
 }
 
 // watch starts the next round of a waiting series early if its tracked file or unit changes, or if one of the processes
 // that the last round found exits.
-func (c *Checker) watch(s *series, found *RunningProcesses) {
-	hasProcesses := found != nil && found.hasAny()
+func (c *Checker) watch(s *series, found *probe.RunningProcesses) {
+	hasProcesses := found != nil && found.HasAny()
 	if !hasProcesses || !s.exits.covers(found) {
 		s.stopWatchingExits()
 	}
@@ -44,19 +46,19 @@ func (c *Checker) watch(s *series, found *RunningProcesses) {
 // exitWatch waits for the exit of any of some processes. It lasts as long as the rounds find the same ones, because opening
 // it costs more than a round.
 type exitWatch struct {
-	processes *RunningProcesses
+	processes *probe.RunningProcesses
 	cancel    context.CancelFunc
 	// incomplete is set if one of the processes could not be watched. The next round then tries again.
 	incomplete atomic.Bool
 }
 
 // covers reports whether w, which may be nil, watches exactly the processes that a round has found.
-func (w *exitWatch) covers(found *RunningProcesses) bool {
-	return w != nil && !w.incomplete.Load() && w.processes.equal(*found)
+func (w *exitWatch) covers(found *probe.RunningProcesses) bool {
+	return w != nil && !w.incomplete.Load() && w.processes.Equal(*found)
 }
 
 // watchExits starts a watch, unless the series still has one.
-func (c *Checker) watchExits(s *series, found *RunningProcesses) {
+func (c *Checker) watchExits(s *series, found *probe.RunningProcesses) {
 	if s.exits != nil {
 		return
 	}
@@ -66,7 +68,7 @@ func (c *Checker) watchExits(s *series, found *RunningProcesses) {
 	s.exits = w
 
 	c.rounds.Go(func() {
-		if !found.wait(ctx, func() { w.incomplete.Store(true) }) {
+		if !found.Wait(ctx, func() { w.incomplete.Store(true) }) {
 			return
 		}
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -16,7 +17,7 @@ import (
 func TestChangeOfATrackedFileStartsARound(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "maintenance")
-	files := NewFiles([]string{path})
+	files := probe.NewFiles([]string{path})
 	t.Cleanup(func() { mustSucceed(t, files.Close()) })
 	script := spec.CheckScript{File: path, Interval: spec.Duration(time.Hour), Timeout: spec.Duration(time.Minute), Rise: 1, Fall: 1}
 	d := checked(cluster(one), func(v *spec.HealthCheck) {
@@ -26,7 +27,7 @@ func TestChangeOfATrackedFileStartsARound(t *testing.T) {
 	var c *Checker
 	changes := make(chan struct{}, 100)
 	start := func(h Handover) (stop func()) {
-		c = New(Config{Prober: Network{Files: files}, Files: files, Changed: func(...string) { changes <- struct{}{} }})
+		c = New(Config{Prober: probe.Network{Files: files}, Files: files, Changed: func(...string) { changes <- struct{}{} }})
 		c.TakeOver(h)
 		c.Set(d)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -68,7 +69,7 @@ func TestProcessExitStartsARoundImmediately(t *testing.T) {
 	path := probetest.Program(t, "lvs-proxy-end")
 	end := probetest.Start(t, path, "100")
 	changes := make(chan struct{}, 10)
-	c := New(Config{Prober: Network{}, Changed: func(...string) { changes <- struct{}{} }})
+	c := New(Config{Prober: probe.Network{}, Changed: func(...string) { changes <- struct{}{} }})
 	script := spec.DefaultCheckScript()
 	script.Process, script.Interval, script.Timeout = filepath.Base(path), spec.Duration(
 		time.Hour,

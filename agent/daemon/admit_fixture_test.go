@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
@@ -33,7 +33,7 @@ type backends struct {
 	slowPasses atomic.Bool
 }
 
-func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
+func (b *backends) Server(ctx context.Context, c probe.ServerCheck) error {
 	b.probes.Add(1)
 	if c.HTTP != nil && c.HTTP.Path == "/slow" {
 		for b.slowProbes.Add(1); !b.slowPasses.Load() && ctx.Err() == nil; {

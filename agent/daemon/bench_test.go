@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
@@ -94,7 +94,7 @@ func BenchmarkJoin(b *testing.B) {
 	var spent time.Duration
 	for b.Loop() {
 		table, before := ipvs.NewFake(), processorTime(b)
-		a := filled(b, assembled(b, memoryConfig(b), store.InMemory(), func(p *host.Host) { p.Table, p.Prober = table, check.Network{} }), changes)
+		a := filled(b, assembled(b, memoryConfig(b), store.InMemory(), func(p *host.Host) { p.Table, p.Prober = table, probe.Network{} }), changes)
 		ctx, stop := context.WithCancel(b.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- a.Run(ctx) }()

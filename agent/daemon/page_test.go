@@ -24,7 +24,7 @@ import (
 	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
@@ -45,7 +45,7 @@ type fakeServers struct {
 	scripts string
 }
 
-func (p *fakeServers) Server(_ context.Context, c check.ServerCheck) error {
+func (p *fakeServers) Server(_ context.Context, c probe.ServerCheck) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if reason, is := p.ill[c.Server.Address]; is {

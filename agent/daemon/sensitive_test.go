@@ -19,7 +19,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/tokenfile"
-	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
@@ -95,7 +95,7 @@ func newLeakyDirector(t *testing.T) leakyDirector {
 }
 
 // withoutPrograms sends real probes, and passes programs without running them.
-type withoutPrograms struct{ check.Network }
+type withoutPrograms struct{ probe.Network }
 
 func (p withoutPrograms) Script(ctx context.Context, v spec.CheckScript) error {
 	if v.IsProgram() {

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
@@ -36,7 +36,7 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 // Server runs the real probes over the simulated network. Only scripts and ping are stand-ins.
-func (h *host) Server(ctx context.Context, c check.ServerCheck) error {
+func (h *host) Server(ctx context.Context, c probe.ServerCheck) error {
 	if c.FirewallMark == unroutedMark || c.Source != "" && c.Source != "eth0" {
 		return syscall.ENETUNREACH
 	}
@@ -48,10 +48,10 @@ func (h *host) Server(ctx context.Context, c check.ServerCheck) error {
 	if c.Ping != nil && !h.reaches(cmp.Or(c.Ping.Address, c.Server.Address.Addr())) {
 		return pause(ctx, time.Hour)
 	}
-	if c.Script, c.Ping = nil, nil; c == (check.ServerCheck{Server: c.Server, Source: c.Source, FirewallMark: c.FirewallMark, VIP: c.VIP}) {
+	if c.Script, c.Ping = nil, nil; c == (probe.ServerCheck{Server: c.Server, Source: c.Source, FirewallMark: c.FirewallMark, VIP: c.VIP}) {
 		return nil
 	}
-	return check.Network{Dial: h.dialServer, VIPs: vipProber{h}}.Server(ctx, c)
+	return probe.Network{Dial: h.dialServer, VIPs: vipProber{h}}.Server(ctx, c)
 }
 
 func (h *host) reaches(server netip.Addr) bool {
@@ -78,7 +78,7 @@ func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
 	case s.Ping != nil, s.Unit == "lvs-agent.service":
 		return nil
 	case s.HasProbes():
-		return check.Network{Dial: h.dialServer}.Script(ctx, s)
+		return probe.Network{Dial: h.dialServer}.Script(ctx, s)
 	case line == "sleep 0.3":
 		return pause(ctx, 300*time.Millisecond)
 	case line == "true", strings.HasPrefix(line, "true "), strings.HasSuffix(s.Content, "exit 0"), s.File == "/run/scripts/maintenance",
@@ -88,7 +88,7 @@ func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
 	return errors.New("exit status 1")
 }
 
-func (h *host) dialServer(_ *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) { //nolint:revive // the signature of check.Network.Dial
+func (h *host) dialServer(_ *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) { //nolint:revive // the signature of probe.Network.Dial
 	to, err := netip.ParseAddrPort(address)
 	switch respond := backend.UDP[to.Port()]; {
 	case err != nil:
@@ -133,7 +133,7 @@ func pathTo(server, virtual netip.AddrPort, method spec.ForwardingMethod, tunnel
 	return path{memsync.Conn{Key: memsync.Key{Virtual: virtual}, Server: server, Method: method}, uint16(tunnel.Port)}
 }
 
-// vipProber implements check.VIPProber.
+// vipProber implements probe.VIPProber.
 type vipProber struct{ *host }
 
 func (h vipProber) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath) error {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -87,7 +87,7 @@ func (a *Admitter) checkScript(ctx context.Context, v spec.CheckScript) spec.Fie
 
 	errs := a.Host.CheckCommand(sandbox.Command{Line: v.Command, Content: v.Content})
 	for i := range errs {
-		errs[i].Detail += check.SuggestProcess(v.Command)
+		errs[i].Detail += probe.SuggestProcess(v.Command)
 	}
 	return errs
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
@@ -29,7 +30,7 @@ import (
 // Memory returns a host that runs nothing, and sends only the DNS queries of discovery. Every health check passes.
 func Memory(c config.Config, s *store.Store) (*Host, error) {
 	links, err := link.NewMemory(LinkLedgers(s).Addresses)
-	files := check.NewFiles(c.TrackedFiles)
+	files := probe.NewFiles(c.TrackedFiles)
 
 	return &Host{
 		Network:  noNetwork{},

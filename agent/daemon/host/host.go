@@ -17,6 +17,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
@@ -83,8 +84,8 @@ type Host struct {
 	LastTick func(time.Time, time.Duration) time.Time
 	// Jitter is that of check.Config. Only simulated hosts have one, which depends on their seed.
 	Jitter       func() float64
-	Files        *check.Files
-	Units        *check.Units
+	Files        *probe.Files
+	Units        *probe.Units
 	Facts        func() (spec.Facts, error)
 	Connections  func() iter.Seq[conntable.Entry]
 	CloseSockets func(local []netip.AddrPort) (closed int, _ error)

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/discovery"
-	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
@@ -60,7 +60,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		return nil, err
 	}
 
-	connector, err := check.NewConnector()
+	connector, err := probe.NewConnector()
 	if err != nil {
 		return nil, err
 	}
@@ -74,8 +74,8 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	programs := NewSandbox(c)
 	notifier := hook.NewNetwork(programs)
 	notifier.Log = log
-	files := check.NewFiles(c.TrackedFiles)
-	units := &check.Units{}
+	files := probe.NewFiles(c.TrackedFiles)
+	units := &probe.Units{}
 	resetter := connreset.New(log)
 	detours := detour.NewKernel()
 
@@ -113,7 +113,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Clients:      sockdiag.Clients,
 		Detours:      detours,
 
-		Prober:   check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units, Listeners: sockdiag.Listeners},
+		Prober:   probe.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units, Listeners: sockdiag.Listeners},
 		Starter:  connector,
 		LastTick: housekeeping.Floor,
 		Files:    files,
@@ -122,7 +122,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Sources:  discovery.HostSources(files.Read),
 
 		CheckCommand:     programs.Check,
-		CheckProcess:     check.ProcessesVisible,
+		CheckProcess:     probe.ProcessesVisible,
 		CheckFile:        files.Check,
 		Keepalived:       migration.NewGuard(),
 		CheckUnits:       units.Check,

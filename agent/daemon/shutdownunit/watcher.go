@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -22,9 +22,9 @@ const (
 	bootTime = 5 * time.Minute
 )
 
-// Systemd is a *check.Units.
+// Systemd is a *probe.Units.
 type Systemd interface {
-	Status(ctx context.Context, unit string) (_ check.UnitStatus, changed <-chan struct{}, _ error)
+	Status(ctx context.Context, unit string) (_ probe.UnitStatus, changed <-chan struct{}, _ error)
 }
 
 // Watcher follows the unit. The zero value has no warnings.
@@ -74,7 +74,7 @@ func (w *Watcher) query(ctx context.Context, systemd Systemd, uptime time.Durati
 }
 
 // warningFor returns nil unless the unit needs an operator. uptime is that of the agent.
-func warningFor(s check.UnitStatus, uptime time.Duration) *spec.Warning {
+func warningFor(s probe.UnitStatus, uptime time.Duration) *spec.Warning {
 	warn := func(problem, instruction string, step spec.Step) *spec.Warning {
 		return &spec.Warning{
 			Code:    spec.WarningShutdownUnitInactive,

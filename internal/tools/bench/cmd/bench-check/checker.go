@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
@@ -45,11 +46,11 @@ func stateOf(c *check.Checker) state {
 func startChecker(ctx context.Context, d spec.Desired,
 	changed func(...string),
 ) (_ *check.Checker, end func() error, err error) {
-	connector, err := check.NewConnector()
+	connector, err := probe.NewConnector()
 	if err != nil {
 		return nil, nil, err
 	}
-	c := check.New(check.Config{Prober: check.Network{}, Starter: connector, Changed: changed})
+	c := check.New(check.Config{Prober: probe.Network{}, Starter: connector, Changed: changed})
 	c.Set(d)
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan error, 1)
