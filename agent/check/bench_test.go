@@ -32,7 +32,7 @@ func many(services int) spec.Desired {
 
 func BenchmarkSetOfAll(b *testing.B) {
 	d := many(1000)
-	c := New(Config{Prober: AlwaysHealthy{}})
+	c := New(Standalone(AlwaysHealthy{}))
 	for b.Loop() {
 		c.Set(d)
 	}
@@ -41,7 +41,7 @@ func BenchmarkSetOfAll(b *testing.B) {
 // The time for one service must not depend on the number of others.
 func BenchmarkSetOfOne(b *testing.B) {
 	d := many(1000)
-	c := New(Config{Prober: AlwaysHealthy{}})
+	c := New(Standalone(AlwaysHealthy{}))
 	c.Set(d)
 	for b.Loop() {
 		c.Set(d, "service500")

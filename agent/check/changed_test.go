@@ -40,7 +40,7 @@ func TestSet_IncrementalMatchesFull(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 3))
-		one, all := New(Config{Prober: AlwaysHealthy{}}), New(Config{Prober: AlwaysHealthy{}})
+		one, all := New(Standalone(AlwaysHealthy{})), New(Standalone(AlwaysHealthy{}))
 		d := spec.Desired{}.Clone()
 		one.Set(d)
 		for step := range 100 {

@@ -3,7 +3,6 @@ package check
 import (
 	"context"
 	"log/slog"
-	"math/rand/v2"
 	"net/netip"
 	"sync"
 	"time"
@@ -13,50 +12,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
-
-// Config is the configuration of a Checker.
-type Config struct {
-	// Prober runs the checks: a Network, or AlwaysHealthy.
-	Prober Prober
-	// Starter runs checks without a goroutine, usually a Connector. If it is nil, Prober runs all checks.
-	Starter Starter
-	// Files are those that Prober reads. A change to one starts a round immediately. It may be nil.
-	Files *probe.Files
-	// Units are those that Prober queries. A change to one starts a round immediately. It may be nil.
-	Units *probe.Units
-	// Log receives health changes at level Info, and single results at Debug. It may be nil.
-	Log *slog.Logger
-	// Changed is called when results change the health of a target. It receives the names of the affected virtual servers,
-	// or none for a script. It must not block, and may call the Checker. Set never calls it, even if it changes a target's
-	// health. It may be nil.
-	Changed func(virtualServers ...string)
-	// Publish receives the health changes of scripts. It must not block or call the Checker. It may be nil.
-	Publish func(...spec.Event)
-	// Presence reports which virtual addresses are inactive here. It may be nil.
-	Presence Presence
-	// Rivals returns the databases that the other directors check with a script. It is called while that script cannot
-	// verify its role, and returns when the context is done. If it is nil, there are none.
-	Rivals func(ctx context.Context, script string) []Rival
-	// LocalFull is called after each round in which a check script finds the database on a port full. It may be nil.
-	LocalFull func(port uint16)
-	// Replication receives the replication state from each round of a script that selects a local primary, before the
-	// result of that round counts. It may be nil.
-	Replication func(script string, state spec.Replication)
-	// Elected is called when a script that follows Patroni starts to pass, so that the partners call ReviewLeaders. It must
-	// not block or call the Checker. It may be nil.
-	Elected func()
-	// Alone reports whether there are partners, and none responds before the context is done. It may be nil.
-	Alone func(context.Context) bool
-	// Limit is the maximum number of concurrent rounds. Further ones wait. 0 derives it from the limit on descriptors.
-	Limit int
-	// Jitter returns a number from 0 to below 1: the point of the interval at which the rounds of a check start. It is
-	// called once for each check. If it is nil, the points are random, so that the checks of one director, or of two,
-	// do not all start together.
-	Jitter func() float64
-	// LastTick rounds a time down to a multiple of a period, at which the agent's other periodic jobs run. A few check
-	// scripts then start at those times instead of a random point. It may be nil.
-	LastTick func(t time.Time, period time.Duration) time.Time
-}
 
 // Checker runs the checks that Set configures, and tracks the health of each target.
 type Checker struct {
@@ -122,40 +77,6 @@ type Checker struct {
 
 // New returns a Checker without checks.
 func New(c Config) *Checker {
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
-	if c.Changed == nil {
-		c.Changed = func(...string) {}
-	}
-	if c.Publish == nil {
-		c.Publish = func(...spec.Event) {}
-	}
-	if c.Rivals == nil {
-		c.Rivals = func(context.Context, string) []Rival { return nil }
-	}
-	if c.LocalFull == nil {
-		c.LocalFull = func(uint16) {}
-	}
-	if c.Alone == nil {
-		c.Alone = func(context.Context) bool { return false }
-	}
-	if c.Elected == nil {
-		c.Elected = func() {}
-	}
-	if c.Replication == nil {
-		c.Replication = func(string, spec.Replication) {}
-	}
-	if c.Starter == nil {
-		c.Starter = noStarter{woken: make(chan struct{}, 1)}
-	}
-	if c.Limit == 0 {
-		c.Limit = defaultLimit()
-	}
-	if c.Jitter == nil {
-		c.Jitter = rand.Float64
-	}
-
 	return &Checker{
 		prober:          c.Prober,
 		files:           c.Files,
@@ -168,7 +89,7 @@ func New(c Config) *Checker {
 		replication:     c.Replication,
 		elected:         c.Elected,
 		alone:           c.Alone,
-		limit:           c.Limit,
+		limit:           defaultLimit(),
 		jitter:          c.Jitter,
 		lastTick:        c.LastTick,
 		presence:        c.Presence,

@@ -143,12 +143,12 @@ func onBench(t *testing.T, d spec.Desired, test func(bench)) {
 	t.Helper()
 	t.Run("probed", func(t *testing.T) {
 		t.Parallel()
-		onOneBench(t, d, func(*fakeProber) Starter { return nil }, test)
+		onOneBench(t, d, func(*fakeProber) Starter { return NoStarter() }, test)
 	})
 	t.Run("started", func(t *testing.T) {
 		t.Parallel()
 		onOneBench(t, d, func(p *fakeProber) Starter {
-			return fakeStarter{noStarter{woken: make(chan struct{}, 1)}, p}
+			return fakeStarter{NoStarter(), p}
 		}, test)
 	})
 }
@@ -165,18 +165,17 @@ func onOneBench(t *testing.T, d spec.Desired, starter func(*fakeProber) Starter,
 			places:  &places{},
 		}
 		var mu sync.Mutex
-		b.Checker = New(Config{
-			Prober:   b.prober,
-			Starter:  starter(b.prober),
-			Log:      slog.New(slog.NewTextHandler(b.log, nil)),
-			Publish:  b.events.Publish,
-			Jitter:   evenly,
-			Presence: b.places,
-			Changed: func(...string) {
+		b.Checker = newChecker(b.prober, func(config *Config) {
+			config.Starter = starter(b.prober)
+			config.Log = slog.New(slog.NewTextHandler(b.log, nil))
+			config.Publish = b.events.Publish
+			config.Jitter = evenly
+			config.Presence = b.places
+			config.Changed = func(...string) {
 				mu.Lock()
 				defer mu.Unlock()
 				*b.changes++
-			},
+			}
 		})
 		b.Set(d)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -191,6 +190,18 @@ func onOneBench(t *testing.T, d spec.Desired, starter func(*fakeProber) Starter,
 			t.Errorf("probed twice at a time: %v", b.prober.overlap)
 		}
 	})
+}
+
+// newChecker returns a Checker with a change to the Standalone configuration.
+func newChecker(prober Prober, change func(*Config)) *Checker {
+	config := Standalone(prober)
+	change(&config)
+	return New(config)
+}
+
+// newEvenChecker returns a Checker whose rounds start at predictable times.
+func newEvenChecker(prober Prober) *Checker {
+	return newChecker(prober, func(config *Config) { config.Jitter = evenly })
 }
 
 // evenly makes the second round start one interval after the first.
@@ -514,7 +525,7 @@ func TestLaterRoundsAreSpreadOverTheInterval(t *testing.T) {
 		}
 		prober := newFakeProber()
 		next := 0.0
-		c := New(Config{Prober: prober, Jitter: func() float64 { next += 0.01; return next - 0.01 }})
+		c := newChecker(prober, func(config *Config) { config.Jitter = func() float64 { next += 0.01; return next - 0.01 } })
 		c.Set(checked(cluster(servers...), func(v *spec.HealthCheck) { v.Interval = spec.Duration(time.Minute) }))
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute+30*time.Second)
 		defer cancel()
@@ -554,7 +565,7 @@ func TestRoundsShareWakeupsInSmallBatches(t *testing.T) {
 				servers = append(servers, fmt.Sprintf("192.0.2.1:%d", i+1))
 			}
 			prober, next := newFakeProber(), 0.0
-			c := New(Config{Prober: prober, Jitter: func() float64 { next += 1 / float64(count+1); return next }})
+			c := newChecker(prober, func(config *Config) { config.Jitter = func() float64 { next += 1 / float64(count+1); return next } })
 			c.Set(checked(cluster(servers...), func(v *spec.HealthCheck) { v.Interval = spec.Duration(time.Second) }))
 			ctx, cancel := context.WithTimeout(t.Context(), (seconds+3)*time.Second)
 			defer cancel()
@@ -857,10 +868,12 @@ func TestSetDuringRoundsIsSafe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		prober := newFakeProber()
 		var c *Checker
-		c = New(Config{Prober: prober, Changed: func(...string) {
-			_, _ = c.Server(key(one))
-			_ = c.Scripts()
-		}})
+		c = newChecker(prober, func(config *Config) {
+			config.Changed = func(...string) {
+				_, _ = c.Server(key(one))
+				_ = c.Scripts()
+			}
+		})
 		ctx, cancel := context.WithCancel(t.Context())
 		var done sync.WaitGroup
 		done.Go(func() { _ = c.Run(ctx) })
@@ -886,7 +899,7 @@ func TestRunReturnsEvenIfAProbeHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		prober := newFakeProber()
 		prober.ignoreTimeout(ofOne, time.Hour)
-		c := New(Config{Prober: prober})
+		c := New(Standalone(prober))
 		c.Set(cluster(one))
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 		defer cancel()
@@ -904,7 +917,7 @@ func TestRunReturnsEvenIfAProbeHangs(t *testing.T) {
 func TestAlwaysHealthyReportsEverythingHealthy(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := New(Config{Prober: AlwaysHealthy{}})
+		c := New(Standalone(AlwaysHealthy{}))
 		c.Set(scripted(checked(cluster(one), func(v *spec.HealthCheck) {
 			v.Script = &spec.ScriptCheck{Name: "not-there"}
 		}), "gateway"))
@@ -946,11 +959,13 @@ func TestChangedGetsTheVirtualServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var got []string
-		c := New(Config{Prober: newFakeProber(), Changed: func(services ...string) {
-			mu.Lock()
-			defer mu.Unlock()
-			got = append(got, fmt.Sprint(services))
-		}})
+		c := newChecker(newFakeProber(), func(config *Config) {
+			config.Changed = func(services ...string) {
+				mu.Lock()
+				defer mu.Unlock()
+				got = append(got, fmt.Sprint(services))
+			}
+		})
 		c.Set(scripted(cluster(one), "gateway"))
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 		defer cancel()
@@ -1041,7 +1056,8 @@ func TestRoundsBeyondTheLimitWaitForOthers(t *testing.T) {
 			servers = append(servers, s)
 			prober.slow("web/"+s, 150*time.Millisecond)
 		}
-		c := New(Config{Prober: prober, Limit: 1, Jitter: evenly})
+		c := newEvenChecker(prober)
+		c.limit = 1
 		c.Set(cluster(servers...))
 		ctx, cancel := context.WithTimeout(t.Context(), 9900*time.Millisecond)
 		defer cancel()
@@ -1070,7 +1086,8 @@ func TestHangingRoundsDoNotCountTowardsTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		prober := newFakeProber()
 		prober.ignoreTimeout(ofOne, time.Hour)
-		c := New(Config{Prober: prober, Limit: 1, Jitter: evenly})
+		c := newEvenChecker(prober)
+		c.limit = 1
 		c.Set(cluster(one, two))
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()

@@ -38,7 +38,7 @@ func TestCheckerContinuesFromASnapshot(t *testing.T) {
 		next.prober.begin = b.prober.begin
 		next.prober.set(ofOne, errRefused)
 		next.prober.set("/gateway", errRefused)
-		next.Checker = New(Config{Prober: next.prober, Jitter: evenly})
+		next.Checker = newEvenChecker(next.prober)
 		next.TakeOver(handed)
 		next.Set(want)
 		next.wantServer(key(one), spec.Healthy, errRefused.Error())

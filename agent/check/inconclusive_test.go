@@ -228,9 +228,10 @@ func TestTrackerKeepsItsRoleByTheOtherDirectors(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				prober, fullPorts := newFakeProber(), make(chan uint16, 10)
-				checker := New(Config{
-					Prober: prober, Jitter: evenly, LocalFull: func(port uint16) { fullPorts <- port },
-					Rivals: func(context.Context, string) []Rival { return []Rival{c.rival} },
+				checker := newChecker(prober, func(config *Config) {
+					config.Jitter = evenly
+					config.LocalFull = func(port uint16) { fullPorts <- port }
+					config.Rivals = func(context.Context, string) []Rival { return []Rival{c.rival} }
 				})
 				checker.Set(scripted(cluster(), "db"))
 				runChecker(t, checker)
@@ -264,7 +265,7 @@ func TestKeptResultSurvivesAnUpgrade(t *testing.T) {
 
 				prober := newFakeProber()
 				prober.set("/db", errWriterFull)
-				next := New(Config{Prober: prober, Jitter: evenly})
+				next := newEvenChecker(prober)
 				next.TakeOver(b.Snapshot())
 				next.Set(d)
 				runChecker(b.t, next)
@@ -288,7 +289,10 @@ func TestASlowQueryClosesNoSessions(t *testing.T) {
 
 		var closed atomic.Bool
 		prober := newFakeProber()
-		checker := New(Config{Prober: prober, Jitter: evenly, LocalFull: func(uint16) { closed.Store(true) }})
+		checker := newChecker(prober, func(config *Config) {
+			config.Jitter = evenly
+			config.LocalFull = func(uint16) { closed.Store(true) }
+		})
 		checker.Set(scripted(cluster(), "db"))
 		runChecker(t, checker)
 

@@ -37,7 +37,7 @@ func TestAPrimaryThatTimesOutKeepsItsRoleUnlessAnotherMayHaveIt(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := patroniHost{database: probetest.ServePrimary, patroni: probetest.PatroniLeads}
-			checker := h.run(t, nil)
+			checker := h.run(t, func() {})
 
 			h.set(databaseHangs, c.patroni, c.partner)
 			time.Sleep(20500 * time.Millisecond)
@@ -79,7 +79,7 @@ func TestASlowPrimaryRegainsItsRoleWhenTheDoubtEnds(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := patroniHost{database: probetest.ServePrimary, patroni: probetest.PatroniLeads}
-			checker := h.run(t, nil)
+			checker := h.run(t, func() {})
 
 			h.set(databaseHangs, nil, Rival{Unknown: "it is down"})
 			time.Sleep(20500 * time.Millisecond)
@@ -132,7 +132,7 @@ func TestPromptsDoNotHastenFall(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		h := patroniHost{database: probetest.ServePrimary, patroni: probetest.PatroniLeads}
-		checker := h.run(t, nil)
+		checker := h.run(t, func() {})
 		h.set(nil, probetest.PatroniLeads, Rival{})
 
 		began := time.Now()
@@ -164,7 +164,7 @@ func TestALeaderWithoutPatroniYieldsToOneThatAPartnerNames(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := patroniHost{database: probetest.ServePrimary, patroni: leadsAsD1}
-			checker := h.run(t, nil)
+			checker := h.run(t, func() {})
 
 			named := spec.PatroniLeader{Name: c.leader, Since: time.Now().Add(-c.age)}
 			h.set(probetest.ServePrimary, nil, rivalWith(spec.CheckFacts{Standby: true, Leader: named}))

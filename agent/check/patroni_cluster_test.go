@@ -26,7 +26,7 @@ func runUnlockedPatroni(t *testing.T) (*unlockedPatroni, *patroniHost, *Checker)
 	t.Helper()
 	p := &unlockedPatroni{dcs: make(chan struct{})}
 	h := &patroniHost{database: probetest.ServeReplica, patroni: p.serve}
-	return p, h, h.run(t, nil)
+	return p, h, h.run(t, func() {})
 }
 
 func (p *unlockedPatroni) serve(conn net.Conn) {

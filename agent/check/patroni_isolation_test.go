@@ -72,7 +72,7 @@ func TestLeaderFailsOnlyWhileCutOffFromPartnersAndDCS(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := leaderWith(c.fields)
-			checker := h.run(t, nil)
+			checker := h.run(t, func() {})
 
 			for second := range 4 {
 				h.spend(time.Second, c.dcs, c.partner)
@@ -104,7 +104,7 @@ func TestWrongDCSEndpointsWarnAndKeepTheLeader(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			h := leaderWith(asynchronous)
 			h.dcs = c.first
-			checker := h.run(t, nil)
+			checker := h.run(t, func() {})
 
 			h.spend(c.withPartner, wrong, Rival{})
 			h.spend(c.alone, wrong, silentPartner)

@@ -68,7 +68,12 @@ func (h *patroniHost) run(t *testing.T, elected func()) *Checker {
 	script.PostgreSQL.Patroni.DCSEndpoints = h.endpoints
 
 	network := probe.Network{Dial: h.dial, Listeners: probetest.PatroniListeners}
-	c := New(Config{Prober: network, Rivals: h.rivals, Alone: h.alone, Elected: elected, Jitter: evenly})
+	c := newChecker(network, func(config *Config) {
+		config.Rivals = h.rivals
+		config.Alone = h.alone
+		config.Elected = elected
+		config.Jitter = evenly
+	})
 	c.Set(spec.Desired{CheckScripts: map[string]spec.CheckScript{"db": script}})
 	var running sync.WaitGroup
 	running.Go(func() { _ = c.Run(t.Context()) })
@@ -97,7 +102,7 @@ func TestRestartedLeaderPassesBeforePatroniReportsItRunning(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		h := patroniHost{patroni: probetest.PatroniResponds(200, "starting", "replica", false)}
-		c := h.run(t, nil)
+		c := h.run(t, func() {})
 
 		h.set(probetest.ServeReplica, probetest.Raw("HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n"+
 			`{"state": "starting", "postmaster_start_time": "2000-01-01", "patroni": {"scope": "main"}}`), Rival{})
@@ -133,7 +138,7 @@ func TestWhenPatroniLeaderKeepsItsRole(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := patroniHost{database: probetest.ServePrimary, patroni: c.before}
-			checker := h.run(t, nil)
+			checker := h.run(t, func() {})
 
 			h.set(c.database, c.patroni, c.partner)
 			checker.ReviewLeaders()
@@ -149,7 +154,7 @@ func TestPrimaryWithoutPatroniIsKnownToServe(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		h := patroniHost{database: probetest.ServePrimary, patroni: probetest.PatroniPaused}
-		checker := h.run(t, nil)
+		checker := h.run(t, func() {})
 
 		h.set(probetest.ServePrimary, nil, Rival{})
 		time.Sleep(5 * time.Second)

@@ -18,9 +18,12 @@ const tickPhase = 300 * time.Millisecond
 func runWithTicks(t *testing.T, d spec.Desired) (*Checker, *fakeProber) {
 	t.Helper()
 	prober, epoch := newFakeProber(), time.Now().Add(tickPhase-time.Hour)
-	c := New(Config{Prober: prober, Jitter: evenly, LastTick: func(at time.Time, period time.Duration) time.Time {
-		return at.Add(-at.Sub(epoch) % period)
-	}})
+	c := newChecker(prober, func(config *Config) {
+		config.Jitter = evenly
+		config.LastTick = func(at time.Time, period time.Duration) time.Time {
+			return at.Add(-at.Sub(epoch) % period)
+		}
+	})
 	c.Set(d)
 
 	ctx, cancel := context.WithCancel(context.Background())

@@ -12,7 +12,7 @@ import (
 func TestServersOfAVirtualServerShareTheirMethod(t *testing.T) {
 	t.Parallel()
 	d := spec.Desired{}.Clone()
-	c := New(Config{Prober: AlwaysHealthy{}})
+	c := New(Standalone(AlwaysHealthy{}))
 	for _, server := range []string{"192.0.2.1:80", "192.0.2.2:80", "192.0.2.3:80"} {
 		v := spec.DefaultHealthCheck() // another one with the same values
 		v.TCP = &spec.TCPCheck{}
@@ -36,7 +36,7 @@ func TestServersOfAVirtualServerShareTheirMethod(t *testing.T) {
 func TestVIPProbeFollowsChangesOfTheService(t *testing.T) {
 	t.Parallel()
 	d := checked(cluster(one), func(v *spec.HealthCheck) { v.RequireVIP = true })
-	service, c := d.VirtualServers["web"], New(Config{Prober: AlwaysHealthy{}})
+	service, c := d.VirtualServers["web"], New(Standalone(AlwaysHealthy{}))
 	service.Address, service.Port, service.Protocol = netip.MustParseAddr("192.0.2.100"), 80, spec.TCP
 	for i, change := range []func(){
 		func() { service.ForwardingMethod = spec.DirectRouting },

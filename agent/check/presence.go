@@ -64,7 +64,7 @@ func (c *Checker) updatePresence() {
 	defer func() { <-c.presenceUpdate }()
 
 	c.mu.Lock()
-	moved := c.presenceStale && c.presenceMatters && c.presence != nil
+	moved := c.presenceStale && c.presenceMatters
 	if moved {
 		c.presenceStale = false
 	}

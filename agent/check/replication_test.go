@@ -38,7 +38,7 @@ func TestDeniedReplicationQueryIsRarelyRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		prober := &restrictedReplica{}
 		var last spec.Replication
-		c := New(Config{Prober: prober, Replication: func(_ string, state spec.Replication) { last = state }})
+		c := newChecker(prober, func(config *Config) { config.Replication = func(_ string, state spec.Replication) { last = state } })
 		c.Set(spec.Desired{CheckScripts: map[string]spec.CheckScript{"db": primaryScript()}})
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)

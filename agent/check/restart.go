@@ -17,7 +17,7 @@ type Restart struct {
 	// Deadline ends the usual grace.
 	Deadline time.Time
 	// LateElsewhere reports whether one of the scripts is late on the director that had the VIPs before. known is false if no
-	// other director can be read. It may block, and may be nil.
+	// other director can be read. It may block.
 	LateElsewhere func() (late, known bool)
 }
 
@@ -69,7 +69,7 @@ func (c *Checker) lengthenGraces(graces []*restartGrace, lateElsewhere func() (l
 	case !slices.ContainsFunc(graces, (*restartGrace).mayLengthen):
 	case slices.ContainsFunc(graces, (*restartGrace).wasLateTwice):
 		lengthen()
-	case lateElsewhere != nil:
+	default:
 		wasRetaken := slices.ContainsFunc(graces, (*restartGrace).wasRetaken)
 
 		// The hook must not wait for a partner. The usual grace covers that time.

@@ -28,7 +28,12 @@ func (b bench) runHook() { b.runNamedHook("restart") }
 func (b bench) runNamedHook(name string) { b.BeginRestart(restartBy(name))() }
 
 func restartBy(hook string) Restart {
-	return Restart{Hook: spec.HookID{Name: hook}, Scripts: []string{"proxy"}, Deadline: time.Now().Add(5 * time.Second)}
+	return Restart{
+		Hook:          spec.HookID{Name: hook},
+		Scripts:       []string{"proxy"},
+		Deadline:      time.Now().Add(5 * time.Second),
+		LateElsewhere: func() (late, known bool) { return false, true },
+	}
 }
 
 func (b bench) stopProxy() { b.prober.set("/proxy", errors.New("stopped")) }

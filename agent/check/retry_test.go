@@ -149,7 +149,7 @@ func TestRetriesContinueAfterAHandover(t *testing.T) {
 		next := bench{t: b.t, prober: newFakeProber()}
 		next.prober.begin = b.prober.begin
 		next.prober.set(ofOne, errRefused)
-		next.Checker = New(Config{Prober: next.prober})
+		next.Checker = New(Standalone(next.prober))
 		next.TakeOver(b.Snapshot())
 		next.Set(retried())
 		ctx, cancel := context.WithCancel(context.Background())

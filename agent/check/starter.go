@@ -21,7 +21,9 @@ type Starter interface {
 	Wake()
 }
 
-// noStarter is used without a Starter. It starts nothing.
+// NoStarter returns a Starter that leaves all checks to the Prober.
+func NoStarter() Starter { return noStarter{woken: make(chan struct{}, 1)} }
+
 type noStarter struct {
 	woken chan struct{}
 }

@@ -29,7 +29,7 @@ func TestCheckerWithAConnector(t *testing.T) {
 	}
 	mortal, closed, silent := l.Addr().String(), probetest.ClosedPort(t), probetest.Blackhole(t)
 	connector := newConnector(t)
-	c := New(Config{Prober: probe.Network{}, Starter: connector})
+	c := newChecker(probe.Network{}, func(config *Config) { config.Starter = connector })
 	c.Set(checked(cluster(mortal, closed, silent), func(v *spec.HealthCheck) {
 		v.Interval, v.Timeout, v.Fall = spec.Duration(100*time.Millisecond), spec.Duration(90*time.Millisecond), 2
 	}))
@@ -86,12 +86,15 @@ func TestResponseThatWasNotReadInTimeCounts(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 	of, results := key(l.Addr().String()), make(chan struct{}, 1)
-	c := New(Config{Prober: probe.Network{}, Starter: &sleepyConnector{Connector: newConnector(t)}, Changed: func(...string) {
-		select {
-		case results <- struct{}{}:
-		default:
+	c := newChecker(probe.Network{}, func(config *Config) {
+		config.Starter = &sleepyConnector{Connector: newConnector(t)}
+		config.Changed = func(...string) {
+			select {
+			case results <- struct{}{}:
+			default:
+			}
 		}
-	}})
+	})
 	c.Set(checked(cluster(l.Addr().String()), func(v *spec.HealthCheck) {
 		v.Interval, v.Timeout = spec.Duration(time.Hour), spec.Duration(100*time.Millisecond)
 	}))

@@ -35,7 +35,7 @@ func TestWarnings_PrecedeMinValidity(t *testing.T) {
 	address := web.Listener.Addr().String()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	c := New(Config{Prober: probe.Network{}, Changed: func(...string) { stop() }})
+	c := newChecker(probe.Network{}, func(config *Config) { config.Changed = func(...string) { stop() } })
 	c.Set(checkedOverTLS(address, spec.TLSCheck{MinValidity: spec.Duration(time.Until(web.Certificate().NotAfter) - day)}))
 	if err := c.Run(ctx); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestWarnings_PrecedeClientCertificateExpiry(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := New(Config{Prober: AlwaysHealthy{}})
+	c := New(Standalone(AlwaysHealthy{}))
 	warningsWith := func(left time.Duration) spec.Warnings {
 		template := &x509.Certificate{NotBefore: time.Now().Add(-300 * day), NotAfter: time.Now().Add(left)}
 		der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)

@@ -18,11 +18,13 @@ func (c *Checker) nextChange(r round) <-chan struct{} {
 		return c.nextLeaderReview()
 	}
 
-	file, unit := r.watched()
-	if unit != "" {
+	switch file, unit := r.watched(); {
+	case unit != "" && c.units != nil:
 		return c.units.NextChange(unit)
+	case file != "" && c.files != nil:
+		return c.files.NextChange(file)
 	}
-	return c.files.NextChange(file)
+	return nil
 }
 
 // watch starts the next round of a waiting series early if its tracked file or unit changes, or if one of the processes

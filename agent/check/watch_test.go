@@ -27,7 +27,10 @@ func TestChangeOfATrackedFileStartsARound(t *testing.T) {
 	var c *Checker
 	changes := make(chan struct{}, 100)
 	start := func(h Handover) (stop func()) {
-		c = New(Config{Prober: probe.Network{Files: files}, Files: files, Changed: func(...string) { changes <- struct{}{} }})
+		c = newChecker(probe.Network{Files: files}, func(config *Config) {
+			config.Files = files
+			config.Changed = func(...string) { changes <- struct{}{} }
+		})
 		c.TakeOver(h)
 		c.Set(d)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -69,7 +72,7 @@ func TestProcessExitStartsARoundImmediately(t *testing.T) {
 	path := probetest.Program(t, "lvs-proxy-end")
 	end := probetest.Start(t, path, "100")
 	changes := make(chan struct{}, 10)
-	c := New(Config{Prober: probe.Network{}, Changed: func(...string) { changes <- struct{}{} }})
+	c := newChecker(probe.Network{}, func(config *Config) { config.Changed = func(...string) { changes <- struct{}{} } })
 	script := spec.DefaultCheckScript()
 	script.Process, script.Interval, script.Timeout = filepath.Base(path), spec.Duration(
 		time.Hour,

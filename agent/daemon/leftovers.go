@@ -163,7 +163,7 @@ func (l *Leftovers) ReleaseServices(ctx context.Context) error {
 		return nil
 	}
 
-	checks := check.New(check.Config{Prober: check.AlwaysHealthy{}, Log: l.log})
+	checks := check.New(check.Standalone(check.AlwaysHealthy{}))
 	b := balance.New(balance.Standalone(l.table, checks, store.LedgerOf[ipvs.ServiceKey](l.store, ledgerServices), l.log))
 	rules := ruleset.New(ruleset.Standalone(l.log))
 	defer rules.Close()

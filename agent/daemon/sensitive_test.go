@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -57,7 +58,7 @@ func newLeakyDirector(t *testing.T) leakyDirector {
 		t.Fatal(err)
 	}
 	d := leakyDirector{running: run(t, assembled(t, c, store.InMemory(), func(h *host.Host) {
-		h.Prober, h.Notifier = withoutPrograms{}, webhooksOnly{hook.NewNetwork(nil)}
+		h.Prober, h.Notifier = withoutPrograms{}, webhooksOnly{hook.NewNetwork(nil, slog.New(slog.DiscardHandler))}
 		h.CheckCommand = func(sandbox.Command) spec.FieldErrors { return nil }
 	}))}
 	d.header = http.Header{"Authorization": {"Bearer admin"}}

@@ -35,7 +35,7 @@ func (r completedRun) isCurrent(v spec.Hook, state string) bool {
 func (h *Hooks) noteConverging(o object, desired spec.Desired) {
 	h.converging = slices.DeleteFunc(h.converging, o.hasHook)
 	for name, v := range desired.Hooks(o.kind, o.name) {
-		if v.Converges() && h.State != nil {
+		if v.Converges() {
 			h.converging = append(h.converging, spec.HookID{Kind: o.kind, Object: o.name, Name: name})
 		}
 	}
@@ -88,7 +88,7 @@ func (h *Hooks) converge(d *deliveries) <-chan time.Time {
 
 // isObsolete reports whether an attempt would enforce a past state.
 func (h *Hooks) isObsolete(id spec.HookID, a attempt) bool {
-	if !a.hook.Converges() || h.State == nil || a.notification.Event.State == nil {
+	if !a.hook.Converges() || a.notification.Event.State == nil {
 		return false
 	}
 

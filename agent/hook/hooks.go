@@ -50,7 +50,7 @@ const (
 	Rejected
 )
 
-// Config is the configuration of Hooks.
+// Config is the configuration of Hooks. All fields are required.
 type Config struct {
 	// Director is this director's name.
 	Director string
@@ -59,9 +59,9 @@ type Config struct {
 	Desired  func() spec.Desired
 	Store    NotificationStore
 	Notifier Notifier
-	// State returns the present state of an object, or nil. Without it, no hook converges.
+	// State returns the present state of an object, or nil.
 	State func(spec.Subject) *spec.StateChange
-	// Log records when a hook starts failing and when it recovers. It may be nil.
+	// Log records when a hook starts failing and when it recovers.
 	Log *slog.Logger
 }
 
@@ -84,9 +84,6 @@ type Hooks struct {
 
 // New returns Hooks that have not read any events.
 func New(c Config) *Hooks {
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
 	h := &Hooks{Config: c, concurrency: newConcurrency(), definitions: newHookDefinitions(), queues: map[spec.HookID]*hookQueue{}}
 	h.journal = &journal{Config: &h.Config}
 	return h

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -81,15 +82,20 @@ func (d *director) put(t *testing.T, notify map[string]spec.Hook) {
 	d.log.Publish(spec.Event{Type: spec.EventSpecChanged, Kind: spec.KindVRRPInstance, Name: "web"})
 }
 
-func (d *director) hooks(teller Notifier) *Hooks {
-	return New(Config{
+// config returns a complete Config, in which no object has a state.
+func (d *director) config(notifier Notifier) Config {
+	return Config{
 		Director: "d1",
 		Events:   d.log,
 		Desired:  d.store.Desired,
 		Store:    store.NotificationsOf(d.store),
-		Notifier: teller,
-	})
+		Notifier: notifier,
+		State:    func(spec.Subject) *spec.StateChange { return nil },
+		Log:      slog.New(slog.DiscardHandler),
+	}
 }
+
+func (d *director) hooks(notifier Notifier) *Hooks { return New(d.config(notifier)) }
 
 // running runs Hooks until the test ends or stop is called.
 func running(t *testing.T, h *Hooks) (stop func()) {

@@ -24,7 +24,9 @@ func TestFrozenDiskDelaysHooksOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"all": script(nil)})
 		disk, programs := frozenDisk{store.NotificationsOf(d.store), make(chan struct{})}, &recorder{}
-		h := New(Config{Events: d.log, Desired: d.store.Desired, Store: disk, Notifier: programs})
+		config := d.config(programs)
+		config.Store = disk
+		h := New(config)
 		running(t, h)
 		d.log.Publish(instanceBecame("backup"))
 		time.Sleep(diskTimeout)

@@ -16,9 +16,7 @@ import (
 
 // Network is the Notifier that starts programs and sends requests.
 type Network struct {
-	// Log may be nil.
-	Log *slog.Logger
-
+	log     *slog.Logger
 	sandbox *sandbox.Sandbox
 
 	mu sync.Mutex
@@ -28,8 +26,8 @@ type Network struct {
 }
 
 // NewNetwork returns a Network that runs programs in the sandbox.
-func NewNetwork(s *sandbox.Sandbox) *Network {
-	return &Network{sandbox: s}
+func NewNetwork(s *sandbox.Sandbox, log *slog.Logger) *Network {
+	return &Network{log: log, sandbox: s}
 }
 
 // Notify implements Notifier.
@@ -101,9 +99,9 @@ func (w *Network) reportSandboxed(program string, why, failure error) error {
 		return fmt.Errorf("%w; %s: %w", failure, message, why)
 	case !errors.Is(why, sandbox.ErrNoSystemd):
 		return fmt.Errorf("%s: %w", message, why)
-	case w.Log != nil:
-		w.Log.Info(message, "program", program, "reason", why.Error())
 	}
+
+	w.log.Info(message, "program", program, "reason", why.Error())
 	return nil
 }
 

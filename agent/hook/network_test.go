@@ -9,6 +9,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -99,7 +100,7 @@ func TestWebhookIsSignedJSON(t *testing.T) {
 	defer server.Close()
 	v := webhook(server.URL)
 	v.Webhook.Secret = secret
-	w := NewNetwork(nil)
+	w := webhookNetwork()
 	for range 2 {
 		if got := notifyOnce(t, w, v); got != "told" {
 			t.Error(got)
@@ -152,7 +153,7 @@ func TestWebhookResponses(t *testing.T) {
 			if strings.HasSuffix(at, "hangs") {
 				v.Timeout = spec.Duration(200 * time.Millisecond)
 			}
-			if diff := cmp.Diff(want, notifyOnce(t, NewNetwork(nil), v)); diff != "" {
+			if diff := cmp.Diff(want, notifyOnce(t, webhookNetwork(), v)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
@@ -164,11 +165,11 @@ func TestWebhookTrustsTheConfiguredCA(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(server.Close)
 	v := webhook(server.URL)
-	if got := notifyOnce(t, NewNetwork(nil), v); !strings.Contains(got, "untold: tls: failed to verify certificate") {
+	if got := notifyOnce(t, webhookNetwork(), v); !strings.Contains(got, "untold: tls: failed to verify certificate") {
 		t.Error(got)
 	}
 	v.Webhook.CACertPEM = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
-	if got := notifyOnce(t, NewNetwork(nil), v); got != "told" {
+	if got := notifyOnce(t, webhookNetwork(), v); got != "told" {
 		t.Error(got)
 	}
 }
@@ -196,7 +197,7 @@ func TestWebhookIsRetriedInOrder(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	d := newDirector(t, store.InMemory(), map[string]spec.Hook{"pager": webhook(server.URL)})
-	h := d.hooks(NewNetwork(nil))
+	h := d.hooks(webhookNetwork())
 	running(t, h)
 	d.log.Publish(instanceBecame("backup"), instanceBecame("active"), instanceBecame("fault"))
 	await(func() bool { return h.Status()["vrrp_instance/web/pager"].Delivered >= 3 })
@@ -239,7 +240,7 @@ func scripts(t *testing.T, body string) (w *Network, path, out string) {
 			t.Error(err)
 		}
 	})
-	return NewNetwork(programs), path, out
+	return NewNetwork(programs, slog.New(slog.DiscardHandler)), path, out
 }
 
 // Tests that write and run programs are not parallel. A child of another test may still have the file open for writing
@@ -359,3 +360,6 @@ func TestWebhookErrorOmitsItsHostName(t *testing.T) {
 		}
 	}
 }
+
+// webhookNetwork returns a Network for hooks that run no program.
+func webhookNetwork() *Network { return NewNetwork(nil, slog.New(slog.DiscardHandler)) }

@@ -32,7 +32,7 @@ func TestKeyInAWebhookResponseIsHidden(t *testing.T) {
 	v := webhook(server.URL)
 	v.Webhook.Secret = "whsec_" + key
 
-	if _, err := NewNetwork(nil).Notify(t.Context(), move, v, notification); fmt.Sprint(err) != "401 Unauthorized: not signed with (secret)" {
+	if _, err := webhookNetwork().Notify(t.Context(), move, v, notification); fmt.Sprint(err) != "401 Unauthorized: not signed with (secret)" {
 		t.Errorf("error: %v", err)
 	}
 }

@@ -25,7 +25,7 @@ func TestWebhookFollowsTheSystemCAs(t *testing.T) {
 	if err := os.WriteFile(own, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: endpoint.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	network, v := NewNetwork(nil), spec.Hook{Timeout: spec.Duration(time.Minute), Webhook: &spec.Webhook{URL: endpoint.URL}}
+	network, v := webhookNetwork(), spec.Hook{Timeout: spec.Duration(time.Minute), Webhook: &spec.Webhook{URL: endpoint.URL}}
 	for _, bundle := range []string{other.File(), own, other.File()} {
 		t.Setenv("SSL_CERT_FILE", bundle)
 		truststore.Reload()

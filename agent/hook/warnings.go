@@ -108,9 +108,6 @@ func (h *Hooks) describeObstacle(delayed *hookQueue, desired spec.Desired) strin
 }
 
 func (h *Hooks) isActive(instance spec.Subject) bool {
-	if h.State == nil {
-		return false
-	}
 	state := h.State(instance)
 	return state != nil && state.To == string(spec.InstanceActive)
 }

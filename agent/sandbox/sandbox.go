@@ -82,11 +82,12 @@ type Command struct {
 	Input []byte
 	// TellLeftovers makes Run return a LeftoverError.
 	TellLeftovers bool
-	// OnKilled is called with the names of the daemons that were killed because the program had exited. It may be nil.
+	// OnKilled is called with the names of the daemons that were killed because the program had exited. Hooks leave it
+	// nil, and set TellLeftovers instead.
 	OnKilled func(daemons []string)
 	// Hook lets Grant.HostEnvironment apply. Checks do not set it, so that no VIP depends on systemd.
 	Hook bool
-	// OnSandboxed is called before a hook runs in the sandbox despite Grant.HostEnvironment. It may be nil.
+	// OnSandboxed is called before a hook runs in the sandbox despite Grant.HostEnvironment. Hook requires it.
 	OnSandboxed func(why error)
 }
 
@@ -156,9 +157,7 @@ func (s *Sandbox) Run(ctx context.Context, c Command) error {
 	if ctx.Err() != nil {
 		return &StartError{reason: "it timed out before it could start"}
 	}
-	if c.OnSandboxed != nil {
-		c.OnSandboxed(err)
-	}
+	c.OnSandboxed(err)
 	return s.request(ctx, r, with)
 }
 
@@ -235,9 +234,6 @@ func (s *Sandbox) isDefault(with rights) bool {
 // admit returns what to run and with which privileges. It is called before each run, because other users may have gained
 // write access to the program since. It takes only a few system calls.
 func (s *Sandbox) admit(c Command) (r request, with rights, err error) {
-	if s == nil {
-		return request{}, rights{}, errors.New("this agent runs no programs")
-	}
 	if err := s.allowed(c); err != nil {
 		return request{}, rights{}, err
 	}

@@ -51,7 +51,12 @@ func (h *host) Server(ctx context.Context, c probe.ServerCheck) error {
 	if c.Script, c.Ping = nil, nil; c == (probe.ServerCheck{Server: c.Server, Source: c.Source, FirewallMark: c.FirewallMark, VIP: c.VIP}) {
 		return nil
 	}
-	return probe.Network{Dial: h.dialServer, VIPs: vipProber{h}}.Server(ctx, c)
+	return h.probes().Server(ctx, c)
+}
+
+// probes returns the real probes on the simulated network, where Patroni listens on no other address.
+func (h *host) probes() probe.Network {
+	return probe.Network{Dial: h.dialServer, VIPs: vipProber{h}, Listeners: func(uint16) ([]netip.Addr, error) { return nil, nil }}
 }
 
 func (h *host) reaches(server netip.Addr) bool {
@@ -78,7 +83,7 @@ func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
 	case s.Ping != nil, s.Unit == "lvs-agent.service":
 		return nil
 	case s.HasProbes():
-		return probe.Network{Dial: h.dialServer}.Script(ctx, s)
+		return h.probes().Script(ctx, s)
 	case line == "sleep 0.3":
 		return pause(ctx, 300*time.Millisecond)
 	case line == "true", strings.HasPrefix(line, "true "), strings.HasSuffix(s.Content, "exit 0"), s.File == "/run/scripts/maintenance",

@@ -14,7 +14,7 @@ import (
 )
 
 // Files has the files that check scripts may track, and watches them with one inotify instance. Where inotify is not
-// available, changes are noticed at the next interval. A nil *Files allows no file.
+// available, changes are noticed at the next interval.
 type Files struct {
 	reading sync.WaitGroup
 
@@ -86,22 +86,16 @@ func (f *Files) Close() error {
 
 // lookup returns an allowed file. Its error does not depend on the file system.
 func (f *Files) lookup(path string) (*trackedFile, error) {
-	if f != nil {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		if file := f.allowed[path]; file != nil {
-			return file, nil
-		}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if file := f.allowed[path]; file != nil {
+		return file, nil
 	}
 	return nil, fmt.Errorf("%s is not a tracked file on this director: add it to tracked_files in agent.hcl, and run systemctl reload lvs-agent", path)
 }
 
 // NextChange returns a channel that is closed at the next change of a file, or nil if the file is not allowed.
 func (f *Files) NextChange(path string) <-chan struct{} {
-	if f == nil || path == "" {
-		return nil
-	}
-
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if file := f.allowed[path]; file != nil {

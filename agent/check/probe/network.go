@@ -25,20 +25,21 @@ func passes(err error) bool {
 	return weight || running
 }
 
-// Network is the check.Prober that really sends packets and starts programs.
+// Network is the check.Prober that really sends packets and starts programs. Only Dial is optional, but a field is used only by
+// the checks that need it.
 type Network struct {
-	// Sandbox runs the scripts. If it is nil, all of them fail.
+	// Sandbox runs the scripts.
 	Sandbox *sandbox.Sandbox
-	// Dial replaces (*net.Dialer).DialContext if it is not nil.
-	Dial func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error)
-	// VIPs probes the VIP for the checks that require it. If it is nil, they fail.
+	// VIPs probes the VIP for the checks that require it.
 	VIPs VIPProber
-	// Files reads tracked files. If it is nil, their scripts fail.
+	// Files reads tracked files.
 	Files *Files
-	// Units queries systemd. If it is nil, the scripts of units fail.
+	// Units queries systemd.
 	Units *Units
-	// Listeners returns the local addresses on which a TCP port is open. It may be nil.
+	// Listeners returns the local addresses on which a TCP port is open, to find a local Patroni.
 	Listeners func(port uint16) ([]netip.Addr, error)
+	// Dial replaces (*net.Dialer).DialContext. Nil means the host's own network.
+	Dial func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Script implements check.Prober.

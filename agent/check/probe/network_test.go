@@ -200,12 +200,11 @@ func TestAllProbesOfACheckMustPass(t *testing.T) {
 		check ServerCheck
 		want  string
 	}{
-		"both pass":           {ServerCheck{Server: up, TCP: &spec.TCPCheck{}, HTTP: &healthy}, "passed"},
-		"one fails":           {ServerCheck{Server: up, TCP: &spec.TCPCheck{}, HTTP: &sick}, "http: status 404, want 200-299"},
-		"both fail":           {ServerCheck{Server: down, TCP: &spec.TCPCheck{}, HTTP: &sick}, "tcp: connection refused; http: connection refused"},
-		"nothing is named":    {ServerCheck{Server: up}, "the health check names nothing to check"},
-		"its script is gone":  {ServerCheck{Server: up, TCP: &spec.TCPCheck{}, Script: &ServerScript{Name: "db"}}, `script: check script "db" does not exist on this director`},
-		"nobody runs scripts": {ServerCheck{Server: up, Script: &ServerScript{Name: "db", Command: []string{"/x"}}}, "this agent runs no programs"},
+		"both pass":          {ServerCheck{Server: up, TCP: &spec.TCPCheck{}, HTTP: &healthy}, "passed"},
+		"one fails":          {ServerCheck{Server: up, TCP: &spec.TCPCheck{}, HTTP: &sick}, "http: status 404, want 200-299"},
+		"both fail":          {ServerCheck{Server: down, TCP: &spec.TCPCheck{}, HTTP: &sick}, "tcp: connection refused; http: connection refused"},
+		"nothing is named":   {ServerCheck{Server: up}, "the health check names nothing to check"},
+		"its script is gone": {ServerCheck{Server: up, TCP: &spec.TCPCheck{}, Script: &ServerScript{Name: "db"}}, `script: check script "db" does not exist on this director`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -95,7 +95,7 @@ type patroniAPI struct {
 	dial  dialFunc
 	check spec.PatroniCheck
 	host  netip.Addr
-	// listeners is that of Network, and may be nil.
+	// listeners is that of Network.
 	listeners func(port uint16) ([]netip.Addr, error)
 }
 
@@ -104,7 +104,7 @@ type patroniAPI struct {
 func (a *patroniAPI) find(ctx context.Context) (patroniMember, error) {
 	member, err := a.query(ctx)
 	mayListenElsewhere := a.host.IsLoopback() && errors.Is(err, syscall.ECONNREFUSED)
-	if !mayListenElsewhere || a.listeners == nil {
+	if !mayListenElsewhere {
 		return member, err
 	}
 

@@ -60,10 +60,6 @@ func (u *Units) Check(ctx context.Context) spec.FieldErrors {
 
 // probe passes like systemctl is-active.
 func (u *Units) probe(ctx context.Context, name string) error {
-	if u == nil {
-		return errors.New("systemd units cannot be checked here")
-	}
-
 	state, err := u.state(ctx, name)
 	processes := u.processesOf(name)
 	switch {
@@ -245,10 +241,6 @@ func (u *Units) notify(path dbus.ObjectPath) {
 
 // NextChange returns a channel that is closed at the next change of a unit.
 func (u *Units) NextChange(name string) <-chan struct{} {
-	if u == nil {
-		return nil
-	}
-
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.changed == nil {

@@ -41,10 +41,6 @@ func (n Network) serverWithVIP(ctx context.Context, check ServerCheck) error {
 }
 
 func (n Network) probeVIP(ctx context.Context, check ServerCheck) error {
-	if n.VIPs == nil {
-		return errors.New("this director cannot probe the VIP")
-	}
-
 	var err error
 	if check.VIP.Port == 0 {
 		err = n.pingVIP(ctx, check)

@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"iter"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 
@@ -39,6 +40,8 @@ func Memory(c config.Config, s *store.Store) (*Host, error) {
 		Table:    ipvs.NewFake(),
 		Settings: Settings{IPVS: ipvs.NewFakeSettings(), Machine: ipvssettings.NewFakeMachine()},
 		Prober:   check.AlwaysHealthy{},
+		Starter:  check.NoStarter(),
+		Jitter:   rand.Float64,
 		Notifier: hook.Discard{},
 		Sources:  discovery.HostSources(files.Read),
 

@@ -44,6 +44,8 @@ type Host struct {
 	Table    balance.Kernel
 	Settings Settings
 	Prober   check.Prober
+	Starter  check.Starter
+	Jitter   func() float64 // that of check.Config
 	Notifier hook.Notifier
 	Sources  discovery.Sources
 
@@ -79,11 +81,8 @@ type Host struct {
 	ARPBudget     *neighbor.Budget
 	Timestamps    *vrrp.Timestamps
 	WakeupLatency *vrrp.WakeupLatency
-	Starter       check.Starter
 	// LastTick is that of check.Config. Simulated hosts have none, because they share a process and would all have one phase.
-	LastTick func(time.Time, time.Duration) time.Time
-	// Jitter is that of check.Config. Only simulated hosts have one, which depends on their seed.
-	Jitter       func() float64
+	LastTick     func(time.Time, time.Duration) time.Time
 	Files        *probe.Files
 	Units        *probe.Units
 	Facts        func() (spec.Facts, error)

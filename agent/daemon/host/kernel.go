@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
@@ -72,8 +73,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	vips := &vipprobe.Prober{}
 	neighbors := neighbor.NewKernel(links)
 	programs := NewSandbox(c)
-	notifier := hook.NewNetwork(programs)
-	notifier.Log = log
+	notifier := hook.NewNetwork(programs, log)
 	files := probe.NewFiles(c.TrackedFiles)
 	units := &probe.Units{}
 	resetter := connreset.New(log)
@@ -115,6 +115,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 
 		Prober:   probe.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units, Listeners: sockdiag.Listeners},
 		Starter:  connector,
+		Jitter:   rand.Float64,
 		LastTick: housekeeping.Floor,
 		Files:    files,
 		Units:    units,

@@ -20,7 +20,7 @@ func silentServer(t *testing.T, director, server *lab.Host, address string) func
 		t.Fatal(err)
 	}
 
-	checker := check.New(check.Config{Prober: proberOn(director)})
+	checker := check.New(check.Standalone(proberOn(director)))
 	checker.Set(spec.Desired{CheckScripts: map[string]spec.CheckScript{"udp": {
 		Probes:   spec.Probes{UDP: &spec.UDPCheck{Address: netip.MustParseAddr(address), Port: new(514)}},
 		Interval: spec.Duration(2 * time.Second), Timeout: spec.Duration(time.Second), Rise: 1, Fall: 3,

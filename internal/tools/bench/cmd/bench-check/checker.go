@@ -50,7 +50,9 @@ func startChecker(ctx context.Context, d spec.Desired,
 	if err != nil {
 		return nil, nil, err
 	}
-	c := check.New(check.Config{Prober: probe.Network{}, Starter: connector, Changed: changed})
+	config := check.Standalone(probe.Network{})
+	config.Starter, config.Changed = connector, changed
+	c := check.New(config)
 	c.Set(d)
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan error, 1)

@@ -30,7 +30,7 @@ func measureGrowth(ctx context.Context, s settings, r *bench.Report) (err error)
 				Address: netip.AddrPortFrom(serverAddress(i), port)}, spec.DefaultRealServer())
 		}
 	}
-	c, end, err := startChecker(ctx, d, nil)
+	c, end, err := startChecker(ctx, d, func(...string) {})
 	if err != nil {
 		return err
 	}
