@@ -29,6 +29,16 @@ const (
 //
 // One late return may be a crash, and a stall on one director is an overload that a move ends. Late returns do not expire,
 // because damping and preempt_delay can postpone the next takeover for any time.
+//
+// It has three states, each with its transitions above its type: the attempt's graceState and serviceState, and the lateState
+// that outlasts the attempt. These invariants hold:
+//
+//   - Without an attempt (graceClosed), the attempt is the zero value. Otherwise it has hooks and a usual deadline.
+//   - lateNever is the only lateState without a time, and the only one during graceExhausted.
+//   - A script that may check a role never enters graceLong.
+//
+// forget resets all three. That happens when a round fails returnLimit after the last hook began, and when the check changes.
+// An in-place upgrade does not hand them over.
 type restartGrace struct {
 	// running counts the hooks in progress. lastStart is when one last began, and lastExit when one last ended.
 	running             int
@@ -41,54 +51,123 @@ type restartGrace struct {
 	tooSlow hookTime
 }
 
+// graceState is how much time an attempt gives the service.
+//
+//	From                Event                                                    To
+//	closed, exhausted   a hook finds the script passing                          usual
+//	usual               the VIPs bounce after a late return (lengthenGraces)     long
+//	long                the script is unhealthy and fails after the deadline     exhausted
+//	any                 the script is healthy, and the hooks are over            closed
+//
+// The hooks count as over restartLag after the last one has ended, or longGrace after the last one began.
+type graceState int
+
+const (
+	graceClosed graceState = iota
+	// graceUsual lasts until the hook's deadline. It is empty for a role check that was late within flapGap.
+	graceUsual
+	// graceLong lasts for longGrace.
+	graceLong
+	// graceExhausted follows a service that has outlasted longGrace. Its return counts neither as late nor as on time.
+	graceExhausted
+)
+
+// serviceState is what the last round of an attempt has shown. Each round sets it, whatever it was before:
+//
+//	The round                                   To
+//	passes, and the script is healthy           up
+//	passes, but rise is not reached             rising
+//	fails before the usual deadline             down
+//	fails at or after the usual deadline        overdue
+//
+// A pass after serviceOverdue is a late return.
+type serviceState int
+
+const (
+	serviceUp serviceState = iota
+	serviceRising
+	serviceDown
+	serviceOverdue
+)
+
+// lateState is how the service has returned after its last takeovers. Only the first late return of a takeover counts.
+//
+//	From                      Event                                                     To
+//	any                       a late return, after nothing but stalls                   afterStall
+//	never, afterStall         a late return, after a prompt failure                     promptly
+//	promptly, promptlyTwice   a late return, after a prompt failure                     promptlyTwice
+//	any                       an attempt with the same hooks closes on time             never
+//	any                       the grace is exhausted                                    never
+type lateState int
+
+const (
+	lateNever lateState = iota
+	lateAfterStall
+	latePromptly
+	latePromptlyTwice
+)
+
+// after returns the state after another late return.
+func (s lateState) after(o outage) lateState {
+	switch {
+	case !o.failedPromptly:
+		return lateAfterStall
+	case s == latePromptly, s == latePromptlyTwice:
+		return latePromptlyTwice
+	}
+	return latePromptly
+}
+
 // hookTime is a time after a takeover, with the hooks that had run.
 type hookTime struct {
 	at    time.Time
 	hooks []string
 }
 
-// restartAttempt follows a service through a takeover. It is open if it has hooks.
+// restartAttempt follows a service through a takeover.
 type restartAttempt struct {
-	hooks []string
+	grace   graceState
+	service serviceState
+	hooks   []string
 	// deadline ends the grace. It differs from usualDeadline only after a late return.
 	deadline, usualDeadline time.Time
-	// long means that the attempt has longGrace, and exhausted that the service has outlasted it.
-	long, exhausted bool
+	outage                  outage
+}
+
+// outage is the evidence from the failures since the last pass.
+type outage struct {
 	// failedPromptly means that some round has failed without a stall.
 	failedPromptly bool
 	// retaken means that the VIPs came back while the service was overdue, which suggests that no other director did better.
 	retaken bool
-	// down means that the last round failed, and overdue that it did so after usualDeadline.
-	down, overdue bool
-	// rising means that the last round passed, but the script is not healthy yet.
-	rising bool
 }
 
 // lateReturn is when a service last came back after the usual deadline. It is zero if it has been on time since.
 type lateReturn struct {
+	state lateState
 	hookTime
-	// prompt means that it failed without a stall.
-	prompt bool
-	// twice means that the return before it was late and prompt too. retaken is that of its attempt.
-	twice, retaken bool
+	// retaken is that of the outage before it.
+	retaken bool
 }
 
 // grant opens an attempt, or adds a hook to the open one.
 func (g *restartGrace) grant(r Restart, now time.Time) {
 	a := &g.attempt
+	if a.grace != graceLong {
+		a.grace = graceUsual
+	}
 	if hook := r.Hook.String(); !slices.Contains(a.hooks, hook) {
 		a.hooks = append(a.hooks, hook)
 	}
 	if r.Deadline.After(a.usualDeadline) {
 		a.usualDeadline = r.Deadline
 	}
-	a.exhausted = false
 
 	switch {
 	case g.mayCheckRole && now.Sub(g.late.at) < flapGap:
 		// A grace that is too short only prolongs the outage.
 		a.deadline = time.Time{}
-	case a.long:
+	case a.grace == graceLong:
 		a.deadline = now.Add(longGrace)
 	default:
 		a.deadline = a.usualDeadline
@@ -97,38 +176,41 @@ func (g *restartGrace) grant(r Restart, now time.Time) {
 
 // mayLengthen reports whether the open attempt follows a late return, and lacks only the evidence for longGrace.
 func (g *restartGrace) mayLengthen() bool {
-	return len(g.attempt.hooks) > 0 && !g.attempt.long && !g.mayCheckRole && !g.late.at.IsZero()
+	return g.attempt.grace == graceUsual && g.wasLate() && !g.mayCheckRole
 }
 
 // lengthen counts from the hook's start, since the hook may have waited for another one.
 func (g *restartGrace) lengthen() {
 	if g.mayLengthen() {
-		g.attempt.long, g.attempt.deadline = true, g.lastStart.Add(longGrace)
+		g.attempt.grace, g.attempt.deadline = graceLong, g.lastStart.Add(longGrace)
 	}
 }
 
-func (g *restartGrace) wasLateTwice() bool { return g.late.twice }
+func (g *restartGrace) wasLate() bool      { return g.late.state != lateNever }
+func (g *restartGrace) wasLateTwice() bool { return g.late.state == latePromptlyTwice }
 func (g *restartGrace) wasRetaken() bool   { return g.late.retaken }
 
 // deny takes a hook that finds the script failing. It gets no grace.
 func (g *restartGrace) deny(r Restart) {
 	// The hooks of one takeover share a deadline, up to the time that it takes to compute it.
 	isNewTakeover := r.Deadline.Sub(g.attempt.usualDeadline) > restartLag
-	if g.attempt.overdue && isNewTakeover {
-		g.attempt.retaken = true
+	if g.attempt.service == serviceOverdue && isNewTakeover {
+		g.attempt.outage.retaken = true
 	}
 }
 
 // isLate reports whether the service was late after its last takeover, or is overdue now.
-func (g *restartGrace) isLate() bool {
-	isOverdue := g.attempt.overdue && !g.attempt.exhausted
-	return isOverdue || !g.late.at.IsZero()
+func (g *restartGrace) isLate() bool { return g.wasLate() || g.attempt.mayReturnLate() }
+
+// mayReturnLate reports whether a pass would now count as a late return.
+func (a restartAttempt) mayReturnLate() bool {
+	return a.service == serviceOverdue && a.grace != graceExhausted
 }
 
 // observe takes the result of a conclusive round, and that round's timeout. unhealthy is the script's health after it.
 func (g *restartGrace) observe(r result, timeout time.Duration, unhealthy bool) {
 	switch {
-	case len(g.attempt.hooks) == 0:
+	case g.attempt.grace == graceClosed:
 	case r.err == nil:
 		g.observePass(r, unhealthy)
 	case r.at.Sub(g.lastStart) >= returnLimit:
@@ -140,35 +222,37 @@ func (g *restartGrace) observe(r result, timeout time.Duration, unhealthy bool) 
 
 func (g *restartGrace) observeFailure(r result, timeout time.Duration, unhealthy bool) {
 	a := &g.attempt
-	a.down, a.rising = true, false
-	a.overdue = !r.at.Before(a.usualDeadline)
+	a.service = serviceDown
+	if !r.at.Before(a.usualDeadline) {
+		a.service = serviceOverdue
+	}
 
 	isPrompt := r.down || r.took < min(stallTime, timeout/2)
-	a.failedPromptly = a.failedPromptly || isPrompt
-	if !a.overdue || !unhealthy {
+	a.outage.failedPromptly = a.outage.failedPromptly || isPrompt
+	if a.service != serviceOverdue || !unhealthy {
 		return
 	}
 
 	switch {
-	case a.long && !r.at.Before(a.deadline):
-		a.long, a.exhausted = false, true
+	case a.grace == graceLong && !r.at.Before(a.deadline):
+		a.grace = graceExhausted
 		g.late = lateReturn{}
 		g.tooSlow = hookTime{r.at, a.hooks}
-	case g.mayCheckRole && !g.late.at.IsZero():
+	case g.mayCheckRole && g.wasLate():
 		g.tooSlow = hookTime{r.at, a.hooks}
 	}
 }
 
 func (g *restartGrace) observePass(r result, unhealthy bool) {
 	a := &g.attempt
-	if a.overdue && !a.exhausted {
+	if a.mayReturnLate() {
 		g.noteLateReturn(r.at)
 	}
-	a.down, a.overdue, a.failedPromptly, a.retaken = false, false, false, false
+	a.service, a.outage = serviceUp, outage{}
 
 	// A takeover before rise is reached would restart the service without a grace.
-	a.rising = unhealthy
-	if a.rising {
+	if unhealthy {
+		a.service = serviceRising
 		return
 	}
 
@@ -181,7 +265,7 @@ func (g *restartGrace) observePass(r result, unhealthy bool) {
 
 	// The hook of another instance may only log, which shows nothing about the one that restarts the service.
 	missesHook := slices.ContainsFunc(g.late.hooks, func(hook string) bool { return !slices.Contains(a.hooks, hook) })
-	wasOnTime := g.late.at.Before(a.usualDeadline) && !a.exhausted
+	wasOnTime := g.late.at.Before(a.usualDeadline) && a.grace != graceExhausted
 	if wasOnTime && !missesHook {
 		g.late, g.tooSlow = lateReturn{}, hookTime{}
 	}
@@ -196,7 +280,7 @@ func (g *restartGrace) noteLateReturn(at time.Time) {
 		return
 	}
 
-	g.late = lateReturn{hookTime: hookTime{at, a.hooks}, prompt: a.failedPromptly, twice: before.prompt && a.failedPromptly, retaken: a.retaken}
+	g.late = lateReturn{state: before.state.after(a.outage), hookTime: hookTime{at, a.hooks}, retaken: a.outage.retaken}
 }
 
 // forget ends the grace, and makes the next one the usual one.
@@ -205,13 +289,19 @@ func (g *restartGrace) forget() {
 }
 
 func (g *restartGrace) isLong(now time.Time) bool {
-	return g.attempt.long && now.Before(g.attempt.deadline)
+	return g.attempt.grace == graceLong && now.Before(g.attempt.deadline)
 }
 
 // awaitsReturn reports whether the service went down after a hook, and may still be restarting. Its grace may be over.
 func (g *restartGrace) awaitsReturn(now time.Time) bool {
-	mayStillStart := g.attempt.down && now.Sub(g.lastStart) < longGrace
-	return mayStillStart || g.attempt.rising
+	switch g.attempt.service {
+	case serviceDown, serviceOverdue:
+		return now.Sub(g.lastStart) < longGrace
+	case serviceRising:
+		return true
+	case serviceUp:
+	}
+	return false
 }
 
 // nextDeadline includes the usual one during a long grace, because only a round at that time shows whether the service is late.
