@@ -31,7 +31,7 @@ func (handle Handler) Connect() (net.Conn, error) {
 }
 
 // Dial is a probe.Network.Dial that connects every address to the handler.
-func (handle Handler) Dial(*net.Dialer, context.Context, string, string) (net.Conn, error) {
+func (handle Handler) Dial(*net.Dialer, context.Context, string, string) (net.Conn, error) { //nolint:revive // that signature
 	return handle.Connect()
 }
 
