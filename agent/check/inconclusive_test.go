@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/probetest"
 )
 
 // The results of a database probe. Those of a writer come from a check that selects the primary.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/probetest"
 )
 
 func databaseHangs(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/probetest"
 )
 
 // unlockedPatroni is a replica that sees no leader lock, as during an election or without its DCS.

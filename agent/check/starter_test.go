@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/probetest"
 )
 
 func newConnector(t *testing.T) *probe.Connector {

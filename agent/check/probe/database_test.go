@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/backend"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/probetest"
 )
 
 var databaseEngines = map[spec.DatabaseEngine]struct {

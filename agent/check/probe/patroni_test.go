@@ -5,8 +5,8 @@ import (
 	"net"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/probetest"
 )
 
 func withPatroni(database, patroni probetest.Handler) Network {

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/probetest"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
