@@ -67,29 +67,6 @@ func (d *Director) prepare(ctx context.Context) *Director {
 	return d
 }
 
-// DesiredOf returns the desired state that a snapshot shows.
-func DesiredOf(s *spec.Snapshot) spec.Desired {
-	d := spec.Desired{
-		VRRPInstances:  spec.Specs(s.VRRPInstances),
-		VirtualServers: map[string]spec.VirtualServer{},
-		RealServers:    spec.Servers[spec.RealServer]{},
-		CheckScripts:   spec.Specs(s.CheckScripts),
-	}
-	if s.IPVSSettings != nil {
-		d.IPVSSettings = &s.IPVSSettings.Spec
-	}
-
-	for name, v := range s.VirtualServers {
-		d.VirtualServers[name] = v.Spec
-		for address, server := range v.RealServers {
-			if at, err := netip.ParseAddrPort(address); err == nil {
-				d.RealServers.Put(spec.ServerKey{VirtualServer: name, Address: at}, server.Spec)
-			}
-		}
-	}
-	return d
-}
-
 // hasFound reports whether an earlier cause has found a problem with one of the codes.
 func (d *Director) hasFound(codes ...spec.WarningCode) bool {
 	return slices.ContainsFunc(d.found, func(w spec.Warning) bool { return slices.Contains(codes, w.Code) })

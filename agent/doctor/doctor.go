@@ -2,7 +2,7 @@
 // may send harmless probe packets.
 //
 // Each cause has a file with a function that returns a Cause, and an entry in Causes. Causes use only the director's
-// desired state and status, and the host's kernel. They must not depend on other components of the agent.
+// desired state and status, and the host's kernel. They must not depend on the running components of the agent.
 package doctor
 
 import (

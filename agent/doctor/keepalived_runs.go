@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/process"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -33,7 +34,7 @@ func findKeepalivedRuns(_ context.Context, d *Director) (spec.Warnings, error) {
 		return nil, err
 	}
 
-	file := KeepalivedFile(running[0].Arguments)
+	file := migration.ConfigFile(running[0].Arguments)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // no configuration, so no conflict
@@ -44,20 +45,6 @@ func findKeepalivedRuns(_ context.Context, d *Director) (spec.Warnings, error) {
 	}
 
 	return spec.Warnings{spec.KeepalivedConflict(file, address)}, nil
-}
-
-// KeepalivedFile returns the configuration file of a keepalived process.
-func KeepalivedFile(arguments []string) string {
-	for i, a := range arguments {
-		fileFollows := a == "-f" || a == "--use-file"
-		switch {
-		case fileFollows && i+1 < len(arguments):
-			return arguments[i+1]
-		case strings.HasPrefix(a, "--use-file="):
-			return strings.TrimPrefix(a, "--use-file=")
-		}
-	}
-	return "/etc/keepalived/keepalived.conf"
 }
 
 // virtualAddressIn returns a virtual address of the director that a keepalived.conf lists as a VIP, or "".

@@ -33,7 +33,7 @@ func findPartnerDiffers(ctx context.Context, d *Director) (all spec.Warnings, _ 
 				Fix:     "upgrade the older director; this causes no downtime",
 			})
 		}
-		if diffs := differences(shared(d.Desired, d.Own, p), shared(DesiredOf(p), p, d.Own)); len(diffs) > 0 {
+		if diffs := differences(shared(d.Desired, d.Own, p), shared(p.Desired(), p, d.Own)); len(diffs) > 0 {
 			all = append(all, spec.Warning{
 				Object:  spec.Subject{Name: where},
 				Message: "its desired state differs from this director's: " + spec.FirstN(diffs, maxListed),

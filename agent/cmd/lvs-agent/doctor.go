@@ -120,7 +120,7 @@ func (p doctorTarget) queryAgent(ctx context.Context, d *doctor.Director) error 
 
 	d.Now = local.Status
 	d.Own = snapshot
-	d.Desired = doctor.DesiredOf(snapshot)
+	d.Desired = snapshot.Desired()
 	d.Status = *status
 
 	d.Serving = p.judgeNamed(ctx, snapshot)

@@ -15,7 +15,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/process"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -50,7 +49,7 @@ func Find() (*Keepalived, error) {
 	arguments := running[0].Arguments
 	input := keepalived.Input{
 		Director:   cmp.Or(configID(arguments), shortHostName()),
-		File:       doctor.KeepalivedFile(arguments),
+		File:       ConfigFile(arguments),
 		ScriptUser: scriptUser(),
 	}
 	return &Keepalived{Input: input, processes: running}, nil
@@ -153,4 +152,18 @@ func (k *Keepalived) resume(cause error) error {
 		_ = syscall.Kill(p.PID, syscall.SIGCONT) // it may have exited
 	}
 	return fmt.Errorf("stop keepalived's VRRP process: %w: see journalctl -u keepalived", cause)
+}
+
+// ConfigFile returns the configuration file of a keepalived process.
+func ConfigFile(arguments []string) string {
+	for i, a := range arguments {
+		fileFollows := a == "-f" || a == "--use-file"
+		switch {
+		case fileFollows && i+1 < len(arguments):
+			return arguments[i+1]
+		case strings.HasPrefix(a, "--use-file="):
+			return strings.TrimPrefix(a, "--use-file=")
+		}
+	}
+	return "/etc/keepalived/keepalived.conf"
 }

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -33,7 +32,7 @@ func CheckSuccessor(successor *spec.Snapshot, managed spec.Desired, held []netip
 		}
 	}
 
-	desired := doctor.DesiredOf(successor)
+	desired := successor.Desired()
 	for _, service := range managed.VirtualServers {
 		if service.Address.IsValid() && !slices.Contains(held, service.Address) {
 			continue

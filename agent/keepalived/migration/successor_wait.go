@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -78,5 +77,5 @@ func (t Takeover) check(ctx context.Context, snapshot *spec.Snapshot) error {
 	if err != nil {
 		return fmt.Errorf("its hooks cannot be read: %w", err)
 	}
-	return checkHooks(doctor.DesiredOf(snapshot), status.Hooks, t.Held)
+	return checkHooks(snapshot.Desired(), status.Hooks, t.Held)
 }
