@@ -1,4 +1,4 @@
-package doctor
+package onlink
 
 import (
 	"context"
