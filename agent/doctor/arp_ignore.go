@@ -27,7 +27,7 @@ func arpIgnore() Cause {
 }
 
 func findARPIgnore(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-	carriers, own := d.carriers(), d.ownAddresses()
+	carriers, own := d.carriers(), spec.InterfacesByAddress(d.Status.Facts.Interfaces)
 	for _, iface := range slices.Sorted(maps.Keys(carriers)) {
 		value, err := interfaceSetting(iface, "arp_ignore")
 		if err != nil {

@@ -3,21 +3,17 @@ package doctor
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"time"
 
-	"golang.org/x/net/bpf"
-	"golang.org/x/sys/unix"
-
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/onlink"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const (
-	vrrpProtocol = 112
-	// listenIntervals is the capture time in advert intervals, clamped to the limits below.
-	listenIntervals            = 4
-	minListening, maxListening = time.Second, 5 * time.Second
+	// listenIntervals is the capture time in advert intervals, at least minListening and at most onlink.MaxListening.
+	listenIntervals = 4
+	minListening    = time.Second
 	// manyAdverts is the minimum count that is conclusive. A single advert may still be on its way to the agent.
 	manyAdverts = 2
 )
@@ -40,13 +36,13 @@ func (d *Director) captureAdverts(ctx context.Context) (adverts, error) {
 
 	listening := minListening
 	for _, v := range d.Desired.VRRPInstances {
-		listening = max(listening, min(maxListening, listenIntervals*v.AdvertisementInterval.Std()))
+		listening = max(listening, min(onlink.MaxListening, listenIntervals*v.AdvertisementInterval.Std()))
 	}
 
 	results := make(chan error)
-	counts := map[spec.Family]map[advertKey]int{spec.IPv4: {}, spec.IPv6: {}}
+	counts := map[spec.Family]map[onlink.Router]int{spec.IPv4: {}, spec.IPv6: {}}
 	for family, count := range counts {
-		go func() { results <- countAdverts(ctx, family, listening, count) }()
+		go func() { results <- onlink.CountAdverts(ctx, family, listening, count) }()
 	}
 	if err := errors.Join(<-results, <-results); err != nil {
 		return all, err
@@ -63,7 +59,7 @@ func (d *Director) captureAdverts(ctx context.Context) (adverts, error) {
 		if err != nil || !participates(then) || !participates(now) {
 			continue // its status reports why it receives nothing
 		}
-		all.arrived[name] = counts[v.Family()][advertKey{i.Index, v.VirtualRouterID}]
+		all.arrived[name] = counts[v.Family()][onlink.Router{Interface: i.Index, VirtualRouterID: v.VirtualRouterID}]
 		all.seen[name] = int(seenBy(now) - seenBy(then))
 		all.unsent[name] = int(now.AdvertsUnsent - then.AdvertsUnsent)
 	}
@@ -81,39 +77,4 @@ func seenBy(v spec.VRRPInstanceStatus) uint64 {
 		n += dropped
 	}
 	return n
-}
-
-// advertKey identifies adverts by interface and virtual router ID.
-type advertKey struct{ index, virtualRouterID int }
-
-// countAdverts counts adverts of a family as they arrive, before the firewall.
-func countAdverts(ctx context.Context, family spec.Family, atMost time.Duration, count map[advertKey]int) error {
-	return receiveAdverts(ctx, family, atMost, func(key advertKey) bool {
-		count[key]++
-		return false
-	})
-}
-
-// receiveAdverts passes each advert to a function until that returns true.
-func receiveAdverts(ctx context.Context, family spec.Family, atMost time.Duration, done func(advertKey) bool) (err error) {
-	etherType := uint16(unix.ETH_P_IP)
-	protocolAt := uint32(9)
-	if family == spec.IPv6 {
-		etherType, protocolAt = unix.ETH_P_IPV6, 6
-	}
-
-	s, err := listenForPackets(etherType,
-		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: vrrpProtocol, SkipFalse: 1},
-		bpf.RetConstant{Val: 1 << 16},
-		bpf.RetConstant{Val: 0})
-	if err != nil {
-		return fmt.Errorf("listen for adverts: %w", err)
-	}
-	defer func() { err = errors.Join(err, s.Close()) }()
-
-	return s.receive(ctx, atMost, func(h receivedPacket) bool {
-		advert := ipPayload(h.packet)
-		return len(advert) > 1 && done(advertKey{h.index, int(advert[1])})
-	})
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/forwarding"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/onlink"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/idiom"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -22,8 +24,6 @@ type Director struct {
 	Status  spec.Status
 	// StateDir is the agent's state directory.
 	StateDir string
-	// Translating means that a service has source NAT, although Desired may omit that service.
-	Translating bool
 
 	// Only causes that are not Free use the remaining fields.
 
@@ -51,8 +51,8 @@ type Director struct {
 	found spec.Warnings
 	// These are slow and shared by several causes, so each runs once, on first use.
 	adverts      func() (adverts, error)
-	holders      func() ([]holder, error)
-	serverProbes func() ([]serverProbe, error)
+	holders      func() ([]onlink.Holder, error)
+	serverProbes func() ([]forwarding.Probe, error)
 	firewall     func() (*survey, error)
 	scripts      func() *scriptReview
 }
@@ -60,11 +60,39 @@ type Director struct {
 // prepare initializes the shared probes for one pass.
 func (d *Director) prepare(ctx context.Context) *Director {
 	d.adverts = sync.OnceValues(func() (adverts, error) { return d.captureAdverts(ctx) })
-	d.holders = sync.OnceValues(func() ([]holder, error) { return d.findHolders(ctx) })
-	d.serverProbes = sync.OnceValues(func() ([]serverProbe, error) { return d.probeServers(ctx) })
+	d.holders = sync.OnceValues(func() ([]onlink.Holder, error) {
+		return onlink.Director{Desired: d.Desired, Interfaces: d.Status.Facts.Interfaces, Running: d.Status.VRRPInstances}.Holders(ctx)
+	})
+	d.serverProbes = sync.OnceValues(func() ([]forwarding.Probe, error) {
+		return d.forwarder().ProbeServers(ctx, func() []netip.Addr { return d.partnerAddresses(ctx) })
+	})
 	d.firewall = sync.OnceValues(func() (*survey, error) { return d.surveyFirewall(ctx) })
 	d.scripts = sync.OnceValue(func() *scriptReview { return d.reviewScripts(ctx) })
 	return d
+}
+
+// forwarder returns the input of the forwarding probes.
+func (d *Director) forwarder() forwarding.Director {
+	return forwarding.Director{
+		Desired:     d.Desired,
+		Interfaces:  d.Status.Facts.Interfaces,
+		Health:      d.Status.VirtualServers,
+		Translating: d.translates(),
+	}
+}
+
+// translates reports whether a service has source NAT, or had it since the boot.
+func (d *Director) translates() bool {
+	return d.Status.IPVSSettings.ImplicitConntrack || len(d.Desired.SourceNATServices()) > 0
+}
+
+// partnerAddresses returns those of the other directors.
+func (d *Director) partnerAddresses(ctx context.Context) (all []netip.Addr) {
+	partners, _ := d.Partners(ctx) // the cause partner_differs reports those that cannot be read
+	for _, s := range partners {
+		all = append(all, s.Addresses...)
+	}
+	return all
 }
 
 // hasFound reports whether an earlier cause has found a problem with one of the codes.
@@ -103,17 +131,6 @@ func (d *Director) carriers() map[string][]netip.Prefix {
 			if len(addresses) > 0 && !onVirtualMAC {
 				all[iface] = append(all[iface], addresses...)
 			}
-		}
-	}
-	return all
-}
-
-// ownAddresses maps each of this host's addresses, including VIPs, to its interface.
-func (d *Director) ownAddresses() map[netip.Addr]string {
-	all := map[netip.Addr]string{}
-	for name, i := range d.Status.Facts.Interfaces {
-		for _, p := range i.Addresses {
-			all[p.Addr()] = name
 		}
 	}
 	return all

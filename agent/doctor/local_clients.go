@@ -32,7 +32,7 @@ func findLocalClients(_ context.Context, d *Director) (spec.Warnings, error) {
 // localClientsOf explains why a real server's responses from a VIP of an instance would not reach a local program.
 func (d *Director) localClientsOf(instance string) spec.Warnings {
 	v := d.Desired.VRRPInstances[instance]
-	own := d.ownAddresses()
+	own := spec.InterfacesByAddress(d.Status.Facts.Interfaces)
 	for _, vip := range v.VIPs() {
 		server, direct := d.firstServer(func(key spec.ServerKey, service *spec.VirtualServer, method spec.ForwardingMethod) bool {
 			return service.Address == vip && method != spec.NAT && own[key.Address.Addr()] == ""

@@ -30,22 +30,22 @@ func findServerAnswersARP(_ context.Context, d *Director) (all spec.Warnings, _ 
 	}
 	named := map[which]bool{}
 	for _, h := range holders {
-		one := which{h.server, spec.FamilyOf(h.address)}
-		if !h.server.IsValid() || named[one] {
+		one := which{h.Server, spec.FamilyOf(h.Address)}
+		if !h.Server.IsValid() || named[one] {
 			continue
 		}
 		named[one] = true
 
-		remedy, command := "persist the change in /etc/sysctl.d", hideVIPFromARP
-		if h.address.Is6() {
+		remedy, command := "persist the change in /etc/sysctl.d", spec.HideVIPsFromARP
+		if h.Address.Is6() {
 			remedy = "move the address from its interface to lo, where neighbor discovery does not expose it"
-			command = fmt.Sprintf("ip address add %s/128 dev lo", h.address)
+			command = fmt.Sprintf("ip address add %s/128 dev lo", h.Address)
 		}
 		all = append(all, spec.Warning{
-			Object:  spec.KindRealServer.Named(h.server.String()),
-			Message: fmt.Sprintf("the server replies to ARP or neighbor discovery for %s, so some clients bypass the director", h.address),
+			Object:  spec.KindRealServer.Named(h.Server.String()),
+			Message: fmt.Sprintf("the server replies to ARP or neighbor discovery for %s, so some clients bypass the director", h.Address),
 			Fix: spec.FixByRunning(fmt.Sprintf("fix the server, then flush %s from the neighbor cache of the clients' router. "+
-				"On the server, %s, and run", h.address, remedy), command),
+				"On the server, %s, and run", h.Address, remedy), command),
 		})
 	}
 	return all, nil

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/forwarding"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -31,7 +32,7 @@ func findTunnelTooNarrow(_ context.Context, d *Director) (all spec.Warnings, _ e
 	smallest := map[sizeOf]int{}
 	at := map[sizeOf]int{}
 	for _, a := range serverProbes {
-		if a.method != spec.Tunnel || a.SegmentSize == 0 {
+		if a.Method != spec.Tunnel || a.SegmentSize == 0 {
 			continue
 		}
 
@@ -45,7 +46,7 @@ func findTunnelTooNarrow(_ context.Context, d *Director) (all spec.Warnings, _ e
 			continue
 		}
 
-		one := sizeOf{a.key.Address.Addr(), spec.FamilyOf(a.To.Addr())}
+		one := sizeOf{a.Key.Address.Addr(), spec.FamilyOf(a.To.Addr())}
 		if size, named := smallest[one]; !named {
 			at[one] = len(all)
 			all = append(all, spec.Warning{})
@@ -59,11 +60,11 @@ func findTunnelTooNarrow(_ context.Context, d *Director) (all spec.Warnings, _ e
 			firewall = "ip6tables"
 		}
 		all[at[one]] = spec.Warning{
-			Object: spec.KindRealServer.Named(a.key.String()),
+			Object: spec.KindRealServer.Named(a.Key.String()),
 			Message: fmt.Sprintf("the server advertises an MSS of %d bytes, but only %d fit: the MTU of the path to it is %d, and "+
 				"the tunnel overhead is %d",
 				a.SegmentSize, fits, mtu, wrapping),
-			Fix: spec.FixByRunning(onServer,
+			Fix: forwarding.FixOnServer(
 				fmt.Sprintf("%s -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss %d", firewall, fits)),
 		}
 	}

@@ -100,7 +100,7 @@ type Host struct {
 	UnresolvedNeighbors func(iface string) int
 	UseOwnSource        func(interfaces map[spec.Family][]string) error
 
-	// HasActivePeer is that of package doctor. It is nil if Neighbors cannot find other hosts that have a VIP.
+	// HasActivePeer is that of package onlink. It is nil if Neighbors cannot find other hosts that have a VIP.
 	HasActivePeer func(context.Context, spec.VRRPInstance) bool
 
 	// Detours is nil if the host cannot drain the connections of a VIP.
@@ -130,7 +130,7 @@ type Network interface {
 	IsLocal(netip.Addr) bool
 	// RouteProblem returns why IPVS cannot send to a real server.
 	RouteProblem(server netip.Addr, direct bool) link.RouteProblem
-	// Unforwardable, Unanswered, IgnoredVIPs and AddressConflict probe the network. Package doctor describes them.
+	// Unforwardable, Unanswered and IgnoredVIPs are those of package forwarding, and AddressConflict is that of onlink.
 	// Unforwardable does not take the addresses in notClients for clients.
 	Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error
 	Unanswered(ctx context.Context, d spec.Desired, clients []netip.Addr) map[netip.AddrPort]spec.Warning

@@ -13,7 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/discovery"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/forwarding"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/onlink"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/connreset"
@@ -97,7 +98,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 
 		Neighbors:           neighbors,
 		ARPBudget:           neighbors.Budget,
-		HasActivePeer:       doctor.HasActivePeer,
+		HasActivePeer:       onlink.HasActivePeer,
 		RouteObstacles:      links.RouteObstacles,
 		DefaultRoutes:       neighbors.DefaultRoutes,
 		RecentNeighbors:     neighbors.Recent,
@@ -186,23 +187,22 @@ func (n kernelNetwork) RouteProblem(server netip.Addr, direct bool) link.RoutePr
 }
 
 func (kernelNetwork) Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error {
-	partners := func(context.Context) ([]*spec.Snapshot, error) { return []*spec.Snapshot{{Addresses: notClients}}, nil }
-	return doctor.Unforwardable(ctx, withInterfaces(doctor.Director{Desired: d, Translating: translating, Partners: partners}))
+	return forwarding.Director{Desired: d, Interfaces: currentInterfaces(), Translating: translating}.Unforwardable(ctx, notClients)
 }
 
 func (kernelNetwork) Unanswered(ctx context.Context, d spec.Desired, clients []netip.Addr) map[netip.AddrPort]spec.Warning {
-	return doctor.Unanswered(ctx, withInterfaces(doctor.Director{Desired: d}), clients)
+	return forwarding.Director{Desired: d, Interfaces: currentInterfaces()}.Unanswered(ctx, clients)
 }
 
 func (kernelNetwork) IgnoredVIPs(ctx context.Context, d spec.Desired) spec.Warnings {
-	return doctor.IgnoredVIPs(ctx, withInterfaces(doctor.Director{Desired: d}))
+	return forwarding.Director{Desired: d, Interfaces: currentInterfaces()}.IgnoredVIPs(ctx)
 }
 
 func (kernelNetwork) AddressConflict(ctx context.Context, d spec.Desired) error {
-	return doctor.AddressConflict(ctx, withInterfaces(doctor.Director{Desired: d}))
+	return onlink.Director{Desired: d, Interfaces: currentInterfaces()}.AddressConflict(ctx)
 }
 
-func withInterfaces(d doctor.Director) *doctor.Director {
-	d.Status.Facts.Interfaces, _ = link.InterfaceFacts() // without them, less can be probed
-	return &d
+func currentInterfaces() map[string]spec.NetworkInterface {
+	interfaces, _ := link.InterfaceFacts() // without them, less can be probed
+	return interfaces
 }

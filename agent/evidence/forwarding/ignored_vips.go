@@ -14,9 +14,9 @@ import (
 const quickKnockTimeout = 400 * time.Millisecond
 
 // IgnoredVIPs returns the problem of each real server that responds promptly on its own address, but does not serve its VIP.
-// It needs the interfaces in Status.Facts, and a Desired with only a few servers, none of which uses nat.
+// Desired must have only a few servers, none of which uses nat.
 // Like Unanswered, it completes no handshake.
-func IgnoredVIPs(ctx context.Context, d *Director) (all spec.Warnings) {
+func (d Director) IgnoredVIPs(ctx context.Context) (all spec.Warnings) {
 	var prober vipprobe.Prober
 	defer prober.Close()
 
@@ -27,7 +27,7 @@ func IgnoredVIPs(ctx context.Context, d *Director) (all spec.Warnings) {
 			knocking, cancel := context.WithTimeout(ctx, quickKnockTimeout)
 			defer cancel()
 
-			if probes[i].knock(knocking, &prober); probes[i].alive {
+			if probes[i].knock(knocking, &prober); probes[i].Alive {
 				_ = probes[i].probe(ctx, &prober) // a probe that was not sent finds no problem
 			}
 		})
@@ -36,7 +36,7 @@ func IgnoredVIPs(ctx context.Context, d *Director) (all spec.Warnings) {
 
 	for _, a := range probes {
 		// A refused TCP connection shows only that the server has the VIP, unless the service uses TCP.
-		a.listens = a.listens && d.Desired.VirtualServers[a.key.VirtualServer].Protocol == spec.TCP
+		a.listens = a.listens && d.Desired.VirtualServers[a.Key.VirtualServer].Protocol == spec.TCP
 
 		if problem, found := d.vipProblem(a); found {
 			all = append(all, problem)

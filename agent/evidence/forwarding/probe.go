@@ -29,26 +29,28 @@ const (
 	anyPort = 80
 )
 
-// serverProbe is a real server's response to a SYN that reaches it as a client's does, by the forwarding method of IPVS.
-type serverProbe struct {
+// Probe is a real server's response to a SYN that reaches it as a client's does, by the forwarding method of IPVS.
+type Probe struct {
 	vipprobe.Request
 	vipprobe.Result
-	key    spec.ServerKey
-	method spec.ForwardingMethod
+	Key    spec.ServerKey
+	Method spec.ForwardingMethod
 	// translated means that the only client is the source NAT address.
 	translated bool
 	// clients are the sources of the SYNs with NAT, where the route back depends on the client.
 	clients []netip.Addr
-	// alive means that the server responds on its own address, and listens that it accepts connections there.
-	alive, listens bool
+	// Alive means that the server responds on its own address, and listens that it accepts connections there.
+	Alive, listens bool
 	// sent means that the SYN was sent, and unreachable that its next hop could not be resolved.
 	sent, unreachable bool
 }
 
-// probeServers sends a SYN to each real server that can be probed and responds on its own address.
-func (d *Director) probeServers(ctx context.Context) ([]serverProbe, error) {
+// ProbeServers sends a SYN to each real server that can be probed and responds on its own address. With nat, it comes from
+// recent clients. notClients returns the addresses of the other directors: their test connections are in the table too, and the
+// route back to them shows nothing about that to the clients. It is called only if clients are needed.
+func (d Director) ProbeServers(ctx context.Context, notClients func() []netip.Addr) ([]Probe, error) {
 	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr {
-		return natClients(d.ownAddresses(), d.partnerAddresses(ctx), d.ownsConntrack)
+		return d.natClients(notClients())
 	})
 	all := withoutDuplicates(d.plannedProbes(func(service netip.AddrPort) []netip.Addr { return clients()[service] }))
 
@@ -61,7 +63,7 @@ func (d *Director) probeServers(ctx context.Context) ([]serverProbe, error) {
 	for i := range all {
 		dials.Go(func() error {
 			all[i].dial(ctx)
-			if all[i].alive {
+			if all[i].Alive {
 				probes.Go(func() error { return all[i].probe(ctx, &prober) })
 			}
 			return nil
@@ -74,13 +76,13 @@ func (d *Director) probeServers(ctx context.Context) ([]serverProbe, error) {
 
 // plannedProbes returns sorted probes for the real servers that pass their checks, or may fail them for lack of the VIP. It
 // skips NAT services without clients, and firewall marks, whose addresses are not known.
-func (d *Director) plannedProbes(clientsOf func(service netip.AddrPort) []netip.Addr) (all []serverProbe) {
+func (d Director) plannedProbes(clientsOf func(service netip.AddrPort) []netip.Addr) (all []Probe) {
 	own := d.ownAddresses()
 	virtual := d.Desired.InstanceVIPs()
 
 	for key, v := range d.Desired.RealServers.All() {
 		service := d.Desired.VirtualServers[key.VirtualServer]
-		status, known := d.Status.VirtualServers[key.VirtualServer].RealServers[key.Address.String()]
+		status, known := d.Health[key.VirtualServer].RealServers[key.Address.String()]
 		method := v.Method(&service)
 		_, local := own[key.Address.Addr()]
 		failsForOtherReason := known && !status.Healthy && service.VIPPath(v) == (spec.VIPPath{})
@@ -89,9 +91,9 @@ func (d *Director) plannedProbes(clientsOf func(service netip.AddrPort) []netip.
 		}
 
 		port := cmp.Or(uint16(service.Port), key.Address.Port(), anyPort)
-		a := serverProbe{
-			key:    key,
-			method: method,
+		a := Probe{
+			Key:    key,
+			Method: method,
 			Request: vipprobe.Request{
 				Server:  key.Address.Addr(),
 				To:      netip.AddrPortFrom(service.Address, port),
@@ -117,21 +119,21 @@ func (d *Director) plannedProbes(clientsOf func(service netip.AddrPort) []netip.
 		all = append(all, a)
 	}
 
-	slices.SortFunc(all, func(a, b serverProbe) int { return a.key.Compare(b.key) })
+	slices.SortFunc(all, func(a, b Probe) int { return a.Key.Compare(b.Key) })
 	return all
 }
 
 // withoutDuplicates keeps one probe for each server and destination. Services over TCP and UDP may share an address and a
 // port, and their server would reject a second SYN for one connection.
-func withoutDuplicates(all []serverProbe) []serverProbe {
+func withoutDuplicates(all []Probe) []Probe {
 	type target struct {
 		server netip.Addr
 		at     netip.AddrPort
 	}
 
 	seen := map[target]bool{}
-	return slices.DeleteFunc(all, func(a serverProbe) bool {
-		t := target{a.key.Address.Addr(), a.To}
+	return slices.DeleteFunc(all, func(a Probe) bool {
+		t := target{a.Key.Address.Addr(), a.To}
 		duplicate := seen[t]
 		seen[t] = true
 		return duplicate
@@ -139,18 +141,28 @@ func withoutDuplicates(all []serverProbe) []serverProbe {
 }
 
 // dial checks whether the server responds on its own address.
-func (a *serverProbe) dial(ctx context.Context) {
+func (a *Probe) dial(ctx context.Context) {
 	dialer := net.Dialer{Timeout: dialTimeout}
 	conn, err := dialer.DialContext(ctx, "tcp", netip.AddrPortFrom(a.Server, a.To.Port()).String())
 	if err == nil {
 		_ = conn.Close()
 	}
 	a.listens = err == nil
-	a.alive = err == nil || errors.Is(err, syscall.ECONNREFUSED)
+	a.Alive = err == nil || errors.Is(err, syscall.ECONNREFUSED)
+}
+
+// knock is dial without a complete handshake.
+func (a *Probe) knock(ctx context.Context, prober *vipprobe.Prober) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+
+	// A server that cannot be probed does not count as alive.
+	result, _ := prober.Send(ctx, vipprobe.Request{Server: a.Server, To: netip.AddrPortFrom(a.Server, a.To.Port()), Virtual: a.Virtual})
+	a.Alive, a.listens = result.Answered, result.Answered && !result.Refused
 }
 
 // probe sends the SYN, with NAT from one client after another, until the server responds.
-func (a *serverProbe) probe(ctx context.Context, prober *vipprobe.Prober) (err error) {
+func (a *Probe) probe(ctx context.Context, prober *vipprobe.Prober) (err error) {
 	for attempt := 0; attempt < probeAttempts && err == nil && !a.Answered; attempt++ {
 		if a.clients != nil {
 			a.Client = a.clients[attempt%len(a.clients)]
@@ -167,5 +179,5 @@ func (a *serverProbe) probe(ctx context.Context, prober *vipprobe.Prober) (err e
 	if errors.Is(err, syscall.EPERM) {
 		err = fmt.Errorf("%w; probes require CAP_NET_RAW", err)
 	}
-	return fmt.Errorf("probe real server %s at %s: %w", a.key, a.To, err)
+	return fmt.Errorf("probe real server %s at %s: %w", a.Key, a.To, err)
 }

@@ -3,17 +3,22 @@ package forwarding
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 )
 
 // Unforwardable sends each real server a SYN the way IPVS would. It returns the first problem if no server responds the
-// way a client needs, and nil if one does or cannot be probed. It needs Desired and the interfaces in Status.Facts.
-func Unforwardable(ctx context.Context, d *Director) error {
-	d = d.prepare(ctx)
+// way a client needs, and nil if one does or cannot be probed.
+// notClients is as for ProbeServers.
+func (d Director) Unforwardable(ctx context.Context, notClients []netip.Addr) error {
+	probes, err := d.ProbeServers(ctx, func() []netip.Addr { return notClients })
+
 	// A server that was not probed has no problem.
-	withoutAddress, _ := serverLacksAddress().find(ctx, d)
-	withoutRoute, _ := serverLacksRoute().find(ctx, d)
-	problems := slices.Concat(withoutAddress, withoutRoute)
+	problems := RouteProblems(probes)
+	if err == nil {
+		problems = slices.Concat(d.VIPProblems(probes), problems)
+	}
+
 	if len(problems) == 0 || len(problems) < d.Desired.RealServers.Count() {
 		return nil
 	}

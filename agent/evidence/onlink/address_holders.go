@@ -20,13 +20,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// holder is another host that replies to ARP or NDP for a virtual address.
-type holder struct {
-	instance string
-	address  netip.Addr
-	mac      string
-	// server is the host's address if it is a real server.
-	server netip.Addr
+// Holder is another host that replies to ARP or NDP for a virtual address.
+type Holder struct {
+	Instance string
+	Address  netip.Addr
+	MAC      string
+	// Server is the host's address if it is a real server.
+	Server netip.Addr
 }
 
 const (
@@ -42,9 +42,9 @@ type whoHas struct {
 	address netip.Addr
 }
 
-// findHolders sends ARP and NDP queries for the addresses of the VRRP instances. It omits hosts that also reply for one
+// Holders sends ARP and NDP queries for the addresses of the VRRP instances. It omits hosts that also reply for one
 // of this host's own addresses: they proxy every query, as in some clouds.
-func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
+func (d Director) Holders(ctx context.Context) (all []Holder, err error) {
 	present, err := net.Interfaces()
 	if err != nil {
 		return nil, fmt.Errorf("list the network interfaces: %w", err)
@@ -55,7 +55,7 @@ func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
 		own[i.HardwareAddr.String()] = true
 	}
 	for name := range d.Desired.VRRPInstances {
-		delete(own, d.Status.VRRPInstances[name].VirtualMAC) // shared by all routers
+		delete(own, d.Running[name].VirtualMAC) // shared by all routers
 	}
 
 	queries, interfaces := d.holderQueries(present)
@@ -73,10 +73,10 @@ func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
 				mu.Lock()
 				defer mu.Unlock()
 
-				h := holder{instance: queries[q], address: q.address, mac: mac, server: servers[mac]}
+				h := Holder{Instance: queries[q], Address: q.address, MAC: mac, Server: servers[mac]}
 				switch {
 				case own[mac] || slices.Contains(all, h):
-				case h.instance == "":
+				case h.Instance == "":
 					proxies[mac] = true
 				default:
 					all = append(all, h)
@@ -88,15 +88,15 @@ func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
 		return nil, err
 	}
 
-	slices.SortFunc(all, func(a, b holder) int {
-		return cmp.Or(cmp.Compare(a.instance, b.instance), a.address.Compare(b.address), cmp.Compare(a.mac, b.mac))
+	slices.SortFunc(all, func(a, b Holder) int {
+		return cmp.Or(cmp.Compare(a.Instance, b.Instance), a.Address.Compare(b.Address), cmp.Compare(a.MAC, b.MAC))
 	})
-	return slices.DeleteFunc(all, func(h holder) bool { return proxies[h.mac] }), nil
+	return slices.DeleteFunc(all, func(h Holder) bool { return proxies[h.MAC] }), nil
 }
 
 // holderQueries returns the queries to send, and their interfaces by index. A query for a VIP maps to the name of its
 // instance. A query for one of this host's own addresses, which detects proxies, maps to "".
-func (d *Director) holderQueries(present []net.Interface) (map[whoHas]string, map[int]net.Interface) {
+func (d Director) holderQueries(present []net.Interface) (map[whoHas]string, map[int]net.Interface) {
 	queries := map[whoHas]string{}
 	interfaces := map[int]net.Interface{}
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
@@ -116,7 +116,7 @@ func (d *Director) holderQueries(present []net.Interface) (map[whoHas]string, ma
 	}
 
 	for index, i := range interfaces {
-		for _, p := range d.Status.Facts.Interfaces[i.Name].Addresses {
+		for _, p := range d.Interfaces[i.Name].Addresses {
 			if _, virtual := queries[whoHas{index, p.Addr()}]; !virtual {
 				queries[whoHas{index, p.Addr()}] = ""
 			}
@@ -127,12 +127,12 @@ func (d *Director) holderQueries(present []net.Interface) (map[whoHas]string, ma
 
 // serverMACs returns the real servers in the interfaces' neighbor tables, by MAC. It omits the active director, which may
 // also be a real server.
-func (d *Director) serverMACs(interfaces map[int]net.Interface) (map[string]netip.Addr, error) {
+func (d Director) serverMACs(interfaces map[int]net.Interface) (map[string]netip.Addr, error) {
 	isServer := map[netip.Addr]bool{}
 	for key := range d.Desired.RealServers.All() {
 		isServer[key.Address.Addr()] = true
 	}
-	for _, v := range d.Status.VRRPInstances {
+	for _, v := range d.Running {
 		if active, err := netip.ParseAddr(v.ActiveRouter); err == nil {
 			delete(isServer, active)
 		}
