@@ -3,6 +3,8 @@ package bgp
 import (
 	"context"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 )
 
 const (
@@ -16,7 +18,8 @@ const (
 // does that with TTL security, which it applies to a connection after accepting it.
 func (n *neighbor) confirm(ctx context.Context, conn Conn) (confirmed bool) {
 	since := time.Now()
-	for pause := minConfirmPoll; ; pause = min(2*pause, maxConfirmPoll) {
+	polls := backoff.Doubling{First: minConfirmPoll, Max: maxConfirmPoll}
+	for pause := polls.First; ; pause = polls.After(pause) {
 		wait(ctx, pause)
 
 		switch {

@@ -10,6 +10,7 @@ import (
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
@@ -81,7 +82,8 @@ func (n *neighbor) stop(graceful bool) {
 }
 
 func (n *neighbor) run(ctx context.Context) {
-	for pause := minRetry; ; pause = min(2*pause, maxRetry) {
+	retries := backoff.Doubling{First: minRetry, Max: maxRetry}
+	for pause := retries.First; ; pause = retries.After(pause) {
 		if n.explained {
 			pause = maxRetry
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -45,7 +46,8 @@ func (d *deliveries) wait(stop func()) {
 // deliverAll delivers the notifications of a queue in order.
 func (d *deliveries) deliverAll(q *hookQueue) {
 	h := d.hooks
-	pause := firstRetryDelay
+	retries := backoff.Doubling{First: firstRetryDelay, Max: maxRetryDelay}
+	pause := retries.First
 
 	for {
 		next, ok := h.next(q)
@@ -56,14 +58,14 @@ func (d *deliveries) deliverAll(q *hookQueue) {
 		result, err := d.deliver(q, next)
 		done := h.finishAttempt(q, next, result, err)
 		if done {
-			pause = firstRetryDelay
+			pause = retries.First
 			continue
 		}
 
 		if !d.waitForRetry(q, pause) {
 			return
 		}
-		pause = min(2*pause, maxRetryDelay)
+		pause = retries.After(pause)
 		if next.hook.Converges() {
 			pause = min(pause, maxConvergeDelay)
 		}

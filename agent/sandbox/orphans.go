@@ -10,6 +10,8 @@ import (
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 )
 
 // children returns the children of a thread. That includes zombies. procfs does not read this file.
@@ -30,9 +32,9 @@ const killTimeout = 2 * time.Second
 
 // killLeftovers kills what remains of a run. Its leader has exited, but is not yet reaped.
 func (s *supervisorProcess) killLeftovers(run uint64) {
-	pause := 200 * time.Microsecond
+	polls := backoff.Doubling{First: 200 * time.Microsecond, Max: 10 * time.Millisecond}
 	deadline := time.Now().Add(killTimeout)
-	for ; time.Now().Before(deadline); pause = min(2*pause, 10*time.Millisecond) {
+	for pause := polls.First; time.Now().Before(deadline); pause = polls.After(pause) {
 		found := 0
 		s.runJob(func() { found = s.killOrphans(run) })
 		if found == 0 {

@@ -333,7 +333,7 @@ func TestRetryHonorsRetryAfter(t *testing.T) {
 		t.Errorf("it asked again after %s", second)
 	}
 	huge := &http.Response{StatusCode: http.StatusServiceUnavailable, Header: http.Header{"Retry-After": {"3600"}}}
-	if wait := backoff(minBackoff, maxBackoff, 0, huge); wait != maxRetryAfter {
+	if wait := retryDelay(minBackoff, maxBackoff, 0, huge); wait != maxRetryAfter {
 		t.Errorf("it would wait for %s", wait)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
@@ -40,7 +41,8 @@ func (c *Client) whileStarting(ctx context.Context, op string, call func() error
 	defer func() { end(result) }()
 
 	var last error
-	for pause := firstRepeat; ; pause = min(2*pause, lastRepeat) {
+	repeats := backoff.Doubling{First: firstRepeat, Max: lastRepeat}
+	for pause := repeats.First; ; pause = repeats.After(pause) {
 		err := call()
 		rejected, ok := errors.AsType[*Error](err)
 		if !ok {

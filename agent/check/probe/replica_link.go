@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -67,7 +68,7 @@ func (r ReplicaReading) next(ctx context.Context, read replicaQuery) ReplicaRead
 	}
 
 	r.Progress = spec.Progress{}
-	r.pause = min(max(2*r.pause, minReplicaPause), maxReplicaPause)
+	r.pause = backoff.Doubling{First: minReplicaPause, Max: maxReplicaPause}.After(r.pause)
 	r.notBefore = time.Now().Add(r.pause)
 
 	// Silence is no evidence of a repair.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -76,7 +77,8 @@ type eventPrinter struct {
 
 // run prints events until ctx is canceled, which is not an error.
 func (f *eventPrinter) run(ctx context.Context) error {
-	wait := firstRetry
+	retries := backoff.Doubling{First: firstRetry, Max: lastRetry}
+	wait := retries.First
 	for {
 		before := f.after
 		err := f.connect(ctx)
@@ -95,19 +97,19 @@ func (f *eventPrinter) run(ctx context.Context) error {
 			continue
 		case err != nil && !again:
 			return err
-		case err != nil && wait == firstRetry:
+		case err != nil && wait == retries.First:
 			fmt.Fprintf(f.errOut, "%s; retrying\n", spec.Printable(err.Error()))
 		}
 
 		if f.after != before {
-			wait = firstRetry
+			wait = retries.First
 		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(wait):
 		}
-		wait = min(2*wait, lastRetry)
+		wait = retries.After(wait)
 	}
 }
 

@@ -1,6 +1,10 @@
 package witness
 
-import "time"
+import (
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
+)
 
 const (
 	// maxPause is longer than a minute, over which many rate limits count.
@@ -23,7 +27,7 @@ func (p *pace) isSlowed() bool { return p.pause > 0 }
 func (p *pace) update(limited bool, now time.Time) {
 	switch {
 	case limited:
-		p.pause = min(max(minPause, 2*p.pause), maxPause)
+		p.pause = backoff.Doubling{First: minPause, Max: maxPause}.After(p.pause)
 
 		// It takes a longer pause to end a ban than to avoid one, so the first success shortens it.
 		p.review = now

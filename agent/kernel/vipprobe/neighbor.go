@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 )
 
 const (
@@ -37,7 +38,8 @@ func (r route) resolve(ctx context.Context) (net.HardwareAddr, error) {
 		return nil, err
 	}
 
-	for pause := time.Millisecond; err == nil && n.State&usable == 0; pause = min(2*pause, maxResolvePause) {
+	polls := backoff.Doubling{First: time.Millisecond, Max: maxResolvePause}
+	for pause := polls.First; err == nil && n.State&usable == 0; pause = polls.After(pause) {
 		select {
 		case <-ctx.Done():
 			return nil, unix.EHOSTUNREACH

@@ -3,6 +3,8 @@ package drift
 import (
 	"context"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 )
 
 // Cause is the reason for a pass.
@@ -51,7 +53,8 @@ func (l Loop) Run(ctx context.Context) error {
 
 	// wake is nil during a pause, which leaves requests pending until it ends.
 	wake := l.Wake
-	backoff := FirstRetry
+	retries := backoff.Doubling{First: FirstRetry, Max: l.Interval}
+	delay := retries.First
 	retrying := false
 
 	for {
@@ -81,14 +84,14 @@ func (l Loop) Run(ctx context.Context) error {
 
 		switch {
 		case !o.Failed:
-			backoff = FirstRetry
+			delay = retries.First
 			retrying = false
 			retry.Stop()
 		case o.Passed || !retrying:
 			// A call that had nothing to do only repeats the last failure, and must not postpone a scheduled retry.
 			retrying = true
-			retry.Reset(backoff)
-			backoff = min(2*backoff, l.Interval)
+			retry.Reset(delay)
+			delay = retries.After(delay)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/backoff"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -92,7 +93,8 @@ func (w Write) await(ctx context.Context, seen byDirector, interim outcome, b *b
 	}
 
 	results := wait.For{What: "the first check results of " + w.Object.String(), Directors: cluster.Names(w.Directors), Limit: left}
-	pause := firstPause
+	polls := backoff.Doubling{First: firstPause, Max: longestPause}
+	pause := polls.First
 
 	// The caller warns of the checks that still have no result.
 	_ = results.UntilWith(ctx, func() (bool, error) { return !seen.has(interim), nil }, func() bool {
@@ -101,7 +103,7 @@ func (w Write) await(ctx context.Context, seen byDirector, interim outcome, b *b
 			return false
 		}
 
-		pause = min(2*pause, longestPause)
+		pause = polls.After(pause)
 		w.refresh(ctx, seen)
 		return true
 	})
