@@ -7,6 +7,8 @@ import (
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/inetsum"
 )
 
 // A server that lacks the VIP may route the request to the active director, whose response would hide the fault. The hop
@@ -51,7 +53,7 @@ func (r request) packet(hops byte) []byte {
 	vip := r.to.Addr()
 	message := binary.BigEndian.AppendUint32([]byte{byFamily[uint8](vip, echoRequest4, echoRequest6), 0, 0, 0}, r.token)
 	if vip.Is4() {
-		binary.BigEndian.PutUint16(message[2:], checksum(message))
+		binary.BigEndian.PutUint16(message[2:], inetsum.Of(message).Checksum())
 		return r.inIP(unix.IPPROTO_ICMP, hops, message)
 	}
 	binary.BigEndian.PutUint16(message[2:], r.transportChecksum(unix.IPPROTO_ICMPV6, message))
@@ -99,27 +101,16 @@ func (r request) inIP(protocol, hops byte, payload []byte) []byte {
 
 	const dontFragment = 0x40
 	header := slices.Concat([]byte{0x45, 0}, length(ipv4Header+len(payload)), []byte{0, 0, dontFragment, 0, hops, protocol, 0, 0}, r.addresses())
-	binary.BigEndian.PutUint16(header[10:], checksum(header))
+	binary.BigEndian.PutUint16(header[10:], inetsum.Of(header).Checksum())
 	return append(header, payload...)
 }
 
 // transportChecksum includes the pseudo-header, whose sum has the same terms in both families.
 func (r request) transportChecksum(protocol byte, payload []byte) uint16 {
-	padding := make([]byte, len(payload)%2)
-	return checksum(slices.Concat(r.addresses(), []byte{0, protocol}, length(len(payload)), payload, padding))
+	return inetsum.Of(slices.Concat(r.addresses(), []byte{0, protocol}, length(len(payload)), payload)).Checksum()
 }
 
 func length(n int) []byte { return binary.BigEndian.AppendUint16(nil, uint16(n)) }
-
-// checksum is that of RFC 1071, for an even number of bytes.
-func checksum(data []byte) uint16 {
-	var sum uint32
-	for word := range slices.Chunk(data, 2) {
-		sum += uint32(binary.BigEndian.Uint16(word))
-		sum = sum&0xffff + sum>>16
-	}
-	return ^uint16(sum)
-}
 
 // response is a SYN-ACK, a reset or an echo reply.
 type response struct {

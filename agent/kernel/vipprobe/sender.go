@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/inetsum"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -86,7 +87,7 @@ func inGRE(packet []byte, etherType uint16, withChecksum bool) []byte {
 		return append(binary.BigEndian.AppendUint16([]byte{0, 0}, etherType), packet...)
 	}
 	wrapped := slices.Concat(binary.BigEndian.AppendUint16([]byte{0x80, 0}, etherType), make([]byte, 4), packet)
-	binary.BigEndian.PutUint16(wrapped[4:], checksum(wrapped))
+	binary.BigEndian.PutUint16(wrapped[4:], inetsum.Of(wrapped).Checksum())
 	return wrapped
 }
 

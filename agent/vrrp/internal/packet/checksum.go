@@ -1,8 +1,9 @@
 package packet
 
 import (
-	"encoding/binary"
 	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/inetsum"
 )
 
 // Checksum is what a checksum covers.
@@ -30,45 +31,26 @@ func checksumFor(version uint8, destination netip.Addr, preferred Checksum) Chec
 
 // verify returns which checksum is right, or 0.
 func verify(message []byte, version uint8, source, destination netip.Addr) Checksum {
-	s := sum(message)
-	if destination.Is4() && fold(s) == 0xffff {
+	s := inetsum.Of(message)
+	if destination.Is4() && s.Checksum() == 0 {
 		return ChecksumMessage
 	}
-	if version != Version2 && fold(s+pseudoHeader(len(message), source, destination)) == 0xffff {
+	if version != Version2 && (s+pseudoHeader(len(message), source, destination)).Checksum() == 0 {
 		return ChecksumPseudoHeader
 	}
 	return 0
 }
 
 // pseudoHeader returns the sum of the pseudo-header (RFC 8200 §8.1). That of IPv4 has the same parts (RFC 9293 §3.1).
-func pseudoHeader(length int, source, destination netip.Addr) uint32 {
-	return sumAddr(source) + sumAddr(destination) + Protocol + uint32(length)
+func pseudoHeader(length int, source, destination netip.Addr) inetsum.Sum {
+	return sumAddr(source) + sumAddr(destination) + Protocol + inetsum.Sum(length)
 }
 
-func sumAddr(a netip.Addr) uint32 {
+func sumAddr(a netip.Addr) inetsum.Sum {
 	if a.Is4() {
 		b := a.As4()
-		return sum(b[:])
+		return inetsum.Of(b[:])
 	}
 	b := a.As16()
-	return sum(b[:])
-}
-
-// sum adds 16-bit words (RFC 1071). Messages are too short for an overflow.
-func sum(b []byte) uint32 {
-	var s uint32
-	for ; len(b) >= 2; b = b[2:] {
-		s += uint32(binary.BigEndian.Uint16(b))
-	}
-	if len(b) == 1 {
-		s += uint32(b[0]) << 8
-	}
-	return s
-}
-
-func fold(s uint32) uint16 {
-	for s > 0xffff {
-		s = s>>16 + s&0xffff
-	}
-	return uint16(s)
+	return inetsum.Of(b[:])
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"net/netip"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/inetsum"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -48,7 +49,7 @@ func AppendHeader(b []byte, source, destination netip.Addr, ttl uint8, length in
 
 	header := b[start:]
 	binary.BigEndian.PutUint16(header[2:], uint16(IPv4HeaderLen+length))
-	binary.BigEndian.PutUint16(header[10:], ^fold(sum(header)))
+	binary.BigEndian.PutUint16(header[10:], inetsum.Of(header).Checksum())
 	return b
 }
 

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/inetsum"
 )
 
 // Each instance uses one version.
@@ -101,11 +103,11 @@ func (p Packet) AppendTo(b []byte, source, destination netip.Addr, preferred Che
 	}
 
 	message := b[start:]
-	s := sum(message)
+	s := inetsum.Of(message)
 	if checksumFor(p.Version, destination, preferred) == ChecksumPseudoHeader {
 		s += pseudoHeader(len(message), source, destination)
 	}
-	binary.BigEndian.PutUint16(message[6:], ^fold(s))
+	binary.BigEndian.PutUint16(message[6:], s.Checksum())
 	return b
 }
 

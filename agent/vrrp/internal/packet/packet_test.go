@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/inetsum"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -34,7 +35,7 @@ func samplePacket() Packet {
 // seal sets the checksum of RFC 9568.
 func seal(message []byte) []byte {
 	binary.BigEndian.PutUint16(message[6:], 0)
-	binary.BigEndian.PutUint16(message[6:], ^fold(sum(message)))
+	binary.BigEndian.PutUint16(message[6:], inetsum.Of(message).Checksum())
 	return message
 }
 
@@ -81,7 +82,7 @@ func TestPacket_9_PseudoHeaderChecksumIsAcceptedAndDistinguished(t *testing.T) {
 	b := message(samplePacket())
 	src, dst := addr("192.0.2.11").As4(), MulticastGroup(spec.IPv4).As4()
 	binary.BigEndian.PutUint16(b[6:], 0)
-	binary.BigEndian.PutUint16(b[6:], ^fold(sum(b)+sum(src[:])+sum(dst[:])+Protocol+uint32(len(b))))
+	binary.BigEndian.PutUint16(b[6:], (inetsum.Of(b) + inetsum.Of(src[:]) + inetsum.Of(dst[:]) + Protocol + inetsum.Sum(len(b))).Checksum())
 	if _, checksum, drop := parse(b); checksum != ChecksumPseudoHeader || drop != Accepted {
 		t.Errorf("checksum %d, drop %q", checksum, drop)
 	}
@@ -178,7 +179,7 @@ func TestDatagram_26_HeaderMatchesTheRFC(t *testing.T) {
 	if diff := cmp.Diff(want[:20], hex.EncodeToString(b[:10])); diff != "" {
 		t.Error(diff)
 	}
-	if fold(sum(b[:IPv4HeaderLen])) != 0xffff {
+	if inetsum.Of(b[:IPv4HeaderLen]).Checksum() != 0 {
 		t.Errorf("header checksum %x", b[10:12])
 	}
 	if diff := cmp.Diff(want[24:], hex.EncodeToString(b[12:IPv4HeaderLen])); diff != "" {
@@ -416,7 +417,7 @@ func TestPacket_7_Version2HasNoPseudoHeader(t *testing.T) {
 	t.Parallel()
 	b := message(samplePacket2())
 	binary.BigEndian.PutUint16(b[6:], 0)
-	binary.BigEndian.PutUint16(b[6:], ^fold(sum(b)+pseudoHeader(len(b), addr("192.0.2.11"), MulticastGroup(spec.IPv4))))
+	binary.BigEndian.PutUint16(b[6:], (inetsum.Of(b) + pseudoHeader(len(b), addr("192.0.2.11"), MulticastGroup(spec.IPv4))).Checksum())
 	if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4), false, nil); drop != DropChecksum {
 		t.Errorf("drop %q", drop)
 	}

@@ -3,6 +3,7 @@ package packet
 import (
 	"encoding/binary"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/inetsum"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -44,8 +45,8 @@ func AppendTrailer(datagram, trailer []byte) []byte {
 
 	if d.Source.Is6() {
 		clear(message[6:8])
-		s := sum(message) + pseudoHeader(len(message), d.Source, d.Destination)
-		binary.BigEndian.PutUint16(message[6:], ^fold(s))
+		s := inetsum.Of(message) + pseudoHeader(len(message), d.Source, d.Destination)
+		binary.BigEndian.PutUint16(message[6:], s.Checksum())
 	}
 	return datagram
 }
